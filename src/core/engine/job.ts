@@ -201,6 +201,8 @@ export interface Mail {
    * key replaces it.
    */
   readonly atEnd?: boolean;
+  /** For a mail that a delay would make untrue. The outbox sends the last revision whose time has come, if any. */
+  readonly revisions?: readonly MailRevision[];
   /** For templates of notifications. Default: a report of the run's job. */
   readonly cause?: MailCause;
   /**
@@ -212,6 +214,11 @@ export interface Mail {
     readonly key: string;
     readonly postedAt: string;
   };
+}
+
+/** Replaces the wording of a mail that is still in the outbox at the time `ifSentFrom`, which is ISO 8601 in UTC. */
+export interface MailRevision extends Pick<Mail, 'subject' | 'text' | 'wrappedText' | 'html'> {
+  readonly ifSentFrom: string;
 }
 
 /** What has become of a mail. Times are ISO 8601 in UTC. */

@@ -17,8 +17,9 @@ export interface OutgoingMail extends Omit<Mail, 'id' | 'thread' | 'reportsFailu
 
 /**
  * Delivers a mail to all of its recipients except those in `done`, who received it or were permanently
- * refused at an earlier try. May be called twice with the same mail, identical to the byte. Throws unless all
- * of them have it: with `retryable` if another try may succeed, and with any details of a `DeliveryFailure`.
+ * refused at an earlier try. May be called twice with the same mail, identical to the byte unless a revision has
+ * become due. Throws unless all of them have it: with `retryable` if another try may succeed, and with any details of
+ * a `DeliveryFailure`.
  */
 export type Deliver = (mail: OutgoingMail, done: readonly string[]) => Promise<void>;
 
@@ -160,12 +161,10 @@ export function toOutboxItems(
   const itemFor = (to: readonly string[], suffix: string, ownReceipt?: Mail['receipt']): OutboxItem => {
     const withSuffix = (shared: string): string => shared.replace('@', `${suffix}@`);
     const ownThread = threadOf(headers.References?.split(' ').map(withSuffix) ?? []);
-    // The subject may contain text from outside, and a header must be a single line.
-    const subject = mail.subject.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim();
     const outgoing: OutgoingMail = {
       ...mail,
       ...(ownReceipt && { receipt: ownReceipt }),
-      subject,
+      subject: onOneLine(mail.subject),
       to,
       messageId: withSuffix(messageId),
       headers: { ...headers, ...ownThread },
@@ -186,6 +185,11 @@ export function toOutboxItems(
       return to.startsWith('mail:') ? channelItem : { ...channelItem, way: CHANNELS };
     }),
   ];
+}
+
+/** A subject may contain text from outside, and a header must be a single line. */
+function onOneLine(subject: string): string {
+  return subject.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim();
 }
 
 /** Threading headers of a mail that follows others, oldest first. */
@@ -312,7 +316,7 @@ async function take(
 async function send({ deliver, refusals, now }: Outbox, mail: TakenMail): Promise<Settlement> {
   const { id, body, tries, unknowns, done } = mail;
   const { receipt, ...outgoing } = JSON.parse(body) as OutgoingMail;
-  const settlement = await deliver(outgoing, done).then(
+  const settlement = await deliver(asOf(outgoing, now()), done).then(
     (): Settlement => ({ state: 'sent', isAccepted: true }),
     (error: unknown): Settlement => ({
       ...afterFailure(error, tries, unknowns),
@@ -323,6 +327,14 @@ async function send({ deliver, refusals, now }: Outbox, mail: TakenMail): Promis
   const { table, key, postedAt } = receipt;
   const row: MailReceipt = { postedAt, at: now().toISOString(), ...outcomeOf(settlement) };
   return { ...settlement, receipt: { table, key, value: JSON.stringify(row) } };
+}
+
+/** Returns the mail in the wording that is true at this time. */
+function asOf({ revisions, ...mail }: OutgoingMail, now: Date): OutgoingMail {
+  const revision = revisions?.findLast(({ ifSentFrom }) => ifSentFrom <= now.toISOString());
+  if (revision === undefined) return mail;
+  const { subject, text, wrappedText, html } = revision;
+  return { ...mail, subject: onOneLine(subject), text, wrappedText, html };
 }
 
 /** The stored state of a mail is a code and its reason, as in `refused: …`. Earlier releases read it too. */

@@ -8,6 +8,7 @@ import { DAY_MS, HOUR_MS } from '../../../src/common/time/duration.ts';
 import { WEEKDAYS, type Window } from '../../../src/common/time/window.ts';
 import type { Clients } from '../../../src/context.ts';
 import type { Json } from '../../../src/core/engine/job.ts';
+import type { Deliver } from '../../../src/core/engine/outbox.ts';
 import { scheduledStarts } from '../../../src/core/installation/scheduled-starts.ts';
 import { CAMPAIGN_JOB } from '../../../src/modules/hypervisors/names/jobs.ts';
 import { FORECASTS } from '../../../src/modules/hypervisors/tables/forecasts.ts';
@@ -60,6 +61,8 @@ interface SiteSettings {
   readonly times?: Window;
   readonly seed?: number;
   readonly clients?: Partial<Clients>;
+  /** Replaces the relay behind `mails`. */
+  readonly deliver?: Deliver;
 }
 
 export type PatchSite = Awaited<ReturnType<typeof openPatchSite>>;
@@ -68,7 +71,7 @@ export type PatchSite = Awaited<ReturnType<typeof openPatchSite>>;
 export async function openPatchSite(
   fleet: FleetFile,
   given: Readonly<Record<string, Json>>,
-  { times = EVERY_NIGHT, seed = 1, clients }: SiteSettings = {},
+  { times = EVERY_NIGHT, seed = 1, clients, deliver }: SiteSettings = {},
 ) {
   const testBed = await openTestBed();
   const simulator = openFleetSimulator(fleet, { seed, at: FIRST_DAY, pace: REHEARSED_PACE });
@@ -94,6 +97,7 @@ export async function openPatchSite(
     schedules: [
       { job: 'reboot-hypervisors', cron, zone, overlap: 'skip', catchUp: 'none', options, acting: true },
     ],
+    ...(deliver && { engine: { deliver } }),
     more: () => ({
       letter: SHIPPED_TEMPLATES,
       operators: [OPERATOR],
@@ -121,6 +125,12 @@ export async function openPatchSite(
     faults: simulator.faults,
     stateDir: testBed.stateDir,
     mails: () => environment.mails(),
+    /** Ends the outbox's pause after an outage, which passes in real time. */
+    async retryMails(): Promise<void> {
+      const redis = testBed.redis.connect();
+      await redis.del('{site}:outbox:closed').finally(() => redis.disconnect());
+      await engine.sendMails();
+    },
     passDays: (days: number) => environment.play({ upTo: world.now + days * DAY_MS }),
     /** From noon until the end of that evening's campaign. */
     async passCampaign({ upTo }: { readonly upTo: number }): Promise<void> {

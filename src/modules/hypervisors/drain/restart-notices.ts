@@ -9,6 +9,7 @@ import type { OwnerRefusal, ServerNotice } from '../tables/owner-notices.ts';
 import { clusterOf, membersToWaitFor } from './cluster-members.ts';
 import { type DrainPolicy, isExemptFromLastResort, whyMightStayOff } from './drain-policy.ts';
 import { askedAgainAt } from './owner-notices.ts';
+import { deliveredRevisedDate } from './owners/revised-dates.ts';
 
 /** `from` includes the notice period and the owner's choice. */
 export type RestartStatus =
@@ -47,7 +48,8 @@ export function restartStatus(facts: RestartFacts, noticeHours: number, now: Epo
   if (delivery.kind === 'undelivered') return { kind: 'barred', bar: { code: 'undelivered' } };
 
   const { restart } = notice;
-  const from = Math.max(restart.from, endOfNotice(delivery, noticeHours, now), chosenByOwner);
+  const announcedFrom = deliveredRevisedDate(restart, delivery) ?? restart.from;
+  const from = Math.max(announcedFrom, endOfNotice(delivery, noticeHours, now), chosenByOwner);
   return {
     kind: 'announced',
     from,

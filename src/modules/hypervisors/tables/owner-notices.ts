@@ -10,7 +10,12 @@ import { ENTRY_INSTANTS, type ListEntry } from '../names/list-entry.ts';
 
 /** The latest notice to the owner of each server, by server id. */
 export const OWNER_NOTICES = defineConvertedTable<ServerNotice>('owner-notices', {
-  instants: { at: true, remindedAt: true, entry: ENTRY_INSTANTS, restart: { from: true, until: true } },
+  instants: {
+    at: true,
+    remindedAt: true,
+    entry: ENTRY_INSTANTS,
+    restart: { from: true, until: true, revisedDates: { ifSentFrom: true, from: true } },
+  },
   // Earlier releases stored the receipt and the hypervisor only in `restart`.
   upgrade: (row) =>
     row.restart === undefined
@@ -97,8 +102,12 @@ export type ServerNotice = {
     readonly isLate?: true;
     /** The key in `NOTICE_RECEIPTS`. */
     readonly receipt: string;
+    readonly revisedDates?: readonly RevisedDate[];
   };
 };
+
+/** The date that a delayed mail gives for a restart. If it is after the announced nights, the mail says "postponed". */
+export type RevisedDate = { readonly ifSentFrom: EpochMs; readonly from: EpochMs };
 
 /** An owner's refusal to have a server stopped, given by link or recorded by an operator. */
 export type OwnerRefusal = {

@@ -40,6 +40,12 @@ export type LinkedMail = {
   readonly at: string;
   /** The text without its links, so that an altered copy can be recognized. */
   readonly text?: string;
+  /** The wordings that were sent instead if the mail was delayed, also without links. */
+  readonly revisions?: readonly {
+    readonly ifSentFrom: string;
+    readonly subject: string;
+    readonly text: string;
+  }[];
   /** Earlier releases stored only the commands that it asks its reader to run. */
   readonly commands?: readonly string[];
   readonly question?: MailQuestion;

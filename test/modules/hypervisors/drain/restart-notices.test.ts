@@ -70,6 +70,14 @@ it.each<[string, RestartFacts, object]>([
   ],
   ['the relay accepted it a day late', { receipt: { ...RECEIPT, at: ms(12) } }, { from: ms(14) }],
   [
+    'the delayed mail has given a later date',
+    {
+      notice: { ...NOTICE, restart: { ...RESTART, revisedDates: [{ ifSentFrom: ms(12), from: ms(15) }] } },
+      receipt: { ...RECEIPT, at: ms(12) },
+    },
+    { from: ms(15) },
+  ],
+  [
     'the relay has refused it',
     { receipt: { ...RECEIPT, state: 'refused' } },
     { bar: { code: 'undelivered' } },

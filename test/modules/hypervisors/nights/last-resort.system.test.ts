@@ -5,6 +5,7 @@ import { actionContext } from '../../../../src/core/actions/action.ts';
 import { readConfig } from '../../../../src/core/config/read-config.ts';
 import { siteIdentityOf } from '../../../../src/core/config/site.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
+import type { Deliver } from '../../../../src/core/engine/outbox.ts';
 import { formatText } from '../../../../src/core/reports/text.ts';
 import { readView } from '../../../../src/modules/hypervisors/actions/read-view.ts';
 import type { RequiredFixes } from '../../../../src/modules/hypervisors/options/required-fixes.ts';
@@ -31,12 +32,13 @@ async function openSite(
   options: Record<string, Json>,
   gpus = [1],
   fixes?: RequiredFixes,
+  deliver?: Deliver,
 ): Promise<PatchSite> {
   const issueLinks = async () => ({ id: randomUUID(), verify: '', reply: 'https://site.example/reply' });
   const site = await openPatchSite(
     smallFleet({ hypervisors: 0, gpus }),
     { owners: { ask: true, otherwise: 'restart' }, pollMs: 60_000, ...options },
-    { clients: { issueLinks, fixes } },
+    { clients: { issueLinks, fixes }, deliver },
   );
   onTestFinished(site.close);
   await site.passDays(1);
@@ -83,6 +85,32 @@ it.each([1, 2])(
     ]);
   },
 );
+
+it('gives the owner the true date in one mail after a relay outage', async () => {
+  const delivered: string[] = [];
+  let isRelayDown = true;
+  const site = await openSite({ by: BY }, [1], undefined, async ({ to, subject }) => {
+    if (isRelayDown) throw Object.assign(new Error('the relay is down'), { forAll: true });
+    if (!to.includes(OPERATOR)) delivered.push(subject);
+  });
+  await site.passDays(1);
+  isRelayDown = false;
+  await site.retryMails();
+  await site.passDays(3);
+
+  expect(delivered).toEqual([
+    'Your server gpu1-s1 will be restarted on Fri 15 Jan 2027',
+    'Your server gpu1-s1 is running again',
+  ]);
+  expect(site.rebootNights()).toEqual({ gpu1: 5 });
+  const linked = [...(await site.engine.control.rows(LINKED_MAILS)).values()];
+  const mail = linked.find(({ subject }) => subject.includes('Wed 13 Jan'))!;
+  expect(mail.revisions?.at(-1)?.subject).toBe('The restart of your server gpu1-s1 is postponed');
+  const common = { site: siteIdentityOf(config), zone: 'UTC' };
+  expect(await renderOwnerPage('verify', { ...common, mail, revisions: mail.revisions })).toContain(
+    delivered[0],
+  );
+});
 
 it('lets the owner choose another night, but only before the deadline', async () => {
   const site = await openSite({ by: BY });

@@ -4,6 +4,7 @@ import { type EpochMs, toIso } from '../../../../src/common/time/instant.ts';
 import { formatText } from '../../../../src/core/reports/text.ts';
 import { judgeLateNotice } from '../../../../src/modules/hypervisors/drain/owners/judge-outcome.ts';
 import { inPossibleNight } from '../../../../src/modules/hypervisors/drain/owners/present-list.ts';
+import { listRevisedDates } from '../../../../src/modules/hypervisors/drain/owners/revised-dates.ts';
 import { describePlannedRestarts } from '../../../../src/modules/hypervisors/state/describe-restarts.ts';
 import { findCommonRestartTime } from '../../../../src/modules/hypervisors/state/restart-time.ts';
 
@@ -45,6 +46,14 @@ it.each([
   ['too late for all of its nights', jan(18, 8), { kind: 'postponed' }],
 ])('corrects a notice as needed that arrives %s', (_, at, correction) => {
   expect(judgeLateNotice(acceptedAt(at), termsAt(at), () => [])).toEqual(correction);
+});
+
+it('prepares a revised date for each night that a delay of the notice can cost', () => {
+  expect(listRevisedDates(restart, termsAt(jan(11)))).toEqual([
+    { ifSentFrom: jan(12, 4, 0), from: jan(14) },
+    { ifSentFrom: jan(13, 4, 0), from: jan(18) },
+    { ifSentFrom: jan(17, 4, 0), from: jan(19) },
+  ]);
 });
 
 it('names no date while campaigns are stopped', () => {

@@ -141,6 +141,17 @@ export const NOTICES = [
     ],
   ),
   ...mutantsOf(
+    'src/modules/hypervisors/drain/restart-notices.ts',
+    ['test/modules/hypervisors/drain/restart-notices.test.ts'],
+    [
+      [
+        'a restart comes before the date in its delayed notice',
+        'deliveredRevisedDate(restart, delivery) ?? ',
+        '',
+      ],
+    ],
+  ),
+  ...mutantsOf(
     'src/modules/hypervisors/state/notice-records.ts',
     ['test/modules/hypervisors/state/notice-records.test.ts'],
     [

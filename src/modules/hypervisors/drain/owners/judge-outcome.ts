@@ -1,6 +1,5 @@
 /** What has become of a notice whose server has not been interrupted. Mails and the owner's page both ask here. */
-import { HOUR_MS } from '../../../../common/time/duration.ts';
-import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { RepliesOf } from '../../../openstack/owners/replies.ts';
 import type { OutcomeEntry } from '../../names/list-entry.ts';
 import { Verdict } from '../../names/verdict.ts';
@@ -13,6 +12,7 @@ import type { ServerNotice } from '../../tables/owner-notices.ts';
 import type { RebootRecord } from '../../tables/reboots.ts';
 import type { ServerMove } from '../../tables/servers.ts';
 import { hasExpired } from '../owner-notices.ts';
+import { deliveredRevisedDate, SAME_NIGHT_MS } from './revised-dates.ts';
 
 export type AnnouncedWork = NonNullable<ServerNotice['work']>;
 
@@ -62,9 +62,6 @@ export function judgeUnusedNotice(
   return hasDateCome && claimedUntil > now ? 'postponed' : undefined;
 }
 
-/** A restart that comes later than announced by less than this is still in its night. */
-const SAME_NIGHT_MS = 12 * HOUR_MS;
-
 /**
  * Returns the correction of a notice that the relay has accepted too late for the night that it names. An owner who has
  * answered it has seen the right date on her page.
@@ -86,4 +83,12 @@ export function judgeLateNotice(
   return from < restart.until
     ? { kind: 'delayed', from, until: restart.until, isCorrection: true }
     : { kind: 'postponed' };
+}
+
+/** Whether the owner has already read this outcome, in the revision of a notice that was delayed. */
+export function isInDeliveredRevision(outcome: OutcomeEntry, { restart, delivery }: TrackedNotice): boolean {
+  const revised = restart && deliveredRevisedDate(restart, delivery);
+  if (restart === undefined || revised === undefined) return false;
+  if (outcome.kind === 'postponed') return revised >= restart.until;
+  return outcome.kind === 'delayed' && outcome.from - revised < SAME_NIGHT_MS;
 }

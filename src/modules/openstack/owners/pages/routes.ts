@@ -33,7 +33,10 @@ export default async function addOwnerPages(app: App, context: ServerContext): P
     const now = engine.clock.now();
     const mail = await readLink(engine.control, { purpose, token: token.replace(PUNCTUATION, '') }, now);
     if (typeof mail === 'string') return REFUSED[mail];
-    if (purpose === 'verify') return { status: 200, template: 'verify', data: { mail } };
+    if (purpose === 'verify') {
+      const revisions = (mail.revisions ?? []).filter(({ ifSentFrom }) => ifSentFrom <= now.toISOString());
+      return { status: 200, template: 'verify', data: { mail, revisions } };
+    }
     const { question } = mail;
     if (question === undefined) return REFUSED.invalid;
     const submitted = method === 'POST' ? body : undefined;

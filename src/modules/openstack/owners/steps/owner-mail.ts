@@ -21,7 +21,7 @@ interface LinkRequest {
 }
 
 /** Renders a mail with its links, or without any if the site has no public URL. Send it in the same step. */
-export async function withLinks<Rendered extends PlainMail>(
+export async function withLinks<Rendered extends PlainMail & Pick<Mail, 'revisions'>>(
   { issueLinks }: Context<unknown>,
   scope: StepScope,
   { to, question }: LinkRequest,
@@ -35,15 +35,19 @@ export async function withLinks<Rendered extends PlainMail>(
   if (!pruned.has(scope)) await pruneExpired(scope);
   pruned.add(scope);
   scope.table(LINK_EXPIRIES).set(id, expires.getTime());
+  // Neither link may reveal the other.
+  const withoutLinks = ({ text }: PlainMail): string =>
+    [verify, reply].reduce((rest, link) => (link === '' ? rest : rest.replaceAll(link, '[link]')), text);
   scope.table(LINKED_MAILS).set(id, {
     to,
     subject: mail.subject,
     at: now.toISOString(),
-    // Neither link may reveal the other.
-    text: [verify, reply].reduce(
-      (text, link) => (link === '' ? text : text.replaceAll(link, '[link]')),
-      mail.text,
-    ),
+    text: withoutLinks(mail),
+    revisions: mail.revisions?.map((revision) => ({
+      ifSentFrom: revision.ifSentFrom,
+      subject: revision.subject,
+      text: withoutLinks(revision),
+    })),
     ...(question && { question }),
   });
   return mail;

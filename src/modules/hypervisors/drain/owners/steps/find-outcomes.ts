@@ -33,6 +33,7 @@ import { readRestartFacts } from '../../steps/read-restarts.ts';
 import {
   type AnnouncedWork,
   endOfInterruption,
+  isInDeliveredRevision,
   isRebootedSince,
   judgeLateNotice,
   judgeUnusedNotice,
@@ -402,8 +403,8 @@ async function findRecipient(
 ): Promise<{ owner: Owner | undefined; isUnsent?: boolean }> {
   const { id, notice } = records;
   const reader = notice?.email ? { email: notice.email, by: notice.by ?? 'user' } : undefined;
-  const isDelivered =
-    notice !== undefined && (await trackNotice(scope, notice)).delivery.kind !== 'undelivered';
+  const tracked = notice && (await trackNotice(scope, notice));
+  const isDelivered = tracked !== undefined && tracked.delivery.kind !== 'undelivered';
   const isReader = reader !== undefined && isDelivered && !isDisowned((await readReplies(scope))(id, reader));
   if ('downFrom' in outcome)
     return { owner: isReader ? reader : (await responsibleOwners(ctx, scope, [server]))[id] };
@@ -411,5 +412,5 @@ async function findRecipient(
   const refusals = Object.fromEntries(await scope.table(OWNER_REFUSALS).all());
   const hasRefused =
     server.status !== 'SHUTOFF' && unexpiredRefusal(refusals, id, scope.now().getTime()) !== undefined;
-  return { owner: reader, isUnsent: !isReader || hasRefused };
+  return { owner: reader, isUnsent: !isReader || hasRefused || isInDeliveredRevision(outcome, tracked) };
 }

@@ -1,7 +1,7 @@
 /** The one writer of mails about maintenance to the owners of servers. It sends each owner one mail, and records it. */
 import { plainName } from '../../../../../common/names.ts';
 import { shortHash } from '../../../../../common/text/short-hash.ts';
-import { formatInstants, toIso } from '../../../../../common/time/instant.ts';
+import { type EpochMs, formatInstants, toIso } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { MailLinks } from '../../../../../core/mail/owner-mail.ts';
 import { type TriedStep, tryStep } from '../../../../../core/steps/try-step.ts';
@@ -16,6 +16,8 @@ import {
   type ListEntry,
   type ListedServer,
 } from '../../../names/list-entry.ts';
+import { restartTermsOf } from '../../../state/restart-time.ts';
+import { readConfiguredSite } from '../../../state/site.ts';
 import {
   type NewsTopic,
   NOTICE_RECEIPTS,
@@ -23,6 +25,7 @@ import {
   OWNER_MAILS,
   OWNER_NEWS,
   OWNER_NOTICES,
+  type RevisedDate,
   type ServerNotice,
 } from '../../../tables/owner-notices.ts';
 import { nextMailAt } from '../../owner-notices.ts';
@@ -35,6 +38,7 @@ import {
   toMaintenanceData,
   toRestartData,
 } from '../released-mails.ts';
+import { listRevisedDates, reviseEntry } from '../revised-dates.ts';
 
 type Ctx = Context<unknown>;
 type Template = ReleasedTemplate | 'server-list';
@@ -51,6 +55,8 @@ export interface EntryToMail {
   readonly follows?: ServerNotice;
   /** It is only recorded. */
   readonly isUnsent?: boolean;
+  /** For a restart. */
+  readonly revisedDates?: readonly RevisedDate[];
 }
 
 /** What has become of an entry. `notBefore`: its owner has had a mail within a day, so a later run has to try again. */
@@ -110,7 +116,8 @@ export async function writeToOwners(
   const mails = new Map<string, OwnerMail>();
   for (const round of rounds)
     for (const to of round.addresses) mails.set(mailKey(to), { to, news: [], round });
-  const byAddress = Map.groupBy(await withProjects(ctx, news), ({ owner, isUnsent }) =>
+  const completed = withRevisedDates(ctx, await withProjects(ctx, news), scope.now().getTime());
+  const byAddress = Map.groupBy(completed, ({ owner, isUnsent }) =>
     owner && !isUnsent ? mailKey(owner.email) : NOT_MAILED,
   );
   for (const [address, ofOwner] of byAddress) {
@@ -178,6 +185,20 @@ async function withProjects({ cloud }: Ctx, news: readonly EntryToMail[]): Promi
   });
 }
 
+function withRevisedDates(ctx: Ctx, news: readonly EntryToMail[], now: EpochMs): readonly EntryToMail[] {
+  const hasRestarts = news.some(({ entry }) => entry.kind === 'restart');
+  const terms = hasRestarts ? restartTermsOf(readConfiguredSite(ctx), now) : undefined;
+  if (terms === undefined) return news;
+  const byPeriod = new Map<string, RevisedDate[]>();
+  return news.map((one) => {
+    if (one.entry.kind !== 'restart') return one;
+    const { from, until } = one.entry;
+    const revisedDates = byPeriod.get(`${from} ${until}`) ?? listRevisedDates({ from, until }, terms);
+    byPeriod.set(`${from} ${until}`, revisedDates);
+    return { ...one, revisedDates };
+  });
+}
+
 /** Each of the site's own templates can show only its kinds of entries, so it gets a mail of its own. */
 async function splitByTemplate(
   { hasOwnTemplate }: Ctx,
@@ -202,14 +223,7 @@ async function sendMail(
   { to, news, round }: OwnerMail,
 ): Promise<string | undefined> {
   const entries = sortList(news.map(({ entry }) => entry));
-  const render = (links: MailLinks) => {
-    if (template === 'restart-notice') return ctx.letter(template, toRestartData(entries), links);
-    if (template === 'reboot-notice' || template === 'reboot-consent')
-      return ctx.letter(template, toMaintenanceData(entries, news[0]!.owner!), links);
-    const list = toListMail(entries, ctx.zone ?? 'UTC', round);
-    if (template === 'server-list') return ctx.letter(template, list, links);
-    return ctx.letter(template, toServiceNotice(list), links);
-  };
+  const render = (links: MailLinks) => renderWithRevisions(ctx, template, { to, news, round }, links);
   const servers = news.flatMap((one) => toAskedServer(ctx, one));
   // A mail without servers may go to a mailing list, so it gets no link to anybody's list.
   const question = news.length === 0 ? undefined : ({ topic: 'reboot', servers, job: CAMPAIGN_JOB } as const);
@@ -239,6 +253,38 @@ async function sendMail(
   );
   scope.mail(`outcome ${key}`, { ...mail, id: `outcome.${entries[0]!.server.id}.${content}` });
   return undefined;
+}
+
+async function renderWithRevisions(ctx: Ctx, template: Template, mail: OwnerMail, links: MailLinks) {
+  const times = new Set(
+    mail.news.flatMap(({ revisedDates = [] }) => revisedDates.map(({ ifSentFrom }) => ifSentFrom)),
+  );
+  const original = await renderMail(ctx, template, mail, links);
+  if (times.size === 0) return original;
+  const renderRevision = async (sentAt: EpochMs) => {
+    const news = mail.news.map((one) => ({
+      ...one,
+      entry: reviseEntry(one.entry, one.revisedDates ?? [], sentAt),
+    }));
+    // A site's own template for restarts cannot say that one is postponed.
+    const isPostponed = news.some(({ entry }) => entry.kind === 'postponed');
+    const revision = await renderMail(ctx, isPostponed ? 'server-list' : template, { ...mail, news }, links);
+    return { ...revision, ifSentFrom: toIso(sentAt) };
+  };
+  return {
+    ...original,
+    revisions: await Promise.all([...times].toSorted((a, b) => a - b).map(renderRevision)),
+  };
+}
+
+function renderMail(ctx: Ctx, template: Template, { news, round }: OwnerMail, links: MailLinks) {
+  const entries = sortList(news.map(({ entry }) => entry));
+  if (template === 'restart-notice') return ctx.letter(template, toRestartData(entries), links);
+  if (template === 'reboot-notice' || template === 'reboot-consent')
+    return ctx.letter(template, toMaintenanceData(entries, news[0]!.owner!), links);
+  const list = toListMail(entries, ctx.zone ?? 'UTC', round);
+  if (template === 'server-list') return ctx.letter(template, list, links);
+  return ctx.letter(template, toServiceNotice(list), links);
 }
 
 /** Returns the server if its owner can reply to this entry. */
@@ -284,6 +330,7 @@ async function recordEntry(
             until: entry.until,
             isLate: entry.isLate,
             receipt: receipt ?? '',
+            revisedDates: news.revisedDates,
           }
         : undefined;
     const hadAgreed = (work.kind === 'wait' && entry.kind === 'stop') || undefined;

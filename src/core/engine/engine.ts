@@ -219,6 +219,7 @@ export class Engine<Clients extends object = object> {
       mostLosses: options.mostLosses ?? 3,
       makeChild: (child) => this.#runFactory.child(child),
       endOf: (run) => this.#endOf(run),
+      isKnownRun: async (run) => (await this.runs.state(run)) !== undefined,
       activityOf: (job) => readActivity(this, job, this.clock.now()),
       answerTo: (run, key) => this.control.answerTo(run, key),
     });

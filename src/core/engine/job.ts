@@ -311,6 +311,8 @@ export interface StepScope {
   readonly answer: (key: string, run?: string) => Promise<Answered | undefined>;
   /** Whether that run has ended, in any state; false if the run is not known (any more). */
   readonly hasEnded: (run: string) => Promise<boolean>;
+  /** Whether this installation has a record of that run. */
+  readonly isKnownRun: (run: string) => Promise<boolean>;
   /** Whether a job is making changes right now, and what keeps it from doing so. */
   readonly activityOf: (job: string) => Promise<JobActivity>;
   /** Makes the run that started this one check again what it is waiting for, so that it need not poll. */

@@ -12,9 +12,9 @@ export const MUTANTS: readonly PromiseMutant[] = [
   {
     promise: 1,
     allows: 'a pinned package is invisible',
-    file: `${HYPERVISORS}/state/fixes/compare-with-offer.ts`,
-    from: '...offered, ...pending.map',
-    to: '...pending.map',
+    file: `${HYPERVISORS}/state/fixes/package-versions.ts`,
+    from: '[...inRepositories, ...versionsOf(regular)]',
+    to: 'versionsOf(regular)',
     seed: 36541,
   },
   {
@@ -132,9 +132,9 @@ export const MUTANTS: readonly PromiseMutant[] = [
   {
     promise: 6,
     allows: 'a host stays due for good after a rebuild of QEMU',
-    file: `${HYPERVISORS}/state/fixes/compare-with-offer.ts`,
-    from: 'const current = all.filter((pkg) => !isListed || hasVersion(pkg.newest, newest, { compare }));',
-    to: "const current = all; if (packages.some((pkg) => pkg.version.includes('+b'))) return { name, role, packages: [name], running: '0', installed: '0', installable: '0', newest, compare };",
+    file: `${HYPERVISORS}/state/fixes/components.ts`,
+    from: "const current = host.repositories.kind === 'known' ? all.filter(isStillBuilt) : all;",
+    to: "const current = packages.some((pkg) => pkg.version.includes('+b')) ? all.map((versions) => ({ ...versions, running: '0' })) : all;",
     seed: 9562,
   },
   {

@@ -44,6 +44,7 @@ export interface StepDependencies {
   readonly answerTo: (key: string, run?: string) => Promise<Answered | undefined>;
   /** How a run ended; undefined if it has not. */
   readonly endOf: (run: string) => Promise<ChildEnd | undefined>;
+  readonly isKnownRun: (run: string) => Promise<boolean>;
   readonly activityOf: StepScope['activityOf'];
 }
 
@@ -95,6 +96,7 @@ export function scopeOf(
     signalParent: async () => void (await deps.call('signal-parent', {})),
     activityOf: deps.activityOf,
     hasEnded: async (run) => (await deps.endOf(run)) !== undefined,
+    isKnownRun: deps.isKnownRun,
     mail: (name, mail) =>
       void mails.push(
         ...toOutboxItems(mail, {

@@ -57,6 +57,7 @@ export interface WorkerOptions<Clients extends object> {
   readonly mostLosses: number;
   readonly makeChild: (child: ChildRun) => Promise<void>;
   readonly endOf: (run: string) => Promise<ChildEnd | undefined>;
+  readonly isKnownRun: (run: string) => Promise<boolean>;
   readonly activityOf: (job: string) => Promise<JobActivity>;
   readonly answerTo: (run: string, key: string) => Promise<Answered | undefined>;
 }
@@ -330,7 +331,7 @@ export class Worker<Clients extends object> {
     { tenure, runLog }: Pick<LoadedRun<Clients>, 'tenure' | 'runLog'>,
   ): ExecutionDependencies {
     const { call, redis, prefix, mailHost, logs, clock, makeChild, endOf, redact } = this.#options;
-    const { askOperators, answerTo, askApproval, activityOf } = this.#options;
+    const { askOperators, answerTo, askApproval, activityOf, isKnownRun } = this.#options;
     return {
       decline: (why) => this.#decline({ id: run.id, fence: tenure.fence }, { why, patient: false }),
       alertOnSuccess: this.#options.alertsOnSuccess(run.job),
@@ -359,6 +360,7 @@ export class Worker<Clients extends object> {
       clock,
       makeChild,
       endOf,
+      isKnownRun,
       activityOf,
       answerTo: (key, of = run.id) => answerTo(of, key),
       askOperators: (step, evidence) => askOperators(run.id, step, evidence),

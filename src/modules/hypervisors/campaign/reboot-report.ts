@@ -11,6 +11,7 @@ import { Verdict } from '../names/verdict.ts';
 import { mismatchSection } from '../options/rule-references.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
 import { withRoles } from '../roles/host-roles.ts';
+import { lacksUpdate } from '../state/current-need.ts';
 import { countObstructed, namesIn, type Obstructed, obstructedSections } from '../state/obstructed.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
 import { missingRoomSection } from './missing-room.ts';
@@ -69,7 +70,7 @@ export function describePlan(
   const tonightCount = fitting ? Math.min(plannedCount, fitting) : plannedCount;
   // A hypervisor that another run has disabled has no obstacle, but a dry run must not say that none needs a reboot.
   const listsNothing = !acting && order.length + later.length + obstructed.length === 0;
-  const headline = formatHeadline('need', obstructed, [
+  const headline = formatHeadline('need', { obstructed, needs: plan.needs }, [
     [listsNothing ? splitHeldHypervisors(plan).held.length : 0, 'cannot be rebooted in this run'],
     [tonightCount, `${acting ? 'will' : 'would'} be rebooted in this run`],
     [plannedCount - tonightCount, 'would probably not fit into the window'],
@@ -156,7 +157,7 @@ export function describeNight(night: CampaignResult): StructuredReport {
     mismatchSection(plan.warnings),
     { key: 'forecast', title: 'Forecast', text: night.forecast ?? '' },
   ];
-  return { headline: formatNightHeadline(tally, isUnderWay), sections };
+  return { headline: formatNightHeadline(tally, plan, isUnderWay), sections };
 }
 
 /**
@@ -213,11 +214,11 @@ function newlyDisabled({ startedWaits = [], outcomes }: CampaignResult): string[
   return [...startedWaits, ...listNames(outcomes.filter(({ isWaiting }) => isWaiting))];
 }
 
-function formatNightHeadline(tally: NightTally, isUnderWay: boolean): string {
+function formatNightHeadline(tally: NightTally, { needs }: ReportedPlan, isUnderWay: boolean): string {
   const { rebooted, failed, returned, upToDate, refused, unreached, later, cleared, obstructed } = tally;
   const { failedEarlier, others } = splitOffFailed(countChecked(obstructed));
   const toDo = isUnderWay ? unreached.length : 0;
-  return formatHeadline('needed', obstructed, [
+  return formatHeadline('needed', { obstructed, needs }, [
     [rebooted.length + tally.byOthers.rebooted.length, 'was rebooted', 'were rebooted'],
     [failed.length + failedEarlier, 'needs attention', 'need attention'],
     [
@@ -243,7 +244,10 @@ function formatNightHeadline(tally: NightTally, isUnderWay: boolean): string {
  */
 function formatHeadline(
   tense: 'need' | 'needed',
-  obstructed: readonly Obstructed[],
+  {
+    obstructed,
+    needs = {},
+  }: { readonly obstructed: readonly Obstructed[]; readonly needs: ReportedPlan['needs'] },
   states: readonly StateCount[],
 ): string {
   const singularVerb = tense === 'need' ? 'needs' : 'needed';
@@ -259,6 +263,8 @@ function formatHeadline(
   ]
     .filter((sentence) => sentence !== false)
     .join('');
+  if (total === 0 && Object.values(needs).some(lacksUpdate))
+    return `No hypervisor ${tense === 'need' ? 'can be' : 'could be'} patched by a reboot alone.${remarks}`;
   if (total === 0)
     return `No hypervisor ${unchecked === 0 ? '' : 'that could be checked '}${singularVerb} a reboot.${remarks}`;
   return `${formatCount(total, `hypervisor ${singularVerb}`, `hypervisors ${tense}`)} a reboot. ${countStates(states)}.${remarks}`;

@@ -85,7 +85,16 @@ export function explainHypervisor(facts: ExplanationFacts): SubjectNote {
 }
 
 export function describeState(status: MachineStatus): string {
-  return `${status.name} ${STATE_PHRASES[displayedLabel(status)]}.`;
+  const phrase = isPlanned(status)
+    ? 'needs a reboot, and is waiting for its turn'
+    : STATE_PHRASES[displayedLabel(status)];
+  return `${status.name} ${phrase}.`;
+}
+
+/** The label "skipped" also covers a hypervisor that a later campaign takes by itself, unless somebody has claimed it. */
+function isPlanned({ label, obstacles }: MachineStatus): boolean {
+  const endsByItself = obstacles.every(({ who, code }) => who === 'nobody' && code !== 'claimed');
+  return label === 'skipped' && obstacles.length > 0 && endsByItself;
 }
 
 /** `note` has the details of the run that is responsible for the current state. */

@@ -48,14 +48,10 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
   ];
 }
 
-/** Without a standing rule, no evidence is kept, so the dates come from the latest answers of the patched hypervisors. */
 function listContentDates({ hypervisors, observed }: FleetView): EpochMs[] {
-  return hypervisors.flatMap(({ name, patched }) => {
-    const { answer } = observed.get(name)!.seen;
-    if (!patched || answer === undefined || answer.need === 'unclear') return [];
-    const age = answer.updates?.kind === 'none' ? answer.updates.contentAge : undefined;
-    return age === undefined ? [] : answer.at - age * 1000;
-  });
+  return hypervisors
+    .filter(({ patched }) => patched)
+    .flatMap(({ name }) => observed.get(name)!.patchVerdict.contentAt ?? []);
 }
 
 /** A night lasts from noon to noon, so the latest one is the present one only if it has already begun its work. */

@@ -10,21 +10,23 @@ import {
   controllersOf,
   UNVERIFIED_CONTROLLERS,
 } from '../tables/controllers.ts';
+import { FIX_EVIDENCE, type HostEvidence } from '../tables/fix-evidence.ts';
 import type { SeenMachine } from '../tables/last-seen.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
 import { needsReboot } from './current-need.ts';
 import { describeUpdates } from './fixes/describe-updates.ts';
 import { whyNoUpdates } from './fixes/update-rules.ts';
-import { countOtherUpdates, type MachineStatus } from './hypervisor-status.ts';
+import { countOtherUpdates, type MachineStatus, withPatchVerdict } from './hypervisor-status.ts';
 import { findHostReasons } from './obstacle-kinds/host-obstacles.ts';
 import { chooseLabel, listObstacles, needsSomebody } from './obstacles.ts';
 import { NEEDS_SOMEBODY, NO_FORECAST, type PatchEstimate, patchedBy } from './patch-estimate.ts';
+import { judgePatched } from './patch-verdict.ts';
 import type { SiteSettings } from './site.ts';
 import type { FactSource } from './stored-facts.ts';
 import { checkValidity } from './validity.ts';
 
 export interface ControllerStatus extends MachineStatus {
-  readonly why: string;
+  readonly evidence: HostEvidence;
   readonly seenAt?: string;
   /** It is undefined if the controller needs neither an update nor a reboot. */
   readonly estimate?: PatchEstimate;
@@ -53,10 +55,18 @@ export async function readControllers(
   for (const [name, { run, at }] of await source.rows(UNVERIFIED_CONTROLLERS))
     if (names.includes(name) && !(await source.isOpen(run)))
       failures.set(name, { code: 'unverified', facts: { run, at: toIso(at) } });
-  return names.map((name) => judgeController(name, { site, now, seen: seen.get(name), forecast, failures }));
+  const evidenceByName = await source.rows(FIX_EVIDENCE);
+  return names.map((name) => {
+    const status = judgeController(name, { site, now, seen: seen.get(name), forecast, failures });
+    const evidence = evidenceByName.get(name) ?? {};
+    return { ...withPatchVerdict(status, judgePatched(evidence, site.patchWithinMs, now)), evidence };
+  });
 }
 
-function judgeController(name: string, facts: ControllerFacts): ControllerStatus {
+function judgeController(
+  name: string,
+  facts: ControllerFacts,
+): Omit<ControllerStatus, 'patched' | 'evidence'> {
   const { seen, site, failures } = facts;
   if (seen?.answer === undefined)
     return { name, label: 'unknown', why: 'no job has checked it yet', obstacles: [] };

@@ -27,3 +27,8 @@ export function findOpenNeed(observations: Observations): HostAnswer | undefined
 export function needsReboot(need: RebootNeed): boolean {
   return need.need === 'unclear' ? need.unfit === true : need.need === 'yes';
 }
+
+/** Whether a host asks for no reboot only because an update that would need one has not been installed. */
+export function lacksUpdate(need: RebootNeed): boolean {
+  return need.need === 'no' && need.updates?.kind === 'pending' && need.updates.roles !== undefined;
+}

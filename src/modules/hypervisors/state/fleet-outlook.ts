@@ -4,7 +4,7 @@ import { formatList } from '../../../common/format.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
 import type { ForecastRecord } from '../tables/forecasts.ts';
-import { type HypervisorStatus, needsNoWork, stateName } from './hypervisor-status.ts';
+import { displayedLabel, type HypervisorStatus, needsNoWork, stateName } from './hypervisor-status.ts';
 import type { HypervisorObstacle } from './obstacle-types.ts';
 import { needsSomebody } from './obstacles.ts';
 import { daysUnpatched, type Obstructed } from './obstructed.ts';
@@ -99,7 +99,8 @@ export function describeFleet(
     sentences.push(
       `${needingSomebodyCount} ${needingSomebodyCount === 1 ? 'needs' : 'need'} somebody to act.`,
     );
-  return joinSentences([...sentences, describeExceptions(hypervisors)]);
+  const unknown = hypervisors.filter((hypervisor) => needsNoWork(hypervisor) && !hypervisor.patched);
+  return joinSentences([...sentences, describeByLabel([...listExceptions(hypervisors), ...unknown])]);
 }
 
 function awaitsCampaign(hypervisor: HypervisorStatus): boolean {
@@ -108,18 +109,22 @@ function awaitsCampaign(hypervisor: HypervisorStatus): boolean {
 
 /** Accounts for the hypervisors that no count includes, such as a patched one in maintenance. */
 export function describeExceptions(hypervisors: readonly HypervisorStatus[]): string {
-  const others = hypervisors.filter(
+  return describeByLabel(listExceptions(hypervisors));
+}
+
+function listExceptions(hypervisors: readonly HypervisorStatus[]): HypervisorStatus[] {
+  return hypervisors.filter(
     (hypervisor) => !needsNoWork(hypervisor) && !awaitsCampaign(hypervisor) && !needsSomebody(hypervisor),
   );
-  return Array.from(
-    Map.groupBy(others, ({ label }) => label),
-    ([label, alike]) => {
-      const names = alike.map(({ name }) => name);
-      const [singular, plural] = PREDICATES[label] ?? [
-        `is ${stateName({ label })}`,
-        `are ${stateName({ label })}`,
-      ];
-      return `${formatList(names, MAX_NAMED)} ${names.length === 1 ? singular : plural}.`;
-    },
-  ).join(' ');
+}
+
+function describeByLabel(hypervisors: readonly HypervisorStatus[]): string {
+  return Array.from(Map.groupBy(hypervisors, displayedLabel), ([label, alike]) => {
+    const names = alike.map(({ name }) => name);
+    const [singular, plural] = PREDICATES[label] ?? [
+      `is ${stateName({ label })}`,
+      `are ${stateName({ label })}`,
+    ];
+    return `${formatList(names, MAX_NAMED)} ${names.length === 1 ? singular : plural}.`;
+  }).join(' ');
 }

@@ -10,7 +10,6 @@ import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../names/jobs.ts';
 import { Verdict } from '../names/verdict.ts';
 import { CLAIMS, currentClaim } from '../tables/claims.ts';
 import { DEADLINES, type WatchedDeadline } from '../tables/deadlines.ts';
-import { FIX_EVIDENCE } from '../tables/fix-evidence.ts';
 import { FORECASTS, type ForecastRecord } from '../tables/forecasts.ts';
 import { WATCHED_MACHINES } from '../tables/watched-machines.ts';
 import { applyForecastToFleet, estimatePatchDates, hasNewClaim } from './apply-forecast.ts';
@@ -65,9 +64,8 @@ export async function readFleetView(
   site: SiteSettings,
   now: EpochMs,
 ): Promise<FleetView> {
-  const [stored, evidence, forecasts, watchedDeadlines, activity] = await Promise.all([
+  const [stored, forecasts, watchedDeadlines, activity] = await Promise.all([
     readStoredFacts(source, site, now),
-    source.rows(FIX_EVIDENCE),
     source.rows(FORECASTS),
     readWatchedDeadlines(source, site),
     source.activityOf(CAMPAIGN_JOB),
@@ -86,14 +84,14 @@ export async function readFleetView(
   const change = forecast && findForecastChange(forecast, facts);
   const estimates = estimatePatchDates(statuses, change ? undefined : forecast, facts);
 
-  const machines = listMachines(statuses, { controllers, observed, evidence, estimates });
+  const machines = listMachines(statuses, { controllers, observed, estimates });
   const addDelays = createDelayAdder({ ...facts, controllerTimetable });
   const deadlines = judgeDeadlines(machines, { site, now, watchedDeadlines, estimates, addDelays });
   const view = {
     ...facts,
     ...deadlines,
     zone: site.zone,
-    hypervisors: withVerdictOfRule(statuses, deadlines.rule).toSorted(byState),
+    hypervisors: statuses.toSorted(byState),
     controllers,
     restarts: listComingRestarts(names, facts),
     crashes: await readOpenCrashes(source, observed, now),
@@ -155,13 +153,6 @@ async function readControllerTimetable(
 ): Promise<Timetable> {
   const activity = controllers.length === 0 ? NO_ACTIVITY : await source.activityOf(ROLL_SERVICES_JOB);
   return { ...activity, job: ROLL_SERVICES_JOB, schedule: schedules.controllerJob };
-}
-
-/** The standing rule also knows the age of its evidence, and counts the patched hypervisors that are out of service. */
-function withVerdictOfRule(statuses: HypervisorStatus[], rule: RuleStatus | undefined): HypervisorStatus[] {
-  if (rule === undefined) return statuses;
-  const patched = new Set(rule.machines.flatMap(({ name, state }) => (state === 'up-to-date' ? [name] : [])));
-  return statuses.map((status) => ({ ...status, patched: patched.has(status.name) }));
 }
 
 async function readOpenCrashes(

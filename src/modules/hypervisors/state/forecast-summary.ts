@@ -52,7 +52,8 @@ function describeWorkLeft(
   { estimates, dueMachines, finishIfSlow = 0 }: ForecastBasis,
   zone: string,
 ): string[] {
-  if (estimates.size === 0) return ['No hypervisor needs a reboot.'];
+  if (estimates.size === 0)
+    return [dueMachines.length === 0 ? 'No hypervisor needs a reboot.' : 'No reboot is planned.'];
   const [needingSomebody, undated] = [
     countEstimates(estimates, 'needs-somebody'),
     countEstimates(estimates, 'no-forecast'),

@@ -15,11 +15,13 @@ import type { UpdateStatus } from '../tables/updates.ts';
 import { findOpenNeed, findRebootSinceAnswer, needsReboot } from './current-need.ts';
 import { listReasons } from './current-reasons.ts';
 import { explainOutcome } from './describe-outcome.ts';
+import { DOUBTS, describeOpenUpdate } from './describe-patch-verdict.ts';
 import { withWhy } from './describe-reason.ts';
 import { describeUpdates } from './fixes/describe-updates.ts';
 import { whyNoUpdates } from './fixes/update-rules.ts';
 import { ObstacleSchema } from './obstacle-types.ts';
 import { chooseLabel, listObstacles } from './obstacles.ts';
+import { isPatched, type PatchVerdict } from './patch-verdict.ts';
 import type { StoredFacts } from './stored-facts.ts';
 
 /** A hypervisor is shown as rebooted until the next night, even if a dry run checks it during the day. */
@@ -61,9 +63,7 @@ export const HypervisorStatusSchema = z
     why: z.string(),
     patched: z
       .boolean()
-      .describe(
-        'Whether the hypervisor counts as patched. With `patchWithin`, this is the verdict of the standing rule',
-      ),
+      .describe('Whether a recent check has shown that the hypervisor runs the newest versions on offer'),
     otherUpdates: z
       .int()
       .optional()
@@ -100,7 +100,7 @@ export type HypervisorStatus = RecordOf<typeof HypervisorStatusSchema>;
 /** The part of the status that hypervisors and controllers have in common. */
 export type MachineStatus = Pick<
   HypervisorStatus,
-  'name' | 'label' | 'obstacles' | 'unpatchedSince' | 'otherUpdates'
+  'name' | 'label' | 'why' | 'patched' | 'obstacles' | 'unpatchedSince' | 'otherUpdates'
 >;
 
 type Label = HypervisorStatus['label'];
@@ -132,8 +132,9 @@ export function stateName(status: LabelledStatus): string {
 
 /** The label whose name people see. A hypervisor is called patched only if it is counted as patched. */
 export function displayedLabel(status: LabelledStatus): Label {
-  if (status.label === 'rebooted' || !needsNoWork(status)) return status.label;
-  return status.patched === false ? 'unknown' : 'up-to-date';
+  if (!needsNoWork(status)) return status.label;
+  if (status.patched === false) return 'unknown';
+  return status.label === 'rebooted' ? 'rebooted' : 'up-to-date';
 }
 
 /** Whether the hypervisor is in service, and has no update that a reboot would bring. */
@@ -153,12 +154,11 @@ export function hypervisorStatus(
   const { label, why } = labelState(state, reasons, facts);
   const { kernel, bootedAt } = findLatestBoot(facts);
   const otherUpdates = label === 'needs-update' ? countOtherUpdates(findLatestUpdates(facts)) : undefined;
-  return {
+  const status = {
     name,
     state: state.state,
     label,
     why,
-    patched: needsNoWork({ label, otherUpdates }),
     otherUpdates,
     run: state.run,
     obstacles: listObstacles(name, reasons, facts, firstSeen),
@@ -171,6 +171,27 @@ export function hypervisorStatus(
     bootedAt,
     seenAt: toIso(seen.at),
   };
+  return withPatchVerdict(status, facts.patchVerdict);
+}
+
+/** Adds `patched`. If a machine needs no reboot and is still not patched, its label and `why` say so. */
+export function withPatchVerdict<Status extends Omit<MachineStatus, 'patched'>>(
+  status: Status,
+  verdict: PatchVerdict,
+): Status & { readonly patched: boolean } {
+  const judged = { ...status, patched: isPatched(verdict) };
+  if (judged.patched || !needsNoWork(status)) return judged;
+  const [update] = verdict.openUpdates;
+  // A reboot may have put the open updates into effect, which only the next check can show.
+  if (update === undefined || status.label === 'rebooted')
+    return { ...judged, why: addSentence(status.why, DOUBTS[verdict.doubt ?? 'not-checked']) };
+  const why = addSentence(status.why, describeOpenUpdate(update));
+  return { ...judged, label: 'needs-update', otherUpdates: undefined, why };
+}
+
+/** Like every `why`, the result has no full stop at its end. */
+function addSentence(why: string, sentence: string): string {
+  return joinClauses(why, sentence.replace(/\.$/, ''));
 }
 
 /**

@@ -5,10 +5,10 @@ import type { HostEvidence } from '../tables/fix-evidence.ts';
 import type { SeenHypervisor } from '../tables/last-seen.ts';
 import { reservedRunOf } from '../tables/reservations.ts';
 import type { ControllerStatus } from './controller-status.ts';
-import type { Observations } from './current-need.ts';
 import type { HypervisorStatus } from './hypervisor-status.ts';
 import type { HypervisorObstacle } from './obstacle-types.ts';
-import { type PatchEstimate } from './patch-estimate.ts';
+import type { PatchEstimate } from './patch-estimate.ts';
+import type { StoredFacts } from './stored-facts.ts';
 
 export interface Machine {
   readonly name: string;
@@ -23,14 +23,13 @@ export interface Machine {
 
 interface MachineFacts {
   readonly controllers: readonly ControllerStatus[];
-  readonly observed: ReadonlyMap<string, Observations>;
-  readonly evidence: ReadonlyMap<string, HostEvidence>;
+  readonly observed: ReadonlyMap<string, Pick<StoredFacts, 'seen' | 'evidence'>>;
   readonly estimates: ReadonlyMap<string, PatchEstimate>;
 }
 
 /** The hypervisors that Nova lists, and then the controllers that the configuration names. */
 export function listMachines(statuses: readonly HypervisorStatus[], facts: MachineFacts): Machine[] {
-  const { observed, evidence, estimates } = facts;
+  const { observed, estimates } = facts;
   const hypervisors = statuses.map(
     ({ name, state, obstacles }): Machine => ({
       name,
@@ -38,17 +37,17 @@ export function listMachines(statuses: readonly HypervisorStatus[], facts: Machi
       isOutOfService: isOutOfService(observed.get(name)!.seen, state),
       obstacles,
       estimate: estimates.get(name),
-      evidence: evidence.get(name) ?? {},
+      evidence: observed.get(name)!.evidence,
     }),
   );
   const controllers = facts.controllers.map(
-    ({ name, obstacles, estimate }): Machine => ({
+    ({ name, obstacles, estimate, evidence }): Machine => ({
       name,
       isController: true,
       isOutOfService: false,
       obstacles,
       estimate,
-      evidence: evidence.get(name) ?? {},
+      evidence,
     }),
   );
   return [...hypervisors, ...controllers];

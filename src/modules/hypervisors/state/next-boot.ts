@@ -4,8 +4,8 @@ import { KERNEL, type RequiredFix, type RequiredFixes } from '../options/require
 import type { InstalledKernel, JudgedHost } from '../probe/packages/host-packages.ts';
 import { PACKAGE_MANAGERS } from '../probe/packages/package-managers.ts';
 import { type FixFinding, isProtected, stateOfFinding } from '../tables/fix-verdict.ts';
+import { nextKernelVersion } from './fixes/boot-kernel.ts';
 import { judgeFix } from './fixes/judge-fix.ts';
-import { nextKernelVersion } from './fixes/judge-kernel.ts';
 
 /** A reason why the next boot of a host must not happen. */
 export type NextBootProblem =

@@ -9,6 +9,7 @@ import type { DeclaredTable } from '../../../core/engine/table-name.ts';
 import { OWNER_REPLIES } from '../../openstack/owners/tables.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { CLAIMS, type Claim, currentClaim } from '../tables/claims.ts';
+import { FIX_EVIDENCE, type HostEvidence } from '../tables/fix-evidence.ts';
 import { FORECASTS } from '../tables/forecasts.ts';
 import { LAST_SEEN, type SeenHypervisor, type SeenMachine } from '../tables/last-seen.ts';
 import { MAINTENANCES, type Maintenance } from '../tables/maintenances.ts';
@@ -27,6 +28,7 @@ import { isDownAfterCrash } from './crashes.ts';
 import { convertEarlierPlan } from './earlier-plans.ts';
 import { type NoticeRecords, readNoticeRecords } from './notice-records.ts';
 import { type ParsedForecast, parseForecast } from './parse-forecast.ts';
+import { judgePatched, type PatchVerdict } from './patch-verdict.ts';
 import { breakerRule, openBreakers } from './reboot-breakers.ts';
 import { type RestartTerms, restartTermsOf } from './restart-time.ts';
 import type { SiteSettings } from './site.ts';
@@ -45,6 +47,9 @@ export interface ObstacleFacts extends Partial<NoticeRecords> {
 export interface StoredFacts extends ObstacleFacts {
   readonly site: SiteSettings;
   readonly seen: SeenHypervisor;
+  /** What the latest check of its packages has shown. */
+  readonly evidence: HostEvidence;
+  readonly patchVerdict: PatchVerdict;
   readonly reboot?: RebootRecord;
   /** The servers are counted again at the end of a night, so this can be newer than `seen`. */
   readonly load?: { readonly at: EpochMs; readonly servers: number };
@@ -87,8 +92,9 @@ export async function readStoredFacts(
   site: SiteSettings,
   now: EpochMs,
 ): Promise<Map<string, StoredFacts>> {
-  const [lastSeen, reboots, loads, lastMoves] = await Promise.all([
+  const [lastSeen, evidence, reboots, loads, lastMoves] = await Promise.all([
     source.rows(LAST_SEEN),
+    source.rows(FIX_EVIDENCE),
     source.rows(REBOOTS),
     source.rows(HYPERVISOR_LOADS),
     source.rows(LAST_MOVES),
@@ -123,9 +129,12 @@ export async function readStoredFacts(
   for (const [i, [name, seen]] of hypervisors.entries()) {
     const activeRun = activeRuns[i];
     const wait = waits.get(name);
+    const hostEvidence = evidence.get(name) ?? {};
     facts.set(name, {
       site,
       seen,
+      evidence: hostEvidence,
+      patchVerdict: judgePatched(hostEvidence, site.patchWithinMs, now),
       reboot: reboots.get(name),
       load: loads.get(name),
       lastMove: lastMoves.get(name),
@@ -151,7 +160,7 @@ export async function readStoredFacts(
 
 export function judgePlan(
   row: PlanObstacles | undefined,
-  { site, seen, activeRun }: StoredFacts,
+  { site, seen, activeRun }: Pick<StoredFacts, 'site' | 'seen' | 'activeRun'>,
 ): StoredFacts['plan'] {
   if (row === undefined || seen.answer?.need !== 'yes') return undefined;
   if (row.at === undefined) return convertEarlierPlan(row, seen);
@@ -170,7 +179,7 @@ export function judgePlan(
 function whyNoRunReaches(
   name: string,
   forecast: ParsedForecast | undefined,
-  { site, seen }: StoredFacts,
+  { site, seen }: Pick<StoredFacts, 'site' | 'seen'>,
 ): string | undefined {
   const inputs = { fingerprint: site.fingerprints?.forecast, unpatchedSince: seen.unpatched?.since };
   // A pause is reported as such, and may have been lifted since.

@@ -1,11 +1,11 @@
-/** The evidence about each machine for the required fixes. */
+/** What the latest check of each machine has shown about its updates and the required fixes. */
 
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
 import type { FixFinding, FixVerdict } from './fix-verdict.ts';
 import type { UpdateClocks } from './security-updates.ts';
 
-/** The evidence by hypervisor or controller. The table is empty unless the site has required fixes or `patchWithin`. */
+/** The evidence by hypervisor or controller. */
 export const FIX_EVIDENCE = defineConvertedTable<HostEvidence>('fix-evidence', {
   instants: {
     at: true,
@@ -28,7 +28,7 @@ export type CheckedHost = {
   readonly bootId: string;
   /** The verdict for each required fix, by its name. */
   readonly verdicts: Readonly<Record<string, StoredVerdict>>;
-  /** The open security updates, if the site sets a deadline for all of them with `patchWithin`. */
+  /** The open updates. Earlier releases stored them only at sites with `patchWithin`. */
   readonly updates?: UpdateClocks;
   /** By package: the versions with which this boot began. They still count after another update. */
   readonly atBoot: Readonly<Record<string, { readonly version: string; readonly sourceVersion: string }>>;

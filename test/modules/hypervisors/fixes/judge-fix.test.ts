@@ -157,8 +157,7 @@ describe('the evidence', () => {
     const site = readConfiguredSite({ fixes: { fix: required } });
     const machines = listMachines([statusFromRows('=hv1', facts)], {
       controllers: [],
-      observed: new Map([['=hv1', facts]]),
-      evidence: new Map([['=hv1', evidence]]),
+      observed: new Map([['=hv1', { ...facts, evidence }]]),
       estimates: new Map(),
     });
     return fixStatuses(machines, site, now)[0]!;

@@ -4,6 +4,7 @@ import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { explainSubject } from '../../../../src/core/actions/explain.ts';
 import { SHOW_STATUS } from '../../../../src/core/actions/status.ts';
 import { moduleMetrics } from '../../../../src/core/http/module-metrics.ts';
+import { rebootReason } from '../../../../src/modules/hypervisors/compute-service/disable-reason.ts';
 import { findEvidence } from '../../../../src/modules/hypervisors/pages/rule.ts';
 import { type Edit, openConfiguredSite } from '../../../support/campaigns/configured-site.ts';
 import { FIXED_KERNEL } from '../../../support/campaigns/fix-site.ts';
@@ -59,7 +60,7 @@ it.each([
   ],
   [
     {},
-    'The deadline of Mon 18 Jan will be missed for hv1 and hv2 unless somebody acts. Nightshift installs no updates until you add `install: needed` to the options of reboot-hypervisors. No hypervisor needs a reboot.',
+    'The deadline of Mon 18 Jan will be missed for hv1 and hv2 unless somebody acts. Nightshift installs no updates until you add `install: needed` to the options of reboot-hypervisors. No hypervisor can be patched by a reboot alone.',
   ],
 ])('leads the first dry run with the state of the rule (%j)', async (options, rest) => {
   await using site = await openWithUpdate({ top: { patchWithin: '7d' }, options });
@@ -67,6 +68,32 @@ it.each([
   const { report } = await site.dryRun();
 
   expect(report?.headline).toBe(`0 of 2 hypervisors are patched. 2 are due. ${rest}`);
+});
+
+it('says the same as status about a hypervisor that a run of another installation has disabled', async () => {
+  await using site = await openWithUpdate({ top: { patchWithin: '7d' }, options: { install: 'needed' } }, 1);
+  const disabledReason = rebootReason('reboot-hypervisor~elsewhere');
+  Object.assign(site.world.named('hv1'), { disabled: true, disabledReason });
+
+  const { report } = await site.dryRun();
+
+  const { facts } = await SHOW_STATUS.run({}, site.context());
+  expect(facts[0]?.text).toContain('will be missed for hv1 unless somebody acts');
+  expect(report?.headline).toContain(facts[0]?.text);
+});
+
+it('does not call a hypervisor skipped whose servers have a date for their restart', async () => {
+  const options = { install: 'needed', owners: { otherwise: 'restart' } };
+  const fleet = smallFleet({ hypervisors: 0, gpus: [1] });
+  await using site = await openConfiguredSite({ top: { patchWithin: '7d' }, options }, fleet);
+  site.hosts[0]!.packages = { mirror: { kernel: FIXED_KERNEL } };
+  await site.night();
+
+  const { name, label, obstacles } = (await site.view()).hypervisors[0]!;
+  const why = await explainSubject(site.engine, name, site.context());
+
+  expect({ label, obstacles }).toMatchObject({ label: 'skipped', obstacles: [{ code: 'restart-planned' }] });
+  expect(why?.present?.[0]).toContain(`${name} needs a reboot, and is waiting for its turn.`);
 });
 
 it('says nothing about the rule in a dry run that tries other options', async () => {

@@ -123,7 +123,7 @@ it('reminds operators of a host that cannot get its updates, although it needs n
   await site.pass(5 * DAY_MS);
   await site.night();
 
-  expect(report?.headline).toBe('No hypervisor needed a reboot. 1 cannot be updated.');
+  expect(report?.headline).toBe('No hypervisor could be patched by a reboot alone. 1 cannot be updated.');
   expect((await site.view()).hypervisors[0]?.obstacles).toMatchObject([
     { code: 'kernel-held', who: 'operator' },
   ]);

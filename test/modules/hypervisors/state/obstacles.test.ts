@@ -294,7 +294,7 @@ describe('the overview', () => {
     );
   });
 
-  it('names the patched hypervisors that are not counted as patched', () => {
+  it('names the patched hypervisors that are out of service', () => {
     const patched = { ...seen, unpatched: undefined, answer: { ...NEEDS_REBOOT, need: 'no' } } as const;
     const fleet = [
       statusOf({ seen: patched }, 'hv1'),
@@ -304,7 +304,7 @@ describe('the overview', () => {
     ];
 
     expect(formatText(describeFleet(fleet, undefined, day(0)), 'UTC')).toBe(
-      '1 of 4 is patched. hv2 and hv3 are disabled. hv4 is down.',
+      '4 of 4 are patched. hv2 and hv3 are disabled. hv4 is down.',
     );
   });
 });

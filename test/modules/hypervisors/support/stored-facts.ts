@@ -38,13 +38,15 @@ export function hostRunning(version: string): JudgedHost {
   };
 }
 
-export interface Rows extends Omit<StoredFacts, 'site' | 'plan'> {
+export interface Rows extends Omit<StoredFacts, 'site' | 'plan' | 'evidence' | 'patchVerdict'> {
   readonly obstacle?: PlanObstacles;
   readonly armed?: Armed;
 }
 
-/** The status of a hypervisor with these rows, at a site with the default settings. */
+/** The status of a hypervisor with these rows, at a site with the default settings. Its packages are patched if it needs no reboot. */
 export function statusFromRows(name: string, { obstacle, armed = true, ...rows }: Rows) {
-  const facts = { ...rows, site: { ...readConfiguredSite({}), armed } };
+  const isBehind = (rows.seen.answer?.need ?? 'yes') !== 'no' && rows.reboot?.verdict !== 'done';
+  const patchVerdict = { openUpdates: [], doubt: isBehind ? 'not-checked' : undefined } as const;
+  const facts = { ...rows, evidence: {}, patchVerdict, site: { ...readConfiguredSite({}), armed } };
   return hypervisorStatus(name, { ...facts, plan: judgePlan(obstacle, facts) });
 }

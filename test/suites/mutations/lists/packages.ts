@@ -7,11 +7,18 @@ const CLOCKS = 'test/modules/hypervisors/fixes/update-clocks.test.ts';
 
 export const PACKAGES = [
   ...mutantsOf(
+    'src/modules/hypervisors/state/fixes/package-versions.ts',
+    [CLOCKS],
+    [
+      ['a held update counts as installable', '({ isHeld }) => !isHeld', '() => true'],
+      ['a pinned kernel is invisible', 'inRepositories: listFollowedKernels(host)', 'inRepositories: []'],
+    ],
+  ),
+  ...mutantsOf(
     'src/modules/hypervisors/state/fixes/compare-with-offer.ts',
     [CLOCKS],
     [
-      ['a held update counts as installable', '(isHeld ? undefined : version)', 'version'],
-      ['a pinned kernel is invisible', 'offered: listFollowedKernels(host)', 'offered: []'],
+      ['a kernel that the boot loader passes over comes with a reboot', 'installed, true)', 'installed)'],
       [
         'a frozen mirror proves a host patched',
         'contentAgeMs > Math.max(STALE_CONTENT_MS, periodMs)',

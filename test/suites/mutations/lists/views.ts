@@ -84,9 +84,19 @@ export const VIEWS = [
     [['a rollback restarts the clock', 'findRolledBack(recentlyApplied, host)', '[]']],
   ),
   ...mutantsOf(`${SOURCE}/state/rule/update-clocks.ts`, CLOCKS, [
-    ['an installation stops the clock', 'hasVersion(running, version, component)', "stage === 'installed'"],
+    [
+      'an installation stops the clock',
+      "stage === 'running'",
+      "stage === 'running' || stage === 'installed'",
+    ],
   ]),
-  ...mutantsOf(`${SOURCE}/state/rule/rule-status.ts`, CLOCKS, [
-    ['an unchecked machine is up to date', ' && doubt === undefined', ''],
-  ]),
+  ...mutantsOf(
+    `${SOURCE}/state/patch-verdict.ts`,
+    [...CLOCKS, 'test/modules/hypervisors/state/patch-verdict.test.ts'],
+    [
+      ['an unchecked machine is up to date', ' && doubt === undefined', ''],
+      ['a machine stays patched without a check', 'now - answer.at > MAX_EVIDENCE_AGE_MS', 'false'],
+      ['a new rule makes machines overdue at once', 'hasRule && updates?.isWithoutRule', 'false'],
+    ],
+  ),
 ];

@@ -112,6 +112,6 @@ export type JudgedHost = HostPackages & {
   readonly nextKernel: string;
   /** A controller need not have QEMU and libvirt. */
   readonly isController?: boolean;
-  /** Only under a standing rule, at a site that has selected a snapshot. */
+  /** Only at a site that has selected a snapshot. */
   readonly snapshot?: SnapshotStatus;
 };

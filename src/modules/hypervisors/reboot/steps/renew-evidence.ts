@@ -2,7 +2,7 @@
 
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { findNeed } from '../../state/steps/find-need.ts';
-import { needsEvidence } from '../../state/steps/record-evidence.ts';
+import { hasPatchDeadlines } from '../../state/steps/record-evidence.ts';
 import type { RebootWork } from './reboot-work.ts';
 
 /**
@@ -12,7 +12,7 @@ import type { RebootWork } from './reboot-work.ts';
 export async function renewEvidence({ ctx, name }: RebootWork): Promise<void> {
   const key = `check the fixes of ${name} after its failure`;
   // A replay must include a step that has begun, even if the site no longer requires any fix.
-  if (!needsEvidence(ctx) && !ctx.hasBegun(key)) return;
+  if (!hasPatchDeadlines(ctx) && !ctx.hasBegun(key)) return;
   const label = `Check which fixes ${name} is running`;
   await tryStep(() =>
     ctx.step(key, { effect: 'read', retry: { tries: 1 }, added: true, label }, async (scope) => {

@@ -1,6 +1,5 @@
 /** Judges the whole fleet against each required fix, from the stored evidence and the present configuration. */
 
-import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { fixDeadline, type RequiredFix } from '../../options/required-fixes.ts';
 import type { StoredVerdict } from '../../tables/fix-evidence.ts';
@@ -8,12 +7,10 @@ import { type FixFinding, isProtected, type Remedy } from '../../tables/fix-verd
 import type { DueMachine } from '../deadline-outlook.ts';
 import type { Machine } from '../machines.ts';
 import { NEEDS_SOMEBODY, NO_FORECAST, type PatchEstimate } from '../patch-estimate.ts';
+import { MAX_EVIDENCE_AGE_MS } from '../patch-verdict.ts';
 import type { SiteSettings } from '../site.ts';
 import { requirementKey } from './kept-evidence.ts';
 import { chooseRemedy } from './update-rules.ts';
-
-/** Older evidence no longer counts. This is long enough for a campaign that runs once a week. */
-export const MAX_EVIDENCE_AGE_MS = 8 * DAY_MS;
 
 /** What the latest evidence shows about one machine and one fix. */
 interface CurrentFixVerdict extends Omit<StoredVerdict, 'key'> {

@@ -10,8 +10,7 @@ import {
   isProtected,
   stateOfFinding,
 } from '../../tables/fix-verdict.ts';
-import { judgeKernel } from './judge-kernel.ts';
-import { judgePackage } from './judge-package.ts';
+import { judgeKernel, judgePackage } from './judge-package.ts';
 
 export function judgeFix(fix: RequiredFix, host: JudgedHost): FixVerdict {
   const rank = (finding: FixFinding): number => FIX_STATES.indexOf(stateOfFinding(finding));

@@ -1,29 +1,19 @@
-/**
- * Judges a package other than the kernel against the versions in an advisory. A version counts as running if the host
- * has booted with it. In a finding, `other` is the version that is installed or offered, but not running.
- */
+/** Finds the packages that a name in an advisory stands for, and judges them. A package runs if the host has booted with it. */
 
+import { KERNEL } from '../../options/required-fixes.ts';
 import type { HostPackages, InstalledPackage, JudgedHost } from '../../probe/packages/host-packages.ts';
 import { nameInContainer } from '../../probe/packages/libvirt-container.ts';
 import { PACKAGE_MANAGERS, packageRole, virtualisationRole } from '../../probe/packages/package-managers.ts';
 import type { FixFinding } from '../../tables/fix-verdict.ts';
-import { findCommonStage, versionChoicesOf } from './compare-with-offer.ts';
+import { type FixedVersions, isIncomplete, judgeVersion, nameSeries } from './fixed-versions.ts';
+import { judgeVersions } from './judge-versions.ts';
+import { explainNotOffered, explainUnfinished, type FindingFacts } from './missing-fix.ts';
 import {
-  type FixedVersions,
-  findRequiredVersion,
-  isIncomplete,
-  isUsefulUpdate,
-  judgeVersion,
-  nameSeries,
-} from './fixed-versions.ts';
-import {
-  explainNotOffered,
-  explainOtherSeries,
-  explainPending,
-  explainUnfinished,
-  type FindingFacts,
-  listOfferedVersions,
-} from './missing-fix.ts';
+  isInRepositories,
+  type PackageVersions,
+  readKernelVersions,
+  readPackageVersions,
+} from './package-versions.ts';
 
 /** The installed packages that a name in an advisory stands for: all that were built from the same source. */
 export function packagesNamed(name: string, host: HostPackages): InstalledPackage[] {
@@ -59,72 +49,64 @@ export function judgePackage(name: string, fixed: FixedVersions, host: JudgedHos
   if (packages.length === 0) return judgeAbsence(name, host, baseFacts);
   if (packages.some((pkg) => host.unfinished.includes(pkg.name))) return explainUnfinished(host, baseFacts);
 
-  const { installed, running } = findWorstVersions(name, packages, fixed);
+  const { installed, running } = findWorstVersions(
+    packages.map((pkg) => readForAdvisory(pkg, name, host)),
+    fixed,
+  );
   if (isIncomplete(installed, fixed)) return { kind: 'incomplete-version', ...baseFacts, other: installed };
-  const facts = {
-    ...baseFacts,
-    running,
-    required: findRequiredVersion(installed, fixed) ?? baseFacts.required,
-  };
-  if (running !== undefined && judgeVersion(running, fixed) === 'fixed') return { kind: 'active', ...facts };
-
-  return judgeInactiveFix({ name, packages, installed, fixed }, host, facts);
+  const compared = withoutFollowers(packages, name, fixed).map((pkg) => readForAdvisory(pkg, name, host));
+  return judgeVersions({ packages: compared, current: installed, fixed }, host, { ...baseFacts, running });
 }
 
-interface InstalledSource {
-  readonly name: string;
-  readonly packages: readonly InstalledPackage[];
-  /** The worst of their versions. */
-  readonly installed: string;
-  readonly fixed: FixedVersions;
+export function judgeKernel(fixed: FixedVersions, host: JudgedHost): FixFinding {
+  const { runningKernel: running, runningRelease } = host;
+  const facts = { package: KERNEL, required: fixed.listed.join(', ') };
+  if (running === undefined) return { kind: 'foreign-kernel', ...facts };
+  const packages = [readKernelVersions(host)];
+  return judgeVersions({ packages, current: running, fixed }, host, { ...facts, running, runningRelease });
 }
 
-/** The fix is not known to be running. It may be installed already, or else it must come from an image or a repository. */
-function judgeInactiveFix(
-  { name, packages, installed, fixed }: InstalledSource,
-  host: JudgedHost,
-  facts: FindingFacts,
-): FixFinding {
-  if (host.unfinished.length > 0 && judgeVersion(installed, fixed) !== 'unlisted-series')
-    return explainUnfinished(host, facts);
-
-  const { running = installed, place } = facts;
-  const isInContainer = place === 'container';
-  const wouldRebootHelp = isUsefulUpdate(running, installed, fixed);
-  if (wouldRebootHelp)
-    return { kind: isInContainer ? 'old-processes' : 'installed', ...facts, other: installed };
-  const unfixedFacts = { ...facts, running };
-  if (isInContainer) {
-    const oldImage: FixFinding = { kind: 'old-image', ...unfixedFacts, other: installed };
-    return explainOtherSeries(installed, fixed, unfixedFacts) ?? oldImage;
-  }
-  // The versions of a binary package that is numbered apart from its source say nothing about the fix.
-  const outdated = packages.filter((pkg) => {
-    const version = pkg.name === name ? pkg.version : pkg.sourceVersion;
-    return judgeVersion(version, fixed) !== 'fixed' && pkg.version.startsWith(version);
-  });
-  return judgeOffer({ outdated, installed, fixed }, host, unfixedFacts);
+/** The package that the advisory names is judged by its own version, and its siblings by that of their source. */
+function readForAdvisory(pkg: InstalledPackage, name: string, host: HostPackages): PackageVersions {
+  const versions = readPackageVersions([pkg], host);
+  if (pkg.name === name) return versions;
+  const ofSource = { running: pkg.atBoot?.sourceVersion, installed: [pkg.sourceVersion] };
+  return isNumberedApart(pkg, name)
+    ? { ...ofSource, installable: [], offered: [] }
+    : { ...versions, ...ofSource };
 }
 
-/**
- * A host is only as well protected as the worst of the packages that a name stands for. The running version is unknown
- * unless it is known for each of them.
- */
-function findWorstVersions(
-  name: string,
+/** The repositories' versions of such a package say nothing about the fix. */
+function isNumberedApart(pkg: InstalledPackage, name: string): boolean {
+  return pkg.name !== name && !pkg.version.startsWith(pkg.sourceVersion);
+}
+
+/** A package that is numbered apart from its source gets the fix together with its siblings, if they still lack it too. */
+function withoutFollowers(
   packages: readonly InstalledPackage[],
+  name: string,
+  fixed: FixedVersions,
+): readonly InstalledPackage[] {
+  const siblings = packages.filter((pkg) => !isNumberedApart(pkg, name));
+  const lacksFix = (pkg: InstalledPackage) =>
+    judgeVersion(pkg.name === name ? pkg.version : pkg.sourceVersion, fixed) !== 'fixed';
+  return siblings.some(lacksFix) ? siblings : packages;
+}
+
+/** A host is only as well protected as the worst of the packages. The running version is unknown unless each has one. */
+function findWorstVersions(
+  packages: readonly PackageVersions[],
   fixed: FixedVersions,
 ): { installed: string; running?: string } {
   const pickWorst = (versions: readonly string[]): string => {
     const oldestFirst = versions.toSorted(PACKAGE_MANAGERS[fixed.manager].compare);
     return oldestFirst.find((version) => judgeVersion(version, fixed) !== 'fixed') ?? oldestFirst[0] ?? '';
   };
-  // The named package is judged by its own version, and its siblings by that of their source.
-  const chooseField = (pkg: InstalledPackage) => (pkg.name === name ? 'version' : 'sourceVersion');
-  const installed = pickWorst(packages.map((pkg) => pkg[chooseField(pkg)]));
-  const atBoot = packages.flatMap((pkg) => pkg.atBoot?.[chooseField(pkg)] ?? []);
-  if (atBoot.length < packages.length) return { installed };
-  return { installed, running: pickWorst([...atBoot, installed]) };
+  const installed = pickWorst(packages.flatMap((versions) => versions.installed));
+  const running = packages.flatMap((versions) => versions.running ?? []);
+  return running.length < packages.length
+    ? { installed }
+    : { installed, running: pickWorst([...running, installed]) };
 }
 
 /** On a host with libvirt in a container, the evidence says which of the two was examined. */
@@ -146,7 +128,7 @@ function judgeAbsence(name: string, host: JudgedHost, facts: FindingFacts): FixF
   if (host.isController && virtualisationRole(name)) return { kind: 'not-installed', ...facts };
   if (host.repositories.kind === 'unknown') return explainNotOffered(host, facts);
   // A name that no repository knows may be misspelt, so its absence proves nothing.
-  return { kind: listOfferedVersions(host, name).length > 0 ? 'not-installed' : 'unknown-package', ...facts };
+  return { kind: isInRepositories(host, name) ? 'not-installed' : 'unknown-package', ...facts };
 }
 
 /** A hypervisor runs QEMU and libvirt somewhere, even if none of the known containers was found. */
@@ -156,31 +138,4 @@ function mayRunInContainer(name: string, host: JudgedHost): boolean {
     return host.containers !== undefined && packageRole(host.manager, name) !== 'microcode';
   if (host.containers === 'libvirt') return true;
   return !host.isController && !host.installed.some((pkg) => virtualisationRole(pkg.name) === role);
-}
-
-interface Outdated {
-  readonly outdated: readonly InstalledPackage[];
-  readonly installed: string;
-  readonly fixed: FixedVersions;
-}
-
-/** Says whether the repositories would bring the fix for all of the outdated packages. */
-function judgeOffer(
-  { outdated, installed, fixed }: Outdated,
-  host: JudgedHost,
-  facts: FindingFacts,
-): FixFinding {
-  const choices = outdated.map(({ name, version }) => versionChoicesOf(name, [version], host));
-  const hasFix = (version: string | undefined) =>
-    version !== undefined && judgeVersion(version, fixed) === 'fixed';
-  // A newer series is worth installing, but only a version with the fix can be said to be held back.
-  if (findCommonStage(choices, (version) => isUsefulUpdate(installed, version, fixed)) === 'pending')
-    return explainPending(host, { ...facts, other: choices[0]!.installable });
-  if (findCommonStage(choices, hasFix) === 'held')
-    return { kind: 'held-back', ...facts, other: choices[0]!.newest };
-  const newest = outdated.map(({ name }) => listOfferedVersions(host, name).at(-1));
-  return (
-    explainOtherSeries(installed, fixed, facts) ??
-    explainNotOffered(host, { ...facts, other: newest.find((version) => !hasFix(version)) })
-  );
 }

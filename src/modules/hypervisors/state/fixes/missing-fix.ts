@@ -1,6 +1,5 @@
 /** Builds the findings that say why a host lacks a fix. They are the same for the kernel and for other packages. */
 import type { HostPackages } from '../../probe/packages/host-packages.ts';
-import { PACKAGE_MANAGERS } from '../../probe/packages/package-managers.ts';
 import type { FixFinding } from '../../tables/fix-verdict.ts';
 import { type FixedVersions, judgeVersion, nameSeries } from './fixed-versions.ts';
 
@@ -8,15 +7,6 @@ import { type FixedVersions, judgeVersion, nameSeries } from './fixed-versions.t
 export const FRESH_LISTS_SECONDS = 3 * 24 * 3600;
 
 export type FindingFacts = Omit<FixFinding, 'kind'>;
-
-/** The oldest version comes first. */
-export function listOfferedVersions(
-  { repositories, manager }: HostPackages,
-  name: string,
-): readonly string[] {
-  if (repositories.kind === 'unknown' || !Object.hasOwn(repositories.offered, name)) return [];
-  return repositories.offered[name]?.toSorted(PACKAGE_MANAGERS[manager].compare) ?? [];
-}
 
 export function explainOtherSeries(
   version: string,

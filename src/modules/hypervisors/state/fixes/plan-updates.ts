@@ -13,10 +13,11 @@ import type { CheckedHost } from '../../tables/fix-evidence.ts';
 import { type FixVerdict, isProtected, type Remedy } from '../../tables/fix-verdict.ts';
 import { type UpdateStage } from '../../tables/security-updates.ts';
 import type { PackageRole, UpdateStatus } from '../../tables/updates.ts';
-import { type Component, isStale, listComponents, listUpdates } from './compare-with-offer.ts';
+import { isKernelPinned, updatedKernel } from './boot-kernel.ts';
+import { isStale } from './compare-with-offer.ts';
+import { type Component, listComponents, listUpdates } from './components.ts';
 import { describeStaleContent, formatPackageRoles } from './describe-updates.ts';
 import { listPackageNames } from './judge-fix.ts';
-import { isKernelPinned, updatedKernel } from './judge-kernel.ts';
 import { judgeWithEvidence } from './kept-evidence.ts';
 import { refreshFailed } from './missing-fix.ts';
 import { chooseRemedy, isKernelAllowed, selectUpdates, type UpdateRules } from './update-rules.ts';
@@ -145,7 +146,7 @@ function findDriverSigns(
 }
 
 function updatesOf(components: readonly Component[], selected: readonly PendingUpdate[]): PendingUpdate[] {
-  return selected.filter(({ name }) => components.some(({ packages }) => packages.includes(name)));
+  return selected.filter(({ name }) => components.some(({ packageNames }) => packageNames.includes(name)));
 }
 
 /** The boot loader shows whether a new kernel is waiting, and libvirt restarts by itself. */

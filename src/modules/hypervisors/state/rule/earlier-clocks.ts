@@ -2,7 +2,7 @@
 
 import { withoutRebuild } from '../../probe/packages/versions.ts';
 import type { AppliedUpdate, OpenUpdate } from '../../tables/security-updates.ts';
-import { type Component, listUpdates } from '../fixes/compare-with-offer.ts';
+import { type Component, listUpdates } from '../fixes/components.ts';
 
 /** Leaves out the clock of a rebuild whose source was running already, or has a record of its own. */
 export function withoutSettledRebuilds(

@@ -9,10 +9,10 @@ import { KERNEL } from '../../options/required-fixes.ts';
 import type { SiteRules } from '../../options/site-rules.ts';
 import { type OpenUpdate, REPO_SNAPSHOT } from '../../tables/security-updates.ts';
 import { countMachines, type DueMachine, describeDeadline } from '../deadline-outlook.ts';
+import { DOUBTS, describeOpenUpdate, RENEW } from '../describe-patch-verdict.ts';
 import { describeContentDate } from '../fixes/describe-updates.ts';
 import { describeObstacles } from '../obstructed.ts';
 import {
-  type Doubt,
   installsUpdates,
   type MachineUnderRule,
   oldestOfEachKind,
@@ -37,25 +37,6 @@ const TITLES: Readonly<Record<RuleState, string>> = {
   due: 'Due',
   'out-of-service': 'Disabled and empty',
   'up-to-date': 'Patched',
-};
-
-const RENEW = 'Update the mirror, or select a newer snapshot.';
-
-const DOUBTS: Readonly<Record<Doubt, string>> = {
-  'not-checked': 'There has been no check since the rule was set. A dry run is enough.',
-  'no-answer': 'The last check failed.',
-  'too-old': 'The last check was more than 8 days ago.',
-  incomplete:
-    'The package lists or the snapshot could not be read completely, or the running kernel is not from the distribution.',
-  'old-lists': 'The package lists are older than the period of the rule, so refresh them.',
-  'old-content': `The repositories have published nothing for more than 45 days. ${RENEW}`,
-};
-
-const STAGES: Readonly<Record<OpenUpdate['stage'], string>> = {
-  installed: 'is installed, but not running yet',
-  pending: 'can be installed',
-  held: 'is on offer, but the package manager would not install it',
-  missing: 'is no longer in the package lists',
 };
 
 /** What an operator has to do if no job is going to apply an update. */
@@ -127,7 +108,7 @@ function describeMachine(machine: MachineUnderRule, dueDates: readonly DueMachin
   const { openUpdates, doubt, obstacles, isController } = machine;
   if (openUpdates.length === 0) return doubt === undefined ? '' : DOUBTS[doubt];
   const sentences = oldestOfEachKind(openUpdates).flatMap((update) => [
-    describeUpdate(update),
+    describeOpenUpdate(update),
     ...describeDeadlineOf(update, machine, dueDates),
   ]);
   // These obstacles only repeat what has been said about the update.
@@ -151,12 +132,6 @@ function describeDeadlineOf(
   const isExplained =
     update.comesWithReboot && (obstacles.length > 0 || isController || due.delay !== undefined);
   return due.estimate.kind === 'needs-somebody' && !isExplained ? [deadline, adviseOn(update)] : [deadline];
-}
-
-function describeUpdate({ package: name, version, stage }: OpenUpdate): string {
-  if (name === REPO_SNAPSHOT) return `It is not on snapshot ${version} yet.`;
-  const component = name === KERNEL ? 'the kernel package' : name;
-  return `The update of ${version === undefined ? component : `${component} to ${version}`} ${STAGES[stage]}.`;
 }
 
 function adviseOn({ package: name, stage, isPassedOver }: OpenUpdate): string {

@@ -4,22 +4,17 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import { KERNEL } from '../../options/required-fixes.ts';
 import type { SiteRules } from '../../options/site-rules.ts';
 import { isDriver } from '../../probe/packages/package-managers.ts';
-import type { HostEvidence } from '../../tables/fix-evidence.ts';
 import { type OpenUpdate, REPO_SNAPSHOT } from '../../tables/security-updates.ts';
 import type { DueMachine } from '../deadline-outlook.ts';
-import { isStale } from '../fixes/compare-with-offer.ts';
-import { MAX_EVIDENCE_AGE_MS } from '../fixes/fix-evidence.ts';
 import { isKernelAllowed, mayUpgradeRelease } from '../fixes/update-rules.ts';
 import type { Machine } from '../machines.ts';
 import { NEEDS_SOMEBODY } from '../patch-estimate.ts';
+import { type Doubt, isPatched, judgePatched } from '../patch-verdict.ts';
 import type { SiteSettings } from '../site.ts';
 
 /** The worst state comes first. */
 export const RULE_STATES = ['overdue', 'unknown', 'due', 'out-of-service', 'up-to-date'] as const;
 export type RuleState = (typeof RULE_STATES)[number];
-
-/** Why a machine without an open update cannot be called up to date. */
-export type Doubt = 'not-checked' | 'no-answer' | 'too-old' | 'incomplete' | 'old-lists' | 'old-content';
 
 export interface MachineUnderRule extends Machine {
   readonly state: RuleState;
@@ -81,28 +76,17 @@ function judgeMachine(
   { periodMs, rules }: { readonly periodMs: number; readonly rules: SiteRules },
   now: EpochMs,
 ): MachineUnderRule {
-  const openUpdates = (machine.evidence.answer?.updates?.open ?? []).map((update) => ({
+  const verdict = judgePatched(machine.evidence, periodMs, now);
+  const openUpdates = verdict.openUpdates.map((update) => ({
     ...update,
     comesWithReboot: isBroughtByReboot(update, machine, rules),
   }));
-  const doubt = findDoubt(machine.evidence, periodMs, now);
-  const judged = { ...machine, openUpdates, doubt };
+  const judged = { ...machine, openUpdates, doubt: verdict.doubt };
   const [oldest] = openUpdates;
-  if (oldest === undefined && doubt === undefined) return { ...judged, state: 'up-to-date' };
+  if (isPatched(verdict)) return { ...judged, state: 'up-to-date' };
   if (machine.isOutOfService) return { ...judged, state: 'out-of-service' };
   if (oldest === undefined) return { ...judged, state: 'unknown' };
   return { ...judged, state: dueDate(oldest, periodMs) < now ? 'overdue' : 'due' };
-}
-
-function findDoubt({ answer, failure }: HostEvidence, periodMs: number, now: EpochMs): Doubt | undefined {
-  if (failure !== undefined) return 'no-answer';
-  if (answer?.updates === undefined) return 'not-checked';
-  const { listsAt, contentAt = answer.at } = answer.updates;
-  if (now - answer.at > MAX_EVIDENCE_AGE_MS) return 'too-old';
-  if (listsAt === undefined) return 'incomplete';
-  const ageOf = (at: EpochMs): number => answer.at - at;
-  if (ageOf(listsAt) > periodMs) return 'old-lists';
-  return isStale(ageOf(contentAt), periodMs) ? 'old-content' : undefined;
 }
 
 function isBroughtByReboot(

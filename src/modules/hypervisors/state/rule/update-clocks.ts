@@ -13,15 +13,7 @@ import {
   REPO_SNAPSHOT,
   type UpdateClocks,
 } from '../../tables/security-updates.ts';
-import {
-  type Component,
-  findStage,
-  hasVersion,
-  kernelComponent,
-  listComponents,
-  listUpdates,
-} from '../fixes/compare-with-offer.ts';
-import { isKernelPinned, nextKernelVersion } from '../fixes/judge-kernel.ts';
+import { type Component, findUpdateProgress, listComponents, listUpdates } from '../fixes/components.ts';
 import { upgradeEarlierClocks } from './earlier-clocks.ts';
 
 /** Without `nextKernel`, what the boot loader passes over stays as it was last seen. */
@@ -51,10 +43,7 @@ export function advanceClocks(
       advanceComponent(earlierClocks, component, { lists, offeredSince }),
     ),
   ];
-  const open = progress
-    .flatMap((part) => part.open)
-    .map((update) => markIfPassedOver(update, host))
-    .toSorted((a, b) => a.firstSeen - b.firstSeen);
+  const open = progress.flatMap((part) => part.open).toSorted((a, b) => a.firstSeen - b.firstSeen);
   return { clocks: { open, ...lists }, stopped: progress.flatMap(({ stopped }) => stopped) };
 }
 
@@ -91,14 +80,23 @@ function advanceComponent(
   const started = (isComparable ? listUpdates(component) : [])
     .filter(({ version }) => known.every((update) => compare(update.version ?? '', version) !== 0))
     .map((update): OpenUpdate => ({ package: name, ...update, replaces: running, firstSeen: offeredSince }));
+  const isBootLoaderKnown = component.packages.some(({ bootLoader }) => bootLoader !== undefined);
   const open: OpenUpdate[] = [];
   const stopped: StoppedClock[] = [];
   for (const update of [...known, ...started]) {
     const { version, firstSeen } = update;
-    const stage = version === undefined ? update.stage : findStage(version, component);
-    if (version !== undefined && running !== undefined && hasVersion(running, version, component))
-      stopped.push({ package: name, version, firstSeen, running });
-    else if (stage !== 'missing' || !isWithdrawn(update, lists)) open.push({ ...update, stage });
+    if (version === undefined) {
+      open.push(update);
+      continue;
+    }
+    const { stage, isPassedOver } = findUpdateProgress(component, version);
+    if (stage === 'running') stopped.push({ package: name, version, firstSeen, running: running ?? version });
+    else if (stage !== 'missing' || !isWithdrawn(update, lists))
+      open.push({
+        ...update,
+        stage,
+        isPassedOver: isBootLoaderKnown ? isPassedOver || undefined : update.isPassedOver,
+      });
   }
   return { open, stopped };
 }
@@ -132,14 +130,6 @@ function advanceSnapshots(
     return { open: known, stopped: [] };
   const started = { package: REPO_SNAPSHOT, version: selected, firstSeen: now, stage: 'pending' } as const;
   return { open: [...known, started], stopped: [] };
-}
-
-function markIfPassedOver(update: OpenUpdate, host: ClockedHost): OpenUpdate {
-  const { nextKernel } = host;
-  if (update.package !== KERNEL || nextKernel === undefined) return update;
-  const withNext = { ...host, nextKernel };
-  const bootsIt = hasVersion(nextKernelVersion(withNext), update.version ?? '', kernelComponent(host));
-  return { ...update, isPassedOver: (isKernelPinned(withNext) && !bootsIt) || undefined };
 }
 
 /** Returns those of the applied updates that the host is no longer running. */

@@ -12,8 +12,8 @@ import {
   SITE_UPDATE_SIGN,
 } from '../../tables/reboot-need.ts';
 import { KERNEL_UPDATES, UPDATED_HOSTS, type UpdateStatus } from '../../tables/updates.ts';
+import { updatedKernel } from '../fixes/boot-kernel.ts';
 import { describeUpdates, hasOldLists } from '../fixes/describe-updates.ts';
-import { updatedKernel } from '../fixes/judge-kernel.ts';
 import type { UpdatePlan } from '../fixes/plan-updates.ts';
 import { describeNextBootProblem, findNextBootProblem } from '../next-boot.ts';
 import { type CheckedPackages, checkPackages } from './check-packages.ts';

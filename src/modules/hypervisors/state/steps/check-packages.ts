@@ -1,4 +1,4 @@
-/** Asks a host about its packages, and records the evidence for required fixes. For use inside a step. */
+/** Asks a host about its packages, and records what they show. For use inside a step. */
 
 import { durationMs } from '../../../../common/time/duration.ts';
 import type { Clients } from '../../../../core/context.ts';
@@ -31,7 +31,7 @@ export type CheckedPackages =
   | { readonly kind: 'known'; readonly host: JudgedHost; readonly plan: UpdatePlan }
   | Extract<PackageAnswer, { kind: 'unknown' }>;
 
-/** Runs one command on the host, and another if the standing rule has to know its snapshot. */
+/** Runs one command on the host, and another if the site has selected a snapshot. */
 export async function checkPackages(
   ctx: Clients,
   scope: CheckScope,
@@ -44,14 +44,8 @@ export async function checkPackages(
   const evidence = await beginCheck(ctx, scope, name);
   const controller = await isController(ctx, scope, name);
   // The snapshot is asked for first, so that the packages are at least as new as it is.
-  const snapshot =
-    ctx.patchWithin === undefined
-      ? undefined
-      : await askSnapshotStatus(
-          ctx.host(name),
-          ctx.optionsOf?.(controller ? ROLL_SERVICES_JOB : CAMPAIGN_JOB),
-          scope.signal,
-        );
+  const jobOptions = ctx.optionsOf?.(controller ? ROLL_SERVICES_JOB : CAMPAIGN_JOB);
+  const snapshot = await askSnapshotStatus(ctx.host(name), jobOptions, scope.signal);
   const answer = await askPackages(ctx, name, query, scope.signal);
   if (answer.kind === 'unknown') {
     evidence.recordFailure({ kind: 'no-packages', detail: answer.why });

@@ -14,8 +14,8 @@ export function readViewInStep(ctx: Context<unknown>, scope: StepScope): Promise
  * A step cannot see leases, but a run that works on a hypervisor has put its id into the disable reason. A fleet check that
  * overlapped the start of a wait has not seen that reason, so the record of the wait counts as well.
  */
-export function stepSource({ table, hasEnded, activityOf }: StepScope): FactSource {
-  const isOpen = async (run: string): Promise<boolean> => !(await hasEnded(run));
+export function stepSource({ table, hasEnded, isKnownRun, activityOf }: StepScope): FactSource {
+  const isOpen = async (run: string): Promise<boolean> => !(await hasEnded(run)) && isKnownRun(run);
   const ifOpen = async (run: string | undefined) =>
     run !== undefined && (await isOpen(run)) ? run : undefined;
   return {

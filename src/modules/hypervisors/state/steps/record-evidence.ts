@@ -22,6 +22,7 @@ import {
 } from '../../tables/security-updates.ts';
 import { checkedHost } from '../fixes/kept-evidence.ts';
 import type { UpdatePlan } from '../fixes/plan-updates.ts';
+import { unlessBeforeRule } from '../patch-verdict.ts';
 import { withoutSettledRebuilds } from '../rule/earlier-clocks.ts';
 import { dueDate } from '../rule/rule-status.ts';
 import { advanceClocks, findRolledBack, reopenUpdate } from '../rule/update-clocks.ts';
@@ -37,8 +38,8 @@ interface EvidenceRecorder {
 /** Call it inside a step, before the machine is asked. */
 export async function beginCheck(ctx: Clients, scope: CheckScope, name: string): Promise<EvidenceRecorder> {
   const { fixes = {} } = ctx;
-  const rows = needsEvidence(ctx) ? scope.table(FIX_EVIDENCE) : undefined;
-  const { answer: earlier, at: earlierAt = 0, failure: earlierFailure } = (await rows?.get(name)) ?? {};
+  const rows = scope.table(FIX_EVIDENCE);
+  const { answer: earlier, at: earlierAt = 0, failure: earlierFailure } = (await rows.get(name)) ?? {};
   const recentlyApplied =
     ctx.patchWithin === undefined ? undefined : await scope.table(RECENT_UPDATES).get(name);
   const now = scope.now().getTime();
@@ -51,17 +52,17 @@ export async function beginCheck(ctx: Clients, scope: CheckScope, name: string):
         name,
         host,
         isNextKernelCurrent,
-        open: earlier?.updates?.open,
+        open: unlessBeforeRule(earlier?.updates, { hasRule: ctx.patchWithin !== undefined })?.open,
         recentlyApplied,
       });
-      rows?.setUnlessOlder(name, {
+      rows.setUnlessOlder(name, {
         at,
         answer: { ...checkedHost(host, { fixes, verdicts, earlier, now }), updates },
       });
     },
     recordFailure(failure) {
       const afterReboot = failure.afterReboot ?? earlierFailure?.afterReboot;
-      rows?.setUnlessOlder(name, { at, answer: earlier, failure: { ...failure, afterReboot } });
+      rows.setUnlessOlder(name, { at, answer: earlier, failure: { ...failure, afterReboot } });
     },
   };
 }
@@ -83,14 +84,15 @@ function recordUpdates(
   { patchWithin }: Clients,
   { table, now }: CheckScope,
   { name, host, isNextKernelCurrent, open = [], recentlyApplied = [] }: CheckedUpdates,
-): UpdateClocks | undefined {
-  if (patchWithin === undefined) return undefined;
+): UpdateClocks {
   const rolledBack = findRolledBack(recentlyApplied, host);
   const { clocks, stopped: nowInEffect } = advanceClocks(
     [...rolledBack.map(reopenUpdate), ...withoutSettledRebuilds(open, recentlyApplied)],
     isNextKernelCurrent ? host : { ...host, nextKernel: undefined },
     now().getTime(),
   );
+  if (patchWithin === undefined) return { ...clocks, isWithoutRule: true };
+
   const applied = nowInEffect.map((update) => ({
     ...update,
     machine: name,
@@ -111,14 +113,14 @@ function recordUpdates(
   return clocks;
 }
 
-export function needsEvidence({ fixes = {}, patchWithin }: Clients): boolean {
+export function hasPatchDeadlines({ fixes = {}, patchWithin }: Clients): boolean {
   return Object.keys(fixes).length > 0 || patchWithin !== undefined;
 }
 
 /** Nova may leave a hypervisor out of its list for a while, which must not restart the periods of its open updates. */
 const KEEP_UNLISTED_MS = 30 * DAY_MS;
 
-/** Forgets the fixes that are no longer configured, and the machines that have long been gone. */
+/** Forgets the fixes and the rule that are no longer configured, and the machines that have long been gone. */
 export async function pruneEvidence(
   ctx: Clients,
   { table, now }: CheckScope,
@@ -132,8 +134,11 @@ export async function pruneEvidence(
   const toCheckTime = ({ at = 0 }: { readonly at?: EpochMs }) => at;
   for (const [name, checkedAt] of await table(FIX_EVIDENCE).all(toCheckTime)) {
     const isGone = !listed.has(name) && now().getTime() - checkedAt > KEEP_UNLISTED_MS;
-    if (!isGone && needsEvidence(ctx)) continue;
+    if (!isGone) continue;
     table(FIX_EVIDENCE).delete(name);
     table(RECENT_UPDATES).delete(name);
   }
+  if (ctx.patchWithin === undefined)
+    for (const name of (await table(RECENT_UPDATES).all(() => null)).keys())
+      table(RECENT_UPDATES).delete(name);
 }

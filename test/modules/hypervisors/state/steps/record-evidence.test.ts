@@ -88,7 +88,6 @@ it.for([
   ['is listed, and has not been checked for months', SITE, ['hv1'], 90, true],
   ['has not been listed for a few weeks', SITE, [], 33, true],
   ['has not been listed for over a month', SITE, [], 35, false],
-  ['belongs to a site that no longer has a rule', {} as Clients, ['hv1'], 5, false],
 ] as const)(
   'decides whether to keep the evidence of a machine that %s',
   async ([, site, listed, n, isKept]) => {
@@ -102,6 +101,17 @@ it.for([
     expect(['hv1' in stored(FIX_EVIDENCE), 'hv1' in stored(RECENT_UPDATES)]).toEqual([isKept, isKept]);
   },
 );
+
+it('keeps the evidence of a site that no longer has a rule, and forgets its applied updates', async () => {
+  const { scope, stored } = memoryScope(day(5), [
+    waitingForUpdate('hv1'),
+    [RECENT_UPDATES, 'hv1', [APPLIED]],
+  ]);
+
+  await pruneEvidence({} as Clients, scope, ['hv1']);
+
+  expect([Object.keys(stored(FIX_EVIDENCE)), stored(RECENT_UPDATES)]).toEqual([['hv1'], {}]);
+});
 
 it('forgets the reports on a fix that is no longer required', async () => {
   const { scope, stored } = memoryScope(day(5), [

@@ -253,7 +253,12 @@ describe('the import rules', () => {
     ['runs the step of a shutdown', /\bstopGuest\b[^;]*\} from/, ['drain.ts']],
     ['applies the guards of an interruption', /= guardInterruption\(/, ['cold-migrate.ts', 'stop-guest.ts']],
     ['builds the command that reboots a host', /\brebootRequest\(/, ['reboot.ts']],
-    ['sends that command', /\brequestReboot\(/, ['reboot-controller.ts', 'reboot.ts']],
+    ['sends that command', /\brequestReboot\(/, ['reboot.ts']],
+    [
+      'updates, reboots and verifies',
+      /\brebootMachine\(/,
+      ['earlier-controller-reboots.ts', 'reboot.ts', 'update-reboot-and-verify.ts'],
+    ],
   ])('only the guarded procedure %s', (_, act, allowed) => {
     const acting = FILES.filter(
       (file) => partOf(file) !== 'simulation' && act.test(readFileSync(join(ROOT, file), 'utf8')),

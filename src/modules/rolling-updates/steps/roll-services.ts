@@ -7,7 +7,7 @@ import type { Context, StepScope } from '../../../core/context.ts';
 import { whyOutside, whyTooLate } from '../../../core/steps/maintenance-window.ts';
 import { runRemotely } from '../../../core/steps/remote-command.ts';
 import { controllerSettings } from '../../hypervisors/reboot/steps/check-controllers.ts';
-import { finishEarlierReboot, rebootController } from '../../hypervisors/reboot/steps/reboot-controller.ts';
+import { rebootController } from '../../hypervisors/reboot/steps/reboot-controller.ts';
 import { listInvocations, type UnitInvocations } from '../offers.ts';
 import { restartRequest } from '../restart-units.ts';
 import type { RollSettings } from '../roll-options.ts';
@@ -138,16 +138,12 @@ async function takeTurn(ctx: Ctx, action: MachineAction, turnNumber: number): Pr
   const key = `${act} ${name} in turn ${turnNumber}`;
   const whyNot = async (scope: StepScope) =>
     whyNoLongerAllowed(ctx, action, scope, await inspectClusters(ctx, scope));
-  if (act === 'reboot') {
-    const reboot = ctx.predates(`look at ${name} in turn ${turnNumber}`, key)
-      ? finishEarlierReboot
-      : rebootController;
-    return reboot(rebootContext(ctx, turnNumber), {
+  if (act === 'reboot')
+    return rebootController(rebootContext(ctx, turnNumber), {
       ...action,
       whyNot,
       awaitBack: () => awaitBack(ctx, action, turnNumber),
     });
-  }
   if (act === 'offer') await offerTo(ctx, name, { key, whyNot });
   if (act === 'update') {
     const { updateWithinMinutes: withinMinutes, pollSeconds } = ctx.options;
@@ -166,9 +162,11 @@ async function takeTurn(ctx: Ctx, action: MachineAction, turnNumber: number): Pr
 /** Appends the number of the turn to every step key, because one run may reboot a machine twice. */
 function rebootContext(ctx: Ctx, turnNumber: number) {
   const { reboot, backWithinMinutes, updateWithinMinutes, pollSeconds } = ctx.options;
-  const step: Ctx['step'] = (key, options, work) => ctx.step(`${key} in turn ${turnNumber}`, options, work);
+  const inTurn = (key: string): string => `${key} in turn ${turnNumber}`;
+  const step: Ctx['step'] = (key, options, work) => ctx.step(inTurn(key), options, work);
+  const predates: Ctx['predates'] = (key, next) => ctx.predates(inTurn(key), inTurn(next));
   const timing = { backWithinMinutes, updateWithinMinutes, pollMs: pollSeconds * 1000 };
-  return { ...ctx, step, options: { ...controllerSettings(ctx.options), ...timing, reboot } };
+  return { ...ctx, step, predates, options: { ...controllerSettings(ctx.options), ...timing, reboot } };
 }
 
 async function restart(

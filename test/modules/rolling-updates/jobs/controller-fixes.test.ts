@@ -13,6 +13,7 @@ import { readHypervisorNeeds } from '../../../../src/modules/hypervisors/pages/n
 import { isMet } from '../../../../src/modules/hypervisors/state/fixes/fix-evidence.ts';
 import { patchedBy } from '../../../../src/modules/hypervisors/state/patch-estimate.ts';
 import { CONTROLLERS } from '../../../../src/modules/hypervisors/tables/controllers.ts';
+import { KERNEL_UPDATES } from '../../../../src/modules/hypervisors/tables/updates.ts';
 import { hypervisor } from '../../../support/builders.ts';
 import {
   CVE,
@@ -34,9 +35,10 @@ async function openSite(
   fix?: RequiredFix,
   scheduleOf?: Clients['scheduleOf'],
   patchWithin?: Clients['patchWithin'],
+  job = rollServices,
 ) {
   const rehearsal: Rehearsal = await openRehearsal(
-    { ...REBOOT_JOBS, 'roll-services': rollServices, 'watch-deadline': watchDeadline },
+    { ...REBOOT_JOBS, 'roll-services': job, 'watch-deadline': watchDeadline },
     { hypervisors: 2 },
     {
       fixes: fix && { [CVE]: fix },
@@ -114,8 +116,33 @@ it('applies a mitigation once if no fixed kernel is on offer', async () => {
   const site = await openSite({ ...KERNEL_FIX, mitigation: NO_NESTING });
   site.controller.packages = {};
 
-  expect(sectionCodes((await site.roll()).report, 'done')).toEqual(['hv02 reboot']);
+  const { report, steps } = await site.roll();
+
+  expect(sectionCodes(report, 'done')).toEqual(['hv02 reboot']);
+  expect(steps.map(({ key }) => key)).toContain('kernel of hv02 after its update in turn 1');
+  expect(await site.control.rows(KERNEL_UPDATES)).toEqual(new Map());
   expect((await site.roll()).report?.headline).toBe('Nothing was done.');
+});
+
+it('completes the reboot of a controller that 0.5.0 has mitigated without reading its next kernel again', async () => {
+  const kernelStep = 'kernel of hv02 after its update in turn 1';
+  let isReplayedByThisRelease = false;
+  const site = await openSite({ ...KERNEL_FIX, mitigation: NO_NESTING }, undefined, undefined, {
+    ...rollServices,
+    run(ctx) {
+      isReplayedByThisRelease = ctx.hasBegun('reboot hv02 in turn 1');
+      const stepOf050: typeof ctx.step = async (key, options, act) =>
+        key === kernelStep ? ({ next: OLD_KERNEL } as never) : ctx.step(key, options, act);
+      return rollServices.run(isReplayedByThisRelease ? ctx : { ...ctx, step: stepOf050 });
+    },
+  });
+  site.controller.packages = {};
+
+  const { state, steps } = await site.roll();
+
+  expect([state, isReplayedByThisRelease]).toEqual(['succeeded', true]);
+  expect(steps.map(({ key }) => key)).toContain('verify the fixes of hv02 in turn 1');
+  expect(steps.map(({ key }) => key)).not.toContain(kernelStep);
 });
 
 it('does not call a kernel fix met while the controller is running the old kernel', async () => {

@@ -50,7 +50,7 @@ export const HARM_GUARDS = [
       ],
     ],
   ),
-  ...mutantsOf('src/modules/hypervisors/reboot/steps/reboot.ts', HARM, [
+  ...mutantsOf('src/modules/hypervisors/reboot/steps/guard-hypervisor-reboot.ts', HARM, [
     ['a host is rebooted after another has crashed', '(await whyHarmForbids(ctx, scope))', 'undefined'],
   ]),
   ...mutantsOf(

@@ -47,8 +47,12 @@ export const REBOOTS = [
   ...mutantsOf(
     'src/modules/hypervisors/reboot/steps/update-reboot-and-verify.ts',
     [SECOND_LOOKS],
+    [['a host that is no longer ready is rebooted', "asReason('not-ready', notReady) ??", '']],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/reboot/steps/hypervisor-machine.ts',
+    [SECOND_LOOKS],
     [
-      ['a host that is no longer ready is rebooted', 'if (notReady !== undefined)', 'if (false)'],
       [
         'silences and holdOff commands are not renewed before the reboot',
         'tooLate ?? renewPauses(ctx, name, { paused, scope })',

@@ -12,15 +12,24 @@ export const ROLES = [
     [
       ['the roles of a controller are not prepared', 'await roles.prepare()', 'undefined'],
       ['the next controller does not wait for the roles', 'roles.awaitRecovery()', 'undefined'],
-      ['a controller is not asked again before its reboot', '(await whyUnready(scope)) ??', ''],
+      [
+        'a controller is not verified',
+        'await verifyController(ctx, controller, { ...before, next })', '[]',
+      ],
+      ['the next run forgets a controller that has failed', 'await markUnverified(ctx, name, before);', ''],
+    ],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/reboot/steps/guard-controller-reboot.ts',
+    [CONTROLLERS],
+    [
+      ['a controller boots a kernel that has just crashed another', '(await whyNotFirst(scope)) ??', ''],
       ['the quorum is not checked again before the reboot', ' ?? (await reboot.whyNot(scope))', ''],
       [
         'an enabled hypervisor is rebooted without a drain',
         'disabled === undefined || isOwnReason(disabled)',
         'false',
       ],
-      ['a controller is not verified', 'await verifyController(ctx, host, before);', ''],
-      ['the next run forgets a controller that has failed', 'await markUnverified(ctx, name, before);', ''],
     ],
   ),
   ...mutantsOf(

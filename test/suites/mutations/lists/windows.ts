@@ -19,7 +19,7 @@ export const WINDOWS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/steps/update-reboot-and-verify.ts',
+    'src/modules/hypervisors/reboot/steps/hypervisor-machine.ts',
     [SECOND_LOOKS],
     [
       [

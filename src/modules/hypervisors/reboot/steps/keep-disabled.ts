@@ -9,7 +9,7 @@ import { askBoot } from '../../probe/steps/ask-host.ts';
 import type { Downtime } from './downtime.ts';
 import { resumeOtherSystems } from './pause-other-systems.ts';
 import { abortAndEnable, failedResult, type HypervisorResult, withRemarks } from './return-to-service.ts';
-import type { FailedReboot } from './update-and-shut-down.ts';
+import type { FailedReboot } from './setback.ts';
 
 /** Stopped servers are started again, unless the host has gone down: then it cannot be trusted to run them. */
 export async function keepDisabled(downtime: Downtime, failure: FailedReboot): Promise<HypervisorResult> {

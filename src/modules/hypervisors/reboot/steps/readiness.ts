@@ -49,6 +49,14 @@ export async function examineMachines(
   return assessRoles(ctx, scope, Object.fromEntries(needs), settings);
 }
 
+export async function examineMachine(
+  ctx: Context<ReadinessSettings>,
+  scope: CheckScope,
+  name: string,
+): Promise<RebootNeed> {
+  return (await examineMachines(ctx, scope, { names: [name], settings: ctx.options }))[name]!;
+}
+
 interface Candidate {
   readonly name: string;
   readonly need: RebootNeed;

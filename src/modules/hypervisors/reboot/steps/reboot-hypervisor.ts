@@ -7,7 +7,9 @@ import { Verdict } from '../../names/verdict.ts';
 import { assertConfigured } from './assert-configured.ts';
 import { checkHypervisor, type RebootBaseline } from './check-hypervisor.ts';
 import { beginDowntime, type Downtime } from './downtime.ts';
+import { emptyHypervisor } from './empty-hypervisor.ts';
 import { returnAfterReboot, returnWithoutReboot } from './end-downtime.ts';
+import { hypervisorAsMachine } from './hypervisor-machine.ts';
 import { keepDisabled } from './keep-disabled.ts';
 import { notifyOfShutdowns } from './notify-of-plan.ts';
 import { prepareForReboot } from './prepare-for-reboot.ts';
@@ -69,7 +71,11 @@ async function drainAndReboot(downtime: Downtime): Promise<HypervisorResult> {
     if (obstacle !== undefined) return await returnWithoutReboot(downtime, obstacle);
 
     // From here on, a failure leaves the hypervisor disabled until an operator decides.
-    const reboot = await updateRebootAndVerify(downtime);
+    const emptied = await emptyHypervisor(downtime);
+    const reboot =
+      emptied.kind === 'empty'
+        ? await updateRebootAndVerify(downtime.ctx, hypervisorAsMachine(downtime, emptied))
+        : emptied;
     if (reboot.kind === 'not-rebooted')
       return await returnWithoutReboot(downtime, reboot.obstacle, reboot.error);
     if (reboot.kind === 'failed') return await keepDisabled(downtime, reboot);

@@ -5,15 +5,22 @@ import { pollUntil } from '../../../../core/steps/pause.ts';
 import { isCancelled } from '../../../../core/steps/try-step.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
 import { askBoot } from '../../probe/steps/ask-host.ts';
-import type { RebootBaseline } from './check-hypervisor.ts';
-import type { CurrentBoot } from './reboot.ts';
+
 import { resetHost, waitTimeoutOf } from './reset-host.ts';
+
+interface RequestedBoot {
+  /** The boot that the reboot is to end. */
+  readonly bootId: string;
+  readonly backWithinMinutes: number;
+  /** The reboot installs firmware. */
+  readonly firmware?: true;
+}
 
 /** Returns whether the host had to be reset. `whyNot` can still prevent that. A cancelled run resets nothing. */
 export async function recoverIfHung(
   ctx: Context<RebootSettings>,
   name: string,
-  boot: CurrentBoot & Pick<RebootBaseline, 'firmware'>,
+  boot: RequestedBoot,
   whyNot: (scope: StepScope) => Promise<string | undefined>,
 ): Promise<boolean> {
   if (!ctx.options.resetIfHung || !(await isHung(ctx, name, boot))) return false;
@@ -36,7 +43,7 @@ export async function recoverIfHung(
 function isHung(
   ctx: Context<RebootSettings>,
   name: string,
-  { bootId, backWithinMinutes }: CurrentBoot,
+  { bootId, backWithinMinutes }: RequestedBoot,
 ): Promise<boolean> {
   const { pollMs: everyMs, stopWithinSeconds } = ctx.options;
   const options = {

@@ -1,26 +1,46 @@
-/** Updates a hypervisor, shuts its last servers down, reboots it and verifies it. */
+/** The sequence that hypervisors and controllers share: update the machine, reboot it, and verify it. */
 
-import type { StepScope } from '../../../../core/engine/job.ts';
+import { codeOf } from '../../../../common/errors.ts';
+import type { Context, StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
+import { withoutWaiting } from '../../drain/steps/without-waiting.ts';
+import { codeOfEarlierObstacle } from '../../names/earlier-releases.ts';
 import type { PackageChange } from '../../names/package-changes.ts';
 import { asReason, loadReason } from '../../names/reason.ts';
-import { bootTimeoutOf } from '../../options/boot-timeout.ts';
 import type { HostCheck } from '../../probe/check.ts';
-import { verifyFixes } from '../../update/steps/meet-fixes.ts';
-import { verifyHost } from '../boot-checks/steps/verify-host.ts';
-import { type Downtime, hasStoppedServers, whyTooLateToReboot } from './downtime.ts';
-import { renewPauses } from './pause-other-systems.ts';
-import { whyNotReadyNow } from './readiness.ts';
-import { type CurrentBoot, rebootEmptyHost, wasUnreadable } from './reboot.ts';
-import { recoverIfHung } from './recover-host.ts';
-import { recordEmptyReboot } from './reset-host.ts';
+import type { RolePrecautions } from '../../roles/steps/role-precautions.ts';
+import { type HostToUpdate, verifyFixes } from '../../update/steps/meet-fixes.ts';
+import type { HostUpdateSettings } from '../../update/steps/run-site-update.ts';
+import { type ReadyToBoot, updateHost } from '../../update/steps/update-host.ts';
+import { type ReadinessSettings, whyNotReadyNow } from './readiness.ts';
+import { type RebootGuard, rebootMachine } from './reboot.ts';
 import {
-  type EmptyAndUpdated,
   type FailedReboot,
-  type NotRebootedYet,
+  failedReboot,
+  judgeUpdate,
+  notRebooted,
+  type Setback,
   toSetback,
-  updateAndShutDown,
-} from './update-and-shut-down.ts';
+  type Updated,
+} from './setback.ts';
+
+type Ctx = Context<HostUpdateSettings & ReadinessSettings & { readonly reboot: string }>;
+
+/** A drained hypervisor or a controller, with its roles prepared. The methods are all that differs between the two. */
+export interface Machine extends HostToUpdate {
+  readonly roles: RolePrecautions;
+  /** Set if the update has already been installed. */
+  readonly update?: ReadyToBoot;
+  /** Servers are off until the machine is back, so no step may wait for a person or for the end of a freeze. */
+  readonly hasStoppedServers?: boolean;
+  guardReboot(update: ReadyToBoot): RebootGuard;
+  /** Runs between the request to reboot and the checks. */
+  awaitBoot(
+    update: ReadyToBoot,
+  ): Promise<{ readonly kind: 'booted'; readonly wasReset: boolean } | FailedReboot>;
+  /** Throws a permanent error unless all checks pass. */
+  runChecks(update: ReadyToBoot): Promise<readonly HostCheck[]>;
+}
 
 export interface VerifiedReboot {
   readonly kind: 'verified';
@@ -29,92 +49,62 @@ export interface VerifiedReboot {
   /** The packages that were updated before the reboot. */
   readonly changes: readonly PackageChange[];
   readonly requestedAt: Date;
-  /** From the request until the host had passed its checks. */
+  /** From the request until the machine had passed its checks. */
   readonly bootMs: number;
+  /** The machine hung, and was reset through its BMC. */
   readonly wasReset: boolean;
 }
 
-export async function updateRebootAndVerify(
-  downtime: Downtime,
-): Promise<NotRebootedYet | FailedReboot | VerifiedReboot> {
-  const prepared = await updateAndShutDown(downtime);
-  if (prepared.kind !== 'ready') return prepared;
+export async function updateRebootAndVerify(ctx: Ctx, machine: Machine): Promise<VerifiedReboot | Setback> {
+  const updated = await updateMachine(ctx, machine);
+  if (updated.kind !== 'updated') return updated;
 
-  return (await rebootHost(downtime, prepared)) ?? verifyReboot(downtime, prepared);
+  const setback = await rebootIfReady(ctx, machine, updated.update);
+  if (setback !== undefined) return setback;
+
+  return verifyReboot(ctx, machine, updated.update);
 }
 
-function currentBoot({ ctx }: Downtime, { expected }: EmptyAndUpdated): CurrentBoot {
-  return { bootId: expected.bootId, backWithinMinutes: bootTimeoutOf(ctx.options, expected.state.model) };
+async function updateMachine(ctx: Ctx, machine: Machine): Promise<Updated | Setback> {
+  if (machine.update !== undefined) return { kind: 'updated', update: machine.update };
+  const updateCtx = machine.hasStoppedServers ? withoutWaiting(ctx) : ctx;
+  return judgeUpdate(await tryStep(() => updateHost(updateCtx, machine)));
 }
 
-/** Returns undefined once the request has reached the host. */
-async function rebootHost(
-  downtime: Downtime,
-  prepared: EmptyAndUpdated,
-): Promise<NotRebootedYet | FailedReboot | undefined> {
-  const { ctx, name } = downtime;
-  const request = await tryStep(() =>
-    rebootEmptyHost(
-      ctx,
-      name,
-      {
-        ...currentBoot(downtime, prepared),
-        expected: prepared.expected,
-        hasStoppedServers: hasStoppedServers(downtime),
-      },
-      (scope) => whyNotNow(downtime, prepared, scope),
-    ),
-  );
-  if (!request.ok) {
-    const { error } = request;
-    if (wasUnreadable(error))
-      return { kind: 'not-rebooted', obstacle: asReason('records-unreadable', error.message), error };
-    return toSetback('reboot', error);
-  }
-  if (request.value.asked) return undefined;
-  return { kind: 'not-rebooted', obstacle: loadReason(request.value) };
+/** Returns undefined once the request to reboot has reached the machine. */
+async function rebootIfReady(ctx: Ctx, machine: Machine, update: ReadyToBoot): Promise<Setback | undefined> {
+  const { name, bootId, roles } = machine;
+  const guard = machine.guardReboot(update);
+  // The checks that allowed the reboot are repeated, because the update or a wait may have taken hours.
+  const findObstacle = async (scope: StepScope) => {
+    const notReady = await whyNotReadyNow(ctx, scope, { ...update, name, bootId, roles });
+    return asReason('not-ready', notReady) ?? guard.findObstacle(scope);
+  };
+  const request = await tryStep(() => rebootMachine(ctx, machine, { ...guard, findObstacle }));
+  if (request.ok) return request.value.asked ? undefined : notRebooted(loadReason(request.value));
+
+  const { error } = request;
+  const code = codeOf(error) || codeOfEarlierObstacle(error.message);
+  const isUntouched = code === 'records-unreadable';
+  return isUntouched ? notRebooted(asReason(code, error.message), error) : toSetback('reboot', error);
 }
 
-/** Repeats the checks that allowed the reboot, because the update or a wait may have taken hours. */
-async function whyNotNow(
-  downtime: Downtime,
-  { update, expected }: EmptyAndUpdated,
-  scope: StepScope,
-): Promise<string | undefined> {
-  const { ctx, name, paused } = downtime;
-  const notReady = await whyNotReadyNow(ctx, scope, {
-    ...update,
-    bootId: expected.bootId,
-    name,
-    roles: paused.roles,
-  });
-  if (notReady !== undefined) return notReady;
-  // A person who resumes the run decides on the time.
-  const tooLate = scope.resumed ? undefined : whyTooLateToReboot(downtime, scope.now());
-  return tooLate ?? renewPauses(ctx, name, { paused, scope });
-}
-
-/** Waits for the host, resets it if it hangs and the site allows that, and runs the checks. */
 async function verifyReboot(
-  downtime: Downtime,
-  prepared: EmptyAndUpdated,
-): Promise<FailedReboot | VerifiedReboot> {
-  const { ctx, name, paused, before } = downtime;
-  const { next, fixes = [], changes = [], firmware = before.firmware } = prepared.update;
-  const boot = { ...currentBoot(downtime, prepared), firmware };
+  ctx: Ctx,
+  machine: Machine,
+  update: ReadyToBoot,
+): Promise<VerifiedReboot | FailedReboot> {
+  const { next: kernel, fixes = [], changes = [] } = update;
   const requestedAt = ctx.now();
-  await recordEmptyReboot(ctx, name);
-  const recovered = await tryStep(() =>
-    recoverIfHung(ctx, name, boot, (scope) => renewPauses(ctx, name, { paused, scope })),
-  );
-  if (!recovered.ok) return { kind: 'failed', during: 'reboot', error: recovered.error };
-  const wasReset = recovered.value;
+  const boot = await machine.awaitBoot(update);
+  if (boot.kind === 'failed') return boot;
 
-  const verified = await tryStep(async () => [
-    ...(await verifyHost(ctx, name, prepared.expected, boot)),
-    ...(await verifyFixes(ctx, { name, next }, fixes)),
+  const { wasReset } = boot;
+  const checks = await tryStep(async () => [
+    ...(await machine.runChecks(update)),
+    ...(await verifyFixes(ctx, { name: machine.name, next: kernel }, fixes)),
   ]);
-  if (!verified.ok) return { kind: 'failed', during: 'reboot', error: verified.error, wasReset };
+  if (!checks.ok) return { ...failedReboot(checks.error), wasReset };
   const bootMs = ctx.now().getTime() - requestedAt.getTime();
-  return { kind: 'verified', checks: verified.value, kernel: next, changes, requestedAt, bootMs, wasReset };
+  return { kind: 'verified', checks: checks.value, kernel, changes, requestedAt, bootMs, wasReset };
 }

@@ -13,6 +13,7 @@ import { UNVERIFIED_CONTROLLERS } from '../../tables/controllers.ts';
 import type { KnownNeed } from '../../tables/reboot-need.ts';
 import { checkBoot } from '../boot-checks/post-reboot-checks.ts';
 import { verifyBoot } from '../boot-checks/steps/verify-boot.ts';
+import type { RunningBoot } from './reboot.ts';
 
 export type ControllerBefore = Pick<KnownNeed, 'next' | 'roles'> & {
   readonly state: HostState;
@@ -49,13 +50,13 @@ export function markUnverified(
 }
 
 /** Throws a permanent error if the controller has not passed within `backWithinMinutes`. */
-export async function verifyController(
+export function verifyController(
   ctx: Context<{ readonly backWithinMinutes: number; readonly pollMs: number }>,
-  { name, bootId }: { readonly name: string; readonly bootId: string },
+  { name, bootId }: RunningBoot,
   { next, agents, state }: ControllerBefore,
-): Promise<void> {
+): Promise<readonly HostCheck[]> {
   const expected = { bootId, next };
-  await verifyBoot(ctx, {
+  return verifyBoot(ctx, {
     name,
     expected,
     backWithinMinutes: ctx.options.backWithinMinutes,

@@ -24,7 +24,7 @@ import { assertInstalled, type InstallSettings, type PlannedInstall, POLL_MS } f
 
 type Ctx = Context<InstallSettings & { readonly devices?: string }>;
 
-export interface DrainedHost {
+export interface HostToUpdate {
   readonly name: string;
   readonly bootId: string;
   /** The kernel that boots next before the update. */
@@ -49,7 +49,7 @@ const READ = { effect: 'read', timeoutMs: 6 * PACKAGE_PROBE_MS } as const;
  */
 export async function setUpdateGoal(
   ctx: Ctx,
-  { name, bootId, next }: DrainedHost,
+  { name, bootId, next }: HostToUpdate,
   { refresh = false, hasGuests = false } = {},
 ): Promise<UpdateGoal | null> {
   const { install } = ctx.options;
@@ -100,7 +100,7 @@ async function readVersionsBefore(
   {
     host,
     ...asked
-  }: Omit<DrainedHost, 'bootId'> & { readonly host: JudgedHost; readonly names: readonly string[] },
+  }: Omit<HostToUpdate, 'bootId'> & { readonly host: JudgedHost; readonly names: readonly string[] },
 ): Promise<Record<string, string>> {
   const listed = new Set(host.installed.map(({ name }) => name));
   const areAllListed = asked.names.every((name) => listed.has(name));
@@ -110,7 +110,7 @@ async function readVersionsBefore(
 /** Compares the versions, and applies the mitigations of the fixes that the update has not brought. */
 export async function finishUpdate(
   ctx: Ctx,
-  { name, next }: DrainedHost,
+  { name, next }: HostToUpdate,
   goal: UpdateGoal,
 ): Promise<readonly PackageChange[]> {
   const options = { ...READ, label: `Compare the package versions of ${name}`, phase: 'reboot' } as const;
@@ -190,7 +190,7 @@ async function assertUpdated(
  */
 export async function verifyFixes(
   ctx: Ctx,
-  { name, next }: Omit<DrainedHost, 'bootId'>,
+  { name, next }: Omit<HostToUpdate, 'bootId'>,
   fixes: readonly string[],
 ): Promise<readonly HostCheck[]> {
   if (fixes.length === 0) return [];
@@ -218,7 +218,7 @@ export async function verifyFixes(
 async function requirePackages(
   ctx: Ctx,
   scope: StepScope,
-  { name, next, names }: Omit<DrainedHost, 'bootId'> & { readonly names: readonly string[] },
+  { name, next, names }: Omit<HostToUpdate, 'bootId'> & { readonly names: readonly string[] },
 ) {
   const plainNames = names.map((packageName) => packageName.replace(/:.*/, ''));
   const checked = await checkIdlePackages(ctx, scope, {

@@ -1,4 +1,4 @@
-/** Updates a hypervisor before its reboot, with its package manager or with the site's own command. */
+/** Updates a host before its reboot, with its package manager or with the site's own command. */
 
 import { PermanentError } from '../../../../common/errors.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
@@ -8,8 +8,8 @@ import { askFirmware } from '../../probe/steps/ask-host.ts';
 import { askNextKernel } from '../../probe/steps/check-kernel.ts';
 import { KERNEL_UPDATES, UPDATED_HOSTS } from '../../tables/updates.ts';
 import { installUpdates } from './install-updates.ts';
-import { type DrainedHost, finishUpdate, setUpdateGoal, type UpdateGoal } from './meet-fixes.ts';
-import { offerPackages } from './offer-packages.ts';
+import { finishUpdate, type HostToUpdate, setUpdateGoal, type UpdateGoal } from './meet-fixes.ts';
+import { providePackages } from './provide-packages.ts';
 import { type HostUpdateSettings, runSiteUpdate } from './run-site-update.ts';
 
 type Ctx = Context<HostUpdateSettings>;
@@ -28,60 +28,66 @@ export type ReadyToBoot = {
 export type UpdateResult = ReadyToBoot | { readonly unfit: string };
 
 /**
- * Offers packages, installs them, applies mitigations, and then reads again which kernel boots next. If there is nothing to
- * do, `next` is returned unchanged. Throws a permanent error when the update fails, because the host is then in an unknown
- * state.
+ * Runs the site's `before` commands, installs the updates, applies mitigations, and then reads again which kernel boots
+ * next. Throws a permanent error if the update fails, because the host is then in an unknown state.
  */
-export async function updateHost(ctx: Ctx, host: DrainedHost): Promise<UpdateResult> {
-  const wasOffered = await offerPackages(ctx, host.name);
-  const goal = await setUpdateGoal(ctx, host, { refresh: wasOffered });
-  return installUpdateGoal(ctx, host, { goal, wasOffered });
+export async function updateHost(ctx: Ctx, host: HostToUpdate): Promise<UpdateResult> {
+  const hasNewPackages = await providePackages(ctx, host.name);
+  const goal = await setUpdateGoal(ctx, host, { refresh: hasNewPackages });
+  return installUpdateGoal(ctx, host, { goal, hasNewPackages });
 }
 
-/** As `updateHost`, while servers are still running. Changes nothing, and returns undefined, if the update needs an empty host. */
-export async function updateBesideGuests(ctx: Ctx, host: DrainedHost): Promise<UpdateResult | undefined> {
+/** As `updateHost`, while servers are still running. Changes nothing if the update could disturb them. */
+export async function updateBesideGuests(
+  ctx: Ctx,
+  host: HostToUpdate,
+): Promise<UpdateResult | 'needs-empty-host'> {
   const goal = await setUpdateGoal(ctx, host, { hasGuests: true });
-  return goal === null ? undefined : installUpdateGoal(ctx, host, { goal, wasOffered: false });
+  return goal === null ? 'needs-empty-host' : installUpdateGoal(ctx, host, { goal, hasNewPackages: false });
 }
 
+export function nextKernelKey(name: string): string {
+  return `kernel of ${name} after its update`;
+}
+
+/** `goal` is null if only the site's own commands update the host. */
 async function installUpdateGoal(
   ctx: Ctx,
-  host: DrainedHost,
-  { goal, wasOffered }: { readonly goal: UpdateGoal | null; readonly wasOffered: boolean },
+  host: HostToUpdate,
+  { goal, hasNewPackages }: { readonly goal: UpdateGoal | null; readonly hasNewPackages: boolean },
 ): Promise<UpdateResult> {
-  const { name, next } = host;
-  const { update: command } = ctx.options;
+  const { update: siteCommand } = ctx.options;
   const hasUpdates = goal !== null && goal.updates.length > 0;
+  const changesPackages = siteCommand !== undefined || hasNewPackages || hasUpdates;
   const fixes = goal?.fixes ?? [];
-  const hasWork = command !== undefined || wasOffered || hasUpdates || fixes.length > 0;
-  if (!hasWork) return { next };
+  if (!changesPackages && fixes.length === 0) return { next: host.next };
 
-  if (command !== undefined) await runSiteUpdate(ctx, name, command);
-  else if (hasUpdates) await installUpdates(ctx, name, goal);
+  if (siteCommand !== undefined) await runSiteUpdate(ctx, host.name, siteCommand);
+  else if (hasUpdates) await installUpdates(ctx, host.name, goal);
   const changes = goal === null ? [] : await finishUpdate(ctx, host, goal);
-  const boot = await ctx.step<UpdateResult>(
-    `kernel of ${name} after its update`,
-    { effect: 'read', label: `Read the next kernel of ${name}`, phase: 'reboot' },
-    async (scope) => {
-      const found = await askNextBoot(ctx, name, scope);
-      if ('unfit' in found && hasUpdates)
-        throw new PermanentError(joinClauses(`${name} was updated, but must not be rebooted`, found.unfit));
-      recordUpdate(ctx, scope, host, found);
-      return found;
-    },
-  );
+  const boot = await recordNextBoot(ctx, host, { changesPackages, hasUpdates });
   return 'unfit' in boot ? boot : { ...boot, changes, fixes };
 }
 
-function recordUpdate(
-  { runId: run }: Ctx,
-  { table }: StepScope,
-  { name, bootId, next: kernelBefore }: DrainedHost,
-  updated: UpdateResult,
-): void {
-  const kernelAfter = 'unfit' in updated ? undefined : updated.next;
-  table(UPDATED_HOSTS).set(name, { bootId, run, kernel: kernelAfter ?? kernelBefore });
-  if (kernelAfter !== undefined) table(KERNEL_UPDATES).set(kernelBefore, kernelAfter);
+function recordNextBoot(
+  ctx: Ctx,
+  { name, bootId, next: kernelBefore }: HostToUpdate,
+  { changesPackages, hasUpdates }: { readonly changesPackages: boolean; readonly hasUpdates: boolean },
+): Promise<UpdateResult> {
+  const options = { effect: 'read', label: `Read the next kernel of ${name}`, phase: 'reboot' } as const;
+  return ctx.step<UpdateResult>(nextKernelKey(name), options, async (scope) => {
+    const boot = await askNextBoot(ctx, name, scope);
+    // The same updates would probably damage the next host too, so this counts as a failure.
+    if ('unfit' in boot && hasUpdates)
+      throw new PermanentError(joinClauses(`${name} was updated, but must not be rebooted`, boot.unfit));
+
+    const kernelAfter = 'unfit' in boot ? undefined : boot.next;
+    scope.table(UPDATED_HOSTS).set(name, { bootId, run: ctx.runId, kernel: kernelAfter ?? kernelBefore });
+    // A mitigation alone says nothing about the kernel that an update brings.
+    if (changesPackages && kernelAfter !== undefined)
+      scope.table(KERNEL_UPDATES).set(kernelBefore, kernelAfter);
+    return boot;
+  });
 }
 
 async function askNextBoot(

@@ -10,10 +10,8 @@ import { REAL_TIMERS } from '../../../../../src/core/engine/clock.ts';
 import type { Host } from '../../../../../src/core/hosts/host.ts';
 import type { RebootSettings } from '../../../../../src/modules/hypervisors/options/reboot-options.ts';
 import { whyNotEmpty } from '../../../../../src/modules/hypervisors/reboot/steps/confirm-empty.ts';
-import {
-  rebootEmptyHost,
-  rebootRequest,
-} from '../../../../../src/modules/hypervisors/reboot/steps/reboot.ts';
+import { guardHypervisorReboot } from '../../../../../src/modules/hypervisors/reboot/steps/guard-hypervisor-reboot.ts';
+import { rebootMachine, rebootRequest } from '../../../../../src/modules/hypervisors/reboot/steps/reboot.ts';
 import { hypervisor } from '../../../../support/builders.ts';
 import { FakeCloud } from '../../../../support/fake-cloud.ts';
 
@@ -90,10 +88,16 @@ describe('a reboot request with an unknown outcome', () => {
         note: (note: object) => void notes.push(note),
       };
 
-      await rebootEmptyHost(ctx as unknown as Context<RebootSettings>, 'hv1', {
-        bootId: 'boot-1',
+      const runCtx = ctx as unknown as Context<RebootSettings>;
+      const guard = guardHypervisorReboot(runCtx, {
+        name: 'hv1',
+        expected: { bootId: 'boot-1', serviceId: 'service-1' },
         backWithinMinutes: 0.001,
+        hasStoppedServers: false,
+        whyNotNow: async () => undefined,
       });
+
+      await rebootMachine(runCtx, { name: 'hv1', bootId: 'boot-1' }, guard);
 
       expect(notes).toEqual([
         {

@@ -1,6 +1,6 @@
 /**
- * Runs the site's commands in the option `before`, which offer packages: they make new packages available to an empty
- * hypervisor, for example through Aquilon on another host. Then it waits until the hypervisor has them.
+ * Runs the site's commands in the option `before`. They make new packages available to an empty hypervisor, for example
+ * by pointing it at a newer snapshot of its repositories. Then it waits until the hypervisor has the packages.
  */
 
 import { PermanentError } from '../../../../common/errors.ts';
@@ -18,18 +18,18 @@ type Ctx = Context<
 
 const PROBE_MS = 120_000;
 
-/** Returns whether packages were offered. With the option `update` or `install`, they are installed afterwards. */
-export async function offerPackages(ctx: Ctx, name: string): Promise<boolean> {
+/** Returns whether the commands were run. With the option `update` or `install`, the packages are installed afterwards. */
+export async function providePackages(ctx: Ctx, name: string): Promise<boolean> {
   const { before = [], snapshot, install, update, updateWithinMinutes = 60, pollMs } = ctx.options;
-  const offers = offersFor({ before, snapshot }, name);
-  if (offers.length === 0) return false;
+  const commands = offersFor({ before, snapshot }, name);
+  if (commands.length === 0) return false;
   const label = `Check the packages of ${name}`;
   const whyOutdated = await ctx.step(`packages of ${name}`, { effect: 'read', label }, (scope) =>
     whyMissing(ctx, name, scope, { mustBeInstalled: true }),
   );
   if (whyOutdated === null) return false;
-  for (const [n, offer] of offers.entries())
-    await runLongSiteCommand(ctx, `offer packages to ${name}, command ${n + 1}`, offer);
+  for (const [n, command] of commands.entries())
+    await runLongSiteCommand(ctx, `offer packages to ${name}, command ${n + 1}`, command);
 
   // Without these options, the site's commands must also make the host install the packages.
   const mustBeInstalled = update === undefined && install === undefined;

@@ -1,0 +1,58 @@
+/** What a hypervisor adds to the sequence of update, reboot and verification. */
+
+import type { StepScope } from '../../../../core/context.ts';
+import { tryStep } from '../../../../core/steps/try-step.ts';
+import { bootTimeoutOf } from '../../options/boot-timeout.ts';
+import type { ReadyToBoot } from '../../update/steps/update-host.ts';
+import { verifyHost } from '../boot-checks/steps/verify-host.ts';
+import { type Downtime, hasStoppedServers, whyTooLateToReboot } from './downtime.ts';
+import type { Emptied } from './empty-hypervisor.ts';
+import { guardHypervisorReboot } from './guard-hypervisor-reboot.ts';
+import { renewPauses } from './pause-other-systems.ts';
+import { recoverIfHung } from './recover-host.ts';
+import { recordEmptyReboot } from './reset-host.ts';
+import { failedReboot } from './setback.ts';
+import type { Machine } from './update-reboot-and-verify.ts';
+
+export function hypervisorAsMachine(downtime: Downtime, emptied: Emptied): Machine {
+  const { ctx, name, before, paused } = downtime;
+  const { bootId, next } = before;
+  const backWithinMinutes = bootTimeoutOf(ctx.options, emptied.expected.state.model);
+  const expectedAfter = (update: ReadyToBoot) => ({ ...emptied.expected, next: update.next });
+  return {
+    name,
+    bootId,
+    next,
+    roles: paused.roles,
+    update: emptied.update,
+    hasStoppedServers: hasStoppedServers(downtime),
+
+    guardReboot: (update) =>
+      guardHypervisorReboot(ctx, {
+        name,
+        expected: expectedAfter(update),
+        backWithinMinutes,
+        hasStoppedServers: hasStoppedServers(downtime),
+        whyNotNow: (scope) => whyNotNow(downtime, scope),
+      }),
+
+    async awaitBoot({ firmware = before.firmware }) {
+      await recordEmptyReboot(ctx, name);
+      const whyNoReset = (scope: StepScope) => renewPauses(ctx, name, { paused, scope });
+      const reset = await tryStep(() =>
+        recoverIfHung(ctx, name, { bootId, backWithinMinutes, firmware }, whyNoReset),
+      );
+      return reset.ok ? { kind: 'booted', wasReset: reset.value } : failedReboot(reset.error);
+    },
+
+    runChecks: (update) => verifyHost(ctx, name, expectedAfter(update), { backWithinMinutes }),
+  };
+}
+
+/** The reboot must fit into the window, and the other systems must stay paused until it has ended. */
+async function whyNotNow(downtime: Downtime, scope: StepScope): Promise<string | undefined> {
+  const { ctx, name, paused } = downtime;
+  // A person who resumes the run decides on the time.
+  const tooLate = scope.resumed ? undefined : whyTooLateToReboot(downtime, scope.now());
+  return tooLate ?? renewPauses(ctx, name, { paused, scope });
+}

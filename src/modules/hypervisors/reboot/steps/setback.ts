@@ -1,0 +1,50 @@
+/** The two ways in which the update and the reboot of a machine can go wrong. */
+
+import { codeOf } from '../../../../common/errors.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
+import { FROZEN } from '../../../../core/engine/errors.ts';
+import type { TriedStep } from '../../../../core/steps/try-step.ts';
+import type { ObstacleCode } from '../../names/obstacle.ts';
+import { asReason, type Reason } from '../../names/reason.ts';
+import type { ReadyToBoot, UpdateResult } from '../../update/steps/update-host.ts';
+
+/** The machine was not rebooted, and can return to service. If that fails, the run is resumed at the step of `error`. */
+interface NotRebooted {
+  readonly kind: 'not-rebooted';
+  readonly obstacle: Reason<ObstacleCode>;
+  readonly error?: Error;
+}
+
+/** The machine is in an unknown state. */
+export interface FailedReboot {
+  readonly kind: 'failed';
+  /** Whether the update has failed, or the reboot with its checks. */
+  readonly during: 'update' | 'reboot';
+  readonly error: Error;
+  readonly wasReset?: boolean;
+}
+
+export type Setback = NotRebooted | FailedReboot;
+
+export function notRebooted(obstacle: Reason<ObstacleCode>, error?: Error): NotRebooted {
+  return { kind: 'not-rebooted', obstacle, error };
+}
+
+export function failedReboot(error: Error): FailedReboot {
+  return { kind: 'failed', during: 'reboot', error };
+}
+
+/** A step that a freeze has refused has not touched the machine. */
+export function toSetback(during: FailedReboot['during'], error: Error): Setback {
+  if (codeOf(error) === FROZEN) return notRebooted(asReason('not-ready', error.message));
+  return { kind: 'failed', during, error };
+}
+
+export type Updated = { readonly kind: 'updated'; readonly update: ReadyToBoot };
+
+export function judgeUpdate(tried: TriedStep<UpdateResult>): Updated | Setback {
+  if (!tried.ok) return toSetback('update', tried.error);
+  if (!('unfit' in tried.value)) return { kind: 'updated', update: tried.value };
+  const { unfit: whyMustNotBoot } = tried.value;
+  return notRebooted(asReason('not-ready', joinClauses('it was updated but not rebooted', whyMustNotBoot)));
+}

@@ -9,7 +9,7 @@ import {
   textItems,
 } from '../../core/reports/report.ts';
 import { createSheet } from '../../core/reports/sheet.ts';
-import { actionName, type MachineAction, type RollingPlan } from './rolling.ts';
+import { actionName, type MachineAction, type RollingPlan, type SkippedMachine } from './rolling.ts';
 import type { HeldMachine } from './rolling-order.ts';
 
 interface PlanOptions {
@@ -79,7 +79,9 @@ export function describeRolled({ done, plan, lacking, stopped }: RollingResult):
     lacking.length > 0 && `The new packages are not installed on ${formatList(lacking, 10)}.`,
     completed.length > 0 &&
       `${formatCount(completed.length, 'action was', 'actions were')} completed on ${formatList(machines, 5)}${machines.length > 1 ? ', one machine at a time' : ''}.`,
-    skipped.length > 0 && `${formatList(skipped, 5)} could not be updated.`,
+    ...Map.groupBy(skipped, (name) => describeSkippedWork(plan.held, [name]))
+      .entries()
+      .map(([work, names]) => `${formatList(names, 5)} could not be ${work}.`),
   ].filter((sentence) => sentence !== false);
   const postponed = `The update of ${formatCount(plan.order.length, 'machine')} was postponed.`;
   return {
@@ -96,11 +98,27 @@ export function describeRolled({ done, plan, lacking, stopped }: RollingResult):
   };
 }
 
+/** Completes "they could not be …". A machine that lacks only its reboot may have been updated in the same run. */
+export function describeSkippedWork(
+  skipped: readonly SkippedMachine[],
+  names: readonly string[],
+): 'rebooted' | 'updated' {
+  const lackOnlyReboots = skipped.every(({ name, act }) => !names.includes(name) || act === 'reboot');
+  return lackOnlyReboots ? 'rebooted' : 'updated';
+}
+
+function withoutRepeatedReasons(machines: readonly HeldMachine[]): HeldMachine[] {
+  return machines.map(({ name, why }) => {
+    const first = machines.find((other) => other.why === why)!;
+    return { name, why: first.name === name ? why : `it is skipped for the same reason as ${first.name}` };
+  });
+}
+
 function obstacleSections({ waits, held, sick, snapshots = [] }: RollingPlan): ReportSection[] {
   return [
     { key: 'unhealthy', state: 'red', items: sick.map(machineItem) },
     { key: 'waiting', state: 'waits', items: waits.map(machineItem) },
-    { key: 'skipped', state: 'held', items: held.map(machineItem) },
+    { key: 'skipped', state: 'held', items: withoutRepeatedReasons(held).map(machineItem) },
     { key: 'snapshots', title: 'Package snapshots', items: textItems(snapshots) },
   ];
 }

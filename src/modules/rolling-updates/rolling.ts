@@ -21,7 +21,9 @@ export interface MachineNeed {
   readonly why: string;
   /** The codes of the reasons for a reboot. */
   readonly signs?: readonly string[];
-  /** Why it is not ready for the reboot that it needs. */
+  /** The kernel that the update would install. */
+  readonly kernel?: string;
+  /** Why it must not get the update or the reboot that it needs. */
   readonly obstacle?: string;
   /** Changes with every boot; absent if the machine does not answer. */
   readonly bootId?: string;
@@ -38,10 +40,13 @@ export interface ClusterState {
 /** The next action on a machine. With `offer`, commands on other hosts provide packages, which it installs by itself. */
 export type MachineAction = { readonly name: string; readonly why: string } & (
   | { readonly act: 'offer' }
-  | { readonly act: 'update' }
+  | { readonly act: 'update'; readonly kernel?: string }
   | { readonly act: 'reboot'; readonly bootId: string; readonly signs?: readonly string[] }
   | { readonly act: 'restart'; readonly units: readonly SystemdUnit[] }
 );
+
+/** `act` is the action that is skipped, if it is known. */
+export type SkippedMachine = HeldMachine & { readonly act?: MachineAction['act'] };
 
 export type RollingPlan = {
   /** The actions in order. Each machine must recover before the next action starts. */
@@ -49,7 +54,7 @@ export type RollingPlan = {
   /** Machines that cannot be taken down now, because their clusters depend on them. */
   readonly waits: readonly HeldMachine[];
   /** Machines that are skipped for a reason that waiting would not resolve. */
-  readonly held: readonly HeldMachine[];
+  readonly held: readonly SkippedMachine[];
   /** Unhealthy members, whether or not they need anything. */
   readonly sick: readonly HeldMachine[];
   /** Clusters of which a machine is the leader. */
@@ -76,7 +81,7 @@ export function planRolling(
 ): RollingPlan {
   const clusters = toClusters(services, observed);
   const actions = new Map<string, MachineAction>();
-  const held: HeldMachine[] = [...withheld];
+  const held: SkippedMachine[] = [...withheld];
   for (const name of listClusterMembers(services)) {
     const { needs, why, bootId } = observed.needs[name]!;
     const isResponding = bootId !== undefined;
@@ -90,10 +95,10 @@ export function planRolling(
       offer === undefined ? planNextAction(observed, name) : ({ name, act: 'offer', why: offer } as const);
     const whySkipped = preferred && whyHeld(preferred);
     if (needs === 'unclear') held.push({ name, why });
-    if (whySkipped !== undefined) held.push({ name, why: whySkipped });
+    if (whySkipped !== undefined) held.push({ name, why: whySkipped, act: preferred?.act });
     // Services that run old code are still restarted.
-    const isRebootSkipped = whySkipped !== undefined && preferred?.act === 'reboot';
-    const action = isRebootSkipped ? planRestart(observed, name) : preferred;
+    const restartsInstead = whySkipped !== undefined && preferred?.act !== 'offer';
+    const action = restartsInstead ? planRestart(observed, name) : preferred;
     if (action !== undefined && whyHeld(action) === undefined) actions.set(name, action);
   }
   const { order, held: waits } = rollingOrder(clusters, [...actions.keys()]);
@@ -111,8 +116,8 @@ export function planRolling(
  * Returns undefined if the machine needs nothing.
  */
 export function planNextAction(observed: ClusterState, name: string): MachineAction | undefined {
-  const { needs, why, signs, bootId = '' } = observed.needs[name]!;
-  if (needs === 'update') return { name, act: 'update', why };
+  const { needs, why, signs, kernel, bootId = '' } = observed.needs[name]!;
+  if (needs === 'update') return { name, act: 'update', why, kernel };
   if (needs === 'reboot') return { name, act: 'reboot', why, bootId, signs };
   return planRestart(observed, name);
 }

@@ -11,6 +11,7 @@ import {
 import { examineMachines } from '../../hypervisors/reboot/steps/readiness.ts';
 import { whyNotWithoutDrain } from '../../hypervisors/reboot/steps/reboot-controller.ts';
 import { describeUpdates } from '../../hypervisors/state/fixes/describe-updates.ts';
+import { whyKernelIsStopped } from '../../hypervisors/state/steps/stopped-kernels.ts';
 import type { KnownNeed, RebootNeed } from '../../hypervisors/tables/reboot-need.ts';
 import type { RollSettings } from '../roll-options.ts';
 import { type ClusterState, findUnhealthy, type MachineNeed } from '../rolling.ts';
@@ -43,23 +44,28 @@ export async function checkMemberNeeds(
       await recordController(scope, { name, need: rebootNeed, at });
   const machineNeeds = await mapByName(names, async (name) => {
     const machineNeed =
-      (await findUpdate(ctx, name, scope.signal)) ??
-      (await toMachineNeed(ctx, scope, name, rebootNeeds[name]));
+      (await findUpdate(ctx, scope, name)) ?? (await toMachineNeed(ctx, scope, name, rebootNeeds[name]));
     return { ...machineNeed, bootId: observed.needs[name]?.bootId };
   });
   return { ...observed, needs: { ...observed.needs, ...machineNeeds } };
 }
 
 /** Returns undefined if this job has nothing to install on the machine. */
-async function findUpdate(ctx: Ctx, name: string, signal: AbortSignal): Promise<MachineNeed | undefined> {
+async function findUpdate(ctx: Ctx, scope: StepScope, name: string): Promise<MachineNeed | undefined> {
+  const { signal } = scope;
   const { install, update } = ctx.options;
   const pending = install === undefined ? undefined : await askUpdates(ctx, name, signal);
   if (pending?.kind === 'unknown') return { needs: 'unclear', why: pending.why };
-  if (pending !== undefined && pending.updates.length > 0)
+  if (pending !== undefined && pending.updates.length > 0) {
+    const kernel = pending.updates.findLast((one) => one.kernel !== undefined)?.kernel;
     return {
       needs: 'update',
       why: `${formatCount(pending.updates.length, 'update is', 'updates are')} pending`,
+      kernel,
+      // Once the kernel is installed, any boot would start it.
+      obstacle: kernel && (await whyKernelIsStopped(ctx, scope, kernel)),
     };
+  }
   if (update !== undefined && !(await isUpdated(ctx, name, signal)))
     return { needs: 'update', why: 'updateProbe reports a pending update' };
   return undefined;

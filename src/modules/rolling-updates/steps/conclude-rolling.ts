@@ -11,9 +11,9 @@ import { whyMailIsDue } from '../../hypervisors/history/reminders.ts';
 import { selectedSnapshot, whyNotOn } from '../../hypervisors/probe/package-snapshot.ts';
 import { nightOf } from '../../hypervisors/tables/nights.ts';
 import type { RollSettings } from '../roll-options.ts';
-import { listClusterMembers } from '../rolling.ts';
+import { listClusterMembers, type SkippedMachine } from '../rolling.ts';
 import type { HeldMachine } from '../rolling-order.ts';
-import { describeRolled } from '../rolling-report.ts';
+import { describeRolled, describeSkippedWork } from '../rolling-report.ts';
 import { inspectSnapshots } from './inspect-packages.ts';
 import { assertNoneOverdue } from './late-machines.ts';
 import { readClaims } from './plan-services.ts';
@@ -43,7 +43,7 @@ export async function concludeRolling(ctx: Ctx, rolled: Rolled): Promise<void> {
 /** Operators hear of a machine that stays unpatched when that begins, and then every week. They know of their own claims. */
 async function remindOperators(
   ctx: Ctx,
-  skipped: readonly HeldMachine[],
+  skipped: readonly SkippedMachine[],
   report: StructuredReport,
 ): Promise<void> {
   if (ctx.operators.length === 0) return;
@@ -65,7 +65,7 @@ async function remindOperators(
     );
     if (mailReason === undefined) return;
     for (const name of stuck) rows.set(name, night);
-    const subject = `${formatList(stuck, 3)} ${mailReason === 'reminder' ? 'still ' : ''}cannot be updated`;
+    const subject = `${formatList(stuck, 3)} ${mailReason === 'reminder' ? 'still ' : ''}cannot be ${describeSkippedWork(skipped, stuck)}`;
     scope.mail('report', operatorMail(ctx, subject, report));
   });
 }

@@ -57,8 +57,9 @@ export async function planServices(
     const futile = wasFutile
       ? `${why}. The last ${act} did not fix this, so the machine needs manual attention`
       : undefined;
-    const notReady = act === 'reboot' ? (earlierFailure ?? observed.needs[name]?.obstacle) : undefined;
-    return whyMachineClaimed(name) ?? futile ?? notReady;
+    const { needs, obstacle } = observed.needs[name]!;
+    const afterFailure = act === 'reboot' ? earlierFailure : undefined;
+    return whyMachineClaimed(name) ?? futile ?? afterFailure ?? (act === needs ? obstacle : undefined);
   };
   const plan = planRolling(clusters, observed, whyHeld, { ...offers, late });
   return {

@@ -8,6 +8,7 @@ import { whyOutside, whyTooLate } from '../../../core/steps/maintenance-window.t
 import { runRemotely } from '../../../core/steps/remote-command.ts';
 import { controllerSettings } from '../../hypervisors/reboot/steps/check-controllers.ts';
 import { rebootController } from '../../hypervisors/reboot/steps/reboot-controller.ts';
+import { whyKernelIsStopped } from '../../hypervisors/state/steps/stopped-kernels.ts';
 import { listInvocations, type UnitInvocations } from '../offers.ts';
 import { restartRequest } from '../restart-units.ts';
 import type { RollSettings } from '../roll-options.ts';
@@ -204,7 +205,14 @@ async function whyNoLongerAllowed(
   const begun = scope.attempt > 1 && !scope.resumed;
   const whyLate = scope.resumed ? undefined : whyTooLate(ctx, scope.now(), estimateTurnMs(ctx, action));
   const whyClaimed = await readClaims(ctx, scope);
-  return whyLate ?? whyClaimed(name) ?? whyMustStayUp(ctx.options.clusters, observed, { name, begun });
+  const newKernel = action.act === 'update' ? action.kernel : undefined;
+  const whyStopped = newKernel && (await whyKernelIsStopped(ctx, scope, newKernel));
+  return (
+    whyLate ??
+    whyClaimed(name) ??
+    whyStopped ??
+    whyMustStayUp(ctx.options.clusters, observed, { name, begun })
+  );
 }
 
 /** Returns an error if the action had no effect. */

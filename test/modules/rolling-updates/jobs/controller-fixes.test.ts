@@ -5,6 +5,7 @@ import rollServices from '../../../../jobs/roll-services.ts';
 import watchDeadline from '../../../../jobs/watch-deadline.ts';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import type { Clients } from '../../../../src/context.ts';
+import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
 import { scheduledStarts } from '../../../../src/core/installation/scheduled-starts.ts';
 import { whyController } from '../../../../src/modules/hypervisors/actions/explain-controller.ts';
 import { readView } from '../../../../src/modules/hypervisors/actions/read-view.ts';
@@ -110,6 +111,44 @@ it('installs a required kernel, boots it and verifies the fix', async () => {
   expect(sectionCodes(report, 'done')).toEqual(['hv02 update', 'hv02 reboot']);
   expect(steps.map(({ key }) => key)).toContain('verify the fixes of hv02 in turn 2');
   expect([site.controller.boot.kernel, await site.mails()]).toEqual([FIXED_KERNEL, []]);
+});
+
+it('installs no kernel whose breaker is open, and installs it once the breaker is reset', async () => {
+  const site = await openSite();
+  const setBreaker = (state: 'open' | 'closed') =>
+    site.control.setRow(
+      { table: BREAKERS, key: `kernel ${FIXED_KERNEL}`, value: { state, since: 0, why: 'hv01 crashed' } },
+      { by: 'kim', why: 'testing' },
+    );
+  await setBreaker('open');
+
+  const { report } = await site.roll({ install: 'needed' });
+
+  expect(sectionItems(report, 'skipped')).toEqual([expect.stringMatching(/^hv02: The breaker "kernel /)]);
+  expect([report?.headline, site.controller.kernels]).toEqual(['hv02 could not be updated.', [OLD_KERNEL]]);
+
+  await setBreaker('closed');
+  await site.roll({ install: 'needed' });
+  expect(site.controller.boot.kernel).toBe(FIXED_KERNEL);
+});
+
+it('installs no kernel whose breaker opens just before the update', async () => {
+  const site = await openSite(undefined, undefined, undefined, {
+    ...rollServices,
+    run(ctx) {
+      const step: typeof ctx.step = (key, options, act) =>
+        ctx.step(key, options, (scope) => {
+          const breaker = { state: 'open', since: 0, why: 'hv01 crashed' } as const;
+          if (key.startsWith('list packages')) scope.table(BREAKERS).set(`kernel ${FIXED_KERNEL}`, breaker);
+          return act(scope);
+        });
+      return rollServices.run({ ...ctx, step });
+    },
+  });
+
+  const { error } = await site.roll({ install: 'needed' });
+
+  expect([error, site.controller.kernels]).toEqual([expect.stringContaining('hv01 crashed'), [OLD_KERNEL]]);
 });
 
 it('applies a mitigation once if no fixed kernel is on offer', async () => {

@@ -130,7 +130,12 @@ it('reboots no other controller, even in a later run, until an operator accepts 
   expect((await roll()).error).toContain(
     "nightshift reboot accept hv1 --difference 'unit:keepalived.service'",
   );
-  expect((await roll()).report?.headline).toBe('hv2 and hv3 could not be updated.');
+  const { report } = await roll();
+  expect(report?.headline).toBe('hv2 and hv3 could not be rebooted.');
+  expect(sectionItems(report, 'skipped')).toEqual([
+    expect.stringMatching(/^hv2: hv1 has failed the checks after its reboot/),
+    'hv3: It is skipped for the same reason as hv2.',
+  ]);
   expect(site.reboots).toEqual(['hv1']);
 
   const value = { differences: ['unit:keepalived.service'], by: 'kim', since: site.now.toISOString() };

@@ -91,11 +91,7 @@ export const HARM_GUARDS = [
         "latest?.byNova && latest.action === 'stop'",
         "latest?.action === 'stop'",
       ],
-      [
-        'an old reset of the breaker covers a new loss',
-        ' && breaker.since >= loss.noticedAt',
-        '',
-      ],
+      ['an old reset of the breaker covers a new loss', ' && breaker.since >= loss.noticedAt', ''],
     ],
   ),
   ...mutantsOf(

@@ -7,15 +7,17 @@ const SECOND_LOOKS = 'test/modules/hypervisors/jobs/reboot-second-looks.test.ts'
 
 export const ROLES = [
   ...mutantsOf(
+    'src/modules/rolling-updates/steps/roll-services.ts',
+    ['test/modules/rolling-updates/jobs/controller-fixes.test.ts'],
+    [['a controller installs a kernel whose breaker has just opened', '?? whyStopped ??', '??']],
+  ),
+  ...mutantsOf(
     'src/modules/hypervisors/reboot/steps/reboot-controller.ts',
     [CONTROLLERS],
     [
       ['the roles of a controller are not prepared', 'await roles.prepare()', 'undefined'],
       ['the next controller does not wait for the roles', 'roles.awaitRecovery()', 'undefined'],
-      [
-        'a controller is not verified',
-        'await verifyController(ctx, controller, { ...before, next })', '[]',
-      ],
+      ['a controller is not verified', 'await verifyController(ctx, controller, { ...before, next })', '[]'],
       ['the next run forgets a controller that has failed', 'await markUnverified(ctx, name, before);', ''],
     ],
   ),

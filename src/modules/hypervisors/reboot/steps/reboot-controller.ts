@@ -16,7 +16,9 @@ import { hasRebooted } from '../boot-checks/post-reboot-checks.ts';
 import {
   finishRebootWithoutChecks,
   hasBegunWithoutChecks,
-  readStoredChecks, replayEarlierUpdate } from './earlier-controller-reboots.ts';
+  readStoredChecks,
+  replayEarlierUpdate,
+} from './earlier-controller-reboots.ts';
 import {
   type ControllerReboot,
   guardControllerReboot,
@@ -129,6 +131,7 @@ function controllerAsMachine(ctx: Ctx, controller: CheckedController): Machine {
       return error === undefined ? { kind: 'booted', wasReset: false } : failedReboot(error);
     },
 
-    runChecks: async ({ next }) => readStoredChecks(await verifyController(ctx, controller, { ...before, next })),
+    runChecks: async ({ next }) =>
+      readStoredChecks(await verifyController(ctx, controller, { ...before, next })),
   };
 }

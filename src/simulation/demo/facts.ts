@@ -13,10 +13,15 @@ import type { DemoTimes } from './scenario.ts';
 
 type Release = Readonly<Record<'product' | 'version' | 'state' | 'since' | 'why', string>>;
 
-// These tables belong to modules that a site may delete, so their declarations cannot be imported.
-const RELEASES = defineTable<Release>('releases');
-const PATCH_RECEIPTS = defineTable<MailReceipt>('patch-receipts');
-const PATCH_SERVERS = defineTable('patch-servers');
+/**
+ * Tables of modules that a site may delete. The rest of the source must compile without those modules, so their
+ * declarations cannot be imported. A test compares these copies with them.
+ */
+export const OPTIONAL_TABLES = {
+  releases: defineTable<Release>('releases'),
+  patchReceipts: defineTable<MailReceipt>('patch-receipts'),
+  patchServers: defineTable('patch-servers'),
+};
 
 /** A mail that asks about servers that cannot be migrated. */
 export interface OwnerQuestion {
@@ -57,7 +62,7 @@ export async function readDemoFacts(
     const date = nightOf(new Date(at), times.zone);
     return { date, entries: [...(await control.rows(nightTable(date))).values()] };
   });
-  const receipts = [...(await control.rows(PATCH_RECEIPTS)).values()];
+  const receipts = [...(await control.rows(OPTIONAL_TABLES.patchReceipts)).values()];
   const questions = [...(await control.rows(LINKED_MAILS)).values()].flatMap(
     ({ to, subject, at, question }) =>
       question?.topic === 'reboot'
@@ -69,9 +74,9 @@ export async function readDemoFacts(
     .map(({ server }) => server);
   return {
     nights: await Promise.all(nights),
-    unpatchedServers: (await control.rows(PATCH_SERVERS)).size,
+    unpatchedServers: (await control.rows(OPTIONAL_TABLES.patchServers)).size,
     notices: receipts.filter(({ state }) => state === 'accepted').map(({ at }) => Date.parse(at)),
-    releases: [...(await control.rows(RELEASES)).values()],
+    releases: [...(await control.rows(OPTIONAL_TABLES.releases)).values()],
     questions: questions.toSorted((a, b) => byName(a.servers.join(), b.servers.join())),
     crash: crash && { ...crash, repeated: moved.length - new Set(moved).size },
   };

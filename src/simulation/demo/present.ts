@@ -25,6 +25,8 @@ import type { DemoOutcome } from './summary.ts';
 const POLL_MS = 500;
 const MAX_RUNS = 1000;
 const LATEST_RUNS = 20;
+const CANNOT_RELOAD =
+  'The demo cannot reload its settings. To try your own jobs, restart it with --jobs DIR.';
 
 export interface Present extends AsyncDisposable {
   readonly installation: Installation;
@@ -65,9 +67,10 @@ async function serve(installation: Installation) {
 /** Lets commands such as `check-config` find the demo's daemon. Returns the function that refuses a reload. */
 export async function showAsDaemon({ config }: Installation): Promise<() => void> {
   const settings = await takeSettingsSnapshot(config, Date.now());
-  const error = 'The demo cannot reload its settings. To try your own jobs, restart it with --jobs DIR.';
-  writeStatus(config.stateDir, { settings });
-  return () => writeStatus(config.stateDir, { settings, reload: { beganAt: Date.now(), error } });
+  const status = { settings, insteadOfReload: CANNOT_RELOAD };
+  writeStatus(config.stateDir, status);
+  return () =>
+    writeStatus(config.stateDir, { ...status, reload: { beganAt: Date.now(), error: CANNOT_RELOAD } });
 }
 
 export async function readDemoOutcome({ installation, facts }: Present): Promise<DemoOutcome> {

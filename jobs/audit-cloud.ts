@@ -1,23 +1,19 @@
 /** Audit of the cloud: each problem with its age and the command that fixes it. Changes nothing, armed or not. */
 
+import type { Audit } from '../src/modules/hypervisors/audit/compare-audits.ts';
+import { dateFindings } from '../src/modules/hypervisors/audit/compare-audits.ts';
+import { findingKey } from '../src/modules/hypervisors/audit/compare-audits.ts';
+import { hasChanged } from '../src/modules/hypervisors/audit/compare-audits.ts';
+import type { KnownFinding } from '../src/modules/hypervisors/audit/compare-audits.ts';
 import { z } from 'zod';
 import { joinClauses } from '../src/common/text/sentence.ts';
 import { type Context, defineJob } from '../src/context.ts';
 import { defineTable } from '../src/core/engine/table-name.ts';
 import { operatorMail } from '../src/core/reports/operator-mail.ts';
 import { tryStep } from '../src/core/steps/try-step.ts';
+import { auditResult, auditSubject, describeAudit } from '../src/modules/hypervisors/audit/audit-report.ts';
 import {
-  type Audit,
-  auditResult,
-  auditSubject,
-  dateFindings,
-  describeAudit,
-  findingKey,
-  hasChanged,
-  type KnownFinding,
-} from '../src/modules/hypervisors/audit/audit-report.ts';
-import {
-  type AuditState,
+  type UndatedAudit,
   type HostAnswers,
   runAudit,
 } from '../src/modules/hypervisors/audit/steps/run-audit.ts';
@@ -72,18 +68,18 @@ export default defineJob({
 
 async function askHostsForRebootNeeds(ctx: Ctx): Promise<HostAnswers> {
   if (!ctx.options.askHosts)
-    return { needs: {}, whyNoNeeds: 'the hosts were not contacted, because the option askHosts is false' };
+    return { needs: {}, whyHostsUnchecked: 'the hosts were not contacted, because the option askHosts is false' };
   const fleetCheck = await tryStep(() =>
     checkFleet(ctx, { ...readSiteRules(ctx), ...changedOptions(ctx), hosts: [] }),
   );
-  if (!fleetCheck.ok) return { needs: {}, whyNoNeeds: fleetCheck.error.message };
+  if (!fleetCheck.ok) return { needs: {}, whyHostsUnchecked: fleetCheck.error.message };
   const needs = Object.values(fleetCheck.value);
   const isUnclearEverywhere = needs.length > 1 && needs.every(({ need }) => need === 'unclear');
   // A cause that all hosts share is reported once, not for each host.
   if (!isUnclearEverywhere) return { needs: fleetCheck.value };
   return {
     needs: {},
-    whyNoNeeds: joinClauses('the next kernel could not be determined on any host', needs[0]!.why),
+    whyHostsUnchecked: joinClauses('the next kernel could not be determined on any host', needs[0]!.why),
   };
 }
 
@@ -98,7 +94,7 @@ function changedOptions({ options }: Ctx): Partial<Ctx['options']> {
 }
 
 /** Stores what was found, and mails operators if option `mail` is set. */
-async function compareWithLastAudit(ctx: Ctx, { findings, ...auditState }: AuditState): Promise<Audit> {
+async function compareWithLastAudit(ctx: Ctx, { findings, ...auditState }: UndatedAudit): Promise<Audit> {
   const label = 'Compare with the last audit';
   return ctx.step('compare with the last audit', { effect: 'read', label }, async (scope) => {
     const { table } = scope;

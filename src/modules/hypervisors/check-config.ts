@@ -15,26 +15,26 @@ const STARTS_CHECKED = 30;
 
 type Settings = Pick<Config, 'fixes' | 'patchWithin' | 'timezone' | 'dryRun' | 'jobs'>;
 
-export default function checkDeadlines(config: Settings): string[] {
-  return [...checkFixes(config), ...checkRule(config)];
+export default function warnOfDeadlines(config: Settings): string[] {
+  return [...warnOfPastFixDeadlines(config), ...warnIfRuleCannotBeMet(config)];
 }
 
-function checkRule(config: Settings): string[] {
+function warnIfRuleCannotBeMet(config: Settings): string[] {
   const { patchWithinMs, rules, controllerJob } = parseSite(config, config.timezone);
   if (patchWithinMs === undefined) return [];
-  const gaps = [
+  const reasons = [
     config.dryRun && 'the configuration says dryRun: true',
-    findGap(config, CAMPAIGN_JOB, patchWithinMs),
+    whyNotCovering(config, CAMPAIGN_JOB, patchWithinMs),
     !installsUpdates(rules) && `${CAMPAIGN_JOB} installs no updates without the option install`,
-    controllersOf(controllerJob.options, []).length > 0 && findGap(config, ROLL_SERVICES_JOB, patchWithinMs),
-  ].filter((gap) => typeof gap === 'string');
-  return gaps.length === 0
+    controllersOf(controllerJob.options, []).length > 0 && whyNotCovering(config, ROLL_SERVICES_JOB, patchWithinMs),
+  ].filter((reason) => typeof reason === 'string');
+  return reasons.length === 0
     ? []
-    : [`Nightshift cannot meet patchWithin by itself yet, because ${formatList(gaps)}.`];
+    : [`Nightshift cannot meet patchWithin by itself yet, because ${formatList(reasons)}.`];
 }
 
 /** Why the job does not act on every machine at least once in each period. */
-function findGap({ jobs, timezone }: Settings, job: string, periodMs: number): string | undefined {
+function whyNotCovering({ jobs, timezone }: Settings, job: string, periodMs: number): string | undefined {
   const { armed = false, schedule: cron, timezone: zone = timezone } = jobs[job] ?? {};
   if (armed === false) return `${job} is not armed`;
   if (armed !== true) return `${job} is armed only for ${formatArmed(armed)}`;
@@ -46,7 +46,7 @@ function findGap({ jobs, timezone }: Settings, job: string, periodMs: number): s
   return isTooRare ? `the runs of ${job} are more than ${formatDuration(periodMs)} apart` : undefined;
 }
 
-function checkFixes({ fixes = {}, timezone }: Settings): string[] {
+function warnOfPastFixDeadlines({ fixes = {}, timezone }: Settings): string[] {
   return Object.entries(fixes).flatMap(([id, fix]) => {
     const deadline = new Date(fixDeadline(fix, timezone));
     if (deadline >= new Date()) return [];

@@ -33,12 +33,12 @@ export default async function readMetrics(
   gauge(
     'fix_hypervisors',
     'Number of hypervisors by required fix and by their state with regard to it',
-    countByFix(fixes, (host) => !host.isController),
+    countByFix(fixes, (machine) => !machine.isController),
   );
   gauge(
     'fix_controllers',
     'Number of controllers by required fix and by their state with regard to it',
-    countByFix(fixes, (host) => host.isController),
+    countByFix(fixes, (machine) => machine.isController),
   );
   gauge(
     'fix_deadline_timestamp_seconds',

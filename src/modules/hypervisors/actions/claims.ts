@@ -60,10 +60,9 @@ export const CLAIM_HYPERVISOR = defineAction({
   print: ({ hypervisor, by, until, reason }, { zone }) => [
     `${quoteReason(`${hypervisor} is claimed by ${by} until ${formatInstant(new Date(until), zone)}`, reason)}. Jobs will skip it until then.`,
   ],
-  // Without the first check, a mistyped name would go unnoticed until the reboot.
-  warn: async (made, context) =>
-    (await whyUnmatched(made, context)) ??
-    nameEndangeredDeadline({ kind: 'claim', key: made.hypervisor }, context),
+  warn: async (newClaim, context) =>
+    (await warnOfUnknownHypervisor(newClaim, context)) ??
+    nameEndangeredDeadline({ kind: 'claim', key: newClaim.hypervisor }, context),
 });
 
 export const UNCLAIM_HYPERVISOR = defineAction({
@@ -119,10 +118,10 @@ export async function claim(
 }
 
 /**
- * Why a new claim has no effect: the cloud has no hypervisor of that name. Undefined if it has one, and if the cloud
- * cannot be reached, so that claiming never fails because of this check.
+ * A mistyped name would otherwise go unnoticed until the reboot. There is no warning if the cloud cannot be reached, so
+ * that claiming never fails because of this check.
  */
-async function whyUnmatched(
+async function warnOfUnknownHypervisor(
   { hypervisor, ...shown }: ShownClaim,
   { config }: ActionContext,
 ): Promise<string | undefined> {

@@ -11,23 +11,33 @@ import { type FleetView, readFleetView } from '../state/fleet-view.ts';
 import type { PatchDelay } from '../state/patch-delay.ts';
 import { parseSite } from '../state/site.ts';
 
+/** A freeze, a pause or a claim. With `isPlanned`, the operator has not confirmed it yet, so its end is unknown. */
 type Stop = OperatorStop | { readonly kind: 'claim'; readonly key: string; readonly isPlanned?: true };
 
+/** Returns undefined if no deadline is at risk. */
 export default async function nameEndangeredDeadline(
   stop: Stop,
   { engine, config, now, zone }: Parameters<DescribeEndangered>[1],
 ): Promise<string | undefined> {
   const view = await readFleetView(engineSource(engine, now), parseSite(config, zone), now.getTime());
   if (stop.isPlanned) return describeFirstDeadline(stop, view);
-  const delayed = groupByDelay(view.dueMachines).find(({ delay }) => isCausedBy(delay, stop));
-  if (delayed !== undefined) {
-    const risk = formatText(describeEndangeredMachines(delayed, view.now), zone);
-    return stop.kind === 'freeze' ? `${risk} End the freeze early enough.` : risk;
-  }
-  const skipsCampaigns = stop.kind === 'pause' && stop.job === CAMPAIGN_JOB;
-  const lacksForecast = (machine: DueMachine): boolean =>
-    wouldStop(stop, machine) && machine.estimate.kind === 'no-forecast';
-  if (!skipsCampaigns || !view.dueMachines.some(lacksForecast)) return undefined;
+  return describeForeseenRisk(stop, view) ?? describePauseWithoutForecast(stop, view);
+}
+
+function describeForeseenRisk(stop: Stop, { dueMachines, now, zone }: FleetView): string | undefined {
+  const delayed = groupByDelay(dueMachines).find(({ delay }) => isCausedBy(delay, stop));
+  if (delayed === undefined) return undefined;
+  const risk = formatText(describeEndangeredMachines(delayed, now), zone);
+  return stop.kind === 'freeze' ? `${risk} End the freeze early enough.` : risk;
+}
+
+/** A pause of the campaign makes its forecast invalid, so the risk is unknown until there is a new one. */
+function describePauseWithoutForecast(stop: Stop, view: FleetView): string | undefined {
+  if (stop.kind !== 'pause' || stop.job !== CAMPAIGN_JOB) return undefined;
+  const lacksForecast = view.dueMachines.some(
+    (machine) => wouldStop(stop, machine) && machine.estimate.kind === 'no-forecast',
+  );
+  if (!lacksForecast) return undefined;
   return `${describeFirstDeadline(stop, view)} To renew the forecast with this pause, run: nightshift run ${CAMPAIGN_JOB}`;
 }
 

@@ -19,24 +19,24 @@ export function whyFix(words: string, view: FleetView, consoleUrl = ''): Subject
   if (fix === undefined) return undefined;
   const { headline, sections } = describeFix(fix, { now, zone });
   const checkTimes = fix.hosts.flatMap(({ checkedAt }) => checkedAt ?? []);
-  const at = toIso(checkTimes.length === 0 ? now : Math.max(...checkTimes));
+  const lastCheckedAt = toIso(checkTimes.length === 0 ? now : Math.max(...checkTimes));
   const note = { subject: `vulnerability ${fix.id}`, verdict: isMet(fix) ? 'done' : 'open', why: headline };
-  const open = new Set(fix.unpatched.map(({ name }) => name));
-  const obstructed = groupObstructed(view.hypervisors.filter(({ name }) => open.has(name)));
-  const evidence = `The console has the evidence for each hypervisor, and a link to download it, at ${consoleUrl}${fixPath(fix.id)}`;
+  const unpatchedNames = new Set(fix.unpatched.map(({ name }) => name));
+  const obstructed = groupObstructed(view.hypervisors.filter(({ name }) => unpatchedNames.has(name)));
+  const whereToDownload = `The console has the evidence for each hypervisor, and a link to download it, at ${consoleUrl}${fixPath(fix.id)}`;
   const report = {
     headline,
     sections: [
       { key: 'forecast', text: describeObstructed(obstructed) },
       ...sections,
       ...adviceSections(fix.dueMachines, view),
-      { key: 'download', text: evidence },
+      { key: 'download', text: whereToDownload },
     ],
   };
-  return withReport(noteOf({ run: view.forecast?.run ?? '', at }, note), report, zone);
+  return withReport(noteOf({ run: view.forecast?.run ?? '', at: lastCheckedAt }, note), report, zone);
 }
 
-/** Names the unprotected hypervisors that campaigns cannot take. Empty if there are none. */
+/** Names the unpatched hypervisors that have an obstacle, grouped by their state. Empty if there are none. */
 function describeObstructed(obstructed: readonly Obstructed[]): string {
   if (obstructed.length === 0) return '';
   const states = Array.from(Map.groupBy(obstructed, ({ label }) => label).values(), (alike) =>

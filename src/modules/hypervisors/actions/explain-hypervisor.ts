@@ -36,13 +36,14 @@ export async function whyHypervisor(
     status,
     seen,
     reboot,
-    latestNote: latestNote && (await readResponsibleNote(engine, status, latestNote)),
+    latestNote: latestNote && (await readDetailedNote(engine, status, latestNote)),
     earlierNotes: await engine.runs.earlierNotes(subject),
     expectedBy: expectedBy(status, view.forecast, view.now),
     now: view.now,
     zone: view.zone,
   });
-  if (claim === undefined) return withDueRestarts(explanation, status, view);
+  if (claim === undefined) return withComingRestarts(explanation, status, view);
+  // The state is another one if something more urgent than the claim is the matter.
   if (status.state === 'claimed') return { ...explanation, ...toClaimNote(claim), isCurrent: true };
   const text = `${quoteReason(`${claim.by} has claimed this hypervisor`, claim.reason)}.`;
   return withSection(explanation, { key: 'claim', text }, view.zone);
@@ -50,6 +51,7 @@ export async function whyHypervisor(
 
 function toClaimNote({ hypervisor, by, reason, since, until }: ShownClaim): SubjectNote {
   const subject = `hypervisor ${hypervisor}`;
+  // A claim has no run, so its operator is shown as the author of the note.
   return noteOf({ run: by, at: since }, { subject, verdict: 'claimed', why: reason, since, until });
 }
 
@@ -58,8 +60,8 @@ function withSection(explanation: SubjectNote, section: ReportSection, zone: str
   return withReport(explanation, { headline, sections: [...sections, section] }, zone);
 }
 
-/** A restart whose time has come is no obstacle any more, but it is still to be expected. */
-function withDueRestarts(
+/** Names the servers that will be restarted, unless an obstacle does. They stop being one once their time has come. */
+function withComingRestarts(
   explanation: SubjectNote,
   { name, obstacles }: HypervisorStatus,
   { restarts, zone }: FleetView,
@@ -74,7 +76,7 @@ function withDueRestarts(
  * Prefers the note of the run that is waiting for the hypervisor or has failed on it, because that note has the details.
  * The latest note may be a shorter one that a campaign has written since.
  */
-async function readResponsibleNote(
+async function readDetailedNote(
   { runs }: ExplainEngine,
   { label, run }: HypervisorStatus,
   latest: SubjectNote,

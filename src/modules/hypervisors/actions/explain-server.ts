@@ -15,11 +15,11 @@ import { datedLossItem } from '../drain/harm/describe-harm.ts';
 import { readLists } from '../drain/owners/clients/read-lists.ts';
 import { describeList } from '../drain/owners/describe-list.ts';
 import type { FleetView } from '../state/fleet-view.ts';
-import { describeMove, type StoredServer } from '../tables/servers.ts';
+import { describeMove } from '../tables/servers.ts';
 import { LOST_SERVERS } from '../tables/watched-servers.ts';
 import { findServers, type KnownServer } from './servers.ts';
 
-const MAX_NAMESAKES = 10;
+const MAX_SERVERS_SHOWN = 10;
 /** The start of an id, as tables print it: `server b318…`. */
 const SHORT_ID = /^server\s+([\w-]{4,})…?$/;
 
@@ -29,26 +29,28 @@ export async function whyServer(
   words: string,
   view: FleetView,
 ): Promise<SubjectNote | undefined> {
-  const { control } = engine;
-  const nameOrId = words.trim().replace(/^server\s+/, '');
-  const isExactMatch = ({ id, name }: StoredServer): boolean => id === nameOrId || name === nameOrId;
-  const exact = await findServers(control, isExactMatch, MAX_NAMESAKES);
-  const idPrefix = exact.total === 0 ? SHORT_ID.exec(words.trim())?.[1] : undefined;
-  const { servers, total } =
-    idPrefix === undefined
-      ? exact
-      : await findServers(control, ({ id }) => id.startsWith(idPrefix), MAX_NAMESAKES);
-  const [server] = servers;
+  const matches = await matchServers(engine, words.trim());
+  const [server] = matches.servers;
   if (server === undefined) return undefined;
-  return total > 1
-    ? listNamesakes(server, { servers, total, idPrefix })
-    : explainServer(engine, server, view);
+  return matches.total > 1 ? describeAmbiguity(server, matches) : explainServer(engine, server, view);
 }
 
-function listNamesakes(
-  first: KnownServer,
-  { servers, total, idPrefix }: { servers: readonly KnownServer[]; total: number; idPrefix?: string },
-): SubjectNote {
+interface ServerMatches {
+  readonly servers: readonly KnownServer[];
+  readonly total: number;
+  /** Set if the servers were matched by the start of their id. */
+  readonly idPrefix?: string;
+}
+
+async function matchServers({ control }: ExplainEngine, words: string): Promise<ServerMatches> {
+  const nameOrId = words.replace(/^server\s+/, '');
+  const exact = await findServers(control, ({ id, name }) => id === nameOrId || name === nameOrId, MAX_SERVERS_SHOWN);
+  const idPrefix = SHORT_ID.exec(words)?.[1];
+  if (exact.total > 0 || idPrefix === undefined) return exact;
+  return { ...(await findServers(control, ({ id }) => id.startsWith(idPrefix), MAX_SERVERS_SHOWN)), idPrefix };
+}
+
+function describeAmbiguity(first: KnownServer, { servers, total, idPrefix }: ServerMatches): SubjectNote {
   const name = plainName(first.name);
   const shared = idPrefix === undefined ? `are called ${name}` : `have an ID that starts with ${idPrefix}`;
   const why = `${total} servers ${shared}. To ask about one of them, use its ID:`;
@@ -60,8 +62,8 @@ function listNamesakes(
   return { ...noteOf(sourceOfNote(first), note), present: [why, ...locations] };
 }
 
-function sourceOfNote({ moves, at }: KnownServer): Pick<SubjectNote, 'run' | 'at'> {
-  return { run: moves.at(-1)?.run ?? '', at };
+function sourceOfNote({ moves, seenAt }: KnownServer): Pick<SubjectNote, 'run' | 'at'> {
+  return { run: moves.at(-1)?.run ?? '', at: toIso(seenAt) ?? '' };
 }
 
 async function explainServer(
@@ -77,14 +79,15 @@ async function explainServer(
     .filter((obstacle) => obstacle.server?.id === server.id)
     .map(({ code, cause, nextStep, actions }) => ({ code, text: joinSentences([cause, nextStep]), actions }));
   const isInTheWay = obstacles.length > 0;
-  const answer = await describeAnswer(runs, server, isInTheWay ? status?.run : undefined);
+  const waitingRunId = isInTheWay ? status?.run : undefined;
+  const ownersAnswer = waitingRunId === undefined ? '' : await describeAnswer(runs, server, waitingRunId);
   const why = `${name} was last seen on ${server.hypervisor}${isInTheWay ? ', where it is in the way of a reboot' : ''}.`;
-  const loss = await control.row(LOST_SERVERS, server.id);
+  const outage = await control.row(LOST_SERVERS, server.id);
   const sections = [
-    ...(loss ? [{ key: 'lost', items: [datedLossItem(loss)] }] : []),
+    ...(outage ? [{ key: 'lost', items: [datedLossItem(outage)] }] : []),
     { key: 'obstacles', items: obstacles },
-    { key: 'place', text: joinSentences([answer, ...listRemarks(server, { isInTheWay })]) },
-    ...(await describeOwnersList(engine, server.id, view)),
+    { key: 'place', text: joinSentences([ownersAnswer, ...listRemarks(server, { isInTheWay })]) },
+    ...(await describeWhatOwnerSees(engine, server.id, view)),
   ];
   const baseNote =
     latestNote ?? noteOf(sourceOfNote(server), { subject: `server ${name}`, verdict: 'found', why });
@@ -95,13 +98,13 @@ async function explainServer(
 }
 
 function listRemarks(
-  { pinned, moves, at }: KnownServer,
+  { pinned: device, moves, seenAt }: KnownServer,
   { isInTheWay }: { isInTheWay: boolean },
 ): ReportText[] {
   return [
-    pinned === undefined || isInTheWay ? '' : `It cannot be live-migrated (${nameDevice(pinned)}).`,
+    device === undefined || isInTheWay ? '' : `It cannot be live-migrated (${nameDevice(device)}).`,
     moves.length === 0 ? 'Nightshift has no record of moving or stopping this server.' : '',
-    at === '' ? '' : reportText`Its place was last checked on ${{ at }}.`,
+    seenAt === undefined ? '' : reportText`Its place was last checked on ${{ at: toIso(seenAt) }}.`,
   ];
 }
 
@@ -114,7 +117,7 @@ function listHistory({ moves }: KnownServer, latest: SubjectNote | undefined): S
 }
 
 /** What the page behind its owner's links says about the server. */
-async function describeOwnersList(
+async function describeWhatOwnerSees(
   engine: Pick<ExplainEngine, 'control' | 'runs'>,
   serverId: string,
   { now, zone, site }: FleetView,
@@ -137,9 +140,9 @@ async function describeOwnersList(
 async function describeAnswer(
   runs: ExplainEngine['runs'],
   { name, hypervisor }: KnownServer,
-  waitingRunId: string | undefined,
+  waitingRunId: string,
 ): Promise<string> {
-  const run = waitingRunId === undefined ? undefined : await runs.getWithoutChildren(waitingRunId);
+  const run = await runs.getWithoutChildren(waitingRunId);
   const sheet = run?.notes.find(({ subject }) => subject === `hypervisor ${hypervisor}`)?.sheet;
   if (sheet === undefined) return '';
   const row = readColumn(sheet, 'server').indexOf(name);

@@ -10,7 +10,8 @@ import { readView } from './read-view.ts';
 
 const explain: Explain = async (engine, words, context) => {
   const view = await readView(engine, context);
-  if (view.site.fingerprints === undefined)
+  const isConfigFaulty = view.site.fingerprints === undefined;
+  if (isConfigFaulty)
     context.warn?.(
       'The configuration has errors, so required fixes and deadlines are unknown. Run: nightshift check-config',
     );

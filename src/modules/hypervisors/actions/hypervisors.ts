@@ -55,16 +55,11 @@ export const LIST_HYPERVISORS = defineRedisAction({
     const refresh = 'To refresh the list with a dry run: nightshift run reboot-hypervisors';
     const [first] = hypervisors;
     if (first === undefined) return [`No matching hypervisors were found. ${refresh}`];
-    const sharedReasons = sharedNeeds(hypervisors);
-    // The reason would only repeat the state and the kernel, or stand in many rows.
-    const isReasonRedundant = ({ label, why }: HypervisorStatus) =>
-      label === 'up-to-date' || label === 'rebooted' || (label === 'needs-reboot' && sharedReasons.has(why));
-    const rows = hypervisors
-      .map((hypervisor) => ({
-        ...hypervisor,
-        why: isReasonRedundant(hypervisor) ? '' : explainState(hypervisor, zone),
-      }))
-      .map((hypervisor) => Object.values(HYPERVISOR_COLUMNS).map((valueOf) => valueOf(hypervisor) ?? null));
+    const sharedReasons = findSharedRebootReasons(hypervisors);
+    const rows = hypervisors.map((hypervisor) => {
+      const shown = { ...hypervisor, why: explainInRow(hypervisor, sharedReasons, zone) };
+      return Object.values(HYPERVISOR_COLUMNS).map((valueOf) => valueOf(shown) ?? null);
+    });
     return [
       { columns: Object.keys(HYPERVISOR_COLUMNS), rows },
       '',
@@ -76,14 +71,21 @@ export const LIST_HYPERVISORS = defineRedisAction({
   },
 });
 
-/** What keeps a hypervisor from being rebooted is said as in every other view. */
-function explainState({ label, obstacles, why }: HypervisorStatus, zone: string): string {
+/** Empty if the reason would only repeat the state and the kernel, or if it is printed once below the table. */
+function explainInRow(
+  { label, obstacles, why }: HypervisorStatus,
+  sharedReasons: ReadonlyMap<string, unknown>,
+  zone: string,
+): string {
+  if (label === 'up-to-date' || label === 'rebooted') return '';
+  if (label === 'needs-reboot' && sharedReasons.has(why)) return '';
   if (label !== 'blocked' && label !== 'skipped') return why;
-  return formatText(joinSentences(mergeAlike(obstacles).map(({ cause }) => cause)), zone) || why;
+  const causes = mergeAlike(obstacles).map(({ cause }) => cause);
+  return formatText(joinSentences(causes), zone) || why;
 }
 
 /** The reasons for a reboot that several hypervisors have, with their names. */
-function sharedNeeds(hypervisors: readonly HypervisorStatus[]): Map<string, string[]> {
+function findSharedRebootReasons(hypervisors: readonly HypervisorStatus[]): Map<string, string[]> {
   const byReason = Map.groupBy(
     hypervisors.filter(({ label }) => label === 'needs-reboot'),
     ({ why }) => why,

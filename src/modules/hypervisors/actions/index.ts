@@ -7,7 +7,7 @@ export const DRAIN: ActionEntry = {
   usage: 'drain <hypervisor>',
   summary: 'move all servers off a hypervisor (a preview without --go)',
   suggestFor: ['cordon', 'evacuate'],
-  load: async () => (await import('./maintenance.ts')).DRAIN_HYPERVISOR,
+  load: async () => (await import('./start-maintenance.ts')).DRAIN_HYPERVISOR,
 };
 
 const REBOOT = {

@@ -1,24 +1,13 @@
-/** Operator actions for maintenance on demand: start it, list it, and end it now or at another time. */
+/** Operator actions for hypervisors in maintenance: list them, and end a maintenance now or at another time. */
 
 import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import { formatInstant, formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
-import { asSentence, joinClauses } from '../../../common/text/sentence.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { deadlineFrom } from '../../../common/time/parse-deadline.ts';
-import {
-  type ActionContext,
-  defineAction,
-  defineRedisAction,
-  InvalidField,
-  OptionalWhy,
-  parseUntil,
-  type RedisActionContext,
-  timeField,
-  Why,
-} from '../../../core/actions/action.ts';
+import { defineRedisAction, InvalidField, OptionalWhy, type RedisActionContext, timeField } from '../../../core/actions/action.ts';
 import { warnIfUnattended } from '../../../core/actions/no-daemon.ts';
-import { startRun } from '../../../core/actions/start-run.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
 import { RefusedError } from '../../../core/engine/errors.ts';
 import { isOver } from '../../../core/engine/runs/runs.ts';
@@ -27,7 +16,6 @@ import { formatStaying } from '../maintenance/maintenance-report.ts';
 import { findHypervisor } from '../names/find-hypervisor.ts';
 import { DRAIN_JOB } from '../names/jobs.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
-import { MaintenanceOptions } from '../options/maintenance-options.ts';
 import {
   MAINTENANCE_CHANGES,
   MAINTENANCES,
@@ -40,92 +28,12 @@ import {
 
 const params = z.object({ hypervisor: z.string().min(1) });
 
-/** An option of the job without its default, so that the site's configuration applies unless it is given. */
-function switchFor(name: 'stopServers' | 'moveStopped' | 'takeOver' | 'ignoreLimits' | 'outsideWindow') {
-  const option = MaintenanceOptions.shape[name];
-  return option
-    .unwrap()
-    .optional()
-    .describe(option.description ?? '');
-}
 
-/** A field that `startDrain` does not name is passed to the job as the option of the same name. */
-const DrainBody = z.strictObject({
-  reason: Why.describe(MaintenanceOptions.shape.reason.description ?? ''),
-  until: timeField('When to enable the hypervisor again').optional(),
-  exec: z
-    .array(z.string().min(1))
-    .optional()
-    .describe(
-      'Shell commands to run on the hypervisor once it is empty. If no end time is set, the hypervisor is enabled after the last command',
-    ),
-  stopServers: switchFor('stopServers'),
-  moveStopped: switchFor('moveStopped'),
-  takeOver: switchFor('takeOver'),
-  ignoreLimits: switchFor('ignoreLimits'),
-  outsideWindow: switchFor('outsideWindow'),
-  go: z
-    .boolean()
-    .optional()
-    .describe('Drain the hypervisor for real. By default, the drain is only previewed'),
-});
-export type DrainRequest = z.output<typeof DrainBody>;
 
-const StartedDrain = z.object({ run: z.string(), acting: z.boolean(), dryRunBecause: z.string().optional() });
 
-export const DRAIN_HYPERVISOR = defineAction({
-  id: 'drainHypervisor',
-  route: [
-    'POST',
-    '/drains/:hypervisor',
-    'Drain a hypervisor for maintenance, or preview the drain unless `go` is true',
-  ],
-  params,
-  body: DrainBody,
-  result: StartedDrain,
-  job: DRAIN_JOB,
-  run: ({ hypervisor, ...request }, context) => startDrain(hypervisor, request, context, 'http'),
-  description: `Moves the servers off a hypervisor, using the settings of reboot-hypervisors, and keeps it disabled. Operators get a reminder before the maintenance ends. The hypervisor is then checked and enabled. This is only a preview unless dryRun is false, the job ${DRAIN_JOB} is armed, and you pass --go.`,
-  epilog: 'Example: nightshift drain hv07 --until "Thu 12:00" --reason "disk swap" --go',
-  flags: { exec: { placeholder: 'command' } },
-  print: (started) => [formatStarted(started)],
-});
 
-export function formatStarted({ run, dryRunBecause }: z.output<typeof StartedDrain>): string {
-  return dryRunBecause === undefined
-    ? `Started the drain in run ${run}.`
-    : `This is a dry run, so nothing will be changed. ${asSentence(dryRunBecause)}`;
-}
 
-export async function startDrain(
-  hypervisor: string,
-  { until, exec = [], go = false, reason, ...switches }: DrainRequest,
-  context: ActionContext,
-  kind: 'cli' | 'http',
-) {
-  if (until === undefined && exec.length === 0)
-    throw new InvalidField('until', 'is required unless there are commands to run');
-  const options = {
-    hypervisor,
-    reason,
-    // The end is passed as an exact time, so that a run that starts late does not take "Thu 12:00" for next week.
-    ...(until !== undefined && { until: `${parseUntil(until, context).toISOString().slice(0, 16)}Z` }),
-    ...(exec.length > 0 && { commands: exec.map((line) => ({ run: ['sh', '-c', line] })) }),
-    ...withoutFalse(switches),
-  };
-  const trigger = { kind, by: context.by };
-  const { id, acting } = await startRun(context, { job: DRAIN_JOB, options, go, trigger, why: reason });
-  return { run: id, acting: acting.acting, dryRunBecause: acting.acting ? undefined : acting.why };
-}
 
-/** A switch that is off leaves the job's option as it is configured. */
-function withoutFalse<Value>(fields: Readonly<Record<string, Value | undefined>>): Record<string, Value> {
-  return Object.fromEntries(
-    Object.entries(fields).filter(
-      (field): field is [string, Value] => field[1] !== undefined && field[1] !== false,
-    ),
-  );
-}
 
 const UndrainBody = z.strictObject({
   at: timeField('End the maintenance at this time instead of now').optional(),
@@ -185,8 +93,9 @@ export async function listMaintenances({
 }: Pick<Engine, 'control' | 'runs'>): Promise<MaintenanceRecord[]> {
   const rows = [...(await control.rows(MAINTENANCES)).values()].map(toMaintenanceRecord);
   const briefs = await runs.briefs(rows.map(({ run }) => run));
+  const continuingRuns = briefs.filter(({ state, outdated }) => !isOver(state) && !outdated).map(({ id }) => id);
   return rows
-    .filter(({ run }) => briefs.some(({ id, state, outdated }) => id === run && !isOver(state) && !outdated))
+    .filter(({ run }) => continuingRuns.includes(run))
     .toSorted((a, b) => byName(a.hypervisor, b.hypervisor));
 }
 
@@ -201,15 +110,17 @@ export async function undrain(
   const { control, engine, by } = context;
   const end = at === undefined ? undefined : deadlineFrom(at, context);
   if (end !== undefined && 'fault' in end) throw new InvalidField('at', end.fault);
-  const until = end?.toISOString() ?? null;
+  const endsNow = end === undefined;
+  const until = endsNow ? null : end.toISOString();
   const maintenance = findMaintenance(typed, await listMaintenances(engine));
   const { hypervisor, run, state } = maintenance;
 
-  if (state === 'empty' || state === NEEDS_ATTENTION) {
+  const isWaitingForEnd = state === 'empty' || state === NEEDS_ATTENTION;
+  if (isWaitingForEnd) {
     const value: MaintenanceChange = { id: randomUUID(), run, by, until, acceptChanges };
     await control.setRow({ table: MAINTENANCE_CHANGES, key: hypervisor, value }, { by, why });
     await control.signal(run);
-  } else if (state === 'draining' && until === null) await control.cancel(run, { by, why });
+  } else if (state === 'draining' && endsNow) await control.cancel(run, { by, why });
   else
     throw new RefusedError(
       `the maintenance of ${hypervisor} cannot be changed in its current state (${state}); try again later. To follow the run: nightshift log -f ${run}`,

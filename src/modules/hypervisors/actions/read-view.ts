@@ -5,9 +5,7 @@ import { type FleetView, readFleetView } from '../state/fleet-view.ts';
 import { parseSite } from '../state/site.ts';
 
 export function readView(engine: ExplainEngine, { config, raw, now }: ExplainContext): Promise<FleetView> {
-  return readFleetView(
-    engineSource(engine, now),
-    parseSite(raw ? raw.config : config, config.timezone),
-    now.getTime(),
-  );
+  // Commands that must work with a faulty configuration have only a few keys in `config`, and the whole file in `raw`.
+  const site = parseSite(raw ? raw.config : config, config.timezone);
+  return readFleetView(engineSource(engine, now), site, now.getTime());
 }

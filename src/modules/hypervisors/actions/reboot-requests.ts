@@ -53,7 +53,7 @@ export const REQUEST_REBOOT = defineAction({
   print: ({ hypervisor }) => [
     `A reboot of ${hypervisor} has been requested. To see the plan of the next campaign: nightshift run reboot-hypervisors`,
   ],
-  warn: whyUnmatched,
+  warn: warnOfUnknownMachine,
 });
 
 export const WITHDRAW_REBOOT_REQUEST = defineAction({
@@ -134,23 +134,20 @@ export const ACCEPT_DIFFERENCES = defineAction({
     `Accepted for the current reboot of ${hypervisor}: ${formatList(differences, 10)}.`,
     `If the run that rebooted the hypervisor has already failed, resume it. To find the run: nightshift why ${hypervisor}`,
   ],
-  warn: whyUnmatched,
+  warn: warnOfUnknownMachine,
 });
 
-/** Warns if no machine has this name. There is no warning if the cloud cannot be reached. */
-async function whyUnmatched(
-  { hypervisor }: { hypervisor: string },
+/** There is no warning if the cloud cannot be reached. */
+async function warnOfUnknownMachine(
+  { hypervisor: name }: { hypervisor: string },
   { config }: ActionContext,
 ): Promise<string | undefined> {
-  if (controllersOf(config.jobs[ROLL_SERVICES_JOB]?.options, []).includes(hypervisor)) return undefined;
+  const controllers = controllersOf(config.jobs[ROLL_SERVICES_JOB]?.options, []);
+  if (controllers.includes(name)) return undefined;
   const hypervisors = await openReadOnlyCloud(config, undefined)
     .then((cloud) => cloud.hypervisors())
     .catch(() => undefined);
-  const found =
-    hypervisors &&
-    findHypervisor(
-      hypervisor,
-      hypervisors.map(({ name }) => name),
-    );
-  return typeof found === 'object' ? joinClauses('This request may have no effect', found.fault) : undefined;
+  if (hypervisors === undefined) return undefined;
+  const found = findHypervisor(name, hypervisors.map((hypervisor) => hypervisor.name));
+  return typeof found === 'string' ? undefined : joinClauses('This request may have no effect', found.fault);
 }

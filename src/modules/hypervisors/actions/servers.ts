@@ -1,7 +1,7 @@
 /** Finds servers in the stored lists, each with its hypervisor and its moves. */
 
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { byName } from '../../../common/names.ts';
-import { toIso } from '../../../common/time/instant.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
 import {
   HYPERVISOR_LOADS,
@@ -16,13 +16,13 @@ import {
 
 export interface KnownServer extends StoredServer {
   readonly hypervisor: string;
-  /** When it was last seen there. */
-  readonly at: string;
+  /** When it was last seen there, if that is known. */
+  readonly seenAt: EpochMs | undefined;
   /** Oldest first. */
   readonly moves: readonly ServerMove[];
 }
 
-/** The first `limit` servers that match, by name, and how many match in all. */
+/** Returns `limit` of the servers that match, starting with the shortest names, and how many match in all. */
 export async function findServers(
   control: RunControl,
   matches: (server: StoredServer) => boolean,
@@ -51,9 +51,9 @@ export async function serversListedOn(
 async function withMoves(
   control: RunControl,
   server: StoredServer,
-  listed: ServerPlace,
+  listedPlace: ServerPlace,
 ): Promise<KnownServer> {
   const moves = (await control.row(SERVER_MOVES, server.id)) ?? [];
-  const { hypervisor, at } = locateServer(listed, moves);
-  return { ...server, hypervisor, at: toIso(at) ?? '', moves };
+  const { hypervisor, at } = locateServer(listedPlace, moves);
+  return { ...server, hypervisor, seenAt: at, moves };
 }

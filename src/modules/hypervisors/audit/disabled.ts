@@ -3,6 +3,9 @@
  * disabled it and no run is using it any more. Otherwise the advice says whom to ask, or what must be repaired first.
  */
 
+import type { AuditAdvice } from './audit-finding.ts';
+import type { AuditInput } from './audit-input.ts';
+import { createAuditAdvice } from './audit-finding.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
 import type { Hypervisor } from '../../openstack/fleet/cloud.ts';
 import {
@@ -16,53 +19,43 @@ import {
 import { Verdict } from '../names/verdict.ts';
 import { returnCommand } from '../tables/hand-back.ts';
 import type { RebootRecords } from '../tables/reboots.ts';
-import { isReserved, type Reservations, reservedRunOf } from '../tables/reservations.ts';
+import { isReserved, reservedRunOf } from '../tables/reservations.ts';
 
-export type AuditAdvice = {
-  /** Whom to ask or what to repair before changing anything. */
-  readonly first?: string;
-  /** Commands that show details and that repair the problem. */
-  readonly look?: string;
-  readonly repair?: string;
-};
 
-interface DisabledContext {
-  /** Runs that disabled hypervisors and have ended. */
-  readonly ended: readonly string[];
-  /** Hypervisors whose run was lost or killed. */
-  readonly orphaned?: readonly string[];
-  readonly reboots: RebootRecords;
-  readonly reserved: Reservations;
-}
+
+type DisabledHypervisor = Hypervisor & { readonly disabled: string };
 
 export function adviseOnDisabled(
-  hypervisor: Hypervisor & { readonly disabled: string },
-  { ended, orphaned = [], reboots, reserved }: DisabledContext,
+  hypervisor: DisabledHypervisor,
+  facts: Pick<AuditInput, 'endedRuns' | 'orphanedHypervisors' | 'reboots' | 'reserved'>,
 ): AuditAdvice {
-  const { name, disabled } = hypervisor;
-  const run = runOf(disabled);
-  if (run === undefined) return { first: whomToAsk(disabled) };
-  if (orphaned.includes(name))
-    return {
-      first:
+  const { name, disabled: disableReason } = hypervisor;
+  const run = runOf(disableReason);
+  if (run === undefined) return createAuditAdvice({ firstStep: whomToAsk(disableReason) });
+  if (facts.orphanedHypervisors.includes(name))
+    return createAuditAdvice({
+      firstStep:
         'The run that disabled this hypervisor was lost or killed; make sure that nobody is working on the hypervisor',
-      repair: returnCommand(name),
-    };
-  const look = `nightshift show ${run}`;
-  if (!ended.includes(run) || isReserved(reserved, hypervisor)) return { look };
-  if (isLossReason(disabled))
-    return { first: 'Find out why a server was lost on this hypervisor', look, repair: enableCommand(name) };
-  if (disabled === removalReason(run))
-    return { first: 'The removal of this hypervisor from the cloud was not finished', look };
-  if (maintenanceOf(disabled) !== undefined)
-    return {
-      first: 'Ask the operator who drained this hypervisor whether the maintenance is finished',
-      look,
-    };
-  const wasReasonEdited = rebootRunOf(disabled) !== run && reservedRunOf(disabled) !== run;
+      repairCommand: returnCommand(name),
+    });
+  const isStillInUse = !facts.endedRuns.includes(run) || isReserved(facts.reserved, hypervisor);
+  const advice = isStillInUse ? {} : adviseAfterEndedRun(hypervisor, run, facts.reboots);
+  return createAuditAdvice({ ...advice, inspectCommand: `nightshift show ${run}` });
+}
+
+/** The disable reason shows why `run` has left the hypervisor disabled. */
+function adviseAfterEndedRun(hypervisor: DisabledHypervisor, run: string, reboots: RebootRecords) {
+  const { name, disabled: disableReason } = hypervisor;
+  if (isLossReason(disableReason))
+    return { firstStep: 'Find out why a server was lost on this hypervisor', repairCommand: enableCommand(name) };
+  if (disableReason === removalReason(run))
+    return { firstStep: 'The removal of this hypervisor from the cloud was not finished' };
+  if (maintenanceOf(disableReason) !== undefined)
+    return { firstStep: 'Ask the operator who drained this hypervisor whether the maintenance is finished' };
+  const wasReasonEdited = rebootRunOf(disableReason) !== run && reservedRunOf(disableReason) !== run;
   if (wasReasonEdited)
-    return { first: `Ask the operator who changed the disable reason to "${disabled}"`, look };
-  return { first: describeFaults(hypervisor, run, reboots), look, repair: enableCommand(name) };
+    return { firstStep: `Ask the operator who changed the disable reason to "${disableReason}"` };
+  return { firstStep: describeFaults(hypervisor, run, reboots), repairCommand: enableCommand(name) };
 }
 
 /** What has to be repaired before the hypervisor that `run` has disabled is enabled again. */

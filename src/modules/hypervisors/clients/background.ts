@@ -8,15 +8,14 @@ import { orphanWatch } from '../orphans/clients/compare-with-nova.ts';
 import { deadlineWatch } from './watch-deadlines.ts';
 import { ownerWatch } from './watch-owner-lists.ts';
 
-export default function startWatching(installation: BackgroundContext): BackgroundWork {
+export default function listBackgroundWork(installation: BackgroundContext): BackgroundWork {
   const { config } = installation;
   // An installation that drains nothing may have no cloud at all.
-  const mayReboot = mayDrain(config) || (!config.dryRun && Boolean(config.jobs[ROLL_SERVICES_JOB]?.armed));
+  const mayRebootHypervisors = mayDrain(config);
+  const mayRebootControllers = !config.dryRun && Boolean(config.jobs[ROLL_SERVICES_JOB]?.armed);
   const periodicTasks = [
-    ...(mayDrain(config)
-      ? [orphanWatch(installation), ownerWatch(installation), deadlineWatch(installation)]
-      : []),
-    ...(mayReboot ? [harmWatch(installation)] : []),
+    ...(mayRebootHypervisors ? [orphanWatch(installation), ownerWatch(installation), deadlineWatch(installation)] : []),
+    ...(mayRebootHypervisors || mayRebootControllers ? [harmWatch(installation)] : []),
   ];
   return { periodicTasks, end: async () => {} };
 }

@@ -22,7 +22,7 @@ export interface HypervisorLogin {
 }
 
 const COMMAND_MS = 30_000;
-const AFTER_LOGIN = { address: '`ssh.port`, `ssh.addresses` and `ssh.jump`', isReachable: true } as const;
+const LOGGED_IN_TARGET = { address: '`ssh.port`, `ssh.addresses` and `ssh.jump`', isReachable: true } as const;
 
 /** Never rejects. */
 export async function checkAccess(login: HypervisorLogin): Promise<Connection[]> {
@@ -40,13 +40,13 @@ async function checkGuests(login: HypervisorLogin): Promise<Connection[]> {
   const fix = 'Check that libvirt is running, and that the SSH user can see all processes in /proc.';
   const whenSlow = `libvirt is probably hanging. Check whether it answers \`virsh list\` on ${name}.`;
   // `runCheck` keeps only a sentence or an error, so the check passes its other results out through this object.
-  const captured: { guests?: HostGuests; rule?: string } = {};
-  const checked = await runCheck({ name: 'guests', ...AFTER_LOGIN, fix, whenSlow }, async (signal) => {
+  const captured: { guests?: HostGuests; sudoAdvice?: string } = {};
+  const checked = await runCheck({ name: 'guests', ...LOGGED_IN_TARGET, fix, whenSlow }, async (signal) => {
     const guests = parseHostGuests(await host.run(probe, { signal, timeoutMs: COMMAND_MS }));
     captured.guests = guests;
     if (guests.needsSudoRule && guests.place !== undefined) {
       const commands = LIBVIRT_PLACES[guests.place].sudo;
-      captured.rule = howToAllow(
+      captured.sudoAdvice = howToAllow(
         login,
         await Promise.all(commands.map((command) => askSudo(host, command, signal))),
       );
@@ -54,25 +54,25 @@ async function checkGuests(login: HypervisorLogin): Promise<Connection[]> {
     if (!guests.known) throw new Error(`${name}: ${guests.why}`);
     return `${name} is running ${formatCount(Math.max(guests.domains.length, guests.processes), 'guest')}`;
   });
-  const { guests, rule } = captured;
-  if (!guests?.known) return [{ ...checked, fix: rule ?? checked.fix }];
-  return [checked, describeLibvirt(guests, rule)];
+  const { guests, sudoAdvice } = captured;
+  if (!guests?.known) return [{ ...checked, fix: sudoAdvice ?? checked.fix }];
+  return [checked, describeLibvirt(guests, sudoAdvice)];
 }
 
 /** It is no failure if libvirt cannot be asked, because reboots work without it. */
 function describeLibvirt(
-  { place, notAsked }: Extract<HostGuests, { known: true }>,
-  rule?: string,
+  { place, notAsked: whyNotAsked }: Extract<HostGuests, { known: true }>,
+  sudoAdvice: string | undefined,
 ): Connection {
-  if (notAsked === undefined) {
+  if (whyNotAsked === undefined) {
     const where =
       place === undefined ? 'through the command in the option listDomains' : LIBVIRT_PLACES[place].where;
     return { name: 'libvirt', result: 'ok', detail: `responds ${where}` };
   }
   return {
-    ...skipped('libvirt', `${notAsked}, so guests are counted by their QEMU processes only`),
+    ...skipped('libvirt', `${whyNotAsked}, so guests are counted by their QEMU processes only`),
     fix:
-      rule ?? 'Set the option listDomains of reboot-hypervisors to a command that prints the active domains.',
+      sudoAdvice ?? 'Set the option listDomains of reboot-hypervisors to a command that prints the active domains.',
   };
 }
 
@@ -80,7 +80,7 @@ async function checkNextKernel(login: HypervisorLogin): Promise<Connection> {
   const { name, host, options } = login;
   const command = options.nextKernel;
   const fix = "Check the host's boot loader, and the option nextKernel of reboot-hypervisors.";
-  return checkWithAdvice({ name: 'next kernel', ...AFTER_LOGIN, fix }, async (signal, advise) => {
+  return checkWithAdvice({ name: 'next kernel', ...LOGGED_IN_TARGET, fix }, async (signal, advise) => {
     const answer = await host.run(needProbe(command), { signal, timeoutMs: COMMAND_MS });
     const next = parseNextKernel(answer);
     if ('kernel' in next && !next.isAssumed) return `${name} will boot kernel ${next.kernel} next`;
@@ -97,7 +97,7 @@ async function checkReboot(login: HypervisorLogin): Promise<Connection> {
   const { name, user, options } = login;
   const check = {
     name: 'right to reboot',
-    ...AFTER_LOGIN,
+    ...LOGGED_IN_TARGET,
     fix: 'Check that the SSH user can run sudo.',
   };
   if (options.reboot !== DEFAULT_REBOOT_COMMAND)
@@ -119,7 +119,7 @@ async function checkInstall(login: HypervisorLogin): Promise<Connection[]> {
   if (options.install === undefined) return [];
   const check = {
     name: 'right to install',
-    ...AFTER_LOGIN,
+    ...LOGGED_IN_TARGET,
     fix: 'The option install needs apt or dnf on the host.',
   };
   const checked = await checkWithAdvice(check, async (signal, advise) => {

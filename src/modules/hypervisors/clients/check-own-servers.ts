@@ -1,4 +1,4 @@
-/** For `check-config`: whether Nightshift knows the servers that it needs, so that it does not shut them down. */
+/** For `check-config`: whether Nightshift knows the servers on which it runs, so that it does not shut itself down. */
 import { formatList } from '../../../common/format.ts';
 import { plainName } from '../../../common/names.ts';
 import type { Config } from '../../../core/config/read-config.ts';
@@ -13,10 +13,11 @@ type Jobs = Pick<Config, 'jobs'>;
 const SETTING = `jobs.${CAMPAIGN_JOB}.options.self`;
 
 /** A site that only live-migrates shuts no server down, so it needs no warning. */
-export function warnOfUnknownHome(config: Jobs, ownServer: string | undefined): string[] {
-  const { self, allow, owners } = readRules(config);
+export function warnIfOwnServersUnknown(config: Jobs, detectedId: string | undefined): string[] {
+  const { self: configuredIds, allow, owners } = readRules(config);
   const mayInterrupt = allow.stop || allow.cold || owners?.ask || owners?.otherwise === 'restart';
-  if (!mayInterrupt || self !== undefined || ownServer !== undefined) return [];
+  const areOwnServersKnown = configuredIds !== undefined || detectedId !== undefined;
+  if (!mayInterrupt || areOwnServersKnown) return [];
   return [
     `Nightshift cannot tell whether it runs on a server of this cloud, so it could shut itself down. List the IDs of the servers of its daemons and of Redis in ${SETTING}, or set that option to [] if they run elsewhere.`,
   ];

@@ -13,17 +13,18 @@ import { checkReadiness, whyNotReady } from '../reboot/steps/readiness.ts';
 import { withRoles } from '../roles/host-roles.ts';
 import { findNeed } from '../state/steps/find-need.ts';
 
-const LIMIT_MS = 10 * 60_000;
+const TIMEOUT_MS = 10 * 60_000;
 
 /** Never rejects. A hypervisor that needs no reboot today is checked as if it did. */
 export async function tryReadiness(clients: Clients, name: string): Promise<Connection> {
   const scope = scopeWithoutRun();
   const settings = readSiteRules(clients);
   try {
-    const reported = await findNeed(clients, name, scope, { settings });
-    const assumedNeed = reported.need === 'no' ? { ...reported, need: 'yes' as const } : reported;
-    const need = await checkReadiness(clients, scope, { name, need: assumedNeed, settings });
-    const search = { fleet: { servers: [] }, listDomains: settings.listDomains, signal: scope.signal };
+    const observed = await findNeed(clients, name, scope, { settings });
+    const needingReboot = observed.need === 'no' ? { ...observed, need: 'yes' as const } : observed;
+    const need = await checkReadiness(clients, scope, { name, need: needingReboot, settings });
+    const emptyFleet = { servers: [] };
+    const search = { fleet: emptyFleet, listDomains: settings.listDomains, signal: scope.signal };
     const why = whyNotReady(need) ?? (await whyOccupied(clients, name, search));
     if (why !== undefined) return notReady(name, why);
     const [warning] = await previewHealthChecks({ ...clients, options: settings }, name, scope.signal);
@@ -42,7 +43,7 @@ function notReady(name: string, why: string): Connection {
 /** The tables of this scope are empty, and keep nothing. */
 function scopeWithoutRun(): CheckScope {
   const ignore = () => {};
-  const signal = AbortSignal.timeout(LIMIT_MS);
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
   return {
     signal,
     revoked: signal,

@@ -25,23 +25,27 @@ const JOBS_WITHOUT_LOGIN = [...JOBS_WITHOUT_CLOUD, 'patch-compliance'];
 
 /** Checks the hypervisor that the operator named, or else the first one that is up. */
 export default async function checkConnections(context: CheckContext): Promise<Connection[]> {
-  const { config, clients, hypervisor } = context;
-  const cloud = await checkMainCloud(context);
-  const found = hypervisor && findHypervisor(hypervisor, cloud.names ?? []);
-  const name = typeof found === 'string' ? found : (hypervisor ?? cloud.hypervisor);
-  const access = await checkHypervisor(config, clients, name);
+  const { config, clients, hypervisor: typedName } = context;
+  const { names: allNames, hypervisor: firstUp, connections: cloudChecks } = await checkMainCloud(context);
+  const name = typedName === undefined ? firstUp : completeName(typedName, allNames);
+  const hostChecks = await checkHypervisor(config, clients, name);
   // The readiness check would only repeat such a failure, with less advice.
-  const hasFailure = [...cloud.connections, ...access].some(({ result }) => result === 'failed');
-  const canTryReadiness = name !== undefined && config.ssh !== undefined && !hasFailure;
-  const logins = canTryReadiness ? [...access, await tryReadiness(clients, name)] : access;
+  const hasFailure = [...cloudChecks, ...hostChecks].some(({ result }) => result === 'failed');
+  if (name !== undefined && config.ssh !== undefined && !hasFailure) hostChecks.push(await tryReadiness(clients, name));
   return [
-    // An operator who names a hypervisor wants to know about it.
-    ...(hypervisor === undefined ? excuseIfUnneeded(logins, config, JOBS_WITHOUT_LOGIN) : logins),
+    // A failed login does not matter to a site whose jobs never log in, unless the operator has named a hypervisor.
+    ...(typedName === undefined ? excuseIfUnneeded(hostChecks, config, JOBS_WITHOUT_LOGIN) : hostChecks),
     ...(await checkBmc(clients, name)),
-    ...(cloud.names === undefined ? [] : await checkOwnServers(config, clients)),
-    ...checkAddresses(config, cloud.names),
+    ...(allNames === undefined ? [] : await checkOwnServers(config, clients)),
+    ...checkAddresses(config, allNames),
     ...(await checkJobReferences(context, listRuleReferences(config))),
   ];
+}
+
+/** A name that Nova does not know is tried as it was typed. */
+function completeName(typedName: string, allNames: readonly string[] = []): string {
+  const found = findHypervisor(typedName, allNames);
+  return typeof found === 'string' ? found : typedName;
 }
 
 async function checkHypervisor(
@@ -87,6 +91,7 @@ function checkAddresses({ ssh }: Config, hypervisors: readonly string[] = []): C
   return [{ name: 'SSH addresses', result: 'failed', detail: `${first}${more}` }];
 }
 
+/** The aggregates, projects and other names that the options of each job refer to. */
 function listRuleReferences({ jobs }: Config) {
   return [CAMPAIGN_JOB, REBOOT_JOB].map(
     (job) => [job, referencesOfRules(readSiteRules({ optionsOf: () => jobs[job]?.options ?? {} }))] as const,

@@ -24,14 +24,11 @@ declare module '../../../core/context.ts' {
   }
 }
 
+type HypervisorClients = Pick<Clients, 'bmc' | 'fixes' | 'patchWithin' | 'concurrency' | 'hostRoles' | 'consoleUrl'>;
+
 export default function openClients({ config, secrets }: ClientContext) {
   const { publicUrl } = config.http;
-  return ({
-    acting,
-  }: RunIdentity): Pick<
-    Clients,
-    'bmc' | 'fixes' | 'patchWithin' | 'concurrency' | 'hostRoles' | 'consoleUrl'
-  > => ({
+  return ({ acting }: RunIdentity): HypervisorClients => ({
     ...bmcsOf(config, secrets, acting),
     ...(config.fixes && { fixes: config.fixes }),
     patchWithin: config.patchWithin,

@@ -1,4 +1,4 @@
-/** The list that the page behind an owner's link shows. */
+/** What is planned for the servers of one owner, and what has happened to them. The link in the owner's mails shows it. */
 
 import type { Present } from '../../../common/time/instant.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
@@ -13,13 +13,9 @@ export default async function readOwnerList(
   address: string,
   { now, zone, config }: Present & { readonly config?: unknown },
 ): Promise<OwnerList> {
-  const list = await readLists(
-    engine,
-    (email) => mailKey(email) === mailKey(address),
-    now,
-    parseSite(config, zone),
-  );
-  const open = list.flatMap(({ entry, openRestart }) =>
+  const isForThisOwner = (email: string): boolean => mailKey(email) === mailKey(address);
+  const list = await readLists(engine, isForThisOwner, now, parseSite(config, zone));
+  const openRestarts = list.flatMap(({ entry, openRestart }) =>
     openRestart ? [[entry.server.id, openRestart] as const] : [],
   );
   return {
@@ -27,6 +23,6 @@ export default async function readOwnerList(
       list.map(({ entry }) => entry),
       zone,
     ),
-    openRestarts: new Map(open),
+    openRestarts: new Map(openRestarts),
   };
 }

@@ -1,5 +1,6 @@
 /** Forms of a reboot campaign: stopping it, and recording the answer of a server's owner. */
 
+import { restartQuestionKey } from '../actions/restart-questions.ts';
 import { giveAnswer } from '../../../core/console/forms/answer-forms.ts';
 import { type ConsoleForms, nothingChanged, perform, subjectOf } from '../../../core/console/forms/form.ts';
 import { runForm, stopRun } from '../../../core/console/forms/run-forms.ts';
@@ -68,7 +69,7 @@ export const CAMPAIGN_FORMS: ConsoleForms = {
         details: 'Only the first answer counts, and it cannot be changed.',
         fields: [CONSENT_FIELD, { ...WHY_FIELD, label: 'How did they answer?' }],
         button: 'Record the answer',
-        submit: ({ answer, why }) => giveAnswer(visit, run, `stop ${server}`, { answer, why }),
+        submit: ({ answer, why }) => giveAnswer(visit, run, restartQuestionKey(server), { answer, why }),
       };
     },
   },

@@ -1,5 +1,6 @@
 /** The page of one hypervisor: its state with the reason, its servers, the owners it waits for, and what has happened to it. */
 
+import { restartQuestionKey } from '../actions/restart-questions.ts';
 import { byName, shortName } from '../../../common/names.ts';
 import { didYouMean } from '../../../common/text/did-you-mean.ts';
 import { quoteReason } from '../../../common/text/no-reason.ts';
@@ -191,7 +192,7 @@ async function ownersCard(
     .map(([server]) => ({ server, name: servers.find(({ id }) => id === server)?.name || server }))
     .toSorted((a, b) => byName(a.name, b.name));
   const answers = asked.map(async ({ server, name }) => {
-    const recorded = await visit.control.answerTo(run, `stop ${server}`);
+    const recorded = await visit.control.answerTo(run, restartQuestionKey(server));
     return recorded
       ? html`<p>${recorded.by} recorded the answer "${recorded.answer}" for ${serverLink({ id: server, name })}.</p>`
       : confirmButton(visit, {

@@ -36,7 +36,7 @@ export async function serverPage(visit: Visit): Promise<ConsolePage> {
       'not-found',
       `The server ${id} was not on any hypervisor when a job last read the cloud`,
     );
-  const { name, hypervisor, at, moves, project = server.projectId } = server;
+  const { name, hypervisor, seenAt, moves, project = server.projectId } = server;
   const briefs = await visit.engine.runs.briefs(moves.map(({ run }) => run));
   const runsWithPage = new Set(briefs.map((run) => run.id));
   const events = moves.map((move) => ({
@@ -50,7 +50,7 @@ export async function serverPage(visit: Visit): Promise<ConsolePage> {
     Memory: formatMemoryInGib(server.ramMb),
     vCPUs: server.vcpus,
     'Cannot be live-migrated': server.pinned && nameDevice(server.pinned),
-    'Last seen': when(at, visit),
+    'Last seen': seenAt !== undefined && when(seenAt, visit),
   });
   const hasFindings = visit.modules.some(({ subjects }) => subjects?.server !== undefined);
   const body = [

@@ -1,18 +1,19 @@
 /** Shadow report for people: where Nightshift's plans and the operators' own reboots agree, where not, and why. */
 
+import { countAgreement } from './shadow-case.ts';
+import { countShadow } from './shadow-case.ts';
+import type { ShadowCase } from './shadow-case.ts';
+import type { ShadowNight } from './shadow-night.ts';
+import { ShadowVerdict } from './shadow-case.ts';
+import { SHADOW_VERDICTS } from './shadow-case.ts';
+import type { CaseTimes } from './shadow-case.ts';
+import { readCaseTimes } from './shadow-case.ts';
+import { toIso } from '../../../common/time/instant.ts';
 import { formatCount, formatDay, formatDuration, formatEstimate } from '../../../common/format.ts';
 import { capitalised } from '../../../common/text/sentence.ts';
 import type { ReportSection, StructuredReport } from '../../../core/reports/report.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
 import { type ReportText, reportText, toSentences } from '../../../core/reports/text.ts';
-import {
-  countAgreement,
-  countShadow,
-  type ShadowCase,
-  type ShadowNight,
-  ShadowVerdict,
-  VERDICTS,
-} from './shadow.ts';
 
 const LABELS: Readonly<Record<ShadowVerdict, string>> = {
   [ShadowVerdict.bothRebooted]: 'rebooted by operators, as Nightshift had planned',
@@ -39,12 +40,12 @@ export interface ShadowReport {
   readonly nights: readonly ShadowNight[];
   readonly cases: readonly ShadowCase[];
   /** Why the current state could not be read. */
-  readonly blind?: string;
+  readonly whyUnreadable?: string;
 }
 
 /** Lists at most `shown` cases per verdict. */
 export function describeShadow(
-  { nights, cases, blind: whyUnreadable }: ShadowReport,
+  { nights, cases, whyUnreadable }: ShadowReport,
   shown: number,
   zone = 'UTC',
 ): StructuredReport {
@@ -54,7 +55,7 @@ export function describeShadow(
     return { headline: 'No nights have been recorded yet.', sections: [{ key: 'summary', text }] };
   }
   const counts = countShadow(cases);
-  const rows = VERDICTS.map((verdict) => [LABELS[verdict], counts[verdict]]);
+  const rows = SHADOW_VERDICTS.map((verdict) => [LABELS[verdict], counts[verdict]]);
   const cutShort = 'the comparison ends at the last recorded night, because the current state cannot be read';
   const period = `${formatCount(nights.length, 'night')} since ${formatDay(new Date(firstNight.at), zone)}`;
   return {
@@ -92,35 +93,35 @@ function verdictSection(cases: readonly ShadowCase[], verdict: ShadowVerdict, sh
   };
 }
 
-function describeCase({ why, seconds, ours: plannedAt, theirs: actualReboot }: ShadowCase): ReportText {
-  const drainRemark = seconds ? `, with a drain of ${formatEstimate(seconds * 1000)}` : '';
-  const delayRemark =
-    plannedAt && actualReboot ? `, ${formatDuration(measureDelay(plannedAt, actualReboot))} later` : '';
-  return toSentences(
-    why,
-    ...(plannedAt ? [reportText`Nightshift planned it for ${{ at: plannedAt }}${drainRemark}`] : []),
-    ...(actualReboot
-      ? [reportText`Operators rebooted it ${formatRebootTime(actualReboot)}${delayRemark}`]
-      : []),
-  );
+function describeCase(shadowCase: ShadowCase): ReportText {
+  const times = readCaseTimes(shadowCase);
+  return toSentences(shadowCase.why, ...describePlannedReboot(times, shadowCase.seconds), ...describeActualReboot(times));
 }
 
-function formatRebootTime({ from, to }: NonNullable<ShadowCase['theirs']>): ReportText {
-  return from === to ? reportText`on ${{ at: to }}` : reportText`between ${{ at: from }} and ${{ at: to }}`;
+function describePlannedReboot({ plannedAt }: CaseTimes, drainSeconds: number | undefined): ReportText[] {
+  if (plannedAt === undefined) return [];
+  const drain = drainSeconds ? `, with a drain of ${formatEstimate(drainSeconds * 1000)}` : '';
+  return [reportText`Nightshift planned it for ${{ at: toIso(plannedAt) }}${drain}`];
 }
 
-/** If the time of the operators' reboot is not known, the time at which it was noticed counts. */
-function measureDelay(plannedAt: string, { to }: NonNullable<ShadowCase['theirs']>): number {
-  return Date.parse(to) - Date.parse(plannedAt);
+function describeActualReboot(times: CaseTimes): ReportText[] {
+  if (times.rebootedBetween === undefined) return [];
+  const [from, to] = [toIso(times.rebootedBetween.from), toIso(times.rebootedBetween.to)];
+  const when = from === to ? reportText`on ${{ at: to }}` : reportText`between ${{ at: from }} and ${{ at: to }}`;
+  const delayMs = measureDelay(times);
+  const delay = delayMs === undefined ? '' : `, ${formatDuration(delayMs)} later`;
+  return [reportText`Operators rebooted it ${when}${delay}`];
+}
+
+/** If the exact time of the operators' reboot is not known, the time at which it was noticed counts. */
+function measureDelay({ plannedAt, rebootedBetween }: CaseTimes): number | undefined {
+  return plannedAt === undefined || rebootedBetween === undefined ? undefined : rebootedBetween.to - plannedAt;
 }
 
 function describeDelays(cases: readonly ShadowCase[]): string {
   const delays = cases
-    .flatMap(({ verdict, ours: plannedAt, theirs: actualReboot }) =>
-      verdict === ShadowVerdict.bothRebooted && plannedAt !== undefined && actualReboot !== undefined
-        ? [measureDelay(plannedAt, actualReboot)]
-        : [],
-    )
+    .filter(({ verdict }) => verdict === ShadowVerdict.bothRebooted)
+    .flatMap((shadowCase) => measureDelay(readCaseTimes(shadowCase)) ?? [])
     .toSorted((a, b) => a - b);
   const median = delays[Math.floor((delays.length - 1) / 2)];
   if (median === undefined) return '';

@@ -32,17 +32,17 @@ export const rebootStep = stepType({
     needsHost: true,
     async work({ ctx, host = '' }) {
       const isOptionSet = (name: string) => isMapping(writtenOptions) && name in writtenOptions;
-      // The progress of this run counts targets, not servers.
-      const stepCtx = { ...ctx, options: reboot, isOptionSet, progress: () => {} };
+      // The progress of a YAML job counts its targets, so the drain must not report its servers there.
+      const ignoreProgress = () => {};
+      const stepCtx = { ...ctx, options: reboot, isOptionSet, progress: ignoreProgress };
       const ctxWithRules = await followSiteRules(stepCtx, {
         settings: rebootSettings,
         planningStep: `look at ${host}`,
       });
       const { error, verdict, why } = await rebootHypervisor({ ctx: ctxWithRules, name: host });
       if (error !== undefined) throw error;
-      if (verdict === Verdict.rebooted || verdict === Verdict.notNeeded || verdict === Verdict.notStarted)
-        return { verdict, why };
-      throw new YamlStepFailure(why);
+      if (verdict === Verdict.failed || verdict === Verdict.returnedToService) throw new YamlStepFailure(why);
+      return { verdict, why };
     },
   }),
 });

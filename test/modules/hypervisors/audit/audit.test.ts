@@ -1,12 +1,11 @@
 /** What the cloud audit reports and what it ignores, and the repair that it suggests for each finding. */
+import type { AuditInput } from '../../../../src/modules/hypervisors/audit/audit-input.ts';
+import type { AuditKind } from '../../../../src/modules/hypervisors/audit/audit-finding.ts';
+import { type EpochMs, toIso } from '../../../../src/common/time/instant.ts';
+import { LIVE_ONLY } from '../../../../src/modules/hypervisors/drain/drain-policy.ts';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import {
-  type AuditInput,
-  type AuditKind,
-  auditCloud,
-  listUncheckedKinds,
-} from '../../../../src/modules/hypervisors/audit/audit.ts';
+import { auditCloud, listUncheckedKinds } from '../../../../src/modules/hypervisors/audit/audit.ts';
 import type { RebootRecord } from '../../../../src/modules/hypervisors/tables/reboots.ts';
 import type { Fleet, Hypervisor, Server } from '../../../../src/modules/openstack/fleet/cloud.ts';
 import { group, hypervisor, needsNone, needsReboot, server, size } from '../../../support/builders.ts';
@@ -17,8 +16,8 @@ const DAY_MS = 86_400_000;
 /** Defaults: a healthy cloud of two hypervisors without servers. */
 type Asked = Partial<Omit<AuditInput, 'fleet'>> & { readonly fleet?: Partial<Fleet> };
 
-function ago(ms: number): string {
-  return new Date(Date.parse(NOW) - ms).toISOString();
+function ago(ms: number): EpochMs {
+  return Date.parse(NOW) - ms;
 }
 
 function question({ fleet, ...more }: Asked = {}): AuditInput {
@@ -27,7 +26,12 @@ function question({ fleet, ...more }: Asked = {}): AuditInput {
     needs: {},
     orphanedAllocations: [],
     resizedAt: {},
+    migrationUpdatedAt: {},
+    policy: LIVE_ONLY,
     reboots: {},
+    endedRuns: [],
+    orphanedHypervisors: [],
+    reserved: {},
     ...more,
     fleet: { takenAt: NOW, hypervisors, servers: [], groups: [], ...fleet },
   };
@@ -35,7 +39,7 @@ function question({ fleet, ...more }: Asked = {}): AuditInput {
 
 function record(verdict: RebootRecord['verdict']): RebootRecord {
   return {
-    at: Date.parse(ago(DAY_MS)),
+    at: ago(DAY_MS),
     verdict,
     why: 'web-1 is stuck',
     kernel: '',
@@ -214,7 +218,7 @@ describe('conditions that the audit ignores', () => {
 it('skips the server checks while Nova cannot see some servers, and lists the skipped checks', () => {
   const asked = question({
     ...servers(server('a', 'hv1', { status: 'ERROR' }), server('b', '', { status: 'UNKNOWN' })),
-    whyNoNeeds: 'askHosts=false',
+    whyHostsUnchecked: 'askHosts=false',
   });
 
   expect(auditCloud(asked).map(({ kind }) => kind)).toEqual(['cell down']);
@@ -255,7 +259,7 @@ it.each([
   ({ ended, repair }) => {
     const asked = hypervisors(hypervisor('hv1', { disabled: 'nightshift r~hv1: reboot for a new kernel' }));
 
-    const [found] = auditCloud({ ...question(asked), ended });
+    const [found] = auditCloud({ ...question(asked), endedRuns: ended });
 
     expect([found?.look, found?.repair]).toEqual(['nightshift show r~hv1', repair]);
   },

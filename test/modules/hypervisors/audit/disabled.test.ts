@@ -22,7 +22,7 @@ type Known = Partial<Parameters<typeof adviseOnDisabled>[1]>;
 function advise(disabled: string, known: Known = {}, up = true) {
   return adviseOnDisabled(
     { ...hypervisor('hv1', { up }), disabled },
-    { ended: [RUN, KEPT.run], reboots: {}, reserved: {}, ...known },
+    { endedRuns: [RUN, KEPT.run], orphanedHypervisors: [], reboots: {}, reserved: {}, ...known },
   );
 }
 
@@ -48,7 +48,7 @@ describe("the audit's advice on disabled hypervisors", () => {
       {},
       /^Ask the operator who changed the disable reason/,
     ],
-    ['a run that is still in progress', OURS, { ended: [] }, undefined],
+    ['a run that is still in progress', OURS, { endedRuns: [] }, undefined],
     ['a reservation for a campaign', reservedReason(KEPT), { reserved: { hv1: KEPT } }, undefined],
   ])('does not suggest enabling a hypervisor that was disabled by %s', (_, reason, known, first) => {
     const advice = advise(reason, known);

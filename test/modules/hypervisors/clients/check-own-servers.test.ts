@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { JobConfig } from '../../../../src/core/config/schemas/jobs.ts';
 import {
   checkOwnServers,
-  warnOfUnknownHome,
+  warnIfOwnServersUnknown,
 } from '../../../../src/modules/hypervisors/clients/check-own-servers.ts';
 import { hypervisor, server } from '../../../support/builders.ts';
 import { FakeCloud } from '../../../support/fake-cloud.ts';
@@ -22,7 +22,7 @@ it.each<[JobConfig['options'], string | undefined, number]>([
   [{ owners: { ask: true }, self: [] }, undefined, 0],
   [{}, undefined, 0],
 ])('with the options %j and the detected server %s, gives %i warnings', (options, detected, count) => {
-  expect(warnOfUnknownHome(configWith(options), detected)).toHaveLength(count);
+  expect(warnIfOwnServersUnknown(configWith(options), detected)).toHaveLength(count);
 });
 
 it.each([

@@ -1,7 +1,7 @@
 /** The warnings of `check-config` about required fixes and the standing rule. */
 import { expect, test } from 'vitest';
 import type { JobConfig } from '../../../../src/core/config/schemas/jobs.ts';
-import checkDeadlines from '../../../../src/modules/hypervisors/check-config.ts';
+import warnOfDeadlines from '../../../../src/modules/hypervisors/check-config.ts';
 import { PatchWithinSchema } from '../../../../src/modules/hypervisors/options/patch-within.ts';
 import { KERNEL_FIX } from '../../../support/campaigns/fix-site.ts';
 
@@ -15,7 +15,7 @@ test.each([
     dryRun: false,
     jobs: {},
   };
-  expect(checkDeadlines(config)).toEqual(warnings);
+  expect(warnOfDeadlines(config)).toEqual(warnings);
 });
 
 const NIGHTLY: JobConfig = {
@@ -41,7 +41,7 @@ test.each<[Partial<JobConfig>, string[]]>([
 ])('warns if the campaign cannot meet the standing rule with %j', (change, warnings) => {
   const jobs = { 'reboot-hypervisors': { ...NIGHTLY, ...change } };
 
-  expect(checkDeadlines({ patchWithin: '14d', timezone: 'UTC', dryRun: false, jobs })).toEqual(
+  expect(warnOfDeadlines({ patchWithin: '14d', timezone: 'UTC', dryRun: false, jobs })).toEqual(
     warnings.map((text) => expect.stringContaining(text)),
   );
 });
@@ -50,7 +50,7 @@ test('warns if no job patches the controllers', () => {
   const roll = { ...NIGHTLY, armed: false, options: { clusters: { db: { members: ['ctl1'] } } } };
   const jobs = { 'reboot-hypervisors': NIGHTLY, 'roll-services': roll };
 
-  expect(checkDeadlines({ patchWithin: '2w', timezone: 'UTC', dryRun: false, jobs })).toEqual([
+  expect(warnOfDeadlines({ patchWithin: '2w', timezone: 'UTC', dryRun: false, jobs })).toEqual([
     expect.stringContaining('roll-services is not armed'),
   ]);
 });

@@ -1,18 +1,16 @@
 /** Shadow mode's comparison of planned and actual reboots accounts for each reboot exactly once. */
 
+import { countAgreement } from '../../../../src/modules/hypervisors/shadow/shadow-case.ts';
+import { countShadow } from '../../../../src/modules/hypervisors/shadow/shadow-case.ts';
+import { listBoots } from '../../../../src/modules/hypervisors/shadow/shadow-night.ts';
+import type { ShadowCase } from '../../../../src/modules/hypervisors/shadow/shadow-case.ts';
+import type { ShadowNight } from '../../../../src/modules/hypervisors/shadow/shadow-night.ts';
+import { shadowNight } from '../../../../src/modules/hypervisors/shadow/shadow-night.ts';
+import { SHADOW_VERDICTS } from '../../../../src/modules/hypervisors/shadow/shadow-case.ts';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { renderSections } from '../../../../src/core/reports/render-text.ts';
-import {
-  compareShadow,
-  countAgreement,
-  countShadow,
-  listBoots,
-  type ShadowCase,
-  type ShadowNight,
-  shadowNight,
-  VERDICTS,
-} from '../../../../src/modules/hypervisors/shadow/shadow.ts';
+import { compareShadow } from '../../../../src/modules/hypervisors/shadow/compare-shadow.ts';
 import { describeShadow } from '../../../../src/modules/hypervisors/shadow/shadow-report.ts';
 import { needsNone, needsReboot } from '../../../support/builders.ts';
 
@@ -252,7 +250,7 @@ it('lists every planned or performed reboot exactly once, and the counts add up'
       const cases = compareShadow(nightsOf(...nights));
 
       const counts = countShadow(cases);
-      expect(VERDICTS.reduce((sum, verdict) => sum + counts[verdict], 0)).toBe(cases.length);
+      expect(SHADOW_VERDICTS.reduce((sum, verdict) => sum + counts[verdict], 0)).toBe(cases.length);
       const { agreed, evaluated } = countAgreement(cases);
       expect(agreed <= evaluated && evaluated + counts.open + counts.unseen === cases.length).toBe(true);
       // A boot has ended if a later one was seen.

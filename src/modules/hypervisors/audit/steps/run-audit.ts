@@ -1,5 +1,10 @@
 /** Reads the cloud and its hosts and runs the audit on them. Changes nothing. */
 
+import type { AuditFinding } from '../audit-finding.ts';
+import type { AuditInput } from '../audit-input.ts';
+import type { Audit } from '../compare-audits.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import type { StepScope } from '../../../../core/context.ts';
 import type { Context } from '../../../../core/context.ts';
 import { ORPHANS } from '../../../../core/engine/runs/orphan.ts';
 import type { Cloud, Fleet } from '../../../openstack/fleet/cloud.ts';
@@ -18,83 +23,69 @@ import { groupObstructed, type Obstructed } from '../../state/obstructed.ts';
 import { armedAsInDryRun } from '../../state/settings-fingerprints.ts';
 import { readViewInStep } from '../../state/steps/read-view.ts';
 import { listOrphanedChanges } from '../../tables/hand-back.ts';
-import type { RebootNeed } from '../../tables/reboot-need.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
-import { RESERVATIONS } from '../../tables/reservations.ts';
-import {
-  type AuditFinding,
-  type AuditInput,
-  auditCloud,
-  cellDownFinding,
-  listUncheckedKinds,
-  type UncheckedKinds,
-  uncheckedWithoutCell,
-} from '../audit.ts';
+import { auditCloud, cellDownFinding, listUncheckedKinds, uncheckedWithoutCell } from '../audit.ts';
 
 const AUDITOR = import.meta.resolve('../audit.ts');
 const AUDIT_TIMEOUT_MS = 60 * 60_000;
 
-export type AuditState = {
-  readonly at: string;
-  readonly hypervisors: number;
-  readonly servers: number;
-  readonly findings: readonly AuditFinding[];
-  readonly unasked: UncheckedKinds;
-  /** The hypervisors that stay unpatched until somebody acts. Absent in journals of earlier releases. */
-  readonly unpatched?: readonly Obstructed[];
-  /** A sentence for each name in the site's rules that the cloud does not have. */
-  readonly mismatches?: readonly string[];
-};
+/** An audit before it has been compared with the previous one. */
+export type UndatedAudit = Omit<Audit, 'findings' | 'gone'> & { readonly findings: readonly AuditFinding[] };
 
-/** What each host has answered about its reboot, or why there are no answers. */
-export interface HostAnswers {
-  readonly needs: Readonly<Record<string, RebootNeed>>;
-  readonly whyNoNeeds?: string;
-}
+export type HostAnswers = Pick<AuditInput, 'needs' | 'whyHostsUnchecked'>;
 
 /** If a cell does not respond, that is the only finding. */
-export async function runAudit(ctx: Context<unknown>, answers: HostAnswers): Promise<AuditState> {
+export async function runAudit(ctx: Context<unknown>, answers: HostAnswers): Promise<UndatedAudit> {
   const site = readCampaignSite(ctx);
   const cloud = cloudForRules(ctx.cloud, site.options);
   const { projects, classes, allow, movable, owners, self } = site.options;
+  const policy = { projects, classes, allow, movable, owners, self, ownServer: ctx.ownServer };
   const options = { effect: 'read', timeoutMs: AUDIT_TIMEOUT_MS, label: 'Audit the cloud' } as const;
-  return ctx.step<AuditState>('look', options, async (scope) => {
-    const { now, table, compute } = scope;
-    const at = now().toISOString();
+  return ctx.step<UndatedAudit>('look', options, async (scope) => {
+    const at = scope.now().toISOString();
     const fleet = await tryReadFleet(cloud);
     if ('silentHosts' in fleet) {
       const findings = [cellDownFinding(fleet.silentHosts)];
       return { at, hypervisors: 0, servers: 0, findings, unasked: uncheckedWithoutCell() };
     }
-    const input: AuditInput = {
-      fleet,
-      ...answers,
-      orphanedAllocations: await readOrphanedAllocations(cloud, fleet),
-      resizedAt: await readResizeTimes(cloud, fleet),
-      migrationUpdatedAt: await readMigrationTimes(cloud, fleet),
-      policy: { projects, classes, allow, movable, owners, self, ownServer: ctx.ownServer },
-      reboots: Object.fromEntries(await table(REBOOTS).all()),
-      ended: await readEndedRuns(scope, fleet),
-      orphaned: listOrphanedChanges((await table(ORPHANS).all()).values()).map(
-        ({ hypervisor }) => hypervisor,
-      ),
-      reserved: Object.fromEntries(await table(RESERVATIONS).all()),
-    };
-    const review = { site: { ...site, armed: armedAsInDryRun(site.armed) }, needs: input.needs };
-    const obstructed =
-      input.whyNoNeeds === undefined
-        ? await reviewHypervisors(ctx, scope, review)
-        : groupObstructed((await readViewInStep(ctx, scope)).hypervisors);
+    const input = { fleet, policy, ...answers, ...(await readAuditFacts(cloud, scope, fleet)) };
+    const obstructed = await findObstructed(ctx, scope, answers);
     return {
       at,
       hypervisors: fleet.hypervisors.length,
       servers: fleet.servers.length,
-      findings: await compute(AUDITOR, auditCloud, input),
+      findings: await scope.compute(AUDITOR, auditCloud, input),
       unasked: listUncheckedKinds(input),
       unpatched: obstructed.filter(needsSomebody),
       mismatches: await describeMismatches({ ...site, cloud }, fleet),
     };
   });
+}
+
+async function readAuditFacts(cloud: Cloud, scope: StepScope, fleet: Fleet) {
+  const { table } = scope;
+  return {
+    orphanedAllocations: await readOrphanedAllocations(cloud, fleet),
+    resizedAt: await readResizeTimes(cloud, fleet),
+    migrationUpdatedAt: await readMigrationTimes(cloud, fleet),
+    reboots: Object.fromEntries(await table(REBOOTS).all()),
+    endedRuns: await readEndedRuns(scope, fleet),
+    orphanedHypervisors: listOrphanedChanges((await table(ORPHANS).all()).values()).map(
+      ({ hypervisor }) => hypervisor,
+    ),
+    reserved: Object.fromEntries(await table(RESERVED).all()),
+  };
+}
+
+/** Finds the hypervisors with obstacles as a dry run would. Without answers of the hosts, the stored obstacles count. */
+async function findObstructed(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  { needs, whyHostsUnchecked }: HostAnswers,
+): Promise<readonly Obstructed[]> {
+  if (whyHostsUnchecked !== undefined) return groupObstructed((await readViewInStep(ctx, scope)).hypervisors);
+  const site = readCampaignSite(ctx);
+  return reviewHypervisors(ctx, scope, { site: { ...site, armed: armedAsInDryRun(site.armed) }, needs });
 }
 
 /** Returns the fleet or, if a cell does not respond, the names of that cell's hosts. */
@@ -127,22 +118,22 @@ async function readOrphanedAllocations(cloud: Cloud, fleet: Fleet): Promise<Orph
 }
 
 /** Since when each resize has been waiting; the creation time of the server if Nova has no record of the resize. */
-async function readResizeTimes(cloud: Cloud, { servers }: Fleet): Promise<Record<string, string>> {
-  const since: Record<string, string> = {};
+async function readResizeTimes(cloud: Cloud, { servers }: Fleet): Promise<Record<string, EpochMs>> {
+  const since: Record<string, EpochMs> = {};
   for (const { id, status, createdAt } of servers) {
     if (status !== 'VERIFY_RESIZE') continue;
     const [resize] = (await cloud.migrations(id)).filter((migration) => migration.status === 'finished');
-    since[id] = resize?.updatedAt ?? createdAt;
+    since[id] = Date.parse(resize?.updatedAt ?? createdAt);
   }
   return since;
 }
 
-async function readMigrationTimes(cloud: Cloud, { servers }: Fleet): Promise<Record<string, string>> {
-  const updated: Record<string, string> = {};
+async function readMigrationTimes(cloud: Cloud, { servers }: Fleet): Promise<Record<string, EpochMs>> {
+  const updated: Record<string, EpochMs> = {};
   for (const { id, status } of servers) {
     if (status !== 'MIGRATING' && status !== 'RESIZE') continue;
     const times = (await cloud.migrations(id)).map(({ updatedAt }) => Date.parse(updatedAt));
-    if (times.length > 0) updated[id] = new Date(Math.max(...times)).toISOString();
+    if (times.length > 0) updated[id] = Math.max(...times);
   }
   return updated;
 }

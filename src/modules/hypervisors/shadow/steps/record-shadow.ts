@@ -1,7 +1,9 @@
 /** Records what an unarmed campaign would have done tonight. */
+import { SHADOW } from '../shadow-night.ts';
+import type { ShadowPlan } from '../shadow-night.ts';
+import { shadowNight } from '../shadow-night.ts';
 import type { Context } from '../../../../core/context.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
-import { SHADOW, type ShadowPlan, shadowNight } from '../shadow.ts';
 
 const KEPT_NIGHTS = 120;
 

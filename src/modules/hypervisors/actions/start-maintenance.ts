@@ -1,0 +1,103 @@
+/** The operator action `drain`, which starts the maintenance of a hypervisor or previews it. */
+
+import type { ActionContext } from '../../../core/actions/action.ts';
+import { DRAIN_JOB } from '../names/jobs.ts';
+import { InvalidField } from '../../../core/actions/action.ts';
+import { MaintenanceOptions } from '../options/maintenance-options.ts';
+import { Why } from '../../../core/actions/action.ts';
+import { asSentence } from '../../../common/text/sentence.ts';
+import { defineAction } from '../../../core/actions/action.ts';
+import { parseUntil } from '../../../core/actions/action.ts';
+import { startRun } from '../../../core/actions/start-run.ts';
+import { timeField } from '../../../core/actions/action.ts';
+import { z } from 'zod';
+
+const params = z.object({ hypervisor: z.string().min(1) });
+
+/** An option of the job without its default, so that the site's configuration applies unless it is given. */
+function switchFor(name: 'stopServers' | 'moveStopped' | 'takeOver' | 'ignoreLimits' | 'outsideWindow') {
+  const option = MaintenanceOptions.shape[name];
+  return option
+    .unwrap()
+    .optional()
+    .describe(option.description ?? '');
+}
+
+/** A field that `startDrain` does not name is passed to the job as the option of the same name. */
+const DrainBody = z.strictObject({
+  reason: Why.describe(MaintenanceOptions.shape.reason.description ?? ''),
+  until: timeField('When to enable the hypervisor again').optional(),
+  exec: z
+    .array(z.string().min(1))
+    .optional()
+    .describe(
+      'Shell commands to run on the hypervisor once it is empty. If no end time is set, the hypervisor is enabled after the last command',
+    ),
+  stopServers: switchFor('stopServers'),
+  moveStopped: switchFor('moveStopped'),
+  takeOver: switchFor('takeOver'),
+  ignoreLimits: switchFor('ignoreLimits'),
+  outsideWindow: switchFor('outsideWindow'),
+  go: z
+    .boolean()
+    .optional()
+    .describe('Drain the hypervisor for real. By default, the drain is only previewed'),
+});
+
+export type DrainRequest = z.output<typeof DrainBody>;
+
+const StartedDrain = z.object({ run: z.string(), acting: z.boolean(), dryRunBecause: z.string().optional() });
+
+export const DRAIN_HYPERVISOR = defineAction({
+  id: 'drainHypervisor',
+  route: [
+    'POST',
+    '/drains/:hypervisor',
+    'Drain a hypervisor for maintenance, or preview the drain unless `go` is true',
+  ],
+  params,
+  body: DrainBody,
+  result: StartedDrain,
+  job: DRAIN_JOB,
+  run: ({ hypervisor, ...request }, context) => startDrain(hypervisor, request, context, 'http'),
+  description: `Moves the servers off a hypervisor, using the settings of reboot-hypervisors, and keeps it disabled. Operators get a reminder before the maintenance ends. The hypervisor is then checked and enabled. This is only a preview unless dryRun is false, the job ${DRAIN_JOB} is armed, and you pass --go.`,
+  epilog: 'Example: nightshift drain hv07 --until "Thu 12:00" --reason "disk swap" --go',
+  flags: { exec: { placeholder: 'command' } },
+  print: (started) => [formatStarted(started)],
+});
+
+export function formatStarted({ run, dryRunBecause }: z.output<typeof StartedDrain>): string {
+  return dryRunBecause === undefined
+    ? `Started the drain in run ${run}.`
+    : `This is a dry run, so nothing will be changed. ${asSentence(dryRunBecause)}`;
+}
+
+export async function startDrain(
+  hypervisor: string,
+  { until, exec = [], go = false, reason, ...switches }: DrainRequest,
+  context: ActionContext,
+  kind: 'cli' | 'http',
+) {
+  if (until === undefined && exec.length === 0)
+    throw new InvalidField('until', 'is required unless there are commands to run');
+  const options = {
+    hypervisor,
+    reason,
+    // The end is passed as an exact time, so that a run that starts late does not take "Thu 12:00" for next week.
+    ...(until !== undefined && { until: `${parseUntil(until, context).toISOString().slice(0, 16)}Z` }),
+    ...(exec.length > 0 && { commands: exec.map((line) => ({ run: ['sh', '-c', line] })) }),
+    ...withoutFalse(switches),
+  };
+  const trigger = { kind, by: context.by };
+  const { id, acting: permission } = await startRun(context, { job: DRAIN_JOB, options, go, trigger, why: reason });
+  return { run: id, acting: permission.acting, dryRunBecause: permission.acting ? undefined : permission.why };
+}
+
+/** A switch that is off leaves the job's option as it is configured. */
+function withoutFalse<Value>(fields: Readonly<Record<string, Value | undefined>>): Record<string, Value> {
+  return Object.fromEntries(
+    Object.entries(fields).filter(
+      (field): field is [string, Value] => field[1] !== undefined && field[1] !== false,
+    ),
+  );
+}

@@ -1,0 +1,31 @@
+/** The facts about a cloud that an audit examines. */
+
+import type { DrainPolicy } from '../drain/drain-policy.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
+import type { Fleet } from '../../openstack/fleet/cloud.ts';
+import type { OrphanedAllocation } from '../../openstack/fleet/orphaned-allocations.ts';
+import type { RebootNeed } from '../tables/reboot-need.ts';
+import type { RebootRecords } from '../tables/reboots.ts';
+import type { Reservations } from '../tables/reservations.ts';
+
+export interface AuditInput {
+  readonly fleet: Fleet;
+  /** Whether each hypervisor needs a reboot, by its name. */
+  readonly needs: Readonly<Record<string, RebootNeed>>;
+  /** Set if the hosts were not checked. `needs` is then empty. */
+  readonly whyHostsUnchecked?: string;
+  readonly orphanedAllocations: readonly OrphanedAllocation[];
+  /** Since when resizes have been waiting for confirmation, by server id. */
+  readonly resizedAt: Readonly<Record<string, EpochMs>>;
+  /** When Nova last updated the migration of each server that is being moved, by server id. */
+  readonly migrationUpdatedAt: Readonly<Record<string, EpochMs>>;
+  readonly policy: DrainPolicy;
+  /** How the latest reboot of each hypervisor ended. */
+  readonly reboots: RebootRecords;
+  /** Runs that disabled hypervisors and have ended. */
+  readonly endedRuns: readonly string[];
+  /** Hypervisors whose run was lost or killed. */
+  readonly orphanedHypervisors: readonly string[];
+  /** Hypervisors that a defragmentation has emptied and keeps disabled for the next campaign. */
+  readonly reserved: Reservations;
+}

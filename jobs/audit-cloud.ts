@@ -1,10 +1,5 @@
 /** Audit of the cloud: each problem with its age and the command that fixes it. Changes nothing, armed or not. */
 
-import type { Audit } from '../src/modules/hypervisors/audit/compare-audits.ts';
-import { dateFindings } from '../src/modules/hypervisors/audit/compare-audits.ts';
-import { findingKey } from '../src/modules/hypervisors/audit/compare-audits.ts';
-import { hasChanged } from '../src/modules/hypervisors/audit/compare-audits.ts';
-import type { KnownFinding } from '../src/modules/hypervisors/audit/compare-audits.ts';
 import { z } from 'zod';
 import { joinClauses } from '../src/common/text/sentence.ts';
 import { type Context, defineJob } from '../src/context.ts';
@@ -12,10 +7,12 @@ import { defineTable } from '../src/core/engine/table-name.ts';
 import { operatorMail } from '../src/core/reports/operator-mail.ts';
 import { tryStep } from '../src/core/steps/try-step.ts';
 import { auditResult, auditSubject, describeAudit } from '../src/modules/hypervisors/audit/audit-report.ts';
+import type { Audit, KnownFinding } from '../src/modules/hypervisors/audit/compare-audits.ts';
+import { dateFindings, findingKey, hasChanged } from '../src/modules/hypervisors/audit/compare-audits.ts';
 import {
-  type UndatedAudit,
   type HostAnswers,
   runAudit,
+  type UndatedAudit,
 } from '../src/modules/hypervisors/audit/steps/run-audit.ts';
 import { checkFleet } from '../src/modules/hypervisors/campaign/steps/check-fleet.ts';
 import { needSettings } from '../src/modules/hypervisors/options/need-options.ts';
@@ -68,7 +65,10 @@ export default defineJob({
 
 async function askHostsForRebootNeeds(ctx: Ctx): Promise<HostAnswers> {
   if (!ctx.options.askHosts)
-    return { needs: {}, whyHostsUnchecked: 'the hosts were not contacted, because the option askHosts is false' };
+    return {
+      needs: {},
+      whyHostsUnchecked: 'the hosts were not contacted, because the option askHosts is false',
+    };
   const fleetCheck = await tryStep(() =>
     checkFleet(ctx, { ...readSiteRules(ctx), ...changedOptions(ctx), hosts: [] }),
   );

@@ -1,9 +1,5 @@
 /** Compares what unarmed campaigns would have done with what operators did. Changes nothing. */
 
-import { countAgreement } from '../src/modules/hypervisors/shadow/shadow-case.ts';
-import { countShadow } from '../src/modules/hypervisors/shadow/shadow-case.ts';
-import { listBoots } from '../src/modules/hypervisors/shadow/shadow-night.ts';
-import { SHADOW } from '../src/modules/hypervisors/shadow/shadow-night.ts';
 import { z } from 'zod';
 import { compareText } from '../src/common/text/compare-text.ts';
 import { defineJob } from '../src/context.ts';
@@ -11,6 +7,8 @@ import { tryStep } from '../src/core/steps/try-step.ts';
 import { checkFleet } from '../src/modules/hypervisors/campaign/steps/check-fleet.ts';
 import { needSettings } from '../src/modules/hypervisors/options/need-options.ts';
 import { compareShadow } from '../src/modules/hypervisors/shadow/compare-shadow.ts';
+import { countAgreement, countShadow } from '../src/modules/hypervisors/shadow/shadow-case.ts';
+import { listBoots, SHADOW } from '../src/modules/hypervisors/shadow/shadow-night.ts';
 import { describeShadow } from '../src/modules/hypervisors/shadow/shadow-report.ts';
 
 const COMPARER = import.meta.resolve('../src/modules/hypervisors/shadow/compare-shadow.ts');
@@ -52,7 +50,11 @@ export default defineJob({
       ({ compute }) => compute(COMPARER, compareShadow, nights, now),
     );
     ctx.report(
-      describeShadow({ nights, cases, ...(!asked.ok && { whyUnreadable: asked.error.message }) }, shown, ctx.zone),
+      describeShadow(
+        { nights, cases, ...(!asked.ok && { whyUnreadable: asked.error.message }) },
+        shown,
+        ctx.zone,
+      ),
     );
     const { agreed, evaluated } = countAgreement(cases);
     return { nights: nights.length, agreed, judged: evaluated, counts: countShadow(cases) };

@@ -26,7 +26,8 @@ function warnIfRuleCannotBeMet(config: Settings): string[] {
     config.dryRun && 'the configuration says dryRun: true',
     whyNotCovering(config, CAMPAIGN_JOB, patchWithinMs),
     !installsUpdates(rules) && `${CAMPAIGN_JOB} installs no updates without the option install`,
-    controllersOf(controllerJob.options, []).length > 0 && whyNotCovering(config, ROLL_SERVICES_JOB, patchWithinMs),
+    controllersOf(controllerJob.options, []).length > 0 &&
+      whyNotCovering(config, ROLL_SERVICES_JOB, patchWithinMs),
   ].filter((reason) => typeof reason === 'string');
   return reasons.length === 0
     ? []

@@ -12,7 +12,7 @@ import { whenWithDistance } from '../../../src/core/console/parts/times.ts';
 import { changesBetween } from '../../../src/core/console/preview.ts';
 import { canResume } from '../../../src/core/engine/runs/runs.ts';
 import { jobOfRoute, permissionOfGroups } from '../../../src/core/http/permissions.ts';
-import { campaignProgress } from '../../../src/modules/hypervisors/pages/campaign-progress.ts';
+import { campaignProgress } from '../../../src/modules/hypervisors/pages/campaign-run.ts';
 
 it('escapes any text in HTML elements and attributes', () => {
   fc.assert(

@@ -6,7 +6,7 @@ import { type ExplainEngine, noteOf, withReport } from '../../../core/actions/ex
 import type { SubjectNote } from '../../../core/engine/runs/records.ts';
 import { reportText } from '../../../core/reports/text.ts';
 import { describeVerdict } from '../../../core/reports/verdicts.ts';
-import { describeState, obstacleSections } from '../history/explain-state.ts';
+import { describeState, obstacleSections } from '../history/present-state.ts';
 import { ROLL_SERVICES_JOB } from '../names/jobs.ts';
 import type { FleetView } from '../state/fleet-view.ts';
 import { stateAsNoteVerdict } from '../state/hypervisor-status.ts';

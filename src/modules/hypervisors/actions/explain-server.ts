@@ -44,10 +44,17 @@ interface ServerMatches {
 
 async function matchServers({ control }: ExplainEngine, words: string): Promise<ServerMatches> {
   const nameOrId = words.replace(/^server\s+/, '');
-  const exact = await findServers(control, ({ id, name }) => id === nameOrId || name === nameOrId, MAX_SERVERS_SHOWN);
+  const exact = await findServers(
+    control,
+    ({ id, name }) => id === nameOrId || name === nameOrId,
+    MAX_SERVERS_SHOWN,
+  );
   const idPrefix = SHORT_ID.exec(words)?.[1];
   if (exact.total > 0 || idPrefix === undefined) return exact;
-  return { ...(await findServers(control, ({ id }) => id.startsWith(idPrefix), MAX_SERVERS_SHOWN)), idPrefix };
+  return {
+    ...(await findServers(control, ({ id }) => id.startsWith(idPrefix), MAX_SERVERS_SHOWN)),
+    idPrefix,
+  };
 }
 
 function describeAmbiguity(first: KnownServer, { servers, total, idPrefix }: ServerMatches): SubjectNote {

@@ -6,7 +6,13 @@ import { formatInstant, formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { deadlineFrom } from '../../../common/time/parse-deadline.ts';
-import { defineRedisAction, InvalidField, OptionalWhy, type RedisActionContext, timeField } from '../../../core/actions/action.ts';
+import {
+  defineRedisAction,
+  InvalidField,
+  OptionalWhy,
+  type RedisActionContext,
+  timeField,
+} from '../../../core/actions/action.ts';
 import { warnIfUnattended } from '../../../core/actions/no-daemon.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
 import { RefusedError } from '../../../core/engine/errors.ts';
@@ -19,7 +25,6 @@ import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import {
   MAINTENANCE_CHANGES,
   MAINTENANCES,
-  type Maintenance,
   type MaintenanceChange,
   type MaintenanceRecord,
   MaintenanceSchema,
@@ -27,13 +32,6 @@ import {
 } from '../tables/maintenances.ts';
 
 const params = z.object({ hypervisor: z.string().min(1) });
-
-
-
-
-
-
-
 
 const UndrainBody = z.strictObject({
   at: timeField('End the maintenance at this time instead of now').optional(),
@@ -93,7 +91,9 @@ export async function listMaintenances({
 }: Pick<Engine, 'control' | 'runs'>): Promise<MaintenanceRecord[]> {
   const rows = [...(await control.rows(MAINTENANCES)).values()].map(toMaintenanceRecord);
   const briefs = await runs.briefs(rows.map(({ run }) => run));
-  const continuingRuns = briefs.filter(({ state, outdated }) => !isOver(state) && !outdated).map(({ id }) => id);
+  const continuingRuns = briefs
+    .filter(({ state, outdated }) => !isOver(state) && !outdated)
+    .map(({ id }) => id);
   return rows
     .filter(({ run }) => continuingRuns.includes(run))
     .toSorted((a, b) => byName(a.hypervisor, b.hypervisor));

@@ -148,6 +148,9 @@ async function warnOfUnknownMachine(
     .then((cloud) => cloud.hypervisors())
     .catch(() => undefined);
   if (hypervisors === undefined) return undefined;
-  const found = findHypervisor(name, hypervisors.map((hypervisor) => hypervisor.name));
+  const found = findHypervisor(
+    name,
+    hypervisors.map((hypervisor) => hypervisor.name),
+  );
   return typeof found === 'string' ? undefined : joinClauses('This request may have no effect', found.fault);
 }

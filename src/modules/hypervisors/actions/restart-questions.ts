@@ -3,16 +3,15 @@
  * by the name of the server, as in `nightshift approve hv19 gpu-a`.
  */
 
-import { OWNER_QUESTIONS } from '../../openstack/owners/tables.ts';
+import { formatList } from '../../../common/format.ts';
+import { byName, plainName } from '../../../common/names.ts';
+import { shortRunName } from '../../../common/run-names.ts';
 import { RefusedError } from '../../../core/engine/errors.ts';
-import { RunControl } from '../../../core/engine/runs/run-control.ts';
+import type { RunControl } from '../../../core/engine/runs/run-control.ts';
+import { OWNER_QUESTIONS } from '../../openstack/owners/tables.ts';
+import { isPlainName } from '../names/consent-command.ts';
 import { SERVER_LISTS } from '../tables/servers.ts';
 import { WAITING_HYPERVISORS } from '../tables/waiting-hypervisors.ts';
-import { byName } from '../../../common/names.ts';
-import { formatList } from '../../../common/format.ts';
-import { isPlainName } from '../names/consent-command.ts';
-import { plainName } from '../../../common/names.ts';
-import { shortRunName } from '../../../common/run-names.ts';
 
 const MAX_SERVERS_SHOWN = 10;
 const KEY_PREFIX = 'stop ';

@@ -1,16 +1,16 @@
 /** Lets people name a run by its hypervisor, and the question to an owner by the name of the server. */
 
-import { findRestartQuestion } from './restart-questions.ts';
-import { listRestartQuestions } from './restart-questions.ts';
 import type { RunNames } from '../../../core/actions/run-names.ts';
 import { DRAIN_JOB, REBOOT_JOB, RETURN_JOB } from '../names/jobs.ts';
+import { findRestartQuestion, listRestartQuestions } from './restart-questions.ts';
 
 /** People can name a run of these jobs by the value of its option `hypervisor`. */
 const JOBS_OF_ONE_HYPERVISOR = [REBOOT_JOB, DRAIN_JOB, RETURN_JOB, 'reset-hypervisor'];
 
 const runNames: RunNames = {
   subjectOptions: Object.fromEntries(JOBS_OF_ONE_HYPERVISOR.map((job) => [job, 'hypervisor'])),
-  openQuestions: async ({ control }, { id, job }) => (job === REBOOT_JOB ? listRestartQuestions(control, id) : []),
+  openQuestions: async ({ control }, { id, job }) =>
+    job === REBOOT_JOB ? listRestartQuestions(control, id) : [],
   findQuestion: async ({ control }, { id, job }, typed) =>
     job === REBOOT_JOB ? findRestartQuestion(control, id, typed) : undefined,
 };

@@ -1,7 +1,7 @@
 /** Finds servers in the stored lists, each with its hypervisor and its moves. */
 
-import type { EpochMs } from '../../../common/time/instant.ts';
 import { byName } from '../../../common/names.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
 import {
   HYPERVISOR_LOADS,

@@ -1,16 +1,12 @@
 /** The operator action `drain`, which starts the maintenance of a hypervisor or previews it. */
 
-import type { ActionContext } from '../../../core/actions/action.ts';
-import { DRAIN_JOB } from '../names/jobs.ts';
-import { InvalidField } from '../../../core/actions/action.ts';
-import { MaintenanceOptions } from '../options/maintenance-options.ts';
-import { Why } from '../../../core/actions/action.ts';
-import { asSentence } from '../../../common/text/sentence.ts';
-import { defineAction } from '../../../core/actions/action.ts';
-import { parseUntil } from '../../../core/actions/action.ts';
-import { startRun } from '../../../core/actions/start-run.ts';
-import { timeField } from '../../../core/actions/action.ts';
 import { z } from 'zod';
+import { asSentence } from '../../../common/text/sentence.ts';
+import type { ActionContext } from '../../../core/actions/action.ts';
+import { defineAction, InvalidField, parseUntil, timeField, Why } from '../../../core/actions/action.ts';
+import { startRun } from '../../../core/actions/start-run.ts';
+import { DRAIN_JOB } from '../names/jobs.ts';
+import { MaintenanceOptions } from '../options/maintenance-options.ts';
 
 const params = z.object({ hypervisor: z.string().min(1) });
 
@@ -89,8 +85,18 @@ export async function startDrain(
     ...withoutFalse(switches),
   };
   const trigger = { kind, by: context.by };
-  const { id, acting: permission } = await startRun(context, { job: DRAIN_JOB, options, go, trigger, why: reason });
-  return { run: id, acting: permission.acting, dryRunBecause: permission.acting ? undefined : permission.why };
+  const { id, acting: permission } = await startRun(context, {
+    job: DRAIN_JOB,
+    options,
+    go,
+    trigger,
+    why: reason,
+  });
+  return {
+    run: id,
+    acting: permission.acting,
+    dryRunBecause: permission.acting ? undefined : permission.why,
+  };
 }
 
 /** A switch that is off leaves the job's option as it is configured. */

@@ -1,10 +1,5 @@
 /** Formats an audit for people and for programs. */
 
-import { AUDIT_KINDS } from './audit-finding.ts';
-import type { AuditKind } from './audit-finding.ts';
-import type { Audit } from './compare-audits.ts';
-import type { DatedFinding } from './compare-audits.ts';
-import { KINDS_WORST_FIRST } from './audit-finding.ts';
 import { formatCount, formatList } from '../../../common/format.ts';
 import { capitalised } from '../../../common/text/sentence.ts';
 import type { ReportItem, ReportSection, StructuredReport } from '../../../core/reports/report.ts';
@@ -15,16 +10,12 @@ import { countStates } from '../campaign/report-parts.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import { mismatchSection } from '../options/rule-references.ts';
 import { namesIn, obstructedSections } from '../state/obstructed.ts';
-
-
-
+import type { AuditKind } from './audit-finding.ts';
+import { AUDIT_KINDS, KINDS_WORST_FIRST } from './audit-finding.ts';
+import type { Audit, DatedFinding } from './compare-audits.ts';
 
 /** A finding takes a few hundred bytes, and a run may return 64 KiB. */
 const MAX_FINDINGS_IN_RESULT = 60;
-
-
-
-
 
 /** Lists at most `maxShown` findings per kind. */
 export function describeAudit(audit: Audit, maxShown: number): StructuredReport {
@@ -39,7 +30,11 @@ export function describeAudit(audit: Audit, maxShown: number): StructuredReport 
     describeUnchecked(audit),
     mismatchSection(audit.mismatches),
   ];
-  const headline = [...describeUnpatchedCount(audit), describeProblemCount(audit), ...describeChanges(audit)].join(' ');
+  const headline = [
+    ...describeUnpatchedCount(audit),
+    describeProblemCount(audit),
+    ...describeChanges(audit),
+  ].join(' ');
   return { headline, sheet: tabulateCounts(audit), sections };
 }
 
@@ -59,7 +54,9 @@ export function auditSubject({ findings, gone: resolved }: Audit): string {
   if (newCount === 0)
     return `The audit found that ${formatCount(resolved.length, 'problem is', 'problems are')} resolved`;
   const found = `The audit found ${formatCount(newCount, 'new problem')}`;
-  return resolved.length === 0 ? found : `${found}, and ${formatCount(resolved.length, 'is', 'are')} resolved`;
+  return resolved.length === 0
+    ? found
+    : `${found}, and ${formatCount(resolved.length, 'is', 'are')} resolved`;
 }
 
 function describeUnpatchedCount({ unpatched = [] }: Audit): string[] {
@@ -69,8 +66,12 @@ function describeUnpatchedCount({ unpatched = [] }: Audit): string[] {
 }
 
 function describeProblemCount({ findings, hypervisors, servers, unpatched = [] }: Audit): string {
-  const scope = hypervisors === 0 ? '' : ` on ${formatCount(hypervisors, 'hypervisor')} with ${formatCount(servers, 'server')}`;
-  if (findings.length === 0) return `No ${namesIn(unpatched).length === 0 ? '' : 'other '}problems were found${scope}.`;
+  const scope =
+    hypervisors === 0
+      ? ''
+      : ` on ${formatCount(hypervisors, 'hypervisor')} with ${formatCount(servers, 'server')}`;
+  if (findings.length === 0)
+    return `No ${namesIn(unpatched).length === 0 ? '' : 'other '}problems were found${scope}.`;
   const noun = findings.every(({ isNew }) => isNew) ? 'new problem' : 'problem';
   return `${formatCount(findings.length, `${noun} was`, `${noun}s were`)} found${scope}.`;
 }
@@ -79,7 +80,8 @@ function describeChanges({ findings, gone: resolved }: Audit): string[] {
   const areAllNew = findings.every(({ isNew }) => isNew);
   // If all problems are new, their count has said so.
   const newToMention = areAllNew ? 0 : findings.filter(({ isNew }) => isNew).length;
-  if (newToMention + resolved.length === 0) return areAllNew ? [] : ['Nothing has changed since the last audit.'];
+  if (newToMention + resolved.length === 0)
+    return areAllNew ? [] : ['Nothing has changed since the last audit.'];
   const changes = countStates([
     [newToMention, 'is new', 'are new'],
     [resolved.length, 'earlier problem is resolved', 'earlier problems are resolved'],

@@ -1,25 +1,16 @@
 /** Finds the problems of a cloud that operators should know about before the night. */
 
-import type { AuditFinding } from './audit-finding.ts';
-import type { AuditInput } from './audit-input.ts';
-import type { AuditKind } from './audit-finding.ts';
-import { KINDS_WORST_FIRST } from './audit-finding.ts';
-import type { UncheckedKinds } from './audit-finding.ts';
-import { auditHypervisors } from './hypervisor-findings.ts';
-import { auditServers } from './server-findings.ts';
-import { compareAuditKinds } from './audit-finding.ts';
 import { formatCount, formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
 import type { Fleet } from '../../openstack/fleet/cloud.ts';
-
-
-
-
-
+import type { AuditFinding, AuditKind, UncheckedKinds } from './audit-finding.ts';
+import { compareAuditKinds, KINDS_WORST_FIRST } from './audit-finding.ts';
+import type { AuditInput } from './audit-input.ts';
+import { auditHypervisors } from './hypervisor-findings.ts';
+import { auditServers } from './server-findings.ts';
 
 /** Kinds that cannot be checked while Nova does not see all servers. */
 const SERVER_KINDS: readonly AuditKind[] = ['error', 'orphan', 'resize', 'stuck', 'untouchable', 'pinned'];
-
 
 export function listUncheckedKinds({
   fleet,
@@ -35,11 +26,7 @@ export function listUncheckedKinds({
 /** All findings, the worst kind first, sorted by name within a kind. `fleet.takenAt` counts as now. */
 export function auditCloud(input: AuditInput): readonly AuditFinding[] {
   const uncheckedKinds = listUncheckedKinds(input);
-  const found = [
-    ...findDownCells(input.fleet),
-    ...auditServers(input),
-    ...auditHypervisors(input),
-  ];
+  const found = [...findDownCells(input.fleet), ...auditServers(input), ...auditHypervisors(input)];
   return found
     .filter(({ kind }) => uncheckedKinds[kind] === undefined)
     .toSorted(
@@ -65,15 +52,3 @@ function findDownCells({ servers }: Fleet): AuditFinding[] {
   const why = `Nova cannot see ${formatCount(unseen, 'server')}, so they were not checked`;
   return [{ kind: 'cell down', id: 'cell', subject: 'a cell', why }];
 }
-
-
-
-
-
-
-
-
-
-
-
-

@@ -1,10 +1,8 @@
 /** Compares an audit with the previous one: how old each finding is, and which findings are new or resolved. */
 
-import type { AuditFinding } from './audit-finding.ts';
-import type { AuditKind } from './audit-finding.ts';
-import type { Obstructed } from '../state/obstructed.ts';
-import type { UncheckedKinds } from './audit-finding.ts';
 import { byName } from '../../../common/names.ts';
+import type { Obstructed } from '../state/obstructed.ts';
+import type { AuditFinding, AuditKind, UncheckedKinds } from './audit-finding.ts';
 import { compareAuditKinds } from './audit-finding.ts';
 
 /** A finding as stored between audits, keyed by `findingKey`. */

@@ -3,9 +3,6 @@
  * disabled it and no run is using it any more. Otherwise the advice says whom to ask, or what must be repaired first.
  */
 
-import type { AuditAdvice } from './audit-finding.ts';
-import type { AuditInput } from './audit-input.ts';
-import { createAuditAdvice } from './audit-finding.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
 import type { Hypervisor } from '../../openstack/fleet/cloud.ts';
 import {
@@ -20,8 +17,9 @@ import { Verdict } from '../names/verdict.ts';
 import { returnCommand } from '../tables/hand-back.ts';
 import type { RebootRecords } from '../tables/reboots.ts';
 import { isReserved, reservedRunOf } from '../tables/reservations.ts';
-
-
+import type { AuditAdvice } from './audit-finding.ts';
+import { createAuditAdvice } from './audit-finding.ts';
+import type { AuditInput } from './audit-input.ts';
 
 type DisabledHypervisor = Hypervisor & { readonly disabled: string };
 
@@ -47,7 +45,10 @@ export function adviseOnDisabled(
 function adviseAfterEndedRun(hypervisor: DisabledHypervisor, run: string, reboots: RebootRecords) {
   const { name, disabled: disableReason } = hypervisor;
   if (isLossReason(disableReason))
-    return { firstStep: 'Find out why a server was lost on this hypervisor', repairCommand: enableCommand(name) };
+    return {
+      firstStep: 'Find out why a server was lost on this hypervisor',
+      repairCommand: enableCommand(name),
+    };
   if (disableReason === removalReason(run))
     return { firstStep: 'The removal of this hypervisor from the cloud was not finished' };
   if (maintenanceOf(disableReason) !== undefined)

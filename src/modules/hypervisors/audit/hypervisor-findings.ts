@@ -1,19 +1,16 @@
 /** The audit's checks of hypervisors: their compute service, drains, capacity and next kernel. */
 
-import type { AuditFinding } from './audit-finding.ts';
-import type { AuditInput } from './audit-input.ts';
-import type { Fleet } from '../../openstack/fleet/cloud.ts';
-import type { Hypervisor } from '../../openstack/fleet/cloud.ts';
-import { Verdict } from '../names/verdict.ts';
-import { adviseOnDisabled } from './disabled.ts';
-import { decideDrain } from '../drain/drain-policy.ts';
-import { describeCordon } from '../compute-service/disable-reason.ts';
-import { findExcess } from '../../openstack/fleet/above-capacity.ts';
-import { findRoom } from '../../openstack/fleet/find-room.ts';
-import { formatExcess } from '../../openstack/fleet/above-capacity.ts';
-import { formatHowToRaise } from '../../openstack/fleet/above-capacity.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { toIso } from '../../../common/time/instant.ts';
+import { findExcess, formatExcess, formatHowToRaise } from '../../openstack/fleet/above-capacity.ts';
+import type { Fleet, Hypervisor } from '../../openstack/fleet/cloud.ts';
+import { findRoom } from '../../openstack/fleet/find-room.ts';
+import { describeCordon } from '../compute-service/disable-reason.ts';
+import { decideDrain } from '../drain/drain-policy.ts';
+import { Verdict } from '../names/verdict.ts';
+import type { AuditFinding } from './audit-finding.ts';
+import type { AuditInput } from './audit-input.ts';
+import { adviseOnDisabled } from './disabled.ts';
 
 export function auditHypervisors(input: AuditInput): AuditFinding[] {
   return [
@@ -27,7 +24,7 @@ export function auditHypervisors(input: AuditInput): AuditFinding[] {
 
 function checkService(input: AuditInput, hypervisor: Hypervisor): AuditFinding[] {
   const { name, up, disabled } = hypervisor;
-    const downFinding: AuditFinding = {
+  const downFinding: AuditFinding = {
     kind: 'down',
     id: name,
     subject: name,

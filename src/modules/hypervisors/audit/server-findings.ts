@@ -1,18 +1,16 @@
 /** The audit's checks of servers and of their allocations in Placement. */
 
-import type { AuditFinding } from './audit-finding.ts';
-import type { AuditInput } from './audit-input.ts';
+import { formatCount, formatList } from '../../../common/format.ts';
+import { byName, serverName } from '../../../common/names.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
-import type { OrphanedAllocation } from '../../openstack/fleet/orphaned-allocations.ts';
-import { STUCK_OPERATION_MS } from '../state/obstacles.ts';
+import { toIso } from '../../../common/time/instant.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
-import { byName } from '../../../common/names.ts';
+import type { OrphanedAllocation } from '../../openstack/fleet/orphaned-allocations.ts';
 import { decideDrain } from '../drain/drain-policy.ts';
 import { describeServerCause } from '../state/describe-server-cause.ts';
-import { formatCount } from '../../../common/format.ts';
-import { formatList } from '../../../common/format.ts';
-import { serverName } from '../../../common/names.ts';
-import { toIso } from '../../../common/time/instant.ts';
+import { STUCK_OPERATION_MS } from '../state/obstacles.ts';
+import type { AuditFinding } from './audit-finding.ts';
+import type { AuditInput } from './audit-input.ts';
 
 /** Resizes are reported only after their owner has had this long to confirm them. */
 const RESIZE_GRACE_MS = DAY_MS;

@@ -14,7 +14,9 @@ export default function listBackgroundWork(installation: BackgroundContext): Bac
   const mayRebootHypervisors = mayDrain(config);
   const mayRebootControllers = !config.dryRun && Boolean(config.jobs[ROLL_SERVICES_JOB]?.armed);
   const periodicTasks = [
-    ...(mayRebootHypervisors ? [orphanWatch(installation), ownerWatch(installation), deadlineWatch(installation)] : []),
+    ...(mayRebootHypervisors
+      ? [orphanWatch(installation), ownerWatch(installation), deadlineWatch(installation)]
+      : []),
     ...(mayRebootHypervisors || mayRebootControllers ? [harmWatch(installation)] : []),
   ];
   return { periodicTasks, end: async () => {} };

@@ -22,7 +22,10 @@ export interface HypervisorLogin {
 }
 
 const COMMAND_MS = 30_000;
-const LOGGED_IN_TARGET = { address: '`ssh.port`, `ssh.addresses` and `ssh.jump`', isReachable: true } as const;
+const LOGGED_IN_TARGET = {
+  address: '`ssh.port`, `ssh.addresses` and `ssh.jump`',
+  isReachable: true,
+} as const;
 
 /** Never rejects. */
 export async function checkAccess(login: HypervisorLogin): Promise<Connection[]> {
@@ -72,7 +75,8 @@ function describeLibvirt(
   return {
     ...skipped('libvirt', `${whyNotAsked}, so guests are counted by their QEMU processes only`),
     fix:
-      sudoAdvice ?? 'Set the option listDomains of reboot-hypervisors to a command that prints the active domains.',
+      sudoAdvice ??
+      'Set the option listDomains of reboot-hypervisors to a command that prints the active domains.',
   };
 }
 

@@ -31,7 +31,8 @@ export default async function checkConnections(context: CheckContext): Promise<C
   const hostChecks = await checkHypervisor(config, clients, name);
   // The readiness check would only repeat such a failure, with less advice.
   const hasFailure = [...cloudChecks, ...hostChecks].some(({ result }) => result === 'failed');
-  if (name !== undefined && config.ssh !== undefined && !hasFailure) hostChecks.push(await tryReadiness(clients, name));
+  if (name !== undefined && config.ssh !== undefined && !hasFailure)
+    hostChecks.push(await tryReadiness(clients, name));
   return [
     // A failed login does not matter to a site whose jobs never log in, unless the operator has named a hypervisor.
     ...(typedName === undefined ? excuseIfUnneeded(hostChecks, config, JOBS_WITHOUT_LOGIN) : hostChecks),

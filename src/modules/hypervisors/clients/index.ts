@@ -24,7 +24,10 @@ declare module '../../../core/context.ts' {
   }
 }
 
-type HypervisorClients = Pick<Clients, 'bmc' | 'fixes' | 'patchWithin' | 'concurrency' | 'hostRoles' | 'consoleUrl'>;
+type HypervisorClients = Pick<
+  Clients,
+  'bmc' | 'fixes' | 'patchWithin' | 'concurrency' | 'hostRoles' | 'consoleUrl'
+>;
 
 export default function openClients({ config, secrets }: ClientContext) {
   const { publicUrl } = config.http;

@@ -1,9 +1,9 @@
 /** Watches the deadlines while no campaign does. The daemon only looks, and starts a run if a check is due. */
 
-import { Engine } from '../../../core/engine/engine.ts';
-import type { Present } from '../../../common/time/instant.ts';
 import { HOUR_MS, MINUTE_MS } from '../../../common/time/duration.ts';
+import type { Present } from '../../../common/time/instant.ts';
 import { localDay, midnightBefore, wallClockAt } from '../../../common/time/local-time.ts';
+import type { Engine } from '../../../core/engine/engine.ts';
 import type { PeriodicTask } from '../../../core/engine/upkeep/periodic-tasks.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
 import { isCheckDue, needsNewForecast } from '../history/check-is-due.ts';
@@ -28,9 +28,18 @@ export function deadlineWatch({ config, clientsOf, engine }: BackgroundContext):
 
     const site = readConfiguredSite(clientsOf(WATCH_JOB));
     const view = await readFleetView(engineSource(engine(), now), site, now.getTime());
-    const isDue = check.kind === 'first-of-day' ? isCheckDue(view, await engine().control.rows(DEADLINE_REPORTS)) : needsNewForecast(view);
+    const isDue =
+      check.kind === 'first-of-day'
+        ? isCheckDue(view, await engine().control.rows(DEADLINE_REPORTS))
+        : needsNewForecast(view);
     if (!isDue) return;
-    await engine().create({ id: check.runId, job: WATCH_JOB, options: {}, acting: true, trigger: { kind: 'cron' } });
+    await engine().create({
+      id: check.runId,
+      job: WATCH_JOB,
+      options: {},
+      acting: true,
+      trigger: { kind: 'cron' },
+    });
   }
 
   return { what: 'check the deadlines', everyMs: EVERY_MS, work: startRunIfDue };

@@ -2,9 +2,10 @@
  * Campaigns tell owners what has become of their notices. If no campaign runs, because of a freeze or a pause, or if a
  * run was killed, the daemon starts a run that does.
  */
+
+import { HOUR_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { RunBrief } from '../../../core/engine/runs/runs.ts';
-import { HOUR_MS } from '../../../common/time/duration.ts';
 import { isOver } from '../../../core/engine/runs/runs.ts';
 import type { PeriodicTask } from '../../../core/engine/upkeep/periodic-tasks.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
@@ -48,7 +49,10 @@ function willWriteToOwners(campaign: Pick<RunBrief, 'state' | 'createdAt'>, now:
   return !isOver(campaign.state) && now - Date.parse(campaign.createdAt) < LONGEST_NIGHT_MS;
 }
 
-async function isNewsForOwner({ clientsOf }: BackgroundContext, { entry, isUnmailed, notice }: PresentEntry): Promise<boolean> {
+async function isNewsForOwner(
+  { clientsOf }: BackgroundContext,
+  { entry, isUnmailed, notice }: PresentEntry,
+): Promise<boolean> {
   if (entry.kind === 'still-down') {
     const server = await clientsOf(CHECK_JOB).cloud.server(entry.server.id);
     return server?.status === 'ACTIVE';

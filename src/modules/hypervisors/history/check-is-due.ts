@@ -8,9 +8,11 @@ import { hasNewRisk } from './deadline-news.ts';
 /** A shorter freeze or pause usually belongs to an incident, and its command has already named the deadline. */
 const SHORT_STOP_MS = 2 * HOUR_MS;
 
+/** `reported` has what the latest mail said about each deadline. */
 export function isCheckDue(view: FleetView, reported: ReadonlyMap<string, DeadlineReport>): boolean {
   const { campaignTimetable, rule, fixes, manualDeadlines, dueMachines, now } = view;
-  if (rule === undefined && fixes.length === 0 && manualDeadlines.length === 0) return false;
+  const hasDeadlines = rule !== undefined || fixes.length > 0 || manualDeadlines.length > 0;
+  if (!hasDeadlines) return false;
   if (campaignTimetable.stoppedBy.length > 0)
     return campaignTimetable.stoppedBy.some(({ since }) => now - since >= SHORT_STOP_MS);
   if (campaignTimetable.isRunning) return false;
@@ -22,9 +24,6 @@ export function isCheckDue(view: FleetView, reported: ReadonlyMap<string, Deadli
 
 /** Whether operators have changed something since the forecast was made, so that another check today is worthwhile. */
 export function needsNewForecast({ campaignTimetable, dueMachines, isForecastOutdated }: FleetView): boolean {
-  return (
-    isForecastOutdated &&
-    !campaignTimetable.isRunning &&
-    dueMachines.some(({ isController }) => !isController)
-  );
+  const isHypervisorDue = dueMachines.some(({ isController }) => !isController);
+  return isForecastOutdated && !campaignTimetable.isRunning && isHypervisorDue;
 }

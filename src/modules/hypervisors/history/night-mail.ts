@@ -24,7 +24,7 @@ interface MailFacts extends MailSite {
   readonly moves?: NightSummary['moves'] | undefined;
   /** Set if hypervisors that stay unpatched are reason enough for a mail. */
   readonly mailReason?: MailReason | undefined;
-  /** The hypervisors about which operators have to decide, and have not been asked yet. */
+  /** The hypervisors whose drains keep failing, and about which no mail has asked operators to decide yet. */
   readonly undecided?: readonly string[];
   readonly deadlines?: DeadlineNews;
 }
@@ -39,31 +39,37 @@ export function nightMail(
   const { attachments = [] } = deadlines ?? {};
   const decisions = failingDrainsSections(result.outcomes.filter(({ name }) => undecided.includes(name)));
   const subject = decisions.length === 0 ? summary : `Your decision is needed: ${summary}`;
-  // Each deadline's section has its own forecast, so the general forecast is left out if there are any.
-  const { headline, sections } = describeNight(
-    deadlines?.sections.length ? { ...result, forecast: null } : result,
-  );
+  const { headline, failures, routine } = splitNightReport(result, deadlines);
   const showRun = site.runId === undefined ? undefined : showAction(site.runId);
   const details = moves && { label: 'See the details', ...showRun, path: `/nights/${date}` };
-  const harm = describeStoppingHarm(result.servers);
-  // Failures come first. Decisions and deadlines go before the lists of hypervisors, which can fill several screens.
-  const routineStart = sections.findIndex(({ key }) => key === 'rebooted');
+  const harmToServers = describeStoppingHarm(result.servers);
   const mailSections: ReportSection[] = [
     {
       key: 'migrations',
-      text: harm === undefined ? describeMoves(moves ?? {}) : asSentence(harm),
+      text: harmToServers === undefined ? describeMoves(moves ?? {}) : asSentence(harmToServers),
     },
-    ...sections.slice(0, routineStart),
+    ...failures,
     ...decisions,
     ...(deadlines?.sections ?? []),
     ...(deadlines?.olderKernels ? [deadlines.olderKernels] : []),
-    ...sections.slice(routineStart),
+    // These lists of hypervisors can fill several screens.
+    ...routine,
   ];
   return {
     ...operatorMail({ ...site, zone: result.zone }, subject, { headline, sections: mailSections }, details),
     attachments: attachments.length === 0 ? undefined : attachments,
-    reportsFailure: harm !== undefined || result.outcomes.some(({ verdict }) => verdict === Verdict.failed),
+    reportsFailure:
+      harmToServers !== undefined || result.outcomes.some(({ verdict }) => verdict === Verdict.failed),
   };
+}
+
+/** Splits the report of the campaign where its routine lists begin, with the rebooted hypervisors. */
+function splitNightReport(result: CampaignResult, deadlines: DeadlineNews | undefined) {
+  // Each deadline's section has its own forecast, which replaces the general one.
+  const hasDeadlines = deadlines !== undefined && deadlines.sections.length > 0;
+  const { headline, sections } = describeNight(hasDeadlines ? { ...result, forecast: null } : result);
+  const routineStart = sections.findIndex(({ key }) => key === 'rebooted');
+  return { headline, failures: sections.slice(0, routineStart), routine: sections.slice(routineStart) };
 }
 
 /** Names the most urgent deadline, followed by the result of the night. Returns undefined if there is neither. */

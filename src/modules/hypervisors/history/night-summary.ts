@@ -11,6 +11,7 @@ export type NightSummary = {
   readonly inProgress: readonly string[];
   /** The most urgent first. */
   readonly notRebooted: readonly NotRebooted[];
+  /** The number of migrations and shutdowns, by their outcome. */
   readonly moves: Readonly<Partial<Record<MoveOutcome, number>>>;
 };
 
@@ -24,7 +25,7 @@ export const NOT_REBOOTED_WORDS: Readonly<Record<NotRebooted['state'], string>> 
   skipped: 'Skipped',
   postponed: 'Needs reboot',
 };
-const URGENCY = Object.keys(NOT_REBOOTED_WORDS);
+const STATES_BY_URGENCY = Object.keys(NOT_REBOOTED_WORDS);
 
 /** Each hypervisor counts once: by its latest reboot if it had one, and otherwise by the latest campaign that names it. */
 export function summariseNight(entries: readonly NightEntry[]): NightSummary {
@@ -35,7 +36,9 @@ export function summariseNight(entries: readonly NightEntry[]): NightSummary {
   return {
     rebooted: listByVerdict(Verdict.rebooted),
     inProgress: listByVerdict('running'),
-    notRebooted: notRebooted.toSorted((a, b) => URGENCY.indexOf(a.state) - URGENCY.indexOf(b.state)),
+    notRebooted: notRebooted.toSorted(
+      (a, b) => STATES_BY_URGENCY.indexOf(a.state) - STATES_BY_URGENCY.indexOf(b.state),
+    ),
     moves: countMoves(entries),
   };
 }

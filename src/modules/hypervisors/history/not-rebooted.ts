@@ -17,9 +17,11 @@ const STATES: Readonly<Partial<Record<Obstructed['label'], NotRebooted['state']>
 /** Every hypervisor of the plan that was not rebooted and still needs it. Those with the same reason share an item. */
 export function listNotRebooted(night: CampaignResult): NotRebooted[] {
   const { failed, returned, refused, obstructed, unreached, later, cleared } = tallyNight(night);
-  const { stopped, limit, zone } = night;
+  const { stopped: whyStopped, limit, zone } = night;
   const whyUnreached =
-    stopped === undefined ? 'The campaign did not reach it' : joinClauses('The campaign stopped', stopped);
+    whyStopped === undefined
+      ? 'The campaign did not reach it'
+      : joinClauses('The campaign stopped', whyStopped);
   const groups: NotRebooted[] = [
     ...byReason('failed', failed),
     ...byReason('returned', returned),

@@ -1,4 +1,7 @@
-/** What a run changed in other systems for the downtime of its hypervisor, read from its journal. */
+/**
+ * A precaution is a change in another system for the downtime of a hypervisor, such as an alert silence. This reads the
+ * precautions of a run from its journal, in which one step takes each of them and another undoes it.
+ */
 import type { JournalEntry } from '../../../core/engine/job.ts';
 import { upgradeEarlierStep } from '../names/earlier-releases.ts';
 import type { PrecautionDetails } from '../names/precaution.ts';
@@ -14,32 +17,35 @@ export interface Precaution {
 
 /** Lists the precautions in the order in which they were taken. */
 export function listPrecautions(journal: readonly JournalEntry[]): Precaution[] {
-  const steps = journal.map(upgradeEarlierStep).map(withDetails);
+  const steps = journal.map(upgradeEarlierStep).map(readPrecautionStep);
   return steps.filter(({ action }) => action === 'take').flatMap((taken) => describePrecaution(taken, steps));
 }
 
-function withDetails(step: JournalEntry) {
+function readPrecautionStep(step: JournalEntry) {
   const { precaution: kind, name = '', does: action } = (step.details ?? {}) as Partial<PrecautionDetails>;
   return { step, kind, name, action };
 }
 
-type DetailedStep = ReturnType<typeof withDetails>;
+type PrecautionStep = ReturnType<typeof readPrecautionStep>;
 
 function describePrecaution(
-  { step: takeStep, kind, name }: DetailedStep,
-  steps: readonly DetailedStep[],
+  { step: takeStep, kind, name }: PrecautionStep,
+  steps: readonly PrecautionStep[],
 ): Precaution[] {
   const findStep = (action: PrecautionDetails['does']) =>
     steps.find((other) => other.kind === kind && other.name === name && other.action === action)?.step;
   const undoStep = findStep('undo');
   if (kind === 'silence') return [toPrecaution('Alertmanager silence', takeStep, undoStep)];
+  // A hold-off is a command from the site's option `holdOff`.
   if (kind === 'hold-off') return [toPrecaution(`Hold-off "${name}"`, takeStep, undoStep)];
   const title = nameRolePreparation(name, findStep('observe')?.value);
   if (title === undefined) return [];
   // Moving routers back would interrupt their traffic once more.
-  const isKept = name === 'routers' && takeStep.state === 'done';
+  const isNeverUndone = name === 'routers' && takeStep.state === 'done';
   return [
-    isKept ? { title, state: 'kept', from: takeStep.startedAt } : toPrecaution(title, takeStep, undoStep),
+    isNeverUndone
+      ? { title, state: 'kept', from: takeStep.startedAt }
+      : toPrecaution(title, takeStep, undoStep),
   ];
 }
 

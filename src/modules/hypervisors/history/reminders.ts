@@ -7,8 +7,11 @@ import type { ObstacleAges } from '../tables/plan-obstacles.ts';
 
 const REMINDER_DAYS = 7;
 
-/** news: no mail has named one of them yet · reminder: a week has passed since a mail named one of them. */
-export type MailReason = 'news' | 'reminder';
+export type MailReason =
+  /** There is an unpatched machine that no mail has named yet. */
+  | 'news'
+  /** A week has passed since a mail last named one of them. */
+  | 'reminder';
 
 /** The hypervisors that stay unpatched until a person acts. */
 export function listNeedingSomebody(obstructed: readonly Obstructed[]): string[] {
@@ -25,13 +28,14 @@ export function whyObstaclesNeedMail(
   return whyMailIsDue(reported, night);
 }
 
-/** `reported` has, for each machine that stays unpatched, the latest night whose mail named it. */
+/** `reportedOn` has, for each machine that stays unpatched, the latest night whose mail named it, or else undefined. */
 export function whyMailIsDue(
-  reported: readonly (string | undefined)[],
+  reportedOn: readonly (string | undefined)[],
   night: string,
 ): MailReason | undefined {
-  if (reported.includes(undefined)) return 'news';
-  return reported.some((date = night) => isReminderDue(date, night)) ? 'reminder' : undefined;
+  const dates = reportedOn.filter((date) => date !== undefined);
+  if (dates.length < reportedOn.length) return 'news';
+  return dates.some((date) => isReminderDue(date, night)) ? 'reminder' : undefined;
 }
 
 export function isReminderDue(reportedOn: string, night: string): boolean {

@@ -9,14 +9,14 @@ import { burnDownChart, type CountedNight } from './burn-down-chart.ts';
 
 const MAX_NIGHTS = 45;
 
-/** The nights up to `date` since the last one that left nothing to do, oldest first. */
-export function nightsOfCampaign(nights: ReadonlyMap<string, NightTotals>, date: string): CountedNight[] {
+/** The nights of the round up to `date`, oldest first. A round ends with a night that leaves nothing to do. */
+export function nightsOfRound(nights: ReadonlyMap<string, NightTotals>, date: string): CountedNight[] {
   const counted = [...nights.keys()].toSorted().flatMap((day) => {
     const { left, rebooted = 0, hypervisors = 0 } = nights.get(day) ?? {};
     return left === undefined || day > date ? [] : [{ date: day, left, rebooted, hypervisors }];
   });
-  const lastComplete = counted.slice(0, -1).findLastIndex(({ left }) => left === 0);
-  return counted.slice(lastComplete + 1).slice(-MAX_NIGHTS);
+  const endOfPreviousRound = counted.slice(0, -1).findLastIndex(({ left }) => left === 0);
+  return counted.slice(endOfPreviousRound + 1).slice(-MAX_NIGHTS);
 }
 
 export function burnDownCard(

@@ -1,12 +1,12 @@
 /** Forms of a reboot campaign: stopping it, and recording the answer of a server's owner. */
 
-import { restartQuestionKey } from '../actions/restart-questions.ts';
 import { giveAnswer } from '../../../core/console/forms/answer-forms.ts';
 import { type ConsoleForms, nothingChanged, perform, subjectOf } from '../../../core/console/forms/form.ts';
 import { runForm, stopRun } from '../../../core/console/forms/run-forms.ts';
 import { type FormField, WHY_FIELD } from '../../../core/console/parts/fields.ts';
 import { OWNER_QUESTIONS } from '../../openstack/owners/tables.ts';
 import { STOP_CAMPAIGN } from '../actions/campaigns.ts';
+import { restartQuestionKey } from '../actions/restart-questions.ts';
 import { findServers } from '../actions/servers.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 
@@ -45,7 +45,9 @@ export const CAMPAIGN_FORMS: ConsoleForms = {
   // Adds a choice to the form of the core: a campaign can also stop after the current hypervisor.
   stop: runForm(async (visit, run) => {
     const stopNow = await stopRun(visit, run);
-    if (run.job !== CAMPAIGN_JOB || !run.acting || !('submit' in stopNow)) return stopNow;
+    const isRealCampaign = run.job === CAMPAIGN_JOB && run.acting;
+    // The core returns a message instead of a form if the run cannot be stopped.
+    if (!isRealCampaign || !('submit' in stopNow)) return stopNow;
     return {
       ...stopNow,
       fields: [WHEN_FIELD, ...(stopNow.fields ?? [])],
@@ -60,12 +62,13 @@ export const CAMPAIGN_FORMS: ConsoleForms = {
     scope: 'run',
     async open(visit) {
       const [run, server] = [subjectOf(visit, 'run'), subjectOf(visit, 'server')];
-      const request = (await visit.control.rows(OWNER_QUESTIONS)).get(server);
-      if (request?.run !== run) return nothingChanged('The run is not waiting for the owner of this server.');
+      const question = (await visit.control.rows(OWNER_QUESTIONS)).get(server);
+      if (question?.run !== run)
+        return nothingChanged('The run is not waiting for the owner of this server.');
       const [known] = (await findServers(visit.control, ({ id }) => id === server, 1)).servers;
       return {
         title: `What did the owner of ${known?.name || server} answer?`,
-        facts: [`The server ${server} on ${request.hypervisor} cannot be live-migrated (${request.why}).`],
+        facts: [`The server ${server} on ${question.hypervisor} cannot be live-migrated (${question.why}).`],
         details: 'Only the first answer counts, and it cannot be changed.',
         fields: [CONSENT_FIELD, { ...WHY_FIELD, label: 'How did they answer?' }],
         button: 'Record the answer',

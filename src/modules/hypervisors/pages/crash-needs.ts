@@ -1,4 +1,4 @@
-/** The machines that have crashed after their reboot, for the console's start page and for `status`. */
+/** The items under "Needs attention" for machines that have crashed after their reboot. */
 
 import { toIso } from '../../../common/time/instant.ts';
 import type { OperatorNeed } from '../../../core/console/needs.ts';
@@ -15,6 +15,7 @@ export function crashNeeds({ crashes, observed }: FleetView): OperatorNeed[] {
     const nextStep = isDown
       ? 'It is still down. Repair it and power it on.'
       : 'It is running again. Look for the cause in its logs.';
+    const isHypervisor = observed.has(name);
     const lines = [describeCrash(crash), nextStep];
     const command = `nightshift claim ${name} --until 7d --reason crashed`;
     return {
@@ -31,7 +32,7 @@ export function crashNeeds({ crashes, observed }: FleetView): OperatorNeed[] {
         text: joinSentences(lines),
         actions: [{ label: 'To say that you are looking after it', command }],
       },
-      source: observed.has(name)
+      source: isHypervisor
         ? [name, pathTo('hypervisors', name)]
         : [ROLL_SERVICES_JOB, pathTo('jobs', ROLL_SERVICES_JOB)],
       forms: [{ form: 'claim', label: 'Claim', subject: { hypervisor: name } }],

@@ -1,4 +1,4 @@
-/** The deadlines of the standing rule and of the required fixes that are missed, or will be as things stand. */
+/** The items under "Needs attention" for deadlines of the standing rule and of required fixes that are at risk. */
 import { formatList } from '../../../common/format.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { OperatorNeed } from '../../../core/console/needs.ts';
@@ -8,15 +8,15 @@ import type { FleetView } from '../state/fleet-view.ts';
 import { needsSomebody } from '../state/obstacles.ts';
 import { RULE_PATH, SHOW_RULE } from '../state/rule/rule-report.ts';
 
-/** Machines that are held up, or whose obstacles need somebody, have a card of their own. */
+/** Leaves out the machines that have a card of their own, because of a freeze, a pause, a claim or an obstacle. */
 export function deadlineNeeds({ rule, fixes, hypervisors, controllers, now }: FleetView): OperatorNeed[] {
   const obstructed = [...hypervisors, ...controllers].filter((machine) => needsSomebody(machine));
-  const atRiskOfRule = findAtRisk(rule?.dueMachines ?? [], obstructed, now);
+  const atRiskUnderRule = findAtRisk(rule?.dueMachines ?? [], obstructed, now);
   const needsOfFixes = fixes.flatMap((fix) => {
     const atRisk = findAtRisk(fix.dueMachines, [...obstructed, ...needingAction(fix)], now);
     return atRisk.length === 0 ? [] : [fixNeed(fix.id, atRisk)];
   });
-  return [...(atRiskOfRule.length === 0 ? [] : [ruleNeed(atRiskOfRule)]), ...needsOfFixes];
+  return [...(atRiskUnderRule.length === 0 ? [] : [ruleNeed(atRiskUnderRule)]), ...needsOfFixes];
 }
 
 function findAtRisk(

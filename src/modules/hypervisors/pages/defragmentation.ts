@@ -15,11 +15,13 @@ const MAX_BARS = 24;
 
 export function defragmentationCard(visit: Visit, { emptied, moves, memory }: DefragmentEntry): HtmlContent {
   if (memory.length === 0 || moves[0] === undefined) return undefined;
+  const [startedAt] = moves[0];
   const sumArrived = (amount: 'servers' | 'mb'): number =>
     memory.reduce((total, { arrived }) => total + arrived[amount], 0);
   const totalMovedMb = ({ arrived, departed }: MemoryChange): number => arrived.mb + departed.mb;
   const sortByName = (hosts: readonly MemoryChange[]) => hosts.toSorted((a, b) => byName(a.name, b.name));
-  const shown = sortByName(memory.toSorted((a, b) => totalMovedMb(b) - totalMovedMb(a)).slice(0, MAX_BARS));
+  const largestChanges = memory.toSorted((a, b) => totalMovedMb(b) - totalMovedMb(a)).slice(0, MAX_BARS);
+  const shown = sortByName(largestChanges);
   const bars = (side: 'departed' | 'arrived'): Html[] =>
     shown.map((host) => bar(host, side, side === 'arrived' && emptied.includes(host.name)));
   const emptiedClause = emptied.length === 0 ? '' : ` and emptied ${formatList(emptied.map(shortName), 6)}`;
@@ -37,7 +39,7 @@ export function defragmentationCard(visit: Visit, { emptied, moves, memory }: De
     host.arrived.servers,
   ];
   const titles = ['Hypervisor', 'Memory before', 'Memory after', 'Moved out', 'Moved in'];
-  return card(captioned('Defragmentation', when(new Date(moves[0][0]), visit)), [
+  return card(captioned('Defragmentation', when(startedAt, visit)), [
     html`<div>
       <p class="body"><strong>Nightshift migrated ${formatCount(sumArrived('servers'), 'server')} (${formatMemoryInGib(sumArrived('mb'))})${emptiedClause}.</strong></p>
       <div class="compare" aria-hidden="true"><div><h3>Before</h3><ul>${bars('departed')}</ul></div><div><h3>After</h3><ul>${bars('arrived')}</ul></div></div>
@@ -57,7 +59,7 @@ function stayedMb({ afterMb, arrived }: MemoryChange): number {
 }
 
 /** Draws the memory that stayed on a hypervisor, and on top of it the memory that departed or arrived. */
-function bar(host: MemoryChange, side: 'departed' | 'arrived', isFreed: boolean): Html {
+function bar(host: MemoryChange, side: 'departed' | 'arrived', wasEmptied: boolean): Html {
   const { name, capacityMb } = host;
   const { servers, mb: movedMb } = host[side];
   const { sign, mark } = side === 'arrived' ? { sign: '+', mark: 'arrives' } : { sign: '−', mark: 'leaves' };
@@ -66,6 +68,6 @@ function bar(host: MemoryChange, side: 'departed' | 'arrived', isFreed: boolean)
     html`<rect class="${style}" y="${percent(capacityMb - belowMb - mb, capacityMb)}" width="100%" height="${percent(mb, capacityMb)}"/>`;
   const segments = [segment('stays', 0, stayedMb(host)), segment(mark, stayedMb(host), movedMb)];
   return html`<li><b>${servers > 0 && `${sign}${servers}`}</b>
-    <svg><rect class="${isFreed ? 'freed' : 'room'}" width="100%" height="100%" rx="3"/>${segments}</svg>
+    <svg><rect class="${wasEmptied ? 'freed' : 'room'}" width="100%" height="100%" rx="3"/>${segments}</svg>
     <small>${shortName(name)}</small></li>`;
 }

@@ -10,6 +10,8 @@ import type { HypervisorStatus } from '../state/hypervisor-status.ts';
 import { HYPERVISOR_LOADS, type HypervisorLoad } from '../tables/servers.ts';
 import { type FleetTile, MAX_TILES } from './fleet-tiles.ts';
 
+/** Smaller aggregates get no group of their own. */
+const MIN_GROUP_SIZE = 3;
 const CELLS_PER_LINE = 25;
 /** The size of a cell in pixels, and the distances from one cell to the next. */
 const CELL = { width: 16, height: 24, stepX: 19, stepY: 27 };
@@ -24,10 +26,12 @@ export async function withLoads(
   const loads = await control.rows(HYPERVISOR_LOADS);
   return tiles.map((tile) => {
     const load = loads.get(tile.name);
-    const rebootedAt = overview.observed.get(tile.name)?.reboot?.at ?? 0;
-    if (load === undefined || rebootedAt > load.at) return tile;
-    const isDraining = tile.label === 'in-progress' || tile.label === 'in-maintenance';
-    return isDraining && load.servers > 0 ? tile : { ...tile, load, servers: load.servers };
+    if (load === undefined) return tile;
+    const reboot = overview.observed.get(tile.name)?.reboot;
+    const wasRebootedSince = reboot !== undefined && reboot.at > load.at;
+    const isBeingDrained =
+      (tile.label === 'in-progress' || tile.label === 'in-maintenance') && load.servers > 0;
+    return wasRebootedSince || isBeingDrained ? tile : { ...tile, load, servers: load.servers };
   });
 }
 
@@ -46,7 +50,7 @@ export function countPatchedTiles(tiles: readonly FleetTile[]): number {
 
 /** The whole `fleet` determines the groups, so that they do not change with a filter. */
 export function fleetMap(tiles: readonly LoadedTile[], fleet: readonly FleetTile[]): Html {
-  const findAggregate = smallestAggregate(fleet);
+  const findAggregate = createAggregateFinder(fleet);
   const sorted = tiles.toSorted((a, b) => byName(a.name, b.name));
   const zones = groupTiles(sorted, ({ zone }) => zone ?? '').map(([zone, members]) => {
     const groups = groupTiles(members, findAggregate);
@@ -80,8 +84,8 @@ function drawStrips(zone: string, groups: readonly TileGroup[]): Html {
   return html`<ul class="strips">${groups.map(([aggregate, tiles]) => drawStrip({ zone, aggregate }, tiles))}</ul>`;
 }
 
-/** Each hypervisor counts for its smallest aggregate, which is usually its rack. */
-export function smallestAggregate(
+/** Returns a function that finds a hypervisor's smallest aggregate, which is usually its rack. Its result may be empty. */
+export function createAggregateFinder(
   fleet: readonly HypervisorStatus[],
 ): (hypervisor: HypervisorStatus) => string {
   const members = Map.groupBy(
@@ -91,7 +95,7 @@ export function smallestAggregate(
   const countMembers = (name: string): number => members.get(name)?.length ?? 0;
   return ({ aggregates }) =>
     aggregates
-      .filter((name) => countMembers(name) > 2)
+      .filter((name) => countMembers(name) >= MIN_GROUP_SIZE)
       .toSorted((a, b) => countMembers(a) - countMembers(b))[0] ?? '';
 }
 

@@ -38,8 +38,8 @@ function toTile(hypervisor: HypervisorStatus, openRuns: Overview['open']): Fleet
   const run = openRuns.get(hypervisor.run ?? '');
   if (hypervisor.label !== 'in-progress' || !run?.waiting) return { ...hypervisor, ...stateBadge };
   const runNeedsAttention = runBadge(run).tone === 'needs';
-  const { tone, word } = runNeedsAttention ? runBadge(run) : stateBadge;
-  return { ...hypervisor, tone, word, why: runLine(run) };
+  const badge = runNeedsAttention ? runBadge(run) : stateBadge;
+  return { ...hypervisor, tone: badge.tone, word: badge.word, why: runLine(run) };
 }
 
 export function tileGrid(tiles: readonly FleetTile[]): Html {

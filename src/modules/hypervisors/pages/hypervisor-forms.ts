@@ -1,4 +1,4 @@
-/** Forms that claim a hypervisor, end a claim and end a maintenance, together with those of campaigns. */
+/** The console's forms for a hypervisor: claim it, end its claim or its maintenance, and return an orphan to service. */
 
 import { NO_REASON, quoteReason } from '../../../common/text/no-reason.ts';
 import { actionFields } from '../../../core/console/forms/action-fields.ts';
@@ -29,13 +29,13 @@ const forms: ConsoleForms = {
         (claim) => claim.hypervisor === hypervisor,
       );
       const stop = { kind: 'claim', key: hypervisor } as const;
-      const deadline = await nameEndangeredDeadline({ ...stop, isPlanned: true }, visit);
+      const riskToDeadline = await nameEndangeredDeadline({ ...stop, isPlanned: true }, visit);
       return {
         title: `Claim ${hypervisor}?`,
         facts: existingClaim
           ? [quoteReason(`This replaces the claim of ${existingClaim.by}`, existingClaim.reason)]
           : [],
-        details: `Jobs will skip this hypervisor until your claim ends. Work that has already started on it will continue. ${deadline ?? ''}`,
+        details: `Jobs will skip this hypervisor until your claim ends. Work that has already started on it will continue. ${riskToDeadline ?? ''}`,
         fields: actionFields(CLAIM_HYPERVISOR, { until: { initial: '1d' } }),
         button: `Claim ${hypervisor}`,
         async submit({ until, reason = NO_REASON }) {
@@ -121,7 +121,7 @@ const forms: ConsoleForms = {
       if (claim === undefined) return nothingChanged(`${hypervisor} is not claimed.`);
       return {
         title: `End the claim on ${hypervisor}?`,
-        // Undo submits a form without facts at once. Only the visitor's own claim may end in that way.
+        // The button Undo submits a form without asking, unless it has facts. Another operator's claim must not end so.
         facts: claim.by === visit.by ? [] : [quoteReason(`${claim.by} has claimed it`, claim.reason)],
         details: 'Jobs will be able to drain and reboot this hypervisor again.',
         fields: actionFields(UNCLAIM_HYPERVISOR),

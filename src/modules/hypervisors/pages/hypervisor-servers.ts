@@ -17,8 +17,16 @@ interface Resource {
   readonly used: number;
   readonly total: number;
   /** The share of the servers that cannot be live-migrated. It is unknown for disks. */
-  readonly pinned?: number;
+  readonly unmovable?: number;
   readonly unit: string;
+}
+
+/** The CSS classes for the parts of a bar. */
+const MARKS = { unmovable: 'pinned', movable: 'drain', undivided: 'stays' } as const;
+
+/** `pinned` names the device, such as a GPU, that keeps the server from being live-migrated. */
+function isUnmovable(server: KnownServer): boolean {
+  return server.pinned !== undefined;
 }
 
 export function capacityCard(
@@ -26,19 +34,19 @@ export function capacityCard(
   { at, used, capacity }: HypervisorLoad,
   servers: readonly KnownServer[],
 ): Html {
-  const pinned = servers.filter((server) => server.pinned !== undefined);
+  const unmovableServers = servers.filter(isUnmovable);
   const sumUnmovable = (amount: 'ramMb' | 'vcpus'): number =>
-    pinned.reduce((total, server) => total + server[amount], 0);
+    unmovableServers.reduce((total, server) => total + server[amount], 0);
   const cpus = ({ vcpus, pcpus = 0 }: typeof used): number => vcpus + pcpus;
   const resources: Resource[] = [
     {
       label: 'Memory',
       used: used.ramMb / 1024,
       total: capacity.ramMb / 1024,
-      pinned: sumUnmovable('ramMb') / 1024,
+      unmovable: sumUnmovable('ramMb') / 1024,
       unit: ' GiB',
     },
-    { label: 'vCPUs', used: cpus(used), total: cpus(capacity), pinned: sumUnmovable('vcpus'), unit: '' },
+    { label: 'vCPUs', used: cpus(used), total: cpus(capacity), unmovable: sumUnmovable('vcpus'), unit: '' },
     { label: 'Local disk', used: used.diskGb, total: capacity.diskGb, unit: ' GiB' },
   ];
   const rounded = (amount: number): string => Math.round(amount).toLocaleString('en');
@@ -48,21 +56,23 @@ export function capacityCard(
       label: resource.label,
       value: rounded(resource.used),
       of: `of ${rounded(resource.total)}${resource.unit}`,
-      note: usageBar(resource, pinned.length > 0),
+      note: usageBar(resource, unmovableServers.length > 0),
     }));
   return card(
     captioned('Capacity in use', `Updated ${when(at, visit)}`),
     figures(shown),
-    pinned.length > 0 && legend({ pinned: 'Cannot be live-migrated', drain: 'Other servers' }),
+    unmovableServers.length > 0 &&
+      legend({ [MARKS.unmovable]: 'Cannot be live-migrated', [MARKS.movable]: 'Other servers' }),
   );
 }
 
-function usageBar({ used, total, pinned }: Resource, hasUnmovableServers: boolean): Html {
-  if (pinned === undefined) return stackedBar([[hasUnmovableServers ? 'stays' : 'drain', used]], total);
+function usageBar({ used, total, unmovable }: Resource, hasUnmovableServers: boolean): Html {
+  if (unmovable === undefined)
+    return stackedBar([[hasUnmovableServers ? MARKS.undivided : MARKS.movable, used]], total);
   return stackedBar(
     [
-      ['pinned', pinned],
-      ['drain', used - pinned],
+      [MARKS.unmovable, unmovable],
+      [MARKS.movable, used - unmovable],
     ],
     total,
   );
@@ -73,13 +83,13 @@ export function serverCards(visit: Visit, hypervisor: string, servers: readonly 
   if (servers.length === 0)
     return card('Servers', remark('This hypervisor had no servers when a job last read the cloud.'));
   const sorted = servers.toSorted((a, b) => b.ramMb - a.ramMb || byName(a.name, b.name));
-  const { moved, pinned, others } = Object.groupBy(sorted, (server) => {
+  const { moved, unmovable, others } = Object.groupBy(sorted, (server) => {
     if (server.hypervisor !== hypervisor) return 'moved';
-    return server.pinned === undefined ? 'others' : 'pinned';
+    return isUnmovable(server) ? 'unmovable' : 'others';
   });
   return [
-    pinned &&
-      serverCard(visit, pinned, {
+    unmovable &&
+      serverCard(visit, unmovable, {
         key: 'pinned',
         title: 'Servers that cannot be live-migrated',
         lastColumn: 'Reason',
@@ -88,7 +98,7 @@ export function serverCards(visit: Visit, hypervisor: string, servers: readonly 
     others &&
       serverCard(visit, others, {
         key: 'servers',
-        title: pinned ? 'Other servers' : 'Servers',
+        title: unmovable ? 'Other servers' : 'Servers',
         lastColumn: 'Status',
         lastCell: (server) => capitalised(server.status.toLowerCase()),
       }),

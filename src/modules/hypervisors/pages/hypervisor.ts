@@ -1,61 +1,44 @@
 /** The page of one hypervisor: its state with the reason, its servers, the owners it waits for, and what has happened to it. */
 
-import { restartQuestionKey } from '../actions/restart-questions.ts';
-import { byName, shortName } from '../../../common/names.ts';
+import { shortName } from '../../../common/names.ts';
 import { didYouMean } from '../../../common/text/did-you-mean.ts';
 import { quoteReason } from '../../../common/text/no-reason.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
-import { toIso } from '../../../common/time/instant.ts';
-import { LIST_ACTIVITY } from '../../../core/actions/activity.ts';
+import type { Overview } from '../../../core/console/overview.ts';
 import { confirmButton, jobButton, whoMay } from '../../../core/console/parts/actions.ts';
 import {
   badge,
   buttons,
-  capitalised,
-  captioned,
   card,
   columns,
   definitions,
   heading,
-  itemList,
   link,
-  remark,
-  shortened,
 } from '../../../core/console/parts/blocks.ts';
-import { type DatedEvent, eventList } from '../../../core/console/parts/events.ts';
 import { type Html, type HtmlContent, html } from '../../../core/console/parts/html.ts';
-import { pathTo } from '../../../core/console/parts/links.ts';
 import { needsSection } from '../../../core/console/parts/need-cards.ts';
-import { reportDetails, sheetTable } from '../../../core/console/parts/report.ts';
+import { reportDetails } from '../../../core/console/parts/report.ts';
 import { richText } from '../../../core/console/parts/report-lines.ts';
 import { runList } from '../../../core/console/parts/run-lists.ts';
 import { when } from '../../../core/console/parts/times.ts';
 import { noteCard } from '../../../core/console/views/why.ts';
 import type { ConsolePage, Visit } from '../../../core/console/visit.ts';
-import type { Note } from '../../../core/engine/job.ts';
-import type { SubjectNote } from '../../../core/engine/runs/runs.ts';
+import type { RunBrief, SubjectNote } from '../../../core/engine/runs/runs.ts';
 import { Problem } from '../../../core/http/problem.ts';
-import { OWNER_QUESTIONS } from '../../openstack/owners/tables.ts';
 import { listClaims, type ShownClaim } from '../actions/claims.ts';
 import { whyHypervisor } from '../actions/explain-hypervisor.ts';
-import { type KnownServer, serversListedOn } from '../actions/servers.ts';
-import { obstacleSections } from '../history/explain-state.ts';
+import { serversListedOn } from '../actions/servers.ts';
+import { obstacleSections } from '../history/present-state.ts';
 import { CAMPAIGN_JOB, DRAIN_JOB } from '../names/jobs.ts';
-import type { DetectedRole, RoleName } from '../names/roles.ts';
-import { Verdict } from '../names/verdict.ts';
 import { HYPERVISOR_LOADS } from '../tables/servers.ts';
-import { feedFindingsCard, hypervisorFixesCard } from './fix.ts';
+import { askedOwnersCard } from './asked-owners-card.ts';
 import { type FleetTile, fleetTiles } from './fleet-tiles.ts';
+import { feedFindingsCard, hypervisorFixesCard } from './hypervisor-findings.ts';
+import { historyCard } from './hypervisor-history.ts';
 import { capacityCard, serverCards } from './hypervisor-servers.ts';
-import { serverLink } from './links.ts';
-import { readNextSteps } from './next-step.ts';
+import { doObstaclesGiveNextStep, readNextSteps } from './next-step.ts';
 import { withReadMore } from './obstacle-manual.ts';
-
-const REBOOT_TONES = {
-  [Verdict.rebooted]: 'done',
-  [Verdict.failed]: 'failed',
-  [Verdict.returnedToService]: 'held',
-} as const;
+import { rolesCard } from './roles-card.ts';
 
 export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
   const { engine, overview, control, now } = visit;
@@ -67,15 +50,11 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
   const servers = load === undefined ? [] : await serversListedOn(control, name, load);
   const claims = await listClaims(control, now.getTime());
   const claim = claims.find(({ hypervisor }) => hypervisor === name || hypervisor === shortName(name));
-  const run = overview.open.get(tile.run ?? '');
+  const run = findOpenRun(visit, tile);
   const needs = overview.needs.filter((need) => need.run !== undefined && need.run === tile.run);
-  const askedOwnersCard = run && (await ownersCard(visit, run.id, { servers, explanation }));
-  // Notes of other runs may be out of date, so they are only part of the history.
-  const isNoteShown =
-    !askedOwnersCard &&
-    explanation &&
-    explanation.run === tile.run &&
-    (hasDetails(explanation.note) || visit.overview.open.has(explanation.run));
+  const ownersCard = run && (await askedOwnersCard(visit, run.id, { servers, explanation }));
+  // The card of the owners shows the same note in its own form.
+  const isNoteShown = !ownersCard && explanation && isNoteWorthShowing(explanation, tile, overview);
   const main = [
     await nextStepCard(visit, tile),
     isNoteShown && (await noteCard(visit, explanation)),
@@ -90,7 +69,7 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
     }),
     needsSection(visit, needs),
     load && capacityCard(visit, load, servers),
-    askedOwnersCard,
+    ownersCard,
     columns(main, [
       hypervisorFixesCard(visit, name),
       await feedFindingsCard(visit, name),
@@ -115,7 +94,7 @@ function actionButtons(
   claim: { readonly hypervisor: string } | undefined,
 ): HtmlContent {
   const { name } = tile;
-  const run = visit.overview.open.get(tile.run ?? '');
+  const run = findOpenRun(visit, tile);
   return buttons(
     claim
       ? confirmButton(visit, {
@@ -132,7 +111,7 @@ function actionButtons(
       }),
     !run && [
       jobButton(visit, DRAIN_JOB, 'Drain', { hypervisor: name }),
-      // A reboot goes through the campaign, whose configuration has the site's window, checks and gates.
+      // A reboot goes through the campaign, whose configuration has the site's window and health checks.
       jobButton(visit, CAMPAIGN_JOB, 'Reboot', { hosts: name }),
     ],
     whoMay(visit),
@@ -154,18 +133,31 @@ function aboutCard(visit: Visit, tile: FleetTile, claim: ShownClaim | undefined)
   return card('About this hypervisor', facts);
 }
 
-/** The heading already gives the state, and the reason with which a run has ended. */
-function hasDetails({ until, sheet, lines = [], evidence }: Note): boolean {
-  return [until, sheet, lines[0], evidence].some((part) => part !== undefined);
+/**
+ * Notes of other runs may be out of date, so they are only part of the history. If the run has ended, the heading
+ * already gives the reason, so its note must have more details than that.
+ */
+function isNoteWorthShowing(
+  { run, note }: SubjectNote,
+  tile: FleetTile,
+  { open: openRuns }: Overview,
+): boolean {
+  if (run !== tile.run) return false;
+  const hasDetails = [note.until, note.sheet, note.lines?.[0], note.evidence].some(
+    (part) => part !== undefined,
+  );
+  return hasDetails || openRuns.has(run);
+}
+
+function findOpenRun({ overview }: Visit, { run }: FleetTile): RunBrief | undefined {
+  return run === undefined ? undefined : overview.open.get(run);
 }
 
 async function nextStepCard(visit: Visit, tile: FleetTile): Promise<HtmlContent> {
   if (tile.state === 'up-to-date' && tile.obstacles.length === 0) return undefined;
-  const run = visit.overview.open.get(tile.run ?? '');
+  const run = findOpenRun(visit, tile);
   const describeNextStep = await readNextSteps(visit);
-  const showsObstacles =
-    tile.obstacles.length > 0 && tile.label !== 'failed' && tile.label !== 'in-maintenance';
-  const next = showsObstacles
+  const next = doObstaclesGiveNextStep(tile)
     ? reportDetails(visit, { sections: obstacleSections(tile, visit.now.getTime()).map(withReadMore) })
     : html`<p class="body">${describeNextStep(tile)}</p>`;
   return card(
@@ -173,94 +165,4 @@ async function nextStepCard(visit: Visit, tile: FleetTile): Promise<HtmlContent>
     [next, run && runList(visit, [run])],
     run && confirmButton(visit, { form: 'stop', label: 'Stop the run', subject: { run: run.id } }),
   );
-}
-
-/** The owners whom `run` has asked for permission to shut down their servers, with the answers that the run has seen. */
-async function ownersCard(
-  visit: Visit,
-  run: string,
-  {
-    servers,
-    explanation,
-  }: { readonly servers: readonly KnownServer[]; readonly explanation: SubjectNote | undefined },
-): Promise<HtmlContent> {
-  const requests = [...(await visit.control.rows(OWNER_QUESTIONS))].filter(
-    ([, request]) => request.run === run,
-  );
-  if (requests.length === 0) return undefined;
-  const asked = requests
-    .map(([server]) => ({ server, name: servers.find(({ id }) => id === server)?.name || server }))
-    .toSorted((a, b) => byName(a.name, b.name));
-  const answers = asked.map(async ({ server, name }) => {
-    const recorded = await visit.control.answerTo(run, restartQuestionKey(server));
-    return recorded
-      ? html`<p>${recorded.by} recorded the answer "${recorded.answer}" for ${serverLink({ id: server, name })}.</p>`
-      : confirmButton(visit, {
-          form: 'consent',
-          label: `Record an answer for ${name}`,
-          subject: { run, server },
-        });
-  });
-  const deadline = new Date(Math.min(...requests.map(([, request]) => request.deadline)));
-  const sheet = explanation?.run === run && explanation.note.sheet;
-  return card(captioned('Owners asked to allow a shutdown', `Answers are due by ${when(deadline, visit)}.`), [
-    sheet && sheetTable(visit, sheet, 'owners'),
-    html`<div class="body">${buttons(await Promise.all(answers), whoMay(visit, { run }))}</div>`,
-  ]);
-}
-
-async function historyCard(visit: Visit, name: string, explanation: SubjectNote | undefined): Promise<Html> {
-  const reboot = visit.overview.observed.get(name)?.reboot;
-  const { entries } = await LIST_ACTIVITY.run({ search: name, all: false, limit: 20 }, visit);
-  const byPeople = entries
-    // The search for hv1 also finds hv10.
-    .filter(({ what, run }) => `${what} ${run}`.split(/[\s~"]/).includes(name))
-    .map(
-      ({ at, by, what, why }): DatedEvent => ({
-        at,
-        tone: 'fine',
-        text: quoteReason(`${by} ${what}`, shortened(why)),
-      }),
-    );
-  const byRuns = (explanation?.history ?? []).map(
-    ({ at, text, run }): DatedEvent => ({
-      at,
-      tone: reboot !== undefined && at === toIso(reboot.at) ? REBOOT_TONES[reboot.verdict] : 'fine',
-      text: html`${richText(shortened(text, 400))} ${run && link(pathTo('runs', run), 'View run')}`,
-    }),
-  );
-  const events = [...byPeople, ...byRuns];
-  return card(
-    'History',
-    events.length === 0 ? remark('No events have been recorded yet.') : eventList(visit, events),
-  );
-}
-
-const CLUSTER_MEMBER =
-  'Nightshift reboots this host only if it can confirm that the cluster stays available.';
-
-const HANDLING: Readonly<Record<RoleName, string>> = {
-  ceph: 'Nightshift reboots this host only while Ceph is fully redundant, and sets the noout flag during the reboot.',
-  routers: 'Nightshift reboots this host only if its routers keep working on another host.',
-  masakari: 'Nightshift puts this host into maintenance mode in Masakari during the reboot.',
-  'cinder-volume':
-    'Nightshift does not reboot this host, because it may serve disks to other hosts. To allow reboots, add cinder-volume to hostRoles.handledBySite.',
-  database: CLUSTER_MEMBER,
-  'message-queue': CLUSTER_MEMBER,
-  kubernetes: CLUSTER_MEMBER,
-};
-
-const LEFT_TO_SITE: Readonly<Record<NonNullable<DetectedRole['leftToSite']>, string>> = {
-  declared: 'Nightshift does not check this role, because it is listed in hostRoles.handledBySite.',
-  assumed: 'Nightshift does not check this role. It assumes that your holdOff or gate commands handle it.',
-};
-
-/** What else runs on a hypervisor, and what Nightshift does about it when the hypervisor has to go down. */
-function rolesCard(roles: readonly DetectedRole[] = []): HtmlContent {
-  const items = roles.map(({ name, label, leftToSite }) => ({
-    name: capitalised(label),
-    detail: leftToSite ? LEFT_TO_SITE[leftToSite] : HANDLING[name],
-    tone: leftToSite === 'assumed' ? ('needs' as const) : undefined,
-  }));
-  return items.length > 0 && card('Also on this hypervisor', itemList(items));
 }

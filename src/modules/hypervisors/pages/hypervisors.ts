@@ -35,7 +35,7 @@ import { countPatchedTiles, fleetMap, memoryUse, withLoads } from './fleet-map.t
 import { type FleetTile, fleetTiles, MAX_TILES } from './fleet-tiles.ts';
 import { latestDefragmentation } from './read-night.ts';
 
-const FORECAST_SECTIONS = 3;
+const MAX_FORECAST_SECTIONS = 3;
 
 /** Bookmarks may still filter by these names of states. */
 const EARLIER_NAMES: Readonly<Record<string, string>> = {
@@ -71,43 +71,44 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
       ],
     };
 
-  const place = aggregate ?? zone;
-  const tilesInPlace = fleet.filter(
+  const chosenGroup = aggregate ?? zone;
+  const tilesInGroup = fleet.filter(
     (tile) => (!zone || tile.zone === zone) && (!aggregate || tile.aggregates.includes(aggregate)),
   );
-  const shown = tilesInPlace.filter(({ word }) => !state || word === (EARLIER_NAMES[state] ?? state));
-  const runs = new Set(tilesInPlace.flatMap(({ run }) => run ?? []));
+  const wantedState = state && (EARLIER_NAMES[state] ?? state);
+  const shown = tilesInGroup.filter(({ word: stateName }) => !wantedState || stateName === wantedState);
+  const runs = new Set(tilesInGroup.flatMap(({ run }) => run ?? []));
   const updatedAt = fleet.find(({ load }) => load)?.load?.at ?? fleet[0].seenAt;
   const facts = definitions('facts', {
-    Servers: countServers(tilesInPlace),
-    'Memory in use': memoryUse(tilesInPlace),
+    Servers: countServers(tilesInGroup),
+    'Memory in use': memoryUse(tilesInGroup),
     Updated: capitalised(when(updatedAt, visit)),
   });
-  const defragmentation = place === undefined ? await latestDefragmentation(visit) : undefined;
+  const defragmentation = chosenGroup === undefined ? await latestDefragmentation(visit) : undefined;
   const body = [
     heading(title, {
-      lead: countLine(tilesInPlace, place),
-      trail: place && link('/hypervisors', 'All hypervisors'),
+      lead: countLine(tilesInGroup, chosenGroup),
+      trail: chosenGroup && link('/hypervisors', 'All hypervisors'),
       aside: [facts, buttons(refreshButton)],
     }),
     needsSection(
       visit,
       visit.overview.needs.filter(({ run = '' }) => runs.has(run)),
     ),
-    stateChips(visit, tilesInPlace),
+    stateChips(visit, tilesInGroup),
     shown.length > MAX_TILES &&
       html`<p class="quiet">Each cell is a hypervisor, filled to show its memory use. Select a row to list its hypervisors.</p>`,
     shown.length === 0 ? empty('No hypervisors match the filter.') : fleetMap(shown, fleet),
     shown.length > 0 && listCard(visit, shown),
-    html`<div class="zones">${forecastCard(visit)}${kernelsCard(tilesInPlace)}</div>`,
+    html`<div class="zones">${forecastCard(visit)}${kernelsCard(tilesInGroup)}</div>`,
     defragmentation && defragmentationCard(visit, defragmentation),
   ];
   return { title, body };
 }
 
-function countLine(tiles: readonly FleetTile[], place: string | undefined): Html {
+function countLine(tiles: readonly FleetTile[], group: string | undefined): Html {
   const count = `${countPatchedTiles(tiles)} of ${formatCount(tiles.length, 'hypervisor')}`;
-  return html`<strong>${count}${place && ` in ${place}`} ${tiles.length === 1 ? 'is' : 'are'} patched.</strong>`;
+  return html`<strong>${count}${group && ` in ${group}`} ${tiles.length === 1 ? 'is' : 'are'} patched.</strong>`;
 }
 
 /** The filters by state, each with its count. */
@@ -134,8 +135,8 @@ function forecastCard(visit: Visit): Html {
   const { headline, sections = [] } = forecast;
   const content = [
     html`<p class="body"><strong>${headline}</strong></p>`,
-    reportDetails(visit, { sections: sections.slice(0, FORECAST_SECTIONS) }),
-    sections.length > FORECAST_SECTIONS &&
+    reportDetails(visit, { sections: sections.slice(0, MAX_FORECAST_SECTIONS) }),
+    sections.length > MAX_FORECAST_SECTIONS &&
       remark(html`To see the whole forecast, run <code>nightshift forecast</code>.`),
   ];
   return card('Forecast', content, html`<small>Updated ${when(forecast.at, visit)}</small>`);

@@ -1,9 +1,7 @@
 /** Lists what this module adds to the console and to `status`. */
-import { quoteReason } from '../../../common/text/no-reason.ts';
+
 import { searchFor } from '../../../core/actions/listing.ts';
 import type { ConsoleModule } from '../../../core/console/console-module.ts';
-import { countBadges, shareBar } from '../../../core/console/parts/blocks.ts';
-import { type HtmlContent, html } from '../../../core/console/parts/html.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
 import { mainCloud } from '../../openstack/clients/open-cloud.ts';
 import { readView } from '../actions/read-view.ts';
@@ -11,14 +9,13 @@ import { CAMPAIGN_JOB, DRAIN_JOB, REBOOT_JOB } from '../names/jobs.ts';
 import { FIXES_PATH, fixPath } from '../state/fixes/fix-report.ts';
 import type { FleetView } from '../state/fleet-view.ts';
 import { RULE_PATH } from '../state/rule/rule-report.ts';
-import { nightOf } from '../tables/nights.ts';
-import { STOP_REQUESTS } from '../tables/stop-requests.ts';
-import { campaignProgress } from './campaign-progress.ts';
-import { evidenceDownload, fixesPage, fixPage, openFixesSection } from './fix.ts';
-import { type FleetTile, fleetTiles, MAX_TILES, tileGrid } from './fleet-tiles.ts';
+import { CAMPAIGN_VIEW } from './campaign-run.ts';
+import { evidenceDownload, fixPage } from './fix.ts';
+import { fixesPage, openFixesSection } from './fix-list.ts';
+import { fleetSection } from './fleet-section.ts';
+import { fleetTiles } from './fleet-tiles.ts';
 import { hypervisorPage } from './hypervisor.ts';
 import { hypervisorsPage } from './hypervisors.ts';
-import { nightLink } from './links.ts';
 import { MOVES_VIEW, movesCsv } from './moves-card.ts';
 import { readHypervisorNeeds } from './needs.ts';
 import { latestNightCard, nightPage, nightsPage } from './night.ts';
@@ -70,20 +67,7 @@ export default {
   runViews: {
     [DRAIN_JOB]: MOVES_VIEW,
     [REBOOT_JOB]: { sections: rebootSections },
-    [CAMPAIGN_JOB]: {
-      async sections({ zone }, { acting }, journal) {
-        const plannedAt = journal.find(({ key }) => key === 'plan')?.startedAt;
-        return { trail: acting && plannedAt && nightLink(nightOf(plannedAt, zone)) };
-      },
-      progress: (run, overview) => campaignProgress(run, fleetTiles(overview)),
-      async stopRequest({ control }, { id }) {
-        const request = await control.row(STOP_REQUESTS, id);
-        return (
-          request &&
-          `This campaign will stop after the current hypervisor. ${quoteReason(`${request.by} asked for that`, request.why)}.`
-        );
-      },
-    },
+    [CAMPAIGN_JOB]: CAMPAIGN_VIEW,
   },
   subjects: {
     vulnerability: {
@@ -105,19 +89,3 @@ export default {
     return [{ title: 'Hypervisors', items }, await searchServers(visit, text, limit)];
   },
 } satisfies ConsoleModule;
-
-const PATCHED = { tone: 'fine', word: 'patched' } as const;
-
-function fleetSection(tiles: readonly FleetTile[], { rule }: FleetView): HtmlContent {
-  if (tiles.length === 0) return undefined;
-  const badges = tiles.map((tile) => (tile.label === 'rebooted' ? PATCHED : tile));
-  const counts = countBadges(badges).map((share) =>
-    share.tone === 'next' && share.count > 1 ? { ...share, word: 'need a reboot' } : share,
-  );
-  // The standing rule says how many are patched, and a second count would look like a contradiction.
-  const named = rule ? counts.filter(({ word }) => word !== PATCHED.word) : counts;
-  return html`<section class="section">
-    <h2><a class="plain" href="/hypervisors">Hypervisors</a> <small>${tiles.length}</small></h2>
-    ${tiles.length <= MAX_TILES && tileGrid(tiles)}${shareBar(counts, named)}
-  </section>`;
-}

@@ -1,4 +1,4 @@
-/** The lost servers that are still down, for the console's start page and for `status`. */
+/** The items under "Needs attention" for lost servers: those that went down after a migration or restart, and still are. */
 
 import { formatList } from '../../../common/format.ts';
 import { toIso } from '../../../common/time/instant.ts';
@@ -37,12 +37,12 @@ export async function lostServerNeeds({ control }: Pick<Engine, 'control'>): Pro
   });
 }
 
-/** `start` takes several servers, but is refused for one in ERROR. */
+/** `openstack server start` takes several servers, but is refused for one in ERROR. */
 function listCommands(lost: readonly LostServer[]): string[] {
   const stopped = lost.filter(({ symptom }) => symptom.kind !== 'error').map(({ id }) => id);
-  const broken = lost.filter(({ symptom }) => symptom.kind === 'error');
+  const inError = lost.filter(({ symptom }) => symptom.kind === 'error');
   return [
     ...(stopped.length > 0 ? [`openstack server start ${stopped.join(' ')}`] : []),
-    ...broken.map(({ id }) => `openstack server reboot --hard ${id}`),
+    ...inError.map(({ id }) => `openstack server reboot --hard ${id}`),
   ];
 }

@@ -4,6 +4,7 @@ import { pausedSchedules } from '../../../core/actions/schedules.ts';
 import { formPath, mayChange } from '../../../core/console/parts/actions.ts';
 import { link } from '../../../core/console/parts/blocks.ts';
 import type { FormLink } from '../../../core/console/parts/form-values.ts';
+import type { Html } from '../../../core/console/parts/html.ts';
 import { type HtmlContent, html } from '../../../core/console/parts/html.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
 import { when } from '../../../core/console/parts/times.ts';
@@ -17,38 +18,54 @@ import { isDryRunSchedule } from './tonight.ts';
 
 /** Returns a function that gives the next step for one or more hypervisors in the same state. */
 export async function readNextSteps(visit: Visit): Promise<(status: HypervisorStatus) => HtmlContent> {
-  const campaign = await describeNextCampaign(visit);
-  return ({ name, label, obstacles, run: runId = '' }) => {
-    const nextCampaign = html`${campaign}${describeTurn(visit.overview.tonight, name)}`;
-    if (obstacles.length > 0 && label !== 'failed' && label !== 'in-maintenance') {
-      const steps = new Set(obstacles.map(({ nextStep }) => formatText(nextStep, visit.zone)));
-      const { path, label: readMore } = readMoreAction(obstacles[0]?.code);
-      return html`${[...steps].join(' ')} ${nextCampaign} ${link(path, readMore)}`;
-    }
-    switch (label) {
-      case 'failed':
-        return stepAfterFailure(visit, name, runId);
-      case 'down':
-        return 'Find out why the compute service is not reporting to Nova.';
-      case 'in-progress':
-        return html`Wait for ${link(pathTo('runs', runId), 'the current run')} to finish.`;
-      case 'in-maintenance':
-        return html`${endMaintenanceLink(visit, name, 'End the maintenance')} when the work is done.`;
-      case 'disabled':
-        return 'Enable it in Nova when it is ready for service.';
-      case 'skipped':
-        return 'Jobs will skip it until the claim ends.';
-      case 'needs-update':
-        return html`Install its updates, or set the option <code>install</code> of the campaign. ${nextCampaign}`;
-      case 'blocked':
-      case 'unknown':
-      case 'needs-reboot':
-        return nextCampaign;
-      case 'rebooted':
-      case 'up-to-date':
-        return 'No reboot is needed any more.';
-    }
+  const campaignStart = await describeNextCampaign(visit);
+  return (status) => {
+    const nextCampaign = html`${campaignStart}${describeTurn(visit.overview.tonight, status.name)}`;
+    return doObstaclesGiveNextStep(status)
+      ? stepByObstacles(visit, status, nextCampaign)
+      : stepByState(visit, status, nextCampaign);
   };
+}
+
+/** A failure and a maintenance are obstacles too, but the console has forms for them. */
+export function doObstaclesGiveNextStep({ obstacles, label }: HypervisorStatus): boolean {
+  return obstacles.length > 0 && label !== 'failed' && label !== 'in-maintenance';
+}
+
+function stepByObstacles({ zone }: Visit, { obstacles }: HypervisorStatus, nextCampaign: Html): HtmlContent {
+  const steps = new Set(obstacles.map(({ nextStep }) => formatText(nextStep, zone)));
+  const readMore = readMoreAction(obstacles[0]?.code);
+  return html`${[...steps].join(' ')} ${nextCampaign} ${link(readMore.path, readMore.label)}`;
+}
+
+function stepByState(
+  visit: Visit,
+  { name, label, run: runId = '' }: HypervisorStatus,
+  nextCampaign: Html,
+): HtmlContent {
+  switch (label) {
+    case 'failed':
+      return stepAfterFailure(visit, name, runId);
+    case 'down':
+      return 'Find out why the compute service is not reporting to Nova.';
+    case 'in-progress':
+      return html`Wait for ${link(pathTo('runs', runId), 'the current run')} to finish.`;
+    case 'in-maintenance':
+      return html`${endMaintenanceLink(visit, name, 'End the maintenance')} when the work is done.`;
+    case 'disabled':
+      return 'Enable it in Nova when it is ready for service.';
+    case 'skipped':
+      return 'Jobs will skip it until the claim ends.';
+    case 'needs-update':
+      return html`Install its updates, or set the option <code>install</code> of the campaign. ${nextCampaign}`;
+    case 'blocked':
+    case 'unknown':
+    case 'needs-reboot':
+      return nextCampaign;
+    case 'rebooted':
+    case 'up-to-date':
+      return 'No reboot is needed any more.';
+  }
 }
 
 function stepAfterFailure(visit: Visit, name: string, runId: string): HtmlContent {
@@ -69,7 +86,8 @@ function endMaintenanceLink(visit: Visit, hypervisor: string, label: string): Ht
 /** Says whether the next campaign includes the hypervisor, if that is known. */
 function describeTurn(tonight: TonightsPlan, name: string): string {
   if (tonight.kind !== 'run' || tonight.start === undefined || tonight.undated.includes(name)) return '';
-  return ` It ${tonight.hypervisors.some((planned) => planned.name === name) ? 'should include' : 'will probably not include'} this hypervisor.`;
+  const isPlanned = tonight.hypervisors.some((planned) => planned.name === name);
+  return ` It ${isPlanned ? 'should include' : 'will probably not include'} this hypervisor.`;
 }
 
 async function describeNextCampaign({
@@ -79,7 +97,8 @@ async function describeNextCampaign({
   zone,
   overview,
 }: Visit): Promise<HtmlContent> {
-  if (overview.mode.mode !== '') return 'No campaign reboots anything until the freeze is lifted.';
+  const isFrozen = overview.mode.mode !== '';
+  if (isFrozen) return 'No campaign reboots anything until the freeze is lifted.';
   const now = engine.clock.now();
   const campaignLink = (text: string): HtmlContent => link(pathTo('jobs', CAMPAIGN_JOB), text);
   const next = engine.cron.forecast(now, 1).find(({ job }) => job === CAMPAIGN_JOB);
@@ -88,9 +107,9 @@ async function describeNextCampaign({
     ({ job, until }) => job === CAMPAIGN_JOB && (until === undefined || next.at < until),
   );
   if (isPaused) return html`The schedule of ${campaignLink('the campaign')} is paused.`;
-  // A run outside the window does nothing.
-  const start = overview.tonight.kind === 'run' ? overview.tonight.start : undefined;
-  return html`The ${campaignLink('next campaign')} starts ${when(new Date(start ?? next.at), { now, zone })}${isDryRunSchedule(config) && ', but only as a dry run'}.`;
+  // Tonight's plan knows the first start within the window. An earlier run does nothing.
+  const startInWindow = overview.tonight.kind === 'run' ? overview.tonight.start : undefined;
+  return html`The ${campaignLink('next campaign')} starts ${when(startInWindow ?? next.at, { now, zone })}${isDryRunSchedule(config) && ', but only as a dry run'}.`;
 }
 
 /** Words in a sentence that open a confirmation. They are plain text for people who may not use it. */

@@ -1,10 +1,8 @@
 /** The permanent page of a night, the list of nights, and the latest night on the start page. */
 
-import { formatCount, formatDuration } from '../../../common/format.ts';
-import { asSentence } from '../../../common/text/sentence.ts';
+import { formatDuration } from '../../../common/format.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import {
-  badge,
   buttons,
   captioned,
   card,
@@ -14,48 +12,34 @@ import {
   heading,
   link,
   linkButton,
-  shortened,
   table,
 } from '../../../core/console/parts/blocks.ts';
 import { type HtmlContent, html } from '../../../core/console/parts/html.ts';
-import type { Tone } from '../../../core/console/parts/icons.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
 import { paged } from '../../../core/console/parts/lists.ts';
 import { needsSection } from '../../../core/console/parts/need-cards.ts';
-import { richText } from '../../../core/console/parts/report-lines.ts';
 import { hourAndMinute } from '../../../core/console/parts/times.ts';
 import type { ConsolePage, Visit } from '../../../core/console/visit.ts';
 import { Problem } from '../../../core/http/problem.ts';
-import { NOT_REBOOTED_WORDS, nightFigures, nightHeadline, nightTitle } from '../history/night-summary.ts';
-import type { HypervisorStatus } from '../state/hypervisor-status.ts';
-import { type NotRebooted, nightOf } from '../tables/nights.ts';
-import { burnDownCard, nightsOfCampaign } from './burn-down.ts';
+import { nightFigures, nightHeadline, nightTitle } from '../history/night-summary.ts';
+import { nightOf } from '../tables/nights.ts';
+import { burnDownCard, nightsOfRound } from './burn-down.ts';
 import { defragmentationCard } from './defragmentation.ts';
-import { hypervisorLinks, nightLink } from './links.ts';
-import { readNextSteps } from './next-step.ts';
+import { nightLink } from './links.ts';
 import { nightTimeline } from './night-timeline.ts';
+import { notRebootedCard } from './not-rebooted-card.ts';
 import { type Night, readNight, readNights } from './read-night.ts';
 
 /** With more rows than this, the start page only links to the timeline. */
 const START_PAGE_ROWS = 16;
 
-const TONES: Readonly<Record<NotRebooted['state'], Tone>> = {
-  failed: 'failed',
-  returned: 'held',
-  blocked: 'blocked',
-  unknown: 'held',
-  disabled: 'held',
-  skipped: 'skipped',
-  postponed: 'next',
-};
-
 export async function nightPage(visit: Visit): Promise<ConsolePage> {
   const { date = '' } = visit.params;
-  const isDate = new Date(date).toJSON()?.slice(0, 10) === date;
-  if (!isDate)
+  const isValidDate = new Date(date).toJSON()?.slice(0, 10) === date;
+  if (!isValidDate)
     throw new Problem('not-found', 'A night is named by the date of its evening, as in /nights/2026-11-24');
   const [nights, night] = await Promise.all([readNights(visit), readNight(visit, date)]);
-  const { entries, summary, rows, campaigns, window } = night;
+  const { entries, summary, timeline, campaigns, window } = night;
   const previous = [...nights.keys()].findLast((other) => other < date);
   const next = nights.keys().find((other) => other > date);
   const title = nightTitle(date);
@@ -70,9 +54,10 @@ export async function nightPage(visit: Visit): Promise<ConsolePage> {
   if (entries.length === 0)
     return { title, body: [head, empty('No maintenance was recorded for this night.')] };
 
-  const time = (at: EpochMs): string => hourAndMinute(new Date(at), visit.zone);
+  const time = (at: EpochMs): string => hourAndMinute(at, visit.zone);
   const runs = new Set(entries.map(({ run }) => run));
-  const forecast = next === undefined ? visit.overview.forecast : campaigns[0]?.forecast;
+  const isLatestNight = next === undefined;
+  const forecast = isLatestNight ? visit.overview.forecast : campaigns[0]?.forecast;
   const body = [
     head,
     needsSection(
@@ -80,27 +65,27 @@ export async function nightPage(visit: Visit): Promise<ConsolePage> {
       visit.overview.needs.filter(({ run = '' }) => runs.has(run)),
     ),
     figures([...nightFigures(summary), ...timeUsed(visit, night)]),
-    rows.length > 0 &&
+    timeline.length > 0 &&
       card(
         captioned(
           'Timeline',
           window && `The maintenance window is from ${time(window.opensAt)} to ${time(window.backBy)}.`,
         ),
-        nightTimeline(visit, rows, window),
+        nightTimeline(visit, timeline, window),
       ),
-    await notRebootedCard(visit, summary.notRebooted, next === undefined),
-    campaigns.length > 0 && burnDownCard(nightsOfCampaign(nights, date), forecast, visit.zone),
+    await notRebootedCard(visit, summary.notRebooted, { isLatestNight }),
+    campaigns.length > 0 && burnDownCard(nightsOfRound(nights, date), forecast, visit.zone),
     entries.map((entry) => entry.kind === 'defragment' && defragmentationCard(visit, entry)),
   ];
   return { title, body };
 }
 
 function timeUsed({ zone }: Visit, night: Night): Figure[] {
-  const { rows, summary, window } = night;
-  if (rows[0] === undefined) return [];
-  const [from, to] = [rows[0].from, Math.max(...rows.map((row) => row.to))];
+  const { timeline, summary, window } = night;
+  if (timeline[0] === undefined) return [];
+  const [from, to] = [timeline[0].from, Math.max(...timeline.map((row) => row.to))];
 
-  const [start, end] = [from, to].map((at) => hourAndMinute(new Date(at), zone));
+  const [start, end] = [from, to].map((at) => hourAndMinute(at, zone));
   return [
     {
       label: window ? 'Window used' : 'Duration',
@@ -111,52 +96,12 @@ function timeUsed({ zone }: Visit, night: Night): Figure[] {
   ];
 }
 
-/** The next step follows from the present state of a hypervisor, so only the latest night shows it. */
-async function notRebootedCard(
-  visit: Visit,
-  groups: readonly NotRebooted[],
-  isLatest: boolean,
-): Promise<HtmlContent> {
-  const count = groups.flatMap(({ names }) => names).length;
-  if (count === 0) return undefined;
-  const describeNextStep = await readNextSteps(visit);
-  const currentStatuses = new Map<string, HypervisorStatus>(
-    isLatest ? visit.overview.hypervisors.map((host) => [host.name, host]) : [],
-  );
-  // A group is split if its hypervisors have come into different states since the night.
-  const nextStepKey = (name: string): string => {
-    const { label, state, run } = currentStatuses.get(name) ?? {};
-    return state === 'up-to-date' ? state : `${label} ${state} ${run}`;
-  };
-  const splitGroups = groups.flatMap((group) =>
-    [...Map.groupBy(group.names, nextStepKey).values()].map((names) => ({ ...group, names })),
-  );
-  const row = ({ names, state, why }: NotRebooted): HtmlContent[] => {
-    const status = currentStatuses.get(names[0] ?? '');
-    return [
-      hypervisorLinks(names),
-      badge({ tone: TONES[state], word: NOT_REBOOTED_WORDS[state] }),
-      richText(asSentence(shortened(why, 600))),
-      status && describeNextStep(status),
-    ];
-  };
-  const titles = ['Hypervisor', 'State', 'Reason', 'Next step'];
-  return card(
-    captioned('Not rebooted', formatCount(count, 'hypervisor')),
-    paged(
-      visit,
-      'left',
-      splitGroups,
-      (page) => html`<div class="reasons">${table(titles, page.map(row))}</div>`,
-    ),
-  );
-}
-
 export async function nightsPage(visit: Visit): Promise<ConsolePage> {
   const nights = await readNights(visit);
   const newestFirst = [...nights].toReversed();
   const title = 'Nights';
-  if (newestFirst[0] === undefined)
+  const latestDate = [...nights.keys()].at(-1);
+  if (latestDate === undefined)
     return {
       title,
       body: [
@@ -175,7 +120,7 @@ export async function nightsPage(visit: Visit): Promise<ConsolePage> {
   );
   const body = [
     heading(title, { lead: 'What Nightshift did to the hypervisors, night by night.' }),
-    burnDownCard(nightsOfCampaign(nights, newestFirst[0][0]), visit.overview.forecast, visit.zone),
+    burnDownCard(nightsOfRound(nights, latestDate), visit.overview.forecast, visit.zone),
     card(captioned('All nights', nights.size), list),
   ];
   return { title, body };
@@ -190,14 +135,14 @@ export async function latestNightCard(visit: Visit): Promise<HtmlContent> {
     if (latest === undefined) return undefined;
     [date, night] = [latest, await readNight(visit, latest)];
   }
-  const { rows, summary } = night;
+  const { timeline, summary } = night;
   return card(
     nightTitle(date),
     [
       html`<p class="body">${nightHeadline(summary)}</p>`,
-      rows.length > 0 &&
-        rows.length <= START_PAGE_ROWS &&
-        html`<div class="compact">${nightTimeline(visit, rows, night.window)}</div>`,
+      timeline.length > 0 &&
+        timeline.length <= START_PAGE_ROWS &&
+        html`<div class="compact">${nightTimeline(visit, timeline, night.window)}</div>`,
     ],
     link(pathTo('nights', date), 'View the night'),
   );

@@ -65,7 +65,7 @@ export function readMoreAction(code: string | undefined): { label: string; path:
   return { label: 'Read the manual', path: manualPath(manualOnObstacle(code)) };
 }
 
-/** Adds that action to each obstacle in a section. */
+/** Adds a link to the manual to each obstacle in a section. */
 export function withReadMore({ items = [], ...section }: ReportSection): ReportSection {
   return {
     ...section,

@@ -22,7 +22,7 @@ const RECENT_NIGHTS = 3;
 export interface Night {
   readonly entries: readonly NightEntry[];
   readonly summary: NightSummary;
-  readonly rows: readonly TimelineRow[];
+  readonly timeline: readonly TimelineRow[];
   /** The campaigns that have ended, the latest first. */
   readonly campaigns: readonly CampaignEntry[];
   /** The maintenance window of the latest campaign that had one. */
@@ -43,8 +43,9 @@ export async function readNight(visit: Visit, date: string): Promise<Night> {
   const byRun = new Map(await control.rows(nightTable(date)));
   for (const entry of runningReboots) byRun.set(entry.run, entry);
   const entries = [...byRun.values()];
-  const work = entries.filter((entry) => entry.kind !== 'campaign');
-  const runsWithPage = new Set((await engine.runs.briefs(work.map(({ run }) => run))).map(({ id }) => id));
+  const rebootsAndDefragmentations = entries.filter((entry) => entry.kind !== 'campaign');
+  const storedRuns = await engine.runs.briefs(rebootsAndDefragmentations.map(({ run }) => run));
+  const runsWithPage = new Set(storedRuns.map(({ id }) => id));
   const campaigns = entries
     .filter((entry) => entry.kind === 'campaign')
     .toSorted((a, b) => b.endedAt.localeCompare(a.endedAt));
@@ -52,7 +53,7 @@ export async function readNight(visit: Visit, date: string): Promise<Night> {
   return {
     entries,
     summary: summariseNight(entries),
-    rows: timelineRows(work, { now: now.getTime(), runsWithPage }),
+    timeline: timelineRows(rebootsAndDefragmentations, { now: now.getTime(), runsWithPage }),
     campaigns,
     window: window && parseInstants(window, { opensAt: true, startBy: true, backBy: true }),
   };
@@ -71,15 +72,16 @@ export async function latestDefragmentation(visit: Visit): Promise<DefragmentEnt
 }
 
 async function readRunningReboots({ engine, overview, zone }: Visit, date: string): Promise<RebootEntry[]> {
+  const { open: openRuns, observed, hypervisors } = overview;
   const mayBeDraining = ({ name, run = '' }: HypervisorStatus): boolean => {
-    const { job, state } = overview.open.get(run) ?? {};
-    const { disabled, drainedSince } = overview.observed.get(name)?.seen ?? {};
+    const { job, state } = openRuns.get(run) ?? {};
+    const { disabled, drainedSince } = observed.get(name)?.seen ?? {};
     const hasDisabledHost = disabled !== undefined || Boolean(drainedSince);
     // A large cloud has many runs that wait before they disable their hypervisor, and journals are costly to read.
     const isOnlyWaiting = state === 'waiting' && !hasDisabledHost;
     return job === REBOOT_JOB && !isOnlyWaiting;
   };
-  const entries = overview.hypervisors.filter(mayBeDraining).map(async ({ name, run = '' }) => {
+  const entries = hypervisors.filter(mayBeDraining).map(async ({ name, run = '' }) => {
     const story = rebootStory(await engine.runs.journal(run), { hasRunEnded: false });
     const { from } = story.phases.drain;
     const isTonight = from !== undefined && nightOf(from, zone) === date;

@@ -36,10 +36,10 @@ const PHASE_TONES: Readonly<Record<Phase['state'], Tone>> = {
 };
 
 /** By the name of a check: its label, and the sentence that is shown instead of its terse evidence if it has passed. */
-const CHECKS = new Map<string, readonly [label: string, passed: (saw: string) => string]>([
+const CHECK_TEXTS = new Map<string, readonly [label: string, describePassed: (observed: string) => string]>([
   ['answers', ['SSH', () => 'The host answers over SSH.']],
   ['new boot', ['New boot', () => 'The boot ID has changed.']],
-  ['kernel', ['Kernel', (saw) => `The host is running ${saw}.`]],
+  ['kernel', ['Kernel', (kernel) => `The host is running ${kernel}.`]],
   ['same service', ['Service identity', () => 'Nova has the same compute service as before.']],
   ['same hypervisor', ['Hypervisor identity', () => 'Nova sees the same hypervisor as before.']],
   ['heartbeat', ['Heartbeat', () => 'The compute service has reported twice since the reboot.']],
@@ -138,6 +138,7 @@ function describeDrain({ moves, phases }: RebootStory): string {
   return sentences.filter(Boolean).join(' ') || 'No running server had to be migrated.';
 }
 
+/** What the run has changed in other systems for the downtime, such as an alert silence. */
 function precautionsCard({ zone }: Visit, precautions: readonly Precaution[]): HtmlContent {
   const items = precautions.map(({ title, state, from, to, why = '' }) => {
     const { tone, word } = PRECAUTION_BADGES[state];
@@ -151,11 +152,7 @@ function precautionsCard({ zone }: Visit, precautions: readonly Precaution[]): H
 
 function checksCard({ checks }: RebootStory): HtmlContent {
   const passed = checks.filter(({ ok }) => ok).length;
-  const rows = checks.map(({ name, ok, saw }) => [
-    CHECKS.get(name)?.[0] ?? capitalised(name),
-    badge(ok ? { tone: 'done', word: 'passed' } : { tone: 'failed', word: 'failed' }),
-    ok ? (CHECKS.get(name)?.[1](saw) ?? shortened(saw, 600)) : asSentence(shortened(saw, 600)),
-  ]);
+  const rows = checks.map(checkRow);
   return (
     rows.length > 0 &&
     card(
@@ -163,4 +160,11 @@ function checksCard({ checks }: RebootStory): HtmlContent {
       html`<div class="tight checklist">${table(['Check', 'State', 'Details'], rows)}</div>`,
     )
   );
+}
+
+function checkRow({ name, ok, saw: observed }: RebootStory['checks'][number]): HtmlContent[] {
+  const [label = capitalised(name), describePassed] = CHECK_TEXTS.get(name) ?? [];
+  const evidence = shortened(observed, 600);
+  if (!ok) return [label, badge({ tone: 'failed', word: 'failed' }), asSentence(evidence)];
+  return [label, badge({ tone: 'done', word: 'passed' }), describePassed?.(observed) ?? evidence];
 }

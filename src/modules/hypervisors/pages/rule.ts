@@ -2,6 +2,7 @@
 
 import { formatDay } from '../../../common/format.ts';
 import { capitalised } from '../../../common/text/sentence.ts';
+import { parseInstants } from '../../../common/time/instant.ts';
 import type { OperatorNeed } from '../../../core/console/needs.ts';
 import { jobButton } from '../../../core/console/parts/actions.ts';
 import {
@@ -22,9 +23,7 @@ import { Problem } from '../../../core/http/problem.ts';
 import { withoutEmptySections } from '../../../core/reports/report.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { adviceSections } from '../state/deadline-advice.ts';
-
 import type { FleetView } from '../state/fleet-view.ts';
-
 import {
   PeriodSchema,
   type RuleEvidence,
@@ -39,11 +38,12 @@ import {
   summarizeRule,
 } from '../state/rule/rule-report.ts';
 import type { FactSource } from '../state/stored-facts.ts';
+import type { UnpatchedPeriod } from './deadline-chart.ts';
 import { deadlineChart } from './deadline-chart.ts';
 
 const TITLE = 'Security updates';
 
-/** The period is as a form or a client has sent it. */
+/** Validates the period, which comes from a form or a client. Throws `Problem`. */
 export function findEvidence(
   source: Pick<FactSource, 'rows'>,
   view: FleetView,
@@ -69,18 +69,14 @@ export const rulePage: PageHandler = async (visit) => {
     return { title: TITLE, body: [heading(TITLE), empty('No standing rule is set', hint)] };
   }
   const recent = await findEvidence(control, view, {});
-  const evidence = query.from || query.to ? await findEvidence(control, view, query) : recent;
-  const exposures = recent.updates.flatMap(({ machine, state, firstSeen, runningSince }) =>
-    firstSeen === undefined || state === 'out-of-service'
-      ? []
-      : { name: machine, from: firstSeen, to: runningSince },
-  );
+  const hasChosenPeriod = query.from || query.to;
+  const evidence = hasChosenPeriod ? await findEvidence(control, view, query) : recent;
   const { headline, sections } = describeRule(rule, view);
   return {
     title: TITLE,
     body: [
       heading(TITLE, { lead: headline, aside: buttons(jobButton(visit, CAMPAIGN_JOB, 'Check now')) }),
-      deadlineChart(view, exposures, rule.dueMachines, recent.from),
+      deadlineChart(view, listUnpatchedPeriods(recent), rule.dueMachines, recent.from),
       card(
         'Machines',
         reportDetails(visit, {
@@ -91,6 +87,14 @@ export const rulePage: PageHandler = async (visit) => {
     ],
   };
 };
+
+function listUnpatchedPeriods({ updates }: RuleEvidence): UnpatchedPeriod[] {
+  return updates.flatMap(({ machine, state, firstSeen, runningSince }) =>
+    firstSeen === undefined || state === 'out-of-service'
+      ? []
+      : parseInstants({ name: machine, from: firstSeen, to: runningSince }, { from: true, to: true }),
+  );
+}
 
 export function ruleDownload(format: 'csv' | 'json'): PageHandler {
   return async ({ control, overview, query }) =>
@@ -132,7 +136,7 @@ export function ruleSection({ overview }: Visit): HtmlContent {
   );
 }
 
-export function oldContentNeeds(view: FleetView): OperatorNeed[] {
+export function outdatedMirrorNeeds(view: FleetView): OperatorNeed[] {
   const text = view.rule && describeOldContent(view.rule, view);
   if (text === undefined) return [];
   return [

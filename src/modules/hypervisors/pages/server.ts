@@ -52,12 +52,12 @@ export async function serverPage(visit: Visit): Promise<ConsolePage> {
     'Cannot be live-migrated': server.pinned && nameDevice(server.pinned),
     'Last seen': seenAt !== undefined && when(seenAt, visit),
   });
-  const hasFindings = visit.modules.some(({ subjects }) => subjects?.server !== undefined);
+  const hasPatchStatusPage = visit.modules.some(({ subjects }) => subjects?.server !== undefined);
   const body = [
     heading(name || id, {
       trail: [link('/hypervisors', 'Hypervisors'), ' / ', hypervisorLink(hypervisor)],
-      lead: html`<strong>This server was on ${hypervisor} when Nightshift last saw it.</strong> ${lastMove(visit, server)}`,
-      aside: hasFindings && buttons(linkButton(subjectPath(`server ${id}`), 'View patch status')),
+      lead: html`<strong>This server was on ${hypervisor} when Nightshift last saw it.</strong> ${describeLastMove(visit, server)}`,
+      aside: hasPatchStatusPage && buttons(linkButton(subjectPath(`server ${id}`), 'View patch status')),
     }),
     columns(
       card(
@@ -73,11 +73,11 @@ export async function serverPage(visit: Visit): Promise<ConsolePage> {
   return { title: name || id, body, isStatic: true };
 }
 
-function lastMove(visit: Visit, { moves }: KnownServer): string {
+function describeLastMove(visit: Visit, { moves }: KnownServer): string {
   const move = moves.at(-1);
   return move === undefined
     ? 'Nightshift has no record of moving or stopping it.'
-    : `${describeMove(move).slice(0, -1)} (${when(toIso(move.endedAt), visit)}).`;
+    : describeMove(move).replace(/\.$/, ` (${when(move.endedAt, visit)}).`);
 }
 
 export async function searchServers(visit: Visit, text: string, limit: number): Promise<SearchResults> {
@@ -91,7 +91,7 @@ export async function searchServers(visit: Visit, text: string, limit: number): 
     name: server.name,
     href: pathTo('servers', server.id),
     aside: `on ${server.hypervisor}, in project ${server.project ?? server.projectId}`,
-    detail: lastMove(visit, server),
+    detail: describeLastMove(visit, server),
   }));
   return { title: 'Servers', items, total };
 }

@@ -16,24 +16,16 @@ import type { FleetView } from '../state/fleet-view.ts';
 import { briefItem, groupObstructed } from '../state/obstructed.ts';
 import { summarizeRule } from '../state/rule/rule-report.ts';
 import { describeTonight } from '../state/tonight.ts';
+import type { NightEntry } from '../tables/nights.ts';
 import { nightOf, nightTable } from '../tables/nights.ts';
 import { isDryRunSchedule } from './tonight.ts';
 
 export async function fleetStatusSections(context: ActionContext, view: FleetView): Promise<ReportSection[]> {
-  const { hypervisors, fixes, rule, forecast, tonight, now } = view;
+  const { hypervisors, fixes, rule, tonight, now } = view;
   const seenAt = hypervisors[0]?.seenAt;
   const lines: (readonly [subject: string, text: ReportText | undefined])[] = [
     ['Patching', rule && summarizeRule(rule, view)],
-    // With a standing rule, its count is the only one.
-    [
-      'Hypervisors',
-      rule && hypervisors.length > 0
-        ? describeExceptions(hypervisors)
-        : joinSentences([
-            describeFleet(hypervisors, forecast, now),
-            describeContentDate(listContentDates(view), view),
-          ]),
-    ],
+    ['Hypervisors', describeHypervisors(view)],
     ...fixes.map((fix) => [fix.id, summarizeFix(fix, view)] as const),
     ['Last night', await describeLastNight(context, view)],
     ['Tonight', describeTonight(tonight, isDryRunSchedule(context.config))],
@@ -48,28 +40,42 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
   ];
 }
 
-function listContentDates({ hypervisors, observed }: FleetView): EpochMs[] {
+/** The line of the standing rule already counts the patched hypervisors, so this line then names only the exceptions. */
+function describeHypervisors(view: FleetView): ReportText | undefined {
+  const { rule, hypervisors, forecast, now } = view;
+  if (rule && hypervisors.length > 0) return describeExceptions(hypervisors);
+  return joinSentences([
+    describeFleet(hypervisors, forecast, now),
+    describeContentDate(listRepositoryDates(view), view),
+  ]);
+}
+
+/** For each patched hypervisor, when its repositories last published anything. */
+function listRepositoryDates({ hypervisors, observed }: FleetView): EpochMs[] {
   return hypervisors
     .filter(({ patched }) => patched)
     .flatMap(({ name }) => observed.get(name)!.patchVerdict.contentAt ?? []);
 }
 
-/** A night lasts from noon to noon, so the latest one is the present one only if it has already begun its work. */
-async function describeLastNight({ control }: ActionContext, { now, zone, campaignTimetable }: FleetView) {
-  if (campaignTimetable.isRunning) return undefined;
-  for (const at of [now, now - DAY_MS / 2]) {
-    const entries = await control.rows(nightTable(nightOf(new Date(at), zone)));
-    if (entries.size === 0) continue;
-    const summary = summariseNight([...entries.values()]);
-    if (summary.rebooted.length + summary.notRebooted.length === 0) return undefined;
-    const { stopped = 0, cold = 0 } = summary.moves;
-    const servers =
-      stopped + cold === 0 ? 'No server was' : formatCount(stopped + cold, 'server was', 'servers were');
-    // The other lines say what is still to do.
-    const failed = summary.notRebooted.filter(({ state }) => state === 'failed');
-    return `${nightHeadline({ ...summary, notRebooted: failed })} ${servers} shut down.`;
-  }
-  return undefined;
+async function describeLastNight(context: ActionContext, view: FleetView): Promise<string | undefined> {
+  if (view.campaignTimetable.isRunning) return undefined;
+  const summary = summariseNight(await readLastNight(context, view));
+  if (summary.rebooted.length + summary.notRebooted.length === 0) return undefined;
+  const { stopped = 0, cold = 0 } = summary.moves;
+  const servers =
+    stopped + cold === 0 ? 'No server was' : formatCount(stopped + cold, 'server was', 'servers were');
+  // The other lines say what is still to do.
+  const failed = summary.notRebooted.filter(({ state }) => state === 'failed');
+  return `${nightHeadline({ ...summary, notRebooted: failed })} ${servers} shut down.`;
+}
+
+/** A night lasts from noon to noon. In the afternoon and evening, the previous one is the last night until work begins. */
+async function readLastNight({ control }: ActionContext, { now, zone }: FleetView): Promise<NightEntry[]> {
+  const readEntries = async (at: EpochMs) => [
+    ...(await control.rows(nightTable(nightOf(new Date(at), zone)))).values(),
+  ];
+  const present = await readEntries(now);
+  return present.length > 0 ? present : readEntries(now - DAY_MS / 2);
 }
 
 /** The dates in the notices do not hold while no campaign acts. */

@@ -1,7 +1,9 @@
 /** The rows of a night's timeline: one for each hypervisor, or one for each group of them in a large night. */
+
 import { formatCount, formatList } from '../../../common/format.ts';
 import { shortName } from '../../../common/names.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
+import { parseInstants } from '../../../common/time/instant.ts';
 import type { Badge } from '../../../core/console/parts/blocks.ts';
 import { byTone } from '../../../core/console/parts/icons.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
@@ -12,15 +14,31 @@ import type { DefragmentEntry, MoveSpan, Phase, RebootEntry } from '../tables/ni
 /** More migrations than this in a row are drawn as one block. */
 const MAX_MOVE_BARS = 60;
 
-const VERDICTS: Readonly<Record<RebootEntry['verdict'], Badge>> = {
+const BADGES: Readonly<Record<RebootEntry['verdict'], Badge>> = {
   [Verdict.rebooted]: { tone: 'done', word: 'rebooted' },
   [Verdict.failed]: { tone: 'failed', word: 'failed' },
   [Verdict.returnedToService]: { tone: 'held', word: 'returned to service' },
   running: { tone: 'running', word: 'in progress' },
 };
 
-/** The mark is a CSS class, and `looking` is the thin line behind a whole drain. */
-type Bar = readonly [mark: string, from: EpochMs, to: EpochMs];
+/** What a bar shows. The values are CSS classes. */
+export const BarMark = {
+  /** The thin line behind the migrations of one hypervisor. */
+  wholeDrain: 'looking',
+  migration: 'drain',
+  failedMigration: 'aborted',
+  reboot: 'reboot',
+  checks: 'check',
+  failedRebootOrChecks: 'check-failed',
+} as const;
+
+export type BarMark = (typeof BarMark)[keyof typeof BarMark];
+
+interface Bar {
+  readonly mark: BarMark;
+  readonly from: EpochMs;
+  readonly to: EpochMs;
+}
 
 export interface TimelineRow extends Badge {
   readonly name: string;
@@ -28,7 +46,7 @@ export interface TimelineRow extends Badge {
   readonly hasBadge: boolean;
   /** Absent in the row of a defragmentation or a group. */
   readonly reboot?: RebootEntry;
-  readonly note?: string | false;
+  readonly note?: string | undefined;
   /** The number of migrated servers. */
   readonly moved: number;
   readonly from: EpochMs;
@@ -46,41 +64,50 @@ export function timelineRows(
     if (bars.length === 0) return [];
     const label =
       entry.kind === 'reboot'
-        ? { name: shortName(entry.name), ...VERDICTS[entry.verdict], hasBadge: true, reboot: entry }
+        ? { name: shortName(entry.name), ...BADGES[entry.verdict], hasBadge: true, reboot: entry }
         : ({ name: 'Defragmentation', tone: 'done', word: 'finished', hasBadge: false } as const);
     const href = runsWithPage.has(entry.run) ? pathTo('runs', entry.run) : undefined;
-    const from = Math.min(...bars.map(([, start]) => start));
-    const to = Math.max(...bars.map(([, , end]) => end));
-    return [{ ...label, href, note: describeRow(entry), moved: countMoved(entry.moves), from, to, bars }];
+    return [
+      { ...label, href, note: describeRow(entry), moved: countMoved(entry.moves), ...spanOf(bars), bars },
+    ];
   });
   return rows.toSorted((a, b) => a.from - b.from);
 }
 
+/** The time from the first start to the last end. */
+export function spanOf(parts: readonly Pick<Bar, 'from' | 'to'>[]): Pick<Bar, 'from' | 'to'> {
+  return { from: Math.min(...parts.map(({ from }) => from)), to: Math.max(...parts.map(({ to }) => to)) };
+}
+
 function listBars(entry: RebootEntry | DefragmentEntry, now: EpochMs): Bar[] {
-  const isOpen = entry.kind === 'reboot' && entry.verdict === 'running';
-  const moveBars = entry.moves.map(
-    ([from, to, outcome]): Bar => [
-      outcome === 'failed' ? 'aborted' : 'drain',
-      from,
-      to ?? (isOpen ? now : from),
-    ],
-  );
-  const moves = moveBars.length > MAX_MOVE_BARS ? mergeBars(moveBars) : moveBars;
-  if (entry.kind === 'defragment') return moves;
-  const phaseBars = (mark: string, { state, from, to }: Phase): Bar[] => {
-    if (from === undefined) return [];
-    const end = state === 'running' ? now : Date.parse(to ?? from);
-    // A failed drain keeps its thin line, because the bars of its migrations show the failure.
-    const showsFailure = state === 'failed' && mark !== 'looking';
-    return [[showsFailure ? 'check-failed' : mark, Date.parse(from), end]];
-  };
+  const migrations = listMigrationBars(entry, now);
+  if (entry.kind === 'defragment') return migrations;
   const { drain, reboot, checks } = entry.phases;
+  const unlessFailed = ({ state }: Phase, mark: BarMark) =>
+    state === 'failed' ? BarMark.failedRebootOrChecks : mark;
   return [
-    ...phaseBars('looking', drain),
-    ...moves,
-    ...phaseBars('reboot', reboot),
-    ...phaseBars('check', checks),
+    ...toBars(drain, BarMark.wholeDrain, now),
+    ...migrations,
+    ...toBars(reboot, unlessFailed(reboot, BarMark.reboot), now),
+    ...toBars(checks, unlessFailed(checks, BarMark.checks), now),
   ];
+}
+
+function listMigrationBars(entry: RebootEntry | DefragmentEntry, now: EpochMs): Bar[] {
+  const isRunning = entry.kind === 'reboot' && entry.verdict === 'running';
+  const bars = entry.moves.map(([from, to, outcome]) => ({
+    mark: outcome === 'failed' ? BarMark.failedMigration : BarMark.migration,
+    from,
+    to: to ?? (isRunning ? now : from),
+  }));
+  return bars.length > MAX_MOVE_BARS ? mergeBars(bars) : bars;
+}
+
+/** A phase that has not begun has no bar. */
+function toBars(phase: Phase, mark: BarMark, now: EpochMs): Bar[] {
+  const { state, from, to } = parseInstants(phase, { from: true, to: true });
+  if (from === undefined) return [];
+  return [{ mark, from, to: state === 'running' ? now : (to ?? from) }];
 }
 
 /** Merges the successful reboots of each group into one row. All other rows come first, the most urgent at the top. */
@@ -102,34 +129,33 @@ export function foldRows(
       word: `${members.length} rebooted`,
       hasBadge: true,
       moved: members.reduce((sum, { moved }) => sum + moved, 0),
-      from: Math.min(...members.map(({ from }) => from)),
-      to: Math.max(...members.map(({ to }) => to)),
+      ...spanOf(members),
       bars: [
-        ...members.flatMap(({ bars }) => mergeBars(bars.filter(([mark]) => mark === 'drain'))),
-        ...members.flatMap(({ bars }) => bars.filter(([mark]) => mark === 'reboot' || mark === 'check')),
+        ...members.flatMap(({ bars }) => mergeBars(bars.filter(({ mark }) => mark === BarMark.migration))),
+        ...members.flatMap(({ bars }) =>
+          bars.filter(({ mark }) => mark === BarMark.reboot || mark === BarMark.checks),
+        ),
       ],
     }),
   );
   return [...others.toSorted(byTone), ...folded];
 }
 
-function mergeBars(moves: readonly Bar[]): Bar[] {
-  if (moves[0] === undefined) return [];
-  const [, start] = moves[0];
-  return [['drain', start, Math.max(...moves.map(([, , end]) => end))]];
+function mergeBars(migrations: readonly Bar[]): Bar[] {
+  return migrations.length === 0 ? [] : [{ mark: BarMark.migration, ...spanOf(migrations) }];
 }
 
 function countMoved(moves: readonly MoveSpan[]): number {
   return moves.filter(([, , outcome]) => hasMoved(outcome)).length;
 }
 
-function describeRow(entry: RebootEntry | DefragmentEntry): string | false {
+function describeRow(entry: RebootEntry | DefragmentEntry): string | undefined {
   if (entry.kind === 'defragment')
-    return entry.emptied.length > 0 && `Emptied ${formatList(entry.emptied.map(shortName), 2)}`;
+    return entry.emptied.length === 0 ? undefined : `Emptied ${formatList(entry.emptied.map(shortName), 2)}`;
   const { drain, reboot, checks } = entry.phases;
   if (checks.state === 'failed') return 'A check failed';
   if (reboot.state === 'failed') return 'The reboot failed';
   if (drain.state === 'failed') return 'The drain was not completed';
   const retried = entry.moves.filter(([, , outcome]) => outcome === 'retried').length;
-  return retried > 0 && `${formatCount(retried, 'migration was', 'migrations were')} retried`;
+  return retried === 0 ? undefined : `${formatCount(retried, 'migration was', 'migrations were')} retried`;
 }

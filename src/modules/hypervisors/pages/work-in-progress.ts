@@ -5,14 +5,12 @@ import { isInTree } from '../../../common/run-names.ts';
 import type { ModuleOverview } from '../../../core/console/overview.ts';
 
 export function describeWorkOnHypervisors({ hypervisors }: ModuleOverview, runId?: string): string[] {
-  const affected = hypervisors.filter(({ run, state }) =>
-    runId === undefined ? state === 'in-progress' : state !== 'up-to-date' && isInTree(run, runId),
-  );
-  if (affected.length === 0) return [];
-  const names = affected.map(({ name }) => name);
-  return [
-    runId === undefined
-      ? `Hypervisors in progress: ${formatList(names, 8)}.`
-      : `This run affects ${formatList(names, 12)}.`,
-  ];
+  if (runId === undefined) {
+    const inProgress = hypervisors.filter(({ state }) => state === 'in-progress').map(({ name }) => name);
+    return inProgress.length === 0 ? [] : [`Hypervisors in progress: ${formatList(inProgress, 8)}.`];
+  }
+  const affected = hypervisors
+    .filter(({ run, state }) => state !== 'up-to-date' && isInTree(run, runId))
+    .map(({ name }) => name);
+  return affected.length === 0 ? [] : [`This run affects ${formatList(affected, 12)}.`];
 }

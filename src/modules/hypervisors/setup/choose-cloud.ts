@@ -1,14 +1,14 @@
 /** Finds the cloud for the first configuration. */
 
-import { SYSTEM_STATE } from './service-account.ts';
-import type { ServiceAccount } from './service-account.ts';
-import { SettingFaults } from '../../openstack/api/faults.ts';
-import type { Starter } from './starter.ts';
-import { UserError } from '../../../common/user-error.ts';
-import { asTyped } from '../../../common/text/shell-quote.ts';
-import { cloudChoiceOf } from '../../openstack/api/settings/cloud-choice.ts';
 import { formatList } from '../../../common/format.ts';
+import { asTyped } from '../../../common/text/shell-quote.ts';
+import { UserError } from '../../../common/user-error.ts';
+import { SettingFaults } from '../../openstack/api/faults.ts';
+import { cloudChoiceOf } from '../../openstack/api/settings/cloud-choice.ts';
 import { readClouds } from '../../openstack/api/settings/clouds-yaml.ts';
+import type { ServiceAccount } from './service-account.ts';
+import { SYSTEM_STATE } from './service-account.ts';
+import type { Starter } from './starter.ts';
 
 /**
  * Returns the entry of clouds.yaml that the `openstack` client would use here, and never guesses between several. Returns

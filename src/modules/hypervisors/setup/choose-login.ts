@@ -3,9 +3,9 @@
 import { chownSync, existsSync, statSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
-import type { ServiceAccount } from './service-account.ts';
 import { UserError } from '../../../common/user-error.ts';
 import { generateKeyPair } from '../../../core/hosts/ssh/ssh-keygen.ts';
+import type { ServiceAccount } from './service-account.ts';
 
 /** What `ssh` would log in with; undefined if there is nothing. */
 export function chooseLogin(

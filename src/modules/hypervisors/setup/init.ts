@@ -1,11 +1,5 @@
 /** Creates a first configuration from what this machine has. It never overwrites a file, and connects to nothing. */
 
-import { SYSTEM_STATE } from './service-account.ts';
-import { chooseCloud } from './choose-cloud.ts';
-import { chooseLogin } from './choose-login.ts';
-import { cloudAdvice } from './choose-cloud.ts';
-import { createKey } from './choose-login.ts';
-import { findServiceAccount } from './service-account.ts';
 import { chmodSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { homedir, userInfo } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
@@ -13,6 +7,9 @@ import { messageOf } from '../../../common/errors.ts';
 import { UserError } from '../../../common/user-error.ts';
 import { findConfigFile, SYSTEM_CONFIG, userConfig } from '../../../core/config/config-file.ts';
 import { zoneFault } from '../../../core/config/forms.ts';
+import { chooseCloud, cloudAdvice } from './choose-cloud.ts';
+import { chooseLogin, createKey } from './choose-login.ts';
+import { findServiceAccount, SYSTEM_STATE } from './service-account.ts';
 import { formatStarterConfig } from './starter.ts';
 
 export interface InitOptions {
@@ -30,7 +27,6 @@ export interface Initialized {
   readonly todo: readonly string[];
   readonly isForService: boolean;
 }
-
 
 const REFERENCE = resolve(import.meta.dirname, '../../../../config/nightshift.example.yaml');
 
@@ -101,7 +97,3 @@ function localZone(): string {
   const { timeZone } = Intl.DateTimeFormat().resolvedOptions();
   return timeZone && zoneFault(timeZone) === undefined ? timeZone : 'UTC';
 }
-
-
-
-

@@ -2,16 +2,13 @@
  * Shadow mode: compares what an unarmed campaign would have done each night with what operators did themselves. It
  * follows each boot of each hypervisor. A new boot ID shows that operators have rebooted the hypervisor.
  */
-import type { Boot } from './shadow-night.ts';
-import type { CaseTimes } from './shadow-case.ts';
-import type { EpochMs } from '../../../common/time/instant.ts';
-import type { ShadowCase } from './shadow-case.ts';
-import type { ShadowNight } from './shadow-night.ts';
-import { ShadowVerdict } from './shadow-case.ts';
-import { createShadowCase } from './shadow-case.ts';
-import { parseInstants } from '../../../common/time/instant.ts';
-import { readCaseTimes } from './shadow-case.ts';
+
 import { byName } from '../../../common/names.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
+import { parseInstants } from '../../../common/time/instant.ts';
+import type { CaseTimes, ShadowCase } from './shadow-case.ts';
+import { createShadowCase, readCaseTimes, ShadowVerdict } from './shadow-case.ts';
+import type { Boot, ShadowNight } from './shadow-night.ts';
 
 /** The boots that the hypervisors were running at one time. */
 type BootObservation = Pick<ShadowNight, 'at' | 'boots'>;
@@ -62,12 +59,20 @@ function recordBoots(histories: BootHistories, observation: BootObservation): Sh
     histories.set(name, isSameBoot ? { ...history, lastSeen: after } : { lastSeen: after });
     if (isSameBoot) return [];
     if (before === undefined) return judgeWithoutReboot(name, history);
-    return [judgeReboot(name, history, { kernelBefore: before.running, rebootedBetween: dateReboot(before.at, after) })];
+    return [
+      judgeReboot(name, history, {
+        kernelBefore: before.running,
+        rebootedBetween: dateReboot(before.at, after),
+      }),
+    ];
   });
 }
 
 /** The host's own boot time is trusted only if it lies between the two observations. */
-function dateReboot(seenBefore: EpochMs, after: Boot & { readonly at: EpochMs }): CaseTimes['rebootedBetween'] {
+function dateReboot(
+  seenBefore: EpochMs,
+  after: Boot & { readonly at: EpochMs },
+): CaseTimes['rebootedBetween'] {
   const { bootedAt } = parseInstants(after, { bootedAt: true });
   const isExact = bootedAt !== undefined && seenBefore <= bootedAt && bootedAt <= after.at;
   return isExact ? { from: bootedAt, to: bootedAt } : { from: seenBefore, to: after.at };
@@ -79,7 +84,8 @@ function recordDecisions(histories: BootHistories, night: ShadowNight): void {
   const record = (name: string, undated: Omit<Decision, 'at'>): void => {
     const decision = { ...undated, at: Date.parse(night.at) };
     const history = histories.get(name) ?? {};
-    const firstDecisionToReboot = history.firstDecisionToReboot ?? (decision.kind === 'reboot' ? decision : undefined);
+    const firstDecisionToReboot =
+      history.firstDecisionToReboot ?? (decision.kind === 'reboot' ? decision : undefined);
     histories.set(name, { ...history, firstDecisionToReboot, latestDecision: decision });
   };
   const wasPlanned = (name: string): boolean => histories.get(name)?.firstDecisionToReboot !== undefined;
@@ -89,7 +95,10 @@ function recordDecisions(histories: BootHistories, night: ShadowNight): void {
   for (const { name, why, seconds } of order) record(name, { kind: 'reboot', why, seconds });
   const nextInLine = overLimit.filter((name) => !wasPlanned(name));
   for (const [place, name] of nextInLine.entries())
-    record(name, { kind: place < freedPlaces ? 'reboot' : 'over-limit', why: 'the hypervisor needed a reboot' });
+    record(name, {
+      kind: place < freedPlaces ? 'reboot' : 'over-limit',
+      why: 'the hypervisor needed a reboot',
+    });
   for (const { name, why } of waiting) record(name, { kind: 'wait-for-servers', why });
   for (const { name, why } of skipped) record(name, { kind: 'skip', why });
 }
@@ -106,11 +115,21 @@ function judgeReboot(
   }
   const { kind, why, seconds } = firstDecisionToReboot ?? latestDecision;
   const plannedAt = firstDecisionToReboot?.at;
-  return createShadowCase({ name, verdict: VERDICTS[kind].ifRebooted, why, seconds, plannedAt, rebootedBetween });
+  return createShadowCase({
+    name,
+    verdict: VERDICTS[kind].ifRebooted,
+    why,
+    seconds,
+    plannedAt,
+    rebootedBetween,
+  });
 }
 
 /** The case of a hypervisor that has not been seen to reboot. There is none if no plan has mentioned it. */
-function judgeWithoutReboot(name: string, { firstDecisionToReboot, latestDecision, lastSeen }: BootHistory): ShadowCase[] {
+function judgeWithoutReboot(
+  name: string,
+  { firstDecisionToReboot, latestDecision, lastSeen }: BootHistory,
+): ShadowCase[] {
   if (latestDecision === undefined) return [];
   const { kind, at: decidedAt, why, seconds } = firstDecisionToReboot ?? latestDecision;
   const wasSeenAfterDecision = lastSeen !== undefined && lastSeen.at > decidedAt;
@@ -121,7 +140,10 @@ function judgeWithoutReboot(name: string, { firstDecisionToReboot, latestDecisio
 /** By Nightshift's decision, and by what operators did. */
 const VERDICTS: Record<Decision['kind'], Record<'ifRebooted' | 'ifNotRebooted', ShadowVerdict>> = {
   reboot: { ifRebooted: ShadowVerdict.bothRebooted, ifNotRebooted: ShadowVerdict.onlyNightshift },
-  'over-limit': { ifRebooted: ShadowVerdict.rebootedBeforeItsTurn, ifNotRebooted: ShadowVerdict.turnNotReached },
+  'over-limit': {
+    ifRebooted: ShadowVerdict.rebootedBeforeItsTurn,
+    ifNotRebooted: ShadowVerdict.turnNotReached,
+  },
   'wait-for-servers': { ifRebooted: ShadowVerdict.onlyOperators, ifNotRebooted: ShadowVerdict.bothLeftAlone },
   skip: { ifRebooted: ShadowVerdict.onlyOperators, ifNotRebooted: ShadowVerdict.bothLeftAlone },
 };

@@ -1,12 +1,12 @@
 /** What an unarmed campaign would have done in one night. Shadow mode compares it later with what operators did. */
 
+import { defineTable } from '../../../core/engine/table-name.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
 
 /** Recorded nights, by run. */
 export const SHADOW = defineTable<ShadowNight>('shadow');
 
 type HostReason = { readonly name: string; readonly why: string };
-
 
 /** One boot of a hypervisor. `running` is its kernel. */
 export type Boot = { readonly bootId: string; readonly running: string; readonly bootedAt?: string };

@@ -1,19 +1,14 @@
 /** Shadow report for people: where Nightshift's plans and the operators' own reboots agree, where not, and why. */
 
-import { countAgreement } from './shadow-case.ts';
-import { countShadow } from './shadow-case.ts';
-import type { ShadowCase } from './shadow-case.ts';
-import type { ShadowNight } from './shadow-night.ts';
-import { ShadowVerdict } from './shadow-case.ts';
-import { SHADOW_VERDICTS } from './shadow-case.ts';
-import type { CaseTimes } from './shadow-case.ts';
-import { readCaseTimes } from './shadow-case.ts';
-import { toIso } from '../../../common/time/instant.ts';
 import { formatCount, formatDay, formatDuration, formatEstimate } from '../../../common/format.ts';
 import { capitalised } from '../../../common/text/sentence.ts';
+import { toIso } from '../../../common/time/instant.ts';
 import type { ReportSection, StructuredReport } from '../../../core/reports/report.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
 import { type ReportText, reportText, toSentences } from '../../../core/reports/text.ts';
+import type { CaseTimes, ShadowCase } from './shadow-case.ts';
+import { countAgreement, countShadow, readCaseTimes, SHADOW_VERDICTS, ShadowVerdict } from './shadow-case.ts';
+import type { ShadowNight } from './shadow-night.ts';
 
 const LABELS: Readonly<Record<ShadowVerdict, string>> = {
   [ShadowVerdict.bothRebooted]: 'rebooted by operators, as Nightshift had planned',
@@ -95,7 +90,11 @@ function verdictSection(cases: readonly ShadowCase[], verdict: ShadowVerdict, sh
 
 function describeCase(shadowCase: ShadowCase): ReportText {
   const times = readCaseTimes(shadowCase);
-  return toSentences(shadowCase.why, ...describePlannedReboot(times, shadowCase.seconds), ...describeActualReboot(times));
+  return toSentences(
+    shadowCase.why,
+    ...describePlannedReboot(times, shadowCase.seconds),
+    ...describeActualReboot(times),
+  );
 }
 
 function describePlannedReboot({ plannedAt }: CaseTimes, drainSeconds: number | undefined): ReportText[] {
@@ -107,7 +106,8 @@ function describePlannedReboot({ plannedAt }: CaseTimes, drainSeconds: number | 
 function describeActualReboot(times: CaseTimes): ReportText[] {
   if (times.rebootedBetween === undefined) return [];
   const [from, to] = [toIso(times.rebootedBetween.from), toIso(times.rebootedBetween.to)];
-  const when = from === to ? reportText`on ${{ at: to }}` : reportText`between ${{ at: from }} and ${{ at: to }}`;
+  const when =
+    from === to ? reportText`on ${{ at: to }}` : reportText`between ${{ at: from }} and ${{ at: to }}`;
   const delayMs = measureDelay(times);
   const delay = delayMs === undefined ? '' : `, ${formatDuration(delayMs)} later`;
   return [reportText`Operators rebooted it ${when}${delay}`];
@@ -115,7 +115,9 @@ function describeActualReboot(times: CaseTimes): ReportText[] {
 
 /** If the exact time of the operators' reboot is not known, the time at which it was noticed counts. */
 function measureDelay({ plannedAt, rebootedBetween }: CaseTimes): number | undefined {
-  return plannedAt === undefined || rebootedBetween === undefined ? undefined : rebootedBetween.to - plannedAt;
+  return plannedAt === undefined || rebootedBetween === undefined
+    ? undefined
+    : rebootedBetween.to - plannedAt;
 }
 
 function describeDelays(cases: readonly ShadowCase[]): string {

@@ -1,15 +1,20 @@
 /** The audit report shows new, old and resolved findings, and never counts an unchecked one as resolved. */
-import type { AuditFinding } from '../../../../src/modules/hypervisors/audit/audit-finding.ts';
-import type { AuditKind } from '../../../../src/modules/hypervisors/audit/audit-finding.ts';
-import type { Audit } from '../../../../src/modules/hypervisors/audit/compare-audits.ts';
-import { dateFindings } from '../../../../src/modules/hypervisors/audit/compare-audits.ts';
-import { findingKey } from '../../../../src/modules/hypervisors/audit/compare-audits.ts';
-import { hasChanged } from '../../../../src/modules/hypervisors/audit/compare-audits.ts';
-import type { KnownFinding } from '../../../../src/modules/hypervisors/audit/compare-audits.ts';
+
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { renderSections } from '../../../../src/core/reports/render-text.ts';
-import { auditResult, auditSubject, describeAudit } from '../../../../src/modules/hypervisors/audit/audit-report.ts';
+import type { AuditFinding, AuditKind } from '../../../../src/modules/hypervisors/audit/audit-finding.ts';
+import {
+  auditResult,
+  auditSubject,
+  describeAudit,
+} from '../../../../src/modules/hypervisors/audit/audit-report.ts';
+import type { Audit, KnownFinding } from '../../../../src/modules/hypervisors/audit/compare-audits.ts';
+import {
+  dateFindings,
+  findingKey,
+  hasChanged,
+} from '../../../../src/modules/hypervisors/audit/compare-audits.ts';
 
 const AT = '2026-11-24T07:00:00.000Z';
 const BEFORE = '2026-11-20T07:00:00.000Z';

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { rebootReason } from '../../../../src/modules/hypervisors/compute-service/disable-reason.ts';
-import { findDeadlineNews, metSituation } from '../../../../src/modules/hypervisors/history/deadline-news.ts';
+import { findDeadlineNews } from '../../../../src/modules/hypervisors/history/deadline-news.ts';
+import { metSituation } from '../../../../src/modules/hypervisors/history/deadline-topics.ts';
 import {
   type RequiredFix,
   RequiredFixesSchema,

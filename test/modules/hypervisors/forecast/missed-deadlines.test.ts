@@ -108,13 +108,15 @@ it('names the obstacles of the hypervisors at risk, for a mail that has no repor
 });
 
 it('marks the coming deadline in the chart, although a machine is overdue', () => {
-  const chart = deadlineChart(NOON, [{ name: 'gpu2', from: '1969-12-20' }], [OVERDUE, LATE]);
+  const chart = deadlineChart(NOON, [{ name: 'gpu2', from: Date.parse('1969-12-20') }], [OVERDUE, LATE]);
 
   expect(JSON.stringify(chart)).toContain('Deadline 2 Jan');
 });
 
 it('shows no day in the chart for which the evidence is incomplete', () => {
-  const chart = JSON.stringify(deadlineChart(NOON, [{ name: 'gpu2', from: '1969-12-20' }], [], '1969-12-25'));
+  const chart = JSON.stringify(
+    deadlineChart(NOON, [{ name: 'gpu2', from: Date.parse('1969-12-20') }], [], '1969-12-25'),
+  );
 
   expect([chart.includes('24 Dec'), chart.includes('25 Dec')]).toEqual([false, true]);
 });

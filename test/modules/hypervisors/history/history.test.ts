@@ -7,8 +7,8 @@ import type { JournalEntry } from '../../../../src/core/engine/job.ts';
 import stepLabels from '../../../../src/modules/hypervisors/history/earlier-step-labels.ts';
 import { nightHeadline, summariseNight } from '../../../../src/modules/hypervisors/history/night-summary.ts';
 import { listPrecautions } from '../../../../src/modules/hypervisors/history/precautions.ts';
-import { burnDownCard, nightsOfCampaign } from '../../../../src/modules/hypervisors/pages/burn-down.ts';
-import { timeAxis } from '../../../../src/modules/hypervisors/pages/night-timeline.ts';
+import { burnDownCard, nightsOfRound } from '../../../../src/modules/hypervisors/pages/burn-down.ts';
+import { timeAxis } from '../../../../src/modules/hypervisors/pages/time-axis.ts';
 import { rebootEntry, rebootStory } from '../../../../src/modules/hypervisors/reboot/reboot-story.ts';
 import { type NightEntry, nightOf } from '../../../../src/modules/hypervisors/tables/nights.ts';
 import { locateServer } from '../../../../src/modules/hypervisors/tables/servers.ts';
@@ -247,10 +247,7 @@ describe('a night', () => {
   it('starts the burn-down chart after the end of the previous campaign', () => {
     const left = { '2026-11-01': 2, '2026-11-02': 0, '2026-11-20': 9, '2026-11-22': 0, '2026-11-23': 5 };
     const nights = new Map(Object.entries(left).map(([date, count]) => [date, { left: count }]));
-    expect(nightsOfCampaign(nights, '2026-11-22').map(({ date }) => date)).toEqual([
-      '2026-11-20',
-      '2026-11-22',
-    ]);
+    expect(nightsOfRound(nights, '2026-11-22').map(({ date }) => date)).toEqual(['2026-11-20', '2026-11-22']);
   });
 });
 

@@ -62,9 +62,9 @@ export const VIEWS = [
     ['a host is not asked after a failed reboot', 'await renewEvidence(work);', ''],
   ]),
   ...mutantsOf(
-    `${SOURCE}/history/deadline-news.ts`,
+    `${SOURCE}/history/deadline-risk.ts`,
     ['test/modules/hypervisors/forecast/missed-deadlines.test.ts'],
-    [['an overdue machine hides a round that is too slow', "next?.kind === 'late'", 'false']],
+    [['an overdue machine hides a round that is too slow', "later?.kind === 'late'", 'false']],
   ),
   ...mutantsOf(`${SOURCE}/state/fixes/kept-evidence.ts`, EVIDENCE, [
     ['a proof outlives a corrected advisory', ' && earlierVerdict.key === requirementKey(fix)', ''],

@@ -1,11 +1,7 @@
 /** Reads the cloud and its hosts and runs the audit on them. Changes nothing. */
 
-import type { AuditFinding } from '../audit-finding.ts';
-import type { AuditInput } from '../audit-input.ts';
-import type { Audit } from '../compare-audits.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import type { StepScope } from '../../../../core/context.ts';
-import type { Context } from '../../../../core/context.ts';
+import type { Context, StepScope } from '../../../../core/context.ts';
 import { ORPHANS } from '../../../../core/engine/runs/orphan.ts';
 import type { Cloud, Fleet } from '../../../openstack/fleet/cloud.ts';
 import {
@@ -24,7 +20,11 @@ import { armedAsInDryRun } from '../../state/settings-fingerprints.ts';
 import { readViewInStep } from '../../state/steps/read-view.ts';
 import { listOrphanedChanges } from '../../tables/hand-back.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
+import { RESERVATIONS } from '../../tables/reservations.ts';
 import { auditCloud, cellDownFinding, listUncheckedKinds, uncheckedWithoutCell } from '../audit.ts';
+import type { AuditFinding } from '../audit-finding.ts';
+import type { AuditInput } from '../audit-input.ts';
+import type { Audit } from '../compare-audits.ts';
 
 const AUDITOR = import.meta.resolve('../audit.ts');
 const AUDIT_TIMEOUT_MS = 60 * 60_000;
@@ -73,7 +73,7 @@ async function readAuditFacts(cloud: Cloud, scope: StepScope, fleet: Fleet) {
     orphanedHypervisors: listOrphanedChanges((await table(ORPHANS).all()).values()).map(
       ({ hypervisor }) => hypervisor,
     ),
-    reserved: Object.fromEntries(await table(RESERVED).all()),
+    reserved: Object.fromEntries(await table(RESERVATIONS).all()),
   };
 }
 

@@ -9,24 +9,26 @@ import { MAILED_REMINDERS } from '../../tables/mailed-reminders.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import { isReminderDue } from '../reminders.ts';
 
-/** `isMailed`: the report of this night, which lists these updates too, has been sent. */
+/** The morning report lists these updates too, so a night that has sent one needs no reminder. */
 export async function remindOfUpdates(
   ctx: Campaign,
   { plan, zone }: CampaignResult,
-  { night, isMailed }: { readonly night: string; readonly isMailed: boolean },
+  { night, wasReportMailed }: { readonly night: string; readonly wasReportMailed: boolean },
 ): Promise<void> {
-  const withUpdates = Object.entries(plan.needs ?? {}).filter(([, need]) => isLeftWithUpdates(need));
+  const withUpdates = Object.entries(plan.needs ?? {}).filter(([, need]) =>
+    hasSecurityUpdatesWithoutReboot(need),
+  );
   if (withUpdates.length === 0) return;
   const isDue = await ctx.step(
     'check for pending security updates',
     { effect: 'read', added: true, label: 'Check for pending security updates' },
     async ({ table }) => {
-      const lastReminder = await table(MAILED_REMINDERS).get(CAMPAIGN_JOB);
-      const isWeekOver = isReminderDue(lastReminder ?? night, night);
+      const weekBeganOn = await table(MAILED_REMINDERS).get(CAMPAIGN_JOB);
+      const isWeekOver = weekBeganOn !== undefined && isReminderDue(weekBeganOn, night);
       // A new week begins when the updates are first seen, and with every mail that lists them.
-      if (lastReminder === undefined || isMailed || isWeekOver)
+      if (weekBeganOn === undefined || wasReportMailed || isWeekOver)
         table(MAILED_REMINDERS).set(CAMPAIGN_JOB, night);
-      return isWeekOver && !isMailed;
+      return isWeekOver && !wasReportMailed;
     },
   );
   if (!isDue) return;
@@ -42,7 +44,8 @@ export async function remindOfUpdates(
   );
 }
 
-function isLeftWithUpdates(need: RebootNeed): boolean {
+function hasSecurityUpdatesWithoutReboot(need: RebootNeed): boolean {
   if (need.need !== 'no' || need.updates?.kind !== 'pending') return false;
-  return need.updates.security !== undefined || need.updates.byProbe === true;
+  const { security: securityUpdates, byProbe: isReportedBySiteProbe = false } = need.updates;
+  return securityUpdates !== undefined || isReportedBySiteProbe;
 }

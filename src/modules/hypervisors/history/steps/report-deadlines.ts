@@ -7,9 +7,10 @@ import { readViewInStep } from '../../state/steps/read-view.ts';
 import { DEADLINE_REPORTS } from '../../tables/deadlines.ts';
 import { FIX_WATCHES } from '../../tables/fix-evidence.ts';
 import { nightOf } from '../../tables/nights.ts';
-import { type DeadlineNews, findDeadlineNews, metSituation } from '../deadline-news.ts';
+import { type DeadlineNews, findDeadlineNews } from '../deadline-news.ts';
+import { metSituation } from '../deadline-topics.ts';
 
-const KEY = 'check the deadlines';
+const STEP_KEY = 'check the deadlines';
 
 /** Returns undefined if the site has no deadline that a morning mail could cover. */
 export async function readDeadlineNews(
@@ -18,12 +19,14 @@ export async function readDeadlineNews(
 ): Promise<DeadlineNews | undefined> {
   const isScheduled = ctx.scheduleOf?.(CAMPAIGN_JOB).startsWithin !== undefined;
   const mayHaveDeadlines = isScheduled || ctx.fixes !== undefined || ctx.patchWithin !== undefined;
-  if (!mayHaveDeadlines && !ctx.hasBegun(KEY)) return undefined;
-  return ctx.step(KEY, { effect: 'read', added: true, label: 'Check the deadlines' }, async (scope) => {
+  // A step that has begun is replayed even if the configuration has changed since.
+  if (!mayHaveDeadlines && !ctx.hasBegun(STEP_KEY)) return undefined;
+  return ctx.step(STEP_KEY, { effect: 'read', added: true, label: 'Check the deadlines' }, async (scope) => {
     const reported = new Map(await scope.table(DEADLINE_REPORTS).all());
     // A run of watch-deadline may have sent the evidence already.
-    for (const [id, { met }] of await scope.table(FIX_WATCHES).all())
-      if (met !== undefined && !reported.has(id)) reported.set(id, { situation: metSituation(met), night });
+    for (const [id, { met: metKey }] of await scope.table(FIX_WATCHES).all())
+      if (metKey !== undefined && !reported.has(id))
+        reported.set(id, { situation: metSituation(metKey), night });
     return findDeadlineNews(await readViewInStep(ctx, scope), reported, night);
   });
 }
@@ -44,10 +47,10 @@ export async function recordDeadlineNews(
   });
 }
 
-/** Mails the news about deadlines when there is no night to report. `whyNoNight` says why there is none. */
+/** Mails the news about deadlines when no campaign has worked, for example during a freeze. The mail begins with `why`. */
 export async function reportDeadlinesOnly(
   ctx: Context<unknown>,
-  whyNoNight: { readonly headline: string; readonly remark?: string },
+  why: { readonly headline: string; readonly remark?: string },
 ): Promise<void> {
   const night = nightOf(ctx.now(), ctx.zone);
   const news = ctx.operators.length === 0 ? undefined : await readDeadlineNews(ctx, night);
@@ -59,8 +62,8 @@ export async function reportDeadlinesOnly(
       'report',
       {
         ...operatorMail(ctx, subject, {
-          headline: whyNoNight.headline,
-          sections: [...sections, ...obstacles, { key: 'remark', text: whyNoNight.remark ?? '' }],
+          headline: why.headline,
+          sections: [...sections, ...obstacles, { key: 'remark', text: why.remark ?? '' }],
         }),
         attachments,
       },

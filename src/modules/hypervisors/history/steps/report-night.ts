@@ -5,11 +5,11 @@ import { publishResult } from '../../campaign/steps/run-campaign.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import type { Obstructed } from '../../state/obstructed.ts';
 import { recordDecisionRequest, wasDecisionRequested } from '../../tables/decision-requests.ts';
-import { MAILED_REMINDERS } from '../../tables/mailed-reminders.ts';
 import { nightOf } from '../../tables/nights.ts';
 import { OBSTACLE_AGES } from '../../tables/plan-obstacles.ts';
 import { nightMail } from '../night-mail.ts';
 import { listNeedingSomebody, type MailReason, whyObstaclesNeedMail } from '../reminders.ts';
+import { withoutRepeatedAdvice } from './advise-on-capacity.ts';
 import { recordCampaign } from './record-night.ts';
 import { remindOfUpdates } from './remind-of-updates.ts';
 import { readDeadlineNews, recordDeadlineNews } from './report-deadlines.ts';
@@ -21,9 +21,10 @@ export async function reportNight(
 ): Promise<void> {
   const result = { ...finished, forecast, at: ctx.now() };
   publishResult(ctx, result);
-  const night = await recordCampaign(ctx, result);
-  const date = night?.date ?? nightOf(result.at, ctx.zone);
+  const savedNight = await recordCampaign(ctx, result);
+  const date = savedNight?.date ?? nightOf(result.at, ctx.zone);
   if (ctx.operators.length === 0) return;
+
   const { obstructed = [] } = result;
   const needingSomebody = listNeedingSomebody(obstructed);
   const mailReason = needingSomebody.length === 0 ? undefined : await checkForReminder(ctx, obstructed, date);
@@ -31,37 +32,18 @@ export async function reportNight(
   const mail = nightMail(await withoutRepeatedAdvice(ctx, result), {
     deadlines,
     date,
-    moves: night?.moves,
+    moves: savedNight?.moves,
     operators: ctx.operators,
     consoleUrl: ctx.consoleUrl,
     runId: ctx.runId,
     mailReason,
     undecided: await findUndecided(ctx, result),
   });
-  if (mail !== undefined) await ctx.mail('report', mail, 'Send the report');
-  if (deadlines !== undefined)
-    await recordDeadlineNews(ctx, deadlines, { night: date, isMailed: mail !== undefined });
-  if (mail !== undefined && needingSomebody.length > 0) await recordReported(ctx, needingSomebody, date);
-  await remindOfUpdates(ctx, result, { night: date, isMailed: mail !== undefined });
-}
-
-/** The mail advises capacity for a zone once, and again only if its hypervisors have changed and are still too few. */
-async function withoutRepeatedAdvice(ctx: Campaign, result: CampaignResult): Promise<CampaignResult> {
-  const { announcements = [] } = result.plan;
-  const shortages = announcements.flatMap(({ missingRoom }) => missingRoom ?? []);
-  if (shortages.length === 0) return result;
-  const options = { effect: 'read', added: true, label: 'Check for new advice on capacity' } as const;
-  const newZones = await ctx.step('check for advice on capacity', options, async ({ table }) => {
-    const mailed = await table(MAILED_REMINDERS).all();
-    const unmailed = shortages.filter(
-      ({ zone = '', hypervisors }) => mailed.get(`room in ${zone}`) !== String(hypervisors),
-    );
-    for (const { zone = '', hypervisors } of unmailed)
-      table(MAILED_REMINDERS).set(`room in ${zone}`, String(hypervisors));
-    return [...new Set(unmailed.map(({ zone = '' }) => zone))];
-  });
-  const advised = announcements.filter(({ missingRoom }) => newZones.includes(missingRoom?.zone ?? ''));
-  return { ...result, plan: { ...result.plan, announcements: advised } };
+  const isMailed = mail !== undefined;
+  if (isMailed) await ctx.mail('report', mail, 'Send the report');
+  if (deadlines !== undefined) await recordDeadlineNews(ctx, deadlines, { night: date, isMailed });
+  if (isMailed && needingSomebody.length > 0) await recordReported(ctx, needingSomebody, date);
+  await remindOfUpdates(ctx, result, { night: date, wasReportMailed: isMailed });
 }
 
 async function checkForReminder(

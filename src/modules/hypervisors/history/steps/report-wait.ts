@@ -1,4 +1,8 @@
-/** Reports the end of a wait to the owners concerned and to the operators. Its campaign has usually ended days before. */
+/**
+ * Tells owners and operators how a hypervisor's wait for its servers has ended. The campaign that started the wait has
+ * usually ended days before.
+ */
+
 import { plainName } from '../../../../common/names.ts';
 import { toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
@@ -12,8 +16,8 @@ import { Verdict } from '../../names/verdict.ts';
 import type { OwnerSettings } from '../../options/owner-options.ts';
 import type { HypervisorResult } from '../../reboot/steps/return-to-service.ts';
 import { OWNER_NOTICES } from '../../tables/owner-notices.ts';
-import { describeEndOfWait } from '../wait-mails.ts';
-import type { ServerOutcome } from '../wait-outcome.ts';
+import { describeEndOfWait } from '../end-of-wait-mail.ts';
+import type { ServerOutcome } from '../server-outcome.ts';
 
 /** A failure here does not change the result of the run. */
 export async function reportEndOfWait(ctx: Context<OwnerSettings>, result: HypervisorResult): Promise<void> {
@@ -47,18 +51,19 @@ export async function reportEndOfWait(ctx: Context<OwnerSettings>, result: Hyper
   );
 }
 
+/** Mails the owners, and returns what has become of their servers. */
 async function mailOwners(
   ctx: Context<OwnerSettings>,
   scope: StepScope,
   result: HypervisorResult,
 ): Promise<ServerOutcome[]> {
   const occasion = { hypervisor: result.name, isUnneeded: result.verdict === Verdict.notNeeded };
-  const news = ctx.options.owners === undefined ? [] : await findOutcomes(ctx, scope, occasion);
-  const written = await writeToOwners(ctx, scope, await gatherOutcomes(ctx, scope, news));
+  const newOutcomes = ctx.options.owners === undefined ? [] : await findOutcomes(ctx, scope, occasion);
+  const mailed = await writeToOwners(ctx, scope, await gatherOutcomes(ctx, scope, newOutcomes));
   const servers = await observeServers(ctx, scope);
   return servers.map((server) => ({
     ...server,
-    told: written.find(({ id }) => id === server.id)?.email ?? undefined,
+    told: mailed.find(({ id }) => id === server.id)?.email ?? undefined,
   }));
 }
 
@@ -68,11 +73,10 @@ async function observeServers(
   scope: StepScope,
 ): Promise<ServerOutcome[]> {
   const shutdowns = listShutdowns(scope.journal());
-  const asked = [...(await scope.table(OWNER_NOTICES).all())].flatMap(([id, { run }]) =>
-    run === runId ? [id] : [],
-  );
+  const notices = [...(await scope.table(OWNER_NOTICES).all())];
+  const askedIds = notices.filter(([, { run }]) => run === runId).map(([id]) => id);
   const outcomes: ServerOutcome[] = [];
-  for (const id of [...new Set([...asked, ...shutdowns.keys()])].toSorted()) {
+  for (const id of [...new Set([...askedIds, ...shutdowns.keys()])].toSorted()) {
     const server = await cloud.server(id);
     if (server === undefined || server.status.endsWith('DELETED')) continue;
     const { name, status } = server;

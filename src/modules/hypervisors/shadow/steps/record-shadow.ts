@@ -1,9 +1,9 @@
 /** Records what an unarmed campaign would have done tonight. */
-import { SHADOW } from '../shadow-night.ts';
-import type { ShadowPlan } from '../shadow-night.ts';
-import { shadowNight } from '../shadow-night.ts';
+
 import type { Context } from '../../../../core/context.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
+import type { ShadowPlan } from '../shadow-night.ts';
+import { SHADOW, shadowNight } from '../shadow-night.ts';
 
 const KEPT_NIGHTS = 120;
 

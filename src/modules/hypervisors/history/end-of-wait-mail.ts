@@ -1,25 +1,33 @@
-/** The report for the operators at the end of a wait. */
+/**
+ * A hypervisor can wait for days until its servers that cannot be migrated have ended or may be restarted. This is the
+ * operators' mail when that wait is over.
+ */
+
 import { formatCount } from '../../../common/format.ts';
 import { shortName } from '../../../common/names.ts';
 import { withQuery } from '../../../core/console/parts/links.ts';
 import type { ReportItem, ReportSection, StructuredReport } from '../../../core/reports/report.ts';
-import { type ReportText, reportText, toSentences } from '../../../core/reports/text.ts';
+import { reportText, toSentences } from '../../../core/reports/text.ts';
 import { campaignSection, failureItem, outcomeItem } from '../campaign/report-sections.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import { Verdict } from '../names/verdict.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
-import { type ServerOutcome, toWaitEnd } from './wait-outcome.ts';
+import type { ServerOutcome } from './server-outcome.ts';
+import { serverOutcomeItem } from './server-outcome.ts';
 
-interface EndedWait {
+interface EndedWaitForServers {
   readonly outcome: RebootOutcome;
-  /** Undefined if the run ended before it had to wait. */
+  /** When the wait began. Undefined if the run ended before it had to wait. */
   readonly since: string | undefined;
   /** If the servers could not be checked, no owner has been told. */
   readonly servers: readonly ServerOutcome[] | { readonly error: string };
+  /** The option `owners.ask`. */
   readonly asksOwners: boolean;
 }
 
-export function describeEndOfWait(wait: EndedWait): StructuredReport & { readonly subject: string } {
+export function describeEndOfWait(
+  wait: EndedWaitForServers,
+): StructuredReport & { readonly subject: string } {
   const { outcome, since, servers } = wait;
   const [subject, result] = summariseOutcome(outcome);
   const name = shortName(outcome.name);
@@ -28,7 +36,7 @@ export function describeEndOfWait(wait: EndedWait): StructuredReport & { readonl
   const items =
     'error' in servers
       ? [{ text: toSentences('The servers could not be checked, and no owner was told', servers.error) }]
-      : servers.map((server) => serverItem(server, outcome));
+      : servers.map((server) => serverOutcomeItem(server, outcome));
   const downCount = 'error' in servers ? 0 : servers.filter(({ fate }) => fate === 'still-down').length;
   const warning = downCount === 0 ? '' : `, and ${formatCount(downCount, 'server is', 'servers are')} down`;
   return {
@@ -70,7 +78,7 @@ function isStillBlocked({ code }: { readonly code?: RebootOutcome['code'] | unde
   return code === 'waited-in-vain' || code === 'drain-keeps-failing';
 }
 
-function hypervisorSection({ outcome }: EndedWait): ReportSection {
+function hypervisorSection({ outcome }: EndedWaitForServers): ReportSection {
   if (outcome.verdict === Verdict.failed) return campaignSection('attention', [failureItem(outcome)]);
   const sectionByVerdict = {
     [Verdict.rebooted]: 'rebooted',
@@ -81,8 +89,9 @@ function hypervisorSection({ outcome }: EndedWait): ReportSection {
   return campaignSection(sectionByVerdict[outcome.verdict], [outcomeItem(outcome)]);
 }
 
-function listChoices({ outcome, asksOwners }: EndedWait): ReportItem[] {
-  if (toWaitEnd(outcome) !== 'postponed') return [];
+function listChoices({ outcome, asksOwners }: EndedWaitForServers): ReportItem[] {
+  const isPostponed = outcome.verdict === Verdict.notStarted || outcome.verdict === Verdict.returnedToService;
+  if (!isPostponed) return [];
   const claim = `nightshift claim ${outcome.name} --until 30d --reason '…'`;
   const byDefault = {
     text: 'If you do nothing, a later campaign tries again.',
@@ -104,35 +113,4 @@ function listChoices({ outcome, asksOwners }: EndedWait): ReportItem[] {
     ...(asksOwners ? [] : [{ text: ask }]),
     byDefault,
   ];
-}
-
-function serverItem(server: ServerOutcome, outcome: RebootOutcome): ReportItem {
-  const { id, name, fate, told: notifiedAddress } = server;
-  const text = reportText`${describeFate(server)}${notifiedAddress === undefined ? '' : ` Nightshift wrote to ${notifiedAddress}.`}`;
-  const item = { subject: name, path: `/servers/${encodeURIComponent(id)}`, code: fate, text };
-  if (fate === 'still-down') {
-    const start = { label: 'After fixing the cause, start it', command: `openstack server start ${id}` };
-    // Resuming the run starts the server.
-    const canResume = outcome.verdict === Verdict.failed && !outcome.cancelled;
-    return { ...item, state: NEEDS_ATTENTION, actions: canResume ? [] : [start] };
-  }
-  if (fate !== 'untouched' || outcome.code !== 'waited-in-vain') return item;
-  const command = `openstack server set --property nightshift:drain=stop ${id}`;
-  return { ...item, actions: [{ label: 'If you can decide for its owner, allow a restart', command }] };
-}
-
-function describeFate({ fate, status, stoppedAt = '' }: ServerOutcome): ReportText {
-  const stopped = reportText`It was shut down on ${{ at: stoppedAt }}`;
-  switch (fate) {
-    case 'restarted':
-      return reportText`${stopped}, and is running again.`;
-    case 'still-down':
-      return reportText`${stopped}, and is not running again. Its status is ${status}.`;
-    case 'left-down':
-      return reportText`${stopped}. Somebody else has acted on it since, so Nightshift has left it alone. Its status is ${status}.`;
-    case 'off':
-      return 'Somebody else has shut it down.';
-    case 'untouched':
-      return 'It was not shut down.';
-  }
 }

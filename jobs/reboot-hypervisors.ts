@@ -20,15 +20,15 @@ import { reviewEarlierMoves } from '../src/modules/hypervisors/drain/harm/steps/
 import { recordLifetimes } from '../src/modules/hypervisors/drain/steps/record-lifetimes.ts';
 import {
   beginRound,
-  closeRound,
   previewRound,
   roundOpener,
 } from '../src/modules/hypervisors/forecast/steps/announce-round.ts';
 import {
   campaignDeadline,
-  previewForecast,
   startWatching,
 } from '../src/modules/hypervisors/forecast/steps/campaign-deadline.ts';
+import { closeRound } from '../src/modules/hypervisors/forecast/steps/close-round.ts';
+import { previewForecast } from '../src/modules/hypervisors/forecast/steps/preview-forecast.ts';
 import { forecastAfterRun } from '../src/modules/hypervisors/forecast/steps/refresh-forecast.ts';
 import { reportDeadlinesOnly } from '../src/modules/hypervisors/history/steps/report-deadlines.ts';
 import { reportNight } from '../src/modules/hypervisors/history/steps/report-night.ts';

@@ -1,7 +1,7 @@
 /** Formats recommended settings for people: what was compared, what to configure, and what that gains and costs. */
 
 import { formatCount } from '../../common/format.ts';
-import { formatAdvice } from '../../modules/hypervisors/forecast/deadline-report.ts';
+import { formatAdvice } from '../../modules/hypervisors/forecast/describe-advice.ts';
 import { CAMPAIGN_JOB } from '../../modules/hypervisors/names/jobs.ts';
 import type { AdvisedSettings } from '../../modules/hypervisors/tables/forecasts.ts';
 import type { FleetFile } from '../../modules/openstack/fleet/fleet-file.ts';

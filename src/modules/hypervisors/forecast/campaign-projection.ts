@@ -1,11 +1,8 @@
-/** Simulates the coming runs of a campaign, with its own admission rules and average durations, and without failures. */
+/** Simulates the coming runs of a campaign, with its real limits, rings and budgets, with average durations, and without failures. */
 
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { type SiteWindow, windowAt } from '../../../common/time/window.ts';
-import type { ParallelLimits } from '../drain/parallel-limits.ts';
 import { Verdict } from '../names/verdict.ts';
-import type { ParallelEmpty } from '../options/reboot-options.ts';
-import type { Budget } from '../reboot/plan/budgets.ts';
 import { ENOUGH_OF_FLEET, predictorFor } from '../reboot/plan/prediction.ts';
 import type { PlannedReboot, RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
 import { sortForReboot } from '../reboot/plan/reboot-sort-order.ts';
@@ -14,37 +11,13 @@ import { SAME_RUN_MS } from '../state/timetable.ts';
 import { kernelToBoot, type RebootNeed } from '../tables/reboot-need.ts';
 import { nextRebootRecord, type RebootRecord } from '../tables/reboots.ts';
 import type { Backlog, BlockedHypervisor, QueuedReboot } from './campaign-backlog.ts';
+import type { ProjectedDowntime, RunConditions, RunTimes } from './projected-downtime.ts';
+import { fitsWindow } from './projected-downtime.ts';
 import { ProjectedLoad } from './projected-load.ts';
-import {
-  fitsWindow,
-  type ProjectedDowntime,
-  projectRun,
-  type RunConditions,
-  type RunTimes,
-} from './projected-run.ts';
-
-/** When a campaign runs, and what else is known about it besides its options. */
-export interface CampaignRuns {
-  readonly starts: readonly EpochMs[];
-  /** The schedule and `engine.concurrency`, for advice. */
-  readonly cron?: string;
-  readonly concurrency?: number;
-  /** If set, advice leaves the schedule, the window, the budgets and the rings as they are. */
-  readonly keepsCalendar?: boolean;
-  /** The end of the customers' notice period. Earlier runs do nothing. */
-  readonly notBefore?: EpochMs;
-}
-
-/** The settings that decide how fast a campaign is. */
-export interface Scenario extends CampaignRuns {
-  readonly window: SiteWindow | undefined;
-  readonly limit: number;
-  readonly makeRoom: number;
-  readonly budgets: readonly Budget[];
-  readonly ringDays: number;
-  readonly parallel: ParallelLimits;
-  readonly parallelEmpty: ParallelEmpty;
-}
+import { groupByEndOfNotice, inRoomOrder } from './projected-order.ts';
+import { projectRun } from './projected-run.ts';
+import type { Scenario } from './scenario.ts';
+import { HORIZON_DAYS } from './scenario.ts';
 
 export interface Projection {
   /** When each hypervisor is back in service, the earliest first. */
@@ -61,8 +34,6 @@ interface CampaignConditions extends Scenario, RunConditions {
   readonly plannerInput: RebootPlanInput;
 }
 
-export const HORIZON_DAYS = 180;
-
 export function projectCampaign(backlog: Backlog, conditions: CampaignConditions): Projection {
   return new ProjectedCampaign(backlog, conditions).play();
 }
@@ -72,9 +43,11 @@ class ProjectedCampaign {
   readonly #blocked: Backlog['blocked'];
   readonly #remaining: Map<string, QueuedReboot>;
   readonly #load: ProjectedLoad;
-  /** The admission rules often search the fleet for servers in ERROR, so this copy has no other servers. */
+  /** The rules for rings often search the fleet for servers in ERROR, so this copy has no other servers. */
   readonly #fleet: RebootPlanInput['fleet'];
+  /** A hypervisor is deleted here once it has been rebooted. */
   readonly #needs: Record<string, RebootNeed>;
+  /** The latest reboot of each hypervisor, real or projected. Rings, budgets and predictions are computed from them. */
   readonly #records: Record<string, RebootRecord>;
   /** When each hypervisor that has been rebooted so far was back in service. */
   readonly #dates = new Map<string, EpochMs>();
@@ -114,23 +87,16 @@ class ProjectedCampaign {
   }
 
   #playRun(times: RunTimes): void {
-    const { plannerInput, window } = this.#conditions;
-    const { backSeconds } = plannerInput.startLimits;
+    const { backSeconds } = this.#conditions.plannerInput.startLimits;
     let predict = predictorFor(this.#records);
     const predictSeconds = (planned: PlannedReboot) => predict({ ...planned, backSeconds });
-    // A run waits for a notice period that ends within its window. Without a window, it waits only briefly.
-    const lastStart = window === undefined ? times.start + SAME_RUN_MS : times.startBy;
-    const ready = [...this.#remaining.values()]
-      .filter(({ freeFrom, notBefore }) => freeFrom <= times.start && notBefore < lastStart)
-      .map((planned) => this.#load.current(planned))
-      .map((planned) => ({ ...planned, needSeconds: predictSeconds(planned) }));
-    const queue = inRoomOrder(sortForReboot(ready, { reserved: new Set(), own: new Set() }));
+    const queue = this.#listReady(times, predictSeconds);
 
     let { start } = times;
     for (const [from, hypervisors] of groupByEndOfNotice(this.#applyStartRules(queue, times), times.start)) {
       start = Math.max(start, from);
-      const pending = new Set([...this.#remaining.keys(), ...this.#blocked.map(({ name }) => name)]);
-      const run = { ...this.#conditions, ...times, start, load: this.#load, pending, predictSeconds };
+      const notRebooted = new Set([...this.#remaining.keys(), ...this.#blocked.map(({ name }) => name)]);
+      const run = { ...this.#conditions, ...times, start, load: this.#load, notRebooted, predictSeconds };
       for (const downtime of projectRun(hypervisors, run)) {
         this.#recordReboot(downtime);
         start = Math.max(start, downtime.end);
@@ -140,13 +106,24 @@ class ProjectedCampaign {
     }
   }
 
+  /** Returns the hypervisors that no claim or notice period keeps out of this run, in the order in which it takes them. */
+  #listReady(times: RunTimes, predictSeconds: (planned: PlannedReboot) => number): PlannedReboot[] {
+    // A run waits for a notice period that ends within its window. Without a window, it waits only briefly.
+    const lastStart = this.#conditions.window === undefined ? times.start + SAME_RUN_MS : times.startBy;
+    const ready = [...this.#remaining.values()]
+      .filter(({ availableFrom, notBefore }) => availableFrom <= times.start && notBefore < lastStart)
+      .map((planned) => this.#load.withCurrentEstimate(planned))
+      .map((planned) => ({ ...planned, needSeconds: predictSeconds(planned) }));
+    return inRoomOrder(sortForReboot(ready, { reserved: new Set(), own: new Set() }));
+  }
+
   /** Returns the hypervisors that the limit, the window, the budgets and the rings allow in this run. */
   #applyStartRules(queue: readonly PlannedReboot[], times: RunTimes): PlannedReboot[] {
     const { plannerInput, limit, window, budgets, ringDays } = this.#conditions;
-    const admitted = new Map<string, PlannedReboot>();
-    // `after` names the hypervisor whose reboot makes the room. It stays in `#needs` until it has been rebooted.
-    const waitsForRoom = ({ after }: PlannedReboot) =>
-      after !== undefined && after in this.#needs && !admitted.has(after);
+    const allowed = new Map<string, PlannedReboot>();
+    const isStillToReboot = (name: string) => name in this.#needs && !allowed.has(name);
+    const waitsForRoom = ({ after: hypervisorThatFreesRoom }: PlannedReboot) =>
+      hypervisorThatFreesRoom !== undefined && isStillToReboot(hypervisorThatFreesRoom);
     const input = {
       fleet: this.#fleetSoFar(),
       needs: this.#needs,
@@ -165,17 +142,17 @@ class ProjectedCampaign {
 
     this.#refusals.clear();
     for (const planned of queue) {
-      if (admitted.size === limit) break;
+      if (allowed.size === limit) break;
       const why = whyRefused(planned);
       if (why !== undefined) {
         this.#refusals.set(planned.name, why);
         continue;
       }
-      admitted.set(planned.name, planned);
+      allowed.set(planned.name, planned);
       rings.take(planned);
       budget.take(planned);
     }
-    return [...admitted.values()];
+    return [...allowed.values()];
   }
 
   /** A hypervisor that is disabled until its reboot is back in service afterwards, and must not pause a later ring. */
@@ -209,40 +186,14 @@ function findRunTimes(
   start: EpochMs,
   starts: readonly EpochMs[],
 ): RunTimes | undefined {
-  if (window === undefined) return { start, startBy: Infinity, backBy: Infinity };
+  if (window === undefined)
+    return { start, ignoresEstimateUntil: start, startBy: Infinity, backBy: Infinity };
   const { current, mayStart } = windowAt(window.times, window.zone, start);
   if (current === undefined || !mayStart) return undefined;
   return {
     start,
-    earlyUntil: endOfEarlyNight(current, starts),
+    ignoresEstimateUntil: endOfEarlyNight(current, starts),
     startBy: current.startBy.getTime(),
     backBy: current.backBy.getTime(),
   };
-}
-
-/**
- * Splits the order of a run by the time at which each hypervisor may begin, the earliest first. Like a real run, it
- * first reboots those that are ready, and then waits for each notice period that ends later in the night.
- */
-function groupByEndOfNotice(order: readonly PlannedReboot[], start: EpochMs): [EpochMs, PlannedReboot[]][] {
-  const times = new Map<string, EpochMs>();
-  for (const { name, notBefore = 0, after = '' } of order) {
-    const noticeEnd = notBefore < start + SAME_RUN_MS ? start : notBefore;
-    // A hypervisor cannot begin before `after`, whose reboot makes room for its servers.
-    times.set(name, Math.max(noticeEnd, times.get(after) ?? 0));
-  }
-  return [...Map.groupBy(order, ({ name }) => times.get(name)!)].toSorted(([a], [b]) => a - b);
-}
-
-/** Puts each hypervisor behind the one whose reboot makes room for it. */
-function inRoomOrder(queue: readonly PlannedReboot[]): PlannedReboot[] {
-  const byName = new Map(queue.map((planned) => [planned.name, planned]));
-  const order = new Set<PlannedReboot>();
-  const add = (planned: PlannedReboot | undefined): void => {
-    if (planned === undefined || order.has(planned)) return;
-    add(byName.get(planned.after ?? ''));
-    order.add(planned);
-  };
-  for (const planned of queue) add(planned);
-  return [...order];
 }

@@ -1,41 +1,22 @@
-/** Changes to a site's settings that may make a campaign faster. */
+/** Lists the changes to a site's settings that a forecast tries when a deadline is at risk. */
 
 import { formatCount } from '../../../common/format.ts';
-import { DAY_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
-import { instantOf, wallClockAt } from '../../../common/time/local-time.ts';
 import { minutesOf, WEEKDAYS } from '../../../common/time/window.ts';
 import { isOfKind } from '../../openstack/fleet/failure-domains.ts';
-import type { ParallelLimits } from '../drain/parallel-limits.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { type RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
 import type { AdvisedSettings } from '../tables/forecasts.ts';
 import type { Backlog } from './campaign-backlog.ts';
-import { HORIZON_DAYS, type Scenario } from './campaign-projection.ts';
-
-export interface Speedup {
-  /** The instruction for an operator. */
-  readonly what: string;
-  readonly settings: AdvisedSettings;
-  readonly apply: (scenario: Scenario) => Scenario;
-  /** A slower variant that causes fewer migrations. */
-  readonly gentler?: Speedup;
-}
-
-/** Each setting is a list of steps, from the smallest change to the largest. */
-export interface Speedups {
-  /** The least risky setting comes first. */
-  readonly settings: readonly (readonly Speedup[])[];
-  readonly window: readonly Speedup[];
-}
-
-export const NO_CHANGES: readonly Speedup[] = [];
+import { moreInParallel, morePerRack } from './parallel-speedups.ts';
+import type { Scenario } from './scenario.ts';
+import { dailyStarts } from './scenario.ts';
+import type { Speedup, Speedups } from './speedup.ts';
+import { prefixKeys } from './speedup.ts';
 
 const DAY_MINUTES = 24 * 60;
 /** The value that `nightshift init` writes for the option `makeRoom`. */
 const ADVISED_MAKE_ROOM = 10;
-/** Parallel drains take at most this share of a large fleet out of service. */
-const MAX_SHARE_OUT = 0.1;
 
 export function listSpeedups(scenario: Scenario, backlog: Backlog, plannerInput: RebootPlanInput): Speedups {
   const { queue, blocked } = backlog;
@@ -46,33 +27,21 @@ export function listSpeedups(scenario: Scenario, backlog: Backlog, plannerInput:
     moreInParallel(scenario, zones, plannerInput.fleet.hypervisors.length),
     morePerRack(scenario),
   ];
-  if (scenario.keepsCalendar) return { settings: [...perRun, ...parallel], window: [] };
+  if (scenario.keepsCalendar) return { bySetting: [...perRun, ...parallel], longerWindows: [] };
 
   const daily = everyDay(scenario, plannerInput.exclusions.now);
   return {
-    settings: [...perRun, daily, ...parallel, higherBudgets(scenario), shorterRings(scenario)],
-    window: longerWindows(scenario),
+    bySetting: [...perRun, daily, ...parallel, higherBudgets(scenario), shorterRings(scenario)],
+    longerWindows: longerWindows(scenario),
   };
 }
 
-function changeOptions(what: string, options: Partial<Scenario> & AdvisedSettings): Speedup {
+function changeOptions(instruction: string, options: Partial<Scenario> & AdvisedSettings): Speedup {
   return {
-    what,
+    instruction,
     settings: prefixKeys(`jobs.${CAMPAIGN_JOB}.options`, options),
     apply: (scenario) => ({ ...scenario, ...options }),
   };
-}
-
-function changeParallel(what: string, limits: Partial<ParallelLimits> & AdvisedSettings): Speedup {
-  return {
-    what,
-    settings: prefixKeys(`jobs.${CAMPAIGN_JOB}.options.parallel`, limits),
-    apply: (scenario) => ({ ...scenario, parallel: { ...scenario.parallel, ...limits } }),
-  };
-}
-
-function prefixKeys(path: string, settings: AdvisedSettings): AdvisedSettings {
-  return Object.fromEntries(Object.entries(settings).map(([key, value]) => [`${path}.${key}`, value]));
 }
 
 function higherLimits({ limit: current }: Scenario, remaining: number): Speedup[] {
@@ -93,16 +62,6 @@ function makingRoom({ makeRoom }: Scenario, { blocked }: Backlog): Speedup[] {
   ];
 }
 
-/** The same time of day as `instant`, on each day after `now`. */
-export function dailyStarts(instant: EpochMs, now: EpochMs, zone: string): number[] {
-  const midnight = Math.floor(wallClockAt(now, zone) / DAY_MS) * DAY_MS;
-  const timeOfDay = wallClockAt(instant, zone) % DAY_MS;
-  const first = midnight + timeOfDay;
-  return Array.from({ length: HORIZON_DAYS }, (_, day) => instantOf(first + day * DAY_MS, zone)).filter(
-    (start) => start > now,
-  );
-}
-
 function everyDay({ starts, window, cron }: Scenario, now: EpochMs): Speedup[] {
   const next = starts.find((start) => start > now);
   if (next === undefined) return [];
@@ -114,13 +73,18 @@ function everyDay({ starts, window, cron }: Scenario, now: EpochMs): Speedup[] {
     starts: daily,
     window: scenario.window && { ...scenario.window, times: { ...scenario.window.times, days: WEEKDAYS } },
   });
-  // A nickname such as @weekly starts at midnight.
-  const minuteAndHour = /^\S+\s+\S+/.exec(cron?.trim() ?? '')?.[0] ?? '0 0';
-  const schedule =
-    cron === undefined ? {} : prefixKeys(`jobs.${CAMPAIGN_JOB}`, { schedule: `${minuteAndHour} * * *` });
   const hasClosedDays = window !== undefined && window.times.days.length < WEEKDAYS.length;
-  const days = hasClosedDays ? prefixKeys(`windows.${window.name}`, { days: WEEKDAYS }) : {};
-  return [{ what: 'run every day', settings: { ...schedule, ...days }, apply }];
+  const settings = {
+    ...(cron !== undefined && prefixKeys(`jobs.${CAMPAIGN_JOB}`, { schedule: toDailyCron(cron) })),
+    ...(hasClosedDays && prefixKeys(`windows.${window.name}`, { days: WEEKDAYS })),
+  };
+  return [{ instruction: 'run every day', settings, apply }];
+}
+
+/** Keeps the time of day. A nickname such as @weekly starts at midnight. */
+function toDailyCron(cron: string): string {
+  const minuteAndHour = /^\S+\s+\S+/.exec(cron.trim())?.[0] ?? '0 0';
+  return `${minuteAndHour} * * *`;
 }
 
 function longerWindows({ window }: Scenario): Speedup[] {
@@ -132,7 +96,7 @@ function longerWindows({ window }: Scenario): Speedup[] {
     .map((hours) => {
       const [startBy, backBy] = [addHours(times.startBy, hours), addHours(times.backBy, hours)];
       return {
-        what: `extend the window ${name} by ${formatCount(hours, 'hour')}`,
+        instruction: `extend the window ${name} by ${formatCount(hours, 'hour')}`,
         settings: prefixKeys(`windows.${name}`, { startBy, backBy }),
         apply: (scenario) => ({
           ...scenario,
@@ -144,42 +108,6 @@ function longerWindows({ window }: Scenario): Speedup[] {
 
 function addHours(time: string, hours: number): string {
   return new Date((minutesOf(time) + hours * 60) * 60_000).toISOString().slice(11, 16);
-}
-
-/** Adds zones first, and then hypervisors in each zone. The limits for the network stay as they are. */
-function moreInParallel(scenario: Scenario, zonesLeft: number, fleetSize: number): Speedup[] {
-  const { parallel, concurrency = Infinity } = scenario;
-  const zones = Math.max(1, Math.min(zonesLeft, parallel.zones ?? zonesLeft));
-  const maxAtOnce = Math.max(2, zones, Math.floor(fleetSize * MAX_SHARE_OUT));
-  const doublings = [1, 2, 4, 8, 16, 32].map((perZone) => Math.min(zones * perZone, maxAtOnce));
-  const counts = new Set([2, ...doublings]);
-  const currentAtOnce = Math.min(parallel.hypervisors, zones * parallel.perZone);
-  return [...counts]
-    .filter((count) => count > currentAtOnce)
-    .map((count) => {
-      const limits = {
-        hypervisors: count,
-        perZone: Math.max(parallel.perZone, Math.ceil(count / zones)),
-      };
-      const what = `drain ${count} hypervisors at once`;
-      const speedup = withWorkers(changeParallel(what, limits), count, concurrency);
-      // The option moveOnce is suggested only to a site that has not set it either way.
-      if (parallel.moveOnce !== undefined) return speedup;
-      const movingOnce = changeParallel(what, { ...limits, moveOnce: true });
-      return { ...speedup, gentler: withWorkers(movingOnce, count, concurrency) };
-    });
-}
-
-/** Each drain needs a worker, and so does the campaign itself. */
-function withWorkers(speedup: Speedup, drains: number, concurrency: number): Speedup {
-  if (drains < concurrency) return speedup;
-  return { ...speedup, settings: { ...speedup.settings, 'engine.concurrency': drains + 1 } };
-}
-
-function morePerRack({ parallel }: Scenario): Speedup[] {
-  return [2, 4]
-    .filter((perRack) => perRack > parallel.perRack)
-    .map((perRack) => changeParallel(`allow ${perRack} drains in one rack`, { perRack }));
 }
 
 function higherBudgets({ budgets: current }: Scenario): Speedup[] {

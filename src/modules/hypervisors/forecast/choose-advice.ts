@@ -1,20 +1,23 @@
-/** The adviser: chooses the smallest change of settings with which a campaign meets its deadlines. */
+/** Chooses the smallest change of settings with which a campaign meets its deadlines. */
 
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
-import { HORIZON_DAYS } from './campaign-projection.ts';
-import { NO_CHANGES, type Speedup, type Speedups } from './campaign-speedups.ts';
+import type { Assumption } from './projector.ts';
+import { HORIZON_DAYS } from './scenario.ts';
+import type { SettingSteps, Speedup, Speedups } from './speedup.ts';
+import { NO_CHANGES } from './speedup.ts';
 
 /** A time for each hypervisor. */
 type Dates = Readonly<Record<string, EpochMs>>;
 
-/** How a campaign is assumed to go. With `second-notice`, it is slow, and its restarts must be announced twice. */
-export type Assumption = 'usual' | 'fast' | 'slow' | 'second-notice';
-
 /** Returns when each hypervisor would be back in service after these changes. */
 type Predict = (changes: readonly Speedup[], assumption: Assumption) => Dates;
 
+/** Returns whether these changes reach the goal. */
+type Goal = (changes: readonly Speedup[]) => boolean;
+
 interface Lateness {
+  /** How many miss their due date. */
   readonly hypervisors: number;
   /** The delay of the latest one, rounded up. Saving a few hours is not worth a change of settings. */
   readonly days: number;
@@ -34,35 +37,37 @@ export function chooseAdvice(
 ): ChosenChanges | undefined {
   if (measureLateness(predict(NO_CHANGES, 'usual'), allDueDates).hypervisors === 0) return undefined;
 
-  const withWindow = [...speedups.settings, speedups.window];
-  // A hypervisor that gets no date even with every change is beyond the help of settings, and is ignored.
-  const reachable = predict(largestSteps(withWindow), 'usual');
-  const dueDates = Object.fromEntries(Object.entries(allDueDates).filter(([name]) => name in reachable));
+  const dueDates = keepReachable(allDueDates, speedups, predict);
   const latenessWith = (changes: readonly Speedup[]) => measureLateness(predict(changes, 'usual'), dueDates);
   if (latenessWith(NO_CHANGES).hypervisors === 0) return undefined;
 
   // A longer window reaches into the working day, so it is advised only if nothing else saves a deadline.
-  const needsWindow =
-    latenessWith(largestSteps(withWindow)).hypervisors <
-    latenessWith(largestSteps(speedups.settings)).hypervisors;
-  const settings = needsWindow ? withWindow : speedups.settings;
-  const leastLateness = latenessWith(largestSteps(settings));
+  const withWindow = [...speedups.bySetting, speedups.longerWindows];
+  const fewestLate = (settings: readonly SettingSteps[]) => latenessWith(largestSteps(settings)).hypervisors;
+  const needsWindow = fewestLate(withWindow) < fewestLate(speedups.bySetting);
+  const changeable = needsWindow ? withWindow : speedups.bySetting;
+  const largest = largestSteps(changeable);
 
-  const comesClosest = (changes: readonly Speedup[]) =>
-    compareLateness(latenessWith(changes), leastLateness) <= 0;
-  const { allowsSecondNotice, leavesSpareDay, isOnTimeIfSlow } = defineGoals(dueDates, predict);
   // The advice aims at the most ambitious goal that the largest changes can reach.
+  const { allowsSecondNotice, leavesSpareDay, isOnTimeIfSlow } = defineGoals(dueDates, predict);
   const goals = needsWindow ? [isOnTimeIfSlow] : [allowsSecondNotice, leavesSpareDay, isOnTimeIfSlow];
-  const meetsGoal = goals.find((goal) => goal(largestSteps(settings))) ?? comesClosest;
+  const comesClosest: Goal = (changes) => !isLater(latenessWith(changes), latenessWith(largest));
+  const meetsGoal = goals.find((goal) => goal(largest)) ?? comesClosest;
 
-  const smallest = shrinkChanges(settings, meetsGoal);
-  if (compareLateness(latenessWith(smallest), latenessWith(NO_CHANGES)) >= 0) return undefined;
+  const smallest = shrinkChanges(changeable, meetsGoal);
+  const isImprovement = isLater(latenessWith(NO_CHANGES), latenessWith(smallest));
+  if (!isImprovement) return undefined;
   const gentler = smallest.map((change) => change.gentler ?? change);
   const changes = meetsGoal(gentler) ? gentler : smallest;
   return { changes, isEnough: latenessWith(changes).hypervisors === 0 };
 }
 
-/** Each goal is a test of whether a set of changes reaches it. */
+/** A hypervisor that gets no date even with every change is beyond the help of settings. */
+function keepReachable(dueDates: Dates, { bySetting, longerWindows }: Speedups, predict: Predict): Dates {
+  const bestDates = predict(largestSteps([...bySetting, longerWindows]), 'usual');
+  return Object.fromEntries(Object.entries(dueDates).filter(([name]) => name in bestDates));
+}
+
 function defineGoals(dueDates: Dates, predict: Predict) {
   const isOnTime = (assumption: Assumption, spareMs: number) => (changes: readonly Speedup[]) =>
     measureLateness(predict(changes, assumption), dueDates, spareMs).hypervisors === 0;
@@ -74,15 +79,12 @@ function defineGoals(dueDates: Dates, predict: Predict) {
   };
 }
 
-function largestSteps(settings: Speedups['settings']): Speedup[] {
+function largestSteps(settings: readonly SettingSteps[]): Speedup[] {
   return settings.flatMap((steps) => steps.slice(-1));
 }
 
 /** Starts with every setting at its largest step, and takes each back as far as the goal allows, the riskiest first. */
-function shrinkChanges(
-  settings: Speedups['settings'],
-  meetsGoal: (changes: readonly Speedup[]) => boolean,
-): Speedup[] {
+function shrinkChanges(settings: readonly SettingSteps[], meetsGoal: Goal): Speedup[] {
   let chosen = largestSteps(settings);
   for (const steps of settings.toReversed()) {
     const index = chosen.findIndex((change) => steps.includes(change));
@@ -101,6 +103,6 @@ function measureLateness(dates: Dates, dueDates: Dates, spareMs = 0): Lateness {
   return { hypervisors: delays.length, days: Math.min(days, HORIZON_DAYS) };
 }
 
-function compareLateness(a: Lateness, b: Lateness): number {
-  return a.hypervisors - b.hypervisors || a.days - b.days;
+function isLater(a: Lateness, b: Lateness): boolean {
+  return a.hypervisors === b.hypervisors ? a.days > b.days : a.hypervisors > b.hypervisors;
 }

@@ -2,6 +2,7 @@
  * The servers on each hypervisor during a projected campaign. Those that move to a hypervisor that is still to be
  * rebooted make its drain longer. It considers capacity, zones, CPUs, aggregates and traits, but not server groups.
  */
+
 import type { Hypervisor, Resources, Server } from '../../openstack/fleet/cloud.ts';
 import { canMigrateTo, missingTraits } from '../../openstack/fleet/migration-compatibility.ts';
 import { fits, freeOn, minus, plus } from '../../openstack/fleet/resources.ts';
@@ -13,24 +14,23 @@ import { withoutReservations } from '../tables/reservations.ts';
 interface LoadedHost {
   readonly hypervisor: Hypervisor;
   free: Resources;
+  /** Only those that a drain would migrate. */
   readonly guests: Server[];
 }
 
-/** A drain prefers targets with a low rank.  */
-type TargetRank = (name: string) => number | undefined;
+/** A drain prefers targets with a low rank. */
+type TargetRank = (name: string) => number;
 
 export const BEST_RANK = 0;
-/** In place of a rank, for a target that the drain does not choose itself. */
-export const LEFT_TO_NOVA = undefined;
+/** The worst rank. The drain never names such a target, but Nova's scheduler may choose it if no other has room. */
+export const LEFT_TO_NOVA = Number.POSITIVE_INFINITY;
 
+/** `free` shrinks while the places for one drain are chosen, without changing the host yet. */
 interface Target {
   readonly host: LoadedHost;
   free: Resources;
   readonly rank: number;
 }
-
-/** Sorts behind every real rank. */
-const UNRANKED = Number.POSITIVE_INFINITY;
 
 export class ProjectedLoad {
   readonly #input: RebootPlanInput;
@@ -48,9 +48,10 @@ export class ProjectedLoad {
   }
 
   /** Updates the estimate of a drain for the servers that are on the hypervisor by now. */
-  current(planned: PlannedReboot): PlannedReboot {
+  withCurrentEstimate(planned: PlannedReboot): PlannedReboot {
     const guests = this.#hosts.get(planned.name)?.guests ?? [];
-    const estimate = estimateDrain(this.#input, planned.name, [...guests, ...(planned.makesRoom ?? [])]);
+    const { makesRoom: movedToMakeRoom = [] } = planned;
+    const estimate = estimateDrain(this.#input, planned.name, [...guests, ...movedToMakeRoom]);
     return { ...planned, ...estimate, guests: Math.max(planned.guests, guests.length) };
   }
 
@@ -80,14 +81,14 @@ export class ProjectedLoad {
     const places = new Map<Server, LoadedHost>();
     if (source === undefined || source.guests.length === 0) return places;
     const from = source.hypervisor;
-    const { reach } = this.#input.room;
+    const { reach: migrationRules } = this.#input.room;
     const targets = [...this.#hosts.values()]
-      .filter((host) => host !== source && canMigrateTo(from, host.hypervisor, reach))
-      .map((host) => ({ host, free: host.free, rank: rankTarget(host.hypervisor.name) ?? UNRANKED }));
+      .filter((host) => host !== source && canMigrateTo(from, host.hypervisor, migrationRules))
+      .map((host) => ({ host, free: host.free, rank: rankTarget(host.hypervisor.name) }));
     for (const guest of source.guests.toSorted((a, b) => b.size.ramMb - a.size.ramMb)) {
       const best = chooseTarget(guest, targets, {
         from,
-        mayLeaveZone: guest.zone === null && reach.crossAzAttach,
+        mayLeaveZone: guest.zone === null && migrationRules.crossAzAttach,
       });
       if (best === undefined) continue;
       best.free = minus(best.free, guest.size);
@@ -114,9 +115,11 @@ function chooseTarget(
   return best;
 }
 
-/** A drain chooses the fullest target of the best rank. Among targets without a rank, Nova chooses the emptiest. */
+/** A drain chooses the fullest target of the best rank. Nova's scheduler chooses the emptiest. */
 function isBetter(target: Target, best: Target | undefined): boolean {
   if (best === undefined) return true;
   if (target.rank !== best.rank) return target.rank < best.rank;
-  return target.rank === UNRANKED ? target.free.ramMb > best.free.ramMb : target.free.ramMb < best.free.ramMb;
+  return target.rank === LEFT_TO_NOVA
+    ? target.free.ramMb > best.free.ramMb
+    : target.free.ramMb < best.free.ramMb;
 }

@@ -2,12 +2,14 @@
 
 import { formatCount, formatDuration, formatInstant } from '../../../common/format.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
+import { parseInstants } from '../../../common/time/instant.ts';
 import type { ReportSection, StructuredReport } from '../../../core/reports/report.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
 import { formatFinish } from '../state/forecast-summary.ts';
 import type { ForecastRecord } from '../tables/forecasts.ts';
+import type { RebootNeed } from '../tables/reboot-need.ts';
 
-interface Outcome {
+export interface DeadlineOutcome {
   /** The end of the last reboot. It is undefined while hypervisors are left. */
   readonly finish: EpochMs | undefined;
   readonly deadline: EpochMs;
@@ -15,8 +17,12 @@ interface Outcome {
 }
 
 /** The subject of the daily mail. */
-export function forecastSubject({ onTime, remaining, blocked, finishAt, deadline }: ForecastRecord): string {
-  const lateMs = finishAt === null || deadline === null ? 0 : Date.parse(finishAt) - Date.parse(deadline);
+export function forecastSubject(forecast: ForecastRecord): string {
+  const { onTime, remaining, blocked, finishAt, deadline } = parseInstants(forecast, {
+    finishAt: true,
+    deadline: true,
+  });
+  const lateMs = finishAt === null || deadline === null ? 0 : finishAt - deadline;
   const parts = [
     onTime && 'on track',
     !onTime && lateMs > 0 && `${formatDuration(lateMs)} late`,
@@ -27,7 +33,10 @@ export function forecastSubject({ onTime, remaining, blocked, finishAt, deadline
 }
 
 /** Lists each forecast beside what has happened. */
-export function compareForecasts(forecasts: readonly ForecastRecord[], { finish, deadline, zone }: Outcome) {
+export function compareForecasts(
+  forecasts: readonly ForecastRecord[],
+  { finish, deadline, zone }: DeadlineOutcome,
+) {
   const met = finish !== undefined && finish <= deadline;
   const left = formatCount(forecasts.at(-1)?.remaining ?? 0, 'hypervisor');
   const outcome =
@@ -68,14 +77,10 @@ function describeError(expected: EpochMs, actual: EpochMs | undefined): string |
   return `${formatDuration(Math.abs(expected - actual))} too ${expected < actual ? 'early' : 'late'}`;
 }
 
-/** The number of hypervisors, by kernel. */
-export function countKernels(kernels: readonly string[]): Record<string, number> {
-  return Object.fromEntries(
-    [...Map.groupBy(kernels, (kernel) => kernel)].map(([kernel, occurrences]) => [
-      kernel,
-      occurrences.length,
-    ]),
-  );
+/** The number of hypervisors, by the kernel that they are running. */
+export function countKernels(needs: readonly RebootNeed[]): Record<string, number> {
+  const byKernel = Map.groupBy(needs, (need) => (need.need === 'unclear' ? 'unknown' : need.running));
+  return Object.fromEntries([...byKernel].map(([kernel, hypervisors]) => [kernel, hypervisors.length]));
 }
 
 /** Reboots do not prove that a fix is running. Journals of earlier releases have no counts. */

@@ -11,7 +11,7 @@ import { createAggregateFinder } from './fleet-map.ts';
 import type { NightWindow } from './read-night.ts';
 import type { TimeAxis } from './time-axis.ts';
 import { drawAxisLabels, positionOnAxis, shareOfAxis, timeAxis } from './time-axis.ts';
-import { BarMark, foldRows, spanOf, type TimelineRow } from './timeline-rows.ts';
+import { BarMark, foldRows, overallSpan, type TimelineRow } from './timeline-rows.ts';
 
 const MARK_LABELS = {
   [BarMark.migration]: 'Migration',
@@ -60,7 +60,7 @@ function drawTimeline(
   rows: readonly TimelineRow[],
   window: NightWindow | undefined,
 ): HtmlContent {
-  const axis = timeAxis(spanOf(rows), window, visit.zone);
+  const axis = timeAxis(overallSpan(rows), window, visit.zone);
   const lastStartAt = window ? window.startBy : Number.POSITIVE_INFINITY;
   const isLastStartShown = lastStartAt < axis.to;
   const background = [

@@ -68,14 +68,21 @@ export function timelineRows(
         : ({ name: 'Defragmentation', tone: 'done', word: 'finished', hasBadge: false } as const);
     const href = runsWithPage.has(entry.run) ? pathTo('runs', entry.run) : undefined;
     return [
-      { ...label, href, note: describeRow(entry), moved: countMoved(entry.moves), ...spanOf(bars), bars },
+      {
+        ...label,
+        href,
+        note: describeRow(entry),
+        moved: countMoved(entry.moves),
+        ...overallSpan(bars),
+        bars,
+      },
     ];
   });
   return rows.toSorted((a, b) => a.from - b.from);
 }
 
 /** The time from the first start to the last end. */
-export function spanOf(parts: readonly Pick<Bar, 'from' | 'to'>[]): Pick<Bar, 'from' | 'to'> {
+export function overallSpan(parts: readonly Pick<Bar, 'from' | 'to'>[]): Pick<Bar, 'from' | 'to'> {
   return { from: Math.min(...parts.map(({ from }) => from)), to: Math.max(...parts.map(({ to }) => to)) };
 }
 
@@ -129,7 +136,7 @@ export function foldRows(
       word: `${members.length} rebooted`,
       hasBadge: true,
       moved: members.reduce((sum, { moved }) => sum + moved, 0),
-      ...spanOf(members),
+      ...overallSpan(members),
       bars: [
         ...members.flatMap(({ bars }) => mergeBars(bars.filter(({ mark }) => mark === BarMark.migration))),
         ...members.flatMap(({ bars }) =>
@@ -142,7 +149,7 @@ export function foldRows(
 }
 
 function mergeBars(migrations: readonly Bar[]): Bar[] {
-  return migrations.length === 0 ? [] : [{ mark: BarMark.migration, ...spanOf(migrations) }];
+  return migrations.length === 0 ? [] : [{ mark: BarMark.migration, ...overallSpan(migrations) }];
 }
 
 function countMoved(moves: readonly MoveSpan[]): number {

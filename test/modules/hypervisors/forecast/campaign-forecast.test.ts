@@ -10,12 +10,12 @@ import {
 import { rebootReason } from '../../../../src/modules/hypervisors/compute-service/disable-reason.ts';
 import { findDeadlines } from '../../../../src/modules/hypervisors/forecast/advisory-deadline.ts';
 import { forecastCampaign } from '../../../../src/modules/hypervisors/forecast/campaign-forecast.ts';
-import type { Scenario } from '../../../../src/modules/hypervisors/forecast/campaign-projection.ts';
 import {
   advanceProgress,
   NO_PROGRESS,
 } from '../../../../src/modules/hypervisors/forecast/deadline-progress.ts';
-import { describeCampaignForecast } from '../../../../src/modules/hypervisors/forecast/deadline-report.ts';
+import { describeCampaignForecast } from '../../../../src/modules/hypervisors/forecast/describe-forecast.ts';
+import type { Scenario } from '../../../../src/modules/hypervisors/forecast/scenario.ts';
 import { campaignSettings } from '../../../../src/modules/hypervisors/options/campaign-options.ts';
 import { advisoryAddress } from '../../../../src/modules/hypervisors/options/deadline-option.ts';
 import { type Exclusions } from '../../../../src/modules/hypervisors/state/exclusions.ts';
@@ -118,7 +118,7 @@ function forecast({
     },
     rules: parallelRulesOf({ options }),
     dueDates,
-    otherSeconds: 0,
+    overheadSeconds: 0,
     settleSeconds: 0,
   });
   const owners = { gpu: { email: 'alice@alpha.example', by: 'user' } } as const;
@@ -129,7 +129,7 @@ function forecast({
     owners,
     isScheduled: true,
     obstructed: [],
-    waitRules: options,
+    waitingOptions: options,
   });
 }
 

@@ -387,7 +387,7 @@ export const DRAINS = [
     [
       [
         'a longer window is advised although it saves no deadline',
-        'needsWindow ? withWindow : speedups.settings',
+        'needsWindow ? withWindow : speedups.bySetting',
         'withWindow',
       ],
     ],

@@ -5,8 +5,12 @@ export const NOTICES = [
   ...mutantsOf(
     'src/modules/hypervisors/forecast/steps/announce-round.ts',
     ['test/modules/hypervisors/forecast/announce-round.test.ts'],
+    [['customers never hear that a campaign was killed', 'await prepareForAbruptEnd(ctx, customers);', '']],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/forecast/steps/close-round.ts',
+    ['test/modules/hypervisors/forecast/announce-round.test.ts'],
     [
-      ['customers never hear that a campaign was killed', 'await prepareForAbruptEnd(ctx, customers);', ''],
       [
         'customers hear that a round has ended although it continues',
         'withdrawClosingMail(scope, notice);',

@@ -1,4 +1,4 @@
-/** Does for the deadlines what a campaign does, when none can: checks the machines and renews the forecast. */
+/** Checks the machines and renews the forecast while no campaign does, for example during a freeze. */
 
 import { asSentence } from '../../../../common/text/sentence.ts';
 import type { Context } from '../../../../core/context.ts';
@@ -18,7 +18,7 @@ export async function checkDeadlines(ctx: Context<unknown>): Promise<{ headline:
     ? 'Nightshift has checked the machines outside a campaign, and has rebooted nothing.'
     : `Nightshift could not check the machines today, so this report rests on earlier checks. ${asSentence(checked.error.message)}`;
   const label = 'Judge the deadlines';
-  const { verdict, sections } = await ctx.step(
+  const { verdict: outlook, sections } = await ctx.step(
     'judge the deadlines',
     { effect: 'read', label },
     async (scope) => {
@@ -29,7 +29,7 @@ export async function checkDeadlines(ctx: Context<unknown>): Promise<{ headline:
       };
     },
   );
-  const headline = verdict || 'No machine is known to be due.';
+  const headline = outlook || 'No machine is known to be due.';
   ctx.report({
     headline,
     sections: [...sections, { key: 'basis', text: basis }],

@@ -12,15 +12,21 @@ import { readViewInStep } from '../../state/steps/read-view.ts';
 import type { StoredForecast } from '../../tables/forecasts.ts';
 import { makeForecast, storeForecast } from './make-forecast.ts';
 
-const ONE_TRY = { effect: 'read', retry: { tries: 1 } } as const;
+const FORECAST_STEP = {
+  effect: 'read',
+  retry: { tries: 1 },
+  added: true,
+  label: 'Update the forecast',
+} as const;
 
-/** Returns the headline of the new forecast after a scheduled run, if there is work left. */
+/** Returns the headline for the morning report. It is null if no work is left, or if a person has started the run. */
 export async function forecastAfterRun(ctx: Campaign, night?: CampaignResult): Promise<string | null> {
   const isScheduled = ctx.trigger.kind === 'cron';
-  if (ctx.scheduleOf === undefined || (!isScheduled && night?.cancelled)) return null;
-  const options = { ...ONE_TRY, added: true, label: 'Update the forecast' } as const;
+  const isCancelledManualRun = !isScheduled && night?.cancelled;
+  if (ctx.scheduleOf === undefined || isCancelledManualRun) return null;
+  const key = isScheduled ? 'forecast' : 'renew the forecast';
   const renewal = await tryStep(() =>
-    ctx.step(isScheduled ? 'forecast' : 'renew the forecast', options, async (scope) => {
+    ctx.step(key, FORECAST_STEP, async (scope) => {
       // The obstacles have just been recorded.
       const obstructed = groupObstructed((await readViewInStep(ctx, scope)).hypervisors);
       const { remaining, headline } = await renewForecast(ctx, scope, {
@@ -35,14 +41,14 @@ export async function forecastAfterRun(ctx: Campaign, night?: CampaignResult): P
 }
 
 /**
- * A wait ends after its campaign, and frees or fills the room of other hypervisors. This plans them again from their last
- * answers, which also renews their obstacles. `error` is the one with which the run is about to end.
+ * A hypervisor that has waited for its servers is rebooted days after its campaign, which frees or fills room for others.
+ * This renews the forecast and the obstacles at the end of its run. `error` is the one with which that run is failing.
  */
 export async function forecastAfterWait(ctx: Context<unknown>, error: unknown): Promise<void> {
   if (!ctx.acting || ctx.scheduleOf === undefined || isCancelled(error)) return;
   const key = error === undefined ? 'forecast after the wait' : 'forecast after the failure';
   await tryStep(() =>
-    ctx.step(key, { ...ONE_TRY, added: true, label: 'Update the forecast' }, async (stepScope) => {
+    ctx.step(key, FORECAST_STEP, async (stepScope) => {
       // This is the last step, so the run counts as ended: a hypervisor that it has left disabled stays disabled.
       const scope = {
         ...stepScope,

@@ -1,4 +1,4 @@
-/** Daily reports on a required fix until every hypervisor is protected, and a last one with the evidence. */
+/** Daily reports on a required fix until every hypervisor is patched, and a last one with the evidence. */
 
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatDay } from '../../../../common/format.ts';
@@ -45,7 +45,8 @@ export async function watchFix(
       return reportProgress(ctx, scope, { fix, view, day });
     });
     ctx.report(report);
-    return ctx.acting && report.code === 'open' && ctx.now().getTime() <= endsAt ? 'more' : 'last';
+    const isFixOpen = report.code === 'open';
+    return ctx.acting && isFixOpen && ctx.now().getTime() <= endsAt ? 'more' : 'last';
   });
 }
 
@@ -96,6 +97,7 @@ function reportProgress(
     isMet(fix) ? evidenceSection(fix, view.now, view.zone) : forecastSection(fix, view),
   );
   if (!ctx.acting) return report;
+  // This tells the campaign's morning mail that the evidence has been sent.
   scope.table(FIX_WATCHES).set(fix.id, { run: ctx.runId, met: isMet(fix) ? fix.key : undefined });
   if (ctx.operators.length > 0)
     scope.mail(`report ${day}`, {

@@ -1,4 +1,7 @@
-/** The outlook for hypervisors whose servers cannot be moved: when those are likely to end, and which options would help. */
+/**
+ * A hypervisor with servers that cannot be migrated waits until their owners delete them or agree to a restart. This
+ * estimates how long that takes, and says which options would help.
+ */
 
 import { formatCount, formatDuration } from '../../../common/format.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
@@ -7,23 +10,24 @@ import { daysUntilAllEnd } from '../../openstack/fleet/server-lifetimes.ts';
 import { isAwaited } from '../drain/drain-policy.ts';
 import { type RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
 
-export interface WaitOutlook {
+export interface UnmovableOutlook {
   /** The number of such hypervisors. */
   readonly count: number;
-  /** For those that can be estimated: how long a wait that starts now is likely to take, the shortest first. */
+  /** For each one that can be estimated, the days until its last such server is deleted. The shortest comes first. */
   readonly days: readonly number[];
 }
 
-export interface WaitRules {
+/** The campaign's options for such hypervisors. */
+export interface WaitingOptions {
   readonly maxWaiting: number;
   readonly waitDays: number;
   readonly owners?: { readonly ask: boolean } | undefined;
 }
 
-export function estimateWaits(
+export function estimateTimeUntilDeleted(
   { fleet, policy, lives: lifetimes, exclusions }: RebootPlanInput,
   hypervisors: readonly string[],
-): WaitOutlook {
+): UnmovableOutlook {
   const byHost = Map.groupBy(fleet.servers, ({ hypervisor }) => hypervisor);
   const days = hypervisors.flatMap((name) => {
     const unmovable = (byHost.get(name) ?? []).filter((server) => isAwaited(server, policy));
@@ -32,17 +36,17 @@ export function estimateWaits(
   return { count: hypervisors.length, days: days.toSorted((a, b) => a - b) };
 }
 
-export function describeWaitOutlook({ count, days }: WaitOutlook, rules: WaitRules): ReportSection[] {
+export function describeUnmovableOutlook(
+  { count, days }: UnmovableOutlook,
+  options: WaitingOptions,
+): ReportSection[] {
   if (count === 0) return [];
-  const { maxWaiting, waitDays, owners } = rules;
-  const [shortest, longest] = [days[0], days.at(-1)].map((dayCount) =>
-    formatDuration((dayCount ?? 0) * DAY_MS),
-  );
-  const range = shortest === longest ? `about ${longest}` : `between ${shortest} and ${longest}`;
+  const { maxWaiting, waitDays, owners } = options;
+  // If owners are asked, their answers end the wait.
   const tooLongCount = owners?.ask ? 0 : days.filter((dayCount) => dayCount > waitDays).length;
   const advice = [
     days.length > 0 &&
-      `Judging by the lifetimes of similar servers, the wait will take ${range} for ${formatCount(days.length, 'hypervisor')}.`,
+      `Judging by the lifetimes of similar servers, the wait will take ${formatRange(days)} for ${formatCount(days.length, 'hypervisor')}.`,
     tooLongCount > 0 &&
       `waitDays=${waitDays} is probably too short for ${formatCount(tooLongCount, 'hypervisor')}. Raise it to ${Math.ceil(days.at(-1) ?? 0)}, or the wait will end before the servers are deleted.`,
     count > maxWaiting &&
@@ -52,4 +56,11 @@ export function describeWaitOutlook({ count, days }: WaitOutlook, rules: WaitRul
   if (advice.length === 0) return [];
   const heading = `${formatCount(count, 'hypervisor has', 'hypervisors have')} servers that cannot be moved:`;
   return [{ key: 'waits', title: heading, items: advice.map((text) => ({ text })) }];
+}
+
+function formatRange(sortedDays: readonly number[]): string {
+  const [shortest, longest] = [sortedDays[0], sortedDays.at(-1)].map((days = 0) =>
+    formatDuration(days * DAY_MS),
+  );
+  return shortest === longest ? `about ${longest}` : `between ${shortest} and ${longest}`;
 }

@@ -1,0 +1,130 @@
+/** Projects one campaign again and again, under changed settings and at different speeds. */
+
+import type { EpochMs } from '../../../common/time/instant.ts';
+import { hypervisorKindOf } from '../campaign/parallel/choose-targets.ts';
+import { comingNights } from '../drain/restart-nights.ts';
+import type { AveragePace } from '../reboot/plan/prediction.ts';
+import { averagePace } from '../reboot/plan/prediction.ts';
+import type { RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
+import { LONG_AGO } from '../state/timetable.ts';
+import type { Backlog } from './campaign-backlog.ts';
+import { planBacklog, withSecondNotice } from './campaign-backlog.ts';
+import type { Projection } from './campaign-projection.ts';
+import { projectCampaign } from './campaign-projection.ts';
+import type { DrainRules, PossibleDrains } from './possible-drains.ts';
+import { countPossibleDrains } from './possible-drains.ts';
+import type { Scenario } from './scenario.ts';
+import type { Speedup } from './speedup.ts';
+import { NO_CHANGES } from './speedup.ts';
+
+export interface ForecastInput {
+  /** The input of the planner: the fleet, the needs of its hypervisors and the site's rules. */
+  readonly plannerInput: RebootPlanInput;
+  /** The schedule and the limits as they are configured. Advice is found by trying changes to them. */
+  readonly scenario: Scenario;
+  /** The site's rules for parallel drains. */
+  readonly rules: DrainRules;
+  /** The earliest due date of each hypervisor that has one. */
+  readonly dueDates: Readonly<Record<string, EpochMs>>;
+  /** The part of a drain that does not depend on its size. */
+  readonly settleSeconds: number;
+  /** The time that a hypervisor takes besides its drain and its boot. */
+  readonly overheadSeconds: number;
+  /** These figures replace the averages of the recent reboots. */
+  readonly pace?: Partial<AveragePace>;
+}
+
+export type Assumption =
+  /** Drains and reboots take as long as they have so far. */
+  | 'usual'
+  | 'fast'
+  | 'slow'
+  /** The campaign is slow, and its restarts must be announced twice. */
+  | 'second-notice';
+
+/** In a slow campaign, drains and reboots take this much longer than they have so far. */
+const SLOW_FACTOR = 1.2;
+
+/** The default of `mbPerSecond` suits a network of 1 Gbit/s, and most clouds have at least ten times that. */
+const FAST_NETWORK_FACTOR = 10;
+
+export interface Projector {
+  readonly pace: AveragePace;
+  /** The work that is left with the site's own settings. */
+  readonly backlog: Backlog;
+  readonly project: (changes: readonly Speedup[], assumption: Assumption) => Projection;
+}
+
+/** Plans take seconds on a large cloud, so none is made twice. */
+export function createProjector(input: ForecastInput): Projector {
+  const { plannerInput, rules, overheadSeconds } = input;
+  const { now, records } = plannerInput.exclusions;
+  const paces = varyPace({ ...averagePace(records, input.settleSeconds), ...input.pace });
+  const hardwareKinds = new Map(
+    plannerInput.fleet.hypervisors.map((host) => [host.name, hypervisorKindOf(host, rules)]),
+  );
+  const cachedBacklog = createCache<Backlog>();
+  const cachedDrains = createCache<PossibleDrains>();
+  const cachedProjection = createCache<Projection>();
+
+  const plan = ({ makeRoom, starts, window }: Scenario): Backlog =>
+    cachedBacklog([makeRoom, starts, window?.times.days], () => {
+      // Announced restarts are planned for the nights in which the campaign runs.
+      const lastResort = plannerInput.lastResort && {
+        ...plannerInput.lastResort,
+        nights: comingNights(starts, window, now),
+      };
+      return planBacklog({ ...plannerInput, makeRoom, lastResort }, starts[0] ?? now);
+    });
+  const backlog = plan(applyChanges(input.scenario, NO_CHANGES));
+
+  const project: Projector['project'] = (changes, assumption) => {
+    const scenario = applyChanges(input.scenario, changes);
+    const limits = scenario.parallel;
+    const possibleDrains = cachedDrains(limits, () =>
+      countPossibleDrains(plannerInput, backlog, { ...rules, limits }),
+    );
+    const conditions = {
+      ...scenario,
+      plannerInput,
+      hardwareKinds,
+      pace: paces[assumption],
+      overheadSeconds,
+      possibleDrains,
+    };
+    const planned = plan(scenario);
+    const work = assumption === 'second-notice' ? withSecondNotice(planned, plannerInput) : planned;
+    return cachedProjection([scenario, assumption], () => projectCampaign(work, conditions));
+  };
+  return { pace: paces.usual, backlog, project };
+}
+
+function varyPace(usual: AveragePace): Record<Assumption, AveragePace> {
+  const slow = {
+    ...usual,
+    drainFactor: SLOW_FACTOR * usual.drainFactor,
+    bootSeconds: SLOW_FACTOR * usual.bootSeconds,
+  };
+  const fast = { ...usual, drainFactor: usual.drainFactor / FAST_NETWORK_FACTOR };
+  return { usual, fast, slow, 'second-notice': slow };
+}
+
+function createCache<Value>(): (key: unknown, compute: () => Value) => Value {
+  const values = new Map<string, Value>();
+  return (key, compute) => {
+    const text = JSON.stringify(key);
+    if (!values.has(text)) values.set(text, compute());
+    return values.get(text)!;
+  };
+}
+
+function applyChanges(configured: Scenario, changes: readonly Speedup[]): Scenario {
+  const changed = changes.reduce((scenario, { apply }) => apply(scenario), configured);
+  const { starts, notBefore: roundStart = LONG_AGO } = changed;
+  return { ...changed, starts: starts.filter((start) => start >= roundStart) };
+}
+
+/** Before the first reboot, the pace is only a guess. */
+export function isPaceMeasured({ reboots }: AveragePace): boolean {
+  return reboots > 0;
+}

@@ -1,0 +1,72 @@
+/** Adds the forecast and the state of the standing rule to the report of a campaign's dry run. */
+
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import type { ReportSection } from '../../../../core/reports/report.ts';
+import { addSections } from '../../../../core/reports/report.ts';
+import { toSentences } from '../../../../core/reports/text.ts';
+import { tryStep } from '../../../../core/steps/try-step.ts';
+import type { CampaignPlan } from '../../campaign/steps/plan-campaign.ts';
+import { reportOnPlan } from '../../campaign/steps/plan-campaign.ts';
+import type { Campaign } from '../../options/campaign-options.ts';
+import { isObstructedSection } from '../../state/obstructed.ts';
+import { describeMissingInstall, summarizeRule } from '../../state/rule/rule-report.ts';
+import { overridesSiteOptions } from '../../state/settings-fingerprints.ts';
+import { readViewInStep } from '../../state/steps/read-view.ts';
+import type { ForecastRecord } from '../../tables/forecasts.ts';
+import { isDeadlineConfigured } from './campaign-deadline.ts';
+import { makeForecast, storeForecast } from './make-forecast.ts';
+
+export async function previewForecast(
+  ctx: Campaign,
+  plan: CampaignPlan,
+  deadline: EpochMs | undefined,
+): Promise<void> {
+  if (deadline === undefined && ctx.scheduleOf === undefined) return;
+  const label = 'Update the forecast';
+  const result = await tryStep(() =>
+    ctx.step('forecast', { effect: 'read', retry: { tries: 1 }, label }, async (scope) => {
+      const { needs, obstructed } = plan;
+      const forecast = await makeForecast(ctx, scope, { site: ctx, needs, obstructed, deadline });
+      // `status` and the console show only a forecast for the site's own settings.
+      const hasOwnDeadline = deadline !== undefined && !isDeadlineConfigured(ctx);
+      if (!hasOwnDeadline && !hasOwnOptions(ctx)) storeForecast(ctx, scope, forecast);
+      return forecast;
+    }),
+  );
+  const sections = result.ok ? forecastSections(result.value) : [failureSection(result.error)];
+  const countFittingWindow = result.ok && ctx.window !== undefined ? result.value.firstRun : undefined;
+  const report = addSections(reportOnPlan(ctx, plan, countFittingWindow), ...sections);
+  ctx.report({ ...report, headline: [...(await describeStandingRule(ctx)), report.headline].join(' ') });
+}
+
+/** Whether an operator is trying other options than those of the configuration. */
+function hasOwnOptions(ctx: Campaign): boolean {
+  return overridesSiteOptions(ctx, ctx.options, 'forecast');
+}
+
+function failureSection({ message }: Error): ReportSection {
+  return { key: 'forecast', title: 'Forecast', text: toSentences('There is no forecast', message) };
+}
+
+/**
+ * The state of the standing rule as `status` shows it, which a plan without reboots does not tell. The rule is judged by the
+ * configuration, so a run with other options says nothing about it.
+ */
+async function describeStandingRule(ctx: Campaign): Promise<string[]> {
+  if (ctx.patchWithin === undefined || hasOwnOptions(ctx)) return [];
+  const label = 'Check the standing rule';
+  return ctx.step('check the standing rule', { effect: 'read', label }, async (scope) => {
+    const view = await readViewInStep(ctx, scope);
+    if (view.rule === undefined) return [];
+    return [summarizeRule(view.rule, view), ...describeMissingInstall(view.rule, view.site.rules)];
+  });
+}
+
+/** Returns the sections of the forecast without its obstacles, which the plan already lists. */
+function forecastSections({ remaining, headline, sections = [] }: ForecastRecord): ReportSection[] {
+  if (remaining === 0) return [];
+  const details = sections
+    .filter((section) => !isObstructedSection(section))
+    .map((section) => ({ ...section, key: `forecast-${section.key}` }));
+  return [{ key: 'forecast', title: 'Forecast', text: headline }, ...details];
+}

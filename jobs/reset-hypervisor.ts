@@ -5,8 +5,11 @@ import { PermanentError } from '../src/common/errors.ts';
 import { asSentence } from '../src/common/text/sentence.ts';
 import { type Context, defineJob, type StepScope } from '../src/context.ts';
 import { resumeAction } from '../src/core/reports/run-actions.ts';
-import { describeCordon, rebootRunOf } from '../src/modules/hypervisors/compute-service/disable-reason.ts';
-import { needHypervisor } from '../src/modules/hypervisors/compute-service/steps/need-hypervisor.ts';
+import {
+  describeDisabled,
+  rebootRunIdInReason,
+} from '../src/modules/hypervisors/compute-service/disable-reason.ts';
+import { resolveHypervisor } from '../src/modules/hypervisors/compute-service/steps/resolve-hypervisor.ts';
 import { rebootSettings } from '../src/modules/hypervisors/options/reboot-options.ts';
 import {
   answersInTime,
@@ -64,11 +67,11 @@ export default defineJob({
 });
 
 async function findReboot(ctx: Ctx, { hasEnded }: StepScope): Promise<{ name: string; run: string }> {
-  const name = await needHypervisor(ctx, ctx.options.hypervisor);
+  const name = await resolveHypervisor(ctx, ctx.options.hypervisor);
   const { disabled } = await ctx.cloud.service(name);
-  const run = rebootRunOf(disabled ?? '');
+  const run = rebootRunIdInReason(disabled ?? '');
   if (run === undefined) {
-    const state = disabled === undefined ? 'enabled' : describeCordon(disabled);
+    const state = disabled === undefined ? 'enabled' : describeDisabled(disabled);
     throw new PermanentError(
       `${name} is ${state}; only a hypervisor that Nightshift has disabled for a reboot can be reset`,
     );

@@ -11,7 +11,7 @@ import { isCancelled, tryStep } from '../src/core/steps/try-step.ts';
 import {
   endReservation,
   endReserving,
-  stillReserved,
+  readRemainingReservations,
 } from '../src/modules/hypervisors/compute-service/steps/reserve.ts';
 import { ReleasedTo } from '../src/modules/hypervisors/names/released-to.ts';
 import { Verdict } from '../src/modules/hypervisors/names/verdict.ts';
@@ -44,7 +44,7 @@ export default defineJob({
     const cancellation = await awaitEnd(ctx);
     const label = 'List the reserved hypervisors';
     const names = await ctx.step('reserved', { effect: 'read', label }, async (scope) => [
-      ...(await stillReserved(scope, ctx.options.run)).names,
+      ...(await readRemainingReservations(scope, ctx.options.run)).names,
     ]);
     const returned: string[] = [];
     const errors: Error[] = [];
@@ -73,7 +73,7 @@ async function awaitEnd(ctx: Ctx): Promise<Error | undefined> {
   const wait = { why, withinMs: 30 * DAY_MS, everyMs: Math.max(LOOK_EVERY_MS, ctx.options.pollMs), label };
   try {
     await ctx.waitUntil('end of the reservations', wait, async (scope) => {
-      const { isOver, names } = await stillReserved(scope, run);
+      const { isOver, names } = await readRemainingReservations(scope, run);
       return scope.now() >= new Date(until) || (isOver && names.length === 0) ? true : undefined;
     });
     return undefined;

@@ -11,7 +11,7 @@ import { isSameHost, shortName } from '../src/common/names.ts';
 import { joinClauses } from '../src/common/text/sentence.ts';
 import { type Context, defineJob, type StepScope } from '../src/context.ts';
 import { withFailureHeadline } from '../src/core/steps/failure-headline.ts';
-import { handBackSubject } from '../src/modules/hypervisors/compute-service/steps/cordon.ts';
+import { handBackSubject } from '../src/modules/hypervisors/compute-service/steps/disable-and-enable.ts';
 import {
   drainForRemoval,
   whyNotRemovable,

@@ -1,5 +1,5 @@
 /** Order in which the machines of clusters can be taken down, one at a time, so that every service keeps its quorum. */
-import { type Cluster, type ClusterMember, whyStays } from '../hypervisors/roles/clusters/quorum.ts';
+import { type Cluster, type ClusterMember, whyClustersNeed } from '../hypervisors/roles/clusters/quorum.ts';
 
 export type HeldMachine = { readonly name: string; readonly why: string };
 
@@ -19,14 +19,14 @@ export function rollingOrder(clusters: readonly Cluster[], wanted: readonly stri
   let state = clusters;
   let remaining = wanted;
   for (;;) {
-    const stoppable = remaining.filter((name) => whyStays(state, name) === undefined);
+    const stoppable = remaining.filter((name) => whyClustersNeed(state, name) === undefined);
     const [next] = stoppable.toSorted((a, b) => rankMachine(state, a) - rankMachine(state, b));
     if (next === undefined) break;
     order.push(next);
     remaining = remaining.filter((name) => name !== next);
     state = state.map((cluster) => ({ ...cluster, members: withRecovered(cluster.members, next) }));
   }
-  return { order, held: remaining.map((name) => ({ name, why: whyStays(state, name)! })) };
+  return { order, held: remaining.map((name) => ({ name, why: whyClustersNeed(state, name)! })) };
 }
 
 /** Returns the members as they will be once the member on this machine has recovered. */

@@ -7,7 +7,7 @@ import { reasonsByName } from '../../common/text/reasons-by-name.ts';
 import { joinClauses } from '../../common/text/sentence.ts';
 import type { MemberState, SystemdUnit } from '../hypervisors/roles/clusters/cluster-member-probe.ts';
 import type { ClusteredService } from '../hypervisors/roles/clusters/cluster-schema.ts';
-import { type Cluster, whyStays } from '../hypervisors/roles/clusters/quorum.ts';
+import { type Cluster, whyClustersNeed } from '../hypervisors/roles/clusters/quorum.ts';
 import { signsOfEarlierAction } from './earlier-releases.ts';
 import { type HeldMachine, rollingOrder, withRecovered } from './rolling-order.ts';
 
@@ -167,12 +167,12 @@ export function whyMustStayUp(
   { name, begun }: { readonly name: string; readonly begun: boolean },
 ): string | undefined {
   const clusters = toClusters(services, observed);
-  if (!begun) return whyStays(clusters, name);
+  if (!begun) return whyClustersNeed(clusters, name);
   const assumingRecovery = clusters.map((cluster) => ({
     ...cluster,
     members: withRecovered(cluster.members, name),
   }));
-  return whyStays(assumingRecovery, name);
+  return whyClustersNeed(assumingRecovery, name);
 }
 
 /** Why a reboot or restart is not done yet, whoever started it. An update is done when its command ends. */

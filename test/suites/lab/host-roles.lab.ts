@@ -3,7 +3,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { REAL_TIMERS } from '../../../src/core/engine/clock.ts';
 import { RoleSettingsSchema } from '../../../src/modules/hypervisors/roles/host-roles.ts';
-import type { RoleCall } from '../../../src/modules/hypervisors/roles/steps/host-role.ts';
+import type { RoleContext } from '../../../src/modules/hypervisors/roles/steps/host-role.ts';
 import { masakari } from '../../../src/modules/hypervisors/roles/steps/kinds/masakari.ts';
 import { routers } from '../../../src/modules/hypervisors/roles/steps/kinds/routers.ts';
 import { openStackCloud } from '../../../src/modules/openstack/api/cloud.ts';
@@ -17,13 +17,19 @@ const Router = z.object({ router: z.object({ id: z.string() }) });
 const Segment = z.object({ segment: z.object({ uuid: z.string() }) });
 
 /** Has a client of its own, which reads the catalog as it is now. */
-function callWith(hostRoles: object): RoleCall {
+function callWith(hostRoles: object): RoleContext {
   const { signal } = new AbortController();
   const [ctx, scope] = [
     { cloud: openStackCloud(settings) },
     { signal, revoked: signal, timers: REAL_TIMERS },
   ];
-  return { ctx, scope, settings: RoleSettingsSchema.parse(hostRoles), name, away: [] } as unknown as RoleCall;
+  return {
+    ctx,
+    scope,
+    settings: RoleSettingsSchema.parse(hostRoles),
+    name,
+    away: [],
+  } as unknown as RoleContext;
 }
 
 it.skipIf(NETWORK_AGENTS.length === 0)(

@@ -6,7 +6,7 @@ import { joinClauses } from '../../../common/text/sentence.ts';
 import { type EpochMs } from '../../../common/time/instant.ts';
 import type { StepScope } from '../../../core/context.ts';
 import { tryStep } from '../../../core/steps/try-step.ts';
-import { describeCordon } from '../../hypervisors/compute-service/disable-reason.ts';
+import { describeDisabled } from '../../hypervisors/compute-service/disable-reason.ts';
 import { endReservation, reserve } from '../../hypervisors/compute-service/steps/reserve.ts';
 import { decideDrain } from '../../hypervisors/drain/drain-policy.ts';
 import { Verdict } from '../../hypervisors/names/verdict.ts';
@@ -143,7 +143,7 @@ async function whyNoLongerOurs(
 ): Promise<string | undefined> {
   const { disabled } = await ctx.cloud.service(name);
   if (isReasonOfReservation({ run: ctx.runId, until }, disabled)) return undefined;
-  return disabled === undefined ? 'someone else enabled it during the run' : describeCordon(disabled);
+  return disabled === undefined ? 'someone else enabled it during the run' : describeDisabled(disabled);
 }
 
 /** Names what runs on the hypervisor or migrates to or from it; undefined when nothing does. */

@@ -8,10 +8,10 @@ import type { Hypervisor } from '../../openstack/fleet/cloud.ts';
 import {
   enableCommand,
   isLossReason,
-  maintenanceOf,
-  rebootRunOf,
+  maintenancePurposeInReason,
+  rebootRunIdInReason,
   removalReason,
-  runOf,
+  runIdInReason,
 } from '../compute-service/disable-reason.ts';
 import { Verdict } from '../names/verdict.ts';
 import { returnCommand } from '../tables/hand-back.ts';
@@ -28,7 +28,7 @@ export function adviseOnDisabled(
   facts: Pick<AuditInput, 'endedRuns' | 'orphanedHypervisors' | 'reboots' | 'reserved'>,
 ): AuditAdvice {
   const { name, disabled: disableReason } = hypervisor;
-  const run = runOf(disableReason);
+  const run = runIdInReason(disableReason);
   if (run === undefined) return createAuditAdvice({ firstStep: whomToAsk(disableReason) });
   if (facts.orphanedHypervisors.includes(name))
     return createAuditAdvice({
@@ -51,9 +51,9 @@ function adviseAfterEndedRun(hypervisor: DisabledHypervisor, run: string, reboot
     };
   if (disableReason === removalReason(run))
     return { firstStep: 'The removal of this hypervisor from the cloud was not finished' };
-  if (maintenanceOf(disableReason) !== undefined)
+  if (maintenancePurposeInReason(disableReason) !== undefined)
     return { firstStep: 'Ask the operator who drained this hypervisor whether the maintenance is finished' };
-  const wasReasonEdited = rebootRunOf(disableReason) !== run && reservedRunOf(disableReason) !== run;
+  const wasReasonEdited = rebootRunIdInReason(disableReason) !== run && reservedRunOf(disableReason) !== run;
   if (wasReasonEdited)
     return { firstStep: `Ask the operator who changed the disable reason to "${disableReason}"` };
   return { firstStep: describeFaults(hypervisor, run, reboots), repairCommand: enableCommand(name) };

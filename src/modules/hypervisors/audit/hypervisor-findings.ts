@@ -5,7 +5,7 @@ import { toIso } from '../../../common/time/instant.ts';
 import { findExcess, formatExcess, formatHowToRaise } from '../../openstack/fleet/above-capacity.ts';
 import type { Fleet, Hypervisor } from '../../openstack/fleet/cloud.ts';
 import { findRoom } from '../../openstack/fleet/find-room.ts';
-import { describeCordon } from '../compute-service/disable-reason.ts';
+import { describeDisabled } from '../compute-service/disable-reason.ts';
 import { decideDrain } from '../drain/drain-policy.ts';
 import { Verdict } from '../names/verdict.ts';
 import type { AuditFinding } from './audit-finding.ts';
@@ -32,7 +32,7 @@ function checkService(input: AuditInput, hypervisor: Hypervisor): AuditFinding[]
     look: `openstack hypervisor show ${name}`,
   };
   if (disabled === undefined) return up ? [] : [downFinding];
-  const why = describeCordon(disabled);
+  const why = describeDisabled(disabled);
   const advice = adviseOnDisabled({ ...hypervisor, disabled }, input);
   const disabledFinding: AuditFinding = { kind: 'disabled', id: name, subject: name, why, ...advice };
   return up ? [disabledFinding] : [downFinding, disabledFinding];

@@ -1,6 +1,6 @@
 /** Turns a plan into the rows that say why it leaves each hypervisor out. */
 
-import type { HeldHypervisor, RebootPlan, RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
+import type { LeftOutHypervisor, RebootPlan, RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
 import { needsPlan } from '../state/obstacle-kinds/index.ts';
 import { chooseLabel } from '../state/obstacles.ts';
 import type { Unchecked } from '../state/unchecked.ts';
@@ -12,7 +12,7 @@ export function listPlanVerdicts(
   { needs }: Pick<RebootPlanInput, 'needs'>,
   waitTerms: NonNullable<PlanObstacles['waitTerms']>,
 ): [name: string, obstacle: PlanObstacles | undefined][] {
-  const leftOut = new Map<string, HeldHypervisor>([...held, ...waits].map((entry) => [entry.name, entry]));
+  const leftOut = new Map<string, LeftOutHypervisor>([...held, ...waits].map((entry) => [entry.name, entry]));
   const blockedNames = new Set(
     [...waits, ...held.filter(({ isBlocked }) => isBlocked)].map(({ name }) => name),
   );
@@ -35,10 +35,10 @@ export function listPlanVerdicts(
 
 /** Splits the hypervisors that the plan leaves out into those that need a reboot and those that could not be checked. */
 export function splitHeldHypervisors({ held }: Pick<RebootPlan, 'held'>): {
-  readonly held: readonly HeldHypervisor[];
+  readonly held: readonly LeftOutHypervisor[];
   readonly unchecked: readonly Unchecked[];
 } {
-  const isUnchecked = (entry: HeldHypervisor): entry is HeldHypervisor & { unchecked: string } =>
+  const isUnchecked = (entry: LeftOutHypervisor): entry is LeftOutHypervisor & { unchecked: string } =>
     entry.unchecked !== undefined;
   return {
     held: held.filter((entry) => !isUnchecked(entry)),

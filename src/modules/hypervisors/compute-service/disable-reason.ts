@@ -31,11 +31,11 @@ export function lossReason(runId: string): string {
 }
 
 export function isLossReason(reason: string): boolean {
-  return reason === lossReason(runOf(reason) ?? '');
+  return reason === lossReason(runIdInReason(reason) ?? '');
 }
 
 /** What the maintenance is for; undefined for any other reason. */
-export function maintenanceOf(reason: string): string | undefined {
+export function maintenancePurposeInReason(reason: string): string | undefined {
   return /^nightshift \S+: maintenance: (.*)$/.exec(reason)?.[1];
 }
 
@@ -56,23 +56,23 @@ export function isOwnReason(reason: string): boolean {
 }
 
 /** The run that has disabled it for any purpose; undefined if somebody else has. */
-export function runOf(reason: string): string | undefined {
+export function runIdInReason(reason: string): string | undefined {
   return /^nightshift (\S+): /.exec(reason)?.[1];
 }
 
 /** The run that has disabled it for a reboot; undefined for any other reason. */
-export function rebootRunOf(reason: string): string | undefined {
-  const run = runOf(reason);
+export function rebootRunIdInReason(reason: string): string | undefined {
+  const run = runIdInReason(reason);
   return run !== undefined && rebootReason(run) === reason ? run : undefined;
 }
 
 /** Description of a hypervisor disabled under `reason`, for people. */
-export function describeCordon(reason: string): string {
+export function describeDisabled(reason: string): string {
   if (reason === '') return 'disabled by somebody else, who gave no reason';
   if (!reason.startsWith(OWN_PREFIX)) return `disabled by somebody else: "${reason}"`;
   const [by] = reason.split(': ');
   if (isLossReason(reason)) return `disabled because a server was lost on it (by ${by})`;
-  const maintenance = maintenanceOf(reason);
+  const maintenance = maintenancePurposeInReason(reason);
   return maintenance === undefined ? `disabled (by ${by})` : `in maintenance: "${maintenance}" (by ${by})`;
 }
 
@@ -94,7 +94,7 @@ function enableInstructions(name: string, reason: string, takenOver?: string): r
 }
 
 /** Call it before the hypervisor is disabled. */
-export function handBackDisabled(
+export function writeHowToEnable(
   handback: Handback,
   name: string,
   reason: string,

@@ -6,7 +6,7 @@ import { createSheet } from '../../../core/reports/sheet.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import { nameDevice } from '../../openstack/fleet/pinned.ts';
 import type { ExpectedEnd } from '../../openstack/fleet/server-lifetimes.ts';
-import { describeCordon, rebootRunOf } from '../compute-service/disable-reason.ts';
+import { describeDisabled, rebootRunIdInReason } from '../compute-service/disable-reason.ts';
 import { consentCommand } from '../names/consent-command.ts';
 
 /** A server that prevents the reboot of its hypervisor. */
@@ -157,7 +157,7 @@ function formatLifetime({ medianDays, ninetyDays, endings }: ExpectedEnd): strin
 function formatDisabled(disabled: string | undefined, run: string): string {
   if (disabled === undefined)
     return 'The hypervisor is no longer disabled, so new servers may be placed on it.';
-  const state = rebootRunOf(disabled) === run ? 'disabled in Nova' : describeCordon(disabled);
+  const state = rebootRunIdInReason(disabled) === run ? 'disabled in Nova' : describeDisabled(disabled);
   return `The hypervisor is ${state}, so no new servers are placed on it.`;
 }
 

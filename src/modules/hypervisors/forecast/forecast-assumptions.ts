@@ -1,7 +1,7 @@
 /** A forecast looks further than tonight's plan. These functions change the planner's input to what it assumes by then. */
 
 import type { Fleet, Server } from '../../openstack/fleet/cloud.ts';
-import { rebootRunOf, runOf } from '../compute-service/disable-reason.ts';
+import { rebootRunIdInReason, runIdInReason } from '../compute-service/disable-reason.ts';
 import { decideDrain } from '../drain/drain-policy.ts';
 import type { RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
 import type { Obstructed } from '../state/obstructed.ts';
@@ -15,7 +15,7 @@ import type { Backlog } from './campaign-backlog.ts';
 export function fleetAfterCurrentWork({ fleet, ended: endedRuns }: RebootPlanInput): Fleet {
   const hypervisors = fleet.hypervisors.map((host) => {
     const { disabled = '', ...enabled } = host;
-    const run = rebootRunOf(disabled);
+    const run = rebootRunIdInReason(disabled);
     const isBeingRebooted = run !== undefined && !endedRuns.includes(run);
     return isBeingRebooted ? { ...enabled, up: true } : host;
   });
@@ -39,7 +39,7 @@ export function withMaintenancesAsClaims<Input extends RebootPlanInput>(
     const maintenance = maintenances.get(host.name);
     if (!maintenance?.until) return host;
     const { by, reason, run, until } = maintenance;
-    const isUnderWay = runOf(disabled) === run && !endedRuns.includes(run);
+    const isUnderWay = runIdInReason(disabled) === run && !endedRuns.includes(run);
     if (!isUnderWay) return host;
     const outlastsClaim = (claimOn(claims, host.name)?.until ?? 0) < until;
     if (outlastsClaim) claims[host.name] = { by, reason, since: exclusions.now, until };

@@ -8,7 +8,7 @@ import { canMigrateTo, missingTraits } from '../../openstack/fleet/migration-com
 import { fits, freeOn, minus, plus } from '../../openstack/fleet/resources.ts';
 import { estimateDrain } from '../reboot/plan/estimate-reboot.ts';
 import type { PlannedReboot, RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
-import { listMigratingServers } from '../reboot/plan/why-held.ts';
+import { listMigratingServers } from '../reboot/plan/why-left-out.ts';
 import { withoutReservations } from '../tables/reservations.ts';
 
 interface LoadedHost {

@@ -1,7 +1,7 @@
 /** Recognizes the hand-back files of releases up to 0.2.0, which have only instructions for people. */
 
 import type { Orphan } from '../../../core/engine/runs/orphan.ts';
-import { runOf } from '../compute-service/disable-reason.ts';
+import { runIdInReason } from '../compute-service/disable-reason.ts';
 import { type UndoableChange, undoInstructionsFor } from '../tables/hand-back.ts';
 
 const DISABLED = /^# (\S+) is disabled: (.*)$/;
@@ -14,7 +14,7 @@ const STOPPED = /^# (.*) on \S+ was stopped for a reboot.*\nopenstack server sta
 export default function completeOldFiles(files: readonly Orphan[]): Orphan[] {
   const disabled = files.flatMap(({ lines: [firstLine = ''] }) => {
     const [, hypervisor, reason = ''] = DISABLED.exec(firstLine) ?? [];
-    const run = runOf(reason);
+    const run = runIdInReason(reason);
     return hypervisor === undefined || run === undefined ? [] : [{ hypervisor, run }];
   });
   return files.map((file) => {

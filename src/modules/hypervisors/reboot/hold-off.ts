@@ -21,7 +21,7 @@ export function fillHoldOffCommand(command: HoldOffCommand, hypervisor: string):
 }
 
 /** Lines for the hand-back file, written before the command runs. */
-export function undoLines({ name, on, after, undo }: HoldOffCommand, hypervisor: string): string[] {
+export function describeHowToUndo({ name, on, after, undo }: HoldOffCommand, hypervisor: string): string[] {
   return [
     `# ${name}: this command was run on ${on} for the reboot of ${hypervisor}. To undo it:`,
     undo ?? bySsh(on, after),
@@ -29,7 +29,11 @@ export function undoLines({ name, on, after, undo }: HoldOffCommand, hypervisor:
 }
 
 /** Lines for the hand-back file about the silences of a hypervisor. */
-export function silenceLines(hypervisor: string, until: Date, commands: readonly string[]): string[] {
+export function describeHowToEndSilences(
+  hypervisor: string,
+  until: Date,
+  commands: readonly string[],
+): string[] {
   const ends = formatInstant(until, 'UTC');
   return [`# Alerts for ${hypervisor} are silenced until ${ends}. To end the silence now:`, ...commands];
 }
@@ -50,7 +54,7 @@ export function formatSiteCommand(on: string, argv: readonly string[]): string {
 }
 
 /** Comment by which the silences of this run and hypervisor are found again. */
-export function silenceMark(runId: string, hypervisor: string): string {
+export function silenceComment(runId: string, hypervisor: string): string {
   return `nightshift ${runId}: ${hypervisor} reboots`;
 }
 

@@ -6,7 +6,7 @@ import { quoteReason } from '../../../common/text/no-reason.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import { toIso } from '../../../common/time/instant.ts';
-import { describeCordon, rebootRunOf, runOf } from '../compute-service/disable-reason.ts';
+import { describeDisabled, rebootRunIdInReason, runIdInReason } from '../compute-service/disable-reason.ts';
 import type { Reason } from '../names/reason.ts';
 import { formatRoles } from '../names/roles.ts';
 import { Verdict } from '../names/verdict.ts';
@@ -205,11 +205,11 @@ function judgeState(facts: StoredFacts): ExplainedState {
   if (maintenance !== undefined) return judgeMaintenance(maintenance);
 
   const rebootSinceAnswer = findRebootSinceAnswer(facts);
-  const isStillDisabled = disabled !== undefined && runOf(disabled) === reboot?.run;
+  const isStillDisabled = disabled !== undefined && runIdInReason(disabled) === reboot?.run;
   if (reboot?.verdict === Verdict.failed && (rebootSinceAnswer !== undefined || isStillDisabled))
     return { state: 'failed', why: explainOutcome(reboot), run: reboot.run };
   if (claim !== undefined) return { state: 'claimed', why: quoteReason(claim.by, claim.reason) };
-  if (disabled !== undefined) return { state: 'disabled', why: describeCordon(disabled) };
+  if (disabled !== undefined) return { state: 'disabled', why: describeDisabled(disabled) };
 
   if (facts.isCrashed) return { state: 'down', why: 'it has crashed since its reboot' };
   const hasComeBackSince = rebootSinceAnswer !== undefined && rebootSinceAnswer.at >= seen.at;
@@ -291,7 +291,7 @@ function isWaitingForServers({ seen, activeRun, wait, plan }: StoredFacts): bool
 
 /** Whether a reboot has disabled the hypervisor, and its run has ended without enabling it, as a killed run does. */
 function isLeftDisabled({ seen, activeRun }: StoredFacts): boolean {
-  return activeRun === undefined && rebootRunOf(seen.disabled ?? '') !== undefined;
+  return activeRun === undefined && rebootRunIdInReason(seen.disabled ?? '') !== undefined;
 }
 
 /** Returns the pending updates of a hypervisor that needs no reboot. */

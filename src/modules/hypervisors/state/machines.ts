@@ -1,6 +1,6 @@
 /** Hypervisors and controllers alike, with what is needed to judge them against a deadline. */
 
-import { rebootRunOf } from '../compute-service/disable-reason.ts';
+import { rebootRunIdInReason } from '../compute-service/disable-reason.ts';
 import type { HostEvidence } from '../tables/fix-evidence.ts';
 import type { SeenHypervisor } from '../tables/last-seen.ts';
 import { reservedRunOf } from '../tables/reservations.ts';
@@ -57,5 +57,5 @@ export function listMachines(statuses: readonly HypervisorStatus[], facts: Machi
 function isOutOfService({ disabled, servers }: SeenHypervisor, state: HypervisorStatus['state']): boolean {
   if (disabled === undefined || servers > 0) return false;
   if (reservedRunOf(disabled) !== undefined) return false;
-  return rebootRunOf(disabled) === undefined || state === 'failed';
+  return rebootRunIdInReason(disabled) === undefined || state === 'failed';
 }

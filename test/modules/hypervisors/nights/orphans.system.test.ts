@@ -10,8 +10,8 @@ import { handbackDir, handbackIn } from '../../../../src/core/installation/handb
 import { describeOrphans } from '../../../../src/core/orphans/describe-orphans.ts';
 import { listOrphans, recordedOrphans, syncOrphans } from '../../../../src/core/orphans/find-orphans.ts';
 import {
-  handBackDisabled,
   lossReason,
+  writeHowToEnable,
 } from '../../../../src/modules/hypervisors/compute-service/disable-reason.ts';
 import { orphanWatch } from '../../../../src/modules/hypervisors/orphans/clients/compare-with-nova.ts';
 import { FakeAlertmanager, FakeSite } from '../../../support/fake-site.ts';
@@ -150,7 +150,7 @@ describe('an orphaned hypervisor', () => {
     async ([state, service, count]) => {
       const stateDir = mkdtempSync(join(tmpdir(), 'ns-orphans-'));
       onTestFinished(() => rmSync(stateDir, { recursive: true }));
-      await handBackDisabled(handbackIn(handbackDir(stateDir), RUN), 'hv01', lossReason(RUN));
+      await writeHowToEnable(handbackIn(handbackDir(stateDir), RUN), 'hv01', lossReason(RUN));
       const reasons = new Map(service === 'disabled' ? [['hv01', lossReason(RUN)]] : []);
       const task = orphanWatch({
         config: { stateDir },

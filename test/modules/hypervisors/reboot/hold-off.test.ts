@@ -7,10 +7,10 @@ import {
   unknownPlaceholders,
 } from '../../../../src/modules/hypervisors/names/placeholders.ts';
 import {
+  describeHowToEndSilences,
+  describeHowToUndo,
   fillHoldOffCommand,
   formatSiteCommand,
-  silenceLines,
-  undoLines,
 } from '../../../../src/modules/hypervisors/reboot/hold-off.ts';
 
 const HV = 'hv01.example.org';
@@ -48,7 +48,7 @@ describe('the contents of the recovery file', () => {
   };
 
   it('the recovery file contains the ssh command that undoes a pre-reboot (holdOff) command', () => {
-    expect(undoLines(fillHoldOffCommand(command, HV), HV)).toEqual([
+    expect(describeHowToUndo(fillHoldOffCommand(command, HV), HV)).toEqual([
       '# noout: this command was run on ceph1 for the reboot of hv01.example.org. To undo it:',
       "ssh ceph1 -- 'ceph osd rm-noout hv01'",
     ]);
@@ -57,7 +57,7 @@ describe('the contents of the recovery file', () => {
   it('quotes the undo command for both the local and the remote shell', () => {
     const after = ['sh', '-c', "echo 'a b'"];
 
-    expect(undoLines(fillHoldOffCommand({ ...command, after }, HV), HV)[1]).toBe(
+    expect(describeHowToUndo(fillHoldOffCommand({ ...command, after }, HV), HV)[1]).toBe(
       String.raw`ssh ceph1 -- 'sh -c '\''echo '\''\'\'''\''a b'\''\'\'''\'''\'''`,
     );
   });
@@ -65,13 +65,13 @@ describe('the contents of the recovery file', () => {
   it('the recovery file contains the configured undo instructions if there are any', () => {
     const undo = 'ssh root@ceph1 ceph osd rm-noout {{ shortname }}';
 
-    expect(undoLines(fillHoldOffCommand({ ...command, undo }, HV), HV)[1]).toBe(
+    expect(describeHowToUndo(fillHoldOffCommand({ ...command, undo }, HV), HV)[1]).toBe(
       'ssh root@ceph1 ceph osd rm-noout hv01',
     );
   });
 
   it('the recovery file says when the alert silences expire', () => {
-    expect(silenceLines(HV, new Date('2026-11-24T23:41:00Z'), ['amtool …'])).toEqual([
+    expect(describeHowToEndSilences(HV, new Date('2026-11-24T23:41:00Z'), ['amtool …'])).toEqual([
       '# Alerts for hv01.example.org are silenced until Tue 24 Nov 2026 23:41 UTC. To end the silence now:',
       'amtool …',
     ]);

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { DEFAULT_ROLE_SETTINGS } from '../../../../src/modules/hypervisors/roles/host-roles.ts';
 import { openCeph } from '../../../../src/modules/hypervisors/roles/steps/ceph-command.ts';
-import type { RoleCall } from '../../../../src/modules/hypervisors/roles/steps/host-role.ts';
+import type { RoleContext } from '../../../../src/modules/hypervisors/roles/steps/host-role.ts';
 import { LaidOutHost } from '../../../support/laid-out-host.ts';
 
 const KEY = '/etc/ceph/ceph.client.admin.keyring';
@@ -13,7 +13,7 @@ function open(host: LaidOutHost) {
   host.program('sudo', 'echo "sudo $*" >&2; exit 1');
   const scope = { signal: new AbortController().signal };
   const call = { ctx: { host: () => host }, scope, settings: DEFAULT_ROLE_SETTINGS, name: 'hv01', away: [] };
-  return openCeph(call as unknown as RoleCall, ['hv01']);
+  return openCeph(call as unknown as RoleContext, ['hv01']);
 }
 
 it.each([

@@ -1,6 +1,6 @@
 /** A Ceph host goes down only if the cluster can spare every daemon on it, whatever name Ceph has for the host. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import type { AwayHost } from '../../../../src/modules/hypervisors/roles/steps/host-role.ts';
+import type { TakenDownHost } from '../../../../src/modules/hypervisors/roles/steps/host-role.ts';
 import { ceph as role } from '../../../../src/modules/hypervisors/roles/steps/kinds/ceph.ts';
 import { ConvergedSite } from '../../../support/converged-site.ts';
 import type { FakeCeph } from '../../../support/fake-ceph.ts';
@@ -15,11 +15,11 @@ beforeEach(() => {
   ceph = site.addCeph();
 });
 
-async function mayGoDown(...away: AwayHost[]): Promise<boolean> {
+async function mayGoDown(...away: TakenDownHost[]): Promise<boolean> {
   return (await role.whyNot(callOn(site, away))) === undefined;
 }
 
-async function hasRecovered(...away: AwayHost[]): Promise<boolean> {
+async function hasRecovered(...away: TakenDownHost[]): Promise<boolean> {
   return (await role.whyNotRecovered?.(callOn(site, away), BEFORE)) === undefined;
 }
 

@@ -1,6 +1,6 @@
 /** A host with a member of a database cluster goes down only while all other members are up and healthy. */
 import { beforeEach, expect, it } from 'vitest';
-import type { AwayHost } from '../../../../src/modules/hypervisors/roles/steps/host-role.ts';
+import type { TakenDownHost } from '../../../../src/modules/hypervisors/roles/steps/host-role.ts';
 import {
   database,
   messageQueue,
@@ -26,7 +26,7 @@ function disconnect(name: string): void {
   site.machines.set(name, { run: () => Promise.reject(new Error('connection refused')) });
 }
 
-async function mayGoDown(...away: AwayHost[]): Promise<boolean> {
+async function mayGoDown(...away: TakenDownHost[]): Promise<boolean> {
   return (await database.whyNot(callOn(site, away))) === undefined;
 }
 

@@ -1,22 +1,25 @@
 /** Calls the methods of a host role on a `ConvergedSite`, without a run. */
 import type { Context, StepScope } from '../../../../src/context.ts';
-import type { AwayHost, RoleCall } from '../../../../src/modules/hypervisors/roles/steps/host-role.ts';
+import type {
+  RoleContext,
+  TakenDownHost,
+} from '../../../../src/modules/hypervisors/roles/steps/host-role.ts';
 import type { ConvergedSite } from '../../../support/converged-site.ts';
 
-export function rebooting(name: string): AwayHost {
+export function rebooting(name: string): TakenDownHost {
   return { name, inMaintenance: false };
 }
 
-export function inMaintenance(name: string): AwayHost {
+export function inMaintenance(name: string): TakenDownHost {
   return { name, inMaintenance: true };
 }
 
 /** A call about hv1. */
 export function callOn(
   site: ConvergedSite,
-  away: readonly AwayHost[] = [],
+  away: readonly TakenDownHost[] = [],
   more: Partial<StepScope> = {},
-): RoleCall {
+): RoleContext {
   const { cloud, machines, world } = site;
   const ctx = { ...world.clients, cloud, host: (name: string) => machines.get(name) ?? cloud.host(name) };
   const { signal } = new AbortController();

@@ -1,6 +1,6 @@
 /** Reservations of empty hypervisors: their disable reason, their expiry, and the fleet without them. */
 import { expect, it } from 'vitest';
-import { describeCordon } from '../../../../src/modules/hypervisors/compute-service/disable-reason.ts';
+import { describeDisabled } from '../../../../src/modules/hypervisors/compute-service/disable-reason.ts';
 import {
   isReserved,
   reservedReason,
@@ -20,7 +20,7 @@ const EARLIER =
 
 it("the disable reason of a reservation names its purpose and expiry, and is recognised as Nightshift's", () => {
   expect(reservedReason(KEPT)).toBe(REASON);
-  expect(describeCordon(REASON)).toBe('disabled (by nightshift defragment-hypervisors~20261124T220000Z)');
+  expect(describeDisabled(REASON)).toBe('disabled (by nightshift defragment-hypervisors~20261124T220000Z)');
 });
 
 it.each([REASON, EARLIER])('extracts the run ID from the disable reason "%s"', (reason) => {

@@ -253,7 +253,7 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/plan/check-turn.ts',
+    'src/modules/hypervisors/reboot/plan/check-drain.ts',
     ['test/modules/hypervisors/reboot/plan/last-resort.test.ts'],
     [['a drain begins before the announced restart', 'unannounced.length === 0', 'true']],
   ),

@@ -84,7 +84,7 @@ export const REBOOTS = [
   ...mutantsOf(
     'src/modules/hypervisors/reboot/steps/wait-until-drainable.ts',
     [SECOND_LOOKS],
-    [['the health check is skipped after a wait', ' ?? (await takeTurn(work))', '']],
+    [['the health check is skipped after a wait', ' ?? (await queueForDrain(work))', '']],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/reboot/steps/end-downtime.ts',

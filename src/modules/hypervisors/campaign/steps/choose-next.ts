@@ -4,7 +4,7 @@ import { isInTree } from '../../../../common/run-names.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { withCandidates } from '../../../openstack/fleet/candidates.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
-import { rebootRunOf, runOf } from '../../compute-service/disable-reason.ts';
+import { rebootRunIdInReason, runIdInReason } from '../../compute-service/disable-reason.ts';
 import { byNotice } from '../../drain/drain-policy.ts';
 import { readLastChoiceTargets } from '../../drain/steps/record-arrivals.ts';
 import { Verdict } from '../../names/verdict.ts';
@@ -13,7 +13,7 @@ import { findOwnHypervisors } from '../../options/own-servers.ts';
 import { predictorFor } from '../../reboot/plan/prediction.ts';
 import type { PlannedReboot } from '../../reboot/plan/reboot-plan.ts';
 import { budgetStart, whyNotInWindow } from '../../reboot/plan/start-limits.ts';
-import { listMigratingServers } from '../../reboot/plan/why-held.ts';
+import { listMigratingServers } from '../../reboot/plan/why-left-out.ts';
 import { whyAllStopped } from '../../state/exclusions.ts';
 import { readExclusions } from '../../state/steps/read-exclusions.ts';
 import { MAINTENANCES } from '../../tables/maintenances.ts';
@@ -178,14 +178,14 @@ async function findOtherDrain(ctx: Campaign, scope: StepScope, fleet: Fleet): Pr
 
   // The disable reason in Nova names the run that has disabled a hypervisor.
   for (const { name, disabled = '' } of fleet.hypervisors) {
-    const run = runOf(disabled);
+    const run = runIdInReason(disabled);
     if (run === undefined || isInTree(run, ctx.runId)) continue;
     if ((await scope.hasEnded(run)) || (await scope.table(WAITING_HYPERVISORS).get(name)) !== undefined)
       continue;
     const servers = fleet.servers.filter(({ hypervisor }) => hypervisor === name);
     const isMoving =
       listMigratingServers(servers, ctx.options).length > 0 || servers.some(({ task }) => task !== undefined);
-    const isForReboot = rebootRunOf(disabled) !== undefined;
+    const isForReboot = rebootRunIdInReason(disabled) !== undefined;
     if (isMoving || isForReboot) return name;
   }
   return undefined;

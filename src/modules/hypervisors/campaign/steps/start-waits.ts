@@ -4,8 +4,8 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import {
-  type HeldHypervisor,
   isUnderWay,
+  type LeftOutHypervisor,
   type PlannedWait,
   type RebootPlan,
 } from '../../reboot/plan/reboot-plan.ts';
@@ -49,7 +49,7 @@ export function noteUnstartedWaits(
   ctx: Campaign,
   { waits }: RebootPlan,
   { waitStarts, stopped }: { readonly waitStarts: WaitStarts; readonly stopped: string | undefined },
-): HeldHypervisor[] {
+): LeftOutHypervisor[] {
   const newWaits = waits.filter((wait) => !isUnderWay(wait));
   const unstarted = newWaits.flatMap(({ name }) => {
     const turn = waitStarts.get(name);

@@ -15,9 +15,9 @@ import {
   reservedReason,
 } from '../../tables/reservations.ts';
 import { recordHypervisorChange } from '../../tables/steps/record-seen.ts';
-import { describeCordon, handBackDisabled } from '../disable-reason.ts';
+import { describeDisabled, writeHowToEnable } from '../disable-reason.ts';
 import { assertServersUnharmed } from './assert-unharmed.ts';
-import { type DisableResult, handBackSubject } from './cordon.ts';
+import { type DisableResult, handBackSubject } from './disable-and-enable.ts';
 
 /** Has a row for each run that is still reserving hypervisors. */
 const RESERVING_RUNS = defineTable<true>('emptying');
@@ -57,7 +57,7 @@ export async function endReserving(ctx: Context<unknown>, run: string): Promise<
 }
 
 /** The hypervisors that `run` still has reserved. `isOver`: it will not reserve any more. */
-export async function stillReserved(
+export async function readRemainingReservations(
   scope: Pick<StepScope, 'table'>,
   run: string,
 ): Promise<{ readonly isOver: boolean; readonly names: readonly string[] }> {
@@ -79,12 +79,12 @@ export async function reserve(
   return ctx.step<DisableResult>(`reserve ${name}`, options, async (scope) => {
     const { disabled } = await ctx.cloud.service(name);
     if (disabled !== undefined && !isReasonOfReservation(row, disabled)) {
-      const why = describeCordon(disabled);
+      const why = describeDisabled(disabled);
       scope.skipped(why);
       return { ours: false, why };
     }
     if (disabled === undefined) {
-      await handBackDisabled(ctx.handback, name, reason);
+      await writeHowToEnable(ctx.handback, name, reason);
       await ctx.cloud.cordon(name, reason);
     }
     scope.table(RESERVATIONS).set(name, row);
@@ -119,7 +119,7 @@ export async function endReservation(
     await recordHypervisorChange(scope, name, { disabled: otherReason, switchedAt: scope.now().getTime() });
     return otherReason === undefined
       ? { to: ReleasedTo.service }
-      : { to: ReleasedTo.whoeverDisabledIt, why: describeCordon(otherReason) };
+      : { to: ReleasedTo.whoeverDisabledIt, why: describeDisabled(otherReason) };
   });
 }
 

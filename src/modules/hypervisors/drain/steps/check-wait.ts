@@ -2,7 +2,7 @@
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { whyNotDisabledByUs } from '../../compute-service/steps/cordon.ts';
+import { whyNotDisabledByUs } from '../../compute-service/steps/disable-and-enable.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
 import type { NeedSettings } from '../../options/need-options.ts';

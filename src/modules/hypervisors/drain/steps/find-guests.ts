@@ -2,7 +2,7 @@
 
 import { formatCount } from '../../../../common/format.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { whyNotDisabledByUs } from '../../compute-service/steps/cordon.ts';
+import { whyNotDisabledByUs } from '../../compute-service/steps/disable-and-enable.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { askGuests } from '../../probe/steps/ask-host.ts';
 import { describeBlockingServers } from '../../state/describe-servers.ts';

@@ -7,7 +7,7 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
 import { CLEANUP, tryStep } from '../../../../core/steps/try-step.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
-import { describeCordon, ownReason, runOf } from '../../compute-service/disable-reason.ts';
+import { describeDisabled, ownReason, runIdInReason } from '../../compute-service/disable-reason.ts';
 import type { MovedServer } from '../../names/moved-server.ts';
 import { actionSinceStop } from '../acted-since-stop.ts';
 import { watchServer } from '../harm/steps/find-harm.ts';
@@ -173,10 +173,10 @@ class StartAttempt {
   async #assertNotHeldByAnotherRun(): Promise<void> {
     const { name, hypervisor } = this.#guest;
     const { disabled = '' } = await this.#ctx.cloud.service(hypervisor);
-    const holder = runOf(disabled);
-    if (holder !== undefined && holder !== runOf(ownReason(this.#ctx)))
+    const holder = runIdInReason(disabled);
+    if (holder !== undefined && holder !== runIdInReason(ownReason(this.#ctx)))
       throw new PermanentError(
-        `the server ${name} was not started, because ${hypervisor} is now ${describeCordon(disabled)}`,
+        `the server ${name} was not started, because ${hypervisor} is now ${describeDisabled(disabled)}`,
       );
   }
 }

@@ -5,7 +5,7 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import { OWNER_QUESTIONS } from '../../../openstack/owners/tables.ts';
 import type { PlannerInputSubject } from '../../campaign/steps/read-planner-input.ts';
 import { readPlannerInput } from '../../campaign/steps/read-planner-input.ts';
-import { rebootRunOf } from '../../compute-service/disable-reason.ts';
+import { rebootRunIdInReason } from '../../compute-service/disable-reason.ts';
 import type { Agreements } from '../../drain/drain-policy.ts';
 import { hasAgreedInAdvance } from '../../drain/drain-policy.ts';
 import { loadConsentLookup } from '../../drain/steps/read-consent.ts';
@@ -49,7 +49,7 @@ export async function readForecastInput(
 /** Lists the hypervisors that a campaign is draining or rebooting. Those that only wait for their servers do not count. */
 export function listRebooting({ fleet, waiting, ended: endedRuns }: RebootPlanInput): string[] {
   const rebooting = fleet.hypervisors.filter(({ name, disabled = '' }) => {
-    const run = rebootRunOf(disabled);
+    const run = rebootRunIdInReason(disabled);
     if (run === undefined || name in waiting) return false;
     return rootJobOf(run) === CAMPAIGN_JOB && !endedRuns.includes(run);
   });

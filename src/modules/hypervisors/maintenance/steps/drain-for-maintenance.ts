@@ -9,7 +9,7 @@ import type { MovedServer } from '../../names/moved-server.ts';
 import type { MaintenanceContext as Ctx } from '../../options/maintenance-options.ts';
 import { recordStateBeforeReboot, type StateBeforeReboot } from '../../probe/steps/ask-state.ts';
 import type { ExpectedHost } from '../../reboot/boot-checks/post-reboot-checks.ts';
-import { handBackExpected } from '../../reboot/boot-checks/steps/verify-host.ts';
+import { writeExpectedState } from '../../reboot/boot-checks/steps/verify-host.ts';
 import { whyNotEmpty } from '../../reboot/steps/confirm-empty.ts';
 import { type PausedSystems, pauseOtherSystems } from '../../reboot/steps/pause-other-systems.ts';
 import type { Maintenance } from '../../tables/maintenances.ts';
@@ -94,7 +94,7 @@ async function confirmEmpty(
   const obstacle =
     whyOver(ctx, maintenance, scope.now()) ?? (await whyNotEmpty(ctx, name, scope))?.facts.finding;
   if (obstacle !== undefined) return obstacle;
-  await handBackExpected(ctx, name, { ...state, serviceId, agents });
+  await writeExpectedState(ctx, name, { ...state, serviceId, agents });
   return { serviceId, agents, staying: staying.length > 0 ? staying : undefined };
 }
 

@@ -12,8 +12,8 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import { type WindowSettings, whyTooLate } from '../../../../core/steps/maintenance-window.ts';
 import { isCancelled } from '../../../../core/steps/try-step.ts';
 import { nameDevice } from '../../../openstack/fleet/pinned.ts';
-import { describeCordon, removalReason } from '../../compute-service/disable-reason.ts';
-import { disableInNova, enableInNova } from '../../compute-service/steps/cordon.ts';
+import { describeDisabled, removalReason } from '../../compute-service/disable-reason.ts';
+import { disableInNova, enableInNova } from '../../compute-service/steps/disable-and-enable.ts';
 import { decideDrain } from '../../drain/drain-policy.ts';
 import { drain } from '../../drain/steps/drain.ts';
 import type { MovedServer } from '../../names/moved-server.ts';
@@ -35,7 +35,7 @@ export async function whyNotRemovable(
   const { aggregates = [], disabled } = hypervisors.find((host) => host.name === name) ?? {};
   const guests = servers.filter(({ hypervisor }) => hypervisor === name);
   if (disabled !== undefined && guests.length > 0)
-    return `the hypervisor has ${formatCount(guests.length, 'server')} and is ${describeCordon(disabled)}`;
+    return `the hypervisor has ${formatCount(guests.length, 'server')} and is ${describeDisabled(disabled)}`;
   const unmovable = guests.filter((server) => !['live', 'waits'].includes(decideDrain(server, policy).does));
   if (unmovable.length > 0) {
     const names = unmovable.map(

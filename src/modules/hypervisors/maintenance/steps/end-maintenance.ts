@@ -3,7 +3,7 @@
 import { PermanentError } from '../../../../common/errors.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import { putInService } from '../../compute-service/steps/cordon.ts';
+import { putInService } from '../../compute-service/steps/disable-and-enable.ts';
 import { formatStopped, startAllAgain } from '../../drain/steps/start-again.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { MaintenanceContext as Ctx } from '../../options/maintenance-options.ts';
@@ -11,8 +11,8 @@ import { resumeOtherSystems } from '../../reboot/steps/pause-other-systems.ts';
 import {
   failedResult,
   type HypervisorResult,
-  restartServers,
   returnToService,
+  startServersAfterFailure,
 } from '../../reboot/steps/return-to-service.ts';
 import type { MaintenanceChanges } from './drain-for-maintenance.ts';
 import type { MaintenanceEnd } from './hold-maintenance.ts';
@@ -34,7 +34,7 @@ export async function endMaintenance(
     return releaseError === undefined ? ended : failedResult(name, releaseError, ended.why);
   }
   if (releaseError !== undefined)
-    return restartServers(ctx, failedResult(name, releaseError, end.why), moved);
+    return startServersAfterFailure(ctx, failedResult(name, releaseError, end.why), moved);
   return returnToService(ctx, name, { why: end.why, moved });
 }
 

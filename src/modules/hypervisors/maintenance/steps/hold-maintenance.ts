@@ -10,7 +10,7 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import { parseInstants } from '../../../../common/time/instant.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { enableCommand } from '../../compute-service/disable-reason.ts';
-import { whyNotDisabledByUs } from '../../compute-service/steps/cordon.ts';
+import { whyNotDisabledByUs } from '../../compute-service/steps/disable-and-enable.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import type { MaintenanceContext as Ctx } from '../../options/maintenance-options.ts';
 import type { ExpectedHost } from '../../reboot/boot-checks/post-reboot-checks.ts';

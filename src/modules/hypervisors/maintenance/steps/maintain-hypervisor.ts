@@ -7,20 +7,20 @@ import { PermanentError } from '../../../../common/errors.ts';
 import { NO_REASON } from '../../../../common/text/no-reason.ts';
 import { asTyped } from '../../../../common/text/shell-quote.ts';
 import { CLEANUP, isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
-import { disableInNova } from '../../compute-service/steps/cordon.ts';
+import { disableInNova } from '../../compute-service/steps/disable-and-enable.ts';
 import { sendOutcomesOn } from '../../drain/owners/steps/send-outcomes.ts';
 import { checkStaleRecords } from '../../drain/steps/check-stale-records.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { MaintenanceContext as Ctx } from '../../options/maintenance-options.ts';
 import { assertConfigured } from '../../reboot/steps/assert-configured.ts';
 import { notifyOfPlan } from '../../reboot/steps/notify-of-plan.ts';
+import { queueForDrain } from '../../reboot/steps/queue-for-drain.ts';
 import {
   abandonDrain,
-  abortAndEnable,
+  enableWithoutReboot,
   type HypervisorResult,
   skipHypervisor,
 } from '../../reboot/steps/return-to-service.ts';
-import { takeTurn } from '../../reboot/steps/take-turn.ts';
 import { RolePrecautions } from '../../roles/steps/role-precautions.ts';
 import type { Maintenance } from '../../tables/maintenances.ts';
 import { describePreview, describeRefusedDrain } from '../maintenance-report.ts';
@@ -93,7 +93,7 @@ async function disableForMaintenance(
   const { hypervisor: name } = maintenance;
   // Drains queue for their turn, which leaves no step in the journal. A replay that is already past the drain must not
   // queue again.
-  const unhealthy = ctx.predates('turn', CHECK_EMPTY) ? undefined : await takeTurn({ ctx, name });
+  const unhealthy = ctx.predates('turn', CHECK_EMPTY) ? undefined : await queueForDrain({ ctx, name });
   if (unhealthy !== undefined) return skipHypervisor({ ctx, name }, unhealthy);
   const disabled = await tryStep(() =>
     disableInNova(ctx, name, async (scope) => {
@@ -103,7 +103,7 @@ async function disableForMaintenance(
   );
   if (!disabled.ok) {
     await restoreReason(ctx, name);
-    return abortAndEnable(ctx, name, { why: disabled.error.message, moved: [] });
+    return enableWithoutReboot(ctx, name, { why: disabled.error.message, moved: [] });
   }
   const obstacle = disabled.value;
   return obstacle === undefined ? undefined : skipHypervisor({ ctx, name }, obstacle);

@@ -11,13 +11,13 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Fleet, Server } from '../../../openstack/fleet/cloud.ts';
 import { domainsOf } from '../../../openstack/fleet/failure-domains.ts';
 import {
-  describeCordon,
+  describeDisabled,
   isOwnReason,
-  maintenanceOf,
+  maintenancePurposeInReason,
   maintenanceReason,
-  runOf,
+  runIdInReason,
 } from '../../compute-service/disable-reason.ts';
-import { needHypervisor } from '../../compute-service/steps/need-hypervisor.ts';
+import { resolveHypervisor } from '../../compute-service/steps/resolve-hypervisor.ts';
 import { type DrainEffect, effectsOn } from '../../drain/drain-effects.ts';
 import { decideDrain, whyStoppedStays } from '../../drain/drain-policy.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
@@ -62,7 +62,7 @@ export async function openMaintenance(
         );
       const end = options.until === undefined ? undefined : deadlineFrom(options.until, { now: now(), zone });
       if (end !== undefined && 'fault' in end) throw new PermanentError(`until: ${end.fault}`);
-      const hypervisor = await needHypervisor(jobCtx, options.hypervisor);
+      const hypervisor = await resolveHypervisor(jobCtx, options.hypervisor);
       const disabled = options.takeOver ? (await jobCtx.cloud.service(hypervisor)).disabled : undefined;
       return {
         hypervisor,
@@ -165,10 +165,14 @@ function whyUnavailable(
       'its compute service is down, so its servers cannot be migrated. If the machine is dead, make sure that it is ' +
       'powered off, then rebuild each server elsewhere with `openstack server evacuate SERVER`. Evacuation loses local disks'
     );
-  if (disabled !== undefined && maintenanceOf(disabled) !== undefined && runOf(disabled) !== run)
+  if (
+    disabled !== undefined &&
+    maintenancePurposeInReason(disabled) !== undefined &&
+    runIdInReason(disabled) !== run
+  )
     return `it is already in maintenance. To drain it in another way, first end that maintenance: nightshift undrain ${name}`;
   if (disabled === undefined || isOwnReason(disabled)) return undefined;
-  return joinClauses(describeCordon(disabled), 'To drain it anyway, add --take-over (option takeOver)');
+  return joinClauses(describeDisabled(disabled), 'To drain it anyway, add --take-over (option takeOver)');
 }
 
 function whyNotAllMoved({ options }: MaintenanceContext, servers: readonly Server[]): string | undefined {

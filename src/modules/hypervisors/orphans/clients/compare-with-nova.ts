@@ -12,7 +12,7 @@ import type { PeriodicTask } from '../../../../core/engine/upkeep/periodic-tasks
 import type { BackgroundContext } from '../../../../core/installation/background-work.ts';
 import { handbackDir, handbackIn, readHandback } from '../../../../core/installation/handback.ts';
 import type { Cloud } from '../../../openstack/fleet/cloud.ts';
-import { handBackDisabled, isLossReason, runOf } from '../../compute-service/disable-reason.ts';
+import { isLossReason, runIdInReason, writeHowToEnable } from '../../compute-service/disable-reason.ts';
 import { RETURN_JOB } from '../../names/jobs.ts';
 import { listOrphanedChanges } from '../../tables/hand-back.ts';
 
@@ -54,13 +54,13 @@ async function compareWithNova(engine: Pick<Engine, 'runs'>, cloud: Cloud, dir: 
   );
   const reasons = await cloud.disableReasons();
   for (const { hypervisor, run, subject } of await orphanedHypervisors(engine, dir))
-    if (runOf(reasons.get(hypervisor) ?? '') !== run) await handbackIn(dir, run).clear(subject);
+    if (runIdInReason(reasons.get(hypervisor) ?? '') !== run) await handbackIn(dir, run).clear(subject);
   for (const [name, reason] of reasons) {
-    const run = runOf(reason);
+    const run = runIdInReason(reason);
     if (run === undefined) continue;
     const hasFile = existingFiles.some((file) => file.hypervisor === name && file.run === run);
     if (!hasFile && (await engine.runs.isAbandoned(run)))
-      await handBackDisabled(handbackIn(dir, run), name, reason);
+      await writeHowToEnable(handbackIn(dir, run), name, reason);
   }
 }
 

@@ -5,7 +5,7 @@ import { rootJobOf } from '../../../../common/run-names.ts';
 import type { Context } from '../../../../core/context.ts';
 import { ORPHANS } from '../../../../core/engine/runs/orphan.ts';
 import { noneWithoutCloud } from '../../../openstack/fleet/no-cloud.ts';
-import { describeCordon, runOf } from '../../compute-service/disable-reason.ts';
+import { describeDisabled, runIdInReason } from '../../compute-service/disable-reason.ts';
 import { ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import type { MovedServer } from '../../names/moved-server.ts';
 import { configuredRules } from '../../options/site-rules.ts';
@@ -44,8 +44,8 @@ export function readOrphanedHost(ctx: Context<unknown>, name: string): Promise<O
       };
     const { id: serviceId, disabled } = await ctx.cloud.service(name);
     // Whoever has it now may be about to switch it off, so no server is started and no hold is ended.
-    if (disabled !== undefined && orphans.every(({ run }) => run !== runOf(disabled)))
-      throw new PermanentError(`nothing was changed, because ${name} is now ${describeCordon(disabled)}`);
+    if (disabled !== undefined && orphans.every(({ run }) => run !== runIdInReason(disabled)))
+      throw new PermanentError(`nothing was changed, because ${name} is now ${describeDisabled(disabled)}`);
     const { servers } = await ctx.cloud.occupancy(name);
     return {
       orphans: JSON.stringify(await Promise.all(orphans.map((orphan) => withActionBeforeStop(ctx, orphan)))),

@@ -10,7 +10,7 @@ import { ORPHANS } from '../../../../core/engine/runs/orphan.ts';
 import { describeOrphanedChange } from '../../../../core/orphans/describe-orphans.ts';
 import { ownReason } from '../../compute-service/disable-reason.ts';
 import { assertServersUnharmed } from '../../compute-service/steps/assert-unharmed.ts';
-import { enableInNova } from '../../compute-service/steps/cordon.ts';
+import { enableInNova } from '../../compute-service/steps/disable-and-enable.ts';
 import { startAllAgain } from '../../drain/steps/start-again.ts';
 import { ReleasedTo } from '../../names/released-to.ts';
 import { Verdict } from '../../names/verdict.ts';

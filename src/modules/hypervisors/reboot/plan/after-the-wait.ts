@@ -6,7 +6,7 @@
 
 import type { BlockingServer } from '../../names/reason.ts';
 import { endsByItself } from '../../state/current-reasons.ts';
-import { type HeldHypervisor, isUnderWay, type PlannedWait, type RebootPlanInput } from './reboot-plan.ts';
+import { isUnderWay, type LeftOutHypervisor, type PlannedWait, type RebootPlanInput } from './reboot-plan.ts';
 
 /** Marks the waits in which the owners of all servers that cannot be moved have agreed to a restart. */
 export function markConsents({ waiting }: RebootPlanInput, waits: readonly PlannedWait[]): PlannedWait[] {
@@ -41,7 +41,7 @@ export function afterWaits(
 /** Adds to each running wait the obstacles that will outlast it. `held` comes from a plan made with `afterWaits`. */
 export function withLaterObstacles(
   waits: readonly PlannedWait[],
-  held: readonly HeldHypervisor[],
+  held: readonly LeftOutHypervisor[],
 ): PlannedWait[] {
   return waits.map((wait) => {
     if (!isUnderWay(wait)) return wait;

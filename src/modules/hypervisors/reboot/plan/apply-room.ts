@@ -16,7 +16,7 @@ import {
   serversToNotify,
 } from './reboot-plan.ts';
 import { ROOM_LATER, type RoomOrder } from './room-order.ts';
-import { whyNoRestartForRoom } from './why-held.ts';
+import { whyNoRestartForRoom } from './why-left-out.ts';
 
 /** Adds the servers that are restarted for lack of room to those that block the hypervisor. */
 export function withRestarts(roomOrder: RoomOrder, planned: PlannedReboot): PlannedReboot {

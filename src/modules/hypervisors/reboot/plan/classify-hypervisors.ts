@@ -9,9 +9,9 @@ import { causeOf, isUnchecked } from '../../state/unchecked.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import { WAITING_INSTANTS } from '../../tables/waiting-hypervisors.ts';
 import { estimateReboot } from './estimate-reboot.ts';
-import type { HeldHypervisor, PlannedReboot, PlannedWait, RebootPlanInput } from './reboot-plan.ts';
+import type { LeftOutHypervisor, PlannedReboot, PlannedWait, RebootPlanInput } from './reboot-plan.ts';
 import { findRunningWait, plannedWait, whyNoSecondWait } from './reboot-waits.ts';
-import { whyHeld, whyNoticeIsPending, whyRefused, whyServersBlock } from './why-held.ts';
+import { whyLeftOut, whyNoticeIsPending, whyOwnersRefused, whyServersBlock } from './why-left-out.ts';
 
 /** Divides the hypervisors that need a reboot into those that can go, those that servers block, and those that are left out. */
 export function classifyHypervisors(
@@ -22,7 +22,7 @@ export function classifyHypervisors(
   const { zone } = input.exclusions;
   const ready: PlannedReboot[] = [];
   const waits: PlannedWait[] = [];
-  const held: HeldHypervisor[] = [];
+  const held: LeftOutHypervisor[] = [];
 
   for (const hypervisor of fleet.hypervisors) {
     const { name } = hypervisor;
@@ -59,15 +59,15 @@ function findHeld(
     servers: readonly Server[];
     blockingServers: Reason | undefined;
   },
-): HeldHypervisor | undefined {
+): LeftOutHypervisor | undefined {
   const { name } = hypervisor;
   const { zone } = input.exclusions;
   const notice = whyNoticeIsPending(input, servers);
   const reason =
-    whyHeld(input, hypervisor, servers) ??
+    whyLeftOut(input, hypervisor, servers) ??
     whyNoSecondWait(input, hypervisor) ??
     notice?.reason ??
-    whyRefused(input, servers);
+    whyOwnersRefused(input, servers);
   if (reason === undefined) return undefined;
   // Servers take longest to clear, so people should not learn of them only when the first reason is gone.
   const reasons =

@@ -14,7 +14,7 @@ import { listRestartedBlockingServers } from './last-resort.ts';
 import { predictSeconds } from './prediction.ts';
 import type { PlannedReboot, RebootPlanInput, RoomMove } from './reboot-plan.ts';
 import { drainFailedReason } from './reboot-sort-order.ts';
-import { listMigratingServers } from './why-held.ts';
+import { listMigratingServers } from './why-left-out.ts';
 
 /** Overhead of each migration, in addition to copying. */
 const OVERHEAD_SECONDS = 5;

@@ -11,7 +11,7 @@ import type { LastResort, RebootPlanInput } from './reboot-plan.ts';
 
 type RestartInput = Pick<RebootPlanInput, 'fleet' | 'policy' | 'exclusions' | 'urgencies' | 'lastResort'>;
 
-export function hasLastResort({ lastResort, urgencies }: RestartInput, hypervisor: string): boolean {
+export function allowsLastResort({ lastResort, urgencies }: RestartInput, hypervisor: string): boolean {
   if (lastResort?.announcedOn === hypervisor) return true;
   return lastResort !== undefined && urgencies[hypervisor]?.dueAt !== undefined;
 }
@@ -19,7 +19,7 @@ export function hasLastResort({ lastResort, urgencies }: RestartInput, hyperviso
 /**
  * Returns what bars the restart of the server, if anything. `together` lists the servers that stop for the same reboot.
  */
-export function whyBarred(
+export function findRestartProhibition(
   input: RestartInput,
   server: Server,
   together: readonly Server[],
@@ -44,7 +44,7 @@ export function withBlockingServersRestarted(
 ): RebootPlanInput {
   const { needs, waiting, policy } = input;
   const restarted = Object.keys(needs)
-    .filter((name) => hasLastResort(input, name) && !(name in waiting))
+    .filter((name) => allowsLastResort(input, name) && !(name in waiting))
     .flatMap((name) => chooseServersToRestart(input, name, serversByHost.get(name) ?? []));
   if (restarted.length === 0) return input;
   // `agreed` lists the servers that a drain may stop. A notice stands in for consent, but never replaces a real one.
@@ -62,7 +62,9 @@ function chooseServersToRestart(
   const staying = [...listUnmovable(input, servers), ...refused];
   const isBlocked =
     refused.length > 0 || staying.some((server) => decideDrain(server, input.policy).does === 'blocks');
-  return isBlocked ? staying.filter((server) => whyBarred(input, server, staying) === undefined) : [];
+  return isBlocked
+    ? staying.filter((server) => findRestartProhibition(input, server, staying) === undefined)
+    : [];
 }
 
 /** Lists the servers that would be migrated, if their hypervisor were not above its capacity. */
@@ -88,7 +90,7 @@ export function whyUndrainable(
   servers: readonly Server[],
 ): Reason | undefined {
   const reason = input.undrainable[hypervisor];
-  if (reason?.code !== 'above-capacity' || !hasLastResort(input, hypervisor)) return reason;
+  if (reason?.code !== 'above-capacity' || !allowsLastResort(input, hypervisor)) return reason;
   return listRefusedByPlacement(input, hypervisor, servers).length > 0 ? reason : undefined;
 }
 
@@ -112,14 +114,14 @@ export function endOfNewNotice({ notifiesAt, noticeHours }: LastResort): number 
  * The servers of the hypervisor that could stay on it so that the others fit elsewhere, the best choice first. Servers
  * that have been announced are preferred, so that the choice lasts from night to night, and then large ones.
  */
-export function candidatesForRoom(input: RestartInput, hypervisor: string): Server[] {
+export function listRestartCandidates(input: RestartInput, hypervisor: string): Server[] {
   const {
     fleet,
     policy,
     lastResort,
     exclusions: { now },
   } = input;
-  if (lastResort === undefined || !hasLastResort(input, hypervisor)) return [];
+  if (lastResort === undefined || !allowsLastResort(input, hypervisor)) return [];
   // The sort key puts servers that may be restarted now first, and those without a notice last.
   const daysToWait = (server: Server): number => {
     const status = lastResort.statuses[server.id];
@@ -133,7 +135,8 @@ export function candidatesForRoom(input: RestartInput, hypervisor: string): Serv
   const stopping = listUnmovable(input, servers);
   const candidates: Server[] = [];
   for (const server of preferred)
-    if (whyBarred(input, server, [...stopping, ...candidates]) === undefined) candidates.push(server);
+    if (findRestartProhibition(input, server, [...stopping, ...candidates]) === undefined)
+      candidates.push(server);
   return candidates;
 }
 

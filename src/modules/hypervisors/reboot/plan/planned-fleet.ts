@@ -22,7 +22,7 @@ import { listOwnServers } from '../../options/own-servers.ts';
 import { currentClaim } from '../../tables/claims.ts';
 import { findSmallestSubset } from './last-resort.ts';
 import type { RebootPlanInput } from './reboot-plan.ts';
-import { listMigratingServers } from './why-held.ts';
+import { listMigratingServers } from './why-left-out.ts';
 
 export type RoomInput = Pick<
   RebootPlanInput,

@@ -11,20 +11,20 @@ import { formatDay } from '../../../../common/format.ts';
 import { byName } from '../../../../common/names.ts';
 import { beginSentence } from '../../../../common/text/sentence.ts';
 import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
-import { rebootRunOf } from '../../compute-service/disable-reason.ts';
+import { rebootRunIdInReason } from '../../compute-service/disable-reason.ts';
 import type { Reason } from '../../names/reason.ts';
 import { findOwnHypervisors } from '../../options/own-servers.ts';
 import { withWhy } from '../../state/describe-reason.ts';
 import { afterWaits, markConsents, withLaterObstacles } from './after-the-wait.ts';
 import { applyRoom, withRestarts, withRoom } from './apply-room.ts';
 import { classifyHypervisors } from './classify-hypervisors.ts';
-import { hasLastResort } from './last-resort.ts';
+import { allowsLastResort } from './last-resort.ts';
 import { prepareInput } from './prepare-input.ts';
 import {
-  type HeldHypervisor,
   hasFailedDrain,
   isUnderWay,
   type LeftDisabled,
+  type LeftOutHypervisor,
   type PlannedReboot,
   type PlannedWait,
   type RebootPlan,
@@ -122,7 +122,7 @@ function createRulesFor(input: RebootPlanInput, { queue, waits }: Candidates) {
 
 /** Undefined unless the last resort applies to some hypervisor. */
 function collectAnnouncements(input: RebootPlanInput, postponed: ReadonlyMap<string, Postponement>) {
-  if (!Object.keys(input.needs).some((name) => hasLastResort(input, name))) return undefined;
+  if (!Object.keys(input.needs).some((name) => allowsLastResort(input, name))) return undefined;
   return [...postponed.values()].flatMap(({ announcements }) => announcements);
 }
 
@@ -136,7 +136,7 @@ function applyPostponements(
   { lastResort, exclusions }: RebootPlanInput,
   queue: readonly PlannedReboot[],
   postponed: ReadonlyMap<string, Postponement>,
-): { readonly queue: readonly PlannedReboot[]; readonly heldForRestarts: readonly HeldHypervisor[] } {
+): { readonly queue: readonly PlannedReboot[]; readonly heldForRestarts: readonly LeftOutHypervisor[] } {
   // A forecast covers later nights too, so it keeps the postponed hypervisors in the queue.
   if (lastResort?.looksAhead) return { queue, heldForRestarts: [] };
   const heldForRestarts = Array.from(postponed, ([name, { reason, lacksRoom }]) => ({
@@ -159,8 +159,8 @@ function endOfNotices(reason: Reason | undefined): string | undefined {
 /** Marks a hypervisor whose only obstacle is a notice period that ends tonight. */
 function markLaterTonight(
   { startLimits, exclusions }: RebootPlanInput,
-  held: HeldHypervisor,
-): HeldHypervisor {
+  held: LeftOutHypervisor,
+): LeftOutHypervisor {
   const [reason, ...others] = held.reasons ?? [];
   const until = others.length === 0 ? endOfNotices(reason) : undefined;
   const endsTonight = until !== undefined && isTonight(Date.parse(until), startLimits.window, exclusions.now);
@@ -182,7 +182,7 @@ function findLeftDisabled(
   { exclusions, ended }: RebootPlanInput,
   { name, disabled = '' }: Hypervisor,
 ): LeftDisabled[] {
-  const run = rebootRunOf(disabled);
+  const run = rebootRunIdInReason(disabled);
   if (run === undefined || !ended.includes(run)) return [];
   const record = exclusions.records[name];
   const why =

@@ -103,7 +103,7 @@ export function asRoomMove({ server: { id, name, hypervisor, size }, to }: Draft
 }
 
 /** A hypervisor that the plan leaves out because of an obstacle or a rule. */
-export type HeldHypervisor = {
+export type LeftOutHypervisor = {
   readonly name: string;
   readonly why: string;
   /** What `why` says, as data. Absent in journals of older versions. */
@@ -157,7 +157,7 @@ export type RebootPlan = {
   readonly order: readonly PlannedReboot[];
   /** Waits under way first, then new ones; of the new ones, hypervisors whose drain has failed come last. */
   readonly waits: readonly PlannedWait[];
-  readonly held: readonly HeldHypervisor[];
+  readonly held: readonly LeftOutHypervisor[];
   /** Beyond the limit, in the order in which they would go. */
   readonly later: readonly string[];
   /** Hypervisors that were left disabled. Those that need a reboot are in `held` as well. Absent in journals of older versions. */
@@ -181,7 +181,7 @@ export function policyOfPlan<Options extends DrainPolicy>(
 }
 
 /** The ids of the servers whose owners must be notified before the hypervisor can be drained. */
-export function serversToNotify({ tell }: Pick<HeldHypervisor, 'tell'>): readonly string[] | undefined {
+export function serversToNotify({ tell }: Pick<LeftOutHypervisor, 'tell'>): readonly string[] | undefined {
   return tell;
 }
 

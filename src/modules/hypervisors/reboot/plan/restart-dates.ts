@@ -13,9 +13,9 @@ import { mayRestartNow } from '../../drain/restart-notices.ts';
 import type { Reason } from '../../names/reason.ts';
 import { KeptRoom } from './kept-room.ts';
 import {
-  candidatesForRoom,
   earliestRestart,
   endOfNewNotice,
+  listRestartCandidates,
   listRestartedBlockingServers,
 } from './last-resort.ts';
 import { findLateNight, isAnnouncedLate } from './late-restarts.ts';
@@ -31,7 +31,7 @@ import { RestartCalendar } from './restart-calendar.ts';
 import type { RoomOrder } from './room-order.ts';
 import { chooseSpares, countFurtherNotices } from './spare-servers.ts';
 import { isTonight } from './start-limits.ts';
-import { listMigratingServers } from './why-held.ts';
+import { listMigratingServers } from './why-left-out.ts';
 
 export interface Postponement {
   /** The hypervisor waits until this time. If it has servers to restart, that is the time of their restart. */
@@ -192,7 +192,9 @@ function chooseServersToAnnounce(
 ): Server[] {
   const { lastResort, urgencies } = input;
   const otherCandidates =
-    forRoom.length === 0 ? [] : candidatesForRoom(input, name).filter((server) => !forRoom.includes(server));
+    forRoom.length === 0
+      ? []
+      : listRestartCandidates(input, name).filter((server) => !forRoom.includes(server));
   const lacksNotice = (server: Server): boolean => notifiedAt(lastResort, server, restartAt) === undefined;
   const furtherNotices = countFurtherNotices(lastResort, restartAt, urgencies[name]?.dueAt);
   const hasFallenShort = forRoom.some(lacksNotice) && !forRoom.every(lacksNotice);

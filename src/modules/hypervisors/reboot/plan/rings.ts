@@ -8,7 +8,11 @@ import { formatCount, formatDay, formatDuration } from '../../../../common/forma
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Fleet, Hypervisor } from '../../../openstack/fleet/cloud.ts';
-import { describeCordon, maintenanceOf, rebootRunOf } from '../../compute-service/disable-reason.ts';
+import {
+  describeDisabled,
+  maintenancePurposeInReason,
+  rebootRunIdInReason,
+} from '../../compute-service/disable-reason.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { isProven } from '../../state/crashes.ts';
 import { type Claims, currentClaim } from '../../tables/claims.ts';
@@ -105,7 +109,7 @@ export function listUnderWay(
   }: { readonly ended: readonly string[]; readonly waiting: Readonly<Record<string, WaitingHypervisor>> },
 ): string[] {
   return hypervisors.flatMap(({ name, disabled = '' }) => {
-    const run = rebootRunOf(disabled);
+    const run = rebootRunIdInReason(disabled);
     return run === undefined || ended.includes(run) || waiting[name]?.run === run ? [] : [name];
   });
 }
@@ -272,10 +276,10 @@ function whyMemberFailed(
 ): string | undefined {
   const { name, up, disabled } = hypervisor;
   const isWithOperator =
-    currentClaim(claims, name, now) !== undefined || maintenanceOf(disabled ?? '') !== undefined;
+    currentClaim(claims, name, now) !== undefined || maintenancePurposeInReason(disabled ?? '') !== undefined;
   if (isWithOperator || machines[name]?.boot?.crashes.length) return undefined;
   if (!up) return `the compute service of ${name} is down`;
-  if (disabled !== undefined) return `${name} is ${describeCordon(disabled)}`;
+  if (disabled !== undefined) return `${name} is ${describeDisabled(disabled)}`;
   const need = needs[name];
   if (need !== undefined && need.need !== 'unclear' && need.running !== kernel)
     return `${name} is now running a different kernel, ${need.running}`;

@@ -10,7 +10,7 @@ import { canMigrateTo } from '../../../openstack/fleet/migration-compatibility.t
 import { decideDrain } from '../../drain/drain-policy.ts';
 import { mayRestartNow } from '../../drain/restart-notices.ts';
 import type { Reason } from '../../names/reason.ts';
-import { candidatesForRoom, hasLastResort } from './last-resort.ts';
+import { allowsLastResort, listRestartCandidates } from './last-resort.ts';
 import { listMovesForRoom, type PlannedDrain, PlannedFleet, type RoomInput } from './planned-fleet.ts';
 import type { PlannedReboot } from './reboot-plan.ts';
 import type { StartRule } from './start-rules.ts';
@@ -99,9 +99,9 @@ export class RoomOrder {
 
   /** For a hypervisor that never has room: the servers that would have to be restarted in place, but must not be. */
   barredWithoutRoom(name: string): Server[] {
-    if (!hasLastResort(this.#input, name)) return [];
+    if (!allowsLastResort(this.#input, name)) return [];
     const { fleet, policy } = this.#input;
-    const candidates = candidatesForRoom(this.#input, name);
+    const candidates = listRestartCandidates(this.#input, name);
     const barred = fleet.servers.filter(
       (server) =>
         server.hypervisor === name &&
@@ -152,7 +152,7 @@ export class RoomOrder {
   #restartableNow(name: string): Server[] {
     const { lastResort, exclusions } = this.#input;
     if (this.restartsFor(name).length === 0) return [];
-    return candidatesForRoom(this.#input, name).filter(({ id }) =>
+    return listRestartCandidates(this.#input, name).filter(({ id }) =>
       mayRestartNow(lastResort?.statuses[id], exclusions.now),
     );
   }
@@ -189,7 +189,7 @@ function chooseOrder(
   const best = isReorderingBetter ? byFreedMemory : inPreferredOrder;
   const stuck = queue
     .map(({ name }) => name)
-    .filter((name) => !best.drains.has(name) && hasLastResort(input, name));
+    .filter((name) => !best.drains.has(name) && allowsLastResort(input, name));
   if (stuck.length > 0) return simulate(input, isReorderingBetter ? reordered : groups, new Set(stuck));
   return someLackRoom || isReorderingBetter ? best : undefined;
 }
@@ -220,7 +220,7 @@ function simulate(
   };
   const tryWithRestarts = (name: string): boolean => {
     const drain =
-      afterwards.findDrain(name) ?? afterwards.foreseeRestarts(name, candidatesForRoom(input, name));
+      afterwards.findDrain(name) ?? afterwards.foreseeRestarts(name, listRestartCandidates(input, name));
     if (drain === undefined) return false;
     afterwards.reboot(name, drain);
     drains.set(name, drain);

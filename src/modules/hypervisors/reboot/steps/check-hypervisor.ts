@@ -18,7 +18,7 @@ import { readExclusions } from '../../state/steps/read-exclusions.ts';
 import { readPendingReboots } from '../../state/steps/read-needs.ts';
 import { expectsNewKernel, type KnownNeed } from '../../tables/reboot-need.ts';
 import { mayInstallFirst } from '../../update/install-order.ts';
-import { checkTurn } from '../plan/check-turn.ts';
+import { checkDrain } from '../plan/check-drain.ts';
 import { predictSeconds } from '../plan/prediction.ts';
 import { type LastResort, type PlannedReboot, serversToNotify } from '../plan/reboot-plan.ts';
 import { readInputForOne } from './read-input-for-one.ts';
@@ -191,7 +191,7 @@ async function examineHypervisor(
   const room = await readRoomRules(work, scope);
   const lastResort = await readAnnounced(work, scope, fleet);
   const subject = { name, need, fleet, exclusions, armed: ctx.armed, agreed, lastResort, ...room };
-  const turn = checkTurn(await readInputForOne(ctx, subject, scope));
+  const turn = checkDrain(await readInputForOne(ctx, subject, scope));
 
   const errors = fleet.servers.filter(
     ({ hypervisor, status }) => hypervisor === name && status === 'ERROR',

@@ -3,7 +3,7 @@
 import { messageOf } from '../../../../common/errors.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { whyNotDisabledByUs } from '../../compute-service/steps/cordon.ts';
+import { whyNotDisabledByUs } from '../../compute-service/steps/disable-and-enable.ts';
 import { checkEmpty, MAX_EVIDENCE_MS, reasonsByAllocations } from '../../drain/is-empty.ts';
 import { findStaleRecords, noteStaleRecords } from '../../drain/steps/check-stale-records.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';

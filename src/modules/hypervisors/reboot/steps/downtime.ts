@@ -1,7 +1,7 @@
 /** Keeps track of what a reboot has changed, so that it can be undone at the end. */
 
 import { whyTooLate } from '../../../../core/steps/maintenance-window.ts';
-import { expectBackInWindow } from '../../compute-service/steps/due-back.ts';
+import { scheduleOverdueMail } from '../../compute-service/steps/overdue-mail.ts';
 import { Drain } from '../../drain/steps/drain.ts';
 import type { MovedServer } from '../../names/moved-server.ts';
 import { longestBootTimeout } from '../../options/boot-timeout.ts';
@@ -31,7 +31,7 @@ export interface Downtime extends RebootWork {
 }
 
 export function beginDowntime({ ctx, name }: RebootWork, { before, agreed, avoid }: ReadyToDrain): Downtime {
-  expectBackInWindow(ctx, name);
+  scheduleOverdueMail(ctx, name);
   const paused = { roles: new RolePrecautions(ctx, name, before), silenced: false, commands: [] };
   const touched = new Map<string, MovedServer>();
   const drain = new Drain(ctx, name, {

@@ -15,8 +15,8 @@ import {
   abandonDrain,
   failedResult,
   type HypervisorResult,
-  restartServers,
   returnToService,
+  startServersAfterFailure,
 } from './return-to-service.ts';
 import type { VerifiedReboot } from './update-reboot-and-verify.ts';
 
@@ -48,13 +48,13 @@ export async function returnAfterReboot(
   const bootMs = ctx.now().getTime() - drainedAt.getTime() + updateMs;
   const releaseError = await resumeOtherSystems(ctx, name, paused);
   if (recoveryError !== undefined)
-    return restartServers(
+    return startServersAfterFailure(
       ctx,
       failedResult(name, recoveryError, joinClauses(VERIFIED, releaseError?.message)),
       moved,
     );
   if (releaseError !== undefined)
-    return restartServers(ctx, failedResult(name, releaseError, VERIFIED), moved);
+    return startServersAfterFailure(ctx, failedResult(name, releaseError, VERIFIED), moved);
 
   const reason = summariseReboot(reboot);
   const why = withRoles({ why: describeOutcomeReason(reason), roles: before.roles });

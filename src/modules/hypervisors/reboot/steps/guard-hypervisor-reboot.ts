@@ -14,7 +14,7 @@ import { asReason, type Reason } from '../../names/reason.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
 import { askBoot } from '../../probe/steps/ask-host.ts';
 import type { ExpectedHost } from '../boot-checks/post-reboot-checks.ts';
-import { handBackExpected } from '../boot-checks/steps/verify-host.ts';
+import { writeExpectedState } from '../boot-checks/steps/verify-host.ts';
 import { unreadableRecords, whyNotEmpty } from './confirm-empty.ts';
 import type { RebootGuard, RebootRequestResult } from './reboot.ts';
 
@@ -49,7 +49,7 @@ export function guardHypervisorReboot(ctx: Ctx, reboot: HypervisorReboot): Reboo
       (await whyNotEmpty(ctx, name, scope)),
 
     // If this run is lost during the reboot, `nightshift orphan return` reads from a file what it has to verify.
-    beforeRequest: () => handBackExpected(ctx, name, expected),
+    beforeRequest: () => writeExpectedState(ctx, name, expected),
 
     async onRefusal({ why, code }, scope) {
       // A resumed run repeats a failed step, but not a skipped one.

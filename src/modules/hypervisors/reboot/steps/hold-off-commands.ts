@@ -19,7 +19,7 @@ import {
   sharedCommandKey,
 } from '../../tables/applied-commands.ts';
 import { type FilledHoldOffCommand, undoInstructionsFor } from '../../tables/hand-back.ts';
-import { undoLines, whySiteCommandFailed } from '../hold-off.ts';
+import { describeHowToUndo, whySiteCommandFailed } from '../hold-off.ts';
 
 export interface AppliedCommands {
   commands: FilledHoldOffCommand[];
@@ -132,7 +132,7 @@ async function runBefore(
   { command, paused, scope }: { command: FilledHoldOffCommand; paused: AppliedCommands; scope: StepScope },
 ): Promise<string | undefined> {
   const recovery = undoInstructionsFor(name, { kind: 'site command', command });
-  await ctx.handback.write(commandSubject(name, command), undoLines(command, name), recovery);
+  await ctx.handback.write(commandSubject(name, command), describeHowToUndo(command, name), recovery);
   const why = await sendCommand(ctx, command, scope);
   if (why === undefined)
     scope

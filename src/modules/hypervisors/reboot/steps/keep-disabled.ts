@@ -8,7 +8,12 @@ import { formatStopped, startAllAgain } from '../../drain/steps/start-again.ts';
 import { askBoot } from '../../probe/steps/ask-host.ts';
 import type { Downtime } from './downtime.ts';
 import { resumeOtherSystems } from './pause-other-systems.ts';
-import { abortAndEnable, failedResult, type HypervisorResult, withRemarks } from './return-to-service.ts';
+import {
+  enableWithoutReboot,
+  failedResult,
+  type HypervisorResult,
+  withRemarks,
+} from './return-to-service.ts';
 import type { FailedReboot } from './setback.ts';
 
 /** Stopped servers are started again, unless the host has gone down: then it cannot be trusted to run them. */
@@ -62,5 +67,8 @@ async function enableOnceRepaired(
   );
   if (!repaired.ok) return { ...result, error: repaired.error };
   const why = 'its update failed, and its servers are running again. A later campaign updates and reboots it';
-  return abortAndEnable(ctx, name, { why, moved: [...touched.values()].filter(({ by }) => by !== 'stop') });
+  return enableWithoutReboot(ctx, name, {
+    why,
+    moved: [...touched.values()].filter(({ by }) => by !== 'stop'),
+  });
 }

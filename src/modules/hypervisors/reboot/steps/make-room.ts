@@ -4,7 +4,7 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { withCandidates } from '../../../openstack/fleet/candidates.ts';
-import { whyNotDisabledByUs } from '../../compute-service/steps/cordon.ts';
+import { whyNotDisabledByUs } from '../../compute-service/steps/disable-and-enable.ts';
 import { decideDrain } from '../../drain/drain-policy.ts';
 import { whyDrainWouldNotEmpty } from '../../drain/steps/find-guests.ts';
 import { readLastChoiceTargets } from '../../drain/steps/record-arrivals.ts';

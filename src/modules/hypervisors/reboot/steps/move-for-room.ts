@@ -4,7 +4,7 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { usualSpeed } from '../../../openstack/fleet/bandwidth.ts';
-import { whyNotDisabledByUs } from '../../compute-service/steps/cordon.ts';
+import { whyNotDisabledByUs } from '../../compute-service/steps/disable-and-enable.ts';
 import { decideDrain } from '../../drain/drain-policy.ts';
 import type { Guest } from '../../drain/steps/guest.ts';
 import { formatLate } from '../../drain/steps/move-guests.ts';

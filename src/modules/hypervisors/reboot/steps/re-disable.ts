@@ -1,14 +1,14 @@
 /** Disables a hypervisor again after it was returned to service, with the same reason as before, and re-enables it. */
 
 import type { Context } from '../../../../core/context.ts';
-import { handBackDisabled, ownReason } from '../../compute-service/disable-reason.ts';
+import { ownReason, writeHowToEnable } from '../../compute-service/disable-reason.ts';
 
 /** For use inside a step. Does nothing if it is already disabled, whoever did it. */
 export async function disableAgain(ctx: Context<unknown>, name: string): Promise<void> {
   const { disabled } = await ctx.cloud.service(name);
   if (disabled !== undefined) return;
   const reason = ownReason(ctx);
-  await handBackDisabled(ctx.handback, name, reason);
+  await writeHowToEnable(ctx.handback, name, reason);
   await ctx.cloud.cordon(name, reason);
 }
 

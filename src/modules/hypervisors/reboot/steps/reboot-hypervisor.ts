@@ -14,8 +14,8 @@ import { keepDisabled } from './keep-disabled.ts';
 import { notifyOfShutdowns } from './notify-of-plan.ts';
 import { prepareForReboot } from './prepare-for-reboot.ts';
 import { type RebootWork, type RequestedReboot, toRebootWork } from './reboot-work.ts';
+import { recheckFixes } from './recheck-fixes.ts';
 import { recordOutcome } from './record-outcome.ts';
-import { renewEvidence } from './renew-evidence.ts';
 import { requestDecision } from './request-decision.ts';
 import { type HypervisorResult, skipHypervisor } from './return-to-service.ts';
 import { takeOutOfService } from './take-out-of-service.ts';
@@ -60,7 +60,7 @@ async function rebootIfNeeded(work: RebootWork): Promise<HypervisorResult> {
   await recordResult(work, result, plan.before);
   // A run that has waited for the owners tells them in its report.
   if (!work.ctx.options.wait) await sendOutcomesOn(work.ctx, work.name);
-  if (result.verdict === Verdict.failed) await renewEvidence(work);
+  if (result.verdict === Verdict.failed) await recheckFixes(work);
   const { movedForRoom } = downtime;
   return movedForRoom.length === 0 ? result : { ...result, movedForRoom };
 }

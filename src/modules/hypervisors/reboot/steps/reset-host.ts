@@ -8,7 +8,7 @@ import { defineTable } from '../../../../core/engine/table-name.ts';
 import { pollUntil } from '../../../../core/steps/pause.ts';
 import { type Bmc, type BmcStatus, isSameMachine, UUID_PROBE, whyWrongBmc } from '../../bmc/bmc.ts';
 import { ownReason, rebootReason } from '../../compute-service/disable-reason.ts';
-import { whyNotDisabledByUs } from '../../compute-service/steps/cordon.ts';
+import { whyNotDisabledByUs } from '../../compute-service/steps/disable-and-enable.ts';
 import { reasonsByRecords } from '../../drain/is-empty.ts';
 import { askBoot } from '../../probe/steps/ask-host.ts';
 import { readExclusions } from '../../state/steps/read-exclusions.ts';

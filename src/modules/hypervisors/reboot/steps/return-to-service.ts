@@ -6,7 +6,7 @@ import { BREAKERS } from '../../../../core/breakers/breakers.ts';
 import type { Context } from '../../../../core/context.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
 import { CLOUD_UNAVAILABLE } from '../../../openstack/fleet/no-cloud.ts';
-import { putInService } from '../../compute-service/steps/cordon.ts';
+import { putInService } from '../../compute-service/steps/disable-and-enable.ts';
 import { startAllAgain } from '../../drain/steps/start-again.ts';
 import type { HypervisorWork } from '../../names/hypervisor-work.ts';
 import type { MovedServer } from '../../names/moved-server.ts';
@@ -82,10 +82,11 @@ export async function abandonDrain(
 ): Promise<HypervisorResult> {
   await stopCampaignsIfLost(ctx, name, moved);
   const releaseError = await resumeOtherSystems(ctx, name, paused);
-  if (releaseError !== undefined) return restartServers(ctx, failedResult(name, releaseError, why), moved);
+  if (releaseError !== undefined)
+    return startServersAfterFailure(ctx, failedResult(name, releaseError, why), moved);
   const sameBoot = await tryStep(() => assertNotRebooted(ctx, name, bootId));
-  if (!sameBoot.ok) return restartServers(ctx, failedResult(name, sameBoot.error, why), moved);
-  return abortAndEnable(ctx, name, { why, moved });
+  if (!sameBoot.ok) return startServersAfterFailure(ctx, failedResult(name, sameBoot.error, why), moved);
+  return enableWithoutReboot(ctx, name, { why, moved });
 }
 
 /** One lost server is too many, whatever `maxFailed` allows. */
@@ -103,7 +104,7 @@ async function stopCampaignsIfLost(ctx: Ctx, name: string, moved: readonly Moved
 }
 
 /** Starts stopped servers even if the hypervisor is left to a person, provided the host is up. */
-export async function restartServers(
+export async function startServersAfterFailure(
   ctx: Ctx,
   ended: HypervisorResult,
   moved: readonly MovedServer[],
@@ -126,7 +127,7 @@ async function testInService(ctx: Ctx, name: string): Promise<string | undefined
 }
 
 /** Returns the hypervisor to service without a reboot, unless a guest is broken. */
-export async function abortAndEnable(
+export async function enableWithoutReboot(
   ctx: Ctx,
   name: string,
   { why, moved }: WorkSoFar,

@@ -10,7 +10,7 @@ import { precautionDetails } from '../../names/precaution.ts';
 import { longestBootTimeout } from '../../options/boot-timeout.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
 import { undoInstructionsFor } from '../../tables/hand-back.ts';
-import { silenceLines, silenceMark } from '../hold-off.ts';
+import { describeHowToEndSilences, silenceComment } from '../hold-off.ts';
 
 interface SilenceTerms {
   readonly scope: StepScope;
@@ -25,12 +25,12 @@ export async function silenceAlerts(
   { scope, maintenanceEnd, marginMinutes }: SilenceTerms,
 ): Promise<void> {
   const manager = requireAlertmanager(ctx);
-  const mark = silenceMark(ctx.runId, name);
+  const mark = silenceComment(ctx.runId, name);
   const fromMs = Math.max(scope.now().getTime(), maintenanceEnd ?? 0);
   const until = new Date(fromMs + (longestBootTimeout(ctx.options) + marginMinutes) * MINUTE_MS);
   const commands = await manager.expireCommands(mark);
   const recovery = undoInstructionsFor(name, { kind: 'silences' });
-  await ctx.handback.write(silencesSubject(name), silenceLines(name, until, commands), recovery);
+  await ctx.handback.write(silencesSubject(name), describeHowToEndSilences(name, until, commands), recovery);
   let latestEnd = until;
   for (const { matchers } of ctx.options.silences) {
     const address = Object.values(matchers).some(hasAddressPlaceholder)
@@ -39,7 +39,11 @@ export async function silenceAlerts(
     const end = await manager.silence({ mark, matchers: fillMatchers(matchers, name, address), until });
     if (end > latestEnd) latestEnd = end;
   }
-  await ctx.handback.write(silencesSubject(name), silenceLines(name, latestEnd, commands), recovery);
+  await ctx.handback.write(
+    silencesSubject(name),
+    describeHowToEndSilences(name, latestEnd, commands),
+    recovery,
+  );
   scope.log.info('alerts silenced', { until: formatInstant(latestEnd, ctx.zone ?? 'UTC') });
 }
 
@@ -58,7 +62,7 @@ export async function endSilences(
   const label = `End the silence of ${name}`;
   const details = precautionDetails('undo', 'silence');
   await ctx.step(`unsilence ${name}`, { effect: 'idempotent', label, details }, async () => {
-    await requireAlertmanager(ctx).expire(silenceMark(run, name));
+    await requireAlertmanager(ctx).expire(silenceComment(run, name));
     await ctx.handback.clear(silencesSubject(name));
   });
 }

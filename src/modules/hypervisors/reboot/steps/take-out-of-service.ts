@@ -2,17 +2,17 @@
 
 import type { StepScope } from '../../../../core/engine/job.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import { disableInNova } from '../../compute-service/steps/cordon.ts';
+import { disableInNova } from '../../compute-service/steps/disable-and-enable.ts';
 import { checkStaleRecords } from '../../drain/steps/check-stale-records.ts';
 import { storeWait } from '../../drain/steps/wait-for-servers.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { downloadUpdates } from '../../update/steps/install-updates.ts';
 import { type MustWait, type ReadyToDrain, whyChangedSince } from './check-hypervisor.ts';
 import { whyTooLateToReboot } from './downtime.ts';
+import { queueForDrain } from './queue-for-drain.ts';
 import type { RebootWork } from './reboot-work.ts';
 import { recordOutcome } from './record-outcome.ts';
-import { abortAndEnable, type HypervisorResult, skipHypervisor } from './return-to-service.ts';
-import { takeTurn } from './take-turn.ts';
+import { enableWithoutReboot, type HypervisorResult, skipHypervisor } from './return-to-service.ts';
 
 /** Returns undefined once the hypervisor is disabled for this run, and otherwise the result with which the run ends. */
 export async function takeOutOfService(
@@ -36,7 +36,7 @@ export async function takeOutOfService(
 
   // A hypervisor that has to wait takes its turn after the wait.
   const unhealthy =
-    check.kind === 'ready' ? await takeTurn(work, { isEmpty: check.before.guests === 0 }) : undefined;
+    check.kind === 'ready' ? await queueForDrain(work, { isEmpty: check.before.guests === 0 }) : undefined;
   if (unhealthy !== undefined) return skipHypervisor(work, unhealthy);
 
   // The wait is stored in the same step. Otherwise the disabled hypervisor would look as if it were being drained.
@@ -64,7 +64,7 @@ async function undoDisabling(
   check: ReadyToDrain | MustWait,
   error: Error,
 ): Promise<HypervisorResult> {
-  const result = await abortAndEnable(ctx, name, { why: error.message, moved: [] });
+  const result = await enableWithoutReboot(ctx, name, { why: error.message, moved: [] });
   if (check.kind === 'ready' && result.verdict === Verdict.returnedToService)
     await recordOutcome(ctx, name, result, check.before);
   return result;

@@ -8,7 +8,7 @@ import { whyNotNow } from '../../../../common/time/window.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { ANYWHERE } from '../../../openstack/fleet/migration-compatibility.ts';
-import { whyNotDisabledByUs } from '../../compute-service/steps/cordon.ts';
+import { whyNotDisabledByUs } from '../../compute-service/steps/disable-and-enable.ts';
 import { readEndedRuns } from '../../compute-service/steps/ended-runs.ts';
 import type { Agreements } from '../../drain/drain-policy.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';

@@ -9,10 +9,10 @@ import { asReason, loadReason, type Reason, storeReason } from '../../names/reas
 import { Verdict } from '../../names/verdict.ts';
 import { longestBootTimeout } from '../../options/boot-timeout.ts';
 import { checkHypervisor, type MustWait, type ReadyToDrain } from './check-hypervisor.ts';
+import { queueForDrain } from './queue-for-drain.ts';
 import type { RebootWork } from './reboot-work.ts';
 import { recordOutcome } from './record-outcome.ts';
-import { abortAndEnable, type HypervisorResult } from './return-to-service.ts';
-import { takeTurn } from './take-turn.ts';
+import { enableWithoutReboot, type HypervisorResult } from './return-to-service.ts';
 import { waitForRing } from './wait-for-ring.ts';
 
 /** The hypervisor was returned to service, or that has failed. */
@@ -29,7 +29,7 @@ export async function waitUntilDrainable(work: RebootWork, check: MustWait): Pro
     if (wait.kind === 'gave-up') return await giveUpWaiting(work, check, wait.obstacle);
 
     await waitForWindow(ctx, `window for ${name}`, longestBootTimeout(ctx.options) * 60_000);
-    const obstacle = (await waitForRing(work, wait.agreed)) ?? (await takeTurn(work));
+    const obstacle = (await waitForRing(work, wait.agreed)) ?? (await queueForDrain(work));
     if (obstacle !== undefined) return await enableAgain(work, obstacle);
 
     const plan = await checkHypervisor(work, { key: `look at ${name} after the wait`, agreed: wait.agreed });
@@ -60,6 +60,6 @@ async function giveUpWaiting(
 
 async function enableAgain({ ctx, name }: RebootWork, obstacle: Reason<ObstacleCode>): Promise<GaveUp> {
   const { why, code } = storeReason(obstacle);
-  const result = await abortAndEnable(ctx, name, { why, moved: [] });
+  const result = await enableWithoutReboot(ctx, name, { why, moved: [] });
   return { kind: 'gave-up', result: { ...result, code } };
 }

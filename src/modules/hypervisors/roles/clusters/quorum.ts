@@ -28,7 +28,7 @@ export function quorumOf(members: number): number {
 }
 
 /** Why a machine must not be taken down now; undefined if it may. */
-export function whyStays(clusters: readonly Cluster[], name: string): string | undefined {
+export function whyClustersNeed(clusters: readonly Cluster[], name: string): string | undefined {
   const reasons = clusters.flatMap(({ name: cluster, members, keep = quorumOf(members.length) }) => {
     const own = members.find((member) => member.name === name);
     if (own === undefined) return [];

@@ -8,12 +8,12 @@ import { defineTable } from '../../../../core/engine/table-name.ts';
 import type { CheckScope } from '../../names/check-scope.ts';
 import type { RoleName } from '../../names/roles.ts';
 import { DEFAULT_ROLE_SETTINGS } from '../host-roles.ts';
-import type { RoleCall, RoleRefusal } from './host-role.ts';
+import type { RoleContext, RoleRefusal } from './host-role.ts';
 import { ROLES } from './role-list.ts';
 
 /** Hypervisors with roles that may be down, by name. Rows of ended runs do not count. */
-export const AWAY = defineTable<AwayRow>('hosts-away');
-export type AwayRow = {
+export const HOSTS_TAKEN_DOWN = defineTable<TakenDownRow>('hosts-away');
+export type TakenDownRow = {
   readonly run: string;
   readonly roles: readonly RoleName[];
   readonly inMaintenance: boolean;
@@ -29,13 +29,13 @@ export interface RoleAnswer extends RoleRefusal {
   readonly awaitsReboot: boolean;
 }
 
-export async function createRoleCall(
+export async function createRoleContext(
   ctx: Clients,
   scope: CheckScope,
   { name, role }: RoleSubject,
-): Promise<RoleCall> {
+): Promise<RoleContext> {
   const away = [];
-  for (const [other, { run, roles, inMaintenance }] of await scope.table(AWAY).all())
+  for (const [other, { run, roles, inMaintenance }] of await scope.table(HOSTS_TAKEN_DOWN).all())
     if (other !== name && roles.includes(role) && !(await scope.hasEnded(run)))
       away.push({ name: other, inMaintenance });
   return { ctx, scope, settings: ctx.hostRoles ?? DEFAULT_ROLE_SETTINGS, name, away };
@@ -49,13 +49,13 @@ export async function askRole(
   prepared?: Json,
 ): Promise<RoleAnswer | undefined> {
   const role = ROLES[subject.role];
-  const call = await createRoleCall(ctx, scope, subject);
+  const call = await createRoleContext(ctx, scope, subject);
   const refusal = await role.whyNot(call, prepared).catch((error: unknown): RoleRefusal => {
     scope.signal.throwIfAborted();
     return { why: joinClauses(`${role.title} cannot be queried`, messageOf(error)) };
   });
   if (refusal === undefined) return undefined;
   // Another host may have gone down while the role was asked.
-  const away = [...call.away, ...(await createRoleCall(ctx, scope, subject)).away];
+  const away = [...call.away, ...(await createRoleContext(ctx, scope, subject)).away];
   return { ...refusal, awaitsReboot: away.some(({ inMaintenance }) => !inMaintenance) };
 }

@@ -6,7 +6,7 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { CommandResult } from '../../../../core/hosts/host.ts';
 import { whyOf } from '../../probe/steps/ask-host.ts';
 import { type CephLayout, extractError, findDaemons, NodeList, OsdTree } from '../ceph-state.ts';
-import type { RoleCall } from './host-role.ts';
+import type { RoleContext } from './host-role.ts';
 
 /** Prefers the host's own `ceph` if it has the admin key. Calls sudo with the bare command, so that a narrow rule is enough. */
 const FIND_CEPH = `
@@ -33,12 +33,15 @@ export interface CephCommand {
 }
 
 /** The machines to try, in order. `peers` are other hypervisors in the same cluster. */
-export function cephMachines({ name, settings }: RoleCall, peers: readonly string[] = []): readonly string[] {
+export function cephMachines(
+  { name, settings }: RoleContext,
+  peers: readonly string[] = [],
+): readonly string[] {
   return settings.ceph.on.length > 0 ? settings.ceph.on : [...peers, name];
 }
 
 /** Uses the first machine whose cluster knows the hypervisor. Throws a retryable error with the faults of all. */
-export async function openCeph(call: RoleCall, machines: readonly string[]): Promise<CephCommand> {
+export async function openCeph(call: RoleContext, machines: readonly string[]): Promise<CephCommand> {
   const faults: string[] = [];
   let lacksAccess = false;
   for (const on of machines) {
@@ -61,7 +64,7 @@ export function cephFailure(on: string, args: readonly string[], why: string): E
   return retryable(`\`ceph ${args.join(' ')}\` failed on ${on}: ${why}`, LACKS_ACCESS.test(why));
 }
 
-function createCommand({ ctx, scope, settings }: RoleCall, on: string): Pick<CephCommand, 'ask' | 'read'> {
+function createCommand({ ctx, scope, settings }: RoleContext, on: string): Pick<CephCommand, 'ask' | 'read'> {
   const { command = ['sh', '-c', FIND_CEPH, 'ceph'] } = settings.ceph;
   const ask: CephCommand['ask'] = async (...args) => {
     try {

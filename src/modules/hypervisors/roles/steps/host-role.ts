@@ -10,16 +10,16 @@ import type { RoleSettings } from '../host-roles.ts';
 export type ProbedHost = { readonly name: string; readonly services: readonly ServiceProcess[] };
 
 /** Another hypervisor with the same role that a run has taken down, or is about to. */
-export type AwayHost = { readonly name: string; readonly inMaintenance: boolean };
+export type TakenDownHost = { readonly name: string; readonly inMaintenance: boolean };
 
 /** What every method of a role receives. All of them are called inside a step. */
-export interface RoleCall {
+export interface RoleContext {
   readonly ctx: Clients;
   readonly scope: CheckScope;
   readonly settings: RoleSettings;
   /** The hypervisor. */
   readonly name: string;
-  readonly away: readonly AwayHost[];
+  readonly away: readonly TakenDownHost[];
 }
 
 export interface RoleRefusal {
@@ -40,20 +40,20 @@ export interface HostRole<State extends Json = Json> {
   /** Whether this cluster of `roll-services` is the service behind the role. */
   isServedBy?(cluster: ClusteredService): boolean;
   /** Why the host must not go down now, together with those that are away. Without `state` nothing is prepared yet. */
-  whyNot(call: RoleCall, state?: State): Promise<RoleRefusal | undefined>;
+  whyNot(call: RoleContext, state?: State): Promise<RoleRefusal | undefined>;
   /** Why the next host must still wait, now that this one is back. */
-  whyNotRecovered?(call: RoleCall, state: State): Promise<string | undefined>;
+  whyNotRecovered?(call: RoleContext, state: State): Promise<string | undefined>;
   readonly preparation?: RolePreparation<State>;
 }
 
 /** What a role changes while the host is down. `apply` and `undo` must tolerate being repeated. */
 interface RolePreparation<State extends Json> {
-  observe(call: RoleCall): Promise<State>;
+  observe(call: RoleContext): Promise<State>;
   /** Lines for the hand-back file; none if `apply` changes nothing. */
-  handback(call: RoleCall, state: State): readonly string[];
-  apply(call: RoleCall, state: State): Promise<void>;
+  handback(call: RoleContext, state: State): readonly string[];
+  apply(call: RoleContext, state: State): Promise<void>;
   /** Must work while the host is down, and after an `apply` that was interrupted. */
-  undo(call: RoleCall, state: State): Promise<void>;
+  undo(call: RoleContext, state: State): Promise<void>;
 }
 
 /** The result of `detect`, from a function that returns the label of a host with the role. */

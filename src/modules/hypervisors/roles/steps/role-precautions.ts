@@ -13,7 +13,13 @@ import type { DetectedRole, RoleName } from '../../names/roles.ts';
 import { type BootTimeouts, longestBootTimeout } from '../../options/boot-timeout.ts';
 import { undoInstructionsFor } from '../../tables/hand-back.ts';
 import { DEFAULT_ROLE_SETTINGS } from '../host-roles.ts';
-import { AWAY, type AwayRow, askRole, createRoleCall, type RoleAnswer } from './ask-roles.ts';
+import {
+  askRole,
+  createRoleContext,
+  HOSTS_TAKEN_DOWN,
+  type RoleAnswer,
+  type TakenDownRow,
+} from './ask-roles.ts';
 import { ROLES } from './role-list.ts';
 
 type Ctx = Context<BootTimeouts & { readonly pollMs: number }>;
@@ -44,7 +50,7 @@ export class RolePrecautions {
   readonly #ctx: Ctx;
   readonly #name: string;
   /** This row tells other runs that the host may be down. It lists only the roles that Nightshift handles. */
-  readonly #awayRow: AwayRow;
+  readonly #awayRow: TakenDownRow;
   /** The state of each role before it was prepared. A role is added before anything is changed for it. */
   readonly #prepared = new Map<RoleName, Json>();
   /** The row has been written, so `release` must delete it. */
@@ -90,9 +96,10 @@ export class RolePrecautions {
   async whyNotNow(scope: StepScope): Promise<string | undefined> {
     if (this.#awayRow.roles.length === 0) return undefined;
     try {
-      const isStillPrepared = (await scope.table(AWAY).get(this.#name))?.run === this.#awayRow.run;
+      const isStillPrepared =
+        (await scope.table(HOSTS_TAKEN_DOWN).get(this.#name))?.run === this.#awayRow.run;
       if (!isStillPrepared) {
-        scope.table(AWAY).set(this.#name, this.#awayRow);
+        scope.table(HOSTS_TAKEN_DOWN).set(this.#name, this.#awayRow);
         for (const [role, state] of this.#prepared) await this.#apply(scope, role, state);
       }
     } catch (error) {
@@ -125,7 +132,7 @@ export class RolePrecautions {
       const details = precautionDetails('undo', 'role', role);
       const undone = await tryStep(() =>
         ctx.step(`restore ${role} for ${name}`, { ...CLEANUP, label, details }, async (scope) => {
-          await ROLES[role].preparation?.undo(await createRoleCall(ctx, scope, { name, role }), state);
+          await ROLES[role].preparation?.undo(await createRoleContext(ctx, scope, { name, role }), state);
           await ctx.handback.clear(this.#handbackSubject(role));
         }),
       );
@@ -135,7 +142,7 @@ export class RolePrecautions {
       this.#isAway = false;
       const label = `Record that ${name} is up again`;
       await ctx.step(`end the downtime of ${name}`, { effect: 'idempotent', label }, async ({ table }) =>
-        table(AWAY).delete(name),
+        table(HOSTS_TAKEN_DOWN).delete(name),
       );
     }
     return failures;
@@ -155,7 +162,7 @@ export class RolePrecautions {
     } as const;
     const why = await this.#ctx.step(`wait until ${this.#name} may go down`, options, async (scope) => {
       const refusal = await this.#askWhileOthersReboot(scope, withinMs);
-      if (refusal === undefined) scope.table(AWAY).set(this.#name, this.#awayRow);
+      if (refusal === undefined) scope.table(HOSTS_TAKEN_DOWN).set(this.#name, this.#awayRow);
       return refusal?.why ?? null;
     });
     this.#isAway = why === null;
@@ -181,7 +188,7 @@ export class RolePrecautions {
 
   #othersAway(scope: StepScope) {
     const awayIn = async (role: RoleName) =>
-      (await createRoleCall(this.#ctx, scope, { name: this.#name, role })).away;
+      (await createRoleContext(this.#ctx, scope, { name: this.#name, role })).away;
     return Promise.all(this.#awayRow.roles.map(awayIn));
   }
 
@@ -196,7 +203,7 @@ export class RolePrecautions {
         details: precautionDetails('observe', 'role', role),
       } as const;
       const state = await ctx.step(`look at ${role} for ${name}`, readOptions, async (scope) =>
-        preparation.observe(await createRoleCall(ctx, scope, { name, role })),
+        preparation.observe(await createRoleContext(ctx, scope, { name, role })),
       );
       this.#prepared.set(role, state);
       const label = `Prepare the role ${role} for the reboot`;
@@ -207,7 +214,7 @@ export class RolePrecautions {
   }
 
   async #apply(scope: StepScope, role: RoleName, state: Json): Promise<void> {
-    const call = await createRoleCall(this.#ctx, scope, { name: this.#name, role });
+    const call = await createRoleContext(this.#ctx, scope, { name: this.#name, role });
     const { preparation } = ROLES[role];
     const lines = preparation?.handback(call, state) ?? [];
     const recovery = undoInstructionsFor(this.#name, { kind: 'role', role, state });
@@ -249,7 +256,7 @@ export class RolePrecautions {
 
   async #whyNotRecovered(scope: StepScope, role: RoleName): Promise<string | undefined> {
     try {
-      const call = await createRoleCall(this.#ctx, scope, { name: this.#name, role });
+      const call = await createRoleContext(this.#ctx, scope, { name: this.#name, role });
       return await ROLES[role].whyNotRecovered?.(call, this.#prepared.get(role) ?? null);
     } catch (error) {
       scope.signal.throwIfAborted();

@@ -5,11 +5,11 @@
 import { type Armed, whyNotArmed } from '../../../../common/dry-run.ts';
 import { toIso } from '../../../../common/time/instant.ts';
 import {
-  describeCordon,
+  describeDisabled,
   enableCommand,
   isLossReason,
-  rebootRunOf,
-  runOf,
+  rebootRunIdInReason,
+  runIdInReason,
 } from '../../compute-service/disable-reason.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { Reason } from '../../names/reason.ts';
@@ -64,7 +64,7 @@ export const HOST_OBSTACLES: { readonly [Code in keyof HostFacts]: HostObstacle<
     label: 'skipped',
     find: ({ disabled }) =>
       disabled === undefined || isLossReason(disabled) ? undefined : { reason: disabled },
-    describe: ({ reason }) => describeCordon(reason),
+    describe: ({ reason }) => describeDisabled(reason),
     advise: ({ reason }, name) => adviseOnDisabledHost(name, reason),
   },
   'disabled-after-loss': {
@@ -114,10 +114,11 @@ export function findHostReasons(host: ObservedHost): Reason[] {
 
 /** The command that enables a host is offered only if a reboot has left it disabled. Others may have their reasons. */
 function adviseOnDisabledHost(name: string, reason: string): Advice {
-  const run = runOf(reason);
+  const run = runIdInReason(reason);
   if (run === undefined) return byOperator('Enable it in Nova when it is ready for service.');
   const show = { label: 'See the run', command: `nightshift show ${run}` };
-  if (rebootRunOf(reason) === undefined) return byOperator('Find out whether that run still needs it.', show);
+  if (rebootRunIdInReason(reason) === undefined)
+    return byOperator('Find out whether that run still needs it.', show);
   const enable = { label: 'If it is healthy, run', command: enableCommand(name) };
   return byOperator('That run has ended, so check the hypervisor.', show, enable);
 }

@@ -1,6 +1,6 @@
 /** Reads the view of the fleet inside a step, including what that step has recorded. */
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { runOf } from '../../compute-service/disable-reason.ts';
+import { runIdInReason } from '../../compute-service/disable-reason.ts';
 import { WAITING_HYPERVISORS } from '../../tables/waiting-hypervisors.ts';
 import { type FleetView, readFleetView } from '../fleet-view.ts';
 import { readConfiguredSite } from '../site.ts';
@@ -25,7 +25,9 @@ export function stepSource({ table, hasEnded, isKnownRun, activityOf }: StepScop
     async activeRunsOn(hypervisors) {
       const waits = await table(WAITING_HYPERVISORS).all();
       return Promise.all(
-        hypervisors.map(([name, { disabled = '' }]) => ifOpen(runOf(disabled) ?? waits.get(name)?.run)),
+        hypervisors.map(([name, { disabled = '' }]) =>
+          ifOpen(runIdInReason(disabled) ?? waits.get(name)?.run),
+        ),
       );
     },
   };

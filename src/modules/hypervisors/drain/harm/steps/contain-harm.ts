@@ -4,7 +4,7 @@ import { messageOf } from '../../../../../common/errors.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import { responsibleOwners } from '../../../../openstack/owners/steps/responsible-owners.ts';
-import { handBackDisabled, isLossReason, lossReason } from '../../../compute-service/disable-reason.ts';
+import { isLossReason, lossReason, writeHowToEnable } from '../../../compute-service/disable-reason.ts';
 import type { OwnerSettings } from '../../../options/owner-options.ts';
 import { readSiteRules } from '../../../options/site-rules.ts';
 import { listCrashes } from '../../../state/crashes.ts';
@@ -97,7 +97,7 @@ async function disable({ cloud, handback, runId }: Ctx, scope: StepScope, name: 
   const reason = disabled ?? lossReason(runId);
   if (!isLossReason(reason)) return false;
   if (disabled === undefined) {
-    await handBackDisabled(handback, name, reason);
+    await writeHowToEnable(handback, name, reason);
     await cloud.cordon(name, reason);
     scope.log.info(`Disabled ${name} in Nova.`);
   }

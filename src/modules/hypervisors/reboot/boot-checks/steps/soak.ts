@@ -6,7 +6,7 @@ import { serverName } from '../../../../../common/names.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import { parseInstants } from '../../../../../common/time/instant.ts';
 import type { Context } from '../../../../../core/context.ts';
-import { describeCordon, ownReason } from '../../../compute-service/disable-reason.ts';
+import { describeDisabled, ownReason } from '../../../compute-service/disable-reason.ts';
 import { unlessCausedByUser } from '../../../drain/harm/judge-servers.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
 import { disableAgain, enableAgain } from '../../steps/re-disable.ts';
@@ -82,7 +82,7 @@ async function checkHealth(
 ): Promise<SoakHealth> {
   const { disabled, up, forcedDown } = await ctx.cloud.service(name);
   if (disabled !== undefined && disabled !== ownReason(ctx))
-    return { is: Health.disabledByOthers, why: describeCordon(disabled) };
+    return { is: Health.disabledByOthers, why: describeDisabled(disabled) };
   if (forcedDown || !up)
     return { is: Health.unhealthy, why: `its compute service is ${forcedDown ? 'forced ' : ''}down` };
   const harmed: string[] = [];

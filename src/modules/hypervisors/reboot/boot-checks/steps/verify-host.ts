@@ -3,7 +3,7 @@
 import { messageOf } from '../../../../../common/errors.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Json } from '../../../../../core/engine/job.ts';
-import { handBackDisabled, ownReason } from '../../../compute-service/disable-reason.ts';
+import { ownReason, writeHowToEnable } from '../../../compute-service/disable-reason.ts';
 import { beginWatch, resumeWatch } from '../../../drain/harm/steps/watch-machine.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
 import type { HostCheck } from '../../../probe/check.ts';
@@ -80,12 +80,12 @@ async function watchFromNow(
  * Adds the expected state to the hand-back file, so that `orphan return` makes the same checks if the run is lost. For use
  * inside a step, while the hypervisor is disabled under this run's reason.
  */
-export function handBackExpected(
+export function writeExpectedState(
   ctx: Context<unknown> & { readonly takenOver?: string | undefined },
   name: string,
   expected: ExpectedHost,
 ): Promise<void> {
-  return handBackDisabled(ctx.handback, name, ownReason(ctx), {
+  return writeHowToEnable(ctx.handback, name, ownReason(ctx), {
     takenOver: ctx.takenOver,
     expected: { ...expected } as Json,
   });

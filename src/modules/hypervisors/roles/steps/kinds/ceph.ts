@@ -21,7 +21,7 @@ import {
 } from '../../ceph-state.ts';
 import { askServices } from '../ask-services.ts';
 import { type CephCommand, cephFailure, cephMachines, NO_ACCESS, openCeph } from '../ceph-command.ts';
-import { type HostRole, labelHosts, type RoleCall, type RoleRefusal } from '../host-role.ts';
+import { type HostRole, labelHosts, type RoleContext, type RoleRefusal } from '../host-role.ts';
 
 type CephBefore = Pick<CephDaemons, 'osds' | 'monitors'> & {
   /** The host's buckets on which nobody else had set `noout`. */
@@ -92,7 +92,7 @@ export const ceph: HostRole<CephBefore> = {
 };
 
 async function whyCephRefuses(
-  call: RoleCall,
+  call: RoleContext,
   { layout, ask, read }: CephCommand,
 ): Promise<RoleRefusal | undefined> {
   const { name, away } = call;
@@ -127,7 +127,7 @@ async function countDaemons({
   ctx,
   scope: { signal },
   name,
-}: RoleCall): Promise<Record<'osds' | 'monitors', number>> {
+}: RoleContext): Promise<Record<'osds' | 'monitors', number>> {
   const listing = await askServices(ctx, name, signal);
   return {
     osds: countProcesses(listing, 'ceph-osd'),
@@ -141,7 +141,7 @@ function daemonsOn(layout: CephLayout, hosts: readonly { readonly name: string }
 }
 
 /** Hosts of monitors come first, because they usually have the admin key. */
-async function findPeers({ ctx, name, settings }: RoleCall, layout: CephLayout): Promise<string[]> {
+async function findPeers({ ctx, name, settings }: RoleContext, layout: CephLayout): Promise<string[]> {
   if (settings.ceph.on.length > 0) return [];
   const peers = (await ctx.cloud.hypervisors().catch(noneWithoutCloud)).flatMap((other) => {
     const daemons = other.up && other.name !== name ? findDaemons(layout, [other.name]) : undefined;
@@ -154,7 +154,7 @@ async function findPeers({ ctx, name, settings }: RoleCall, layout: CephLayout):
 }
 
 async function changeNoout(
-  call: RoleCall,
+  call: RoleContext,
   { unflagged, peers }: CephBefore,
   verb: 'set-group' | 'unset-group',
 ): Promise<void> {

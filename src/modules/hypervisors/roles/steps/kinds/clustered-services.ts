@@ -9,9 +9,9 @@ import type { RoleName } from '../../../names/roles.ts';
 import type { ServiceProcess } from '../../../tables/reboot-need.ts';
 import type { KindName } from '../../clusters/cluster-kinds.ts';
 import { type ClusteredService, ClusterSchema } from '../../clusters/cluster-schema.ts';
-import { type Cluster, whyStays } from '../../clusters/quorum.ts';
+import { type Cluster, whyClustersNeed } from '../../clusters/quorum.ts';
 import { askMember } from '../../clusters/steps/ask-member.ts';
-import { type HostRole, labelHosts, type RoleCall } from '../host-role.ts';
+import { type HostRole, labelHosts, type RoleContext } from '../host-role.ts';
 
 interface ServiceKind {
   readonly role: RoleName;
@@ -70,7 +70,7 @@ function clusteredRole(service: ServiceKind): HostRole {
         const advice = `Describe its cluster in the option clusters of roll-services, or add ${role} to hostRoles.handledBySite`;
         return { why: `the host runs ${label}. ${advice}`, isUnconfigured: true };
       }
-      const why = whyStays(clusters, call.name);
+      const why = whyClustersNeed(clusters, call.name);
       return why === undefined ? undefined : { why: `the cluster ${why}` };
     },
 
@@ -101,7 +101,7 @@ function isOfKind(cluster: ClusteredService, { kind, unit }: ServiceKind): boole
 
 /** The host's clusters of this kind. The host appears in them under its name as a hypervisor. */
 function inspectClusters(
-  { ctx, scope: { signal }, name, away }: RoleCall,
+  { ctx, scope: { signal }, name, away }: RoleContext,
   kind: ServiceKind,
 ): Promise<Cluster[]> {
   const inspectMember = async (service: ClusteredService, member: string) => {

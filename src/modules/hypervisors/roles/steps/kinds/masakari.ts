@@ -3,7 +3,7 @@ import { formatList } from '../../../../../common/format.ts';
 import { isSameHost, shortName } from '../../../../../common/names.ts';
 import type { FailoverHost } from '../../../../openstack/fleet/host-services.ts';
 import { noneWithoutCloud } from '../../../../openstack/fleet/no-cloud.ts';
-import { type HostRole, labelHosts, type RoleCall } from '../host-role.ts';
+import { type HostRole, labelHosts, type RoleContext } from '../host-role.ts';
 
 /** The host's entry in Masakari. It is null if there is none, or if somebody else has put the host into maintenance. */
 type WatchedHost = FailoverHost | null;
@@ -64,6 +64,6 @@ export const masakari: HostRole<WatchedHost> = {
   },
 };
 
-async function findEntry({ ctx, name }: RoleCall): Promise<FailoverHost | undefined> {
+async function findEntry({ ctx, name }: RoleContext): Promise<FailoverHost | undefined> {
   return (await ctx.cloud.failoverHosts()).find(({ hypervisor }) => isSameHost(hypervisor, name));
 }

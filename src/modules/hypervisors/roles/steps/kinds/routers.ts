@@ -14,7 +14,7 @@ import {
   substitutesFor,
   whyNotSetUp,
 } from '../../router-rules.ts';
-import { type HostRole, labelHosts, type RoleCall, type RoleRefusal } from '../host-role.ts';
+import { type HostRole, labelHosts, type RoleContext, type RoleRefusal } from '../host-role.ts';
 
 /** `from` and `to` are ids of L3 agents. */
 type RouterMove = { readonly router: string; readonly from: string; readonly to: string };
@@ -90,14 +90,14 @@ export const routers: HostRole<readonly RouterMove[]> = {
   },
 };
 
-async function readAgents({ ctx, name, away }: RoleCall) {
+async function readAgents({ ctx, name, away }: RoleContext) {
   const agents = await ctx.cloud.routingAgents();
   const remaining = remainingAgents(agents, [name, ...away.map((host) => host.name)]);
   return { own: agentsOn(agents, name), remaining };
 }
 
 async function whyGatewayStays(
-  { ctx }: RoleCall,
+  { ctx }: RoleContext,
   gateway: RoutingAgent,
   remaining: readonly RoutingAgent[],
 ): Promise<RoleRefusal | undefined> {
@@ -111,7 +111,7 @@ async function whyGatewayStays(
 }
 
 async function whyAgentStays(
-  call: RoleCall,
+  call: RoleContext,
   agent: RoutingAgent,
   { remaining, isPrepared }: { remaining: readonly RoutingAgent[]; isPrepared: boolean },
 ): Promise<RoleRefusal | undefined> {
@@ -139,7 +139,7 @@ async function whyAgentStays(
  * `standInsByRouter` has one list for each of the other routers.
  */
 async function readStandIns(
-  { ctx: { cloud } }: RoleCall,
+  { ctx: { cloud } }: RoleContext,
   agent: RoutingAgent,
   remaining: readonly RoutingAgent[],
 ): Promise<{ stranded: Router[]; standInsByRouter: RoutingAgent[][] }> {
@@ -157,7 +157,7 @@ async function readStandIns(
 
 /** Those of the agents that have not set up all their routers, each with the reason. */
 async function findUnready(
-  { ctx: { cloud } }: RoleCall,
+  { ctx: { cloud } }: RoleContext,
   agents: readonly RoutingAgent[],
 ): Promise<Map<RoutingAgent, string>> {
   const unready = new Map<RoutingAgent, string>();
@@ -170,7 +170,7 @@ async function findUnready(
 
 /** The agents to which the routers of an agent can move now. */
 async function findTargets(
-  call: RoleCall,
+  call: RoleContext,
   agent: RoutingAgent,
   remaining: readonly RoutingAgent[],
 ): Promise<RoutingAgent[]> {
@@ -180,7 +180,7 @@ async function findTargets(
 }
 
 /** Until they report the moved routers, the targets would not count as stand-ins for the routers that stay. */
-async function waitForTargets(call: RoleCall, moves: readonly RouterMove[]): Promise<void> {
+async function waitForTargets(call: RoleContext, moves: readonly RouterMove[]): Promise<void> {
   const { cloud } = call.ctx;
   const isTarget = ({ id }: RoutingAgent) => moves.some(({ to }) => to === id);
   const hosts = new Set((await cloud.routingAgents()).filter(isTarget).map(({ host }) => host));
@@ -197,7 +197,7 @@ async function waitForTargets(call: RoleCall, moves: readonly RouterMove[]): Pro
 
 /** Neutron gives a router that is not highly available a new agent only after it has left the old one. */
 async function moveRouter(
-  { ctx: { cloud }, scope }: RoleCall,
+  { ctx: { cloud }, scope }: RoleContext,
   { router, from, to }: RouterMove,
 ): Promise<void> {
   scope.revoked.throwIfAborted();

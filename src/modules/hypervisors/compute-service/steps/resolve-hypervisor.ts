@@ -4,7 +4,7 @@ import type { Context } from '../../../../core/context.ts';
 import { findHypervisor } from '../../names/find-hypervisor.ts';
 
 /** For use inside a step. Permanent error unless exactly one matches. */
-export async function needHypervisor({ cloud }: Context<unknown>, typed: string): Promise<string> {
+export async function resolveHypervisor({ cloud }: Context<unknown>, typed: string): Promise<string> {
   const names = await cloud.hypervisorNames();
   const found = findHypervisor(typed, names);
   if (typeof found !== 'string') throw new PermanentError(found.fault);

@@ -9,7 +9,7 @@ import type { WindowSettings } from '../../../../core/steps/maintenance-window.t
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 
 /** Call it once the hypervisor is disabled. The mail is withdrawn by `enableInNova`, and when the run ends. */
-export function expectBackInWindow(ctx: Context<WindowSettings>, name: string): void {
+export function scheduleOverdueMail(ctx: Context<WindowSettings>, name: string): void {
   const { window, operators, runId } = ctx;
   if (window === undefined || ctx.options.outsideWindow || operators.length === 0) return;
   const at = windowAt(window.times, window.zone, ctx.now()).current?.backBy;
@@ -33,7 +33,7 @@ export function expectBackInWindow(ctx: Context<WindowSettings>, name: string): 
   ctx.scheduleMail(mailKey(name), { at, write });
 }
 
-export function noteBackInService(ctx: Context<unknown>, name: string): void {
+export function withdrawOverdueMail(ctx: Context<unknown>, name: string): void {
   ctx.withdrawMail(mailKey(name));
 }
 

@@ -21,11 +21,11 @@ import { currentClaim } from '../../tables/claims.ts';
 import { whyFutile } from '../../tables/futile-reboots.ts';
 import { kernelToBoot } from '../../tables/reboot-need.ts';
 import { isReserved } from '../../tables/reservations.ts';
-import { hasLastResort, listUnmovable, whyBarred, whyUndrainable } from './last-resort.ts';
+import { allowsLastResort, findRestartProhibition, listUnmovable, whyUndrainable } from './last-resort.ts';
 import type { RebootPlanInput } from './reboot-plan.ts';
 
 /** Returns the first reason against rebooting the hypervisor, apart from a lack of room. */
-export function whyHeld(
+export function whyLeftOut(
   input: RebootPlanInput,
   hypervisor: Hypervisor,
   servers: readonly Server[],
@@ -48,7 +48,7 @@ export function whyHeld(
     whyExcluded(exclusions, { name, kernel }) ??
     whyFutile(exclusions.futileReboots[name], need) ??
     whyNotAwaited(input, servers) ??
-    whyInvisible(fleet) ??
+    whyServersAreUnlocated(fleet) ??
     whyUndrainable(input, name, servers)
   );
 }
@@ -75,9 +75,9 @@ export function whyServersBlock(
     const expectedEnd = expectedEndOf(lives, server, exclusions.now);
     // The last resort restarts blocking servers in place. If one still blocks, something bars that restart, so the
     // campaign neither asks its owner nor waits for it.
-    const isLastResort = hasLastResort(input, server.hypervisor) && !(server.hypervisor in input.waiting);
+    const isLastResort = allowsLastResort(input, server.hypervisor) && !(server.hypervisor in input.waiting);
     if (decision.does === 'blocks' && isLastResort) {
-      const bar = whyBarred(input, server, listUnmovable(input, servers));
+      const bar = findRestartProhibition(input, server, listUnmovable(input, servers));
       return [{ id, name, projectId, cause, canAsk: false, isAwaited: false, bar, ...expectedEnd }];
     }
     // An owner is not asked to agree to a shutdown that the server's cluster would prevent.
@@ -96,7 +96,7 @@ export function whyNoRestartForRoom(input: RebootPlanInput, barred: readonly Ser
   const servers = barred.map((server): BlockingServer => {
     const { id, name, projectId, hypervisor } = server;
     const neighbours = input.fleet.servers.filter((other) => other.hypervisor === hypervisor);
-    const bar = whyBarred(input, server, neighbours);
+    const bar = findRestartProhibition(input, server, neighbours);
     const expectedEnd = expectedEndOf(input.lives, server, input.exclusions.now);
     return {
       id,
@@ -135,7 +135,7 @@ function blockedByCluster(
 }
 
 /** Servers whose owners refused a stop. They are not waited for until the owner is asked again or changes the preference. */
-export function whyRefused(
+export function whyOwnersRefused(
   { policy, notice, exclusions }: RebootPlanInput,
   servers: readonly Server[],
 ): Reason | undefined {
@@ -163,7 +163,7 @@ export function whyNoticeIsPending(
 }
 
 /** No hypervisor can be shown to be empty while Nova does not know where some servers are. */
-function whyInvisible({ servers }: Fleet): Reason | undefined {
+function whyServersAreUnlocated({ servers }: Fleet): Reason | undefined {
   const invisible = servers.filter((server) => server.status === 'UNKNOWN').length;
   return invisible === 0 ? undefined : { code: 'cell-down', facts: { invisibleServers: invisible } };
 }

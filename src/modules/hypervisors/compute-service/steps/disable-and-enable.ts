@@ -9,9 +9,9 @@ import { asReason, loadReason, type Reason } from '../../names/reason.ts';
 import { ReleasedTo } from '../../names/released-to.ts';
 import { isReasonOfReservation, RESERVATIONS } from '../../tables/reservations.ts';
 import { recordHypervisorChange } from '../../tables/steps/record-seen.ts';
-import { describeCordon, handBackDisabled, ownReason, removalReason } from '../disable-reason.ts';
+import { describeDisabled, ownReason, removalReason, writeHowToEnable } from '../disable-reason.ts';
 import { assertServersUnharmed, type MovedServers, SETTLE_MS } from './assert-unharmed.ts';
-import { noteBackInService } from './due-back.ts';
+import { withdrawOverdueMail } from './overdue-mail.ts';
 
 /** The stored result of a step that disables a hypervisor. */
 export type DisableResult = { readonly ours: true } | { readonly ours: false; readonly why: string };
@@ -50,7 +50,7 @@ export async function disableInNova(
       // An earlier attempt of this step may already have disabled the hypervisor.
       const isOurs = disabled === reason;
       if (!isOurs) {
-        const why = isFree ? await whyNot(scope) : describeCordon(disabled);
+        const why = isFree ? await whyNot(scope) : describeDisabled(disabled);
         if (why !== undefined) {
           scope.skipped(why);
           return { ours: false, why };
@@ -60,7 +60,7 @@ export async function disableInNova(
       await recordHypervisorChange(scope, name, { disabled: reason, switchedAt: scope.now().getTime() });
       record?.(scope);
       if (isOurs) return { ours: true };
-      await handBackDisabled(ctx.handback, name, reason, { takenOver: ctx.takenOver });
+      await writeHowToEnable(ctx.handback, name, reason, { takenOver: ctx.takenOver });
       await ctx.cloud.cordon(name, reason);
       scope.log.info('Disabled in Nova.');
       return { ours: true };
@@ -94,11 +94,11 @@ export async function enableInNova(
     });
     await ctx.handback.clear(handBackSubject(name));
     if (disabled === undefined || disabled === reason) return { to: ReleasedTo.service };
-    const why = describeCordon(disabled);
+    const why = describeDisabled(disabled);
     scope.skipped(why);
     return { to: ReleasedTo.whoeverDisabledIt, why };
   });
-  noteBackInService(ctx, name);
+  withdrawOverdueMail(ctx, name);
   return result;
 }
 
@@ -118,7 +118,7 @@ export async function putInService(
     const { disabled } = await ctx.cloud.service(name);
     if (disabled !== undefined)
       throw new PermanentError(
-        `the hypervisor is not back in service, because it was ${describeCordon(disabled)}`,
+        `the hypervisor is not back in service, because it was ${describeDisabled(disabled)}`,
       );
   });
 }
@@ -131,7 +131,7 @@ export async function whyNotDisabledByUs(
 ): Promise<Reason<ObstacleCode> | undefined> {
   const { disabled } = await ctx.cloud.service(name);
   if (disabled === reason || disabled === removalReason(ctx.runId)) return undefined;
-  return disabled === undefined ? ENABLED_BY_OTHERS : asReason('taken-over', describeCordon(disabled));
+  return disabled === undefined ? ENABLED_BY_OTHERS : asReason('taken-over', describeDisabled(disabled));
 }
 
 /** The name under which the instructions for enabling the hypervisor by hand are filed. */

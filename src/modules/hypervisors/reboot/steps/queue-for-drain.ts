@@ -11,18 +11,18 @@ import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
 
-type TurnSettings = RebootSettings & AssignedSettings & { readonly isCheckedByCampaign?: boolean };
+type QueueSettings = RebootSettings & AssignedSettings & { readonly isCheckedByCampaign?: boolean };
 
 /**
  * Waits until no other run is draining or rebooting a hypervisor. The obstacle is a health check of the cloud that has
  * begun to fail since this run joined the queue.
  */
-export async function takeTurn(
-  { ctx, name }: HypervisorWork<TurnSettings>,
+export async function queueForDrain(
+  { ctx, name }: HypervisorWork<QueueSettings>,
   { isEmpty = false } = {},
 ): Promise<Reason<ObstacleCode> | undefined> {
   if (ctx.options.isCheckedByCampaign) {
-    await queueFor(ctx, { isEmpty });
+    await takeSlot(ctx, { isEmpty });
     return undefined;
   }
   // A person who starts a run may be repairing the damage of an earlier reboot.
@@ -32,14 +32,14 @@ export async function takeTurn(
   );
   if (!baseline.ok)
     return asReason('step-failed', joinClauses('nothing was started', messageOf(baseline.error)));
-  await queueFor(ctx, { isEmpty });
+  await takeSlot(ctx, { isEmpty });
   const { why } = await whyUnhealthy(ctx, name, baseline.value);
   return why === null ? undefined : asReason('unhealthy', why);
 }
 
 /** A hypervisor goes alone, unless it is empty or its campaign has checked it against the other drains. */
-async function queueFor(
-  ctx: Context<TurnSettings>,
+async function takeSlot(
+  ctx: Context<QueueSettings>,
   { isEmpty }: { readonly isEmpty: boolean },
 ): Promise<void> {
   const { atOnce } = ctx.options.parallelEmpty;

@@ -9,7 +9,7 @@ import type { RebootWork } from './reboot-work.ts';
  * The failure has voided the earlier evidence. Without a new answer, the morning mail would call fixes overdue that the
  * host has had for months. A host that does not answer stays unknown.
  */
-export async function renewEvidence({ ctx, name }: RebootWork): Promise<void> {
+export async function recheckFixes({ ctx, name }: RebootWork): Promise<void> {
   const key = `check the fixes of ${name} after its failure`;
   // A replay must include a step that has begun, even if the site no longer requires any fix.
   if (!hasPatchDeadlines(ctx) && !ctx.hasBegun(key)) return;

@@ -7,17 +7,17 @@ import { mayRestartNow } from '../../drain/restart-notices.ts';
 import { applyRoom, withRestarts } from './apply-room.ts';
 import { classifyHypervisors } from './classify-hypervisors.ts';
 import { prepareInput } from './prepare-input.ts';
-import type { HeldHypervisor, PlannedReboot, RebootPlanInput } from './reboot-plan.ts';
+import type { LeftOutHypervisor, PlannedReboot, RebootPlanInput } from './reboot-plan.ts';
 import { RoomOrder } from './room-order.ts';
 
-export type Turn =
+export type DrainCheck =
   | { readonly kind: 'ready'; readonly reboot: PlannedReboot }
   /** Servers that cannot be moved must end first, or their owners must agree to a restart. */
   | { readonly kind: 'must-wait'; readonly why: string }
-  | ({ readonly kind: 'obstructed' } & Pick<HeldHypervisor, 'why' | 'lacksRoom' | 'tell'>);
+  | ({ readonly kind: 'obstructed' } & Pick<LeftOutHypervisor, 'why' | 'lacksRoom' | 'tell'>);
 
 /** `needs` has only that hypervisor. */
-export function checkTurn(rawInput: RebootPlanInput): Turn {
+export function checkDrain(rawInput: RebootPlanInput): DrainCheck {
   const { input, serversByHost } = prepareInput(rawInput);
   const classified = classifyHypervisors(input, serversByHost);
   const roomOrder = new RoomOrder(input, classified.ready);

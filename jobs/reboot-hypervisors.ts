@@ -14,7 +14,7 @@ import { z } from 'zod';
 import { defineJob } from '../src/context.ts';
 import { mailOutcomes, mailPlan } from '../src/modules/hypervisors/campaign/steps/mail-owners.ts';
 import { planCampaign } from '../src/modules/hypervisors/campaign/steps/plan-campaign.ts';
-import { reviewNight } from '../src/modules/hypervisors/campaign/steps/review-hypervisors.ts';
+import { reviewNight } from '../src/modules/hypervisors/campaign/steps/review-night.ts';
 import { assertSucceeded, runCampaign } from '../src/modules/hypervisors/campaign/steps/run-campaign.ts';
 import { reviewEarlierMoves } from '../src/modules/hypervisors/drain/harm/steps/review-servers.ts';
 import { recordLifetimes } from '../src/modules/hypervisors/drain/steps/record-lifetimes.ts';

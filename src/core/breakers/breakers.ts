@@ -4,8 +4,8 @@ import { z } from 'zod';
 import { type RecordOf, Timestamp } from '../../common/record-type.ts';
 import { beginSentence } from '../../common/text/sentence.ts';
 import { asTyped } from '../../common/text/shell-quote.ts';
-import { type EpochMs } from '../../common/time/instant.ts';
-import { defineConvertedTable, defineTable } from '../engine/table-name.ts';
+import type { EpochMs } from '../../common/time/instant.ts';
+import { defineConvertedTable } from '../engine/table-name.ts';
 import { formatText, type ReportText, reportText } from '../reports/text.ts';
 
 /** Breakers, by name. */

@@ -26,6 +26,8 @@ export function defineTable<Row extends Json>(name: string): TableName<Row> {
 }
 
 interface Conversion<Row, EarlierRow, Marks> {
+  /** The fields that are stored under another name, because that name is poor but must never change. */
+  readonly storedAs?: { readonly [Field in keyof Row]?: string };
   /** The fields that are stored as ISO strings. Readers and writers see them as `EpochMs`. */
   readonly instants?: Marks;
   /** Gives a row of any release today's shape, so that no reader has to ask which release wrote it. */
@@ -39,13 +41,27 @@ export function defineConvertedTable<Row extends Json, EarlierRow = Row>(
 ): ConvertedTable<Row>;
 export function defineConvertedTable(
   name: string,
-  { instants = {}, upgrade = (row) => row }: Conversion<Json, Json, object | true>,
+  { storedAs, instants = {}, upgrade = (row) => row }: UntypedConversion,
 ): ConvertedTable<Json> {
+  const storedNames = new Map(Object.entries(storedAs ?? {}));
+  const fieldNames = new Map(Array.from(storedNames, ([field, stored]) => [stored, field]));
   return {
     name,
-    fromStored: (stored) => upgrade(parseInstants<unknown, typeof instants>(stored, instants) as Json),
-    toStored: (row) => formatInstants<unknown, typeof instants>(row, instants) as Json,
+    fromStored: (stored) =>
+      upgrade(parseInstants<unknown, typeof instants>(renameFields(stored, fieldNames), instants) as Json),
+    toStored: (row) =>
+      renameFields(formatInstants<unknown, typeof instants>(row, instants) as Json, storedNames),
   };
+}
+
+type UntypedConversion = Omit<Conversion<Json, Json, object | true>, 'storedAs'> & {
+  readonly storedAs?: object;
+};
+
+function renameFields(row: Json, newNames: ReadonlyMap<string, string>): Json {
+  if (newNames.size === 0) return row;
+  const fields = Object.entries(row as Readonly<Record<string, Json>>);
+  return Object.fromEntries(fields.map(([field, value]) => [newNames.get(field) ?? field, value]));
 }
 
 /** The rows of a table that is known only by its name are stored as they are. */

@@ -6,7 +6,7 @@ import { PermanentError } from '../../../common/errors.ts';
 import { formatCount, formatList } from '../../../common/format.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
-import { type Answered } from '../../../core/engine/job.ts';
+import type { Answered } from '../../../core/engine/job.ts';
 import { isCancelled, tryStep } from '../../../core/steps/try-step.ts';
 import { beginReserving, endReserving } from '../../hypervisors/compute-service/steps/reserve.ts';
 import {

@@ -3,7 +3,7 @@
 import { formatCount, formatInstant, formatList } from '../../../common/format.ts';
 import { serverName } from '../../../common/names.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
-import { type EpochMs } from '../../../common/time/instant.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { StepScope } from '../../../core/context.ts';
 import { tryStep } from '../../../core/steps/try-step.ts';
 import { describeDisabled } from '../../hypervisors/compute-service/disable-reason.ts';

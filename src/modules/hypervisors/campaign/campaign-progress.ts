@@ -28,16 +28,24 @@ export interface CampaignProgress {
 
 /** The hypervisors that still need a reboot, tonight or later. Servers that are sent there would move twice. */
 export function listPendingReboots({ plan, outcomes }: CampaignProgress): string[] {
-  const upToDate = new Set(
-    outcomes
-      .filter(({ verdict }) => verdict === Verdict.rebooted || verdict === Verdict.notNeeded)
-      .map(({ name }) => name),
-  );
+  const upToDate = findUpToDate(outcomes);
   const planned = [...plan.order, ...plan.held, ...plan.waits].map(({ name }) => name);
   return [...planned, ...plan.later, ...(plan.avoid ?? [])].filter((name) => !upToDate.has(name));
 }
 
-/** The fleet check's answers for the hypervisors that still need a reboot. */
+/** The hypervisors that were rebooted, or no longer needed it when their turn came. */
+export function findUpToDate(outcomes: CampaignProgress['outcomes']): Set<string> {
+  return new Set([
+    ...namesWithVerdict(outcomes, Verdict.rebooted),
+    ...namesWithVerdict(outcomes, Verdict.notNeeded),
+  ]);
+}
+
+export function namesWithVerdict(outcomes: CampaignProgress['outcomes'], wanted: Verdict): string[] {
+  return outcomes.filter(({ verdict }) => verdict === wanted).map(({ name }) => name);
+}
+
+/** Why each hypervisor that is still pending needs a reboot, as it has reported before the plan was made. */
 export function pendingNeeds(progress: CampaignProgress): RebootPlanInput['needs'] {
   const pending = new Set(listPendingReboots(progress));
   return Object.fromEntries(Object.entries(progress.plan.needs ?? {}).filter(([name]) => pending.has(name)));
@@ -49,7 +57,8 @@ export function pendingNeeds(progress: CampaignProgress): RebootPlanInput['needs
  */
 export function nextRunKey({ plan, retried, newTurns }: CampaignProgress, name: string): string {
   const isIn = (list: readonly { readonly name: string }[]) => list.some((entry) => entry.name === name);
-  if (isIn(plan.waits) && isIn(plan.order)) return `${name} wait`;
+  const waitsAfterFailedDrain = isIn(plan.order) && isIn(plan.waits);
+  if (waitsAfterFailedDrain) return `${name} wait`;
   const key = newTurns.has(name) ? `${name} with room ${newTurns.get(name)}` : name;
   return retried.has(name) ? `${key} again` : key;
 }
@@ -90,10 +99,8 @@ export function listSecondTries(progress: CampaignProgress): PlannedReboot[] {
   );
 }
 
-/** The hypervisors that the fleet check found unprotected against a required fix, and that have not been rebooted since. */
+/** The hypervisors that lacked a required fix when the plan was made, and that have not been rebooted since. */
 export function listStillLackingFixes({ plan: { needs = {} }, outcomes }: CampaignProgress): string[] {
-  const done = new Set(
-    outcomes.filter(({ verdict }) => verdict === Verdict.rebooted).map(({ name }) => name),
-  );
-  return listHostsLackingFixes(needs).filter((name) => !done.has(name));
+  const rebooted = new Set(namesWithVerdict(outcomes, Verdict.rebooted));
+  return listHostsLackingFixes(needs).filter((name) => !rebooted.has(name));
 }

@@ -8,10 +8,7 @@ import { roomRules } from '../options/capacity-options.ts';
 import type { StartLimits } from '../reboot/plan/start-limits.ts';
 import type { ParallelRules } from './parallel/parallel-state.ts';
 
-/**
- * The site's rules for drains that run side by side. `serversThatKeepFailing` has the ids of the servers whose live migration keeps
- * failing, and `agreed` has the servers that may be stopped.
- */
+/** The site's rules for drains that run side by side. `agreed` has the servers that may be stopped. */
 export function parallelRulesOf(
   { options }: Pick<Campaign, 'options'>,
   serversThatKeepFailing?: readonly string[],

@@ -1,13 +1,13 @@
 /** Stops a campaign after too many failed drains in a row: the cause is then likely the site, not one hypervisor. */
 import { formatCount } from '../../../common/format.ts';
 import { Verdict } from '../names/verdict.ts';
-import { hasFailedDrain } from '../reboot/plan/reboot-plan.ts';
+import { hasFailedDrain, type PlannedReboot } from '../reboot/plan/reboot-plan.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
 
 interface DrainsSoFar {
   /** In the order in which they ended. */
   readonly outcomes: readonly Pick<RebootOutcome, 'name' | 'verdict' | 'cancelled'>[];
-  readonly order: readonly { readonly name: string; readonly givenBackAt?: string }[];
+  readonly order: readonly Pick<PlannedReboot, 'name' | 'givenBackAt'>[];
 }
 
 /**

@@ -20,38 +20,51 @@ const NAMES_SHOWN = 12;
 const MAX_SINGLE_ITEMS = 2;
 
 export function summarizeByCause(groups: readonly Obstructed[], now: EpochMs, zone?: string): ReportItem[] {
-  const byCause = Map.groupBy(groups, (group) => findCause(group, zone) ?? group);
-  return [...byCause.values()].flatMap((alike) => {
-    if (alike.length <= MAX_SINGLE_ITEMS) return alike.map((group) => obstructedItem(group, now));
-    const oldest = alike.toSorted((a, b) =>
-      compareText(a.unpatchedSince ?? 'z', b.unpatchedSince ?? 'z'),
-    )[0]!;
-    const all = {
-      ...oldest,
-      names: namesIn(alike).toSorted(byName),
-      obstacles: alike.flatMap(({ obstacles }) => obstacles),
-    };
-    const { code, facts } = obstructedItem(all, now);
-    const summary = findRestarts(oldest) ? describeRestarts(alike) : describeByExample(alike, oldest);
-    return {
-      subject: formatList(all.names, NAMES_SHOWN),
-      code,
-      facts,
-      text: joinSentences([summary, describeAge(all, now)]),
-      actions: [{ label: 'To see each hypervisor', command: 'nightshift hypervisors', path: '/hypervisors' }],
-    };
-  });
+  const byCause = Map.groupBy(groups, (group) => (needsOwnItem(group) ? group : causeKey(group, zone)));
+  return [...byCause.values()].flatMap((alike) =>
+    alike.length <= MAX_SINGLE_ITEMS
+      ? alike.map((group) => obstructedItem(group, now))
+      : [summaryItem(alike, now)],
+  );
 }
 
-/** Returns undefined if operators have something to do about the group, because its commands must not be lost. */
-function findCause(group: Obstructed, zone: string | undefined): string | undefined {
+function summaryItem(alike: readonly Obstructed[], now: EpochMs): ReportItem {
+  const oldest = findLongestUnpatched(alike);
+  const all = {
+    ...oldest,
+    names: namesIn(alike).toSorted(byName),
+    obstacles: alike.flatMap(({ obstacles }) => obstacles),
+  };
+  const { code, facts } = obstructedItem(all, now);
+  const summary = findRestarts(oldest) ? describeRestarts(alike) : describeByExample(alike, oldest);
+  return {
+    subject: formatList(all.names, NAMES_SHOWN),
+    code,
+    facts,
+    text: joinSentences([summary, describeAge(all, now)]),
+    actions: [{ label: 'To see each hypervisor', command: 'nightshift hypervisors', path: '/hypervisors' }],
+  };
+}
+
+function findLongestUnpatched(groups: readonly Obstructed[]): Obstructed {
+  const dated = groups.filter(({ unpatchedSince }) => unpatchedSince !== undefined);
+  return dated.toSorted((a, b) => compareText(a.unpatchedSince!, b.unpatchedSince!))[0] ?? groups[0]!;
+}
+
+/** A summary would lose the commands that operators have to run. */
+function needsOwnItem(group: Obstructed): boolean {
+  const hasCommands = group.obstacles.some(({ who, actions }) => who === 'operator' && actions.length > 0);
+  return hasCommands && findRestarts(group) === undefined;
+}
+
+/** Groups with the same key are summarized together. */
+function causeKey(group: Obstructed, zone: string | undefined): string {
   const restarts = findRestarts(group);
   if (restarts !== undefined) return `restarts ${nightOf(restarts.from, zone)} ${restarts.lacksRoom}`;
-  const { obstacles } = group;
-  if (obstacles.some(({ who, actions }) => who === 'operator' && actions.length > 0)) return undefined;
-  return [...new Set(obstacles.map(({ code, who }) => `${code} ${who}`))].toSorted().join();
+  return [...new Set(group.obstacles.map(({ code, who }) => `${code} ${who}`))].toSorted().join();
 }
 
+/** The planned restarts of servers, if they are the group's only obstacle. */
 function findRestarts({ obstacles }: Obstructed) {
   return obstacles.length === 1 ? obstacles[0]?.restarts : undefined;
 }

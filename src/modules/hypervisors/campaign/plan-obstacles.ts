@@ -7,7 +7,7 @@ import type { Unchecked } from '../state/unchecked.ts';
 import type { PlanObstacles } from '../tables/plan-obstacles.ts';
 
 /** Pairs each hypervisor that the plan considered with its obstacle, or with undefined if it has none. */
-export function listPlanVerdicts(
+export function listPlanObstacles(
   { waits, held }: Pick<RebootPlan, 'waits' | 'held'>,
   { needs }: Pick<RebootPlanInput, 'needs'>,
   waitTerms: NonNullable<PlanObstacles['waitTerms']>,

@@ -12,8 +12,8 @@ import type { PlannedReboot } from '../reboot/plan/reboot-plan.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
 import { describeUpdates } from '../state/fixes/describe-updates.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
-import { type UpdateStatus } from '../tables/updates.ts';
-import type { TakenByOthers } from './night-tally.ts';
+import type { UpdateStatus } from '../tables/updates.ts';
+import type { TakenByOthers } from './campaign-result.ts';
 
 /** Maximum number of names shown in a list. */
 export const SHOWN = 12;
@@ -57,7 +57,8 @@ export function otherRunItems(byOthers: TakenByOthers, state: keyof TakenByOther
   return [{ code: 'other-run', facts: { hypervisors }, text }];
 }
 
-export function waitItems(
+/** The hypervisors that were disabled to wait for their servers, and those for which that was planned in vain. */
+export function waitingItems(
   started: readonly string[],
   unstarted: readonly { readonly name: string; readonly why: string }[],
 ): ReportItem[] {
@@ -108,7 +109,9 @@ export function plannedRoomItems(order: readonly PlannedReboot[], acting: boolea
     const text = `Before its drain, Nightshift ${acting ? 'will' : 'would'} live-migrate ${formatList(list, SHOWN)}.`;
     return [{ subject: name, code: 'makes-room', facts: { moves: makesRoom }, text }];
   });
-  const hypervisors = order.filter(({ after }) => after !== undefined).map(({ name }) => name);
+  const hypervisors = order
+    .filter(({ after: getsRoomFrom }) => getsRoomFrom !== undefined)
+    .map(({ name }) => name);
   if (hypervisors.length === 0) return moves;
   const text = `The servers of ${formatList(hypervisors, SHOWN)} fit elsewhere only after earlier reboots of this run.`;
   return [...moves, { code: 'room-later', facts: { hypervisors }, text }];
@@ -154,7 +157,7 @@ export function pendingUpdateItems(
   });
 }
 
-/** The report on the standing rule explains the machines that only it calls unknown. */
+/** If the package manager has listed no update, only the standing rule has doubts, and its own report explains them. */
 function isWorthListing(updates: UpdateStatus): boolean {
   return updates.kind === 'pending' || (updates.kind === 'unknown' && !updates.isListed);
 }

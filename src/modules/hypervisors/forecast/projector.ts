@@ -1,7 +1,7 @@
 /** Projects one campaign again and again, under changed settings and at different speeds. */
 
 import type { EpochMs } from '../../../common/time/instant.ts';
-import { hypervisorKindOf } from '../campaign/parallel/choose-targets.ts';
+import { schedulingLabelsOf } from '../campaign/parallel/choose-targets.ts';
 import { comingNights } from '../drain/restart-nights.ts';
 import type { AveragePace } from '../reboot/plan/prediction.ts';
 import { averagePace } from '../reboot/plan/prediction.ts';
@@ -61,7 +61,7 @@ export function createProjector(input: ForecastInput): Projector {
   const { now, records } = plannerInput.exclusions;
   const paces = varyPace({ ...averagePace(records, input.settleSeconds), ...input.pace });
   const hardwareKinds = new Map(
-    plannerInput.fleet.hypervisors.map((host) => [host.name, hypervisorKindOf(host, rules)]),
+    plannerInput.fleet.hypervisors.map((host) => [host.name, schedulingLabelsOf(host, rules)]),
   );
   const cachedBacklog = createCache<Backlog>();
   const cachedDrains = createCache<PossibleDrains>();

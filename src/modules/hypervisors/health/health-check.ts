@@ -12,17 +12,23 @@ import type { CloudHealth } from '../../openstack/fleet/cloud.ts';
 /** A reading could not be taken. Its check then fails. */
 export type Unanswered = { readonly trouble: string };
 
-/** Faults that already existed when the campaign began. They do not fail a health check. */
+/** The faults that already existed when the campaign began. They do not fail a health check. Journals store this. */
 export type Baseline = {
   /** Ids of servers. */
   readonly errorServers: readonly string[];
   /** `nova-compute on cmp3`, `neutron-dhcp-agent on cmp3`. */
   readonly downServices: readonly string[];
-  /** The services that have failed since Nightshift rebooted their host. They fail it, whatever its limit. */
-  readonly damage?: readonly string[];
-  /** No service on these hosts fails it. */
-  readonly excusedHosts?: readonly string[];
 };
+
+/** What is known about the hosts of the services that are down. It is read anew for each check. */
+export interface ServiceExceptions {
+  /** These services have failed since Nightshift rebooted their host. They fail the check, whatever its limit. */
+  readonly downSinceReboot: readonly string[];
+  /** No service on these hosts fails the check. */
+  readonly ignoredHosts: readonly string[];
+}
+
+const NO_EXCEPTIONS: ServiceExceptions = { downSinceReboot: [], ignoredHosts: [] };
 
 export const NOTHING_WRONG: Baseline = { errorServers: [], downServices: [] };
 
@@ -53,11 +59,13 @@ export type HealthResult = {
   readonly name: string;
   readonly passed: boolean;
   readonly finding: string;
-  /** The faulty servers or services that a wait watches, a few more than the limit allows. Absent in older journals. */
+  /** The faulty servers or services to ask about while waiting for a failed check to pass. */
   readonly faults?: Partial<CloudHealth>;
 };
 
 const MAX_SHOWN = 3;
+/** A check cannot pass before the faults beyond its limit have ended, so it is enough to watch a few of those. */
+const EXTRA_FAULTS_TO_WATCH = 3;
 
 export function toBaseline({ errors, down }: CloudHealth): Baseline {
   return { errorServers: errors.map(({ id }) => id), downServices: down };
@@ -74,9 +82,10 @@ export function evaluateHealthChecks(
   { cloud, queries = [], commands = [], alerts }: Readings,
   limits: CloudLimits,
   baseline: Baseline,
+  exceptions = NO_EXCEPTIONS,
 ): readonly HealthResult[] {
   return [
-    ...(cloud === undefined ? [] : evaluateCloud(cloud, limits, baseline)),
+    ...(cloud === undefined ? [] : evaluateCloud(cloud, limits, baseline, exceptions)),
     ...queries.map(({ name, bounds, answer }) => evaluateQuery(name, bounds, answer)),
     ...commands.map(({ name, answer }) => evaluateCommand(name, answer)),
     ...(alerts === undefined ? [] : [evaluateAlerts(alerts)]),
@@ -91,7 +100,7 @@ export function describeFailedHealthChecks(results: readonly HealthResult[]): st
   return failures.length === 0 ? undefined : joinClauses(...failures);
 }
 
-/** The faults that a wait has to watch. */
+/** The faults to ask about while waiting for the failed checks to pass. */
 export function collectFaults(results: readonly HealthResult[]): CloudHealth {
   return {
     errors: results.flatMap(({ faults }) => faults?.errors ?? []),
@@ -103,33 +112,44 @@ function evaluateCloud(
   cloud: NonNullable<Readings['cloud']>,
   { errorServers, services, apiSeconds }: CloudLimits,
   baseline: Baseline,
+  exceptions: ServiceExceptions,
 ): HealthResult[] {
   if ('trouble' in cloud) return [{ name: 'OpenStack', passed: false, finding: cloud.trouble }];
   const { health, tookMs } = cloud;
-  const known = new Set(baseline.errorServers);
-  const newErrors = health.errors.filter(({ id }) => !known.has(id));
-  const { downServices, damage = [], excusedHosts = [] } = baseline;
-  const isExcused = (service: string) =>
-    excusedHosts.some((name) => mayBeSameHost(name, parseService(service).host));
-  const down = health.down.filter((service) => !downServices.includes(service) && !isExcused(service));
   const results: HealthResult[] = [];
-  if (errorServers !== false) {
-    const result = evaluateNewFaults('ERROR servers', newErrors.map(formatError), errorServers);
-    results.push(withFaults(result, { errors: newErrors.slice(0, errorServers + MAX_SHOWN) }));
-  }
-  if (services !== false) {
-    const result = evaluateNewFaults('down services and agents', down, services);
-    const harm = describeDamage(down.filter((one) => damage.includes(one)));
-    const judged = harm === undefined ? result : { ...result, passed: false, finding: harm };
-    const worstFirst = [...new Set([...down.filter((one) => damage.includes(one)), ...down])];
-    results.push(withFaults(judged, { down: worstFirst.slice(0, services + MAX_SHOWN) }));
-  }
+  if (errorServers !== false) results.push(evaluateErrorServers(health, errorServers, baseline));
+  if (services !== false) results.push(evaluateServices(health, services, baseline, exceptions));
   if (apiSeconds !== false) results.push(evaluateLatency(tookMs, apiSeconds));
   return results;
 }
 
-function describeDamage(services: readonly string[]): string | undefined {
-  if (services.length === 0) return undefined;
+function evaluateErrorServers({ errors }: CloudHealth, allowed: number, baseline: Baseline): HealthResult {
+  const known = new Set(baseline.errorServers);
+  const newErrors = errors.filter(({ id }) => !known.has(id));
+  const result = evaluateNewFaults('ERROR servers', newErrors.map(formatError), allowed);
+  return withFaults(result, { errors: newErrors.slice(0, allowed + EXTRA_FAULTS_TO_WATCH) });
+}
+
+function evaluateServices(
+  { down }: CloudHealth,
+  allowed: number,
+  baseline: Baseline,
+  { downSinceReboot, ignoredHosts }: ServiceExceptions,
+): HealthResult {
+  const isIgnored = (service: string) =>
+    ignoredHosts.some((name) => mayBeSameHost(name, parseService(service).host));
+  const newlyDown = down.filter((service) => !baseline.downServices.includes(service) && !isIgnored(service));
+  const afterReboot = newlyDown.filter((service) => downSinceReboot.includes(service));
+  const byLimit = evaluateNewFaults('down services and agents', newlyDown, allowed);
+  const result =
+    afterReboot.length === 0
+      ? byLimit
+      : { ...byLimit, passed: false, finding: describeDownSinceReboot(afterReboot) };
+  const afterRebootFirst = [...new Set([...afterReboot, ...newlyDown])];
+  return withFaults(result, { down: afterRebootFirst.slice(0, allowed + EXTRA_FAULTS_TO_WATCH) });
+}
+
+function describeDownSinceReboot(services: readonly string[]): string {
   const failed = `${formatList(services, MAX_SHOWN)} ${services.length === 1 ? 'has' : 'have'} failed since a reboot into a new kernel`;
   return joinClauses(failed, 'To continue, repair the host, or claim it if the kernel is not the cause');
 }

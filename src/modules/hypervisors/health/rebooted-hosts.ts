@@ -13,32 +13,28 @@ interface Machines {
 }
 
 /**
- * A service that came back after a reboot into an unproven kernel, and has failed since, may be that kernel's damage. It
+ * A service that came back after a reboot into an unproven kernel, and has failed since, may be that kernel's fault. It
  * must fail the health check in every later night too. After a crash, the breaker of the kernel decides instead.
  */
-export function findDamage(down: readonly string[], { machines, claims, now }: Machines): string[] {
+export function listDownSinceReboot(down: readonly string[], { machines, claims, now }: Machines): string[] {
   return down.filter((service) => {
     const { binary, host } = parseService(service);
-    return Object.entries(machines).some(
-      ([name, { boot }]) =>
-        isWatched(boot, now) &&
-        boot.bootId !== undefined &&
-        boot.services.includes(binary) &&
-        mayBeSameHost(name, host) &&
-        currentClaim(claims, name, now) === undefined &&
-        !isProven(boot.kernel, machines, now),
-    );
+    return Object.entries(machines).some(([name, { boot }]) => {
+      if (!mayBeSameHost(name, host) || !isWatched(boot, now)) return false;
+      const isUp = boot.bootId !== undefined;
+      const isClaimed = currentClaim(claims, name, now) !== undefined;
+      return isUp && !isClaimed && boot.services.includes(binary) && !isProven(boot.kernel, machines, now);
+    });
   });
 }
 
-export function withoutDamage(baseline: Baseline, machines: Machines): Baseline {
-  const damage = findDamage(baseline.downServices, machines);
-  if (damage.length === 0) return baseline;
-  return { ...baseline, downServices: baseline.downServices.filter((one) => !damage.includes(one)), damage };
+export function withoutDownSinceReboot(baseline: Baseline, machines: Machines): Baseline {
+  const downSinceReboot = listDownSinceReboot(baseline.downServices, machines);
+  return { ...baseline, downServices: baseline.downServices.filter((one) => !downSinceReboot.includes(one)) };
 }
 
-/** The hosts whose failure stops nothing: those that are claimed, or are down after a crash that the kernel has survived. */
-export function listExcusedHosts({ machines, claims, now }: Machines): string[] {
+/** The hosts whose failure stops nothing: those that are claimed, or are down after a crash that was not put down to the kernel. */
+export function listIgnoredHosts({ machines, claims, now }: Machines): string[] {
   const claimed = Object.entries(claims).filter(([, claim]) => !hasClaimEnded(claim, now));
   const crashed = Object.entries(machines).filter(
     ([, { boot }]) => boot?.bootId === undefined && boot?.crashes.at(-1)?.isBlamed === false,

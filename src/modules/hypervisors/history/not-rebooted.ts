@@ -3,7 +3,8 @@
 import { formatCount } from '../../../common/format.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { formatText, joinSentences } from '../../../core/reports/text.ts';
-import { type CampaignResult, tallyNight, WHY_CLEARED } from '../campaign/night-tally.ts';
+import type { CampaignResult } from '../campaign/campaign-result.ts';
+import { tallyNight, WHY_CLEARED } from '../campaign/night-tally.ts';
 import type { Obstructed } from '../state/obstructed.ts';
 import type { NotRebooted } from '../tables/nights.ts';
 
@@ -16,7 +17,8 @@ const STATES: Readonly<Partial<Record<Obstructed['label'], NotRebooted['state']>
 
 /** Every hypervisor of the plan that was not rebooted and still needs it. Those with the same reason share an item. */
 export function listNotRebooted(night: CampaignResult): NotRebooted[] {
-  const { failed, returned, refused, obstructed, unreached, later, cleared } = tallyNight(night);
+  const { failed, drainFailed, refusedByCheck, obstructed, unreached, overLimit, noLongerObstructed } =
+    tallyNight(night);
   const { stopped: whyStopped, limit, zone } = night;
   const whyUnreached =
     whyStopped === undefined
@@ -24,16 +26,16 @@ export function listNotRebooted(night: CampaignResult): NotRebooted[] {
       : joinClauses('The campaign stopped', whyStopped);
   const groups: NotRebooted[] = [
     ...byReason('failed', failed),
-    ...byReason('returned', returned),
+    ...byReason('returned', drainFailed),
     ...obstructed.map(({ names, label, obstacles }) => ({
       names,
       state: STATES[label] ?? 'skipped',
       why: formatText(joinSentences(obstacles.map(({ cause }) => cause)), zone),
     })),
-    ...byReason('postponed', refused),
+    ...byReason('postponed', refusedByCheck),
     { names: unreached, state: 'postponed', why: whyUnreached },
-    { names: later, state: 'postponed', why: `The limit is ${formatCount(limit, 'hypervisor')} per run` },
-    { names: cleared, state: 'postponed', why: WHY_CLEARED },
+    { names: overLimit, state: 'postponed', why: `The limit is ${formatCount(limit, 'hypervisor')} per run` },
+    { names: noLongerObstructed, state: 'postponed', why: WHY_CLEARED },
   ];
   return groups.filter(({ names }) => names.length > 0);
 }

@@ -2,7 +2,7 @@
  * The entries of an owner's list: what is planned for a server, what she has to do, and what has happened.
  * `drain/owners/describe-list.ts` puts them into words. Kinds and facts are stored, so never rename them.
  */
-import { type EpochMs } from '../../../common/time/instant.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { ServerCause } from './server-cause.ts';
 
 export type ListedServer = {
@@ -19,10 +19,10 @@ type Remedy = { readonly text: string; readonly command: string };
 
 /** An entry that starts a notice period. Nothing happens before `from`. */
 export type PlannedEntry =
-  /** The last resort, for a period of a few nights. */
+  /** A restart without the owner's consent, in one of the nights from `from` to `until`. */
   | {
       readonly kind: 'restart';
-      /** As in `Announcement`. */
+      /** Why it cannot be moved, such as `device`. `spare`: it is restarted only if the room for it runs out. */
       readonly cause: string;
       readonly from: EpochMs;
       readonly until: EpochMs;

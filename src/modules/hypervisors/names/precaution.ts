@@ -1,19 +1,27 @@
 /**
- * A precaution is a change in another system for the downtime of a hypervisor. Its steps record their part in it, and
- * the page of the run lists it from there. The values are stored in journals.
+ * A precaution is a change in another system for the downtime of a hypervisor. Each of its steps stores these details in
+ * the journal, from which the page of the run lists what was paused and whether it was resumed.
  */
 
+type PrecautionKind =
+  /** A silence in Alertmanager. */
+  | 'silence'
+  /** A command of the site that pauses another system, from the option `holdOff`. */
+  | 'hold-off'
+  /** The preparation of a host role, such as Ceph's flag `noout`. */
+  | 'role';
+
 export type PrecautionDetails = {
-  /** An Alertmanager silence, a command of the option `holdOff`, or the preparation of a host role such as Ceph. */
-  readonly precaution: 'silence' | 'hold-off' | 'role';
-  /** The name of that command or role. */
+  readonly precaution: PrecautionKind;
+  /** The name of the command or the role. */
   readonly name?: string;
+  /** Whether the step looks at the other system, takes the precaution, or undoes it. */
   readonly does: 'observe' | 'take' | 'undo';
 };
 
 export function precautionDetails(
   action: PrecautionDetails['does'],
-  kind: PrecautionDetails['precaution'],
+  kind: PrecautionKind,
   name?: string,
 ): PrecautionDetails {
   return { precaution: kind, name, does: action };

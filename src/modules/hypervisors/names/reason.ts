@@ -53,7 +53,7 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
     readonly servers: readonly { readonly name: string; readonly size: Readonly<Resources> }[];
     /** How many other servers would have to move. Absent if no such way was found. */
     readonly movesNeeded?: number;
-    /** How many may move. */
+    /** How many may move, by the option of this name. */
     readonly makeRoom: number;
   };
   /** `until` is absent while an owner has yet to be notified. */
@@ -70,7 +70,7 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
   readonly 'kernel-held': Record<string, never>;
   /** Its updates belong to a later minor release of its distribution, to which campaigns may not upgrade it. */
   readonly 'new-release': { readonly release: string };
-  /** These servers cannot leave, and will be restarted in place. */
+  /** These servers cannot leave, and will be restarted in place because its deadline is near. */
   readonly 'restart-planned': {
     readonly isAboveCapacity?: boolean;
     /** All of the servers could leave if there were room. */
@@ -82,14 +82,18 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
   };
   /** Since the plan was made, the owners of these servers have replied, or an operator has decided on a reply. */
   readonly 'new-reply': { readonly servers: readonly { readonly name: string }[] };
+  /** It was waiting for its servers. None of them blocks it any more, and its run is about to drain it. */
   readonly 'awaiting-turn': Record<string, never>;
+  /** It would have to wait for its servers, but as many hypervisors as the option `maxWaiting` allows are doing so. */
   readonly 'too-many-waits': { readonly waiting: number; readonly maxWaiting: number };
 }
 
 /** Another rule or a probe has objected, and says why in its own words. */
 export type FindingCode =
   | 'no-room'
+  /** Its servers fit elsewhere only after other hypervisors have been rebooted. */
   | 'room-later'
+  /** One of the options `rings`, `window` and `budgets` keeps it from going tonight. */
   | 'ring'
   | 'window'
   | 'budget'
@@ -109,19 +113,25 @@ export type ResizedServer = {
   readonly isOwnerAsked: boolean;
 };
 
-/** `endings` counts the similar servers that have ended. Half did so within `medianDays`, and 90% within `ninetyDays`. */
-export type BlockingServer = BlockingFacts & {
-  readonly id: string;
-  readonly name: string;
-  readonly projectId: string;
-  /** Its drain policy counts as consent to a restart. */
-  readonly hasAgreed?: true;
-  /** Why the last resort leaves it to an operator. */
-  readonly bar?: RestartProhibition;
+/** How long similar servers have existed. */
+type LifetimeEstimate = {
+  /** How many of them have been deleted. */
   readonly endings: number;
   readonly medianDays: number | undefined;
+  /** The 90th percentile. */
   readonly ninetyDays: number | undefined;
 };
+
+export type BlockingServer = BlockingFacts &
+  LifetimeEstimate & {
+    readonly id: string;
+    readonly name: string;
+    readonly projectId: string;
+    /** Its drain policy counts as consent to a restart. */
+    readonly hasAgreed?: true;
+    /** Why Nightshift must not restart it without consent, even if the deadline is near. */
+    readonly bar?: RestartProhibition;
+  };
 
 /** The code of the error with which the checks after a boot fail. Its message begins with the name of the hypervisor. */
 export const CHECKS_FAILED = 'checks-failed';

@@ -6,6 +6,6 @@ export const ReleasedTo = {
   campaign: 'taken',
   /** It stays disabled under a reason that is not this run's. */
   whoeverDisabledIt: 'somebody else',
-  /** It stays disabled, because a server that was moved is broken. */
+  /** It stays disabled, because a server that was moved has been harmed. */
   operator: 'a person',
 } as const;

@@ -52,7 +52,7 @@ type RoomSettings = Settings<typeof roomSettings> & {
   readonly parallelEmpty: { readonly atOnce: number };
 };
 
-/** Empty hypervisors of one batch are out of service together, so the others count as failed. */
+/** Several empty hypervisors may be rebooted together. If the site keeps headroom, it must also cover the others. */
 export function roomRules({ headroom, parallelEmpty, ...reach }: RoomSettings): RoomRules {
   const { cpuDirection, cellPrefixes, crossAzAttach, isolatedAggregates } = reach;
   const othersInBatch = headroom.hypervisors === 0 ? 0 : parallelEmpty.atOnce - 1;

@@ -89,7 +89,7 @@ export const needSettings = {
     ),
 };
 
-/** How hypervisors get their packages, if another host offers them. */
+/** How new packages become available to hypervisors, if commands on another host have to provide them. */
 export type PackageSettings = Partial<OffersAndSnapshot & Settings<typeof snapshotSettings>>;
 
 type ProbeSettings = Omit<Settings<typeof needSettings>, keyof PackageSettings>;

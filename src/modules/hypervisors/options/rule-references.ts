@@ -1,6 +1,6 @@
 /** The projects, aggregates and hypervisors that the options of this module's jobs name. */
 
-import { type ReportSection } from '../../../core/reports/report.ts';
+import type { ReportSection } from '../../../core/reports/report.ts';
 import type { Cloud } from '../../openstack/fleet/cloud.ts';
 import { type RuleEffect, withProjectNames } from '../../openstack/fleet/projects.ts';
 import type { Reference } from '../../openstack/fleet/unmatched-settings.ts';
@@ -11,7 +11,7 @@ export type RulesWithCloudNames = Partial<
   Pick<SiteRules, 'projects' | 'classes' | 'avoid' | 'hosts' | 'isolatedAggregates' | 'rings'>
 > & { readonly pools?: readonly string[] };
 
-/** A class without a drain policy only keeps the members of a cluster apart. */
+/** Whether a rule with this drain policy protects its servers or permits more. One without a policy only protects. */
 export function effectOf(preference: DrainPreference | undefined): RuleEffect {
   return preference === undefined || preference === 'never' || preference === 'ask' ? 'protects' : 'permits';
 }
@@ -40,6 +40,7 @@ function projectReferences({ projects = {}, classes = [] }: RulesWithCloudNames)
     setting: `options.${option}`,
     kind: 'project',
     name,
+    // If several projects have this name, a protection covers all of them, and a permission none.
     ifShared: effectOf(preference) === 'protects' ? 'all' : 'none',
   });
   return [

@@ -1,4 +1,4 @@
-/** Job options for package snapshots, shared by the jobs that reboot hypervisors and clustered machines. */
+/** Job options for snapshots of package repositories, shared by the jobs that reboot hypervisors and clustered machines. */
 
 import { z } from 'zod';
 import { placeholderNames } from '../../../common/text/placeholders.ts';

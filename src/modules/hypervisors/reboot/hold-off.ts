@@ -4,7 +4,7 @@ import { formatInstant } from '../../../common/format.ts';
 import { asTyped, shellQuote } from '../../../common/text/shell-quote.ts';
 import { type CommandResult, lastWords } from '../../../core/hosts/host.ts';
 import { fillInHypervisor, hasHypervisorPlaceholder } from '../names/placeholders.ts';
-import type { FilledHoldOffCommand, HoldOffCommand } from '../tables/hand-back.ts';
+import type { FilledHoldOffCommand, HoldOffCommand } from '../tables/hold-off-command.ts';
 
 export function fillHoldOffCommand(command: HoldOffCommand, hypervisor: string): FilledHoldOffCommand {
   const fill = (text: string) => fillInHypervisor(text, hypervisor);

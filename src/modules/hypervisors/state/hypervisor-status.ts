@@ -10,7 +10,7 @@ import { describeDisabled, rebootRunIdInReason, runIdInReason } from '../compute
 import type { Reason } from '../names/reason.ts';
 import { formatRoles } from '../names/roles.ts';
 import { Verdict } from '../names/verdict.ts';
-import { type Maintenance } from '../tables/maintenances.ts';
+import type { Maintenance } from '../tables/maintenances.ts';
 import type { UpdateStatus } from '../tables/updates.ts';
 import { findOpenNeed, findRebootSinceAnswer, needsReboot } from './current-need.ts';
 import { listReasons } from './current-reasons.ts';

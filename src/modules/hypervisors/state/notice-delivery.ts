@@ -1,9 +1,7 @@
 /** Whether a notice has reached its owner, and when its period ends. Every way of interrupting a server asks here. */
 import { HOUR_MS, MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
-import type { MailReceipt } from '../../../core/engine/job.ts';
-import type { DeliveryProblem } from '../../openstack/owners/delivery-problems.ts';
-import { type AddressStatus, type NoticeReceipt, type ServerNotice } from '../tables/owner-notices.ts';
+import type { AddressStatus, NoticeReceipt, ServerNotice } from '../tables/owner-notices.ts';
 
 export type Delivery =
   | { readonly kind: 'no-owner' }

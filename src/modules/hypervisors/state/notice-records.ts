@@ -3,7 +3,6 @@ import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import type { Json } from '../../../core/engine/job.ts';
 import type { DeclaredTable } from '../../../core/engine/table-name.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
-import { ADDRESSES } from '../../openstack/owners/delivery-problems.ts';
 import {
   DELIVERY_PROBLEMS,
   NOTICE_RECEIPTS,

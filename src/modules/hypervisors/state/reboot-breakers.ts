@@ -4,7 +4,7 @@ import { formatCount, formatDuration, formatList } from '../../../common/format.
 import { byName } from '../../../common/names.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
-import { type EpochMs, toIso } from '../../../common/time/instant.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Breaker, Breakers } from '../../../core/breakers/breakers.ts';
 import { Verdict } from '../names/verdict.ts';
 import type { SiteRules } from '../options/site-rules.ts';

@@ -7,7 +7,7 @@ import { joinSentences, type ReportText, reportText, toSentences } from '../../.
 import { replyActions } from '../../openstack/owners/reply-mails.ts';
 import { consentCommand } from '../names/consent-command.ts';
 import type { BlockingServer, Reason, ResizedServer } from '../names/reason.ts';
-import { type RestartProhibition } from '../names/restart-prohibition.ts';
+import type { RestartProhibition } from '../names/restart-prohibition.ts';
 import type { ServerCause } from '../names/server-cause.ts';
 import { describeRestartProhibition } from './describe-restarts.ts';
 import { describeServerCause } from './describe-server-cause.ts';

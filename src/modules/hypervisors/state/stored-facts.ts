@@ -1,7 +1,7 @@
 /** Reads everything that is stored about the hypervisors, for a step or for an operator. It asks neither cloud nor hosts. */
 
 import { compareText } from '../../../common/text/compare-text.ts';
-import { type EpochMs, parseInstants } from '../../../common/time/instant.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { BREAKERS, type Breakers } from '../../../core/breakers/breakers.ts';
 import type { Json } from '../../../core/engine/job.ts';
 import type { JobActivity } from '../../../core/engine/job-activity.ts';

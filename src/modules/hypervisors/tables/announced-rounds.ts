@@ -8,10 +8,10 @@ import type { StepScope } from '../../../core/context.ts';
 import { defineTable } from '../../../core/engine/table-name.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 
-/** The round that is in progress is under the name of the campaign's job. The only other key is `RECURRING_ROUNDS_KEY`. */
+/** The round that is in progress is under the name of the campaign's job. */
 export const ANNOUNCED_ROUNDS = defineTable<AnnouncedRound>('announced-rounds');
 
-/** The key of the latest round under a standing rule. Its addresses are the owners who know that rounds recur. */
+/** Under a standing rule, rounds recur, and each owner is told so only once. This row lists those who have been. */
 export const RECURRING_ROUNDS_KEY = 'standing rule';
 
 export type AnnouncedRound = {

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { mayBeSameHost } from '../../../common/names.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Json } from '../../../core/engine/job.ts';
-import { defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
+import { defineConvertedTable } from '../../../core/engine/table-name.ts';
 import { SEEN_INSTANTS, type SeenMachine } from './last-seen.ts';
 
 /** What the latest fleet check saw of each controller, by its name in `members`. */

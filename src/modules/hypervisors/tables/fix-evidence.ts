@@ -39,7 +39,6 @@ export type StoredVerdict = FixVerdict & {
   readonly key: string;
   /** When the host was first checked for this fix. */
   readonly firstCheckedAt?: string;
-
   /** When the host was first seen to be protected, if it still is. */
   readonly since?: string;
 };

@@ -7,6 +7,7 @@ import type { Recovery } from '../../../core/context.ts';
 import type { Json } from '../../../core/engine/job.ts';
 import type { Orphan } from '../../../core/engine/runs/orphan.ts';
 import type { RoleName } from '../names/roles.ts';
+import type { FilledHoldOffCommand } from './hold-off-command.ts';
 
 /** One change that a run has made for a hypervisor. Hand-back files store it, so its fields must not be renamed. */
 export type UndoableChange =
@@ -27,6 +28,7 @@ export type UndoableChange =
   | { readonly kind: 'role'; readonly role: RoleName; readonly state: Json }
   | { readonly kind: 'site command'; readonly command: FilledHoldOffCommand };
 
+/** A change that a lost or killed run has left behind. Hand-back files and journals store the change as `hold`. */
 export type OrphanedChange = Orphan & { readonly hypervisor: string; readonly hold: UndoableChange };
 
 export function returnCommand(hypervisor: string): string {
@@ -36,27 +38,27 @@ export function returnCommand(hypervisor: string): string {
 /** Returns what the hand-back file says about one change. */
 export function undoInstructionsFor(
   hypervisor: string,
-  hold: UndoableChange,
+  change: UndoableChange,
 ): Required<Omit<Recovery, 'caution'>> {
   return {
     command: returnCommand(hypervisor),
-    summary: describeUndoableChange(hypervisor, hold),
-    undo: { hypervisor, hold: hold as Json },
+    summary: describeUndoableChange(hypervisor, change),
+    undo: { hypervisor, hold: change as Json },
   };
 }
 
-function describeUndoableChange(hypervisor: string, hold: UndoableChange): string {
-  switch (hold.kind) {
+function describeUndoableChange(hypervisor: string, change: UndoableChange): string {
+  switch (change.kind) {
     case 'disabled':
-      return `${hypervisor} is disabled in Nova with the reason "${hold.reason}".`;
+      return `${hypervisor} is disabled in Nova with the reason "${change.reason}".`;
     case 'stopped server':
-      return `${hold.name} on ${hypervisor} was stopped for a reboot.`;
+      return `${change.name} on ${hypervisor} was stopped for a reboot.`;
     case 'silences':
       return `Alerts for ${hypervisor} were silenced.`;
     case 'role':
-      return describePreparedRole(hypervisor, hold.role);
+      return describePreparedRole(hypervisor, change.role);
     case 'site command':
-      return `The command "${hold.command.name}" was run on ${hold.command.on} for the reboot of ${hypervisor}.`;
+      return `The command "${change.command.name}" was run on ${change.command.on} for the reboot of ${hypervisor}.`;
   }
 }
 
@@ -74,23 +76,4 @@ export function listOrphanedChanges(orphans: Iterable<Orphan>): OrphanedChange[]
     if (orphan.undone || undo?.hypervisor === undefined || undo.hold === undefined) return [];
     return [{ ...orphan, hypervisor: undo.hypervisor, hold: undo.hold }];
   });
-}
-
-/** A site command to run before the reboot, and the one that undoes it. Both must tolerate being run twice. */
-export interface HoldOffCommand {
-  readonly name: string;
-  /** The host on which both run. */
-  readonly on: string;
-  readonly before: readonly string[];
-  readonly after: readonly string[];
-  /** Exits 0 when somebody else has already done what `before` does. Then neither command runs. */
-  readonly unless?: readonly string[];
-  /** Instructions for undoing it by hand. Default: `after` over ssh. */
-  readonly undo?: string;
-}
-
-/** The command with its templates filled in for one hypervisor. */
-export interface FilledHoldOffCommand extends HoldOffCommand {
-  /** True when it does not depend on the hypervisor, such as Ceph's `noout`, so that one command serves all. */
-  readonly shared: boolean;
 }

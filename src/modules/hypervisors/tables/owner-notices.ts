@@ -2,7 +2,7 @@
 
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { MailReceipt } from '../../../core/engine/job.ts';
-import { defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
+import { defineConvertedTable } from '../../../core/engine/table-name.ts';
 import type { PersonalTables } from '../../../core/module-api/personal-tables.ts';
 import type { Owner } from '../../openstack/fleet/cloud.ts';
 import { ADDRESSES, type DeliveryProblem } from '../../openstack/owners/delivery-problems.ts';

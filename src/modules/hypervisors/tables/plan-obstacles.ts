@@ -1,6 +1,6 @@
 /** Stores what the latest plan has found in the way of each hypervisor, so that every view can say so without planning again. */
 import type { EpochMs } from '../../../common/time/instant.ts';
-import { defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
+import { defineConvertedTable } from '../../../core/engine/table-name.ts';
 import type { Reason } from '../names/reason.ts';
 
 /** There is one row for each hypervisor. Each plan replaces the rows of the hypervisors that it considered. */
@@ -18,7 +18,7 @@ export type PlanObstacles = {
   readonly why: string;
   /** The reasons that only a plan can find. Rows of early releases have just `label` and `why`. */
   readonly reasons?: readonly Reason[];
-  /** The terms on which campaigns wait for the hypervisor's servers, if they do. */
+  /** Set if campaigns keep it disabled for up to so many days, to wait for servers that cannot be migrated. */
   readonly waitTerms?: { readonly days: number; readonly asksOwners: boolean };
   /** The boot of the host for which the plan was made. */
   readonly bootId: string;

@@ -2,8 +2,8 @@
 
 import { z } from 'zod';
 import { type RecordOf, Timestamp } from '../../../common/record-type.ts';
-import { type EpochMs } from '../../../common/time/instant.ts';
-import { defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
+import { defineConvertedTable } from '../../../core/engine/table-name.ts';
 
 /** Requested reboots, by hypervisor, in full or up to the first dot. */
 export const REBOOT_REQUESTS = defineConvertedTable<RebootRequest>('reboot-requests', {

@@ -9,7 +9,8 @@ import type { RebootNeed } from './reboot-need.ts';
 
 /** Records, by hypervisor. */
 export const REBOOTS = defineConvertedTable<RebootRecord>('reboots', {
-  instants: { at: true, givenBack: { at: true, firstAt: true } },
+  storedAs: { failedDrain: 'givenBack' },
+  instants: { at: true, failedDrain: { at: true, firstAt: true } },
 });
 
 export type RebootRecord = {
@@ -17,7 +18,7 @@ export type RebootRecord = {
   readonly at: EpochMs;
   readonly verdict: StartedVerdict;
   readonly why: string;
-  /** The facts behind `why`. Absent if it was given back, and in records of earlier releases. */
+  /** The facts behind `why`. Absent if it returned to service without a reboot, and in rows of earlier releases. */
   readonly reason?: Reason<OutcomeCode>;
   /** The kernel that was expected to boot. */
   readonly kernel: string;
@@ -26,15 +27,15 @@ export type RebootRecord = {
   readonly errors: number;
   /** Durations of past successful reboots, the latest last. */
   readonly took: readonly RebootDurations[];
-  /** The latest time it was given back since its last successful reboot. Cancelled runs do not count. */
-  readonly givenBack?: FailedDrain;
+  /** Its latest failed drain since its last successful reboot. Cancelled runs do not count. */
+  readonly failedDrain?: FailedDrain;
 };
 
 /** A return to service without a reboot. */
 export type FailedDrain = {
   readonly at: EpochMs;
   readonly why: string;
-  /** When it was first given back since it booted. Absent in records of earlier releases. */
+  /** When its first drain since it booted has failed. Absent if this is the first. */
   readonly firstAt?: EpochMs;
   /** Boot id of the host at that time. */
   readonly bootId: string;
@@ -54,9 +55,9 @@ export type RebootRecords = Readonly<Record<string, RebootRecord>>;
 /** Number of past durations kept per hypervisor. */
 const KEPT_DURATIONS = 10;
 
-type FinishedReboot = Omit<RebootRecord, 'took' | 'givenBack'> & {
+type FinishedReboot = Omit<RebootRecord, 'took' | 'failedDrain'> & {
   readonly took?: RebootDurations;
-  /** Boot id when it was given back, unless that was because its run was cancelled. */
+  /** The boot id of the host if its drain has failed, unless that was because its run was cancelled. */
   readonly drainFailedInBoot?: string;
 };
 
@@ -67,7 +68,7 @@ export function nextRebootRecord(before: RebootRecord | undefined, ended: Finish
   return {
     ...outcome,
     took: took === undefined ? earlierDurations : [...earlierDurations, took].slice(-KEPT_DURATIONS),
-    givenBack: updateFailedDrain(before?.givenBack, ended),
+    failedDrain: updateFailedDrain(before?.failedDrain, ended),
   };
 }
 
@@ -81,14 +82,14 @@ function updateFailedDrain(
   return { at, why, bootId, firstAt };
 }
 
-/** Returns the last return to service without a reboot, unless the host has booted since. */
+/** Returns its latest failed drain, unless the host has booted since. */
 export function failedDrainSinceBoot(
   record: RebootRecord | undefined,
   need: RebootNeed | undefined,
 ): FailedDrain | undefined {
   if (need === undefined || need.need === 'unclear') return undefined;
-  const lastReturn = record?.givenBack;
-  return lastReturn?.bootId === need.bootId ? lastReturn : undefined;
+  const failedDrain = record?.failedDrain;
+  return failedDrain?.bootId === need.bootId ? failedDrain : undefined;
 }
 
 /** A second try in the same night is not a repetition. */

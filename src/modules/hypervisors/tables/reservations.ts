@@ -1,7 +1,7 @@
 /** Reservations: hypervisors kept empty for the next campaign, with the run that did it and the expiry time. */
 
 import { type EpochMs, toIso } from '../../../common/time/instant.ts';
-import { defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
+import { defineConvertedTable } from '../../../core/engine/table-name.ts';
 import type { Fleet } from '../../openstack/fleet/cloud.ts';
 import { earlierReservedReason } from '../names/earlier-releases.ts';
 

@@ -85,5 +85,5 @@ export function describeMove({ how, isStopped, from, to }: ServerMove): string {
   }[how];
 }
 
-/** The lifetime of each server by its id, from which waits are estimated. */
+/** The lifetime of each server by its id, from which the remaining lifetime of similar servers is estimated. */
 export const SERVER_LIFETIMES = defineTable<Life>('lives');

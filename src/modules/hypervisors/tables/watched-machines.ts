@@ -16,7 +16,7 @@ export type WatchedMachine = {
   /** When the row was written. Absent in rows of earlier releases. */
   readonly at?: EpochMs;
   readonly firstGuestAt?: EpochMs;
-  /** Its first guest has stayed well, so that others may follow. */
+  /** The first server that it has received since has stayed well, so that others may follow. */
   readonly isTried?: true;
   /** Absent unless Nightshift has rebooted it. */
   readonly boot?: WatchedBoot;

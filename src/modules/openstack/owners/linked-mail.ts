@@ -1,6 +1,6 @@
 /** The stored record of a mail with links: the details for its verification page, and the question that it asks. */
 
-import { type EpochMs } from '../../../common/time/instant.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { MailLinks } from '../../../core/mail/owner-mail.ts';
 
 /** Makes a new id for a mail, and its signed links. */

@@ -4,7 +4,7 @@ import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context } from '../../../core/context.ts';
 import { withFailureHeadline } from '../../../core/steps/failure-headline.ts';
 import { tryStep } from '../../../core/steps/try-step.ts';
-import { type Baseline } from '../../hypervisors/health/health-check.ts';
+import type { Baseline } from '../../hypervisors/health/health-check.ts';
 import { takeBaseline, whyUnhealthy } from '../../hypervisors/health/steps/await-health.ts';
 import type { HealthCheckSettings } from '../../hypervisors/health/steps/take-readings.ts';
 import { readSiteRules } from '../../hypervisors/options/site-rules.ts';
@@ -18,7 +18,7 @@ export async function withHealthCheck<T>(ctx: Context<unknown>, update: () => Pr
   const commands = gate.commands.filter((command) => !JSON.stringify(command).includes('{{'));
   const checking = { ...ctx, options: { gate: { ...gate, commands } } };
   const baseline = await tryStep(() =>
-    takeBaseline(checking, 'health before the update', { includesDamage: true }),
+    takeBaseline(checking, 'health before the update', { acceptsAllFaults: true }),
   );
   if (!baseline.ok) {
     ctx.note({ subject: 'health check', verdict: 'skipped', why: baseline.error.message });

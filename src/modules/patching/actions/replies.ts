@@ -16,7 +16,6 @@ import {
   formatServers,
   groupReplies,
   needsDecision,
-  newestFirst,
   type OwnerReply,
 } from '../../openstack/owners/replies.ts';
 import { OWNER_REPLIES, REPLY_INSTANTS } from '../../openstack/owners/tables.ts';

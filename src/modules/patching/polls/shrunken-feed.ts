@@ -3,7 +3,7 @@
 import { formatCount, formatDuration } from '../../../common/format.ts';
 import { plainName } from '../../../common/names.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
-import { type Breaker, type BreakerRecord } from '../../../core/breakers/breakers.ts';
+import type { BreakerRecord } from '../../../core/breakers/breakers.ts';
 import type {
   EvaluationInput,
   FeedBaseline,

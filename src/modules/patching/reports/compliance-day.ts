@@ -1,7 +1,7 @@
 /** What a run of `patch-compliance` knows when it reports to operators, and what it stores for the next report. */
 
 import { DAY_MS } from '../../../common/time/duration.ts';
-import { type Breaker, type BreakerRecord } from '../../../core/breakers/breakers.ts';
+import type { BreakerRecord } from '../../../core/breakers/breakers.ts';
 import { withQuery } from '../../../core/console/parts/links.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import type { HypervisorFindings } from '../../openstack/fleet/hypervisor-findings.ts';

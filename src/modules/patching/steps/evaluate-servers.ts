@@ -2,7 +2,7 @@
 
 import { plainName } from '../../../common/names.ts';
 import { parseInstants } from '../../../common/time/instant.ts';
-import { BREAKERS, type Breaker, type BreakerRecord } from '../../../core/breakers/breakers.ts';
+import { BREAKERS, type BreakerRecord } from '../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import { HYPERVISOR_FINDINGS, type HypervisorFindings } from '../../openstack/fleet/hypervisor-findings.ts';

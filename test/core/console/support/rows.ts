@@ -1,6 +1,5 @@
 /** Stored rows that only mail from outside would create. */
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
-import type { OwnerReply } from '../../../../src/modules/openstack/owners/replies.ts';
 
 const inDays = (days: number): string => new Date(Date.now() + days * DAY_MS).toISOString();
 

@@ -1,8 +1,7 @@
 /** The obstacles that are shown for the hypervisors that a plan leaves out. */
 
 import { expect, it } from 'vitest';
-import { toIso } from '../../../../src/common/time/instant.ts';
-import { listPlanVerdicts } from '../../../../src/modules/hypervisors/campaign/plan-obstacles.ts';
+import { listPlanObstacles } from '../../../../src/modules/hypervisors/campaign/plan-obstacles.ts';
 import type { BlockingServer, Reason } from '../../../../src/modules/hypervisors/names/reason.ts';
 import type { RebootPlan } from '../../../../src/modules/hypervisors/reboot/plan/reboot-plan.ts';
 import { ALL_REBOOTS } from '../../../../src/modules/hypervisors/state/reboot-breakers.ts';
@@ -10,7 +9,7 @@ import { NEEDS_REBOOT, SEEN_AT, statusFromRows } from '../support/stored-facts.t
 
 function obstaclesAfter(plan: Pick<RebootPlan, 'waits' | 'held'>, state: 'open' | 'closed'): string[] {
   const obstacle = new Map(
-    listPlanVerdicts(plan, { needs: { hv1: NEEDS_REBOOT } }, { days: 14, asksOwners: true }),
+    listPlanObstacles(plan, { needs: { hv1: NEEDS_REBOOT } }, { days: 14, asksOwners: true }),
   ).get('hv1');
   const seen = { at: SEEN_AT, up: true, aggregates: [], servers: 1, answer: NEEDS_REBOOT };
   const breakers = { [ALL_REBOOTS]: { state, since: SEEN_AT, why: 'hv2 failed' } };
@@ -38,7 +37,7 @@ it('stores no reason that the view derives from observations', () => {
   ];
   const plan = { waits: [], held: [{ name: 'hv1', why: '', reasons }] };
 
-  const rows = listPlanVerdicts(plan, { needs: { hv1: NEEDS_REBOOT } }, { days: 14, asksOwners: true });
+  const rows = listPlanObstacles(plan, { needs: { hv1: NEEDS_REBOOT } }, { days: 14, asksOwners: true });
 
   expect(rows).toMatchObject([['hv1', { reasons: [{ code: 'no-room' }] }]]);
 });

@@ -4,8 +4,9 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { withLines } from '../../../../src/core/reports/render-text.ts';
 import { type StructuredReport, withoutEmptySections } from '../../../../src/core/reports/report.ts';
-import type { CampaignResult } from '../../../../src/modules/hypervisors/campaign/night-tally.ts';
-import { describeNight, describePlan } from '../../../../src/modules/hypervisors/campaign/reboot-report.ts';
+import type { CampaignResult } from '../../../../src/modules/hypervisors/campaign/campaign-result.ts';
+import { describeNight } from '../../../../src/modules/hypervisors/campaign/night-report.ts';
+import { describePlan } from '../../../../src/modules/hypervisors/campaign/plan-report.ts';
 import { nightMail } from '../../../../src/modules/hypervisors/history/night-mail.ts';
 import type { RebootPlan } from '../../../../src/modules/hypervisors/reboot/plan/reboot-plan.ts';
 
@@ -80,7 +81,7 @@ it('says that a blocked hypervisor is disabled only once its wait has started', 
   const waiting = { ...night, plan: { ...plan, waits: [{ name: 'hv19', why: '1 server is locked' }] } };
 
   expect(listedIn(describeNight(waiting))).not.toHaveProperty('waits');
-  expect(listedIn(describeNight({ ...waiting, startedWaits: ['hv19'] })).waits).toEqual(['hv19']);
+  expect(listedIn(describeNight({ ...waiting, nowWaiting: ['hv19'] })).waits).toEqual(['hv19']);
 });
 
 it('does not speak of the longest drain if only one hypervisor was rebooted', () => {

@@ -18,7 +18,7 @@ import { describeCampaignForecast } from '../../../../src/modules/hypervisors/fo
 import type { Scenario } from '../../../../src/modules/hypervisors/forecast/scenario.ts';
 import { campaignSettings } from '../../../../src/modules/hypervisors/options/campaign-options.ts';
 import { advisoryAddress } from '../../../../src/modules/hypervisors/options/deadline-option.ts';
-import { type Exclusions } from '../../../../src/modules/hypervisors/state/exclusions.ts';
+import type { Exclusions } from '../../../../src/modules/hypervisors/state/exclusions.ts';
 import {
   type Reservations,
   reservedReason,

@@ -1,11 +1,10 @@
 /** When a kernel is proven, which crash stops it, and what its machines mean for the health check. */
 import { expect, it } from 'vitest';
-import { toIso } from '../../../../src/common/time/instant.ts';
 import type { Breaker } from '../../../../src/core/breakers/breakers.ts';
 import { NOTHING_WRONG } from '../../../../src/modules/hypervisors/health/health-check.ts';
 import {
-  listExcusedHosts,
-  withoutDamage,
+  listIgnoredHosts,
+  withoutDownSinceReboot,
 } from '../../../../src/modules/hypervisors/health/rebooted-hosts.ts';
 import {
   isProven,
@@ -130,7 +129,7 @@ it.for<[string, Case, boolean]>([
 ])('decides whether the baseline accepts a dead service that %s', ([, given, isAccepted]) => {
   const downServices = [given.service ?? 'nova-compute on hv1'];
 
-  const baseline = withoutDamage({ ...NOTHING_WRONG, downServices }, site(given));
+  const baseline = withoutDownSinceReboot({ ...NOTHING_WRONG, downServices }, site(given));
 
   expect(baseline.downServices).toEqual(isAccepted ? downServices : []);
 });
@@ -151,5 +150,5 @@ it.for<[string, Case, string[]]>([
     [],
   ],
 ])('decides whether the health check ignores a host that %s', ([, given, excused]) => {
-  expect(listExcusedHosts(site(given))).toEqual(excused);
+  expect(listIgnoredHosts(site(given))).toEqual(excused);
 });

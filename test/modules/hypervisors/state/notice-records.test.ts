@@ -1,6 +1,6 @@
 /** How far a notice still counts after its owner has been told an outcome. */
 import { expect, it } from 'vitest';
-import { type EpochMs, toIso } from '../../../../src/common/time/instant.ts';
+import type { EpochMs } from '../../../../src/common/time/instant.ts';
 import type { OutcomeEntry } from '../../../../src/modules/hypervisors/names/list-entry.ts';
 import { afterOutcome } from '../../../../src/modules/hypervisors/state/notice-records.ts';
 import type { ServerNotice } from '../../../../src/modules/hypervisors/tables/owner-notices.ts';

@@ -18,7 +18,7 @@ import {
 } from '../../../../src/modules/hypervisors/state/fleet-outlook.ts';
 import { judgeDelivery } from '../../../../src/modules/hypervisors/state/notice-delivery.ts';
 import { groupObstructed, obstructedItem } from '../../../../src/modules/hypervisors/state/obstructed.ts';
-import { mergeFleetCheck } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
+import { mergeFleetCheck } from '../../../../src/modules/hypervisors/tables/merge-last-seen.ts';
 import { nextRebootRecord } from '../../../../src/modules/hypervisors/tables/reboots.ts';
 import { hypervisor } from '../../../support/builders.ts';
 import { CLAIM, NEEDS_REBOOT, type Rows, SEEN_AT, statusFromRows } from '../support/stored-facts.ts';

@@ -70,12 +70,18 @@ export const HARM_GUARDS = [
     ['an outage of Nova is blamed on the kernel', "reason?.code === 'cloud-unavailable'", 'false'],
   ]),
   ...mutantsOf(
-    'src/modules/hypervisors/health/steps/await-health.ts',
+    'src/modules/hypervisors/health/steps/judge-readings.ts',
     ['test/modules/hypervisors/nights/bad-kernel.system.test.ts'],
-    [["tonight's damage is within the limit of the health check", 'findDamage(down, machines)', '[]']],
+    [
+      [
+        "tonight's damage is within the limit of the health check",
+        'listDownSinceReboot(down, machines)',
+        '[]',
+      ],
+    ],
   ),
   ...mutantsOf('src/modules/hypervisors/health/rebooted-hosts.ts', CRASH_RULES, [
-    ["yesterday's damage becomes the baseline", 'damage.length === 0', 'true'],
+    ["yesterday's damage becomes the baseline", '!downSinceReboot.includes(one)', 'true'],
   ]),
   ...mutantsOf('src/modules/hypervisors/reboot/plan/rings.ts', RINGS, [
     ['the reboots of other runs take no place', 'const name of underWay', 'const name of []'],

@@ -22,7 +22,7 @@ export function listSpareLinks(
 /** Ranks the targets whose network links can carry another migration. A lower rank is better. */
 function rankParallelTargets(from: Hypervisor, targets: readonly Hypervisor[], planning: SchedulerInput) {
   const { pending, lastChoices = [], reach, limits } = planning;
-  const kind = hypervisorKindOf(from, planning);
+  const kind = schedulingLabelsOf(from, planning);
   // A migration that needs more links than one within the same rack crosses an uplink.
   const localLinks = linksBetween(from, from, limits).size;
   return targets.flatMap((to) => {
@@ -33,7 +33,7 @@ function rankParallelTargets(from: Hypervisor, targets: readonly Hypervisor[], p
       isLastChoice: lastChoices.includes(to.name),
       breaksMoveOnce: limits.moveOnce === true && pending.has(to.name),
       isInOtherZone: to.zone !== from.zone,
-      mayBeRefusedByNova: hypervisorKindOf(to, planning) !== kind,
+      mayBeRefusedByNova: schedulingLabelsOf(to, planning) !== kind,
       needsReboot: pending.has(to.name),
       hasNewerCpu: hasNewerCpu(to, from, reach),
       lacksBandwidth: spare.some((count) => count < limits.servers),
@@ -82,7 +82,7 @@ export function chooseParallelTargets(
 }
 
 /** Returns a key made of the hypervisor's aggregates and custom traits, except those that only describe its location. */
-export function hypervisorKindOf(
+export function schedulingLabelsOf(
   { aggregates, traits }: Hypervisor,
   { rackPrefixes, limits }: Pick<ParallelRules, 'rackPrefixes' | 'limits'>,
 ): string {

@@ -16,12 +16,16 @@ import {
 } from './commitments.ts';
 import type { AssignedDrain, ParallelRules, ParallelState } from './parallel-state.ts';
 
-/** Returns a function that proposes the drain of a hypervisor in `queue`, or says why it cannot start now. */
-export function drainPlanner(
+export type DrainProposal =
+  | { readonly kind: 'possible'; readonly drain: AssignedDrain }
+  | { readonly kind: 'not-now'; readonly why: string };
+
+/** Returns a function that proposes the drain of a hypervisor in `queue`. */
+export function createDrainProposer(
   queue: readonly string[],
   state: ParallelState,
   rules: ParallelRules,
-): (name: string) => AssignedDrain | string {
+): (name: string) => DrainProposal {
   let planning: SchedulerInput | undefined;
   return (name) => {
     planning ??= { ...findCommitments(state, rules), ...rules, ...state, queue };
@@ -29,16 +33,16 @@ export function drainPlanner(
   };
 }
 
-function propose(name: string, planning: SchedulerInput): AssignedDrain | string {
+function propose(name: string, planning: SchedulerInput): DrainProposal {
   const { futureFleet, policy, headroom } = planning;
   const from = futureFleet.hypervisors.find((host) => host.name === name);
-  if (from === undefined) return 'it is no longer a hypervisor of this cloud';
-  if (planning.busyTargets.has(name)) return 'another drain is moving servers to it';
+  if (from === undefined) return notNow('it is no longer a hypervisor of this cloud');
+  if (planning.busyTargets.has(name)) return notNow('another drain is moving servers to it');
   const servers = futureFleet.servers.filter(({ hypervisor }) => hypervisor === name);
   const obstacle = servers
     .map((server) => whyServerCannotLeaveNow(server, planning))
     .find((why) => why !== undefined);
-  if (obstacle !== undefined) return obstacle;
+  if (obstacle !== undefined) return notNow(obstacle);
 
   const {
     live = [],
@@ -46,24 +50,29 @@ function propose(name: string, planning: SchedulerInput): AssignedDrain | string
     stop = [],
   } = Object.groupBy(servers, (guest) => decideDrain(guest, policy).does);
   const room = chooseParallelTargets(from, { live, cold }, planning);
-  if (!room.found) return room.why;
+  if (!room.found) return notNow(room.why);
   const { places } = room;
   const refusal =
     whyNoHeadroom(futureFleet, from, { headroom, places }) ??
     whyRoomIsNeeded(from, { servers, places }, planning);
-  if (refusal !== undefined) return refusal;
+  if (refusal !== undefined) return notNow(refusal);
 
   const targets = new Set(places.values());
-  const spare = new Map(
+  const spareByLink = new Map(
     futureFleet.hypervisors.flatMap((to) => (targets.has(to.name) ? listSpareLinks(from, to, planning) : [])),
   );
-  return {
+  const drain = {
     name,
     moves: Object.fromEntries(places),
     stops: stop.map(({ id }) => id),
-    atOnce: Math.min(planning.limits.servers, places.size, ...spare.values()),
-    links: [...spare.keys()],
+    atOnce: Math.min(planning.limits.servers, places.size, ...spareByLink.values()),
+    links: [...spareByLink.keys()],
   };
+  return { kind: 'possible', drain };
+}
+
+function notNow(why: string): DrainProposal {
+  return { kind: 'not-now', why };
 }
 
 /**

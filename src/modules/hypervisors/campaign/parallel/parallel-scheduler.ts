@@ -5,7 +5,7 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { domainsOf, type FailureDomain, isOfKind } from '../../../openstack/fleet/failure-domains.ts';
 import { limitByBudgets } from '../../reboot/plan/budgets.ts';
-import { drainPlanner } from './parallel-assignment.ts';
+import { createDrainProposer } from './parallel-assignment.ts';
 import { checkDrain } from './parallel-check.ts';
 import type { AssignedDrain, ParallelRules, ParallelState } from './parallel-state.ts';
 
@@ -43,7 +43,7 @@ export function nextDrain(
     domains: domains(name),
   }));
   const budget = limitByBudgets(rules.budgets, countedInBudgets);
-  const propose = drainPlanner(queue, state, rules);
+  const propose = createDrainProposer(queue, state, rules);
   const refusals: string[] = [];
   let proposals = 0;
 
@@ -51,14 +51,18 @@ export function nextDrain(
     const overBudget = budget.whyNot({ domains: domains(name) });
     if (overBudget !== undefined) return { is: Next.skipOverBudget, name, why: overBudget };
     const whyOverLimit = whyTooManyOutOfService(domains(name), outOfService, rules);
-    if (whyOverLimit === undefined) proposals += 1;
-    if (proposals > MAX_PROPOSALS) break;
-    // A string in place of a drain says why the hypervisor cannot start now.
-    const drain = whyOverLimit ?? propose(name);
-    if (typeof drain === 'string') {
-      refusals.push(drain);
+    if (whyOverLimit !== undefined) {
+      refusals.push(whyOverLimit);
       continue;
     }
+    proposals += 1;
+    if (proposals > MAX_PROPOSALS) break;
+    const proposal = propose(name);
+    if (proposal.kind === 'not-now') {
+      refusals.push(proposal.why);
+      continue;
+    }
+    const { drain } = proposal;
     const objections = checkDrain(drain, state, rules);
     if (objections.length === 0) return { is: Next.drainInParallel, name, drain };
     refusals.push(joinClauses('the safety check failed', ...objections));

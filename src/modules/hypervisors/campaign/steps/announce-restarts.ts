@@ -1,7 +1,6 @@
 /** As a last resort, servers that cannot leave are restarted. This file finds the notices that are due. */
 
 import { HOUR_MS } from '../../../../common/time/duration.ts';
-import { toIso } from '../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { asksForException, type OwnerReply } from '../../../openstack/owners/replies.ts';
@@ -99,11 +98,11 @@ export async function findRestarts(
 
 /**
  * Returns the restarts to announce. Owners and volumes are looked up only for the servers that a plan has chosen. If
- * that shows that a server must not be restarted (it is "barred"), the plan is made again.
+ * that shows that a server must not be restarted, the plan is made again.
  */
 async function chooseRestarts(ctx: Campaign, scope: StepScope, pending: Pending): Promise<Restart[]> {
   const subject = { site: ctx, ...pending };
-  for (let round = 1; ; round += 1) {
+  for (let plans = 1; ; plans += 1) {
     const plannerInput = await readPlannerInput(ctx, scope, subject);
     if (whyAllStopped(plannerInput.exclusions) !== undefined) return [];
     const { announcements = [] } = await scope.compute(PLANNER, planReboots, plannerInput);
@@ -118,13 +117,13 @@ async function chooseRestarts(ctx: Campaign, scope: StepScope, pending: Pending)
       const isRenewed = owner !== undefined && notice?.email === owner;
       return { ...entry, server: servers.get(entry.id)!, owner, reply, isRenewed };
     });
-    const barred = restarts.filter(
+    const prohibited = restarts.filter(
       ({ id }) => restartStatus(facts.get(id)!, ANY_NOTICE_HOURS, scope.now().getTime()).kind === 'barred',
     );
-    for (const restart of barred) recordBar(ctx, scope, restart);
-    if (barred.length === 0) return restarts;
-    const barredHypervisors = new Set(barred.map(({ hypervisor }) => hypervisor));
-    if (round === MAX_PLANS) return restarts.filter(({ hypervisor }) => !barredHypervisors.has(hypervisor));
+    for (const restart of prohibited) recordProhibition(ctx, scope, restart);
+    if (prohibited.length === 0) return restarts;
+    const affectedHypervisors = new Set(prohibited.map(({ hypervisor }) => hypervisor));
+    if (plans === MAX_PLANS) return restarts.filter(({ hypervisor }) => !affectedHypervisors.has(hypervisor));
   }
 }
 
@@ -134,7 +133,7 @@ function declinedException(reply: OwnerReply | undefined, now: Date) {
 }
 
 /** A notice without an owner makes later plans look the server up, and so learn that it must not be restarted. */
-function recordBar(
+function recordProhibition(
   { runId: run }: Campaign,
   { table, now }: StepScope,
   { id, hypervisor, from, until }: Restart,

@@ -14,7 +14,7 @@ import type { RebootOutcome } from '../../reboot/reboot-outcome.ts';
 import { updateBreakers } from '../../reboot/steps/update-breakers.ts';
 import { breakerRule } from '../../state/reboot-breakers.ts';
 import { formatStopRequest, STOP_REQUESTS } from '../../tables/stop-requests.ts';
-import type { CampaignProgress } from '../campaign-progress.ts';
+import { type CampaignProgress, namesWithVerdict } from '../campaign-progress.ts';
 
 export interface CampaignNight extends CampaignProgress {
   /** Replaced when hypervisors get room that the first plan did not foresee. */
@@ -30,11 +30,15 @@ export interface CampaignNight extends CampaignProgress {
   readonly roomChecks: Set<string>;
   /** The ids of the runs that the campaign has started to wait for servers, by hypervisor. */
   readonly waitRuns: Map<string, string>;
+  /** Whether each hypervisor that was to wait for its servers has been disabled. It is absent until its turn. */
+  readonly waitStarts: Map<string, WaitStart>;
   /** The names of the servers for which this run has sent a notice of a restart. */
   readonly announcedServers: string[];
   /** Publishes the outcomes so far. */
   readonly report: () => void;
 }
+
+type WaitStart = { readonly kind: 'started' } | { readonly kind: 'not-started'; readonly why: string };
 
 /** Returns who has asked the campaign to stop and why, or null if nobody has. */
 export async function readStopRequest({ runId }: Campaign, { table }: StepScope): Promise<string | null> {
@@ -88,7 +92,8 @@ export async function readOutcome(ctx: Campaign, name: string, end: ChildEnd): P
   const why = note?.why ?? error;
   const failure = { name, verdict: Verdict.failed, why, run: id } as const;
   if (state !== 'cancelled') return failure;
-  if (note === undefined && (await isLeftDisabled(ctx, name, id))) return failure;
+  const wasKilled = note === undefined && (await isLeftDisabled(ctx, name, id));
+  if (wasKilled) return failure;
   const code = note && (note.code ?? codeOfEarlierNote(note.verdict));
   // Unless it noted a failure, a cancelled run has returned its hypervisor to service.
   const verdict = code === Verdict.failed ? Verdict.failed : Verdict.returnedToService;
@@ -107,6 +112,11 @@ async function isLeftDisabled(ctx: Campaign, name: string, run: string): Promise
   return !check.ok || check.value;
 }
 
+/** A cancelled campaign cancels its child runs, which then end like this. They may also do so for their own reasons. */
+export function mayHideCancellation({ cancelled, verdict }: RebootOutcome): boolean {
+  return cancelled === true || verdict === Verdict.returnedToService;
+}
+
 /** Ends the run if it was cancelled itself. If only a child run was cancelled, the campaign continues. */
 export async function continueUnlessCancelled(ctx: Campaign, name: string): Promise<void> {
   const label = `Continue after ${name}`;
@@ -116,7 +126,7 @@ export async function continueUnlessCancelled(ctx: Campaign, name: string): Prom
 
 /** Returns the rule by which past failures open a breaker, and a reason if tonight's failures exceed `maxFailed`. */
 function breakerInput(ctx: Campaign, outcomes: readonly RebootOutcome[]) {
-  const failed = outcomes.filter(({ verdict }) => verdict === Verdict.failed).map(({ name }) => name);
+  const failed = namesWithVerdict(outcomes, Verdict.failed);
   const { maxFailed } = ctx.options;
   const whyTooMany = `${formatList(failed)} ${failed.length === 1 ? 'was' : 'were'} left disabled, and the option maxFailed allows ${maxFailed}`;
   return { rule: breakerRule(ctx.options), tonight: failed.length > maxFailed ? whyTooMany : undefined };

@@ -46,15 +46,15 @@ export async function checkFleet(
     const fleet = await ctx.cloud.fleet();
     const allNames = fleet.hypervisors.map(({ name }) => name);
     const needs = await askHypervisors(ctx, scope, fleet, settings);
-    // A trial is a run whose options differ from the site's rules. Its answers must not be stored, so the hypervisors
-    // are asked a second time with those rules.
+    // Only answers under the site's rules are stored. A run that overrides those asks the hypervisors a second time.
     const needsBySiteRules = overridesSiteOptions(ctx, settings, 'need')
       ? await askHypervisors(ctx, scope, fleet, { ...readSiteRules(ctx), hosts: settings.hosts })
       : needs;
     const controllers = controllersOf(ctx.optionsOf?.(ROLL_SERVICES_JOB), allNames);
-    if (settings.hosts.length === 0) await checkControllers(ctx, scope, controllers);
+    const coversAll = settings.hosts.length === 0;
+    if (coversAll) await checkControllers(ctx, scope, controllers);
     await recordFleetCheck(scope, { fleet, needs: needsBySiteRules, at });
-    if (ctx.acting && settings.hosts.length === 0) await closeSupersededBreakers(scope, controllers);
+    if (ctx.acting && coversAll) await closeSupersededBreakers(scope, controllers);
     await pruneEvidence(ctx, scope, [...allNames, ...controllers]);
     await recordServers(ctx, scope, { fleet, at });
     const failedChecks = noneChecked(needs);

@@ -12,7 +12,7 @@ import {
 import type { AssignedDrain } from '../parallel/parallel-state.ts';
 
 interface RunKind {
-  /** The run waits for servers that cannot be moved. */
+  /** The run keeps the hypervisor disabled until its servers that cannot be migrated are gone or may be restarted. */
   readonly wait?: boolean;
   /** The moves of a drain that runs beside others. */
   readonly drain?: AssignedDrain | undefined;
@@ -24,11 +24,11 @@ export function describeChildRun(
   progress: CampaignProgress,
   hypervisor: string,
   kind: RunKind = {},
-) {
+): readonly [key: string, job: string, options: ReturnType<typeof chooseOptions>, label: string] {
   const key = nextRunKey(progress, hypervisor);
   const options = chooseOptions(campaign, progress, hypervisor, kind);
   const label = `Start the child run for ${hypervisor}`;
-  return [key, REBOOT_JOB, options, label] as const;
+  return [key, REBOOT_JOB, options, label];
 }
 
 function chooseOptions(
@@ -38,11 +38,12 @@ function chooseOptions(
   { wait = false, drain }: RunKind,
 ) {
   const sharedSettings = Object.fromEntries(Object.entries(options).filter(([key]) => key in rebootSettings));
-  // A wait ends days later, so its run checks the health of the cloud and lists the pending reboots itself.
+  // A run that waits for servers drains days later, so it checks the cloud's health and lists the pending reboots itself.
   const isCheckedByCampaign = !wait;
   const pending = wait ? [] : listPendingReboots(progress).filter((name) => name !== hypervisor);
   const { self: ownServers } = options;
   const { stubborn: serversThatKeepFailing } = progress.plan;
+  // The keys are the released options of the job, some of which have other names than this code uses.
   return {
     hypervisor,
     wait,
@@ -56,6 +57,6 @@ function chooseOptions(
   };
 }
 
-function toAssignment({ moves, stops, atOnce, links }: AssignedDrain) {
-  return { moves, stops, atOnce, links };
+function toAssignment({ moves, stops, atOnce, links: networkLinks }: AssignedDrain) {
+  return { moves, stops, atOnce, links: networkLinks };
 }

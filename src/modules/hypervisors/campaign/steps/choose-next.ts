@@ -18,7 +18,7 @@ import { whyAllStopped } from '../../state/exclusions.ts';
 import { readExclusions } from '../../state/steps/read-exclusions.ts';
 import { MAINTENANCES } from '../../tables/maintenances.ts';
 import { WAITING_HYPERVISORS } from '../../tables/waiting-hypervisors.ts';
-import { listPendingReboots, listStillLackingFixes } from '../campaign-progress.ts';
+import { listPendingReboots, listStillLackingFixes, namesWithVerdict } from '../campaign-progress.ts';
 import { parallelRulesOf } from '../campaign-rules.ts';
 import { Next, type NextDrain, nextDrain, whyTooManyOutOfService } from '../parallel/parallel-scheduler.ts';
 import type { AssignedDrain, ParallelRules } from '../parallel/parallel-state.ts';
@@ -78,10 +78,10 @@ export async function chooseNext(
   const whyBreakerOpen = whyAllStopped(exclusions);
   if (whyBreakerOpen !== undefined) return { is: Next.stop, why: whyBreakerOpen };
 
-  const agreed = byNotice(night.plan.order.flatMap(({ restarts = [] }) => restarts));
+  const announcedRestarts = byNotice(night.plan.order.flatMap(({ restarts = [] }) => restarts));
   const { stubborn: serversThatKeepFailing } = night.plan;
-  const rules = parallelRulesOf(ctx, serversThatKeepFailing, agreed);
-  const whyFull = whyAllDomainsFull(candidates, { night, running, rules });
+  const rules = parallelRulesOf(ctx, serversThatKeepFailing, announcedRestarts);
+  const whyFull = whyZonesAndRacksAreFull(candidates, { night, running, rules });
   if (whyFull !== undefined) return { is: Next.wait, why: `${first} is next, but ${whyFull}` };
 
   const fleet = await ctx.cloud.trackedFleet();
@@ -89,15 +89,15 @@ export async function chooseNext(
   const drainAloneOrWait = (why: string): NextDrain =>
     running.length === 0 ? { is: Next.drainAlone, name: first, why } : { is: Next.wait, why };
   const parallel = await findParallelCandidates(ctx, scope, { candidates, fleet });
-  if ('why' in parallel) return drainAloneOrWait(parallel.why);
+  if (parallel.kind === 'first-goes-alone') return drainAloneOrWait(parallel.why);
 
   const budgetsSince = budgetStart(window, scope.now().getTime());
   const attempted = Object.entries(exclusions.records).flatMap(([name, { at }]) =>
     at >= budgetsSince ? [name] : [],
   );
   const state = { ...(await readProgress(ctx, scope, { night, running })), attempted };
-  return chooseWithCandidates(ctx, fleet, (refinedFleet) =>
-    nextDrain(parallel.names, { ...state, fleet: refinedFleet }, rules),
+  return chooseAndAskPlacement(ctx, fleet, (fleetWithTargets) =>
+    nextDrain(parallel.names, { ...state, fleet: fleetWithTargets }, rules),
   );
 }
 
@@ -110,37 +110,44 @@ async function readProgress(
   const pending = [...listPendingReboots(night), ...listStillLackingFixes(night), ...options.avoid];
   return {
     underWay: running.flatMap(({ drain }) => drain ?? []),
-    failed: night.outcomes.flatMap(({ name, verdict }) => (verdict === Verdict.failed ? [name] : [])),
+    failed: namesWithVerdict(night.outcomes, Verdict.failed),
     pending: new Set(pending),
     lastChoices: await readLastChoiceTargets(scope, pending),
   };
 }
 
-/** Returns those of the candidates that may be drained beside others, or why the first of them must be drained alone. */
+type ParallelCandidates =
+  | { readonly kind: 'parallel'; readonly names: readonly [string, ...string[]] }
+  | { readonly kind: 'first-goes-alone'; readonly why: string };
+
+/** Returns those of the candidates that may be drained beside others. */
 async function findParallelCandidates(
   ctx: Campaign,
   scope: StepScope,
   { candidates, fleet }: { readonly candidates: readonly PlannedReboot[]; readonly fleet: Fleet },
-): Promise<{ readonly names: readonly [string, ...string[]] } | { readonly why: string }> {
+): Promise<ParallelCandidates> {
   const first = candidates[0]?.name;
+  const alone = (why: string) => ({ kind: 'first-goes-alone', why }) as const;
   const busyHypervisor = await findOtherDrain(ctx, scope, fleet);
-  if (busyHypervisor !== undefined) return { why: `another run is working on ${busyHypervisor}` };
+  if (busyHypervisor !== undefined) return alone(`another run is working on ${busyHypervisor}`);
 
   // Nothing overtakes a hypervisor that has to make room, because the drains behind it depend on its reboot.
   const roomMakerIndex = candidates.findIndex(
     ({ makesRoom, restartsForRoom }) => makesRoom || restartsForRoom,
   );
-  if (roomMakerIndex === 0) return { why: `the servers of ${first} do not fit elsewhere as the cloud is` };
+  if (roomMakerIndex === 0) return alone(`the servers of ${first} do not fit elsewhere as the cloud is`);
   const beforeRoomMaker = roomMakerIndex === -1 ? candidates : candidates.slice(0, roomMakerIndex);
 
   // A hypervisor that Nightshift itself runs on is never drained in parallel with others.
   const own = findOwnHypervisors(fleet, ctx.options);
   const [head, ...rest] = beforeRoomMaker.map(({ name }) => name).filter((name) => !own.has(name));
-  return head === undefined ? { why: `Nightshift itself runs on ${first}` } : { names: [head, ...rest] };
+  return head === undefined
+    ? alone(`Nightshift itself runs on ${first}`)
+    : { kind: 'parallel', names: [head, ...rest] };
 }
 
 /** Why the limits for zones and racks let none of these start. The plan knows that without asking the cloud. */
-function whyAllDomainsFull(
+function whyZonesAndRacksAreFull(
   candidates: readonly PlannedReboot[],
   { night, running, rules }: Omit<Choice, 'queue'> & { readonly rules: ParallelRules },
 ): string | undefined {
@@ -154,7 +161,7 @@ function whyAllDomainsFull(
 }
 
 /** Asks Placement only about the servers of the chosen hypervisor, and chooses again if the answer rules out targets. */
-async function chooseWithCandidates(
+async function chooseAndAskPlacement(
   { cloud }: Campaign,
   initial: Fleet,
   choose: (fleet: Fleet) => NextDrain,
@@ -164,9 +171,9 @@ async function chooseWithCandidates(
     const next = choose(fleet);
     if (next.is !== Next.drainInParallel || asked.has(next.name)) return next;
     asked.add(next.name);
-    const refinedFleet = await withCandidates(cloud, fleet, ({ hypervisor }) => hypervisor === next.name);
-    if (refinedFleet === fleet) return next;
-    fleet = refinedFleet;
+    const fleetWithTargets = await withCandidates(cloud, fleet, ({ hypervisor }) => hypervisor === next.name);
+    if (fleetWithTargets === fleet) return next;
+    fleet = fleetWithTargets;
   }
 }
 
@@ -180,8 +187,9 @@ async function findOtherDrain(ctx: Campaign, scope: StepScope, fleet: Fleet): Pr
   for (const { name, disabled = '' } of fleet.hypervisors) {
     const run = runIdInReason(disabled);
     if (run === undefined || isInTree(run, ctx.runId)) continue;
-    if ((await scope.hasEnded(run)) || (await scope.table(WAITING_HYPERVISORS).get(name)) !== undefined)
-      continue;
+    if (await scope.hasEnded(run)) continue;
+    const isOnlyWaitingForServers = (await scope.table(WAITING_HYPERVISORS).get(name)) !== undefined;
+    if (isOnlyWaitingForServers) continue;
     const servers = fleet.servers.filter(({ hypervisor }) => hypervisor === name);
     const isMoving =
       listMigratingServers(servers, ctx.options).length > 0 || servers.some(({ task }) => task !== undefined);

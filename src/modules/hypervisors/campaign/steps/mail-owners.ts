@@ -28,7 +28,7 @@ export async function mailPlan(ctx: Campaign, plan: CampaignPlan, openRound?: Op
         mailAcceptedExceptions(ctx, scope),
       ),
     );
-  const hasDates = plan.stopped === null && (plan.announcements?.length ?? 0) > 0;
+  const hasRestarts = plan.stopped === null && (plan.announcements?.length ?? 0) > 0;
   const findExtraEntries = async (scope: StepScope): Promise<EntryToMail[]> => {
     await forgetOldNews(ctx, scope);
     if (owners === undefined) return [];
@@ -36,12 +36,12 @@ export async function mailPlan(ctx: Campaign, plan: CampaignPlan, openRound?: Op
     const outcomes = await findOutcomes(ctx, scope);
     return withRestarts(
       outcomes,
-      hasDates ? await findRestarts(ctx, scope, { needs: plan.needs, deadline: plan.deadline }) : [],
+      hasRestarts ? await findRestarts(ctx, scope, { needs: plan.needs, deadline: plan.deadline }) : [],
     );
   };
   try {
     return listAnnounced(
-      await notifyOfPlan(ctx, plan, { work: 'reboot', findExtraEntries, openRound, hasDates }),
+      await notifyOfPlan(ctx, plan, { work: 'reboot', findExtraEntries, openRound, hasDates: hasRestarts }),
     );
   } catch (error) {
     // The campaign notices the cancellation again, and then writes its report.

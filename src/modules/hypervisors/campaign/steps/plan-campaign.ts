@@ -1,6 +1,7 @@
 /** Planning step of a campaign: queries all hypervisors, plans tonight's reboots and reports every decision. */
 
 import type { EpochMs } from '../../../../common/time/instant.ts';
+import type { StepScope } from '../../../../core/context.ts';
 import { addSections, type ReportSection } from '../../../../core/reports/report.ts';
 import { previewHealthChecks } from '../../health/steps/await-health.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
@@ -16,10 +17,10 @@ import { ALL_REBOOTS } from '../../state/reboot-breakers.ts';
 import { readViewInStep } from '../../state/steps/read-view.ts';
 import { notesOnUnchecked } from '../../state/unchecked.ts';
 import { listClaimsOnUnknownHosts } from '../../tables/claims.ts';
-import type { ReportedPlan } from '../night-tally.ts';
+import type { ReportedPlan } from '../campaign-result.ts';
 import { batchesOf } from '../parallel/parallel-batches.ts';
 import { splitHeldHypervisors } from '../plan-obstacles.ts';
-import { describePlan } from '../reboot-report.ts';
+import { describePlan } from '../plan-report.ts';
 import { settingsHints } from '../settings-hints.ts';
 import { awaitImminentRestarts } from './announce-restarts.ts';
 import { checkFleet } from './check-fleet.ts';
@@ -45,39 +46,47 @@ export async function planCampaign(ctx: Campaign, deadline?: EpochMs): Promise<C
     refresh: ctx.acting && ctx.options.install !== undefined,
   });
   await awaitImminentRestarts(ctx);
-  const plan = await ctx.step('plan', { effect: 'read', label: 'Plan the night' }, async (scope) => {
-    const plannerInput = await readPlannerInput(ctx, scope, { site: ctx, needs, deadline });
-    const { fleet, exclusions } = plannerInput;
-    const names = fleet.hypervisors.map(({ name }) => name);
-    const idle = listClaimsOnUnknownHosts(exclusions.claims, names, exclusions.now);
-    const warnings = await describeMismatches(ctx, fleet);
-    const planned = await scope.compute(PLANNER, planReboots, plannerInput);
-    const obstructed = await recordObstacles(ctx, scope, {
-      site: ctx,
-      plannerInput,
-      plan: planned,
-    });
-    const fixes = (await readViewInStep(ctx, scope)).fixes.map((fix) => fixSection(fix, exclusions));
-    const order = batchesOf(planned.order, ctx.options.parallelEmpty).flat();
-    const [first] = order;
-    if (!ctx.acting && first !== undefined)
-      warnings.push(...(await previewHealthChecks(ctx, first.name, scope.signal)));
-    return {
-      ...planned,
-      order,
-      stopped: whyAllStopped(exclusions) ?? null,
-      idle,
-      avoid: plannerInput.avoid,
-      obstructed,
-      drainFactor: averagePace(exclusions.records, 0).drainFactor,
-      fixes,
-      warnings,
-    };
-  });
+  const plan = await ctx.step('plan', { effect: 'read', label: 'Plan the night' }, (scope) =>
+    planNight(ctx, scope, { needs, deadline }),
+  );
   const campaignPlan = { ...plan, needs, deadline };
   noteDecisions(ctx, campaignPlan);
   ctx.report(reportOnPlan(ctx, campaignPlan));
   return campaignPlan;
+}
+
+async function planNight(
+  ctx: Campaign,
+  scope: StepScope,
+  { needs, deadline }: Pick<CampaignPlan, 'needs' | 'deadline'>,
+) {
+  const plannerInput = await readPlannerInput(ctx, scope, { site: ctx, needs, deadline });
+  const { fleet, exclusions } = plannerInput;
+  const names = fleet.hypervisors.map(({ name }) => name);
+  const claimsOnUnknownHosts = listClaimsOnUnknownHosts(exclusions.claims, names, exclusions.now);
+  const warnings = await describeMismatches(ctx, fleet);
+  const planned = await scope.compute(PLANNER, planReboots, plannerInput);
+  const obstructed = await recordObstacles(ctx, scope, {
+    site: ctx,
+    plannerInput,
+    plan: planned,
+  });
+  const fixes = (await readViewInStep(ctx, scope)).fixes.map((fix) => fixSection(fix, exclusions));
+  const order = batchesOf(planned.order, ctx.options.parallelEmpty).flat();
+  const [first] = order;
+  if (!ctx.acting && first !== undefined)
+    warnings.push(...(await previewHealthChecks(ctx, first.name, scope.signal)));
+  return {
+    ...planned,
+    order,
+    stopped: whyAllStopped(exclusions) ?? null,
+    idle: claimsOnUnknownHosts,
+    avoid: plannerInput.avoid,
+    obstructed,
+    drainFactor: averagePace(exclusions.records, 0).drainFactor,
+    fixes,
+    warnings,
+  };
 }
 
 function noteDecisions(ctx: Campaign, plan: CampaignPlan): void {
@@ -90,11 +99,11 @@ function noteDecisions(ctx: Campaign, plan: CampaignPlan): void {
     });
   const { stopped } = plan;
   if (stopped !== null) ctx.note({ subject: `breaker ${ALL_REBOOTS}`, verdict: 'open', why: stopped });
-  const { held, unchecked } = splitHeldHypervisors(plan);
+  const { held: leftOut, unchecked } = splitHeldHypervisors(plan);
   const blocked = new Set(
     plan.obstructed?.filter(({ label }) => label === 'blocked').flatMap(({ names }) => names),
   );
-  for (const { name, why } of held) {
+  for (const { name, why } of leftOut) {
     const code = blocked.has(name) ? 'blocked' : undefined;
     ctx.note({ subject: `hypervisor ${name}`, verdict: Verdict.notStarted, code, why });
   }

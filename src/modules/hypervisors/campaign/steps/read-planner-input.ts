@@ -59,15 +59,18 @@ export async function readPlannerInput(
   const isWanted = (name: string) =>
     needs[name]?.need === 'yes' && (only === undefined || only.includes(name));
   const cloud = cloudForRules(ctx.cloud, site.options);
-  const earlierWaits = await table(WAITING_HYPERVISORS).all();
+  const waitingBeforeRead = await table(WAITING_HYPERVISORS).all();
   const trackedFleet = await withCandidates(cloud, await cloud.trackedFleet(), ({ hypervisor }) =>
     isWanted(hypervisor),
   );
-  const ended = await readEndedRuns(scope, trackedFleet);
-  const { fleet, waiting } = await readWaits(scope, trackedFleet, { earlierWaits, waitRuns });
-  const lives = Object.fromEntries(await table(SERVER_LIFETIMES).all());
+  const endedRuns = await readEndedRuns(scope, trackedFleet);
+  const { fleet, waiting } = await readWaitingHypervisors(scope, trackedFleet, {
+    waitingBeforeRead,
+    waitRuns,
+  });
+  const lifetimes = Object.fromEntries(await table(SERVER_LIFETIMES).all());
   const policy = await readDrainPolicy(ctx, scope, { site, fleet });
-  const measured = Object.fromEntries(await table(BANDWIDTH).all());
+  const measuredSpeeds = Object.fromEntries(await table(BANDWIDTH).all());
   const startLimits = await readStartLimits(ctx, scope, site);
   const search = { fleet, isWanted, policy };
   const undrainable = await findUndrainable(ctx, scope, { ...search, needs, exclusions, listDomains });
@@ -88,12 +91,12 @@ export async function readPlannerInput(
     armed,
     limit,
     mbPerSecond,
-    measured,
+    measured: measuredSpeeds,
     waiting,
-    ended,
+    ended: endedRuns,
     maxWaiting,
     reserved: await readReservations(scope),
-    lives,
+    lives: lifetimes,
     policy,
     exclusions,
     startLimits,
@@ -143,16 +146,16 @@ async function findUndrainable(
 
 /**
  * Reads the runs that are waiting for servers. A run that has only just started counts as if it had already disabled its
- * hypervisor, so that no plan relies on the room there. That includes a wait that has begun while `fleet` was read.
+ * hypervisor, so that no plan relies on the room there. That includes a run that has begun to wait while `fleet` was read.
  */
-async function readWaits(
+async function readWaitingHypervisors(
   { table, hasEnded, now }: StepScope,
   fleet: Fleet,
   {
-    earlierWaits,
+    waitingBeforeRead,
     waitRuns = new Map(),
   }: Pick<PlannerInputSubject, 'waitRuns'> & {
-    readonly earlierWaits: ReadonlyMap<string, WaitingHypervisor>;
+    readonly waitingBeforeRead: ReadonlyMap<string, WaitingHypervisor>;
   },
 ) {
   const waiting: Record<string, WaitingHypervisor> = {};
@@ -160,7 +163,7 @@ async function readWaits(
   for (const [name, wait] of await table(WAITING_HYPERVISORS).all()) {
     if (await hasEnded(wait.run)) continue;
     waiting[name] = wait;
-    if (earlierWaits.get(name)?.run !== wait.run) comingDisableReasons.set(name, rebootReason(wait.run));
+    if (waitingBeforeRead.get(name)?.run !== wait.run) comingDisableReasons.set(name, rebootReason(wait.run));
   }
   for (const [name, run] of waitRuns) {
     if (name in waiting || (await hasEnded(run))) continue;

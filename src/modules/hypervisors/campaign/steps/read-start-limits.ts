@@ -1,4 +1,4 @@
-/** Reads the site's rings, budgets and window. The window includes the campaign's scheduled starts of the last day. */
+/** Reads what limits the start of a hypervisor: the site's rollout rings, its budgets and its maintenance window. */
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
@@ -13,8 +13,9 @@ export async function readStartLimits(
 ): Promise<StartLimits> {
   const startLimits = startLimitsOf(site);
   if (startLimits.window === undefined) return startLimits;
-  const starts = await readStartsOfLastDay(ctx, scope);
-  return { ...startLimits, window: { ...startLimits.window, starts } };
+  // Any drain may start in the first half of a night, which is counted from the campaign's scheduled start.
+  const recentCampaignStarts = await readStartsOfLastDay(ctx, scope);
+  return { ...startLimits, window: { ...startLimits.window, starts: recentCampaignStarts } };
 }
 
 /** A schedule only looks ahead, so it is asked as of 24 hours ago. */

@@ -5,13 +5,14 @@ import type { Campaign } from '../../options/campaign-options.ts';
 import type { PlannedReboot } from '../../reboot/plan/reboot-plan.ts';
 import { readOpenDeadlines } from '../../tables/deadlines.ts';
 import { listFirstFailures, nextRunKey } from '../campaign-progress.ts';
+import type { CampaignStop } from '../campaign-result.ts';
 import { whyNoMoreDrains } from '../failed-drains.ts';
-import type { CampaignStop } from '../night-tally.ts';
 import { checkBeforeStart, toCampaignStop } from './before-start/start-checks.ts';
 import {
   addOutcomeToNight,
   type CampaignNight,
   continueUnlessCancelled,
+  mayHideCancellation,
   readOutcome,
 } from './campaign-night.ts';
 import { describeChildRun } from './child-run.ts';
@@ -55,15 +56,12 @@ export async function retryDrains(
     if (refusal?.kind === 'stopped') return toCampaignStop(refusal);
     if (passed.length === 0) continue;
     const outcome = await readOutcome(ctx, name, await ctx.call(...describeChildRun(ctx, night, name)));
-    const whyMustStop = await addOutcomeToNight(ctx, night, outcome);
+    const openBreaker = await addOutcomeToNight(ctx, night, outcome);
     night.report();
     const wasNotStarted = outcome.verdict === Verdict.notStarted;
     if (wasNotStarted) continue;
-    // A child run that ended early does not tell whether the whole campaign was cancelled, so ask the engine.
-    const hasEndedEarly = outcome.cancelled || outcome.verdict === Verdict.returnedToService;
-    if (hasEndedEarly) await continueUnlessCancelled(ctx, key);
-    if (whyMustStop !== null)
-      return { stopped: `the campaign stopped after ${name}`, openBreaker: whyMustStop };
+    if (mayHideCancellation(outcome)) await continueUnlessCancelled(ctx, key);
+    if (openBreaker !== null) return { stopped: `the campaign stopped after ${name}`, openBreaker };
   }
   return undefined;
 }

@@ -5,6 +5,7 @@ import type { StepScope } from '../../../../core/context.ts';
 import { whyTooLate } from '../../../../core/steps/maintenance-window.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { decideDrain } from '../../drain/drain-policy.ts';
+import type { FailedDeparture } from '../../drain/failed-departures.ts';
 import { REVIEW_BEFORE_PLAN } from '../../drain/harm/steps/review-servers.ts';
 import type { Guest, GuestMove } from '../../drain/steps/guest.ts';
 import { chooseAnother, withTargets } from '../../drain/steps/migration-target.ts';
@@ -21,7 +22,7 @@ import { isUnderWay } from '../../reboot/plan/reboot-plan.ts';
 import { readExclusions } from '../../state/steps/read-exclusions.ts';
 import { currentClaim } from '../../tables/claims.ts';
 import { listPendingReboots } from '../campaign-progress.ts';
-import type { CampaignStop } from '../night-tally.ts';
+import type { CampaignStop } from '../campaign-result.ts';
 import { type CampaignNight, readStopRequest } from './campaign-night.ts';
 
 type Retry = {
@@ -40,8 +41,7 @@ interface Retried {
 export async function retryFailedMigrations(ctx: Campaign, night: CampaignNight): Promise<Retried> {
   const unblocked: string[] = [];
   const blocked = findHypervisorsToRetry(ctx, night);
-  const isFromEarlierRelease = !ctx.hasBegun(REVIEW_BEFORE_PLAN);
-  if (blocked.size === 0 || isFromEarlierRelease) return { unblocked };
+  if (blocked.size === 0 || wasPlannedByEarlierRelease(ctx)) return { unblocked };
   const settings = { ...ctx.options, avoid: listPendingReboots(night) };
   const found = await tryStep(() =>
     ctx.step('find failed migrations', { effect: 'read', label: 'Find failed migrations' }, (scope) =>
@@ -66,7 +66,12 @@ export async function retryFailedMigrations(ctx: Campaign, night: CampaignNight)
   return { unblocked };
 }
 
-/** The step is disruptive, so that a freeze holds the run before this check and not after it. */
+/** The releases that did not retry migrations also had no review before their plan. */
+function wasPlannedByEarlierRelease(ctx: Campaign): boolean {
+  return !ctx.hasBegun(REVIEW_BEFORE_PLAN);
+}
+
+/** The step only reads, but a freeze stops a run at its next `disruptive` step, and must do so before this check. */
 function mayMigrateNow(ctx: Campaign, { guest, from, key }: Pick<GuestMove, 'guest' | 'from' | 'key'>) {
   const options = {
     effect: 'read',
@@ -81,16 +86,16 @@ function mayMigrateNow(ctx: Campaign, { guest, from, key }: Pick<GuestMove, 'gue
 
 /** Finds the hypervisors that only their servers keep from being drained. */
 function findHypervisorsToRetry({ options }: Campaign, { plan }: CampaignNight): Set<string> {
-  const runningWaits = plan.waits.filter(isUnderWay);
-  const held = plan.held.filter(
+  const alreadyWaiting = plan.waits.filter(isUnderWay);
+  const blockedByServers = plan.held.filter(
     ({ isBlocked, reasons = [] }) =>
       isBlocked || reasons.some(({ code }) => code === 'stop-refused' || code === 'notice-period'),
   );
-  // With `approveEach`, only the hypervisors whose wait is under way have been approved.
+  // With `approveEach`, only the hypervisors that are already waiting have been approved.
   const { stubborn: serversThatKeepFailing } = plan;
   const mayRetryOthers = !options.approveEach && serversThatKeepFailing !== undefined;
-  const otherBlocked = mayRetryOthers ? [...plan.waits, ...held] : [];
-  return new Set([...runningWaits, ...otherBlocked].map(({ name }) => name));
+  const otherBlocked = mayRetryOthers ? [...plan.waits, ...blockedByServers] : [];
+  return new Set([...alreadyWaiting, ...otherBlocked].map(({ name }) => name));
 }
 
 async function findRetries(
@@ -107,30 +112,52 @@ async function findRetries(
     failures.filter(([, { targets }]) => targets.length === 0).map(([, { from }]) => from),
   );
   for (const [id, failed] of failures) {
-    const { from, targets: failedTo, named: namedTargets = [] } = failed;
+    const { from, targets: failedTo } = failed;
     const server = await ctx.cloud.server(id);
     if (server?.hypervisor !== from || decideDrain(server, settings).does !== 'live') continue;
     const { mbPerSecond } = settings;
     const guest = { ...(await asGuest(ctx, server, 'live', settings)), mbPerSecond, target: null, failedTo };
     const isOneOfSeveralRefused = refusedSources.has(from) && refusedSources.size > 1;
     if (isOneOfSeveralRefused) {
-      // Nova's scheduler would only move servers between these blocked hypervisors, so each night names another target.
-      const target = await chooseAnother(
-        ctx,
-        { guest, from, settings },
-        { tried: [...refusedSources], failing: namedTargets },
-      );
-      if (target === undefined) continue;
-      // Once every target has had its turn, the list begins again.
-      const updatedTargets = namedTargets.includes(target) ? [target] : [...namedTargets, target];
-      scope.table(FAILED_DEPARTURES).set(id, { ...failed, named: updatedTargets });
-      retries.push({ guest: { ...guest, target }, from, onlyThere: true });
+      // Nova's scheduler would only move servers between these blocked hypervisors, so Nightshift names a target.
+      const target = await takeNextTarget(ctx, scope, {
+        guest,
+        failed,
+        settings,
+        except: [...refusedSources],
+      });
+      if (target !== undefined) retries.push({ guest: { ...guest, target }, from, onlyThere: true });
     } else {
       const [placed = guest] = await withTargets(ctx, [guest], { from, settings });
       retries.push({ guest: placed, from });
     }
   }
   return retries;
+}
+
+interface TargetSearch {
+  readonly guest: Guest;
+  readonly failed: FailedDeparture;
+  readonly settings: Campaign['options'];
+  readonly except: readonly string[];
+}
+
+/** Chooses another target each night, and remembers it. Once every target has had its turn, they begin again. */
+async function takeNextTarget(
+  ctx: Campaign,
+  { table }: StepScope,
+  { guest, failed, settings, except }: TargetSearch,
+): Promise<string | undefined> {
+  const { from, named: earlierTargets = [] } = failed;
+  const target = await chooseAnother(
+    ctx,
+    { guest, from, settings },
+    { tried: except, failing: earlierTargets },
+  );
+  if (target === undefined) return undefined;
+  const usedTargets = earlierTargets.includes(target) ? [target] : [...earlierTargets, target];
+  table(FAILED_DEPARTURES).set(guest.id, { ...failed, named: usedTargets });
+  return target;
 }
 
 /** Returns undefined if the server has stayed. */

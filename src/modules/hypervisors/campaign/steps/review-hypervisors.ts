@@ -1,88 +1,26 @@
 /**
- * Stores the obstacles that a plan has found, from which `status`, `why` and the console show them. A trial is a run
- * whose options differ from the site's rules. Its findings appear only in its own report, and are never stored.
+ * Stores the obstacles that a plan has found, from which `status`, `why` and the console show them. What a run finds with
+ * other options than the site's appears only in its own report.
  */
 
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { tryStep } from '../../../../core/steps/try-step.ts';
 import { waitTermsOf } from '../../drain/wait-report.ts';
-import { Verdict } from '../../names/verdict.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
 import { readCampaignSite } from '../../options/site-rules.ts';
 import { planReboots } from '../../reboot/plan/reboot-order.ts';
 import type { RebootPlan, RebootPlanInput } from '../../reboot/plan/reboot-plan.ts';
 import { type HypervisorStatus, hypervisorStatus } from '../../state/hypervisor-status.ts';
 import { obstacleKey } from '../../state/obstacles.ts';
-import { groupObstructed, namesIn, type Obstructed } from '../../state/obstructed.ts';
+import { groupObstructed, type Obstructed } from '../../state/obstructed.ts';
 import { overridesSiteOptions } from '../../state/settings-fingerprints.ts';
 import { readConfiguredSite } from '../../state/site.ts';
 import { readOpenNeeds } from '../../state/steps/read-needs.ts';
 import { stepSource } from '../../state/steps/read-view.ts';
-import { readRunStart } from '../../state/steps/run-start.ts';
 import { readStoredFacts, type StoredFacts } from '../../state/stored-facts.ts';
-import { withAnswer } from '../../tables/last-seen.ts';
+import { withAnswer } from '../../tables/merge-last-seen.ts';
 import { OBSTACLE_AGES, type ObstacleAges, PLAN_OBSTACLES } from '../../tables/plan-obstacles.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
-import { type CampaignResult, listRemainingNeeds, type TakenByOthers } from '../night-tally.ts';
-import { listPlanVerdicts } from '../plan-obstacles.ts';
+import { listPlanObstacles } from '../plan-obstacles.ts';
 import { PLANNER, type PlannerInputSubject, readPlannerInput } from './read-planner-input.ts';
-
-/**
- * Adds the obstacles that are left after the night's work, which may have cleared some and found others. If the cloud
- * cannot be read now, those of the plan stand.
- */
-export async function reviewNight<Night extends CampaignResult>(ctx: Campaign, night: Night): Promise<Night> {
-  const { plan, outcomes, startedWaits = [], waitRuns } = night;
-  const hasDoneNothing = outcomes.length + startedWaits.length === 0 && !plan.announcements?.length;
-  if (hasDoneNothing && !dependsOnOwnerMails(ctx, plan)) return { ...night, obstructed: plan.obstructed };
-  const label = 'List the obstacles that are left';
-  const reviewed = await tryStep(() =>
-    ctx.step('review the night', { effect: 'read', retry: { tries: 1 }, label }, async (scope) => {
-      // The answers to a trial are not stored, so only its own run knows them.
-      const needs = overridesSiteOptions(ctx, ctx.options, 'need')
-        ? listRemainingNeeds(night)
-        : await readOpenNeeds(scope, ctx.options.hosts);
-      const obstructed = await reviewHypervisors(ctx, scope, {
-        site: ctx,
-        needs,
-        waitRuns,
-        deadline: plan.deadline,
-      });
-      return { obstructed, byOthers: await readTakenByOthers(ctx, scope, night, obstructed) };
-    }),
-  );
-  return { ...night, ...(reviewed.ok ? reviewed.value : { obstructed: plan.obstructed }) };
-}
-
-/** The plan is older than the run's mails to owners, and after a freeze it may be older than its own dates. */
-function dependsOnOwnerMails({ options }: Campaign, { obstructed = [] }: CampaignResult['plan']): boolean {
-  const obstacles = obstructed.flatMap((group) => group.obstacles);
-  return (
-    options.owners !== undefined &&
-    obstacles.some(({ code, server }) => code === 'restart-planned' || server !== undefined)
-  );
-}
-
-async function readTakenByOthers(
-  ctx: Campaign,
-  scope: StepScope,
-  night: CampaignResult,
-  obstructed: readonly Obstructed[],
-): Promise<TakenByOthers> {
-  const stored = await readStoredFacts(stepSource(scope), readConfiguredSite(ctx), scope.now().getTime());
-  const runStartedAt = readRunStart(scope);
-  const failed = night.outcomes.flatMap(({ name, verdict }) => (verdict === Verdict.failed ? [name] : []));
-  const explained = new Set([...failed, ...namesIn(obstructed)]);
-  const rebooted: string[] = [];
-  const inProgress: string[] = [];
-  for (const [name, { need }] of Object.entries(listRemainingNeeds(night))) {
-    const facts = stored.get(name);
-    if (need !== 'yes' || facts === undefined || explained.has(name)) continue;
-    if (facts.reboot?.verdict === Verdict.rebooted && facts.reboot.at >= runStartedAt) rebooted.push(name);
-    else if (hypervisorStatus(name, facts).label === 'in-progress') inProgress.push(name);
-  }
-  return { rebooted, inProgress };
-}
 
 /** Plans these hypervisors as a campaign would now. For use inside a step. */
 export async function reviewHypervisors(
@@ -101,8 +39,8 @@ interface MadePlan extends Pick<PlannerInputSubject, 'site' | 'waitRuns'> {
 }
 
 /**
- * Stores the obstacles of a plan, and returns the hypervisors that have any. For a trial, the obstacles to store come
- * from a second plan with the site's rules. Call it inside a step.
+ * Stores the obstacles of a plan, and returns the hypervisors that have any. If the run has overridden the site's options,
+ * the obstacles to store come from a second plan with those. Call it inside a step.
  */
 export async function recordObstacles(
   ctx: Context<unknown>,
@@ -119,15 +57,15 @@ export async function recordObstacles(
   const stored = await readStoredFacts(stepSource(scope), siteOfRun, now);
   const earlierRows = await scope.table(PLAN_OBSTACLES).all();
   const statuses: HypervisorStatus[] = [];
-  for (const [name, planVerdict] of listPlanVerdicts(plan, plannerInput, waitTermsOf(site.options))) {
+  for (const [name, foundByPlan] of listPlanObstacles(plan, plannerInput, waitTermsOf(site.options))) {
     const facts = stored.get(name);
     if (facts === undefined) continue;
-    const obstacle = planVerdict && {
-      ...planVerdict,
+    const obstacle = foundByPlan && {
+      ...foundByPlan,
       at: now,
       fingerprint: siteOfRun.fingerprints?.plan,
     };
-    const factsOfRun = usesSiteRules ? facts : withTrialAnswer(facts, plannerInput.needs[name]!);
+    const factsOfRun = usesSiteRules ? facts : withAnswerToThisRun(facts, plannerInput.needs[name]!);
     const status = hypervisorStatus(name, { ...factsOfRun, plan: obstacle }, now);
     statuses.push(status);
     if (!usesSiteRules) continue;
@@ -138,8 +76,8 @@ export async function recordObstacles(
   return groupObstructed(statuses);
 }
 
-/** Replaces the stored answer of the host with the one that the trial has received. */
-function withTrialAnswer(facts: StoredFacts, need: RebootNeed): StoredFacts {
+/** Replaces the stored answer of the host with the one that it has given under this run's options. */
+function withAnswerToThisRun(facts: StoredFacts, need: RebootNeed): StoredFacts {
   const { seen } = facts;
   return { ...facts, seen: withAnswer(seen, need, seen.answer?.at ?? seen.at), whyOutOfReach: undefined };
 }

@@ -1,4 +1,4 @@
-/** Executes a campaign's plan batch by batch, until it is done or something stops it. */
+/** Carries out the plan of a campaign, until it is done or something stops it. */
 
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatList } from '../../../../common/format.ts';
@@ -11,28 +11,16 @@ import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { updateBreakers } from '../../reboot/steps/update-breakers.ts';
 import { breakerRule } from '../../state/reboot-breakers.ts';
-import { listPendingReboots, listSecondTries } from '../campaign-progress.ts';
-import { whyNoMoreDrains } from '../failed-drains.ts';
-import type { CampaignResult, CampaignStop } from '../night-tally.ts';
-import { batchesOf } from '../parallel/parallel-batches.ts';
-import { describeNight } from '../reboot-report.ts';
-import { checkBeforeStart, toCampaignStop } from './before-start/start-checks.ts';
-import {
-  addOutcomeToNight,
-  type CampaignNight,
-  continueUnlessCancelled,
-  readOutcome,
-  recordSkipped,
-} from './campaign-night.ts';
-import { describeChildRun } from './child-run.ts';
-import { closeUntilRestart } from './close-until-restart.ts';
-import { awaitEndOfNotice, listNoticeEnds, lookForRoom } from './look-for-room.ts';
+import { listPendingReboots, namesWithVerdict } from '../campaign-progress.ts';
+import type { CampaignResult, CampaignStop } from '../campaign-result.ts';
+import { describeNight } from '../night-report.ts';
+import type { CampaignNight } from './campaign-night.ts';
+import { disableUntilRestart } from './disable-until-restart.ts';
 import { mailFurtherRestarts } from './mail-owners.ts';
 import type { CampaignPlan } from './plan-campaign.ts';
-import { retryDrains, retryRemaining } from './retry-drains.ts';
+import { rebootHypervisors } from './reboot-hypervisors.ts';
 import { retryFailedMigrations } from './retry-failed-migrations.ts';
-import { ParallelCampaign } from './run-parallel.ts';
-import { listStartedWaits, noteUnstartedWaits, startWaits, type WaitStarts } from './start-waits.ts';
+import { listNowWaiting, noteNotWaiting, startWaitingForServers } from './start-waiting-for-servers.ts';
 import { waitAfterFailedMigrations } from './wait-after-failed-migrations.ts';
 
 /** The result of a campaign that has ended. `error` is the cancellation of its run. */
@@ -54,29 +42,29 @@ export async function runCampaign(
     newTurns: new Map(),
     roomChecks: new Set(),
     waitRuns: new Map(),
+    waitStarts: new Map(),
     announcedServers: [...announcedServers],
     outcomes: [],
     report: () => publishResult(ctx, getResultSoFar()),
   };
-  const waitStarts: WaitStarts = new Map();
   const getResultSoFar = (): CampaignResult => ({
     plan: night.plan,
     limit: ctx.options.limit,
     zone: ctx.zone ?? 'UTC',
-    startedWaits: listStartedWaits(waitStarts),
+    nowWaiting: listNowWaiting(night),
     waitRuns: night.waitRuns,
     announcedServers: night.announcedServers,
     outcomes: night.outcomes,
     at: ctx.now(),
   });
-  const stop = await runNight(ctx, night, waitStarts);
+  const stop = await runNight(ctx, night);
   const result = getResultSoFar();
   const servers = await reviewServers(ctx);
   return {
     ...result,
     ...stop,
     servers,
-    unstartedWaits: noteUnstartedWaits(ctx, plan, { waitStarts, stopped: stop.stopped }),
+    notWaiting: noteNotWaiting(ctx, night, stop),
   };
 }
 
@@ -89,7 +77,7 @@ export function publishResult(ctx: Campaign, result: CampaignResult): void {
 /** Throws if the run was cancelled, if a server was lost, or if a hypervisor was left disabled for an operator. */
 export function assertSucceeded({ error, outcomes, servers }: FinishedCampaign): void {
   if (error !== undefined) throw error;
-  const failed = outcomes.filter(({ verdict }) => verdict === Verdict.failed).map(({ name }) => name);
+  const failed = namesWithVerdict(outcomes, Verdict.failed);
   if (failed.length === 0) return assertNoneLost(servers);
   throw new PermanentError(
     `${formatList(failed)} failed and ${failed.length === 1 ? 'was' : 'were'} left disabled`,
@@ -97,11 +85,7 @@ export function assertSucceeded({ error, outcomes, servers }: FinishedCampaign):
 }
 
 /** Works through the plan. Returns what has stopped the campaign, with the error if the run was cancelled. */
-async function runNight(
-  ctx: Campaign,
-  night: Night,
-  waitStarts: WaitStarts,
-): Promise<CampaignStop & { readonly error?: Error }> {
+async function runNight(ctx: Campaign, night: Night): Promise<CampaignStop & { readonly error?: Error }> {
   const { plan } = night;
   try {
     // Past failures have opened a breaker. This step stores it, so that operators can see it.
@@ -121,15 +105,20 @@ async function runNight(
     const retried = await retryFailedMigrations(ctx, night);
     if (retried.stop !== undefined) return retried.stop;
     for (const name of retried.unblocked)
-      waitStarts.set(name, { kind: 'not-started', why: 'a server that blocked it has now been migrated' });
+      night.waitStarts.set(name, {
+        kind: 'not-started',
+        why: 'a server that blocked it has now been migrated',
+      });
 
-    const waits = plan.waits.filter(({ name }) => !retried.unblocked.includes(name));
-    const earlyWaits = waits.filter(({ startsFirst }) => startsFirst);
-    const lateWaits = waits.filter(({ startsFirst }) => !startsFirst);
+    const stillBlocked = plan.waits.filter(({ name }) => !retried.unblocked.includes(name));
+    // A waiting hypervisor is disabled, so those whose room tonight's drains need begin to wait afterwards.
+    const { beforeDrains = [], afterDrains = [] } = Object.groupBy(stillBlocked, ({ startsFirst }) =>
+      startsFirst ? 'beforeDrains' : 'afterDrains',
+    );
     const stop =
-      (await startWaits(ctx, night, { waits: earlyWaits, waitStarts })) ??
+      (await startWaitingForServers(ctx, night, beforeDrains)) ??
       (await rebootHypervisors(ctx, night)) ??
-      (await startWaits(ctx, night, { waits: lateWaits, waitStarts }));
+      (await startWaitingForServers(ctx, night, afterDrains));
     await waitAfterFailedMigrations(ctx, night, stop);
     if (plan.announcements !== undefined) await prepareRestarts(ctx, night, stop);
     return stop ?? {};
@@ -137,23 +126,6 @@ async function runNight(
     if (isCancelled(error)) return { stopped: error.message, cancelled: true, error };
     throw error;
   }
-}
-
-/** Reboots the planned hypervisors, and then those that have become ready during the night. */
-async function rebootHypervisors(ctx: Campaign, night: CampaignNight): Promise<CampaignStop | undefined> {
-  const parallel = ctx.options.parallel.hypervisors > 1 ? new ParallelCampaign(ctx, night) : undefined;
-  const batches = batchesOf(night.plan.order, ctx.options.parallelEmpty);
-  // Batches of several empty hypervisors have their own limits, so they run in turn even in a parallel campaign.
-  const { inTurn = [], inParallel = [] } = Object.groupBy(batches, (batch) =>
-    parallel !== undefined && batch.length === 1 ? 'inParallel' : 'inTurn',
-  );
-  return (
-    (await runInTurn(ctx, night, inTurn)) ??
-    (await parallel?.run(inParallel.flat())) ??
-    (await runAfterNotices(ctx, night, parallel)) ??
-    (await retryRemaining(ctx, night)) ??
-    (await runThoseWithRoom(ctx, night))
-  );
 }
 
 /**
@@ -167,99 +139,5 @@ async function prepareRestarts(
 ): Promise<void> {
   if (listPendingReboots(night).length === 0 || stop?.isUnhealthy || stop?.openBreaker) return;
   if (night.outcomes.length > 0) await mailFurtherRestarts(ctx, night);
-  await closeUntilRestart(ctx, night);
-}
-
-/** Runs the batches one after another. After each reboot, failed drains and hypervisors that had no room go first. */
-async function runInTurn(
-  ctx: Campaign,
-  night: CampaignNight,
-  batches: readonly CampaignPlan['order'][],
-): Promise<CampaignStop | undefined> {
-  const queue = [...batches];
-  for (let batch = queue.shift(); batch !== undefined; batch = queue.shift()) {
-    const stop =
-      (await checkAndRunBatch(ctx, night, batch)) ?? (await retryDrains(ctx, night, listSecondTries(night)));
-    if (stop !== undefined) return stop;
-    queue.unshift(...(await lookForRoom(ctx, night, { atEnd: false })).map((turn) => [turn]));
-  }
-  return undefined;
-}
-
-/** Waits for each notice period that ends within tonight's window, and reboots the hypervisors that it held back. */
-async function runAfterNotices(
-  ctx: Campaign,
-  night: CampaignNight,
-  parallel: ParallelCampaign | undefined,
-): Promise<CampaignStop | undefined> {
-  for (const at of listNoticeEnds(night)) {
-    const ready = await awaitEndOfNotice(ctx, night, at);
-    const batches = ready.map((turn) => [turn]);
-    const stop = await (parallel === undefined ? runInTurn(ctx, night, batches) : parallel.run(ready));
-    if (stop !== undefined) return stop;
-  }
-  return undefined;
-}
-
-/** Reboots the hypervisors for which tonight's reboots have made room, until there are no more. */
-async function runThoseWithRoom(ctx: Campaign, night: CampaignNight): Promise<CampaignStop | undefined> {
-  for (;;) {
-    const ready = await lookForRoom(ctx, night, { atEnd: true });
-    if (ready.length === 0) return undefined;
-    const stop = await runInTurn(
-      ctx,
-      night,
-      ready.map((turn) => [turn]),
-    );
-    if (stop !== undefined) return stop;
-  }
-}
-
-/** Runs the hypervisors of a batch that pass the checks. Returns what stops the campaign, if anything. */
-async function checkAndRunBatch(
-  ctx: Campaign,
-  night: CampaignNight,
-  batch: CampaignPlan['order'],
-): Promise<CampaignStop | undefined> {
-  const { plan, outcomes } = night;
-  const stopped = whyNoMoreDrains({ outcomes, order: plan.order }, ctx.options.maxGivenBack);
-  if (stopped !== null) return { stopped };
-  const { passed, refusal } = await checkBeforeStart(ctx, night, batch, (name, why) =>
-    recordSkipped(ctx, night, name, why),
-  );
-  if (refusal !== undefined) return toCampaignStop(refusal);
-  return runBatch(
-    ctx,
-    night,
-    batch.filter(({ name }) => passed.includes(name)),
-  );
-}
-
-/** Runs a batch in parallel and waits for all of it. Returns what stops the campaign, if anything. */
-async function runBatch(
-  ctx: Campaign,
-  night: CampaignNight,
-  batch: CampaignPlan['order'],
-): Promise<CampaignStop | undefined> {
-  const ended = await Promise.allSettled(
-    batch.map(async ({ name }) =>
-      readOutcome(ctx, name, await ctx.call(...describeChildRun(ctx, night, name))),
-    ),
-  );
-  const finished = ended.filter((run) => run.status === 'fulfilled').map(({ value }) => value);
-  let stop: CampaignStop | undefined;
-  for (const outcome of finished) {
-    const whyMustStop = await addOutcomeToNight(ctx, night, outcome);
-    if (whyMustStop !== null)
-      stop = {
-        stopped: stop?.stopped ?? `the campaign stopped after ${outcome.name}`,
-        openBreaker: whyMustStop,
-      };
-  }
-  night.report();
-  const crashed = ended.find((run) => run.status === 'rejected');
-  if (crashed !== undefined) throw crashed.reason as Error;
-  for (const { name, cancelled, verdict } of finished)
-    if (cancelled || verdict === Verdict.returnedToService) await continueUnlessCancelled(ctx, name);
-  return stop;
+  await disableUntilRestart(ctx, night);
 }

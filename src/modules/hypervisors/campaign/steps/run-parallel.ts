@@ -9,18 +9,18 @@ import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { ForkedRun } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import { Verdict } from '../../names/verdict.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import type { PlannedReboot } from '../../reboot/plan/reboot-plan.ts';
 import { listSecondTries } from '../campaign-progress.ts';
+import type { CampaignStop } from '../campaign-result.ts';
 import { whyNoMoreDrains } from '../failed-drains.ts';
-import type { CampaignStop } from '../night-tally.ts';
 import { Next, type NextDrain } from '../parallel/parallel-scheduler.ts';
 import { checkBeforeStart, toCampaignStop } from './before-start/start-checks.ts';
 import {
   addOutcomeToNight,
   type CampaignNight,
   continueUnlessCancelled,
+  mayHideCancellation,
   readOutcome,
   recordSkipped,
 } from './campaign-night.ts';
@@ -32,7 +32,7 @@ import {
   isAtLimit,
   type RunningHypervisor,
 } from './choose-next.ts';
-import { lookForRoom } from './look-for-room.ts';
+import { findNewlyDrainable } from './find-newly-drainable.ts';
 
 /** `at` is when the campaign decided. */
 type TimedDecision = CampaignDecision & { readonly at: EpochMs };
@@ -53,8 +53,8 @@ export class ParallelCampaign {
   #queue: readonly PlannedReboot[] = [];
   #running: readonly (RunningHypervisor & ForkedRun)[] = [];
   #stop: CampaignStop | undefined;
-  /** These two counters make the keys of steps unique. */
-  #round = 0;
+  /** These two counters make the keys of steps unique. The keys call a decision a round. */
+  #decisionNumber = 0;
   #queueNumber = 0;
 
   constructor(ctx: Campaign, night: CampaignNight) {
@@ -67,28 +67,31 @@ export class ParallelCampaign {
     this.#queue = queue;
     this.#queueNumber += 1;
     try {
-      do await this.#workOffQueue();
+      do await this.#workThroughQueue();
       while (await this.#refillQueue());
     } finally {
       for (const { name } of this.#running) await this.#collect(name);
     }
-    // On replay, a cancelled wait looks like any failed step, so any failure below may hide a cancellation.
-    const mayBeCancelled = this.#night.outcomes.some(
-      ({ cancelled, verdict }) => cancelled || verdict === Verdict.returnedToService,
-    );
-    const lastLabel =
-      this.#queueNumber === 1 ? 'the last hypervisor' : `the last hypervisor of queue ${this.#queueNumber}`;
-    if (this.#stop?.isUnhealthy || mayBeCancelled) await continueUnlessCancelled(this.#ctx, lastLabel);
+    await this.#throwIfCancelled();
     return this.#stop;
   }
 
-  async #workOffQueue(): Promise<void> {
+  /** On replay, a step that was cancelled looks like one that has failed. So after any failure, this asks the engine. */
+  async #throwIfCancelled(): Promise<void> {
+    const hasFailure = this.#stop?.isUnhealthy || this.#night.outcomes.some(mayHideCancellation);
+    const label =
+      this.#queueNumber === 1 ? 'the last hypervisor' : `the last hypervisor of queue ${this.#queueNumber}`;
+    if (hasFailure) await continueUnlessCancelled(this.#ctx, label);
+  }
+
+  async #workThroughQueue(): Promise<void> {
     while (this.#stop === undefined && this.#queue.length > 0) {
-      this.#round += 1;
-      const round = await tryStep(async () => this.#act(await this.#awaitDecision()));
-      if (!round.ok)
+      this.#decisionNumber += 1;
+      const acted = await tryStep(async () => this.#act(await this.#awaitDecision()));
+      // A cloud that cannot be read counts as unhealthy.
+      if (!acted.ok)
         this.#stop = {
-          stopped: joinClauses('the next hypervisor could not be chosen', round.error.message),
+          stopped: joinClauses('the next hypervisor could not be chosen', acted.error.message),
           isUnhealthy: true,
         };
     }
@@ -98,7 +101,7 @@ export class ParallelCampaign {
   async #refillQueue(): Promise<boolean> {
     const needsMoreWork = (): boolean => this.#stop === undefined && this.#queue.length === 0;
     for (const { name } of this.#running) if (needsMoreWork()) await this.#collect(name);
-    if (needsMoreWork()) this.#queue = await lookForRoom(this.#ctx, this.#night, { atEnd: true });
+    if (needsMoreWork()) this.#queue = await findNewlyDrainable(this.#ctx, this.#night, 'end-of-night');
     return this.#stop === undefined && this.#queue.length > 0;
   }
 
@@ -117,7 +120,7 @@ export class ParallelCampaign {
       withinMs: running.length === 0 ? UNREADABLE_MS : Number.POSITIVE_INFINITY,
       everyMs: isFull ? HOUR_MS : polls * ctx.options.pollMs,
     };
-    return ctx.waitUntil<TimedDecision>(`choose, round ${this.#round}`, wait, async (scope) => {
+    return ctx.waitUntil<TimedDecision>(`choose, round ${this.#decisionNumber}`, wait, async (scope) => {
       let decision: CampaignDecision | undefined = await findInterruption(ctx, scope, running);
       if (!isFull)
         decision ??= await chooseNext(ctx, scope, { night: this.#night, running, queue: this.#queue });
@@ -157,10 +160,10 @@ export class ParallelCampaign {
     this.#running = [...this.#running, { ...run, name, drain }];
   }
 
-  /** If it is too late for this hypervisor, the next round chooses another one or stops the campaign. */
+  /** If it is too late for this hypervisor, the next decision chooses another one or stops the campaign. */
   async #passesChecks(name: string): Promise<boolean> {
     const planned = this.#queue.find((entry) => entry.name === name)!;
-    const candidate = { ...planned, label: `${name}, round ${this.#round}` };
+    const candidate = { ...planned, label: `${name}, round ${this.#decisionNumber}` };
     const { passed, refusal } = await checkBeforeStart(this.#ctx, this.#night, [candidate], (_, why) =>
       this.#skip(name, why),
     );
@@ -168,12 +171,12 @@ export class ParallelCampaign {
     return passed.length > 0;
   }
 
-  /** The step is disruptive so that a freeze holds the campaign before this last check, and not after it. */
+  /** The step only reads, but a freeze stops a run at its next `disruptive` step, and must do so before this last check. */
   #confirm(chosen: TimedStart): Promise<CampaignDecision> {
     const ctx = this.#ctx;
     const running = this.#running;
     const queue = this.#queue.filter(({ name }) => name === chosen.name);
-    const key = `confirm ${chosen.name}, round ${this.#round}`;
+    const key = `confirm ${chosen.name}, round ${this.#decisionNumber}`;
     const label = `Check that ${chosen.name} can still start`;
     return ctx.step<CampaignDecision>(key, { effect: 'read', disruptive: true, label }, async (scope) => {
       const isFresh = scope.now().getTime() - chosen.at < FRESH_MS;
@@ -200,21 +203,29 @@ export class ParallelCampaign {
     const night = this.#night;
     const run = this.#running.find((entry) => entry.name === name)!;
     this.#running = this.#running.filter((entry) => entry !== run);
-    const whyMustStop = await addOutcomeToNight(ctx, night, await readOutcome(ctx, name, await run.end()));
+    const openBreaker = await addOutcomeToNight(ctx, night, await readOutcome(ctx, name, await run.end()));
     night.report();
     // An earlier reason for stopping is kept, and the open breaker is added to it.
-    if (whyMustStop !== null)
-      this.#stop = {
-        stopped: `the campaign stopped after ${name} failed`,
-        ...this.#stop,
-        openBreaker: whyMustStop,
-      };
-    const stopped = whyNoMoreDrains({ ...night, order: night.plan.order }, ctx.options.maxGivenBack);
+    if (openBreaker !== null)
+      this.#stop = { stopped: `the campaign stopped after ${name} failed`, ...this.#stop, openBreaker };
+    this.#stopAfterTooManyFailedDrains();
+    await this.#queueNewTurns();
+  }
+
+  #stopAfterTooManyFailedDrains(): void {
+    const { outcomes, plan } = this.#night;
+    const stopped = whyNoMoreDrains({ outcomes, order: plan.order }, this.#ctx.options.maxGivenBack);
     if (stopped !== null && this.#queue.length > 0) this.#stop ??= { stopped };
+  }
+
+  /** Failed drains get their second try first, and then the hypervisors for which there is room now. */
+  async #queueNewTurns(): Promise<void> {
+    const night = this.#night;
     // Once the queue is empty, second tries follow after the last hypervisor.
     const secondTries = this.#queue.length === 0 ? [] : listSecondTries(night);
     for (const planned of secondTries) night.retried.add(planned.name);
-    const withRoom = this.#stop === undefined ? await lookForRoom(ctx, night, { atEnd: false }) : [];
+    const withRoom =
+      this.#stop === undefined ? await findNewlyDrainable(this.#ctx, night, 'after-reboot') : [];
     this.#queue = [...secondTries, ...withRoom, ...this.#queue];
   }
 }

@@ -4,12 +4,12 @@ import { isRepeatedFailure } from '../../names/obstacle.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { planReboots } from '../../reboot/plan/reboot-order.ts';
 import { listPendingReboots } from '../campaign-progress.ts';
+import type { CampaignStop } from '../campaign-result.ts';
 import { whyNoMoreDrains } from '../failed-drains.ts';
-import type { CampaignStop } from '../night-tally.ts';
 import type { CampaignNight } from './campaign-night.ts';
 import type { CampaignPlan } from './plan-campaign.ts';
 import { PLANNER, readPlannerInput } from './read-planner-input.ts';
-import { listStartedWaits, startWaits, type WaitStarts } from './start-waits.ts';
+import { listNowWaiting, startWaitingForServers } from './start-waiting-for-servers.ts';
 
 /**
  * At the end of a run, disables the hypervisors whose servers keep failing to migrate, and starts a run that waits for
@@ -25,21 +25,22 @@ export async function waitAfterFailedMigrations(
   const blockedTonight = new Set(
     outcomes.flatMap(({ name, code }) => (isRepeatedFailure(code) ? [name] : [])),
   );
-  const freeWaitSlots = ctx.options.maxWaiting - plan.waits.length;
-  if (blockedTonight.size === 0 || freeWaitSlots <= 0) return;
+  // The option `maxWaiting` limits how many hypervisors may be disabled for that at once.
+  const maxMoreWaiting = ctx.options.maxWaiting - plan.waits.length;
+  if (blockedTonight.size === 0 || maxMoreWaiting <= 0) return;
   if (isCloudSuspect(ctx, night, stop)) return;
 
   const planned = await tryStep(() =>
-    planWaits(ctx, night, { blockedTonight, freeWaitSlots, hasEndedEarly: stop !== undefined }),
+    chooseHypervisorsToWait(ctx, night, {
+      blockedTonight,
+      maxMoreWaiting,
+      hasEndedEarly: stop !== undefined,
+    }),
   );
   if (!planned.ok) return;
-  const waitStarts: WaitStarts = new Map();
-  await startWaits(
-    ctx,
-    { ...night, plan: { ...plan, ...planned.value } },
-    { waits: planned.value.waits, waitStarts },
-  );
-  const started = listStartedWaits(waitStarts);
+  const replanned: CampaignNight = { ...night, plan: { ...plan, ...planned.value }, waitStarts: new Map() };
+  await startWaitingForServers(ctx, replanned, replanned.plan.waits);
+  const started = listNowWaiting(replanned);
   for (const [index, outcome] of outcomes.entries()) {
     if (!started.includes(outcome.name)) continue;
     outcomes[index] = { ...outcome, isWaiting: true };
@@ -58,16 +59,17 @@ function isCloudSuspect(
   return whyNoMoreDrains({ outcomes, order: plan.order }, maxFailedDrains) !== null;
 }
 
-interface WaitLimits {
+interface WaitingLimits {
   readonly blockedTonight: ReadonlySet<string>;
-  readonly freeWaitSlots: number;
+  readonly maxMoreWaiting: number;
   readonly hasEndedEarly: boolean;
 }
 
-function planWaits(
+/** Returns two fields of a plan under their stored names: the hypervisors that are to wait, and the failing servers. */
+function chooseHypervisorsToWait(
   ctx: Campaign,
   night: CampaignNight & { readonly plan: CampaignPlan },
-  { blockedTonight, freeWaitSlots, hasEndedEarly }: WaitLimits,
+  { blockedTonight, maxMoreWaiting, hasEndedEarly }: WaitingLimits,
 ) {
   const { plan } = night;
   const waiting = new Set(plan.waits.map(({ name }) => name));
@@ -76,12 +78,15 @@ function planWaits(
   const label = 'Plan the waits for servers whose migration keeps failing';
   return ctx.step('plan the waits for stubborn servers', { effect: 'read', label }, async (scope) => {
     const input = await readPlannerInput(ctx, scope, { site: ctx, needs, deadline: plan.deadline });
-    const { waits, stubborn: keepFailing = [] } = await scope.compute(PLANNER, planReboots, {
+    const { waits, stubborn: serversThatKeepFailing = [] } = await scope.compute(PLANNER, planReboots, {
       ...input,
-      maxWaiting: freeWaitSlots,
+      maxWaiting: maxMoreWaiting,
     });
     const notNeededAsTargets = waits.filter(({ startsFirst }) => startsFirst);
     const mayStart = hasEndedEarly ? notNeededAsTargets : waits;
-    return { waits: mayStart.filter(({ name }) => blockedTonight.has(name)), stubborn: keepFailing };
+    return {
+      waits: mayStart.filter(({ name }) => blockedTonight.has(name)),
+      stubborn: serversThatKeepFailing,
+    };
   });
 }

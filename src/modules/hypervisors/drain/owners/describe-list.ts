@@ -1,8 +1,7 @@
 /** Puts an owner's list into words. Servers with the same news share a section, and no explanation is repeated. */
 
 import { formatCount, formatDay, formatInstant } from '../../../../common/format.ts';
-import { compareText } from '../../../../common/text/compare-text.ts';
-import { type EpochMs } from '../../../../common/time/instant.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { ListSection } from '../../../openstack/owners/owner-list.ts';
 import type { ListEntry, ListedServer } from '../../names/list-entry.ts';
 import { describeRequest } from '../../state/owner-requests.ts';

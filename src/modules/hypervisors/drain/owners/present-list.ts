@@ -1,6 +1,6 @@
 /** An owner's list as it stands now, from stored notices and observations. It asks neither cloud nor hosts. */
 
-import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { RepliesOf } from '../../../openstack/owners/replies.ts';
 import type { ListEntry, ListedServer, OutcomeEntry } from '../../names/list-entry.ts';
 import type { TrackedNotice } from '../../state/notice-delivery.ts';

@@ -2,7 +2,7 @@
 
 import { compareText } from '../../../../common/text/compare-text.ts';
 import { HOUR_MS } from '../../../../common/time/duration.ts';
-import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { OWNER_QUESTIONS } from '../../../openstack/owners/tables.ts';

@@ -2,7 +2,6 @@
 
 import type { StepScope } from '../../../../core/context.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';
-import { ADDRESSES } from '../../../openstack/owners/delivery-problems.ts';
 import type { OwnerSettings } from '../../options/owner-options.ts';
 import { judgeDelivery, type TrackedNotice } from '../../state/notice-delivery.ts';
 import { afterOutcome } from '../../state/notice-records.ts';

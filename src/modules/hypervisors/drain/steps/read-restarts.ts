@@ -4,7 +4,6 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import { formatText } from '../../../../core/reports/text.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';
-import { ADDRESSES } from '../../../openstack/owners/delivery-problems.ts';
 import { isFrom, newestFirst } from '../../../openstack/owners/replies.ts';
 import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
 import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';

@@ -1,6 +1,6 @@
 /** Asks owners by mail whether their servers may be stopped: one mail per owner for all waiting hypervisors, and one reminder. */
 
-import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Owner, Server } from '../../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';

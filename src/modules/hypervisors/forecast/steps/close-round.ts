@@ -8,7 +8,7 @@ import type { Customers } from '../../../openstack/owners/customer-mails.ts';
 import { closingMail } from '../../../openstack/owners/customer-mails.ts';
 import type { Notice } from '../../../openstack/owners/steps/notify-customers.ts';
 import { promiseClosingMail, withdrawClosingMail } from '../../../openstack/owners/steps/notify-customers.ts';
-import type { CampaignResult } from '../../campaign/night-tally.ts';
+import type { CampaignResult } from '../../campaign/campaign-result.ts';
 import { findNightOutcomes } from '../../campaign/steps/mail-owners.ts';
 import type { CampaignPlan } from '../../campaign/steps/plan-campaign.ts';
 import { writeToOwners } from '../../drain/owners/steps/write-to-owners.ts';

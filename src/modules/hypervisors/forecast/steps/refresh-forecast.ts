@@ -3,7 +3,7 @@
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
-import type { CampaignResult } from '../../campaign/night-tally.ts';
+import type { CampaignResult } from '../../campaign/campaign-result.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { readCampaignSite } from '../../options/site-rules.ts';
 import { groupObstructed } from '../../state/obstructed.ts';

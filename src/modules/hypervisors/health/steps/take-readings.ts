@@ -12,6 +12,7 @@ import { runSiteCommand } from '../../probe/steps/run-site-command.ts';
 import type { Readings, Unanswered } from '../health-check.ts';
 
 export interface HealthCheckSettings {
+  /** The option that configures the health checks. */
   readonly gate: z.output<typeof healthCheckSettings>;
 }
 
@@ -31,11 +32,11 @@ export async function takeReadings(
   name: string,
   options: ReadOptions,
 ): Promise<Readings> {
-  const { gate } = ctx.options;
+  const { gate: checks } = ctx.options;
   const [cloud, queries, commands, alerts] = await Promise.all([
     askCloud(ctx, options),
     Promise.all(
-      gate.prometheus.map(async ({ name, query, ...bounds }) => {
+      checks.prometheus.map(async ({ name, query, ...bounds }) => {
         const answer = await askWithin(MONITORING_MS, options.signal, () =>
           configured(ctx.prometheus, 'prometheus').query(query),
         );
@@ -43,7 +44,7 @@ export async function takeReadings(
       }),
     ),
     Promise.all(
-      gate.commands.map(async (command) => {
+      checks.commands.map(async (command) => {
         const timeoutMs = command.withinSeconds * 1000;
         const answer = await askWithin(timeoutMs, options.signal, (signal) =>
           runSiteCommand(ctx, fillCommand(command, placeholdersFor(name)), { timeoutMs, signal }),

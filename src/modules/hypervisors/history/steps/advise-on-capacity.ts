@@ -3,9 +3,9 @@
  * advice from being repeated every night.
  */
 
-import type { CampaignResult } from '../../campaign/night-tally.ts';
+import type { CampaignResult } from '../../campaign/campaign-result.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
-import { MAILED_REMINDERS } from '../../tables/mailed-reminders.ts';
+import { recordRoomAdvice, wasRoomAdviceMailed } from '../../tables/mailed-reminders.ts';
 
 /** A zone gets the advice once, and again only if its number of hypervisors has changed and is still too low. */
 export async function withoutRepeatedAdvice(ctx: Campaign, result: CampaignResult): Promise<CampaignResult> {
@@ -13,14 +13,11 @@ export async function withoutRepeatedAdvice(ctx: Campaign, result: CampaignResul
   const shortages = announcedRestarts.flatMap(({ missingRoom }) => missingRoom ?? []);
   if (shortages.length === 0) return result;
   const options = { effect: 'read', added: true, label: 'Check for new advice on capacity' } as const;
-  const newZones = await ctx.step('check for advice on capacity', options, async ({ table }) => {
-    const reminders = table(MAILED_REMINDERS);
-    const sizesWhenAdvised = await reminders.all();
-    const unmailed = shortages
-      .map(({ zone = '', hypervisors }) => ({ zone, key: `room in ${zone}`, size: String(hypervisors) }))
-      .filter(({ key, size }) => sizesWhenAdvised.get(key) !== size);
-    for (const { key, size } of unmailed) reminders.set(key, size);
-    return [...new Set(unmailed.map(({ zone }) => zone))];
+  const newZones = await ctx.step('check for advice on capacity', options, async (scope) => {
+    const wasMailed = await Promise.all(shortages.map((shortage) => wasRoomAdviceMailed(scope, shortage)));
+    const unmailed = shortages.filter((_, index) => !wasMailed[index]);
+    for (const shortage of unmailed) recordRoomAdvice(scope, shortage);
+    return [...new Set(unmailed.map(({ zone = '' }) => zone))];
   });
   const advised = announcedRestarts.filter(({ missingRoom }) => newZones.includes(missingRoom?.zone ?? ''));
   return { ...result, plan: { ...result.plan, announcements: advised } };

@@ -5,7 +5,7 @@ import { DAY_MS } from '../../../../common/time/duration.ts';
 import { windowAt } from '../../../../common/time/window.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import type { CampaignResult } from '../../campaign/night-tally.ts';
+import type { CampaignResult } from '../../campaign/campaign-result.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import { countNight } from '../../state/steps/count-night.ts';

@@ -1,11 +1,11 @@
 /** Reminds operators once a week of pending security updates that no campaign is going to install. */
 import { formatCount } from '../../../../common/format.ts';
 import { operatorMail } from '../../../../core/reports/operator-mail.ts';
-import type { CampaignResult } from '../../campaign/night-tally.ts';
+import type { CampaignResult } from '../../campaign/campaign-result.ts';
 import { campaignSection, pendingUpdateItems } from '../../campaign/report-sections.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
-import { MAILED_REMINDERS } from '../../tables/mailed-reminders.ts';
+import { readUpdateReminderNight, recordUpdateReminderNight } from '../../tables/mailed-reminders.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import { isReminderDue } from '../reminders.ts';
 
@@ -22,12 +22,11 @@ export async function remindOfUpdates(
   const isDue = await ctx.step(
     'check for pending security updates',
     { effect: 'read', added: true, label: 'Check for pending security updates' },
-    async ({ table }) => {
-      const weekBeganOn = await table(MAILED_REMINDERS).get(CAMPAIGN_JOB);
+    async (scope) => {
+      const weekBeganOn = await readUpdateReminderNight(scope);
       const isWeekOver = weekBeganOn !== undefined && isReminderDue(weekBeganOn, night);
       // A new week begins when the updates are first seen, and with every mail that lists them.
-      if (weekBeganOn === undefined || wasReportMailed || isWeekOver)
-        table(MAILED_REMINDERS).set(CAMPAIGN_JOB, night);
+      if (weekBeganOn === undefined || wasReportMailed || isWeekOver) recordUpdateReminderNight(scope, night);
       return isWeekOver && !wasReportMailed;
     },
   );

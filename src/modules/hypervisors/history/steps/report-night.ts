@@ -1,6 +1,6 @@
 /** Ends a campaign: records its night, and sends the morning report. */
 
-import type { CampaignResult } from '../../campaign/night-tally.ts';
+import type { CampaignResult } from '../../campaign/campaign-result.ts';
 import { publishResult } from '../../campaign/steps/run-campaign.ts';
 import type { Campaign } from '../../options/campaign-options.ts';
 import type { Obstructed } from '../../state/obstructed.ts';

@@ -27,12 +27,15 @@ async function inheritRules<Options extends object>(
   // The options are also the drain policy, which has to know the server that this process runs on.
   const ctx = { ...requested, options: { ...requested.options, ownServer: requested.ownServer } };
   const key = `read the site's rules to ${planningStep}`;
-  if (ctx.predates(key, planningStep)) return ctx;
+  const wasPlannedByEarlierRelease = ctx.predates(key, planningStep);
+  if (wasPlannedByEarlierRelease) return ctx;
 
   // Nightshift's own servers are protected even from a job that has no option for them.
   const unset = [...new Set([...Object.keys(settings), 'self'])].filter((name) => !ctx.isOptionSet?.(name));
   const inherited = inheritedRules(configuredRules(ctx), unset);
-  if (Object.keys(inherited).length === 0 && !ctx.hasBegun(key)) return ctx;
+  // A replay must repeat the step even if the site has removed its rules since.
+  const isReplayingStep = ctx.hasBegun(key);
+  if (Object.keys(inherited).length === 0 && !isReplayingStep) return ctx;
 
   const label = `Read the site's rules`;
   const stored = await ctx.step(key, { effect: 'read', label }, async () => JSON.stringify(inherited));

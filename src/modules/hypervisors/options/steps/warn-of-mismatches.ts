@@ -23,8 +23,10 @@ function referencesOf({ armed, options }: RulesInCloud) {
 export async function warnOfMismatches<Ctx extends Context<RulesWithCloudNames>>(ctx: Ctx): Promise<Ctx> {
   const isChildRun = ctx.trigger.kind === 'run';
   const hasNamesToCheck = !isChildRun && referencesOf(ctx).length > 0;
+  // A replay must repeat the step even if the site has removed those names since.
   const isReplayingStep = ctx.hasBegun(STEP);
   if (!hasNamesToCheck && !isReplayingStep) return ctx;
+  // `added`: the runs of releases without this step skip it.
   const options = { effect: 'read', added: true, label: 'Check the names in the settings' } as const;
   const sentences = await ctx.step(STEP, options, () => describeMismatches(ctx));
   if (sentences.length === 0) return ctx;

@@ -9,7 +9,7 @@ import { LIST_DOMAINS, rebootSettings } from '../../options/reboot-options.ts';
 import { ClusterSchema } from '../../roles/clusters/cluster-schema.ts';
 import { storeControllerForecast } from '../../state/steps/forecast-controllers.ts';
 import { CONTROLLERS } from '../../tables/controllers.ts';
-import { unpatchedAfter } from '../../tables/last-seen.ts';
+import { unpatchedAfter } from '../../tables/merge-last-seen.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import { examineMachines, type ReadinessSettings } from './readiness.ts';
 

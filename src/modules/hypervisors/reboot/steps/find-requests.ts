@@ -1,6 +1,5 @@
 /** Finds the owners who can remove an obstacle of a plan, and are due to be asked. For use inside a step. */
 import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
-import { toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';

@@ -4,7 +4,7 @@ import { messageOf, PermanentError, wasNotSent } from '../../../../common/errors
 import { formatList } from '../../../../common/format.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
-import { type EpochMs } from '../../../../common/time/instant.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { CLEANUP } from '../../../../core/steps/try-step.ts';
 import { precautionDetails } from '../../names/precaution.ts';
@@ -17,8 +17,10 @@ import {
   isAbandoned,
   listOtherUsers,
   sharedCommandKey,
+  toSharedRow,
 } from '../../tables/applied-commands.ts';
-import { type FilledHoldOffCommand, undoInstructionsFor } from '../../tables/hand-back.ts';
+import { undoInstructionsFor } from '../../tables/hand-back.ts';
+import type { FilledHoldOffCommand } from '../../tables/hold-off-command.ts';
 import { describeHowToUndo, whySiteCommandFailed } from '../hold-off.ts';
 
 export interface AppliedCommands {
@@ -52,7 +54,7 @@ export function registerSharedUse(
 ): void {
   const row = createAppliedRow(command, scope.now().getTime(), paused.until);
   scope.table(APPLIED_COMMANDS).set(appliedCommandKey(name, command), row);
-  scope.table(APPLIED_COMMANDS).set(sharedCommandKey(command), { ...row, words: '' });
+  scope.table(APPLIED_COMMANDS).set(sharedCommandKey(command), toSharedRow(row));
 }
 
 /** Runs one command unless somebody else has done it already. Returns why that failed, or undefined. */

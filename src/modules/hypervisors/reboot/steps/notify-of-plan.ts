@@ -1,7 +1,7 @@
 /** Tells each owner in one mail what a plan means for her servers, and what she has to do for it. */
 import { formatCount } from '../../../../common/format.ts';
 import { HOUR_MS } from '../../../../common/time/duration.ts';
-import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';

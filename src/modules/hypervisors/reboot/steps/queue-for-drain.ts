@@ -28,7 +28,7 @@ export async function queueForDrain(
   // A person who starts a run may be repairing the damage of an earlier reboot.
   const isStartedByPerson = ctx.trigger.kind !== 'run';
   const baseline = await tryStep(() =>
-    takeBaseline(ctx, `baseline for ${name}`, { includesDamage: isStartedByPerson }),
+    takeBaseline(ctx, `baseline for ${name}`, { acceptsAllFaults: isStartedByPerson }),
   );
   if (!baseline.ok)
     return asReason('step-failed', joinClauses('nothing was started', messageOf(baseline.error)));

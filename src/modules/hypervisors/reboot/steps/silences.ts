@@ -3,7 +3,7 @@
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatInstant } from '../../../../common/format.ts';
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
-import { type EpochMs } from '../../../../common/time/instant.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { fillMatchers, hasAddressPlaceholder } from '../../names/placeholders.ts';
 import { precautionDetails } from '../../names/precaution.ts';

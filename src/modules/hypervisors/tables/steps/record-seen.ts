@@ -1,7 +1,8 @@
 /** Updates of the stored list of hypervisors. They are committed with the step that made the observation. */
 
 import type { StepScope } from '../../../../core/context.ts';
-import { type FleetCheck, LAST_SEEN, mergeFleetCheck, type SeenHypervisor } from '../last-seen.ts';
+import { LAST_SEEN, type SeenHypervisor } from '../last-seen.ts';
+import { type FleetCheck, mergeFleetCheck } from '../merge-last-seen.ts';
 
 export async function recordFleetCheck({ table, now }: StepScope, check: FleetCheck): Promise<void> {
   const rows = table(LAST_SEEN);

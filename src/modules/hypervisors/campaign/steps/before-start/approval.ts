@@ -22,7 +22,7 @@ export const approvalCheck: StartCheck = {
     );
     if (!affected.ok)
       return {
-        kind: 'held',
+        kind: 'skipped',
         why: joinClauses('its servers cannot be listed', affected.error.message),
         waited: true,
       };
@@ -39,7 +39,7 @@ export const approvalCheck: StartCheck = {
     }
     if (answered.by === 'nobody')
       return { kind: 'stopped', why: `nobody approved ${name} within ${formatDuration(withinMs)}` };
-    return { kind: 'held', why: quoteReason(`declined by ${answered.by}`, answered.why), waited: true };
+    return { kind: 'skipped', why: quoteReason(`declined by ${answered.by}`, answered.why), waited: true };
   },
 };
 

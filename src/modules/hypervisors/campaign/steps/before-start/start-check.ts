@@ -8,7 +8,7 @@ export interface StartCandidate {
   readonly name: string;
   /** Why it needs a reboot. */
   readonly why: string;
-  /** The estimate for its drain. Absent if it is only disabled now: for a wait, or until an announced restart. */
+  /** The estimate for its drain. Absent if it is only disabled now, to wait for its servers or for their restart. */
   readonly drainSeconds?: number;
   /** Identifies this try in the keys of steps, such as `hv07, round 3`. Default: its name. */
   readonly label?: string;
@@ -23,13 +23,13 @@ export type StartRefusal =
   /** The campaign ends. `isUnhealthy`: because the cloud is not healthy. */
   | { readonly kind: 'stopped'; readonly why: string; readonly isUnhealthy?: true }
   /** There is not enough time left for this hypervisor. A quicker one may still fit. */
-  | { readonly kind: 'late'; readonly why: string };
+  | { readonly kind: 'too-late-in-window'; readonly why: string };
 
 /** `waited`: time has passed, so the results of earlier checks may be out of date. */
 export type CheckResult =
   | { readonly kind: 'passed'; readonly waited?: boolean }
   /** This hypervisor is left out, and the campaign continues. */
-  | { readonly kind: 'held'; readonly why: string; readonly waited?: boolean }
+  | { readonly kind: 'skipped'; readonly why: string; readonly waited?: boolean }
   | StartRefusal;
 
 interface CheckInput {

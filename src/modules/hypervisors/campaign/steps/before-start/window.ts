@@ -11,15 +11,15 @@ export const windowCheck: StartCheck = {
   key: (label) => `window before ${label}`,
   repeatAfterWait: true,
   async run(ctx, { candidate: { name, drainSeconds }, key }) {
-    // The run of a wait checks the window itself when the wait is over.
+    // A hypervisor that is only disabled now has no estimate. Its own run checks the window before the drain.
     if (startLimitsOf(ctx).window === undefined || drainSeconds === undefined) return { kind: 'passed' };
     const label = `Check the maintenance window before ${name}`;
     const why = await ctx.step(key, { effect: 'read', label }, async (scope) => {
       const { window, backSeconds } = await readStartLimits(ctx, scope, ctx);
       const records = Object.fromEntries(await scope.table(REBOOTS).all());
-      const needSeconds = predictSeconds(records, { name, drainSeconds, backSeconds });
-      return whyNotInWindow(window!, scope.now().getTime(), needSeconds) ?? null;
+      const expectedSeconds = predictSeconds(records, { name, drainSeconds, backSeconds });
+      return whyNotInWindow(window!, scope.now().getTime(), expectedSeconds) ?? null;
     });
-    return why === null ? { kind: 'passed' } : { kind: 'late', why };
+    return why === null ? { kind: 'passed' } : { kind: 'too-late-in-window', why };
   },
 };

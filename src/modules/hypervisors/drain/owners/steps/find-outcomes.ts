@@ -1,7 +1,7 @@
 /** Finds what owners have yet to hear about the work on their servers, from Nova's present state. For use inside a step. */
 
 import { DAY_MS, HOUR_MS } from '../../../../../common/time/duration.ts';
-import { type EpochMs, toIso } from '../../../../../common/time/instant.ts';
+import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Owner, Server } from '../../../../openstack/fleet/cloud.ts';
 import { isDisowned } from '../../../../openstack/owners/replies.ts';

@@ -1,6 +1,5 @@
 /** The steps that tell owners what has happened to their servers. A failure is noted, and changes no run's result. */
 import { DAY_MS } from '../../../../../common/time/duration.ts';
-import { toIso } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { OwnerSettings } from '../../../options/owner-options.ts';

@@ -17,11 +17,11 @@ import type { CampaignNight } from './campaign-night.ts';
 import { readPlannerInput } from './read-planner-input.ts';
 
 const CLOSURES_MODULE = import.meta.resolve('../../reboot/plan/closures.ts');
-/** A hypervisor whose restart is later than this is closed by a later campaign. */
-const LONGEST_CLOSURE_MS = 6 * DAY_MS;
+/** If a restart is further away than this, a later campaign disables the hypervisor. */
+const MAX_DISABLED_MS = 6 * DAY_MS;
 
 /** Disables those hypervisors by reserving them. A reservation ends by itself if no campaign reboots the hypervisor. */
-export async function closeUntilRestart(ctx: Campaign, night: CampaignNight): Promise<void> {
+export async function disableUntilRestart(ctx: Campaign, night: CampaignNight): Promise<void> {
   const chosen = await tryStep(() =>
     ctx.step(
       'choose hypervisors to close',
@@ -33,13 +33,14 @@ export async function closeUntilRestart(ctx: Campaign, night: CampaignNight): Pr
   const { names, until } = parseInstants(chosen.value, { until: true });
   const why = 'it accepts no new servers until its announced restart';
   const candidates = names.map((name) => ({ name, why, label: `closing ${name}` }));
-  const { passed } = await checkBeforeStart(ctx, night, candidates, () => {});
+  const { passed } = await checkBeforeStart(ctx, night, candidates, leaveEnabled);
   if (passed.length === 0) return;
 
   await beginReserving(ctx, until, { pollMs: HOUR_MS });
   for (const name of passed) {
-    const closed = await tryStep(() => reserve(ctx, name, until, { forRestarts: true }));
-    if (closed.ok && closed.value.ours)
+    const reserved = await tryStep(() => reserve(ctx, name, until, { forRestarts: true }));
+    const isDisabledByThisRun = reserved.ok && reserved.value.ours;
+    if (isDisabledByThisRun)
       ctx.note({
         subject: `hypervisor ${name}`,
         verdict: Verdict.notStarted,
@@ -50,6 +51,8 @@ export async function closeUntilRestart(ctx: Campaign, night: CampaignNight): Pr
   }
   await endReserving(ctx, ctx.runId);
 }
+
+function leaveEnabled(): void {}
 
 async function chooseHypervisors(ctx: Campaign, scope: StepScope, night: CampaignNight) {
   const { plan, waitRuns } = night;
@@ -63,7 +66,7 @@ async function chooseHypervisors(ctx: Campaign, scope: StepScope, night: Campaig
     CLOSURES_MODULE,
     chooseClosures,
     plannerInput,
-    scope.now().getTime() + LONGEST_CLOSURE_MS,
+    scope.now().getTime() + MAX_DISABLED_MS,
   );
   return { names, until: toIso(until) };
 }

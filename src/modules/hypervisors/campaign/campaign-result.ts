@@ -1,0 +1,66 @@
+/** What a campaign knows about its night: its plan, the outcomes so far, and what has stopped it. */
+
+import type { ServerReview } from '../drain/harm/describe-harm.ts';
+import type { RebootPlan, RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
+import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
+import type { Obstructed } from '../state/obstructed.ts';
+import { findUpToDate } from './campaign-progress.ts';
+
+export type ReportedPlan = RebootPlan & {
+  readonly needs?: RebootPlanInput['needs'];
+  /** Settings that match nothing and, in a dry run, health checks that fail. */
+  readonly warnings?: readonly string[];
+  /** The hypervisors that had obstacles when the plan was made. Journals of earlier releases lack it. */
+  readonly obstructed?: readonly Obstructed[];
+  /** How long recent drains took, relative to their estimates by size. */
+  readonly drainFactor?: number;
+};
+
+/** The hypervisors of a plan that other runs have worked on during the campaign, such as runs of earlier nights. */
+export type TakenByOthers = Readonly<Record<'rebooted' | 'inProgress', readonly string[]>>;
+
+/** Why a campaign has ended early. */
+export interface CampaignStop {
+  /** Why the remaining hypervisors were not started. */
+  readonly stopped?: string;
+  /** The breaker that tonight's failures have opened, and how to reset it. */
+  readonly openBreaker?: string;
+  /** A health check kept failing. */
+  readonly isUnhealthy?: true;
+  readonly cancelled?: true;
+}
+
+export interface CampaignResult extends CampaignStop {
+  readonly plan: ReportedPlan;
+  readonly limit: number;
+  /** The outcomes so far. A planned hypervisor that has no outcome was not started. */
+  readonly outcomes: readonly RebootOutcome[];
+  /** The hypervisors that have obstacles after the night. Absent until then. */
+  readonly obstructed?: readonly Obstructed[] | undefined;
+  /** The hypervisors that other runs have worked on. It is absent until the night has been reviewed. */
+  readonly byOthers?: TakenByOthers;
+  /** The hypervisors that this campaign has disabled as planned, to wait for servers that cannot be migrated. */
+  readonly nowWaiting?: readonly string[];
+  /** The hypervisors that were to be disabled for that, but were not. */
+  readonly notWaiting?: readonly { readonly name: string; readonly why: string }[];
+  /** The ids of the runs that the campaign has started to wait for servers, by hypervisor. */
+  readonly waitRuns?: ReadonlyMap<string, string> | undefined;
+  /** The names of the servers for which this run has sent a notice of a restart. */
+  readonly announcedServers?: readonly string[];
+  /** How the moved servers are doing. It is absent until the night has ended. */
+  readonly servers?: ServerReview;
+  /** The site's time zone. */
+  readonly zone: string;
+  /** When the remaining hypervisors will be done. */
+  readonly forecast?: string | null;
+  readonly at: Date;
+}
+
+/** What the hypervisors have reported before the plan was made, without those that are up to date now. */
+export function listRemainingNeeds({
+  plan: { needs = {} },
+  outcomes,
+}: CampaignResult): RebootPlanInput['needs'] {
+  const upToDate = findUpToDate(outcomes);
+  return Object.fromEntries(Object.entries(needs).filter(([name]) => !upToDate.has(name)));
+}

@@ -1,0 +1,134 @@
+/** Starts the runs of a campaign's hypervisors in their order, and collects their outcomes. */
+import type { Campaign } from '../../options/campaign-options.ts';
+import { listSecondTries } from '../campaign-progress.ts';
+import type { CampaignStop } from '../campaign-result.ts';
+import { whyNoMoreDrains } from '../failed-drains.ts';
+import { batchesOf } from '../parallel/parallel-batches.ts';
+import { awaitEndOfNotice, listNoticeEnds } from './await-end-of-notice.ts';
+import { checkBeforeStart, toCampaignStop } from './before-start/start-checks.ts';
+import {
+  addOutcomeToNight,
+  type CampaignNight,
+  continueUnlessCancelled,
+  mayHideCancellation,
+  readOutcome,
+  recordSkipped,
+} from './campaign-night.ts';
+import { describeChildRun } from './child-run.ts';
+import { findNewlyDrainable } from './find-newly-drainable.ts';
+import type { CampaignPlan } from './plan-campaign.ts';
+import { retryDrains, retryRemaining } from './retry-drains.ts';
+import { ParallelCampaign } from './run-parallel.ts';
+
+/** Reboots the planned hypervisors, and then those that have become ready during the night. */
+export async function rebootHypervisors(
+  ctx: Campaign,
+  night: CampaignNight,
+): Promise<CampaignStop | undefined> {
+  const parallel = ctx.options.parallel.hypervisors > 1 ? new ParallelCampaign(ctx, night) : undefined;
+  const batches = batchesOf(night.plan.order, ctx.options.parallelEmpty);
+  // Batches of several empty hypervisors have their own limits, so they run in turn even in a parallel campaign.
+  const { inTurn = [], inParallel = [] } = Object.groupBy(batches, (batch) =>
+    parallel !== undefined && batch.length === 1 ? 'inParallel' : 'inTurn',
+  );
+  return (
+    (await runInTurn(ctx, night, inTurn)) ??
+    (await parallel?.run(inParallel.flat())) ??
+    (await runAfterNotices(ctx, night, parallel)) ??
+    (await retryRemaining(ctx, night)) ??
+    (await runThoseWithRoom(ctx, night))
+  );
+}
+
+/** Runs the batches one after another. After each reboot, failed drains and hypervisors that had no room go first. */
+async function runInTurn(
+  ctx: Campaign,
+  night: CampaignNight,
+  batches: readonly CampaignPlan['order'][],
+): Promise<CampaignStop | undefined> {
+  const queue = [...batches];
+  for (let batch = queue.shift(); batch !== undefined; batch = queue.shift()) {
+    const stop =
+      (await checkAndRunBatch(ctx, night, batch)) ?? (await retryDrains(ctx, night, listSecondTries(night)));
+    if (stop !== undefined) return stop;
+    queue.unshift(...(await findNewlyDrainable(ctx, night, 'after-reboot')).map((turn) => [turn]));
+  }
+  return undefined;
+}
+
+/** Waits for each notice period that ends within tonight's window, and reboots the hypervisors that it held back. */
+async function runAfterNotices(
+  ctx: Campaign,
+  night: CampaignNight,
+  parallel: ParallelCampaign | undefined,
+): Promise<CampaignStop | undefined> {
+  for (const at of listNoticeEnds(night)) {
+    const ready = await awaitEndOfNotice(ctx, night, at);
+    const batches = ready.map((turn) => [turn]);
+    const stop = await (parallel === undefined ? runInTurn(ctx, night, batches) : parallel.run(ready));
+    if (stop !== undefined) return stop;
+  }
+  return undefined;
+}
+
+/** Reboots the hypervisors for which tonight's reboots have made room, until there are no more. */
+async function runThoseWithRoom(ctx: Campaign, night: CampaignNight): Promise<CampaignStop | undefined> {
+  for (;;) {
+    const ready = await findNewlyDrainable(ctx, night, 'end-of-night');
+    if (ready.length === 0) return undefined;
+    const stop = await runInTurn(
+      ctx,
+      night,
+      ready.map((turn) => [turn]),
+    );
+    if (stop !== undefined) return stop;
+  }
+}
+
+/** Runs the hypervisors of a batch that pass the checks. Returns what stops the campaign, if anything. */
+async function checkAndRunBatch(
+  ctx: Campaign,
+  night: CampaignNight,
+  batch: CampaignPlan['order'],
+): Promise<CampaignStop | undefined> {
+  const { plan, outcomes } = night;
+  const stopped = whyNoMoreDrains({ outcomes, order: plan.order }, ctx.options.maxGivenBack);
+  if (stopped !== null) return { stopped };
+  const { passed, refusal } = await checkBeforeStart(ctx, night, batch, (name, why) =>
+    recordSkipped(ctx, night, name, why),
+  );
+  if (refusal !== undefined) return toCampaignStop(refusal);
+  return runBatch(
+    ctx,
+    night,
+    batch.filter(({ name }) => passed.includes(name)),
+  );
+}
+
+/** Runs a batch in parallel and waits for all of it. Returns what stops the campaign, if anything. */
+async function runBatch(
+  ctx: Campaign,
+  night: CampaignNight,
+  batch: CampaignPlan['order'],
+): Promise<CampaignStop | undefined> {
+  const ended = await Promise.allSettled(
+    batch.map(async ({ name }) =>
+      readOutcome(ctx, name, await ctx.call(...describeChildRun(ctx, night, name))),
+    ),
+  );
+  const finished = ended.filter((run) => run.status === 'fulfilled').map(({ value }) => value);
+  let stop: CampaignStop | undefined;
+  for (const outcome of finished) {
+    const openBreaker = await addOutcomeToNight(ctx, night, outcome);
+    if (openBreaker !== null)
+      stop = {
+        stopped: stop?.stopped ?? `the campaign stopped after ${outcome.name}`,
+        openBreaker,
+      };
+  }
+  night.report();
+  const crashed = ended.find((run) => run.status === 'rejected');
+  if (crashed !== undefined) throw crashed.reason as Error;
+  for (const { name } of finished.filter(mayHideCancellation)) await continueUnlessCancelled(ctx, name);
+  return stop;
+}

@@ -1,0 +1,74 @@
+/** Finds out at the end of a campaign which obstacles are left, and what other runs have done meanwhile. */
+
+import type { StepScope } from '../../../../core/context.ts';
+import { tryStep } from '../../../../core/steps/try-step.ts';
+import { Verdict } from '../../names/verdict.ts';
+import type { Campaign } from '../../options/campaign-options.ts';
+import { hypervisorStatus } from '../../state/hypervisor-status.ts';
+import { namesIn, type Obstructed } from '../../state/obstructed.ts';
+import { overridesSiteOptions } from '../../state/settings-fingerprints.ts';
+import { readConfiguredSite } from '../../state/site.ts';
+import { readOpenNeeds } from '../../state/steps/read-needs.ts';
+import { stepSource } from '../../state/steps/read-view.ts';
+import { readRunStart } from '../../state/steps/run-start.ts';
+import { readStoredFacts } from '../../state/stored-facts.ts';
+import { namesWithVerdict } from '../campaign-progress.ts';
+import { type CampaignResult, listRemainingNeeds, type TakenByOthers } from '../campaign-result.ts';
+import { reviewHypervisors } from './review-hypervisors.ts';
+
+/**
+ * Adds the obstacles that are left after the night's work, which may have cleared some and found others. If the cloud
+ * cannot be read now, those of the plan stand.
+ */
+export async function reviewNight<Night extends CampaignResult>(ctx: Campaign, night: Night): Promise<Night> {
+  const { plan, outcomes, nowWaiting = [], waitRuns } = night;
+  const hasDoneNothing = outcomes.length + nowWaiting.length === 0 && !plan.announcements?.length;
+  if (hasDoneNothing && !dependsOnOwnerMails(ctx, plan)) return { ...night, obstructed: plan.obstructed };
+  const label = 'List the obstacles that are left';
+  const reviewed = await tryStep(() =>
+    ctx.step('review the night', { effect: 'read', retry: { tries: 1 }, label }, async (scope) => {
+      // What hosts have answered under other options than the site's is not stored, so only this run knows it.
+      const needs = overridesSiteOptions(ctx, ctx.options, 'need')
+        ? listRemainingNeeds(night)
+        : await readOpenNeeds(scope, ctx.options.hosts);
+      const obstructed = await reviewHypervisors(ctx, scope, {
+        site: ctx,
+        needs,
+        waitRuns,
+        deadline: plan.deadline,
+      });
+      return { obstructed, byOthers: await readTakenByOthers(ctx, scope, night, obstructed) };
+    }),
+  );
+  return { ...night, ...(reviewed.ok ? reviewed.value : { obstructed: plan.obstructed }) };
+}
+
+/** The plan is older than the run's mails to owners, and after a freeze it may be older than its own dates. */
+function dependsOnOwnerMails({ options }: Campaign, { obstructed = [] }: CampaignResult['plan']): boolean {
+  const obstacles = obstructed.flatMap((group) => group.obstacles);
+  return (
+    options.owners !== undefined &&
+    obstacles.some(({ code, server }) => code === 'restart-planned' || server !== undefined)
+  );
+}
+
+async function readTakenByOthers(
+  ctx: Campaign,
+  scope: StepScope,
+  night: CampaignResult,
+  obstructed: readonly Obstructed[],
+): Promise<TakenByOthers> {
+  const stored = await readStoredFacts(stepSource(scope), readConfiguredSite(ctx), scope.now().getTime());
+  const runStartedAt = readRunStart(scope);
+  const failed = namesWithVerdict(night.outcomes, Verdict.failed);
+  const explained = new Set([...failed, ...namesIn(obstructed)]);
+  const rebooted: string[] = [];
+  const inProgress: string[] = [];
+  for (const [name, { need }] of Object.entries(listRemainingNeeds(night))) {
+    const facts = stored.get(name);
+    if (need !== 'yes' || facts === undefined || explained.has(name)) continue;
+    if (facts.reboot?.verdict === Verdict.rebooted && facts.reboot.at >= runStartedAt) rebooted.push(name);
+    else if (hypervisorStatus(name, facts).label === 'in-progress') inProgress.push(name);
+  }
+  return { rebooted, inProgress };
+}

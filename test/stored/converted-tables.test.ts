@@ -10,6 +10,7 @@ import { CLAIMS } from '../../src/modules/hypervisors/tables/claims.ts';
 import { FIX_EVIDENCE } from '../../src/modules/hypervisors/tables/fix-evidence.ts';
 import { LAST_SEEN } from '../../src/modules/hypervisors/tables/last-seen.ts';
 import { MAINTENANCES } from '../../src/modules/hypervisors/tables/maintenances.ts';
+import { nightTable } from '../../src/modules/hypervisors/tables/nights.ts';
 import {
   DELIVERY_PROBLEMS,
   NOTICE_RECEIPTS,
@@ -35,6 +36,7 @@ const TABLES = [
   DELIVERY_PROBLEMS,
   MAINTENANCES,
   NOTICE_RECEIPTS,
+  nightTable('2026-11-23'),
   OBSTACLE_AGES,
   OWNER_QUESTIONS,
   RESERVATIONS,
@@ -65,6 +67,16 @@ it.for(TABLES as unknown as ConvertedTable<Json>[])(
     expect(rows.map((row) => JSON.stringify(toStored(row)))).toEqual(stored);
   },
 );
+
+it('reads a field under its name in the code, and stores it under its released name', () => {
+  const drain = { at: '2027-01-11T22:30:00.000Z', why: 'no room', bootId: 'a' };
+  const stored = { verdict: 'given back', givenBack: drain };
+
+  const row = REBOOTS.fromStored(stored);
+
+  expect(row).toEqual({ verdict: 'given back', failedDrain: { ...drain, at: Date.parse(drain.at) } });
+  expect(REBOOTS.toStored(row)).toEqual(stored);
+});
 
 it('converts the times under every key of a record', () => {
   const [since, from] = ['2027-01-11T22:30:00.000Z', '2027-01-13T22:30:00.000Z'];

@@ -90,7 +90,7 @@ function tellCampaign(night: Night): StoryEvent[] {
     ? `, the ${firstDrained === 1 ? 'empty one' : `${firstDrained} empty ones`} first`
     : '';
   const text = `${nameHypervisors(names)} ${names.length === 1 ? 'is' : 'are'} updated and rebooted${order}.`;
-  return [{ key: campaign.run, at: Date.parse(campaign.endedAt), text }];
+  return [{ key: campaign.run, at: campaign.endedAt, text }];
 }
 
 function tellCrash({ crash, nights }: DemoFacts): StoryEvent[] {
@@ -115,7 +115,7 @@ function listReboots({ entries }: Night): RebootEntry[] {
 }
 
 function endOf({ phases }: RebootEntry): EpochMs {
-  return Math.max(0, ...Object.values(phases).map(({ from, to = from }) => (to ? Date.parse(to) : 0)));
+  return Math.max(0, ...Object.values(phases).map(({ from, to = from }) => to ?? 0));
 }
 
 function countMigrations(moves: readonly MoveSpan[]): number {

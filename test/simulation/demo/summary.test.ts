@@ -42,12 +42,17 @@ function reboot(
     { run: `${ID}~${name}`, name, verdict, why: 'the disk is gone' },
     rebootStory([], { hasRunEnded: true }),
   );
-  const enable = { state: 'done', to: `2026-11-24T23:0${minute}:00.000Z` } as const;
+  const enable = { state: 'done', to: Date.UTC(2026, 10, 24, 23, minute) } as const;
   const moves = Array.from({ length: migrations }, () => [0, 1, 'migrated'] as const);
   return { ...entry, phases: { ...entry.phases, enable }, moves };
 }
 
-const CAMPAIGN = { kind: 'campaign', run: ID, endedAt: '2026-11-24T23:30:00.000Z', notRebooted: [] } as const;
+const CAMPAIGN = {
+  kind: 'campaign',
+  run: ID,
+  endedAt: Date.UTC(2026, 10, 24, 23, 30),
+  notRebooted: [],
+} as const;
 const NOTHING: DemoFacts = {
   nights: [],
   unpatchedServers: 0,

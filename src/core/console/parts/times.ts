@@ -36,12 +36,12 @@ export function whenWithDistance(at: string | Date | EpochMs, here: LocalNow): s
 
 /** `8 s`, `5 min 9 s`, `2 h 10 min`. Undefined unless both times are known. */
 export function timeBetween(
-  from: string | undefined,
-  to: string | undefined,
+  from: EpochMs | string | undefined,
+  to: EpochMs | string | undefined,
   instant = 'under 1 s',
 ): string | undefined {
   if (from === undefined || to === undefined) return undefined;
-  const seconds = Math.round((Date.parse(to) - Date.parse(from)) / 1000);
+  const seconds = Math.round((new Date(to).getTime() - new Date(from).getTime()) / 1000);
   if (seconds < 1) return instant;
   return seconds > 60 && seconds < 600 && seconds % 60 > 0
     ? `${Math.floor(seconds / 60)} min ${seconds % 60} s`

@@ -1,12 +1,11 @@
 /** The texts of the job watch-deadline: the subject of its daily mail, and its last report. */
 
 import { formatCount, formatDuration, formatInstant } from '../../../common/format.ts';
-import type { EpochMs } from '../../../common/time/instant.ts';
-import { parseInstants } from '../../../common/time/instant.ts';
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import type { ReportSection, StructuredReport } from '../../../core/reports/report.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
 import { formatFinish } from '../state/forecast-summary.ts';
-import type { ForecastRecord } from '../tables/forecasts.ts';
+import type { Forecast } from '../tables/forecasts.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
 
 export interface DeadlineOutcome {
@@ -17,11 +16,7 @@ export interface DeadlineOutcome {
 }
 
 /** The subject of the daily mail. */
-export function forecastSubject(forecast: ForecastRecord): string {
-  const { onTime, remaining, blocked, finishAt, deadline } = parseInstants(forecast, {
-    finishAt: true,
-    deadline: true,
-  });
+export function forecastSubject({ onTime, remaining, blocked, finishAt, deadline }: Forecast): string {
   const lateMs = finishAt === null || deadline === null ? 0 : finishAt - deadline;
   const parts = [
     onTime && 'on track',
@@ -34,7 +29,7 @@ export function forecastSubject(forecast: ForecastRecord): string {
 
 /** Lists each forecast beside what has happened. */
 export function compareForecasts(
-  forecasts: readonly ForecastRecord[],
+  forecasts: readonly Forecast[],
   { finish, deadline, zone }: DeadlineOutcome,
 ) {
   const met = finish !== undefined && finish <= deadline;
@@ -43,7 +38,7 @@ export function compareForecasts(
     finish === undefined
       ? `The campaign still has to reboot ${left}. This is the last daily report.`
       : `All hypervisors that needed a reboot were ${formatFinish(finish, { deadline, zone })}.`;
-  const beforeDeadline = forecasts.filter(({ at }) => Date.parse(at) < deadline);
+  const beforeDeadline = forecasts.filter(({ at }) => at < deadline);
   const rows = beforeDeadline.map((forecast) => forecastRow(forecast, finish));
   const correctCount = beforeDeadline.filter(({ onTime }) => onTime === met).length;
   const report: StructuredReport = {
@@ -63,12 +58,12 @@ export function compareForecasts(
   return { met, report };
 }
 
-function forecastRow(forecast: ForecastRecord, actualFinish: EpochMs | undefined) {
+function forecastRow(forecast: Forecast, actualFinish: EpochMs | undefined) {
   const { at, finishAt, onTime, blocked } = forecast;
-  const prediction = [{ at }, onTime ? 'on track' : 'will be missed'];
+  const prediction = [{ at: toIso(at) }, onTime ? 'on track' : 'will be missed'];
   if (finishAt === null || blocked > 0)
     return [...prediction, `${formatCount(blocked, 'hypervisor')} needed action`, null];
-  return [...prediction, { at: finishAt }, describeError(Date.parse(finishAt), actualFinish)];
+  return [...prediction, { at: toIso(finishAt) }, describeError(finishAt, actualFinish)];
 }
 
 /** Returns null if the forecast was exact, or if the campaign has not finished. */

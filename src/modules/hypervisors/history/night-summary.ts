@@ -1,7 +1,6 @@
 /** The result of a night in figures and sentences. The night's page and the morning report both show it. */
 
 import { formatCount, formatDay, formatList } from '../../../common/format.ts';
-import { compareText } from '../../../common/text/compare-text.ts';
 import { countStates } from '../campaign/report-parts.ts';
 import { Verdict } from '../names/verdict.ts';
 import type { MoveOutcome, NightEntry, NotRebooted, RebootEntry } from '../tables/nights.ts';
@@ -46,7 +45,7 @@ export function summariseNight(entries: readonly NightEntry[]): NightSummary {
 function listLatestReboots(entries: readonly NightEntry[]): RebootEntry[] {
   const oldestFirst = entries
     .filter((entry) => entry.kind === 'reboot')
-    .toSorted((a, b) => compareText(a.phases.drain.from ?? '', b.phases.drain.from ?? ''));
+    .toSorted((a, b) => (a.phases.drain.from ?? 0) - (b.phases.drain.from ?? 0));
   return [...new Map(oldestFirst.map((entry) => [entry.name, entry])).values()];
 }
 
@@ -59,7 +58,7 @@ function asNotRebooted({ name, verdict, why }: RebootEntry): NotRebooted[] {
 function listLeftByCampaigns(entries: readonly NightEntry[], reboots: readonly RebootEntry[]): NotRebooted[] {
   const newestFirst = entries
     .filter((entry) => entry.kind === 'campaign')
-    .toSorted((a, b) => compareText(b.endedAt, a.endedAt));
+    .toSorted((a, b) => b.endedAt - a.endedAt);
   const listed = new Set(reboots.map(({ name }) => name));
   const groups: NotRebooted[] = [];
   for (const group of newestFirst.flatMap((campaign) => campaign.notRebooted)) {

@@ -1,5 +1,4 @@
 /** Reads a night for the console: its stored record, and the reboots that are still under way. */
-import { type EpochMs, parseInstants } from '../../../common/time/instant.ts';
 import type { Visit } from '../../../core/console/visit.ts';
 import { type NightSummary, summariseNight } from '../history/night-summary.ts';
 import { REBOOT_JOB } from '../names/jobs.ts';
@@ -11,6 +10,7 @@ import {
   NIGHTS,
   type NightEntry,
   type NightTotals,
+  type NightWindow,
   nightOf,
   nightTable,
   type RebootEntry,
@@ -29,8 +29,6 @@ export interface Night {
   readonly window: NightWindow | undefined;
 }
 
-export type NightWindow = Readonly<Record<'opensAt' | 'startBy' | 'backBy', EpochMs>>;
-
 /** The nights with a record, by date, oldest first. */
 export async function readNights({ control }: Visit): Promise<ReadonlyMap<string, NightTotals>> {
   return new Map([...(await control.rows(NIGHTS))].toSorted(([a], [b]) => (a < b ? -1 : 1)));
@@ -48,14 +46,14 @@ export async function readNight(visit: Visit, date: string): Promise<Night> {
   const runsWithPage = new Set(storedRuns.map(({ id }) => id));
   const campaigns = entries
     .filter((entry) => entry.kind === 'campaign')
-    .toSorted((a, b) => b.endedAt.localeCompare(a.endedAt));
+    .toSorted((a, b) => b.endedAt - a.endedAt);
   const window = campaigns.find((campaign) => campaign.window !== undefined)?.window;
   return {
     entries,
     summary: summariseNight(entries),
     timeline: timelineRows(rebootsAndDefragmentations, { now: now.getTime(), runsWithPage }),
     campaigns,
-    window: window && parseInstants(window, { opensAt: true, startBy: true, backBy: true }),
+    window,
   };
 }
 

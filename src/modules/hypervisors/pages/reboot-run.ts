@@ -3,6 +3,7 @@
 import { formatCount, formatList } from '../../../common/format.ts';
 import { shortName } from '../../../common/names.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
+import { toIso } from '../../../common/time/instant.ts';
 import type { RunSections } from '../../../core/console/console-module.ts';
 import {
   type Badge,
@@ -62,7 +63,7 @@ export async function rebootSections(
   const { disable, drain } = story.phases;
   if (disable.from === undefined) return {};
   return {
-    trail: drain.from && nightLink(nightOf(drain.from, visit.zone)),
+    trail: drain.from === undefined ? undefined : nightLink(nightOf(drain.from, visit.zone)),
     wide: [phasesCard(visit, story), movesCard(visit, story.moves)],
     main: checksCard(story),
     side: precautionsCard(visit, listPrecautions(journal)),
@@ -76,7 +77,7 @@ function phasesCard({ zone }: Visit, story: RebootStory): Html {
     const took = timeBetween(from, to);
     return html`<li class="is-${state}">
       <h2>${icon(PHASE_TONES[state])}${capitalised(name)}<span class="unseen">: ${state}</span></h2>
-      ${from && html`<p>${clockTime(from, zone)}${took && ` · ${took}`}</p>`}
+      ${from !== undefined && html`<p>${clockTime(toIso(from), zone)}${took && ` · ${took}`}</p>`}
       <p class="quiet">${describePhase(name, story)}</p>
     </li>`;
   });

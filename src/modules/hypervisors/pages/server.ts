@@ -42,7 +42,7 @@ export async function serverPage(visit: Visit): Promise<ConsolePage> {
   const events = moves.map((move) => ({
     at: toIso(move.endedAt),
     tone: TONES[move.how],
-    text: html`${describeMove(move)} ${move.how !== 'failed' && `That took ${timeBetween(toIso(move.startedAt), toIso(move.endedAt))}.`} ${runsWithPage.has(move.run) && link(pathTo('runs', move.run), 'View run')}`,
+    text: html`${describeMove(move)} ${move.how !== 'failed' && `That took ${timeBetween(move.startedAt, move.endedAt)}.`} ${runsWithPage.has(move.run) && link(pathTo('runs', move.run), 'View run')}`,
   }));
   const facts = definitions('pairs', {
     Project: project,

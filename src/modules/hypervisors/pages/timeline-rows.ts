@@ -3,7 +3,6 @@
 import { formatCount, formatList } from '../../../common/format.ts';
 import { shortName } from '../../../common/names.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
-import { parseInstants } from '../../../common/time/instant.ts';
 import type { Badge } from '../../../core/console/parts/blocks.ts';
 import { byTone } from '../../../core/console/parts/icons.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
@@ -111,8 +110,7 @@ function listMigrationBars(entry: RebootEntry | DefragmentEntry, now: EpochMs): 
 }
 
 /** A phase that has not begun has no bar. */
-function toBars(phase: Phase, mark: BarMark, now: EpochMs): Bar[] {
-  const { state, from, to } = parseInstants(phase, { from: true, to: true });
+function toBars({ state, from, to }: Phase, mark: BarMark, now: EpochMs): Bar[] {
   if (from === undefined) return [];
   return [{ mark, from, to: state === 'running' ? now : (to ?? from) }];
 }

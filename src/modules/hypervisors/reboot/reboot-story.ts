@@ -1,4 +1,5 @@
 /** Reads from the journal of a run, open or ended, what its reboot did: its phases, its moves and its checks. */
+import { parseInstants } from '../../../common/time/instant.ts';
 import type { JournalEntry } from '../../../core/engine/job.ts';
 import { findListings, movesIn, type StoryMove, toMoveSpans } from '../drain/story-moves.ts';
 import { upgradeEarlierStep } from '../names/earlier-releases.ts';
@@ -58,7 +59,8 @@ function summarisePhase(steps: readonly JournalEntry[], isFinal: boolean): Phase
   const last = steps.at(-1);
   if (last === undefined) return { state: isFinal ? 'skipped' : 'pending' };
   const ends = steps.flatMap(({ endedAt }) => endedAt ?? []);
-  const phase = { state: 'done', from: steps[0]?.startedAt, to: ends.toSorted().at(-1) } as const;
+  const times = { from: steps[0]?.startedAt, to: ends.toSorted().at(-1) };
+  const phase: Phase = { state: 'done', ...parseInstants(times, { from: true, to: true }) };
   if (last.state === 'failed') return { ...phase, state: 'failed' };
   return last.state === 'begun' || last.state === 'unknown' ? unfinished(phase, isFinal) : phase;
 }
@@ -118,7 +120,9 @@ function bootPhases(
   }
 
   const verificationPhase = summarisePhase([verification], isFinal);
-  const details = verification.details as VerificationDetails | undefined;
+  const details = parseInstants(verification.details as VerificationDetails | undefined, {
+    answeredAt: true,
+  });
   const { from } = requestPhase;
   if (details?.answeredAt !== undefined)
     return {

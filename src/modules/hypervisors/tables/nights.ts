@@ -2,20 +2,26 @@
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { wallClockAt } from '../../../common/time/local-time.ts';
-import { defineTable, type TableName } from '../../../core/engine/table-name.ts';
-import { type StartedVerdict } from '../names/verdict.ts';
+import { type ConvertedTable, defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
+import type { StartedVerdict } from '../names/verdict.ts';
 import type { ForecastRecord } from './forecasts.ts';
 
 /** The totals of each night, by its date. Every night with a record has a row. */
 export const NIGHTS = defineTable<NightTotals>('nights');
 
+const NIGHT_INSTANTS = {
+  endedAt: true,
+  window: { opensAt: true, startBy: true, backBy: true },
+  phases: { '*': { from: true, to: true } },
+} as const;
+
 /** What happened in one night, by the id of each run. */
-export function nightTable(date: string): TableName<NightEntry> {
-  return defineTable(`night-${date}`);
+export function nightTable(date: string): ConvertedTable<NightEntry> {
+  return defineConvertedTable<NightEntry>(`night-${date}`, { instants: NIGHT_INSTANTS });
 }
 
 /** A night lasts from noon to noon, and has the date of its evening, as in `2026-11-24`. */
-export function nightOf(at: string | Date, zone = 'UTC'): string {
+export function nightOf(at: EpochMs | string | Date, zone = 'UTC'): string {
   return new Date(wallClockAt(new Date(at).getTime(), zone) - 12 * HOUR_MS).toISOString().slice(0, 10);
 }
 
@@ -47,11 +53,13 @@ export type NotRebooted = {
   readonly why: string;
 };
 
+export type NightWindow = Readonly<Record<'opensAt' | 'startBy' | 'backBy', EpochMs>>;
+
 export type CampaignEntry = {
   readonly kind: 'campaign';
   readonly run: string;
-  readonly endedAt: string;
-  readonly window?: Readonly<Record<'opensAt' | 'startBy' | 'backBy', string>>;
+  readonly endedAt: EpochMs;
+  readonly window?: NightWindow;
   readonly notRebooted: readonly NotRebooted[];
   readonly forecast?: ForecastRecord;
 };
@@ -81,9 +89,9 @@ export type PhaseName = 'disable' | 'drain' | 'reboot' | 'checks' | 'enable';
 export type Phase = {
   /** A phase is pending if the run has not come this far yet, and skipped if the run has ended without it. */
   readonly state: 'done' | 'running' | 'failed' | 'pending' | 'skipped';
-  /** ISO 8601 in UTC. Absent if the phase has not begun or ended, or if the time was not recorded. */
-  readonly from?: string;
-  readonly to?: string;
+  /** Absent if the phase has not begun or ended, or if the time was not recorded. */
+  readonly from?: EpochMs;
+  readonly to?: EpochMs;
 };
 
 export type MoveOutcome =

@@ -86,4 +86,6 @@ export function describeMove({ how, isStopped, from, to }: ServerMove): string {
 }
 
 /** The lifetime of each server by its id, from which the remaining lifetime of similar servers is estimated. */
-export const SERVER_LIFETIMES = defineTable<Life>('lives');
+export const SERVER_LIFETIMES = defineConvertedTable<Life>('lives', {
+  instants: { createdAt: true, seenAt: true },
+});

@@ -8,16 +8,16 @@
 
 import { formatCount, formatDuration } from '../../../common/format.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
-import { type EpochMs, toIso } from '../../../common/time/instant.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Server } from './cloud.ts';
 
 /** Lifetime of one server, as observed by nightly runs. */
 export type Life = {
   /** Servers of the same kind have similar lifetimes: same project, and same reason why they cannot be moved. */
   readonly kind: string;
-  readonly createdAt: string;
+  readonly createdAt: EpochMs;
   /** When it was last seen. */
-  readonly seenAt: string;
+  readonly seenAt: EpochMs;
   /** True if it no longer existed at a later check. */
   readonly ended: boolean;
 };
@@ -44,11 +44,11 @@ export function serverKindOf({ projectId, pinned = '' }: Server): string {
 
 /** Updates the lifetimes after a check at `now` that found the `pinned` servers. */
 export function noteLives(before: Lives, pinned: readonly Server[], now: Date): Lives {
-  const seenAt = now.toISOString();
+  const seenAt = now.getTime();
   const seen = Object.fromEntries(
     pinned.map((server): [string, Life] => [
       server.id,
-      { kind: serverKindOf(server), createdAt: server.createdAt, seenAt, ended: false },
+      { kind: serverKindOf(server), createdAt: Date.parse(server.createdAt), seenAt, ended: false },
     ]),
   );
   const gone = Object.entries(before).flatMap(([id, life]) =>
@@ -59,7 +59,7 @@ export function noteLives(before: Lives, pinned: readonly Server[], now: Date): 
 
 /** Expected remaining time of a server. */
 export function expectedEndOf(lives: Lives, server: Server, now: EpochMs): ExpectedEnd {
-  return estimate(lives, serverKindOf(server), daysBetween(server.createdAt, toIso(now)));
+  return estimate(lives, serverKindOf(server), ageInDays(server, now));
 }
 
 /** Expected total lifetime of servers of its kind. */
@@ -74,7 +74,7 @@ export function expectedLifetimeOf(lives: Lives, server: Server): ExpectedEnd {
 export function daysUntilAllEnd(lives: Lives, servers: readonly Server[], now: EpochMs): number | undefined {
   const all = Object.values(lives);
   const days = servers.map((server) => {
-    const age = daysBetween(server.createdAt, toIso(now));
+    const age = ageInDays(server, now);
     const ofProject = all.filter(({ kind }) => kind === serverKindOf(server));
     const ofCloud = all.filter(({ kind }) => kind.slice(kind.indexOf(' ') + 1) === server.pinned);
     const alike = [ofProject, ofCloud]
@@ -89,7 +89,7 @@ export function daysUntilAllEnd(lives: Lives, servers: readonly Server[], now: E
 /** The lives that have reached `age` days, the shortest first. */
 function olderThan(lives: readonly Life[], age: number) {
   return lives
-    .map((life) => ({ days: daysBetween(life.createdAt, life.seenAt), ended: life.ended }))
+    .map((life) => ({ days: (life.seenAt - life.createdAt) / DAY_MS, ended: life.ended }))
     .filter(({ days }) => days >= age)
     .toSorted((a, b) => a.days - b.days);
 }
@@ -142,6 +142,6 @@ function whenEnded(
   return undefined;
 }
 
-function daysBetween(from: string, to: string): number {
-  return (Date.parse(to) - Date.parse(from)) / DAY_MS;
+function ageInDays({ createdAt }: Server, now: EpochMs): number {
+  return (now - Date.parse(createdAt)) / DAY_MS;
 }

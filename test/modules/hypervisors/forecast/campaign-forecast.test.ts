@@ -282,8 +282,8 @@ describe('the forecast', () => {
     const createdAt = iso('24T08:00');
     const lived = (days: number) => ({
       kind: 'other virtual GPU',
-      createdAt: iso('01T00:00'),
-      seenAt: iso(`${days + 1}T00:00`),
+      createdAt: Date.parse(iso('01T00:00')),
+      seenAt: Date.parse(iso(`${days + 1}T00:00`)),
       ended: true,
     });
     const lives = Object.fromEntries([10, 12, 14, 16, 18].map((days) => [`s${days}`, lived(days)]));

@@ -116,7 +116,7 @@ describe('the summary of a reboot', () => {
 
     expect(checks).toEqual([CHECK]);
     expect([phases.reboot, phases.checks]).toEqual([
-      { state: 'done', from: at('22:14'), to: at('22:16') },
+      { state: 'done', from: Date.parse(at('22:14')), to: Date.parse(at('22:16')) },
       { state: 'done' },
     ]);
   });
@@ -211,7 +211,7 @@ describe('a night', () => {
     const campaign = (endedAt: string, names: string[]): NightEntry => ({
       kind: 'campaign',
       run: endedAt,
-      endedAt,
+      endedAt: Date.parse(endedAt),
       notRebooted: [{ names, state: 'postponed', why: 'the limit' }],
     });
     const outcome = { run: 'r', name: 'hv1', verdict: 'done', why: '' } as const;

@@ -36,16 +36,13 @@ export function pastNights(size: number, date: string): Record<string, Record<st
   const rowsOf = <Row extends Json>(some: readonly string[], row: (name: string, i: number) => Row) =>
     Object.fromEntries(some.map((name, i) => [name, row(name, i)]));
 
+  const ms = (minute: number): number => Date.parse(at(minute));
   const spans = (from: number, count: number): MoveSpan[] =>
-    Array.from({ length: count }, (_, i) => [
-      Date.parse(at(from + 2.5 * i)),
-      Date.parse(at(from + 2.5 * i + 2.4)),
-      'migrated',
-    ]);
+    Array.from({ length: count }, (_, i) => [ms(from + 2.5 * i), ms(from + 2.5 * i + 2.4), 'migrated']);
   const reboots = tonight!.map((name, i): RebootEntry => {
     const [start, moves, hasFailed] = [50 + (310 * i) / tonight!.length, i < 2 ? 0 : 8 + (i % 3), i === 5];
     const phase = (from: number, to: number) =>
-      ({ state: 'done', from: at(start + from), to: at(start + to) }) as const;
+      ({ state: 'done', from: ms(start + from), to: ms(start + to) }) as const;
     const drained = 2.5 * moves;
     return {
       kind: 'reboot',
@@ -70,8 +67,8 @@ export function pastNights(size: number, date: string): Record<string, Record<st
     {
       kind: 'campaign',
       run: 'expired',
-      endedAt: at(400),
-      window: { opensAt: at(0), startBy: at(360), backBy: at(420) },
+      endedAt: ms(400),
+      window: { opensAt: ms(0), startBy: ms(360), backBy: ms(420) },
       notRebooted: [
         { names: later!.slice(0, 1), state: 'blocked', why: '2 servers cannot be moved (PCI passthrough)' },
         { names: later!.slice(1), state: 'postponed', why: 'The campaign stopped. The window has closed' },
@@ -163,7 +160,9 @@ export function pastNights(size: number, date: string): Record<string, Record<st
             },
       ]),
     ),
-    [nightTable(date)]: Object.fromEntries([...reboots, ...others].map((entry) => [entry.run, entry])),
+    [nightTable(date).name]: Object.fromEntries(
+      [...reboots, ...others].map((entry) => [entry.run, nightTable(date).toStored(entry)]),
+    ),
     [FORECASTS]: { [CAMPAIGN_JOB]: forecast },
     [PATCH_DAILY_COUNTS]: Object.fromEntries(
       offsets.map((offset) => [

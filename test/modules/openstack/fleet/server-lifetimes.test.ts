@@ -1,6 +1,8 @@
 /** Observed server lifetimes, and the estimates of when a running server will end. */
+
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { toIso } from '../../../../src/common/time/instant.ts';
 import {
   expectedEndOf,
   expectedLifetimeOf,
@@ -13,9 +15,9 @@ import { server } from '../../../support/builders.ts';
 
 const NOW = new Date('2026-11-24T22:00:00Z');
 const DAY_MS = 86_400_000;
-const ago = (days: number): string => new Date(NOW.getTime() - days * DAY_MS).toISOString();
+const ago = (days: number): number => NOW.getTime() - days * DAY_MS;
 const gpu = (name: string, ageDays = 0) =>
-  server(name, 'hv19', { pinned: 'PCI device of class gpu', createdAt: ago(ageDays) });
+  server(name, 'hv19', { pinned: 'PCI device of class gpu', createdAt: toIso(ago(ageDays)) });
 const kind = serverKindOf(gpu('any'));
 
 /** Lifetimes in days. Negative ones are of servers that are still running. */
@@ -35,9 +37,9 @@ describe('noteLives', () => {
     const alive = noteLives(born, [gpu('a', 3), gpu('b')], later);
     const gone = noteLives(alive, [gpu('b')], new Date(later.getTime() + DAY_MS));
 
-    expect(born.a).toEqual({ kind, createdAt: ago(3), seenAt: NOW.toISOString(), ended: false });
-    expect(alive.a).toEqual({ kind, createdAt: ago(3), seenAt: later.toISOString(), ended: false });
-    expect(gone.a).toEqual({ kind, createdAt: ago(3), seenAt: later.toISOString(), ended: true });
+    expect(born.a).toEqual({ kind, createdAt: ago(3), seenAt: NOW.getTime(), ended: false });
+    expect(alive.a).toEqual({ kind, createdAt: ago(3), seenAt: later.getTime(), ended: false });
+    expect(gone.a).toEqual({ kind, createdAt: ago(3), seenAt: later.getTime(), ended: true });
     expect(gone.b?.ended).toBe(false);
   });
 

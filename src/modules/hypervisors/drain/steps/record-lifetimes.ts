@@ -18,7 +18,7 @@ export async function recordLifetimes(ctx: Context<unknown>): Promise<void> {
     const pinned = servers.filter((server) => server.pinned !== undefined);
     const after = noteLives(before, pinned, now());
     for (const [id, life] of Object.entries(after)) {
-      const isExpired = now().getTime() - Date.parse(life.seenAt) > KEPT_MS;
+      const isExpired = now().getTime() - life.seenAt > KEPT_MS;
       const hasChanged = before[id]?.seenAt !== life.seenAt || before[id]?.ended !== life.ended;
       if (isExpired) rows.delete(id);
       else if (hasChanged) rows.set(id, life);

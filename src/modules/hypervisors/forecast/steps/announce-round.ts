@@ -8,7 +8,7 @@ import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { isAddress } from '../../../openstack/fleet/owners.ts';
-import { type Customers } from '../../../openstack/owners/customer-mails.ts';
+import type { Customers } from '../../../openstack/owners/customer-mails.ts';
 import { findCustomers } from '../../../openstack/owners/steps/notify-customers.ts';
 import type { CampaignPlan } from '../../campaign/steps/plan-campaign.ts';
 import type { RoundNews } from '../../drain/owners/list-mail.ts';
@@ -23,6 +23,7 @@ import {
   RECURRING_ROUNDS_KEY,
   readOpenRound,
 } from '../../tables/announced-rounds.ts';
+import { parseForecastTimes } from '../../tables/forecasts.ts';
 import { chooseCustomers, describeRound, WILL_NOT_WRITE_AGAIN, WILL_WRITE_AGAIN } from '../round-mails.ts';
 import { prepareForAbruptEnd } from './close-round.ts';
 import { makeForecast } from './make-forecast.ts';
@@ -90,9 +91,10 @@ async function forecastEndOfRound(
 ): Promise<EpochMs | undefined> {
   const { needs, obstructed, announcements: announcedRestarts = [] } = plan;
   const forecast = await makeForecast(ctx, scope, { site: ctx, needs, obstructed, roundStart: from });
-  const finishAt = forecast.latestFinishAt ?? forecast.finishAt;
+  const { latestFinishAt, finishAt: likelyFinishAt } = parseForecastTimes(forecast);
+  const finishAt = latestFinishAt ?? likelyFinishAt;
   if (finishAt === null && !hasReboots(plan)) return undefined;
-  const endOfReboots = finishAt === null ? Math.max(now, from) : Date.parse(finishAt);
+  const endOfReboots = finishAt ?? Math.max(now, from);
   // The same mail may announce a restart, which the round must not end before.
   return Math.max(endOfReboots, ...announcedRestarts.map((restart) => restart.from));
 }

@@ -11,7 +11,7 @@ import { tryStep } from '../../../../core/steps/try-step.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import { readOpenNeeds } from '../../state/steps/read-needs.ts';
 import { DEADLINES, OVERDUE_MS } from '../../tables/deadlines.ts';
-import type { ForecastRecord } from '../../tables/forecasts.ts';
+import { type ForecastRecord, parseForecastTimes } from '../../tables/forecasts.ts';
 import { type DeadlineProgress, NO_PROGRESS } from '../deadline-progress.ts';
 import type { DeadlineOutcome } from '../watch-report.ts';
 import { compareForecasts, forecastSubject, kernelSection } from '../watch-report.ts';
@@ -82,7 +82,11 @@ async function assessDay(
   if (forecast.remaining > 0) {
     history.forecasts.push(forecast);
     if (isLongOverdue) return lastReport(history, { ...outcome, finish: undefined });
-    return { subject: forecastSubject(forecast), report: toReport(forecast), isLast: false };
+    return {
+      subject: forecastSubject(parseForecastTimes(forecast)),
+      report: toReport(forecast),
+      isLast: false,
+    };
   }
   if (progress.lastAt !== null) return lastReport(history, { ...outcome, finish: progress.lastAt });
   return { subject: 'nothing to reboot', report: NOTHING_YET, isLast: now > deadline };
@@ -92,7 +96,7 @@ function lastReport(
   { forecasts }: WatchHistory,
   { kernels, ...outcome }: DeadlineOutcome & { readonly kernels: Readonly<Record<string, number>> },
 ): DailyReport {
-  const { met, report } = compareForecasts(forecasts, outcome);
+  const { met, report } = compareForecasts(forecasts.map(parseForecastTimes), outcome);
   return {
     subject: met ? 'met' : 'missed',
     report: addSections(report, kernelSection(kernels)),

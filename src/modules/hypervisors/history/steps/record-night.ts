@@ -47,7 +47,7 @@ async function saveNight(
   await addNightEntry(scope, date, {
     kind: 'campaign',
     run: ctx.runId,
-    endedAt: scope.now().toISOString(),
+    endedAt: scope.now().getTime(),
     window: findOpenWindow(ctx, start),
     notRebooted,
     forecast: forecast?.run === ctx.runId ? forecast : undefined,
@@ -71,7 +71,7 @@ async function deleteOldNights(
   { table, now }: StepScope,
 ): Promise<void> {
   if (keepDays === undefined) return;
-  const oldestKept = nightOf(new Date(now().getTime() - keepDays * DAY_MS), zone);
+  const oldestKept = nightOf(now().getTime() - keepDays * DAY_MS, zone);
   const expired = [...(await table(NIGHTS).all()).keys()].filter((date) => date < oldestKept);
   const withoutValue = () => null;
   // A site that sets the option after years catches up over several nights, so that no single write is huge.
@@ -86,8 +86,8 @@ function findOpenWindow({ window }: Context<unknown>, at: Date): CampaignEntry['
   const current = window && windowAt(window.times, window.zone, at).current;
   if (current === undefined) return undefined;
   return {
-    opensAt: current.opensAt.toISOString(),
-    startBy: current.startBy.toISOString(),
-    backBy: current.backBy.toISOString(),
+    opensAt: current.opensAt.getTime(),
+    startBy: current.startBy.getTime(),
+    backBy: current.backBy.getTime(),
   };
 }

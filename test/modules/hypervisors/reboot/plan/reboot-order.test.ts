@@ -235,8 +235,8 @@ describe('planReboots', () => {
       const long = server('long', 'hv1', { pinned: 'PCI device', createdAt: born(0) });
       const life = (kind: Server, days: number) => ({
         kind: serverKindOf(kind),
-        createdAt: born(days),
-        seenAt: born(0),
+        createdAt: Date.parse(born(days)),
+        seenAt: now,
         ended: true,
       });
       const lives = Object.fromEntries(

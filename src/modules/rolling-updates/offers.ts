@@ -9,7 +9,7 @@
 import { formatList } from '../../common/format.ts';
 import { asTyped } from '../../common/text/shell-quote.ts';
 import { defineTable } from '../../core/engine/table-name.ts';
-import type { OffersAndSnapshot, PackageOffer } from '../hypervisors/options/snapshot-options.ts';
+import type { PackageSources, PreUpdateCommand } from '../hypervisors/options/snapshot-options.ts';
 import { offersFor, selectedSnapshot, whyDowngrade } from '../hypervisors/probe/package-snapshot.ts';
 import type { LockedSnapshots } from './package-snapshots.ts';
 import type { ClusterState } from './rolling.ts';
@@ -31,7 +31,7 @@ const MAX_LATE = 2;
 
 /** For each of these machines, its commands as text, or why it is offered nothing. */
 export function planOffers(
-  settings: OffersAndSnapshot,
+  settings: PackageSources,
   machines: readonly string[],
   { locked, late }: { readonly locked: LockedSnapshots; readonly late: readonly HeldMachine[] },
 ): { readonly offers: Readonly<Record<string, string>>; readonly withheld: readonly HeldMachine[] } {
@@ -57,7 +57,7 @@ export function planOffers(
 }
 
 /** `aq compile ctl1 on aquilon` */
-export function formatOffers(offers: readonly PackageOffer[]): string {
+export function formatOffers(offers: readonly PreUpdateCommand[]): string {
   return offers.map(({ on, run }) => `${asTyped(run)} on ${on}`).join(', then ');
 }
 

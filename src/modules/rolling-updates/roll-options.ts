@@ -5,7 +5,7 @@ import { needSettings } from '../hypervisors/options/need-options.ts';
 import { rebootSettings } from '../hypervisors/options/reboot-options.ts';
 import {
   isForOneMachine,
-  OfferCommand,
+  PreUpdateCommandSchema,
   selectsSnapshot,
   snapshotSettings,
 } from '../hypervisors/options/snapshot-options.ts';
@@ -25,7 +25,7 @@ export const RollOptions = z
         'The clustered services to update, by name. Example: { galera: { kind: galera, units: [mariadb], members: [ctl1, ctl2, ctl3] } }',
       ),
     before: z
-      .array(OfferCommand)
+      .array(PreUpdateCommandSchema)
       .default([])
       .describe(
         'Commands that make new packages available to the machines. Example: [{ on: aquilon, run: [aq, compile, --hostname, "{{ machine }}"] }]. A command that contains {{ machine }} runs for one machine at a time. Any other command runs once for all machines, and service restarts are blocked until the packages are installed',

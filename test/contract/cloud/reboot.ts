@@ -2,7 +2,7 @@
 import { beforeAll, expect, it } from 'vitest';
 import type { CommandResult } from '../../../src/core/hosts/host.ts';
 import type { SshError } from '../../../src/core/hosts/ssh/ssh.ts';
-import { REBOOT } from '../../../src/modules/hypervisors/options/reboot-options.ts';
+import { REBOOT_COMMAND } from '../../../src/modules/hypervisors/options/reboot-options.ts';
 import { BOOT_PROBE, type HostBoot, parseBoot } from '../../../src/modules/hypervisors/probe/host-boot.ts';
 import { guestsProbe, parseHostGuests } from '../../../src/modules/hypervisors/probe/host-guests.ts';
 import { needProbe, parseNeed } from '../../../src/modules/hypervisors/probe/reboot-need.ts';
@@ -60,7 +60,7 @@ export function rebootContract(open: () => Bench): void {
   it('ignores a reboot request if the host has already rebooted since the request was made', async () => {
     const before = await boot();
 
-    const { exit } = await run(...rebootRequest('00000000-0000-4000-8000-000000000000', REBOOT));
+    const { exit } = await run(...rebootRequest('00000000-0000-4000-8000-000000000000', REBOOT_COMMAND));
 
     expect(exit).toBe(75);
     expect(await boot()).toEqual(before);
@@ -70,7 +70,7 @@ export function rebootContract(open: () => Bench): void {
     const before = await boot();
     const service = await bench.cloud.service(name);
 
-    const lingering = run('sh', '-c', `${REBOOT}\nsleep 20\necho still here`);
+    const lingering = run('sh', '-c', `${REBOOT_COMMAND}\nsleep 20\necho still here`);
 
     const broken: unknown = await lingering.catch((error: unknown) => error);
     expect(broken).toMatchObject({ name: 'SshError', sent: true });

@@ -3,14 +3,14 @@
 import { clusterOf } from '../drain/cluster-members.ts';
 import type { Agreements } from '../drain/drain-policy.ts';
 import { longestBootTimeout } from '../options/boot-timeout.ts';
-import type { Campaign } from '../options/campaign-options.ts';
+import type { CampaignContext } from '../options/campaign-options.ts';
 import { roomRules } from '../options/capacity-options.ts';
 import type { StartLimits } from '../reboot/plan/start-limits.ts';
 import type { ParallelRules } from './parallel/parallel-state.ts';
 
 /** The site's rules for drains that run side by side. `agreed` has the servers that may be stopped. */
 export function parallelRulesOf(
-  { options }: Pick<Campaign, 'options'>,
+  { options }: Pick<CampaignContext, 'options'>,
   serversThatKeepFailing?: readonly string[],
   agreed?: Agreements,
 ): ParallelRules {
@@ -27,7 +27,7 @@ export function parallelRulesOf(
 }
 
 /** The site's limits on which hypervisors may start: rings, budgets and window. */
-export function startLimitsOf({ options, window }: Pick<Campaign, 'options' | 'window'>): StartLimits {
+export function startLimitsOf({ options, window }: Pick<CampaignContext, 'options' | 'window'>): StartLimits {
   const { rings, ringDays, budgets, rackPrefixes, outsideWindow } = options;
   return {
     rings,

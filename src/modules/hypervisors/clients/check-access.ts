@@ -4,7 +4,7 @@ import { formatCount } from '../../../common/format.ts';
 import { type Connection, runCheck, skipped } from '../../../core/connections/check.ts';
 import type { Host } from '../../../core/hosts/host.ts';
 import { ASK_BOOT_LOADER } from '../options/need-options.ts';
-import { REBOOT as DEFAULT_REBOOT_COMMAND } from '../options/reboot-options.ts';
+import { REBOOT_COMMAND as DEFAULT_REBOOT_COMMAND } from '../options/reboot-options.ts';
 import type { SiteRules } from '../options/site-rules.ts';
 import { guestsProbe, type HostGuests, parseHostGuests } from '../probe/host-guests.ts';
 import { LIBVIRT_PLACES } from '../probe/libvirt-places.ts';

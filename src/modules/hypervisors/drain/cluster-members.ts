@@ -12,7 +12,7 @@ import { AT_REST, type Server } from '../../openstack/fleet/cloud.ts';
 import { type InProject, isInProject } from '../../openstack/fleet/projects.ts';
 import type { ServerCause } from '../names/server-cause.ts';
 import type { ClusterRule } from '../options/drain-options.ts';
-import { effectOf } from '../options/rule-references.ts';
+import { ruleEffectOf } from '../options/rule-references.ts';
 
 type ClusterServer = Pick<Server, 'name' | 'metadata' | 'tags'> & InProject;
 
@@ -23,7 +23,7 @@ export function classOf(server: ClusterServer, classes: readonly ClusterRule[]):
 function matchesRule(server: ClusterServer, rule: ClusterRule): boolean {
   const { name, metadata = {}, project, tag } = rule;
   if (name !== undefined && !matchesWildcard(server.name, name)) return false;
-  if (project !== undefined && !isInProject(server, project, effectOf(rule.drain))) return false;
+  if (project !== undefined && !isInProject(server, project, ruleEffectOf(rule.drain))) return false;
   if (tag !== undefined && !server.tags?.some((serverTag) => matchesWildcard(serverTag, tag))) return false;
   return Object.entries(metadata).every(([key, glob]) => {
     const value = server.metadata[key];

@@ -11,7 +11,7 @@ import { type InProject, isInProject } from '../../openstack/fleet/projects.ts';
 import { type BlockingFacts, KEEPS_FAILING, type ServerCause, VTPM_SECRET } from '../names/server-cause.ts';
 import type { ClusterRule, DrainPreference } from '../options/drain-options.ts';
 import { listOwnServers, type OwnServers } from '../options/own-servers.ts';
-import { effectOf } from '../options/rule-references.ts';
+import { ruleEffectOf } from '../options/rule-references.ts';
 import { describeServerCause } from '../state/describe-server-cause.ts';
 import { classOf } from './cluster-members.ts';
 import { hasVeto, ownPreferenceOf, type StatedPreference, validValuesFor } from './drain-preference.ts';
@@ -334,7 +334,7 @@ export function preferenceOf(
   if (serverClass?.drain !== undefined)
     return { preference: serverClass.drain, says: `class ${serverClass.class}: ${serverClass.drain}` };
   const matching = Object.entries(projects).filter(([key, value]) =>
-    isInProject(project, key, effectOf(value)),
+    isInProject(project, key, ruleEffectOf(value)),
   );
   // An id is more exact than a name, which several projects may share.
   const [, preference] = matching.find(([key]) => key === projectId) ?? matching[0] ?? [];

@@ -4,11 +4,11 @@ import { formatDay } from '../../../common/format.ts';
 import type { Customers } from '../../openstack/owners/customer-mails.ts';
 import { describeWindow, plainMail } from '../../openstack/owners/customer-mails.ts';
 import type { PlainMail } from '../../openstack/owners/service-notice.ts';
-import type { Campaign } from '../options/campaign-options.ts';
+import type { CampaignContext } from '../options/campaign-options.ts';
 import type { AnnouncedRound } from '../tables/announced-rounds.ts';
 
 export function describeRound(
-  { zone = 'UTC', window, options }: Campaign,
+  { zone = 'UTC', window, options }: CampaignContext,
   round: AnnouncedRound,
   { isExtended, lastSentence }: { readonly isExtended: boolean; readonly lastSentence: string },
 ): PlainMail {
@@ -42,6 +42,6 @@ export const ROUND_ENDED_EARLY = plainMail('Cloud maintenance has ended for now'
  * Returns the customers to notify. There are none if a platform update has started this campaign: it is part of that
  * maintenance, and no later run would do its work after a notice period.
  */
-export function chooseCustomers({ options, trigger }: Campaign): Customers | undefined {
+export function chooseCustomers({ options, trigger }: CampaignContext): Customers | undefined {
   return trigger.kind === 'run' ? undefined : options.customers;
 }

@@ -23,7 +23,7 @@ export function codeOfEarlierNote(verdict: string): string {
 }
 
 /** A sign is one piece of evidence that a host needs a reboot. `$1` and `$2` in a code stand for the matched groups. */
-const SIGNS: readonly (readonly [sentence: RegExp, code: string])[] = [
+const SIGN_SENTENCES: readonly (readonly [sentence: RegExp, code: string])[] = [
   [/^\S+ runs, (\S+) boots next$/, 'kernel:$1'],
   [/^\/run\/reboot-required(?:: (.*))?$/s, 'reboot-required:$1'],
   [/^needs-restarting asks for a reboot$/, 'needs-restarting'],
@@ -39,7 +39,7 @@ const BETWEEN_SIGNS =
 /** The codes of the signs in the reason for a reboot. */
 export function signsOfEarlierNeed(why: string): string[] {
   return why.split(BETWEEN_SIGNS).map((text) => {
-    const sign = SIGNS.find(([sentence]) => sentence.test(text));
+    const sign = SIGN_SENTENCES.find(([sentence]) => sentence.test(text));
     return sign === undefined ? text : text.replace(...sign);
   });
 }

@@ -57,7 +57,7 @@ export const campaignSettings = {
   ...rebootSettings,
 };
 
-export type Campaign = Context<Settings<typeof campaignSettings>>;
+export type CampaignContext = Context<Settings<typeof campaignSettings>>;
 
 /** What the configuration says about the campaign. A run of another job can have these too. */
-export type CampaignSite = Pick<Campaign, 'options' | 'armed' | 'window'>;
+export type CampaignSite = Pick<CampaignContext, 'options' | 'armed' | 'window'>;

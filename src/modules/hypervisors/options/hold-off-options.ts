@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { hasAddressPlaceholder, hasHypervisorPlaceholder } from '../names/placeholders.ts';
 import { SilenceMatchers, Template, uniqueNames } from './option-schemas.ts';
-import { siteCommandSchema } from './site-command.ts';
+import { commandWordsSchema } from './site-command.ts';
 
 const SilenceSchema = z.strictObject({
   matchers: SilenceMatchers.refine(
@@ -23,13 +23,13 @@ const SilenceSchema = z.strictObject({
 const HoldOffCommandSchema = z.strictObject({
   name: z.string().min(1).describe('A unique name for the command, shown in reports'),
   on: Template.describe('The host on which the commands run'),
-  before: siteCommandSchema().describe(
+  before: commandWordsSchema().describe(
     'Command to run before the reboot. It must be safe to run twice, and must change nothing if it fails',
   ),
-  after: siteCommandSchema().describe(
+  after: commandWordsSchema().describe(
     'Command that undoes the `before` command. It must be safe to run twice',
   ),
-  unless: siteCommandSchema()
+  unless: commandWordsSchema()
     .optional()
     .describe(
       'Command that exits with 0 if somebody else has already paused the system. Neither `before` nor `after` runs then',

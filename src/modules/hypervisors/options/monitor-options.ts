@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { fillPlaceholders } from '../../../common/text/placeholders.ts';
-import { siteCommandSchema } from './site-command.ts';
+import { commandWordsSchema } from './site-command.ts';
 
 const Word = z.string().refine((word) => !fillPlaceholders(word, { address: '', id: '' }).includes('{{'), {
   error: 'has an unknown placeholder; use {{ address }} or {{ id }}',
@@ -11,7 +11,7 @@ const Word = z.string().refine((word) => !fillPlaceholders(word, { address: '', 
 export const Monitor = z
   .strictObject({
     on: z.string().min(1).describe('The host that runs the checks. It must be able to reach the servers'),
-    run: siteCommandSchema(Word)
+    run: commandWordsSchema(Word)
       .refine((words) => words.some((word) => word.includes('{{')), {
         error: 'must name the server with {{ address }} or {{ id }}',
       })

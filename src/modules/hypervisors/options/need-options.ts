@@ -4,8 +4,8 @@ import { z } from 'zod';
 import type { Settings } from '../../../common/record-type.ts';
 import {
   isForOneMachine,
-  OfferCommand,
-  type OffersAndSnapshot,
+  type PackageSources,
+  PreUpdateCommandSchema,
   snapshotSettings,
 } from './snapshot-options.ts';
 
@@ -61,7 +61,7 @@ export const needSettings = {
     ),
   before: z
     .array(
-      OfferCommand.refine(isForOneMachine, {
+      PreUpdateCommandSchema.refine(isForOneMachine, {
         error: 'must contain {{ machine }}, because hypervisors are updated one at a time',
       }),
     )
@@ -90,7 +90,7 @@ export const needSettings = {
 };
 
 /** How new packages become available to hypervisors, if commands on another host have to provide them. */
-export type PackageSettings = Partial<OffersAndSnapshot & Settings<typeof snapshotSettings>>;
+export type PackageSettings = Partial<PackageSources & Settings<typeof snapshotSettings>>;
 
 type ProbeSettings = Omit<Settings<typeof needSettings>, keyof PackageSettings>;
 

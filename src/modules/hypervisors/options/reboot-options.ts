@@ -11,7 +11,8 @@ import { ParallelSchema } from './parallel-options.ts';
 import { verificationSettings } from './verification-options.ts';
 
 /** Reboots a host as root, or as a user who may reboot it by sudo. */
-export const REBOOT = 'if [ "$(id -u)" = 0 ]; then systemctl reboot; else sudo -n systemctl reboot; fi';
+export const REBOOT_COMMAND =
+  'if [ "$(id -u)" = 0 ]; then systemctl reboot; else sudo -n systemctl reboot; fi';
 
 /** Lists the domains with the host's own virsh. This is the default of the option `listDomains`. */
 export const LIST_DOMAINS = `
@@ -26,7 +27,7 @@ export const rebootSettings = {
     .describe(
       'Shell command that runs on the host and prints the active libvirt domains. By default, Nightshift looks for libvirt on the host, in containers, in a snap and in a Kubernetes pod',
     ),
-  reboot: z.string().default(REBOOT).describe('Shell command that runs on the host and reboots it'),
+  reboot: z.string().default(REBOOT_COMMAND).describe('Shell command that runs on the host and reboots it'),
   gate: healthCheckSettings,
   ...drainSettings,
   ...ownerSettings,

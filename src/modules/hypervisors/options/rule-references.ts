@@ -12,7 +12,7 @@ export type RulesWithCloudNames = Partial<
 > & { readonly pools?: readonly string[] };
 
 /** Whether a rule with this drain policy protects its servers or permits more. One without a policy only protects. */
-export function effectOf(preference: DrainPreference | undefined): RuleEffect {
+export function ruleEffectOf(preference: DrainPreference | undefined): RuleEffect {
   return preference === undefined || preference === 'never' || preference === 'ask' ? 'protects' : 'permits';
 }
 
@@ -41,7 +41,7 @@ function projectReferences({ projects = {}, classes = [] }: RulesWithCloudNames)
     kind: 'project',
     name,
     // If several projects have this name, a protection covers all of them, and a permission none.
-    ifShared: effectOf(preference) === 'protects' ? 'all' : 'none',
+    ifShared: ruleEffectOf(preference) === 'protects' ? 'all' : 'none',
   });
   return [
     ...Object.entries(projects).map(([name, preference]) => project('projects', name, preference)),

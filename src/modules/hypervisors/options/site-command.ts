@@ -18,7 +18,7 @@ export interface LongSiteCommand extends SiteCommand {
 }
 
 /** `word` decides which placeholders are allowed. */
-export function siteCommandSchema(word: z.ZodString = Template) {
+export function commandWordsSchema(word: z.ZodString = Template) {
   return z
     .array(word, {
       error: 'must be a list of the command and its arguments, such as [ceph, osd, set, noout]',
@@ -29,7 +29,7 @@ export function siteCommandSchema(word: z.ZodString = Template) {
 export function siteCommand(word: z.ZodString = Template) {
   return z.strictObject({
     on: word.min(1).describe('The host on which the command runs'),
-    run: siteCommandSchema(word).describe('The command and its arguments, as a list'),
+    run: commandWordsSchema(word).describe('The command and its arguments, as a list'),
   });
 }
 

@@ -40,7 +40,7 @@ export function parseStoredRules(json: string): HypervisorRules {
 }
 
 /** As `parseStoredRules`, but the rules that were not stored are left out instead of getting their defaults. */
-export function parseSomeRules(json: string): Partial<SiteRules> {
+export function parseRulesWithoutDefaults(json: string): Partial<SiteRules> {
   const stored: object = JSON.parse(json);
   return Object.fromEntries(Object.entries(SiteRulesSchema.parse(stored)).filter(([name]) => name in stored));
 }

@@ -7,7 +7,7 @@ import { type LongSiteCommand, longSiteCommand } from './site-command.ts';
 const NonEmpty = z.string().min(1);
 
 /** A command of the option `before`, which makes new packages available to a machine. */
-export const OfferCommand = longSiteCommand(NonEmpty).refine(
+export const PreUpdateCommandSchema = longSiteCommand(NonEmpty).refine(
   (command) => !selectsSnapshot(command) || isForOneMachine(command),
   {
     path: ['run'],
@@ -37,19 +37,19 @@ export const snapshotSettings = {
     ),
 };
 
-export type PackageOffer = LongSiteCommand;
+export type PreUpdateCommand = LongSiteCommand;
 
-export interface OffersAndSnapshot {
-  readonly before: readonly PackageOffer[];
+export interface PackageSources {
+  readonly before: readonly PreUpdateCommand[];
   /** The package snapshot that all machines should be on. */
   readonly snapshot?: string | undefined;
   readonly allowOlderSnapshot?: boolean;
 }
 
-export function isForOneMachine({ on, run }: Pick<PackageOffer, 'on' | 'run'>): boolean {
+export function isForOneMachine({ on, run }: Pick<PreUpdateCommand, 'on' | 'run'>): boolean {
   return [on, ...run].flatMap(placeholderNames).includes('machine');
 }
 
-export function selectsSnapshot({ run }: Pick<PackageOffer, 'run'>): boolean {
+export function selectsSnapshot({ run }: Pick<PreUpdateCommand, 'run'>): boolean {
   return run.flatMap(placeholderNames).includes('snapshot');
 }

@@ -7,8 +7,8 @@ import { type Html, type HtmlContent, html } from '../../../core/console/parts/h
 import { hereWith, PAGE_SIZE, paged } from '../../../core/console/parts/lists.ts';
 import { hourAndMinute, timeBetween } from '../../../core/console/parts/times.ts';
 import type { Visit } from '../../../core/console/visit.ts';
+import type { NightWindow } from '../tables/nights.ts';
 import { createAggregateFinder } from './fleet-map.ts';
-import type { NightWindow } from './read-night.ts';
 import type { TimeAxis } from './time-axis.ts';
 import { drawAxisLabels, positionOnAxis, shareOfAxis, timeAxis } from './time-axis.ts';
 import { BarMark, foldRows, overallSpan, type TimelineRow } from './timeline-rows.ts';

@@ -7,7 +7,7 @@ import { percent } from '../../../core/console/parts/charts.ts';
 import type { HtmlContent } from '../../../core/console/parts/html.ts';
 import { html } from '../../../core/console/parts/html.ts';
 import { clockTime, hourAndMinute } from '../../../core/console/parts/times.ts';
-import type { NightWindow } from './read-night.ts';
+import type { NightWindow } from '../tables/nights.ts';
 
 const TICK_STEPS_MS = [
   ...[1, 2, 5, 10, 15, 30].map((seconds) => seconds * SECOND_MS),

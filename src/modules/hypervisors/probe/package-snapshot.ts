@@ -10,8 +10,8 @@ import type { CommandResult } from '../../../core/hosts/host.ts';
 import { fillCommand } from '../options/site-command.ts';
 import {
   isForOneMachine,
-  type OffersAndSnapshot,
-  type PackageOffer,
+  type PackageSources,
+  type PreUpdateCommand,
   selectsSnapshot,
 } from '../options/snapshot-options.ts';
 
@@ -19,12 +19,15 @@ import {
 export type HostSnapshot = { readonly name: string } | { readonly unknown: string };
 
 /** The wanted snapshot, if a command selects it. Otherwise it is only compared. */
-export function selectedSnapshot({ before: offerCommands, snapshot }: OffersAndSnapshot): string | undefined {
+export function selectedSnapshot({ before: offerCommands, snapshot }: PackageSources): string | undefined {
   return offerCommands.some(selectsSnapshot) ? snapshot : undefined;
 }
 
 /** The commands that offer packages to this machine only, in order. Without a snapshot, those that select one are left out. */
-export function offersFor({ before, snapshot }: OffersAndSnapshot, machine: string): readonly PackageOffer[] {
+export function offersFor(
+  { before, snapshot }: PackageSources,
+  machine: string,
+): readonly PreUpdateCommand[] {
   return before
     .filter((offer) => isForOneMachine(offer) && (snapshot !== undefined || !selectsSnapshot(offer)))
     .map((offer) => fillCommand(offer, { snapshot, machine }));

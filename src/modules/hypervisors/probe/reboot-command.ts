@@ -1,5 +1,5 @@
 /** The states of a host in which the default reboot command would bypass the boot loader. */
-import { REBOOT } from '../options/reboot-options.ts';
+import { REBOOT_COMMAND } from '../options/reboot-options.ts';
 import { linesAfter } from './host-boot.ts';
 
 /** Shell script that looks for these states. Changes nothing, and needs no root. */
@@ -13,7 +13,7 @@ if [ "$(cat /sys/kernel/kexec_loaded 2>/dev/null)" = 1 ]; then echo shortcut:kex
  * own command is responsible for what it does.
  */
 export function whyNoFullReboot(stdout: string, command: string | undefined): string | undefined {
-  if (command !== REBOOT) return undefined;
+  if (command !== REBOOT_COMMAND) return undefined;
   const shortcuts = linesAfter('shortcut:', stdout);
   if (shortcuts.includes('soft-reboot'))
     return '/run/nextroot is mounted, so systemd would do a soft reboot and keep the running kernel; unmount it, or set the option reboot';

@@ -42,7 +42,7 @@ export function withAnswer(seen: SeenHypervisor, need: RebootNeed, at: EpochMs):
     ...seen,
     answer: { ...need, at },
     roles: need.need === 'unclear' ? seen.roles : need.roles,
-    unpatched: unpatchedAfter(seen, need, at),
+    unpatched: nextUnpatchedSince(seen, need, at),
     updatesAfterReboot: wasSwitchedSince ? seen.updatesAfterReboot : undefined,
   };
 }
@@ -57,7 +57,7 @@ function mergeWithStored(inNova: SeenHypervisor, stored: SeenHypervisor | undefi
 }
 
 /** Returns since when a machine has been unpatched, after it has given this answer. A new boot restarts the count. */
-export function unpatchedAfter(
+export function nextUnpatchedSince(
   before: SeenMachine | undefined,
   need: RebootNeed,
   at: EpochMs,

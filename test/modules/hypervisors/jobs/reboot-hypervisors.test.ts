@@ -724,7 +724,7 @@ describe('reboot-hypervisors', () => {
   ])('with the options %j, keeps %i records of a night long ago', async (options, kept) => {
     const { control } = (await open()).engine;
     const [date, kim] = ['2020-01-01', { by: 'kim', why: 'a test' }];
-    const value = { kind: 'campaign', run: 'old', endedAt: `${date}T23:00:00Z`, notRebooted: [] } as const;
+    const value = { kind: 'campaign', run: 'old', endedAt: Date.parse(date), notRebooted: [] } as const;
     await control.setRow({ table: NIGHTS, key: date, value: {} }, kim);
     await control.setRow({ table: nightTable(date), key: 'old', value }, kim);
 

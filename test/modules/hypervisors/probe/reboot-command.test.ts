@@ -1,15 +1,15 @@
 /** A host is not rebooted if systemd would bypass its boot loader. */
 import { expect, it } from 'vitest';
-import { REBOOT } from '../../../../src/modules/hypervisors/options/reboot-options.ts';
+import { REBOOT_COMMAND } from '../../../../src/modules/hypervisors/options/reboot-options.ts';
 import { askNextKernel } from '../../../../src/modules/hypervisors/probe/steps/check-kernel.ts';
 import { LaidOutHost } from '../../../support/laid-out-host.ts';
 
 const ROOT = '29 1 252:2 / / rw,relatime shared:1 - ext4 /dev/vda2 rw\n';
 
 it.each([
-  { mounted: '/run/other', loaded: 0, reboot: REBOOT, obstacle: undefined },
-  { mounted: '/run/nextroot', loaded: 0, reboot: REBOOT, obstacle: 'soft reboot' },
-  { mounted: '/run/other', loaded: 1, reboot: REBOOT, obstacle: 'kexec' },
+  { mounted: '/run/other', loaded: 0, reboot: REBOOT_COMMAND, obstacle: undefined },
+  { mounted: '/run/nextroot', loaded: 0, reboot: REBOOT_COMMAND, obstacle: 'soft reboot' },
+  { mounted: '/run/other', loaded: 1, reboot: REBOOT_COMMAND, obstacle: 'kexec' },
   { mounted: '/run/other', loaded: 1, reboot: 'sudo systemctl kexec', obstacle: undefined },
 ])(
   'finds the obstacle $obstacle with $mounted mounted and $loaded kernels loaded, before the drain and before the reboot',

@@ -1,7 +1,7 @@
 /** The simulated shell behaves like a real one and affects nothing but its machine. */
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
-import { REBOOT } from '../../../../src/modules/hypervisors/options/reboot-options.ts';
+import { REBOOT_COMMAND } from '../../../../src/modules/hypervisors/options/reboot-options.ts';
 import { BOOT_PROBE, parseBoot } from '../../../../src/modules/hypervisors/probe/host-boot.ts';
 import { GUESTS_PROBE, parseHostGuests } from '../../../../src/modules/hypervisors/probe/host-guests.ts';
 import { NEED_PROBE, parseNeed } from '../../../../src/modules/hypervisors/probe/reboot-need.ts';
@@ -214,7 +214,7 @@ describe('the product’s commands on a simulated hypervisor', () => {
       const on = machine({
         files: () => new Map(Object.entries({ ...FILES, '/proc/412/comm': `${runs}\n` })),
       });
-      const [, , script = '', , ...args] = rebootRequest(bootId, REBOOT);
+      const [, , script = '', , ...args] = rebootRequest(bootId, REBOOT_COMMAND);
 
       const done = await work(script, { args, on, uid: 1000 });
 

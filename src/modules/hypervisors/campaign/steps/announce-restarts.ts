@@ -7,7 +7,7 @@ import { asksForException, type OwnerReply } from '../../../openstack/owners/rep
 import { type EntryToMail, listServer } from '../../drain/owners/steps/write-to-owners.ts';
 import { restartStatus } from '../../drain/restart-notices.ts';
 import { readRestartFacts } from '../../drain/steps/read-restarts.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import { averagePace } from '../../reboot/plan/prediction.ts';
 import { planReboots } from '../../reboot/plan/reboot-order.ts';
 import type { Announcement } from '../../reboot/plan/reboot-plan.ts';
@@ -44,7 +44,7 @@ const ANY_NOTICE_HOURS = 0;
  * campaign has sent for whole days ends just after a later campaign has started. Without the sleep, that campaign would
  * find the restart not due yet, and give the announced night to other hypervisors.
  */
-export async function awaitImminentRestarts(ctx: Campaign): Promise<void> {
+export async function awaitImminentRestarts(ctx: CampaignContext): Promise<void> {
   const { owners } = ctx.options;
   if (!ctx.acting || owners?.otherwise !== 'restart') return;
   const waitMs = await ctx.step(
@@ -68,7 +68,7 @@ export async function awaitImminentRestarts(ctx: Campaign): Promise<void> {
 
 /** For use inside a step. */
 export async function findRestarts(
-  ctx: Campaign,
+  ctx: CampaignContext,
   scope: StepScope,
   pending: Pending,
 ): Promise<EntryToMail[]> {
@@ -100,7 +100,7 @@ export async function findRestarts(
  * Returns the restarts to announce. Owners and volumes are looked up only for the servers that a plan has chosen. If
  * that shows that a server must not be restarted, the plan is made again.
  */
-async function chooseRestarts(ctx: Campaign, scope: StepScope, pending: Pending): Promise<Restart[]> {
+async function chooseRestarts(ctx: CampaignContext, scope: StepScope, pending: Pending): Promise<Restart[]> {
   const subject = { site: ctx, ...pending };
   for (let plans = 1; ; plans += 1) {
     const plannerInput = await readPlannerInput(ctx, scope, subject);
@@ -134,7 +134,7 @@ function declinedException(reply: OwnerReply | undefined, now: Date) {
 
 /** A notice without an owner makes later plans look the server up, and so learn that it must not be restarted. */
 function recordProhibition(
-  { runId: run }: Campaign,
+  { runId: run }: CampaignContext,
   { table, now }: StepScope,
   { id, hypervisor, from, until }: Restart,
 ): void {

@@ -1,6 +1,6 @@
 /** Gives hypervisors a turn later in the night, once the notice period for their servers has ended. */
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import type { PlannedReboot } from '../../reboot/plan/reboot-plan.ts';
 import { type CampaignNight, readStopRequest } from './campaign-night.ts';
 import { planPostponed, turnsLeft } from './plan-postponed.ts';
@@ -12,7 +12,7 @@ export function listNoticeEnds({ plan }: CampaignNight): string[] {
 
 /** Waits until the time `at`, and returns the hypervisors that may go then. A request to stop ends the wait. */
 export async function awaitEndOfNotice(
-  ctx: Campaign,
+  ctx: CampaignContext,
   night: CampaignNight,
   at: string,
 ): Promise<readonly PlannedReboot[]> {

@@ -9,7 +9,7 @@ import type { Baseline } from '../../health/health-check.ts';
 import { codeOfEarlierNote } from '../../names/earlier-releases.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { Verdict } from '../../names/verdict.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import type { RebootOutcome } from '../../reboot/reboot-outcome.ts';
 import { updateBreakers } from '../../reboot/steps/update-breakers.ts';
 import { breakerRule } from '../../state/reboot-breakers.ts';
@@ -29,7 +29,7 @@ export interface CampaignNight extends CampaignProgress {
   /** The keys of the steps that have already checked for room, so that no check is made twice. */
   readonly roomChecks: Set<string>;
   /** The ids of the runs that the campaign has started to wait for servers, by hypervisor. */
-  readonly waitRuns: Map<string, string>;
+  readonly waitingRunIds: Map<string, string>;
   /** Whether each hypervisor that was to wait for its servers has been disabled. It is absent until its turn. */
   readonly waitStarts: Map<string, WaitStart>;
   /** The names of the servers for which this run has sent a notice of a restart. */
@@ -41,7 +41,10 @@ export interface CampaignNight extends CampaignProgress {
 type WaitStart = { readonly kind: 'started' } | { readonly kind: 'not-started'; readonly why: string };
 
 /** Returns who has asked the campaign to stop and why, or null if nobody has. */
-export async function readStopRequest({ runId }: Campaign, { table }: StepScope): Promise<string | null> {
+export async function readStopRequest(
+  { runId }: CampaignContext,
+  { table }: StepScope,
+): Promise<string | null> {
   const request = await table(STOP_REQUESTS).get(runId);
   return request === undefined ? null : formatStopRequest(request);
 }
@@ -51,7 +54,7 @@ export async function readStopRequest({ runId }: Campaign, { table }: StepScope)
  * must stop, if a breaker has opened or a server was lost, and otherwise null.
  */
 export async function addOutcomeToNight(
-  ctx: Campaign,
+  ctx: CampaignContext,
   { outcomes }: CampaignNight,
   outcome: RebootOutcome,
 ): Promise<string | null> {
@@ -76,7 +79,7 @@ export async function addOutcomeToNight(
 
 /** Records that a hypervisor is left out. */
 export async function recordSkipped(
-  ctx: Campaign,
+  ctx: CampaignContext,
   night: CampaignNight,
   name: string,
   why: string,
@@ -85,7 +88,7 @@ export async function recordSkipped(
 }
 
 /** Turns the end of a hypervisor's run into its outcome. */
-export async function readOutcome(ctx: Campaign, name: string, end: ChildEnd): Promise<RebootOutcome> {
+export async function readOutcome(ctx: CampaignContext, name: string, end: ChildEnd): Promise<RebootOutcome> {
   const { id, state, result, notes, error = state } = end;
   if (state === 'succeeded') return { ...(result as Omit<RebootOutcome, 'run'>), run: id };
   const note = notes.find(({ subject }) => subject === `hypervisor ${name}`);
@@ -101,7 +104,7 @@ export async function readOutcome(ctx: Campaign, name: string, end: ChildEnd): P
 }
 
 /** Whether a run has left the hypervisor disabled: a killed run cleans up nothing and reports nothing. */
-async function isLeftDisabled(ctx: Campaign, name: string, run: string): Promise<boolean> {
+async function isLeftDisabled(ctx: CampaignContext, name: string, run: string): Promise<boolean> {
   const label = `Check whether ${name} is in service`;
   const check = await tryStep(() =>
     ctx.step(`look at ${name} after its run`, { effect: 'read', label }, async () => {
@@ -118,14 +121,14 @@ export function mayHideCancellation({ cancelled, verdict }: RebootOutcome): bool
 }
 
 /** Ends the run if it was cancelled itself. If only a child run was cancelled, the campaign continues. */
-export async function continueUnlessCancelled(ctx: Campaign, name: string): Promise<void> {
+export async function continueUnlessCancelled(ctx: CampaignContext, name: string): Promise<void> {
   const label = `Continue after ${name}`;
   // The step is empty on purpose: in a cancelled run, the engine refuses every disruptive step by throwing.
   await ctx.step(`go on after ${name}`, { effect: 'idempotent', disruptive: true, label }, async () => {});
 }
 
 /** Returns the rule by which past failures open a breaker, and a reason if tonight's failures exceed `maxFailed`. */
-function breakerInput(ctx: Campaign, outcomes: readonly RebootOutcome[]) {
+function breakerInput(ctx: CampaignContext, outcomes: readonly RebootOutcome[]) {
   const failed = namesWithVerdict(outcomes, Verdict.failed);
   const { maxFailed } = ctx.options;
   const whyTooMany = `${formatList(failed)} ${failed.length === 1 ? 'was' : 'were'} left disabled, and the option maxFailed allows ${maxFailed}`;

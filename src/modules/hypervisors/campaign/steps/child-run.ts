@@ -1,7 +1,7 @@
 /** Describes the run that a campaign starts for one hypervisor. */
 
 import { REBOOT_JOB } from '../../names/jobs.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import { rebootSettings } from '../../options/reboot-options.ts';
 import {
   type CampaignProgress,
@@ -20,7 +20,7 @@ interface RunKind {
 
 /** The arguments of `ctx.call`, `ctx.fork` or `ctx.start` for a hypervisor's own run. */
 export function describeChildRun(
-  campaign: Campaign,
+  campaign: CampaignContext,
   progress: CampaignProgress,
   hypervisor: string,
   kind: RunKind = {},
@@ -32,7 +32,7 @@ export function describeChildRun(
 }
 
 function chooseOptions(
-  { options }: Campaign,
+  { options }: CampaignContext,
   progress: CampaignProgress,
   hypervisor: string,
   { wait = false, drain }: RunKind,

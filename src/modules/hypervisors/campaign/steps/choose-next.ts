@@ -8,7 +8,7 @@ import { rebootRunIdInReason, runIdInReason } from '../../compute-service/disabl
 import { byNotice } from '../../drain/drain-policy.ts';
 import { readLastChoiceTargets } from '../../drain/steps/record-arrivals.ts';
 import { Verdict } from '../../names/verdict.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import { findOwnHypervisors } from '../../options/own-servers.ts';
 import { predictorFor } from '../../reboot/plan/prediction.ts';
 import type { PlannedReboot } from '../../reboot/plan/reboot-plan.ts';
@@ -48,7 +48,7 @@ interface Choice {
 
 /** Finds an ended run or a request to stop, which must be dealt with before another hypervisor starts. */
 export async function findInterruption(
-  ctx: Campaign,
+  ctx: CampaignContext,
   scope: StepScope,
   running: readonly RunningHypervisor[],
 ): Promise<Interruption | undefined> {
@@ -58,12 +58,12 @@ export async function findInterruption(
 }
 
 /** Whether only the end of a run can let another hypervisor start. */
-export function isAtLimit({ options }: Campaign, running: readonly RunningHypervisor[]): boolean {
+export function isAtLimit({ options }: CampaignContext, running: readonly RunningHypervisor[]): boolean {
   return running.length >= options.parallel.hypervisors || running.some(({ drain }) => drain === undefined);
 }
 
 export async function chooseNext(
-  ctx: Campaign,
+  ctx: CampaignContext,
   scope: StepScope,
   { night, running, queue }: Choice,
 ): Promise<CampaignDecision> {
@@ -103,7 +103,7 @@ export async function chooseNext(
 
 /** What the scheduler needs to know about the drains of this run. */
 async function readProgress(
-  { options }: Campaign,
+  { options }: CampaignContext,
   scope: StepScope,
   { night, running }: Omit<Choice, 'queue'>,
 ) {
@@ -122,7 +122,7 @@ type ParallelCandidates =
 
 /** Returns those of the candidates that may be drained beside others. */
 async function findParallelCandidates(
-  ctx: Campaign,
+  ctx: CampaignContext,
   scope: StepScope,
   { candidates, fleet }: { readonly candidates: readonly PlannedReboot[]; readonly fleet: Fleet },
 ): Promise<ParallelCandidates> {
@@ -162,7 +162,7 @@ function whyZonesAndRacksAreFull(
 
 /** Asks Placement only about the servers of the chosen hypervisor, and chooses again if the answer rules out targets. */
 async function chooseAndAskPlacement(
-  { cloud }: Campaign,
+  { cloud }: CampaignContext,
   initial: Fleet,
   choose: (fleet: Fleet) => NextDrain,
 ): Promise<NextDrain> {
@@ -178,7 +178,11 @@ async function chooseAndAskPlacement(
 }
 
 /** Finds a hypervisor that a run outside this campaign is draining or rebooting. Where its servers go is unknown. */
-async function findOtherDrain(ctx: Campaign, scope: StepScope, fleet: Fleet): Promise<string | undefined> {
+async function findOtherDrain(
+  ctx: CampaignContext,
+  scope: StepScope,
+  fleet: Fleet,
+): Promise<string | undefined> {
   // A drain on demand that waits for its turn has disabled nothing yet, but goes before our next hypervisor.
   for (const [name, { state, run }] of await scope.table(MAINTENANCES).all())
     if (state === 'draining' && !(await scope.hasEnded(run))) return name;

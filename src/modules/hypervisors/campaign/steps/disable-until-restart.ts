@@ -9,7 +9,7 @@ import type { StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { beginReserving, endReserving, reserve } from '../../compute-service/steps/reserve.ts';
 import { Verdict } from '../../names/verdict.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import { chooseClosures } from '../../reboot/plan/closures.ts';
 import { pendingNeeds } from '../campaign-progress.ts';
 import { checkBeforeStart } from './before-start/start-checks.ts';
@@ -21,7 +21,7 @@ const CLOSURES_MODULE = import.meta.resolve('../../reboot/plan/closures.ts');
 const MAX_DISABLED_MS = 6 * DAY_MS;
 
 /** Disables those hypervisors by reserving them. A reservation ends by itself if no campaign reboots the hypervisor. */
-export async function disableUntilRestart(ctx: Campaign, night: CampaignNight): Promise<void> {
+export async function disableUntilRestart(ctx: CampaignContext, night: CampaignNight): Promise<void> {
   const chosen = await tryStep(() =>
     ctx.step(
       'choose hypervisors to close',
@@ -54,13 +54,13 @@ export async function disableUntilRestart(ctx: Campaign, night: CampaignNight): 
 
 function leaveEnabled(): void {}
 
-async function chooseHypervisors(ctx: Campaign, scope: StepScope, night: CampaignNight) {
-  const { plan, waitRuns } = night;
+async function chooseHypervisors(ctx: CampaignContext, scope: StepScope, night: CampaignNight) {
+  const { plan, waitingRunIds } = night;
   const plannerInput = await readPlannerInput(ctx, scope, {
     site: ctx,
     needs: pendingNeeds(night),
     deadline: plan.deadline,
-    waitRuns,
+    waitingRunIds,
   });
   const { names, until } = await scope.compute(
     CLOSURES_MODULE,

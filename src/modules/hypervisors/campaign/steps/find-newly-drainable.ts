@@ -1,7 +1,7 @@
 /** Gives hypervisors a turn later in the night, once a reboot has made room for their servers. */
 
 import { Verdict } from '../../names/verdict.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import type { PlannedReboot } from '../../reboot/plan/reboot-plan.ts';
 import { listPostponedForRoom, nextRunKey } from '../campaign-progress.ts';
 import type { CampaignNight } from './campaign-night.ts';
@@ -16,7 +16,7 @@ export type NewTurn = PlannedReboot & { readonly label: string };
  * so that they take no other's turn. If the cloud cannot be read, all of them stay postponed.
  */
 export async function findNewlyDrainable(
-  ctx: Campaign,
+  ctx: CampaignContext,
   night: CampaignNight,
   occasion: 'after-reboot' | 'end-of-night',
 ): Promise<NewTurn[]> {

@@ -10,7 +10,7 @@ import {
   type WrittenEntry,
   writeToOwners,
 } from '../../drain/owners/steps/write-to-owners.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import { noteNotices, notifyOfPlan, type OpenRound } from '../../reboot/steps/notify-of-plan.ts';
 import { readComingNights } from '../../reboot/steps/read-last-resort.ts';
 import { pendingNeeds } from '../campaign-progress.ts';
@@ -19,7 +19,11 @@ import type { CampaignNight } from './campaign-night.ts';
 import type { CampaignPlan } from './plan-campaign.ts';
 
 /** Returns the names of the servers whose restarts it has announced. */
-export async function mailPlan(ctx: Campaign, plan: CampaignPlan, openRound?: OpenRound): Promise<string[]> {
+export async function mailPlan(
+  ctx: CampaignContext,
+  plan: CampaignPlan,
+  openRound?: OpenRound,
+): Promise<string[]> {
   const { owners } = ctx.options;
   const label = 'Confirm accepted exceptions';
   if (owners?.otherwise === 'restart')
@@ -51,7 +55,7 @@ export async function mailPlan(ctx: Campaign, plan: CampaignPlan, openRound?: Op
 }
 
 /** Announces restarts for the servers that turned out tonight to be unable to leave, in the mail about the outcome. */
-export async function mailFurtherRestarts(ctx: Campaign, night: CampaignNight): Promise<void> {
+export async function mailFurtherRestarts(ctx: CampaignContext, night: CampaignNight): Promise<void> {
   const options = {
     effect: 'idempotent',
     disruptive: true,
@@ -79,7 +83,7 @@ export async function mailFurtherRestarts(ctx: Campaign, night: CampaignNight): 
   night.announcedServers.push(...listAnnounced(written.value));
 }
 
-export function mailOutcomes(ctx: Campaign, plan: CampaignPlan): Promise<void> {
+export function mailOutcomes(ctx: CampaignContext, plan: CampaignPlan): Promise<void> {
   return sendOwnerNews(ctx, 'tell owners the outcome of the night', (scope) =>
     findNightOutcomes(ctx, scope, plan),
   );
@@ -87,7 +91,7 @@ export function mailOutcomes(ctx: Campaign, plan: CampaignPlan): Promise<void> {
 
 /** After the last night of a round, no restart can be promised for the next one. */
 export async function findNightOutcomes(
-  ctx: Campaign,
+  ctx: CampaignContext,
   scope: StepScope,
   { needs = {} }: CampaignNight['plan'],
   { isLastNight = false } = {},

@@ -6,7 +6,7 @@ import { addSections, type ReportSection } from '../../../../core/reports/report
 import { previewHealthChecks } from '../../health/steps/await-health.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { Verdict } from '../../names/verdict.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import { describeMismatches } from '../../options/steps/warn-of-mismatches.ts';
 import { averagePace } from '../../reboot/plan/prediction.ts';
 import { planReboots } from '../../reboot/plan/reboot-order.ts';
@@ -40,7 +40,7 @@ export type CampaignPlan = ReportedPlan & {
 };
 
 /** Changes nothing in the cloud. Every hypervisor that is left out is noted with the reason. */
-export async function planCampaign(ctx: Campaign, deadline?: EpochMs): Promise<CampaignPlan> {
+export async function planCampaign(ctx: CampaignContext, deadline?: EpochMs): Promise<CampaignPlan> {
   const needs = await checkFleet(ctx, {
     ...ctx.options,
     refresh: ctx.acting && ctx.options.install !== undefined,
@@ -56,7 +56,7 @@ export async function planCampaign(ctx: Campaign, deadline?: EpochMs): Promise<C
 }
 
 async function planNight(
-  ctx: Campaign,
+  ctx: CampaignContext,
   scope: StepScope,
   { needs, deadline }: Pick<CampaignPlan, 'needs' | 'deadline'>,
 ) {
@@ -89,7 +89,7 @@ async function planNight(
   };
 }
 
-function noteDecisions(ctx: Campaign, plan: CampaignPlan): void {
+function noteDecisions(ctx: CampaignContext, plan: CampaignPlan): void {
   const { idle: claimsOnUnknownHosts } = plan;
   for (const name of claimsOnUnknownHosts)
     ctx.note({
@@ -120,7 +120,7 @@ function noteDecisions(ctx: Campaign, plan: CampaignPlan): void {
  * Returns the report on the plan. A dry run also points out settings that slow the campaign down. `fitting` is the
  * number of reboots that the forecast expects to fit into one run.
  */
-export function reportOnPlan(ctx: Campaign, plan: CampaignPlan, fitting?: number) {
+export function reportOnPlan(ctx: CampaignContext, plan: CampaignPlan, fitting?: number) {
   const { options, acting } = ctx;
   const report = describePlan(plan, { limit: options.limit, acting, now: ctx.now().getTime(), fitting });
   const hints = acting ? [] : settingsHints(plan, options);

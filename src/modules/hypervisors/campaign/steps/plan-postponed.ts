@@ -1,6 +1,6 @@
 /** Plans postponed hypervisors again during the night. */
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import { planReboots } from '../../reboot/plan/reboot-order.ts';
 import type { PlannedReboot } from '../../reboot/plan/reboot-plan.ts';
 import { listPostponedForRoom, pendingNeeds } from '../campaign-progress.ts';
@@ -9,7 +9,7 @@ import { PLANNER, readPlannerInput } from './read-planner-input.ts';
 
 /** Returns those of the hypervisors in `only` that can be drained now, and adds them to the night's order. */
 export async function planPostponed(
-  ctx: Campaign,
+  ctx: CampaignContext,
   night: CampaignNight,
   { key, only }: { readonly key: string; readonly only: readonly string[] },
 ): Promise<readonly PlannedReboot[]> {
@@ -39,7 +39,7 @@ export async function planPostponed(
 }
 
 /** How many more hypervisors the option `limit` allows tonight. */
-export function turnsLeft({ options }: Campaign, { plan, outcomes }: CampaignNight): number {
+export function turnsLeft({ options }: CampaignContext, { plan, outcomes }: CampaignNight): number {
   return options.limit - plan.order.length + listPostponedForRoom(outcomes).length;
 }
 

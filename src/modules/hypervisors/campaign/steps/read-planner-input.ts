@@ -39,7 +39,7 @@ export interface PlannerInputSubject {
   /** Limits the plan to these hypervisors. */
   readonly only?: readonly string[];
   /** The ids of the waiting runs that this campaign has started, by hypervisor. */
-  readonly waitRuns?: ReadonlyMap<string, string>;
+  readonly waitingRunIds?: ReadonlyMap<string, string>;
   /** The deadline of the option `by`. */
   readonly deadline?: EpochMs;
 }
@@ -48,7 +48,7 @@ export interface PlannerInputSubject {
 export async function readPlannerInput(
   ctx: Context<unknown>,
   scope: StepScope,
-  { site, needs, only, waitRuns, deadline }: PlannerInputSubject,
+  { site, needs, only, waitingRunIds, deadline }: PlannerInputSubject,
 ) {
   const { table } = scope;
   const { limit, mbPerSecond, maxWaiting, owners, listDomains } = site.options;
@@ -66,7 +66,7 @@ export async function readPlannerInput(
   const endedRuns = await readEndedRuns(scope, trackedFleet);
   const { fleet, waiting } = await readWaitingHypervisors(scope, trackedFleet, {
     waitingBeforeRead,
-    waitRuns,
+    waitingRunIds,
   });
   const lifetimes = Object.fromEntries(await table(SERVER_LIFETIMES).all());
   const policy = await readDrainPolicy(ctx, scope, { site, fleet });
@@ -153,8 +153,8 @@ async function readWaitingHypervisors(
   fleet: Fleet,
   {
     waitingBeforeRead,
-    waitRuns = new Map(),
-  }: Pick<PlannerInputSubject, 'waitRuns'> & {
+    waitingRunIds = new Map(),
+  }: Pick<PlannerInputSubject, 'waitingRunIds'> & {
     readonly waitingBeforeRead: ReadonlyMap<string, WaitingHypervisor>;
   },
 ) {
@@ -165,7 +165,7 @@ async function readWaitingHypervisors(
     waiting[name] = wait;
     if (waitingBeforeRead.get(name)?.run !== wait.run) comingDisableReasons.set(name, rebootReason(wait.run));
   }
-  for (const [name, run] of waitRuns) {
+  for (const [name, run] of waitingRunIds) {
     if (name in waiting || (await hasEnded(run))) continue;
     waiting[name] = { run, since: now().getTime() };
     comingDisableReasons.set(name, rebootReason(run));

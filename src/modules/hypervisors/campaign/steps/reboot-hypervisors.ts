@@ -1,5 +1,5 @@
 /** Starts the runs of a campaign's hypervisors in their order, and collects their outcomes. */
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import { listSecondTries } from '../campaign-progress.ts';
 import type { CampaignStop } from '../campaign-result.ts';
 import { whyNoMoreDrains } from '../failed-drains.ts';
@@ -22,7 +22,7 @@ import { ParallelCampaign } from './run-parallel.ts';
 
 /** Reboots the planned hypervisors, and then those that have become ready during the night. */
 export async function rebootHypervisors(
-  ctx: Campaign,
+  ctx: CampaignContext,
   night: CampaignNight,
 ): Promise<CampaignStop | undefined> {
   const parallel = ctx.options.parallel.hypervisors > 1 ? new ParallelCampaign(ctx, night) : undefined;
@@ -42,7 +42,7 @@ export async function rebootHypervisors(
 
 /** Runs the batches one after another. After each reboot, failed drains and hypervisors that had no room go first. */
 async function runInTurn(
-  ctx: Campaign,
+  ctx: CampaignContext,
   night: CampaignNight,
   batches: readonly CampaignPlan['order'][],
 ): Promise<CampaignStop | undefined> {
@@ -58,7 +58,7 @@ async function runInTurn(
 
 /** Waits for each notice period that ends within tonight's window, and reboots the hypervisors that it held back. */
 async function runAfterNotices(
-  ctx: Campaign,
+  ctx: CampaignContext,
   night: CampaignNight,
   parallel: ParallelCampaign | undefined,
 ): Promise<CampaignStop | undefined> {
@@ -72,7 +72,10 @@ async function runAfterNotices(
 }
 
 /** Reboots the hypervisors for which tonight's reboots have made room, until there are no more. */
-async function runThoseWithRoom(ctx: Campaign, night: CampaignNight): Promise<CampaignStop | undefined> {
+async function runThoseWithRoom(
+  ctx: CampaignContext,
+  night: CampaignNight,
+): Promise<CampaignStop | undefined> {
   for (;;) {
     const ready = await findNewlyDrainable(ctx, night, 'end-of-night');
     if (ready.length === 0) return undefined;
@@ -87,7 +90,7 @@ async function runThoseWithRoom(ctx: Campaign, night: CampaignNight): Promise<Ca
 
 /** Runs the hypervisors of a batch that pass the checks. Returns what stops the campaign, if anything. */
 async function checkAndRunBatch(
-  ctx: Campaign,
+  ctx: CampaignContext,
   night: CampaignNight,
   batch: CampaignPlan['order'],
 ): Promise<CampaignStop | undefined> {
@@ -107,7 +110,7 @@ async function checkAndRunBatch(
 
 /** Runs a batch in parallel and waits for all of it. Returns what stops the campaign, if anything. */
 async function runBatch(
-  ctx: Campaign,
+  ctx: CampaignContext,
   night: CampaignNight,
   batch: CampaignPlan['order'],
 ): Promise<CampaignStop | undefined> {

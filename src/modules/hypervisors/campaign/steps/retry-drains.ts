@@ -1,7 +1,7 @@
 /** Gives the drains that have failed in this run a second try. */
 
 import { Verdict } from '../../names/verdict.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import type { PlannedReboot } from '../../reboot/plan/reboot-plan.ts';
 import { readOpenDeadlines } from '../../tables/deadlines.ts';
 import { listFirstFailures, nextRunKey } from '../campaign-progress.ts';
@@ -21,7 +21,10 @@ import { describeChildRun } from './child-run.ts';
  * At the end of a run, repeats the drains that a failed migration has ended. Under a deadline it repeats the others
  * as well, because the next run may be too late. Returns what stops the campaign, if anything.
  */
-export async function retryRemaining(ctx: Campaign, night: CampaignNight): Promise<CampaignStop | undefined> {
+export async function retryRemaining(
+  ctx: CampaignContext,
+  night: CampaignNight,
+): Promise<CampaignStop | undefined> {
   const failed = listFirstFailures(night);
   const label = 'Read open deadlines';
   const hasOtherFailures = failed.some(({ isMigrationFault }) => !isMigrationFault);
@@ -41,7 +44,7 @@ function keepFirstOutcome(): void {}
 
 /** Repeats the drains one at a time. */
 export async function retryDrains(
-  ctx: Campaign,
+  ctx: CampaignContext,
   night: CampaignNight,
   toRetry: readonly PlannedReboot[],
 ): Promise<CampaignStop | undefined> {

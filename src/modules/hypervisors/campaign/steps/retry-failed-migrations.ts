@@ -17,7 +17,7 @@ import {
   recordFailedDeparture,
 } from '../../drain/steps/record-departures.ts';
 import { takeBaseline, whyUnhealthy } from '../../health/steps/await-health.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import { isUnderWay } from '../../reboot/plan/reboot-plan.ts';
 import { readExclusions } from '../../state/steps/read-exclusions.ts';
 import { currentClaim } from '../../tables/claims.ts';
@@ -38,7 +38,7 @@ interface Retried {
   readonly stop?: CampaignStop;
 }
 
-export async function retryFailedMigrations(ctx: Campaign, night: CampaignNight): Promise<Retried> {
+export async function retryFailedMigrations(ctx: CampaignContext, night: CampaignNight): Promise<Retried> {
   const unblocked: string[] = [];
   const blocked = findHypervisorsToRetry(ctx, night);
   if (blocked.size === 0 || wasPlannedByEarlierRelease(ctx)) return { unblocked };
@@ -67,12 +67,15 @@ export async function retryFailedMigrations(ctx: Campaign, night: CampaignNight)
 }
 
 /** The releases that did not retry migrations also had no review before their plan. */
-function wasPlannedByEarlierRelease(ctx: Campaign): boolean {
+function wasPlannedByEarlierRelease(ctx: CampaignContext): boolean {
   return !ctx.hasBegun(REVIEW_BEFORE_PLAN);
 }
 
 /** The step only reads, but a freeze stops a run at its next `disruptive` step, and must do so before this check. */
-function mayMigrateNow(ctx: Campaign, { guest, from, key }: Pick<GuestMove, 'guest' | 'from' | 'key'>) {
+function mayMigrateNow(
+  ctx: CampaignContext,
+  { guest, from, key }: Pick<GuestMove, 'guest' | 'from' | 'key'>,
+) {
   const options = {
     effect: 'read',
     disruptive: true,
@@ -85,7 +88,7 @@ function mayMigrateNow(ctx: Campaign, { guest, from, key }: Pick<GuestMove, 'gue
 }
 
 /** Finds the hypervisors that only their servers keep from being drained. */
-function findHypervisorsToRetry({ options }: Campaign, { plan }: CampaignNight): Set<string> {
+function findHypervisorsToRetry({ options }: CampaignContext, { plan }: CampaignNight): Set<string> {
   const alreadyWaiting = plan.waits.filter(isUnderWay);
   const blockedByServers = plan.held.filter(
     ({ isBlocked, reasons = [] }) =>
@@ -99,9 +102,12 @@ function findHypervisorsToRetry({ options }: Campaign, { plan }: CampaignNight):
 }
 
 async function findRetries(
-  ctx: Campaign,
+  ctx: CampaignContext,
   scope: StepScope,
-  { blocked, settings }: { readonly blocked: ReadonlySet<string>; readonly settings: Campaign['options'] },
+  {
+    blocked,
+    settings,
+  }: { readonly blocked: ReadonlySet<string>; readonly settings: CampaignContext['options'] },
 ): Promise<Retry[]> {
   const retries: Retry[] = [];
   const failures = Object.entries(await readFailedDepartures(scope)).filter(([, { from }]) =>
@@ -138,13 +144,13 @@ async function findRetries(
 interface TargetSearch {
   readonly guest: Guest;
   readonly failed: FailedDeparture;
-  readonly settings: Campaign['options'];
+  readonly settings: CampaignContext['options'];
   readonly except: readonly string[];
 }
 
 /** Chooses another target each night, and remembers it. Once every target has had its turn, they begin again. */
 async function takeNextTarget(
-  ctx: Campaign,
+  ctx: CampaignContext,
   { table }: StepScope,
   { guest, failed, settings, except }: TargetSearch,
 ): Promise<string | undefined> {
@@ -161,7 +167,7 @@ async function takeNextTarget(
 }
 
 /** Returns undefined if the server has stayed. */
-async function retryMigration(ctx: Campaign, move: GuestMove) {
+async function retryMigration(ctx: CampaignContext, move: GuestMove) {
   const migrated = await tryStep(() => moveServer(ctx, move));
   if (migrated.ok) return migrated.value;
   const [why, code] = [migrated.error.message, codeOf(migrated.error)];

@@ -33,7 +33,7 @@ export async function reviewHypervisors(
   return recordObstacles(ctx, scope, { ...subject, plannerInput, plan });
 }
 
-interface MadePlan extends Pick<PlannerInputSubject, 'site' | 'waitRuns'> {
+interface MadePlan extends Pick<PlannerInputSubject, 'site' | 'waitingRunIds'> {
   readonly plannerInput: RebootPlanInput;
   readonly plan: RebootPlan;
 }
@@ -45,12 +45,12 @@ interface MadePlan extends Pick<PlannerInputSubject, 'site' | 'waitRuns'> {
 export async function recordObstacles(
   ctx: Context<unknown>,
   scope: StepScope,
-  { site, plannerInput, plan, waitRuns }: MadePlan,
+  { site, plannerInput, plan, waitingRunIds }: MadePlan,
 ): Promise<Obstructed[]> {
   const usesSiteRules = !overridesSiteOptions(ctx, site.options, 'plan');
   if (!usesSiteRules) {
     const needs = await readOpenNeeds(scope, Object.keys(plannerInput.needs));
-    await reviewHypervisors(ctx, scope, { site: readCampaignSite(ctx), needs, waitRuns });
+    await reviewHypervisors(ctx, scope, { site: readCampaignSite(ctx), needs, waitingRunIds });
   }
   const now = scope.now().getTime();
   const siteOfRun = { ...readConfiguredSite(ctx), rules: site.options, armed: plannerInput.armed };

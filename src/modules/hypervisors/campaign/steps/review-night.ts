@@ -3,7 +3,7 @@
 import type { StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { Verdict } from '../../names/verdict.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import { hypervisorStatus } from '../../state/hypervisor-status.ts';
 import { namesIn, type Obstructed } from '../../state/obstructed.ts';
 import { overridesSiteOptions } from '../../state/settings-fingerprints.ts';
@@ -20,8 +20,11 @@ import { reviewHypervisors } from './review-hypervisors.ts';
  * Adds the obstacles that are left after the night's work, which may have cleared some and found others. If the cloud
  * cannot be read now, those of the plan stand.
  */
-export async function reviewNight<Night extends CampaignResult>(ctx: Campaign, night: Night): Promise<Night> {
-  const { plan, outcomes, nowWaiting = [], waitRuns } = night;
+export async function reviewNight<Night extends CampaignResult>(
+  ctx: CampaignContext,
+  night: Night,
+): Promise<Night> {
+  const { plan, outcomes, nowWaiting = [], waitingRunIds } = night;
   const hasDoneNothing = outcomes.length + nowWaiting.length === 0 && !plan.announcements?.length;
   if (hasDoneNothing && !dependsOnOwnerMails(ctx, plan)) return { ...night, obstructed: plan.obstructed };
   const label = 'List the obstacles that are left';
@@ -34,7 +37,7 @@ export async function reviewNight<Night extends CampaignResult>(ctx: Campaign, n
       const obstructed = await reviewHypervisors(ctx, scope, {
         site: ctx,
         needs,
-        waitRuns,
+        waitingRunIds,
         deadline: plan.deadline,
       });
       return { obstructed, byOthers: await readTakenByOthers(ctx, scope, night, obstructed) };
@@ -44,7 +47,10 @@ export async function reviewNight<Night extends CampaignResult>(ctx: Campaign, n
 }
 
 /** The plan is older than the run's mails to owners, and after a freeze it may be older than its own dates. */
-function dependsOnOwnerMails({ options }: Campaign, { obstructed = [] }: CampaignResult['plan']): boolean {
+function dependsOnOwnerMails(
+  { options }: CampaignContext,
+  { obstructed = [] }: CampaignResult['plan'],
+): boolean {
   const obstacles = obstructed.flatMap((group) => group.obstacles);
   return (
     options.owners !== undefined &&
@@ -53,7 +59,7 @@ function dependsOnOwnerMails({ options }: Campaign, { obstructed = [] }: Campaig
 }
 
 async function readTakenByOthers(
-  ctx: Campaign,
+  ctx: CampaignContext,
   scope: StepScope,
   night: CampaignResult,
   obstructed: readonly Obstructed[],

@@ -8,7 +8,7 @@ import { assertNoneLost, reviewServers } from '../../drain/harm/steps/review-ser
 import { NOTHING_WRONG } from '../../health/health-check.ts';
 import { takeBaseline } from '../../health/steps/await-health.ts';
 import { Verdict } from '../../names/verdict.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import { updateBreakers } from '../../reboot/steps/update-breakers.ts';
 import { breakerRule } from '../../state/reboot-breakers.ts';
 import { listPendingReboots, namesWithVerdict } from '../campaign-progress.ts';
@@ -30,7 +30,7 @@ type Night = CampaignNight & { plan: CampaignPlan };
 
 /** Reboots the hypervisors of the plan, each in its own run, and publishes the outcomes as they come. */
 export async function runCampaign(
-  ctx: Campaign,
+  ctx: CampaignContext,
   plan: CampaignPlan,
   announcedServers: readonly string[],
 ): Promise<FinishedCampaign> {
@@ -41,7 +41,7 @@ export async function runCampaign(
     retried: new Set(),
     newTurns: new Map(),
     roomChecks: new Set(),
-    waitRuns: new Map(),
+    waitingRunIds: new Map(),
     waitStarts: new Map(),
     announcedServers: [...announcedServers],
     outcomes: [],
@@ -52,7 +52,7 @@ export async function runCampaign(
     limit: ctx.options.limit,
     zone: ctx.zone ?? 'UTC',
     nowWaiting: listNowWaiting(night),
-    waitRuns: night.waitRuns,
+    waitingRunIds: night.waitingRunIds,
     announcedServers: night.announcedServers,
     outcomes: night.outcomes,
     at: ctx.now(),
@@ -69,7 +69,7 @@ export async function runCampaign(
 }
 
 /** Shows the result as the progress and the report of the run. */
-export function publishResult(ctx: Campaign, result: CampaignResult): void {
+export function publishResult(ctx: CampaignContext, result: CampaignResult): void {
   ctx.progress(result.outcomes.length, result.plan.order.length, 'hypervisors');
   ctx.report(describeNight(result));
 }
@@ -85,7 +85,10 @@ export function assertSucceeded({ error, outcomes, servers }: FinishedCampaign):
 }
 
 /** Works through the plan. Returns what has stopped the campaign, with the error if the run was cancelled. */
-async function runNight(ctx: Campaign, night: Night): Promise<CampaignStop & { readonly error?: Error }> {
+async function runNight(
+  ctx: CampaignContext,
+  night: Night,
+): Promise<CampaignStop & { readonly error?: Error }> {
   const { plan } = night;
   try {
     // Past failures have opened a breaker. This step stores it, so that operators can see it.
@@ -133,7 +136,7 @@ async function runNight(ctx: Campaign, night: Night): Promise<CampaignStop & { r
  * hypervisors that await one. It does nothing after a failed health check or an open breaker.
  */
 async function prepareRestarts(
-  ctx: Campaign,
+  ctx: CampaignContext,
   night: CampaignNight,
   stop: CampaignStop | undefined,
 ): Promise<void> {

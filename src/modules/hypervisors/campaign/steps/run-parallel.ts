@@ -9,7 +9,7 @@ import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { ForkedRun } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import type { PlannedReboot } from '../../reboot/plan/reboot-plan.ts';
 import { listSecondTries } from '../campaign-progress.ts';
 import type { CampaignStop } from '../campaign-result.ts';
@@ -48,7 +48,7 @@ const FRESH_MS = 5000;
 const UNREADABLE_MS = 10 * 60_000;
 
 export class ParallelCampaign {
-  readonly #ctx: Campaign;
+  readonly #ctx: CampaignContext;
   readonly #night: CampaignNight;
   #queue: readonly PlannedReboot[] = [];
   #running: readonly (RunningHypervisor & ForkedRun)[] = [];
@@ -57,7 +57,7 @@ export class ParallelCampaign {
   #decisionNumber = 0;
   #queueNumber = 0;
 
-  constructor(ctx: Campaign, night: CampaignNight) {
+  constructor(ctx: CampaignContext, night: CampaignNight) {
     this.#ctx = ctx;
     this.#night = night;
   }

@@ -5,7 +5,7 @@
 
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import { Verdict } from '../../names/verdict.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import { isUnderWay, type PlannedWait } from '../../reboot/plan/reboot-plan.ts';
 import { nextRunKey } from '../campaign-progress.ts';
 import type { CampaignStop } from '../campaign-result.ts';
@@ -15,7 +15,7 @@ import { describeChildRun } from './child-run.ts';
 
 /** Skips the hypervisors that are waiting already. Returns what stops the campaign, if anything. */
 export async function startWaitingForServers(
-  ctx: Campaign,
+  ctx: CampaignContext,
   night: CampaignNight,
   hypervisors: readonly PlannedWait[],
 ): Promise<CampaignStop | undefined> {
@@ -26,7 +26,7 @@ export async function startWaitingForServers(
     );
     if (refusal !== undefined) return toCampaignStop(refusal);
     if (passed.length === 0) continue;
-    night.waitRuns.set(name, await ctx.start(...describeChildRun(ctx, night, name, { wait: true })));
+    night.waitingRunIds.set(name, await ctx.start(...describeChildRun(ctx, night, name, { wait: true })));
     night.waitStarts.set(name, { kind: 'started' });
   }
   return undefined;
@@ -39,7 +39,7 @@ export function listNowWaiting({ waitStarts }: CampaignNight): string[] {
 
 /** Notes and returns the hypervisors that should have begun to wait, but have not. */
 export function noteNotWaiting(
-  ctx: Campaign,
+  ctx: CampaignContext,
   { plan, waitStarts }: CampaignNight,
   { stopped: whyStopped }: CampaignStop,
 ): { readonly name: string; readonly why: string }[] {

@@ -1,7 +1,7 @@
 /** Starts waiting for the servers whose migration has failed again tonight, so that their owners are asked a day sooner. */
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { isRepeatedFailure } from '../../names/obstacle.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import { planReboots } from '../../reboot/plan/reboot-order.ts';
 import { listPendingReboots } from '../campaign-progress.ts';
 import type { CampaignStop } from '../campaign-result.ts';
@@ -17,7 +17,7 @@ import { listNowWaiting, startWaitingForServers } from './start-waiting-for-serv
  * targets, and leaves those to the next campaign.
  */
 export async function waitAfterFailedMigrations(
-  ctx: Campaign,
+  ctx: CampaignContext,
   night: CampaignNight & { readonly plan: CampaignPlan },
   stop: CampaignStop | undefined,
 ): Promise<void> {
@@ -50,7 +50,7 @@ export async function waitAfterFailedMigrations(
 
 /** After a failed health check, an open breaker or many failed drains, the cloud is a likelier cause than the servers. */
 function isCloudSuspect(
-  { options }: Campaign,
+  { options }: CampaignContext,
   { plan, outcomes }: CampaignNight,
   stop: CampaignStop | undefined,
 ): boolean {
@@ -67,7 +67,7 @@ interface WaitingLimits {
 
 /** Returns two fields of a plan under their stored names: the hypervisors that are to wait, and the failing servers. */
 function chooseHypervisorsToWait(
-  ctx: Campaign,
+  ctx: CampaignContext,
   night: CampaignNight & { readonly plan: CampaignPlan },
   { blockedTonight, maxMoreWaiting, hasEndedEarly }: WaitingLimits,
 ) {

@@ -14,7 +14,7 @@ import type { CampaignPlan } from '../../campaign/steps/plan-campaign.ts';
 import type { RoundNews } from '../../drain/owners/list-mail.ts';
 import { writeToOwners } from '../../drain/owners/steps/write-to-owners.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import type { OpenRound } from '../../reboot/steps/notify-of-plan.ts';
 import {
   ANNOUNCED_ROUNDS,
@@ -28,14 +28,14 @@ import { chooseCustomers, describeRound, WILL_NOT_WRITE_AGAIN, WILL_WRITE_AGAIN 
 import { prepareForAbruptEnd } from './close-round.ts';
 import { makeForecast } from './make-forecast.ts';
 
-export function previewRound(ctx: Campaign): void {
+export function previewRound(ctx: CampaignContext): void {
   if (chooseCustomers(ctx) === undefined) return;
   const why = `a new round is announced first, and its reboots begin ${ctx.options.noticeHours} h later`;
   ctx.note({ subject: 'customers', verdict: 'waits', why });
 }
 
 /** Returns the function that announces the round in the mails about the plan, or undefined if there is nothing to announce. */
-export function roundOpener(ctx: Campaign, plan: CampaignPlan): OpenRound | undefined {
+export function roundOpener(ctx: CampaignContext, plan: CampaignPlan): OpenRound | undefined {
   const customers = chooseCustomers(ctx);
   const { waits: waitingForServers, stopped: whyStopped } = plan;
   const hasWork = (hasReboots(plan) || waitingForServers.length > 0) && whyStopped === null;
@@ -49,7 +49,7 @@ function hasReboots({ order, announcements = [] }: CampaignPlan): boolean {
 
 /** Returns when the work may begin, and the news for customers. A round that outlasts its dates is announced again. */
 async function openRound(
-  ctx: Campaign,
+  ctx: CampaignContext,
   scope: StepScope,
   plan: CampaignPlan,
   customers: Customers,
@@ -84,7 +84,7 @@ async function openRound(
 
 /** Returns undefined if the round would affect no customer, because its hypervisors only wait for their owners. */
 async function forecastEndOfRound(
-  ctx: Campaign,
+  ctx: CampaignContext,
   scope: StepScope,
   plan: CampaignPlan,
   { from, now }: { readonly from: EpochMs; readonly now: EpochMs },
@@ -115,12 +115,12 @@ async function recordNewcomers(
  * Under a standing rule, rounds never cease. Owners who get notices about their own servers then hear of rounds in
  * general only once.
  */
-function areRoundsRecurring({ patchWithin, options }: Campaign): boolean {
+function areRoundsRecurring({ patchWithin, options }: CampaignContext): boolean {
   return patchWithin !== undefined && options.owners !== undefined && options.by === undefined;
 }
 
 /** Returns whether this run may begin. It announces the round if the mails about the plan have not done so. */
-export async function beginRound(ctx: Campaign, plan: CampaignPlan): Promise<boolean> {
+export async function beginRound(ctx: CampaignContext, plan: CampaignPlan): Promise<boolean> {
   const [customers, open] = [chooseCustomers(ctx), roundOpener(ctx, plan)];
   if (customers === undefined || open === undefined) return true;
   const options = { effect: 'idempotent', added: true, disruptive: true } as const;

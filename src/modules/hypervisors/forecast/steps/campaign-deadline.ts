@@ -5,15 +5,15 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { splitHeldHypervisors } from '../../campaign/plan-obstacles.ts';
-import { type CampaignPlan } from '../../campaign/steps/plan-campaign.ts';
+import type { CampaignPlan } from '../../campaign/steps/plan-campaign.ts';
 import { WATCH_JOB } from '../../names/jobs.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import { readSiteRules } from '../../options/site-rules.ts';
 import { DEADLINES, readOpenDeadlines } from '../../tables/deadlines.ts';
 import { readDeadline } from './read-deadline.ts';
 
 /** An unusable deadline fails the run if an operator has just given it. One from the configuration is only noted. */
-export async function campaignDeadline(ctx: Campaign): Promise<EpochMs | undefined> {
+export async function campaignDeadline(ctx: CampaignContext): Promise<EpochMs | undefined> {
   const { by } = ctx.options;
   if (by === undefined) return undefined;
   const read = await tryStep(() => readDeadline(ctx, by));
@@ -27,12 +27,16 @@ export async function campaignDeadline(ctx: Campaign): Promise<EpochMs | undefin
   return undefined;
 }
 
-export function isDeadlineConfigured(ctx: Campaign): boolean {
+export function isDeadlineConfigured(ctx: CampaignContext): boolean {
   return ctx.trigger.kind === 'cron' || readSiteRules(ctx).by === ctx.options.by;
 }
 
 /** Starts the daily reports, unless this deadline already has them. */
-export async function startWatching(ctx: Campaign, plan: CampaignPlan, deadline: EpochMs): Promise<void> {
+export async function startWatching(
+  ctx: CampaignContext,
+  plan: CampaignPlan,
+  deadline: EpochMs,
+): Promise<void> {
   const { by = '', hosts } = ctx.options;
   const label = 'Compare with known deadlines';
   const isNew = await ctx.step('compare with known deadlines', { effect: 'read', label }, (scope) =>
@@ -45,7 +49,7 @@ export async function startWatching(ctx: Campaign, plan: CampaignPlan, deadline:
 }
 
 async function needsDailyReports(
-  ctx: Campaign,
+  ctx: CampaignContext,
   scope: StepScope,
   plan: CampaignPlan,
   deadline: EpochMs,

@@ -14,7 +14,7 @@ import type { CampaignPlan } from '../../campaign/steps/plan-campaign.ts';
 import { writeToOwners } from '../../drain/owners/steps/write-to-owners.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import { Verdict } from '../../names/verdict.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import type { AnnouncedRound } from '../../tables/announced-rounds.ts';
 import { ANNOUNCED_ROUNDS, readOpenRound } from '../../tables/announced-rounds.ts';
 import { chooseCustomers, ROUND_ENDED_EARLY } from '../round-mails.ts';
@@ -26,7 +26,7 @@ const MAIL_STEP = { effect: 'idempotent', added: true } as const;
  * Prepares a closing mail that is sent if this run is killed or breaks down. A campaign with a schedule needs none,
  * because its next run continues the round.
  */
-export function prepareForAbruptEnd(ctx: Campaign, customers: Customers): Promise<void> {
+export function prepareForAbruptEnd(ctx: CampaignContext, customers: Customers): Promise<void> {
   return ctx.step('prepare the closing mail to customers', MAIL_STEP, async (scope) => {
     const round = await readOpenRound(scope);
     if (round === undefined || hasSchedule(ctx) || !coversRound(ctx, round)) return;
@@ -36,7 +36,11 @@ export function prepareForAbruptEnd(ctx: Campaign, customers: Customers): Promis
 }
 
 /** Closes the round in the mails about the outcome of the night, or leaves it open for the next run. */
-export async function closeRound(ctx: Campaign, plan: CampaignPlan, night: CampaignResult): Promise<void> {
+export async function closeRound(
+  ctx: CampaignContext,
+  plan: CampaignPlan,
+  night: CampaignResult,
+): Promise<void> {
   const customers = chooseCustomers(ctx);
   if (customers === undefined) return;
   // If this fails, the prepared mail is sent, or the next scheduled run tries again.
@@ -48,7 +52,7 @@ export async function closeRound(ctx: Campaign, plan: CampaignPlan, night: Campa
 }
 
 async function closeOrLeaveOpen(
-  ctx: Campaign,
+  ctx: CampaignContext,
   scope: StepScope,
   { plan, night, customers }: { plan: CampaignPlan; night: CampaignResult; customers: Customers },
 ): Promise<void> {
@@ -67,28 +71,33 @@ async function closeOrLeaveOpen(
 }
 
 /** A run on other hosts than those of the round says nothing about its end. */
-function coversRound({ options: { hosts } }: Campaign, round: AnnouncedRound): boolean {
+function coversRound({ options: { hosts } }: CampaignContext, round: AnnouncedRound): boolean {
   return hosts.length === 0 || String(hosts) === String(round.hosts);
 }
 
-function hasSchedule(ctx: Campaign): boolean {
+function hasSchedule(ctx: CampaignContext): boolean {
   return ctx.scheduleOf?.(CAMPAIGN_JOB).startsWithin !== undefined;
 }
 
 async function judgeRound(
-  ctx: Campaign,
+  ctx: CampaignContext,
   scope: StepScope,
   plan: CampaignPlan,
   night: CampaignResult,
 ): Promise<'continues' | 'complete' | 'ends early'> {
   const isBreakerOpen = plan.stopped !== null || night.openBreaker !== undefined;
   if (isBreakerOpen || (night.cancelled && !hasSchedule(ctx))) return 'ends early';
-  const { outcomes, obstructed, waitRuns } = night;
+  const { outcomes, obstructed, waitingRunIds } = night;
   const rebooted = new Set(
     outcomes.flatMap(({ name, verdict }) => (verdict === Verdict.rebooted ? name : [])),
   );
   const needs = Object.fromEntries(Object.entries(plan.needs).filter(([name]) => !rebooted.has(name)));
-  const { remaining, finishAt } = await makeForecast(ctx, scope, { site: ctx, needs, obstructed, waitRuns });
+  const { remaining, finishAt } = await makeForecast(ctx, scope, {
+    site: ctx,
+    needs,
+    obstructed,
+    waitingRunIds,
+  });
   if (remaining === 0) return 'complete';
   return finishAt === null ? 'ends early' : 'continues';
 }

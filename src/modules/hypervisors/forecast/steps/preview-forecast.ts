@@ -7,7 +7,7 @@ import { toSentences } from '../../../../core/reports/text.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import type { CampaignPlan } from '../../campaign/steps/plan-campaign.ts';
 import { reportOnPlan } from '../../campaign/steps/plan-campaign.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import { isObstructedSection } from '../../state/obstructed.ts';
 import { describeMissingInstall, summarizeRule } from '../../state/rule/rule-report.ts';
 import { overridesSiteOptions } from '../../state/settings-fingerprints.ts';
@@ -17,7 +17,7 @@ import { isDeadlineConfigured } from './campaign-deadline.ts';
 import { makeForecast, storeForecast } from './make-forecast.ts';
 
 export async function previewForecast(
-  ctx: Campaign,
+  ctx: CampaignContext,
   plan: CampaignPlan,
   deadline: EpochMs | undefined,
 ): Promise<void> {
@@ -40,7 +40,7 @@ export async function previewForecast(
 }
 
 /** Whether an operator is trying other options than those of the configuration. */
-function hasOwnOptions(ctx: Campaign): boolean {
+function hasOwnOptions(ctx: CampaignContext): boolean {
   return overridesSiteOptions(ctx, ctx.options, 'forecast');
 }
 
@@ -52,7 +52,7 @@ function failureSection({ message }: Error): ReportSection {
  * The state of the standing rule as `status` shows it, which a plan without reboots does not tell. The rule is judged by the
  * configuration, so a run with other options says nothing about it.
  */
-async function describeStandingRule(ctx: Campaign): Promise<string[]> {
+async function describeStandingRule(ctx: CampaignContext): Promise<string[]> {
   if (ctx.patchWithin === undefined || hasOwnOptions(ctx)) return [];
   const label = 'Check the standing rule';
   return ctx.step('check the standing rule', { effect: 'read', label }, async (scope) => {

@@ -4,7 +4,7 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
 import type { CampaignResult } from '../../campaign/campaign-result.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import { readCampaignSite } from '../../options/site-rules.ts';
 import { groupObstructed } from '../../state/obstructed.ts';
 import { readOpenNeeds } from '../../state/steps/read-needs.ts';
@@ -20,7 +20,7 @@ const FORECAST_STEP = {
 } as const;
 
 /** Returns the headline for the morning report. It is null if no work is left, or if a person has started the run. */
-export async function forecastAfterRun(ctx: Campaign, night?: CampaignResult): Promise<string | null> {
+export async function forecastAfterRun(ctx: CampaignContext, night?: CampaignResult): Promise<string | null> {
   const isScheduled = ctx.trigger.kind === 'cron';
   const isCancelledManualRun = !isScheduled && night?.cancelled;
   if (ctx.scheduleOf === undefined || isCancelledManualRun) return null;
@@ -31,7 +31,7 @@ export async function forecastAfterRun(ctx: Campaign, night?: CampaignResult): P
       const obstructed = groupObstructed((await readViewInStep(ctx, scope)).hypervisors);
       const { remaining, headline } = await renewForecast(ctx, scope, {
         obstructed,
-        waitRuns: night?.waitRuns,
+        waitingRunIds: night?.waitingRunIds,
       });
       return remaining === 0 ? null : headline;
     }),
@@ -63,7 +63,7 @@ export async function forecastAfterWait(ctx: Context<unknown>, error: unknown): 
 export async function renewForecast(
   ctx: Context<unknown>,
   scope: StepScope,
-  known: Pick<CampaignResult, 'obstructed' | 'waitRuns'> = {},
+  known: Pick<CampaignResult, 'obstructed' | 'waitingRunIds'> = {},
 ): Promise<StoredForecast> {
   const site = readCampaignSite(ctx);
   const needs = await readOpenNeeds(scope, site.options.hosts);

@@ -4,11 +4,14 @@
  */
 
 import type { CampaignResult } from '../../campaign/campaign-result.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import { recordRoomAdvice, wasRoomAdviceMailed } from '../../tables/mailed-reminders.ts';
 
 /** A zone gets the advice once, and again only if its number of hypervisors has changed and is still too low. */
-export async function withoutRepeatedAdvice(ctx: Campaign, result: CampaignResult): Promise<CampaignResult> {
+export async function withoutRepeatedAdvice(
+  ctx: CampaignContext,
+  result: CampaignResult,
+): Promise<CampaignResult> {
   const { announcements: announcedRestarts = [] } = result.plan;
   const shortages = announcedRestarts.flatMap(({ missingRoom }) => missingRoom ?? []);
   if (shortages.length === 0) return result;

@@ -7,7 +7,7 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import type { CampaignResult } from '../../campaign/campaign-result.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import { countNight } from '../../state/steps/count-night.ts';
 import { FORECASTS } from '../../tables/forecasts.ts';
 import type { NightEntry, NotRebooted } from '../../tables/nights.ts';
@@ -21,7 +21,7 @@ const MAX_NIGHTS_DELETED_AT_ONCE = 50;
 
 /** Returns the summary of the campaign's work. It is undefined if there was none, or if it could not be saved. */
 export async function recordCampaign(
-  ctx: Campaign,
+  ctx: CampaignContext,
   result: CampaignResult,
 ): Promise<(NightSummary & { readonly date: string }) | undefined> {
   const notRebooted = listNotRebooted(result);
@@ -35,7 +35,7 @@ export async function recordCampaign(
 }
 
 async function saveNight(
-  ctx: Campaign,
+  ctx: CampaignContext,
   scope: StepScope,
   result: CampaignResult,
   notRebooted: readonly NotRebooted[],
@@ -67,7 +67,7 @@ function isWorkOfCampaign(entry: NightEntry, runId: string, { byOthers }: Campai
 }
 
 async function deleteOldNights(
-  { options: { keepDays }, zone }: Campaign,
+  { options: { keepDays }, zone }: CampaignContext,
   { table, now }: StepScope,
 ): Promise<void> {
   if (keepDays === undefined) return;

@@ -4,14 +4,14 @@ import { operatorMail } from '../../../../core/reports/operator-mail.ts';
 import type { CampaignResult } from '../../campaign/campaign-result.ts';
 import { campaignSection, pendingUpdateItems } from '../../campaign/report-sections.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import { readUpdateReminderNight, recordUpdateReminderNight } from '../../tables/mailed-reminders.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import { isReminderDue } from '../reminders.ts';
 
 /** The morning report lists these updates too, so a night that has sent one needs no reminder. */
 export async function remindOfUpdates(
-  ctx: Campaign,
+  ctx: CampaignContext,
   { plan, zone }: CampaignResult,
   { night, wasReportMailed }: { readonly night: string; readonly wasReportMailed: boolean },
 ): Promise<void> {

@@ -2,7 +2,7 @@
 
 import type { CampaignResult } from '../../campaign/campaign-result.ts';
 import { publishResult } from '../../campaign/steps/run-campaign.ts';
-import type { Campaign } from '../../options/campaign-options.ts';
+import type { CampaignContext } from '../../options/campaign-options.ts';
 import type { Obstructed } from '../../state/obstructed.ts';
 import { recordDecisionRequest, wasDecisionRequested } from '../../tables/decision-requests.ts';
 import { nightOf } from '../../tables/nights.ts';
@@ -15,7 +15,7 @@ import { remindOfUpdates } from './remind-of-updates.ts';
 import { readDeadlineNews, recordDeadlineNews } from './report-deadlines.ts';
 
 export async function reportNight(
-  ctx: Campaign,
+  ctx: CampaignContext,
   finished: CampaignResult,
   forecast: string | null,
 ): Promise<void> {
@@ -47,7 +47,7 @@ export async function reportNight(
 }
 
 async function checkForReminder(
-  ctx: Campaign,
+  ctx: CampaignContext,
   obstructed: readonly Obstructed[],
   date: string,
 ): Promise<MailReason | undefined> {
@@ -60,7 +60,7 @@ async function checkForReminder(
 }
 
 /** The hypervisors whose drains keep failing, unless an earlier mail has already asked for a decision. */
-async function findUndecided(ctx: Campaign, { outcomes, plan }: CampaignResult): Promise<string[]> {
+async function findUndecided(ctx: CampaignContext, { outcomes, plan }: CampaignResult): Promise<string[]> {
   const failing = outcomes.filter(({ code }) => code === 'drain-keeps-failing');
   if (failing.length === 0) return [];
   const label = 'Check for decisions';
@@ -80,7 +80,7 @@ async function findUndecided(ctx: Campaign, { outcomes, plan }: CampaignResult):
 
 /** The next reminder of these hypervisors is due a week from this night. */
 async function recordReported(
-  ctx: Campaign,
+  ctx: CampaignContext,
   hypervisors: readonly string[],
   reportedOn: string,
 ): Promise<void> {

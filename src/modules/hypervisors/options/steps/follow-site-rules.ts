@@ -2,7 +2,7 @@
 import type { Context } from '../../../../core/context.ts';
 import { inheritedRules } from '../inherited-rules.ts';
 import { cloudForRules, type RulesWithCloudNames } from '../rule-references.ts';
-import { configuredRules, parseSomeRules } from '../site-rules.ts';
+import { configuredRules, parseRulesWithoutDefaults } from '../site-rules.ts';
 
 interface InheritingJob {
   /** The schemas of the job's options, by name. */
@@ -39,5 +39,5 @@ async function inheritRules<Options extends object>(
 
   const label = `Read the site's rules`;
   const stored = await ctx.step(key, { effect: 'read', label }, async () => JSON.stringify(inherited));
-  return { ...ctx, options: { ...ctx.options, ...parseSomeRules(stored) } };
+  return { ...ctx, options: { ...ctx.options, ...parseRulesWithoutDefaults(stored) } };
 }

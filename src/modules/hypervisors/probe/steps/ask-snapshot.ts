@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Host } from '../../../../core/hosts/host.ts';
 import type { PackageSettings } from '../../options/need-options.ts';
-import { OfferCommand, snapshotSettings } from '../../options/snapshot-options.ts';
+import { PreUpdateCommandSchema, snapshotSettings } from '../../options/snapshot-options.ts';
 import {
   type HostSnapshot,
   parseSnapshot,
@@ -11,7 +11,7 @@ import {
   whyDowngrade,
   whyNotOn,
 } from '../package-snapshot.ts';
-import { type SnapshotStatus } from '../packages/host-packages.ts';
+import type { SnapshotStatus } from '../packages/host-packages.ts';
 
 const PROBE_MS = 60_000;
 
@@ -37,7 +37,7 @@ export async function askSnapshot(
   return why === undefined ? undefined : { why, refused: false };
 }
 
-const Selection = z.object({ before: z.array(OfferCommand).default([]), ...snapshotSettings });
+const Selection = z.object({ before: z.array(PreUpdateCommandSchema).default([]), ...snapshotSettings });
 
 /**
  * `configured` are the options of the job that updates the machine, as the site has written them, so that a run which

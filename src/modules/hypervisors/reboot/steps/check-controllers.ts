@@ -9,7 +9,7 @@ import { LIST_DOMAINS, rebootSettings } from '../../options/reboot-options.ts';
 import { ClusterSchema } from '../../roles/clusters/cluster-schema.ts';
 import { storeControllerForecast } from '../../state/steps/forecast-controllers.ts';
 import { CONTROLLERS } from '../../tables/controllers.ts';
-import { unpatchedAfter } from '../../tables/merge-last-seen.ts';
+import { nextUnpatchedSince } from '../../tables/merge-last-seen.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import { examineMachines, type ReadinessSettings } from './readiness.ts';
 
@@ -60,7 +60,7 @@ export async function recordController(
   table(CONTROLLERS).setUnlessOlder(name, {
     at,
     roles: need.need === 'unclear' ? before?.roles : need.roles,
-    unpatched: unpatchedAfter(before, need, at),
+    unpatched: nextUnpatchedSince(before, need, at),
     answer: { ...need, at },
   });
 }

@@ -13,7 +13,7 @@ import type { Host } from '../../../../core/hosts/host.ts';
 import { isAtRest } from '../../drain/is-empty.ts';
 import type { CheckScope } from '../../names/check-scope.ts';
 import type { NeedSettings } from '../../options/need-options.ts';
-import { REBOOT as DEFAULT_REBOOT_COMMAND } from '../../options/reboot-options.ts';
+import { REBOOT_COMMAND as DEFAULT_REBOOT_COMMAND } from '../../options/reboot-options.ts';
 import { askGuests, whyOf } from '../../probe/steps/ask-host.ts';
 import { askRightToInstall, askRightToReboot } from '../../probe/steps/ask-rights.ts';
 import { askState, type StateSettings } from '../../probe/steps/ask-state.ts';

@@ -6,7 +6,7 @@ import { joinClauses } from '../../../../../common/text/sentence.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import { effectsOn } from '../../../drain/drain-effects.ts';
 import type { DrainPolicy } from '../../../drain/drain-policy.ts';
-import type { Campaign } from '../../../options/campaign-options.ts';
+import type { CampaignContext } from '../../../options/campaign-options.ts';
 import { policyOfPlan } from '../../../reboot/plan/reboot-plan.ts';
 import type { StartCheck } from './start-check.ts';
 
@@ -45,7 +45,7 @@ export const approvalCheck: StartCheck = {
 
 /** Says what the drain would do to each server. It asks Nova again, because earlier drains may have added servers. */
 function describeServers(
-  ctx: Campaign,
+  ctx: CampaignContext,
   name: string,
   { key, policy }: { readonly key: string; readonly policy: DrainPolicy },
 ): Promise<readonly string[]> {

@@ -1,6 +1,6 @@
 /** The interface of a check that a campaign makes before it starts the run of a hypervisor. */
 
-import type { Campaign } from '../../../options/campaign-options.ts';
+import type { CampaignContext } from '../../../options/campaign-options.ts';
 import type { CampaignNight } from '../campaign-night.ts';
 
 /** A hypervisor that is about to be started. */
@@ -43,8 +43,8 @@ export interface StartCheck {
   /** The key of its first step. Never change it, because waiting runs find their journal by it. */
   key(label: string, candidate: StartCandidate): string;
   /** Default: it applies to every candidate. */
-  applies?(ctx: Campaign, input: Omit<CheckInput, 'key'>): boolean;
+  applies?(ctx: CampaignContext, input: Omit<CheckInput, 'key'>): boolean;
   /** It is made once more at the end if any check has waited. */
   readonly repeatAfterWait?: true;
-  run(ctx: Campaign, input: CheckInput): Promise<CheckResult>;
+  run(ctx: CampaignContext, input: CheckInput): Promise<CheckResult>;
 }

@@ -1,6 +1,6 @@
 /** The checks before a hypervisor, in their order. A campaign makes them whenever it starts work on a hypervisor. */
 
-import type { Campaign } from '../../../options/campaign-options.ts';
+import type { CampaignContext } from '../../../options/campaign-options.ts';
 import { nextRunKey } from '../../campaign-progress.ts';
 import type { CampaignStop } from '../../campaign-result.ts';
 import type { CampaignNight } from '../campaign-night.ts';
@@ -37,7 +37,7 @@ export interface StartCheckResult {
  * `onSkipped` is called at once for a hypervisor that is left out.
  */
 export async function checkBeforeStart(
-  ctx: Campaign,
+  ctx: CampaignContext,
   night: CampaignNight,
   candidates: readonly StartCandidate[],
   onSkipped: (name: string, why: string) => unknown,
@@ -69,13 +69,17 @@ interface CheckSubject {
   readonly night: CampaignNight;
 }
 
-async function runCheck(ctx: Campaign, current: CheckInOrder, subject: CheckSubject): Promise<CheckResult> {
+async function runCheck(
+  ctx: CampaignContext,
+  current: CheckInOrder,
+  subject: CheckSubject,
+): Promise<CheckResult> {
   if (!applies(ctx, current, subject) || wasPassedByEarlierRelease(ctx, current, subject))
     return { kind: 'passed' };
   return current.check.run(ctx, { ...subject, key: stepKeyOf(current, subject) });
 }
 
-function applies(ctx: Campaign, { check }: CheckInOrder, subject: CheckSubject): boolean {
+function applies(ctx: CampaignContext, { check }: CheckInOrder, subject: CheckSubject): boolean {
   return check.applies?.(ctx, subject) ?? true;
 }
 
@@ -84,7 +88,11 @@ function stepKeyOf({ check, keySuffix }: CheckInOrder, { candidate }: CheckSubje
 }
 
 /** A release without this check has left a later step in the journal instead, and a replay must take the same path. */
-function wasPassedByEarlierRelease(ctx: Campaign, current: CheckInOrder, subject: CheckSubject): boolean {
+function wasPassedByEarlierRelease(
+  ctx: CampaignContext,
+  current: CheckInOrder,
+  subject: CheckSubject,
+): boolean {
   const laterChecks = ALL_CHECKS.slice(ALL_CHECKS.indexOf(current) + 1);
   const checkKeys = laterChecks
     .filter((later) => applies(ctx, later, subject))

@@ -76,7 +76,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
   {
     promise: 3,
     allows: 'the owner of a harmed server hears nothing',
-    file: `${HYPERVISORS}/drain/harm/judge-servers.ts`,
+    file: `${HYPERVISORS}/drain/harm/blame-losses.ts`,
     from: 'return loss.isBlamed || isHostFailure(loss);',
     to: 'return false;',
     seed: 51016,

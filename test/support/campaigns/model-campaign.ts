@@ -13,7 +13,7 @@ import type {
   ParallelRules,
 } from '../../../src/modules/hypervisors/campaign/parallel/parallel-state.ts';
 import { migrationQueues } from '../../../src/modules/hypervisors/drain/migration-queues.ts';
-import { mayDivert, migrationsAlone } from '../../../src/modules/hypervisors/drain/parallel-limits.ts';
+import { mayDivert, migrationsOfSoleDrain } from '../../../src/modules/hypervisors/drain/parallel-limits.ts';
 import { campaignSettings } from '../../../src/modules/hypervisors/options/campaign-options.ts';
 import { DEFAULT_CLASSES } from '../../../src/modules/hypervisors/options/drain-options.ts';
 import { type AuditedHost, type AuditedServer, CampaignAudit } from './audit.ts';
@@ -126,7 +126,7 @@ export class ModelCampaign {
         cluster,
         groups: group ? [group] : [],
       }));
-    for (const queue of migrationQueues(guests, drain?.atOnce ?? migrationsAlone(this.#rules.limits)))
+    for (const queue of migrationQueues(guests, drain?.atOnce ?? migrationsOfSoleDrain(this.#rules.limits)))
       this.#resume(this.#migrateAll(queue, run));
     while (run.queuesLeft > 0) yield 10;
 

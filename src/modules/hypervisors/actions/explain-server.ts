@@ -11,7 +11,7 @@ import { readColumn } from '../../../core/reports/sheet.ts';
 import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
 import { describeVerdict } from '../../../core/reports/verdicts.ts';
 import { nameDevice } from '../../openstack/fleet/pinned.ts';
-import { datedLossItem } from '../drain/harm/describe-harm.ts';
+import { datedLossItem } from '../drain/harm/describe-losses.ts';
 import { readLists } from '../drain/owners/clients/read-lists.ts';
 import { describeList } from '../drain/owners/describe-list.ts';
 import type { FleetView } from '../state/fleet-view.ts';

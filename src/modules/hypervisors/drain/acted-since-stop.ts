@@ -7,11 +7,14 @@ export type ActionsSinceStop =
   | { readonly kind: 'foreign-action'; readonly action: string };
 
 /**
- * `actions` are newest first. `before` is the newest one from before the stop, null if there was none. Only a stop or
+ * `actions` are newest first. `lastIdBeforeStop` is the newest one from before the stop, null if there was none. Only a stop or
  * a start by our own user is ours; any other action counts as somebody else's.
  */
-export function actionSinceStop(actions: readonly ServerAction[], before: string | null): ActionsSinceStop {
-  const index = actions.findIndex(({ id }) => id === before);
+export function actionSinceStop(
+  actions: readonly ServerAction[],
+  lastIdBeforeStop: string | null,
+): ActionsSinceStop {
+  const index = actions.findIndex(({ id }) => id === lastIdBeforeStop);
   const newer = index < 0 ? actions : actions.slice(0, index);
   const sinceStop = newer.filter(({ ours, action }) => !(ours && PREPARATIONS.has(action)));
   if (sinceStop.length === 0) return { kind: 'no-action' };

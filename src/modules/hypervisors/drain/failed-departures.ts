@@ -26,8 +26,10 @@ export type FailedDeparture = {
   /** Placement refused to let it leave `from`, which says nothing about the server. */
   readonly isSourceAtFault?: true;
   /** Nova could not reach this service, which says nothing about the server either. */
-  readonly outage?: 'Cinder' | 'Neutron';
+  readonly outage?: UnreachableService;
 };
+
+export type UnreachableService = 'Cinder' | 'Neutron';
 
 /** The keys are server IDs. */
 export type FailedDepartures = Readonly<Record<string, FailedDeparture>>;
@@ -46,7 +48,7 @@ const NEUTRON_DOWN =
 const NEUTRON_DOWN_IN_API = /<class '(keystoneauth1\.exceptions\.connection|neutronclient)\./;
 
 /** Finds the service that was down in Nova's message about a migration, which may be just the name of an exception. */
-export function findServiceOutage(message = ''): FailedDeparture['outage'] {
+export function findServiceOutage(message = ''): UnreachableService | undefined {
   if (CINDER_DOWN.test(message)) return 'Cinder';
   return NEUTRON_DOWN.test(message) || NEUTRON_DOWN_IN_API.test(message) ? 'Neutron' : undefined;
 }
@@ -58,7 +60,7 @@ export function outageObstacle(why: string, service: string): Reason<ObstacleCod
   );
 }
 
-/** The record of the server `id` after its `latest` failure. */
+/** Returns the record of the server `id` after its `latest` failure. */
 export function withFailedDeparture(
   known: FailedDepartures,
   id: string,
@@ -67,16 +69,19 @@ export function withFailedDeparture(
   const earlier = known[id]?.from === latest.from ? known[id] : undefined;
   if (hasOutsideCause(latest))
     return { ...latest, firstAt: earlier?.firstAt, targets: earlier?.targets ?? [] };
-  const targets = [...new Set([...(earlier?.targets ?? []), ...latest.targets])];
-  // If Nova finds too little room, a different server may be left over each night, so refusals count for the hypervisor.
-  const refusalsOnHost = Object.values(known).filter(
-    (other) => other.from === latest.from && other.targets.length === 0,
-  );
-  const hasNovaFoundNoTarget = targets.length === 0;
-  const relatedFailures = hasNovaFoundNoTarget ? refusalsOnHost : [earlier];
-  const firstFailures = relatedFailures.flatMap((failed) => failed?.firstAt ?? []);
-  const firstAt = firstFailures.length === 0 ? latest.at : Math.min(...firstFailures);
-  return { ...latest, firstAt, targets };
+  const merged = { ...latest, targets: [...new Set([...(earlier?.targets ?? []), ...latest.targets])] };
+  const related = hasFoundNoTarget(merged) ? listWithoutTarget(known, latest.from) : [earlier];
+  const firstFailures = related.flatMap((failed) => failed?.firstAt ?? []);
+  return { ...merged, firstAt: firstFailures.length === 0 ? latest.at : Math.min(...firstFailures) };
+}
+
+function hasFoundNoTarget({ targets }: FailedDeparture): boolean {
+  return targets.length === 0;
+}
+
+/** If Nova finds too little room, a different server may be left over each night, so these failures count together. */
+function listWithoutTarget(known: FailedDepartures, hypervisor: string): FailedDeparture[] {
+  return Object.values(known).filter((failed) => failed.from === hypervisor && hasFoundNoTarget(failed));
 }
 
 /** Whether the failure has a known cause outside the server. */

@@ -28,11 +28,11 @@ const FAILURES_IN_A_ROW = 2;
 const AVOIDED_HOURS = 36;
 
 /** Whether the migration failed after Nova had accepted its target. */
-export function failedOnTheWay(migration: Migration): migration is Migration & { readonly to: string } {
+export function hasFailedAfterStart(migration: Migration): migration is Migration & { readonly to: string } {
   return migration.to !== undefined && (migration.status === 'failed' || migration.status === 'error');
 }
 
-export function withFailure(before: FailedArrivals, failure: FailedArrival): FailedArrivals {
+export function withFailedArrival(before: FailedArrivals, failure: FailedArrival): FailedArrivals {
   const isKnown = before.some(({ migration }) => migration === failure.migration);
   const ofOtherServers = before.filter(({ server }) => server.id !== failure.server.id);
   return isKnown ? before : [...ofOtherServers, failure].slice(-FAILURES_IN_A_ROW);

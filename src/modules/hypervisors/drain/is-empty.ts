@@ -7,27 +7,28 @@
 import { formatCount, formatList } from '../../../common/format.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
+import { type EpochMs } from '../../../common/time/instant.ts';
 import type { Migration, Occupancy } from '../../openstack/fleet/cloud.ts';
 import { allocationKey, type KnownRows, migrationKey } from '../../openstack/fleet/stale-records.ts';
 import type { HostGuests } from '../probe/host-guests.ts';
 import { describeServerCause } from '../state/describe-server-cause.ts';
 import { decideDrain } from './drain-policy.ts';
 
-/** Evidence is only valid if all of it was read within this time. */
-export const MAX_EVIDENCE_MS = 30_000;
+/** The four readings count only if all of them were made within this time. */
+export const MAX_READING_MS = 30_000;
 
 /** A migration whose record has not changed for this long will not end during a drain. */
 const STUCK_MS = HOUR_MS;
 
 type KnownGuests = Extract<HostGuests, { known: true }>;
 
-export interface EmptinessEvidence {
+export interface EmptinessReadings {
   readonly occupancy: Occupancy;
   readonly host: HostGuests;
   /** Time from the first request to the last answer. */
   readonly tookMs: number;
-  /** Records that were found to be stale. They are ignored. */
-  readonly known?: KnownRows;
+  /** These records of Nova and Placement are ignored. */
+  readonly staleRecords?: KnownRows;
   /** Ids of servers that are about to be stopped. They, and as many guests on the host, are ignored. */
   readonly toStop?: readonly string[];
 }
@@ -41,14 +42,14 @@ export function checkEmpty({
   occupancy,
   host,
   tookMs,
-  known: stale = [],
+  staleRecords: stale = [],
   toStop = [],
-}: EmptinessEvidence): Emptiness {
+}: EmptinessReadings): Emptiness {
   const reasons = [
     ...reasonsByHost(host, toStop.length),
     ...reasonsByRecords(withoutServers(occupancy, toStop), stale),
   ];
-  if (tookMs > MAX_EVIDENCE_MS) {
+  if (tookMs > MAX_READING_MS) {
     reasons.push(`the check took ${Math.round(tookMs / 1000)} s, too long for a consistent result (30 s)`);
   }
   return reasons.length === 0 ? { empty: true } : { empty: false, reasons };
@@ -65,36 +66,38 @@ export function reasonsByRecords(occupancy: Occupancy, stale: KnownRows): string
 
 /**
  * Why a hypervisor cannot become empty even if all these guests leave: a guest unknown to Nova, a resize that may
- * be reverted to it, or a migration that is stuck but not known to be stale. A host that cannot list its guests can
- * never be shown to be empty.
+ * be reverted to it, or a migration that is stuck but not known to be stale.
  */
 export function whyCannotBeEmptied(
-  { occupancy, host, known: stale = [] }: Pick<EmptinessEvidence, 'occupancy' | 'host' | 'known'>,
+  { occupancy, host, staleRecords = [] }: Pick<EmptinessReadings, 'occupancy' | 'host' | 'staleRecords'>,
   leaving: readonly { readonly id: string }[],
 ): string | undefined {
-  const guestCount = leaving.length;
   const lasting = occupancy.migrations
     .filter(({ serverId }) => !leaving.some(({ id }) => id === serverId))
-    .filter((migration) => outlastsDrain(migration, occupancy.from));
-  const reasons = reasonsByMigrations({ ...occupancy, migrations: lasting }, stale);
-  if (!host.known) {
-    reasons.push(host.why);
-  } else if (host.domains.length > guestCount) {
-    const domains = formatCount(host.domains.length, 'domain');
-    reasons.push(
-      `${domains} active on the host, but Nova lists only ${guestCount}: ${formatList(host.domains, 5)}`,
-    );
-  } else if (host.processes > guestCount) {
-    reasons.push(
-      `${formatProcesses(host)} on the host, but Nova lists only ${guestCount}${formatUnlisted(host)}`,
-    );
-  }
+    .filter((migration) => outlastsDrain(migration, Date.parse(occupancy.from)));
+  const reasons = [
+    ...reasonsByMigrations({ ...occupancy, migrations: lasting }, staleRecords),
+    ...reasonsByUnknownGuests(host, leaving.length),
+  ];
   return reasons.length === 0 ? undefined : joinClauses(...reasons);
 }
 
+/** A host that cannot list its guests can never be shown to be empty. */
+function reasonsByUnknownGuests(host: HostGuests, guestCount: number): string[] {
+  if (!host.known) return [host.why];
+  const butNova = `but Nova lists only ${guestCount}`;
+  if (host.domains.length > guestCount)
+    return [
+      `${formatCount(host.domains.length, 'domain')} active on the host, ${butNova}: ${formatList(host.domains, 5)}`,
+    ];
+  return host.processes > guestCount
+    ? [`${formatProcesses(host)} on the host, ${butNova}${formatUnlisted(host)}`]
+    : [];
+}
+
 /** Whether an open migration will still be open after a drain that begins at `at`. A `finished` one awaits confirmation. */
-export function outlastsDrain({ status, updatedAt }: Migration, at: string): boolean {
-  return status === 'finished' || Date.parse(at) - Date.parse(updatedAt) > STUCK_MS;
+export function outlastsDrain({ status, updatedAt }: Migration, at: EpochMs): boolean {
+  return status === 'finished' || at - Date.parse(updatedAt) > STUCK_MS;
 }
 
 function withoutServers(occupancy: Occupancy, ids: readonly string[]): Occupancy {

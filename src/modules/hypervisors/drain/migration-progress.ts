@@ -24,7 +24,7 @@ interface CopyHistory {
 }
 
 /** The bytes of disk and memory that had been sent at a time. */
-interface Sent {
+interface BytesSent {
   readonly bytes: number;
   readonly at: EpochMs;
 }
@@ -35,9 +35,9 @@ export interface ProgressHistory {
   readonly memory?: CopyHistory | undefined;
   /** How many times the memory has been copied so far. */
   readonly rewrites: number;
-  readonly sent?: { readonly first: Sent; readonly last: Sent };
+  readonly sent?: { readonly first: BytesSent; readonly last: BytesSent };
   /** The latest different reports since the memory was copied once, oldest first. */
-  readonly recent?: readonly (Sent & { readonly remainingBytes: number })[];
+  readonly laterPasses?: readonly (BytesSent & { readonly remainingBytes: number })[];
 }
 
 export interface StallLimits {
@@ -64,11 +64,11 @@ export function withProgressReport(
   const { disk, memory, processedBytes } = report;
   const sentNow = { bytes: processedBytes, at };
   const { first, last } = history.sent ?? { first: sentNow, last: sentNow };
-  const { recent = [] } = history;
+  const { laterPasses: recent = [] } = history;
   const isMemoryCopiedOnce = memory.processedBytes > memory.totalBytes;
   const isNewReport = sentNow.bytes > (recent.at(-1)?.bytes ?? 0);
   return {
-    recent:
+    laterPasses:
       isMemoryCopiedOnce && isNewReport
         ? [...recent, { ...sentNow, remainingBytes: report.remainingBytes }].slice(-RECENT_REPORTS)
         : recent,
@@ -125,18 +125,20 @@ export function isAdvancing(
  * completes the migration once the remaining memory can be sent within that pause.
  */
 export function needsOnlyLongerPause(
-  { recent = [], sent }: ProgressHistory,
+  { laterPasses = [], sent }: ProgressHistory,
   at: EpochMs,
   { stalledAfterMs }: StallLimits,
 ): boolean {
-  if (sent === undefined || recent.length === 0 || at - sent.last.at >= stalledAfterMs) return false;
-  const first = recent.length > 1 ? recent[0]! : sent.first;
+  if (sent === undefined || laterPasses.length === 0 || at - sent.last.at >= stalledAfterMs) return false;
+  const first = laterPasses.length > 1 ? laterPasses[0]! : sent.first;
   // On a fast link, the first report already shows several passes. The second one tells the speed.
   if (first.at === sent.last.at) return true;
   const bytesPerMs = (sent.last.bytes - first.bytes) / (sent.last.at - first.at);
   // Half of the passes are enough, because the first ones are larger, and a short burst of writes does not matter.
-  const smallPasses = recent.filter(({ remainingBytes }) => remainingBytes < bytesPerMs * LONGEST_PAUSE_MS);
-  return smallPasses.length >= recent.length / 2;
+  const smallPasses = laterPasses.filter(
+    ({ remainingBytes }) => remainingBytes < bytesPerMs * LONGEST_PAUSE_MS,
+  );
+  return smallPasses.length >= laterPasses.length / 2;
 }
 
 /** Why the migration will not complete on its own; undefined while it makes progress, or if that is unknown. */
@@ -154,14 +156,19 @@ export function whyNotConverging(
   const left = formatBytes(current.remainingBytes);
   if (rewrites > mostRewrites && !waived?.rewrites)
     return `its memory was copied ${rewrites.toFixed(1)} times, and ${left} still remain to be copied. The server changes its memory faster than it can be copied`;
-  const lastAdvances = [disk, memory].map((copy) => copy?.advancedAt ?? copy?.firstReportAt ?? -Infinity);
-  const stalledMs = at - Math.max(...lastAdvances);
+  const stalledMs = at - lastProgressAt(history);
   if (stalledMs < stalledAfterMs || waived?.stall) return undefined;
   const state =
     current.remainingBytes === 0
       ? 'after its disk was copied'
       : `with ${left} of its ${current === memory ? 'memory' : 'disk'} left to copy`;
   return `no progress for ${formatDuration(stalledMs)}, ${state}`;
+}
+
+/** The first report of a copy counts as progress. */
+function lastProgressAt({ disk, memory }: ProgressHistory): EpochMs {
+  const copies = [disk, memory].filter((copy) => copy !== undefined);
+  return Math.max(...copies.map(({ advancedAt, firstReportAt }) => advancedAt ?? firstReportAt));
 }
 
 /** What was sent between the first and the last report; undefined without two different reports. */

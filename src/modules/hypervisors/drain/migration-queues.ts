@@ -1,7 +1,7 @@
 /** Queues of servers that leave a hypervisor side by side. Members of a server group or cluster share a queue. */
 import type { Fleet } from '../../openstack/fleet/cloud.ts';
 
-interface Leaving {
+interface LeavingGuest {
   readonly ramMb: number;
   readonly diskGb: number;
   readonly cluster: string | null;
@@ -13,7 +13,7 @@ interface Leaving {
  * At most `count` queues with about the same amount to copy. Members of groups and clusters come first in each,
  * because other drains may be waiting for them.
  */
-export function migrationQueues<T extends Leaving>(guests: readonly T[], count: number): T[][] {
+export function migrationQueues<T extends LeavingGuest>(guests: readonly T[], count: number): T[][] {
   const queues: T[][] = [];
   for (const related of relatedSets(guests).toSorted((a, b) => megabytes(b) - megabytes(a))) {
     if (queues.length < count) queues.push(related);
@@ -34,7 +34,7 @@ export function groupsByServer({ groups }: Pick<Fleet, 'groups'>): ReadonlyMap<s
 }
 
 /** Guests that are connected by groups and clusters, directly or through others. */
-function relatedSets<T extends Leaving>(guests: readonly T[]): T[][] {
+function relatedSets<T extends LeavingGuest>(guests: readonly T[]): T[][] {
   let sets: T[][] = [];
   for (const guest of guests) {
     const ownMemberships = memberships(guest);
@@ -46,10 +46,10 @@ function relatedSets<T extends Leaving>(guests: readonly T[]): T[][] {
   return sets;
 }
 
-function memberships({ cluster, groups = [] }: Leaving): readonly string[] {
+function memberships({ cluster, groups = [] }: LeavingGuest): readonly string[] {
   return cluster === null ? groups : [cluster, ...groups];
 }
 
-function megabytes(guests: readonly Leaving[]): number {
+function megabytes(guests: readonly LeavingGuest[]): number {
   return guests.reduce((sum, { ramMb, diskGb }) => sum + ramMb + diskGb * 1024, 0);
 }

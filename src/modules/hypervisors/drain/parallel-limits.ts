@@ -50,7 +50,7 @@ export function mayDivert(
 }
 
 /** Number of simultaneous migrations of a drain that runs alone. It fits every link, wherever the servers go. */
-export function migrationsAlone(limits: ParallelLimits): number {
+export function migrationsOfSoleDrain(limits: ParallelLimits): number {
   const { servers, migrations = servers, perTarget = servers, links } = limits;
   return Math.min(servers, migrations, perTarget, ...links.map((link) => link.migrations));
 }

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import {
   type FailedArrivals,
   keepsFailing,
-  withFailure,
+  withFailedArrival,
 } from '../../../../src/modules/hypervisors/drain/failing-targets.ts';
 
 const atHour = (hour: number): Date => new Date(hour * 3_600_000);
@@ -61,7 +61,7 @@ it.each<[string, [migration: string, hour: number][], number, boolean]>([
   (_, failures, hour, isAvoided) => {
     const recorded = failures.reduce<FailedArrivals>(
       (before, [migration, at]) =>
-        withFailure(before, {
+        withFailedArrival(before, {
           migration,
           server: { id: migration.slice(0, 1), name: 'web' },
           from: 'hv1',

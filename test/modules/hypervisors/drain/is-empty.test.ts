@@ -190,6 +190,8 @@ describe('before the first server moves', () => {
   ])('%s', (_, migration, { known = [], leaving = [] }, blocks) => {
     const occupancy = { ...nothingThere, migrations: [migration] };
 
-    expect(whyCannotBeEmptied({ occupancy, host: nothingRuns, known }, leaving) !== undefined).toBe(blocks);
+    expect(
+      whyCannotBeEmptied({ occupancy, host: nothingRuns, staleRecords: known }, leaving) !== undefined,
+    ).toBe(blocks);
   });
 });

@@ -1,12 +1,14 @@
 /** The rule about harm, on single servers. */
 import { expect, it } from 'vitest';
 import {
-  findSymptom,
   isBlamedOnWork,
   isWithinWatch,
   type NoticedLoss,
-  type PastAction,
   stopsMigrations,
+} from '../../../../src/modules/hypervisors/drain/harm/blame-losses.ts';
+import {
+  findSymptom,
+  type PastAction,
   unlessCausedByUser,
   watchMs,
 } from '../../../../src/modules/hypervisors/drain/harm/judge-servers.ts';

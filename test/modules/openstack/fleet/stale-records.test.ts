@@ -111,23 +111,23 @@ it('looks up every allocation consumer that is not a server on the hypervisor', 
 
 describe('checking that a hypervisor is empty', () => {
   const occupancy = { ...nothing, allocations: [row], migrations: [move] };
-  const known = ['allocation 3f2a-gone', 'migration 42 running 2026-10-01T00:00:00Z'];
+  const staleRecords = ['allocation 3f2a-gone', 'migration 42 running 2026-10-01T00:00:00Z'];
   const host = { known: true as const, domains: [], processes: 0 };
 
   it('treats a hypervisor as empty despite old stale records', () => {
-    expect(checkEmpty({ occupancy, host, tookMs: 1, known })).toEqual({ empty: true });
+    expect(checkEmpty({ occupancy, host, tookMs: 1, staleRecords })).toEqual({ empty: true });
     expect(checkEmpty({ occupancy, host, tookMs: 1 })).toMatchObject({ empty: false });
   });
 
   it('does not treat a hypervisor as empty if an old migration record has changed', () => {
     const changed = { ...occupancy, migrations: [{ ...move, updatedAt: '2026-11-24T22:49:00Z' }] };
 
-    expect(checkEmpty({ occupancy: changed, host, tookMs: 1, known })).toMatchObject({ empty: false });
+    expect(checkEmpty({ occupancy: changed, host, tookMs: 1, staleRecords })).toMatchObject({ empty: false });
   });
 
   it('never treats a hypervisor as empty while it is still running a server', () => {
     const running = { ...host, domains: ['instance-1'], processes: 1 };
 
-    expect(checkEmpty({ occupancy, host: running, tookMs: 1, known })).toMatchObject({ empty: false });
+    expect(checkEmpty({ occupancy, host: running, tookMs: 1, staleRecords })).toMatchObject({ empty: false });
   });
 });

@@ -59,10 +59,14 @@ export const DRAINS = [
         'host.processes <= expected',
         'host.processes <= expected + 1',
       ],
-      ['a host whose guests are unknown counts as empty', 'return [host.why];', 'return [];'],
+      [
+        'a host whose guests are unknown counts as empty',
+        '[host.why]; if (host.domains.length > expected)',
+        '[]; if (host.domains.length > expected)',
+      ],
       ['a cell that is down hides servers', 'unseen.length > 0', 'false'],
       ['an open migration is overlooked', '...reasonsByMigrations(occupancy, stale),', ''],
-      ['evidence from different moments is combined', 'tookMs > MAX_EVIDENCE_MS', 'false'],
+      ['evidence from different moments is combined', 'tookMs > MAX_READING_MS', 'false'],
     ],
   ),
   ...mutantsOf(
@@ -189,19 +193,27 @@ export const DRAINS = [
     [['a migration begins although it cannot end in time', '(ramMb / mbPerSecond) * 1000', '0']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/steps/live-migrate.ts',
+    'src/modules/hypervisors/drain/steps/follow-live-migration.ts',
     [DRAIN_LOOKS],
     [
-      ['a live migration begins after the window', ' ?? tooLateToMigrate(this.#move, this.#scope)', ''],
-      ['a cluster loses a second member to a live migration', '(await this.#whyClusterNotReady()) ?? ', ''],
-      ['a queued migration starts after the window', ' ?? tooLate(this.#move, this.#scope)', ''],
       [
         'a migration is forced after the window',
-        'migration === undefined || tooLate(this.#move, this.#scope)',
+        'migration === undefined || refuseIfTooLate(this.#move, this.#scope)',
         'migration === undefined',
       ],
-      ['a live migration begins during a freeze', 'disruptive: true,', ''],
+      ['a queued migration starts after the window', ' ?? refuseIfTooLate(this.#move, this.#scope)', ''],
+      ['a cluster loses a second member to a live migration', '(await this.#whyClusterNotReady()) ?? ', ''],
+      [
+        'a live migration begins after the window',
+        ' ?? refuseIfNoTimeToMigrate(this.#move, this.#scope)',
+        '',
+      ],
     ],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/drain/steps/live-migrate.ts',
+    [DRAIN_LOOKS],
+    [['a live migration begins during a freeze', 'disruptive: true,', '']],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/drain/steps/cold-migrate.ts',
@@ -232,7 +244,7 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/steps/start-again.ts',
+    'src/modules/hypervisors/drain/steps/start-attempt.ts',
     [DRAIN_LOOKS, STOPPED],
     [
       [
@@ -240,8 +252,12 @@ export const DRAINS = [
         'sinceStop.isStartedAgain && !this.#mayRepeat',
         'false',
       ],
-      ['each server waits for the start of the one before it', 'await requestStarts(ctx, guests);', ''],
     ],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/drain/steps/start-again.ts',
+    [DRAIN_LOOKS, STOPPED],
+    [['each server waits for the start of the one before it', 'await requestStarts(ctx, guests);', '']],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/reboot/steps/keep-disabled.ts',
@@ -319,8 +335,8 @@ export const DRAINS = [
     [
       [
         'a stuck migration that was already forced is tried or forced again',
-        "if (situation.phase !== 'runs') return 'give up';",
-        "if (situation.phase === 'waits' || situation.phase === 'queued') return 'give up';",
+        "if (situation.phase !== 'running') return 'give up';",
+        "if (situation.phase === 'pending' || situation.phase === 'queued') return 'give up';",
       ],
     ],
   ),

@@ -19,12 +19,12 @@ export const HARM_GUARDS = [
     ['two crashes do not stop a proven kernel', 'thatDay.length >= 2', 'thatDay.length > 2'],
   ]),
   ...mutantsOf(`${DRAIN}/harm/judge-machines.ts`, ONE_LOOK, [
-    ['a quick reboot goes unnoticed', ' && answer.bootId === bootId', ''],
+    ['a quick reboot goes unnoticed', ' && answer.boot.bootId === watched.bootId', ''],
     ['an old claim excuses a crash', ' && claim.until > outage.at', ''],
     ['a disabled host may take its guests down', ' && !hasLostServers', ''],
   ]),
   ...mutantsOf(`${DRAIN}/harm/steps/ask-machines.ts`, ONE_LOOK, [
-    ['a failed jump host counts as a crash', "isCutOff ? 'unknown'", "false ? 'unknown'"],
+    ['a failed jump host counts as a crash', 'isCutOff ? {', 'false ? {'],
   ]),
   ...mutantsOf(`${DRAIN}/harm/steps/inspect-servers.ts`, ONE_LOOK, [
     ['a repaired server counts as unharmed', ' && !hasChanged(watched, server)', ''],
@@ -89,6 +89,11 @@ export const HARM_GUARDS = [
     ['the day of a ring begins without guests', '(guests.since ?? 0)', '0'],
   ]),
   ...mutantsOf(
+    'src/modules/hypervisors/drain/harm/blame-losses.ts',
+    ['test/modules/hypervisors/drain/judge-servers.test.ts'],
+    [['an old reset of the breaker covers a new loss', ' && breaker.since >= loss.noticedAt', '']],
+  ),
+  ...mutantsOf(
     `${DRAIN}/harm/judge-servers.ts`,
     ['test/modules/hypervisors/drain/judge-servers.test.ts'],
     [
@@ -97,7 +102,6 @@ export const HARM_GUARDS = [
         "latest?.byNova && latest.action === 'stop'",
         "latest?.action === 'stop'",
       ],
-      ['an old reset of the breaker covers a new loss', ' && breaker.since >= loss.noticedAt', ''],
     ],
   ),
   ...mutantsOf(
@@ -124,7 +128,7 @@ export const HARM_GUARDS = [
       'undefined',
     ],
   ]),
-  ...mutantsOf(`${DRAIN}/steps/live-migrate.ts`, HARM, [
+  ...mutantsOf('src/modules/hypervisors/drain/steps/follow-live-migration.ts', HARM, [
     [
       'a server in ERROR counts as merely refused',
       'isIntact && isRefusal(migration)',
@@ -184,7 +188,7 @@ export const HARM_GUARDS = [
   ...mutantsOf(`${DRAIN}/steps/drain.ts`, HEALTHY, [
     ['a server is interrupted during an outage', " && obstacle.code !== 'outage'", ''],
   ]),
-  ...mutantsOf(`${DRAIN}/steps/find-guests.ts`, HEALTHY, [
+  ...mutantsOf('src/modules/hypervisors/drain/steps/last-try.ts', HEALTHY, [
     ['a server that keeps failing is interrupted without a last try', 'return mayMove ?', 'return false ?'],
   ]),
   ...mutantsOf(

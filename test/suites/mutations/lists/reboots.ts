@@ -103,7 +103,7 @@ export const REBOOTS = [
     [['a hypervisor that has gone down by itself is enabled unchecked', '!sameBoot.ok', 'false']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/harm/steps/find-harm.ts',
+    'src/modules/hypervisors/drain/harm/steps/record-harm.ts',
     ['test/modules/hypervisors/nights/recovery.test.ts'],
     [['one lost server does not open the breaker', 'if (blamed.length > 0)', 'if (blamed.length > 1)']],
   ),

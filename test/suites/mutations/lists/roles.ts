@@ -58,7 +58,13 @@ export const ROLES = [
   ...mutantsOf(
     'src/modules/hypervisors/drain/is-empty.ts',
     ['test/modules/hypervisors/jobs/reboot-hypervisors.test.ts'],
-    [['a drain begins although the host cannot list its guests', 'reasons.push(host.why);', '']],
+    [
+      [
+        'a drain begins although the host cannot list its guests',
+        '[host.why]; const butNova',
+        '[]; const butNova',
+      ],
+    ],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/roles/clusters/cluster-kinds.ts',

@@ -8,7 +8,7 @@ import { rebootReason } from '../../compute-service/disable-reason.ts';
 import { readEndedRuns } from '../../compute-service/steps/ended-runs.ts';
 import { readReservations } from '../../compute-service/steps/reserve.ts';
 import { listServersThatKeepFailing } from '../../drain/failed-departures.ts';
-import { readDevicesIfNeeded } from '../../drain/steps/cold-places.ts';
+import { readDevicesIfNeeded } from '../../drain/steps/cold-targets.ts';
 import { findOccupied } from '../../drain/steps/find-occupied.ts';
 import { findAboveCapacity, findResizedAway } from '../../drain/steps/find-undrainable.ts';
 import { readNoticesSoFar } from '../../drain/steps/read-notices.ts';

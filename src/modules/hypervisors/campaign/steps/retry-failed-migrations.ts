@@ -158,7 +158,7 @@ async function takeNextTarget(
   const target = await chooseAnother(
     ctx,
     { guest, from, settings },
-    { tried: except, failing: earlierTargets },
+    { tried: except, lastChoices: earlierTargets },
   );
   if (target === undefined) return undefined;
   const usedTargets = earlierTargets.includes(target) ? [target] : [...earlierTargets, target];

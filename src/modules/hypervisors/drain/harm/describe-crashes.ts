@@ -52,18 +52,18 @@ interface CrashAlarm {
 export function crashMail(site: MailSite, { crashes, lostServers, onSameKernel }: CrashAlarm): Mail {
   const names = [...new Set(crashes.map(({ name }) => name))];
   const stopped = [...new Set(crashes.flatMap(({ isBlamed, kernel }) => (isBlamed ? [kernel] : [])))];
-  const what = `${names.length > MAX_NAMED ? formatCount(names.length, 'machine') : formatList(names)} crashed`;
+  const whoCrashed = `${names.length > MAX_NAMED ? formatCount(names.length, 'machine') : formatList(names)} crashed`;
   const kernels = `${stopped.length > 1 ? 'kernels' : 'kernel'} ${formatList(stopped)}`;
   const consequence =
     stopped.length > 0
       ? `Nightshift has stopped the rollout of ${kernels}.`
       : `This does not stop the rollout. Once ${PROVEN_BY} machines have run a kernel with guests for a day, that takes two crashes within a day, and crashes from before a reset of its breaker do not count.`;
-  const subject = stopped.length > 0 ? `${what}, and the rollout of ${kernels} is stopped` : what;
+  const subject = stopped.length > 0 ? `${whoCrashed}, and the rollout of ${kernels} is stopped` : whoCrashed;
   const cause = `Look for the cause on ${formatList(names, MAX_NAMED)}, in the log of the BMC and with \`journalctl -k -b -1\`.`;
   const others = onSameKernel.filter((name) => !names.includes(name));
   const steps = [{ text: cause }, ...listDecisions(stopped, others)];
   return operatorMail(site, subject, {
-    headline: `${what} within a week of being rebooted. ${consequence}`,
+    headline: `${whoCrashed} within a week of being rebooted. ${consequence}`,
     sections: [
       crashSection(crashes),
       { key: 'attention', title: 'What to do', state: NEEDS_ATTENTION, items: steps },

@@ -6,68 +6,73 @@ import type { HostBoot } from '../../probe/host-boot.ts';
 import type { Claim } from '../../tables/claims.ts';
 import type { Outage, WatchedBoot } from '../../tables/watched-machines.ts';
 
-/** `silent`: nothing answers. `unknown`: it refuses the login, or the fault may be on the way there. */
-export type BootAnswer = HostBoot | 'silent' | 'unknown';
+export type BootAnswer =
+  /** `bootedAt` is by the machine's own clock. */
+  | { readonly kind: 'answered'; readonly boot: HostBoot; readonly bootedAt: EpochMs | undefined }
+  | { readonly kind: 'silent' }
+  /** The machine refuses the login, or the fault may be on the way there. */
+  | { readonly kind: 'unknown' };
 
-export function hasAnswered(answer: BootAnswer): answer is HostBoot {
-  return typeof answer === 'object';
-}
-
-export interface MachineSighting {
+export interface MachineReading {
   readonly answer: BootAnswer;
-  /** Absent for a controller. */
-  readonly service?: ServiceState | undefined;
+  /** Its compute service in Nova. A controller has none. */
+  readonly service?: (Pick<ServiceState, 'up' | 'disabled'> & { readonly heardAt: EpochMs }) | undefined;
 }
 
 /** The clocks of a host and of Nova may differ by this much. */
 const CLOCK_SKEW_MS = MINUTE_MS;
 
 /**
- * Whether the machine is down, or when it has booted. Nova alone cannot tell, because a compute service is also down if
- * it or the message bus has failed.
+ * Returns since when the machine has been down, or when it last booted. Nova alone cannot tell, because a compute service
+ * is also down if only that service or the message bus has failed.
  */
-export function findOutage({ answer, service }: MachineSighting, now: EpochMs): Outage | undefined {
-  if (hasAnswered(answer)) {
-    const bootedAt = Date.parse(answer.bootedAt ?? '');
-    return bootedAt <= now + CLOCK_SKEW_MS ? { kind: 'rebooted', at: Math.min(bootedAt, now) } : undefined;
+export function findOutage({ answer, service }: MachineReading, now: EpochMs): Outage | undefined {
+  if (answer.kind === 'answered') {
+    const { bootedAt } = answer;
+    const isPlausible = bootedAt !== undefined && bootedAt <= now + CLOCK_SKEW_MS;
+    return isPlausible ? { kind: 'rebooted', at: Math.min(bootedAt, now) } : undefined;
   }
-  const isDown = service === undefined ? answer === 'silent' : !service.up;
-  return isDown
-    ? { kind: 'down', at: Math.min(now, service ? Date.parse(service.heardAt) : now) }
-    : undefined;
+  if (service === undefined) return answer.kind === 'silent' ? { kind: 'down', at: now } : undefined;
+  return service.up ? undefined : { kind: 'down', at: Math.min(now, service.heardAt) };
 }
 
-/** What has happened to a watched machine since its row was written. `back`: it answers again after a crash. */
-export function findChange(
-  { bootId, since }: WatchedBoot,
-  sighting: MachineSighting,
+/** The row of a machine loses its boot id when the machine goes down. */
+export function isRecordedAsDown({ bootId }: WatchedBoot): boolean {
+  return bootId === undefined;
+}
+
+/** Returns the outage that a watched machine has had since it was last recorded as running. */
+export function findNewOutage(
+  watched: WatchedBoot,
+  reading: MachineReading,
   now: EpochMs,
-): Outage | 'back' | undefined {
-  const { answer } = sighting;
-  if (bootId === undefined) return hasAnswered(answer) ? 'back' : undefined;
-  if (hasAnswered(answer) && answer.bootId === bootId) return undefined;
-  const outage = findOutage(sighting, now);
-  // A host whose clock is wrong has booted all the same.
-  const at = outage !== undefined && outage.at > since ? outage.at : now;
-  return hasAnswered(answer) ? { kind: 'rebooted', at } : outage && { ...outage, at };
+): Outage | undefined {
+  const { answer } = reading;
+  if (isRecordedAsDown(watched)) return undefined;
+  if (answer.kind === 'answered' && answer.boot.bootId === watched.bootId) return undefined;
+  const outage = findOutage(reading, now);
+  const at = outage !== undefined && outage.at > watched.since ? outage.at : now;
+  // A host with a new boot id has booted, even if its clock gives no plausible time for that.
+  if (answer.kind === 'answered') return { kind: 'rebooted', at };
+  return outage && { kind: 'down', at };
 }
 
 interface Circumstances {
   readonly claim: Claim | undefined;
   readonly isInMaintenance: boolean;
-  /** The reason in Nova. */
-  readonly disabled: string | undefined;
+  readonly disableReason: string | undefined;
   readonly hasLostServers: boolean;
 }
 
 /** Whether somebody has reserved or emptied the machine, and may therefore take it down. */
 export function isExpected(
   outage: Outage,
-  { claim, isInMaintenance, disabled, hasLostServers }: Circumstances,
+  { claim, isInMaintenance, disableReason, hasLostServers }: Circumstances,
 ): boolean {
   if (isInMaintenance || (claim !== undefined && claim.until > outage.at)) return true;
   // Masakari disables and empties a hypervisor after it has failed.
-  return disabled !== undefined && !hasLostServers && !/masakari/i.test(disabled);
+  const isDisabledByPerson = disableReason !== undefined && !/masakari/i.test(disableReason);
+  return isDisabledByPerson && !hasLostServers;
 }
 
 /** Whether Nova takes the server to be running, as it does while its hypervisor is dead. */
@@ -75,11 +80,10 @@ export function isRunning({ status }: Pick<ListedServer, 'status'>): boolean {
   return status === 'PAUSED' || !(AT_REST.has(status) || status === 'BUILD' || status === 'UNKNOWN');
 }
 
-/** Whether the outage has ended a guest that was on the machine from `since`, and ran at least until `until`. */
-export function isEndedBy(
-  { kind, at }: Outage,
-  { since, until }: { readonly since: EpochMs; readonly until: EpochMs },
+export function hasKilledGuest(
+  outage: Outage,
+  { arrivedAt, ranUntil }: { readonly arrivedAt: EpochMs; readonly ranUntil: EpochMs },
 ): boolean {
-  const wasThere = kind === 'down' || since < at;
-  return wasThere && until >= at - CLOCK_SKEW_MS;
+  const wasOnMachine = outage.kind === 'down' || arrivedAt < outage.at;
+  return wasOnMachine && ranUntil >= outage.at - CLOCK_SKEW_MS;
 }

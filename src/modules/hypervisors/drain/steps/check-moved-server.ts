@@ -4,24 +4,17 @@ import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { pollUntil } from '../../../../core/steps/pause.ts';
 import { type Symptom, WATCHED_SERVERS, type WatchedServer } from '../../tables/watched-servers.ts';
-import { describeLosses, describeSymptom } from '../harm/describe-harm.ts';
+import { describeLosses, describeSymptom } from '../harm/describe-losses.ts';
 import { findSymptom, type WatchSettings, watchMs } from '../harm/judge-servers.ts';
 import { recordLoss } from '../harm/steps/find-harm.ts';
 import { isUntried, markHostTried } from '../harm/steps/first-guest.ts';
 import { judgeHistory, readServerHistory } from '../harm/steps/inspect-servers.ts';
 import type { GuestMove } from './guest.ts';
+import { isOnOtherHypervisor } from './guest.ts';
+import { loadFinding, type MoveFinding, NO_HARM, storeFinding } from './move-finding.ts';
 import { type Probe, respondsInTime } from './probe-server.ts';
 
 type Ctx = Context<unknown>;
-
-/** The result of the check after a migration. */
-type MoveFinding =
-  | { readonly kind: 'no harm' }
-  | { readonly kind: 'lost on source'; readonly symptom: string }
-  | { readonly kind: 'lost on target'; readonly why: string };
-
-/** A `MoveFinding` as journals store it; see `loadFinding`. */
-type StoredFinding = null | string | { readonly halted: string };
 
 type Health =
   | { readonly kind: 'well' }
@@ -43,12 +36,6 @@ interface Observation {
 const SLOW_ANSWERS_MS = 5 * MINUTE_MS;
 const CHECKS_PER_WATCH = 5;
 
-function loadFinding(stored: StoredFinding): MoveFinding {
-  if (stored === null) return { kind: 'no harm' };
-  if (typeof stored === 'string') return { kind: 'lost on source', symptom: stored };
-  return { kind: 'lost on target', why: stored.halted };
-}
-
 export async function checkMovedServer(
   ctx: Ctx,
   move: GuestMove,
@@ -57,29 +44,53 @@ export async function checkMovedServer(
   const timeoutMs = watchMs(move.settings) + (probe?.lostAfterSeconds ?? 0) * 1000 + SLOW_ANSWERS_MS;
   const label = `Check ${move.guest.name} after its migration`;
   const options = { effect: 'read', timeoutMs, label } as const;
-  const stored = await ctx.step<StoredFinding>(`check after ${move.key}`, options, async (scope) => {
-    const watched = await beginObservation(ctx, scope, move);
-    if (watched === undefined) return null;
-    const { id, hypervisor } = watched;
-    const hasLeft = watched.work === 'moved';
-
-    const health = await observeHealth(ctx, scope, { settings: move.settings, watched, probe });
-    // A guest may have died and been repaired or deleted between two sightings.
-    const present = health.kind === 'harmed' ? health.symptom : undefined;
-    const symptom = judgeHistory(watched, present, await readServerHistory(ctx.cloud, watched));
-    if (symptom === undefined && health.kind === 'well' && hasLeft) {
-      await markHostTried(scope, hypervisor);
-      const watchList = scope.table(WATCHED_SERVERS);
-      watchList.set(id, { ...(await watchList.get(id)), ...watched, hasResponded: probe ? true : undefined });
-    }
-    if (symptom === undefined) return null;
-    // A server that is being deleted stops responding.
-    if (symptom === present && (await ctx.cloud.server(id)) === undefined) return null;
-    const noticedAt = scope.now().getTime();
-    const lost = await recordLoss(ctx, scope, move.settings, { ...watched, symptom, noticedAt });
-    return hasLeft ? { halted: describeLosses(lost) } : describeSymptom(symptom);
-  });
+  const stored = await ctx.step(`check after ${move.key}`, options, async (scope) =>
+    storeFinding(await checkForHarm(ctx, scope, move, probe)),
+  );
   return loadFinding(stored);
+}
+
+async function checkForHarm(
+  ctx: Ctx,
+  scope: StepScope,
+  move: GuestMove,
+  probe: Probe | undefined,
+): Promise<MoveFinding> {
+  const { settings } = move;
+  const watched = await beginObservation(ctx, scope, move);
+  if (watched === undefined) return NO_HARM;
+  const hasLeft = watched.work === 'moved';
+
+  const health = await observeHealth(ctx, scope, { settings, watched, probe });
+  const presentSymptom = health.kind === 'harmed' ? health.symptom : undefined;
+  // A guest may have died and been repaired or deleted between two sightings.
+  const symptom = judgeHistory(watched, presentSymptom, await readServerHistory(ctx.cloud, watched));
+  if (symptom === undefined) {
+    if (health.kind === 'well' && hasLeft) await recordSafeArrival(scope, watched, probe);
+    return NO_HARM;
+  }
+  // A server that is being deleted stops responding.
+  if (symptom === presentSymptom && (await ctx.cloud.server(watched.id)) === undefined) return NO_HARM;
+
+  const lost = await recordLoss(ctx, scope, settings, {
+    ...watched,
+    symptom,
+    noticedAt: scope.now().getTime(),
+  });
+  return hasLeft
+    ? { kind: 'lost on target', why: describeLosses(lost) }
+    : { kind: 'lost on source', symptom: describeSymptom(symptom) };
+}
+
+async function recordSafeArrival(
+  scope: StepScope,
+  watched: WatchedServer,
+  probe: Probe | undefined,
+): Promise<void> {
+  await markHostTried(scope, watched.hypervisor);
+  const watchList = scope.table(WATCHED_SERVERS);
+  const hasResponded = probe ? true : undefined;
+  watchList.set(watched.id, { ...(await watchList.get(watched.id)), ...watched, hasResponded });
 }
 
 /** Returns where the migration has left the server and since when, or undefined if it has been deleted. */
@@ -91,7 +102,7 @@ async function beginObservation(
   const { id, name, wasPaused } = move.guest;
   const hypervisor = (await ctx.cloud.server(id))?.hypervisor;
   if (hypervisor === undefined) return undefined;
-  const hasLeft = hypervisor !== move.from && hypervisor !== '';
+  const hasLeft = isOnOtherHypervisor(hypervisor, move.from);
   const storedWatch = await scope.table(WATCHED_SERVERS).get(id);
   const isArrivalRecorded = hasLeft && storedWatch?.hypervisor === hypervisor;
   const since = isArrivalRecorded ? storedWatch.since : scope.since.getTime();

@@ -19,21 +19,33 @@ export async function checkStaleRecords(
   ctx: Context<unknown>,
   name: string,
 ): Promise<Reason<ObstacleCode> | undefined> {
-  // In step keys, tables and notes, "books" is the stored name for the records of Nova and Placement.
   const label = `Check Placement records of ${name}`;
   const read = await tryStep(() =>
-    ctx.step(`books of ${name}`, { effect: 'read', label }, async (scope) => {
-      // Daemons of earlier releases read both fields.
-      return { old: await findStaleRecords(ctx, name, scope), fresh: [] };
-    }),
+    ctx.step(recordsKey(name), { effect: 'read', label }, async (scope) =>
+      toStored(await findStaleRecords(ctx, name, scope)),
+    ),
   );
   if (!read.ok)
     return asReason(
       'records-unreadable',
       joinClauses('its records in Nova and Placement cannot be read', read.error.message),
     );
-  noteStaleRecords(ctx, name, read.value.old);
+  noteStaleRecords(ctx, name, fromStored(read.value));
   return undefined;
+}
+
+/** The key of the step, and the subject of the note. Both are stored, so this wording stays. */
+function recordsKey(hypervisor: string): string {
+  return `books of ${hypervisor}`;
+}
+
+/** The result of the step has the two fields that earlier releases read. */
+function toStored(records: readonly StaleRecord[]) {
+  return { old: records, fresh: [] };
+}
+
+function fromStored({ old }: ReturnType<typeof toStored>): readonly StaleRecord[] {
+  return old;
 }
 
 /** For use inside a step. Also stores their keys, because a host that hangs can no longer show that it is empty. */
@@ -59,7 +71,7 @@ export function noteStaleRecords(ctx: Context<unknown>, name: string, records: r
     `it has ${formatCount(records.length, 'stale record')}`,
     ...records.map((record) => record.why),
   );
-  ctx.note({ subject: `books of ${name}`, verdict: 'known', why });
+  ctx.note({ subject: recordsKey(name), verdict: 'known', why });
 }
 
 async function readServers(cloud: Cloud, ids: readonly string[]): Promise<ReadonlyMap<string, Server>> {

@@ -9,19 +9,19 @@ import type { Migration, Server } from '../../../openstack/fleet/cloud.ts';
 import { bookTarget, firstGuestTimeoutMs, renewBooking } from '../harm/steps/first-guest.ts';
 import {
   type GuestMove,
-  haltedByHarm,
   logArrival,
   type MigrationOutcome,
-  tooLateToMigrate,
+  refuseAfterHarm,
+  refuseIfNoTimeToMigrate,
+  timeLimitMs,
 } from './guest.ts';
 import { guardInterruption, type InterruptionGuard } from './interruption-guards.ts';
-import { timeLimitMs } from './live-migrate.ts';
 import { avoidStoppedKernels } from './migration-target.ts';
 import { explainFailure, readMoveStatus } from './move-status.ts';
 import { moveStep } from './record-move.ts';
 import { createClusterCheck } from './watch-cluster.ts';
 
-const SETTLE_MS = 10 * 60_000;
+const SHUTDOWN_AND_CONFIRM_MS = 10 * 60_000;
 const NOT_STARTED = 'Nova accepted the request, but no migration started';
 
 /**
@@ -39,13 +39,13 @@ export async function migrateCold(ctx: Context<unknown>, move: GuestMove): Promi
       effect: 'verify',
       disruptive: true,
       inputs: { newest: guest.newest },
-      timeoutMs: withinMs + 2 * SETTLE_MS,
+      timeoutMs: withinMs + 2 * SHUTDOWN_AND_CONFIRM_MS,
       async verify() {
         const status = await readMoveStatus(ctx, move);
         return status.kind === 'over' ? { happened: 'yes', value: status.value } : { happened: 'no' };
       },
     },
-    (scope) => new ColdMigration(ctx, move, scope).run(withinMs + SETTLE_MS),
+    (scope) => new ColdMigration(ctx, move, scope).run(withinMs + SHUTDOWN_AND_CONFIRM_MS),
   );
 }
 
@@ -112,12 +112,9 @@ class ColdMigration {
     const planned = move.guest.target ?? undefined;
     scope.revoked.throwIfAborted();
 
-    // A server that is already off is not interrupted.
-    let whyWaiting = await (isStopped ? this.#whyClusterNotReady() : this.#guard(server));
-    if (!isStopped)
-      whyWaiting ??= await bookTarget(ctx, scope, { id, target: planned, settings: move.settings });
+    const whyWaiting = await this.#whyWait(server, planned);
     this.#whyPending = whyWaiting ?? NOT_STARTED;
-    const refusal = (await haltedByHarm(ctx, move, scope)) ?? tooLateToMigrate(move, scope);
+    const refusal = (await refuseAfterHarm(ctx, move, scope)) ?? refuseIfNoTimeToMigrate(move, scope);
     if (refusal !== undefined) return refusal;
     if (whyWaiting !== undefined) return undefined;
 
@@ -129,6 +126,15 @@ class ColdMigration {
       : `Cold-migrating ${name}, which restarts it.`;
     scope.log.info(message, { server: name, to: target });
     return undefined;
+  }
+
+  async #whyWait(server: Server, target: string | undefined): Promise<string | undefined> {
+    const { guest, settings } = this.#move;
+    // A server that is already off is neither interrupted, nor a test of a rebooted hypervisor.
+    if (guest.isStopped) return this.#whyClusterNotReady();
+    return (
+      (await this.#guard(server)) ?? bookTarget(this.#ctx, this.#scope, { id: guest.id, target, settings })
+    );
   }
 
   async #follow(migration: Migration): Promise<void> {

@@ -9,17 +9,19 @@ import type { MovedServer } from '../../names/moved-server.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason } from '../../names/reason.ts';
 import { containHarm } from '../harm/steps/contain-harm.ts';
-import { findGuests, forLastTry, type GuestsFound } from './find-guests.ts';
+import { findGuests } from './find-guests.ts';
 import type { Guest, GuestMove } from './guest.ts';
+import { forLastTry } from './last-try.ts';
 import { formatLate, moveGuests } from './move-guests.ts';
 import { moveServer } from './move-server.ts';
 import type { DrainStepSettings } from './read-guests.ts';
 import { recordFailedDeparture } from './record-departures.ts';
 import { awaitShutdown, stopGuest } from './stop-guest.ts';
-import { withoutWaiting } from './without-waiting.ts';
+import { failingInsteadOfWaiting } from './without-waiting.ts';
 
 interface DrainOptions {
   readonly settings: DrainStepSettings;
+  /** The drain adds each guest here before it moves it, so that the caller can clean up even after an error. */
   readonly touched: Map<string, MovedServer>;
   /** Why no guest may be disturbed at that time; undefined if one may. */
   readonly whyLate: GuestMove['whyLate'];
@@ -33,8 +35,7 @@ const MAX_CHECKS = 12;
 
 /**
  * Live migrations come first, then cold migrations, and shutdowns come last. Everything is checked again between them,
- * so that no server is interrupted for a drain that fails anyway. Stopped guests stay where they are. Each guest is
- * added to `touched` before it is moved, so that the caller can clean up even if a method throws.
+ * so that no server is interrupted for a drain that fails anyway. Stopped guests stay where they are.
  *
  * Both methods end at the first guest that cannot leave, or once `whyLate` gives a reason, and return why.
  */
@@ -84,24 +85,30 @@ export class Drain {
       const listing = await tryStep(() => findGuests(this.#ctx, this.#name, check));
       if (!listing.ok)
         return asReason('step-failed', joinClauses('its servers cannot be listed', listing.error.message));
-      const { running, stuck: whyStuck, code, toStop } = listing.value;
-      if (code === 'server-lost') await containHarm(this.#ctx, `look ${this.#checkNumber} at ${this.#name}`);
-      if (whyStuck !== null) return loadReason({ why: whyStuck, code });
-      this.#toStop = toStop ?? [];
-      if (toStop !== undefined) return undefined;
-      const moveObstacle = await this.#moveAll(listing.value);
+      const found = listing.value;
+      if (found.kind === 'blocked') {
+        if (found.code === 'server-lost')
+          await containHarm(this.#ctx, `look ${this.#checkNumber} at ${this.#name}`);
+        return loadReason({ why: found.why, code: found.code });
+      }
+      if (found.kind === 'only-shutdowns-left') {
+        this.#toStop = found.ids;
+        return undefined;
+      }
+      this.#toStop = [];
+      const moveObstacle = await this.#moveAll(found.guests, found.laterCount);
       if (moveObstacle !== undefined) return moveObstacle;
-      emptyChecks = running.length === 0 ? emptyChecks + 1 : 0;
+      emptyChecks = found.guests.length === 0 ? emptyChecks + 1 : 0;
       if (emptyChecks === 2) return undefined;
     }
     return asReason('drain-stopped', `new servers kept appearing during ${MAX_CHECKS} checks`);
   }
 
-  async #moveAll({ running, later = 0 }: GuestsFound): Promise<Reason<ObstacleCode> | undefined> {
+  async #moveAll(guests: readonly Guest[], laterCount: number): Promise<Reason<ObstacleCode> | undefined> {
     const { whyLate, settings, onProgress } = this.#options;
-    const total = this.#movedCount + running.length + later;
+    const total = this.#movedCount + guests.length + laterCount;
     if (total > this.#movedCount) onProgress?.(this.#movedCount, total);
-    const obstacle = await moveGuests(this.#ctx, running, {
+    const obstacle = await moveGuests(this.#ctx, guests, {
       settings,
       whyLate,
       keyOf: (guest) => this.#stepKey(guest),
@@ -128,8 +135,8 @@ export class Drain {
     touched.set(guest.id, asMoved(guest));
     if (guest.isLastTry) this.#lastTried.add(guest.id);
 
-    const isAnotherOff = guest.by === 'stop' && this.#stopping.length > 0;
-    const ctx = isAnotherOff ? withoutWaiting(this.#ctx) : this.#ctx;
+    const isAnotherServerOff = guest.by === 'stop' && this.#stopping.length > 0;
+    const ctx = isAnotherServerOff ? failingInsteadOfWaiting(this.#ctx) : this.#ctx;
     const migrated = await tryStep(async () => MOVE_FUNCTIONS[guest.by](ctx, move));
     if (!migrated.ok) return this.#handleFailure(move, migrated.error);
     const result = migrated.value;

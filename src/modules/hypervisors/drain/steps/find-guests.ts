@@ -10,25 +10,17 @@ import { STALE_RECORDS } from '../../tables/stale-records.ts';
 import { decideDrain } from '../drain-policy.ts';
 import { watchMs } from '../harm/judge-servers.ts';
 import { whyHarmStopsRun } from '../harm/steps/find-harm.ts';
-import { watchToEnd } from '../harm/steps/review-servers.ts';
+import { checkAfterWatchPeriod } from '../harm/steps/review-servers.ts';
 import { whyCannotBeEmptied } from '../is-empty.ts';
 import type { Guest } from './guest.ts';
-import { whyUnassigned, withTargets } from './migration-target.ts';
+import { type GuestsFound, loadGuestsFound, storeGuestsFound } from './guests-found.ts';
+import { withLastTry } from './last-try.ts';
+import { selectLeastHarmful } from './least-harmful-first.ts';
+import { withTargets } from './migration-target.ts';
+import { whyUnassigned } from './parallel-settings.ts';
 import { awaitIdleGuests, type DrainStepSettings } from './read-guests.ts';
 import { readLastChoiceTargets } from './record-arrivals.ts';
 import { withFailedTargets } from './record-departures.ts';
-
-export type GuestsFound = {
-  /** The guests that are to leave now. */
-  readonly running: readonly Guest[];
-  /** How many more will follow once these have left. */
-  readonly later?: number;
-  /** Set instead of `running` if only these are left, and they may not be stopped yet. Earlier releases never set it. */
-  readonly toStop?: readonly string[];
-  /** Why the drain cannot go on. */
-  readonly stuck: string | null;
-  readonly code?: ObstacleCode | undefined;
-};
 
 const SLOW_ANSWERS_MS = 5 * 60_000;
 
@@ -52,34 +44,42 @@ export async function findGuests(
   check: GuestCheck,
 ): Promise<GuestsFound> {
   const { checkNumber, settings, wasEmpty, isReviewedLater } = check;
-  const { pollMs, migrateAtLeastSeconds, listDomains } = settings;
+  const { pollMs, migrateAtLeastSeconds } = settings;
   const timeoutMs = migrateAtLeastSeconds * 1000 + watchMs(settings) + SLOW_ANSWERS_MS;
   const label = checkNumber === 1 ? `List the servers on ${name}` : `Check for remaining servers on ${name}`;
   const options = { effect: 'read', timeoutMs, label, phase: 'drain' } as const;
-  return ctx.step<GuestsFound>(`guests of ${name}, look ${checkNumber}`, options, async (scope) => {
+  const stored = await ctx.step(`guests of ${name}, look ${checkNumber}`, options, async (scope) => {
     // Without a pause, the second check would see the same as the first.
     if (checkNumber > 1) await scope.timers.pause(pollMs, scope.signal);
-    if (wasEmpty && !isReviewedLater) await watchToEnd(ctx, scope, settings);
-    const harm = await whyHarmStopsRun(ctx, scope, settings, checkNumber === 1 ? 'quick' : 'servers');
-    if (harm !== undefined) return drainIsStuck(harm, 'server-lost');
-    const lostControl = await whyNotDisabledByUs(ctx, name);
-    if (lostControl !== undefined) return drainIsStuck(lostControl.facts.finding, lostControl.code);
-
-    const { leaving, blocked } = await awaitIdleGuests(ctx, scope, name, settings);
-    if (blocked.length > 0) return drainIsStuck(describeBlockingServers(blocked));
-    // Later checks skip this, because the host may still show guests that have just left.
-    if (checkNumber === 1 && leaving.length > 0) {
-      const whyStillOccupied = await whyDrainWouldNotEmpty(ctx, scope, { name, leaving, listDomains });
-      if (whyStillOccupied !== undefined) return drainIsStuck(whyStillOccupied);
-    }
-    const unassigned = whyUnassigned(settings, leaving);
-    if (unassigned !== undefined) return drainIsStuck(unassigned);
-    return chooseNextGuests(ctx, scope, { ...check, name }, leaving);
+    if (wasEmpty && !isReviewedLater) await checkAfterWatchPeriod(ctx, scope, settings);
+    return storeGuestsFound(await checkAndListGuests(ctx, scope, { ...check, name }));
   });
+  return loadGuestsFound(stored);
 }
 
-function drainIsStuck(why: string, code?: ObstacleCode): GuestsFound {
-  return { running: [], stuck: why, code };
+async function checkAndListGuests(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  check: GuestCheck & { readonly name: string },
+): Promise<GuestsFound> {
+  const { name, settings, checkNumber } = check;
+  const harm = await whyHarmStopsRun(ctx, scope, settings, checkNumber === 1 ? 'quick' : 'servers');
+  if (harm !== undefined) return { kind: 'blocked', why: harm, code: 'server-lost' };
+  const lostControl = await whyNotDisabledByUs(ctx, name);
+  if (lostControl !== undefined)
+    return { kind: 'blocked', why: lostControl.facts.finding, code: lostControl.code };
+
+  const { leaving, blocked } = await awaitIdleGuests(ctx, scope, name, settings);
+  if (blocked.length > 0) return { kind: 'blocked', why: describeBlockingServers(blocked) };
+  // Later checks skip this, because the host may still show guests that have just left.
+  if (checkNumber === 1 && leaving.length > 0) {
+    const { listDomains } = settings;
+    const whyStillOccupied = await whyDrainWouldNotEmpty(ctx, scope, { name, leaving, listDomains });
+    if (whyStillOccupied !== undefined) return { kind: 'blocked', why: whyStillOccupied };
+  }
+  const unassigned = whyUnassigned(settings, leaving);
+  if (unassigned !== undefined) return { kind: 'blocked', why: unassigned };
+  return chooseNextGuests(ctx, scope, check, leaving);
 }
 
 async function chooseNextGuests(
@@ -96,36 +96,22 @@ async function chooseNextGuests(
   );
   const next = selectLeastHarmful(await withFailedTargets(scope, name, withLastTries));
   const areOnlyStopsLeft = next[0]?.by === 'stop';
-  if (!mayStop && areOnlyStopsLeft) return { running: [], toStop: next.map(({ id }) => id), stuck: null };
+  if (!mayStop && areOnlyStopsLeft) return { kind: 'only-shutdowns-left', ids: next.map(({ id }) => id) };
 
   // A server with a device has only one place to go, so the others leave that room to it.
   const coldTargets = remaining.flatMap(({ by, target }) => (by === 'cold' ? (target ?? []) : []));
-  const failing = [...lastChoices, ...coldTargets];
-  const running = await withTargets(ctx, next, { from: name, settings, failing });
-  if (running.length > 0) scope.log.info(describeNextMoves(running));
+  const guests = await withTargets(ctx, next, {
+    from: name,
+    settings,
+    lastChoices: [...lastChoices, ...coldTargets],
+  });
+  if (guests.length > 0) scope.log.info(describeNextMoves(guests));
 
   // The links and the server groups of an empty hypervisor are free, so its campaign may start another parallel drain.
-  const hasJustBecomeEmpty = running.length === 0 && !wasEmpty;
+  const hasJustBecomeEmpty = guests.length === 0 && !wasEmpty;
   const isParallelDrain = settings.assigned !== undefined;
   if (hasJustBecomeEmpty && isParallelDrain) await scope.signalParent();
-  return { running, later: remaining.length - running.length, stuck: null };
-}
-
-/** The last try of a server whose migration keeps failing is made as if it had never failed, and nobody had allowed its restart. */
-export function forLastTry(settings: DrainStepSettings): DrainStepSettings {
-  return { ...settings, serversThatKeepFailing: [], agreed: undefined };
-}
-
-/** A server that would be interrupted only because its migration has failed before is live-migrated once more. */
-async function withLastTry(
-  { cloud }: Context<unknown>,
-  guest: Guest,
-  settings: DrainStepSettings,
-): Promise<Guest> {
-  if (guest.by === 'live' || !settings.serversThatKeepFailing?.includes(guest.id)) return guest;
-  const server = await cloud.server(guest.id);
-  const mayMove = server !== undefined && decideDrain(server, forLastTry(settings)).does === 'live';
-  return mayMove ? { ...guest, by: 'live', isLastTry: true } : guest;
+  return { kind: 'ready-to-leave', guests, laterCount: remaining.length - guests.length };
 }
 
 /** Why the hypervisor would not be empty even after the servers in `leaving` have left. For use inside a step. */
@@ -138,35 +124,12 @@ export async function whyDrainWouldNotEmpty(
     listDomains,
   }: { name: string; leaving: readonly { readonly id: string }[]; listDomains: string },
 ): Promise<string | undefined> {
-  const evidence = {
+  const readings = {
     occupancy: await ctx.cloud.occupancy(name),
     host: await askGuests(ctx, name, listDomains, signal),
-    known: (await table(STALE_RECORDS).get(name)) ?? [],
+    staleRecords: (await table(STALE_RECORDS).get(name)) ?? [],
   };
-  return whyCannotBeEmptied(evidence, leaving);
-}
-
-const STOP_RANKS = { mayBeRefused: 0, firstMember: 1, inNoCluster: 2, furtherMember: 3 };
-const LEAST_HARMFUL_FIRST = ['live', 'cold', 'stop'] as const;
-
-/** Those of the guests that leave in the most harmless way. */
-function selectLeastHarmful(guests: readonly Guest[]): Guest[] {
-  const way = LEAST_HARMFUL_FIRST.find((by) => guests.some((guest) => guest.by === by));
-  const selected = guests.filter(({ by }) => by === way);
-  return way === 'stop'
-    ? selected.toSorted((a, b) => rankStop(a, selected) - rankStop(b, selected))
-    : selected;
-}
-
-/**
- * No server should be off while the drain waits for another. So those that Nova may refuse, or that may have to wait for
- * members elsewhere, come first. A member that waits for the shutdown of another one comes last.
- */
-function rankStop(guest: Guest, together: readonly Guest[]): number {
-  if (guest.status !== undefined) return STOP_RANKS.mayBeRefused;
-  if (guest.cluster === null) return STOP_RANKS.inNoCluster;
-  const isFirstMember = together.find(({ cluster }) => cluster === guest.cluster) === guest;
-  return isFirstMember ? STOP_RANKS.firstMember : STOP_RANKS.furtherMember;
+  return whyCannotBeEmptied(readings, leaving);
 }
 
 function describeNextMoves(guests: readonly Guest[]): string {

@@ -3,6 +3,7 @@
  * know. The check is the one with which a drain begins. It takes several calls, so it is applied only to suspects.
  */
 
+import { type EpochMs } from '../../../../common/time/instant.ts';
 import type { Clients, StepScope } from '../../../../core/context.ts';
 import type { Fleet, Migration } from '../../../openstack/fleet/cloud.ts';
 import type { Reason } from '../../names/reason.ts';
@@ -18,7 +19,7 @@ interface Search {
   readonly listDomains: string;
 }
 
-/** For a fleet check: sets `wasOccupied` in the needs. Asks Nova for the open migrations of the cloud. */
+/** Returns the needs with `wasOccupied` set on those hypervisors. Asks Nova for the open migrations of the cloud. */
 export async function markOccupied(
   ctx: Clients,
   scope: StepScope,
@@ -27,28 +28,32 @@ export async function markOccupied(
   const { fleet } = search;
   const needingReboot = inService(fleet).filter((name) => needs[name]?.need === 'yes');
   if (needingReboot.length === 0) return needs;
-  // An error is ignored here, because the drain repeats this check and reports it.
-  const open = await ctx.cloud.openMigrations().catch(() => []);
-  const stuck = withoutResizes(open, fleet).filter((migration) =>
-    outlastsDrain(migration, scope.now().toISOString()),
-  );
-  const withStuckMigration = new Set(stuck.flatMap(({ from, to }) => [from, to]));
-  const running = Map.groupBy(
+  const withStuckMigration = await readHostsOfStuckMigrations(ctx, fleet, scope.now().getTime());
+  const runningByHost = Map.groupBy(
     fleet.servers.filter((server) => !isAtRest(server)),
     ({ hypervisor }) => hypervisor,
   );
-  const suspects = needingReboot.filter((name) => {
-    const need = needs[name];
-    const guests = need?.need === 'yes' ? (need.guests ?? 0) : 0;
-    const hasUnknownGuest = guests > (running.get(name)?.length ?? 0);
-    return withStuckMigration.has(name) || hasUnknownGuest;
-  });
+  const hasUnknownGuest = (name: string) =>
+    countGuestsOnHost(needs[name]) > (runningByHost.get(name)?.length ?? 0);
+  const suspects = needingReboot.filter((name) => withStuckMigration.has(name) || hasUnknownGuest(name));
   const found = await findOccupied(ctx, scope, { ...search, suspects });
   const marked = Object.entries(needs).map(([name, need]) => [
     name,
     name in found ? { ...need, wasOccupied: true } : need,
   ]);
   return Object.fromEntries(marked);
+}
+
+async function readHostsOfStuckMigrations({ cloud }: Clients, fleet: Fleet, now: EpochMs) {
+  // An error is ignored here, because the drain repeats this check and reports it.
+  const open = await cloud.openMigrations().catch(() => []);
+  const stuck = withoutResizes(open, fleet).filter((migration) => outlastsDrain(migration, now));
+  return new Set(stuck.flatMap(({ from, to }) => [from, to]));
+}
+
+/** The number that the host itself has given, when it was asked whether it needs a reboot. */
+function countGuestsOnHost(need: RebootNeed | undefined): number {
+  return need?.need === 'yes' ? (need.guests ?? 0) : 0;
 }
 
 /** Returns the reason for each of the suspects that would stay occupied. */
@@ -77,12 +82,12 @@ export async function whyOccupied(
   name: string,
   { fleet, listDomains, signal }: { fleet: Pick<Fleet, 'servers'>; listDomains: string; signal: AbortSignal },
 ): Promise<string | undefined> {
-  const known = (await readStaleRecords(ctx.cloud, name)).map(({ key }) => key);
+  const staleRecords = (await readStaleRecords(ctx.cloud, name)).map(({ key }) => key);
   const reported = await ctx.cloud.occupancy(name);
   const occupancy = { ...reported, migrations: withoutResizes(reported.migrations, fleet) };
   const host = await askGuests(ctx, name, listDomains, signal);
   return whyCannotBeEmptied(
-    { occupancy, host, known },
+    { occupancy, host, staleRecords },
     reported.servers.filter((row) => !isAtRest(row)),
   );
 }

@@ -1,11 +1,33 @@
 /** A server that is to leave a hypervisor, the possible results of its move, and the last checks before that move. */
 
+import { PermanentError } from '../../../../common/errors.ts';
 import { formatDuration } from '../../../../common/format.ts';
+import { asSentence, joinClauses } from '../../../../common/text/sentence.ts';
+import { DAY_MS } from '../../../../common/time/duration.ts';
+import { type EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
-
+import { poll } from '../../../../core/steps/pause.ts';
+import { tryStep } from '../../../../core/steps/try-step.ts';
+import { allowedMs, measure } from '../../../openstack/fleet/bandwidth.ts';
+import { type Migration } from '../../../openstack/fleet/cloud.ts';
+import { type ObstacleCode } from '../../names/obstacle.ts';
+import { DEFAULT_ABORT_LIMITS } from '../../options/drain-options.ts';
+import { BANDWIDTH } from '../../tables/bandwidth.ts';
+import { findServiceOutage } from '../failed-departures.ts';
 import { whyHarmStopsRun } from '../harm/steps/find-harm.ts';
+import { bookTarget, renewBooking } from '../harm/steps/first-guest.ts';
 import type { MigrateSettings } from '../migrate-settings.ts';
+import { amountSent, NO_REPORTS, withProgressReport } from '../migration-progress.ts';
+import { type MigrationState, nextActionForStuckMigration, whyStuck } from '../stuck-migration.ts';
+import { ABORT_MS, type AbortResult, abortMigration } from './abort-migration.ts';
+import { isRefusal, MigrationAttempts } from './migration-attempts.ts';
+import { MigrationTimer } from './migration-timer.ts';
+import { explainFailure, type MoveStatus, readMigrationsOfDrain, readMoveStatus } from './move-status.ts';
+import { recordArrival, recordFailedArrivals } from './record-arrivals.ts';
+import { moveDetails, moveStep, recordMove } from './record-move.ts';
+import { createClusterCheck } from './watch-cluster.ts';
 
+/** Journals store this, so its fields keep their names. */
 export type Guest = {
   readonly id: string;
   readonly name: string;
@@ -13,6 +35,7 @@ export type Guest = {
   readonly diskGb: number;
   /** The id of its newest migration before the drain. Any newer migration is Nightshift's. */
   readonly newest: string | null;
+  /** How it leaves: by live migration, by cold migration, or by being shut down. */
   readonly by: 'live' | 'cold' | 'stop';
   /** It is not running, and is migrated all the same. */
   readonly isStopped?: true;
@@ -36,8 +59,7 @@ export type Guest = {
   readonly failedTo?: readonly string[];
   /** Its live migration keeps failing, and it will be interrupted if this one fails too. */
   readonly isLastTry?: true;
-  /** It goes before those that have failed. Only journals of earlier releases have this. */
-  readonly isTrial?: true;
+
   /** Throughput measured on its hypervisor, or the configured one. */
   readonly mbPerSecond: number;
 };
@@ -79,20 +101,20 @@ export type MoveScope = Pick<
 >;
 
 /** Call it immediately before the guest is disturbed. It returns undefined if that is still permitted. */
-export function tooLate({ whyLate }: GuestMove, scope: Pick<MoveScope, 'now'>): TooLate | undefined {
+export function refuseIfTooLate({ whyLate }: GuestMove, scope: Pick<MoveScope, 'now'>): TooLate | undefined {
   const why = whyLate(scope.now());
   return why === undefined ? undefined : { how: 'late', why };
 }
 
-/** As `tooLate`, for the start of a migration: copying the guest's memory must also end in time. */
-export function tooLateToMigrate(move: GuestMove, scope: Pick<MoveScope, 'now'>): TooLate | undefined {
+/** As `refuseIfTooLate`, for the start of a migration: copying the guest's memory must also end in time. */
+export function refuseIfNoTimeToMigrate(move: GuestMove, scope: Pick<MoveScope, 'now'>): TooLate | undefined {
   const { ramMb, mbPerSecond } = move.guest;
   const why = move.whyLate(scope.now(), (ramMb / mbPerSecond) * 1000);
   return why === undefined ? undefined : { how: 'late', why };
 }
 
 /** Call it immediately before a migration starts. It returns undefined unless a server has been lost. */
-export async function haltedByHarm(
+export async function refuseAfterHarm(
   ctx: Context<unknown>,
   { settings }: GuestMove,
   scope: MoveScope,
@@ -109,4 +131,18 @@ export function logArrival(
 ): void {
   const took = formatDuration(now().getTime() - since.getTime());
   log.info(`${name} moved to ${to} in ${took}.`, { server: name, to });
+}
+
+/** How long a migration of the guest may wait, and then run without being seen to advance, in ms. */
+export function timeLimitMs(
+  { ramMb, diskGb, mbPerSecond }: Guest,
+  { migrateAtLeastSeconds, migrateAtMostSeconds }: MigrateSettings,
+): number {
+  const bounds = { atLeastSeconds: migrateAtLeastSeconds, atMostSeconds: migrateAtMostSeconds };
+  return allowedMs(ramMb + diskGb * 1024, mbPerSecond, bounds);
+}
+
+/** Nova gives an empty name for a server that is on no hypervisor, such as a shelved one. */
+export function isOnOtherHypervisor(hypervisor: string, source: string): boolean {
+  return hypervisor !== source && hypervisor !== '';
 }

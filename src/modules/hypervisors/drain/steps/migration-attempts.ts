@@ -2,7 +2,7 @@
 import { formatList } from '../../../../common/format.ts';
 import type { Context } from '../../../../core/context.ts';
 import type { Migration } from '../../../openstack/fleet/cloud.ts';
-import { failedOnTheWay } from '../failing-targets.ts';
+import { hasFailedAfterStart } from '../failing-targets.ts';
 import { type Guest, type GuestMove, type MoveScope } from './guest.ts';
 import { avoidStoppedKernels, chooseAnother, fallbackTarget } from './migration-target.ts';
 import { readMigrationsOfDrain } from './move-status.ts';
@@ -47,13 +47,13 @@ export class MigrationAttempts {
   }
 
   /** Continues a sentence about the latest migration; empty if that was the first. */
-  get earlierAttempts(): string {
+  get earlierAttemptsClause(): string {
     const tried = this.#triedTargets;
     return tried.length > 0 ? `, after an earlier attempt to move it to ${formatList(tried)}` : '';
   }
 
-  /** Whether an earlier attempt got as far as a target. */
-  get hasBegunBefore(): boolean {
+  /** Whether Nova has accepted the target of an earlier attempt. */
+  get hadAcceptedTarget(): boolean {
     return this.#triedTargets.length > 0;
   }
 
@@ -70,7 +70,7 @@ export class MigrationAttempts {
 
   /** Whether another request is worthwhile after this migration has ended without moving the guest. */
   async mayRetry(migration: Migration): Promise<boolean> {
-    if (failedOnTheWay(migration)) return this.hasAnotherTarget(migration);
+    if (hasFailedAfterStart(migration)) return this.hasAnotherTarget(migration);
     if (!isRefusal(migration) || this.#move.onlyThere || this.#wasRefused) return false;
     // After the refusal of a named target, Nova's scheduler may still find another one.
     return this.#wasTargetNamed ?? (await this.#preferredTarget()) !== undefined;
@@ -101,7 +101,7 @@ export class MigrationAttempts {
   }
 
   async #choose(tried: readonly string[]): Promise<string | undefined> {
-    return chooseAnother(this.#ctx, this.#move, { tried, failing: await this.#readAvoidedTargets() });
+    return chooseAnother(this.#ctx, this.#move, { tried, lastChoices: await this.#readAvoidedTargets() });
   }
 
   async #readAvoidedTargets(): Promise<string[]> {

@@ -6,8 +6,8 @@ import { asReason, type Reason } from '../../names/reason.ts';
 import type { MigrateSettings } from '../migrate-settings.ts';
 import { migrationQueues } from '../migration-queues.ts';
 import type { Guest } from './guest.ts';
-import { timeLimitMs } from './live-migrate.ts';
-import { type AssignedSettings, migrationsAtOnce } from './migration-target.ts';
+import { timeLimitMs } from './guest.ts';
+import { type AssignedSettings, migrationsAtOnce } from './parallel-settings.ts';
 
 interface Mover {
   readonly settings: MigrateSettings & AssignedSettings;
@@ -35,15 +35,13 @@ export async function moveGuests(
   const { settings } = mover;
   const atOnce = migrationsAtOnce(settings);
   const moveInOrder = createQueueRunner(ctx, mover, { isParallel: atOnce > 1 });
-  // Only the journals of earlier releases have trial guests.
-  const trials = guests.filter(({ isTrial }) => isTrial);
-  const failedBefore = guests.filter(({ isTrial, failedTo }) => !isTrial && failedTo !== undefined);
-  const goingFirst = [...trials, ...failedBefore];
-  const others = guests.filter((guest) => !goingFirst.includes(guest));
-  if (atOnce <= 1) return moveInOrder([...goingFirst, ...others]);
-  const earlyObstacle = await moveInOrder(goingFirst);
+  const failedBefore = guests.filter(({ failedTo }) => failedTo !== undefined);
+  const others = guests.filter(({ failedTo }) => failedTo === undefined);
+  if (atOnce <= 1) return moveInOrder([...failedBefore, ...others]);
+  const earlyObstacle = await moveInOrder(failedBefore);
   if (earlyObstacle !== undefined) return earlyObstacle;
 
+  // Nova may start the migrations one after another, so each may have to wait for all others.
   const queuedMs = (atOnce - 1) * Math.max(0, ...guests.map((guest) => timeLimitMs(guest, settings)));
   const queues = migrationQueues(
     others.map((guest) => ({ ...guest, queuedMs })),
@@ -83,6 +81,7 @@ function mergeObstacles(obstacles: readonly Reason<ObstacleCode>[]): Reason<Obst
   if (obstacles.length === 0) return undefined;
   const findings = new Set(obstacles.map(({ facts }) => facts.finding));
   const codes = obstacles.map(({ code }) => code);
-  const specific = codes.find((code) => code !== 'drain-stopped') ?? 'drain-stopped';
-  return asReason(codes.includes('server-lost') ? 'server-lost' : specific, joinClauses(...findings));
+  const mostTelling =
+    codes.find((code) => code === 'server-lost') ?? codes.find((code) => code !== 'drain-stopped');
+  return asReason(mostTelling ?? 'drain-stopped', joinClauses(...findings));
 }

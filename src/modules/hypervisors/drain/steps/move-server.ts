@@ -9,14 +9,11 @@ import { checkMovedServer } from './check-moved-server.ts';
 import { migrateCold } from './cold-migrate.ts';
 import type { GuestMove, MigrationOutcome } from './guest.ts';
 import { liveMigrate } from './live-migrate.ts';
-import { findProbe, type Probe, silenceTimer } from './probe-server.ts';
+import { createSilenceCheck, findProbe, type Probe } from './probe-server.ts';
 
 type Ctx = Context<unknown>;
 
-/**
- * `lost`: this server was lost on its source. `halted`: a server was lost elsewhere, so no further one may move. That
- * includes the loss of this server on its target, for which the source is not to blame.
- */
+/** `lost` means lost on its source. A loss on its target is reported as `halted`, because the source is not to blame. */
 export type MoveResult = MigrationOutcome | { readonly how: 'lost'; readonly why: string };
 
 /** Throws a permanent error if the server stays and is intact, or if the probe of the option `monitor` cannot run. */
@@ -33,14 +30,14 @@ async function migrateAndCheck(ctx: Ctx, move: GuestMove): Promise<MoveResult> {
   const probe = await findProbe(ctx, move);
   const migrate = guest.by === 'cold' ? migrateCold : liveMigrate;
   const migrated = await tryStep(() =>
-    migrate(ctx, { ...move, whyAbort: probe && silenceTimer(ctx, probe) }),
+    migrate(ctx, { ...move, whyAbort: probe && createSilenceCheck(ctx, probe) }),
   );
   if (!migrated.ok) return checkAfterFailure(ctx, move, probe, migrated.error);
   // The value is undefined if an operator has declared the step done.
   const ended = migrated.value;
   if (ended?.how === 'late' || ended?.how === 'halted') return ended;
-  const isInDoubt = ended?.how === 'moved' && (ended.inError || ended.needsWatch);
-  if (probe === undefined && !isInDoubt) return ended;
+  const needsCheck = ended?.how === 'moved' && (ended.inError || ended.needsWatch);
+  if (probe === undefined && !needsCheck) return ended;
 
   const finding = await checkMovedServer(ctx, move, probe);
   if (finding.kind === 'no harm') return ended;

@@ -1,4 +1,5 @@
 /** Reads how far the move of a guest has come, from its migrations, the server and Placement. */
+
 import type { Context } from '../../../../core/context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
 import type { Cloud, Migration, Server } from '../../../openstack/fleet/cloud.ts';
@@ -6,10 +7,11 @@ import { isFinal } from '../../../openstack/fleet/is-final.ts';
 import { describeServerCause } from '../../state/describe-server-cause.ts';
 import { withAbortsMarked } from '../aborted-migrations.ts';
 import { type DrainDecision, decideDrain } from '../drain-policy.ts';
-import { failedOnTheWay } from '../failing-targets.ts';
+import { hasFailedAfterStart } from '../failing-targets.ts';
 import type { Guest, GuestMove, MigrationOutcome, MoveScope } from './guest.ts';
+import { isOnOtherHypervisor } from './guest.ts';
 
-type MoveStatus =
+export type MoveStatus =
   | { readonly kind: 'not-started'; readonly server: Server }
   /** Another operation must end first. With `hasLeft`, only the server's allocation is still on the source. */
   | { readonly kind: 'pending'; readonly why: string; readonly hasLeft?: true }
@@ -24,13 +26,14 @@ export async function readMoveStatus({ cloud }: Context<unknown>, move: GuestMov
   if (server === undefined) return { kind: 'over', value: { how: 'deleted' } };
   const [latest] = await cloud.migrations(guest.id);
   if (latest !== undefined && !isFinal(latest)) return judgeOpenMigration(move, server, latest);
-  const hasLeft = server.hypervisor !== from && server.hypervisor !== '';
+  const hasLeft = isOnOtherHypervisor(server.hypervisor, from);
   if (hasLeft) return judgeArrival(cloud, from, server, latest);
 
   // A guest that has crashed into ERROR during its move has not simply been stopped.
   const decision = decideDrain({ ...server, poweredOff: undefined }, settings);
   if (decision.does === 'stays' && !guest.isStopped) return { kind: 'over', value: { how: 'stopped' } };
-  if (latest !== undefined && latest.id !== guest.newest) return judgeEndedMigration(cloud, from, latest);
+  const hasBeenAttempted = latest !== undefined && latest.id !== guest.newest;
+  if (hasBeenAttempted) return judgeEndedMigration(cloud, from, latest);
   return judgeBeforeMigration(guest, server, decision);
 }
 
@@ -114,18 +117,17 @@ export async function explainFailure(
   });
   const message = await polling.catch(() => undefined);
   if (message !== undefined) return `Nova says "${message.replace(/\.$/, '')}"`;
-  if (!failedOnTheWay(migration)) return '';
+  if (!hasFailedAfterStart(migration)) return '';
   return `Look for the cause in the logs of nova-compute and libvirt on ${migration.from} and ${migration.to}`;
 }
 
 /** The guest's migrations since its drain began, oldest first. */
 export async function readMigrationsOfDrain(
   { cloud }: Pick<Context<unknown>, 'cloud'>,
-  { id, newest }: Pick<Guest, 'id' | 'newest'>,
+  { id, newest: idBeforeDrain }: Pick<Guest, 'id' | 'newest'>,
 ): Promise<Migration[]> {
   const newestFirst = await cloud.migrations(id);
-  const lastBeforeDrain = newestFirst.findIndex((migration) => migration.id === newest);
-  return (
-    await markAborts(cloud, lastBeforeDrain < 0 ? newestFirst : newestFirst.slice(0, lastBeforeDrain))
-  ).toReversed();
+  const lastBeforeDrain = newestFirst.findIndex((migration) => migration.id === idBeforeDrain);
+  const duringDrain = lastBeforeDrain < 0 ? newestFirst : newestFirst.slice(0, lastBeforeDrain);
+  return (await markAborts(cloud, duringDrain)).toReversed();
 }

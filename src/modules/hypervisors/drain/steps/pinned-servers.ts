@@ -8,7 +8,7 @@ import type { ServerCause } from '../../names/server-cause.ts';
 import { type DrainDecision, type DrainPolicy, decideDrain, findTie, isAwaited } from '../drain-policy.ts';
 import { ownPreferenceOf } from '../drain-preference.ts';
 import type { TargetSettings } from '../migrate-settings.ts';
-import { readColdTargets } from './cold-places.ts';
+import { readColdTargets } from './cold-targets.ts';
 
 export interface PinnedServer {
   readonly server: Server;

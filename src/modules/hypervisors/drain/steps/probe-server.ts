@@ -1,6 +1,7 @@
 /** The probe of the option `monitor`, which shows whether a server can be reached. */
 
 import { PermanentError } from '../../../../common/errors.ts';
+import { type EpochMs } from '../../../../common/time/instant.ts';
 import type { Context } from '../../../../core/context.ts';
 import { type Polling, pollUntil } from '../../../../core/steps/pause.ts';
 import type { MonitorRules } from '../../options/monitor-options.ts';
@@ -30,31 +31,34 @@ export async function findProbe(
   const { monitor } = settings;
   if (monitor === undefined || ctx.predates(`probe before ${key}`, key)) return undefined;
   const label = `Check that ${name} responds before its migration`;
-  const found = await ctx.step(`probe before ${key}`, { effect: 'read', label }, async (scope) => {
+  const address = await ctx.step(`probe before ${key}`, { effect: 'read', label }, async (scope) => {
     const addresses = (await ctx.cloud.server(id))?.addresses ?? [];
     for (let attempt = 1; attempt <= FIRST_PROBES; attempt += 1) {
-      for (const address of addresses)
-        if (await responds(ctx, { ...monitor, id, address }, scope.signal)) return address;
+      for (const candidate of addresses)
+        if (await responds(ctx, { ...monitor, id, address: candidate }, scope.signal)) return candidate;
     }
     scope.skipped('it does not respond at any of its addresses, so only its status is monitored');
     return null;
   });
   const lostAfterSeconds = monitor.lostAfterSeconds + (by === 'cold' ? BOOT_SECONDS : 0);
-  return found === null ? undefined : { ...monitor, lostAfterSeconds, id, address: found };
+  return address === null ? undefined : { ...monitor, lostAfterSeconds, id, address };
 }
 
 /** Returns a function that probes once, and gives a reason when the server has been silent for too long. */
-export function silenceTimer(ctx: Ctx, probe: Probe): (scope: MoveScope) => Promise<string | undefined> {
-  let silentSinceMs: number | undefined;
+export function createSilenceCheck(
+  ctx: Ctx,
+  probe: Probe,
+): (scope: MoveScope) => Promise<string | undefined> {
+  let silentSince: EpochMs | undefined;
   return async ({ signal, now }) => {
     // A probe that cannot be run says nothing about the server.
     const seemsWell = await responds(ctx, probe, signal).catch(() => true);
     if (seemsWell) {
-      silentSinceMs = undefined;
+      silentSince = undefined;
       return undefined;
     }
-    silentSinceMs ??= now().getTime();
-    if (now().getTime() - silentSinceMs < probe.abortAfterSeconds * 1000) return undefined;
+    silentSince ??= now().getTime();
+    if (now().getTime() - silentSince < probe.abortAfterSeconds * 1000) return undefined;
     return `it did not respond at ${probe.address} for ${probe.abortAfterSeconds} s`;
   };
 }

@@ -10,9 +10,9 @@ import { BANDWIDTH } from '../../tables/bandwidth.ts';
 import { clusterOf } from '../cluster-members.ts';
 import { decideDrain } from '../drain-policy.ts';
 import type { MigrateSettings } from '../migrate-settings.ts';
-import { readColdTargets } from './cold-places.ts';
+import { readColdTargets } from './cold-targets.ts';
 import type { Guest } from './guest.ts';
-import type { AssignedSettings } from './migration-target.ts';
+import type { AssignedSettings } from './parallel-settings.ts';
 
 export type DrainStepSettings = MigrateSettings & AssignedSettings & { readonly listDomains: string };
 /** The servers of a hypervisor at one moment. */
@@ -21,8 +21,7 @@ interface GuestReading {
   readonly leaving: readonly Guest[];
   /** The servers that cannot leave. If there are none, those that are busy with an operation. */
   readonly blocked: readonly BlockedServer[];
-  /** Only busy servers are in the way. */
-  readonly mustWait: boolean;
+  readonly areOnlyBusyServersInTheWay: boolean;
   readonly coldPlaces: ColdTargets | undefined;
 }
 
@@ -36,12 +35,12 @@ export async function awaitIdleGuests(
   const mbPerSecond = usualSpeed((await table(BANDWIDTH).get(name)) ?? [], settings.mbPerSecond);
   let latest: GuestReading | undefined;
   const isWaitOver = async (): Promise<boolean> => {
-    const knownPlaces = latest?.coldPlaces;
-    latest = await readGuests(ctx, name, { mbPerSecond, settings, knownPlaces });
-    if (latest.mustWait) return false;
+    const knownTargets = latest?.coldPlaces;
+    latest = await readGuests(ctx, name, { mbPerSecond, settings, knownTargets });
+    if (latest.areOnlyBusyServersInTheWay) return false;
     // Free devices take lists of the whole cloud to find, so they are looked for again only when the wait is over.
-    if (knownPlaces !== undefined) latest = await readGuests(ctx, name, { mbPerSecond, settings });
-    return !latest.mustWait;
+    if (knownTargets !== undefined) latest = await readGuests(ctx, name, { mbPerSecond, settings });
+    return !latest.areOnlyBusyServersInTheWay;
   };
   const withinMs = settings.migrateAtLeastSeconds * 1000;
   await pollUntil(isWaitOver, { everyMs: settings.pollMs, withinMs, signal, timers });
@@ -54,27 +53,32 @@ async function readGuests(
   {
     mbPerSecond,
     settings,
-    knownPlaces,
-  }: { mbPerSecond: number; settings: DrainStepSettings; knownPlaces?: ColdTargets | undefined },
+    knownTargets,
+  }: { mbPerSecond: number; settings: DrainStepSettings; knownTargets?: ColdTargets | undefined },
 ): Promise<GuestReading> {
   const leaving: Guest[] = [];
   const unmovable: BlockedServer[] = [];
   const busy: BlockedServer[] = [];
   const rows = await readRows(ctx.cloud, name);
   const servers = rows.flatMap(({ server }) => server ?? []);
-  const coldPlaces = knownPlaces ?? (await readColdTargets(ctx, name, servers, settings));
+  const coldPlaces = knownTargets ?? (await readColdTargets(ctx, name, servers, settings));
   for (const { row, server } of rows) {
     const decision = server === undefined ? decideRow(row) : decideDrain(server, { ...settings, coldPlaces });
     if (decision.does === 'waits') busy.push({ name: row.name, cause: decision.cause });
     else if (decision.does === 'blocks') unmovable.push({ name: row.name, cause: decision.cause });
     else if (server !== undefined && decision.does !== 'stays') {
-      const place = decision.does === 'cold' ? coldPlaces?.[server.id] : undefined;
-      const target = place !== undefined && 'to' in place ? place.to : null;
+      const cold = decision.does === 'cold' ? coldPlaces?.[server.id] : undefined;
+      const target = cold !== undefined && 'to' in cold ? cold.to : null;
       leaving.push({ ...(await asGuest(ctx, server, decision.does, settings)), mbPerSecond, target });
     }
   }
-  const mustWait = unmovable.length === 0 && busy.length > 0;
-  return { leaving, blocked: mustWait ? busy : unmovable, mustWait, coldPlaces };
+  const areOnlyBusyServersInTheWay = unmovable.length === 0 && busy.length > 0;
+  return {
+    leaving,
+    blocked: areOnlyBusyServersInTheWay ? busy : unmovable,
+    areOnlyBusyServersInTheWay,
+    coldPlaces,
+  };
 }
 
 type OccupyingServer = Awaited<ReturnType<Cloud['occupancy']>>['servers'][number];
@@ -118,17 +122,17 @@ export async function asGuest(
   { classes }: Pick<MigrateSettings, 'classes'>,
 ): Promise<Omit<Guest, 'mbPerSecond' | 'target'>> {
   const { id, name, size, status } = server;
-  const [latest] = await cloud.migrations(id);
-  const [action] = by === 'stop' ? await cloud.actions(id) : [];
+  const [lastMigration] = await cloud.migrations(id);
+  const [lastAction] = by === 'stop' ? await cloud.actions(id) : [];
   return {
     id,
     name,
     ramMb: size.ramMb,
     diskGb: size.diskGb,
-    newest: latest?.id ?? null,
+    newest: lastMigration?.id ?? null,
     by,
     wasPaused: server.isGuestPaused,
-    action: action?.id ?? null,
+    action: lastAction?.id ?? null,
     status: by === 'stop' && status !== 'ACTIVE' ? status : undefined,
     cluster: clusterOf(server, classes) ?? null,
   };

@@ -8,10 +8,10 @@ import { readHostsOnStoppedKernels } from '../../state/steps/stopped-kernels.ts'
 import { LOST_SERVERS } from '../../tables/watched-servers.ts';
 import {
   type FailedArrivals,
-  failedOnTheWay,
   failingTargetMail,
+  hasFailedAfterStart,
   keepsFailing,
-  withFailure,
+  withFailedArrival,
 } from '../failing-targets.ts';
 import type { Guest } from './guest.ts';
 import { readFailedDepartures } from './record-departures.ts';
@@ -65,14 +65,14 @@ export async function recordFailedArrivals(
   { guest: { id, name, failedTo = [] }, migrations, hasLeft }: Attempts,
   scope: Pick<StepScope, 'table' | 'now' | 'log' | 'mail'>,
 ): Promise<void> {
-  const failures = migrations.filter(failedOnTheWay);
+  const failures = migrations.filter(hasFailedAfterStart);
   // If the server has failed to reach several targets, the cause is more likely the server or its source.
   if (new Set([...failedTo, ...failures.map(({ to }) => to)]).size > 1) return;
   const table = scope.table(FAILED_ARRIVALS);
   const now = scope.now().getTime();
   for (const { uuid, from, to } of failures) {
     const before = (await table.get(to)) ?? [];
-    const after = withFailure(before, {
+    const after = withFailedArrival(before, {
       migration: uuid,
       server: { id, name },
       from,

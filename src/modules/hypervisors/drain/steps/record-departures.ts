@@ -14,6 +14,7 @@ import {
   findServiceOutage,
   isRecent,
   outageObstacle,
+  type UnreachableService,
   withFailedDeparture,
 } from '../failed-departures.ts';
 import type { Guest, GuestMove } from './guest.ts';
@@ -31,16 +32,15 @@ export async function readFailedDepartures({ table, now }: Scope): Promise<Faile
   return Object.fromEntries([...rows].filter(([, failed]) => isRecent(failed, now().getTime())));
 }
 
-/** The cause of a failed migration, as journals store it. */
+/** What is known about the cause of a failed migration. Journals store these values. */
 type Cause =
-  /** It has failed on an earlier night too. */
   | RepeatedFailureCode
-  /** This service was down. */
-  | NonNullable<FailedDeparture['outage']>
-  /** Only earlier releases have stored this. */
-  | 'source'
-  /** No cause is known. */
-  | null;
+  | UnreachableService
+  | typeof NO_KNOWN_CAUSE
+  | typeof SOURCE_IN_EARLIER_RELEASES;
+
+const NO_KNOWN_CAUSE = null;
+const SOURCE_IN_EARLIER_RELEASES = 'source';
 
 /** Returns the obstacle for a guest that did not leave. If its migration has failed, this also records that failure. */
 export async function recordFailedDeparture(
@@ -65,12 +65,19 @@ export async function recordFailedDeparture(
         targets: (await readMigrationsOfDrain(ctx, guest)).flatMap(({ to }) => to ?? []),
       });
       scope.table(FAILED_DEPARTURES).set(guest.id, failed);
-      return failed.outage ?? findRepeatedFailure(failed) ?? null;
+      return failed.outage ?? findRepeatedFailure(failed) ?? NO_KNOWN_CAUSE;
     }),
   );
-  const cause = recorded.ok ? recorded.value : null;
-  if (cause === null) return asReason(code, why);
-  if (cause === 'source') return asReason('drain-stopped', why);
+  return toObstacle(recorded.ok ? recorded.value : NO_KNOWN_CAUSE, guest, { why, code });
+}
+
+function toObstacle(
+  cause: Cause,
+  guest: Guest,
+  { why, code }: { readonly why: string; readonly code: ObstacleCode },
+): Reason<ObstacleCode> {
+  if (cause === NO_KNOWN_CAUSE) return asReason(code, why);
+  if (cause === SOURCE_IN_EARLIER_RELEASES) return asReason('drain-stopped', why);
   if (cause === 'Cinder' || cause === 'Neutron') return outageObstacle(why, cause);
   const consequence = `it has failed on an earlier night too, so campaigns now treat ${guest.name} as a server that cannot be moved, and try it once a night`;
   return asReason(cause, joinClauses(why, consequence));

@@ -1,4 +1,5 @@
 /** Adds each move or stop of a server to its history, and begins to watch a server that has moved. */
+import { type EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { StepOptions } from '../../../../core/engine/job.ts';
 import { LAST_MOVES, SERVER_MOVES, type ServerMove, withMove } from '../../tables/servers.ts';
@@ -14,37 +15,54 @@ export function moveDetails({ guest: { id, name, ramMb, by }, from }: GuestMove)
   return { id, name, ramMb, by, source: from };
 }
 
+type StepResult = {
+  readonly how: string;
+  /** The hypervisor on which the server has arrived. */
+  readonly to?: string;
+};
+
 /** Like `ctx.step`, for the step that moves or stops a guest. Adds what it did to the history of the server. */
-export function moveStep<Ended extends { readonly how: string; readonly to?: string }>(
+export function moveStep<Result extends StepResult>(
   ctx: Context<unknown>,
   move: GuestMove,
-  options: StepOptions<Ended> & Required<Pick<StepOptions<Ended>, 'verify'>>,
-  act: (scope: StepScope) => Promise<Ended>,
-): Promise<Ended> {
-  const { id, name, by, isStopped, wasPaused } = move.guest;
-  const recordResult = async (scope: StepScope, ended: Ended): Promise<Ended> => {
-    const { how, to } = ended;
-    // A server that was deleted or left alone gets no entry in its history.
-    const intended = by === 'stop' ? ['stopping', 'stopped'] : ['moved'];
-    if (intended.includes(how)) await recordMove(ctx, scope, move, { how: by, to });
-    const hasArrivedRunning = to !== undefined && !isStopped;
-    if (!hasArrivedRunning) return ended;
-    // The server has already moved, so the drain goes on even if Cinder cannot be asked.
-    const staleVolumes = await ctx.cloud.volumesAttachedTwice(id).catch(() => []);
-    for (const volume of staleVolumes) scope.log.warn(describeStaleVolume(volume, name), { server: name });
-    watchServer(ctx, scope, { id, name, work: 'moved', hypervisor: to, wasPaused, staleVolumes });
-    const isFirstGuest = await recordFirstGuest(scope, to);
-    return isFirstGuest ? { ...ended, needsWatch: true } : ended;
-  };
+  options: StepOptions<Result> & Required<Pick<StepOptions<Result>, 'verify'>>,
+  act: (scope: StepScope) => Promise<Result>,
+): Promise<Result> {
   const verify = async (scope: StepScope) => {
     const verdict = await options.verify(scope);
     if (verdict.happened !== 'yes') return verdict;
-    return { ...verdict, value: await recordResult(scope, verdict.value) };
+    return { ...verdict, value: await recordResult(ctx, scope, move, verdict.value) };
   };
-  const display = { label: `${VERBS[by]} ${name}`, phase: 'drain', details: moveDetails(move) };
-  return ctx.step<Ended>(move.key, { ...options, ...display, verify }, async (scope) =>
-    recordResult(scope, await act(scope)),
+  const display = {
+    label: `${VERBS[move.guest.by]} ${move.guest.name}`,
+    phase: 'drain',
+    details: moveDetails(move),
+  };
+  return ctx.step<Result>(move.key, { ...options, ...display, verify }, async (scope) =>
+    recordResult(ctx, scope, move, await act(scope)),
   );
+}
+
+/** Returns the result, with `needsWatch` set if the server is the first one on a rebooted hypervisor. */
+async function recordResult<Result extends StepResult>(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  move: GuestMove,
+  result: Result,
+): Promise<Result> {
+  const { id, name, by, isStopped, wasPaused } = move.guest;
+  const { how, to } = result;
+  const isAsIntended = by === 'stop' ? how === 'stopping' || how === 'stopped' : how === 'moved';
+  if (isAsIntended) await recordMove(ctx, scope, move, { how: by, to });
+  const hasArrivedRunning = to !== undefined && !isStopped;
+  if (!hasArrivedRunning) return result;
+
+  // The server has already moved, so the drain goes on even if Cinder cannot be asked.
+  const staleVolumes = await ctx.cloud.volumesAttachedTwice(id).catch(() => []);
+  for (const volume of staleVolumes) scope.log.warn(describeStaleVolume(volume, name), { server: name });
+  watchServer(ctx, scope, { id, name, work: 'moved', hypervisor: to, wasPaused, staleVolumes });
+  const isFirstGuest = await recordFirstGuest(scope, to);
+  return isFirstGuest ? { ...result, needsWatch: true } : result;
 }
 
 /** For use inside a step. */
@@ -81,11 +99,16 @@ export async function recordEndOfStop(
     ({ how, from, run }) => how === 'stop' && from === hypervisor && run === stoppedBy,
   );
   if (index < 0) return;
-  const at = now().getTime();
+  table(SERVER_MOVES).set(id, completeStop(moves, index, end, now().getTime()));
+}
+
+function completeStop(
+  moves: readonly ServerMove[],
+  index: number,
+  end: EndOfStop,
+  at: EpochMs,
+): ServerMove[] {
+  if (end.kind === 'never stopped') return moves.toSpliced(index, 1);
   const outcome = 'why' in end ? { notStarted: { ...end, at } } : { runningAt: at, notStarted: undefined };
-  const completed =
-    end.kind === 'never stopped'
-      ? moves.toSpliced(index, 1)
-      : moves.with(index, { ...moves[index]!, ...outcome });
-  table(SERVER_MOVES).set(id, completed);
+  return moves.with(index, { ...moves[index]!, ...outcome });
 }

@@ -9,9 +9,8 @@ import { undoInstructionsFor } from '../../tables/hand-back.ts';
 import { actionSinceStop } from '../acted-since-stop.ts';
 import { decideDrain } from '../drain-policy.ts';
 import { shutdownKey } from '../story-moves.ts';
-import { type GuestMove, type TooLate, tooLate } from './guest.ts';
+import { type GuestMove, refuseIfTooLate, type TooLate, timeLimitMs } from './guest.ts';
 import { guardInterruption, type InterruptionGuard } from './interruption-guards.ts';
-import { timeLimitMs } from './live-migrate.ts';
 import { moveStep } from './record-move.ts';
 import { stoppedServerSubject } from './start-again.ts';
 
@@ -111,7 +110,7 @@ class StopRequest {
     if (needsPreparation && this.#isPrepared) return undefined;
 
     this.#whyPending = await this.#guard(server);
-    const late = tooLate(this.#move, this.#scope);
+    const late = refuseIfTooLate(this.#move, this.#scope);
     if (late !== undefined) return late;
     if (this.#whyPending !== undefined) return undefined;
     if (!needsPreparation) return this.#stop();

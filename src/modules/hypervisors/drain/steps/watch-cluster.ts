@@ -1,14 +1,15 @@
 /** Makes a guest wait for the other members of its application cluster. */
+import { type EpochMs } from '../../../../common/time/instant.ts';
 import type { Context } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { membersToWaitFor, whyMustWait } from '../cluster-members.ts';
 import type { GuestMove, MoveScope } from './guest.ts';
 
-interface Wait {
+interface AwaitedMembers {
   readonly why: string;
   /** The guest and the members that it is waiting for. */
   readonly ids: readonly string[];
-  readonly nextCheckMs: number;
+  readonly nextCheckAt: EpochMs;
 }
 
 /** The members that a guest is waiting for are read again after this many polls of the guest itself. */
@@ -24,24 +25,24 @@ export function createClusterCheck(
   scope: Pick<MoveScope, 'now'>,
 ): () => Promise<string | undefined> {
   const isLive = by === 'live';
-  let wait: Wait | undefined;
+  let awaited: AwaitedMembers | undefined;
 
-  function findWait(servers: readonly Server[]): Wait | undefined {
+  function findAwaitedMembers(servers: readonly Server[]): AwaitedMembers | undefined {
     const server = servers.find((candidate) => candidate.id === id);
     const why = server && whyMustWait(server, servers, classes, { isLive });
     if (server === undefined || why === undefined) return undefined;
     const members = membersToWaitFor(server, servers, classes, { isLive });
     const ids = [id, ...members.map((member) => member.id)];
-    return { why, ids, nextCheckMs: scope.now().getTime() + POLLS_PER_CHECK * pollMs };
+    return { why, ids, nextCheckAt: scope.now().getTime() + POLLS_PER_CHECK * pollMs };
   }
 
   return async () => {
     if (cluster === null) return undefined;
-    if (wait !== undefined && scope.now().getTime() >= wait.nextCheckMs) {
-      const members = await Promise.all(wait.ids.map((member) => cloud.server(member)));
-      wait = findWait(members.filter((member) => member !== undefined));
+    if (awaited !== undefined && scope.now().getTime() >= awaited.nextCheckAt) {
+      const members = await Promise.all(awaited.ids.map((member) => cloud.server(member)));
+      awaited = findAwaitedMembers(members.filter((member) => member !== undefined));
     }
-    wait ??= findWait(await cloud.trackedServers());
-    return wait?.why;
+    awaited ??= findAwaitedMembers(await cloud.trackedServers());
+    return awaited?.why;
   };
 }

@@ -4,7 +4,7 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import type { StepOptions, Verdict } from '../../../../core/engine/job.ts';
 
 /** Returns a context whose steps fail where they would park the run, so that its cleanup starts the servers again. */
-export function withoutWaiting<Options>(ctx: Context<Options>): Context<Options> {
+export function failingInsteadOfWaiting<Options>(ctx: Context<Options>): Context<Options> {
   return {
     ...ctx,
     step: (key, options, act) => {

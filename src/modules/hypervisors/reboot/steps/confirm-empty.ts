@@ -4,7 +4,7 @@ import { messageOf } from '../../../../common/errors.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { whyNotDisabledByUs } from '../../compute-service/steps/disable-and-enable.ts';
-import { checkEmpty, MAX_EVIDENCE_MS, reasonsByAllocations } from '../../drain/is-empty.ts';
+import { checkEmpty, MAX_READING_MS, reasonsByAllocations } from '../../drain/is-empty.ts';
 import { findStaleRecords, noteStaleRecords } from '../../drain/steps/check-stale-records.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
@@ -39,9 +39,9 @@ export async function whyNotEmpty(
     }
     // Evidence that took too long to collect is not valid, but one slow answer should not waste a drain. It is often
     // the first, for which systemd has to start libvirt.
-    const wasTooSlow = evidence.tookMs > MAX_EVIDENCE_MS;
+    const wasTooSlow = evidence.tookMs > MAX_READING_MS;
     if (mayHaveLeaked || wasTooSlow) evidence = await readEvidence(ctx, name, signal);
-    const verdict = checkEmpty({ ...evidence, known: staleKeys, toStop });
+    const verdict = checkEmpty({ ...evidence, staleRecords: staleKeys, toStop });
     if (!verdict.empty) return asReason('not-empty', joinClauses(...verdict.reasons));
     // The hypervisor stays empty only as long as it is disabled under this run's reason.
     return evidence.lostControl;

@@ -7,7 +7,7 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Verdict } from '../../../../core/engine/job.ts';
 import { poll } from '../../../../core/steps/pause.ts';
 import { whyHarmStopsRun } from '../../drain/harm/steps/find-harm.ts';
-import type { AssignedSettings } from '../../drain/steps/migration-target.ts';
+import type { AssignedSettings } from '../../drain/steps/parallel-settings.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';

@@ -4,7 +4,7 @@ import { messageOf } from '../../../../common/errors.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context } from '../../../../core/context.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
-import type { AssignedSettings } from '../../drain/steps/migration-target.ts';
+import type { AssignedSettings } from '../../drain/steps/parallel-settings.ts';
 import { takeBaseline, whyUnhealthy } from '../../health/steps/await-health.ts';
 import type { HypervisorWork } from '../../names/hypervisor-work.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';

@@ -6,7 +6,7 @@ import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { rebootReason } from '../../compute-service/disable-reason.ts';
 import { readReservations } from '../../compute-service/steps/reserve.ts';
 import type { Agreements } from '../../drain/drain-policy.ts';
-import { readDevicesIfNeeded } from '../../drain/steps/cold-places.ts';
+import { readDevicesIfNeeded } from '../../drain/steps/cold-targets.ts';
 import { findAboveCapacity } from '../../drain/steps/find-undrainable.ts';
 import { readNoticesSoFar } from '../../drain/steps/read-notices.ts';
 import { roomRules } from '../../options/capacity-options.ts';

@@ -1,6 +1,6 @@
 /** What every step of one hypervisor's reboot receives: the run, its options and the name of the hypervisor. */
 
-import type { AssignedSettings } from '../../drain/steps/migration-target.ts';
+import type { AssignedSettings } from '../../drain/steps/parallel-settings.ts';
 import type { HypervisorWork } from '../../names/hypervisor-work.ts';
 import type { OwnServers } from '../../options/own-servers.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';

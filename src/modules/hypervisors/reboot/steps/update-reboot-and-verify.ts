@@ -3,7 +3,7 @@
 import { codeOf } from '../../../../common/errors.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import { withoutWaiting } from '../../drain/steps/without-waiting.ts';
+import { failingInsteadOfWaiting } from '../../drain/steps/without-waiting.ts';
 import { codeOfEarlierObstacle } from '../../names/earlier-releases.ts';
 import type { PackageChange } from '../../names/package-changes.ts';
 import { asReason, loadReason } from '../../names/reason.ts';
@@ -67,7 +67,7 @@ export async function updateRebootAndVerify(ctx: Ctx, machine: Machine): Promise
 
 async function updateMachine(ctx: Ctx, machine: Machine): Promise<Updated | Setback> {
   if (machine.update !== undefined) return { kind: 'updated', update: machine.update };
-  const updateCtx = machine.hasStoppedServers ? withoutWaiting(ctx) : ctx;
+  const updateCtx = machine.hasStoppedServers ? failingInsteadOfWaiting(ctx) : ctx;
   return judgeUpdate(await tryStep(() => updateHost(updateCtx, machine)));
 }
 

@@ -8,7 +8,7 @@ import type { Context, StepScope } from '../../../../../src/core/context.ts';
 import type { Json } from '../../../../../src/core/engine/job.ts';
 import { asConverted, type DeclaredTable } from '../../../../../src/core/engine/table-name.ts';
 import {
-  updateLosses,
+  findAndRecordHarm,
   whyHarmStopsRun,
 } from '../../../../../src/modules/hypervisors/drain/harm/steps/find-harm.ts';
 import type { InspectionDepth } from '../../../../../src/modules/hypervisors/drain/harm/steps/inspect.ts';
@@ -150,7 +150,7 @@ function openSite(given: Case) {
   const ctx = { cloud, host, optionsOf, runId: 'r' } as unknown as Context<unknown>;
 
   async function look(depth: InspectionDepth = 'thorough') {
-    await updateLosses(ctx, scope, SETTINGS, depth);
+    await findAndRecordHarm(ctx, scope, SETTINGS, depth);
     const after = (await scope.table(WATCHED_MACHINES).get('hv1'))?.boot;
     const loss = await scope.table(LOST_SERVERS).get('web');
     return {

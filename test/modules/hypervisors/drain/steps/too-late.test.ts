@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import {
   type GuestMove,
-  tooLateToMigrate,
+  refuseIfNoTimeToMigrate,
 } from '../../../../../src/modules/hypervisors/drain/steps/guest.ts';
 
 const NOW = new Date('2026-11-25T04:50Z');
@@ -19,6 +19,6 @@ it.each([
       whyLate: (now, takesMs = 0) => (now.getTime() + takesMs > BACK_BY ? 'too late' : undefined),
     } as GuestMove;
 
-    expect(tooLateToMigrate(move, { now: () => NOW })).toEqual(verdict);
+    expect(refuseIfNoTimeToMigrate(move, { now: () => NOW })).toEqual(verdict);
   },
 );

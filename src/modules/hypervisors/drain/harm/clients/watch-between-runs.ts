@@ -1,10 +1,7 @@
 /**
- * Keeps watching the moved servers and the rebooted machines after their run has ended. The daemon only looks. If a
- * machine or a lost server has changed, or a loss is blamed on Nightshift's work, it starts a run, which records that, opens the breakers
- * and mails the operators.
- *
- * A loss that may be a coincidence is left to the next campaign's report. On a large cloud, owners power off some of
- * the watched guests every day.
+ * Keeps watching the moved servers and the rebooted machines after their run has ended. The daemon itself changes
+ * nothing. If it finds harm or a recovery, it starts a run, which records that, opens the breakers and mails the
+ * operators.
  */
 import { HOUR_MS, MINUTE_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
@@ -15,8 +12,9 @@ import { readSiteRules } from '../../../options/site-rules.ts';
 import { isWatched, listCrashes } from '../../../state/crashes.ts';
 import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
 import { LOST_SERVERS, WATCHED_SERVERS } from '../../../tables/watched-servers.ts';
-import { isHostFailure, judgeLosses, WATCHED_FOR_MS } from '../judge-servers.ts';
-import { type InspectionDepth, inspectForHarm, WatchMemory } from '../steps/inspect.ts';
+import { isHostFailure, judgeLosses } from '../blame-losses.ts';
+import { WATCHED_FOR_MS } from '../judge-servers.ts';
+import { InspectionCache, type InspectionDepth, inspectForHarm } from '../steps/inspect.ts';
 import { isStillDown } from '../still-down.ts';
 
 const EVERY_MS = 5 * MINUTE_MS;
@@ -25,21 +23,23 @@ const QUIET_AFTER_LOSS_MS = HOUR_MS;
 /** If a run has failed to record the change of a machine, the next one starts after this time. */
 const QUIET_AFTER_CHANGE_MS = 15 * MINUTE_MS;
 
-/** A reason to start a run. The same `key` starts none for `quietMs`. `run` is the run whose work it concerns. */
+/** A reason to start a run. */
 interface RunTrigger {
   readonly key: string;
+  /** For this long, the same `key` starts no further run. */
   readonly quietMs: number;
+  /** The run that has moved the server or rebooted the machine. */
   readonly run: string;
 }
 
 export function harmWatch({ clientsOf, engine }: BackgroundContext): PeriodicTask {
-  const memory = new WatchMemory();
+  const memory = new InspectionCache();
   const quietUntil = new Map<string, EpochMs>();
 
   async function findTriggers(now: EpochMs, depth: InspectionDepth): Promise<RunTrigger[]> {
     const { control } = engine();
     const clients = clientsOf(CHECK_JOB);
-    const { changes, losses, newFates, watchedCount } = await inspectForHarm(clients, {
+    const { changes, losses, updatedLosses, watchedCount } = await inspectForHarm(clients, {
       rows: (table) => control.rows(table),
       signal: new AbortController().signal,
       // The run asks again.
@@ -57,10 +57,15 @@ export function harmWatch({ clientsOf, engine }: BackgroundContext): PeriodicTas
       })),
       ...losses.filter(isHostFailure).map(({ hypervisor, run }) => ({ key: `outage ${hypervisor}`, run })),
     ];
+    // Owners power off some guests every day, so a loss that may be a coincidence is left to the next campaign's report.
     const blamed = judgeLosses(losses, { earlier, watchedCount }).filter(({ isBlamed }) => isBlamed);
     return [
       ...ofMachines.map((trigger) => ({ ...trigger, quietMs: QUIET_AFTER_CHANGE_MS })),
-      ...newFates.map(({ fate, run }) => ({ key: `fate ${fate}`, quietMs: QUIET_AFTER_CHANGE_MS, run })),
+      ...updatedLosses.map((loss) => ({
+        key: isStillDown(loss) ? 'server down' : 'server recovered',
+        quietMs: QUIET_AFTER_CHANGE_MS,
+        run: loss.run,
+      })),
       ...blamed.map(({ run }) => ({ key: 'loss', quietMs: QUIET_AFTER_LOSS_MS, run })),
     ];
   }
@@ -93,7 +98,9 @@ export function harmWatch({ clientsOf, engine }: BackgroundContext): PeriodicTas
       Object.values(machines).some(({ boot }) => isWatched(boot, now)) ||
       (await control.rows(LOST_SERVERS)).values().some(isStillDown) ||
       (await control.rows(WATCHED_SERVERS)).values().some(({ since }) => now - since < WATCHED_FOR_MS);
-    if (!isAnythingWatched || (await startRunFor(await findTriggers(now, 'controllers'), now))) return;
+    if (!isAnythingWatched) return;
+    // The controllers come first, because Nova may have failed with one of them.
+    if (await startRunFor(await findTriggers(now, 'controllers'), now)) return;
     await startRunFor(await findTriggers(now, 'routine'), now);
   }
 

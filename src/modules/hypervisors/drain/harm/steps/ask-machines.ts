@@ -1,9 +1,11 @@
 /** Asks machines over SSH for their boot, and tells a dead machine from one that only Nightshift cannot reach. */
+
 import { mapWithLimit } from '../../../../../common/concurrency-limit.ts';
 import { CallError } from '../../../../../common/errors.ts';
+import { parseInstants } from '../../../../../common/time/instant.ts';
 import type { Clients } from '../../../../../core/context.ts';
 import { readBoot } from '../../../probe/steps/ask-host.ts';
-import { type BootAnswer, hasAnswered } from '../judge-machines.ts';
+import type { BootAnswer } from '../judge-machines.ts';
 
 export interface MachineAskOptions {
   readonly signal: AbortSignal;
@@ -22,11 +24,13 @@ export async function askMachines(
 ): Promise<Map<string, BootAnswer>> {
   const ask = async (name: string): Promise<BootAnswer> => {
     try {
-      return (await readBoot(clients, name, signal)) ?? 'unknown';
+      const boot = await readBoot(clients, name, signal);
+      if (boot === undefined) return { kind: 'unknown' };
+      return { kind: 'answered', boot, bootedAt: parseInstants(boot, { bootedAt: true }).bootedAt };
     } catch (error) {
       signal.throwIfAborted();
       // A refused login or a wrong host key is not retryable.
-      return error instanceof CallError && error.retryable ? 'silent' : 'unknown';
+      return { kind: error instanceof CallError && error.retryable ? 'silent' : 'unknown' };
     }
   };
   return new Map(await mapWithLimit(names, AT_ONCE, async (name) => [name, await ask(name)] as const));
@@ -42,12 +46,12 @@ export async function askControllers(
   { signal, pause }: MachineAskOptions,
 ): Promise<Map<string, BootAnswer>> {
   const answers = await askMachines(clients, names, signal);
-  const silent = names.filter((name) => answers.get(name) === 'silent');
+  const silent = names.filter((name) => answers.get(name)?.kind === 'silent');
   if (silent.length === 0) return answers;
   await pause(SECOND_TRY_MS);
   const witnesses = others.filter((name) => !silent.includes(name)).slice(0, MOST_WITNESSES);
   const again = await askMachines(clients, [...silent, ...witnesses], signal);
-  const isCutOff = again.size > 1 && !again.values().some(hasAnswered);
-  for (const name of silent) answers.set(name, isCutOff ? 'unknown' : again.get(name)!);
+  const isCutOff = again.size > 1 && !again.values().some(({ kind }) => kind === 'answered');
+  for (const name of silent) answers.set(name, isCutOff ? { kind: 'unknown' } : again.get(name)!);
   return answers;
 }

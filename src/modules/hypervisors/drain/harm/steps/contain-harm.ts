@@ -12,9 +12,10 @@ import { readHostsOnStoppedKernels } from '../../../state/steps/stopped-kernels.
 import { recordHypervisorChange } from '../../../tables/steps/record-seen.ts';
 import { LOST_SERVERS, type LostServer } from '../../../tables/watched-servers.ts';
 import { sendNewsOfHarm } from '../../owners/steps/send-outcomes.ts';
+import { isHostFailure, isOurHarm, stopsMigrations } from '../blame-losses.ts';
 import { crashMail } from '../describe-crashes.ts';
-import { type Alarm, lossMail, lossSection } from '../describe-harm.ts';
-import { isHostFailure, isOurHarm, stopsMigrations } from '../judge-servers.ts';
+import { lossSection, type OwnersOfLosses } from '../describe-losses.ts';
+import { lossMail } from '../loss-mail.ts';
 import { changeCrash, readMachines } from './watch-machine.ts';
 
 type Ctx = Context<unknown>;
@@ -34,8 +35,9 @@ export async function containHarm(ctx: Ctx, stepKey: string): Promise<void> {
 }
 
 async function raiseAlarm(ctx: Ctx, scope: StepScope): Promise<void> {
-  const hasNews = [await reportCrashes(ctx, scope), await reportLosses(ctx, scope)].includes(true);
-  if (!hasNews) scope.skipped('it has already been reported');
+  const hadNewCrashes = await reportCrashes(ctx, scope);
+  const hadNewLosses = await reportLosses(ctx, scope);
+  if (!hadNewCrashes && !hadNewLosses) scope.skipped('it has already been reported');
 }
 
 /** A crashed hypervisor is not disabled, so that one reset of a breaker is enough after an unrelated fault. */
@@ -106,7 +108,7 @@ async function disable({ cloud, handback, runId }: Ctx, scope: StepScope, name: 
 }
 
 /** Empty if the cloud no longer answers, because the mail must go out all the same. */
-async function readOwners(ctx: Ctx, scope: StepScope, lost: readonly LostServer[]): Promise<Alarm['owners']> {
+async function readOwners(ctx: Ctx, scope: StepScope, lost: readonly LostServer[]): Promise<OwnersOfLosses> {
   if (lost.length === 0) return {};
   const losses = new Map(lost.map((loss) => [loss.id, loss]));
   const mailsOwners = readOwnerRules(ctx) !== undefined;

@@ -20,34 +20,29 @@ import {
   WATCHED_SERVERS,
   type WatchedServer,
 } from '../../../tables/watched-servers.ts';
+import { isHostFailure, judgeLosses, type NoticedLoss, stopsMigrations } from '../blame-losses.ts';
 import { describeCrashes } from '../describe-crashes.ts';
-import { describeLosses } from '../describe-harm.ts';
-import {
-  isHostFailure,
-  judgeLosses,
-  type NoticedLoss,
-  stopsMigrations,
-  type WatchSettings,
-  watchMs,
-} from '../judge-servers.ts';
+import { describeLosses } from '../describe-losses.ts';
+import { type WatchSettings, watchMs } from '../judge-servers.ts';
 import {
   type Findings,
   type Inspection,
+  InspectionCache,
   type InspectionDepth,
   inspectForHarm,
   inspectHostOf,
   NO_FINDINGS,
-  WatchMemory,
 } from './inspect.ts';
+import { recordFindings } from './record-harm.ts';
 import { changeBoot, openBreaker, readMachines, recordChanges } from './watch-machine.ts';
 
 type Ctx = Context<unknown>;
 type Scope = Pick<StepScope, 'table' | 'now' | 'log' | 'journal' | 'signal' | 'timers'>;
 
-/** All drains of a process share one look at Nova for this long. */
+/** All drains of a process share one check of the servers for this long. */
 const CHECK_VALID_MS = 20_000;
-const lastCheckWithoutLoss = new WeakMap<Cloud, number>();
-const memories = new WeakMap<Cloud, WatchMemory>();
+const lastCheckWithoutLoss = new WeakMap<Cloud, EpochMs>();
+const memories = new WeakMap<Cloud, InspectionCache>();
 
 export function watchServer(
   { runId: run }: Ctx,
@@ -59,7 +54,7 @@ export function watchServer(
 
 /**
  * Why this run may disturb no further server or machine. If there is a reason, the caller must go on to `containHarm`.
- * Before a drain and before a reboot, pass the depth `quick`, which looks at the machines too.
+ * Before a drain and before a reboot, pass the depth `quick`, which checks the machines too.
  */
 export async function whyHarmStopsRun(
   ctx: Ctx,
@@ -68,9 +63,8 @@ export async function whyHarmStopsRun(
   depth: InspectionDepth = 'servers',
 ): Promise<string | undefined> {
   const now = scope.now().getTime();
-  const ageMs = now - (lastCheckWithoutLoss.get(ctx.cloud) ?? 0);
-  const isCheckRecent = ageMs >= 0 && ageMs < Math.min(CHECK_VALID_MS, watchMs(settings));
-  if (depth !== 'servers' || !isCheckRecent) await updateLosses(ctx, scope, settings, depth);
+  const mayReuseCheck = depth === 'servers' && wereServersJustChecked(ctx.cloud, settings, now);
+  if (!mayReuseCheck) await findAndRecordHarm(ctx, scope, settings, depth);
   const breakers = await scope.table(BREAKERS).all();
   const lost = (await readLossesOfRun(scope)).filter((loss) =>
     stopsMigrations(loss, breakers.get(ALL_REBOOTS), now),
@@ -82,6 +76,12 @@ export async function whyHarmStopsRun(
     ({ isBlamed, kernel }) => isBlamed && breakers.get(kernelBreaker(kernel))?.state === 'open',
   );
   return crashes.length === 0 ? undefined : describeCrashes(crashes);
+}
+
+function wereServersJustChecked(cloud: Cloud, settings: WatchSettings, now: EpochMs): boolean {
+  const checkedAt = lastCheckWithoutLoss.get(cloud);
+  if (checkedAt === undefined || checkedAt > now) return false;
+  return now - checkedAt < Math.min(CHECK_VALID_MS, watchMs(settings));
 }
 
 /** The losses that any run has noticed since this one began. Earlier ones are a matter for the breaker. */
@@ -103,7 +103,7 @@ function sinceStartOfRun<Harm extends { readonly noticedAt: EpochMs }>(scope: Sc
  * Records the servers that are lost and the machines that have crashed. This takes one list of the servers that have
  * changed, one more request for each watched server among them, and for the machines one list of the compute services.
  */
-export async function updateLosses(
+export async function findAndRecordHarm(
   ctx: Ctx,
   scope: Scope,
   settings: WatchSettings,
@@ -138,60 +138,8 @@ function prepareInspection(
   { table, now, signal, timers }: Scope,
   how: Pick<Inspection, 'settings' | 'depth'>,
 ): Inspection {
-  const memory = memories.get(cloud) ?? new WatchMemory();
+  const memory = memories.get(cloud) ?? new InspectionCache();
   memories.set(cloud, memory);
   const pause = (ms: number) => timers.pause(ms, signal);
   return { ...how, rows: (name) => table(name).all(), memory, now: now().getTime(), signal, pause };
-}
-
-async function recordFindings(scope: Scope, findings: Findings): Promise<LostServer[]> {
-  const watchList = scope.table(WATCHED_SERVERS);
-  for (const id of findings.explained) watchList.delete(id);
-  for (const id of findings.deleted) {
-    const watched = await watchList.get(id);
-    if (watched !== undefined) watchList.set(id, { ...watched, isDeleted: true });
-  }
-  for (const loss of findings.newFates) scope.table(LOST_SERVERS).set(loss.id, loss);
-  const crashes = await recordChanges(scope, findings.changes);
-  for (const [name, guestsSince] of findings.firstGuests) await changeBoot(scope, name, { guestsSince });
-  return findings.losses.length === 0 ? [] : recordLosses(scope, findings, crashes);
-}
-
-/** Stores the losses, and opens the breakers if a move or restart is blamed. */
-async function recordLosses(
-  scope: Scope,
-  { losses, watchedCount }: Findings,
-  crashes: readonly MachineCrash[],
-): Promise<LostServer[]> {
-  const { table, log } = scope;
-  const earlier = await table(LOST_SERVERS).all();
-  const lost: LostServer[] = [];
-  for (const judged of judgeLosses(losses, { earlier: [...earlier.values()], watchedCount })) {
-    const crash = crashes.find(({ name }) => name === judged.hypervisor);
-    const loss = isHostFailure(judged)
-      ? { ...judged, isBlamed: crash?.isBlamed ?? false, kernel: crash?.kernel }
-      : { ...judged, kernel: await readNewKernel(scope, judged) };
-    lost.push(loss);
-    table(WATCHED_SERVERS).delete(loss.id);
-    // Another drain may have noticed and reported it a moment ago.
-    const stored = await table(LOST_SERVERS).get(loss.id);
-    if (stored?.since !== loss.since) table(LOST_SERVERS).set(loss.id, loss);
-  }
-  log.warn(describeLosses(lost));
-  const blamed = lost.filter((loss) => loss.isBlamed && !isHostFailure(loss));
-  if (blamed.length > 0) await openBreaker(scope, ALL_REBOOTS, describeLosses(blamed));
-  for (const [kernel, ofKernel] of Map.groupBy(blamed, (loss) => loss.kernel))
-    if (kernel !== undefined) await openBreaker(scope, kernelBreaker(kernel), describeLosses(ofKernel));
-  return lost;
-}
-
-/** Returns the kernel to suspect: the one into which the server's hypervisor was recently rebooted, if any. */
-async function readNewKernel(
-  { table, now }: Scope,
-  { hypervisor, work }: NoticedLoss,
-): Promise<string | undefined> {
-  const reboot = await table(REBOOTS).get(hypervisor);
-  const isLostInFailedMigration = work === 'stayed';
-  if (isLostInFailedMigration || reboot?.verdict !== Verdict.rebooted) return undefined;
-  return now().getTime() - reboot.at < RECENT_REBOOT_MS ? reboot.kernel : undefined;
 }

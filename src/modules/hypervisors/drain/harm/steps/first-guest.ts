@@ -33,7 +33,10 @@ export function firstGuestTimeoutMs(settings: WatchSettings): number {
   return 3 * watchMs(settings);
 }
 
-/** Why the server must wait for the first guest of a hypervisor. If it is the first guest itself, it books its target. */
+/**
+ * Returns why the server must wait for the first guest of a hypervisor, or undefined if it may go. If it becomes the
+ * first guest itself, it books its target, so that others wait for it.
+ */
 export async function bookTarget(
   { cloud }: Context<unknown>,
   scope: Scope,
@@ -43,32 +46,38 @@ export async function bookTarget(
   const untried = new Map(machines.entries().filter(([, { isTried }]) => !isTried));
   const bookings = getBookings(cloud);
   const now = scope.now().getTime();
-  const isCurrent = (at: EpochMs) => Math.abs(now - at) < firstGuestTimeoutMs(settings);
+  const isRecent = (at: EpochMs | undefined) =>
+    at !== undefined && Math.abs(now - at) < firstGuestTimeoutMs(settings);
   // The server must not wait for its own earlier booking.
   bookings.delete(id);
-  for (const [server, { at }] of bookings) if (!isCurrent(at)) bookings.delete(server);
+  for (const [server, { at }] of bookings) if (!isRecent(at)) bookings.delete(server);
 
-  const hasFirstGuest = (name: string) => {
-    const arrivedAt = untried.get(name)?.firstGuestAt;
-    const isWatched = arrivedAt !== undefined && isCurrent(arrivedAt);
-    return isWatched || bookings.values().some((booking) => booking.target === name);
-  };
+  const hasFirstGuest = (name: string) =>
+    isRecent(untried.get(name)?.firstGuestAt) || bookings.values().some((booking) => booking.target === name);
   const possibleTargets = untried.keys().filter((name) => target === undefined || name === target);
   const hostWithFirstGuest = possibleTargets.find(hasFirstGuest);
-  if (hostWithFirstGuest !== undefined) return describeWait(hostWithFirstGuest);
-  const isFirstGuest = target !== undefined && untried.has(target);
-  if (!isFirstGuest) return undefined;
+  if (hostWithFirstGuest !== undefined) return describeFirstGuestRule(hostWithFirstGuest);
 
-  bookings.set(id, { target, at: now });
-  // Only Nova knows the migrations that other daemons have started.
+  const isFirstGuest = target !== undefined && untried.has(target);
+  return isFirstGuest ? bookUnlessTaken(cloud, id, { target, at: now }) : undefined;
+}
+
+/** Only Nova knows the migrations that other daemons have started. If there is one, its server gets the booking. */
+async function bookUnlessTaken(
+  cloud: Cloud,
+  id: string,
+  booking: TargetBooking,
+): Promise<string | undefined> {
+  const { target, at } = booking;
+  const bookings = getBookings(cloud);
+  // Other migrations of this process must see the booking while Nova is being asked.
+  bookings.set(id, booking);
   const { migrations } = await cloud.occupancy(target);
-  const incoming = migrations.find(
-    (migration) => migration.to === target && !outlastsDrain(migration, scope.now().toISOString()),
-  );
+  const incoming = migrations.find((migration) => migration.to === target && !outlastsDrain(migration, at));
   if (incoming === undefined) return undefined;
   bookings.delete(id);
-  bookings.set(incoming.serverId, { target, at: now });
-  return describeWait(target);
+  bookings.set(incoming.serverId, booking);
+  return describeFirstGuestRule(target);
 }
 
 /** Books the target of a running migration, whoever has chosen it. */
@@ -87,7 +96,7 @@ function getBookings(cloud: Cloud): Map<string, TargetBooking> {
   return bookings;
 }
 
-function describeWait(hypervisor: string): string {
+function describeFirstGuestRule(hypervisor: string): string {
   return `${hypervisor} was just rebooted, and its first server must stay well first`;
 }
 

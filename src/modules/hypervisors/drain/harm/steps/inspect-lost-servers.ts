@@ -1,9 +1,10 @@
-/** Finds out what has become of the servers that were lost. It changes nothing. */
+/** Checks whether the servers that Nightshift's work has harmed are still down. It changes nothing. */
+import { parseInstants } from '../../../../../common/time/instant.ts';
 import type { Cloud, TrackedServer } from '../../../../openstack/fleet/cloud.ts';
 import type { LostServer } from '../../../tables/watched-servers.ts';
-import { findNewFate } from '../still-down.ts';
+import { findLaterState, withLaterState } from '../still-down.ts';
 
-/** Returns the rows whose fate has changed. */
+/** Returns the rows that have to be updated. */
 export async function inspectLostServers(
   cloud: Cloud,
   lost: ReadonlyMap<string, LostServer>,
@@ -12,17 +13,17 @@ export async function inspectLostServers(
   const listed = new Map(servers.filter(({ id }) => lost.has(id)).map((server) => [server.id, server]));
   const changed: LostServer[] = [];
   for (const loss of lost.values()) {
-    const fate = findNewFate(loss, listed.get(loss.id));
-    if (fate === undefined) continue;
-    const isLeftOff = fate === 'down' && (await hasSomebodyActed(cloud, loss));
-    changed.push({ ...loss, fate: isLeftOff ? 'settled' : fate });
+    const state = findLaterState(loss, listed.get(loss.id));
+    if (state === undefined) continue;
+    const isOffOnPurpose = state === 'down' && (await wasStoppedByUserSinceLoss(cloud, loss));
+    changed.push(withLaterState(loss, isOffOnPurpose ? 'resolved' : state));
   }
   return changed;
 }
 
-async function hasSomebodyActed(cloud: Cloud, { id, noticedAt }: LostServer): Promise<boolean> {
-  const actions = await cloud.actions(id);
+async function wasStoppedByUserSinceLoss(cloud: Cloud, { id, noticedAt }: LostServer): Promise<boolean> {
+  const actions = parseInstants(await cloud.actions(id), { at: true });
   return actions.some(
-    ({ action, byNova, at }) => action === 'stop' && !byNova && Date.parse(at ?? '') > noticedAt,
+    ({ action, byNova, at }) => action === 'stop' && !byNova && at !== undefined && at > noticedAt,
   );
 }

@@ -5,12 +5,11 @@ import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import { type EpochMs, parseInstants, toIso } from '../../../../../common/time/instant.ts';
 import type { Cloud, TrackedServer } from '../../../../openstack/fleet/cloud.ts';
 import type { Symptom, WatchedServer } from '../../../tables/watched-servers.ts';
+import { isWithinWatch, type NoticedLoss } from '../blame-losses.ts';
 import {
   findPastHarm,
   findSymptom,
-  isWithinWatch,
   listActionsDuringWatch,
-  type NoticedLoss,
   type PastAction,
   unlessCausedByUser,
   type WatchSettings,
@@ -24,7 +23,7 @@ export interface ServerHistory {
 }
 
 /** The histories by server id, so that a server costs one request for each of its changes. */
-export type KnownHistories = Map<string, { readonly state: string; readonly history: ServerHistory }>;
+export type KnownHistories = Map<string, { readonly fingerprint: string; readonly history: ServerHistory }>;
 
 interface Observation {
   readonly servers: readonly TrackedServer[];
@@ -36,7 +35,7 @@ interface Observation {
 export interface ServerFindings {
   readonly losses: readonly NoticedLoss[];
   /** The ids of the servers whose symptom a user has caused. They need no further watch. */
-  readonly explained: readonly string[];
+  readonly changedByUsers: readonly string[];
   /** The ids of the servers that were deleted without a sign of harm. */
   readonly deleted: readonly string[];
 }
@@ -53,20 +52,24 @@ export async function inspectServers(
   for (const id of known.keys()) if (!watchList.has(id)) known.delete(id);
   const listed = new Map(servers.filter(({ id }) => watchList.has(id)).map((server) => [server.id, server]));
   const losses: NoticedLoss[] = [];
-  const explained: string[] = [];
+  const changedByUsers: string[] = [];
   const deleted: string[] = [];
   const existing = [...watchList.values()].filter(({ isDeleted }) => !isDeleted);
   await mapWithLimit(existing, AT_ONCE, async (watched) => {
     const server = listed.get(watched.id);
-    const present = server && findSymptom(watched, server, { now, settings });
-    if (server !== undefined && present === undefined && !hasChanged(watched, server)) return;
-    const symptom = judgeHistory(watched, present, await recallHistory(cloud, known, watched, server));
+    const presentSymptom = server && findSymptom(watched, server, { now, settings });
+    if (server !== undefined && presentSymptom === undefined && !hasChanged(watched, server)) return;
+    const symptom = judgeHistory(
+      watched,
+      presentSymptom,
+      await readHistoryUnlessKnown(cloud, known, watched, server),
+    );
     if (symptom !== undefined) losses.push({ ...watched, symptom, noticedAt: now });
     else if (server === undefined) deleted.push(watched.id);
     // Nova sets the task before it records the action, so a server with a task is looked at again.
-    else if (present !== undefined && server.task === undefined) explained.push(watched.id);
+    else if (presentSymptom !== undefined && server.task === undefined) changedByUsers.push(watched.id);
   });
-  return { losses: losses.filter(isWithinWatch), explained, deleted };
+  return { losses: losses.filter(isWithinWatch), changedByUsers, deleted };
 }
 
 /** The harm that the server has come to, if any. `present` is the symptom that it shows now. */
@@ -95,17 +98,17 @@ function hasChanged({ since, hypervisor }: WatchedServer, server: TrackedServer)
   return server.hypervisor !== hypervisor || isUpdated;
 }
 
-async function recallHistory(
+async function readHistoryUnlessKnown(
   cloud: Cloud,
   known: KnownHistories,
   watched: WatchedServer,
   server: TrackedServer | undefined,
 ): Promise<ServerHistory> {
-  const state = [watched.since, server?.status, server?.hypervisor, server?.updatedAt].join(' ');
+  const fingerprint = [watched.since, server?.status, server?.hypervisor, server?.updatedAt].join(' ');
   const earlier = known.get(watched.id);
-  const isSettled = server?.task === undefined;
-  if (isSettled && earlier?.state === state) return earlier.history;
+  const isIdle = server?.task === undefined;
+  if (isIdle && earlier?.fingerprint === fingerprint) return earlier.history;
   const history = await readServerHistory(cloud, watched);
-  if (isSettled) known.set(watched.id, { state, history });
+  if (isIdle) known.set(watched.id, { fingerprint, history });
   return history;
 }

@@ -1,4 +1,7 @@
-/** One look at the watched servers and machines. Runs and the daemon's watch between runs both use it. It changes nothing. */
+/**
+ * Checks the recently moved servers and rebooted machines for harm, and changes nothing. Runs use it, and so does the
+ * daemon between runs.
+ */
 import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Clients } from '../../../../../core/context.ts';
@@ -9,42 +12,49 @@ import { CLAIMS } from '../../../tables/claims.ts';
 import { MAINTENANCES } from '../../../tables/maintenances.ts';
 import { WATCHED_MACHINES, type WatchedBoot } from '../../../tables/watched-machines.ts';
 import { LOST_SERVERS, type LostServer, WATCHED_SERVERS } from '../../../tables/watched-servers.ts';
+import type { NoticedLoss } from '../blame-losses.ts';
 import { isRunning } from '../judge-machines.ts';
-import type { NoticedLoss, WatchSettings } from '../judge-servers.ts';
+import type { WatchSettings } from '../judge-servers.ts';
 import type { MachineAskOptions } from './ask-machines.ts';
 import { inspectLostServers } from './inspect-lost-servers.ts';
 import {
-  type InspectedServers,
   inspectControllers,
   inspectHypervisors,
   type MachineFindings,
   type MachineInspection,
 } from './inspect-machines.ts';
 import { inspectServers, type KnownHistories, type ServerFindings } from './inspect-servers.ts';
+import { type InspectedServers } from './list-victims.ts';
 
-/** How many machines are asked for their boot id. A quick reboot shows nowhere else if Nova resumes the guests. */
-const SAMPLES = {
-  /** Before each migration. A hypervisor is looked at only if a server was lost on it. */
-  servers: { afterMs: 0, atMost: 0 },
-  /** It needs no Nova, which may have failed with a controller. */
-  controllers: { afterMs: 0, atMost: Infinity },
+const NO_MACHINES = { afterMs: 0, atMost: 0 };
+const ALL_MACHINES = { afterMs: 0, atMost: Infinity };
+
+/**
+ * How much an inspection covers. `sample` says how many machines are asked for their boot id, because a quick reboot shows
+ * nowhere else if Nova resumes the guests.
+ */
+const DEPTHS = {
+  /** Before each migration. A hypervisor is checked only if a server was lost on it. */
+  servers: { sample: NO_MACHINES, rechecksLostServers: false },
+  /** This needs no Nova, which may have failed together with a controller. */
+  controllers: { sample: ALL_MACHINES, rechecksLostServers: false },
   /** Before each drain and each reboot, whose cost must not grow with the cloud. */
-  quick: { afterMs: MINUTE_MS, atMost: 10 },
-  routine: { afterMs: 15 * MINUTE_MS, atMost: 100 },
-  thorough: { afterMs: 0, atMost: Infinity },
+  quick: { sample: { afterMs: MINUTE_MS, atMost: 10 }, rechecksLostServers: false },
+  routine: { sample: { afterMs: 15 * MINUTE_MS, atMost: 100 }, rechecksLostServers: true },
+  thorough: { sample: ALL_MACHINES, rechecksLostServers: true },
 } as const;
 
-export type InspectionDepth = keyof typeof SAMPLES;
+export type InspectionDepth = keyof typeof DEPTHS;
 
-/** What one look leaves to the next. */
-export class WatchMemory {
+/** Saves the next inspection the requests whose answers cannot have changed. */
+export class InspectionCache {
   readonly histories: KnownHistories = new Map();
   readonly askedAt = new Map<string, EpochMs>();
 }
 
 export interface Inspection extends MachineAskOptions {
   readonly rows: <Row extends Json>(table: DeclaredTable<Row>) => Promise<ReadonlyMap<string, Row>>;
-  readonly memory: WatchMemory;
+  readonly memory: InspectionCache;
   readonly now: EpochMs;
   readonly settings: WatchSettings;
   readonly depth: InspectionDepth;
@@ -54,49 +64,58 @@ export interface Findings extends ServerFindings, MachineFindings {
   /** The number of servers that were checked. The more there were, the more losses can be a coincidence. */
   readonly watchedCount: number;
   /** The watched hypervisors that are seen with guests for the first time, and since when they have had them. */
-  readonly firstGuests: ReadonlyMap<string, EpochMs>;
-  /** The earlier losses whose fate has changed. */
-  readonly newFates: readonly LostServer[];
+  readonly guestsSince: ReadonlyMap<string, EpochMs>;
+  /** The servers that were lost earlier, and have now been found down or running again. */
+  readonly updatedLosses: readonly LostServer[];
 }
 
 export const NO_FINDINGS: Findings = {
   losses: [],
-  explained: [],
+  changedByUsers: [],
   deleted: [],
   changes: [],
   watchedCount: 0,
-  firstGuests: new Map(),
-  newFates: [],
+  guestsSince: new Map(),
+  updatedLosses: [],
 };
 
 export async function inspectForHarm(clients: Clients, inspection: Inspection): Promise<Findings> {
+  if (inspection.depth === 'servers') return inspectCloud(clients, inspection);
+  const machines = await readWatchedMachines(inspection);
+  const controllerChanges = await inspectControllers(clients, machines);
+  const found =
+    inspection.depth === 'controllers' ? NO_FINDINGS : await inspectCloud(clients, inspection, machines);
+  return { ...found, changes: [...controllerChanges, ...found.changes] };
+}
+
+/** Inspects servers and hypervisors. Without `machines`, it turns to hypervisors only if a server was lost. */
+async function inspectCloud(
+  clients: Clients,
+  inspection: Inspection,
+  machines?: MachineInspection,
+): Promise<Findings> {
   const { rows, memory, now, settings, depth } = inspection;
-  const machinesToInspect = depth === 'servers' ? undefined : await readSurroundings(inspection);
-  const controllerChanges =
-    machinesToInspect === undefined ? [] : await inspectControllers(clients, machinesToInspect);
   const watchList = await rows(WATCHED_SERVERS);
-  const hasHypervisors = machinesToInspect?.boots.values().some(({ kind }) => kind === 'hypervisor');
-  const lost =
-    depth === 'routine' || depth === 'thorough' ? await rows(LOST_SERVERS) : new Map<string, LostServer>();
-  if (depth === 'controllers' || (watchList.size + lost.size === 0 && !hasHypervisors))
-    return { ...NO_FINDINGS, changes: controllerChanges };
+  const lost = DEPTHS[depth].rechecksLostServers ? await rows(LOST_SERVERS) : new Map<string, LostServer>();
+  const isAnyHypervisorWatched = machines?.boots.values().some(({ kind }) => kind === 'hypervisor');
+  if (watchList.size === 0 && lost.size === 0 && !isAnyHypervisorWatched) return NO_FINDINGS;
 
   const servers = await clients.cloud.trackedServers();
-  const serverFindings = await inspectServers(clients.cloud, watchList, {
-    servers,
-    known: memory.histories,
-    now,
-    settings,
-  });
-  const newFates = await inspectLostServers(clients.cloud, lost, servers);
-  const found = { ...NO_FINDINGS, ...serverFindings, newFates, watchedCount: watchList.size };
-  if (machinesToInspect === undefined && found.losses.length === 0) return found;
+  const ofServers = {
+    ...NO_FINDINGS,
+    ...(await inspectServers(clients.cloud, watchList, { servers, known: memory.histories, now, settings })),
+    updatedLosses: await inspectLostServers(clients.cloud, lost, servers),
+    watchedCount: watchList.size,
+  };
+  if (machines === undefined && ofServers.losses.length === 0) return ofServers;
 
-  const guests = { servers, watchList, losses: found.losses };
-  const surroundings = machinesToInspect ?? (await readSurroundings(inspection));
-  const { changes, losses } = await inspectHypervisors(clients, surroundings, guests);
-  const firstGuests = findFirstGuests(surroundings, guests);
-  return { ...found, losses, changes: [...controllerChanges, ...changes], firstGuests };
+  const guests = { servers, watchList, losses: ofServers.losses };
+  const hosts = machines ?? (await readWatchedMachines(inspection));
+  return {
+    ...ofServers,
+    ...(await inspectHypervisors(clients, hosts, guests)),
+    guestsSince: findNewlyOccupied(hosts, guests),
+  };
 }
 
 /** Finds out whether a server that a run has seen harmed has died with its hypervisor. */
@@ -112,11 +131,11 @@ export async function inspectHostOf(
   };
   return {
     ...NO_FINDINGS,
-    ...(await inspectHypervisors(clients, await readSurroundings(inspection), guests)),
+    ...(await inspectHypervisors(clients, await readWatchedMachines(inspection), guests)),
   };
 }
 
-async function readSurroundings({
+async function readWatchedMachines({
   rows,
   memory,
   now,
@@ -134,24 +153,25 @@ async function readSurroundings({
     boots,
     claims: Object.fromEntries(await rows(CLAIMS)),
     inMaintenance: new Set((await rows(MAINTENANCES)).keys()),
-    sample: { ...SAMPLES[depth], askedAt: memory.askedAt },
+    sample: { ...DEPTHS[depth].sample, askedAt: memory.askedAt },
   };
 }
 
-/** A guest that Nightshift has not brought has come at its creation, or else at some time until now. */
-function findFirstGuests(
+/** Returns the watched hypervisors that are running their first guests, and since when. */
+function findNewlyOccupied(
   { boots, now }: MachineInspection,
   { servers, watchList }: InspectedServers,
 ): Map<string, EpochMs> {
-  const firstGuests = new Map<string, EpochMs>();
+  const guestsSince = new Map<string, EpochMs>();
   for (const server of servers) {
     const { id, hypervisor, createdAt } = server;
     const boot = boots.get(hypervisor);
     if (boot === undefined || boot.guestsSince !== undefined || !isRunning(server)) continue;
     const watched = watchList.get(id);
     const cameAt = watched?.hypervisor === hypervisor ? watched.since : Date.parse(createdAt);
+    // Nobody knows when an older server has come that Nightshift has not brought.
     const since = cameAt >= boot.since ? Math.min(cameAt, now) : now;
-    if (since <= (firstGuests.get(hypervisor) ?? since)) firstGuests.set(hypervisor, since);
+    guestsSince.set(hypervisor, Math.min(since, guestsSince.get(hypervisor) ?? since));
   }
-  return firstGuests;
+  return guestsSince;
 }

@@ -15,7 +15,7 @@ import {
 import { describeStoppingHarm, type ServerReview } from '../describe-harm.ts';
 import { WATCHED_FOR_MS, type WatchSettings, watchMs } from '../judge-servers.ts';
 import { containHarm } from './contain-harm.ts';
-import { readCrashesOfRun, readLossesOfRun, updateLosses } from './find-harm.ts';
+import { findAndRecordHarm, readCrashesOfRun, readLossesOfRun } from './find-harm.ts';
 import type { InspectionDepth } from './inspect.ts';
 import { readMachines } from './watch-machine.ts';
 
@@ -57,13 +57,13 @@ export async function reviewServers(
 }
 
 async function makeReview(ctx: Ctx, scope: StepScope, depth: InspectionDepth): Promise<ServerReview> {
-  await watchToEnd(ctx, scope, ctx.options, depth);
+  await checkAfterWatchPeriod(ctx, scope, ctx.options, depth);
   const watched = await readWatchedByRun(ctx, scope);
   const unharmed = watched.filter(({ isDeleted }) => !isDeleted);
   // Whoever resumes a run has dealt with the harm that was reported.
-  const isNews = ({ isReported }: { readonly isReported?: true }) => !(isReported && scope.resumed);
-  const lost = (await readLossesOfRun(scope)).filter(isNews);
-  const crashes = (await readCrashesOfRun(scope)).filter(isNews);
+  const isStillOpen = ({ isReported }: { readonly isReported?: true }) => !(isReported && scope.resumed);
+  const lost = (await readLossesOfRun(scope)).filter(isStillOpen);
+  const crashes = (await readCrashesOfRun(scope)).filter(isStillOpen);
   await deleteOldRows(scope);
   return {
     lost,
@@ -86,14 +86,14 @@ export async function reviewMachines(ctx: Ctx, key: string, depth: InspectionDep
     timeoutMs: 15 * MINUTE_MS,
     label: 'Check the machines that were rebooted',
   } as const;
-  const hasNews = await tryStep(() =>
+  const hasUnreportedHarm = await tryStep(() =>
     ctx.step(key, options, async (scope) => {
-      await updateLosses(ctx, scope, ctx.options, depth);
+      await findAndRecordHarm(ctx, scope, ctx.options, depth);
       const harm = [...listCrashes(await readMachines(scope)), ...(await readLossesOfRun(scope))];
       return harm.some(({ isReported }) => !isReported);
     }),
   );
-  if (hasNews.ok && hasNews.value) await containHarm(ctx, key);
+  if (hasUnreportedHarm.ok && hasUnreportedHarm.value) await containHarm(ctx, key);
 }
 
 /** A run that has cost a server or a machine has not succeeded. */
@@ -103,17 +103,17 @@ export function assertNoneLost(review: ServerReview | undefined): void {
 }
 
 /** Waits until Nova would show harm to the run's last server, and then looks for losses. For use inside a step. */
-export async function watchToEnd(
+export async function checkAfterWatchPeriod(
   ctx: Context<unknown>,
   scope: StepScope,
   settings: WatchSettings,
   depth: InspectionDepth = 'servers',
 ): Promise<void> {
   const watched = await readWatchedByRun(ctx, scope);
-  const latestMs = watched.reduce((latest, { since }) => Math.max(latest, since), 0);
-  const leftMs = watchMs(settings) - Math.max(0, scope.now().getTime() - latestMs);
+  const lastArrivalAt = watched.reduce((latest, { since }) => Math.max(latest, since), -Infinity);
+  const leftMs = watchMs(settings) - Math.max(0, scope.now().getTime() - lastArrivalAt);
   if (leftMs > 0 && scope.cancelled === undefined) await scope.timers.pause(leftMs, scope.signal);
-  await updateLosses(ctx, scope, settings, depth);
+  await findAndRecordHarm(ctx, scope, settings, depth);
 }
 
 async function readWatchedByRun({ runId }: Context<unknown>, { table }: StepScope): Promise<WatchedServer[]> {

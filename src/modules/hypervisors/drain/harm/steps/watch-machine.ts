@@ -1,4 +1,7 @@
-/** Keeps the rows of the watched machines, and opens the breaker of a kernel that crashes them. For use inside a step. */
+/**
+ * Nightshift watches a machine for a week after its reboot. This file records the start and the end of that watch and
+ * every crash, and opens the breaker of a kernel that causes crashes. For use inside a step.
+ */
 import { mayBeSameHost } from '../../../../../common/names.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
@@ -43,14 +46,19 @@ export function beginWatch(
   name: string,
   boot: Pick<WatchedBoot, 'kind' | 'kernel' | 'bootId' | 'services' | 'run'>,
 ): void {
-  const isTried = boot.kind === 'controller' || undefined;
-  write(scope, name, { isTried, boot: { ...boot, since: scope.now().getTime(), crashes: [] } });
+  const needsFirstGuest = boot.kind === 'hypervisor';
+  write(scope, name, {
+    isTried: needsFirstGuest ? undefined : true,
+    boot: { ...boot, since: scope.now().getTime(), crashes: [] },
+  });
 }
 
 /** After a maintenance, the hypervisor needs a first guest again. Its watch ends if the operator has rebooted it. */
 export async function resumeWatch(scope: Scope, name: string, bootId: string): Promise<void> {
   const { boot } = (await scope.table(WATCHED_MACHINES).get(name)) ?? {};
-  const endedAt = boot?.endedAt ?? (boot?.bootId === bootId ? undefined : scope.now().getTime());
+  const wasRebooted = boot?.bootId !== bootId;
+  const endedAt = boot?.endedAt ?? (wasRebooted ? scope.now().getTime() : undefined);
+  // The row is written without `isTried`.
   write(scope, name, { boot: boot && { ...boot, endedAt } });
 }
 
@@ -87,15 +95,16 @@ async function recordMachineChange(
   change: MachineChange,
   noticedAt: EpochMs,
 ): Promise<boolean> {
-  const { name, answer } = change;
+  const { name, presentBoot } = change;
   const boot = (await scope.table(WATCHED_MACHINES).get(name))?.boot;
   if (boot === undefined || boot.bootId !== change.boot.bootId || boot.endedAt !== undefined) return false;
-  const hasEnded = change.kind === 'ended' || (answer !== undefined && answer.running !== boot.kernel);
+  const runsOtherKernel = presentBoot !== undefined && presentBoot.running !== boot.kernel;
+  const endsWatch = change.kind === 'taken-down' || runsOtherKernel;
   const crash = change.kind === 'crashed' ? [{ ...change.outage, noticedAt, isBlamed: false }] : [];
   await changeBoot(scope, name, {
-    bootId: answer?.bootId,
+    bootId: presentBoot?.bootId,
     crashes: [...boot.crashes, ...crash],
-    endedAt: hasEnded ? noticedAt : undefined,
+    endedAt: endsWatch ? noticedAt : undefined,
   });
   return true;
 }

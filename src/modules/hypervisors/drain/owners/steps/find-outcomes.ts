@@ -24,7 +24,7 @@ import {
 import { REBOOTS } from '../../../tables/reboots.ts';
 import { SERVER_MOVES, type ServerMove } from '../../../tables/servers.ts';
 import { LOST_SERVERS, type LostServer } from '../../../tables/watched-servers.ts';
-import { isOurHarm } from '../../harm/judge-servers.ts';
+import { isOurHarm } from '../../harm/blame-losses.ts';
 import { unexpiredRefusal } from '../../owner-notices.ts';
 import type { RestartNight } from '../../restart-nights.ts';
 import { mayRestartNow, restartStatus } from '../../restart-notices.ts';

@@ -1,0 +1,85 @@
+/** Stores what an inspection has found, and opens the breakers if Nightshift's work is blamed. For use inside a step. */
+import type { EpochMs } from '../../../../../common/time/instant.ts';
+import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import type { Cloud } from '../../../../openstack/fleet/cloud.ts';
+import { Verdict } from '../../../names/verdict.ts';
+import { listCrashes, type MachineCrash, RECENT_REBOOT_MS } from '../../../state/crashes.ts';
+import { ALL_REBOOTS, kernelBreaker } from '../../../state/reboot-breakers.ts';
+import { readRunStart } from '../../../state/steps/run-start.ts';
+import { REBOOTS } from '../../../tables/reboots.ts';
+import {
+  LOST_SERVERS,
+  type LostServer,
+  WATCHED_SERVERS,
+  type WatchedServer,
+} from '../../../tables/watched-servers.ts';
+import { isHostFailure, judgeLosses, type NoticedLoss, stopsMigrations } from '../blame-losses.ts';
+import { describeCrashes } from '../describe-crashes.ts';
+import { describeLosses } from '../describe-losses.ts';
+import { type WatchSettings, watchMs } from '../judge-servers.ts';
+import {
+  type Findings,
+  type Inspection,
+  InspectionCache,
+  type InspectionDepth,
+  inspectForHarm,
+  inspectHostOf,
+  NO_FINDINGS,
+} from './inspect.ts';
+import { changeBoot, openBreaker, readMachines, recordChanges } from './watch-machine.ts';
+
+type Scope = Pick<StepScope, 'table' | 'now' | 'log'>;
+
+/** Returns the new losses with their verdicts. */
+export async function recordFindings(scope: Scope, findings: Findings): Promise<LostServer[]> {
+  const watchList = scope.table(WATCHED_SERVERS);
+  for (const id of findings.changedByUsers) watchList.delete(id);
+  for (const id of findings.deleted) {
+    const watched = await watchList.get(id);
+    if (watched !== undefined) watchList.set(id, { ...watched, isDeleted: true });
+  }
+  for (const loss of findings.updatedLosses) scope.table(LOST_SERVERS).set(loss.id, loss);
+  const crashes = await recordChanges(scope, findings.changes);
+  for (const [name, guestsSince] of findings.guestsSince) await changeBoot(scope, name, { guestsSince });
+  return findings.losses.length === 0 ? [] : recordLosses(scope, findings, crashes);
+}
+
+/** Stores the losses, and opens the breakers if a move or restart is blamed. */
+async function recordLosses(
+  scope: Scope,
+  { losses, watchedCount }: Findings,
+  crashes: readonly MachineCrash[],
+): Promise<LostServer[]> {
+  const { table, log } = scope;
+  const earlier = await table(LOST_SERVERS).all();
+  const lost: LostServer[] = [];
+  for (const judged of judgeLosses(losses, { earlier: [...earlier.values()], watchedCount })) {
+    const crash = crashes.find(({ name }) => name === judged.hypervisor);
+    const loss = isHostFailure(judged)
+      ? { ...judged, isBlamed: crash?.isBlamed ?? false, kernel: crash?.kernel }
+      : { ...judged, kernel: await readNewKernel(scope, judged) };
+    lost.push(loss);
+    table(WATCHED_SERVERS).delete(loss.id);
+    // Another drain may have noticed and reported it a moment ago.
+    const stored = await table(LOST_SERVERS).get(loss.id);
+    if (stored?.since !== loss.since) table(LOST_SERVERS).set(loss.id, loss);
+  }
+  log.warn(describeLosses(lost));
+  const blamed = lost.filter((loss) => loss.isBlamed && !isHostFailure(loss));
+  if (blamed.length > 0) await openBreaker(scope, ALL_REBOOTS, describeLosses(blamed));
+  for (const [kernel, ofKernel] of Map.groupBy(blamed, (loss) => loss.kernel))
+    if (kernel !== undefined) await openBreaker(scope, kernelBreaker(kernel), describeLosses(ofKernel));
+  return lost;
+}
+
+/** Returns the kernel to suspect: the one into which the server's hypervisor was recently rebooted, if any. */
+async function readNewKernel(
+  { table, now }: Scope,
+  { hypervisor, work }: NoticedLoss,
+): Promise<string | undefined> {
+  const reboot = await table(REBOOTS).get(hypervisor);
+  const isLostInFailedMigration = work === 'stayed';
+  if (isLostInFailedMigration || reboot?.verdict !== Verdict.rebooted) return undefined;
+  return now().getTime() - reboot.at < RECENT_REBOOT_MS ? reboot.kernel : undefined;
+}

@@ -6,7 +6,7 @@
 import { z } from 'zod';
 import { pickIndex, type Random, randomFrom } from '../../../src/common/random.ts';
 import { parallelRulesOf } from '../../../src/modules/hypervisors/campaign/campaign-rules.ts';
-import { checkDrain } from '../../../src/modules/hypervisors/campaign/parallel/parallel-check.ts';
+import { checkParallelDrain } from '../../../src/modules/hypervisors/campaign/parallel/parallel-check.ts';
 import { nextDrain } from '../../../src/modules/hypervisors/campaign/parallel/parallel-scheduler.ts';
 import type {
   AssignedDrain,
@@ -104,7 +104,7 @@ export class ModelCampaign {
       this.#queue.delete(next.name);
       if (next.is === 'held' || this.#cloud.disabled.has(next.name)) continue;
       const drain = next.is === 'parallel' ? next.drain : undefined;
-      if (drain && checkDrain(drain, state, this.#rules).length > 0) this.counts.objections += 1;
+      if (drain && checkParallelDrain(drain, state, this.#rules).length > 0) this.counts.objections += 1;
       this.counts.besideOthers += Number(underWay.length > 0);
       this.#resume(this.#drainAndReboot(next.name, drain));
     }

@@ -2,7 +2,7 @@
 
 import { isMapping } from '../../../common/is-mapping.ts';
 import type { JournalEntry } from '../../../core/engine/job.ts';
-import { upgradeEarlierStep } from '../names/earlier-releases.ts';
+import { upgradeEarlierStep } from '../names/earlier-steps.ts';
 import type { MoveOutcome, MoveSpan } from '../tables/nights.ts';
 
 /** The details of a step that moves or stops a server. */

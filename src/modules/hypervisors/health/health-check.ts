@@ -21,7 +21,7 @@ export type Baseline = {
 };
 
 /** What is known about the hosts of the services that are down. It is read anew for each check. */
-export interface ServiceExceptions {
+interface ServiceExceptions {
   /** These services have failed since Nightshift rebooted their host. They fail the check, whatever its limit. */
   readonly downSinceReboot: readonly string[];
   /** No service on these hosts fails the check. */

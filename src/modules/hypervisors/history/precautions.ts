@@ -3,7 +3,7 @@
  * precautions of a run from its journal, in which one step takes each of them and another undoes it.
  */
 import type { JournalEntry } from '../../../core/engine/job.ts';
-import { upgradeEarlierStep } from '../names/earlier-releases.ts';
+import { upgradeEarlierStep } from '../names/earlier-steps.ts';
 import type { PrecautionDetails } from '../names/precaution.ts';
 
 export interface Precaution {

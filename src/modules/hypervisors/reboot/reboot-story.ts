@@ -2,7 +2,7 @@
 import { parseInstants } from '../../../common/time/instant.ts';
 import type { JournalEntry } from '../../../core/engine/job.ts';
 import { findListings, movesIn, type StoryMove, toMoveSpans } from '../drain/story-moves.ts';
-import { upgradeEarlierStep } from '../names/earlier-releases.ts';
+import { upgradeEarlierStep } from '../names/earlier-steps.ts';
 import type { HostCheck } from '../probe/check.ts';
 import type { Phase, PhaseName, RebootEntry } from '../tables/nights.ts';
 

@@ -25,7 +25,11 @@ const KINDS = Object.keys(RESOURCES) as (keyof Resources)[];
 const RUNNING = new Set(['ACTIVE', 'PAUSED']);
 
 /** Every reason why the drain must not start now; empty if it may. */
-export function checkDrain(drain: AssignedDrain, state: ParallelState, rules: ParallelRules): string[] {
+export function checkParallelDrain(
+  drain: AssignedDrain,
+  state: ParallelState,
+  rules: ParallelRules,
+): string[] {
   const hosts = new Map(state.fleet.hypervisors.map((host) => [host.name, host]));
   const byHost = Map.groupBy(state.fleet.servers, ({ hypervisor }) => hypervisor);
   const source = hosts.get(drain.name);

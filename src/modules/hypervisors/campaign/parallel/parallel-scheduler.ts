@@ -6,7 +6,7 @@ import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { domainsOf, type FailureDomain, isOfKind } from '../../../openstack/fleet/failure-domains.ts';
 import { limitByBudgets } from '../../reboot/plan/budgets.ts';
 import { createDrainProposer } from './parallel-assignment.ts';
-import { checkDrain } from './parallel-check.ts';
+import { checkParallelDrain } from './parallel-check.ts';
 import type { AssignedDrain, ParallelRules, ParallelState } from './parallel-state.ts';
 
 /** What a parallel campaign does next. Journals store the values, so only the names may change. */
@@ -63,7 +63,7 @@ export function nextDrain(
       continue;
     }
     const { drain } = proposal;
-    const objections = checkDrain(drain, state, rules);
+    const objections = checkParallelDrain(drain, state, rules);
     if (objections.length === 0) return { is: Next.drainInParallel, name, drain };
     refusals.push(joinClauses('the safety check failed', ...objections));
   }

@@ -124,14 +124,11 @@ async function runBatch(
   for (const outcome of finished) {
     const openBreaker = await addOutcomeToNight(ctx, night, outcome);
     if (openBreaker !== null)
-      stop = {
-        stopped: stop?.stopped ?? `the campaign stopped after ${outcome.name}`,
-        openBreaker,
-      };
+      stop = { stopped: stop?.stopped ?? `the campaign stopped after ${outcome.name}`, openBreaker };
   }
   night.report();
-  const crashed = ended.find((run) => run.status === 'rejected');
-  if (crashed !== undefined) throw crashed.reason as Error;
+  const firstRejected = ended.find((run) => run.status === 'rejected');
+  if (firstRejected !== undefined) throw firstRejected.reason as Error;
   for (const { name } of finished.filter(mayHideCancellation)) await continueUnlessCancelled(ctx, name);
   return stop;
 }

@@ -1,9 +1,8 @@
 /** Decides whether a server that Nightshift has moved or restarted is lost: it shows a symptom that no user has caused. */
-import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
+import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import type { Breaker } from '../../../../core/breakers/breakers.ts';
 import type { Server, ServerAction } from '../../../openstack/fleet/cloud.ts';
-import type { LostServer, Symptom, WatchedServer } from '../../tables/watched-servers.ts';
+import type { Symptom, WatchedServer } from '../../tables/watched-servers.ts';
 
 /** Servers are watched long enough for the campaign after a long weekend to check them. */
 export const WATCHED_FOR_MS = 5 * DAY_MS;

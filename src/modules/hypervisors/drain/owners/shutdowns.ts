@@ -2,7 +2,7 @@
 import { isMapping } from '../../../../common/is-mapping.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { JournalEntry } from '../../../../core/engine/job.ts';
-import { upgradeEarlierStep } from '../../names/earlier-releases.ts';
+import { upgradeEarlierStep } from '../../names/earlier-steps.ts';
 import { movesIn } from '../story-moves.ts';
 
 /** These values are stored in journals, so never rename them. */

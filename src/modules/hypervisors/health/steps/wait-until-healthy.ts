@@ -37,7 +37,7 @@ export async function waitUntilHealthy(
   let previous: FailedAttempt | undefined;
   for (let attempt = 1; ; attempt += 1) {
     const latestResults = previous === undefined ? results : fromStoredResults(previous.signals);
-    const pauseMs = attempt === 1 ? 0 : Math.min(everyMs * 2 ** (attempt - 2), LONGEST_PAUSE_MS);
+    const pauseMs = pauseBefore(attempt, everyMs);
     const why = joinClauses('the cloud to become healthy', describeFailedHealthChecks(latestResults));
     const label = `Wait for the cloud to be healthy before ${name}`;
     // The check itself ends the wait, so that it can return what it saw last.
@@ -62,6 +62,11 @@ export async function waitUntilHealthy(
     if (!needsAnotherAttempt) return fromStoredResults(outcome);
     previous = outcome;
   }
+}
+
+/** The first attempt begins at once. The pause then doubles each time. */
+function pauseBefore(attempt: number, everyMs: number): number {
+  return attempt === 1 ? 0 : Math.min(everyMs * 2 ** (attempt - 2), LONGEST_PAUSE_MS);
 }
 
 interface RepeatedCheck {

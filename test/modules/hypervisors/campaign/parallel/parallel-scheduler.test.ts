@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { parallelRulesOf } from '../../../../../src/modules/hypervisors/campaign/campaign-rules.ts';
-import { checkDrain } from '../../../../../src/modules/hypervisors/campaign/parallel/parallel-check.ts';
+import { checkParallelDrain } from '../../../../../src/modules/hypervisors/campaign/parallel/parallel-check.ts';
 import { nextDrain } from '../../../../../src/modules/hypervisors/campaign/parallel/parallel-scheduler.ts';
 import type { ParallelState } from '../../../../../src/modules/hypervisors/campaign/parallel/parallel-state.ts';
 import { migrationQueues } from '../../../../../src/modules/hypervisors/drain/migration-queues.ts';
@@ -107,7 +107,7 @@ describe('a second drain in parallel', () => {
     (objection, reason, change) => {
       const next = nextDrain(['hv2'], ...situation(change));
 
-      expect(checkDrain(SECOND, ...situation(change)).join()).toContain(objection);
+      expect(checkParallelDrain(SECOND, ...situation(change)).join()).toContain(objection);
       expect(next).toMatchObject({ why: expect.stringContaining(reason) });
       expect(next).toMatchObject({ why: expect.not.stringContaining('checker') });
     },

@@ -54,6 +54,15 @@ it('keeps the round open between the runs that an operator starts by hand', asyn
   expect(await readMails()).toEqual([ANNOUNCED, COMPLETE]);
 });
 
+it('completes the round if its last hypervisor no longer needs a reboot when its turn comes', async () => {
+  run.before('start hv1', ({ hv1 }) => (hv1.next = hv1.kernel));
+
+  await run.start('reboot-hypervisors', OPTIONS);
+
+  expect(run.cloud.calls).not.toContain('reboot hv1');
+  expect(await readMails()).toEqual([ANNOUNCED, COMPLETE]);
+});
+
 it('ends the round if the campaign fails before its report', async () => {
   run.before('start hv1', () => {
     throw new TypeError('a bug');

@@ -9,11 +9,11 @@ import { closingMail } from '../../../openstack/owners/customer-mails.ts';
 import type { Notice } from '../../../openstack/owners/steps/notify-customers.ts';
 import { promiseClosingMail, withdrawClosingMail } from '../../../openstack/owners/steps/notify-customers.ts';
 import type { CampaignResult } from '../../campaign/campaign-result.ts';
+import { listRemainingNeeds } from '../../campaign/campaign-result.ts';
 import { findNightOutcomes } from '../../campaign/steps/mail-owners.ts';
 import type { CampaignPlan } from '../../campaign/steps/plan-campaign.ts';
 import { writeToOwners } from '../../drain/owners/steps/write-to-owners.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
-import { Verdict } from '../../names/verdict.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
 import type { AnnouncedRound } from '../../tables/announced-rounds.ts';
 import { ANNOUNCED_ROUNDS, readOpenRound } from '../../tables/announced-rounds.ts';
@@ -87,11 +87,11 @@ async function judgeRound(
 ): Promise<'continues' | 'complete' | 'ends early'> {
   const isBreakerOpen = plan.stopped !== null || night.openBreaker !== undefined;
   if (isBreakerOpen || (night.cancelled && !hasSchedule(ctx))) return 'ends early';
-  const { outcomes, obstructed, waitingRunIds } = night;
-  const rebooted = new Set(
-    outcomes.flatMap(({ name, verdict }) => (verdict === Verdict.rebooted ? name : [])),
+  const { obstructed, waitingRunIds, byOthers } = night;
+  const rebootedByOthers = new Set(byOthers?.rebooted);
+  const needs = Object.fromEntries(
+    Object.entries(listRemainingNeeds(night)).filter(([name]) => !rebootedByOthers.has(name)),
   );
-  const needs = Object.fromEntries(Object.entries(plan.needs).filter(([name]) => !rebooted.has(name)));
   const { remaining, finishAt } = await makeForecast(ctx, scope, {
     site: ctx,
     needs,

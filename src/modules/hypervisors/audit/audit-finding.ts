@@ -42,7 +42,7 @@ export type AuditAdvice = {
 export function createAuditAdvice(advice: {
   readonly firstStep?: string | undefined;
   readonly inspectCommand?: string;
-  readonly repairCommand?: string;
+  readonly repairCommand?: string | undefined;
 }): AuditAdvice {
   return { first: advice.firstStep, look: advice.inspectCommand, repair: advice.repairCommand };
 }

@@ -9,6 +9,7 @@ import { describeDisabled } from '../compute-service/disable-reason.ts';
 import { decideDrain } from '../drain/drain-policy.ts';
 import { Verdict } from '../names/verdict.ts';
 import type { AuditFinding } from './audit-finding.ts';
+import { createAuditAdvice } from './audit-finding.ts';
 import type { AuditInput } from './audit-input.ts';
 import { adviseOnDisabled } from './disabled.ts';
 
@@ -29,7 +30,7 @@ function checkService(input: AuditInput, hypervisor: Hypervisor): AuditFinding[]
     id: name,
     subject: name,
     why: 'its compute service is not reporting to Nova',
-    look: `openstack hypervisor show ${name}`,
+    ...createAuditAdvice({ inspectCommand: `openstack hypervisor show ${name}` }),
   };
   if (disabled === undefined) return up ? [] : [downFinding];
   const why = describeDisabled(disabled);
@@ -44,9 +45,8 @@ function findFailedDrains({ fleet, needs, reboots }: AuditInput): AuditFinding[]
     const lastReboot = reboots[name];
     if (lastReboot?.verdict !== Verdict.returnedToService || needs[name]?.need === 'no') return [];
     const { why, at, run } = lastReboot;
-    return [
-      { kind: 'undrained', id: name, subject: name, why, since: toIso(at), look: `nightshift show ${run}` },
-    ];
+    const advice = createAuditAdvice({ inspectCommand: `nightshift show ${run}` });
+    return [{ kind: 'undrained', id: name, subject: name, why, since: toIso(at), ...advice }];
   });
 }
 

@@ -10,6 +10,7 @@ import { decideDrain } from '../drain/drain-policy.ts';
 import { describeServerCause } from '../state/describe-server-cause.ts';
 import { STUCK_OPERATION_MS } from '../state/obstacles.ts';
 import type { AuditFinding } from './audit-finding.ts';
+import { createAuditAdvice } from './audit-finding.ts';
 import type { AuditInput } from './audit-input.ts';
 
 /** Resizes are reported only after their owner has had this long to confirm them. */
@@ -37,7 +38,9 @@ function checkForError({ id, name, status, hypervisor, projectId }: Server): Aud
       id,
       subject: serverName({ id, name }),
       why: `${where} (project ${projectId})`,
-      look: `openstack server show ${id} -c fault -c OS-EXT-STS:power_state`,
+      ...createAuditAdvice({
+        inspectCommand: `openstack server show ${id} -c fault -c OS-EXT-STS:power_state`,
+      }),
     },
   ];
 }
@@ -48,8 +51,7 @@ function describeOrphan({ hypervisor, consumer, resources, why, repair }: Orphan
     id: `${consumer} on ${hypervisor}`,
     subject: `${consumer} on ${hypervisor}`,
     why: `Placement has ${resources} allocated for ${why}`,
-    look: `openstack server show ${consumer}`,
-    repair,
+    ...createAuditAdvice({ inspectCommand: `openstack server show ${consumer}`, repairCommand: repair }),
   };
 }
 
@@ -69,9 +71,11 @@ function findStuckMigrations({ fleet, migrationUpdatedAt }: AuditInput): AuditFi
     const since = migrationUpdatedAt[id];
     if (since === undefined || Date.parse(fleet.takenAt) - since < STUCK_OPERATION_MS) return [];
     const why = `Nova shows the server as being moved from ${hypervisor}, but its migration has not advanced`;
-    const first = 'Find out on which hypervisor the guest is running';
-    const look = `openstack server migration list --server ${id}`;
-    return [{ kind: 'stuck', id, subject: serverName({ id, name }), why, since: toIso(since), first, look }];
+    const advice = createAuditAdvice({
+      firstStep: 'Find out on which hypervisor the guest is running',
+      inspectCommand: `openstack server migration list --server ${id}`,
+    });
+    return [{ kind: 'stuck', id, subject: serverName({ id, name }), why, since: toIso(since), ...advice }];
   });
 }
 

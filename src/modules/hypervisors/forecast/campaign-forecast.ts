@@ -15,6 +15,13 @@ import { meetsDueDates, suggestChanges } from './suggest-changes.ts';
 import type { UnmovableOutlook } from './unmovable-servers.ts';
 import { estimateTimeUntilDeleted } from './unmovable-servers.ts';
 
+/** The servers whose owners can unblock a hypervisor by shutting them down, and the outcome if they do so at once. */
+interface OwnersHelp {
+  readonly servers: readonly Server[];
+  readonly finish?: EpochMs;
+  readonly stillBlockedCount: number;
+}
+
 export interface CampaignForecast extends Projection {
   readonly pace: AveragePace;
   /** When the campaign ends if drains are slow and some fail. Absent until a reboot has been measured. */
@@ -24,13 +31,9 @@ export interface CampaignForecast extends Projection {
   readonly restarts: Readonly<Record<string, readonly string[]>>;
   /** Whether a hypervisor is rebooted only in the last run before its due date. */
   readonly lacksSpareRun?: boolean;
-  /** The servers whose owners can unblock a hypervisor, and the outcome if they do so before the next run. */
-  readonly owners?: {
-    readonly servers: readonly Server[];
-    readonly finish?: EpochMs;
-    readonly blocked: number;
-  };
-  /** The change that meets the deadline or comes closest to it. It assumes that those owners help. */
+  /** Absent if no owner can help. */
+  readonly ownersHelp?: OwnersHelp;
+  /** The change that meets the deadline or comes closest to it. It assumes that the owners help. */
   readonly suggestion?: Suggestion;
 }
 
@@ -64,19 +67,20 @@ function findFinishIfSlow(
 function adviseOnDeadlines(
   campaign: Projector,
   input: ForecastInput,
-): Pick<CampaignForecast, 'owners' | 'suggestion'> {
+): Pick<CampaignForecast, 'ownersHelp' | 'suggestion'> {
   const { plannerInput, servers: inTheWay } = withOwnersHelp(input.plannerInput, campaign.backlog);
   const campaignWithHelp = inTheWay.length === 0 ? campaign : createProjector({ ...input, plannerInput });
   const { dates, ends, blocked } = campaignWithHelp.project(NO_CHANGES, 'usual');
   const servers = inTheWay.filter(({ hypervisor }) => hypervisor in dates);
   return {
-    owners: servers.length === 0 ? undefined : { servers, finish: ends.at(-1), blocked: blocked.length },
+    ownersHelp:
+      servers.length === 0 ? undefined : { servers, finish: ends.at(-1), stillBlockedCount: blocked.length },
     suggestion: suggestChanges(campaignWithHelp, input),
   };
 }
 
 function lacksSpareRun(projection: Projection, { dueDates, scenario }: ForecastInput): boolean {
-  const hasNoSpareRun = ([name, end]: [string, number]): boolean =>
+  const hasNoSpareRun = ([name, end]: [string, EpochMs]): boolean =>
     name in dueDates && !scenario.starts.some((start) => end < start && start < dueDates[name]!);
   return meetsDueDates(projection, dueDates) && Object.entries(projection.dates).some(hasNoSpareRun);
 }

@@ -1,4 +1,7 @@
-/** Simulates the coming runs of a campaign, with its real limits, rings and budgets, with average durations, and without failures. */
+/**
+ * Simulates the coming runs of a campaign, with its real limits, rings and budgets. Drains and reboots take their average
+ * time, and none fails.
+ */
 
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { type SiteWindow, windowAt } from '../../../common/time/window.ts';
@@ -47,12 +50,12 @@ class ProjectedCampaign {
   readonly #fleet: RebootPlanInput['fleet'];
   /** A hypervisor is deleted here once it has been rebooted. */
   readonly #needs: Record<string, RebootNeed>;
-  /** The latest reboot of each hypervisor, real or projected. Rings, budgets and predictions are computed from them. */
-  readonly #records: Record<string, RebootRecord>;
-  /** When each hypervisor that has been rebooted so far was back in service. */
-  readonly #dates = new Map<string, EpochMs>();
-  /** Why the latest run has left out a hypervisor. */
-  readonly #refusals = new Map<string, string>();
+  /** Real or projected, by hypervisor. Rings, budgets and predictions are computed from them. */
+  readonly #latestReboots: Record<string, RebootRecord>;
+  /** For each hypervisor that has been rebooted so far. */
+  readonly #backInServiceAt = new Map<string, EpochMs>();
+  /** For each hypervisor that the latest run has left out. */
+  readonly #whyLeftOut = new Map<string, string>();
 
   constructor({ queue, blocked }: Backlog, conditions: CampaignConditions) {
     const { fleet, needs, exclusions } = conditions.plannerInput;
@@ -62,38 +65,39 @@ class ProjectedCampaign {
     this.#load = new ProjectedLoad(conditions.plannerInput);
     this.#fleet = { ...fleet, servers: fleet.servers.filter(({ status }) => status === 'ERROR') };
     this.#needs = { ...needs };
-    this.#records = { ...exclusions.records };
+    this.#latestReboots = { ...exclusions.records };
   }
 
   play(): Projection {
     let rebootsInFirstRun = 0;
     for (const start of this.#conditions.starts) {
       if (this.#remaining.size === 0) break;
-      const overlapsLastRun = this.#dates.values().some((end) => start < end);
+      const overlapsLastRun = this.#backInServiceAt.values().some((end) => start < end);
       const times = findRunTimes(this.#conditions.window, start, this.#conditions.starts);
       if (times !== undefined && !overlapsLastRun) this.#playRun(times);
-      if (rebootsInFirstRun === 0) rebootsInFirstRun = this.#dates.size;
+      if (rebootsInFirstRun === 0) rebootsInFirstRun = this.#backInServiceAt.size;
     }
     const unreached = [...this.#remaining.keys()].map((name) => ({
       name,
-      why: this.#refusals.get(name) ?? `no scheduled run reaches it within ${HORIZON_DAYS} days`,
+      why: this.#whyLeftOut.get(name) ?? `no scheduled run reaches it within ${HORIZON_DAYS} days`,
     }));
     return {
-      ends: [...this.#dates.values()].toSorted((a, b) => a - b),
-      dates: Object.fromEntries(this.#dates),
+      ends: [...this.#backInServiceAt.values()].toSorted((a, b) => a - b),
+      dates: Object.fromEntries(this.#backInServiceAt),
       firstRun: rebootsInFirstRun,
       blocked: [...this.#blocked, ...unreached],
     };
   }
 
   #playRun(times: RunTimes): void {
-    const { backSeconds } = this.#conditions.plannerInput.startLimits;
-    let predict = predictorFor(this.#records);
-    const predictSeconds = (planned: PlannedReboot) => predict({ ...planned, backSeconds });
-    const queue = this.#listReady(times, predictSeconds);
+    const { backSeconds: longestRebootSeconds } = this.#conditions.plannerInput.startLimits;
+    let predict = predictorFor(this.#latestReboots);
+    const predictSeconds = (planned: PlannedReboot) =>
+      predict({ ...planned, backSeconds: longestRebootSeconds });
+    const allowed = this.#applyStartRules(this.#listReady(times, predictSeconds), times);
 
     let { start } = times;
-    for (const [from, hypervisors] of groupByEndOfNotice(this.#applyStartRules(queue, times), times.start)) {
+    for (const [from, hypervisors] of groupByEndOfNotice(allowed, times.start)) {
       start = Math.max(start, from);
       const notRebooted = new Set([...this.#remaining.keys(), ...this.#blocked.map(({ name }) => name)]);
       const run = { ...this.#conditions, ...times, start, load: this.#load, notRebooted, predictSeconds };
@@ -101,12 +105,12 @@ class ProjectedCampaign {
         this.#recordReboot(downtime);
         start = Math.max(start, downtime.end);
         // A campaign learns durations from its reboots. After enough of them, more hardly change the prediction.
-        if (this.#dates.size <= ENOUGH_OF_FLEET) predict = predictorFor(this.#records);
+        if (this.#backInServiceAt.size <= ENOUGH_OF_FLEET) predict = predictorFor(this.#latestReboots);
       }
     }
   }
 
-  /** Returns the hypervisors that no claim or notice period keeps out of this run, in the order in which it takes them. */
+  /** Returns the hypervisors that no claim or notice period keeps out of this run, in the run's order. */
   #listReady(times: RunTimes, predictSeconds: (planned: PlannedReboot) => number): PlannedReboot[] {
     // A run waits for a notice period that ends within its window. Without a window, it waits only briefly.
     const lastStart = this.#conditions.window === undefined ? times.start + SAME_RUN_MS : times.startBy;
@@ -119,20 +123,12 @@ class ProjectedCampaign {
 
   /** Returns the hypervisors that the limit, the window, the budgets and the rings allow in this run. */
   #applyStartRules(queue: readonly PlannedReboot[], times: RunTimes): PlannedReboot[] {
-    const { plannerInput, limit, window, budgets, ringDays } = this.#conditions;
     const allowed = new Map<string, PlannedReboot>();
     const isStillToReboot = (name: string) => name in this.#needs && !allowed.has(name);
     const waitsForRoom = ({ after: hypervisorThatFreesRoom }: PlannedReboot) =>
       hypervisorThatFreesRoom !== undefined && isStillToReboot(hypervisorThatFreesRoom);
-    const input = {
-      fleet: this.#fleetSoFar(),
-      needs: this.#needs,
-      lost: [],
-      startLimits: { ...plannerInput.startLimits, window, budgets, ringDays },
-      exclusions: { ...plannerInput.exclusions, records: this.#records, now: times.start },
-    };
     const withRoom = queue.filter((planned) => !waitsForRoom(planned)).map(({ name }) => name);
-    const { rings, budget } = createStartRules(input, withRoom);
+    const { rings, budget } = createStartRules(this.#stateAt(times.start), withRoom);
     const whyRefused = (planned: PlannedReboot): string | undefined => {
       if (waitsForRoom(planned)) return `its servers fit elsewhere only after the reboot of ${planned.after}`;
       if (!fitsWindow(planned.needSeconds, times.start, times))
@@ -140,12 +136,12 @@ class ProjectedCampaign {
       return budget.whyNot(planned) ?? rings.whyNot(planned);
     };
 
-    this.#refusals.clear();
+    this.#whyLeftOut.clear();
     for (const planned of queue) {
-      if (allowed.size === limit) break;
+      if (allowed.size === this.#conditions.limit) break;
       const why = whyRefused(planned);
       if (why !== undefined) {
-        this.#refusals.set(planned.name, why);
+        this.#whyLeftOut.set(planned.name, why);
         continue;
       }
       allowed.set(planned.name, planned);
@@ -155,28 +151,37 @@ class ProjectedCampaign {
     return [...allowed.values()];
   }
 
-  /** A hypervisor that is disabled until its reboot is back in service afterwards, and must not pause a later ring. */
-  #fleetSoFar(): RebootPlanInput['fleet'] {
+  /** The cloud after the reboots that have been projected so far, as the rules for rings and budgets read it. */
+  #stateAt(now: EpochMs) {
+    const { plannerInput, window, budgets, ringDays } = this.#conditions;
+    // A hypervisor that is disabled until its reboot is back in service afterwards, and must not pause a later ring.
     const hypervisors = this.#fleet.hypervisors.map((host) =>
-      this.#dates.has(host.name) ? { ...host, disabled: undefined } : host,
+      this.#backInServiceAt.has(host.name) ? { ...host, disabled: undefined } : host,
     );
-    return { ...this.#fleet, hypervisors };
+    return {
+      fleet: { ...this.#fleet, hypervisors },
+      needs: this.#needs,
+      lost: [],
+      startLimits: { ...plannerInput.startLimits, window, budgets, ringDays },
+      exclusions: { ...plannerInput.exclusions, records: this.#latestReboots, now },
+    };
   }
 
   #recordReboot({ planned: { name }, took, end }: ProjectedDowntime): void {
     const need = this.#needs[name];
-    this.#records[name] = nextRebootRecord(this.#records[name], {
+    const serversInError = this.#fleet.servers.length;
+    this.#latestReboots[name] = nextRebootRecord(this.#latestReboots[name], {
       at: end,
       verdict: Verdict.rebooted,
       why: 'projected',
       run: '',
       kernel: need?.need === 'yes' ? kernelToBoot(need) : '',
-      errors: this.#fleet.servers.length,
+      errors: serversInError,
       took,
     });
     delete this.#needs[name];
     this.#remaining.delete(name);
-    this.#dates.set(name, end);
+    this.#backInServiceAt.set(name, end);
   }
 }
 

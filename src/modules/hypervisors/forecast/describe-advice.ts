@@ -23,20 +23,19 @@ export interface AdviceFacts {
 }
 
 export function ownerSections(
-  { owners }: CampaignForecast,
+  { ownersHelp }: CampaignForecast,
   ownersByServer: Readonly<Record<string, Owner>>,
   facts: AdviceFacts,
 ): ReportSection[] {
-  if (owners === undefined) return [];
+  if (ownersHelp === undefined) return [];
+  const { servers: inTheWay, finish, stillBlockedCount } = ownersHelp;
   const byOwner = Map.groupBy(
-    owners.servers,
+    inTheWay,
     ({ id, projectId }) => ownersByServer[id]?.email ?? `project ${projectId}`,
   );
-  const freed = formatCount(new Set(owners.servers.map(({ hypervisor }) => hypervisor)).size, 'hypervisor');
+  const freed = formatCount(new Set(inTheWay.map(({ hypervisor }) => hypervisor)).size, 'hypervisor');
   const outcome =
-    owners.finish === undefined
-      ? ''
-      : ` (${formatFinish(owners.finish, facts)}${formatStillBlocked(owners.blocked)})`;
+    finish === undefined ? '' : ` (${formatFinish(finish, facts)}${formatStillBlocked(stillBlockedCount)})`;
   const title = `These owners can unblock ${freed} by shutting down their servers before the next run${outcome}`;
   const lines = [...byOwner].map(([owner, servers]) => {
     const names = servers.map(({ name, hypervisor }) => `${name} on ${hypervisor}`);
@@ -47,13 +46,13 @@ export function ownerSections(
 
 /** The changes that would meet a deadline. Empty if the campaign is fast enough. */
 export function describeAdvice(forecast: CampaignForecast, facts: AdviceFacts): ReportSection[] {
-  const { suggestion, owners } = forecast;
+  const { suggestion, ownersHelp } = forecast;
   if (suggestion === undefined) return describeUnavoidableDelay(forecast, facts);
-  const { changes, settings, ifSlow = {}, finish, isEnough, blocked } = suggestion;
+  const { changes, settings, settingsIfSlow = {}, finish, isEnough, stillBlockedCount } = suggestion;
   const verdict = isEnough
     ? 'This change is enough to meet the deadline'
     : 'None of the changes that Nightshift tried meets the deadline, but this comes closest';
-  const title = `${verdict}${owners ? ", with those owners' help" : ''}${formatStillBlocked(blocked)}`;
+  const title = `${verdict}${ownersHelp ? ", with those owners' help" : ''}${formatStillBlocked(stillBlockedCount)}`;
   return [
     ...listSection(AdviceKey.summary, title, [
       `If you ${formatList(changes)}, the reboots should be ${formatFinish(finish, facts)}.${describeBeyondReboots(facts)}`,
@@ -62,7 +61,7 @@ export function describeAdvice(forecast: CampaignForecast, facts: AdviceFacts): 
     ...listSection(
       AdviceKey.settingsIfSlow,
       'The speed of migrations is still a guess. If they are fast, the present window is long enough. Extend it only if this advice is repeated after the first reboots',
-      formatAdvice(ifSlow),
+      formatAdvice(settingsIfSlow),
     ),
   ];
 }
@@ -84,9 +83,9 @@ export function formatAdvice(settings: AdvisedSettings): string[] {
   return Object.entries(settings).map(([path, value]) => `${path}: ${JSON.stringify(value)}`);
 }
 
-function formatStillBlocked(blocked = 0): string {
-  return blocked > 0
-    ? `, except for ${formatCount(blocked, 'hypervisor that needs', 'hypervisors that need')} a different solution`
+function formatStillBlocked(count: number): string {
+  return count > 0
+    ? `, except for ${formatCount(count, 'hypervisor that needs', 'hypervisors that need')} a different solution`
     : '';
 }
 

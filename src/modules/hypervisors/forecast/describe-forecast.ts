@@ -111,9 +111,9 @@ function groupOutOfReach(blocked: readonly BlockedHypervisor[], needingSomebody:
 function describeBasis({ pace }: CampaignForecast, { isScheduled }: ReportFacts): string[] {
   const boot = formatDuration(pace.bootSeconds * 1000);
   return [
-    !isPaceMeasured(pace)
-      ? `No reboot has been measured yet. This forecast assumes ${boot} per reboot, migrations at the speed of the option mbPerSecond, and no failures.`
-      : `This forecast is based on the latest reboot of ${formatCount(pace.reboots, 'hypervisor')} (${boot} on average, without the drain).`,
+    isPaceMeasured(pace)
+      ? `This forecast is based on the latest reboot of ${formatCount(pace.reboots, 'hypervisor')} (${boot} on average, without the drain).`
+      : `No reboot has been measured yet. This forecast assumes ${boot} per reboot, migrations at the speed of the option mbPerSecond, and no failures.`,
     ...(isScheduled
       ? []
       : [`${CAMPAIGN_JOB} has no schedule. This forecast assumes that somebody starts the job every day.`]),

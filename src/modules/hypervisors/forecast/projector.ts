@@ -1,4 +1,7 @@
-/** Projects one campaign again and again, under changed settings and at different speeds. */
+/**
+ * A projection is a simulation of a campaign's coming runs. A forecast needs many of them, under changed settings and at
+ * different speeds, and this file prepares and caches them.
+ */
 
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { schedulingLabelsOf } from '../campaign/parallel/choose-targets.ts';
@@ -27,7 +30,7 @@ export interface ForecastInput {
   /** The earliest due date of each hypervisor that has one. */
   readonly dueDates: Readonly<Record<string, EpochMs>>;
   /** The part of a drain that does not depend on its size. */
-  readonly settleSeconds: number;
+  readonly fixedDrainSeconds: number;
   /** The time that a hypervisor takes besides its drain and its boot. */
   readonly overheadSeconds: number;
   /** These figures replace the averages of the recent reboots. */
@@ -58,8 +61,8 @@ export interface Projector {
 /** Plans take seconds on a large cloud, so none is made twice. */
 export function createProjector(input: ForecastInput): Projector {
   const { plannerInput, rules, overheadSeconds } = input;
-  const { now, records } = plannerInput.exclusions;
-  const paces = varyPace({ ...averagePace(records, input.settleSeconds), ...input.pace });
+  const { records } = plannerInput.exclusions;
+  const paces = varyPace({ ...averagePace(records, input.fixedDrainSeconds), ...input.pace });
   const hardwareKinds = new Map(
     plannerInput.fleet.hypervisors.map((host) => [host.name, schedulingLabelsOf(host, rules)]),
   );
@@ -67,15 +70,10 @@ export function createProjector(input: ForecastInput): Projector {
   const cachedDrains = createCache<PossibleDrains>();
   const cachedProjection = createCache<Projection>();
 
-  const plan = ({ makeRoom, starts, window }: Scenario): Backlog =>
-    cachedBacklog([makeRoom, starts, window?.times.days], () => {
-      // Announced restarts are planned for the nights in which the campaign runs.
-      const lastResort = plannerInput.lastResort && {
-        ...plannerInput.lastResort,
-        nights: comingNights(starts, window, now),
-      };
-      return planBacklog({ ...plannerInput, makeRoom, lastResort }, starts[0] ?? now);
-    });
+  const plan = (scenario: Scenario): Backlog =>
+    cachedBacklog([scenario.makeRoom, scenario.starts, scenario.window?.times.days], () =>
+      planScenario(plannerInput, scenario),
+    );
   const backlog = plan(applyChanges(input.scenario, NO_CHANGES));
 
   const project: Projector['project'] = (changes, assumption) => {
@@ -97,6 +95,16 @@ export function createProjector(input: ForecastInput): Projector {
     return cachedProjection([scenario, assumption], () => projectCampaign(work, conditions));
   };
   return { pace: paces.usual, backlog, project };
+}
+
+function planScenario(plannerInput: RebootPlanInput, { makeRoom, starts, window }: Scenario): Backlog {
+  const {
+    lastResort: forcedRestarts,
+    exclusions: { now },
+  } = plannerInput;
+  // Restarts can be announced only for the nights in which the campaign runs.
+  const lastResort = forcedRestarts && { ...forcedRestarts, nights: comingNights(starts, window, now) };
+  return planBacklog({ ...plannerInput, makeRoom, lastResort }, starts[0] ?? now);
 }
 
 function varyPace(usual: AveragePace): Record<Assumption, AveragePace> {

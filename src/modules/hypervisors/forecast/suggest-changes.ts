@@ -14,12 +14,11 @@ export interface Suggestion {
   readonly changes: readonly string[];
   readonly settings: AdvisedSettings;
   /** A longer window that is needed as well, but only if migrations turn out to be as slow as assumed. */
-  readonly ifSlow?: AdvisedSettings;
+  readonly settingsIfSlow?: AdvisedSettings;
   readonly finish: EpochMs;
   /** Whether every hypervisor then meets its due date. */
   readonly isEnough: boolean;
-  /** The number of hypervisors that stay blocked. */
-  readonly blocked: number;
+  readonly stillBlockedCount: number;
 }
 
 /** Returns undefined if the campaign is fast enough, or if no setting helps. */
@@ -48,10 +47,10 @@ export function suggestChanges(
   return {
     changes: advice.changes.map(({ instruction }) => instruction),
     settings: Object.fromEntries(certainChanges.flatMap(({ settings }) => Object.entries(settings))),
-    ifSlow: mayKeepWindow ? longerWindow.settings : undefined,
+    settingsIfSlow: mayKeepWindow ? longerWindow.settings : undefined,
     finish: ends.at(-1)!,
     isEnough: advice.isEnough,
-    blocked: blocked.length,
+    stillBlockedCount: blocked.length,
   };
 }
 

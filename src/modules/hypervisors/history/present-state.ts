@@ -86,7 +86,7 @@ interface StateParts {
 
 const COLUMNS_IN_OBSTACLES = ['notified', 'from'];
 
-/** The note of a run that is waiting for servers already says that the hypervisor is disabled, and gives the commands to record an answer. */
+/** The run's note already says that the hypervisor is disabled, and gives the commands to record an owner's answer. */
 function describeWhileWaiting(facts: StateFacts, note: Note): StateParts {
   const { status, now } = facts;
   const remarks = listRemarks(facts);

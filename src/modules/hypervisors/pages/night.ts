@@ -29,6 +29,7 @@ import { nightLink } from './links.ts';
 import { nightTimeline } from './night-timeline.ts';
 import { notRebootedCard } from './not-rebooted-card.ts';
 import { type Night, readNight, readNights } from './read-night.ts';
+import { overallSpan } from './timeline-rows.ts';
 
 /** With more rows than this, the start page only links to the timeline. */
 const START_PAGE_ROWS = 16;
@@ -82,9 +83,8 @@ export async function nightPage(visit: Visit): Promise<ConsolePage> {
 
 function timeUsed({ zone }: Visit, night: Night): Figure[] {
   const { timeline, summary, window } = night;
-  if (timeline[0] === undefined) return [];
-  const [from, to] = [timeline[0].from, Math.max(...timeline.map((row) => row.to))];
-
+  if (timeline.length === 0) return [];
+  const { from, to } = overallSpan(timeline);
   const [start, end] = [from, to].map((at) => hourAndMinute(at, zone));
   return [
     {

@@ -119,7 +119,7 @@ function forecast({
     rules: parallelRulesOf({ options }),
     dueDates,
     overheadSeconds: 0,
-    settleSeconds: 0,
+    fixedDrainSeconds: 0,
   });
   const owners = { gpu: { email: 'alice@alpha.example', by: 'user' } } as const;
   return describeCampaignForecast(result, {

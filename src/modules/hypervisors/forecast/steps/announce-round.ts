@@ -34,7 +34,7 @@ export function previewRound(ctx: CampaignContext): void {
   ctx.note({ subject: 'customers', verdict: 'waits', why });
 }
 
-/** Returns the function that announces the round in the mails about the plan, or undefined if there is nothing to announce. */
+/** The mails about the plan call the result to announce the round. It is undefined if there is nothing to announce. */
 export function roundOpener(ctx: CampaignContext, plan: CampaignPlan): OpenRound | undefined {
   const customers = chooseCustomers(ctx);
   const { waits: waitingForServers, stopped: whyStopped } = plan;
@@ -64,7 +64,8 @@ async function openRound(
   if (until === undefined) return { from: now, news: [] };
 
   const { addresses: allCustomers } = await findCustomers(ctx, scope, customers);
-  const recipients = areRoundsRecurring(ctx) ? customers.to : allCustomers;
+  const { to: configuredAddresses } = customers;
+  const recipients = areRoundsRecurring(ctx) ? configuredAddresses : allCustomers;
   const earlierRecipients = currentRound?.addresses.filter(isAddress) ?? [];
   const addresses = [...new Set([...recipients, ...earlierRecipients])];
   const round: AnnouncedRound = { from, until, addresses, hosts: ctx.options.hosts };
@@ -121,11 +122,12 @@ function areRoundsRecurring({ patchWithin, options }: CampaignContext): boolean 
 
 /** Returns whether this run may begin. It announces the round if the mails about the plan have not done so. */
 export async function beginRound(ctx: CampaignContext, plan: CampaignPlan): Promise<boolean> {
-  const [customers, open] = [chooseCustomers(ctx), roundOpener(ctx, plan)];
-  if (customers === undefined || open === undefined) return true;
+  const customers = chooseCustomers(ctx);
+  const announceRound = roundOpener(ctx, plan);
+  if (customers === undefined || announceRound === undefined) return true;
   const options = { effect: 'idempotent', added: true, disruptive: true } as const;
   const workStartsAt = await ctx.step('announce the round to customers', options, async (scope) => {
-    const { from, news } = await open(scope);
+    const { from, news } = await announceRound(scope);
     await writeToOwners(ctx, scope, [], news);
     return from;
   });

@@ -86,7 +86,8 @@ async function judgeRound(
   night: CampaignResult,
 ): Promise<'continues' | 'complete' | 'ends early'> {
   const isBreakerOpen = plan.stopped !== null || night.openBreaker !== undefined;
-  if (isBreakerOpen || (night.cancelled && !hasSchedule(ctx))) return 'ends early';
+  const isCancelledForGood = night.cancelled && !hasSchedule(ctx);
+  if (isBreakerOpen || isCancelledForGood) return 'ends early';
   const { obstructed, waitingRunIds, byOthers } = night;
   const rebootedByOthers = new Set(byOthers?.rebooted);
   const needs = Object.fromEntries(

@@ -37,7 +37,7 @@ export function computeForecast(
     rules,
     scenario: { ...runs, window, limit, makeRoom, budgets, ringDays, parallel, parallelEmpty },
     // A drain ends with two checks that find no guest.
-    settleSeconds: (2 * options.pollMs) / 1000,
+    fixedDrainSeconds: (2 * options.pollMs) / 1000,
     // After its reboot, a hypervisor is monitored for `soakMinutes`.
     overheadSeconds: CHECKS_SECONDS + options.soakMinutes * 60,
   });

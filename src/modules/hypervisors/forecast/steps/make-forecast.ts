@@ -50,7 +50,8 @@ export async function makeForecast(
   const runs = { starts, notBefore, cron: ctx.scheduleOf?.(CAMPAIGN_JOB).cron, concurrency: ctx.concurrency };
   const forecast = await computeForecast(scope, site.options, { plannerInput, dueDates, runs });
 
-  const owners = forecast.owners === undefined ? {} : await ctx.cloud.owners(forecast.owners.servers);
+  const { ownersHelp } = forecast;
+  const owners = ownersHelp === undefined ? {} : await ctx.cloud.owners(ownersHelp.servers);
   const facts = {
     now,
     zone,

@@ -49,8 +49,8 @@ function failureSection({ message }: Error): ReportSection {
 }
 
 /**
- * The state of the standing rule as `status` shows it, which a plan without reboots does not tell. The rule is judged by the
- * configuration, so a run with other options says nothing about it.
+ * The state of the standing rule as `status` shows it, which a plan without reboots does not tell. The rule is judged
+ * by the configuration, so a run with other options says nothing about it.
  */
 async function describeStandingRule(ctx: CampaignContext): Promise<string[]> {
   if (ctx.patchWithin === undefined || hasOwnOptions(ctx)) return [];

@@ -73,11 +73,10 @@ async function deleteOldNights(
   if (keepDays === undefined) return;
   const oldestKept = nightOf(now().getTime() - keepDays * DAY_MS, zone);
   const expired = [...(await table(NIGHTS).all()).keys()].filter((date) => date < oldestKept);
-  const withoutValue = () => null;
   // A site that sets the option after years catches up over several nights, so that no single write is huge.
   for (const date of expired.toSorted().slice(0, MAX_NIGHTS_DELETED_AT_ONCE)) {
     const entries = table(nightTable(date));
-    for (const run of (await entries.all(withoutValue)).keys()) entries.delete(run);
+    for (const run of (await entries.all(() => null)).keys()) entries.delete(run);
     table(NIGHTS).delete(date);
   }
 }

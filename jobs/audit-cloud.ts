@@ -7,8 +7,13 @@ import { defineTable } from '../src/core/engine/table-name.ts';
 import { operatorMail } from '../src/core/reports/operator-mail.ts';
 import { tryStep } from '../src/core/steps/try-step.ts';
 import { auditResult, auditSubject, describeAudit } from '../src/modules/hypervisors/audit/audit-report.ts';
-import type { Audit, KnownFinding } from '../src/modules/hypervisors/audit/compare-audits.ts';
-import { dateFindings, findingKey, hasChanged } from '../src/modules/hypervisors/audit/compare-audits.ts';
+import {
+  type Audit,
+  dateFindings,
+  findingKey,
+  hasChanged,
+  type KnownFinding,
+} from '../src/modules/hypervisors/audit/compare-audits.ts';
 import {
   type HostAnswers,
   runAudit,

@@ -2,8 +2,14 @@
 
 import { z } from 'zod';
 import { asSentence } from '../../../common/text/sentence.ts';
-import type { ActionContext } from '../../../core/actions/action.ts';
-import { defineAction, InvalidField, parseUntil, timeField, Why } from '../../../core/actions/action.ts';
+import {
+  type ActionContext,
+  defineAction,
+  InvalidField,
+  parseUntil,
+  timeField,
+  Why,
+} from '../../../core/actions/action.ts';
 import { startRun } from '../../../core/actions/start-run.ts';
 import { DRAIN_JOB } from '../names/jobs.ts';
 import { MaintenanceOptions } from '../options/maintenance-options.ts';

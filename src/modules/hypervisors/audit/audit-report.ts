@@ -10,8 +10,7 @@ import { countStates } from '../campaign/report-parts.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import { mismatchSection } from '../options/rule-references.ts';
 import { namesIn, obstructedSections } from '../state/obstructed.ts';
-import type { AuditKind } from './audit-finding.ts';
-import { AUDIT_KINDS, KINDS_WORST_FIRST } from './audit-finding.ts';
+import { AUDIT_KINDS, type AuditKind, KINDS_WORST_FIRST } from './audit-finding.ts';
 import type { Audit, DatedFinding } from './compare-audits.ts';
 
 /** A finding takes a few hundred bytes, and a run may return 64 KiB. */

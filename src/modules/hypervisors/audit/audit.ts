@@ -3,8 +3,13 @@
 import { formatCount, formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
 import type { Fleet } from '../../openstack/fleet/cloud.ts';
-import type { AuditFinding, AuditKind, UncheckedKinds } from './audit-finding.ts';
-import { compareAuditKinds, KINDS_WORST_FIRST } from './audit-finding.ts';
+import {
+  type AuditFinding,
+  type AuditKind,
+  compareAuditKinds,
+  KINDS_WORST_FIRST,
+  type UncheckedKinds,
+} from './audit-finding.ts';
 import type { AuditInput } from './audit-input.ts';
 import { auditHypervisors } from './hypervisor-findings.ts';
 import { auditServers } from './server-findings.ts';

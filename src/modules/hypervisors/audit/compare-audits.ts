@@ -2,8 +2,12 @@
 
 import { byName } from '../../../common/names.ts';
 import type { Obstructed } from '../state/obstructed.ts';
-import type { AuditFinding, AuditKind, UncheckedKinds } from './audit-finding.ts';
-import { compareAuditKinds } from './audit-finding.ts';
+import {
+  type AuditFinding,
+  type AuditKind,
+  compareAuditKinds,
+  type UncheckedKinds,
+} from './audit-finding.ts';
 
 /** A finding as stored between audits, keyed by `findingKey`. */
 export type KnownFinding = { readonly kind: AuditKind; readonly subject: string; readonly since: string };

@@ -17,8 +17,7 @@ import { Verdict } from '../names/verdict.ts';
 import { returnCommand } from '../tables/hand-back.ts';
 import type { RebootRecords } from '../tables/reboots.ts';
 import { isReserved, reservedRunOf } from '../tables/reservations.ts';
-import type { AuditAdvice } from './audit-finding.ts';
-import { createAuditAdvice } from './audit-finding.ts';
+import { type AuditAdvice, createAuditAdvice } from './audit-finding.ts';
 import type { AuditInput } from './audit-input.ts';
 
 type DisabledHypervisor = Hypervisor & { readonly disabled: string };

@@ -8,8 +8,7 @@ import { findRoom } from '../../openstack/fleet/find-room.ts';
 import { describeDisabled } from '../compute-service/disable-reason.ts';
 import { decideDrain } from '../drain/drain-policy.ts';
 import { Verdict } from '../names/verdict.ts';
-import type { AuditFinding } from './audit-finding.ts';
-import { createAuditAdvice } from './audit-finding.ts';
+import { type AuditFinding, createAuditAdvice } from './audit-finding.ts';
 import type { AuditInput } from './audit-input.ts';
 import { adviseOnDisabled } from './disabled.ts';
 

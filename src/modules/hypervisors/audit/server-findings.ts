@@ -9,8 +9,7 @@ import type { OrphanedAllocation } from '../../openstack/fleet/orphaned-allocati
 import { decideDrain } from '../drain/drain-policy.ts';
 import { describeServerCause } from '../state/describe-server-cause.ts';
 import { STUCK_OPERATION_MS } from '../state/obstacles.ts';
-import type { AuditFinding } from './audit-finding.ts';
-import { createAuditAdvice } from './audit-finding.ts';
+import { type AuditFinding, createAuditAdvice } from './audit-finding.ts';
 import type { AuditInput } from './audit-input.ts';
 
 /** Resizes are reported only after their owner has had this long to confirm them. */

@@ -5,8 +5,7 @@
 
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
-import type { RunBrief } from '../../../core/engine/runs/runs.ts';
-import { isOver } from '../../../core/engine/runs/runs.ts';
+import { isOver, type RunBrief } from '../../../core/engine/runs/runs.ts';
 import type { PeriodicTask } from '../../../core/engine/upkeep/periodic-tasks.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
 import { type PresentEntry, readLists } from '../drain/owners/clients/read-lists.ts';

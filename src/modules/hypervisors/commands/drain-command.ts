@@ -8,8 +8,12 @@ import { describeAction } from '../../../core/cli/flags.ts';
 import { dryRunFlag } from '../../../core/cli/option-flag.ts';
 import { runInForeground } from '../../../core/cli/run-in-foreground.ts';
 import { listMaintenances } from '../actions/maintenance.ts';
-import type { DrainRequest } from '../actions/start-maintenance.ts';
-import { DRAIN_HYPERVISOR, formatStarted, startDrain } from '../actions/start-maintenance.ts';
+import {
+  DRAIN_HYPERVISOR,
+  type DrainRequest,
+  formatStarted,
+  startDrain,
+} from '../actions/start-maintenance.ts';
 
 export function defineDrain(command: Command): void {
   describeAction(command, DRAIN_HYPERVISOR).addOption(dryRunFlag()).action(withInstallation(drain));

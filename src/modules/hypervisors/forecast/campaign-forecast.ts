@@ -7,13 +7,10 @@ import { listRestarts } from './campaign-backlog.ts';
 import { type Projection } from './campaign-projection.ts';
 import { finishWithFailures } from './finish-with-failures.ts';
 import { fleetAfterCurrentWork, withOwnersHelp } from './forecast-assumptions.ts';
-import type { ForecastInput, Projector } from './projector.ts';
-import { createProjector, isPaceMeasured } from './projector.ts';
+import { createProjector, type ForecastInput, isPaceMeasured, type Projector } from './projector.ts';
 import { NO_CHANGES } from './speedup.ts';
-import type { Suggestion } from './suggest-changes.ts';
-import { meetsDueDates, suggestChanges } from './suggest-changes.ts';
-import type { UnmovableOutlook } from './unmovable-servers.ts';
-import { estimateTimeUntilDeleted } from './unmovable-servers.ts';
+import { meetsDueDates, type Suggestion, suggestChanges } from './suggest-changes.ts';
+import { estimateTimeUntilDeleted, type UnmovableOutlook } from './unmovable-servers.ts';
 
 /** The servers whose owners can unblock a hypervisor by shutting them down, and the outcome if they do so at once. */
 interface OwnersHelp {

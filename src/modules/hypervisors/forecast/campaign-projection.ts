@@ -14,13 +14,16 @@ import { SAME_RUN_MS } from '../state/timetable.ts';
 import { kernelToBoot, type RebootNeed } from '../tables/reboot-need.ts';
 import { nextRebootRecord, type RebootRecord } from '../tables/reboots.ts';
 import type { Backlog, BlockedHypervisor, QueuedReboot } from './campaign-backlog.ts';
-import type { ProjectedDowntime, RunConditions, RunTimes } from './projected-downtime.ts';
-import { fitsWindow } from './projected-downtime.ts';
+import {
+  fitsWindow,
+  type ProjectedDowntime,
+  type RunConditions,
+  type RunTimes,
+} from './projected-downtime.ts';
 import { ProjectedLoad } from './projected-load.ts';
 import { groupByEndOfNotice, inRoomOrder } from './projected-order.ts';
 import { projectRun } from './projected-run.ts';
-import type { Scenario } from './scenario.ts';
-import { HORIZON_DAYS } from './scenario.ts';
+import { HORIZON_DAYS, type Scenario } from './scenario.ts';
 
 export interface Projection {
   /** When each hypervisor is back in service, the earliest first. */

@@ -9,10 +9,8 @@ import { type RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
 import type { AdvisedSettings } from '../tables/forecasts.ts';
 import type { Backlog } from './campaign-backlog.ts';
 import { moreInParallel, morePerRack } from './parallel-speedups.ts';
-import type { Scenario } from './scenario.ts';
-import { dailyStarts } from './scenario.ts';
-import type { Speedup, Speedups } from './speedup.ts';
-import { prefixKeys } from './speedup.ts';
+import { dailyStarts, type Scenario } from './scenario.ts';
+import { prefixKeys, type Speedup, type Speedups } from './speedup.ts';
 
 const DAY_MINUTES = 24 * 60;
 /** The value that `nightshift init` writes for the option `makeRoom`. */

@@ -4,8 +4,7 @@ import { DAY_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Assumption } from './projector.ts';
 import { HORIZON_DAYS } from './scenario.ts';
-import type { SettingSteps, Speedup, Speedups } from './speedup.ts';
-import { NO_CHANGES } from './speedup.ts';
+import { NO_CHANGES, type SettingSteps, type Speedup, type Speedups } from './speedup.ts';
 
 /** A time for each hypervisor. */
 type Dates = Readonly<Record<string, EpochMs>>;

@@ -15,8 +15,7 @@ import { NEEDS_SOMEBODY, type PatchEstimate, patchedBy } from '../state/patch-es
 import type { StoredForecast } from '../tables/forecasts.ts';
 import type { BlockedHypervisor } from './campaign-backlog.ts';
 import type { CampaignForecast } from './campaign-forecast.ts';
-import type { AdviceFacts } from './describe-advice.ts';
-import { describeAdvice, ownerSections } from './describe-advice.ts';
+import { type AdviceFacts, describeAdvice, ownerSections } from './describe-advice.ts';
 import { isPaceMeasured } from './projector.ts';
 import { describeUnmovableOutlook, type WaitingOptions } from './unmovable-servers.ts';
 

@@ -4,8 +4,7 @@ import type { ParallelLimits } from '../drain/parallel-limits.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import type { AdvisedSettings } from '../tables/forecasts.ts';
 import type { Scenario } from './scenario.ts';
-import type { Speedup } from './speedup.ts';
-import { prefixKeys } from './speedup.ts';
+import { prefixKeys, type Speedup } from './speedup.ts';
 
 /** Parallel drains take at most this share of a large fleet out of service. */
 const MAX_SHARE_OUT_OF_SERVICE = 0.1;

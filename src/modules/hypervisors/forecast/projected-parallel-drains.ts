@@ -3,8 +3,12 @@
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { MAX_PROPOSALS, whyTooManyOutOfService } from '../campaign/parallel/parallel-scheduler.ts';
 import type { PlannedReboot } from '../reboot/plan/reboot-plan.ts';
-import type { ProjectedDowntime, ProjectedRun } from './projected-downtime.ts';
-import { fitsWindow, projectDowntime } from './projected-downtime.ts';
+import {
+  fitsWindow,
+  type ProjectedDowntime,
+  type ProjectedRun,
+  projectDowntime,
+} from './projected-downtime.ts';
 import { LEFT_TO_NOVA } from './projected-load.ts';
 
 interface ParallelState {

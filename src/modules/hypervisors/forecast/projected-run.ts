@@ -2,8 +2,12 @@
 
 import { batchesOf } from '../campaign/parallel/parallel-batches.ts';
 import type { PlannedReboot } from '../reboot/plan/reboot-plan.ts';
-import type { ProjectedDowntime, ProjectedRun } from './projected-downtime.ts';
-import { fitsWindow, projectDowntime } from './projected-downtime.ts';
+import {
+  fitsWindow,
+  type ProjectedDowntime,
+  type ProjectedRun,
+  projectDowntime,
+} from './projected-downtime.ts';
 import { BEST_RANK, LEFT_TO_NOVA } from './projected-load.ts';
 import { projectParallelDrains } from './projected-parallel-drains.ts';
 

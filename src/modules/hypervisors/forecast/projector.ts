@@ -6,19 +6,14 @@
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { schedulingLabelsOf } from '../campaign/parallel/choose-targets.ts';
 import { comingNights } from '../drain/restart-nights.ts';
-import type { AveragePace } from '../reboot/plan/prediction.ts';
-import { averagePace } from '../reboot/plan/prediction.ts';
+import { type AveragePace, averagePace } from '../reboot/plan/prediction.ts';
 import type { RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
 import { LONG_AGO } from '../state/timetable.ts';
-import type { Backlog } from './campaign-backlog.ts';
-import { planBacklog, withSecondNotice } from './campaign-backlog.ts';
-import type { Projection } from './campaign-projection.ts';
-import { projectCampaign } from './campaign-projection.ts';
-import type { DrainRules, PossibleDrains } from './possible-drains.ts';
-import { countPossibleDrains } from './possible-drains.ts';
+import { type Backlog, planBacklog, withSecondNotice } from './campaign-backlog.ts';
+import { type Projection, projectCampaign } from './campaign-projection.ts';
+import { countPossibleDrains, type DrainRules, type PossibleDrains } from './possible-drains.ts';
 import type { Scenario } from './scenario.ts';
-import type { Speedup } from './speedup.ts';
-import { NO_CHANGES } from './speedup.ts';
+import { NO_CHANGES, type Speedup } from './speedup.ts';
 
 export interface ForecastInput {
   /** The input of the planner: the fleet, the needs of its hypervisors and the site's rules. */

@@ -1,8 +1,7 @@
 /** Which customers hear of a round of reboots, and what they are told. */
 
 import { formatDay } from '../../../common/format.ts';
-import type { Customers } from '../../openstack/owners/customer-mails.ts';
-import { describeWindow, plainMail } from '../../openstack/owners/customer-mails.ts';
+import { type Customers, describeWindow, plainMail } from '../../openstack/owners/customer-mails.ts';
 import type { PlainMail } from '../../openstack/owners/service-notice.ts';
 import type { CampaignContext } from '../options/campaign-options.ts';
 import type { AnnouncedRound } from '../tables/announced-rounds.ts';

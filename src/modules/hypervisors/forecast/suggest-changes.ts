@@ -6,8 +6,7 @@ import type { Backlog } from './campaign-backlog.ts';
 import type { Projection } from './campaign-projection.ts';
 import { listSpeedups } from './campaign-speedups.ts';
 import { chooseAdvice } from './choose-advice.ts';
-import type { ForecastInput, Projector } from './projector.ts';
-import { isPaceMeasured } from './projector.ts';
+import { type ForecastInput, isPaceMeasured, type Projector } from './projector.ts';
 
 export interface Suggestion {
   /** The changes in words. They have to be made together. */

@@ -1,15 +1,13 @@
 /** What the morning mail says about the site's deadlines, and whether that alone is worth a mail. */
 
 import type { Mail } from '../../../core/engine/job.ts';
-import type { ReportSection } from '../../../core/reports/report.ts';
-import { withoutEmptySections } from '../../../core/reports/report.ts';
+import { type ReportSection, withoutEmptySections } from '../../../core/reports/report.ts';
 import { adviceSections } from '../state/deadline-advice.ts';
 import { judgeDeadline } from '../state/deadline-outlook.ts';
 import type { FleetView } from '../state/fleet-view.ts';
 import { groupObstructed, obstructedSections } from '../state/obstructed.ts';
 import type { DeadlineReport } from '../tables/deadlines.ts';
-import type { DeadlineTopic } from './deadline-topics.ts';
-import { listDeadlineTopics } from './deadline-topics.ts';
+import { type DeadlineTopic, listDeadlineTopics } from './deadline-topics.ts';
 import { olderKernelSection } from './older-kernels.ts';
 import { isReminderDue } from './reminders.ts';
 

@@ -3,8 +3,12 @@
 import { formatDay, formatList } from '../../../common/format.ts';
 import type { EpochMs, Present } from '../../../common/time/instant.ts';
 import { localDay } from '../../../common/time/local-time.ts';
-import type { DeadlineOutlook, DueMachine } from '../state/deadline-outlook.ts';
-import { judgeDeadline, judgeNextDeadline } from '../state/deadline-outlook.ts';
+import {
+  type DeadlineOutlook,
+  type DueMachine,
+  judgeDeadline,
+  judgeNextDeadline,
+} from '../state/deadline-outlook.ts';
 import { groupByDelay } from '../state/describe-delays.ts';
 
 export interface DeadlineRisk {

@@ -6,15 +6,13 @@ import type { Mail } from '../../../core/engine/job.ts';
 import type { ReportSection } from '../../../core/reports/report.ts';
 import { countMachines, describeDeadline } from '../state/deadline-outlook.ts';
 import { evidenceFiles } from '../state/fixes/evidence-files.ts';
-import type { FixStatus, HostFix } from '../state/fixes/fix-evidence.ts';
-import { isMet } from '../state/fixes/fix-evidence.ts';
+import { type FixStatus, type HostFix, isMet } from '../state/fixes/fix-evidence.ts';
 import { countPatched, fixPath, fixSection, summarizeFix } from '../state/fixes/fix-report.ts';
 import type { FleetView } from '../state/fleet-view.ts';
 import { ruleItems, SHOW_RULE, summarizeRule } from '../state/rule/rule-report.ts';
 import type { RuleStatus } from '../state/rule/rule-status.ts';
 import type { DeadlineReport } from '../tables/deadlines.ts';
-import type { DeadlineRisk } from './deadline-risk.ts';
-import { assessRisk } from './deadline-risk.ts';
+import { assessRisk, type DeadlineRisk } from './deadline-risk.ts';
 
 /** A deadline that was given with the option `by`. */
 type ManualDeadline = FleetView['manualDeadlines'][number];

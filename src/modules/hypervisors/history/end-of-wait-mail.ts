@@ -12,8 +12,7 @@ import { campaignSection, failureItem, outcomeItem } from '../campaign/report-se
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import { Verdict } from '../names/verdict.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
-import type { ServerOutcome } from './server-outcome.ts';
-import { serverOutcomeItem } from './server-outcome.ts';
+import { type ServerOutcome, serverOutcomeItem } from './server-outcome.ts';
 
 interface EndedWaitForServers {
   readonly outcome: RebootOutcome;

@@ -6,10 +6,8 @@
 import { noteOf, withReport } from '../../../core/actions/explain.ts';
 import type { EarlierNote, SubjectNote } from '../../../core/engine/runs/runs.ts';
 import { stateAsNoteVerdict } from '../state/hypervisor-status.ts';
-import type { PastFacts } from './past-events.ts';
-import { isFailedCheck, listPastEvents } from './past-events.ts';
-import type { StateFacts } from './present-state.ts';
-import { describePresentState } from './present-state.ts';
+import { isFailedCheck, listPastEvents, type PastFacts } from './past-events.ts';
+import { describePresentState, type StateFacts } from './present-state.ts';
 
 interface ExplanationFacts extends StateFacts, PastFacts {
   /** The latest note of any run. */

@@ -7,11 +7,9 @@ import { evidenceSection } from '../../../core/actions/why-report.ts';
 import type { Note } from '../../../core/engine/job.ts';
 import type { ReportSection, StructuredReport } from '../../../core/reports/report.ts';
 import { withoutColumn } from '../../../core/reports/sheet.ts';
-import type { ReportText } from '../../../core/reports/text.ts';
-import { joinSentences, reportText } from '../../../core/reports/text.ts';
+import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
 import { describeVerdict } from '../../../core/reports/verdicts.ts';
-import type { HypervisorStatus, MachineStatus } from '../state/hypervisor-status.ts';
-import { displayedLabel } from '../state/hypervisor-status.ts';
+import { displayedLabel, type HypervisorStatus, type MachineStatus } from '../state/hypervisor-status.ts';
 import { describeAge, mergeAlike } from '../state/obstructed.ts';
 import type { SeenHypervisor } from '../tables/last-seen.ts';
 

@@ -1,8 +1,7 @@
 /** What has become of a server whose owner was asked to agree to a restart, as the operators' mail says it. */
 
 import type { ReportItem } from '../../../core/reports/report.ts';
-import type { ReportText } from '../../../core/reports/text.ts';
-import { reportText } from '../../../core/reports/text.ts';
+import { type ReportText, reportText } from '../../../core/reports/text.ts';
 import type { ServerFate } from '../drain/owners/shutdowns.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import { Verdict } from '../names/verdict.ts';

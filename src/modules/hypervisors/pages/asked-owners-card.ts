@@ -3,8 +3,7 @@
 import { byName } from '../../../common/names.ts';
 import { confirmButton, whoMay } from '../../../core/console/parts/actions.ts';
 import { buttons, captioned, card } from '../../../core/console/parts/blocks.ts';
-import type { HtmlContent } from '../../../core/console/parts/html.ts';
-import { html } from '../../../core/console/parts/html.ts';
+import { type HtmlContent, html } from '../../../core/console/parts/html.ts';
 import { sheetTable } from '../../../core/console/parts/report.ts';
 import { when } from '../../../core/console/parts/times.ts';
 import type { Visit } from '../../../core/console/visit.ts';

@@ -7,8 +7,7 @@ import { type BadgeCount, countBadges } from '../../../core/console/parts/blocks
 import type { RunBrief } from '../../../core/engine/runs/runs.ts';
 import { nightOf } from '../tables/nights.ts';
 import { STOP_REQUESTS } from '../tables/stop-requests.ts';
-import type { FleetTile } from './fleet-tiles.ts';
-import { fleetTiles } from './fleet-tiles.ts';
+import { type FleetTile, fleetTiles } from './fleet-tiles.ts';
 import { nightLink } from './links.ts';
 
 export const CAMPAIGN_VIEW: RunView = {

@@ -3,8 +3,7 @@
 import { quoteReason } from '../../../common/text/no-reason.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
-import type { OperatorNeed } from '../../../core/console/needs.ts';
-import { resumeLinks } from '../../../core/console/needs.ts';
+import { type OperatorNeed, resumeLinks } from '../../../core/console/needs.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
 import type { RunBrief } from '../../../core/engine/runs/runs.ts';
@@ -14,8 +13,7 @@ import { DRAIN_JOB, RETURN_JOB } from '../names/jobs.ts';
 import { failedChecks } from '../reboot/reboot-story.ts';
 import type { HypervisorStatus } from '../state/hypervisor-status.ts';
 import { obstructedItem } from '../state/obstructed.ts';
-import type { Claim } from '../tables/claims.ts';
-import { CLAIMS, currentClaim } from '../tables/claims.ts';
+import { CLAIMS, type Claim, currentClaim } from '../tables/claims.ts';
 import type { listOrphanedChanges } from '../tables/hand-back.ts';
 import type { MaintenanceRecord } from '../tables/maintenances.ts';
 

@@ -1,12 +1,10 @@
 /** The list of required fixes, as a page and on the start page. */
 
 import { card, empty, heading, itemList } from '../../../core/console/parts/blocks.ts';
-import type { Html, HtmlContent } from '../../../core/console/parts/html.ts';
-import { html } from '../../../core/console/parts/html.ts';
+import { type Html, type HtmlContent, html } from '../../../core/console/parts/html.ts';
 import type { PageHandler, Visit } from '../../../core/console/visit.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
-import type { FixStatus } from '../state/fixes/fix-evidence.ts';
-import { isMet } from '../state/fixes/fix-evidence.ts';
+import { type FixStatus, isMet } from '../state/fixes/fix-evidence.ts';
 import { FIXES_PATH, fixPath, summarizeFix } from '../state/fixes/fix-report.ts';
 
 export const fixesPage: PageHandler = async (visit) => {

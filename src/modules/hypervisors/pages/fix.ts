@@ -40,8 +40,7 @@ import {
   groupAlike,
 } from '../state/fixes/fix-report.ts';
 import { FIX_STATES, isProtected } from '../tables/fix-verdict.ts';
-import type { UnpatchedPeriod } from './deadline-chart.ts';
-import { deadlineChart } from './deadline-chart.ts';
+import { deadlineChart, type UnpatchedPeriod } from './deadline-chart.ts';
 import { fleetTiles } from './fleet-tiles.ts';
 
 const NAMES_SHOWN = 8;

@@ -1,12 +1,9 @@
 /** The hypervisors on the start page: a tile for each, and a bar with the share of each state. */
 
-import type { BadgeCount } from '../../../core/console/parts/blocks.ts';
-import { countBadges, shareBar } from '../../../core/console/parts/blocks.ts';
-import type { HtmlContent } from '../../../core/console/parts/html.ts';
-import { html } from '../../../core/console/parts/html.ts';
+import { type BadgeCount, countBadges, shareBar } from '../../../core/console/parts/blocks.ts';
+import { type HtmlContent, html } from '../../../core/console/parts/html.ts';
 import type { FleetView } from '../state/fleet-view.ts';
-import type { FleetTile } from './fleet-tiles.ts';
-import { MAX_TILES, tileGrid } from './fleet-tiles.ts';
+import { type FleetTile, MAX_TILES, tileGrid } from './fleet-tiles.ts';
 
 const PATCHED = { tone: 'fine', word: 'patched' } as const;
 

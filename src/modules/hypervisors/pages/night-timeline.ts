@@ -9,8 +9,7 @@ import { hourAndMinute, timeBetween } from '../../../core/console/parts/times.ts
 import type { Visit } from '../../../core/console/visit.ts';
 import type { NightWindow } from '../tables/nights.ts';
 import { createAggregateFinder } from './fleet-map.ts';
-import type { TimeAxis } from './time-axis.ts';
-import { drawAxisLabels, positionOnAxis, shareOfAxis, timeAxis } from './time-axis.ts';
+import { drawAxisLabels, positionOnAxis, shareOfAxis, type TimeAxis, timeAxis } from './time-axis.ts';
 import { BarMark, foldRows, overallSpan, type TimelineRow } from './timeline-rows.ts';
 
 const MARK_LABELS = {

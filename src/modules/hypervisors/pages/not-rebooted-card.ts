@@ -3,8 +3,7 @@
 import { formatCount } from '../../../common/format.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
 import { badge, captioned, card, shortened, table } from '../../../core/console/parts/blocks.ts';
-import type { HtmlContent } from '../../../core/console/parts/html.ts';
-import { html } from '../../../core/console/parts/html.ts';
+import { type HtmlContent, html } from '../../../core/console/parts/html.ts';
 import type { Tone } from '../../../core/console/parts/icons.ts';
 import { paged } from '../../../core/console/parts/lists.ts';
 import { richText } from '../../../core/console/parts/report-lines.ts';

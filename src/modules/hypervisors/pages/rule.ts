@@ -38,8 +38,7 @@ import {
   summarizeRule,
 } from '../state/rule/rule-report.ts';
 import type { FactSource } from '../state/stored-facts.ts';
-import type { UnpatchedPeriod } from './deadline-chart.ts';
-import { deadlineChart } from './deadline-chart.ts';
+import { deadlineChart, type UnpatchedPeriod } from './deadline-chart.ts';
 
 const TITLE = 'Security updates';
 

@@ -16,8 +16,7 @@ import type { FleetView } from '../state/fleet-view.ts';
 import { briefItem, groupObstructed } from '../state/obstructed.ts';
 import { summarizeRule } from '../state/rule/rule-report.ts';
 import { describeTonight } from '../state/tonight.ts';
-import type { NightEntry } from '../tables/nights.ts';
-import { nightOf, nightTable } from '../tables/nights.ts';
+import { type NightEntry, nightOf, nightTable } from '../tables/nights.ts';
 import { isDryRunSchedule } from './tonight.ts';
 
 export async function fleetStatusSections(context: ActionContext, view: FleetView): Promise<ReportSection[]> {

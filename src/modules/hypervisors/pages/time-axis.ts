@@ -4,8 +4,7 @@ import { MINUTE_MS, SECOND_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { wallClockAt } from '../../../common/time/local-time.ts';
 import { percent } from '../../../core/console/parts/charts.ts';
-import type { HtmlContent } from '../../../core/console/parts/html.ts';
-import { html } from '../../../core/console/parts/html.ts';
+import { type HtmlContent, html } from '../../../core/console/parts/html.ts';
 import { clockTime, hourAndMinute } from '../../../core/console/parts/times.ts';
 import type { NightWindow } from '../tables/nights.ts';
 

@@ -6,8 +6,7 @@ import { UserError } from '../../../common/user-error.ts';
 import { SettingFaults } from '../../openstack/api/faults.ts';
 import { cloudChoiceOf } from '../../openstack/api/settings/cloud-choice.ts';
 import { readClouds } from '../../openstack/api/settings/clouds-yaml.ts';
-import type { ServiceAccount } from './service-account.ts';
-import { SYSTEM_STATE } from './service-account.ts';
+import { type ServiceAccount, SYSTEM_STATE } from './service-account.ts';
 import type { Starter } from './starter.ts';
 
 /**

@@ -4,10 +4,14 @@
  */
 
 import { byName } from '../../../common/names.ts';
-import type { EpochMs } from '../../../common/time/instant.ts';
-import { parseInstants } from '../../../common/time/instant.ts';
-import type { CaseTimes, ShadowCase } from './shadow-case.ts';
-import { createShadowCase, readCaseTimes, ShadowVerdict } from './shadow-case.ts';
+import { type EpochMs, parseInstants } from '../../../common/time/instant.ts';
+import {
+  type CaseTimes,
+  createShadowCase,
+  readCaseTimes,
+  type ShadowCase,
+  ShadowVerdict,
+} from './shadow-case.ts';
 import type { Boot, ShadowNight } from './shadow-night.ts';
 
 /** The boots that the hypervisors were running at one time. */

@@ -1,7 +1,6 @@
 /** A case of shadow mode: whether Nightshift's plan and the operators agreed about one reboot. */
 
-import type { EpochMs } from '../../../common/time/instant.ts';
-import { formatInstants, parseInstants } from '../../../common/time/instant.ts';
+import { type EpochMs, formatInstants, parseInstants } from '../../../common/time/instant.ts';
 
 /** How Nightshift's decision compares with what operators did. The values appear in JSON, so only the names may change. */
 export const ShadowVerdict = {

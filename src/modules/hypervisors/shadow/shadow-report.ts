@@ -6,8 +6,15 @@ import { toIso } from '../../../common/time/instant.ts';
 import type { ReportSection, StructuredReport } from '../../../core/reports/report.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
 import { type ReportText, reportText, toSentences } from '../../../core/reports/text.ts';
-import type { CaseTimes, ShadowCase } from './shadow-case.ts';
-import { countAgreement, countShadow, readCaseTimes, SHADOW_VERDICTS, ShadowVerdict } from './shadow-case.ts';
+import {
+  type CaseTimes,
+  countAgreement,
+  countShadow,
+  readCaseTimes,
+  SHADOW_VERDICTS,
+  type ShadowCase,
+  ShadowVerdict,
+} from './shadow-case.ts';
 import type { ShadowNight } from './shadow-night.ts';
 
 const LABELS: Readonly<Record<ShadowVerdict, string>> = {

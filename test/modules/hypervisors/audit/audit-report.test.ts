@@ -9,11 +9,12 @@ import {
   auditSubject,
   describeAudit,
 } from '../../../../src/modules/hypervisors/audit/audit-report.ts';
-import type { Audit, KnownFinding } from '../../../../src/modules/hypervisors/audit/compare-audits.ts';
 import {
+  type Audit,
   dateFindings,
   findingKey,
   hasChanged,
+  type KnownFinding,
 } from '../../../../src/modules/hypervisors/audit/compare-audits.ts';
 
 const AT = '2026-11-24T07:00:00.000Z';

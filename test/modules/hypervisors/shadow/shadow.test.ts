@@ -4,14 +4,17 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { renderSections } from '../../../../src/core/reports/render-text.ts';
 import { compareShadow } from '../../../../src/modules/hypervisors/shadow/compare-shadow.ts';
-import type { ShadowCase } from '../../../../src/modules/hypervisors/shadow/shadow-case.ts';
 import {
   countAgreement,
   countShadow,
   SHADOW_VERDICTS,
+  type ShadowCase,
 } from '../../../../src/modules/hypervisors/shadow/shadow-case.ts';
-import type { ShadowNight } from '../../../../src/modules/hypervisors/shadow/shadow-night.ts';
-import { listBoots, shadowNight } from '../../../../src/modules/hypervisors/shadow/shadow-night.ts';
+import {
+  listBoots,
+  type ShadowNight,
+  shadowNight,
+} from '../../../../src/modules/hypervisors/shadow/shadow-night.ts';
 import { describeShadow } from '../../../../src/modules/hypervisors/shadow/shadow-report.ts';
 import { needsNone, needsReboot } from '../../../support/builders.ts';
 

@@ -4,19 +4,19 @@ import { formatInstant } from '../../../../common/format.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { isAddress } from '../../../openstack/fleet/owners.ts';
-import type { Customers } from '../../../openstack/owners/customer-mails.ts';
-import { closingMail } from '../../../openstack/owners/customer-mails.ts';
-import type { Notice } from '../../../openstack/owners/steps/notify-customers.ts';
-import { promiseClosingMail, withdrawClosingMail } from '../../../openstack/owners/steps/notify-customers.ts';
-import type { CampaignResult } from '../../campaign/campaign-result.ts';
-import { listRemainingNeeds } from '../../campaign/campaign-result.ts';
+import { type Customers, closingMail } from '../../../openstack/owners/customer-mails.ts';
+import {
+  type Notice,
+  promiseClosingMail,
+  withdrawClosingMail,
+} from '../../../openstack/owners/steps/notify-customers.ts';
+import { type CampaignResult, listRemainingNeeds } from '../../campaign/campaign-result.ts';
 import { findNightOutcomes } from '../../campaign/steps/mail-owners.ts';
 import type { CampaignPlan } from '../../campaign/steps/plan-campaign.ts';
 import { writeToOwners } from '../../drain/owners/steps/write-to-owners.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
-import type { AnnouncedRound } from '../../tables/announced-rounds.ts';
-import { ANNOUNCED_ROUNDS, readOpenRound } from '../../tables/announced-rounds.ts';
+import { ANNOUNCED_ROUNDS, type AnnouncedRound, readOpenRound } from '../../tables/announced-rounds.ts';
 import { chooseCustomers, ROUND_ENDED_EARLY } from '../round-mails.ts';
 import { makeForecast } from './make-forecast.ts';
 

@@ -1,7 +1,6 @@
 /** One day's work of the job watch-deadline: checks the hypervisors, and forecasts whether they will meet its deadline. */
 
-import type { EpochMs } from '../../../../common/time/instant.ts';
-import { toIso } from '../../../../common/time/instant.ts';
+import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { checkFleet } from '../../campaign/steps/check-fleet.ts';
 import type { CampaignSite } from '../../options/campaign-options.ts';
@@ -9,8 +8,7 @@ import { readCampaignSite } from '../../options/site-rules.ts';
 import { readExclusions } from '../../state/steps/read-exclusions.ts';
 import { DEADLINES } from '../../tables/deadlines.ts';
 import type { StoredForecast } from '../../tables/forecasts.ts';
-import type { DeadlineProgress } from '../deadline-progress.ts';
-import { advanceProgress } from '../deadline-progress.ts';
+import { advanceProgress, type DeadlineProgress } from '../deadline-progress.ts';
 import { countKernels } from '../watch-report.ts';
 import { makeForecast, storeForecast } from './make-forecast.ts';
 import { renewForecast } from './refresh-forecast.ts';

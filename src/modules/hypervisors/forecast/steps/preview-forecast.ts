@@ -1,12 +1,10 @@
 /** Adds the forecast and the state of the standing rule to the report of a campaign's dry run. */
 
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import type { ReportSection } from '../../../../core/reports/report.ts';
-import { addSections } from '../../../../core/reports/report.ts';
+import { addSections, type ReportSection } from '../../../../core/reports/report.ts';
 import { toSentences } from '../../../../core/reports/text.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import type { CampaignPlan } from '../../campaign/steps/plan-campaign.ts';
-import { reportOnPlan } from '../../campaign/steps/plan-campaign.ts';
+import { type CampaignPlan, reportOnPlan } from '../../campaign/steps/plan-campaign.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
 import { isObstructedSection } from '../../state/obstructed.ts';
 import { describeMissingInstall, summarizeRule } from '../../state/rule/rule-report.ts';

@@ -3,11 +3,9 @@
 import { rootJobOf } from '../../../../common/run-names.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { OWNER_QUESTIONS } from '../../../openstack/owners/tables.ts';
-import type { PlannerInputSubject } from '../../campaign/steps/read-planner-input.ts';
-import { readPlannerInput } from '../../campaign/steps/read-planner-input.ts';
+import { type PlannerInputSubject, readPlannerInput } from '../../campaign/steps/read-planner-input.ts';
 import { rebootRunIdInReason } from '../../compute-service/disable-reason.ts';
-import type { Agreements } from '../../drain/drain-policy.ts';
-import { hasAgreedInAdvance } from '../../drain/drain-policy.ts';
+import { type Agreements, hasAgreedInAdvance } from '../../drain/drain-policy.ts';
 import { loadConsentLookup } from '../../drain/steps/read-consent.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { RebootPlanInput } from '../../reboot/plan/reboot-plan.ts';

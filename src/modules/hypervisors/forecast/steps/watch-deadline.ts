@@ -13,11 +13,9 @@ import { readOpenNeeds } from '../../state/steps/read-needs.ts';
 import { DEADLINES, OVERDUE_MS } from '../../tables/deadlines.ts';
 import { type ForecastRecord, parseForecastTimes } from '../../tables/forecasts.ts';
 import { type DeadlineProgress, NO_PROGRESS } from '../deadline-progress.ts';
-import type { DeadlineOutcome } from '../watch-report.ts';
-import { compareForecasts, forecastSubject, kernelSection } from '../watch-report.ts';
+import { compareForecasts, type DeadlineOutcome, forecastSubject, kernelSection } from '../watch-report.ts';
 import { everyMorning } from './every-morning.ts';
-import type { WatchContext } from './forecast-for-deadline.ts';
-import { forecastForDeadline, readWatchedSite } from './forecast-for-deadline.ts';
+import { forecastForDeadline, readWatchedSite, type WatchContext } from './forecast-for-deadline.ts';
 import { readDeadline } from './read-deadline.ts';
 import { watchFix } from './watch-fix.ts';
 

@@ -10,8 +10,14 @@ import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
 import { countNight } from '../../state/steps/count-night.ts';
 import { FORECASTS } from '../../tables/forecasts.ts';
-import type { NightEntry, NotRebooted } from '../../tables/nights.ts';
-import { type CampaignEntry, NIGHTS, nightOf, nightTable } from '../../tables/nights.ts';
+import {
+  type CampaignEntry,
+  NIGHTS,
+  type NightEntry,
+  type NotRebooted,
+  nightOf,
+  nightTable,
+} from '../../tables/nights.ts';
 import { addNightEntry, NIGHT_RECORD_STEP } from '../../tables/steps/add-night-entry.ts';
 import { refreshServers } from '../../tables/steps/record-servers.ts';
 import { type NightSummary, summariseNight } from '../night-summary.ts';

@@ -2,8 +2,7 @@
 
 import type { Context } from '../../../../core/context.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
-import type { ShadowPlan } from '../shadow-night.ts';
-import { SHADOW, shadowNight } from '../shadow-night.ts';
+import { SHADOW, type ShadowPlan, shadowNight } from '../shadow-night.ts';
 
 const KEPT_NIGHTS = 120;
 

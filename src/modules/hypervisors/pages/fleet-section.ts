@@ -9,7 +9,7 @@ const PATCHED = { tone: 'fine', word: 'patched' } as const;
 
 export function fleetSection(tiles: readonly FleetTile[], { rule }: FleetView): HtmlContent {
   if (tiles.length === 0) return undefined;
-  const badges = tiles.map((tile) => (tile.label === 'rebooted' ? PATCHED : tile));
+  const badges = tiles.map((tile) => (tile.label === 'rebooted' && tile.patched ? PATCHED : tile));
   const counts = countBadges(badges).map(withPluralVerb);
   // The standing rule says how many are patched, and a second count would look like a contradiction.
   const inLegend = rule ? counts.filter(({ word }) => word !== PATCHED.word) : counts;

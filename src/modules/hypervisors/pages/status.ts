@@ -9,13 +9,13 @@ import type { ReportItem, ReportSection } from '../../../core/reports/report.ts'
 import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
 import { nightHeadline, summariseNight } from '../history/night-summary.ts';
 import { summarizeRestarts } from '../state/describe-restarts.ts';
+import { describeTonight } from '../state/describe-tonight.ts';
 import { describeContentDate } from '../state/fixes/describe-updates.ts';
 import { summarizeFix } from '../state/fixes/fix-report.ts';
 import { describeExceptions, describeFleet, isWaitingForOthers } from '../state/fleet-outlook.ts';
 import type { FleetView } from '../state/fleet-view.ts';
 import { briefItem, groupObstructed } from '../state/obstructed.ts';
 import { summarizeRule } from '../state/rule/rule-report.ts';
-import { describeTonight } from '../state/tonight.ts';
 import { type NightEntry, nightOf, nightTable } from '../tables/nights.ts';
 import { isDryRunSchedule } from './tonight.ts';
 

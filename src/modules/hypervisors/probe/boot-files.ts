@@ -89,7 +89,7 @@ export function bootFilesProbe(kernel: string, { unpack }: { readonly unpack: bo
 export function whyUnbootable(
   stdout: string,
   next: string,
-  freeMb: number,
+  requiredFreeMb: number,
   { checksDrivers = true } = {},
 ): string | undefined {
   const fields = parseLines(stdout);
@@ -101,7 +101,7 @@ export function whyUnbootable(
     whyFilesAreMissing(fields, next) ??
     (checksDrivers ? whyDriversAreMissing(stdout, next) : undefined) ??
     whyInitramfsIsDamaged(fields, next) ??
-    whyBootIsFull(fields, freeMb)
+    whyBootIsFull(fields, requiredFreeMb)
   );
 }
 
@@ -130,8 +130,8 @@ function whyFilesAreMissing(fields: Fields, next: string): string | undefined {
 function whyDriversAreMissing(stdout: string, next: string): string | undefined {
   const fields = parseLines(stdout);
   // From one series to the next, the kernel's own modules are renamed, merged and removed.
-  const mayBeRenamed =
-    seriesOf(fields.get('running') ?? next) === seriesOf(next) ? [] : linesAfter('in_tree:', stdout);
+  const isSameSeries = seriesOf(fields.get('running') ?? next) === seriesOf(next);
+  const mayBeRenamed = isSameSeries ? [] : linesAfter('in_tree:', stdout);
   const drivers = linesAfter('driver:', stdout).filter((name) => !mayBeRenamed.includes(name));
   if (drivers.length > 0)
     return `the next kernel, ${next}, lacks drivers that the host is using: ${formatList(drivers, 5)}. Install them for that kernel, or unload them if they are not needed`;
@@ -145,11 +145,11 @@ function whyInitramfsIsDamaged(fields: Fields, next: string): string | undefined
   return undefined;
 }
 
-function whyBootIsFull(fields: Fields, freeMb: number): string | undefined {
+function whyBootIsFull(fields: Fields, requiredFreeMb: number): string | undefined {
   const free = parseFreeMb(fields.get('boot_df') ?? '');
   if (free === undefined) return `the free space of /boot cannot be read, ${UNKNOWN_IF_COMPLETE}`;
-  if (free >= freeMb) return undefined;
-  return `/boot has only ${free} MiB free, less than the required ${freeMb} MiB (option bootFreeMb), so recently written files may be truncated`;
+  if (free >= requiredFreeMb) return undefined;
+  return `/boot has only ${free} MiB free, less than the required ${requiredFreeMb} MiB (option bootFreeMb), so recently written files may be truncated`;
 }
 
 /** `6.8` for `6.8.0-49-generic`. Red Hat backports whole subsystems, so each of its minor releases is a series. */

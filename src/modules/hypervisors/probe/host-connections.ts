@@ -2,7 +2,7 @@
 import type { Comparison, Difference } from './differences.ts';
 
 export type HostConnections = {
-  /** Maps each link or bridge that is up to its master: the bond or bridge that it belongs to, or '' if it has none. */
+  /** Maps each link or bridge that is up to its master: the bond or bridge that it belongs to, or `NO_MASTER`. */
   readonly links: Readonly<Record<string, string>>;
   /** Whether the file system can be written, by mount point. */
   readonly mounts: Readonly<Record<string, boolean>>;
@@ -22,6 +22,8 @@ if command -v ovs-vsctl >/dev/null 2>&1; then
 fi
 grep -sH . /proc/mounts
 if [ -r /etc/fstab ]; then awk '$1 !~ /^#/ && $4 !~ /noauto/ { print "fstab:" $2 }' /etc/fstab; fi`;
+
+const NO_MASTER = '';
 
 /** Nova, Neutron, libvirt and Docker create these on demand, so an empty host need not have them. */
 const ON_DEMAND = /^(tap|vhu|qbr|qg-|brq|tbr-|patch-|phy-|br-[0-9a-f]{12}$|br-.*\.\d+$)/;
@@ -62,7 +64,7 @@ function parseLinks(text: string): HostConnections['links'] {
   const links = listUplinks(facts);
   // Only the bridges of these links count, because any other bridge has a carrier only while it has guests.
   for (const bridge of new Set(links.values()))
-    if (types.get(bridge) === 'bridge' && carriers.get(bridge) === '1') links.set(bridge, '');
+    if (types.get(bridge) === 'bridge' && carriers.get(bridge) === '1') links.set(bridge, NO_MASTER);
   for (const [bridge, port] of matchPairs(text, 'ovs:(\\S+) (\\S+)')) {
     const isDown = (physicalCards.has(port) || types.get(port) === 'bond') && !links.has(port);
     if (!INNER_BRIDGES.has(bridge) && !ON_DEMAND.test(bridge) && !isDown) links.set(port, bridge);
@@ -80,11 +82,11 @@ function listUplinks({
 }: LinkFacts): Map<string, string> {
   const links = new Map<string, string>();
   for (const [name, carrier] of carriers) {
-    const master = masters.get(name) ?? '';
+    const master = masters.get(name) ?? NO_MASTER;
     const isUplink = (physicalCards.has(name) && !virtualFunctions.has(name)) || types.get(name) === 'bond';
     const isPermanentVlan = types.get(name) === 'vlan' && !ON_DEMAND.test(master);
     if (carrier === '1' && (isUplink || isPermanentVlan))
-      links.set(name, ON_DEMAND.test(master) ? '' : master);
+      links.set(name, ON_DEMAND.test(master) ? NO_MASTER : master);
   }
   return links;
 }
@@ -102,9 +104,9 @@ function parseMounts(text: string): HostConnections['mounts'] {
 export function compareConnections(before: HostConnections, after: HostConnections): Comparison[] {
   const links = Object.entries(before.links).map(([name, master]): Difference | undefined => {
     const id = `link:${name}`;
-    const inMaster = master === '' ? '' : ` of ${master}`;
+    const inMaster = master === NO_MASTER ? '' : ` of ${master}`;
     if (!(name in after.links)) return { id, text: `the network link ${name}${inMaster} is down or missing` };
-    const hasLeft = master !== '' && after.links[name] !== master;
+    const hasLeft = master !== NO_MASTER && after.links[name] !== master;
     return hasLeft ? { id, text: `the network link ${name} no longer belongs to ${master}` } : undefined;
   });
   const mounts = Object.entries(before.mounts).map(([path, wasWritable]): Difference | undefined => {

@@ -89,12 +89,12 @@ function changedPci(before: HostDevices['pci'], after: HostDevices['pci']): Diff
   return Object.entries(before).flatMap(([address, previous]) => {
     const current = after[address];
     if (previous === current) return [];
+    const [previousId, previousDriver] = previous.split(' ');
     const [currentId] = current?.split(' ') ?? [];
+    const isSameDevice = previousId === currentId;
     // A new kernel may bring a driver for a device that had none.
-    const hasGainedDriver = previous === currentId;
-    if (hasGainedDriver) return [];
+    if (isSameDevice && previousDriver === undefined) return [];
     const text = `PCI device ${address} (${previous}) ${current === undefined ? 'is missing' : `has changed to ${current}`}`;
-    const isSameDevice = previous.split(' ')[0] === currentId;
     return [{ id: `${isSameDevice ? 'driver' : 'pci'}:${address}`, text }];
   });
 }

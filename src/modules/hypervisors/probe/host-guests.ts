@@ -101,21 +101,21 @@ export function parseHostGuests({ exit, stdout, stderr }: CommandResult): HostGu
   };
 }
 
-/** `found` is the place that the probe printed; undefined if it ran the site's own command, which must succeed. */
+/** `place` is where the probe has found libvirt. It is undefined if the probe ran the site's own command, which must succeed. */
 function readAccess(
-  found: string | undefined,
+  place: string | undefined,
   exit: number,
   stderr: string,
 ): { readonly access: LibvirtAccess; readonly notAsked?: string } {
-  if (found === undefined) return { access: {} };
-  const isRefused = exit === NO_SUDO_RULE || (exit !== 0 && SUDO_WANTS_PASSWORD.test(stderr));
-  if (!isLibvirtPlace(found) || (exit === NO_LIBVIRT && !isRefused))
+  if (place === undefined) return { access: {} };
+  const isRefusedBySudo = exit === NO_SUDO_RULE || (exit !== 0 && SUDO_WANTS_PASSWORD.test(stderr));
+  if (!isLibvirtPlace(place) || (exit === NO_LIBVIRT && !isRefusedBySudo))
     return { access: {}, notAsked: 'libvirt was not found' };
-  if (!isRefused) return { access: { place: found } };
-  const access = { place: found, needsSudoRule: true } as const;
+  if (!isRefusedBySudo) return { access: { place } };
+  const access = { place, needsSudoRule: true } as const;
   // The rule for the host's own virsh is required. The rules for the other places are optional.
-  if (found === 'host') return { access };
-  return { access, notAsked: `sudo does not allow querying libvirt ${LIBVIRT_PLACES[found].where}` };
+  if (place === 'host') return { access };
+  return { access, notAsked: `sudo does not allow querying libvirt ${LIBVIRT_PLACES[place].where}` };
 }
 
 /** libvirt starts QEMU with `-name guest=DOMAIN,…`, and doubles the commas in the name. */

@@ -148,24 +148,26 @@ export function checkState(
   return [...checks, ...comparisons.map((comparison) => judgeDifferences(comparison, accepted))];
 }
 
-function compareUnits(
-  { failedUnits: failedBefore, restartingUnits: restartingBefore, starting: wasStarting }: HostState,
-  after: HostState,
-): Comparison[] {
-  if (failedBefore === null) return [];
-  const failed = after.failedUnits ?? [];
+/** The units that have failed or keep restarting, and did neither before the reboot. */
+function listNewlyFaultyUnits(before: HostState, after: HostState): string[] {
   // An older journal does not say which units were already restarting, so none is held against the host.
-  const restarting = restartingBefore === undefined ? [] : (after.restartingUnits ?? []);
-  const wasFaultyBefore = (unit: string) => failedBefore.includes(unit) || restartingBefore?.includes(unit);
-  const differences = [...new Set([...failed, ...restarting])]
-    .filter((unit) => !wasFaultyBefore(unit) && !HARMLESS_UNITS.has(unit))
-    .map((unit) => ({
-      id: `unit:${unit}`,
-      text: `the unit ${unit} ${failed.includes(unit) ? 'has failed' : 'keeps restarting'}`,
-    }));
+  const restarting = before.restartingUnits === undefined ? [] : (after.restartingUnits ?? []);
+  const faultyBefore = [...(before.failedUnits ?? []), ...(before.restartingUnits ?? [])];
+  return [...new Set([...(after.failedUnits ?? []), ...restarting])].filter(
+    (unit) => !faultyBefore.includes(unit) && !HARMLESS_UNITS.has(unit),
+  );
+}
+
+function compareUnits(before: HostState, after: HostState): Comparison[] {
+  if (before.failedUnits === null) return [];
+  const failed = after.failedUnits ?? [];
+  const differences = listNewlyFaultyUnits(before, after).map((unit) => ({
+    id: `unit:${unit}`,
+    text: `the unit ${unit} ${failed.includes(unit) ? 'has failed' : 'keeps restarting'}`,
+  }));
   if (after.failedUnits === null)
     differences.push({ id: 'systemd', text: 'the failed systemd units cannot be listed' });
-  else if (after.starting && !wasStarting)
+  else if (after.starting && !before.starting)
     differences.push({ id: 'systemd', text: 'systemd is still starting units' });
   const unchanged = failed.length === 0 ? 'none' : `${failed.length}, all harmless or already failed before`;
   return [{ name: 'failed units', unchanged, differences }];

@@ -55,6 +55,7 @@ else
   ls /boot/vmlinuz-* 2>/dev/null | grep -v rescue | sort -V | sed 's/^/installed:/'
 fi`;
 
+const FIRST_ENTRY = '0';
 const UNKNOWN = 'the kernel that will boot next is unknown';
 
 /** Parses the probe's output, which may contain other lines. */
@@ -122,18 +123,10 @@ function fromGrub(stdout: string): NextKernel | undefined {
  */
 function fromGrubSettings(stdout: string, environment: GrubEnvironment): NextKernel | undefined {
   const installed = linesAfter('installed:', stdout).map(parseRelease);
-  const words = linesAfter('grub_setting:', stdout).flatMap(splitGrubWords);
-  const setting = (name: string) =>
-    words.findLast((word) => word.startsWith(`${name}=`))?.slice(name.length + 1);
-  const configured = setting('GRUB_DEFAULT');
-  const selection =
-    environment.get('next_entry') ||
-    (configured === 'saved' ? environment.get('saved_entry') : configured) ||
-    '0';
-
-  const isFirstEntry = selection === '0' || selection.startsWith('gnulinux-simple-');
+  const selection = findGrubSelection(readGrubSetting('GRUB_DEFAULT', stdout), environment);
+  const isFirstEntry = selection === FIRST_ENTRY || selection.startsWith('gnulinux-simple-');
   if (isFirstEntry) {
-    const topLevel = setting('GRUB_TOP_LEVEL');
+    const topLevel = readGrubSetting('GRUB_TOP_LEVEL', stdout);
     if (topLevel) return { kernel: parseRelease(topLevel) };
     const newest = installed.at(-1);
     return newest === undefined ? undefined : { kernel: newest, isAssumed: true };
@@ -145,6 +138,17 @@ function fromGrubSettings(stdout: string, environment: GrubEnvironment): NextKer
   return {
     unknown: `${UNKNOWN}. The default GRUB entry is "${selection}", and the GRUB menu cannot be read. ${remedy}`,
   };
+}
+
+function readGrubSetting(name: string, stdout: string): string | undefined {
+  const words = linesAfter('grub_setting:', stdout).flatMap(splitGrubWords);
+  return words.findLast((word) => word.startsWith(`${name}=`))?.slice(name.length + 1);
+}
+
+/** An entry that was selected for one boot comes before the default one. */
+function findGrubSelection(grubDefault: string | undefined, environment: GrubEnvironment): string {
+  const usual = grubDefault === 'saved' ? environment.get('saved_entry') : grubDefault;
+  return environment.get('next_entry') || usual || FIRST_ENTRY;
 }
 
 /** Whether a selection names the entry of this kernel: by title or id in a submenu, or by the id of a blscfg entry. */

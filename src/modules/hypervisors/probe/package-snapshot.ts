@@ -19,18 +19,18 @@ import {
 export type HostSnapshot = { readonly name: string } | { readonly unknown: string };
 
 /** The wanted snapshot, if a command selects it. Otherwise it is only compared. */
-export function selectedSnapshot({ before: offerCommands, snapshot }: PackageSources): string | undefined {
-  return offerCommands.some(selectsSnapshot) ? snapshot : undefined;
+export function selectedSnapshot({ before: commands, snapshot }: PackageSources): string | undefined {
+  return commands.some(selectsSnapshot) ? snapshot : undefined;
 }
 
-/** The commands that offer packages to this machine only, in order. Without a snapshot, those that select one are left out. */
+/** The commands of the option `before` for this machine only. Without a snapshot, those that select one are left out. */
 export function offersFor(
   { before, snapshot }: PackageSources,
   machine: string,
 ): readonly PreUpdateCommand[] {
   return before
-    .filter((offer) => isForOneMachine(offer) && (snapshot !== undefined || !selectsSnapshot(offer)))
-    .map((offer) => fillCommand(offer, { snapshot, machine }));
+    .filter((command) => isForOneMachine(command) && (snapshot !== undefined || !selectsSnapshot(command)))
+    .map((command) => fillCommand(command, { snapshot, machine }));
 }
 
 /** Parses the result of `snapshotProbe`. It may print the name once for each repository. */
@@ -56,11 +56,15 @@ export function whyNotOn(current: HostSnapshot, wanted: string): string | undefi
   return current.name === wanted ? undefined : `the host is on snapshot ${current.name}, not ${wanted}`;
 }
 
-/** Why selecting `wanted` may downgrade the machine. Names have an order only if nothing but their numbers differs. */
+/** Why selecting `wanted` may downgrade the machine. */
 export function whyDowngrade(current: HostSnapshot, wanted: string): string | undefined {
   if ('unknown' in current) return whyNotOn(current, wanted);
-  const maskNumbers = (name: string) => name.replaceAll(/\d+/g, '0');
-  if (maskNumbers(current.name) !== maskNumbers(wanted) || byName(current.name, wanted) <= 0)
-    return undefined;
+  if (!isNewerSnapshot(current.name, wanted)) return undefined;
   return `the host is on snapshot ${current.name}, which is newer than ${wanted}`;
+}
+
+/** Names have an order only if nothing but their numbers differs. */
+export function isNewerSnapshot(name: string, other: string): boolean {
+  const maskNumbers = (text: string) => text.replaceAll(/\d+/g, '0');
+  return maskNumbers(name) === maskNumbers(other) && byName(name, other) > 0;
 }

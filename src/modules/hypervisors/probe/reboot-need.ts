@@ -43,29 +43,37 @@ export function parseNeed(answer: CommandResult, externalReasons?: ExternalReboo
   const next = parseNextKernel(answer);
   if ('unknown' in next) return { need: 'unclear', why: next.unknown };
 
-  const { signs, whyIncomplete } = parseSigns(answer.stdout);
-  const updateProbeExit = Number(parseLines(answer.stdout).get('update') ?? 0);
+  const { signs: signsOfPackages, whyIncomplete } = parseSigns(answer.stdout);
+  const updateProbe = parseUpdateProbe(answer.stdout);
   const { externalSigns = [], firmware = false } = externalReasons
     ? listExternalSigns(boot, externalReasons)
     : {};
-  const allSigns = [...signsOfNext(boot.running, next), ...signs];
-  const hasUpdateProbeFailed = updateProbeExit > HIGHEST_ORDINARY_EXIT;
-  if (updateProbeExit > 0 && !hasUpdateProbeFailed) allSigns.push(UPDATE_PENDING);
-  allSigns.push(...externalSigns);
+  const allSigns = [
+    ...signsOfNext(boot.running, next),
+    ...signsOfPackages,
+    ...updateProbe.signs,
+    ...externalSigns,
+  ];
   const services = parseServices(answer.stdout);
   const hostFacts = {
     ...boot,
     next: next.kernel,
-    firmware: firmware ? firmware : undefined,
+    firmware: firmware || undefined,
     services: services.length > 0 ? services : undefined,
   };
   if (allSigns.length > 0) {
     const why = joinClauses(...allSigns.map((sign) => sign.why));
     return { need: 'yes', why, signs: allSigns.map(({ code }) => code), ...hostFacts };
   }
-  if (hasUpdateProbeFailed) return { need: 'unclear', why: `updateProbe failed (exit ${updateProbeExit})` };
-  if (whyIncomplete !== undefined) return { need: 'unclear', why: whyIncomplete };
+  const whyUnclear = updateProbe.failure ?? whyIncomplete;
+  if (whyUnclear !== undefined) return { need: 'unclear', why: whyUnclear };
   return { need: 'no', why: `kernel ${boot.running} is running and ${bootsNext(next)}`, ...hostFacts };
+}
+
+function parseUpdateProbe(stdout: string): { readonly signs: RebootSign[]; readonly failure?: string } {
+  const exit = Number(parseLines(stdout).get('update') ?? 0);
+  if (exit > HIGHEST_ORDINARY_EXIT) return { signs: [], failure: `updateProbe failed (exit ${exit})` };
+  return { signs: exit > 0 ? [UPDATE_PENDING] : [] };
 }
 
 /** The evidence that a reboot would start something other than what is running. */

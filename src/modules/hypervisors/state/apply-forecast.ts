@@ -1,23 +1,20 @@
-/** Applies the stored forecast to the hypervisors as they are now. */
+/** Brings the counts, the headline and the advice of the stored forecast up to date with the fleet. */
 
-import { type EpochMs, type Present, parseInstants } from '../../../common/time/instant.ts';
+import type { Present } from '../../../common/time/instant.ts';
 import { renderSections } from '../../../core/reports/render-text.ts';
 import { type ReportSection, withoutEmptySections } from '../../../core/reports/report.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import type { ForecastRecord } from '../tables/forecasts.ts';
 import { delaySection } from './deadline-advice.ts';
 import type { DueMachine } from './deadline-outlook.ts';
-import { isPending } from './fleet-outlook.ts';
 import { summarizeForecast } from './forecast-summary.ts';
-import { type ForecastChange, wouldSkipSameRuns } from './forecast-validity.ts';
+import type { ForecastChange } from './forecast-validity.ts';
 import type { HypervisorStatus } from './hypervisor-status.ts';
 import { needsSomebody } from './obstacles.ts';
 import { groupObstructed, isObstructedSection, obstructedSections } from './obstructed.ts';
 import type { ParsedForecast } from './parse-forecast.ts';
-import { NEEDS_SOMEBODY, NO_FORECAST, type PatchEstimate, patchedBy } from './patch-estimate.ts';
-import type { StoredFacts } from './stored-facts.ts';
-import { claimedUntil, LONG_AGO, NEVER, type Timetable } from './timetable.ts';
-import { checkValidity } from './validity.ts';
+import type { PatchEstimate } from './patch-estimate.ts';
+import { NEVER } from './timetable.ts';
 
 interface CurrentFleet extends Present {
   readonly hypervisors: readonly HypervisorStatus[];
@@ -27,12 +24,6 @@ interface CurrentFleet extends Present {
   readonly change: ForecastChange | undefined;
 }
 
-interface EstimateFacts {
-  readonly campaignTimetable: Timetable;
-  readonly observed: ReadonlyMap<string, StoredFacts>;
-  readonly now: EpochMs;
-}
-
 const WHY_OUTDATED: Readonly<Record<ForecastChange | 'fleet', string>> = {
   settings: 'The configuration has changed since this forecast was made.',
   fleet: 'The fleet has changed since this forecast was made.',
@@ -40,60 +31,6 @@ const WHY_OUTDATED: Readonly<Record<ForecastChange | 'fleet', string>> = {
   'missed-run': 'A scheduled campaign was skipped or has failed since this forecast was made.',
   stopped: 'No date can be given until campaigns continue.',
 };
-
-/**
- * Returns the estimate of each hypervisor that still needs a reboot or could not be checked, by name. `forecast` is
- * undefined if there is none that still holds for the campaign as a whole.
- */
-export function estimatePatchDates(
-  hypervisors: readonly HypervisorStatus[],
-  forecast: ParsedForecast | undefined,
-  facts: EstimateFacts,
-): Map<string, PatchEstimate> {
-  const estimatePatchDate = (status: HypervisorStatus): PatchEstimate => {
-    const { name, unpatchedSince, obstacles } = parseInstants(status, { unpatchedSince: true });
-    if (forecast === undefined || obstacles.some(({ code }) => code === 'new-reply')) return NO_FORECAST;
-    if (checkValidity(forecast, { unpatchedSince }) === 'predates-need') return NO_FORECAST;
-    if (hasNewClaim(status, forecast, facts)) return NO_FORECAST;
-    return notBeforeRestarts(findDate(forecast, name, facts.now), status, forecast);
-  };
-  const estimates = new Map<string, PatchEstimate>();
-  for (const hypervisor of hypervisors) {
-    if (needsSomebody(hypervisor)) estimates.set(hypervisor.name, NEEDS_SOMEBODY);
-    else if (isPending(hypervisor)) estimates.set(hypervisor.name, estimatePatchDate(hypervisor));
-  }
-  return estimates;
-}
-
-/** Whether a hypervisor that awaits a campaign has been claimed or released in a way that the forecast does not know. */
-export function hasNewClaim(
-  hypervisor: HypervisorStatus,
-  forecast: ParsedForecast | undefined,
-  { campaignTimetable, observed, now }: EstimateFacts,
-): boolean {
-  if (forecast === undefined || !isPending(hypervisor)) return false;
-  const { name } = hypervisor;
-  const assumedClaim = forecast.claimedUntil?.[name] ?? LONG_AGO;
-  return !wouldSkipSameRuns(campaignTimetable, now, assumedClaim, claimedUntil(observed.get(name) ?? {}));
-}
-
-/** Campaigns may take another order, so a hypervisor whose own date has passed is expected by the end. */
-function findDate({ dates, finishAt }: ParsedForecast, name: string, now: EpochMs): PatchEstimate {
-  if (!Object.hasOwn(dates, name) || finishAt === null) return NO_FORECAST;
-  const comingDate = [dates[name]!, finishAt].find((date) => date > now);
-  return comingDate === undefined ? NO_FORECAST : patchedBy(comingDate);
-}
-
-/** A notice that the relay has accepted late puts off the restarts on which the forecast has counted. */
-function notBeforeRestarts(
-  estimate: PatchEstimate,
-  { name, obstacles }: HypervisorStatus,
-  forecast: ParsedForecast,
-): PatchEstimate {
-  const from = obstacles.find(({ restarts }) => restarts !== undefined)?.restarts?.from;
-  if (estimate.kind !== 'dated' || from === undefined || !forecast.restarts?.[name]?.length) return estimate;
-  return Date.parse(from) > estimate.at ? patchedBy(Date.parse(from)) : estimate;
-}
 
 /** Keeps the stored dates and advice, and computes the counts, the headline and the obstacles anew. */
 export function applyForecastToFleet(stored: ParsedForecast, fleet: CurrentFleet): ForecastRecord {

@@ -13,10 +13,11 @@ import {
 import { FIX_EVIDENCE, type HostEvidence } from '../tables/fix-evidence.ts';
 import type { SeenMachine } from '../tables/last-seen.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
+import { countOtherUpdates, withPatchVerdict } from './apply-patch-verdict.ts';
 import { needsReboot } from './current-need.ts';
 import { describeUpdates } from './fixes/describe-updates.ts';
 import { whyNoUpdates } from './fixes/update-rules.ts';
-import { countOtherUpdates, type MachineStatus, withPatchVerdict } from './hypervisor-status.ts';
+import type { MachineStatus } from './hypervisor-status.ts';
 import { findHostReasons } from './obstacle-kinds/host-obstacles.ts';
 import { chooseLabel, listObstacles, needsSomebody } from './obstacles.ts';
 import { NEEDS_SOMEBODY, NO_FORECAST, type PatchEstimate, patchedBy } from './patch-estimate.ts';

@@ -1,4 +1,7 @@
-/** What the watch of rebooted machines says about a kernel: whether it has proven itself, and which crash stops it. */
+/**
+ * Nightshift watches each machine for a week after its reboot. These rules say whether a kernel has proven itself in
+ * that time, and which crash stops its rollout.
+ */
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Breaker } from '../../../core/breakers/breakers.ts';
@@ -23,7 +26,8 @@ export function isWatched(boot: WatchedBoot | undefined, now: EpochMs): boot is 
 }
 
 export function isDownAfterCrash(boot: WatchedBoot | undefined, now: EpochMs): boolean {
-  return isWatched(boot, now) && boot.bootId === undefined;
+  const hasAnswered = boot?.bootId !== undefined;
+  return isWatched(boot, now) && !hasAnswered;
 }
 
 export function listCrashes(machines: WatchedMachines): MachineCrash[] {
@@ -44,7 +48,7 @@ export type OpenCrash = MachineCrash & { readonly isDown: boolean };
 
 /**
  * A crash stays open while the machine is down, and for the day in which a second crash would stop its kernel. It also
- * stays open if the latest check of the machine has found it down, because the watch has seen it since.
+ * stays open until a check of the fleet has found the machine up again.
  */
 export function listOpenCrashes(
   machines: WatchedMachines,
@@ -54,10 +58,10 @@ export function listOpenCrashes(
   const latest = new Map(listCrashes(machines).map((crash) => [crash.name, crash]));
   return [...latest.values()].flatMap((crash) => {
     const isDown = isDownAfterCrash(machines[crash.name]?.boot, now);
-    // A crash that has stopped the kernel is settled by the reset of its breaker.
-    const isRecent = !crash.isBlamed && now - crash.at < DAY_MS;
-    const isUnchecked = isWatched(machines[crash.name]?.boot, now) && wasDownAtLatestCheck(crash.name);
-    return isDown || isRecent || isUnchecked ? [{ ...crash, isDown }] : [];
+    const { isBlamed: hasOpenedBreaker } = crash;
+    const awaitsSecondCrash = !hasOpenedBreaker && now - crash.at < DAY_MS;
+    const needsNewCheck = isWatched(machines[crash.name]?.boot, now) && wasDownAtLatestCheck(crash.name);
+    return isDown || awaitsSecondCrash || needsNewCheck ? [{ ...crash, isDown }] : [];
   });
 }
 
@@ -90,8 +94,8 @@ export function stopsRollout(
   const isSinceReset = ({ at }: Pick<Crash, 'at'>) => isSinceLastReset(breaker, at);
   if (!isSinceReset(crash)) return false;
   if (!isProven(crash.kernel, machines, crash.at)) return true;
-  const thatDay = listCrashes(machines).filter(
+  const crashesWithinADay = listCrashes(machines).filter(
     (other) => other.kernel === crash.kernel && isSinceReset(other) && Math.abs(other.at - crash.at) < DAY_MS,
   );
-  return thatDay.length >= 2;
+  return crashesWithinADay.length >= 2;
 }

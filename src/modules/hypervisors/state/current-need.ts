@@ -1,4 +1,4 @@
-/** Decides whether a hypervisor needs a reboot now, from the newer of its last answer and its last reboot. */
+/** Decides whether a hypervisor needs a reboot now, from its answer to the last check, or from a reboot since then. */
 
 import { Verdict } from '../names/verdict.ts';
 import type { HostAnswer, SeenHypervisor } from '../tables/last-seen.ts';
@@ -16,7 +16,7 @@ export function findRebootSinceAnswer({ seen, reboot }: Observations): RebootRec
   return seen.answer === undefined || reboot.at >= seen.answer.at ? reboot : undefined;
 }
 
-/** Returns the host's last answer, unless a successful reboot has settled it. */
+/** Returns the host's last answer, unless the host has been rebooted successfully since. */
 export function findOpenNeed(observations: Observations): HostAnswer | undefined {
   return findRebootSinceAnswer(observations)?.verdict === Verdict.rebooted
     ? undefined

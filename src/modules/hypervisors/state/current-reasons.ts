@@ -3,12 +3,10 @@
  * own state, and planned reasons were stored by the latest plan of a campaign.
  */
 
-import { type EpochMs, formatInstants, toIso } from '../../../common/time/instant.ts';
-import type { Reason } from '../names/reason.ts';
-import { Verdict } from '../names/verdict.ts';
+import { formatInstants, toIso } from '../../../common/time/instant.ts';
+import type { BlockingServer, Reason } from '../names/reason.ts';
 import { kernelToBoot } from '../tables/reboot-need.ts';
 import { failedDrainSinceBoot, hasFailedOnSeveralNights } from '../tables/reboots.ts';
-import { findOpenNeed } from './current-need.ts';
 import type { PlannedRestarts } from './describe-restarts.ts';
 import { whyBreakerIsOpen } from './exclusions.ts';
 import { whenNotified } from './notice-records.ts';
@@ -20,23 +18,32 @@ import type { StoredFacts } from './stored-facts.ts';
 export function listReasons(facts: StoredFacts): Reason[] {
   const observed = findObservedReasons(facts);
   const reasons = [...observed, ...findPlannedReasons(facts, observed)];
+  return (
+    withOpenBreaker(reasons, facts) ?? [...findOutOfReach(reasons, facts), ...orFailedDrain(reasons, facts)]
+  );
+}
 
-  // An open breaker is shown only if nothing else needs a person. It replaces the reasons that end by themselves.
+/** An open breaker replaces the reasons that end by themselves. Undefined if there is none, or something else needs a person. */
+function withOpenBreaker(reasons: readonly Reason[], facts: StoredFacts): Reason[] | undefined {
   const breaker = findOpenBreaker(facts);
   const lastingReasons = reasons.filter((reason) => !endsByItself(reason));
-  const needsNobodyElse = lastingReasons.every((reason) => isWaitAlreadyAgreed(reason, facts));
-  if (breaker !== undefined && needsNobodyElse) return [...lastingReasons, breaker];
+  const needsNobodyElse = lastingReasons.every((reason) => haveAllOwnersAgreed(reason, facts));
+  return breaker !== undefined && needsNobodyElse ? [...lastingReasons, breaker] : undefined;
+}
 
-  // An earlier failed drain is mentioned only if there is no other reason.
-  const ownReasons = reasons.length > 0 ? reasons : findFailedDrain(facts);
-  // "A later campaign takes it" would mislead if the forecast has found that no scheduled campaign ever does.
-  if (facts.whyOutOfReach !== undefined && reasons.every(isLaterTurn))
-    return [{ code: 'out-of-reach', facts: { finding: facts.whyOutOfReach } }, ...ownReasons];
-  return ownReasons;
+/** "A later campaign takes it" would mislead if the forecast has found that no scheduled campaign ever does. */
+function findOutOfReach(reasons: readonly Reason[], { whyOutOfReach }: StoredFacts): Reason[] {
+  if (whyOutOfReach === undefined || !reasons.every(isLaterTurn)) return [];
+  return [{ code: 'out-of-reach', facts: { finding: whyOutOfReach } }];
+}
+
+/** An earlier failed drain is mentioned only if there is no other reason. */
+function orFailedDrain(reasons: readonly Reason[], facts: StoredFacts): readonly Reason[] {
+  return reasons.length > 0 ? reasons : findFailedDrain(facts);
 }
 
 /** Whether the reason only says that a later campaign takes the hypervisor. */
-function isLaterTurn({ code }: Reason): boolean {
+export function isLaterTurn({ code }: Reason): boolean {
   return code === 'ring' || code === 'window' || code === 'budget' || code === 'room-later';
 }
 
@@ -45,8 +52,8 @@ export function endsByItself(reason: Reason): boolean {
   return isLaterTurn(reason) || reason.code === 'restart-planned';
 }
 
-/** Whether the reason is a wait that no server blocks any more, or in which every owner has already agreed. */
-function isWaitAlreadyAgreed({ code, facts }: Reason, { wait }: StoredFacts): boolean {
+/** Whether no server blocks the hypervisor any more, or every owner has already agreed to a restart. */
+function haveAllOwnersAgreed({ code, facts }: Reason, { wait }: StoredFacts): boolean {
   if (code === 'awaiting-turn') return true;
   if (code !== 'servers-block') return false;
   return facts.servers.every(({ id, hasAgreed }) => hasAgreed || wait?.agreed?.[id] !== undefined);
@@ -89,19 +96,19 @@ function findPlannedReasons(facts: StoredFacts, observed: readonly Reason[]): Re
   const { plan, wait } = facts;
   if (plan?.reasons !== undefined)
     return plan.reasons.flatMap((reason) => applyNewReplies(withPresentRestarts(reason, facts), facts));
-  // An earlier release has stored only a sentence, and a wait that an operator has started has no plan.
+  // An earlier release has stored only a sentence, and a run that an operator has started has no plan.
   const finding = plan?.why ?? (wait && 'it is waiting for servers that cannot be migrated');
   return finding === undefined || observed.length > 0 ? [] : [{ code: 'unexplained', facts: { finding } }];
 }
 
 function withPresentRestarts(reason: Reason, facts: StoredFacts): Reason {
   return reason.code === 'restart-planned'
-    ? { ...reason, facts: updateRestarts(reason.facts, facts) }
+    ? { ...reason, facts: withDeliveredNotices(reason.facts, facts) }
     : reason;
 }
 
 /** A plan is stored before its notices are sent, so only their receipts show who has been notified, and for which night. */
-function updateRestarts(
+export function withDeliveredNotices(
   planned: PlannedRestarts,
   { notices, restartTerms, isCampaignDelayed }: StoredFacts,
 ): PlannedRestarts {
@@ -116,40 +123,6 @@ function updateRestarts(
   return { ...planned, from: toIso(from), servers, isPostponed: isCampaignDelayed || undefined };
 }
 
-/** The restarts that are coming. Once their time has come they are no obstacle any more, so only the notices show them. */
-export function findComingRestarts(
-  name: string,
-  facts: StoredFacts,
-  now: EpochMs,
-): PlannedRestarts | undefined {
-  if (findOpenNeed(facts)?.need !== 'yes') return undefined;
-  const reasons = listReasons(facts);
-  const planned = reasons.find((reason) => reason.code === 'restart-planned');
-  if (planned !== undefined || !reasons.every(isLaterTurn)) return planned?.facts;
-  const noticed = findNoticedRestarts(name, facts, now);
-  return noticed && updateRestarts(noticed, facts);
-}
-
-/** The restarts whose notices were sent since the last reboot, and are still valid. */
-function findNoticedRestarts(
-  name: string,
-  { reboot, restartNotices }: StoredFacts,
-  now: EpochMs,
-): PlannedRestarts | undefined {
-  const rebootedAt = reboot?.verdict === Verdict.rebooted ? reboot.at : 0;
-  const servers = (restartNotices?.get(name) ?? []).flatMap((notice) => {
-    const { entry, restart, at } = notice;
-    const isComing = restart !== undefined && at > rebootedAt && now < restart.until;
-    if (!isComing || entry?.kind !== 'restart' || entry.cause === 'spare') return [];
-    return [{ id: entry.server.id, name: entry.server.name, from: toIso(entry.from) }];
-  });
-  const from = servers
-    .map((server) => server.from)
-    .toSorted()
-    .at(-1);
-  return from === undefined ? undefined : { from, servers };
-}
-
 /** A reply that is newer than the plan takes the place of what the plan says about a restart or an exception. */
 function applyNewReplies(reason: Reason, { plan, repliedAt }: StoredFacts): Reason[] {
   const hasNewReply = (server: { readonly id: string }): boolean =>
@@ -160,12 +133,16 @@ function applyNewReplies(reason: Reason, { plan, repliedAt }: StoredFacts): Reas
   }
   if (reason.code !== 'servers-block') return [reason];
   const { answered, others } = Object.groupBy(reason.facts.servers, (server) =>
-    server.bar?.code === 'exception' && hasNewReply(server) ? 'answered' : 'others',
+    isExempt(server) && hasNewReply(server) ? 'answered' : 'others',
   );
   const reasons: Reason[] = [];
   if (others !== undefined) reasons.push({ code: 'servers-block', facts: { servers: others } });
   if (answered !== undefined) reasons.push({ code: 'new-reply', facts: { servers: answered } });
   return reasons;
+}
+
+function isExempt({ bar: prohibition }: BlockingServer): boolean {
+  return prohibition?.code === 'exception';
 }
 
 function findOpenBreaker({ seen: { answer }, breakers = {} }: StoredFacts): Reason | undefined {

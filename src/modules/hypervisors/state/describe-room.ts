@@ -17,10 +17,10 @@ export function describeShortage({
   ...missing
 }: Shortage): string {
   const area = zone === undefined ? 'the cloud' : `zone ${zone}`;
-  const within = aggregates.length === 0 ? '' : ` in ${formatList(aggregates)}`;
-  const apart = outside.length === 0 ? '' : ` outside ${formatList(outside)}`;
-  const generation = cpu.length === 0 ? '' : ` on CPUs with ${formatList(cpu, SHOWN)}`;
-  const shortage = `to take its servers, ${area} lacks ${amounts(missing)}${within}${apart}${generation}`;
+  const inAggregates = aggregates.length === 0 ? '' : ` in ${formatList(aggregates)}`;
+  const outsideAggregates = outside.length === 0 ? '' : ` outside ${formatList(outside)}`;
+  const onCpus = cpu.length === 0 ? '' : ` on CPUs with ${formatList(cpu, SHOWN)}`;
+  const shortage = `to take its servers, ${area} lacks ${amounts(missing)}${inAggregates}${outsideAggregates}${onCpus}`;
   if (outOfService.length === 0) return shortage;
   return `${shortage}, while ${formatList(outOfService, SHOWN)} ${outOfService.length === 1 ? 'is' : 'are'} out of service`;
 }

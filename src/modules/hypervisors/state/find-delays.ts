@@ -23,7 +23,7 @@ interface DelayFacts extends Pick<JobFacts, 'now' | 'observed'> {
 
 export type AddDelays = (machines: readonly DueMachine[]) => DueMachine[];
 
-/** The function that it returns remembers the starts of the schedules, because most machines ask for the same. */
+/** Returns a function that adds its delay to each machine that has one. It caches the starts of the schedules. */
 export function createDelayAdder({
   now,
   observed,
@@ -63,22 +63,22 @@ function findPause(machine: DueMachine, facts: JobFacts): PatchDelay | undefined
   const { job, stoppedBy, isRunning } = facts.timetable;
   const pause = stoppedBy.find(({ kind }) => kind === 'pause');
   if (pause === undefined || isRunning) return undefined;
-  return isTooLong(pausedUntil(facts.timetable), machine, facts) ? { job, ...pause } : undefined;
+  return makesLate(pausedUntil(facts.timetable), machine, facts) ? { job, ...pause } : undefined;
 }
 
 function findClaimOrMaintenance(machine: DueMachine, facts: JobFacts): PatchDelay | undefined {
   const { name } = machine;
   const { job } = facts.timetable;
   const { claim, maintenance } = facts.observed.get(name) ?? {};
-  if (claim !== undefined && isTooLong(claim.until, machine, facts))
+  if (claim !== undefined && makesLate(claim.until, machine, facts))
     return { job, kind: 'claim', key: claim.key ?? name, by: claim.by, until: claim.until };
-  if (maintenance?.until && isTooLong(maintenance.until, machine, facts))
+  if (maintenance?.until && makesLate(maintenance.until, machine, facts))
     return { job, kind: 'maintenance', hypervisor: name, until: maintenance.until };
   return undefined;
 }
 
-/** Whether a pause, a claim or a maintenance that ends at `until` makes the machine late. */
-function isTooLong(until: EpochMs, machine: DueMachine, { now, firstStart }: JobFacts): boolean {
+/** Whether a pause, a claim or a maintenance that ends at `until` keeps the machine from its deadline. */
+function makesLate(until: EpochMs, machine: DueMachine, { now, firstStart }: JobFacts): boolean {
   const skipsARun = firstStart(until) > firstStart(now);
   const missesDeadline = firstStart(until) > machine.dueAt || isExpectedLate(machine);
   return skipsARun && missesDeadline;

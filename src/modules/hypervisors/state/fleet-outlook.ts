@@ -10,7 +10,7 @@ import { needsSomebody } from './obstacles.ts';
 import { daysUnpatched, type Obstructed } from './obstructed.ts';
 
 /** After this long, operators are expected to step in, whoever could remove the obstacle. */
-const OVERDUE_DAYS = 7;
+const STEP_IN_AFTER_DAYS = 7;
 
 /** These obstacles raise no alarm at first, because operators have chosen them or hear of them in another way. */
 const KNOWN_TO_OPERATORS = new Set([
@@ -24,7 +24,7 @@ const KNOWN_TO_OPERATORS = new Set([
 const MAX_NAMED = 3;
 
 /** These labels cannot follow "is", so they have words of their own. */
-const PREDICATES: Partial<Record<HypervisorStatus['label'], readonly [one: string, many: string]>> = {
+const VERB_PHRASES: Partial<Record<HypervisorStatus['label'], readonly [one: string, many: string]>> = {
   failed: ['has failed', 'have failed'],
   unknown: ['is in an unknown state', 'are in an unknown state'],
   'needs-update': ['needs an update', 'need an update'],
@@ -38,7 +38,7 @@ export function mustOperatorsAct(group: Obstructed, now: EpochMs): boolean {
     who === 'operator' && !KNOWN_TO_OPERATORS.has(code);
   return (
     needsSomebody(group) &&
-    (group.obstacles.some(isUpToOperators) || daysUnpatched(group, now) >= OVERDUE_DAYS)
+    (group.obstacles.some(isUpToOperators) || daysUnpatched(group, now) >= STEP_IN_AFTER_DAYS)
   );
 }
 
@@ -121,7 +121,7 @@ function listExceptions(hypervisors: readonly HypervisorStatus[]): HypervisorSta
 function describeByLabel(hypervisors: readonly HypervisorStatus[]): string {
   return Array.from(Map.groupBy(hypervisors, displayedLabel), ([label, alike]) => {
     const names = alike.map(({ name }) => name);
-    const [singular, plural] = PREDICATES[label] ?? [
+    const [singular, plural] = VERB_PHRASES[label] ?? [
       `is ${stateName({ label })}`,
       `are ${stateName({ label })}`,
     ];

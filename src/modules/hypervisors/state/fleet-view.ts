@@ -12,16 +12,18 @@ import { CLAIMS, currentClaim } from '../tables/claims.ts';
 import { DEADLINES, type WatchedDeadline } from '../tables/deadlines.ts';
 import { FORECASTS, type ForecastRecord } from '../tables/forecasts.ts';
 import { WATCHED_MACHINES } from '../tables/watched-machines.ts';
-import { applyForecastToFleet, estimatePatchDates, hasNewClaim } from './apply-forecast.ts';
+import { applyForecastToFleet } from './apply-forecast.ts';
+import { findComingRestarts } from './coming-restarts.ts';
 import { type ControllerStatus, readControllers } from './controller-status.ts';
 import { listOpenCrashes, type OpenCrash } from './crashes.ts';
-import { findComingRestarts } from './current-reasons.ts';
 import type { DueMachine } from './deadline-outlook.ts';
 import type { PlannedRestarts } from './describe-restarts.ts';
+import { estimatePatchDates, hasNewClaim } from './estimate-patch-dates.ts';
 import { type AddDelays, createDelayAdder } from './find-delays.ts';
 import { type FixStatus, fixStatuses } from './fixes/fix-evidence.ts';
 import { type ForecastChange, findForecastChange } from './forecast-validity.ts';
-import { HYPERVISOR_STATES, type HypervisorStatus, hypervisorStatus } from './hypervisor-status.ts';
+import { HYPERVISOR_STATES, type HypervisorStatus } from './hypervisor-status.ts';
+import { hypervisorStatus } from './judge-hypervisor.ts';
 import { listMachines, type Machine } from './machines.ts';
 import { parseForecast } from './parse-forecast.ts';
 import type { PatchEstimate } from './patch-estimate.ts';
@@ -46,7 +48,7 @@ export interface FleetView extends Present {
   readonly manualDeadlines: readonly (WatchedDeadline & { readonly dueMachines: readonly DueMachine[] })[];
   /** Every open deadline of every machine. */
   readonly dueMachines: readonly DueMachine[];
-  /** The servers that the last resort will restart, for each hypervisor that has any. */
+  /** The servers that will be restarted because they cannot be moved, for each hypervisor that has any. */
   readonly restarts: readonly (PlannedRestarts & { readonly hypervisor: string })[];
   /** The machines that have crashed after their reboot, unless an operator has claimed or drained them. */
   readonly crashes: readonly OpenCrash[];
@@ -64,10 +66,10 @@ export async function readFleetView(
   site: SiteSettings,
   now: EpochMs,
 ): Promise<FleetView> {
-  const [stored, forecasts, watchedDeadlines, activity] = await Promise.all([
+  const [stored, forecasts, deadlinesByOption, activity] = await Promise.all([
     readStoredFacts(source, site, now),
     source.rows(FORECASTS),
-    readWatchedDeadlines(source, site),
+    readDeadlinesByOption(source, site),
     source.activityOf(CAMPAIGN_JOB),
   ]);
   const campaignTimetable = buildCampaignTimetable(activity, site, stored);
@@ -81,12 +83,13 @@ export async function readFleetView(
 
   const storedForecast = forecasts.get(CAMPAIGN_JOB);
   const forecast = storedForecast && parseForecast(storedForecast, names);
-  const change = forecast && findForecastChange(forecast, facts);
-  const estimates = estimatePatchDates(statuses, change ? undefined : forecast, facts);
+  const forecastChange = forecast && findForecastChange(forecast, facts);
+  const estimates = estimatePatchDates(statuses, forecastChange ? undefined : forecast, facts);
 
   const machines = listMachines(statuses, { controllers, observed, estimates });
   const addDelays = createDelayAdder({ ...facts, controllerTimetable });
-  const deadlines = judgeDeadlines(machines, { site, now, watchedDeadlines, estimates, addDelays });
+  const deadlines = judgeDeadlines(machines, { site, now, deadlinesByOption, estimates, addDelays });
+  const hasNewClaims = () => statuses.some((status) => hasNewClaim(status, forecast, facts));
   const view = {
     ...facts,
     ...deadlines,
@@ -95,16 +98,17 @@ export async function readFleetView(
     controllers,
     restarts: listComingRestarts(names, facts),
     crashes: await readOpenCrashes(source, observed, now),
-    isForecastOutdated:
-      isChangeOfOperator(change) ||
-      (change === undefined && statuses.some((status) => hasNewClaim(status, forecast, facts))),
+    isForecastOutdated: forecastChange === undefined ? hasNewClaims() : isChangeOfOperator(forecastChange),
     tonight: planTonight({ campaignTimetable, estimates, forecast, now }),
   };
-  return { ...view, forecast: forecast && applyForecastToFleet(forecast, { ...view, estimates, change }) };
+  return {
+    ...view,
+    forecast: forecast && applyForecastToFleet(forecast, { ...view, estimates, change: forecastChange }),
+  };
 }
 
 interface DeadlineFacts extends Pick<FleetView, 'site' | 'now'> {
-  readonly watchedDeadlines: readonly WatchedDeadline[];
+  readonly deadlinesByOption: readonly WatchedDeadline[];
   readonly estimates: ReadonlyMap<string, PatchEstimate>;
   readonly addDelays: AddDelays;
 }
@@ -112,7 +116,7 @@ interface DeadlineFacts extends Pick<FleetView, 'site' | 'now'> {
 /** Deadlines have three sources: the standing rule, the required fixes and the option `by`. */
 function judgeDeadlines(
   machines: readonly Machine[],
-  { site, now, watchedDeadlines, estimates, addDelays }: DeadlineFacts,
+  { site, now, deadlinesByOption, estimates, addDelays }: DeadlineFacts,
 ): Pick<FleetView, 'rule' | 'fixes' | 'manualDeadlines' | 'dueMachines'> {
   const withDelays = <Source extends Pick<FleetView, 'dueMachines'>>(source: Source): Source => ({
     ...source,
@@ -121,15 +125,15 @@ function judgeDeadlines(
   const ruleWithoutDelays = ruleStatus(machines, site, now);
   const rule = ruleWithoutDelays && withDelays(ruleWithoutDelays);
   const fixes = fixStatuses(machines, site, now).map(withDelays);
-  const manualDeadlines = watchedDeadlines.map((deadline) =>
+  const manualDeadlines = deadlinesByOption.map((deadline) =>
     withDelays({ ...deadline, dueMachines: listDueMachines(deadline, estimates) }),
   );
   const dueMachines = [rule, ...fixes, ...manualDeadlines].flatMap((source) => source?.dueMachines ?? []);
   return { rule, fixes, manualDeadlines, dueMachines };
 }
 
-function isChangeOfOperator(change: ForecastChange | undefined): boolean {
-  return change === 'settings' || change === 'pause';
+function isChangeOfOperator(forecastChange: ForecastChange | undefined): boolean {
+  return forecastChange === 'settings' || forecastChange === 'pause';
 }
 
 function byState(a: HypervisorStatus, b: HypervisorStatus): number {
@@ -187,7 +191,10 @@ function buildCampaignTimetable(
 }
 
 /** Reads the deadlines that were given with the option `by`. Earlier releases also stored those of fixes here. */
-async function readWatchedDeadlines(source: FactSource, { fixes }: SiteSettings): Promise<WatchedDeadline[]> {
+async function readDeadlinesByOption(
+  source: FactSource,
+  { fixes }: SiteSettings,
+): Promise<WatchedDeadline[]> {
   const open: WatchedDeadline[] = [];
   for (const [run, deadline] of await source.rows(DEADLINES))
     if (!Object.hasOwn(fixes, deadline.by) && (await source.isOpen(run))) open.push(deadline);

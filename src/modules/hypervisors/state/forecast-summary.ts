@@ -4,7 +4,13 @@ import { formatCount, formatDay, formatDuration, formatInstant } from '../../../
 import { DAY_MS } from '../../../common/time/duration.ts';
 import { type EpochMs, type Present, toIso } from '../../../common/time/instant.ts';
 import type { ForecastRecord } from '../tables/forecasts.ts';
-import { type DueMachine, describeOutlook, judgeDeadline, Outlook } from './deadline-outlook.ts';
+import {
+  type DeadlineOutlook,
+  type DueMachine,
+  describeOutlook,
+  judgeDeadline,
+  Outlook,
+} from './deadline-outlook.ts';
 import { lastDate, type PatchEstimate } from './patch-estimate.ts';
 
 interface ForecastBasis {
@@ -37,35 +43,34 @@ export function summarizeForecast(
     latestFinishAt: lastDated === undefined ? undefined : toIso(basis.finishIfSlow),
     daysLeft: finish === undefined ? null : Math.round((10 * (finish - at)) / DAY_MS) / 10,
     deadline: toIso(outlook?.deadline) ?? null,
-    onTime:
-      outlook === undefined || outlook.kind === Outlook.noForecast ? null : outlook.kind === Outlook.onTrack,
+    onTime: isOnTime(outlook),
     undated: undated.length === 0 ? undefined : undated,
     headline: [verdict, ...describeWorkLeft(basis, zone)].filter(Boolean).join(' '),
   };
+}
+
+/** Null if there is no deadline, or no forecast for it. */
+function isOnTime(outlook: DeadlineOutlook | undefined): boolean | null {
+  if (outlook === undefined || outlook.kind === Outlook.noForecast) return null;
+  return outlook.kind === Outlook.onTrack;
 }
 
 function countEstimates(estimates: ForecastBasis['estimates'], wanted: PatchEstimate['kind']): number {
   return [...estimates.values()].filter(({ kind }) => kind === wanted).length;
 }
 
-function describeWorkLeft(
-  { estimates, dueMachines, finishIfSlow = 0 }: ForecastBasis,
-  zone: string,
-): string[] {
+function describeWorkLeft({ estimates, dueMachines, finishIfSlow }: ForecastBasis, zone: string): string[] {
   if (estimates.size === 0)
     return [dueMachines.length === 0 ? 'No hypervisor needs a reboot.' : 'No reboot is planned.'];
-  const [needingSomebody, undated] = [
-    countEstimates(estimates, 'needs-somebody'),
-    countEstimates(estimates, 'no-forecast'),
-  ];
+  const needingSomebody = countEstimates(estimates, 'needs-somebody');
+  const undated = countEstimates(estimates, 'no-forecast');
   const finish = lastDate([...estimates.values()]);
   const sentences: string[] = [];
   if (finish !== undefined) {
-    const dated = formatCount(estimates.size - needingSomebody - undated, 'hypervisor');
-    sentences.push(
-      `${dated} should be ${formatFinish(finish, { deadline: commonDeadline(dueMachines, estimates.size), zone })}.`,
-    );
-    if (finishIfSlow - finish > SAME_NIGHT_MS)
+    const dated = formatCount(countEstimates(estimates, 'dated'), 'hypervisor');
+    const deadline = commonDeadline(dueMachines, estimates.size);
+    sentences.push(`${dated} should be ${formatFinish(finish, { deadline, zone })}.`);
+    if (finishIfSlow !== undefined && finishIfSlow - finish > SAME_NIGHT_MS)
       sentences.push(`If drains are slow or fail, it may take until ${formatDay(finishIfSlow, zone)}.`);
   }
   const noun = finish === undefined ? 'hypervisor' : 'other';

@@ -27,18 +27,21 @@ export function findForecastChange(
   if (!wouldSkipSameRuns(campaignTimetable, now, assumedPause, pausedUntil(campaignTimetable)))
     return 'pause';
   if (campaignTimetable.isRunning || campaignTimetable.schedule?.cron === undefined) return undefined;
-  const assumedRun = firstStartFrom(campaignTimetable.schedule, Math.max(forecast.at + 1, assumedPause));
-  return assumedRun < now - START_DELAY_MS ? 'missed-run' : undefined;
+  const runAfterForecast = firstStartFrom(
+    campaignTimetable.schedule,
+    Math.max(forecast.at + 1, assumedPause),
+  );
+  return runAfterForecast < now - START_DELAY_MS ? 'missed-run' : undefined;
 }
 
 /** Whether it makes no difference which of two times a pause or a claim ends at. */
 export function wouldSkipSameRuns(
   { schedule, isRunning }: Timetable,
   now: EpochMs,
-  a: EpochMs,
-  b: EpochMs,
+  assumedEnd: EpochMs,
+  actualEnd: EpochMs,
 ): boolean {
-  const [first, second] = [Math.max(now, a), Math.max(now, b)];
+  const [first, second] = [Math.max(now, assumedEnd), Math.max(now, actualEnd)];
   if (first === second) return true;
   return !isRunning && firstStartFrom(schedule, first) === firstStartFrom(schedule, second);
 }

@@ -18,19 +18,24 @@ export interface DeliveryFacts {
   readonly deliveryProblem?: AddressStatus;
 }
 
-type Posted = Pick<ServerNotice, 'email' | 'at' | 'receipt'>;
+type SentMail = Pick<ServerNotice, 'email' | 'at' | 'receipt'>;
 
-export function judgeDelivery(notice: Posted, { receipt, deliveryProblem }: DeliveryFacts): Delivery {
-  if (notice.email === null) return { kind: 'no-owner' };
-  // An address that was cleared after the notice had a problem, so the owner may have missed the mail.
-  const isProblemSince =
-    deliveryProblem !== undefined &&
-    deliveryProblem.state !== 'complained' &&
-    deliveryProblem.since >= notice.at;
-  if (receipt?.state === 'refused' || deliveryProblem?.state === 'bounced' || isProblemSince)
+export function judgeDelivery(
+  { email, at: sentAt, receipt: receiptId }: SentMail,
+  { receipt: relayAnswer, deliveryProblem }: DeliveryFacts,
+): Delivery {
+  if (email === null) return { kind: 'no-owner' };
+  if (relayAnswer?.state === 'refused' || mayHaveBounced(sentAt, deliveryProblem))
     return { kind: 'undelivered' };
-  if (notice.receipt === undefined) return { kind: 'delivered', at: notice.at };
-  return receipt?.state === 'accepted' ? { kind: 'delivered', at: receipt.at } : { kind: 'sending' };
+  const isTracked = receiptId !== undefined;
+  if (!isTracked) return { kind: 'delivered', at: sentAt };
+  return relayAnswer?.state === 'accepted' ? { kind: 'delivered', at: relayAnswer.at } : { kind: 'sending' };
+}
+
+/** The owner may also have missed the mail if her address has become doubtful, or had to be cleared, since it was sent. */
+function mayHaveBounced(sentAt: EpochMs, address: AddressStatus | undefined): boolean {
+  if (address?.state === 'doubtful' || address?.state === 'clear') return address.since >= sentAt;
+  return address?.state === 'bounced';
 }
 
 const NO_PERIOD: EpochMs = 0;

@@ -20,20 +20,23 @@ export interface NoticeRecords {
   /** By server id, like the requests. Without those that were called off. */
   readonly notices: ReadonlyMap<string, TrackedNotice>;
   readonly requests: ReadonlyMap<string, TrackedRequest>;
-  /** The notices of the last resort, by hypervisor. */
+  /** The notices that announce a restart without consent, by hypervisor. */
   readonly restartNotices: ReadonlyMap<string | undefined, readonly TrackedNotice[]>;
 }
 
-/** Returns the notice as far as it still counts. An owner who has read "postponed" or "called off" needs a new one. */
+/** Applies a later mail to the notice that it is about. An owner who has read "postponed" or "called off" needs a new notice. */
 export function afterOutcome(notice: ServerNotice, outcome: OwnerNews | undefined): ServerNotice | undefined {
-  if (outcome?.noticeAt !== notice.at) return notice;
-  if (outcome.entry.kind === 'called-off') return undefined;
+  const isAboutThisNotice = outcome?.noticeAt === notice.at;
+  if (!isAboutThisNotice) return notice;
+  const { entry } = outcome;
+  const { restart } = notice;
+  if (entry.kind === 'called-off') return undefined;
+  // The notice of a restart expires instead of vanishing, so that plans still look up the owner's replies.
+  if (entry.kind === 'postponed') return restart && { ...notice, restart: { ...restart, until: outcome.at } };
   // The corrected date also binds a campaign that somebody starts by hand.
-  if (outcome.entry.kind === 'delayed' && outcome.entry.isCorrection && notice.restart !== undefined)
-    return { ...notice, restart: { ...notice.restart, from: outcome.entry.from } };
-  if (outcome.entry.kind !== 'postponed') return notice;
-  // A lapsed notice of the last resort makes plans look up the owner's replies.
-  return notice.restart && { ...notice, restart: { ...notice.restart, until: outcome.at } };
+  if (entry.kind === 'delayed' && entry.isCorrection && restart !== undefined)
+    return { ...notice, restart: { ...restart, from: entry.from } };
+  return notice;
 }
 
 /** Returns when the relay accepted the notice, if it has, and if the notice allows a restart at the time `at`. */
@@ -49,24 +52,24 @@ export async function readNoticeRecords(
   if (notices.size + news.size === 0)
     return { notices: new Map(), requests: new Map(), restartNotices: new Map() };
   const [receipts, problems] = await Promise.all([rows(NOTICE_RECEIPTS), rows(DELIVERY_PROBLEMS)]);
-  const track = <Row extends ServerNotice | OwnerNews>(row: Row) => ({
+  const withDelivery = <Row extends ServerNotice | OwnerNews>(row: Row) => ({
     ...row,
     delivery: judgeDelivery(row, {
       receipt: receipts.get(row.receipt ?? ''),
       deliveryProblem: problems.get(mailKey(row.email ?? '')),
     }),
   });
-  const counting = [...notices].flatMap(([id, stored]) => {
+  const validNotices = [...notices].flatMap(([id, stored]) => {
     const notice = afterOutcome(stored, news.get(newsKey('outcome', id)));
-    return notice === undefined ? [] : [[id, track(notice)] as const];
+    return notice === undefined ? [] : [[id, withDelivery(notice)] as const];
   });
   const requests = [...news.values()].filter(({ entry }) => entry.kind === 'request');
   return {
-    notices: new Map(counting),
+    notices: new Map(validNotices),
     restartNotices: Map.groupBy(
-      counting.map(([, notice]) => notice),
+      validNotices.map(([, notice]) => notice),
       ({ restart }) => restart?.hypervisor,
     ),
-    requests: new Map(requests.map((row) => [row.entry.server.id, track(row)])),
+    requests: new Map(requests.map((row) => [row.entry.server.id, withDelivery(row)])),
   };
 }

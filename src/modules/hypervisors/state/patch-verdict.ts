@@ -10,7 +10,15 @@ import { isStale } from './fixes/compare-with-offer.ts';
 export const MAX_EVIDENCE_AGE_MS = 8 * DAY_MS;
 
 /** Why a check cannot show that a machine is patched. */
-export type Doubt = 'not-checked' | 'no-answer' | 'too-old' | 'incomplete' | 'old-lists' | 'old-content';
+export type Doubt =
+  | 'not-checked'
+  | 'no-answer'
+  | 'too-old'
+  | 'incomplete'
+  /** The machine has not refreshed its package lists for too long. */
+  | 'old-lists'
+  /** Its repositories have published nothing for too long. */
+  | 'old-content';
 
 export interface PatchVerdict {
   /** The updates that are not running yet, with the oldest first. */
@@ -46,12 +54,20 @@ export function unlessBeforeRule(
   return hasRule && updates?.isWithoutRule ? undefined : updates;
 }
 
+/** A check stores the time of the package lists only if it could read everything that is on offer. */
+export function areComplete<Lists extends Pick<UpdateClocks, 'listsAt'>>(
+  lists: Lists,
+): lists is Lists & { readonly listsAt: EpochMs } {
+  return lists.listsAt !== undefined;
+}
+
 function findDoubtAboutLists(
-  { listsAt, contentAt }: UpdateClocks,
+  lists: UpdateClocks,
   checkedAt: EpochMs,
   periodMs = MAX_EVIDENCE_AGE_MS,
 ): Doubt | undefined {
-  if (listsAt === undefined) return 'incomplete';
-  if (checkedAt - listsAt > periodMs) return 'old-lists';
-  return contentAt !== undefined && isStale(checkedAt - contentAt, periodMs) ? 'old-content' : undefined;
+  if (!areComplete(lists)) return 'incomplete';
+  const { listsAt: refreshedAt, contentAt: publishedAt } = lists;
+  if (checkedAt - refreshedAt > periodMs) return 'old-lists';
+  return publishedAt !== undefined && isStale(checkedAt - publishedAt, periodMs) ? 'old-content' : undefined;
 }

@@ -6,6 +6,7 @@ import { endOfNotice, type TrackedNotice } from './notice-delivery.ts';
 import type { SiteSettings } from './site.ts';
 import { nightStartFor } from './timetable.ts';
 
+/** What decides how soon after its notice a server can be restarted. */
 export interface RestartTerms {
   readonly noticeHours: number;
   /** That of the campaign. */
@@ -24,7 +25,8 @@ export function findRestartTime(
   { delivery }: Pick<TrackedNotice, 'delivery'>,
   terms: RestartTerms,
 ): EpochMs {
-  const end = delivery.kind === 'undelivered' ? 0 : endOfNotice(delivery, terms.noticeHours, terms.now);
+  if (delivery.kind === 'undelivered') return inComingNight(intended, terms);
+  const end = endOfNotice(delivery, terms.noticeHours, terms.now);
   return inComingNight(Math.max(intended, end), terms);
 }
 
@@ -35,7 +37,8 @@ export function findCommonRestartTime(
   terms: RestartTerms,
 ): EpochMs {
   const time = Math.max(intended, ...notices.map((notice) => findRestartTime(intended, notice, terms)));
-  if (notices.every(({ restart }) => restart === undefined || time < restart.until)) return time;
+  const areStillValid = notices.every(({ restart }) => restart === undefined || time < restart.until);
+  if (areStillValid) return time;
   const renewedAt = nightStartFor(terms.schedule, terms.now) ?? terms.now;
   return inComingNight(Math.max(time, renewedAt + terms.noticeHours * HOUR_MS), terms);
 }

@@ -13,6 +13,7 @@ import { needSettings } from '../options/need-options.ts';
 import { PatchWithinSchema } from '../options/patch-within.ts';
 import { type RequiredFixes, RequiredFixesSchema } from '../options/required-fixes.ts';
 import { readSiteRules, type SiteRules } from '../options/site-rules.ts';
+import { hasOwnUpdateCommands } from '../probe/own-update-commands.ts';
 import type { UpdateRules } from './fixes/update-rules.ts';
 import {
   armedAsInDryRun,
@@ -22,10 +23,12 @@ import {
 } from './settings-fingerprints.ts';
 
 export interface SiteSettings {
+  /** The time zone. */
   readonly zone: string;
   readonly fixes: RequiredFixes;
   readonly patchWithinMs: number | undefined;
   readonly armed: Armed;
+  /** The configured options of the campaign. */
   readonly rules: SiteRules;
   readonly controllerJob: ControllerJobSettings;
   readonly schedules: { readonly campaign?: JobSchedule; readonly controllerJob?: JobSchedule };
@@ -67,16 +70,12 @@ const ControllerJobOptions = z.object({
 function readControllerJobSettings({ optionsOf, scheduleOf }: SiteSource): ControllerJobSettings {
   const options = optionsOf?.(ROLL_SERVICES_JOB);
   const { armed, cron } = scheduleOf?.(ROLL_SERVICES_JOB) ?? {};
-  const {
-    install,
-    update,
-    before: offerCommands = [],
-    restartsOnly,
-  } = ControllerJobOptions.safeParse(options).data ?? {};
+  const parsed = ControllerJobOptions.safeParse(options).data ?? {};
+  const { install, update, restartsOnly } = parsed;
   return {
     options,
     rules: { install, update },
-    installsUpdates: install !== undefined || update !== undefined || offerCommands.length > 0,
+    installsUpdates: install !== undefined || hasOwnUpdateCommands(parsed),
     rebootsOnSchedule: cron !== undefined && armed === true && !restartsOnly,
   };
 }

@@ -36,11 +36,12 @@ import { checkValidity } from './validity.ts';
 
 /** The facts from which the age and the next step of an obstacle follow. A controller has only `seen`. */
 export interface ObstacleFacts extends Partial<NoticeRecords> {
+  /** What the latest check of the fleet has seen in Nova, and what the host itself has answered. */
   readonly seen: SeenMachine;
   /** What the latest plan has found. It is outdated if the settings have changed since. */
   readonly plan?: PlanObstacles & { readonly isOutdated?: boolean };
   readonly obstacleAges?: ObstacleAges;
-  /** This is set while a run is waiting for the hypervisor's servers. */
+  /** Set while a run keeps the hypervisor disabled, and waits for servers that cannot be migrated. */
   readonly wait?: WaitingHypervisor;
 }
 
@@ -112,13 +113,16 @@ export async function readStoredFacts(
   const maintenances = await readOpenMaintenances(source);
   const { notices, requests, restartNotices } = await readNoticeRecords((table) => source.rows(table));
   const repliedAt = plans.size === 0 ? undefined : await readReplyTimes(source);
-  const storedBreakers = Object.fromEntries(await source.rows(BREAKERS));
-  const machines = Object.fromEntries(await source.rows(WATCHED_MACHINES));
-  const breakers = openBreakers(storedBreakers, Object.fromEntries(reboots), {
-    rule: breakerRule(site.rules),
-    machines,
-    now,
-  });
+  const watchedMachines = Object.fromEntries(await source.rows(WATCHED_MACHINES));
+  const breakers = openBreakers(
+    Object.fromEntries(await source.rows(BREAKERS)),
+    Object.fromEntries(reboots),
+    {
+      rule: breakerRule(site.rules),
+      machines: watchedMachines,
+      now,
+    },
+  );
 
   // Sorting by code units first spares callers most of the slow comparisons of the natural order.
   const hypervisors = [...lastSeen].toSorted(([a], [b]) => compareText(a, b));
@@ -143,7 +147,7 @@ export async function readStoredFacts(
       isReserved: isReserved(reservations, { name, disabled: seen.disabled }),
       activeRun,
       wait: wait?.run === activeRun ? wait : undefined,
-      plan: judgePlan(plans.get(name), { site, seen, activeRun }),
+      plan: findCurrentPlan(plans.get(name), { site, seen, activeRun }),
       whyOutOfReach: whyNoRunReaches(name, forecast, { site, seen }),
       obstacleAges: obstacleAges.get(name),
       notices,
@@ -151,26 +155,23 @@ export async function readStoredFacts(
       requests,
       repliedAt,
       restartTerms: restartTermsOf(site, now),
-      isCrashed: isDownAfterCrash(machines[name]?.boot, now),
+      isCrashed: isDownAfterCrash(watchedMachines[name]?.boot, now),
       breakers,
     });
   }
   return facts;
 }
 
-export function judgePlan(
+/** Returns the obstacles that the latest plan has found, unless they belong to an earlier need for a reboot. */
+export function findCurrentPlan(
   row: PlanObstacles | undefined,
   { site, seen, activeRun }: Pick<StoredFacts, 'site' | 'seen' | 'activeRun'>,
 ): StoredFacts['plan'] {
   if (row === undefined || seen.answer?.need !== 'yes') return undefined;
-  if (row.at === undefined) return convertEarlierPlan(row, seen);
-  const validity = checkValidity(
-    { ...row, at: row.at },
-    {
-      fingerprint: site.fingerprints?.plan,
-      unpatchedSince: seen.unpatched?.since,
-    },
-  );
+  const { at, fingerprint } = row;
+  if (at === undefined) return convertEarlierPlan(row, seen);
+  const present = { fingerprint: site.fingerprints?.plan, unpatchedSince: seen.unpatched?.since };
+  const validity = checkValidity({ at, fingerprint }, present);
   if (validity === 'predates-need') return undefined;
   // A run that is waiting keeps the settings with which it began.
   return { ...row, isOutdated: validity === 'outdated' && activeRun === undefined };

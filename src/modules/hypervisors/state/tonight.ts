@@ -1,12 +1,9 @@
 /** What the next campaign, or the one that is under way, is expected to do. */
 
-import { formatCount, formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { windowAt } from '../../../common/time/window.ts';
-import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
-import { describePatchDelay } from './describe-delays.ts';
 import type { ParsedForecast } from './parse-forecast.ts';
 import type { PatchDelay } from './patch-delay.ts';
 import type { PatchEstimate } from './patch-estimate.ts';
@@ -16,7 +13,7 @@ export type TonightsPlan =
   /** No hypervisor is waiting for a campaign, or campaigns are started by hand. */
   { readonly kind: 'none' } | { readonly kind: 'delayed'; readonly delay: PatchDelay } | PlannedRun;
 
-interface PlannedRun {
+export interface PlannedRun {
   readonly kind: 'run';
   /** It is undefined if the campaign is under way. */
   readonly start: EpochMs | undefined;
@@ -33,8 +30,6 @@ interface TonightFacts {
   readonly now: EpochMs;
 }
 
-const NAMES_SHOWN = 3;
-
 /** Returns what keeps the next campaign from acting, if anything. */
 export function findCampaignDelay(timetable: Timetable, now: EpochMs): PatchDelay | undefined {
   const { job, schedule, stoppedBy, isRunning } = timetable;
@@ -43,8 +38,9 @@ export function findCampaignDelay(timetable: Timetable, now: EpochMs): PatchDela
   if (isRunning) return undefined;
 
   const start = nextStart(timetable, now);
-  const [pause] = stoppedBy;
-  if (pause !== undefined && start > firstStartFrom(schedule, now)) return { job, ...pause };
+  const pause = stoppedBy.find(({ kind }) => kind === 'pause');
+  const skipsNextRun = start > firstStartFrom(schedule, now);
+  if (pause !== undefined && skipsNextRun) return { job, ...pause };
   return start === NEVER ? { job, kind: 'no-run', next: undefined } : undefined;
 }
 
@@ -83,36 +79,4 @@ function endOfRun({ schedule }: Timetable, start: EpochMs): EpochMs {
   const { window, cron } = schedule ?? {};
   const closesAt = window && windowAt(window.times, window.zone, start).current?.backBy.getTime();
   return closesAt ?? (cron === undefined ? start + DAY_MS : firstStartFrom(schedule, start + 1));
-}
-
-/** Returns undefined if there is nothing to say. `isDryRun`: the scheduled campaigns may not make changes. */
-export function describeTonight(plan: TonightsPlan, isDryRun: boolean): ReportText | undefined {
-  if (plan.kind === 'none') return undefined;
-  if (plan.kind === 'delayed')
-    return plan.delay.kind === 'failures'
-      ? 'There is no plan, because the latest campaigns have failed.'
-      : joinSentences(['Nothing will be rebooted.', describePatchDelay(plan.delay)]);
-  return describePlannedRun(plan, isDryRun);
-}
-
-function describePlannedRun({ start, hypervisors, undated }: PlannedRun, isDryRun: boolean): ReportText {
-  const opening =
-    start === undefined
-      ? 'The campaign is running'
-      : reportText`The next campaign starts on ${{ at: start }}`;
-  const isOnlyDryRun = isDryRun && start !== undefined;
-  const verb = isOnlyDryRun ? 'would' : 'will';
-  const names = hypervisors.map(({ name }) => name);
-  const servers = hypervisors.flatMap(({ restarts }) => restarts);
-  const sentences = [reportText`${opening}${isOnlyDryRun ? ', but only as a dry run' : ''}.`];
-  if (names.length > 0)
-    sentences.push(
-      `It ${isOnlyDryRun ? 'would' : 'should'} reboot ${formatList(names, NAMES_SHOWN)}.`,
-      servers.length === 0
-        ? `No server ${verb} be restarted${undated.length > 0 ? ' there' : ''}.`
-        : `${formatCount(servers.length, 'server')} ${verb} be restarted: ${formatList(servers, NAMES_SHOWN)}.`,
-    );
-  if (undated.length > 0) sentences.push(`There is no plan yet for ${formatList(undated, NAMES_SHOWN)}.`);
-  else if (names.length === 0) sentences.push('The remaining hypervisors are planned for later nights.');
-  return joinSentences(sentences);
 }

@@ -1,6 +1,6 @@
 /** Decides whether an update may be installed while the last servers of a hypervisor are still running. */
 import type { HostPackages } from '../probe/packages/host-packages.ts';
-import { isDriver, roleOn } from '../probe/packages/package-managers.ts';
+import { isDriver, roleOn } from '../probe/packages/package-roles.ts';
 import type { UpdatePlan } from '../state/fixes/plan-updates.ts';
 
 interface InstallRules {

@@ -2,9 +2,9 @@
 
 import type { Armed } from '../../../../src/common/dry-run.ts';
 import type { JudgedHost } from '../../../../src/modules/hypervisors/probe/packages/host-packages.ts';
-import { hypervisorStatus } from '../../../../src/modules/hypervisors/state/hypervisor-status.ts';
+import { hypervisorStatus } from '../../../../src/modules/hypervisors/state/judge-hypervisor.ts';
 import { readConfiguredSite } from '../../../../src/modules/hypervisors/state/site.ts';
-import { judgePlan, type StoredFacts } from '../../../../src/modules/hypervisors/state/stored-facts.ts';
+import { findCurrentPlan, type StoredFacts } from '../../../../src/modules/hypervisors/state/stored-facts.ts';
 import type { PlanObstacles } from '../../../../src/modules/hypervisors/tables/plan-obstacles.ts';
 
 export const SEEN_AT = Date.parse('2026-11-24T22:00:00Z');
@@ -48,5 +48,5 @@ export function statusFromRows(name: string, { obstacle, armed = true, ...rows }
   const isBehind = (rows.seen.answer?.need ?? 'yes') !== 'no' && rows.reboot?.verdict !== 'done';
   const patchVerdict = { openUpdates: [], doubt: isBehind ? 'not-checked' : undefined } as const;
   const facts = { ...rows, evidence: {}, patchVerdict, site: { ...readConfiguredSite({}), armed } };
-  return hypervisorStatus(name, { ...facts, plan: judgePlan(obstacle, facts) });
+  return hypervisorStatus(name, { ...facts, plan: findCurrentPlan(obstacle, facts) });
 }

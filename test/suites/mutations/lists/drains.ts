@@ -19,7 +19,7 @@ export const DRAINS = [
   ...mutantsOf(
     'src/modules/hypervisors/state/steps/read-urgencies.ts',
     ['test/modules/hypervisors/jobs/standing-rule.test.ts'],
-    [['a server is restarted for an update that nobody installs', '!machine.needsMoreThanReboot', 'true']],
+    [['a server is restarted for an update that nobody installs', '!needsMoreThanReboot', 'true']],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/campaign/parallel/parallel-assignment.ts',
@@ -346,10 +346,10 @@ export const DRAINS = [
     [
       [
         'a notice counts before the relay has accepted it',
-        "receipt?.state === 'accepted'",
-        'receipt !== undefined',
+        "relayAnswer?.state === 'accepted'",
+        'relayAnswer !== undefined',
       ],
-      ['a refused notice counts', "receipt?.state === 'refused'", 'false'],
+      ['a refused notice counts', "relayAnswer?.state === 'refused'", 'false'],
     ],
   ),
   ...mutantsOf(

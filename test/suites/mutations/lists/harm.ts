@@ -16,7 +16,7 @@ export const HARM_GUARDS = [
       'provingMachines.length >= PROVEN_BY',
       'provingMachines.length >= PROVEN_BY - 1',
     ],
-    ['two crashes do not stop a proven kernel', 'thatDay.length >= 2', 'thatDay.length > 2'],
+    ['two crashes do not stop a proven kernel', 'crashesWithinADay.length >= 2', 'thatDay.length > 2'],
   ]),
   ...mutantsOf(`${DRAIN}/harm/judge-machines.ts`, ONE_LOOK, [
     ['a quick reboot goes unnoticed', ' && answer.boot.bootId === watched.bootId', ''],

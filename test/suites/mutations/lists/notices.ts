@@ -159,9 +159,9 @@ export const NOTICES = [
     'src/modules/hypervisors/state/notice-records.ts',
     ['test/modules/hypervisors/state/notice-records.test.ts'],
     [
-      ['a notice counts after it was called off', "outcome.entry.kind === 'called-off'", 'false'],
-      ['a notice counts after it was postponed', "outcome.entry.kind !== 'postponed'", 'true'],
-      ['a restart comes before its corrected date', 'outcome.entry.isCorrection', 'false'],
+      ['a notice counts after it was called off', "entry.kind === 'called-off'", 'false'],
+      ['a notice counts after it was postponed', "entry.kind === 'postponed'", 'false'],
+      ['a restart comes before its corrected date', 'entry.isCorrection', 'false'],
     ],
   ),
   ...mutantsOf(

@@ -30,7 +30,7 @@ export const PACKAGES = [
     'src/modules/hypervisors/state/rule/update-clocks.ts',
     [CLOCKS],
     [
-      ['an older mirror ends a deadline', ' && contentAt > firstSeen', ''],
+      ['an older mirror ends a deadline', ' && publishedAt > firstSeen', ''],
       ['a switch of the snapshot restarts the clock', 'snapshots.map(({ firstSeen }) => firstSeen)', '[]'],
     ],
   ),
@@ -38,7 +38,7 @@ export const PACKAGES = [
     'src/modules/hypervisors/state/rule/rule-status.ts',
     [CLOCKS],
     [
-      ['servers are restarted for a kernel that would not boot', 'if (update.isPassedOver)', 'if (false)'],
+      ['servers are restarted for a kernel that would not boot', 'if (isSkippedByBootLoader)', 'if (false)'],
       ['servers are restarted for a forbidden kernel', '!isKernelAllowed(pendingKernel, rules)', 'false'],
       ['servers are restarted for a release that is not installed', ' && !refusesRelease', ''],
     ],
@@ -83,12 +83,14 @@ export const PACKAGES = [
     ],
   ),
   ...mutantsOf(
+    'src/modules/hypervisors/state/fixes/advisory-packages.ts',
+    [SITE_PACKAGES],
+    [['a missing metapackage counts as protection', ' || isSibling(pkg, name, host)', '']],
+  ),
+  ...mutantsOf(
     'src/modules/hypervisors/state/fixes/judge-package.ts',
     [SITE_PACKAGES],
-    [
-      ['a missing metapackage counts as protection', ' || isSibling(pkg)', ''],
-      ['missing microcode counts as protection', 'if (lacksMicrocode(name, host))', 'if (false)'],
-    ],
+    [['missing microcode counts as protection', 'if (lacksMicrocode(name, host))', 'if (false)']],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/state/fixes/judge-fix.ts',

@@ -16,13 +16,13 @@ export const VIEWS = [
   ),
   ...mutantsOf(`${SOURCE}/state/find-delays.ts`, HOLD_UPS, [
     ['a freeze endangers no deadline', 'stop !== undefined', 'false'],
-    ['a pause endangers no deadline', 'isTooLong(pausedUntil(facts.timetable), machine, facts)', 'false'],
-    ['a claim endangers no deadline', 'isTooLong(claim.until, machine, facts)', 'false'],
+    ['a pause endangers no deadline', 'makesLate(pausedUntil(facts.timetable), machine, facts)', 'false'],
+    ['a claim endangers no deadline', 'makesLate(claim.until, machine, facts)', 'false'],
     ['a window without a run endangers no deadline', 'next > due', 'false'],
   ]),
   ...mutantsOf(`${SOURCE}/state/forecast-validity.ts`, HOLD_UPS, [
     ['a forecast outlives a pause', "return 'pause';", 'return undefined;'],
-    ['a forecast outlives a missed run', 'assumedRun < now - START_DELAY_MS', 'false'],
+    ['a forecast outlives a missed run', 'runAfterForecast < now - START_DELAY_MS', 'false'],
   ]),
   ...mutantsOf(
     `${SOURCE}/state/machines.ts`,
@@ -79,7 +79,7 @@ export const VIEWS = [
     ],
   ),
   ...mutantsOf(
-    `${SOURCE}/state/steps/record-evidence.ts`,
+    `${SOURCE}/state/steps/record-updates.ts`,
     ['test/modules/hypervisors/state/rollback.test.ts'],
     [['a rollback restarts the clock', 'findRolledBack(recentlyApplied, host)', '[]']],
   ),

@@ -14,7 +14,7 @@ import { checkControllers } from '../../reboot/steps/check-controllers.ts';
 import { examineMachines } from '../../reboot/steps/readiness.ts';
 import type { SiteCommands } from '../../roles/site-recipes.ts';
 import { overridesSiteOptions } from '../../state/settings-fingerprints.ts';
-import { pruneEvidence } from '../../state/steps/record-evidence.ts';
+import { pruneEvidence } from '../../state/steps/prune-evidence.ts';
 import { closeSupersededBreakers } from '../../state/steps/stopped-kernels.ts';
 import { formatNoneChecked, noneChecked, notesOnUnchecked } from '../../state/unchecked.ts';
 import { controllersOf } from '../../tables/controllers.ts';

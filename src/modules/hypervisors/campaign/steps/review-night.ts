@@ -4,7 +4,7 @@ import type { StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
-import { hypervisorStatus } from '../../state/hypervisor-status.ts';
+import { hypervisorStatus } from '../../state/judge-hypervisor.ts';
 import { namesIn, type Obstructed } from '../../state/obstructed.ts';
 import { overridesSiteOptions } from '../../state/settings-fingerprints.ts';
 import { readConfiguredSite } from '../../state/site.ts';

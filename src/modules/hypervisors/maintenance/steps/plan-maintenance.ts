@@ -25,7 +25,7 @@ import type { DetectedRole } from '../../names/roles.ts';
 import type { MaintenanceContext, MaintenanceOrder } from '../../options/maintenance-options.ts';
 import { cloudForRules } from '../../options/rule-references.ts';
 import { configuredRules, parseStoredRules } from '../../options/site-rules.ts';
-import { askNeed } from '../../probe/steps/ask-host.ts';
+import { askNeed } from '../../probe/steps/ask-need.ts';
 import { planReboots } from '../../reboot/plan/reboot-order.ts';
 import type { RebootPlan } from '../../reboot/plan/reboot-plan.ts';
 import { createStartRules, NO_START_LIMITS } from '../../reboot/plan/start-limits.ts';

@@ -1,7 +1,7 @@
 /** Reads from `apt-cache policy` which versions are on offer to a host, whatever apt itself would choose. */
 
 import type { PendingUpdate } from './host-packages.ts';
-import { groupVersions } from './package-manager.ts';
+import { groupVersions } from './probe-output.ts';
 
 const KERNEL_IMAGE = /^linux-image-(?:unsigned-)?(\d+\.\d+\.\d+.*?)(?:-unsigned)?$/;
 export const KERNEL_METAPACKAGE = /^linux-image-(?!unsigned-|\d+\.\d+\.\d)/;
@@ -26,19 +26,22 @@ export function parseKernelRelease(name: string): string | undefined {
 /** Returns the versions on offer, and the updates of a simulated upgrade with what the policy says about them. */
 export function readOffers(policy: readonly string[], upgrade: readonly PendingUpdate[]) {
   const listed = parsePolicy(policy);
-  const optional = findOptional(listed);
-  const deferred = findDeferred(listed, upgrade);
-  const onOffer = listed.filter((row) => row.suites.length > 0 && !optional.has(row) && !deferred.has(row));
+  const optionalVersions = findOptional(listed);
+  const notYetPhasedIn = findNotYetPhasedIn(listed, upgrade);
+  const onOffer = listed.filter(
+    (row) => row.suites.length > 0 && !optionalVersions.has(row) && !notYetPhasedIn.has(row),
+  );
   const pending = upgrade.flatMap((update): PendingUpdate[] => {
     const versions = listed.filter(({ name }) => name === update.name);
     // apt 2.6 reports a phased update as kept back.
-    if (update.isHeld) return versions.some((row) => deferred.has(row)) ? [] : [update];
-    const isOptional = versions.some((row) => row.version === update.version && optional.has(row));
+    if (update.isHeld) return versions.some((row) => notYetPhasedIn.has(row)) ? [] : [update];
+    const isOptional = versions.some((row) => row.version === update.version && optionalVersions.has(row));
     return [isOptional ? { ...update, isOptional } : update];
   });
   return { pending, offered: groupVersions(onOffer.map((row) => [offerName(row), row.version])) };
 }
 
+/** All kernel images are listed under the name `kernel`. */
 function offerName({ name }: ListedVersion): string {
   return parseKernelRelease(name) === undefined ? name : 'kernel';
 }
@@ -67,31 +70,32 @@ function parsePolicy(lines: readonly string[]): ListedVersion[] {
 
 /** The versions that only an optional suite has, unless the installed version came from that suite too. */
 function findOptional(listed: readonly ListedVersion[]): Set<ListedVersion> {
-  const optional = [...Map.groupBy(listed, offerName).values()].flatMap((versions) => {
-    const inUse = versions.filter(({ isInstalled }) => isInstalled).map(optionalSuiteOf);
-    if (inUse.length === 0) return [];
+  const optionalVersions = [...Map.groupBy(listed, offerName).values()].flatMap((versions) => {
+    const suitesInUse = versions.filter(({ isInstalled }) => isInstalled).map(optionalSuiteOf);
+    if (suitesInUse.length === 0) return [];
     return versions.filter(
-      (row) => optionalSuiteOf(row) !== undefined && !inUse.includes(optionalSuiteOf(row)),
+      (row) => optionalSuiteOf(row) !== undefined && !suitesInUse.includes(optionalSuiteOf(row)),
     );
   });
-  return new Set(optional);
+  return new Set(optionalVersions);
 }
 
 function optionalSuiteOf({ version, suites }: ListedVersion): string | undefined {
   // An archive forgets its earlier backports, but their versions still show what they are.
   if (suites.length === 0) return version.includes('~bpo') ? 'backports' : undefined;
-  const optional = suites.map((suite) => OPTIONAL_SUITE.exec(suite)?.[1]);
-  return optional.includes(undefined) ? undefined : optional[0];
+  const matches = suites.map((suite) => OPTIONAL_SUITE.exec(suite)?.[1]);
+  const isInRegularSuite = matches.includes(undefined);
+  return isInRegularSuite ? undefined : matches[0];
 }
 
 /** The phased versions whose turn has not come for this host. A kernel waits as long as its metapackage does. */
-function findDeferred(
+function findNotYetPhasedIn(
   listed: readonly ListedVersion[],
   upgrade: readonly PendingUpdate[],
 ): Set<ListedVersion> {
-  const isTaken = (row: ListedVersion): boolean =>
+  const isInstalledOrPending = (row: ListedVersion): boolean =>
     row.isInstalled || upgrade.some(({ name, version }) => name === row.name && version === row.version);
-  const waiting = listed.filter((row) => !isTaken(row));
+  const waiting = listed.filter((row) => !isInstalledOrPending(row));
   const waitingAbis = waiting.filter((row) => row.isPhased && KERNEL_METAPACKAGE.test(row.name)).map(abiOf);
   return new Set(
     waiting.filter(

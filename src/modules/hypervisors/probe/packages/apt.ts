@@ -3,15 +3,14 @@
 import { linesAfter, parseLines } from '../host-boot.ts';
 import { KERNEL_METAPACKAGE, parseKernelRelease, readOffers } from './apt-offers.ts';
 import type { InstalledPackage, PendingUpdate, Repositories } from './host-packages.ts';
+import type { ManagerAnswer, PackageManager } from './package-manager.ts';
 import {
   addSourcesToWanted,
   captureInShell,
   dateRepositories,
-  type ManagerAnswer,
-  type PackageManager,
   readCaptured,
   readListAges,
-} from './package-manager.ts';
+} from './probe-output.ts';
 import { compareDebVersions } from './versions.ts';
 
 const FIELDS = 'db:Status-Abbrev Package Version source:Package source:Version db-fsys:Last-Modified';

@@ -6,8 +6,8 @@ import { linesAfter } from '../host-boot.ts';
 import { QEMU_PIDS } from '../host-guests.ts';
 import { LIBVIRT_PLACES } from '../libvirt-places.ts';
 import type { InstalledPackage, LibvirtContainer } from './host-packages.ts';
-import { readSystem } from './package-manager.ts';
-import { EMULATORS } from './package-managers.ts';
+import { EMULATORS } from './package-roles.ts';
+import { readSystem } from './probe-output.ts';
 
 /** Sites have these commands in sudoers, so never change them. Each prints `NAME VERSION TIME;` for a package. */
 const QUERIES = {

@@ -4,8 +4,9 @@ import { BOOT_PROBE } from '../host-boot.ts';
 import { LIBVIRT_PLACES } from '../libvirt-places.ts';
 import { CONTAINER_PROBE } from './libvirt-container.ts';
 import { lockProbe } from './package-lock.ts';
-import { captureInShell } from './package-manager.ts';
-import { PACKAGE_MANAGERS, packageCommandAsRoot, virtualisationRole } from './package-managers.ts';
+import { PACKAGE_MANAGERS, packageCommandAsRoot } from './package-managers.ts';
+import { virtualisationRole } from './package-roles.ts';
+import { captureInShell } from './probe-output.ts';
 
 export interface PackageQuestion {
   /** The packages whose versions are wanted, besides those with a role. `kernel` asks for the kernels on offer. */

@@ -5,9 +5,10 @@ import { linesAfter, parseBoot, parseLines } from '../host-boot.ts';
 import type { HostPackages, InstalledPackage } from './host-packages.ts';
 import { parseContainer } from './libvirt-container.ts';
 import { isLocked } from './package-lock.ts';
-import { readCaptured, readSystem } from './package-manager.ts';
-import { isPackageManager, PACKAGE_MANAGERS, packageRole, virtualisationRole } from './package-managers.ts';
+import { isPackageManager, PACKAGE_MANAGERS } from './package-managers.ts';
 import type { PackageQuestion } from './package-probe.ts';
+import { packageRole, virtualisationRole } from './package-roles.ts';
+import { readCaptured, readSystem } from './probe-output.ts';
 
 export type PackageAnswer =
   | { readonly kind: 'known'; readonly packages: HostPackages }

@@ -6,6 +6,7 @@ import type { PackageSettings } from '../../options/need-options.ts';
 import { PreUpdateCommandSchema, snapshotSettings } from '../../options/snapshot-options.ts';
 import {
   type HostSnapshot,
+  isNewerSnapshot,
   parseSnapshot,
   selectedSnapshot,
   whyDowngrade,
@@ -41,7 +42,7 @@ const Selection = z.object({ before: z.array(PreUpdateCommandSchema).default([])
 
 /**
  * `configured` are the options of the job that updates the machine, as the site has written them, so that a run which
- * tries out another snapshot starts no clock. Returns undefined if they select none.
+ * tries out another snapshot sets no deadline. Returns undefined if they select none.
  */
 export async function askSnapshotStatus(
   host: Host,
@@ -54,7 +55,7 @@ export async function askSnapshotStatus(
   const current = await askHostSnapshot(host, selection.snapshotProbe, signal).catch(() => undefined);
   signal.throwIfAborted();
   if (current === undefined || 'unknown' in current) return { kind: 'unknown', selected };
-  const isReached = current.name === selected || whyDowngrade(current, selected) !== undefined;
+  const isReached = current.name === selected || isNewerSnapshot(current.name, selected);
   return { kind: isReached ? 'reached' : 'behind', selected };
 }
 

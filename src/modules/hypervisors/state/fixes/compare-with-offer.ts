@@ -45,7 +45,7 @@ function findProgress(versions: PackageVersions, isEnough: VersionTest): UpdateP
     afterUpgrade: installable.at(-1),
     isPinned: false,
   };
-  const at = (
+  const reached = (
     stage: UpdateProgress['stage'],
     candidates: readonly (string | undefined)[],
     isPassedOver = false,
@@ -54,11 +54,11 @@ function findProgress(versions: PackageVersions, isEnough: VersionTest): UpdateP
     return version === undefined ? undefined : { stage, version, isPassedOver };
   };
   return (
-    at('running', [running]) ??
-    at('installed', [next]) ??
-    at('pending', [afterUpgrade]) ??
-    at('installed', installed, true) ??
-    at('pending', installable, true) ??
-    at('held', offered, isPinned) ?? { stage: 'missing', isPassedOver: isPinned }
+    reached('running', [running]) ??
+    reached('installed', [next]) ??
+    reached('pending', [afterUpgrade]) ??
+    reached('installed', installed, true) ??
+    reached('pending', installable, true) ??
+    reached('held', offered, isPinned) ?? { stage: 'missing', isPassedOver: isPinned }
   );
 }

@@ -5,7 +5,7 @@
 
 import { KERNEL } from '../../options/required-fixes.ts';
 import type { HostPackages, InstalledPackage } from '../../probe/packages/host-packages.ts';
-import { isDriver, roleOn } from '../../probe/packages/package-managers.ts';
+import { isDriver, roleOn } from '../../probe/packages/package-roles.ts';
 import { type CompareVersions, withoutRebuild } from '../../probe/packages/versions.ts';
 import type { UpdateStage } from '../../tables/security-updates.ts';
 import type { PackageRole } from '../../tables/updates.ts';

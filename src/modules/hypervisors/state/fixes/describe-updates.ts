@@ -21,18 +21,20 @@ export function formatPackageRoles(roles: readonly PackageRole[]): string {
 /** Returns clauses such as `an update of the kernel is pending. 122 security updates are pending` */
 export function describeUpdates(status: UpdateStatus): string {
   if (status.kind === 'unknown') return joinClauses('its pending updates are unknown', status.why);
-  const age = describeAge(status.listsAge);
-  if (status.kind === 'none') return `no security update is pending${age || describeContent(status)}`;
-  const { roles = [], held = [], inactive = [], security = 0, unfinished = [], fixes = [], byProbe } = status;
-  const installable = roles.filter((role) => !held.includes(role));
+  const age = describeAgeOfLists(status.listsAge);
+  if (status.kind === 'none') return `no security update is pending${age || describeFrozenMirror(status)}`;
+  const { roles = [], held: heldBack = [], inactive: awaitingBoot = [] } = status;
+  const { security = 0, unfinished = [], fixes = [], byProbe } = status;
+  const installable = roles.filter((role) => !heldBack.includes(role));
   const clauses = [
     fixes.length > 0 && `it is not patched against ${formatList(fixes)}`,
     unfinished.length > 0 && `the installation of ${formatList(unfinished, 3)} has not finished`,
     status.snapshot !== undefined && `it is not on snapshot ${status.snapshot} yet`,
     installable.length > 0 && `an update of ${formatPackageRoles(installable)} is pending`,
     status.forbiddenKernel !== undefined && `The option kernels does not allow ${status.forbiddenKernel}`,
-    held.length > 0 && `an update of ${formatPackageRoles(held)} is held back`,
-    inactive.length > 0 && `the host has not booted since the update of ${formatPackageRoles(inactive)}`,
+    heldBack.length > 0 && `an update of ${formatPackageRoles(heldBack)} is held back`,
+    awaitingBoot.length > 0 &&
+      `the host has not booted since the update of ${formatPackageRoles(awaitingBoot)}`,
     status.pinnedKernel !== undefined &&
       `its boot loader is pinned to the older kernel ${status.pinnedKernel}`,
     security > 0 && `${formatCount(security, 'security update is', 'security updates are')} pending`,
@@ -45,10 +47,12 @@ export function describeUpdates(status: UpdateStatus): string {
 
 /** Whether "patched" must be given with the age of the package lists or of their content. */
 export function hasOldLists(status: UpdateStatus): boolean {
-  return status.kind === 'none' && (status.listsAge > FRESH_LISTS_SECONDS || describeContent(status) !== '');
+  return (
+    status.kind === 'none' && (status.listsAge > FRESH_LISTS_SECONDS || describeFrozenMirror(status) !== '')
+  );
 }
 
-function describeContent({ contentAge = 0 }: { readonly contentAge?: number }): string {
+function describeFrozenMirror({ contentAge = 0 }: { readonly contentAge?: number }): string {
   return isStale(contentAge * 1000) ? `, but ${describeStaleContent(contentAge)}` : '';
 }
 
@@ -63,7 +67,7 @@ export function describeStaleContent(seconds: number): string {
   return `its repositories have published nothing for ${Math.floor(seconds / (24 * 3600))} days`;
 }
 
-function describeAge(seconds = 0): string {
+function describeAgeOfLists(seconds = 0): string {
   if (seconds <= FRESH_LISTS_SECONDS) return '';
   return `, according to package lists that are ${Math.floor(seconds / (24 * 3600))} days old`;
 }

@@ -1,7 +1,7 @@
 /** Judges a host against a required fix by what it is running. Whatever is in doubt never counts as protected. */
 import { KERNEL, plainVersions, type RequiredFix } from '../../options/required-fixes.ts';
 import type { JudgedHost } from '../../probe/packages/host-packages.ts';
-import { virtualisationRole } from '../../probe/packages/package-managers.ts';
+import { virtualisationRole } from '../../probe/packages/package-roles.ts';
 import { HIGHEST_ORDINARY_EXIT } from '../../probe/reboot-need.ts';
 import {
   FIX_STATES,
@@ -58,18 +58,19 @@ function unlistedSystemFinding(system: string): FixFinding {
 /** QEMU and libvirt in a container are judged by the line for the container's distribution. */
 function judgePackages(fix: RequiredFix, host: JudgedHost): FixFinding[] {
   const image = host.libvirtContainer?.image;
-  // A package is installed either in the container's image or on the host. Each has its own distribution.
-  const locate = (name: string) =>
+  const systemOf = (name: string) =>
     image !== undefined && virtualisationRole(name) !== undefined ? image : host;
-  const installations = new Set(listPackageNames(fix).map(locate));
-  return [...installations].flatMap((installation) => {
-    const listedForSystem = listRequiredVersions(fix, installation.system);
-    const required = listedForSystem.filter(([name]) => locate(name) === installation);
-    const isImageUnlisted = installation.system !== host.system && required.length === 0;
-    if (listedForSystem.length === 0 || isImageUnlisted) return unlistedSystemFinding(installation.system);
-    return required.map(([name, listed]) => {
-      const fixed = { manager: installation.manager, listed };
-      return name === KERNEL ? judgeKernel(fixed, host) : judgePackage(name, fixed, host);
-    });
+  const systems = new Set(listPackageNames(fix).map(systemOf));
+  return [...systems].flatMap((hostOrImage) => {
+    const { system, manager } = hostOrImage;
+    const listedForSystem = listRequiredVersions(fix, system);
+    const required = listedForSystem.filter(([name]) => systemOf(name) === hostOrImage);
+    const isImageUnlisted = system !== host.system && required.length === 0;
+    if (listedForSystem.length === 0 || isImageUnlisted) return unlistedSystemFinding(system);
+    return required.map(([name, listed]) =>
+      name === KERNEL
+        ? judgeKernel({ manager, listed }, host)
+        : judgePackage(name, { manager, listed }, host),
+    );
   });
 }

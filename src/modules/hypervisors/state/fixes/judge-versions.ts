@@ -39,50 +39,50 @@ export function judgeVersions(affected: AffectedPackages, host: JudgedHost, give
   // Processes that start now run the installed version of a package, so that must have the fix too.
   if (hasFix(current) && compareWithOffer(packages, hasFix).stage === 'running')
     return { kind: 'active', ...facts };
-  if (host.unfinished.length > 0 && judgeVersion(current, fixed) !== 'unlisted-series')
-    return explainUnfinished(host, facts);
+  if (host.unfinished.length > 0 && isKnownToBeAffected(affected)) return explainUnfinished(host, facts);
+  // From here on, only what the next boot would run matters.
+  const atNextBoot = packages.map((versions) => ({ ...versions, running: undefined }));
+  return judgeInactiveFix({ ...affected, packages: atNextBoot }, host, facts);
+}
 
+/** A series that the advisory does not list may never have been affected. */
+function isKnownToBeAffected({ current, fixed }: AffectedPackages): boolean {
+  return judgeVersion(current, fixed) !== 'unlisted-series';
+}
+
+/** Says what would bring the fix: a reboot, a newer image of the container, or an upgrade. */
+function judgeInactiveFix(affected: AffectedPackages, host: JudgedHost, facts: FindingFacts): FixFinding {
+  const { packages, current, fixed } = affected;
   const { running = current } = facts;
   const isKernel = facts.package === KERNEL;
   const isInContainer = facts.place === 'container';
-  // What a host has booted with does not help if a version without the fix has replaced it.
-  const afterBoot = packages.map((versions) => ({ ...versions, running: undefined }));
-  const { stage, version, isPassedOver } = compareWithOffer(afterBoot, (to) =>
+  const { stage, version, isPassedOver } = compareWithOffer(packages, (to) =>
     isUsefulUpdate(running, to, fixed),
   );
   if (stage === 'installed' && !isPassedOver) {
-    const kind = isInContainer ? 'old-processes' : 'installed';
-    return isKernel
-      ? { kind, ...facts, other: version, kernel: host.nextKernel }
-      : { kind, ...facts, other: current };
+    if (isKernel) return { kind: 'installed', ...facts, other: version, kernel: host.nextKernel };
+    return { kind: isInContainer ? 'old-processes' : 'installed', ...facts, other: current };
   }
-  const unfixedFacts = { ...facts, running };
+
+  const withRunning = { ...facts, running };
   if (isInContainer)
     return (
-      explainOtherSeries(current, fixed, unfixedFacts) ?? {
-        kind: 'old-image',
-        ...unfixedFacts,
-        other: current,
-      }
+      explainOtherSeries(current, fixed, withRunning) ?? { kind: 'old-image', ...withRunning, other: current }
     );
   if (stage === 'pending' && !isPassedOver) {
     const kernel = isKernel ? updatedKernel(host)?.release : undefined;
-    return explainPending(host, { ...unfixedFacts, other: version, kernel });
+    return explainPending(host, { ...withRunning, other: version, kernel });
   }
-  return explainObstacle({ ...affected, packages: afterBoot }, host, unfixedFacts);
+  return explainObstacle(affected, host, withRunning);
 }
 
 /** Says why neither a reboot nor an upgrade brings the fix. Only a newer version with the fix can be said to be held back. */
-function explainObstacle(
-  { packages, current, fixed }: AffectedPackages,
-  host: JudgedHost,
-  facts: FindingFacts,
-): FixFinding {
+function explainObstacle(affected: AffectedPackages, host: JudgedHost, facts: FindingFacts): FixFinding {
+  const { packages, current, fixed } = affected;
   const { compare } = PACKAGE_MANAGERS[fixed.manager];
   const isNewerFix = (to: string): boolean => judgeVersion(to, fixed) === 'fixed' && compare(to, current) > 0;
   const { stage, version, isPassedOver } = compareWithOffer(packages, isNewerFix);
-  // A series that the advisory does not list may never have been affected, so nothing is in its way.
-  const lacksFix = judgeVersion(current, fixed) !== 'unlisted-series';
+  const lacksFix = isKnownToBeAffected(affected);
   if (lacksFix && stage !== 'missing' && isPassedOver)
     return { kind: 'not-next-kernel', ...facts, other: version, detail: host.nextKernel };
   if (host.repositories.kind === 'known' && !host.asked.includes(facts.package ?? ''))

@@ -6,8 +6,8 @@ import type { HostPackages, JudgedHost } from '../../probe/packages/host-package
 import { PACKAGE_MANAGERS } from '../../probe/packages/package-managers.ts';
 import type { CheckedHost, StoredVerdict } from '../../tables/fix-evidence.ts';
 import { type FixFinding, type FixVerdict, isProtected, stateOfFinding } from '../../tables/fix-verdict.ts';
+import { packagesNamed } from './advisory-packages.ts';
 import { judgeFix, listPackageNames } from './judge-fix.ts';
-import { packagesNamed } from './judge-package.ts';
 
 /** Evidence counts only for the requirement with this key, so a corrected advisory takes effect at once. */
 export function requirementKey({ fixedIn, mitigation }: RequiredFix): string {

@@ -4,7 +4,7 @@ import { matchesWildcard } from '../../../../common/text/wildcard.ts';
 import type { Reason } from '../../names/reason.ts';
 import type { RequiredFix, RequiredFixes } from '../../options/required-fixes.ts';
 import type { HostPackages, PendingUpdate } from '../../probe/packages/host-packages.ts';
-import { roleOn } from '../../probe/packages/package-managers.ts';
+import { roleOn } from '../../probe/packages/package-roles.ts';
 import {
   type FixFinding,
   type FixVerdict,
@@ -13,8 +13,8 @@ import {
   stateOfFinding,
 } from '../../tables/fix-verdict.ts';
 import type { UpdateStatus } from '../../tables/updates.ts';
+import { packagesNamed } from './advisory-packages.ts';
 import { listRequiredVersions } from './judge-fix.ts';
-import { packagesNamed } from './judge-package.ts';
 import { refreshFailed } from './missing-fix.ts';
 
 export interface UpdateRules {
@@ -79,11 +79,13 @@ export function whyNoUpdates(status: UpdateStatus, rules: UpdateRules): Reason |
   if (status.kind === 'pending' && status.pinnedKernel !== undefined)
     return { code: 'kernel-pinned', facts: { kernel: status.pinnedKernel } };
   if (rules.install === undefined || status.kind === 'none') return undefined;
-  if (status.kind === 'unknown')
-    return status.isListed ? undefined : { code: 'updates-unknown', facts: { finding: status.why } };
-  const { newRelease: release, held = [], unlisted, refreshFailure } = status;
+  if (status.kind === 'unknown') {
+    const { isListed: couldListUpdates, why } = status;
+    return couldListUpdates ? undefined : { code: 'updates-unknown', facts: { finding: why } };
+  }
+  const { newRelease: release, held: heldBackRoles = [], unlisted: whyNotListed, refreshFailure } = status;
   if (release !== undefined && !mayUpgradeRelease(rules)) return { code: 'new-release', facts: { release } };
-  if (held.includes('kernel')) return { code: 'kernel-held', facts: {} };
-  const finding = unlisted ?? (refreshFailure && refreshFailed(refreshFailure));
+  if (heldBackRoles.includes('kernel')) return { code: 'kernel-held', facts: {} };
+  const finding = whyNotListed ?? (refreshFailure && refreshFailed(refreshFailure));
   return finding ? { code: 'updates-unknown', facts: { finding } } : undefined;
 }

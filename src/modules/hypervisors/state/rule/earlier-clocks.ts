@@ -5,33 +5,41 @@ import type { AppliedUpdate, OpenUpdate } from '../../tables/security-updates.ts
 import { type Component, listUpdates } from '../fixes/components.ts';
 
 /** Leaves out the clock of a rebuild whose source was running already, or has a record of its own. */
-export function withoutSettledRebuilds(
+export function withoutNeedlessRebuilds(
   open: readonly OpenUpdate[],
   applied: readonly AppliedUpdate[],
 ): OpenUpdate[] {
   return open.filter(({ package: name, version = '', replaces }) => {
     const source = withoutRebuild(version);
     if (source === version) return true;
-    const settled = [
+    const alreadyRunning = [
       replaces,
       ...applied.filter((update) => update.package === name).map((update) => update.version),
     ];
-    return !settled.some((other) => other !== undefined && withoutRebuild(other) === source);
+    return !alreadyRunning.some((other) => other !== undefined && withoutRebuild(other) === source);
   });
 }
 
-/** Returns one clock for each source version of the component, with the earliest `firstSeen`. `clocks` are in that order. */
+export type VersionedUpdate = OpenUpdate & { readonly version: string };
+
+/**
+ * Returns one clock for each source version of the component, with the earliest `firstSeen`. `clocks` are in that order. The
+ * clock of a hold stays without a version until complete package lists show what was held.
+ */
 export function upgradeEarlierClocks(
   clocks: readonly OpenUpdate[],
   component: Component,
   { areListsComplete }: { readonly areListsComplete: boolean },
-): OpenUpdate[] {
-  const named = clocks.flatMap((clock): OpenUpdate[] => {
-    const version = clock.version ?? findHeldVersion(clock, component);
-    if (version === undefined) return areListsComplete ? [] : [clock];
-    return [{ ...clock, version: withoutRebuild(version) }];
-  });
-  return named.filter(({ version }, i) => named.findIndex((other) => other.version === version) === i);
+): { readonly known: VersionedUpdate[]; readonly withoutVersion: OpenUpdate[] } {
+  const known = new Map<string, VersionedUpdate>();
+  const withoutVersion: OpenUpdate[] = [];
+  for (const clock of clocks) {
+    const binaryVersion = clock.version ?? findHeldVersion(clock, component);
+    const version = binaryVersion && withoutRebuild(binaryVersion);
+    if (version === undefined) withoutVersion.push(clock);
+    else if (!known.has(version)) known.set(version, { ...clock, version });
+  }
+  return { known: [...known.values()], withoutVersion: areListsComplete ? [] : withoutVersion.slice(0, 1) };
 }
 
 function findHeldVersion({ replaces }: OpenUpdate, component: Component): string | undefined {

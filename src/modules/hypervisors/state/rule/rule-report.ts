@@ -1,28 +1,25 @@
 /** The report on the standing rule, `patchWithin`. `status`, `why`, the console and the morning mail all show it. */
 
 import { formatCount, formatDay, formatDuration, formatList } from '../../../../common/format.ts';
-import { type EpochMs, type Present, toIso } from '../../../../common/time/instant.ts';
+import type { EpochMs, Present } from '../../../../common/time/instant.ts';
 import type { ReportItem, StructuredReport } from '../../../../core/reports/report.ts';
-import { formatText, joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
-import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../../names/jobs.ts';
-import { KERNEL } from '../../options/required-fixes.ts';
+import { formatText } from '../../../../core/reports/text.ts';
+import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { SiteRules } from '../../options/site-rules.ts';
-import { type OpenUpdate, REPO_SNAPSHOT } from '../../tables/security-updates.ts';
-import { countMachines, type DueMachine, describeDeadline } from '../deadline-outlook.ts';
-import { DOUBTS, describeOpenUpdate, RENEW } from '../describe-patch-verdict.ts';
+import { countMachines, describeDeadline } from '../deadline-outlook.ts';
+import { RENEW } from '../describe-patch-verdict.ts';
 import { describeContentDate } from '../fixes/describe-updates.ts';
-import { describeObstacles } from '../obstructed.ts';
+import { describeMachine } from './describe-machine.ts';
 import {
   installsUpdates,
   type MachineUnderRule,
-  oldestOfEachKind,
   RULE_STATES,
   type RuleState,
   type RuleStatus,
-  type UpdateUnderRule,
 } from './rule-status.ts';
 
 export const RULE_PATH = '/compliance/updates';
+
 export const SHOW_RULE = {
   label: 'See each machine',
   command: 'nightshift why patching',
@@ -37,14 +34,6 @@ const TITLES: Readonly<Record<RuleState, string>> = {
   due: 'Due',
   'out-of-service': 'Disabled and empty',
   'up-to-date': 'Patched',
-};
-
-/** What an operator has to do if no job is going to apply an update. */
-const NEXT_STEPS: Readonly<Record<OpenUpdate['stage'], string>> = {
-  installed: `No reboot is planned. Check which kernel boots next, and the option install of ${CAMPAIGN_JOB}.`,
-  pending: `Install it, or let the options install and kernels of ${CAMPAIGN_JOB} allow that.`,
-  held: 'Remove the hold, pin or version lock.',
-  missing: 'Check the repositories of the host.',
 };
 
 /** `171 of 186 machines are patched. 15 are due. The deadline of Mon 18 Jan should be met. …` */
@@ -102,46 +91,6 @@ export function ruleItems(
     const names = group.map(({ name }) => name);
     return { subject: formatList(names, NAMES_SHOWN), facts: { machines: names }, text };
   });
-}
-
-function describeMachine(machine: MachineUnderRule, dueDates: readonly DueMachine[]): ReportText {
-  const { openUpdates, doubt, obstacles, isController } = machine;
-  if (openUpdates.length === 0) return doubt === undefined ? '' : DOUBTS[doubt];
-  const sentences = oldestOfEachKind(openUpdates).flatMap((update) => [
-    describeOpenUpdate(update),
-    ...describeDeadlineOf(update, machine, dueDates),
-  ]);
-  // These obstacles only repeat what has been said about the update.
-  const others = obstacles.filter(({ code }) => code !== 'kernel-held' && code !== 'kernel-pinned');
-  sentences.push(...describeObstacles(others));
-  if (isController && obstacles.length === 0 && openUpdates.some(({ comesWithReboot }) => comesWithReboot))
-    sentences.push(`The job ${ROLL_SERVICES_JOB} updates and reboots controllers.`);
-  return joinSentences(sentences);
-}
-
-/** Gives the deadline of an update, and the next step if it needs somebody and nothing else says why. */
-function describeDeadlineOf(
-  update: UpdateUnderRule,
-  { obstacles, isController }: MachineUnderRule,
-  dueDates: readonly DueMachine[],
-): ReportText[] {
-  const due = dueDates.find(({ needsMoreThanReboot }) => needsMoreThanReboot !== update.comesWithReboot);
-  if (due === undefined) return [];
-  const deadline = reportText`Its deadline is ${{ at: toIso(due.dueAt) }}.`;
-  // An obstacle explains why there is no reboot, but not why a reboot would not help.
-  const isExplained =
-    update.comesWithReboot && (obstacles.length > 0 || isController || due.delay !== undefined);
-  return due.estimate.kind === 'needs-somebody' && !isExplained ? [deadline, adviseOn(update)] : [deadline];
-}
-
-function adviseOn({ package: name, stage, isPassedOver }: OpenUpdate): string {
-  if (name === REPO_SNAPSHOT)
-    return `No reboot is planned. Check that ${CAMPAIGN_JOB} is armed and scheduled for it.`;
-  if (isPassedOver) return 'Its boot loader is pinned to an older kernel, so remove that pin.';
-  const mayLackMetapackage = name === KERNEL && stage === 'held';
-  return mayLackMetapackage
-    ? 'Remove the hold, pin or version lock, or install the metapackage of the kernel.'
-    : NEXT_STEPS[stage];
 }
 
 /** One sentence on all machines that are unknown because their mirror or snapshot is old. Undefined if there is none. */

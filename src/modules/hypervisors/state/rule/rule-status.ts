@@ -3,7 +3,8 @@
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { KERNEL } from '../../options/required-fixes.ts';
 import type { SiteRules } from '../../options/site-rules.ts';
-import { isDriver } from '../../probe/packages/package-managers.ts';
+import { hasOwnUpdateCommands } from '../../probe/own-update-commands.ts';
+import { isDriver } from '../../probe/packages/package-roles.ts';
 import { type OpenUpdate, REPO_SNAPSHOT } from '../../tables/security-updates.ts';
 import type { DueMachine } from '../deadline-outlook.ts';
 import { isKernelAllowed, mayUpgradeRelease } from '../fixes/update-rules.ts';
@@ -89,21 +90,26 @@ function judgeMachine(
   return { ...judged, state: dueDate(oldest, periodMs) < now ? 'overdue' : 'due' };
 }
 
-function isBroughtByReboot(
-  update: OpenUpdate,
+function isBroughtByReboot(update: OpenUpdate, machine: Machine, rules: SiteRules): boolean {
+  const { stage, isPassedOver: isSkippedByBootLoader } = update;
+  if (isSkippedByBootLoader) return false;
+  return stage === 'installed' || (stage === 'pending' && willBeInstalled(update, machine, rules));
+}
+
+function willBeInstalled(
+  { package: name }: OpenUpdate,
   { isController, evidence }: Machine,
   rules: SiteRules,
 ): boolean {
-  if (update.isPassedOver) return false;
-  if (update.stage !== 'pending') return update.stage === 'installed';
-  if (isController || update.package === REPO_SNAPSHOT) return true;
+  // `rules` are those of the campaign. They apply neither to controllers nor to the switch to another snapshot.
+  if (isController || name === REPO_SNAPSHOT) return true;
   const { pendingKernel, newRelease } = evidence.answer?.updates ?? {};
-  const isKernelPart = update.package === KERNEL || isDriver(update.package);
-  if (isKernelPart && !isKernelAllowed(pendingKernel, rules)) return false;
+  const comesWithKernel = name === KERNEL || isDriver(name);
+  if (comesWithKernel && !isKernelAllowed(pendingKernel, rules)) return false;
   const refusesRelease = newRelease !== undefined && rules.install !== undefined && !mayUpgradeRelease(rules);
   return installsUpdates(rules) && !refusesRelease;
 }
 
-export function installsUpdates({ install, update, before: offerCommands }: SiteRules): boolean {
-  return install !== undefined || update !== undefined || offerCommands.length > 0;
+export function installsUpdates(rules: SiteRules): boolean {
+  return rules.install !== undefined || hasOwnUpdateCommands(rules);
 }

@@ -4,18 +4,19 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Clients } from '../../../../core/context.ts';
 import type { CheckScope } from '../../names/check-scope.ts';
 import type { NeedSettings, PackageSettings } from '../../options/need-options.ts';
-import { HIGHEST_ORDINARY_EXIT } from '../../probe/reboot-need.ts';
+import { hasOwnUpdateCommands } from '../../probe/own-update-commands.ts';
 import {
   type KnownNeed,
   notReadyForReboot,
   type RebootNeed,
   SITE_UPDATE_SIGN,
 } from '../../tables/reboot-need.ts';
-import { KERNEL_UPDATES, UPDATED_HOSTS, type UpdateStatus } from '../../tables/updates.ts';
+import { KERNEL_UPDATES, UPDATED_HOSTS } from '../../tables/updates.ts';
 import { updatedKernel } from '../fixes/boot-kernel.ts';
 import { describeUpdates, hasOldLists } from '../fixes/describe-updates.ts';
 import type { UpdatePlan } from '../fixes/plan-updates.ts';
 import { describeNextBootProblem, findNextBootProblem } from '../next-boot.ts';
+import { applyUpdateProbe } from './apply-update-probe.ts';
 import { type CheckedPackages, checkPackages } from './check-packages.ts';
 
 type Settings = NeedSettings & PackageSettings;
@@ -37,7 +38,7 @@ export async function addUpdates(
   const { name, need, settings, refresh } = reported;
   const { updateProbe } = settings;
   // If the site's own commands install updates, `need` already includes the result of updateProbe.
-  const checks = updateProbe === undefined || hasOwnInstallation(settings) ? [] : [updateProbe];
+  const checks = updateProbe === undefined || hasOwnUpdateCommands(settings) ? [] : [updateProbe];
   const checked = await checkPackages(ctx, scope, {
     name,
     nextKernel: need.next,
@@ -70,10 +71,6 @@ export async function addUpdates(
   };
 }
 
-function hasOwnInstallation({ update, before: offerCommands = [] }: Settings): boolean {
-  return update !== undefined || offerCommands.length > 0;
-}
-
 /** Returns the kernel that should boot after the host's update, or undefined if the host will not be updated. */
 async function predictKernel(
   { table }: CheckScope,
@@ -88,45 +85,22 @@ async function predictKernel(
   return hasUpdates ? (plan.kernel ?? need.next) : undefined;
 }
 
-/** Combines what the package manager has reported with the exit code of the site's own command, updateProbe. */
-function applyUpdateProbe(checked: CheckedPackages, settings: Settings): UpdateStatus {
-  const { updateProbe } = settings;
-  const status: UpdateStatus =
-    checked.kind === 'known' ? checked.plan.status : { kind: 'unknown', why: checked.why };
-  if (updateProbe === undefined) return status;
-  const { checks = {} } = checked.kind === 'known' ? checked.host : checked;
-  // With the site's own installation, an update that the probe finds is already part of the need for a reboot.
-  const exit = hasOwnInstallation(settings) ? 0 : checks[updateProbe];
-  return exit === undefined ? status : withProbeExit(status, exit);
-}
-
-function withProbeExit(status: UpdateStatus, exit: number): UpdateStatus {
-  if (exit === 0) {
-    const isProbeTheOnlyAnswer = status.kind === 'unknown' && !status.isListed;
-    return isProbeTheOnlyAnswer ? { kind: 'none', listsAge: 0 } : status;
-  }
-  const hasProbeFailed = exit > HIGHEST_ORDINARY_EXIT;
-  if (status.kind === 'pending') return hasProbeFailed ? status : { ...status, byProbe: true };
-  if (hasProbeFailed) return { kind: 'unknown', why: `updateProbe failed (exit ${exit})` };
-  return { kind: 'pending', byProbe: true };
-}
-
 function whyNotWorthADrain(
   { fixes }: Clients,
   checked: CheckedPackages,
   settings: Settings,
 ): string | undefined {
-  const { install, before: offerCommands = [] } = settings;
+  const { install, before: commandsBefore = [] } = settings;
   if (checked.kind === 'unknown') {
     // A host without apt or dnf can still be rebooted, unless Nightshift has to install its updates.
     return checked.hasNoManager && install === undefined ? undefined : checked.why;
   }
   const { host, plan } = checked;
   // Unreadable repositories prevent an installation, unless the commands in `before` are going to replace them.
-  const needsRepositories = install !== undefined && offerCommands.length === 0;
+  const needsRepositories = install !== undefined && commandsBefore.length === 0;
   if (needsRepositories && host.repositories.kind === 'unknown') return describeUpdates(host.repositories);
   // A running installation is no obstacle if a download precedes the drain, because that waits for the package lock.
-  const willDownload = plan.selected.length > 0 && !hasOwnInstallation(settings);
+  const willDownload = plan.selected.length > 0 && !hasOwnUpdateCommands(settings);
   const waitsForLock = willDownload && host.unfinished.length === 0;
   const newKernel = plan.kernel === undefined ? undefined : updatedKernel(host);
   const problem = findNextBootProblem(waitsForLock ? { ...host, isInstalling: false } : host, {

@@ -41,21 +41,21 @@ export async function checkPackages(
   const { fixes = {} } = ctx;
   const forFixes = buildPackageQuestion(fixes);
   const query = { names: [...forFixes.names, ...names], checks: [...forFixes.checks, ...checks], refresh };
-  const evidence = await beginCheck(ctx, scope, name);
-  const controller = await isController(ctx, scope, name);
+  const recorder = await beginCheck(ctx, scope, name);
+  const isController = await isKnownController(ctx, scope, name);
   // The snapshot is asked for first, so that the packages are at least as new as it is.
-  const jobOptions = ctx.optionsOf?.(controller ? ROLL_SERVICES_JOB : CAMPAIGN_JOB);
+  const jobOptions = ctx.optionsOf?.(isController ? ROLL_SERVICES_JOB : CAMPAIGN_JOB);
   const snapshot = await askSnapshotStatus(ctx.host(name), jobOptions, scope.signal);
   const answer = await askPackages(ctx, name, query, scope.signal);
   if (answer.kind === 'unknown') {
-    evidence.recordFailure({ kind: 'no-packages', detail: answer.why });
+    recorder.recordFailure({ kind: 'no-packages', detail: answer.why });
     return answer;
   }
 
   const host = {
-    ...withVersionsAtBoot(answer.packages, evidence.earlier),
+    ...withVersionsAtBoot(answer.packages, recorder.earlier),
     nextKernel,
-    isController: controller,
+    isController,
     snapshot,
   };
   const plan = planUpdates(
@@ -65,14 +65,14 @@ export async function checkPackages(
       fixes,
       patchWithinMs: ctx.patchWithin === undefined ? undefined : durationMs(ctx.patchWithin),
     },
-    evidence.earlier,
+    recorder.earlier,
   );
-  evidence.recordAnswer(host, plan.verdicts, check.isNextKernelCurrent);
+  recorder.recordAnswer(host, plan.verdicts, check.isNextKernelCurrent);
   return { kind: 'known', host, plan };
 }
 
 /** Returns false before the first fleet check, because until then any member of a cluster may be a hypervisor. */
-async function isController(ctx: Clients, { table }: CheckScope, name: string): Promise<boolean> {
+async function isKnownController(ctx: Clients, { table }: CheckScope, name: string): Promise<boolean> {
   const options = ctx.optionsOf?.(ROLL_SERVICES_JOB);
   // A controller is a member of a cluster of roll-services that is not a hypervisor. The first test spares a read.
   if (!controllersOf(options, []).includes(name)) return false;

@@ -5,7 +5,7 @@ import type { Clients, Context } from '../../../../core/context.ts';
 import type { CheckScope } from '../../names/check-scope.ts';
 import type { NeedSettings, PackageSettings } from '../../options/need-options.ts';
 import { isFulfilled } from '../../probe/external-signs.ts';
-import { askNeed } from '../../probe/steps/ask-host.ts';
+import { askNeed } from '../../probe/steps/ask-need.ts';
 import { LAST_SEEN } from '../../tables/last-seen.ts';
 import { withAnswer } from '../../tables/merge-last-seen.ts';
 import type { KnownNeed, RebootNeed } from '../../tables/reboot-need.ts';

@@ -1,4 +1,4 @@
-/** Reads the needs of the hypervisors inside a step. It applies the rule of the view, but reads only two tables. */
+/** Reads the needs of the hypervisors inside a step. It is cheaper than the view of the whole fleet. */
 
 import { formatInstants } from '../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../core/context.ts';
@@ -10,7 +10,7 @@ import { findOpenNeed, needsReboot } from '../current-need.ts';
 
 const ALL_HOSTS: readonly string[] = [];
 
-/** Returns the answers that no reboot has settled, by hypervisor. An empty list of hosts stands for all of them. */
+/** Returns the last answer of each hypervisor that has not been rebooted since. An empty list of hosts stands for all of them. */
 export async function readOpenNeeds(
   { table }: StepScope,
   hosts: readonly string[],

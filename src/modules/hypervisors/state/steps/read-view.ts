@@ -10,24 +10,20 @@ export function readViewInStep(ctx: Context<unknown>, scope: StepScope): Promise
   return readFleetView(stepSource(scope), readConfiguredSite(ctx), scope.now().getTime());
 }
 
-/**
- * A step cannot see leases, but a run that works on a hypervisor has put its id into the disable reason. A fleet check that
- * overlapped the start of a wait has not seen that reason, so the record of the wait counts as well.
- */
 export function stepSource({ table, hasEnded, isKnownRun, activityOf }: StepScope): FactSource {
   const isOpen = async (run: string): Promise<boolean> => !(await hasEnded(run)) && isKnownRun(run);
-  const ifOpen = async (run: string | undefined) =>
-    run !== undefined && (await isOpen(run)) ? run : undefined;
   return {
     rows: (name) => table(name).all(),
     isOpen,
     activityOf,
     async activeRunsOn(hypervisors) {
-      const waits = await table(WAITING_HYPERVISORS).all();
+      const waiting = await table(WAITING_HYPERVISORS).all();
       return Promise.all(
-        hypervisors.map(([name, { disabled = '' }]) =>
-          ifOpen(runIdInReason(disabled) ?? waits.get(name)?.run),
-        ),
+        hypervisors.map(async ([name, { disabled: disableReason = '' }]) => {
+          // A run puts its id into the disable reason. If the fleet was checked just before that, only its own record shows it.
+          const run = runIdInReason(disableReason) ?? waiting.get(name)?.run;
+          return run !== undefined && (await isOpen(run)) ? run : undefined;
+        }),
       );
     },
   };

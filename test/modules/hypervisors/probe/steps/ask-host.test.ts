@@ -3,7 +3,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Context } from '../../../../../src/context.ts';
 import { SshError, sshHosts } from '../../../../../src/core/hosts/ssh/ssh.ts';
-import { askBoot, askGuests, askNeed } from '../../../../../src/modules/hypervisors/probe/steps/ask-host.ts';
+import { askBoot, askGuests } from '../../../../../src/modules/hypervisors/probe/steps/ask-host.ts';
+import { askNeed } from '../../../../../src/modules/hypervisors/probe/steps/ask-need.ts';
 import { closedAddress } from '../../../../support/ports.ts';
 import { openTestSimulator } from '../../../../support/simulator.ts';
 

@@ -1,10 +1,8 @@
 /** What a check stores for the standing rule, and which rows it clears. */
 import { expect, it } from 'vitest';
 import type { Clients } from '../../../../../src/core/context.ts';
-import {
-  beginCheck,
-  pruneEvidence,
-} from '../../../../../src/modules/hypervisors/state/steps/record-evidence.ts';
+import { pruneEvidence } from '../../../../../src/modules/hypervisors/state/steps/prune-evidence.ts';
+import { beginCheck } from '../../../../../src/modules/hypervisors/state/steps/record-evidence.ts';
 import { FIX_EVIDENCE, FIX_WATCHES } from '../../../../../src/modules/hypervisors/tables/fix-evidence.ts';
 import {
   appliedUpdatesTable,

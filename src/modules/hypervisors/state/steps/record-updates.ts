@@ -1,0 +1,64 @@
+/** Records each update that has taken effect on a machine, for the evidence that `patchWithin` was met. For use inside a step. */
+
+import { durationMs } from '../../../../common/time/duration.ts';
+import { toIso } from '../../../../common/time/instant.ts';
+import type { Clients } from '../../../../core/context.ts';
+import type { CheckScope } from '../../names/check-scope.ts';
+import type { JudgedHost } from '../../probe/packages/host-packages.ts';
+import {
+  type AppliedUpdate,
+  appliedUpdatesTable,
+  type OpenUpdate,
+  RECENT_UPDATES,
+  type UpdateClocks,
+} from '../../tables/security-updates.ts';
+import { withoutNeedlessRebuilds } from '../rule/earlier-clocks.ts';
+import { findRolledBack, reopenUpdate } from '../rule/rollbacks.ts';
+import { dueDate } from '../rule/rule-status.ts';
+import { advanceClocks } from '../rule/update-clocks.ts';
+
+interface CheckedUpdates {
+  readonly name: string;
+  readonly host: JudgedHost;
+  readonly isNextKernelCurrent: boolean;
+  /** The updates that were open before this check, and those that had recently been applied. */
+  readonly open?: readonly OpenUpdate[];
+  readonly recentlyApplied?: readonly AppliedUpdate[];
+}
+
+/** This many updates of a machine cover several months, which is longer than hosts keep their old kernels. */
+const RECENT_UPDATES_KEPT = 30;
+
+/** Records the updates that have taken effect, reopens those that were rolled back, and returns the open ones. */
+export function recordUpdates(
+  { patchWithin }: Clients,
+  { table, now }: CheckScope,
+  { name, host, isNextKernelCurrent, open = [], recentlyApplied = [] }: CheckedUpdates,
+): UpdateClocks {
+  const rolledBack = findRolledBack(recentlyApplied, host);
+  const { clocks, stopped: nowInEffect } = advanceClocks(
+    [...rolledBack.map(reopenUpdate), ...withoutNeedlessRebuilds(open, recentlyApplied)],
+    isNextKernelCurrent ? host : { ...host, nextKernel: undefined },
+    now().getTime(),
+  );
+  if (patchWithin === undefined) return { ...clocks, isWithoutRule: true };
+
+  const applied = nowInEffect.map((update) => ({
+    ...update,
+    machine: name,
+    due: dueDate(update, durationMs(patchWithin)),
+    runningSince: now().getTime(),
+    listsAt: clocks.listsAt,
+    contentAt: clocks.contentAt,
+  }));
+  if (rolledBack.length === 0 && applied.length === 0) return clocks;
+
+  const toKey = (update: AppliedUpdate): string =>
+    `${name} ${update.package} ${update.version} ${toIso(update.firstSeen)}`;
+  const monthlyTable = (update: AppliedUpdate) => table(appliedUpdatesTable(update.runningSince));
+  for (const update of rolledBack) monthlyTable(update).delete(toKey(update));
+  for (const update of applied) monthlyTable(update).set(toKey(update), update);
+  const kept = recentlyApplied.filter((update) => !rolledBack.includes(update));
+  table(RECENT_UPDATES).set(name, [...kept, ...applied].slice(-RECENT_UPDATES_KEPT));
+  return clocks;
+}

@@ -15,7 +15,7 @@ const UPDATE_PROBE_MS = 120_000;
 /** Higher exit codes of a shell mean that the command could not be run, or was killed. */
 const MAX_ORDINARY_EXIT_CODE = 125;
 
-/** An unreachable machine is a result, not an error. `surveyMembers` adds what the machines need. */
+/** An unreachable machine is a result, not an error. `checkMemberNeeds` adds what the machines need. */
 export async function inspectClusters(
   ctx: Ctx,
   { signal }: Pick<StepScope, 'signal'>,

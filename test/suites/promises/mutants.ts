@@ -68,8 +68,8 @@ export const MUTANTS: readonly PromiseMutant[] = [
   {
     promise: 3,
     allows: 'an owner never hears that her server is running again',
-    file: `${HYPERVISORS}/drain/owners/steps/find-outcomes.ts`,
-    from: "if (fate !== 'restarted' || !expectsNews) return undefined;",
+    file: `${HYPERVISORS}/drain/owners/steps/judge-interruption.ts`,
+    from: "if (result !== 'restarted' || !expectsNews) return undefined;",
     to: 'return undefined;',
     seed: 54423,
   },

@@ -1,7 +1,12 @@
 /** Writes the record of a night's defragmentation. */
 import type { Context } from '../../../core/context.ts';
 import { tryStep } from '../../../core/steps/try-step.ts';
-import { hasMoved, movesIn, type StoryMove, toMoveSpans } from '../../hypervisors/drain/story-moves.ts';
+import {
+  hasMoved,
+  type JournaledMove,
+  listMovesIn,
+  toMoveSpans,
+} from '../../hypervisors/drain/journaled-moves.ts';
 import { type MemoryChange, nightOf } from '../../hypervisors/tables/nights.ts';
 import { addNightEntry, NIGHT_RECORD_STEP } from '../../hypervisors/tables/steps/add-night-entry.ts';
 import { refreshServers } from '../../hypervisors/tables/steps/record-servers.ts';
@@ -16,7 +21,7 @@ export async function recordDefragmentation(
       'save the night',
       { ...NIGHT_RECORD_STEP, label: 'Save the record of the night' },
       async (scope) => {
-        const moves = movesIn(scope.journal(), { isDrainOver: true });
+        const moves = listMovesIn(scope.journal(), { isDrainOver: true });
         if (moves[0]?.from === undefined) return;
         const fleet = await refreshServers(ctx, scope);
         await addNightEntry(scope, nightOf(moves[0].from, ctx.zone), {
@@ -31,11 +36,11 @@ export async function recordDefragmentation(
   );
 }
 
-function memoryChanges({ hypervisors }: Fleet, moves: readonly StoryMove[]): MemoryChange[] {
+function memoryChanges({ hypervisors }: Fleet, moves: readonly JournaledMove[]): MemoryChange[] {
   const moved = moves.filter(({ outcome }) => hasMoved(outcome));
   const arrivals = Map.groupBy(moved, ({ destination }) => destination);
   const departures = Map.groupBy(moved, ({ source }) => source);
-  const total = (some: readonly StoryMove[] = []) => ({
+  const total = (some: readonly JournaledMove[] = []) => ({
     servers: some.length,
     mb: some.reduce((sum, { ramMb = 0 }) => sum + ramMb, 0),
   });

@@ -8,7 +8,7 @@ import type { EpochMs } from '../../../common/time/instant.ts';
 import { isOver, type RunBrief } from '../../../core/engine/runs/runs.ts';
 import type { PeriodicTask } from '../../../core/engine/upkeep/periodic-tasks.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
-import { type PresentEntry, readLists } from '../drain/owners/clients/read-lists.ts';
+import { type CurrentEntry, readLists } from '../drain/owners/clients/read-lists.ts';
 import { CAMPAIGN_JOB, CHECK_JOB } from '../names/jobs.ts';
 import { readConfiguredSite } from '../state/site.ts';
 
@@ -28,7 +28,7 @@ export function ownerWatch(installation: BackgroundContext): PeriodicTask {
     const [campaign] = await engine().runs.list({ job: CAMPAIGN_JOB, limit: 1 });
     if (campaign !== undefined && willWriteToOwners(campaign, now)) return;
 
-    const news: PresentEntry[] = [];
+    const news: CurrentEntry[] = [];
     for (const listed of await readLists(engine(), () => true, now, site))
       if (await isNewsForOwner(installation, listed)) news.push(listed);
     if (news[0] === undefined) return;
@@ -50,7 +50,7 @@ function willWriteToOwners(campaign: Pick<RunBrief, 'state' | 'createdAt'>, now:
 
 async function isNewsForOwner(
   { clientsOf }: BackgroundContext,
-  { entry, isUnmailed, notice }: PresentEntry,
+  { entry, isUnmailed, notice }: CurrentEntry,
 ): Promise<boolean> {
   if (entry.kind === 'still-down') {
     const server = await clientsOf(CHECK_JOB).cloud.server(entry.server.id);

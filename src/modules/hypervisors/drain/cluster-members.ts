@@ -1,8 +1,6 @@
 /**
- * Recognises servers that form a cluster, so that only one member at a time is migrated or stopped.
- *
- * The first rule that matches a server is its class. The rule's `oneAtATime` says which servers of that class and
- * project belong together: all (`true`), those whose names begin alike (`*`), or those with one value of a metadata key.
+ * Recognises servers that form a cluster, such as the nodes of a Kubernetes cluster, so that only one member at a time
+ * is migrated or stopped. The first of the site's rules that matches a server is its class.
  */
 
 import { formatList } from '../../../common/format.ts';
@@ -31,6 +29,17 @@ function matchesRule(server: ClusterServer, rule: ClusterRule): boolean {
   });
 }
 
+/** How a rule's `oneAtATime` divides the servers of one class and project into clusters. */
+type Grouping =
+  | { readonly kind: 'none' | 'whole-class' | 'name-prefix' }
+  | { readonly kind: 'metadata'; readonly key: string };
+
+function groupingOf(rule: ClusterRule | undefined): Grouping {
+  if (rule?.oneAtATime === undefined) return { kind: 'none' };
+  if (rule.oneAtATime === true) return { kind: 'whole-class' };
+  return rule.oneAtATime === '*' ? { kind: 'name-prefix' } : { kind: 'metadata', key: rule.oneAtATime };
+}
+
 /** Name of the server's cluster, the same for every member: `cluster-api k8s-prod of project …`. Undefined if it has none. */
 export function clusterOf(
   server: ClusterServer,
@@ -38,18 +47,15 @@ export function clusterOf(
   project = server.projectId,
 ): string | undefined {
   const rule = classOf(server, classes);
-  if (rule?.oneAtATime === undefined) return undefined;
-  if (rule.oneAtATime === true) return `${rule.class} of project ${project}`;
-  const value =
-    rule.oneAtATime === '*' ? extractClusterName(server.name, rule.name) : server.metadata[rule.oneAtATime];
-  return value === undefined ? undefined : `${rule.class} ${value} of project ${project}`;
+  const grouping = groupingOf(rule);
+  if (rule === undefined || grouping.kind === 'none') return undefined;
+  if (grouping.kind === 'whole-class') return `${rule.class} of project ${project}`;
+  const name =
+    grouping.kind === 'metadata' ? server.metadata[grouping.key] : extractClusterName(server.name, rule.name);
+  return name === undefined ? undefined : `${rule.class} ${name} of project ${project}`;
 }
 
-/**
- * Why a member must wait for others of its cluster; undefined when it may go. A live migration waits only for
- * members in transition. Before an interruption, all others must be running, unless a whole class counts as one
- * cluster: its stopped members are probably unrelated.
- */
+/** Why a member must wait for others of its cluster; undefined when it may go. */
 export function whyMustWait(
   server: Server,
   servers: readonly Server[],
@@ -64,20 +70,35 @@ export function whyMustWait(
   return `it must wait for the other members of ${cluster}: ${formatList(names, 3)}`;
 }
 
+/** Every move waits for members in transition. An interruption may also have to wait for members that are down. */
 export function membersToWaitFor(
   server: Server,
   servers: readonly Server[],
   classes: readonly ClusterRule[],
   { isLive = false } = {},
 ): Server[] {
+  if (clusterOf(server, classes) === undefined) return [];
+  const waitsForDownMembers = !isLive && needsAllOthersRunning(server, classes);
+  const inTheWay = servers.filter((other) => {
+    const state = memberStateOf(other);
+    return state === 'in-transition' || (state === 'down' && waitsForDownMembers);
+  });
+  return listOtherMembers(server, inTheWay, classes);
+}
+
+/** If a whole class counts as one cluster, its stopped members are probably unrelated. */
+function needsAllOthersRunning(server: Server, classes: readonly ClusterRule[]): boolean {
+  return groupingOf(classOf(server, classes)).kind !== 'whole-class';
+}
+
+function listOtherMembers(
+  server: Server,
+  among: readonly Server[],
+  classes: readonly ClusterRule[],
+): Server[] {
   const cluster = clusterOf(server, classes);
   if (cluster === undefined) return [];
-  const isWholeClass = classOf(server, classes)?.oneAtATime === true;
-  const mayBeStopped = isLive || isWholeClass;
-  return servers.filter(
-    (other) =>
-      other.id !== server.id && !isSettled(other, { mayBeStopped }) && clusterOf(other, classes) === cluster,
-  );
+  return among.filter((other) => other.id !== server.id && clusterOf(other, classes) === cluster);
 }
 
 /**
@@ -90,23 +111,22 @@ export function findClusterObstacle(
   classes: readonly ClusterRule[],
   stoppedWith: readonly Server[],
 ): ServerCause | undefined {
-  // A member that is stopped and idle will not come back by itself.
-  const down = membersToWaitFor(server, servers, classes).find((member) =>
-    isSettled(member, { mayBeStopped: true }),
-  );
+  const down = membersToWaitFor(server, servers, classes).find((member) => memberStateOf(member) === 'down');
   if (down !== undefined) return { code: 'member-down', member: down.name, status: down.status };
-  const afterShutdown = stoppedWith.map((other) => ({ ...other, status: 'SHUTOFF' }));
-  const [neighbour] = membersToWaitFor(server, afterShutdown, classes);
+  const mayStopTogether = ({ task }: Server) => task === undefined && !needsAllOthersRunning(server, classes);
+  const neighbour = listOtherMembers(server, stoppedWith, classes).find((other) => !mayStopTogether(other));
   return neighbour && { code: 'members-together', member: neighbour.name };
 }
 
 const LASTING_STATUSES = new Set([...AT_REST, 'RESCUE', 'VERIFY_RESIZE']);
 const GONE = new Set(['DELETED', 'SOFT_DELETED']);
 
-/** Whether the other members need not wait for this one. */
-function isSettled({ status, task }: Server, { mayBeStopped }: { mayBeStopped: boolean }): boolean {
-  if (GONE.has(status)) return true;
-  return task === undefined && (status === 'ACTIVE' || (mayBeStopped && LASTING_STATUSES.has(status)));
+/** A member that is `down` will not come back by itself. */
+function memberStateOf({ status, task }: Server): 'running' | 'down' | 'in-transition' | 'deleted' {
+  if (GONE.has(status)) return 'deleted';
+  if (task !== undefined) return 'in-transition';
+  if (status === 'ACTIVE') return 'running';
+  return LASTING_STATUSES.has(status) ? 'down' : 'in-transition';
 }
 
 /** Returns the part of the name before the pattern's last fixed text: `shop` for `shop-node-3` and `*-node-*`. */

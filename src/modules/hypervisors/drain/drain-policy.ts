@@ -1,4 +1,4 @@
-/** Drain policy: decides from a server's status, task, lock, devices and its owner's preference how it leaves a hypervisor. */
+/** Decides how a server leaves a hypervisor, from its status, its task, its lock, its devices and its drain policy. */
 
 import { plainName } from '../../../common/names.ts';
 import { matchesWildcard } from '../../../common/text/wildcard.ts';
@@ -16,6 +16,7 @@ import { describeServerCause } from '../state/describe-server-cause.ts';
 import { classOf } from './cluster-members.ts';
 import { hasVeto, ownPreferenceOf, type StatedPreference, validValuesFor } from './drain-preference.ts';
 import type { FailedDepartures } from './failed-departures.ts';
+import { interpretStatus } from './server-status.ts';
 
 export interface DrainPolicy extends OwnServers {
   /** Preferences of projects, by the name or id of the project. */
@@ -32,9 +33,9 @@ export interface DrainPolicy extends OwnServers {
   /** The latest failed migrations, so that operators can be shown Nova's message. */
   readonly failures?: FailedDepartures;
   /** The servers that their group allows on no other hypervisor. */
-  readonly tied?: GroupTies | undefined;
+  readonly groupTies?: GroupTies | undefined;
   /** Targets for cold migrations of servers with devices. For all others, Nova chooses. */
-  readonly coldPlaces?: ColdTargets | undefined;
+  readonly coldTargets?: ColdTargets | undefined;
   /** Who has agreed to have a server stopped and started, by server id. Overrides `allow`. */
   readonly agreed?: Agreements | undefined;
 }
@@ -65,34 +66,6 @@ export type DrainDecision =
   /** It can neither be moved nor stay. */
   | ({ readonly does: 'blocks' } & BlockingFacts);
 
-/** What a status means for a drain. A cause means that the server blocks it. */
-type StatusMeaning = 'runs' | 'paused' | 'at-rest' | 'busy' | ServerCause;
-
-/** Every status of the Compute API, and ORPHANED of `Occupancy`. */
-const STATUS_MEANINGS: ReadonlyMap<string, StatusMeaning> = new Map<string, StatusMeaning>([
-  ['ACTIVE', 'runs'],
-  ['PAUSED', 'paused'],
-  ['SHUTOFF', 'at-rest'],
-  ['SUSPENDED', 'at-rest'],
-  ['SHELVED', 'at-rest'],
-  ['SHELVED_OFFLOADED', 'at-rest'],
-  ['SOFT_DELETED', 'at-rest'],
-  ['DELETED', 'at-rest'],
-  ['BUILD', 'busy'],
-  ['REBUILD', 'busy'],
-  ['REBOOT', 'busy'],
-  ['HARD_REBOOT', 'busy'],
-  ['PASSWORD', 'busy'],
-  ['RESIZE', 'busy'],
-  ['REVERT_RESIZE', 'busy'],
-  ['MIGRATING', 'busy'],
-  ['VERIFY_RESIZE', { code: 'unconfirmed-resize' }],
-  ['RESCUE', { code: 'in-rescue' }],
-  ['ERROR', { code: 'in-error' }],
-  ['UNKNOWN', { code: 'cell-down' }],
-  ['ORPHANED', { code: 'orphaned' }],
-]);
-
 /** What the policy reads of a server. `metadata`, `projectId`, `name` and `tags` determine the owner's preference. Without them there is none. */
 export type PolicySubject = Pick<
   Server,
@@ -101,29 +74,36 @@ export type PolicySubject = Pick<
   Partial<Pick<Server, 'id' | 'metadata' | 'name' | 'tags'> & InProject>;
 
 /**
- * Servers with an unknown status block. A lock counts as the owner's veto, although Nova lets administrators move and
- * stop locked servers. Servers that are not running stay where they are, regardless of the preference.
+ * A lock counts as the owner's veto, although Nova lets administrators move and stop locked servers. Servers that are not
+ * running stay where they are, whatever their drain policy is.
  */
 export function decideDrain(server: PolicySubject, policy: DrainPolicy = LIVE_ONLY): DrainDecision {
   const { status, task } = server;
   const meaning = interpretStatus(server);
-  const mightStayOff = whyMightStayOff(server, policy);
-  const isAgreed = mightStayOff === undefined && hasAgreed(server, policy);
-  if (isCause(meaning) && !isAgreed) return blockedBy(meaning, server, policy);
-  if (meaning === 'busy' || task !== undefined)
+  const mayStop = whyMightStayOff(server, policy) === undefined && hasAgreed(server, policy);
+  if (meaning.kind === 'blocks' && !mayStop) return blockedBy(meaning.cause, server, policy);
+  if (meaning.kind === 'busy' || task !== undefined)
     return { does: 'waits', cause: { code: 'busy', status, task } };
-  if (meaning === 'at-rest') return { does: 'stays' };
-  if (isAgreed) return { does: 'stop' };
+  if (meaning.kind === 'at-rest') return { does: 'stays' };
+  if (mayStop) return { does: 'stop' };
+  return decideOnRunningServer(server, policy, { isPaused: meaning.kind === 'paused' });
+}
 
-  const way = chooseWay(server, policy, { isPaused: meaning === 'paused' });
-  if (mightStayOff === 'runs-nightshift' && way !== 'live')
+function decideOnRunningServer(
+  server: PolicySubject,
+  policy: DrainPolicy,
+  { isPaused }: { readonly isPaused: boolean },
+): DrainDecision {
+  const choice = chooseWay(server, policy, { isPaused });
+  const mightStayOff = whyMightStayOff(server, policy);
+  if (mightStayOff === 'runs-nightshift' && choice.kind !== 'live')
     return blockedBy({ code: mightStayOff, tie: findTie(server, policy) }, server, policy);
-  if (mightStayOff === 'needs-secret' && isInterruption(way))
+  if (mightStayOff === 'needs-secret' && asksForInterruption(choice))
     return blockedBy({ code: mightStayOff }, server, policy);
-  if (isCause(way)) return blockedBy(way, server, policy);
-  const mayIgnoreLock = way === 'live' && policy.allow.locked;
+  if (choice.kind === 'none') return blockedBy(choice.cause, server, policy);
+  const mayIgnoreLock = choice.kind === 'live' && policy.allow.locked;
   if (server.locked && !mayIgnoreLock) return blockedBy({ code: 'locked' }, server, policy);
-  return { does: way };
+  return { does: choice.kind };
 }
 
 /** Why nobody might be able to start the server again. No drain policy, consent or notice allows it to be interrupted. */
@@ -143,20 +123,9 @@ function appliesAtSite(obstacle: string, { movable = [] }: DrainPolicy): boolean
   return !movable.some((pattern) => matchesWildcard(obstacle, pattern));
 }
 
-/** Whether the drain policy asks for an interruption, even if the site does not allow it yet. */
-function isInterruption(way: ReturnType<typeof chooseWay>): boolean {
-  return isCause(way) ? way.code === 'policy-not-allowed' : way !== 'live';
-}
-
-function interpretStatus({ status, poweredOff }: PolicySubject): StatusMeaning {
-  // This is only Nova's record. Before a reboot, the host itself must confirm that nothing runs on it.
-  const hasNoGuest = status === 'ERROR' && poweredOff === true;
-  if (hasNoGuest) return 'at-rest';
-  return STATUS_MEANINGS.get(status) ?? { code: 'unknown-status', status };
-}
-
-function isCause(value: string | ServerCause): value is ServerCause {
-  return typeof value === 'object';
+/** This is true even if the site does not allow that interruption yet. */
+function asksForInterruption(way: WayOut): boolean {
+  return way.kind === 'none' ? way.cause.code === 'policy-not-allowed' : way.kind !== 'live';
 }
 
 /** Whether a campaign disables the hypervisor and waits for this server to end, or for its owner to agree to a restart. */
@@ -180,12 +149,20 @@ function causeOfVeto({ metadata = {}, tags = [] }: PolicySubject, says: string):
   return { code: 'policy-never', says, isSiteRule: ownPreferenceOf({ metadata, tags }) === undefined };
 }
 
-/** How a running server leaves, apart from its lock, or why it cannot. A tie is what prevents its live migration. */
+type WayOut =
+  | { readonly kind: 'live' | 'cold' | 'stop' }
+  | { readonly kind: 'none'; readonly cause: ServerCause };
+
+function noWay(cause: ServerCause): WayOut {
+  return { kind: 'none', cause };
+}
+
+/** How a running server leaves, apart from its lock. */
 function chooseWay(
   server: PolicySubject,
   policy: DrainPolicy,
   { isPaused }: { readonly isPaused: boolean },
-): 'live' | 'cold' | 'stop' | ServerCause {
+): WayOut {
   const stated = preferenceOf(server, policy);
   const { preference, says } = stated ?? { preference: 'live', says: '' };
   const tie = findTie(server, policy);
@@ -193,24 +170,26 @@ function chooseWay(
   const tieToAskAbout = policy.owners?.ask ? tie : undefined;
   switch (preference) {
     case 'live': {
+      if (tie === undefined) return { kind: 'live' };
       const mayGoCold = stated === undefined && !isPaused && fallsBackToCold(policy);
-      if (tie?.code === 'keeps-failing' && mayGoCold) return 'cold';
-      return tie ?? 'live';
+      return tie.code === 'keeps-failing' && mayGoCold ? { kind: 'cold' } : noWay(tie);
     }
     case 'cold':
-    case 'stop':
+    case 'stop': {
       if (!policy.allow[preference]) {
-        if (isAnswerInAdvance(server, policy)) return tie ?? { code: 'policy-needs-notice', says };
-        return tieToAskAbout ?? { code: 'policy-not-allowed', way: preference, says };
+        if (isAnswerInAdvance(server, policy)) return noWay(tie ?? { code: 'policy-needs-notice', says });
+        return noWay(tieToAskAbout ?? { code: 'policy-not-allowed', way: preference, says });
       }
-      if (isPaused) return { code: 'paused', way: preference, says };
-      return preference === 'stop' ? 'stop' : (whyNotCold(server, policy, tie) ?? 'cold');
+      if (isPaused) return noWay({ code: 'paused', way: preference, says });
+      const obstacle = preference === 'cold' ? whyNotCold(server, policy, tie) : undefined;
+      return obstacle === undefined ? { kind: preference } : noWay(obstacle);
+    }
     case 'ask':
-      return tieToAskAbout ?? { code: 'policy-ask', says };
+      return noWay(tieToAskAbout ?? { code: 'policy-ask', says });
     case 'never':
-      return causeOfVeto(server, says);
+      return noWay(causeOfVeto(server, says));
     case undefined:
-      return { code: 'policy-invalid', says, valid: validValuesFor({ preference, says }) };
+      return noWay({ code: 'policy-invalid', says, valid: validValuesFor({ preference, says }) });
   }
 }
 
@@ -239,15 +218,15 @@ function blockedBy(cause: ServerCause, server: PolicySubject, policy: DrainPolic
 /** A cold migration is impossible if Nova refuses it, the group allows no target, or no matching device is free. */
 function whyNotCold(
   { id = '', coldMigration }: PolicySubject,
-  { coldPlaces = {} }: DrainPolicy,
+  { coldTargets = {} }: DrainPolicy,
   tie: ServerCause | undefined,
 ): ServerCause | undefined {
   if (tie?.code === 'group') return tie;
   if (tie?.code !== 'device') return undefined;
   if (coldMigration === 'refused')
     return { ...tie, noColdMigration: 'Nova refuses a cold migration as well' };
-  const place = coldPlaces[id];
-  return place === undefined || 'to' in place ? undefined : { ...tie, noColdMigration: place.why };
+  const target = coldTargets[id];
+  return target === undefined || 'to' in target ? undefined : { ...tie, noColdMigration: target.why };
 }
 
 /**
@@ -255,11 +234,11 @@ function whyNotCold(
  * group, or a live migration that keeps failing.
  */
 export function findTie(server: PolicySubject, policy: DrainPolicy): ServerCause | undefined {
-  const { serversThatKeepFailing = [], tied = {} } = policy;
+  const { serversThatKeepFailing = [], groupTies = {} } = policy;
   const { id = '' } = server;
   const devices = listMigrationObstacles(server).filter((obstacle) => appliesAtSite(obstacle, policy));
   if (devices.length > 0) return { code: 'device', devices };
-  const tie = tied[id];
+  const tie = groupTies[id];
   if (tie !== undefined) return { code: 'group', ...tie };
   const keepsFailing = serversThatKeepFailing.includes(id) && appliesAtSite(KEEPS_FAILING, policy);
   return keepsFailing ? { code: 'keeps-failing', message: policy.failures?.[id]?.message } : undefined;
@@ -267,7 +246,7 @@ export function findTie(server: PolicySubject, policy: DrainPolicy): ServerCause
 
 /** The policy, with the servers of this fleet that their groups tie to a hypervisor. */
 export function withGroupTies(policy: DrainPolicy, fleet: Fleet, reach: MigrationRules): DrainPolicy {
-  return { ...policy, tied: findGroupTies(fleet, reach) };
+  return { ...policy, groupTies: findGroupTies(fleet, reach) };
 }
 
 /** Whether it is to be migrated cold, and needs a free device like its own on the target. */

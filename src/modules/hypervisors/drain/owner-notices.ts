@@ -74,28 +74,41 @@ export interface TooEarly {
   readonly unnotified: readonly string[];
 }
 
+type NoticeProgress =
+  | { readonly kind: 'not-sent' | 'undelivered' }
+  | { readonly kind: 'running'; readonly endsAt: EpochMs };
+
+interface NoticeTerms {
+  readonly notices: NoticesByServer;
+  readonly noticeHours: number;
+  readonly now: EpochMs;
+}
+
 /**
  * Finds the servers whose notice period is not over or has not begun. Returns undefined if all may be interrupted.
  * A server without a known owner need not wait, because somebody has chosen its drain policy.
  */
-export function whyTooEarly(
-  servers: readonly Server[],
-  { notices, noticeHours, now }: { notices: NoticesByServer; noticeHours: number; now: EpochMs },
-): TooEarly | undefined {
-  if (noticeHours === 0) return undefined;
-  const early = servers.flatMap((server): { server: Server; why: string; from?: EpochMs }[] => {
-    const notice = unexpiredNotice(notices, server.id, { now });
-    if (notice === undefined) return [{ server, why: 'its owner must be notified first' }];
-    const from = endOfNotice(notice.delivery, noticeHours, now);
-    return from <= now ? [] : [{ server, why: describeDelivery(notice), from }];
-  });
+export function whyTooEarly(servers: readonly Server[], terms: NoticeTerms): TooEarly | undefined {
+  if (terms.noticeHours === 0) return undefined;
+  const early = servers.flatMap((server) => findOpenPeriod(server, terms) ?? []);
   if (early.length === 0) return undefined;
-  const finding = reasonsByName(
-    (names) => `it is too early to shut down or cold-migrate ${names}`,
-    early.map(({ server, why }) => ({ name: server.name, why })),
-  );
-  const unnotified = early.filter(({ from }) => !Number.isFinite(from)).map(({ server }) => server.id);
-  const until = unnotified.length === 0 ? toIso(Math.max(...early.map(({ from = 0 }) => from))) : undefined;
-  const isUndelivered = early.some(({ from }) => from === Infinity) || undefined;
+  const finding = reasonsByName((names) => `it is too early to shut down or cold-migrate ${names}`, early);
+  const unnotified = early.filter(({ kind }) => kind !== 'running').map(({ id }) => id);
+  const ends = early.flatMap((period) => (period.kind === 'running' ? [period.endsAt] : []));
+  const until = unnotified.length === 0 ? toIso(Math.max(...ends)) : undefined;
+  const isUndelivered = early.some(({ kind }) => kind === 'undelivered') || undefined;
   return { reason: { code: 'notice-period', facts: { finding, until, isUndelivered } }, unnotified };
+}
+
+/** Returns undefined once the notice period of the server is over. */
+function findOpenPeriod(
+  { id, name }: Server,
+  { notices, noticeHours, now }: NoticeTerms,
+): ({ id: string; name: string; why: string } & NoticeProgress) | undefined {
+  const notice = unexpiredNotice(notices, id, { now });
+  if (notice === undefined) return { id, name, why: 'its owner must be notified first', kind: 'not-sent' };
+  const why = describeDelivery(notice);
+  if (notice.delivery.kind === 'undelivered') return { id, name, why, kind: 'undelivered' };
+  const endsAt = endOfNotice(notice.delivery, noticeHours, now);
+  return endsAt <= now ? undefined : { id, name, why, kind: 'running', endsAt };
 }

@@ -3,11 +3,12 @@
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { type SiteWindow, windowAt } from '../../../common/time/window.ts';
-import { SAME_RUN_MS } from '../state/timetable.ts';
+import { LONG_AGO, SAME_RUN_MS } from '../state/timetable.ts';
 
 export interface RestartNight {
   /** When the campaign starts. */
   readonly start: EpochMs;
+  /** No new work starts after this time. */
   readonly startBy: EpochMs;
   readonly end: EpochMs;
 }
@@ -50,11 +51,11 @@ export function periodFrom(
   earliest: EpochMs,
 ): { from: EpochMs; until: EpochMs } {
   const covered = nights.filter(({ startBy }) => earliest < startBy).slice(0, 1 + RESERVE_NIGHTS);
-  const from = Math.max(earliest, covered[0]?.start ?? 0);
+  const from = Math.max(earliest, covered[0]?.start ?? earliest);
   return { from, until: covered.at(-1)?.end ?? from + DAY_MS };
 }
 
-/** The start of the last night that ends by the due date, or 0 if there is none. */
+/** The start of the last night that ends by the due date, or `LONG_AGO` if there is none. */
 export function lastNightBefore(nights: readonly RestartNight[], dueAt = Infinity): EpochMs {
-  return nights.findLast(({ end }) => end <= dueAt)?.start ?? 0;
+  return nights.findLast(({ end }) => end <= dueAt)?.start ?? LONG_AGO;
 }

@@ -1,25 +1,30 @@
-/** The safeguards of the last resort: whether a server may be restarted without its owner's consent, and from when. */
+/** Decides whether a server may be restarted as the last resort, which needs no consent of its owner, and from when. */
+
 import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import type { Fleet, Server } from '../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import { asksForException, type OwnerReply } from '../../openstack/owners/replies.ts';
 import type { RestartProhibition } from '../names/restart-prohibition.ts';
 import { type DeliveryFacts, endOfNotice, judgeDelivery } from '../state/notice-delivery.ts';
+import { LONG_AGO } from '../state/timetable.ts';
 import type { OwnerRefusal, ServerNotice } from '../tables/owner-notices.ts';
 import { clusterOf, membersToWaitFor } from './cluster-members.ts';
 import { type DrainPolicy, isExemptFromLastResort, whyMightStayOff } from './drain-policy.ts';
 import { askedAgainAt } from './owner-notices.ts';
 import { deliveredRevisedDate } from './owners/revised-dates.ts';
 
-/** `from` includes the notice period and the owner's choice. */
 export type RestartStatus =
-  | { readonly kind: 'barred'; readonly bar: RestartProhibition }
+  | { readonly kind: 'prohibited'; readonly prohibition: RestartProhibition }
+  /** It needs a notice, which must not name a time before `from`. */
   | { readonly kind: 'unannounced'; readonly from: EpochMs }
   | {
       readonly kind: 'announced';
+      /** The earliest restart, after the notice period and the time that the owner has chosen. */
       readonly from: EpochMs;
+      /** When the notice expires. */
       readonly until: EpochMs;
       readonly notifiedAt: string;
+      /** The date was put off to serve several updates with one restart. */
       readonly isLate?: true;
     };
 
@@ -35,17 +40,15 @@ export interface RestartFacts extends DeliveryFacts {
 }
 
 export function restartStatus(facts: RestartFacts, noticeHours: number, now: EpochMs): RestartStatus {
-  const { reply } = facts;
-  const bar = whyNotAnnounceable(facts, now);
-  if (bar !== undefined) return { kind: 'barred', bar };
+  const prohibition = whyNotAnnounceable(facts, now);
+  if (prohibition !== undefined) return { kind: 'prohibited', prohibition };
 
-  const isDeclined = reply?.decision?.verdict === 'declined';
-  const chosenByOwner = reply?.time === undefined || isDeclined ? 0 : reply.time;
+  const chosenByOwner = timeChosenByOwner(facts.reply) ?? LONG_AGO;
   const notice = validNotice(facts, now);
   if (notice === undefined) return { kind: 'unannounced', from: chosenByOwner };
 
   const delivery = judgeDelivery(notice, facts);
-  if (delivery.kind === 'undelivered') return { kind: 'barred', bar: { code: 'undelivered' } };
+  if (delivery.kind === 'undelivered') return { kind: 'prohibited', prohibition: { code: 'undelivered' } };
 
   const { restart } = notice;
   const announcedFrom = deliveredRevisedDate(restart, delivery) ?? restart.from;
@@ -63,6 +66,14 @@ export function mayRestartNow(status: RestartStatus | undefined, now: EpochMs): 
   return status?.kind === 'announced' && status.from <= now;
 }
 
+function timeChosenByOwner(reply: OwnerReply | undefined): EpochMs | undefined {
+  return isDeclinedByOperator(reply) ? undefined : reply?.time;
+}
+
+function isDeclinedByOperator(reply: OwnerReply | undefined): boolean {
+  return reply?.decision?.verdict === 'declined';
+}
+
 function whyNotAnnounceable(
   { owner, needsSecret, deliveryProblem, reply, refusal }: RestartFacts,
   now: EpochMs,
@@ -70,12 +81,10 @@ function whyNotAnnounceable(
   if (needsSecret) return { code: 'needs-secret' };
   if (owner === undefined) return { code: 'no-owner' };
   if (deliveryProblem?.state === 'bounced') return { code: 'undelivered' };
-  if (reply?.time !== undefined && asksForException(reply, now) && reply.decision?.verdict !== 'declined')
-    return {
-      code: 'exception',
-      until: toIso(reply.time),
-      reply: reply.decision === undefined ? reply.id : undefined,
-    };
+  if (reply?.time !== undefined && asksForException(reply, now) && !isDeclinedByOperator(reply)) {
+    const undecidedReplyId = reply.decision === undefined ? reply.id : undefined;
+    return { code: 'exception', until: toIso(reply.time), reply: undecidedReplyId };
+  }
   if (refusal !== undefined && askedAgainAt(refusal) > now)
     return { code: 'exception', until: toIso(askedAgainAt(refusal)) };
   return undefined;
@@ -118,12 +127,12 @@ export function whyUnsafeToRestart(
     fleet.hypervisors.filter((host) => host.disabled !== undefined).map(({ name }) => name),
   );
   disabled.delete(server.hypervisor);
-  const stranded = fleet.servers.filter(
+  const leftDown = fleet.servers.filter(
     ({ status, hypervisor }) => status !== 'ACTIVE' && disabled.has(hypervisor),
   );
   const member = [
     ...stoppedTogether,
-    ...stranded,
+    ...leftDown,
     ...membersToWaitFor(server, fleet.servers, policy.classes),
   ].find((other) => other.id !== server.id && clusterOf(other, policy.classes) === cluster);
   return member && { code: 'cluster', member: member.name };

@@ -25,11 +25,11 @@ export interface WaitNoteRow {
   /** Answer to the question whether it may be stopped; undefined if owners are not asked. */
   readonly answer: string | undefined;
   /** An answer can still be recorded for its owner. */
-  readonly isOpen: boolean;
+  readonly needsAnswer: boolean;
   /** Set if its owner has agreed to a restart. The earliest time for it is unknown until the owner is notified. */
   readonly agreed?: { readonly from: string | undefined } | undefined;
-  /** Why its owner has not been notified yet. */
-  readonly delay?: string | undefined;
+
+  readonly whyNoticeIsDelayed?: string | undefined;
 }
 
 export interface WaitNoteFacts {
@@ -39,25 +39,6 @@ export interface WaitNoteFacts {
   readonly servers: readonly WaitNoteRow[];
   /** Reason under which the hypervisor is disabled; undefined while it is enabled. */
   readonly disabled: string | undefined;
-}
-
-/** How long a wait lasts at most, and whether the owners are asked to agree to a restart. */
-export interface WaitTerms {
-  readonly days: number;
-  readonly asksOwners: boolean;
-}
-
-interface WaitOptions {
-  readonly waitDays: number;
-  readonly owners?:
-    | { readonly ask: boolean; readonly deadlineDays: number; readonly otherwise: string }
-    | undefined;
-}
-
-export function waitTermsOf({ waitDays, owners }: WaitOptions): WaitTerms {
-  if (!owners?.ask) return { days: waitDays, asksOwners: false };
-  const { deadlineDays, otherwise } = owners;
-  return { days: otherwise === 'wait' ? Math.max(deadlineDays, waitDays) : deadlineDays, asksOwners: true };
 }
 
 /** The content of the note about the wait. */
@@ -78,7 +59,7 @@ export function describeWait({ run, since, until, servers, disabled }: WaitNoteF
       formatDisabled(disabled, run),
       ...formatDelays(servers),
       ...formatLifetimes(servers),
-      ...servers.filter(({ isOpen }) => isOpen).map((awaited) => recordCommand(run, awaited)),
+      ...servers.filter(({ needsAnswer }) => needsAnswer).map((awaited) => recordCommand(run, awaited)),
     ],
   };
 }
@@ -122,8 +103,8 @@ function formatAllAgreed(servers: readonly WaitNoteRow[]): string | undefined {
 }
 
 function formatDelays(servers: readonly WaitNoteRow[]): string[] {
-  return [...Map.groupBy(servers, ({ delay }) => delay)].flatMap(([delay, alike]) =>
-    delay === undefined ? [] : [`${ownersHave(alike)} not been notified yet, because ${delay}.`],
+  return [...Map.groupBy(servers, ({ whyNoticeIsDelayed }) => whyNoticeIsDelayed)].flatMap(([why, alike]) =>
+    why === undefined ? [] : [`${ownersHave(alike)} not been notified yet, because ${why}.`],
   );
 }
 

@@ -1,7 +1,7 @@
 /** Labels for the steps in journals of releases up to 0.4.0. Newer steps declare their own, so add nothing here. */
 
 import { labelsByPattern, type StepLabels } from '../../../core/actions/step-labels.ts';
-import { movesIn } from '../drain/story-moves.ts';
+import { listMovesIn } from '../drain/journaled-moves.ts';
 import { CAMPAIGN_JOB, DRAIN_JOB, REBOOT_JOB, RETURN_JOB } from '../names/jobs.ts';
 
 /** In any other job, such as a site's own, a key that matches a pattern may mean something else. */
@@ -108,7 +108,7 @@ const LABELS = labelsByPattern({
 
 const stepLabels: StepLabels = (job, journal) => {
   if (!JOBS.has(job)) return () => undefined;
-  const names = new Map(movesIn(journal, { isDrainOver: true }).map(({ id, name }) => [id, name]));
+  const names = new Map(listMovesIn(journal, { isDrainOver: true }).map(({ id, name }) => [id, name]));
   return (key) => LABELS(key, names) ?? (job === CAMPAIGN_JOB ? CAMPAIGN_LABELS(key) : undefined);
 };
 

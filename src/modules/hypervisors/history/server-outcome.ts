@@ -2,7 +2,7 @@
 
 import type { ReportItem } from '../../../core/reports/report.ts';
 import { type ReportText, reportText } from '../../../core/reports/text.ts';
-import type { ServerFate } from '../drain/owners/shutdowns.ts';
+import type { ShutdownResult } from '../drain/owners/shutdowns.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import { Verdict } from '../names/verdict.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
@@ -12,7 +12,7 @@ export type ServerOutcome = {
   readonly id: string;
   readonly name: string;
   /** Whether it was shut down, and whether it is running again. */
-  readonly fate: ServerFate;
+  readonly fate: ShutdownResult;
   /** The status in Nova, after the run has done everything else. */
   readonly status: string;
   /** When Nightshift shut it down, if it did. */

@@ -23,21 +23,27 @@ export default function completeOldFiles(files: readonly Orphan[]): Orphan[] {
     const mentioned = words.flatMap((word) => disabled.filter(({ hypervisor }) => hypervisor === word));
     // "hv01 is disabled" names its hypervisor first. Other headings may begin with the name of a server, which can look
     // like that of a hypervisor, so the last name counts.
-    const owner = DISABLED.test(heading) ? mentioned.at(0) : mentioned.at(-1);
+    const concerned = DISABLED.test(heading) ? mentioned.at(0) : mentioned.at(-1);
     const isComplete = file.run !== '';
-    if (isComplete || owner === undefined) return file;
+    if (isComplete || concerned === undefined) return file;
     const recognized = recognize(file.lines);
-    if (recognized === undefined) return { ...file, run: owner.run };
-    const { undo, ...recovery } = undoInstructionsFor(owner.hypervisor, recognized.hold);
-    return { ...file, run: owner.run, subject: recognized.subject, ...recovery, undo: JSON.stringify(undo) };
+    if (recognized === undefined) return { ...file, run: concerned.run };
+    const { undo, ...recovery } = undoInstructionsFor(concerned.hypervisor, recognized.change);
+    return {
+      ...file,
+      run: concerned.run,
+      subject: recognized.subject,
+      ...recovery,
+      undo: JSON.stringify(undo),
+    };
   });
 }
 
-function recognize(lines: readonly string[]): { subject: string; hold: UndoableChange } | undefined {
+function recognize(lines: readonly string[]): { subject: string; change: UndoableChange } | undefined {
   const [, hypervisor, reason] = DISABLED.exec(lines[0] ?? '') ?? [];
   if (reason !== undefined)
-    return { subject: `hypervisor ${hypervisor}`, hold: { kind: 'disabled', reason } };
+    return { subject: `hypervisor ${hypervisor}`, change: { kind: 'disabled', reason } };
   const [, name, id] = STOPPED.exec(lines.join('\n')) ?? [];
   if (name === undefined || id === undefined) return undefined;
-  return { subject: `server ${name} ${id}`, hold: { kind: 'stopped server', id, name } };
+  return { subject: `server ${name} ${id}`, change: { kind: 'stopped server', id, name } };
 }

@@ -21,7 +21,7 @@ import { clockTime, timeBetween } from '../../../core/console/parts/times.ts';
 import type { ConsoleDownload, Visit } from '../../../core/console/visit.ts';
 import { isOver } from '../../../core/engine/runs/runs.ts';
 import { findRunDetails } from '../../../core/http/find-run.ts';
-import { movesIn, type StoryMove } from '../drain/story-moves.ts';
+import { type JournaledMove, listMovesIn } from '../drain/journaled-moves.ts';
 import type { MoveOutcome } from '../tables/nights.ts';
 import { hypervisorLink, serverLink } from './links.ts';
 
@@ -44,16 +44,16 @@ export function formatMemoryInGib(mb: number): string {
 /** The page of a run that moves servers without rebooting a hypervisor. */
 export const MOVES_VIEW: RunView = {
   sections: async (visit, { state }, journal) => ({
-    wide: movesCard(visit, movesIn(journal, { isDrainOver: isOver(state) })),
+    wide: movesCard(visit, listMovesIn(journal, { isDrainOver: isOver(state) })),
   }),
 };
 
-export function movesCard(visit: Visit, moves: readonly StoryMove[]): HtmlContent {
+export function movesCard(visit: Visit, moves: readonly JournaledMove[]): HtmlContent {
   if (moves.length === 0) return undefined;
   const now = visit.engine.clock.now().getTime();
   const times = moves.flatMap((move) => findSpan(move, now) ?? []);
   const totalSpan = [Math.min(...times), Math.max(...times)] as const;
-  const row = (move: StoryMove): HtmlContent[] => [
+  const row = (move: JournaledMove): HtmlContent[] => [
     serverLink(move),
     move.destination && hypervisorLink(move.destination),
     move.ramMb !== undefined && formatMemoryInGib(move.ramMb),
@@ -82,14 +82,14 @@ export function movesCard(visit: Visit, moves: readonly StoryMove[]): HtmlConten
 type Span = readonly [from: EpochMs, to: EpochMs];
 
 /** Returns undefined if the move has not begun. */
-function findSpan({ from, to, outcome }: StoryMove, now: EpochMs): Span | undefined {
+function findSpan({ from, to, outcome }: JournaledMove, now: EpochMs): Span | undefined {
   if (from === undefined) return undefined;
   const isRunning = to === undefined && outcome === 'running';
   return [Date.parse(from), isRunning ? now : Date.parse(to ?? from)];
 }
 
 /** Shows where a move lies within the time of all moves. Even the shortest gets a hundredth of the width. */
-function timelineBar(move: StoryMove, [start, end]: Span, now: EpochMs): HtmlContent {
+function timelineBar(move: JournaledMove, [start, end]: Span, now: EpochMs): HtmlContent {
   const span = findSpan(move, now);
   if (span === undefined) return undefined;
   const [from, to] = span;
@@ -101,21 +101,23 @@ function timelineBar(move: StoryMove, [start, end]: Span, now: EpochMs): HtmlCon
 
 export async function movesCsv(visit: Visit): Promise<ConsoleDownload> {
   const { id, state } = await findRunDetails(visit, visit.params.id ?? '');
-  const rows = movesIn(await visit.engine.runs.journal(id), { isDrainOver: isOver(state) }).map((move) => {
-    const { name, source, destination, ramMb, from, to, outcome } = move;
-    const cells = [
-      name,
-      move.id,
-      source,
-      destination,
-      ramMb,
-      from,
-      to,
-      BADGES[outcome].word,
-      describeProblems(move),
-    ];
-    return cells.map((cell) => String(cell ?? ''));
-  });
+  const rows = listMovesIn(await visit.engine.runs.journal(id), { isDrainOver: isOver(state) }).map(
+    (move) => {
+      const { name, source, destination, ramMb, from, to, outcome } = move;
+      const cells = [
+        name,
+        move.id,
+        source,
+        destination,
+        ramMb,
+        from,
+        to,
+        BADGES[outcome].word,
+        describeProblems(move),
+      ];
+      return cells.map((cell) => String(cell ?? ''));
+    },
+  );
   const columns = [
     'server',
     'id',
@@ -130,7 +132,7 @@ export async function movesCsv(visit: Visit): Promise<ConsoleDownload> {
   return csvDownload('migrations.csv', columns, async () => ({ rows, next: undefined }));
 }
 
-function describeProblems({ why, attempts = [] }: StoryMove): string {
+function describeProblems({ why, attempts = [] }: JournaledMove): string {
   if (why !== undefined) return shortened(why, 400);
   return attempts
     .map(({ to, status }) =>

@@ -21,7 +21,7 @@ import { clockTime, timeBetween } from '../../../core/console/parts/times.ts';
 import type { Visit } from '../../../core/console/visit.ts';
 import type { JournalEntry } from '../../../core/engine/job.ts';
 import { isOver, type RunDetails } from '../../../core/engine/runs/runs.ts';
-import { hasMoved } from '../drain/story-moves.ts';
+import { hasMoved } from '../drain/journaled-moves.ts';
 import { listPrecautions, type Precaution } from '../history/precautions.ts';
 import { type RebootStory, rebootStory } from '../reboot/reboot-story.ts';
 import { nightOf, type Phase, type PhaseName } from '../tables/nights.ts';

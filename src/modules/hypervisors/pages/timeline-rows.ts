@@ -6,7 +6,7 @@ import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Badge } from '../../../core/console/parts/blocks.ts';
 import { byTone } from '../../../core/console/parts/icons.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
-import { hasMoved } from '../drain/story-moves.ts';
+import { hasMoved } from '../drain/journaled-moves.ts';
 import { Verdict } from '../names/verdict.ts';
 import type { DefragmentEntry, MoveSpan, Phase, RebootEntry } from '../tables/nights.ts';
 

@@ -1,7 +1,7 @@
 /** Reads from the journal of a run, open or ended, what its reboot did: its phases, its moves and its checks. */
 import { parseInstants } from '../../../common/time/instant.ts';
 import type { JournalEntry } from '../../../core/engine/job.ts';
-import { findListings, movesIn, type StoryMove, toMoveSpans } from '../drain/story-moves.ts';
+import { findListings, type JournaledMove, listMovesIn, toMoveSpans } from '../drain/journaled-moves.ts';
 import { upgradeEarlierStep } from '../names/earlier-steps.ts';
 import type { HostCheck } from '../probe/check.ts';
 import type { Phase, PhaseName, RebootEntry } from '../tables/nights.ts';
@@ -15,7 +15,7 @@ export type VerificationDetails = {
 
 export interface RebootStory {
   readonly phases: Readonly<Record<PhaseName, Phase>>;
-  readonly moves: readonly StoryMove[];
+  readonly moves: readonly JournaledMove[];
   /** Failed checks come first. */
   readonly checks: readonly HostCheck[];
 }
@@ -44,7 +44,7 @@ export function rebootStory(
         fixes === undefined ? boot.checks : { ...summarisePhase([fixes], isFinal), from: boot.checks.from },
       enable: switchPhase(inPhase('enable'), hasRunEnded),
     },
-    moves: movesIn(journal, { isDrainOver: isFinal }),
+    moves: listMovesIn(journal, { isDrainOver: isFinal }),
     checks: checks.toSorted((a, b) => Number(a.ok) - Number(b.ok)),
   };
 }

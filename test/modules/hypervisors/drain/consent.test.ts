@@ -6,12 +6,14 @@ import {
   type Answer,
   type ConsentStatus,
   findAnswer,
+  judgeConsent,
+} from '../../../../src/modules/hypervisors/drain/consent.ts';
+import {
   findEarliestStop,
   findMailsToSend,
-  judgeConsent,
   type OpenQuestion,
   remindAt,
-} from '../../../../src/modules/hypervisors/drain/consent.ts';
+} from '../../../../src/modules/hypervisors/drain/consent-mails.ts';
 import type { TrackedNotice } from '../../../../src/modules/hypervisors/state/notice-delivery.ts';
 import type { LastMail } from '../../../../src/modules/hypervisors/tables/owner-notices.ts';
 import type { ConsentRequest } from '../../../../src/modules/openstack/owners/linked-mail.ts';

@@ -242,7 +242,7 @@ describe('decideDrain, where owners are asked', () => {
     ['paused', { status: 'PAUSED' }, { projects: { alpha: 'stop' }, allow: EVERYTHING.allow }],
     ['policy-ask', {}, { projects: { alpha: 'ask' } }],
     ['policy-not-allowed', {}, { projects: { alpha: 'cold' } }],
-    ['group', {}, { tied: { a: { group: 'etcd', policy: 'anti-affinity' } } }],
+    ['group', {}, { groupTies: { a: { group: 'etcd', policy: 'anti-affinity' } } }],
   ])('a server with the cause %s', (code, state, site) => {
     const a = server('a', 'hv1', state);
     const policy = { ...asking, ...site };
@@ -423,14 +423,14 @@ describe('all combinations of server state and drain policy', () => {
 
 describe('decideDrain, with devices that Placement counts', () => {
   const gpu = server('gpu-1', 'hv1', { pinned: 'virtual GPU', metadata: { 'nightshift:drain': 'cold' } });
-  const policy = (coldPlaces: DrainPolicy['coldPlaces']): DrainPolicy => ({
+  const policy = (coldTargets: DrainPolicy['coldTargets']): DrainPolicy => ({
     projects: {},
     classes: [],
     allow: { cold: true, stop: false },
-    coldPlaces,
+    coldTargets,
   });
 
-  it.each<[string, DrainPolicy['coldPlaces'], DrainDecision]>([
+  it.each<[string, DrainPolicy['coldTargets'], DrainDecision]>([
     ['cold-migrates a server if a device is free elsewhere', { 'gpu-1': { to: 'hv2' } }, { does: 'cold' }],
     ['cold-migrates a server if free devices have not been looked up', undefined, { does: 'cold' }],
     [
@@ -475,9 +475,9 @@ describe('a server that Nightshift needs', () => {
   it.each(['redis', 'daemon'])(
     'blocks its hypervisor if its group ties it, and nobody is asked: %s',
     (id) => {
-      const tied = { [id]: { group: 'together', policy: 'affinity' } } as const;
+      const groupTies = { [id]: { group: 'together', policy: 'affinity' } } as const;
 
-      expect(decideDrain(server(id, 'hv1'), { ...policy, tied })).toMatchObject({
+      expect(decideDrain(server(id, 'hv1'), { ...policy, groupTies })).toMatchObject({
         does: 'blocks',
         cause: { code: 'runs-nightshift', tie: { code: 'group' } },
         canAsk: false,

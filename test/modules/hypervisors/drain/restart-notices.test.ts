@@ -62,7 +62,7 @@ it.each<[string, RestartFacts, object]>([
     { kind: 'unannounced' },
   ],
   ['the server has another owner now', { owner: 'bob@beta.example' }, { kind: 'unannounced' }],
-  ['no owner is known', { owner: undefined }, { bar: { code: 'no-owner' } }],
+  ['no owner is known', { owner: undefined }, { prohibition: { code: 'no-owner' } }],
   [
     'the relay has not accepted the mail yet',
     { receipt: { ...RECEIPT, state: 'waiting' } },
@@ -80,24 +80,24 @@ it.each<[string, RestartFacts, object]>([
   [
     'the relay has refused it',
     { receipt: { ...RECEIPT, state: 'refused' } },
-    { bar: { code: 'undelivered' } },
+    { prohibition: { code: 'undelivered' } },
   ],
   [
     'the address has bounced',
     { deliveryProblem: { state: 'bounced', since: ms(10) } },
-    { bar: { code: 'undelivered' } },
+    { prohibition: { code: 'undelivered' } },
   ],
   [
     'a mail has come back since',
     { deliveryProblem: { state: 'doubtful', since: ms(12) } },
-    { bar: { code: 'undelivered' } },
+    { prohibition: { code: 'undelivered' } },
   ],
   [
     'the address was cleared after the mail',
     { deliveryProblem: { state: 'clear', since: ms(12) } },
     { kind: 'unannounced' },
   ],
-  ['a volume is encrypted', { needsSecret: true }, { bar: { code: 'needs-secret' } }],
+  ['a volume is encrypted', { needsSecret: true }, { prohibition: { code: 'needs-secret' } }],
   [
     'the owner has chosen a later night',
     { reply: { ...EXCEPTION, answer: 'may-stop', time: ms(15) } },
@@ -111,19 +111,23 @@ it.each<[string, RestartFacts, object]>([
   [
     'the owner has asked for an exception',
     { reply: EXCEPTION },
-    { bar: { code: 'exception', reply: 'mail-1' } },
+    { prohibition: { code: 'exception', reply: 'mail-1' } },
   ],
   [
     'an exception was granted',
     { reply: decided('accepted') },
-    { bar: { code: 'exception', reply: undefined } },
+    { prohibition: { code: 'exception', reply: undefined } },
   ],
   [
     'an exception was declined after the notice',
     { reply: decided('declined') },
     { kind: 'unannounced', from: 0 },
   ],
-  ['an earlier refusal still stands', { refusal: { at: ms(10), why: '' } }, { bar: { code: 'exception' } }],
+  [
+    'an earlier refusal still stands',
+    { refusal: { at: ms(10), why: '' } },
+    { prohibition: { code: 'exception' } },
+  ],
 ])('allows no restart if %s', (_, change, expected) => {
   const status = restartStatus({ ...TOLD, ...change }, 48, NOW.getTime());
   expect(status).toMatchObject(expected);

@@ -12,7 +12,7 @@ const GPU_A: WaitNoteRow = {
   notifiedAt: '2026-11-24T23:00:00.000Z',
   lifetime: { medianDays: 3, ninetyDays: 26.04, endings: 41 },
   answer: 'no answer yet',
-  isOpen: true,
+  needsAnswer: true,
 };
 const GPU_B: WaitNoteRow = {
   server: { id: '91cc0000-bbbb', name: 'gpu-b', projectId: 'p2' },
@@ -22,7 +22,7 @@ const GPU_B: WaitNoteRow = {
   notifiedAt: undefined,
   lifetime: { medianDays: undefined, ninetyDays: undefined, endings: 2 },
   answer: 'its owner agrees',
-  isOpen: false,
+  needsAnswer: false,
 };
 const QUESTION = {
   run: 'r1~hv19',
@@ -55,7 +55,7 @@ it("lists the owner, the kind and the owner's answer for each server that blocks
 
 it('the report on a waiting hypervisor has no column for answers if owners are not answer, and shows devices if they differ between servers', () => {
   const vgpu = { ...GPU_B, why: 'virtual GPU' };
-  const servers = [GPU_A, vgpu].map((one) => ({ ...one, answer: undefined, isOpen: false }));
+  const servers = [GPU_A, vgpu].map((one) => ({ ...one, answer: undefined, needsAnswer: false }));
   const { why, sheet, lines } = describeWait({ ...QUESTION, servers });
 
   expect(why).toBe(
@@ -76,7 +76,9 @@ it.each([
 });
 
 it('says why an owner who has already agreed has not been notified yet', () => {
-  const servers = [{ ...GPU_B, agreed: { from: undefined }, delay: 'bob already received a mail' }];
+  const servers = [
+    { ...GPU_B, agreed: { from: undefined }, whyNoticeIsDelayed: 'bob already received a mail' },
+  ];
 
   const { why, lines } = describeWait({ ...QUESTION, servers });
 

@@ -115,7 +115,7 @@ it('explains in a sentence why a hypervisor is waiting, and mentions only once t
     notifiedAt: undefined,
     lifetime: { medianDays: undefined, ninetyDays: undefined, endings: 0 },
     answer: undefined,
-    isOpen: false,
+    needsAnswer: false,
   };
   const times = { since: new Date(at('22:00')), until: new Date(at('23:00')) };
   const report = describeWait({ run: 'r1', ...times, servers: [awaited], disabled });

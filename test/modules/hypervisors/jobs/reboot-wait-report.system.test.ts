@@ -3,7 +3,7 @@ import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import type { Clients } from '../../../../src/context.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { isOver } from '../../../../src/core/engine/runs/runs.ts';
-import { judgeServer } from '../../../../src/modules/hypervisors/drain/owners/shutdowns.ts';
+import { judgeShutdown } from '../../../../src/modules/hypervisors/drain/owners/shutdowns.ts';
 import { hypervisor, server } from '../../../support/builders.ts';
 import { eventually, openTestBed, type TestBed, type TestEngine } from '../../../support/engine.ts';
 import { FakeCloud } from '../../../support/fake-cloud.ts';
@@ -180,6 +180,6 @@ it.each([
 ])(
   'judges a server in %s (last action by Nightshift: %s) after the shutdown %j as %s',
   (status, isLastActionOurs, shutdown, fate) => {
-    expect(judgeServer({ status, isLastActionOurs }, shutdown)).toBe(fate);
+    expect(judgeShutdown({ status, isLastActionOurs }, shutdown)).toBe(fate);
   },
 );

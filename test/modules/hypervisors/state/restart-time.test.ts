@@ -2,8 +2,8 @@
 import { expect, it } from 'vitest';
 import { type EpochMs, toIso } from '../../../../src/common/time/instant.ts';
 import { formatText } from '../../../../src/core/reports/text.ts';
-import { judgeLateNotice } from '../../../../src/modules/hypervisors/drain/owners/judge-outcome.ts';
-import { inPossibleNight } from '../../../../src/modules/hypervisors/drain/owners/present-list.ts';
+import { withFirstPossibleDate } from '../../../../src/modules/hypervisors/drain/owners/current-entry.ts';
+import { judgeLateNotice } from '../../../../src/modules/hypervisors/drain/owners/late-notices.ts';
 import { listRevisedDates } from '../../../../src/modules/hypervisors/drain/owners/revised-dates.ts';
 import { describePlannedRestarts } from '../../../../src/modules/hypervisors/state/describe-restarts.ts';
 import { findCommonRestartTime } from '../../../../src/modules/hypervisors/state/restart-time.ts';
@@ -35,7 +35,7 @@ it.each([
 });
 
 it('keeps moving the date on the page while the relay has not accepted the notice', () => {
-  const shown = inPossibleNight(entry, { delivery: { kind: 'sending' } }, termsAt(jan(12, 8)));
+  const shown = withFirstPossibleDate(entry, { delivery: { kind: 'sending' } }, termsAt(jan(12, 8)));
 
   expect(shown).toMatchObject({ from: jan(14) });
 });

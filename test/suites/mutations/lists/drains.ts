@@ -81,25 +81,30 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
+    'src/modules/hypervisors/drain/server-status.ts',
+    ['test/modules/hypervisors/drain/drain-policy.test.ts'],
+    [['a server in ERROR that may run is overlooked', ' && poweredOff === true', '']],
+  ),
+  ...mutantsOf(
     'src/modules/hypervisors/drain/drain-policy.ts',
     ['test/modules/hypervisors/drain/drain-policy.test.ts'],
     [
-      ['a locked server is moved', "way === 'live' && policy.allow.locked", "way === 'live'"],
+      ['a locked server is moved', "choice.kind === 'live' && policy.allow.locked", "choice.kind === 'live'"],
       [
         'allow.locked lets a locked server be stopped',
-        "way === 'live' && policy.allow.locked",
+        "choice.kind === 'live' && policy.allow.locked",
         'policy.allow.locked',
       ],
       ['an owner is asked despite the policy never', '!hasVeto(preferenceOf(server, policy))', 'true'],
       ['consent overrides a later lock', '(!locked || askedIn?.locked === true)', 'true'],
       ['consent overrides a later pause', 'status === askedIn?.status', 'true'],
-      ['a server in ERROR that may run is overlooked', ' && poweredOff === true', ''],
+
       ['a server is stopped although the site forbids it', 'if (!policy.allow[preference])', 'if (false)'],
       ['an agreement outlasts a change of preference', ': !hasVeto(own)', ': true'],
       [
         'a busy server counts as stopped',
         '|| task !== undefined)',
-        "|| (task !== undefined && meaning !== 'rests'))",
+        "|| (task !== undefined && meaning.kind !== 'at-rest'))",
       ],
       [
         'a suspended server that is resuming counts as stopped',
@@ -285,12 +290,16 @@ export const DRAINS = [
       'test/modules/hypervisors/drain/drain-preference.test.ts',
     ],
     [
-      ['consent stops the server of Nightshift', 'mightStayOff === undefined && hasAgreed', 'hasAgreed'],
+      [
+        'consent stops the server of Nightshift',
+        'whyMightStayOff(server, policy) === undefined && hasAgreed',
+        'hasAgreed',
+      ],
       ['a server with a vTPM is interrupted', 'listMigrationObstacles(server).includes(VTPM)', 'false'],
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/steps/pinned-servers.ts',
+    'src/modules/hypervisors/drain/steps/unmovable-servers.ts',
     [SECOND_LOOKS],
     [['a wait ends because a cell is down', "if (status === 'UNKNOWN')", 'if (false)']],
   ),
@@ -357,7 +366,11 @@ export const DRAINS = [
     ['test/modules/hypervisors/drain/restart-notices.test.ts'],
     [
       ['a notice to a bounced address counts', "deliveryProblem?.state === 'bounced'", 'false'],
-      ['the night that an owner has chosen is ignored', 'reply?.time === undefined || isDeclined', 'true'],
+      [
+        'the night that an owner has chosen is ignored',
+        'isDeclinedByOperator(reply) ? undefined',
+        'true ? undefined',
+      ],
       ['an exception is ignored', 'asksForException(reply, now)', 'false'],
       ['a notice never lapses', 'hasLapsed || ', ''],
       ['a server with an encrypted volume is restarted', 'if (needsSecret)', 'if (false)'],

@@ -187,7 +187,7 @@ export const NOTICES = [
       [
         'an owner whose mail is postponed counts as notified',
         'if (notBefore !== undefined) return',
-        'if (notBefore !== undefined) for (const one of news) await record(ctx, scope, one); if (notBefore !== undefined) return',
+        'if (notBefore !== undefined) for (const one of news) await recordEntry(ctx, scope, one); if (notBefore !== undefined) return',
       ],
     ],
   ),

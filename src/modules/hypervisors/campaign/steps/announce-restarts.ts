@@ -4,7 +4,7 @@ import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { asksForException, type OwnerReply } from '../../../openstack/owners/replies.ts';
-import { type EntryToMail, listServer } from '../../drain/owners/steps/write-to-owners.ts';
+import { type EntryToMail, listServer } from '../../drain/owners/steps/entry-to-mail.ts';
 import { restartStatus } from '../../drain/restart-notices.ts';
 import { readRestartFacts } from '../../drain/steps/read-restarts.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
@@ -118,7 +118,8 @@ async function chooseRestarts(ctx: CampaignContext, scope: StepScope, pending: P
       return { ...entry, server: servers.get(entry.id)!, owner, reply, isRenewed };
     });
     const prohibited = restarts.filter(
-      ({ id }) => restartStatus(facts.get(id)!, ANY_NOTICE_HOURS, scope.now().getTime()).kind === 'barred',
+      ({ id }) =>
+        restartStatus(facts.get(id)!, ANY_NOTICE_HOURS, scope.now().getTime()).kind === 'prohibited',
     );
     for (const restart of prohibited) recordProhibition(ctx, scope, restart);
     if (prohibited.length === 0) return restarts;

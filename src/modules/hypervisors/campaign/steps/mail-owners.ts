@@ -3,13 +3,10 @@ import type { StepScope } from '../../../../core/context.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';
 import { mailAcceptedExceptions } from '../../../openstack/owners/steps/mail-replies.ts';
+import { type EntryToMail } from '../../drain/owners/steps/entry-to-mail.ts';
 import { findOutcomes } from '../../drain/owners/steps/find-outcomes.ts';
 import { forgetOldNews, sendOwnerNews } from '../../drain/owners/steps/send-outcomes.ts';
-import {
-  type EntryToMail,
-  type WrittenEntry,
-  writeToOwners,
-} from '../../drain/owners/steps/write-to-owners.ts';
+import { type WrittenEntry, writeToOwners } from '../../drain/owners/steps/write-to-owners.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
 import { noteNotices, notifyOfPlan, type OpenRound } from '../../reboot/steps/notify-of-plan.ts';
 import { readComingNights } from '../../reboot/steps/read-last-resort.ts';

@@ -4,7 +4,7 @@
  */
 
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { waitTermsOf } from '../../drain/wait-report.ts';
+import { waitTermsOf } from '../../drain/wait-terms.ts';
 import { readCampaignSite } from '../../options/site-rules.ts';
 import { planReboots } from '../../reboot/plan/reboot-order.ts';
 import type { RebootPlan, RebootPlanInput } from '../../reboot/plan/reboot-plan.ts';

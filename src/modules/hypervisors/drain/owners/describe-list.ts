@@ -5,6 +5,7 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { ListSection } from '../../../openstack/owners/owner-list.ts';
 import type { ListEntry, ListedServer } from '../../names/list-entry.ts';
 import { describeRequest } from '../../state/owner-requests.ts';
+import { isCertainRestart } from './judge-outcome.ts';
 
 /** The order of the sections: bad news, what the owner has to do, what is planned, and what is over. */
 const ORDER: readonly ListEntry['kind'][] = [
@@ -27,8 +28,9 @@ const ORDER: readonly ListEntry['kind'][] = [
 interface EntryInWords {
   readonly heading: string;
   /** The same for all servers under the heading. */
-  readonly shared?: string;
-  readonly own?: readonly (string | false | undefined)[];
+  readonly textForAll?: string;
+  /** The sentences about this server. Those that do not apply are false or undefined. */
+  readonly sentences?: readonly (string | false | undefined)[];
   readonly commands?: readonly string[];
 }
 
@@ -49,14 +51,14 @@ export function describeList(entries: readonly ListEntry[], zone: string): ListS
     ([heading, alike]) => ({
       kind: alike[0]!.entry.kind,
       heading,
-      servers: alike.map(({ entry: { server }, own = [], commands = [] }) => ({
+      servers: alike.map(({ entry: { server }, sentences = [], commands = [] }) => ({
         id: server.id,
         name: server.name,
         details: describeServer(server),
-        text: own.filter(Boolean).join(' '),
+        text: sentences.filter(Boolean).join(' '),
         commands,
       })),
-      text: alike[0]!.shared ?? '',
+      text: alike[0]!.textForAll ?? '',
     }),
   );
 }
@@ -75,8 +77,8 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
     case 'restart': {
       const { cause, isRenewed, declined } = entry;
       return {
-        heading: `${cause === 'spare' ? 'Possible restart' : 'Restart'} ${period(entry)}`,
-        own: [
+        heading: `${isCertainRestart(entry) ? 'Restart' : 'Possible restart'} ${period(entry)}`,
+        sentences: [
           WHY_RESTARTED.get(cause) ?? 'Its settings forbid moving it.',
           isRenewed && 'This replaces its earlier date.',
           declined &&
@@ -85,51 +87,58 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
       };
     }
     case 'stop':
-      return { heading: `Restart on ${at(entry.from)} or later`, own: [preparation(entry.status, 'will')] };
+      return {
+        heading: `Restart on ${at(entry.from)} or later`,
+        sentences: [preparation(entry.status, 'will')],
+      };
     case 'cold-move':
       return { heading: `Restart on another machine on ${at(entry.from)} or later` };
     case 'live-move':
       return {
         heading: `Move without a restart on ${at(entry.from)} or later`,
-        shared:
+        textForAll:
           'We move each server to another machine while it keeps running. It may be slower or pause briefly.',
       };
     case 'question':
       return {
         heading: `Please tell us by ${at(entry.deadline)} whether we may restart`,
-        own: [
+        sentences: [
           `Technical reason: ${entry.why}.`,
           preparation(entry.status, 'would'),
           entry.instead && `You can also solve this yourself. ${entry.instead.text}`,
         ],
         commands: entry.instead && [entry.instead.command],
-        shared: `We will not stop any of these servers before ${at(entry.from)}. Without your consent or a further notice, the maintenance has to wait. If you no longer need a server, you can shut it down or delete it instead of answering.`,
+        textForAll: `We will not stop any of these servers before ${at(entry.from)}. Without your consent or a further notice, the maintenance has to wait. If you no longer need a server, you can shut it down or delete it instead of answering.`,
       };
     case 'request': {
       const { action, text, commands } = describeRequest(entry.cause, entry.server.id)!;
-      return { heading: `Please ${action}${entry.by ? ` by ${day(entry.by)}` : ''}`, shared: text, commands };
+      return {
+        heading: `Please ${action}${entry.by ? ` by ${day(entry.by)}` : ''}`,
+        textForAll: text,
+        commands,
+      };
     }
     case 'running-again': {
       const { downFrom, downUntil } = entry;
       return {
         heading: 'Running again',
-        own: [
+        sentences: [
           downUntil
             ? `It was down from ${at(downFrom)} to ${at(downUntil)}.`
             : `We shut it down on ${at(downFrom)}.`,
         ],
-        shared: 'Please check that your services have started.',
+        textForAll: 'Please check that your services have started.',
       };
     }
     case 'down':
     case 'still-down':
     case 'left-down':
-      return { ...NOT_RUNNING[entry.kind], own: [`We shut it down on ${at(entry.downFrom)}.`] };
+      return { ...NOT_RUNNING[entry.kind], sentences: [`We shut it down on ${at(entry.downFrom)}.`] };
     case 'harmed':
       return {
         heading: 'Failed after our maintenance',
-        own: [`We noticed this on ${at(entry.noticedAt)}.`],
-        shared:
+        sentences: [`We noticed this on ${at(entry.noticedAt)}.`],
+        textForAll:
           'We are sorry, because our work may be the cause. Please check each server and its services, and contact us if you cannot start it.',
       };
     case 'delayed':
@@ -137,14 +146,14 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
     case 'postponed':
       return {
         heading: 'Restart postponed',
-        own: [entry.isOff && 'It is shut down. If you start it, it may need a restart later.'],
-        shared: 'The maintenance is still needed. We will write again before we restart anything.',
+        sentences: [entry.isOff && 'It is shut down. If you start it, it may need a restart later.'],
+        textForAll: 'The maintenance is still needed. We will write again before we restart anything.',
       };
     case 'called-off':
       return {
         heading: 'Restart called off',
-        own: [entry.isOff && 'It is shut down. You can start it whenever you like.'],
-        shared: 'We no longer need to restart anything for this maintenance.',
+        sentences: [entry.isOff && 'It is shut down. You can start it whenever you like.'],
+        textForAll: 'We no longer need to restart anything for this maintenance.',
       };
   }
 }
@@ -152,16 +161,16 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
 const NOT_RUNNING = {
   down: {
     heading: 'Down for maintenance',
-    shared: 'We will start each server as soon as its machine is back.',
+    textForAll: 'We will start each server as soon as its machine is back.',
   },
   'still-down': {
     heading: 'Still down',
-    shared:
+    textForAll:
       'We are sorry that the maintenance is taking longer than planned. We will write again when it is over. Please contact us if you need a server urgently.',
   },
   'left-down': {
     heading: 'Not running',
-    shared:
+    textForAll:
       'Somebody else has acted since then, so we will not start anything. Please do that yourself when you are ready.',
   },
 } satisfies Record<string, EntryInWords>;
@@ -183,61 +192,6 @@ function preparation(status: string | undefined, verb: 'will' | 'would'): string
     ['VERIFY_RESIZE', `We ${verb} confirm its resize first. After that, the resize cannot be reverted.`],
     ['PAUSED', `We ${verb} unpause it first, and it ${verb} be running afterwards.`],
   ]).get(status ?? '');
-}
-
-/** Names the two most important kinds of news. A question stands alone, because its deadline matters most. */
-export function describeSubject(entries: readonly ListEntry[], zone: string): string {
-  const topicOf = (entry: ListEntry): string => (entry.kind === 'cold-move' ? 'stop' : entry.kind);
-  const topics = [...Map.groupBy(sortList(entries), topicOf).values()];
-  const clauses = topics
-    .slice(0, topics[0]?.[0]?.kind === 'question' ? 1 : 2)
-    .map((alike) => summarise(alike, zone));
-  const subject = clauses.join('; ');
-  return subject.charAt(0).toUpperCase() + subject.slice(1);
-}
-
-function summarise(alike: readonly ListEntry[], zone: string): string {
-  const first = alike[0]!;
-  const day = (time: EpochMs): string => formatDay(time, zone);
-  const name = (some: readonly ListEntry[]): string =>
-    some.length === 1 ? `your server ${some[0]!.server.name}` : `${some.length} of your servers`;
-  const [servers, are] = [name(alike), alike.length === 1 ? 'is' : 'are'];
-  switch (first.kind) {
-    case 'restart': {
-      const certain = alike.filter((entry) => !('cause' in entry && entry.cause === 'spare'));
-      const [named, verb] = certain.length === 0 ? [alike, 'may'] : [certain, 'will'];
-      const more = named.length < alike.length ? ` and ${alike.length - named.length} more may be` : '';
-      const days = new Set(alike.map((entry) => 'from' in entry && day(entry.from)));
-      return `${name(named)} ${verb} be restarted${more}${days.size > 1 ? ', the first' : ''} on ${day(first.from)}`;
-    }
-    case 'stop':
-    case 'cold-move':
-      return `${servers} will be restarted on ${day(first.from)} or later`;
-    case 'live-move':
-      return `${servers} will be moved without a restart`;
-    case 'question': {
-      const questions = alike.filter((entry) => entry.kind === 'question');
-      const deadline = Math.min(...questions.map((entry) => entry.deadline));
-      const reminder = questions.every(({ isReminder }) => isReminder) ? 'Reminder: ' : '';
-      return `${reminder}May we restart ${alike.length} of your servers? Please answer by ${day(deadline)}`;
-    }
-    case 'request':
-      return `${servers} ${alike.length === 1 ? 'needs' : 'need'} your attention${first.by ? ` by ${day(first.by)}` : ''}`;
-    case 'running-again':
-      return `${servers} ${are} running again`;
-    case 'down':
-    case 'still-down':
-      return `${servers} ${are} still down`;
-    case 'left-down':
-      return `${servers} ${are} not running after our maintenance`;
-    case 'harmed':
-      return `${servers} failed after our maintenance`;
-    case 'delayed':
-    case 'postponed':
-      return `the restart of ${servers} is postponed`;
-    case 'called-off':
-      return `the restart of ${servers} is called off`;
-  }
 }
 
 /** What a restart means, once for the whole list. Empty if the list announces none. */

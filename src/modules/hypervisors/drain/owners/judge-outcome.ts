@@ -1,7 +1,9 @@
 /** What has become of a notice whose server has not been interrupted. Mails and the owner's page both ask here. */
+
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { RepliesOf } from '../../../openstack/owners/replies.ts';
 import type { OutcomeEntry } from '../../names/list-entry.ts';
+import { type EntryOf, type ListEntry } from '../../names/list-entry.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { TrackedNotice } from '../../state/notice-delivery.ts';
 import { findRestartTime, type RestartTerms } from '../../state/restart-time.ts';
@@ -50,45 +52,30 @@ export function judgeUnusedNotice(
   now: EpochMs,
 ): Extract<OutcomeEntry['kind'], 'postponed' | 'called-off'> | undefined {
   if (kind === 'wait' && !facts.isRunOver) return undefined;
-  const answer = facts.seen?.answer;
-  const isUpToDate = kind !== 'maintenance' && answer?.need === 'no' && answer.at > notice.at;
-  if (facts.isUnneeded || isUpToDate || isRebootedSince(facts, notice.at)) return 'called-off';
-  if (kind === 'wait' || hasExpired(notice, now)) return 'postponed';
-
-  const claimedUntil = kind === 'reboot' && facts.claim !== undefined ? facts.claim.until : 0;
-  if (notice.restart !== undefined)
-    return notice.restart.until <= Math.max(now, claimedUntil) ? 'postponed' : undefined;
-  const hasDateCome = notice.entry !== undefined && 'from' in notice.entry && notice.entry.from <= now;
-  return hasDateCome && claimedUntil > now ? 'postponed' : undefined;
+  if (facts.isUnneeded || isFoundPatched(notice, kind, facts) || isRebootedSince(facts, notice.at))
+    return 'called-off';
+  const hasWaitEndedWithoutReboot = kind === 'wait';
+  if (hasWaitEndedWithoutReboot || hasExpired(notice, now)) return 'postponed';
+  const claimedUntil = kind === 'reboot' ? facts.claim?.until : undefined;
+  return isDateMissed(notice, { claimedUntil, now }) ? 'postponed' : undefined;
 }
 
-/**
- * Returns the correction of a notice that the relay has accepted too late for the night that it names. An owner who has
- * answered it has seen the right date on her page.
- */
-export function judgeLateNotice(
-  notice: TrackedNotice,
-  terms: RestartTerms | undefined,
-  repliesOf: RepliesOf,
-): OutcomeEntry | undefined {
-  const { entry, restart, delivery, email } = notice;
-  const isCertain = entry?.kind === 'restart' && entry.cause !== 'spare';
-  const isLate = delivery.kind === 'delivered' && delivery.at - notice.at > SAME_RUN_MS;
-  if (!isCertain || !isLate || restart === undefined || terms === undefined || email === null)
-    return undefined;
-  if (repliesOf(entry.server.id, { email }).some(({ at }) => at > notice.at)) return undefined;
-  const dateOnArrival = findRestartTime(restart.from, notice, { ...terms, now: delivery.at });
-  if (dateOnArrival - restart.from < SAME_NIGHT_MS) return undefined;
-  const from = findRestartTime(restart.from, notice, terms);
-  return from < restart.until
-    ? { kind: 'delayed', from, until: restart.until, isCorrection: true }
-    : { kind: 'postponed' };
+/** A maintenance goes ahead even if the hypervisor needs no reboot. */
+function isFoundPatched(notice: ServerNotice, kind: AnnouncedWork['kind'], { seen }: WorkFacts): boolean {
+  return kind !== 'maintenance' && seen?.answer?.need === 'no' && seen.answer.at > notice.at;
 }
 
-/** Whether the owner has already read this outcome, in the revision of a notice that was delayed. */
-export function isInDeliveredRevision(outcome: OutcomeEntry, { restart, delivery }: TrackedNotice): boolean {
-  const revised = restart && deliveredRevisedDate(restart, delivery);
-  if (restart === undefined || revised === undefined) return false;
-  if (outcome.kind === 'postponed') return revised >= restart.until;
-  return outcome.kind === 'delayed' && outcome.from - revised < SAME_NIGHT_MS;
+/** Whether the announced date has passed, or an operator's claim of the hypervisor keeps it from being met. */
+function isDateMissed(
+  { restart, entry }: ServerNotice,
+  { now, claimedUntil = now }: { readonly now: EpochMs; readonly claimedUntil: EpochMs | undefined },
+): boolean {
+  if (restart !== undefined) return restart.until <= Math.max(now, claimedUntil);
+  const hasDateCome = entry !== undefined && 'from' in entry && entry.from <= now;
+  return hasDateCome && claimedUntil > now;
+}
+
+/** Other notices say only that a server may be restarted, if the room for it runs out. */
+export function isCertainRestart(entry: ListEntry | undefined): boolean {
+  return entry?.kind === 'restart' && entry.cause !== 'spare';
 }

@@ -6,7 +6,8 @@ import {
   toParagraphs,
 } from '../../../openstack/owners/service-notice.ts';
 import { isPlannedEntry, type ListEntry } from '../../names/list-entry.ts';
-import { describeList, describeRestartEffects, describeSubject } from './describe-list.ts';
+import { describeList, describeRestartEffects } from './describe-list.ts';
+import { describeSubject } from './describe-subject.ts';
 
 /** What customers are told about a whole round of reboots. It is the first paragraph of a mail about a list. */
 export interface RoundNews extends PlainMail {

@@ -11,7 +11,7 @@ import {
   RebootSchema,
   type RestartMailData,
   RestartSchema,
-} from './released-mails.ts';
+} from './site-templates.ts';
 
 declare module '../../../../core/mail/owner-mail.ts' {
   interface TemplateData {

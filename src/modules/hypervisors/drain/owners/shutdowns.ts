@@ -3,10 +3,10 @@ import { isMapping } from '../../../../common/is-mapping.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { JournalEntry } from '../../../../core/engine/job.ts';
 import { upgradeEarlierStep } from '../../names/earlier-steps.ts';
-import { movesIn } from '../story-moves.ts';
+import { listMovesIn } from '../journaled-moves.ts';
 
 /** These values are stored in journals, so never rename them. */
-export type ServerFate =
+export type ShutdownResult =
   /** Nightshift shut it down, and Nova shows it as running. */
   | 'restarted'
   /** Nightshift shut it down, and has not been able to start it. */
@@ -29,7 +29,7 @@ export function listShutdowns(journal: readonly JournalEntry[]): Map<string, Shu
   const findStep = (action: 'stop' | 'start', id: string) =>
     steps.find(({ details }) => isMapping(details) && details['by'] === action && details['id'] === id);
   const shutdowns = new Map<string, Shutdown>();
-  for (const { id, outcome } of movesIn(journal, { isDrainOver: true })) {
+  for (const { id, outcome } of listMovesIn(journal, { isDrainOver: true })) {
     const at = findStep('stop', id)?.startedAt;
     if (at === undefined || (outcome !== 'stopped' && outcome !== 'failed')) continue;
     const isStarted = findStep('start', id)?.state === 'done';
@@ -39,10 +39,10 @@ export function listShutdowns(journal: readonly JournalEntry[]): Map<string, Shu
 }
 
 /** Only the status in Nova shows that a server is running, whatever the run has done to start it. */
-export function judgeServer(
+export function judgeShutdown(
   { status, isLastActionOurs }: { readonly status: string; readonly isLastActionOurs: boolean },
   shutdown: Shutdown | undefined,
-): ServerFate {
+): ShutdownResult {
   // A request that failed has had no effect, unless the server is off after all.
   if (shutdown === undefined || (!shutdown.isConfirmed && status !== 'SHUTOFF'))
     return status === 'SHUTOFF' ? 'off' : 'untouched';

@@ -26,17 +26,27 @@ export async function whyWaitIsPointless(
   const msIntoHour = scope.now().getTime() % HOUR_MS;
   const isFirstCheckOfHour = msIntoHour < ctx.options.waitPollSeconds * 1000;
   if (!isFirstCheckOfHour) return undefined;
-  // With `otherwise: restart`, campaigns announce restarts once a hypervisor has a deadline, instead of waiting for consent.
-  // A wait that an operator has started goes on regardless.
-  const isStartedByRun = ctx.trigger.kind === 'run';
-  const givesWayToRestarts = ctx.options.owners?.otherwise === 'restart' && isStartedByRun;
-  if (givesWayToRestarts && (await readUrgencies(ctx, scope))[name]?.dueAt !== undefined)
+  if (await givesWayToLastResort(ctx, name, scope))
     return asReason(
       'restart-due',
       'it has a deadline now, so the next campaign announces the restart of its servers',
     );
   const { need, why } = await findNeedAgain(ctx, name, scope);
   return need === 'no' ? noLongerNeeded(why) : undefined;
+}
+
+/**
+ * With `otherwise: restart`, campaigns announce restarts once a hypervisor has a deadline, instead of waiting for consent.
+ * A wait that an operator has started goes on regardless.
+ */
+async function givesWayToLastResort(
+  ctx: Context<CheckWaitSettings>,
+  name: string,
+  scope: StepScope,
+): Promise<boolean> {
+  const isStartedByCampaign = ctx.trigger.kind === 'run';
+  if (ctx.options.owners?.otherwise !== 'restart' || !isStartedByCampaign) return false;
+  return (await readUrgencies(ctx, scope))[name]?.dueAt !== undefined;
 }
 
 export function noLongerNeeded(why: string): Reason<ObstacleCode> {

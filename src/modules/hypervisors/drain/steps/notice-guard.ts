@@ -5,7 +5,7 @@ import type { Server } from '../../../openstack/fleet/cloud.ts';
 import type { DrainPolicy } from '../drain-policy.ts';
 import { whyTooEarly } from '../owner-notices.ts';
 import { readUnusedNotices } from './read-notices.ts';
-import { whyRestartIsOff } from './read-restarts.ts';
+import { whyRestartIsNotAllowed } from './read-restarts.ts';
 
 /** Returns why the server must keep running, as a message that names it. */
 export async function whyNoticeForbids(
@@ -15,15 +15,17 @@ export async function whyNoticeForbids(
   policy: DrainPolicy,
 ): Promise<string | undefined> {
   const agreedBy = policy.agreed?.[server.id]?.by;
-  if (agreedBy === 'notice') return whyRestartIsOff(ctx, scope, { ids: [server.id], policy });
+  const isLastResort = agreedBy === 'notice';
+  if (isLastResort) return whyRestartIsNotAllowed(ctx, scope, { ids: [server.id], policy });
   const noticeHours = policy.owners?.noticeHours;
-  if (noticeHours === undefined) return undefined;
+  // An owner who has answered the question knows of it, whatever has become of the mail.
+  const hasAnswered = agreedBy === 'link' || agreedBy === 'operator';
+  if (noticeHours === undefined || hasAnswered) return undefined;
 
   const notices = await readUnusedNotices(scope, [server.id]);
-  // A wait ends only after its notice period, but the mail may have come back since. That does not matter if the
-  // owner has answered it.
-  const isUndelivered = notices[server.id]?.delivery.kind === 'undelivered';
-  if (agreedBy !== undefined && !(agreedBy === 'owner' && isUndelivered)) return undefined;
+  // The run has already waited for the notice period of such a server, but the mail may have bounced since.
+  const hasAgreedByDrainPolicy = agreedBy === 'owner';
+  if (hasAgreedByDrainPolicy && notices[server.id]?.delivery.kind !== 'undelivered') return undefined;
   const early = whyTooEarly([server], { notices, noticeHours, now: scope.now().getTime() });
   return early && joinClauses(`${server.name} was not interrupted`, early.reason.facts.finding);
 }

@@ -11,13 +11,15 @@ import { describeServerCause } from '../../state/describe-server-cause.ts';
 import type { TrackedNotice } from '../../state/notice-delivery.ts';
 import { OWNER_REFUSALS } from '../../tables/owner-notices.ts';
 import type { WaitingHypervisor } from '../../tables/waiting-hypervisors.ts';
-import { type Answer, type ConsentStatus, findMailsToSend, judgeConsent, mayNeedMail } from '../consent.ts';
+import { type Answer, type ConsentStatus, judgeConsent } from '../consent.ts';
+import { findMailsToSend, mayNeedMail } from '../consent-mails.ts';
 import { type Agreements, isCoveredByConsent } from '../drain-policy.ts';
 import { unexpiredRefusal } from '../owner-notices.ts';
 import type { CheckWaitSettings } from './check-wait.ts';
-import type { PinnedServer } from './pinned-servers.ts';
 import { loadConsentLookup } from './read-consent.ts';
-import { type ConsentSettings, readMailHistory, readOpenQuestions } from './request-consent.ts';
+import { readMailHistory, readOpenQuestions } from './read-questions.ts';
+import { type ConsentSettings } from './request-consent.ts';
+import type { UnmovableServer } from './unmovable-servers.ts';
 
 export type ConsentContext = Context<ConsentSettings & CheckWaitSettings & { readonly waitDays: number }>;
 
@@ -34,30 +36,30 @@ export interface AwaitedServer {
 
 const CHANGED_SINCE_ASKED = 'its status or its lock has changed since its owner was asked';
 
-const NEEDS_NO_CONSENT = new Set<PinnedServer['decision']['does']>(['stays', 'live', 'cold']);
+const NEEDS_NO_CONSENT = new Set<UnmovableServer['decision']['does']>(['stays', 'live', 'cold']);
 
-export function blocksReboot({ decision }: PinnedServer): boolean {
+export function blocksReboot({ decision }: UnmovableServer): boolean {
   return !NEEDS_NO_CONSENT.has(decision.does);
 }
 
 export async function readConsentStatuses(
   ctx: ConsentContext,
   scope: StepScope,
-  { pinned, rules }: { readonly pinned: readonly PinnedServer[]; readonly rules: OwnerRules },
+  { unmovable, rules }: { readonly unmovable: readonly UnmovableServer[]; readonly rules: OwnerRules },
 ): Promise<AwaitedServer[]> {
   const { table, now } = scope;
   const findConsent = await loadConsentLookup(ctx, scope);
   const refusals = Object.fromEntries(await table(OWNER_REFUSALS).all());
   const questions = await table(OWNER_QUESTIONS).all();
-  const awaitedServers = pinned.map(async (pinnedServer): Promise<AwaitedServer> => {
-    const { server, cause, needsConsent } = pinnedServer;
+  const awaitedServers = unmovable.map(async (unmovableServer): Promise<AwaitedServer> => {
+    const { server, cause, needsConsent } = unmovableServer;
     const { notice, answer } = await findConsent(server, ctx.runId);
     const why = describeServerCause(cause).label;
     const question = questions.get(server.id);
     const askedIn = question?.askedIn;
     const hasChangedSinceAsked = question?.run === ctx.runId && !isCoveredByConsent(server, askedIn);
     if (!needsConsent || hasChangedSinceAsked) {
-      const whyUnanswerable = hasChangedSinceAsked ? CHANGED_SINCE_ASKED : describeProblem(pinnedServer);
+      const whyUnanswerable = hasChangedSinceAsked ? CHANGED_SINCE_ASKED : describeProblem(unmovableServer);
       return {
         server,
         why,
@@ -77,7 +79,7 @@ export async function readConsentStatuses(
 }
 
 /** What keeps the server from leaving at this moment, which may be a passing operation. */
-function describeProblem({ decision, cause }: PinnedServer): string {
+function describeProblem({ decision, cause }: UnmovableServer): string {
   return `it ${describeServerCause('cause' in decision ? decision.cause : cause).problem}`;
 }
 

@@ -22,7 +22,7 @@ interface GuestReading {
   /** The servers that cannot leave. If there are none, those that are busy with an operation. */
   readonly blocked: readonly BlockedServer[];
   readonly areOnlyBusyServersInTheWay: boolean;
-  readonly coldPlaces: ColdTargets | undefined;
+  readonly coldTargets: ColdTargets | undefined;
 }
 
 /** Waits for operations on the servers to end. Returns the last reading, even if the time runs out. */
@@ -35,7 +35,7 @@ export async function awaitIdleGuests(
   const mbPerSecond = usualSpeed((await table(BANDWIDTH).get(name)) ?? [], settings.mbPerSecond);
   let latest: GuestReading | undefined;
   const isWaitOver = async (): Promise<boolean> => {
-    const knownTargets = latest?.coldPlaces;
+    const knownTargets = latest?.coldTargets;
     latest = await readGuests(ctx, name, { mbPerSecond, settings, knownTargets });
     if (latest.areOnlyBusyServersInTheWay) return false;
     // Free devices take lists of the whole cloud to find, so they are looked for again only when the wait is over.
@@ -61,13 +61,14 @@ async function readGuests(
   const busy: BlockedServer[] = [];
   const rows = await readRows(ctx.cloud, name);
   const servers = rows.flatMap(({ server }) => server ?? []);
-  const coldPlaces = knownTargets ?? (await readColdTargets(ctx, name, servers, settings));
+  const coldTargets = knownTargets ?? (await readColdTargets(ctx, name, servers, settings));
   for (const { row, server } of rows) {
-    const decision = server === undefined ? decideRow(row) : decideDrain(server, { ...settings, coldPlaces });
+    const decision =
+      server === undefined ? decideRow(row) : decideDrain(server, { ...settings, coldTargets });
     if (decision.does === 'waits') busy.push({ name: row.name, cause: decision.cause });
     else if (decision.does === 'blocks') unmovable.push({ name: row.name, cause: decision.cause });
     else if (server !== undefined && decision.does !== 'stays') {
-      const cold = decision.does === 'cold' ? coldPlaces?.[server.id] : undefined;
+      const cold = decision.does === 'cold' ? coldTargets?.[server.id] : undefined;
       const target = cold !== undefined && 'to' in cold ? cold.to : null;
       leaving.push({ ...(await asGuest(ctx, server, decision.does, settings)), mbPerSecond, target });
     }
@@ -77,7 +78,7 @@ async function readGuests(
     leaving,
     blocked: areOnlyBusyServersInTheWay ? busy : unmovable,
     areOnlyBusyServersInTheWay,
-    coldPlaces,
+    coldTargets,
   };
 }
 

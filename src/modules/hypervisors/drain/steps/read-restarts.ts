@@ -70,7 +70,7 @@ export async function readRestartNotice(
 }
 
 /** Repeats the safeguards at the moment of acting, for those of the servers `ids` that stop only because of a notice. */
-export async function whyRestartIsOff(
+export async function whyRestartIsNotAllowed(
   ctx: Context<unknown>,
   scope: StepScope,
   { ids, policy }: { readonly ids: readonly string[]; readonly policy: DrainPolicy },
@@ -87,10 +87,12 @@ export async function whyRestartIsOff(
       policy.owners?.noticeHours ?? Infinity,
       scope.now().getTime(),
     );
-    const bar =
-      status.kind === 'barred' ? status.bar : whyUnsafeToRestart(server, stopping, { fleet, policy });
-    if (bar !== undefined)
-      return `${server.name} was not stopped. ${formatText(describeRestartProhibition(bar), ctx.zone ?? 'UTC')}`;
+    const prohibition =
+      status.kind === 'prohibited'
+        ? status.prohibition
+        : whyUnsafeToRestart(server, stopping, { fleet, policy });
+    if (prohibition !== undefined)
+      return `${server.name} was not stopped. ${formatText(describeRestartProhibition(prohibition), ctx.zone ?? 'UTC')}`;
     if (!mayRestartNow(status, scope.now().getTime()))
       return `${server.name} was not stopped, because its restart is no longer announced for this time`;
   }

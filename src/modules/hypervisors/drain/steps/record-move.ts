@@ -6,7 +6,7 @@ import { LAST_MOVES, SERVER_MOVES, type ServerMove, withMove } from '../../table
 import { describeStaleVolume } from '../harm/describe-harm.ts';
 import { watchServer } from '../harm/steps/find-harm.ts';
 import { recordFirstGuest } from '../harm/steps/first-guest.ts';
-import type { MoveDetails } from '../story-moves.ts';
+import type { MoveDetails } from '../journaled-moves.ts';
 import type { GuestMove } from './guest.ts';
 
 const VERBS = { live: 'Live-migrate', cold: 'Cold-migrate', stop: 'Shut down' };

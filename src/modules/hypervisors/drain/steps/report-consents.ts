@@ -11,23 +11,24 @@ import type { OwnerRules } from '../../options/owner-options.ts';
 import { OWNER_MAILS, type ServerNotice } from '../../tables/owner-notices.ts';
 import { formatAnswer } from '../consent.ts';
 import { describeLateMail, describeMail, nextMailAt } from '../owner-notices.ts';
+import { noteAwaitedServers, type WaitNoteEntry, type WaitPeriod } from './note-awaited-servers.ts';
 import {
   type AwaitedServer,
   type ConsentContext,
   earliestRestartOf,
   isOwnerAsked,
 } from './read-consent-statuses.ts';
-import { recordWait, type WaitNoteEntry, type WaitPeriod } from './record-wait.ts';
 
 interface OpenWait {
   readonly name: string;
   readonly period: WaitPeriod;
   readonly rules: OwnerRules;
   readonly awaitedServers: readonly AwaitedServer[];
+  /** Receives the entries of the note, from which the run says what it is waiting for. */
   readonly onStatus: (servers: readonly WaitNoteEntry[]) => void;
 }
 
-/** Publishes the state of the wait and of each question.  */
+/** Publishes the state of the wait and of each question. */
 export async function reportConsents(
   ctx: ConsentContext,
   scope: StepScope,
@@ -37,8 +38,9 @@ export async function reportConsents(
   const servers = awaitedServers.map((awaited) =>
     toWaitNoteEntry(awaited, rules, delayedMails.get(awaited.server.id)?.why),
   );
+
   onStatus(servers);
-  await recordWait(ctx, scope, { name, ...period, servers });
+  await noteAwaitedServers(ctx, scope, { name, ...period, servers });
   noteServers(ctx, awaitedServers, delayedMails);
 }
 
@@ -59,9 +61,9 @@ function toWaitNoteEntry(
     why,
     notice,
     answer: formatAnswer(consent, { answer, notice }),
-    isOpen: consent.kind === 'open' && answer === undefined,
+    needsAnswer: consent.kind === 'open' && answer === undefined,
     agreed: answer?.kind === 'yes' ? { from: restartAt } : undefined,
-    delay: whyMailIsDelayed ?? (isCollectingQuestions ? whyCollecting : undefined),
+    whyNoticeIsDelayed: whyMailIsDelayed ?? (isCollectingQuestions ? whyCollecting : undefined),
   };
 }
 

@@ -15,18 +15,20 @@ import type { OwnerRules, OwnerSettings } from '../../options/owner-options.ts';
 import { describeServerCause } from '../../state/describe-server-cause.ts';
 import { OWNER_MAILS, OWNER_NOTICES, OWNER_REFUSALS } from '../../tables/owner-notices.ts';
 import { SERVER_LIFETIMES } from '../../tables/servers.ts';
-import { findEarliestStop, findMailsToSend, type OpenQuestion, type OwnerDigest } from '../consent.ts';
+import { findEarliestStop, findMailsToSend, type OpenQuestion, type OwnerDigest } from '../consent-mails.ts';
 import { type DrainPolicy, decideDrain, isAwaited } from '../drain-policy.ts';
 import type { TargetSettings } from '../migrate-settings.ts';
 import { unexpiredRefusal } from '../owner-notices.ts';
-import {
-  type EntryToMail,
-  listServer,
-  tryMailingOwners,
-  writeToOwners,
-} from '../owners/steps/write-to-owners.ts';
-import { pinnedServers } from './pinned-servers.ts';
+import { type EntryToMail, listServer } from '../owners/steps/entry-to-mail.ts';
+import { tryMailingOwners, writeToOwners } from '../owners/steps/write-to-owners.ts';
 import { loadConsentLookup } from './read-consent.ts';
+import {
+  readMailHistory,
+  readOpenQuestions,
+  readOtherQuestions,
+  type ServerQuestion,
+} from './read-questions.ts';
+import { readUnmovableServers } from './unmovable-servers.ts';
 
 export type ConsentSettings = Omit<TargetSettings, 'owners'> &
   OwnerSettings & { readonly waitPollSeconds: number };
@@ -40,7 +42,7 @@ export interface ConsentTerms {
   readonly rules: OwnerRules;
 }
 
-type RequestResult = 'asked' | 'nothing' | 'failed';
+export type RequestResult = 'asked' | 'nothing' | 'failed';
 
 /**
  * Stores the questions about a hypervisor, and sends its owners all mail that is due, including questions about other
@@ -116,34 +118,29 @@ async function storeOwnQuestions(
     storedQuestions,
   }: { readonly terms: ConsentTerms; readonly storedQuestions: ReadonlyMap<string, ConsentRequest> },
 ): Promise<ServerQuestion[]> {
-  const pinned = (await pinnedServers(ctx, terms.hypervisor, scope)) ?? [];
+  const unmovable = (await readUnmovableServers(ctx, terms.hypervisor, scope)) ?? [];
   const refusals = Object.fromEntries(await scope.table(OWNER_REFUSALS).all());
-  const lives = Object.fromEntries(await scope.table(SERVER_LIFETIMES).all());
+  const lifetimes = Object.fromEntries(await scope.table(SERVER_LIFETIMES).all());
   const findConsent = await loadConsentLookup(ctx, scope);
   const ownQuestions: ServerQuestion[] = [];
-  for (const { server, cause } of pinned.filter(({ needsConsent }) => needsConsent)) {
+  for (const { server, cause } of unmovable.filter(({ needsConsent }) => needsConsent)) {
     const { answer } = await findConsent(server, ctx.runId);
     const refusal = unexpiredRefusal(refusals, server.id, scope.now().getTime());
     if (refusal !== undefined && answer?.kind !== 'yes') continue;
     const stored = storedQuestions.get(server.id);
-    const outlook = formatExpectedEnd(expectedEndOf(lives, server, scope.now().getTime())) ?? null;
+    const outlook = formatExpectedEnd(expectedEndOf(lifetimes, server, scope.now().getTime())) ?? null;
     const isStored = stored?.run === ctx.runId;
     const question = isStored
       ? stored
-      : { ...createQuestion(ctx, scope, { ...terms, outlook }), ...describeSubject(server, cause) };
+      : { ...createQuestion(ctx, scope, { ...terms, outlook }), ...describeServerProblem(server, cause) };
     if (!isStored) scope.table(OWNER_QUESTIONS).set(server.id, question);
     ownQuestions.push({ server, question });
   }
   return ownQuestions;
 }
 
-interface ServerQuestion {
-  readonly server: Server;
-  readonly question: ConsentRequest;
-}
-
 /** The part of a question that says what is wrong with the server. */
-function describeSubject({ id, name, status, locked }: Server, cause: ServerCause) {
+function describeServerProblem({ id, name, status, locked }: Server, cause: ServerCause) {
   const { label, nextStep, command } = describeServerCause(cause);
   const instead = OWNER_CAN_FIX.has(cause.code) ? { text: nextStep, command: `${command} ${id}` } : undefined;
   return { name, why: label, cause: cause.code, askedIn: { status, locked }, instead };
@@ -155,12 +152,6 @@ const OWNER_CAN_FIX: ReadonlySet<ServerCause['code']> = new Set([
   'in-rescue',
   'unconfirmed-resize',
   'policy-ask',
-]);
-
-/** These causes do not show on the server itself, so another run's question about one of them is assumed to stand. */
-const UNVERIFIABLE_CAUSES: ReadonlySet<string | undefined> = new Set<ServerCause['code']>([
-  'group',
-  'keeps-failing',
 ]);
 
 function createQuestion(
@@ -178,65 +169,6 @@ function createQuestion(
     remindAt,
     noticeHours: rules.noticeHours,
   };
-}
-
-/**
- * The open questions of other runs to any of these readers. A question is still relevant if its run has the hypervisor,
- * and the server is still on it.
- */
-async function readOtherQuestions(
-  ctx: Context<Omit<DrainPolicy, 'owners'>>,
-  scope: StepScope,
-  readers: readonly { readonly owner: Owner | undefined }[],
-): Promise<OpenQuestion[]> {
-  const { cloud, options, runId } = ctx;
-  const { table } = scope;
-  const addresses = new Set(readers.flatMap(({ owner }) => (owner ? [mailKey(owner.email)] : [])));
-  if (addresses.size === 0) return [];
-  const relevant: ServerQuestion[] = [];
-  for (const [id, question] of await table(OWNER_QUESTIONS).all()) {
-    if (question.run === runId) continue;
-    const { disabled } = await cloud.service(question.hypervisor);
-    const isAbandoned = disabled !== rebootReason(question.run);
-    if (isAbandoned) {
-      table(OWNER_QUESTIONS).delete(id);
-      continue;
-    }
-    const server = await cloud.server(id);
-    if (server?.hypervisor !== question.hypervisor) continue;
-    const { does } = decideDrain(server, options);
-    const mayStillBeTied = does === 'live' && UNVERIFIABLE_CAUSES.has(question.cause);
-    if (does === 'stop' || mayStillBeTied || isAwaited(server, options)) relevant.push({ server, question });
-  }
-  const open = await readOpenQuestions(ctx, scope, relevant);
-  return open.filter(({ owner }) => owner !== undefined && addresses.has(mailKey(owner.email)));
-}
-
-/** Adds the current owner, notice and answer to each question. */
-export async function readOpenQuestions(
-  ctx: Context<unknown>,
-  scope: StepScope,
-  questions: readonly ServerQuestion[],
-): Promise<OpenQuestion[]> {
-  if (questions.length === 0) return [];
-  const findConsent = await loadConsentLookup(ctx, scope);
-  const owners = await responsibleOwners(
-    ctx,
-    scope,
-    questions.map(({ server }) => server),
-  );
-  const open = questions.map(async ({ server, question }) => ({
-    server,
-    question,
-    owner: owners[server.id],
-    ...(await findConsent(server, question.run)),
-  }));
-  return Promise.all(open);
-}
-
-export async function readMailHistory({ gatherMinutes }: OwnerRules, { table, now }: StepScope) {
-  const mails = Object.fromEntries(await table(OWNER_MAILS).all());
-  return { now: now().getTime(), mails, gatherMs: gatherMinutes * 60_000 };
 }
 
 /** An owner who has already agreed is only notified. */

@@ -8,7 +8,7 @@ import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { undoInstructionsFor } from '../../tables/hand-back.ts';
 import { actionSinceStop } from '../acted-since-stop.ts';
 import { decideDrain } from '../drain-policy.ts';
-import { shutdownKey } from '../story-moves.ts';
+import { shutdownKey } from '../journaled-moves.ts';
 import { type GuestMove, refuseIfTooLate, type TooLate, timeLimitMs } from './guest.ts';
 import { guardInterruption, type InterruptionGuard } from './interruption-guards.ts';
 import { moveStep } from './record-move.ts';

@@ -1,8 +1,6 @@
 /**
- * Waits until every server that cannot be moved has ended, or its owner has agreed to a stop and restart.
- *
- * The wait consists of rounds. Each round sends the mails that are due, and then checks the answers until there is
- * something to send or to store. That ends the round, because a check that goes on waiting writes nothing.
+ * Waits until every server that cannot be moved has ended, or its owner has agreed to a restart. Two steps alternate.
+ * One sends the mails that are due, and the other checks the answers until there is something to send or to store.
  */
 
 import { reasonsByName } from '../../../../common/text/reasons-by-name.ts';
@@ -15,11 +13,13 @@ import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason, type StoredReason, storeReason } from '../../names/reason.ts';
 import type { OwnerRules } from '../../options/owner-options.ts';
 import { OWNER_REFUSALS } from '../../tables/owner-notices.ts';
-import { remindAt, termsForAnswer } from '../consent.ts';
+import { remindAt, termsForAnswer } from '../consent-mails.ts';
 import type { Agreements } from '../drain-policy.ts';
-import { formatNoticePeriod, waitTermsOf } from '../wait-report.ts';
+import { formatNoticePeriod } from '../wait-report.ts';
+import { waitTermsOf } from '../wait-terms.ts';
+import { type Agreed, CheckEnd, type CheckResult, checkAnswers, type Refused } from './check-answers.ts';
 import { whyWaitIsPointless } from './check-wait.ts';
-import { pollPinnedServers } from './pinned-servers.ts';
+import { ignoringFailure, type WaitNoteEntry, type WaitPeriod } from './note-awaited-servers.ts';
 import {
   type AwaitedServer,
   blocksReboot,
@@ -28,29 +28,10 @@ import {
   listConsents,
   readConsentStatuses,
 } from './read-consent-statuses.ts';
-import { ignoringFailure, type WaitNoteEntry, type WaitPeriod } from './record-wait.ts';
 import { recordWaitProgress } from './record-wait-progress.ts';
 import { reportConsents } from './report-consents.ts';
-import { type ConsentTerms, requestConsent } from './request-consent.ts';
-
-type Agreed = Agreements[string] & { readonly id: string; readonly name: string; readonly why: string };
-
-type Refused = { readonly id: string; readonly name: string; readonly why: string; readonly until?: string };
-
-/** What ends one round of the wait. Journals store the values, so only the names may change. */
-const RoundEnd = {
-  allAgreed: 'free',
-  mailIsDue: 'untold',
-  serversOrAnswersChanged: 'changed',
-  ownersRefused: 'refused',
-  givenUp: 'over',
-} as const;
-
-type RoundResult =
-  | { readonly is: typeof RoundEnd.allAgreed; readonly agreed: readonly Agreed[] }
-  | { readonly is: typeof RoundEnd.mailIsDue | typeof RoundEnd.serversOrAnswersChanged }
-  | { readonly is: typeof RoundEnd.ownersRefused; readonly refused: readonly Refused[] }
-  | ({ readonly is: typeof RoundEnd.givenUp } & StoredReason);
+import { type ConsentTerms, type RequestResult, requestConsent } from './request-consent.ts';
+import { pollUnmovableServers } from './unmovable-servers.ts';
 
 /**
  * Asks the owners, reminds them once, and waits for their answers until the deadline. Servers are not stopped before
@@ -85,14 +66,12 @@ export async function waitForConsent(
     everyMs: ctx.options.waitPollSeconds * 1000,
   };
   let wasMailDue = false;
-  for (let round = 1; ; round += 1) {
-    const suffix = round === 1 ? '' : `, round ${round}`;
+  for (let pass = 1; ; pass += 1) {
+    const suffix = pass === 1 ? '' : `, round ${pass}`;
     const requestResult = await requestConsent(ctx, `tell the owners on ${name}${suffix}`, request);
-    const hasSkippedDueMail: boolean = wasMailDue && requestResult === 'nothing';
-    const mailPauseMs: number = requestResult === 'failed' || hasSkippedDueMail ? HOUR_MS : 0;
-    const mailNotBefore: Date = new Date(ctx.now().getTime() + mailPauseMs);
+    const mailNotBefore: EpochMs = ctx.now().getTime() + pauseBeforeNextMail(requestResult, { wasMailDue });
     const waited = await tryStep(() =>
-      ctx.waitUntil<RoundResult>(`answers of the owners on ${name}${suffix}`, wait, (scope) =>
+      ctx.waitUntil<CheckResult>(`answers of the owners on ${name}${suffix}`, wait, (scope) =>
         checkAnswers(ctx, name, {
           scope,
           request,
@@ -104,12 +83,21 @@ export async function waitForConsent(
     );
     if (!waited.ok) return { kind: 'gave-up', obstacle: asReason('step-failed', waited.error.message) };
     const ended = waited.value;
-    if (ended.is === RoundEnd.givenUp) return { kind: 'gave-up', obstacle: loadReason(ended) };
-    if (ended.is === RoundEnd.allAgreed) return noteAgreed(ctx, ended.agreed);
-    if (ended.is === RoundEnd.ownersRefused)
+    if (ended.is === CheckEnd.givenUp) return { kind: 'gave-up', obstacle: loadReason(ended) };
+    if (ended.is === CheckEnd.allAgreed) return noteAgreed(ctx, ended.agreed);
+    if (ended.is === CheckEnd.ownersRefused)
       await rememberRefused(ctx, `remember who refused on ${name}${suffix}`, ended.refused);
-    wasMailDue = ended.is === RoundEnd.mailIsDue;
+    wasMailDue = ended.is === CheckEnd.mailIsDue;
   }
+}
+
+/** Without this pause, a mail that is due but does not go out would make the two steps alternate without end. */
+function pauseBeforeNextMail(
+  result: RequestResult,
+  { wasMailDue }: { readonly wasMailDue: boolean },
+): number {
+  const hasSkippedDueMail = wasMailDue && result === 'nothing';
+  return result === 'failed' || hasSkippedDueMail ? HOUR_MS : 0;
 }
 
 /** Continues the words "waiting for". */
@@ -129,7 +117,7 @@ export async function dropQuestions(ctx: Context<unknown>, { table }: StepScope)
 function noteAgreed(ctx: ConsentContext, agreed: readonly Agreed[]): WaitResult {
   for (const { name, why } of agreed) ctx.note({ subject: `server ${name}`, verdict: 'agreed', why });
   return {
-    kind: 'over',
+    kind: 'may-drain',
     agreed: Object.fromEntries(agreed.map(({ id, by, askedIn }) => [id, { by, askedIn }])),
   };
 }
@@ -151,87 +139,7 @@ async function rememberRefused(ctx: ConsentContext, key: string, refused: readon
     ctx.note({ subject: `server ${name}`, verdict: 'refused', why, until });
 }
 
-interface ConsentCheckContext {
-  readonly scope: StepScope;
-  readonly request: ConsentTerms;
-  readonly mailNotBefore: Date;
-  readonly period: WaitPeriod;
-  readonly onStatus: (servers: readonly WaitNoteEntry[]) => void;
-}
-
-/** Returns undefined while the wait goes on and there is nothing to store or to send. */
-async function checkAnswers(
-  ctx: ConsentContext,
-  name: string,
-  { scope, request, mailNotBefore, period, onStatus }: ConsentCheckContext,
-): Promise<RoundResult | undefined> {
-  const { rules } = request;
-  const reasonToGiveUp = await whyWaitIsPointless(ctx, name, scope);
-  if (reasonToGiveUp !== undefined) return { is: RoundEnd.givenUp, ...storeReason(reasonToGiveUp) };
-  const pinned = await pollPinnedServers(ctx, name, scope);
-  const isCellDown = pinned === undefined;
-  if (isCellDown) return undefined;
-  const awaitedServers = await readConsentStatuses(ctx, scope, {
-    pinned: pinned.filter(blocksReboot),
-    rules,
-  });
-
-  const remaining = awaitedServers.map(({ server }) => server);
-  const hasChanged = await recordWaitProgress(ctx, scope, {
-    name,
-    remaining,
-    agreed: listConsents(awaitedServers, rules),
-  });
-  const haveAllAgreed = awaitedServers.every(({ consent }) => consent.kind === 'agreed');
-  if (haveAllAgreed) return { is: RoundEnd.allAgreed, agreed: awaitedServers.flatMap(asAgreed) };
-  // New refusals are stored first. The next round then decides whether they end the wait.
-  const refused = awaitedServers.flatMap(asRefused);
-  const newRefusals = refused.filter((refusal) => !refusal.isStored);
-  if (newRefusals.length > 0)
-    return {
-      is: RoundEnd.ownersRefused,
-      refused: newRefusals.map(({ isStored: _isStored, ...refusal }) => refusal),
-    };
-  if (refused.length > 0 && rules.otherwise !== 'wait')
-    return {
-      is: RoundEnd.givenUp,
-      why: reasonsByName((names) => `${names} must not be stopped`, refused),
-    };
-  if (scope.now() >= period.until) {
-    const why = reasonsByName(
-      (names) => `the wait ended with ${names} still running and no consent to a restart`,
-      withoutConsent(awaitedServers),
-    );
-    return { is: RoundEnd.givenUp, why, code: 'waited-in-vain' };
-  }
-  if (scope.now() >= mailNotBefore && (await isSomebodyToBeAsked(ctx, scope, { awaitedServers, rules })))
-    return { is: RoundEnd.mailIsDue };
-  if (hasChanged) return { is: RoundEnd.serversOrAnswersChanged };
-  await ignoringFailure(scope, () =>
-    reportConsents(ctx, scope, { name, period, rules, awaitedServers, onStatus }),
-  );
-  return undefined;
-}
-
-function asAgreed({ server: { id, name }, consent, askedIn }: AwaitedServer): Agreed[] {
-  if (consent.kind !== 'agreed') return [];
-  return [{ id, name, by: consent.answer.by, why: consent.answer.why, askedIn }];
-}
-
-function asRefused({ server: { id, name }, consent, answer }: AwaitedServer) {
-  const until = answer?.kind === 'no' ? toIso(answer.until) : undefined;
-  return consent.kind === 'refused'
-    ? [{ id, name, why: consent.why, isStored: consent.isStored, until }]
-    : [];
-}
-
-function withoutConsent(awaitedServers: readonly AwaitedServer[]) {
-  return awaitedServers.flatMap(({ server, consent }) =>
-    consent.kind === 'agreed' ? [] : [{ name: server.name, why: consent.why }],
-  );
-}
-
 /** How a wait has ended. `agreed` has the remaining servers, which may all be stopped. */
 export type WaitResult =
-  | { readonly kind: 'over'; readonly agreed: Agreements }
+  | { readonly kind: 'may-drain'; readonly agreed: Agreements }
   | { readonly kind: 'gave-up'; readonly obstacle: Reason<ObstacleCode> };

@@ -1,8 +1,6 @@
 /**
- * Waits, with the hypervisor out of service, until the servers on it that cannot be moved have ended.
- *
- * The wait consists of rounds, and each round is a step. A step's writes to tables are stored only when it ends, so a
- * round ends whenever there is progress to record, and the next one goes on waiting.
+ * Waits, with the hypervisor out of service, until the servers on it that cannot be moved have ended. A step's writes
+ * to tables are stored only when it ends, so a new step takes over the wait whenever there is progress to record.
  */
 
 import { formatCount } from '../../../../common/format.ts';
@@ -15,26 +13,23 @@ import { describeServerCause } from '../../state/describe-server-cause.ts';
 import { describeBlockingServers } from '../../state/describe-servers.ts';
 import { readUrgencies } from '../../state/steps/read-urgencies.ts';
 import { WAITING_HYPERVISORS } from '../../tables/waiting-hypervisors.ts';
-import { waitTermsOf } from '../wait-report.ts';
+import { waitTermsOf } from '../wait-terms.ts';
 import { type CheckWaitSettings, whyWaitIsPointless } from './check-wait.ts';
-import { pollPinnedServers } from './pinned-servers.ts';
-import { ignoringFailure, recordWait, type WaitPeriod } from './record-wait.ts';
+import { ignoringFailure, noteAwaitedServers, type WaitPeriod } from './note-awaited-servers.ts';
 import { recordWaitProgress } from './record-wait-progress.ts';
 import type { ConsentSettings } from './request-consent.ts';
+import { pollUnmovableServers } from './unmovable-servers.ts';
 import { dropQuestions, type WaitResult, waitForConsent } from './wait-for-consent.ts';
 
 type WaitSettings = ConsentSettings & CheckWaitSettings & { readonly waitDays: number };
 
-type RoundResult =
-  | { readonly kind: 'free' }
-  | { readonly kind: 'changed' }
-  | { readonly kind: 'gave-up'; readonly reason: StoredReason };
-
-/** A `RoundResult` as journals store it; see `loadRound`. */
-type StoredRound = true | 'changed' | StoredReason;
+/** What ends one step of the wait. Journals store these values. */
+const NO_SERVER_LEFT = true;
+const FEWER_SERVERS_LEFT = 'changed';
+type StepEnd = typeof NO_SERVER_LEFT | typeof FEWER_SERVERS_LEFT | StoredReason;
 
 /**
- * Parks the run until no server is pinned to the hypervisor. Checks every `waitPollSeconds` and occupies no worker
+ * Parks the run until all remaining servers can leave the hypervisor. Checks every `waitPollSeconds` and occupies no worker
  * meanwhile. Other runs see the wait in the table `waits`. If owners are asked, it also ends once all of them have
  * agreed. It is given up if an operator enables or reboots the hypervisor.
  */
@@ -78,8 +73,8 @@ async function waitUntilServersEnd(
   const { waitDays, waitPollSeconds } = ctx.options;
   const since = ctx.now();
   const period = { since, until: new Date(since.getTime() + waitDays * DAY_MS) };
-  for (let round = 1; ; round += 1) {
-    const key = `end of the servers pinned to ${name}${round === 1 ? '' : `, round ${round}`}`;
+  for (let pass = 1; ; pass += 1) {
+    const key = `end of the servers pinned to ${name}${pass === 1 ? '' : `, round ${pass}`}`;
     const wait = {
       label: `Wait for the servers that cannot leave ${name}`,
       why: joinClauses('servers to be deleted or shut down', why),
@@ -96,30 +91,23 @@ async function waitUntilServersEnd(
         obstacle: asReason(hasTimedOut ? 'waited-in-vain' : 'step-failed', waited.error.message),
       };
     }
-    const result = loadRound(waited.value);
-    if (result.kind === 'free') return { kind: 'over', agreed: {} };
-    if (result.kind === 'gave-up') return { kind: 'gave-up', obstacle: loadReason(result.reason) };
+    if (waited.value === NO_SERVER_LEFT) return { kind: 'may-drain', agreed: {} };
+    if (waited.value !== FEWER_SERVERS_LEFT) return { kind: 'gave-up', obstacle: loadReason(waited.value) };
   }
 }
 
-function loadRound(stored: StoredRound): RoundResult {
-  if (stored === true) return { kind: 'free' };
-  if (stored === 'changed') return { kind: 'changed' };
-  return { kind: 'gave-up', reason: stored };
-}
-
-/** Returns undefined to continue the round. */
+/** Returns undefined to go on waiting. */
 async function checkRemainingServers(
   ctx: Context<WaitSettings>,
   name: string,
   { scope, period }: { readonly scope: StepScope; readonly period: WaitPeriod },
-): Promise<StoredRound | undefined> {
+): Promise<StepEnd | undefined> {
   const reasonToGiveUp = await whyWaitIsPointless(ctx, name, scope);
   if (reasonToGiveUp !== undefined) return storeReason(reasonToGiveUp);
-  const pinned = await pollPinnedServers(ctx, name, scope);
-  const isCellDown = pinned === undefined;
+  const unmovable = await pollUnmovableServers(ctx, name, scope);
+  const isCellDown = unmovable === undefined;
   if (isCellDown) return undefined;
-  const servers = pinned.flatMap(({ server, decision, cause }) =>
+  const servers = unmovable.flatMap(({ server, decision, cause }) =>
     decision.does === 'blocks' && decision.isAwaited
       ? [{ server, cause, why: describeServerCause(cause).label }]
       : [],
@@ -128,7 +116,7 @@ async function checkRemainingServers(
     name,
     remaining: servers.map(({ server }) => server),
   });
-  if (servers.length === 0) return true;
+  if (servers.length === 0) return NO_SERVER_LEFT;
   if (scope.now() >= period.until) {
     const why = joinClauses(
       `the wait ended with ${formatCount(servers.length, 'server')} still running`,
@@ -136,7 +124,7 @@ async function checkRemainingServers(
     );
     return { why, code: 'waited-in-vain' };
   }
-  if (hasChanged) return 'changed';
-  await ignoringFailure(scope, () => recordWait(ctx, scope, { name, ...period, servers }));
+  if (hasChanged) return FEWER_SERVERS_LEFT;
+  await ignoringFailure(scope, () => noteAwaitedServers(ctx, scope, { name, ...period, servers }));
   return undefined;
 }

@@ -8,9 +8,9 @@ import { toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { operatorMail } from '../../../../core/reports/operator-mail.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
-import { judgeServer, listShutdowns } from '../../drain/owners/shutdowns.ts';
+import { judgeShutdown, listShutdowns } from '../../drain/owners/shutdowns.ts';
 import { findOutcomes } from '../../drain/owners/steps/find-outcomes.ts';
-import { gatherOutcomes } from '../../drain/owners/steps/gather-outcomes.ts';
+import { selectOutcomesToSendNow } from '../../drain/owners/steps/gather-outcomes.ts';
 import { writeToOwners } from '../../drain/owners/steps/write-to-owners.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { OwnerSettings } from '../../options/owner-options.ts';
@@ -59,7 +59,7 @@ async function mailOwners(
 ): Promise<ServerOutcome[]> {
   const occasion = { hypervisor: result.name, isUnneeded: result.verdict === Verdict.notNeeded };
   const newOutcomes = ctx.options.owners === undefined ? [] : await findOutcomes(ctx, scope, occasion);
-  const mailed = await writeToOwners(ctx, scope, await gatherOutcomes(ctx, scope, newOutcomes));
+  const mailed = await writeToOwners(ctx, scope, await selectOutcomesToSendNow(ctx, scope, newOutcomes));
   const servers = await observeServers(ctx, scope);
   return servers.map((server) => ({
     ...server,
@@ -81,7 +81,7 @@ async function observeServers(
     if (server === undefined || server.status.endsWith('DELETED')) continue;
     const { name, status } = server;
     const [lastAction] = shutdowns.has(id) ? await cloud.actions(id) : [];
-    const fate = judgeServer({ status, isLastActionOurs: lastAction?.ours ?? true }, shutdowns.get(id));
+    const fate = judgeShutdown({ status, isLastActionOurs: lastAction?.ours ?? true }, shutdowns.get(id));
     const stoppedAt = fate === 'untouched' ? undefined : toIso(shutdowns.get(id)?.at);
     outcomes.push({ id, name: plainName(name), fate, status, stoppedAt });
   }

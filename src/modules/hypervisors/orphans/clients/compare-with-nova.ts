@@ -49,9 +49,7 @@ export function orphanWatch({ config, clientsOf, engine }: BackgroundContext): P
 /** Writes the missing hand-back files, and deletes those of orphans that somebody has enabled or taken over. */
 async function compareWithNova(engine: Pick<Engine, 'runs'>, cloud: Cloud, dir: string): Promise<void> {
   // The files are read first. Otherwise a hypervisor that is returned meanwhile would seem to have lost its file.
-  const existingFiles = listOrphanedChanges(await readHandback(dir)).filter(
-    ({ hold }) => hold.kind === 'disabled',
-  );
+  const existingFiles = await readFilesOfDisabled(dir);
   const reasons = await cloud.disableReasons();
   for (const { hypervisor, run, subject } of await orphanedHypervisors(engine, dir))
     if (runIdInReason(reasons.get(hypervisor) ?? '') !== run) await handbackIn(dir, run).clear(subject);
@@ -69,13 +67,19 @@ async function compareWithNova(engine: Pick<Engine, 'runs'>, cloud: Cloud, dir: 
  * and left the hypervisor to an operator because a server was lost.
  */
 async function orphanedHypervisors({ runs }: Pick<Engine, 'runs'>, dir: string) {
-  const files = listOrphanedChanges(await readHandback(dir)).filter(({ hold }) => hold.kind === 'disabled');
+  const files = await readFilesOfDisabled(dir);
   const abandoned = await Promise.all(
-    files.map(async ({ run, hold }) => {
-      const isAfterLoss = hold.kind === 'disabled' && isLossReason(hold.reason);
+    files.map(async ({ run, hold: change }) => {
+      const isAfterLoss = change.kind === 'disabled' && isLossReason(change.reason);
       const state = isAfterLoss ? await runs.state(run) : undefined;
       return (state !== undefined && isOver(state)) || runs.isAbandoned(run);
     }),
   );
   return files.filter((_, index) => abandoned[index]);
+}
+
+async function readFilesOfDisabled(dir: string) {
+  return listOrphanedChanges(await readHandback(dir)).filter(
+    ({ hold: change }) => change.kind === 'disabled',
+  );
 }

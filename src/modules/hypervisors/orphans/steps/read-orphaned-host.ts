@@ -8,24 +8,51 @@ import { noneWithoutCloud } from '../../../openstack/fleet/no-cloud.ts';
 import { describeDisabled, runIdInReason } from '../../compute-service/disable-reason.ts';
 import { ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import type { MovedServer } from '../../names/moved-server.ts';
-import { configuredRules } from '../../options/site-rules.ts';
+import { configuredRules, type HypervisorRules, parseStoredRules } from '../../options/site-rules.ts';
 import { listOrphanedChanges, type OrphanedChange } from '../../tables/hand-back.ts';
 
-export type OrphanedHost = {
-  /** As JSON: the orphans, and the configured options of campaigns, which say how a host is checked. */
-  readonly orphans: string;
-  readonly rules: string;
-  /** The disable reason in Nova. It is null if somebody has enabled the hypervisor. */
-  readonly reason: string | null;
-  /** Null for a controller, of which only roles were prepared. */
-  readonly serviceId: string | null;
+export interface OrphanedHost {
+  /** The changes that the lost run has not undone. */
+  readonly orphans: readonly OrphanedChange[];
+  /** The configured options of campaigns, which say how a host is checked. */
+  readonly rules: HypervisorRules;
+  readonly state: { readonly kind: 'only-roles-prepared' } | DrainedState;
+}
+
+export interface DrainedState {
+  readonly kind: 'drained';
+  /** Absent if somebody has enabled the hypervisor. */
+  readonly disableReason: string | undefined;
+  readonly serviceId: string;
   readonly agents: readonly string[];
   /** Servers that the lost run may still be migrating. */
   readonly moving: readonly MovedServer[];
+}
+
+/** An `OrphanedHost` as journals store it. `orphans` and `rules` are JSON. */
+type StoredHost = {
+  readonly orphans: string;
+  readonly rules: string;
+  readonly reason: string | null;
+  readonly serviceId: string | null;
+  readonly agents: readonly string[];
+  readonly moving: readonly MovedServer[];
 };
 
-export function readOrphanedHost(ctx: Context<unknown>, name: string): Promise<OrphanedHost> {
-  return ctx.step<OrphanedHost>('find the orphans', { effect: 'read' }, async ({ table }) => {
+export async function readOrphanedHost(ctx: Context<unknown>, name: string): Promise<OrphanedHost> {
+  const { orphans, rules, reason, serviceId, agents, moving } = await readInStep(ctx, name);
+  return {
+    orphans: JSON.parse(orphans) as OrphanedChange[],
+    rules: parseStoredRules(rules),
+    state:
+      serviceId === null
+        ? { kind: 'only-roles-prepared' }
+        : { kind: 'drained', disableReason: reason ?? undefined, serviceId, agents, moving },
+  };
+}
+
+function readInStep(ctx: Context<unknown>, name: string): Promise<StoredHost> {
+  return ctx.step<StoredHost>('find the orphans', { effect: 'read' }, async ({ table }) => {
     const rows = await table(ORPHANS).all();
     const orphans = listOrphanedChanges(rows.values()).filter(({ hypervisor }) => hypervisor === name);
     if (orphans.length === 0)
@@ -43,7 +70,7 @@ export function readOrphanedHost(ctx: Context<unknown>, name: string): Promise<O
         moving: [],
       };
     const { id: serviceId, disabled } = await ctx.cloud.service(name);
-    // Whoever has it now may be about to switch it off, so no server is started and no hold is ended.
+    // Whoever has it now may be about to switch it off, so no server is started and no precaution is undone.
     if (disabled !== undefined && orphans.every(({ run }) => run !== runIdInReason(disabled)))
       throw new PermanentError(`nothing was changed, because ${name} is now ${describeDisabled(disabled)}`);
     const { servers } = await ctx.cloud.occupancy(name);
@@ -67,7 +94,7 @@ async function wasNeverDrained(
   name: string,
   orphans: readonly OrphanedChange[],
 ): Promise<boolean> {
-  if (orphans.some(({ hold }) => hold.kind !== 'role')) return false;
+  if (orphans.some(({ hold: change }) => change.kind !== 'role')) return false;
   if (orphans.every(({ run }) => rootJobOf(run) === ROLL_SERVICES_JOB)) return true;
   return (await cloud.hypervisors().catch(noneWithoutCloud)).every((hypervisor) => hypervisor.name !== name);
 }
@@ -80,10 +107,10 @@ async function withActionBeforeStop(
   { cloud }: Context<unknown>,
   orphan: OrphanedChange,
 ): Promise<OrphanedChange> {
-  const { hold } = orphan;
-  if (hold.kind !== 'stopped server' || hold.action !== undefined) return orphan;
-  if ((await cloud.server(hold.id)) === undefined) return orphan;
-  const [newest, before] = await cloud.actions(hold.id);
+  const { hold: change } = orphan;
+  if (change.kind !== 'stopped server' || change.action !== undefined) return orphan;
+  if ((await cloud.server(change.id)) === undefined) return orphan;
+  const [newest, before] = await cloud.actions(change.id);
   const action = newest?.ours && newest.action === 'stop' ? before : newest;
-  return { ...orphan, hold: { ...hold, action: action?.id ?? null } };
+  return { ...orphan, hold: { ...change, action: action?.id ?? null } };
 }

@@ -5,6 +5,7 @@
 
 import { PermanentError } from '../../../../common/errors.ts';
 import { asSentence, joinClauses } from '../../../../common/text/sentence.ts';
+import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { Context } from '../../../../core/context.ts';
 import { ORPHANS } from '../../../../core/engine/runs/orphan.ts';
 import { describeOrphanedChange } from '../../../../core/orphans/describe-orphans.ts';
@@ -22,20 +23,20 @@ import { undoHoldOffCommand } from '../../reboot/steps/hold-off-commands.ts';
 import { endSilences } from '../../reboot/steps/silences.ts';
 import { RolePrecautions } from '../../roles/steps/role-precautions.ts';
 import type { OrphanedChange } from '../../tables/hand-back.ts';
-import { type OrphanedHost, readOrphanedHost } from './read-orphaned-host.ts';
+import { type DrainedState, readOrphanedHost } from './read-orphaned-host.ts';
 
 type Ctx = Context<HypervisorRules> & { readonly disableReason: string };
 
 export async function returnOrphan(jobCtx: Context<unknown>, name: string): Promise<void> {
   if (jobCtx.acting) await jobCtx.lease(`hypervisor ${name}`, 'it is returning the hypervisor to service');
-  const { reason, serviceId, agents, moving, ...found } = await readOrphanedHost(jobCtx, name);
-  const orphans = JSON.parse(found.orphans) as OrphanedChange[];
+  const { orphans, rules, state } = await readOrphanedHost(jobCtx, name);
+  const reasonInNova = state.kind === 'drained' ? state.disableReason : undefined;
   const writtenBy = orphans.map(({ run }) => run);
   // From here on, this run stands in for the lost ones.
   const ctx: Ctx = {
     ...jobCtx,
-    options: parseStoredRules(found.rules),
-    disableReason: reason ?? ownReason(jobCtx),
+    options: rules,
+    disableReason: reasonInNova ?? ownReason(jobCtx),
     handback: { ...jobCtx.handback, clear: (subject) => jobCtx.handback.clear(subject, { writtenBy }) },
   };
   const items = orphans.map((orphan) => ({ text: describeOrphanedChange(orphan) }));
@@ -46,31 +47,26 @@ export async function returnOrphan(jobCtx: Context<unknown>, name: string): Prom
     });
 
   const sections = [{ key: 'orphans', title: 'Changes that were undone', items }];
-  const hasOnlyRolesToRestore = serviceId === null;
-  if (hasOnlyRolesToRestore) {
+  if (state.kind === 'only-roles-prepared') {
     await restoreRoles(ctx, name, orphans);
     await closeOrphans(ctx, orphans);
     return ctx.report({ headline: `The roles of ${name} have recovered.`, sections });
   }
 
-  const why = await checkAndEnable(ctx, name, { orphans, serviceId, agents, moving });
+  const why = await checkAndEnable(ctx, name, orphans, state);
   ctx.note({ subject: `hypervisor ${name}`, verdict: Verdict.returnedToService, why });
   ctx.report({ headline: `${name} is back in service. ${asSentence(why)}`, sections });
-}
-
-interface OrphanedHypervisor extends Pick<OrphanedHost, 'agents' | 'moving'> {
-  readonly orphans: readonly OrphanedChange[];
-  readonly serviceId: string;
 }
 
 /** Returns a clause about the checks. Throws a permanent error if the hypervisor stays disabled. */
 async function checkAndEnable(
   ctx: Ctx,
   name: string,
-  { orphans, serviceId, agents, moving }: OrphanedHypervisor,
+  orphans: readonly OrphanedChange[],
+  { serviceId, agents, moving }: DrainedState,
 ): Promise<string> {
   const { pollMs } = ctx.options;
-  await ctx.step('wait for migrations', { effect: 'read', timeoutMs: 3_600_000 }, (scope) =>
+  await ctx.step('wait for migrations', { effect: 'read', timeoutMs: HOUR_MS }, (scope) =>
     assertServersUnharmed(ctx, { moved: moving, pollMs }, scope),
   );
   const expected = (await expectedByLostRun(ctx, name, orphans)) ?? { serviceId, agents };
@@ -104,7 +100,9 @@ async function expectedByLostRun(
   name: string,
   orphans: readonly OrphanedChange[],
 ): Promise<ExpectedHost | undefined> {
-  const [recorded] = orphans.flatMap(({ hold }) => (hold.kind === 'disabled' ? [hold.expected] : []));
+  const [recorded] = orphans.flatMap(({ hold: change }) =>
+    change.kind === 'disabled' ? [change.expected] : [],
+  );
   const expected = recorded as ExpectedHost | undefined;
   if (expected?.bootId === undefined) return expected;
   const { bootId, next: _, ...withoutReboot } = expected;
@@ -116,16 +114,16 @@ async function expectedByLostRun(
 }
 
 async function restoreRoles(ctx: Ctx, name: string, orphans: readonly OrphanedChange[]): Promise<void> {
-  const prepared = orphans.flatMap(({ hold }) =>
-    hold.kind === 'role' ? [[hold.role, hold.state] as const] : [],
+  const prepared = orphans.flatMap(({ hold: change }) =>
+    change.kind === 'role' ? [[change.role, change.state] as const] : [],
   );
   const roles = RolePrecautions.adopt(ctx, name, new Map(prepared));
   const error = (await roles.awaitRecovery()) ?? (await roles.release())[0];
   if (error !== undefined) throw error;
 }
 
-async function undoOrphan(ctx: Ctx, { hypervisor, hold, run }: OrphanedChange): Promise<void> {
-  switch (hold.kind) {
+async function undoOrphan(ctx: Ctx, { hypervisor, hold: change, run }: OrphanedChange): Promise<void> {
+  switch (change.kind) {
     // Roles are restored first, and the hypervisor is enabled last.
     case 'role':
     case 'disabled':
@@ -133,9 +131,9 @@ async function undoOrphan(ctx: Ctx, { hypervisor, hold, run }: OrphanedChange): 
     case 'silences':
       return endSilences(ctx, hypervisor, run);
     case 'site command':
-      return undoHoldOffCommand(ctx, hypervisor, hold.command);
+      return undoHoldOffCommand(ctx, hypervisor, change.command);
     case 'stopped server': {
-      const error = await startAllAgain(ctx, hypervisor, [{ action: null, ...hold, by: 'stop' }], run);
+      const error = await startAllAgain(ctx, hypervisor, [{ action: null, ...change, by: 'stop' }], run);
       if (error !== undefined) throw error;
     }
   }

@@ -28,7 +28,7 @@ export function findRestartProhibition(
   const status = lastResort?.statuses[server.id];
   return (
     whyUnsafeToRestart(server, together, { fleet, policy }) ??
-    (status?.kind === 'barred' ? status.bar : undefined)
+    (status?.kind === 'prohibited' ? status.prohibition : undefined)
   );
 }
 

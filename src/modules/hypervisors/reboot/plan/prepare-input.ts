@@ -56,5 +56,5 @@ function withColdTargets(
     );
     return findColdTargets({ fleet, devices, from, reach }, withDevices);
   });
-  return { ...input, policy: { ...policy, coldPlaces: Object.assign({}, ...places) as ColdTargets } };
+  return { ...input, policy: { ...policy, coldTargets: Object.assign({}, ...places) as ColdTargets } };
 }

@@ -4,7 +4,7 @@ import type { StepScope } from '../../../../core/context.ts';
 import { pollUntil } from '../../../../core/steps/pause.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { whyNoticeForbids } from '../../drain/steps/notice-guard.ts';
-import { whyRestartIsOff } from '../../drain/steps/read-restarts.ts';
+import { whyRestartIsNotAllowed } from '../../drain/steps/read-restarts.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason, storeReason } from '../../names/reason.ts';
 import type { ReadyToBoot } from '../../update/steps/update-host.ts';
@@ -71,7 +71,7 @@ async function whyAnyNoticeForbids(
     const why = server && (await whyNoticeForbids(ctx, scope, server, policy));
     if (why !== undefined) return why;
   }
-  return whyRestartIsOff(ctx, scope, { ids: drain.toStop, policy });
+  return whyRestartIsNotAllowed(ctx, scope, { ids: drain.toStop, policy });
 }
 
 async function whyOthersRemain(

@@ -3,7 +3,7 @@ import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
-import { type EntryToMail, listServer } from '../../drain/owners/steps/write-to-owners.ts';
+import { type EntryToMail, listServer } from '../../drain/owners/steps/entry-to-mail.ts';
 import type { ServerCause } from '../../names/server-cause.ts';
 import type { OwnerSettings } from '../../options/owner-options.ts';
 import { findRemovableCause, needsShutdown } from '../../state/owner-requests.ts';

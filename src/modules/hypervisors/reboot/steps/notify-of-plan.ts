@@ -10,9 +10,8 @@ import { type DrainPolicy, decideDrain } from '../../drain/drain-policy.ts';
 import { describeLateMail, describeMail, unexpiredNotice } from '../../drain/owner-notices.ts';
 import type { AnnouncedWork } from '../../drain/owners/judge-outcome.ts';
 import type { RoundNews } from '../../drain/owners/list-mail.ts';
+import { type EntryToMail, listServer } from '../../drain/owners/steps/entry-to-mail.ts';
 import {
-  type EntryToMail,
-  listServer,
   tryMailingOwners,
   type WrittenEntry,
   writeToOwners,

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { DAY_MS } from '../../../../../src/common/time/duration.ts';
 import { mostUrgent } from '../../../../../src/modules/defragment/reboot-candidates.ts';
-import { termsForAnswer } from '../../../../../src/modules/hypervisors/drain/consent.ts';
+import { termsForAnswer } from '../../../../../src/modules/hypervisors/drain/consent-mails.ts';
 import { planReboots } from '../../../../../src/modules/hypervisors/reboot/plan/reboot-order.ts';
 import { sortForReboot } from '../../../../../src/modules/hypervisors/reboot/plan/reboot-sort-order.ts';
 import { question } from '../../support/plan-question.ts';

@@ -252,7 +252,7 @@ describe('a lack of room', () => {
       {},
       'protected',
     ],
-    ['an unknown owner', {}, { a: { kind: 'barred', bar: { code: 'no-owner' } } }, 'no-owner'],
+    ['an unknown owner', {}, { a: { kind: 'prohibited', prohibition: { code: 'no-owner' } } }, 'no-owner'],
   ])('names the server that fits nowhere if %s bars its restart', (_, site, statuses, code) => {
     const held = plan({ ...load, hv2: { e: 96 } }, site, statuses).held.find(({ name }) => name === 'hv1');
     const servers = [{ id: 'a', cause: { code: 'no-room' }, bar: { code } }];
@@ -266,13 +266,15 @@ describe('a lack of room', () => {
   });
 
   it('reports no missing capacity if a server that an earlier drain brings can be restarted too', () => {
-    const { held } = plan(load, {}, { a: { kind: 'barred', bar: { code: 'no-owner' } } });
+    const { held } = plan(load, {}, { a: { kind: 'prohibited', prohibition: { code: 'no-owner' } } });
     expect(held.map(({ reasons }) => reasons?.[0]?.code)).toEqual(['restart-planned', 'restart-planned']);
   });
 
   it('chooses another server than one that is barred', () => {
     const even = { hv1: { a: 48, b: 32 }, hv2: { c: 48, d: 32 } };
-    const days = announcedDays(plan(even, {}, { a: { kind: 'barred', bar: { code: 'no-owner' } } }));
+    const days = announcedDays(
+      plan(even, {}, { a: { kind: 'prohibited', prohibition: { code: 'no-owner' } } }),
+    );
     expect([days.a, days.b]).toEqual([undefined, 2]);
   });
 

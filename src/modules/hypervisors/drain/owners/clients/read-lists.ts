@@ -1,4 +1,7 @@
-/** Reads the lists of owners outside a run. */
+/**
+ * Reads what is planned for the servers of owners and what has happened to them, for pages and commands. It asks only
+ * Redis.
+ */
 
 import { type EpochMs, toIso } from '../../../../../common/time/instant.ts';
 import type { Engine } from '../../../../../core/engine/engine.ts';
@@ -11,15 +14,22 @@ import { restartTermsOf } from '../../../state/restart-time.ts';
 import type { SiteSettings } from '../../../state/site.ts';
 import { CLAIMS, currentClaim } from '../../../tables/claims.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
-import { newsKey, OWNER_NEWS, OWNER_NOTICES, type ServerNotice } from '../../../tables/owner-notices.ts';
+import {
+  newsKey,
+  OWNER_NEWS,
+  OWNER_NOTICES,
+  type OwnerNews,
+  type ServerNotice,
+} from '../../../tables/owner-notices.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
 import { SERVER_LISTS, SERVER_MOVES } from '../../../tables/servers.ts';
-import { type AnnouncedWork, judgeLateNotice } from '../judge-outcome.ts';
-import { afterReply, inPossibleNight, presentEntry } from '../present-list.ts';
+import { findCurrentEntry, withFirstPossibleDate, withTimeChosenByOwner } from '../current-entry.ts';
+import { type AnnouncedWork } from '../judge-outcome.ts';
+import { judgeLateNotice } from '../late-notices.ts';
 
 type Store = Pick<Engine, 'control'> & { readonly runs: Pick<Engine['runs'], 'state'> };
 
-export interface PresentEntry {
+export interface CurrentEntry {
   readonly entry: ListEntry;
   /** No mail has said so yet. */
   readonly isUnmailed: boolean;
@@ -35,51 +45,55 @@ export async function readLists(
   isWanted: (email: string, serverId: string) => boolean,
   now: EpochMs,
   site: SiteSettings,
-): Promise<PresentEntry[]> {
+): Promise<CurrentEntry[]> {
   const { control } = store;
-  const isRead = ({ email }: Pick<ServerNotice, 'email'>, id: string): boolean =>
+  const isRowWanted = ({ email }: Pick<ServerNotice, 'email'>, id: string): boolean =>
     email !== null && isWanted(email, id);
   const news = await control.rows(OWNER_NEWS);
   const claims = Object.fromEntries(await control.rows(CLAIMS));
   const repliesOf = indexReplies((await control.rows(OWNER_REPLIES)).values());
   const { notices: tracked } = await readNoticeRecords((table) => control.rows(table));
   const terms = restartTermsOf(site, now);
-  const entries: PresentEntry[] = [];
+  const entries: CurrentEntry[] = [];
   const shown = new Set<string>();
   for (const [id, notice] of await control.rows(OWNER_NOTICES)) {
     const { work } = notice;
     const planned =
-      work !== undefined && isRead(notice, id) ? await readPlanned(store, id, notice) : undefined;
+      work !== undefined && isRowWanted(notice, id) ? await readPlanned(store, id, notice) : undefined;
     if (work === undefined || planned === undefined) continue;
     const lastMailed = news.get(newsKey('outcome', id));
     if (lastMailed?.noticeAt === notice.at) shown.add(newsKey('outcome', id));
-    const sent = tracked.get(id);
+    const withDelivery = tracked.get(id);
     const facts = {
       notice,
       work,
       planned,
       lastMailed,
-      correction: sent && judgeLateNotice(sent, terms, repliesOf),
+      correction: withDelivery && judgeLateNotice(withDelivery, terms, repliesOf),
       ...(await readWorkFacts(store, { id, notice, work })),
     };
-    const present = presentEntry({ ...facts, claim: currentClaim(claims, work.hypervisor, now) }, now);
+    const present = findCurrentEntry({ ...facts, claim: currentClaim(claims, work.hypervisor, now) }, now);
     const isHarmedSince =
       'downFrom' in present.entry && (news.get(newsKey('harm', id))?.at ?? 0) >= present.entry.downFrom;
     if (isHarmedSince) continue;
     const { entry, isUnmailed } = present;
     const openRestart =
       entry.kind === 'restart' || entry.kind === 'delayed' ? toIso(notice.restart?.from) : undefined;
-    const answered = afterReply(entry, notice.email, repliesOf);
-    const dated = sent === undefined ? answered : inPossibleNight(answered, sent, terms);
+    const answered = withTimeChosenByOwner(entry, notice.email, repliesOf);
+    const dated =
+      withDelivery === undefined ? answered : withFirstPossibleDate(answered, withDelivery, terms);
     entries.push({ entry: dated, isUnmailed, notice, openRestart });
   }
-  for (const [key, row] of news) {
-    // A newer notice has made it out of date that an earlier one was postponed.
-    const isOutdated = row.noticeAt !== undefined && !('downFrom' in row.entry);
-    if (isRead(row, row.entry.server.id) && !row.isUnsent && !isOutdated && !shown.has(key))
-      entries.push({ entry: row.entry, isUnmailed: false });
-  }
-  return entries;
+  const otherNews = [...news].filter(
+    ([key, row]) => !shown.has(key) && isRowWanted(row, row.entry.server.id) && standsAlone(row),
+  );
+  return [...entries, ...otherNews.map(([, { entry }]) => ({ entry, isUnmailed: false }))];
+}
+
+/** That an earlier notice was postponed or called off is out of date once there is a newer notice. */
+function standsAlone({ entry, noticeAt, isUnsent }: OwnerNews): boolean {
+  const isAboutEarlierNotice = noticeAt !== undefined && !('downFrom' in entry);
+  return !isUnsent && !isAboutEarlierNotice;
 }
 
 /** What has happened to the server, its hypervisor and the run that sent the notice. */

@@ -1,11 +1,14 @@
 /** The restarts that owners are expecting, for the mails of other modules. For use inside a step. */
+
 import type { StepScope } from '../../../../../core/context.ts';
 import type { AnnouncedRestart } from '../../../../openstack/owners/owner-list.ts';
 import { readReplies } from '../../../../openstack/owners/steps/read-replies.ts';
+import { type EntryOf, type ListEntry } from '../../../names/list-entry.ts';
 import { OWNER_NOTICES } from '../../../tables/owner-notices.ts';
 import { hasExpired } from '../../owner-notices.ts';
 import { readUnusedNotice, trackNotice } from '../../steps/read-notices.ts';
-import { afterReply } from '../present-list.ts';
+import { withTimeChosenByOwner } from '../current-entry.ts';
+import { isCertainRestart } from '../judge-outcome.ts';
 
 /** Leaves out questions and restarts that are only possible, because owners must not count on them. */
 export default async function readAnnouncedRestarts(
@@ -15,16 +18,17 @@ export default async function readAnnouncedRestarts(
   const restarts = new Map<string, AnnouncedRestart>();
   const repliesOf = await readReplies(scope);
   for (const [id, stored] of await scope.table(OWNER_NOTICES).all()) {
-    const entry = stored.entry && afterReply(stored.entry, stored.email, repliesOf);
-    const isCertain =
-      entry?.kind === 'stop' ||
-      entry?.kind === 'cold-move' ||
-      (entry?.kind === 'restart' && entry.cause !== 'spare');
-    const notice = isCertain ? await readUnusedNotice(scope, id) : undefined;
-    if (!isCertain || notice === undefined || hasExpired(notice, now)) continue;
+    const entry = stored.entry && withTimeChosenByOwner(stored.entry, stored.email, repliesOf);
+    if (entry === undefined || !isCertainInterruption(entry)) continue;
+    const notice = await readUnusedNotice(scope, id);
+    if (notice === undefined || hasExpired(notice, now)) continue;
     const until = notice.restart?.until;
     if ((until ?? Infinity) > now && (await trackNotice(scope, notice)).delivery.kind !== 'undelivered')
       restarts.set(id, { from: entry.from, until });
   }
   return restarts;
+}
+
+function isCertainInterruption(entry: ListEntry): entry is EntryOf<'stop' | 'cold-move' | 'restart'> {
+  return entry.kind === 'stop' || entry.kind === 'cold-move' || isCertainRestart(entry);
 }

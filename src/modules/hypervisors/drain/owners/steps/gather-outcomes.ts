@@ -1,6 +1,6 @@
 /**
- * Waits for the servers of one owner often end in the same night. Each leaves its outcome to the last of them, so that she
- * gets one mail. If that one never ends, the daemon finds the outcomes untold. For use inside a step.
+ * If several runs wait for servers of one owner, they often end in the same night. Each leaves its news to the last of
+ * them, so that she gets one mail. If that run never ends, the daemon sends the news. For use inside a step.
  */
 import { HOUR_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
@@ -8,7 +8,7 @@ import type { Context, StepScope } from '../../../../../core/context.ts';
 import { readSiteRules } from '../../../options/site-rules.ts';
 import { OWNER_NOTICES, type ServerNotice } from '../../../tables/owner-notices.ts';
 import { WAITING_HYPERVISORS, type WaitingHypervisor } from '../../../tables/waiting-hypervisors.ts';
-import type { EntryToMail } from './write-to-owners.ts';
+import type { EntryToMail } from './entry-to-mail.ts';
 
 const SAME_NIGHT_MS = 6 * HOUR_MS;
 
@@ -20,13 +20,13 @@ interface OtherWait {
 }
 
 /** Returns the outcomes to tell now. */
-export async function gatherOutcomes(
+export async function selectOutcomesToSendNow(
   ctx: Context<unknown>,
   { table, now, hasEnded }: StepScope,
   outcomes: readonly EntryToMail[],
 ): Promise<readonly EntryToMail[]> {
-  const isWatchedByDaemon = readSiteRules(ctx).owners !== undefined;
-  if (!isWatchedByDaemon || !outcomes.some(({ work }) => work.kind === 'wait')) return outcomes;
+  const doesDaemonSendLeftovers = readSiteRules(ctx).owners !== undefined;
+  if (!doesDaemonSendLeftovers || !outcomes.some(({ work }) => work.kind === 'wait')) return outcomes;
   const others: OtherWait[] = [];
   for (const [id, notice] of await table(OWNER_NOTICES).all())
     if (notice.work?.kind === 'wait' && notice.run !== ctx.runId && !(await hasEnded(notice.run)))
@@ -48,6 +48,7 @@ function joinsSoon(
   const isNear = (time: EpochMs): boolean => Math.abs(time - now) < SAME_NIGHT_MS;
   if (entry.kind === 'postponed') return notice.entry?.kind === 'question' && isNear(notice.entry.deadline);
   const agreedFrom = wait?.agreed?.[id]?.from;
-  const isNext = wait === undefined || (agreedFrom !== undefined && agreedFrom < now + SAME_NIGHT_MS);
-  return entry.kind === 'running-again' && isNear(entry.downFrom) && isNext;
+  const isRebootingNow = wait === undefined;
+  const rebootsTonight = isRebootingNow || (agreedFrom !== undefined && agreedFrom < now + SAME_NIGHT_MS);
+  return entry.kind === 'running-again' && isNear(entry.downFrom) && rebootsTonight;
 }

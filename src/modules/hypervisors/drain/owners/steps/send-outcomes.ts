@@ -5,9 +5,10 @@ import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { OwnerSettings } from '../../../options/owner-options.ts';
 import { NOTICE_RECEIPTS, newsKey, OWNER_NEWS, OWNER_NOTICES } from '../../../tables/owner-notices.ts';
 import { hasExpired } from '../../owner-notices.ts';
+import { type EntryToMail } from './entry-to-mail.ts';
 import { findHarm, findOutcomes } from './find-outcomes.ts';
-import { gatherOutcomes } from './gather-outcomes.ts';
-import { type EntryToMail, writeToOwners } from './write-to-owners.ts';
+import { selectOutcomesToSendNow } from './gather-outcomes.ts';
+import { writeToOwners } from './write-to-owners.ts';
 
 /** Sites without the option `owners` send nothing. */
 export async function sendOwnerNews(
@@ -22,7 +23,7 @@ export async function sendOwnerNews(
       const written = await writeToOwners(
         ctx,
         scope,
-        await gatherOutcomes(ctx, scope, await findNews(scope)),
+        await selectOutcomesToSendNow(ctx, scope, await findNews(scope)),
       );
       if (written.length === 0) scope.skipped('there is nothing to tell');
     }),
@@ -33,9 +34,10 @@ export async function sendOwnerNews(
 /** A campaign tells each owner about its whole night, so its runs write only about servers that stay down. */
 export function sendOutcomesOn(ctx: Context<OwnerSettings>, hypervisor: string): Promise<void> {
   return sendOwnerNews(ctx, `tell owners the outcome on ${hypervisor}`, async (scope) => {
-    const { kind, by = '' } = ctx.trigger;
+    const { kind, by: parentRun = '' } = ctx.trigger;
     const news = await findOutcomes(ctx, scope, { hypervisor });
-    if (kind !== 'run' || (await scope.hasEnded(by))) return news;
+    const isInRunningCampaign = kind === 'run' && !(await scope.hasEnded(parentRun));
+    if (!isInRunningCampaign) return news;
     // News that follows no notice would not be found again by the campaign.
     return news.filter(
       ({ entry, follows }) =>
@@ -54,12 +56,12 @@ export async function forgetOldNews({ cloud }: Context<unknown>, { table, now }:
   const existing = new Set(
     notices.size + news.size === 0 ? [] : (await cloud.trackedServers()).map(({ id }) => id),
   );
-  const receipts = new Set<string | undefined>();
+  const usedReceipts = new Set<string | undefined>();
   const forgotten = new Set<string>();
   for (const [key, row] of news) {
     const isOld = hasExpired(row, now().getTime()) && row.entry.kind !== 'still-down';
     if (isOld || !existing.has(row.entry.server.id)) forgotten.add(key);
-    else receipts.add(row.receipt);
+    else usedReceipts.add(row.receipt);
   }
   for (const key of forgotten) table(OWNER_NEWS).delete(key);
   for (const [id, notice] of notices) {
@@ -67,10 +69,10 @@ export async function forgetOldNews({ cloud }: Context<unknown>, { table, now }:
       hasExpired(notice, now().getTime()) &&
       (forgotten.has(newsKey('outcome', id)) || forgotten.has(newsKey('harm', id)));
     if (hasEndedLongAgo || !existing.has(id)) table(OWNER_NOTICES).delete(id);
-    else receipts.add(notice.receipt);
+    else usedReceipts.add(notice.receipt);
   }
   // Another run may have posted a notice since the notices were read.
   const yesterday = now().getTime() - DAY_MS;
   for (const [key, { postedAt }] of await table(NOTICE_RECEIPTS).all())
-    if (!receipts.has(key) && postedAt < yesterday) table(NOTICE_RECEIPTS).delete(key);
+    if (!usedReceipts.has(key) && postedAt < yesterday) table(NOTICE_RECEIPTS).delete(key);
 }

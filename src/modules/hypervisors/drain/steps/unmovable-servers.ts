@@ -1,4 +1,4 @@
-/** Finds the servers that are pinned to a hypervisor, which means that they cannot be live-migrated off it. */
+/** Finds the servers that cannot be live-migrated off a hypervisor, and for which a run therefore has to wait. */
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
@@ -10,7 +10,7 @@ import { ownPreferenceOf } from '../drain-preference.ts';
 import type { TargetSettings } from '../migrate-settings.ts';
 import { readColdTargets } from './cold-targets.ts';
 
-export interface PinnedServer {
+export interface UnmovableServer {
   readonly server: Server;
   readonly decision: DrainDecision;
   /** Why it cannot be live-migrated. */
@@ -23,7 +23,7 @@ export interface PinnedServer {
 }
 
 /** Free devices and the members of server groups, which take lists of the whole cloud to find. */
-type CloudFacts = Pick<DrainPolicy, 'coldPlaces' | 'tied'>;
+type CloudFacts = Pick<DrainPolicy, 'coldTargets' | 'groupTies'>;
 
 interface CachedFacts {
   /** The run and the servers that the facts were read for, as JSON. */
@@ -37,21 +37,24 @@ const caches = new WeakMap<Cloud, Map<string, CachedFacts>>();
 /** While the servers of a hypervisor do not change, a wait looks at the rest of the cloud once in this many checks. */
 const CHECKS_PER_READING = 12;
 
-/** Works like `pinnedServers`, but reuses a recent reading of the rest of the cloud, because a wait checks often. */
-export function pollPinnedServers(
+/** Works like `readUnmovableServers`, but reuses a recent reading of the rest of the cloud, because a wait checks often. */
+export function pollUnmovableServers(
   ctx: Context<TargetSettings & { readonly waitPollSeconds: number }>,
   name: string,
   { now }: Pick<StepScope, 'now'>,
-): Promise<readonly PinnedServer[] | undefined> {
-  return pinnedServers(ctx, name, { now, maxAgeMs: CHECKS_PER_READING * ctx.options.waitPollSeconds * 1000 });
+): Promise<readonly UnmovableServer[] | undefined> {
+  return readUnmovableServers(ctx, name, {
+    now,
+    maxAgeMs: CHECKS_PER_READING * ctx.options.waitPollSeconds * 1000,
+  });
 }
 
 /** Returns the servers that cannot be live-migrated, or undefined while a cell is down and hides them. */
-export async function pinnedServers(
+export async function readUnmovableServers(
   ctx: Context<TargetSettings>,
   name: string,
   { now, maxAgeMs = 0 }: Pick<StepScope, 'now'> & { readonly maxAgeMs?: number },
-): Promise<readonly PinnedServer[] | undefined> {
+): Promise<readonly UnmovableServer[] | undefined> {
   const servers: Server[] = [];
   for (const { id, status } of (await ctx.cloud.occupancy(name)).servers) {
     if (status === 'UNKNOWN') return undefined;
@@ -80,8 +83,8 @@ async function readCloudFacts(
   const key = JSON.stringify([ctx.runId, servers]);
   const cached = cache.get(name);
   if (cached?.key === key && Math.abs(at - cached.at) < maxAgeMs) return cached.facts;
-  const coldPlaces = await readColdTargets(ctx, name, servers, ctx.options);
-  const facts = { coldPlaces, tied: await readGroupTies(ctx, servers) };
+  const coldTargets = await readColdTargets(ctx, name, servers, ctx.options);
+  const facts = { coldTargets, groupTies: await readGroupTies(ctx, servers) };
   for (const [hypervisor, reading] of cache) if (at - reading.at > DAY_MS) cache.delete(hypervisor);
   cache.set(name, { key, at, facts });
   return facts;
@@ -95,7 +98,7 @@ function findCause(found: Server, policy: DrainPolicy): ServerCause | undefined 
   const decision = decideDrain(idle, policy);
   if (decision.does === 'blocks' && decision.isAwaited) return decision.cause;
   const own = ownPreferenceOf(server);
-  // An owner agrees to a restart by changing the drain policy from `ask` to `stop`. The server is still pinned.
+  // An owner agrees to a restart by changing the drain policy from `ask` to `stop`. The server still cannot be moved.
   const hasSaidYes = decision.does === 'stop' && own?.preference === 'stop';
   return findTie(server, policy) ?? (hasSaidYes ? { code: 'policy-ask', says: own.says } : undefined);
 }

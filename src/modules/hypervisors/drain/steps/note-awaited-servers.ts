@@ -11,13 +11,13 @@ import { SERVER_LIFETIMES } from '../../tables/servers.ts';
 import { describeWait, type WaitNoteRow } from '../wait-report.ts';
 
 /** A server that is waited for. */
-export interface WaitNoteEntry extends Pick<WaitNoteRow, 'agreed' | 'delay'> {
+export interface WaitNoteEntry extends Pick<WaitNoteRow, 'agreed' | 'whyNoticeIsDelayed'> {
   readonly server: Server;
   readonly why: string;
   readonly notice?: TrackedNotice | undefined;
   /** The owner's answer; absent if owners are not asked. */
   readonly answer?: string;
-  readonly isOpen?: boolean;
+  readonly needsAnswer?: boolean;
 }
 
 export interface WaitPeriod {
@@ -26,7 +26,7 @@ export interface WaitPeriod {
 }
 
 /** Call it from a check that continues the wait, inside `ignoringFailure` so that a failure does not end that wait. */
-export async function recordWait(
+export async function noteAwaitedServers(
   ctx: Context<unknown>,
   scope: StepScope,
   {
@@ -40,26 +40,28 @@ export async function recordWait(
   const projects = await ctx.cloud.projectNames(servers.map(({ server }) => server.projectId));
   const unnotified = servers.filter(({ notice }) => notice === undefined).map(({ server }) => server);
   const owners = unnotified.length === 0 ? {} : await responsibleOwners(ctx, scope, unnotified);
-  const rows = servers.map(({ server, why, notice, answer, isOpen = false, agreed, delay }) => ({
-    server,
-    why,
-    project: projects[server.projectId],
-    owner: notice === undefined ? owners[server.id]?.email : (notice.email ?? undefined),
-    notifiedAt: notice?.delivery.kind === 'delivered' ? toIso(notice.delivery.at) : undefined,
-    lifetime: expectedLifetimeOf(lifetimes, server),
-    answer,
-    isOpen,
-    agreed,
-    delay,
-  }));
+  const rows = servers.map(
+    ({ server, why, notice, answer, needsAnswer = false, agreed, whyNoticeIsDelayed }) => ({
+      server,
+      why,
+      project: projects[server.projectId],
+      owner: notice === undefined ? owners[server.id]?.email : (notice.email ?? undefined),
+      notifiedAt: notice?.delivery.kind === 'delivered' ? toIso(notice.delivery.at) : undefined,
+      lifetime: expectedLifetimeOf(lifetimes, server),
+      answer,
+      needsAnswer,
+      agreed,
+      whyNoticeIsDelayed,
+    }),
+  );
   const description = describeWait({ run: ctx.runId, servers: rows, disabled, ...period });
   ctx.note({ subject: `hypervisor ${name}`, verdict: 'waits', ...description });
 }
 
-/** Logs a failure of `notify` instead of throwing, so that it does not end the wait. */
-export async function ignoringFailure(scope: StepScope, notify: () => Promise<void>): Promise<void> {
+/** Logs a failure of `writeNote` instead of throwing, so that it does not end the wait. */
+export async function ignoringFailure(scope: StepScope, writeNote: () => Promise<void>): Promise<void> {
   try {
-    await notify();
+    await writeNote();
   } catch (error) {
     scope.signal.throwIfAborted();
     scope.log.warn('could not record what the hypervisor is waiting for', { why: messageOf(error) });

@@ -16,7 +16,7 @@ export type MoveDetails = {
   readonly attempts?: readonly { readonly to?: string | undefined; readonly status: string }[];
 };
 
-export interface StoryMove extends Partial<MoveDetails> {
+export interface JournaledMove extends Partial<MoveDetails> {
   readonly id: string;
   readonly name: string;
   readonly outcome: MoveOutcome;
@@ -40,14 +40,14 @@ export function findListings(drainSteps: readonly JournalEntry[]): Listing[] {
 }
 
 /** Returns the moves in the order in which they began, followed by those that have not begun. */
-export function movesIn(
+export function listMovesIn(
   journal: readonly JournalEntry[],
   { isDrainOver }: { readonly isDrainOver: boolean },
-): StoryMove[] {
+): JournaledMove[] {
   const steps = journal.map(upgradeEarlierStep).filter(({ phase }) => phase === 'drain');
   const guests = findListings(steps).flatMap(({ running }) => running);
   const listed = new Map(guests.map(({ id, name, ramMb }) => [id, { id, name, ramMb }]));
-  const begun = steps.flatMap((step): StoryMove[] => {
+  const begun = steps.flatMap((step): JournaledMove[] => {
     const { id, by, ...details } = (step.details ?? {}) as Partial<MoveDetails>;
     if (id === undefined || by === undefined) return [];
     const end = findEnd(step, steps);
@@ -65,7 +65,7 @@ export function movesIn(
   });
   for (const { id } of begun) listed.delete(id);
   const outcome = isDrainOver ? 'stayed' : 'pending';
-  return [...begun, ...listed.values().map((guest): StoryMove => ({ ...guest, outcome }))];
+  return [...begun, ...listed.values().map((guest): JournaledMove => ({ ...guest, outcome }))];
 }
 
 /** The key of the step that waits for the shutdown that the step `stopKey` has requested. */
@@ -102,7 +102,7 @@ export function hasMoved(outcome: MoveOutcome): boolean {
   return outcome === 'migrated' || outcome === 'retried' || outcome === 'cold';
 }
 
-export function toMoveSpans(moves: readonly StoryMove[]): MoveSpan[] {
+export function toMoveSpans(moves: readonly JournaledMove[]): MoveSpan[] {
   return moves.flatMap(({ from, to, outcome }): MoveSpan[] =>
     from === undefined ? [] : [[Date.parse(from), to === undefined ? null : Date.parse(to), outcome]],
   );

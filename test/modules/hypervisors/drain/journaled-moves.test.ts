@@ -1,7 +1,7 @@
 /** How the history shows the end of a migration step. */
 import { expect, it } from 'vitest';
 import type { JournalEntry } from '../../../../src/core/engine/job.ts';
-import { movesIn } from '../../../../src/modules/hypervisors/drain/story-moves.ts';
+import { listMovesIn } from '../../../../src/modules/hypervisors/drain/journaled-moves.ts';
 
 it.each([
   ['moved', 'migrated'],
@@ -11,5 +11,5 @@ it.each([
 ])('shows the result "%s" as "%s"', (how, outcome) => {
   const step = { key: 'migrate a off hv1', state: 'done', value: { how } } as unknown as JournalEntry;
 
-  expect(movesIn([step], { isDrainOver: true })).toMatchObject([{ id: 'a', outcome }]);
+  expect(listMovesIn([step], { isDrainOver: true })).toMatchObject([{ id: 'a', outcome }]);
 });

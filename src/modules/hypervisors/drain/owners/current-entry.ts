@@ -1,4 +1,4 @@
-/** An owner's list as it stands now, from stored notices and observations. It asks neither cloud nor hosts. */
+/** Works out what an owner's page says about a server now, from the notice that she got and what has happened since. */
 
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { RepliesOf } from '../../../openstack/owners/replies.ts';
@@ -28,36 +28,45 @@ export interface NoticeFacts extends WorkFacts {
 }
 
 /** Returns the entry that the notice has turned into. `isUnmailed`: no mail has said so yet. */
-export function presentEntry(
+export function findCurrentEntry(
   facts: NoticeFacts,
   now: EpochMs,
 ): { readonly entry: ListEntry; readonly isUnmailed: boolean } {
   const { notice, work, planned } = facts;
   const lastMailed = facts.lastMailed?.noticeAt === notice.at ? facts.lastMailed : undefined;
-  const unmailed = (outcome: OutcomeEntry, server: ListedServer = planned.server) => ({
-    entry: { ...outcome, server },
+  const unmailed = (outcome: OutcomeEntry) => ({
+    entry: { ...outcome, server: planned.server },
     isUnmailed: true,
   });
+  const mailed = (entry: ListEntry) => ({ entry, isUnmailed: false });
+
   const move = lastInterruption(facts.moves);
   if (move !== undefined && move.endedAt > notice.at) {
-    const downUntil = endOfInterruption(move);
-    if (lastMailed !== undefined && lastMailed.at >= (downUntil ?? move.endedAt))
-      return { entry: lastMailed.entry, isUnmailed: false };
-    const downFrom = move.startedAt;
-    return unmailed(
-      downUntil === undefined ? { kind: 'down', downFrom } : { kind: 'running-again', downFrom, downUntil },
-    );
+    const isMailCurrent =
+      lastMailed !== undefined && lastMailed.at >= (endOfInterruption(move) ?? move.endedAt);
+    return isMailCurrent ? mailed(lastMailed.entry) : unmailed(describeInterruption(move));
   }
-  if (lastMailed !== undefined && lastMailed.entry.kind !== 'delayed')
-    return { entry: lastMailed.entry, isUnmailed: false };
+  const hasFinalOutcome = lastMailed !== undefined && lastMailed.entry.kind !== 'delayed';
+  if (hasFinalOutcome) return mailed(lastMailed.entry);
   const kind = judgeUnusedNotice(notice, work, facts, now);
   if (kind !== undefined) return unmailed({ kind });
-  if (lastMailed === undefined && facts.correction !== undefined) return unmailed(facts.correction);
-  return { entry: lastMailed?.entry ?? planned, isUnmailed: false };
+  if (lastMailed !== undefined) return mailed(lastMailed.entry);
+  return facts.correction === undefined ? mailed(planned) : unmailed(facts.correction);
+}
+
+function describeInterruption(move: ServerMove): OutcomeEntry {
+  const [downFrom, downUntil] = [move.startedAt, endOfInterruption(move)];
+  return downUntil === undefined
+    ? { kind: 'down', downFrom }
+    : { kind: 'running-again', downFrom, downUntil };
 }
 
 /** Moves an announced restart to the time that its owner has chosen. A time after the announced nights needs a new notice. */
-export function afterReply(entry: ListEntry, email: string | null, repliesOf: RepliesOf): ListEntry {
+export function withTimeChosenByOwner(
+  entry: ListEntry,
+  email: string | null,
+  repliesOf: RepliesOf,
+): ListEntry {
   if (email === null || (entry.kind !== 'restart' && entry.kind !== 'delayed')) return entry;
   const chosen = repliesOf(entry.server.id, { email }).find(
     ({ topic, time }) => topic === 'reboot' && time,
@@ -67,7 +76,7 @@ export function afterReply(entry: ListEntry, email: string | null, repliesOf: Re
 }
 
 /** Moves an announced restart to the first of its nights in which it can still happen. */
-export function inPossibleNight(
+export function withFirstPossibleDate(
   entry: ListEntry,
   notice: Pick<TrackedNotice, 'delivery'>,
   terms: RestartTerms | undefined,

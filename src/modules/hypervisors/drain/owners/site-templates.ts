@@ -75,10 +75,10 @@ export const RestartSchema = z.strictObject({
 
 export type RestartMailData = RecordOf<typeof RestartSchema>;
 
-export type ReleasedTemplate = 'restart-notice' | 'reboot-notice' | 'reboot-consent' | 'service-notice';
+export type SiteTemplate = 'restart-notice' | 'reboot-notice' | 'reboot-consent' | 'service-notice';
 
 /** The template that is responsible for the entry, if the site has its own. */
-export function releasedTemplateOf({ kind }: ListEntry): ReleasedTemplate {
+export function siteTemplateOf({ kind }: ListEntry): SiteTemplate {
   if (kind === 'restart') return 'restart-notice';
   if (kind === 'question') return 'reboot-consent';
   return kind === 'stop' || kind === 'cold-move' || kind === 'live-move' ? 'reboot-notice' : 'service-notice';

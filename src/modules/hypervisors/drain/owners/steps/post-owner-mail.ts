@@ -1,0 +1,95 @@
+/** Puts one mail to an owner into the outbox, with the link by which she can reply. For use inside a step. */
+
+import { plainName } from '../../../../../common/names.ts';
+import { shortHash } from '../../../../../common/text/short-hash.ts';
+import { type EpochMs, formatInstants, toIso } from '../../../../../common/time/instant.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import type { MailLinks } from '../../../../../core/mail/owner-mail.ts';
+import { type TriedStep, tryStep } from '../../../../../core/steps/try-step.ts';
+import type { Owner, Server } from '../../../../openstack/fleet/cloud.ts';
+import { mailKey } from '../../../../openstack/fleet/owners.ts';
+import type { AskedServer } from '../../../../openstack/owners/linked-mail.ts';
+import { withLinks } from '../../../../openstack/owners/steps/owner-mail.ts';
+import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
+import {
+  ENTRY_INSTANTS,
+  isPlannedEntry,
+  type ListEntry,
+  type ListedServer,
+} from '../../../names/list-entry.ts';
+import { restartTermsOf } from '../../../state/restart-time.ts';
+import { readConfiguredSite } from '../../../state/site.ts';
+import {
+  type NewsTopic,
+  NOTICE_RECEIPTS,
+  newsKey,
+  OWNER_MAILS,
+  OWNER_NEWS,
+  OWNER_NOTICES,
+  type RevisedDate,
+  type ServerNotice,
+} from '../../../tables/owner-notices.ts';
+import { nextMailAt } from '../../owner-notices.ts';
+import { sortList } from '../describe-list.ts';
+import type { AnnouncedWork } from '../judge-outcome.ts';
+import { type RoundNews, toListMail, toServiceNotice } from '../list-mail.ts';
+import { listRevisedDates, reviseEntry } from '../revised-dates.ts';
+import { type SiteTemplate, siteTemplateOf, toMaintenanceData, toRestartData } from '../site-templates.ts';
+import { canWait, type EntryToMail, type OwnerMail } from './entry-to-mail.ts';
+import { recordEntry } from './record-entry.ts';
+import { type OwnerTemplate, renderWithRevisions, splitByTemplate } from './render-owner-mail.ts';
+
+/** Returns the key of the receipt, if anything depends on the delivery of this mail. */
+export async function postOwnerMail(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  template: OwnerTemplate,
+  { to, news, round }: OwnerMail,
+): Promise<string | undefined> {
+  const entries = sortList(news.map(({ entry }) => entry));
+  const render = (links: MailLinks) => renderWithRevisions(ctx, template, { to, news, round }, links);
+  const servers = news.flatMap((one) => toAskedServer(ctx, one));
+  // A mail without servers may go to a mailing list, so it gets no link to anybody's list.
+  const question = news.length === 0 ? undefined : ({ topic: 'reboot', servers, job: CAMPAIGN_JOB } as const);
+  const mail = { to: [to], ...(await withLinks(ctx, scope, { to, question }, render)) };
+  if (news.length === 0) {
+    scope.mail(`round ${shortHash(mail.subject)} ${to}`, mail);
+    return undefined;
+  }
+
+  const postedAt = scope.now().getTime();
+  const key = `${toIso(postedAt)} ${entries[0]!.server.id} ${shortHash(`${template} ${mailKey(to)}`)}`;
+  const dependsOnDelivery = entries.some((entry) => isPlannedEntry(entry) || canWait(entry));
+  if (dependsOnDelivery) {
+    scope.table(NOTICE_RECEIPTS).set(key, { state: 'waiting', postedAt, at: postedAt });
+    scope.mail(`notice ${key}`, {
+      ...mail,
+      receipt: { table: NOTICE_RECEIPTS.name, key, postedAt: toIso(postedAt) },
+    });
+    return key;
+  }
+  // Runs that notice the same outcomes at the same moment send one mail.
+  const content = shortHash(
+    JSON.stringify([
+      formatInstants(entries, ENTRY_INSTANTS),
+      news.map(({ follows }) => toIso(follows?.at)),
+      round?.subject,
+    ]),
+  );
+  scope.mail(`outcome ${key}`, { ...mail, id: `outcome.${entries[0]!.server.id}.${content}` });
+  return undefined;
+}
+
+/** Returns the server if its owner can reply to this entry. */
+function toAskedServer(
+  { runId }: Context<unknown>,
+  { entry, follows, run = runId }: EntryToMail,
+): AskedServer[] {
+  const { id, name } = entry.server;
+  if (entry.kind === 'question') return [{ id, name, deadline: toIso(entry.deadline), run }];
+  const announced = entry.kind === 'delayed' ? follows?.entry : entry;
+  if (announced?.kind !== 'restart') return [];
+  return [
+    { id, name, restartAt: toIso(announced.from), deadline: toIso(announced.lastChoice ?? announced.from) },
+  ];
+}

@@ -242,7 +242,11 @@ describe('the import rules', () => {
   });
 
   it.each([
-    ['asks Nova for a migration', /\.(liveMigrate|coldMigrate)\(/, ['cold-migrate.ts', 'live-migrate.ts']],
+    [
+      'asks Nova for a migration',
+      /\.(liveMigrate|coldMigrate)\(/,
+      ['cold-migrate.ts', 'follow-live-migration.ts'],
+    ],
     ['runs the step of a migration', /\b(liveMigrate|migrateCold)\b[^;]*\} from/, ['move-server.ts']],
     [
       'asks Nova to stop a server',

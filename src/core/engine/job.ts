@@ -217,7 +217,7 @@ export interface Mail {
 }
 
 /** Replaces the wording of a mail that is still in the outbox at the time `ifSentFrom`, which is ISO 8601 in UTC. */
-export interface MailRevision extends Pick<Mail, 'subject' | 'text' | 'wrappedText' | 'html'> {
+interface MailRevision extends Pick<Mail, 'subject' | 'text' | 'wrappedText' | 'html'> {
   readonly ifSentFrom: string;
 }
 

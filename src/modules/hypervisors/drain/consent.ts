@@ -2,15 +2,11 @@
 
 import { quoteReason } from '../../../common/text/no-reason.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
-import { DAY_MS, HOUR_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
-import type { Owner, Server } from '../../openstack/fleet/cloud.ts';
-import { mailKey } from '../../openstack/fleet/owners.ts';
-import type { ConsentRequest } from '../../openstack/owners/linked-mail.ts';
+import type { Server } from '../../openstack/fleet/cloud.ts';
 import type { OwnerReply } from '../../openstack/owners/replies.ts';
-import type { OwnerRules } from '../options/owner-options.ts';
 import { describeDelivery, endOfNotice, type TrackedNotice } from '../state/notice-delivery.ts';
-import type { LastMail, OwnerRefusal } from '../tables/owner-notices.ts';
+import type { OwnerRefusal } from '../tables/owner-notices.ts';
 import { hasVeto, ownPreferenceOf } from './drain-preference.ts';
 import { nextMailAt } from './owner-notices.ts';
 

@@ -7,7 +7,7 @@
 import { formatCount, formatList } from '../../../common/format.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
-import { type EpochMs } from '../../../common/time/instant.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Migration, Occupancy } from '../../openstack/fleet/cloud.ts';
 import { allocationKey, type KnownRows, migrationKey } from '../../openstack/fleet/stale-records.ts';
 import type { HostGuests } from '../probe/host-guests.ts';

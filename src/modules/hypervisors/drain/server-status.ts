@@ -1,20 +1,6 @@
 /** What the status of a server in Nova means for a drain. A status that is not known here blocks the drain. */
-import { plainName } from '../../../common/names.ts';
-import { matchesWildcard } from '../../../common/text/wildcard.ts';
-import type { Fleet, Server } from '../../openstack/fleet/cloud.ts';
-import type { ColdTargets } from '../../openstack/fleet/free-devices.ts';
-import { findGroupTies, type GroupTies } from '../../openstack/fleet/group-ties.ts';
-import type { MigrationRules } from '../../openstack/fleet/migration-compatibility.ts';
-import { listMigrationObstacles, VTPM } from '../../openstack/fleet/pinned.ts';
-import { type InProject, isInProject } from '../../openstack/fleet/projects.ts';
-import { type BlockingFacts, KEEPS_FAILING, type ServerCause, VTPM_SECRET } from '../names/server-cause.ts';
-import type { ClusterRule, DrainPreference } from '../options/drain-options.ts';
-import { listOwnServers, type OwnServers } from '../options/own-servers.ts';
-import { ruleEffectOf } from '../options/rule-references.ts';
-import { describeServerCause } from '../state/describe-server-cause.ts';
-import { classOf } from './cluster-members.ts';
-import { hasVeto, ownPreferenceOf, type StatedPreference, validValuesFor } from './drain-preference.ts';
-import type { FailedDepartures } from './failed-departures.ts';
+import type { Server } from '../../openstack/fleet/cloud.ts';
+import type { ServerCause } from '../names/server-cause.ts';
 
 type StatusMeaning =
   | { readonly kind: 'running' | 'paused' | 'at-rest' | 'busy' }

@@ -1,7 +1,7 @@
 /** Policy for stuck live migrations: wait, retry on another target, force completion, or give up. */
 
 import { formatDuration } from '../../../common/format.ts';
-import { type EpochMs } from '../../../common/time/instant.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import {
   isAdvancing,
   needsOnlyLongerPause,

@@ -3,7 +3,7 @@ import type { StepScope } from '../../../../core/context.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';
 import { mailAcceptedExceptions } from '../../../openstack/owners/steps/mail-replies.ts';
-import { type EntryToMail } from '../../drain/owners/steps/entry-to-mail.ts';
+import type { EntryToMail } from '../../drain/owners/steps/entry-to-mail.ts';
 import { findOutcomes } from '../../drain/owners/steps/find-outcomes.ts';
 import { forgetOldNews, sendOwnerNews } from '../../drain/owners/steps/send-outcomes.ts';
 import { type WrittenEntry, writeToOwners } from '../../drain/owners/steps/write-to-owners.ts';

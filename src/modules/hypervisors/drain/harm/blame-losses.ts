@@ -6,8 +6,7 @@
 import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breaker } from '../../../../core/breakers/breakers.ts';
-import type { Server, ServerAction } from '../../../openstack/fleet/cloud.ts';
-import type { LostServer, Symptom, WatchedServer } from '../../tables/watched-servers.ts';
+import type { LostServer } from '../../tables/watched-servers.ts';
 import { WATCHED_FOR_MS } from './judge-servers.ts';
 
 /** Nova compares the power states every ten minutes, so it has shown an early death well within this time. */

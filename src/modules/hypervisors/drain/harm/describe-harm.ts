@@ -6,18 +6,14 @@
 import { formatCount, formatList } from '../../../../common/format.ts';
 import { asSentence, joinClauses } from '../../../../common/text/sentence.ts';
 import { resetCommand } from '../../../../core/breakers/breakers.ts';
-import type { Mail } from '../../../../core/engine/job.ts';
-import { type MailSite, operatorMail } from '../../../../core/reports/operator-mail.ts';
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
-import { joinSentences, reportText } from '../../../../core/reports/text.ts';
-import { enableCommand } from '../../compute-service/disable-reason.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import type { MachineCrash } from '../../state/crashes.ts';
 import { ALL_REBOOTS, kernelBreaker } from '../../state/reboot-breakers.ts';
-import type { LostServer, Symptom, WatchedServer } from '../../tables/watched-servers.ts';
+import type { LostServer, WatchedServer } from '../../tables/watched-servers.ts';
 import { isHostFailure } from './blame-losses.ts';
 import { crashSection, describeCrashes } from './describe-crashes.ts';
-import { describeLosses, lossSection, MAX_NAMED, type OwnersOfLosses } from './describe-losses.ts';
+import { describeLosses, lossSection } from './describe-losses.ts';
 
 /** What has become of the servers that a run has moved or restarted. */
 export type ServerReview = {

@@ -2,20 +2,13 @@
  * Describes the servers that were lost, which means that they failed after Nightshift had moved them or rebooted their
  * host.
  */
-import { formatCount, formatList } from '../../../../common/format.ts';
+import { formatCount } from '../../../../common/format.ts';
 import { asSentence, joinClauses } from '../../../../common/text/sentence.ts';
-import { resetCommand } from '../../../../core/breakers/breakers.ts';
-import type { Mail } from '../../../../core/engine/job.ts';
-import { type MailSite, operatorMail } from '../../../../core/reports/operator-mail.ts';
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
 import { joinSentences, reportText } from '../../../../core/reports/text.ts';
-import { enableCommand } from '../../compute-service/disable-reason.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
-import type { MachineCrash } from '../../state/crashes.ts';
-import { ALL_REBOOTS, kernelBreaker } from '../../state/reboot-breakers.ts';
-import type { LostServer, Symptom, WatchedServer } from '../../tables/watched-servers.ts';
+import type { LostServer, Symptom } from '../../tables/watched-servers.ts';
 import { isHostFailure } from './blame-losses.ts';
-import { crashSection, describeCrashes } from './describe-crashes.ts';
 
 export const MAX_NAMED = 3;
 

@@ -1,20 +1,15 @@
 /** The mail that tells operators at once that servers have failed after a migration or a restart, and what to do. */
 
 import { formatCount, formatList } from '../../../../common/format.ts';
-import { asSentence, joinClauses } from '../../../../common/text/sentence.ts';
 import { resetCommand } from '../../../../core/breakers/breakers.ts';
 import type { Mail } from '../../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../../core/reports/operator-mail.ts';
-import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
-import { joinSentences, reportText } from '../../../../core/reports/text.ts';
+import type { ReportItem } from '../../../../core/reports/report.ts';
 import { enableCommand } from '../../compute-service/disable-reason.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
-import type { MachineCrash } from '../../state/crashes.ts';
 import { ALL_REBOOTS, kernelBreaker } from '../../state/reboot-breakers.ts';
-import type { LostServer, Symptom, WatchedServer } from '../../tables/watched-servers.ts';
-import { isHostFailure } from './blame-losses.ts';
-import { crashSection, describeCrashes } from './describe-crashes.ts';
-import { describeLosses, lossSection, MAX_NAMED, type OwnersOfLosses } from './describe-losses.ts';
+import type { LostServer } from '../../tables/watched-servers.ts';
+import { lossSection, MAX_NAMED, type OwnersOfLosses } from './describe-losses.ts';
 
 interface Alarm {
   readonly lost: readonly LostServer[];

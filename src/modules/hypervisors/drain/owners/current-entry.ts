@@ -2,7 +2,7 @@
 
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { RepliesOf } from '../../../openstack/owners/replies.ts';
-import type { ListEntry, ListedServer, OutcomeEntry } from '../../names/list-entry.ts';
+import type { ListEntry, OutcomeEntry } from '../../names/list-entry.ts';
 import type { TrackedNotice } from '../../state/notice-delivery.ts';
 import { findRestartTime, type RestartTerms } from '../../state/restart-time.ts';
 import type { OwnerNews, ServerNotice } from '../../tables/owner-notices.ts';

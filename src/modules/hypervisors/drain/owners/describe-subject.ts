@@ -1,10 +1,8 @@
 /** The subject of a mail to an owner about her servers. */
 
-import { formatCount, formatDay, formatInstant } from '../../../../common/format.ts';
+import { formatDay } from '../../../../common/format.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import type { ListSection } from '../../../openstack/owners/owner-list.ts';
-import type { ListEntry, ListedServer } from '../../names/list-entry.ts';
-import { describeRequest } from '../../state/owner-requests.ts';
+import type { ListEntry } from '../../names/list-entry.ts';
 import { sortList } from './describe-list.ts';
 import { isCertainRestart } from './judge-outcome.ts';
 

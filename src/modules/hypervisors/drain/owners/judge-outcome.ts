@@ -1,20 +1,14 @@
 /** What has become of a notice whose server has not been interrupted. Mails and the owner's page both ask here. */
 
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import type { RepliesOf } from '../../../openstack/owners/replies.ts';
-import type { OutcomeEntry } from '../../names/list-entry.ts';
-import { type EntryOf, type ListEntry } from '../../names/list-entry.ts';
+import type { ListEntry, OutcomeEntry } from '../../names/list-entry.ts';
 import { Verdict } from '../../names/verdict.ts';
-import type { TrackedNotice } from '../../state/notice-delivery.ts';
-import { findRestartTime, type RestartTerms } from '../../state/restart-time.ts';
-import { SAME_RUN_MS } from '../../state/timetable.ts';
 import type { Claim } from '../../tables/claims.ts';
 import type { SeenHypervisor } from '../../tables/last-seen.ts';
 import type { ServerNotice } from '../../tables/owner-notices.ts';
 import type { RebootRecord } from '../../tables/reboots.ts';
 import type { ServerMove } from '../../tables/servers.ts';
 import { hasExpired } from '../owner-notices.ts';
-import { deliveredRevisedDate, SAME_NIGHT_MS } from './revised-dates.ts';
 
 export type AnnouncedWork = NonNullable<ServerNotice['work']>;
 

@@ -1,18 +1,10 @@
 /** One check of the owners' answers, while a run waits for their consent to a restart. For use inside a step. */
 import { reasonsByName } from '../../../../common/text/reasons-by-name.ts';
-import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
 import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
-import type { Context, StepScope } from '../../../../core/context.ts';
-import { tryStep } from '../../../../core/steps/try-step.ts';
-import { OWNER_QUESTIONS } from '../../../openstack/owners/tables.ts';
-import type { ObstacleCode } from '../../names/obstacle.ts';
-import { asReason, loadReason, type Reason, type StoredReason, storeReason } from '../../names/reason.ts';
+import type { StepScope } from '../../../../core/context.ts';
+import { type StoredReason, storeReason } from '../../names/reason.ts';
 import type { OwnerRules } from '../../options/owner-options.ts';
-import { OWNER_REFUSALS } from '../../tables/owner-notices.ts';
-import { remindAt, termsForAnswer } from '../consent-mails.ts';
 import type { Agreements } from '../drain-policy.ts';
-import { formatNoticePeriod } from '../wait-report.ts';
-import { waitTermsOf } from '../wait-terms.ts';
 import { whyWaitIsPointless } from './check-wait.ts';
 import { ignoringFailure, type WaitNoteEntry, type WaitPeriod } from './note-awaited-servers.ts';
 import {
@@ -25,7 +17,7 @@ import {
 } from './read-consent-statuses.ts';
 import { recordWaitProgress } from './record-wait-progress.ts';
 import { reportConsents } from './report-consents.ts';
-import { type ConsentTerms, type RequestResult, requestConsent } from './request-consent.ts';
+import type { ConsentTerms } from './request-consent.ts';
 import { pollUnmovableServers } from './unmovable-servers.ts';
 
 export type Agreed = Agreements[string] & {

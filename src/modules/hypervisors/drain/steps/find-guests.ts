@@ -3,11 +3,9 @@
 import { formatCount } from '../../../../common/format.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { whyNotDisabledByUs } from '../../compute-service/steps/disable-and-enable.ts';
-import type { ObstacleCode } from '../../names/obstacle.ts';
 import { askGuests } from '../../probe/steps/ask-host.ts';
 import { describeBlockingServers } from '../../state/describe-servers.ts';
 import { STALE_RECORDS } from '../../tables/stale-records.ts';
-import { decideDrain } from '../drain-policy.ts';
 import { watchMs } from '../harm/judge-servers.ts';
 import { whyHarmStopsRun } from '../harm/steps/find-harm.ts';
 import { checkAfterWatchPeriod } from '../harm/steps/review-servers.ts';

@@ -3,7 +3,7 @@
  * know. The check is the one with which a drain begins. It takes several calls, so it is applied only to suspects.
  */
 
-import { type EpochMs } from '../../../../common/time/instant.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Clients, StepScope } from '../../../../core/context.ts';
 import type { Fleet, Migration } from '../../../openstack/fleet/cloud.ts';
 import type { Reason } from '../../names/reason.ts';

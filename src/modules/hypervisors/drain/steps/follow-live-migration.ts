@@ -5,38 +5,26 @@
 
 import { PermanentError } from '../../../../common/errors.ts';
 import { asSentence, joinClauses } from '../../../../common/text/sentence.ts';
-import { DAY_MS } from '../../../../common/time/duration.ts';
-import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context } from '../../../../core/context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
-import { tryStep } from '../../../../core/steps/try-step.ts';
-import { allowedMs, measure } from '../../../openstack/fleet/bandwidth.ts';
+import { measure } from '../../../openstack/fleet/bandwidth.ts';
 import type { Migration } from '../../../openstack/fleet/cloud.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
-import { DEFAULT_ABORT_LIMITS } from '../../options/drain-options.ts';
 import { BANDWIDTH } from '../../tables/bandwidth.ts';
-import { findServiceOutage } from '../failed-departures.ts';
 import { bookTarget, renewBooking } from '../harm/steps/first-guest.ts';
-import type { MigrateSettings } from '../migrate-settings.ts';
-import { amountSent, NO_REPORTS, withProgressReport } from '../migration-progress.ts';
-import { type MigrationState, nextActionForStuckMigration, whyStuck } from '../stuck-migration.ts';
-import { ABORT_MS, type AbortResult, abortMigration } from './abort-migration.ts';
+import { nextActionForStuckMigration } from '../stuck-migration.ts';
+import { type AbortResult, abortMigration } from './abort-migration.ts';
 import {
-  type Guest,
   type GuestMove,
-  logArrival,
   type MigrationOutcome,
   type MoveScope,
   refuseAfterHarm,
   refuseIfNoTimeToMigrate,
   refuseIfTooLate,
-  timeLimitMs,
 } from './guest.ts';
-import { isRefusal, MigrationAttempts } from './migration-attempts.ts';
+import { isRefusal, type MigrationAttempts } from './migration-attempts.ts';
 import { MigrationTimer } from './migration-timer.ts';
-import { explainFailure, type MoveStatus, readMigrationsOfDrain, readMoveStatus } from './move-status.ts';
-import { recordArrival, recordFailedArrivals } from './record-arrivals.ts';
-import { moveDetails, moveStep, recordMove } from './record-move.ts';
+import { explainFailure, type MoveStatus, readMoveStatus } from './move-status.ts';
 import { createClusterCheck } from './watch-cluster.ts';
 
 const NOT_STARTED = 'Nova accepted the request, but no migration started';

@@ -1,24 +1,6 @@
 /** The order of a drain: live migrations come first, then cold migrations, and then shutdowns. */
 
-import { formatCount } from '../../../../common/format.ts';
-import type { Context, StepScope } from '../../../../core/context.ts';
-import { whyNotDisabledByUs } from '../../compute-service/steps/disable-and-enable.ts';
-import type { ObstacleCode } from '../../names/obstacle.ts';
-import { askGuests } from '../../probe/steps/ask-host.ts';
-import { describeBlockingServers } from '../../state/describe-servers.ts';
-import { STALE_RECORDS } from '../../tables/stale-records.ts';
-import { decideDrain } from '../drain-policy.ts';
-import { watchMs } from '../harm/judge-servers.ts';
-import { whyHarmStopsRun } from '../harm/steps/find-harm.ts';
-import { checkAfterWatchPeriod } from '../harm/steps/review-servers.ts';
-import { whyCannotBeEmptied } from '../is-empty.ts';
 import type { Guest } from './guest.ts';
-import { type GuestsFound, loadGuestsFound, storeGuestsFound } from './guests-found.ts';
-import { withTargets } from './migration-target.ts';
-import { whyUnassigned } from './parallel-settings.ts';
-import { awaitIdleGuests, type DrainStepSettings } from './read-guests.ts';
-import { readLastChoiceTargets } from './record-arrivals.ts';
-import { withFailedTargets } from './record-departures.ts';
 
 const STOP_RANKS = { mayBeRefused: 0, firstMember: 1, inNoCluster: 2, furtherMember: 3 };
 

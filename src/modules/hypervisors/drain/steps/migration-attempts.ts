@@ -3,7 +3,7 @@ import { formatList } from '../../../../common/format.ts';
 import type { Context } from '../../../../core/context.ts';
 import type { Migration } from '../../../openstack/fleet/cloud.ts';
 import { hasFailedAfterStart } from '../failing-targets.ts';
-import { type Guest, type GuestMove, type MoveScope } from './guest.ts';
+import type { Guest, GuestMove, MoveScope } from './guest.ts';
 import { avoidStoppedKernels, chooseAnother, fallbackTarget } from './migration-target.ts';
 import { readMigrationsOfDrain } from './move-status.ts';
 import { readLastChoiceTargets } from './record-arrivals.ts';

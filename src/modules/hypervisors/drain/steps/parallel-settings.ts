@@ -1,20 +1,14 @@
 /** What a drain may do while it shares the network with other drains. Its campaign has assigned it moves and links. */
-import { PermanentError } from '../../../../common/errors.ts';
 import { formatList } from '../../../../common/format.ts';
-import type { Context } from '../../../../core/context.ts';
-import { withCandidates } from '../../../openstack/fleet/candidates.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
-import { describeBreakersOf, readHostsOnStoppedKernels } from '../../state/steps/stopped-kernels.ts';
 import type { TargetSettings } from '../migrate-settings.ts';
-import { groupsByServer } from '../migration-queues.ts';
 import {
   type Assignment,
   mayDivert,
   migrationsOfSoleDrain,
   type ParallelLimits,
 } from '../parallel-limits.ts';
-import { mayLeaveToScheduler, placeGuests } from '../target-ranks.ts';
-import type { Guest, GuestMove, MoveScope } from './guest.ts';
+import type { Guest } from './guest.ts';
 
 export interface AssignedSettings {
   readonly parallel: ParallelLimits;

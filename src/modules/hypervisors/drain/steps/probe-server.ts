@@ -1,7 +1,7 @@
 /** The probe of the option `monitor`, which shows whether a server can be reached. */
 
 import { PermanentError } from '../../../../common/errors.ts';
-import { type EpochMs } from '../../../../common/time/instant.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context } from '../../../../core/context.ts';
 import { type Polling, pollUntil } from '../../../../core/steps/pause.ts';
 import type { MonitorRules } from '../../options/monitor-options.ts';

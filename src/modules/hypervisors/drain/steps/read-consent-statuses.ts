@@ -18,7 +18,7 @@ import { unexpiredRefusal } from '../owner-notices.ts';
 import type { CheckWaitSettings } from './check-wait.ts';
 import { loadConsentLookup } from './read-consent.ts';
 import { readMailHistory, readOpenQuestions } from './read-questions.ts';
-import { type ConsentSettings } from './request-consent.ts';
+import type { ConsentSettings } from './request-consent.ts';
 import type { UnmovableServer } from './unmovable-servers.ts';
 
 export type ConsentContext = Context<ConsentSettings & CheckWaitSettings & { readonly waitDays: number }>;

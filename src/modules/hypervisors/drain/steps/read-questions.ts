@@ -2,29 +2,19 @@
  * Reads the questions that owners have yet to answer, so that one mail can ask about all of an owner's servers. For use
  * inside a step.
  */
-import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Owner, Server } from '../../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';
-import { nameDevice } from '../../../openstack/fleet/pinned.ts';
-import { expectedEndOf, formatExpectedEnd } from '../../../openstack/fleet/server-lifetimes.ts';
 import type { ConsentRequest } from '../../../openstack/owners/linked-mail.ts';
 import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
 import { OWNER_QUESTIONS } from '../../../openstack/owners/tables.ts';
 import { rebootReason } from '../../compute-service/disable-reason.ts';
 import type { ServerCause } from '../../names/server-cause.ts';
-import type { OwnerRules, OwnerSettings } from '../../options/owner-options.ts';
-import { describeServerCause } from '../../state/describe-server-cause.ts';
-import { OWNER_MAILS, OWNER_NOTICES, OWNER_REFUSALS } from '../../tables/owner-notices.ts';
-import { SERVER_LIFETIMES } from '../../tables/servers.ts';
-import { findEarliestStop, findMailsToSend, type OpenQuestion, type OwnerDigest } from '../consent-mails.ts';
+import type { OwnerRules } from '../../options/owner-options.ts';
+import { OWNER_MAILS } from '../../tables/owner-notices.ts';
+import type { OpenQuestion } from '../consent-mails.ts';
 import { type DrainPolicy, decideDrain, isAwaited } from '../drain-policy.ts';
-import type { TargetSettings } from '../migrate-settings.ts';
-import { unexpiredRefusal } from '../owner-notices.ts';
-import { type EntryToMail, listServer } from '../owners/steps/entry-to-mail.ts';
-import { tryMailingOwners, writeToOwners } from '../owners/steps/write-to-owners.ts';
 import { loadConsentLookup } from './read-consent.ts';
-import { readUnmovableServers } from './unmovable-servers.ts';
 
 export interface ServerQuestion {
   readonly server: Server;

@@ -1,5 +1,5 @@
 /** Adds each move or stop of a server to its history, and begins to watch a server that has moved. */
-import { type EpochMs } from '../../../../common/time/instant.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { StepOptions } from '../../../../core/engine/job.ts';
 import { LAST_MOVES, SERVER_MOVES, type ServerMove, withMove } from '../../tables/servers.ts';

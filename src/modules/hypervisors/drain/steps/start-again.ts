@@ -2,14 +2,10 @@
 
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatCount, formatList } from '../../../../common/format.ts';
-import { joinClauses } from '../../../../common/text/sentence.ts';
-import type { Context, StepScope } from '../../../../core/context.ts';
+import type { Context } from '../../../../core/context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
 import { CLEANUP, tryStep } from '../../../../core/steps/try-step.ts';
-import type { Server } from '../../../openstack/fleet/cloud.ts';
-import { describeDisabled, ownReason, runIdInReason } from '../../compute-service/disable-reason.ts';
 import type { MovedServer } from '../../names/moved-server.ts';
-import { actionSinceStop } from '../acted-since-stop.ts';
 import { watchServer } from '../harm/steps/find-harm.ts';
 import { type EndOfStop, recordEndOfStop } from './record-move.ts';
 import { StartAttempt, type StartResult, type ToStart } from './start-attempt.ts';

@@ -3,17 +3,12 @@
  * since.
  */
 import { PermanentError } from '../../../../common/errors.ts';
-import { formatCount, formatList } from '../../../../common/format.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { poll } from '../../../../core/steps/pause.ts';
-import { CLEANUP, tryStep } from '../../../../core/steps/try-step.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { describeDisabled, ownReason, runIdInReason } from '../../compute-service/disable-reason.ts';
 import type { MovedServer } from '../../names/moved-server.ts';
 import { actionSinceStop } from '../acted-since-stop.ts';
-import { watchServer } from '../harm/steps/find-harm.ts';
-import { type EndOfStop, recordEndOfStop } from './record-move.ts';
 
 /** A server that the run `stoppedBy` has stopped, or may have. */
 export interface ToStart extends MovedServer {

@@ -3,14 +3,13 @@
  * One sends the mails that are due, and the other checks the answers until there is something to send or to store.
  */
 
-import { reasonsByName } from '../../../../common/text/reasons-by-name.ts';
 import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
-import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { OWNER_QUESTIONS } from '../../../openstack/owners/tables.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
-import { asReason, loadReason, type Reason, type StoredReason, storeReason } from '../../names/reason.ts';
+import { asReason, loadReason, type Reason } from '../../names/reason.ts';
 import type { OwnerRules } from '../../options/owner-options.ts';
 import { OWNER_REFUSALS } from '../../tables/owner-notices.ts';
 import { remindAt, termsForAnswer } from '../consent-mails.ts';
@@ -18,20 +17,9 @@ import type { Agreements } from '../drain-policy.ts';
 import { formatNoticePeriod } from '../wait-report.ts';
 import { waitTermsOf } from '../wait-terms.ts';
 import { type Agreed, CheckEnd, type CheckResult, checkAnswers, type Refused } from './check-answers.ts';
-import { whyWaitIsPointless } from './check-wait.ts';
-import { ignoringFailure, type WaitNoteEntry, type WaitPeriod } from './note-awaited-servers.ts';
-import {
-  type AwaitedServer,
-  blocksReboot,
-  type ConsentContext,
-  isSomebodyToBeAsked,
-  listConsents,
-  readConsentStatuses,
-} from './read-consent-statuses.ts';
-import { recordWaitProgress } from './record-wait-progress.ts';
-import { reportConsents } from './report-consents.ts';
+import type { WaitNoteEntry } from './note-awaited-servers.ts';
+import type { ConsentContext } from './read-consent-statuses.ts';
 import { type ConsentTerms, type RequestResult, requestConsent } from './request-consent.ts';
-import { pollUnmovableServers } from './unmovable-servers.ts';
 
 /**
  * Asks the owners, reminds them once, and waits for their answers until the deadline. Servers are not stopped before

@@ -1,5 +1,5 @@
 /** Makes a guest wait for the other members of its application cluster. */
-import { type EpochMs } from '../../../../common/time/instant.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { membersToWaitFor, whyMustWait } from '../cluster-members.ts';

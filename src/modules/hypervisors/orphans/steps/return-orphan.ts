@@ -15,7 +15,7 @@ import { enableInNova } from '../../compute-service/steps/disable-and-enable.ts'
 import { startAllAgain } from '../../drain/steps/start-again.ts';
 import { ReleasedTo } from '../../names/released-to.ts';
 import { Verdict } from '../../names/verdict.ts';
-import { type HypervisorRules, parseStoredRules } from '../../options/site-rules.ts';
+import type { HypervisorRules } from '../../options/site-rules.ts';
 import { askBoot } from '../../probe/steps/ask-host.ts';
 import type { ExpectedHost } from '../../reboot/boot-checks/post-reboot-checks.ts';
 import { verifyHost } from '../../reboot/boot-checks/steps/verify-host.ts';

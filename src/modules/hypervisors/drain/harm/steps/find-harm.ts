@@ -9,23 +9,20 @@ import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Cloud } from '../../../../openstack/fleet/cloud.ts';
-import { Verdict } from '../../../names/verdict.ts';
-import { listCrashes, type MachineCrash, RECENT_REBOOT_MS } from '../../../state/crashes.ts';
+import { listCrashes, type MachineCrash } from '../../../state/crashes.ts';
 import { ALL_REBOOTS, kernelBreaker } from '../../../state/reboot-breakers.ts';
 import { readRunStart } from '../../../state/steps/run-start.ts';
-import { REBOOTS } from '../../../tables/reboots.ts';
 import {
   LOST_SERVERS,
   type LostServer,
   WATCHED_SERVERS,
   type WatchedServer,
 } from '../../../tables/watched-servers.ts';
-import { isHostFailure, judgeLosses, type NoticedLoss, stopsMigrations } from '../blame-losses.ts';
+import { type NoticedLoss, stopsMigrations } from '../blame-losses.ts';
 import { describeCrashes } from '../describe-crashes.ts';
 import { describeLosses } from '../describe-losses.ts';
 import { type WatchSettings, watchMs } from '../judge-servers.ts';
 import {
-  type Findings,
   type Inspection,
   InspectionCache,
   type InspectionDepth,
@@ -34,7 +31,7 @@ import {
   NO_FINDINGS,
 } from './inspect.ts';
 import { recordFindings } from './record-harm.ts';
-import { changeBoot, openBreaker, readMachines, recordChanges } from './watch-machine.ts';
+import { readMachines } from './watch-machine.ts';
 
 type Ctx = Context<unknown>;
 type Scope = Pick<StepScope, 'table' | 'now' | 'log' | 'journal' | 'signal' | 'timers'>;

@@ -6,19 +6,16 @@
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { parseInstants } from '../../../../../common/time/instant.ts';
 import type { Clients } from '../../../../../core/context.ts';
-import type { ListedServer } from '../../../../openstack/fleet/cloud.ts';
-import { type ServiceState } from '../../../../openstack/fleet/cloud.ts';
+import type { ServiceState } from '../../../../openstack/fleet/cloud.ts';
 import { ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
 import type { HostBoot } from '../../../probe/host-boot.ts';
 import { type Claims, claimOn } from '../../../tables/claims.ts';
 import { controllersOf } from '../../../tables/controllers.ts';
 import type { Outage, WatchedBoot } from '../../../tables/watched-machines.ts';
-import type { WatchedServer } from '../../../tables/watched-servers.ts';
-import { type NoticedLoss, timeOfLoss } from '../blame-losses.ts';
+import type { NoticedLoss } from '../blame-losses.ts';
 import {
   findNewOutage,
   findOutage,
-  hasKilledGuest,
   isExpected,
   isRecordedAsDown,
   isRunning,

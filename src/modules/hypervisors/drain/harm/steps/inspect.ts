@@ -24,7 +24,7 @@ import {
   type MachineInspection,
 } from './inspect-machines.ts';
 import { inspectServers, type KnownHistories, type ServerFindings } from './inspect-servers.ts';
-import { type InspectedServers } from './list-victims.ts';
+import type { InspectedServers } from './list-victims.ts';
 
 const NO_MACHINES = { afterMs: 0, atMost: 0 };
 const ALL_MACHINES = { afterMs: 0, atMost: Infinity };

@@ -4,24 +4,10 @@ import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { parseInstants } from '../../../../../common/time/instant.ts';
 import type { Clients } from '../../../../../core/context.ts';
 import type { ListedServer } from '../../../../openstack/fleet/cloud.ts';
-import { type ServiceState } from '../../../../openstack/fleet/cloud.ts';
-import { ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
-import type { HostBoot } from '../../../probe/host-boot.ts';
-import { type Claims, claimOn } from '../../../tables/claims.ts';
-import { controllersOf } from '../../../tables/controllers.ts';
 import type { Outage, WatchedBoot } from '../../../tables/watched-machines.ts';
 import type { WatchedServer } from '../../../tables/watched-servers.ts';
 import { type NoticedLoss, timeOfLoss } from '../blame-losses.ts';
-import {
-  findNewOutage,
-  findOutage,
-  hasKilledGuest,
-  isExpected,
-  isRecordedAsDown,
-  isRunning,
-  type MachineReading,
-} from '../judge-machines.ts';
-import { askControllers, askMachines, type MachineAskOptions } from './ask-machines.ts';
+import { hasKilledGuest, isRunning } from '../judge-machines.ts';
 
 export interface InspectedServers {
   readonly servers: readonly ListedServer[];

@@ -1,33 +1,14 @@
 /** Stores what an inspection has found, and opens the breakers if Nightshift's work is blamed. For use inside a step. */
-import type { EpochMs } from '../../../../../common/time/instant.ts';
-import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
-import type { Context, StepScope } from '../../../../../core/context.ts';
-import type { Cloud } from '../../../../openstack/fleet/cloud.ts';
+import type { StepScope } from '../../../../../core/context.ts';
 import { Verdict } from '../../../names/verdict.ts';
-import { listCrashes, type MachineCrash, RECENT_REBOOT_MS } from '../../../state/crashes.ts';
+import { type MachineCrash, RECENT_REBOOT_MS } from '../../../state/crashes.ts';
 import { ALL_REBOOTS, kernelBreaker } from '../../../state/reboot-breakers.ts';
-import { readRunStart } from '../../../state/steps/run-start.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
-import {
-  LOST_SERVERS,
-  type LostServer,
-  WATCHED_SERVERS,
-  type WatchedServer,
-} from '../../../tables/watched-servers.ts';
-import { isHostFailure, judgeLosses, type NoticedLoss, stopsMigrations } from '../blame-losses.ts';
-import { describeCrashes } from '../describe-crashes.ts';
+import { LOST_SERVERS, type LostServer, WATCHED_SERVERS } from '../../../tables/watched-servers.ts';
+import { isHostFailure, judgeLosses, type NoticedLoss } from '../blame-losses.ts';
 import { describeLosses } from '../describe-losses.ts';
-import { type WatchSettings, watchMs } from '../judge-servers.ts';
-import {
-  type Findings,
-  type Inspection,
-  InspectionCache,
-  type InspectionDepth,
-  inspectForHarm,
-  inspectHostOf,
-  NO_FINDINGS,
-} from './inspect.ts';
-import { changeBoot, openBreaker, readMachines, recordChanges } from './watch-machine.ts';
+import type { Findings } from './inspect.ts';
+import { changeBoot, openBreaker, recordChanges } from './watch-machine.ts';
 
 type Scope = Pick<StepScope, 'table' | 'now' | 'log'>;
 

@@ -24,7 +24,7 @@ import {
 import { REBOOTS } from '../../../tables/reboots.ts';
 import { SERVER_LISTS, SERVER_MOVES } from '../../../tables/servers.ts';
 import { findCurrentEntry, withFirstPossibleDate, withTimeChosenByOwner } from '../current-entry.ts';
-import { type AnnouncedWork } from '../judge-outcome.ts';
+import type { AnnouncedWork } from '../judge-outcome.ts';
 import { judgeLateNotice } from '../late-notices.ts';
 
 type Store = Pick<Engine, 'control'> & { readonly runs: Pick<Engine['runs'], 'state'> };

@@ -3,7 +3,7 @@
 import type { StepScope } from '../../../../../core/context.ts';
 import type { AnnouncedRestart } from '../../../../openstack/owners/owner-list.ts';
 import { readReplies } from '../../../../openstack/owners/steps/read-replies.ts';
-import { type EntryOf, type ListEntry } from '../../../names/list-entry.ts';
+import type { EntryOf, ListEntry } from '../../../names/list-entry.ts';
 import { OWNER_NOTICES } from '../../../tables/owner-notices.ts';
 import { hasExpired } from '../../owner-notices.ts';
 import { readUnusedNotice, trackNotice } from '../../steps/read-notices.ts';

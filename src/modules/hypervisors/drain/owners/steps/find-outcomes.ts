@@ -1,7 +1,5 @@
 /** Finds what owners have yet to hear about the work on their servers, from Nova's present state. For use inside a step. */
 
-import { DAY_MS, HOUR_MS } from '../../../../../common/time/duration.ts';
-import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Owner, Server } from '../../../../openstack/fleet/cloud.ts';
 import { isDisowned } from '../../../../openstack/owners/replies.ts';
@@ -9,38 +7,15 @@ import { readReplies } from '../../../../openstack/owners/steps/read-replies.ts'
 import { responsibleOwners } from '../../../../openstack/owners/steps/responsible-owners.ts';
 import type { OutcomeEntry } from '../../../names/list-entry.ts';
 import { needsShutdown } from '../../../state/owner-requests.ts';
-import { restartTermsOf } from '../../../state/restart-time.ts';
-import { readConfiguredSite } from '../../../state/site.ts';
-import { CLAIMS, currentClaim } from '../../../tables/claims.ts';
-import { LAST_SEEN } from '../../../tables/last-seen.ts';
-import {
-  newsKey,
-  OWNER_NEWS,
-  OWNER_NOTICES,
-  OWNER_REFUSALS,
-  type OwnerNews,
-  type ServerNotice,
-} from '../../../tables/owner-notices.ts';
+import { newsKey, OWNER_NEWS, OWNER_REFUSALS } from '../../../tables/owner-notices.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
-import { SERVER_MOVES, type ServerMove } from '../../../tables/servers.ts';
 import { LOST_SERVERS, type LostServer } from '../../../tables/watched-servers.ts';
 import { isOurHarm } from '../../harm/blame-losses.ts';
 import { unexpiredRefusal } from '../../owner-notices.ts';
-import type { RestartNight } from '../../restart-nights.ts';
-import { mayRestartNow, restartStatus } from '../../restart-notices.ts';
 import { trackNotice } from '../../steps/read-notices.ts';
-import { readRestartFacts } from '../../steps/read-restarts.ts';
-import {
-  type AnnouncedWork,
-  endOfInterruption,
-  isCertainRestart,
-  isRebootedSince,
-  judgeUnusedNotice,
-  lastInterruption,
-} from '../judge-outcome.ts';
-import { isInDeliveredRevision, judgeLateNotice } from '../late-notices.ts';
+import { isRebootedSince } from '../judge-outcome.ts';
+import { isInDeliveredRevision } from '../late-notices.ts';
 import { SAME_NIGHT_MS } from '../revised-dates.ts';
-import { judgeShutdown, listShutdowns, type Shutdown } from '../shutdowns.ts';
 import { type EntryToMail, listServer } from './entry-to-mail.ts';
 import { judgeInterruption } from './judge-interruption.ts';
 import { judgeOpenNotice } from './judge-open-notice.ts';

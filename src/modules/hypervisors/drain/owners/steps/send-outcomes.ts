@@ -5,7 +5,7 @@ import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { OwnerSettings } from '../../../options/owner-options.ts';
 import { NOTICE_RECEIPTS, newsKey, OWNER_NEWS, OWNER_NOTICES } from '../../../tables/owner-notices.ts';
 import { hasExpired } from '../../owner-notices.ts';
-import { type EntryToMail } from './entry-to-mail.ts';
+import type { EntryToMail } from './entry-to-mail.ts';
 import { findHarm, findOutcomes } from './find-outcomes.ts';
 import { selectOutcomesToSendNow } from './gather-outcomes.ts';
 import { writeToOwners } from './write-to-owners.ts';

@@ -1,44 +1,22 @@
 /** The one writer of mails about maintenance to the owners of servers. It sends each owner one mail, and records it. */
 
 import { plainName } from '../../../../../common/names.ts';
-import { shortHash } from '../../../../../common/text/short-hash.ts';
-import { type EpochMs, formatInstants, toIso } from '../../../../../common/time/instant.ts';
+import { type EpochMs, toIso } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
-import type { MailLinks } from '../../../../../core/mail/owner-mail.ts';
 import { type TriedStep, tryStep } from '../../../../../core/steps/try-step.ts';
-import type { Owner, Server } from '../../../../openstack/fleet/cloud.ts';
+import type { Owner } from '../../../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../../../openstack/fleet/owners.ts';
-import type { AskedServer } from '../../../../openstack/owners/linked-mail.ts';
-import { withLinks } from '../../../../openstack/owners/steps/owner-mail.ts';
-import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
-import {
-  ENTRY_INSTANTS,
-  isPlannedEntry,
-  type ListEntry,
-  type ListedServer,
-} from '../../../names/list-entry.ts';
+import { isPlannedEntry, type ListEntry } from '../../../names/list-entry.ts';
 import { restartTermsOf } from '../../../state/restart-time.ts';
 import { readConfiguredSite } from '../../../state/site.ts';
-import {
-  type NewsTopic,
-  NOTICE_RECEIPTS,
-  newsKey,
-  OWNER_MAILS,
-  OWNER_NEWS,
-  OWNER_NOTICES,
-  type RevisedDate,
-  type ServerNotice,
-} from '../../../tables/owner-notices.ts';
+import { OWNER_MAILS, type RevisedDate } from '../../../tables/owner-notices.ts';
 import { nextMailAt } from '../../owner-notices.ts';
-import { sortList } from '../describe-list.ts';
-import type { AnnouncedWork } from '../judge-outcome.ts';
-import { type RoundNews, toListMail, toServiceNotice } from '../list-mail.ts';
-import { listRevisedDates, reviseEntry } from '../revised-dates.ts';
-import { type SiteTemplate, siteTemplateOf, toMaintenanceData, toRestartData } from '../site-templates.ts';
+import type { RoundNews } from '../list-mail.ts';
+import { listRevisedDates } from '../revised-dates.ts';
 import { canWait, type EntryToMail, type OwnerMail } from './entry-to-mail.ts';
 import { postOwnerMail } from './post-owner-mail.ts';
 import { recordEntry } from './record-entry.ts';
-import { type OwnerTemplate, renderWithRevisions, splitByTemplate } from './render-owner-mail.ts';
+import { splitByTemplate } from './render-owner-mail.ts';
 
 /** What has become of an entry. `notBefore`: its owner has had a mail within a day, so a later run has to try again. */
 export type WrittenEntry = {

@@ -14,7 +14,7 @@ import { SHARED_LAYOUT } from '../src/modules/hypervisors/options/option-layout.
 import { followSiteRules } from '../src/modules/hypervisors/options/steps/follow-site-rules.ts';
 import { warnOfMismatches } from '../src/modules/hypervisors/options/steps/warn-of-mismatches.ts';
 import { assertConfigured } from '../src/modules/hypervisors/reboot/steps/assert-configured.ts';
-import { SEPARATE_MAIL_STEPS } from '../src/modules/hypervisors/reboot/steps/notify-of-plan.ts';
+import { SEPARATE_MAIL_STEPS } from '../src/modules/hypervisors/reboot/steps/earlier-mail-steps.ts';
 
 export default defineJob({
   summary:

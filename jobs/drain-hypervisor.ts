@@ -11,11 +11,11 @@ import {
 } from '../src/modules/hypervisors/maintenance/steps/maintain-hypervisor.ts';
 import { notifyOperators } from '../src/modules/hypervisors/maintenance/steps/maintenance-status.ts';
 import { warnOfOpenFixes } from '../src/modules/hypervisors/maintenance/steps/open-fixes.ts';
-import { openMaintenance } from '../src/modules/hypervisors/maintenance/steps/plan-maintenance.ts';
+import { openMaintenance } from '../src/modules/hypervisors/maintenance/steps/open-maintenance.ts';
 import { Verdict } from '../src/modules/hypervisors/names/verdict.ts';
 import { MaintenanceOptions } from '../src/modules/hypervisors/options/maintenance-options.ts';
 import { warnOfMismatches } from '../src/modules/hypervisors/options/steps/warn-of-mismatches.ts';
-import { SEPARATE_MAIL_STEPS } from '../src/modules/hypervisors/reboot/steps/notify-of-plan.ts';
+import { SEPARATE_MAIL_STEPS } from '../src/modules/hypervisors/reboot/steps/earlier-mail-steps.ts';
 
 export default defineJob({
   summary: 'Drain one hypervisor for maintenance, and enable it again afterwards',

@@ -15,7 +15,7 @@ import { rebootSettings } from '../src/modules/hypervisors/options/reboot-option
 import { followSiteRules } from '../src/modules/hypervisors/options/steps/follow-site-rules.ts';
 import { warnOfMismatches } from '../src/modules/hypervisors/options/steps/warn-of-mismatches.ts';
 import { describeOutcome } from '../src/modules/hypervisors/reboot/outcome-report.ts';
-import { SEPARATE_MAIL_STEPS } from '../src/modules/hypervisors/reboot/steps/notify-of-plan.ts';
+import { SEPARATE_MAIL_STEPS } from '../src/modules/hypervisors/reboot/steps/earlier-mail-steps.ts';
 import { rebootHypervisor } from '../src/modules/hypervisors/reboot/steps/reboot-hypervisor.ts';
 
 const Options = z.strictObject({

@@ -36,7 +36,7 @@ import { campaignSettings } from '../src/modules/hypervisors/options/campaign-op
 import { CAMPAIGN_LAYOUT } from '../src/modules/hypervisors/options/option-layout.ts';
 import { followSiteRules } from '../src/modules/hypervisors/options/steps/follow-site-rules.ts';
 import { assertConfigured } from '../src/modules/hypervisors/reboot/steps/assert-configured.ts';
-import { SEPARATE_MAIL_STEPS } from '../src/modules/hypervisors/reboot/steps/notify-of-plan.ts';
+import { SEPARATE_MAIL_STEPS } from '../src/modules/hypervisors/reboot/steps/earlier-mail-steps.ts';
 import { recordShadow } from '../src/modules/hypervisors/shadow/steps/record-shadow.ts';
 
 export default defineJob({

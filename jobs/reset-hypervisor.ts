@@ -11,9 +11,9 @@ import {
 } from '../src/modules/hypervisors/compute-service/disable-reason.ts';
 import { resolveHypervisor } from '../src/modules/hypervisors/compute-service/steps/resolve-hypervisor.ts';
 import { rebootSettings } from '../src/modules/hypervisors/options/reboot-options.ts';
+import { checkReset } from '../src/modules/hypervisors/reboot/steps/check-reset.ts';
 import {
   answersInTime,
-  checkReset,
   isAnswering,
   resetHost,
   waitTimeoutOf,
@@ -89,7 +89,7 @@ function preview(ctx: Ctx, name: string, run: string): Promise<string> {
     if (await isAnswering(ctx, name, scope)) return `${name} is responding and does not need a reset.`;
     // An unarmed job still shows what it would do.
     const checked = await checkReset(ctx, name, { run, armed: ctx.armed || true }, scope);
-    if (typeof checked === 'string') return `${name} would not be reset. ${asSentence(checked)}`;
+    if (checked.kind === 'refused') return `${name} would not be reset. ${asSentence(checked.why)}`;
     return `${name} would be reset: it is empty, it is not responding, and its power is ${checked.power}.`;
   });
 }

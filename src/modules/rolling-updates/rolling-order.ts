@@ -37,6 +37,6 @@ export function withRecovered(members: readonly ClusterMember[], name: string): 
 /** Unhealthy machines rank first, and leaders last. */
 function rankMachine(clusters: readonly Cluster[], name: string): number {
   const memberships = clusters.flatMap(({ members }) => members.filter((member) => member.name === name));
-  if (memberships.some(({ sick }) => sick !== undefined)) return -1;
+  if (memberships.some(({ whyUnhealthy }) => whyUnhealthy !== undefined)) return -1;
   return memberships.filter(({ leads }) => leads).length;
 }

@@ -223,7 +223,9 @@ function listUnits({ members }: ClusterState, name: string): SystemdUnit[] {
 
 function listUnhealthy(clusters: readonly Cluster[]): HeldMachine[] {
   return clusters.flatMap(({ name: cluster, members }) =>
-    members.flatMap(({ name, sick }) => (sick === undefined ? [] : [{ name, why: `${cluster}: ${sick}` }])),
+    members.flatMap(({ name, whyUnhealthy }) =>
+      whyUnhealthy === undefined ? [] : [{ name, why: `${cluster}: ${whyUnhealthy}` }],
+    ),
   );
 }
 

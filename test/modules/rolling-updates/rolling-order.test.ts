@@ -1,6 +1,6 @@
 /** The order of machines in a rolling update, and which ones are left out. */
 import { describe, expect, it } from 'vitest';
-import { type Cluster } from '../../../src/modules/hypervisors/roles/clusters/quorum.ts';
+import type { Cluster } from '../../../src/modules/hypervisors/roles/clusters/quorum.ts';
 import { rollingOrder } from '../../../src/modules/rolling-updates/rolling-order.ts';
 
 /** `db: a b? c* d.`: b is unhealthy, c is the leader, d must stay. */
@@ -10,8 +10,8 @@ function clusterOf(text: string): Cluster {
     name,
     members: members.split(' ').map((word) => ({
       name: word.replaceAll(/\W/g, ''),
-      ...(word.includes('?') && { sick: 'it is behind' }),
-      ...(word.includes('.') && { stays: 'it sends its state to another' }),
+      ...(word.includes('?') && { whyUnhealthy: 'it is behind' }),
+      ...(word.includes('.') && { whyNeeded: 'it sends its state to another' }),
       leads: word.includes('*'),
     })),
   };

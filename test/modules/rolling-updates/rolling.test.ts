@@ -107,7 +107,7 @@ describe('the plan of a rolling update', () => {
   it('shows the order of the machines, and lists the waiting, skipped and unhealthy machines', () => {
     const observed = snapshotOf(
       { a: KERNEL, c: KERNEL, d: { needs: 'unclear', why: 'no grubby' } },
-      { c: { sick: 'Joining' } },
+      { c: { whyUnhealthy: 'Joining' } },
     );
 
     const report = describeRollingPlan(plan(observed));
@@ -128,7 +128,7 @@ describe('the plan of a rolling update', () => {
   });
 
   it('the plan of a rolling update mentions unhealthy cluster members even if no machine needs an update', () => {
-    const sick = { sick: 'mariadb is failed' };
+    const sick = { whyUnhealthy: 'mariadb is failed' };
     expect(describeRollingPlan(plan(snapshotOf({}, { a: sick, b: sick, c: sick }))).headline).toBe(
       'No machine needs an update, but 3 cluster members are unhealthy.',
     );
@@ -153,7 +153,7 @@ describe('the plan of a rolling update', () => {
   });
 
   it('makes a machine wait while another member of its cluster is unhealthy', () => {
-    expect(plan(snapshotOf({ a: KERNEL, d: KERNEL }, { b: { sick: 'Joining' } }))).toMatchObject({
+    expect(plan(snapshotOf({ a: KERNEL, d: KERNEL }, { b: { whyUnhealthy: 'Joining' } }))).toMatchObject({
       order: [{ name: 'd' }],
       waits: [{ name: 'a', why: 'db is unhealthy on b. Joining' }],
     });
@@ -176,7 +176,7 @@ describe('an updated machine', () => {
     [
       'has not recovered while its cluster is unhealthy',
       reboot,
-      snapshotOf({ a: rebooted }, { b: { sick: 'Donor' } }),
+      snapshotOf({ a: rebooted }, { b: { whyUnhealthy: 'Donor' } }),
       'a clustered service is unhealthy on b. db: Donor',
     ],
     ['has not recovered until its service has restarted', restart, snapshotOf(), 'mariadb has not restarted'],
@@ -213,7 +213,7 @@ describe('a rolling update with random failures', () => {
       };
       const look = (name: string): MemberState => ({
         units: [],
-        ...(this.sick.has(name) && { sick: 'away' }),
+        ...(this.sick.has(name) && { whyUnhealthy: 'away' }),
       });
       const each = <T>(all: readonly string[], one: (name: string) => T) =>
         Object.fromEntries(all.map((name) => [name, one(name)]));

@@ -28,7 +28,7 @@ function callWith(hostRoles: object): RoleContext {
     scope,
     settings: RoleSettingsSchema.parse(hostRoles),
     name,
-    away: [],
+    othersDown: [],
   } as unknown as RoleContext;
 }
 

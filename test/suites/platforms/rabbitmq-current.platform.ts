@@ -49,9 +49,9 @@ describe.skipIf(!HAS_CURRENT_RABBITMQ)('a real cluster of RabbitMQ 4', { timeout
   }
 
   it('lets a node stop while every queue has a replica to spare', async () => {
-    const { sick, stays } = await ask('ctl1');
+    const { whyUnhealthy, whyNeeded } = await ask('ctl1');
 
-    expect({ sick, stays }).toEqual({});
+    expect({ whyUnhealthy, whyNeeded }).toEqual({});
   });
 
   it('does not stop a node that a quorum queue needs', async () => {
@@ -66,7 +66,7 @@ describe.skipIf(!HAS_CURRENT_RABBITMQ)('a real cluster of RabbitMQ 4', { timeout
 
     expect(run.error).toMatch(/ctl1: .*conductor.* ctl2: .*conductor/);
     expect(await nodes.sh('ctl1', 'cat "$HOME/../restarts"')).toBe('');
-    expect((await ask('ctl3')).stays).toBeUndefined();
+    expect((await ask('ctl3')).whyNeeded).toBeUndefined();
   });
 
   it.each([
@@ -80,9 +80,9 @@ describe.skipIf(!HAS_CURRENT_RABBITMQ)('a real cluster of RabbitMQ 4', { timeout
     ['has stopped its application', 'rabbitmqctl stop_app', 'rabbitmqctl start_app', 'not responding'],
   ])('does not count on a node that %s', async (_, harm, repair, why) => {
     await nodes.sh('ctl3', harm);
-    const { sick } = await ask('ctl3');
+    const { whyUnhealthy } = await ask('ctl3');
     await nodes.sh('ctl3', repair);
 
-    expect(sick).toContain(why);
+    expect(whyUnhealthy).toContain(why);
   });
 });

@@ -121,7 +121,7 @@ class ProjectedCampaign {
       .filter(({ availableFrom, notBefore }) => availableFrom <= times.start && notBefore < lastStart)
       .map((planned) => this.#load.withCurrentEstimate(planned))
       .map((planned) => ({ ...planned, needSeconds: predictSeconds(planned) }));
-    return inRoomOrder(sortForReboot(ready, { reserved: new Set(), own: new Set() }));
+    return inRoomOrder(sortForReboot(ready, { reserved: new Set(), hostsOfNightshift: new Set() }));
   }
 
   /** Returns the hypervisors that the limit, the window, the budgets and the rings allow in this run. */

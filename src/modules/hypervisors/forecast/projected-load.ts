@@ -6,9 +6,9 @@
 import type { Hypervisor, Resources, Server } from '../../openstack/fleet/cloud.ts';
 import { canMigrateTo, missingTraits } from '../../openstack/fleet/migration-compatibility.ts';
 import { fits, freeOn, minus, plus } from '../../openstack/fleet/resources.ts';
+import { listMigratingServers } from '../reboot/plan/blocking-servers.ts';
 import { estimateDrain } from '../reboot/plan/estimate-reboot.ts';
 import type { PlannedReboot, RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
-import { listMigratingServers } from '../reboot/plan/why-left-out.ts';
 import { withoutReservations } from '../tables/reservations.ts';
 
 interface LoadedHost {

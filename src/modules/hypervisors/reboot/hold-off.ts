@@ -1,4 +1,7 @@
-/** Pausing other systems while a hypervisor reboots: site commands and silences, with instructions to undo them by hand. */
+/**
+ * Pausing other systems while a hypervisor reboots: site commands and silences, with instructions to undo them by
+ * hand.
+ */
 
 import { formatInstant } from '../../../common/format.ts';
 import { asTyped, shellQuote } from '../../../common/text/shell-quote.ts';
@@ -20,7 +23,7 @@ export function fillHoldOffCommand(command: HoldOffCommand, hypervisor: string):
   };
 }
 
-/** Lines for the hand-back file, written before the command runs. */
+/** These lines are written to disk before the command runs, for an operator who has to undo it by hand. */
 export function describeHowToUndo({ name, on, after, undo }: HoldOffCommand, hypervisor: string): string[] {
   return [
     `# ${name}: this command was run on ${on} for the reboot of ${hypervisor}. To undo it:`,
@@ -28,7 +31,6 @@ export function describeHowToUndo({ name, on, after, undo }: HoldOffCommand, hyp
   ];
 }
 
-/** Lines for the hand-back file about the silences of a hypervisor. */
 export function describeHowToEndSilences(
   hypervisor: string,
   until: Date,

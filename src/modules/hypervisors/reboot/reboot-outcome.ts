@@ -3,10 +3,10 @@
 import type { ObstacleCode } from '../names/obstacle.ts';
 import type { PackageChange } from '../names/package-changes.ts';
 import type { OutcomeCode, Reason } from '../names/reason.ts';
-import { type Verdict } from '../names/verdict.ts';
+import type { Verdict } from '../names/verdict.ts';
 
-/** The outcome for one hypervisor of the plan. */
-export interface RebootOutcome {
+/** What the job `reboot-hypervisor` returns. */
+interface JobResult {
   readonly name: string;
   readonly verdict: Verdict;
   readonly why: string;
@@ -14,16 +14,31 @@ export interface RebootOutcome {
   readonly reason?: Reason<OutcomeCode>;
   /** The kind of obstacle that ended the work on it. */
   readonly code?: ObstacleCode;
-  /** After its drain had failed, the campaign started a wait for the server that could not be moved. */
-  readonly isWaiting?: true;
   /** Duration of its drain, if there was one. */
   readonly drainMs?: number;
+  /** From the end of the drain until it was verified, including the update. */
+  readonly bootMs?: number;
+  /** The kernel that it runs now. The update may have installed another one than expected. */
+  readonly kernel?: string;
   /** The names of the servers of other hypervisors that were moved to make room for its drain. */
   readonly movedForRoom?: readonly string[];
   /** The packages whose versions the update has changed. */
   readonly updated?: readonly PackageChange[];
-  /** The run that rebooted it. */
+}
+
+/** The result inside the hypervisor's run. */
+export interface HypervisorResult extends JobResult {
+  /** One line for each check after the reboot, and for each updated package. */
+  readonly evidence?: string;
+  /** Ends the run: a failed step, from which it can be resumed, or the cancellation. */
+  readonly error?: Error;
+}
+
+/** The result as a campaign or a report sees it. */
+export interface RebootOutcome extends JobResult {
   readonly run: string;
   /** That run was cancelled, so it cannot be resumed. */
   readonly cancelled?: boolean;
+  /** After its drain had failed, the campaign started a run that waits for the server that could not be moved. */
+  readonly isWaiting?: true;
 }

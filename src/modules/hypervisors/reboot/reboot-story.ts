@@ -29,22 +29,22 @@ export function rebootStory(
   const steps = journal.map(upgradeEarlierStep);
   const inPhase = (name: PhaseName | 'preparation' | 'fixes') => steps.filter(({ phase }) => phase === name);
   // Once the hypervisor is being enabled, none of the earlier phases can start or continue.
-  const isFinal = hasRunEnded || inPhase('enable').length > 0;
+  const isOver = hasRunEnded || inPhase('enable').length > 0;
   const verification = inPhase('checks').at(0);
-  const boot = bootPhases(listRebootSteps(steps), verification, isFinal);
+  const boot = bootPhases(listRebootSteps(steps), verification, isOver);
   // The required fixes are checked in a step of their own, after the other checks have passed.
   const fixes = inPhase('fixes').at(0);
   const checks = [...readChecks(verification), ...readChecks(fixes)];
   return {
     phases: {
-      disable: switchPhase(inPhase('disable'), isFinal),
-      drain: drainPhase(inPhase('drain'), { isFinal, hasMovedOn: inPhase('preparation').length > 0 }),
+      disable: disableOrEnablePhase(inPhase('disable'), isOver),
+      drain: drainPhase(inPhase('drain'), { isOver, hasRebootBegun: inPhase('preparation').length > 0 }),
       reboot: boot.reboot,
       checks:
-        fixes === undefined ? boot.checks : { ...summarisePhase([fixes], isFinal), from: boot.checks.from },
-      enable: switchPhase(inPhase('enable'), hasRunEnded),
+        fixes === undefined ? boot.checks : { ...summarisePhase([fixes], isOver), from: boot.checks.from },
+      enable: disableOrEnablePhase(inPhase('enable'), hasRunEnded),
     },
-    moves: listMovesIn(journal, { isDrainOver: isFinal }),
+    moves: listMovesIn(journal, { isDrainOver: isOver }),
     checks: checks.toSorted((a, b) => Number(a.ok) - Number(b.ok)),
   };
 }
@@ -54,30 +54,30 @@ export function failedChecks(journal: readonly JournalEntry[]): string[] {
   return rebootStory(journal, { hasRunEnded: true }).checks.flatMap(({ ok, name }) => (ok ? [] : [name]));
 }
 
-/** `isFinal` means that the phase can no longer start or continue, so an unfinished phase has failed. */
-function summarisePhase(steps: readonly JournalEntry[], isFinal: boolean): Phase {
+/** `isOver` means that the phase can no longer start or continue, so an unfinished phase has failed. */
+function summarisePhase(steps: readonly JournalEntry[], isOver: boolean): Phase {
   const last = steps.at(-1);
-  if (last === undefined) return { state: isFinal ? 'skipped' : 'pending' };
+  if (last === undefined) return { state: isOver ? 'skipped' : 'pending' };
   const ends = steps.flatMap(({ endedAt }) => endedAt ?? []);
   const times = { from: steps[0]?.startedAt, to: ends.toSorted().at(-1) };
   const phase: Phase = { state: 'done', ...parseInstants(times, { from: true, to: true }) };
   if (last.state === 'failed') return { ...phase, state: 'failed' };
-  return last.state === 'begun' || last.state === 'unknown' ? unfinished(phase, isFinal) : phase;
+  return last.state === 'begun' || last.state === 'unknown' ? asUnfinished(phase, isOver) : phase;
 }
 
 /** The phase in which the hypervisor is disabled or enabled. */
-function switchPhase(steps: readonly JournalEntry[], isFinal: boolean): Phase {
-  return endsSkipped(steps) ? SKIPPED : summarisePhase(steps, isFinal);
+function disableOrEnablePhase(steps: readonly JournalEntry[], isOver: boolean): Phase {
+  return endsSkipped(steps) ? SKIPPED : summarisePhase(steps, isOver);
 }
 
 function drainPhase(
   steps: readonly JournalEntry[],
-  { isFinal, hasMovedOn }: { isFinal: boolean; hasMovedOn: boolean },
+  { isOver, hasRebootBegun }: { isOver: boolean; hasRebootBegun: boolean },
 ): Phase {
-  const phase = summarisePhase(steps, isFinal);
+  const phase = summarisePhase(steps, isOver);
   // Between two migrations, all steps so far have ended although the drain has not.
-  const isPartlyDrained = phase.from !== undefined && !hasMovedOn && !endsEmpty(steps);
-  return isPartlyDrained ? unfinished(phase, isFinal) : phase;
+  const isPartlyDrained = phase.from !== undefined && !hasRebootBegun && !endsEmpty(steps);
+  return isPartlyDrained ? asUnfinished(phase, isOver) : phase;
 }
 
 /** Leaves out an update that has come before the shutdowns, because that lies within the drain. */
@@ -86,8 +86,8 @@ function listRebootSteps(steps: readonly JournalEntry[]): JournalEntry[] {
   return afterDrain.filter(({ phase }) => phase === 'reboot');
 }
 
-function unfinished({ from, to }: Phase, isFinal: boolean): Phase {
-  return isFinal ? { state: 'failed', from, to } : { state: 'running', from };
+function asUnfinished({ from, to }: Phase, isOver: boolean): Phase {
+  return isOver ? { state: 'failed', from, to } : { state: 'running', from };
 }
 
 /** A drain is complete when two checks in a row have found no server. */
@@ -106,20 +106,20 @@ function endsSkipped(steps: readonly JournalEntry[]): boolean {
 function bootPhases(
   rebootSteps: readonly JournalEntry[],
   verification: JournalEntry | undefined,
-  isFinal: boolean,
+  isOver: boolean,
 ): Record<'reboot' | 'checks', Phase> {
-  const requestPhase = summarisePhase(rebootSteps, isFinal);
+  const requestPhase = summarisePhase(rebootSteps, isOver);
   if (verification === undefined) {
-    const checks = summarisePhase([], isFinal);
-    if (isFinal && endsSkipped(rebootSteps)) return { reboot: SKIPPED, checks };
+    const checks = summarisePhase([], isOver);
+    if (isOver && endsSkipped(rebootSteps)) return { reboot: SKIPPED, checks };
     // A successful request does not complete the reboot. The host has yet to come back.
     return {
-      reboot: requestPhase.state === 'done' ? unfinished(requestPhase, isFinal) : requestPhase,
+      reboot: requestPhase.state === 'done' ? asUnfinished(requestPhase, isOver) : requestPhase,
       checks,
     };
   }
 
-  const verificationPhase = summarisePhase([verification], isFinal);
+  const verificationPhase = summarisePhase([verification], isOver);
   const details = parseInstants(verification.details as VerificationDetails | undefined, {
     answeredAt: true,
   });

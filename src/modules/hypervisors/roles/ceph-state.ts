@@ -81,10 +81,10 @@ export function findDaemons({ tree, nodes }: CephLayout, hosts: readonly string[
 export function whyNotRedundant(
   layout: CephLayout,
   status: z.output<typeof CephStatus>,
-  { osds: awayOsds, monitors }: Pick<CephDaemons, 'osds' | 'monitors'>,
+  { osds: stoppedOsds, monitors }: Pick<CephDaemons, 'osds' | 'monitors'>,
 ): string | undefined {
   const { mgrmap, pgmap, quorum_names: quorum } = status;
-  const expectedOsds = layout.tree.nodes.filter((node) => isIn(node) && !awayOsds.includes(node.id));
+  const expectedOsds = layout.tree.nodes.filter((node) => isIn(node) && !stoppedOsds.includes(node.id));
   const down = expectedOsds.filter((osd) => osd.status === 'down');
   if (down.length > 0) return formatDown(down.map(({ name }) => name));
   const total = countMonitors(layout, status);
@@ -99,7 +99,7 @@ export function whyNotRedundant(
   const inactive = countGroups((states) => !states.includes('active') || states.includes('stale'));
   if (inactive > 0) return `${formatGroups(inactive)} not active`;
   const degraded = countGroups((states) => states.includes('degraded') || states.includes('undersized'));
-  return degraded > 0 && awayOsds.length === 0 ? `${formatGroups(degraded)} degraded` : undefined;
+  return degraded > 0 && stoppedOsds.length === 0 ? `${formatGroups(degraded)} degraded` : undefined;
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Recognises the `gate` and `holdOff` commands that earlier manuals recommended for a host role. A site that follows such a
- * recipe has not had to list the role in `hostRoles.handledBySite`. Any other command covers no role.
+ * Recognises the `gate` and `holdOff` commands that earlier manuals recommended for a host role. A site that follows
+ * such a recipe has not had to list the role in `hostRoles.handledBySite`. Any other command covers no role.
  */
 import type { RoleName } from '../names/roles.ts';
 
@@ -22,7 +22,7 @@ const RECIPES: Readonly<Record<RoleName, { readonly gate?: RegExp; readonly hold
   'cinder-volume': {},
 };
 
-export function hasRecipeFor(role: RoleName, { gate, holdOff = [] }: SiteCommands): boolean {
+export function hasSiteCommandFor(role: RoleName, { gate, holdOff = [] }: SiteCommands): boolean {
   const recipe = RECIPES[role];
   const isChecked = gate?.commands.some(({ name, run }) => recipe.gate?.test([name, ...run].join(' ')));
   const isPrepared = holdOff.some(({ name, before }) => recipe.holdOff?.test([name, ...before].join(' ')));

@@ -105,7 +105,7 @@ function forecast({
         ? { noticeHours, notifiesAt: at('24T22:00'), nights: [], statuses: {} }
         : undefined,
       policy: options,
-      notice: { noticeHours, notices: {} },
+      notice: { noticeHours, notices: {}, refusals: {} },
       exclusions: { ...NO_EXCLUSIONS, now: new Date(now).getTime(), ...exclusions },
       startLimits: startLimitsOf({ options, window }),
     },

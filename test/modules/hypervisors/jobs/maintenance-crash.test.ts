@@ -8,7 +8,7 @@ import { defineJob } from '../../../../src/context.ts';
 import { isOver } from '../../../../src/core/engine/runs/runs.ts';
 import { undrain } from '../../../../src/modules/hypervisors/actions/maintenance.ts';
 import { rebootReason } from '../../../../src/modules/hypervisors/compute-service/disable-reason.ts';
-import { recordEmptyReboot } from '../../../../src/modules/hypervisors/reboot/steps/reset-host.ts';
+import { recordEmptyReboot } from '../../../../src/modules/hypervisors/reboot/steps/check-reset.ts';
 import { undoInstructionsFor } from '../../../../src/modules/hypervisors/tables/hand-back.ts';
 import { MAINTENANCES } from '../../../../src/modules/hypervisors/tables/maintenances.ts';
 import { hypervisor, server } from '../../../support/builders.ts';

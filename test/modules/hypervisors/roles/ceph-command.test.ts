@@ -12,7 +12,13 @@ function open(host: LaidOutHost) {
   host.program('id', 'echo 1000');
   host.program('sudo', 'echo "sudo $*" >&2; exit 1');
   const scope = { signal: new AbortController().signal };
-  const call = { ctx: { host: () => host }, scope, settings: DEFAULT_ROLE_SETTINGS, name: 'hv01', away: [] };
+  const call = {
+    ctx: { host: () => host },
+    scope,
+    settings: DEFAULT_ROLE_SETTINGS,
+    name: 'hv01',
+    othersDown: [],
+  };
   return openCeph(call as unknown as RoleContext, ['hv01']);
 }
 

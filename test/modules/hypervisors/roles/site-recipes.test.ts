@@ -1,7 +1,7 @@
 /** Which commands of a site count as its own handling of a host role. */
 import { expect, it } from 'vitest';
 import { ROLE_NAMES } from '../../../../src/modules/hypervisors/names/roles.ts';
-import { hasRecipeFor } from '../../../../src/modules/hypervisors/roles/site-recipes.ts';
+import { hasSiteCommandFor } from '../../../../src/modules/hypervisors/roles/site-recipes.ts';
 
 it.each([
   ['gate', 'ceph orch host ok-to-stop hv1', ['ceph']],
@@ -23,5 +23,5 @@ it.each([
       ? { gate: { commands: [{ name: 'own', run: words }] } }
       : { holdOff: [{ name: 'own', before: words }] };
 
-  expect(ROLE_NAMES.filter((role) => hasRecipeFor(role, commands))).toEqual(roles);
+  expect(ROLE_NAMES.filter((role) => hasSiteCommandFor(role, commands))).toEqual(roles);
 });

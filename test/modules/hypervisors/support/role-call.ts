@@ -17,7 +17,7 @@ export function inMaintenance(name: string): TakenDownHost {
 /** A call about hv1. */
 export function callOn(
   site: ConvergedSite,
-  away: readonly TakenDownHost[] = [],
+  othersDown: readonly TakenDownHost[] = [],
   more: Partial<StepScope> = {},
 ): RoleContext {
   const { cloud, machines, world } = site;
@@ -30,6 +30,6 @@ export function callOn(
     scope: scope as StepScope,
     settings: world.clients!.hostRoles!,
     name: 'hv1',
-    away,
+    othersDown,
   };
 }

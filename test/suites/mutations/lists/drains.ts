@@ -276,7 +276,7 @@ export const DRAINS = [
   ...mutantsOf(
     'src/modules/hypervisors/reboot/plan/check-drain.ts',
     ['test/modules/hypervisors/reboot/plan/last-resort.test.ts'],
-    [['a drain begins before the announced restart', 'unannounced.length === 0', 'true']],
+    [['a drain begins before the announced restart', 'names.length === 0', 'true']],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/update/install-order.ts',

@@ -83,10 +83,12 @@ export const HARM_GUARDS = [
   ...mutantsOf('src/modules/hypervisors/health/rebooted-hosts.ts', CRASH_RULES, [
     ["yesterday's damage becomes the baseline", '!downSinceReboot.includes(one)', 'true'],
   ]),
-  ...mutantsOf('src/modules/hypervisors/reboot/plan/rings.ts', RINGS, [
+  ...mutantsOf('src/modules/hypervisors/reboot/plan/rollout-progress.ts', RINGS, [
     ['the reboots of other runs take no place', 'const name of underWay', 'const name of []'],
+  ]),
+  ...mutantsOf('src/modules/hypervisors/reboot/plan/rings.ts', RINGS, [
     ['the first ring stays empty', 'guests.prefersAnotherTo(name)', 'false'],
-    ['the day of a ring begins without guests', '(guests.since ?? 0)', '0'],
+    ['the day of a ring begins without guests', '[guests.since]', '[]'],
   ]),
   ...mutantsOf(
     'src/modules/hypervisors/drain/harm/blame-losses.ts',

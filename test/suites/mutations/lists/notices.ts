@@ -29,7 +29,7 @@ export const NOTICES = [
     [
       [
         'the last notices before a deadline are too few again',
-        "furtherNotices === 'none' && hasFallenShort",
+        "furtherNotices === 'none' && wereNoticesTooFew",
         'false',
       ],
     ],
@@ -168,7 +168,11 @@ export const NOTICES = [
     'src/modules/hypervisors/reboot/plan/late-restarts.ts',
     ['test/modules/hypervisors/reboot/plan/late-restarts.test.ts'],
     [
-      ['a late restart leaves no night for the rings', 'Math.max(afterRings, afterNotice)', 'afterNotice'],
+      [
+        'a late restart leaves no night for the rings',
+        'Math.max(lastRingNight, nightAfterNotice)',
+        'nightAfterNotice',
+      ],
       ['a late restart stays late for a required fix', 'return !mayWait || ', 'return '],
     ],
   ),

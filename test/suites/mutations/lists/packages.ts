@@ -70,7 +70,7 @@ export const PACKAGES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/update/steps/meet-fixes.ts',
+    'src/modules/hypervisors/update/steps/finish-update.ts',
     [NEXT_BOOT],
     [['an updated host boots its old kernel', 'kernel !== next && host.nextKernel === next', 'false']],
   ),

@@ -12,7 +12,7 @@ export const REBOOTS = [
     [
       [
         'a hypervisor that somebody has just enabled is rebooted',
-        'return evidence.lostControl;',
+        'return seen.whyNotOurs;',
         'return undefined;',
       ],
     ],
@@ -113,13 +113,17 @@ export const REBOOTS = [
     [["somebody else's disable reason is overwritten", 'if (disabled !== undefined)', 'if (false)']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/steps/reset-host.ts',
+    'src/modules/hypervisors/reboot/steps/check-reset.ts',
     [AFTERMATH],
     [
       ['a host is reset that somebody has forced down', 'if (forcedDown)', 'if (false)'],
       ['a host is reset although Nova lists a server on it', 'occupied.length > 0 ?', 'false ?'],
-      ['a host that answers is reset', 'if (await isAnswering(ctx, name, scope))', 'if (false)'],
     ],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/reboot/steps/reset-host.ts',
+    [AFTERMATH],
+    [['a host that answers is reset', 'if (await isAnswering(ctx, name, scope))', 'if (false)']],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/reboot/boot-checks/post-reboot-checks.ts',

@@ -86,7 +86,7 @@ export const ROLES = [
     ['test/modules/hypervisors/roles/clustered-services.test.ts'],
     [
       ['a member goes down that the quorum needs', 'others.length >= keep', 'members.length >= keep'],
-      ['a member that must stay goes down', 'if (own.stays !== undefined)', 'if (false)'],
+      ['a member that must stay goes down', 'if (own.whyNeeded !== undefined)', 'if (false)'],
     ],
   ),
   ...mutantsOf(
@@ -95,8 +95,8 @@ export const ROLES = [
     [
       [
         'two members of a database cluster go down together',
-        'away.some((host) =>',
-        'away.some((host) => host.inMaintenance &&',
+        'othersDown.some((host) =>',
+        'othersDown.some((host) => host.inMaintenance &&',
       ],
     ],
   ),
@@ -119,12 +119,16 @@ export const ROLES = [
     ['test/modules/hypervisors/roles/ceph.test.ts'],
     [
       ['a monitor in a container goes down unchecked', 'running.monitors > own.monitors.length', 'false'],
-      ['two monitors in containers go down together', 'running.monitors + away.length', 'running.monitors'],
-      ['Ceph is asked about one host at a time', '[call, ...away]', '[call]'],
+      [
+        'two monitors in containers go down together',
+        'running.monitors + othersDown.length',
+        'running.monitors',
+      ],
+      ['Ceph is asked about one host at a time', '[call, ...othersDown]', '[call]'],
       [
         'Ceph counts as recovered while another host reboots',
-        'call.away.filter(({ inMaintenance }) => inMaintenance)',
-        'call.away',
+        'call.othersDown.filter(({ inMaintenance }) => inMaintenance)',
+        'call.othersDown',
       ],
     ],
   ),
@@ -202,7 +206,7 @@ export const ROLES = [
         'if (detectionFailure !== undefined)',
         'if (false)',
       ],
-      ['any command covers a role', ' && hasRecipeFor(role.name, commands)', ''],
+      ['any command covers a role', ' && hasSiteCommandFor(role.name, commands)', ''],
       ['a command covers a check that has failed', ' && refusal.isUnconfigured', ''],
     ],
   ),

@@ -18,9 +18,9 @@ import {
 import { whyNextBootIsUnsafe } from '../../../../src/modules/hypervisors/state/steps/check-next-boot.ts';
 import { findNeed } from '../../../../src/modules/hypervisors/state/steps/find-need.ts';
 import { downloadUpdates } from '../../../../src/modules/hypervisors/update/steps/install-updates.ts';
-import { verifyFixes } from '../../../../src/modules/hypervisors/update/steps/meet-fixes.ts';
 import type { HostUpdateSettings } from '../../../../src/modules/hypervisors/update/steps/run-site-update.ts';
 import { updateHost } from '../../../../src/modules/hypervisors/update/steps/update-host.ts';
+import { verifyFixes } from '../../../../src/modules/hypervisors/update/steps/verify-fixes.ts';
 import { openTestBed } from '../../../support/engine.ts';
 import { AptRoot, type Built, DnfRoot } from '../../../support/package-roots.ts';
 import { startSshd } from '../../../support/sshd.ts';

@@ -132,5 +132,5 @@ function breakerInput(ctx: CampaignContext, outcomes: readonly RebootOutcome[]) 
   const failed = namesWithVerdict(outcomes, Verdict.failed);
   const { maxFailed } = ctx.options;
   const whyTooMany = `${formatList(failed)} ${failed.length === 1 ? 'was' : 'were'} left disabled, and the option maxFailed allows ${maxFailed}`;
-  return { rule: breakerRule(ctx.options), tonight: failed.length > maxFailed ? whyTooMany : undefined };
+  return { rule: breakerRule(ctx.options), whyStopAll: failed.length > maxFailed ? whyTooMany : undefined };
 }

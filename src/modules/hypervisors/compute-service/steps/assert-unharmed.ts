@@ -17,7 +17,7 @@ export interface MovedServers {
 /** How long to wait for migrations that are still running after the drain. */
 export const SETTLE_MS = 15 * 60_000;
 
-/** Waits for running migrations. Then fails, naming every server that is broken, unless its target is to blame. */
+/** Waits for running migrations. Then fails, naming every server that was harmed, unless its target is to blame. */
 export async function assertServersUnharmed(
   { cloud }: Context<unknown>,
   { moved, pollMs }: MovedServers,

@@ -46,11 +46,11 @@ export async function disableInNova(
       const { disabled } = await ctx.cloud.service(name);
       const reservation = await scope.table(RESERVATIONS).get(name);
       const isReserved = reservation !== undefined && isReasonOfReservation(reservation, disabled);
-      const isFree = disabled === undefined || disabled === ctx.takenOver || isReserved;
+      const mayDisable = disabled === undefined || disabled === ctx.takenOver || isReserved;
       // An earlier attempt of this step may already have disabled the hypervisor.
       const isOurs = disabled === reason;
       if (!isOurs) {
-        const why = isFree ? await whyNot(scope) : describeDisabled(disabled);
+        const why = mayDisable ? await whyNot(scope) : describeDisabled(disabled);
         if (why !== undefined) {
           scope.skipped(why);
           return { ours: false, why };
@@ -71,7 +71,7 @@ export async function disableInNova(
 
 /**
  * Enables the hypervisor again if it is still disabled under exactly `reason`. If one of the moved servers is
- * broken, this fails and the hypervisor stays disabled.
+ * in ERROR or was lost, this fails and the hypervisor stays disabled.
  */
 export async function enableInNova(
   ctx: Context<unknown>,
@@ -103,8 +103,8 @@ export async function enableInNova(
 }
 
 /**
- * Like `enableInNova`, but fails if the hypervisor stays disabled under another reason: the cloud has lost a host, whether
- * a person or a program such as Masakari has disabled it. A resumed run looks again.
+ * Like `enableInNova`, but fails if the hypervisor stays disabled under another reason: the cloud has lost a host,
+ * whether a person or a program such as Masakari has disabled it. A resumed run looks again.
  */
 export async function putInService(
   ctx: Context<{ readonly pollMs: number }>,

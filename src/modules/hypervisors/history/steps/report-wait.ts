@@ -14,7 +14,7 @@ import { selectOutcomesToSendNow } from '../../drain/owners/steps/gather-outcome
 import { writeToOwners } from '../../drain/owners/steps/write-to-owners.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { OwnerSettings } from '../../options/owner-options.ts';
-import type { HypervisorResult } from '../../reboot/steps/return-to-service.ts';
+import type { HypervisorResult } from '../../reboot/reboot-outcome.ts';
 import { OWNER_NOTICES } from '../../tables/owner-notices.ts';
 import { describeEndOfWait } from '../end-of-wait-mail.ts';
 import type { ServerOutcome } from '../server-outcome.ts';

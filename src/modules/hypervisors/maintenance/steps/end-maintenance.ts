@@ -7,15 +7,15 @@ import { putInService } from '../../compute-service/steps/disable-and-enable.ts'
 import { formatStopped, startAllAgain } from '../../drain/steps/start-again.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { MaintenanceContext as Ctx } from '../../options/maintenance-options.ts';
+import type { HypervisorResult } from '../../reboot/reboot-outcome.ts';
 import { resumeOtherSystems } from '../../reboot/steps/pause-other-systems.ts';
 import {
   failedResult,
-  type HypervisorResult,
   returnToService,
   startServersAfterFailure,
 } from '../../reboot/steps/return-to-service.ts';
+import type { MaintenanceEnd } from './await-end.ts';
 import type { MaintenanceChanges } from './drain-for-maintenance.ts';
-import type { MaintenanceEnd } from './hold-maintenance.ts';
 
 /** Resumes what was paused, and enables the hypervisor if it has passed its checks. */
 export async function endMaintenance(
@@ -25,16 +25,16 @@ export async function endMaintenance(
   { touched, paused }: MaintenanceChanges,
 ): Promise<HypervisorResult> {
   const moved = [...touched.values()];
-  const releaseError = await resumeOtherSystems(ctx, name, paused);
+  const unpauseError = await resumeOtherSystems(ctx, name, paused);
   if (end.kind === 'failed')
-    return failedResult(name, end.error, joinClauses(formatStopped(touched), releaseError?.message));
+    return failedResult(name, end.error, joinClauses(formatStopped(touched), unpauseError?.message));
   if (end.kind === 'taken-over') {
     const why = joinClauses('the checks were skipped', end.why);
     const ended = await leaveToOthers(ctx, name, { why, touched });
-    return releaseError === undefined ? ended : failedResult(name, releaseError, ended.why);
+    return unpauseError === undefined ? ended : failedResult(name, unpauseError, ended.why);
   }
-  if (releaseError !== undefined)
-    return startServersAfterFailure(ctx, failedResult(name, releaseError, end.why), moved);
+  if (unpauseError !== undefined)
+    return startServersAfterFailure(ctx, failedResult(name, unpauseError, end.why), moved);
   return returnToService(ctx, name, { why: end.why, moved });
 }
 

@@ -12,18 +12,15 @@ import { sendOutcomesOn } from '../../drain/owners/steps/send-outcomes.ts';
 import { checkStaleRecords } from '../../drain/steps/check-stale-records.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { MaintenanceContext as Ctx } from '../../options/maintenance-options.ts';
+import type { HypervisorResult } from '../../reboot/reboot-outcome.ts';
 import { assertConfigured } from '../../reboot/steps/assert-configured.ts';
 import { notifyOfPlan } from '../../reboot/steps/notify-of-plan.ts';
 import { queueForDrain } from '../../reboot/steps/queue-for-drain.ts';
-import {
-  abandonDrain,
-  enableWithoutReboot,
-  type HypervisorResult,
-  skipHypervisor,
-} from '../../reboot/steps/return-to-service.ts';
+import { abandonDrain, enableWithoutReboot, skipHypervisor } from '../../reboot/steps/return-to-service.ts';
 import { RolePrecautions } from '../../roles/steps/role-precautions.ts';
 import type { Maintenance } from '../../tables/maintenances.ts';
 import { describePreview, describeRefusedDrain } from '../maintenance-report.ts';
+import { awaitEndOfMaintenance } from './await-end.ts';
 import {
   CHECK_EMPTY,
   type DrainedState,
@@ -31,10 +28,16 @@ import {
   type MaintenanceChanges,
 } from './drain-for-maintenance.ts';
 import { endMaintenance } from './end-maintenance.ts';
-import { holdMaintenance } from './hold-maintenance.ts';
 import { commandsFor, runCommands } from './maintenance-commands.ts';
+import { whyBusy } from './maintenance-refusals.ts';
 import { clearMaintenanceStatus, publishMaintenanceStatus } from './maintenance-status.ts';
-import { type MaintenancePlan, planMaintenance, whyBusy } from './plan-maintenance.ts';
+import {
+  isRefused,
+  type MaintenancePlan,
+  type PossibleMaintenance,
+  planMaintenance,
+  refuse,
+} from './plan-maintenance.ts';
 
 /** Plans the maintenance and reports its effect. */
 export async function previewMaintenance(ctx: Ctx, maintenance: Maintenance): Promise<MaintenancePlan> {
@@ -43,12 +46,12 @@ export async function previewMaintenance(ctx: Ctx, maintenance: Maintenance): Pr
   const staleRecords = await checkStaleRecords(ctx, name);
   return ctx.step('plan', { effect: 'read', label: 'Plan the maintenance' }, async (scope) => {
     const plan = await planMaintenance(ctx, maintenance, scope);
-    const refuse = (why: string): MaintenancePlan => {
+    const reportRefusal = (why: string): MaintenancePlan => {
       ctx.report(describeRefusedDrain(name, why, plan.effects));
-      return { ...plan, held: why };
+      return refuse(plan, why);
     };
-    if ('held' in plan) return refuse(plan.held);
-    if (staleRecords !== undefined) return refuse(staleRecords.facts.finding);
+    if (isRefused(plan)) return reportRefusal(plan.held);
+    if (staleRecords !== undefined) return reportRefusal(staleRecords.facts.finding);
     const commands = commandsFor(ctx, name).map(({ on, run }) => `${asTyped(run)} (on ${on})`);
     ctx.report(describePreview(maintenance, { ...plan, commands }));
     return plan;
@@ -57,13 +60,13 @@ export async function previewMaintenance(ctx: Ctx, maintenance: Maintenance): Pr
 
 export async function maintainHypervisor(ctx: Ctx, maintenance: Maintenance): Promise<HypervisorResult> {
   const { hypervisor: name } = maintenance;
-  const busy = ctx.predates('check that no campaign waits for it', 'plan') ? null : await whyBusy(ctx, name);
+  const busy = await whyBusy(ctx, name);
   if (busy !== null) return { name, verdict: Verdict.notStarted, why: busy };
   await ctx
     .lease(`hypervisor ${name}`, 'it is draining the hypervisor for maintenance')
     .catch(ignoreCancellation);
   const plan = await previewMaintenance(ctx, maintenance);
-  if ('held' in plan) {
+  if (isRefused(plan)) {
     await notifyOfPlan(ctx, { ...plan.campaign, order: [] }, { work: 'maintenance' });
     return { name, verdict: Verdict.notStarted, why: plan.held };
   }
@@ -72,7 +75,7 @@ export async function maintainHypervisor(ctx: Ctx, maintenance: Maintenance): Pr
   );
   try {
     const result =
-      (await disableForMaintenance(ctx, maintenance)) ?? (await drainAndHold(ctx, maintenance, plan));
+      (await disableForMaintenance(ctx, maintenance)) ?? (await drainAndMaintain(ctx, maintenance, plan));
     await sendOutcomesOn(ctx, name);
     return result;
   } finally {
@@ -93,12 +96,13 @@ async function disableForMaintenance(
   const { hypervisor: name } = maintenance;
   // Drains queue for their turn, which leaves no step in the journal. A replay that is already past the drain must not
   // queue again.
-  const unhealthy = ctx.predates('turn', CHECK_EMPTY) ? undefined : await queueForDrain({ ctx, name });
+  const isDrained = ctx.hasBegun(CHECK_EMPTY);
+  const unhealthy = isDrained ? undefined : await queueForDrain({ ctx, name });
   if (unhealthy !== undefined) return skipHypervisor({ ctx, name }, unhealthy);
   const disabled = await tryStep(() =>
     disableInNova(ctx, name, async (scope) => {
       const plan = await planMaintenance(ctx, maintenance, scope);
-      return 'held' in plan ? plan.held : undefined;
+      return isRefused(plan) ? plan.held : undefined;
     }),
   );
   if (!disabled.ok) {
@@ -123,10 +127,10 @@ async function restoreReason(ctx: Ctx, name: string): Promise<void> {
   });
 }
 
-async function drainAndHold(
+async function drainAndMaintain(
   ctx: Ctx,
   maintenance: Maintenance,
-  { bootId, campaign, roles }: Exclude<MaintenancePlan, { held: string }>,
+  { bootId, campaign, roles }: PossibleMaintenance,
 ): Promise<HypervisorResult> {
   const { hypervisor: name } = maintenance;
   const { touched, paused }: MaintenanceChanges = {
@@ -157,7 +161,11 @@ async function drainAndHold(
   await ctx.release(`hypervisor ${name}`);
   const drained = { ...maintenance, staying: expected.staying };
   const failure = await runCommands(ctx, drained);
-  const end = await holdMaintenance(ctx, drained, { expected, paused, problem: failure?.message ?? null });
+  const end = await awaitEndOfMaintenance(ctx, drained, {
+    expected,
+    paused,
+    problem: failure?.message ?? null,
+  });
 
   const result = await endMaintenance(ctx, name, end, { touched, paused });
   // This is a new error, because resuming the run at the failed step would repeat a command on an enabled hypervisor.

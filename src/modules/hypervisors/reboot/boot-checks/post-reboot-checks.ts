@@ -2,6 +2,7 @@
 
 import { formatList } from '../../../../common/format.ts';
 import { beginSentence, joinClauses } from '../../../../common/text/sentence.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { ComputeService, NetworkAgent } from '../../../openstack/fleet/cloud.ts';
 import type { HostCheck } from '../../probe/check.ts';
 import type { HostBoot } from '../../probe/host-boot.ts';
@@ -35,14 +36,14 @@ export interface BootObservation {
   readonly boot: BootReply;
   readonly service: ComputeService | { readonly away: string };
   /**
-   * Heartbeats of its compute service seen since the new boot, ISO 8601: distinct, oldest first. The first may be from
+   * Heartbeats of its compute service seen since the new boot: distinct, oldest first. The first may be from
    * before the reboot.
    */
-  readonly heard: readonly string[];
+  readonly serviceHeartbeats: readonly EpochMs[];
   /** Empty if none are expected. */
   readonly agents: readonly NetworkAgent[] | { readonly away: string };
-  /** Heartbeats of the agents, like `heard`, by binary. */
-  readonly agentsHeard: Readonly<Record<string, readonly string[]>>;
+  /** The same for each agent, by binary. */
+  readonly agentHeartbeats: Readonly<Record<string, readonly EpochMs[]>>;
 }
 
 /** A single newer time may come from an edit of the service's record, which Nova dates like a heartbeat. */
@@ -54,27 +55,30 @@ const REQUIRED_HEARTBEATS = 2;
  * be newer than any that was read.
  */
 export function evaluateChecks(expected: ExpectedHost, seen: BootObservation): readonly HostCheck[] {
-  const { boot, service, heard } = seen;
+  const { boot, service, serviceHeartbeats } = seen;
   return [
     ...checkBoot(expected, boot),
-    ...checkService(expected, service, heard),
+    ...checkService(expected, service, serviceHeartbeats),
     ...checkAgents(expected, seen),
   ];
 }
 
-/** Appends a heartbeat if it is newer than the last one. */
-export function addHeartbeat(heard: readonly string[], heardAt: string): readonly string[] {
-  const last = heard.at(-1);
-  return last === undefined || Date.parse(heardAt) > Date.parse(last) ? [...heard, heardAt] : heard;
+/** Appends the heartbeat that Nova or Neutron has reported, if it is newer than the last one. */
+export function addHeartbeat(heartbeats: readonly EpochMs[], heardAt: string): readonly EpochMs[] {
+  const [last, reported] = [heartbeats.at(-1), Date.parse(heardAt)];
+  return last === undefined || reported > last ? [...heartbeats, reported] : heartbeats;
 }
 
 /** Applies `addHeartbeat` to each agent. */
 export function addAgentHeartbeats(
-  heard: BootObservation['agentsHeard'],
+  heartbeats: BootObservation['agentHeartbeats'],
   agents: readonly NetworkAgent[],
-): BootObservation['agentsHeard'] {
-  const updated = agents.map(({ binary, heardAt }) => [binary, addHeartbeat(heard[binary] ?? [], heardAt)]);
-  return { ...heard, ...Object.fromEntries(updated) };
+): BootObservation['agentHeartbeats'] {
+  const updated = agents.map(({ binary, heardAt }) => [
+    binary,
+    addHeartbeat(heartbeats[binary] ?? [], heardAt),
+  ]);
+  return { ...heartbeats, ...Object.fromEntries(updated) };
 }
 
 /** Why waiting cannot help: the host has rebooted, but into another kernel. Undefined otherwise. */
@@ -149,7 +153,7 @@ export function checkBoot({ bootId, next }: ExpectedBoot, boot: BootReply): Host
 function checkService(
   { bootId, serviceId, hypervisorId }: ExpectedHost,
   service: BootObservation['service'],
-  heard: readonly string[],
+  serviceHeartbeats: readonly EpochMs[],
 ): HostCheck[] {
   if ('away' in service) {
     const saw = joinClauses('its compute service cannot be read', service.away);
@@ -164,7 +168,8 @@ function checkService(
       ? `hypervisor ${hypervisorId}`
       : `the hypervisor ID in Nova has changed from ${hypervisorId} to ${service.hypervisorId}`,
   };
-  const heartbeats = heard.slice(1);
+  // The first may be from before the reboot.
+  const heartbeats = serviceHeartbeats.slice(1);
   const isAlive = heartbeats.length >= REQUIRED_HEARTBEATS;
   const isUp = service.up && !service.forcedDown;
   return [
@@ -194,7 +199,7 @@ function checkService(
 /** One heartbeat is enough here: edits of an agent's record are not dated like one. */
 function checkAgents(
   { bootId, agents: expected = [] }: ExpectedHost,
-  { agents, agentsHeard }: BootObservation,
+  { agents, agentHeartbeats }: BootObservation,
 ): HostCheck[] {
   const name = 'network agents';
   if (expected.length === 0) return [];
@@ -204,7 +209,7 @@ function checkAgents(
     const agent = agents.find((candidate) => candidate.binary === binary);
     if (agent === undefined) return [`${binary} (not listed in Neutron)`];
     if (!agent.alive) return [`${binary} (not alive)`];
-    return (agentsHeard[binary] ?? []).length > 1
+    return (agentHeartbeats[binary] ?? []).length > 1
       ? []
       : [`${binary} (no heartbeat ${describePeriod(bootId)})`];
   });
@@ -219,7 +224,7 @@ function describePeriod(bootId: string | undefined): string {
   return bootId === undefined ? 'since the checks began' : 'since the reboot';
 }
 
-function whyNotHeard([onlyHeartbeat]: readonly string[], period: string): string {
+function whyNotHeard([onlyHeartbeat]: readonly EpochMs[], period: string): string {
   return onlyHeartbeat === undefined
     ? `its compute service has not sent a heartbeat ${period}`
     : `only one heartbeat of its compute service was seen ${period}, and an edit of the service record can look like a heartbeat`;

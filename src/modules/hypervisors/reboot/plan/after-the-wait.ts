@@ -38,15 +38,15 @@ export function afterWaits(
   return { ...input, fleet: { ...fleet, hypervisors, servers }, waiting: Object.fromEntries(waiting) };
 }
 
-/** Adds to each running wait the obstacles that will outlast it. `held` comes from a plan made with `afterWaits`. */
+/** Adds to each running wait the obstacles that will outlast it. `leftOut` comes from a plan made with `afterWaits`. */
 export function withLaterObstacles(
   waits: readonly PlannedWait[],
-  held: readonly LeftOutHypervisor[],
+  leftOut: readonly LeftOutHypervisor[],
 ): PlannedWait[] {
   return waits.map((wait) => {
     if (!isUnderWay(wait)) return wait;
-    const heldAfterWait = held.find(({ name }) => name === wait.name);
-    const lastingReasons = heldAfterWait?.reasons?.filter((reason) => !endsByItself(reason)) ?? [];
+    const leftOutAfterWait = leftOut.find(({ name }) => name === wait.name);
+    const lastingReasons = leftOutAfterWait?.reasons?.filter((reason) => !endsByItself(reason)) ?? [];
     return lastingReasons.length === 0
       ? wait
       : { ...wait, reasons: [...(wait.reasons ?? []), ...lastingReasons] };

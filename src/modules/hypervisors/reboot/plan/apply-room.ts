@@ -2,21 +2,22 @@
 
 import { formatCount } from '../../../../common/format.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
-import type { Reason } from '../../names/reason.ts';
 import { withWhy } from '../../state/describe-reason.ts';
 import { describeRestarts } from '../../state/describe-restarts.ts';
+import { whyNoRestartForRoom } from './blocking-servers.ts';
 import { estimateDrain } from './estimate-reboot.ts';
 import { predictSeconds } from './prediction.ts';
 import {
   asRoomMove,
+  type DrainCheckInput,
   isUnderWay,
+  type LeftOutHypervisor,
   type PlannedReboot,
+  type PlannedWait,
   type RebootPlan,
-  type RebootPlanInput,
   serversToNotify,
 } from './reboot-plan.ts';
 import { ROOM_LATER, type RoomOrder } from './room-order.ts';
-import { whyNoRestartForRoom } from './why-left-out.ts';
 
 /** Adds the servers that are restarted for lack of room to those that block the hypervisor. */
 export function withRestarts(roomOrder: RoomOrder, planned: PlannedReboot): PlannedReboot {
@@ -29,41 +30,52 @@ export function withRestarts(roomOrder: RoomOrder, planned: PlannedReboot): Plan
 
 /** Orders the ready hypervisors by room. Without room, no hypervisor is waited for, and no owner gets a notice. */
 export function applyRoom(
-  input: RebootPlanInput,
+  input: DrainCheckInput,
   roomOrder: RoomOrder,
   { ready, waits, held }: Pick<RebootPlan, 'waits' | 'held'> & { readonly ready: readonly PlannedReboot[] },
 ) {
   const { zone } = input.exclusions;
-  const heldFor = (name: string, reason: Reason | undefined) =>
-    reason && { name, ...withWhy([reason], zone) };
   const readyByName = new Map(ready.map((reboot) => [reboot.name, reboot]));
   const namesWithoutRoom = new Set(readyByName.keys()).difference(new Set(roomOrder.names));
-  const readyWithoutRoom = [...namesWithoutRoom].map((name) => {
-    const bars = whyNoRestartForRoom(input, roomOrder.barredWithoutRoom(name));
-    const reasons = bars.length > 0 ? bars : [roomOrder.whyNever(name) ?? ROOM_LATER];
-    return { name, ...withWhy(reasons, zone), lacksRoom: true as const };
-  });
-  const newWaits = waits.filter((wait) => !isUnderWay(wait));
-  const waitsWithoutRoom = newWaits.flatMap(({ name, reasons = [] }) => {
-    const lacking = heldFor(name, roomOrder.whyNotNow(name));
-    return lacking ? [{ ...lacking, reasons: [...lacking.reasons, ...reasons] }] : [];
-  });
-  const alreadyHeld = held.map((hypervisor) => {
-    const hasOwnersToNotify = serversToNotify(hypervisor) !== undefined;
-    if (!hasOwnersToNotify) return hypervisor;
-    // If there will never be room, this entry is replaced, so that nobody is notified in vain.
-    return heldFor(hypervisor.name, roomOrder.whyNever(hypervisor.name)) ?? hypervisor;
-  });
+  const readyWithoutRoom = [...namesWithoutRoom].map((name) => leaveOutForRoom(input, roomOrder, name));
+  const waitsWithoutRoom = waits.flatMap((wait) => leaveOutWaitWithoutRoom(roomOrder, wait, zone));
+  const withOtherObstacles = held.map((hypervisor) => withoutFutileNotices(roomOrder, hypervisor, zone));
   return {
     drainable: roomOrder.names.map((name) => withRoom(input, roomOrder, readyByName.get(name)!)),
     waits: waits.filter(({ name }) => waitsWithoutRoom.every((wait) => wait.name !== name)),
-    heldByObstacles: [...alreadyHeld, ...readyWithoutRoom, ...waitsWithoutRoom],
+    leftOut: [...withOtherObstacles, ...readyWithoutRoom, ...waitsWithoutRoom],
   };
+}
+
+function leaveOutForRoom(input: DrainCheckInput, roomOrder: RoomOrder, name: string): LeftOutHypervisor {
+  const prohibited = whyNoRestartForRoom(input, roomOrder.listProhibitedRestarts(name));
+  const reasons = prohibited.length > 0 ? prohibited : [roomOrder.whyNeverRoom(name) ?? ROOM_LATER];
+  return { name, ...withWhy(reasons, input.exclusions.zone), lacksRoom: true };
+}
+
+/** Returns one entry if the wait is new and the other servers of its hypervisor have no room, and otherwise none. */
+function leaveOutWaitWithoutRoom(roomOrder: RoomOrder, wait: PlannedWait, zone: string): LeftOutHypervisor[] {
+  const { name, reasons: blocking = [] } = wait;
+  const noRoom = isUnderWay(wait) ? undefined : roomOrder.whyNoRoomNow(name);
+  return noRoom === undefined
+    ? []
+    : [{ name, why: withWhy([noRoom], zone).why, reasons: [noRoom, ...blocking] }];
+}
+
+/** If there will never be room, that becomes the hypervisor's only obstacle, so that nobody is notified in vain. */
+function withoutFutileNotices(
+  roomOrder: RoomOrder,
+  hypervisor: LeftOutHypervisor,
+  zone: string,
+): LeftOutHypervisor {
+  const { name } = hypervisor;
+  const noRoom = serversToNotify(hypervisor) === undefined ? undefined : roomOrder.whyNeverRoom(name);
+  return noRoom === undefined ? hypervisor : { name, ...withWhy([noRoom], zone) };
 }
 
 /** Adds how the hypervisor gets its room, and the time that this takes. */
 export function withRoom(
-  input: RebootPlanInput,
+  input: DrainCheckInput,
   roomOrder: RoomOrder,
   planned: PlannedReboot,
 ): PlannedReboot {

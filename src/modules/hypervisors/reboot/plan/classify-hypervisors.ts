@@ -8,14 +8,19 @@ import { withWhy } from '../../state/describe-reason.ts';
 import { causeOf, isUnchecked } from '../../state/unchecked.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import { WAITING_INSTANTS } from '../../tables/waiting-hypervisors.ts';
+import { whyServersBlock } from './blocking-servers.ts';
 import { estimateReboot } from './estimate-reboot.ts';
-import type { LeftOutHypervisor, PlannedReboot, PlannedWait, RebootPlanInput } from './reboot-plan.ts';
-import { findRunningWait, plannedWait, whyNoSecondWait } from './reboot-waits.ts';
-import { whyLeftOut, whyNoticeIsPending, whyOwnersRefused, whyServersBlock } from './why-left-out.ts';
+import type { DrainCheckInput, LeftOutHypervisor, PlannedReboot, PlannedWait } from './reboot-plan.ts';
+import { withServersToNotify } from './reboot-plan.ts';
+import { findWaitingRun, planWaitForServers, whyNoSecondWait } from './wait-for-servers.ts';
+import { whyLeftOut, whyNoticeIsPending, whyOwnersRefused } from './why-left-out.ts';
 
-/** Divides the hypervisors that need a reboot into those that can go, those that servers block, and those that are left out. */
+/**
+ * Divides the hypervisors that need a reboot into those that can go, those that servers block, and those that are left
+ * out.
+ */
 export function classifyHypervisors(
-  input: RebootPlanInput,
+  input: DrainCheckInput,
   serversByHost: ReadonlyMap<string, readonly Server[]>,
 ) {
   const { fleet, needs, only } = input;
@@ -29,39 +34,35 @@ export function classifyHypervisors(
     const need = needs[name];
     if (need === undefined || need.need === 'no' || only?.includes(name) === false) continue;
     const servers = serversByHost.get(name) ?? [];
-    const runningWait = findRunningWait(input, hypervisor);
+    const waitingRun = findWaitingRun(input, hypervisor);
     const blockingServers = whyServersBlock(input, servers);
-    if (runningWait !== undefined) {
+    if (waitingRun !== undefined) {
       const reason: Reason = blockingServers ?? { code: 'awaiting-turn', facts: {} };
-      waits.push({ name, ...withWhy([reason], zone), ...formatInstants(runningWait, WAITING_INSTANTS) });
+      waits.push({ name, ...withWhy([reason], zone), ...formatInstants(waitingRun, WAITING_INSTANTS) });
       continue;
     }
-    const heldEntry = findHeld(input, { hypervisor, need, servers, blockingServers });
-    if (heldEntry !== undefined) held.push(heldEntry);
+    const leftOut = findLeftOut(input, { hypervisor, need, servers, blockingServers });
+    if (leftOut !== undefined) held.push(leftOut);
     else if (blockingServers !== undefined)
-      waits.push(plannedWait(input, { hypervisor, whyBlocked: blockingServers, servers }));
+      waits.push(planWaitForServers(input, { hypervisor, whyBlocked: blockingServers, servers }));
     else ready.push(estimateReboot(input, { hypervisor, why: withRoles(need), servers }));
   }
   return { ready, waits, held };
 }
 
-/** Returns the hypervisor's entry for `held` if the campaign may neither drain it nor wait for it. */
-function findHeld(
-  input: RebootPlanInput,
-  {
-    hypervisor,
-    need,
-    servers,
-    blockingServers,
-  }: {
-    hypervisor: Hypervisor;
-    need: RebootNeed;
-    servers: readonly Server[];
-    blockingServers: Reason | undefined;
-  },
+interface Candidate {
+  readonly hypervisor: Hypervisor;
+  readonly need: RebootNeed;
+  readonly servers: readonly Server[];
+  /** Set if servers on it can neither leave nor stay. */
+  readonly blockingServers: Reason | undefined;
+}
+
+/** Returns undefined unless the campaign may neither drain the hypervisor nor wait for its servers. */
+function findLeftOut(
+  input: DrainCheckInput,
+  { hypervisor, need, servers, blockingServers }: Candidate,
 ): LeftOutHypervisor | undefined {
-  const { name } = hypervisor;
-  const { zone } = input.exclusions;
   const notice = whyNoticeIsPending(input, servers);
   const reason =
     whyLeftOut(input, hypervisor, servers) ??
@@ -69,18 +70,20 @@ function findHeld(
     notice?.reason ??
     whyOwnersRefused(input, servers);
   if (reason === undefined) return undefined;
+
   // Servers take longest to clear, so people should not learn of them only when the first reason is gone.
-  const reasons =
-    blockingServers === undefined || blockingServers.code === reason.code
-      ? [reason]
-      : [reason, blockingServers];
-  const { why: whyOfFirstReason } = withWhy([reason], zone);
-  const held = { name, why: whyOfFirstReason, reasons };
-  // If the host could not be checked, a claim, a breaker or a disabled service is given as the cause where there is
-  // one.
-  if (isUnchecked(need))
-    return { ...held, unchecked: reason.code === 'need-unclear' ? causeOf(need) : held.why };
-  const isHeldForNotice = notice !== undefined && reason.code === 'notice-period';
-  // `tell` lists the servers whose owners have yet to be notified.
-  return isHeldForNotice ? { ...held, tell: notice.unnotified } : held;
+  const isAlsoBlocked = blockingServers !== undefined && blockingServers.code !== reason.code;
+  const { why } = withWhy([reason], input.exclusions.zone);
+  const leftOut = {
+    name: hypervisor.name,
+    why,
+    reasons: isAlsoBlocked ? [reason, blockingServers] : [reason],
+  };
+  if (isUnchecked(need)) {
+    // A claim, a breaker or a disabled service explains more than the failed check.
+    const cause = reason.code === 'need-unclear' ? causeOf(need) : why;
+    return { ...leftOut, unchecked: cause };
+  }
+  const awaitsNotice = notice !== undefined && reason.code === 'notice-period';
+  return awaitsNotice ? withServersToNotify(leftOut, notice.unnotified) : leftOut;
 }

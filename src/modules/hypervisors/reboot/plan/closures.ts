@@ -29,12 +29,12 @@ export function chooseClosures(input: RebootPlanInput, latest: EpochMs): { names
     ({ name, from }) => !alreadyReserved.includes(name) && from < latest,
   );
 
-  // Like a wait, a closure takes capacity out of service, so both count against `maxWaiting`.
-  const usedWaitSlots =
+  // A closed hypervisor is out of service like one that waits for its servers, so both count against `maxWaiting`.
+  const outOfService =
     Object.keys(waiting).length + alreadyReserved.filter((name) => reserved[name]?.forRestarts).length;
   const chosen = candidates
     .toSorted((a, b) => a.from - b.from)
-    .slice(0, Math.max(0, maxWaiting - usedWaitSlots));
+    .slice(0, Math.max(0, maxWaiting - outOfService));
   const names = chosen.map(({ name }) => name);
   const lastRestart = chosen.at(-1);
   if (lastRestart === undefined) return { names: [], until: latest };
@@ -47,17 +47,17 @@ export function chooseClosures(input: RebootPlanInput, latest: EpochMs): { names
 
 /** Lists the hypervisors that are waiting for the announced restart of a server with a device, and when it begins. */
 function listAnnouncedRestarts({ fleet, lastResort, exclusions }: RebootPlanInput, plan: RebootPlan) {
-  const noticeMs = (lastResort?.noticeHours ?? 0) * HOUR_MS;
+  const endOfNewNotice = exclusions.now + (lastResort?.noticeHours ?? 0) * HOUR_MS + SAME_RUN_MS;
   const withDevices = new Set(fleet.servers.filter(({ pinned }) => pinned !== undefined).map(({ id }) => id));
   return plan.held.flatMap(({ name, reasons }) => {
     const mainReason = reasons?.[0];
     if (mainReason?.code !== 'restart-planned') return [];
-    const { servers, from } = mainReason.facts;
+    const { servers } = mainReason.facts;
+    const from = Date.parse(mainReason.facts.from);
     const isAnnounced = servers.some(({ id, notifiedAt }) => withDevices.has(id) && notifiedAt !== undefined);
     // A late restart closes its hypervisor for one notice period. Servers that come earlier get their notice in time.
-    const isLate = servers.some(({ id }) => isAnnouncedLate(lastResort, id));
-    if (isLate && Date.parse(from) > exclusions.now + noticeMs + SAME_RUN_MS) return [];
-    return isAnnounced ? [{ name, from: Date.parse(from) }] : [];
+    const isTooEarly = from > endOfNewNotice && servers.some(({ id }) => isAnnouncedLate(lastResort, id));
+    return isAnnounced && !isTooEarly ? [{ name, from }] : [];
   });
 }
 

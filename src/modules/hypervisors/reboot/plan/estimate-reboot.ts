@@ -10,18 +10,18 @@ import { decideDrain } from '../../drain/drain-policy.ts';
 import { mayRestartNow } from '../../drain/restart-notices.ts';
 import { withWhy } from '../../state/describe-reason.ts';
 import { failedDrainSinceBoot, hasFailedOnSeveralNights } from '../../tables/reboots.ts';
+import { listMigratingServers } from './blocking-servers.ts';
 import { listRestartedBlockingServers } from './last-resort.ts';
 import { predictSeconds } from './prediction.ts';
-import type { PlannedReboot, RebootPlanInput, RoomMove } from './reboot-plan.ts';
+import type { DrainCheckInput, PlannedReboot, RoomMove } from './reboot-plan.ts';
 import { drainFailedReason } from './reboot-sort-order.ts';
-import { listMigratingServers } from './why-left-out.ts';
 
 /** Overhead of each migration, in addition to copying. */
 const OVERHEAD_SECONDS = 5;
 
 /** Size and duration of moving `guests` off a hypervisor, one after the other. */
 export function estimateDrain(
-  { mbPerSecond, measured }: Pick<RebootPlanInput, 'mbPerSecond' | 'measured'>,
+  { mbPerSecond, measured }: Pick<DrainCheckInput, 'mbPerSecond' | 'measured'>,
   name: string,
   guests: readonly Pick<RoomMove, 'size'>[],
 ): Pick<PlannedReboot, 'ramMb' | 'diskGb' | 'drainSeconds'> {
@@ -33,7 +33,7 @@ export function estimateDrain(
 }
 
 export function estimateReboot(
-  input: RebootPlanInput,
+  input: DrainCheckInput,
   { hypervisor, why, servers }: { hypervisor: Hypervisor; why: string; servers: readonly Server[] },
 ): PlannedReboot {
   const { needs, urgencies, mbPerSecond, measured, policy, exclusions, startLimits, room } = input;

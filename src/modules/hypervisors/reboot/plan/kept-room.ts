@@ -39,12 +39,12 @@ export class KeptRoom {
     const lastNight = lastNightBefore(lastResort.nights, urgencies[name]?.dueAt);
     return this.#kept
       .filter(({ until }) => until < lastNight)
-      .filter(({ hypervisor }) => this.competes(hypervisor, name, targets))
+      .filter(({ hypervisor }) => this.wouldTakeRoomOf(hypervisor, name, targets))
       .toSorted((a, b) => b.until - a.until)[0];
   }
 
   /** Whether the drain of `name` to these targets would take room that the postponed hypervisor counts on. */
-  competes(postponed: string, name: string, targets: readonly string[]): boolean {
+  wouldTakeRoomOf(postponed: string, name: string, targets: readonly string[]): boolean {
     const movesOntoIt = targets.includes(postponed);
     if (movesOntoIt) return true;
     const canUseFreedRoom = this.#canMigrate(postponed, name);

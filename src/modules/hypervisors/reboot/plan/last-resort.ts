@@ -1,24 +1,27 @@
 /** The last resort: which servers are restarted in place, because they cannot leave a hypervisor that has a due date. */
 
-import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
+import { HOUR_MS } from '../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import { findExcess } from '../../../openstack/fleet/above-capacity.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { byNotice, decideDrain } from '../../drain/drain-policy.ts';
-import { mayRestartNow, whyUnsafeToRestart } from '../../drain/restart-notices.ts';
+import { whyUnsafeToRestart } from '../../drain/restart-notices.ts';
 import type { Reason } from '../../names/reason.ts';
 import type { RestartProhibition } from '../../names/restart-prohibition.ts';
-import type { LastResort, RebootPlanInput } from './reboot-plan.ts';
+import type { DrainCheckInput, LastResort } from './reboot-plan.ts';
 
-type RestartInput = Pick<RebootPlanInput, 'fleet' | 'policy' | 'exclusions' | 'urgencies' | 'lastResort'>;
+export type RestartInput = Pick<
+  DrainCheckInput,
+  'fleet' | 'policy' | 'exclusions' | 'urgencies' | 'lastResort'
+>;
 
+/** The site must have turned it on, and the hypervisor must have a due date or restarts that are already announced. */
 export function allowsLastResort({ lastResort, urgencies }: RestartInput, hypervisor: string): boolean {
   if (lastResort?.announcedOn === hypervisor) return true;
   return lastResort !== undefined && urgencies[hypervisor]?.dueAt !== undefined;
 }
 
-/**
- * Returns what bars the restart of the server, if anything. `together` lists the servers that stop for the same reboot.
- */
+/** `together` lists the servers that stop for the same reboot. */
 export function findRestartProhibition(
   input: RestartInput,
   server: Server,
@@ -37,11 +40,14 @@ export function listUnmovable({ policy }: RestartInput, servers: readonly Server
   return servers.filter((server) => ['blocks', 'stop'].includes(decideDrain(server, policy).does));
 }
 
-/** Returns the planner's input with a drain policy that stops every blocking server for which the last resort is possible. */
+/**
+ * Returns the planner's input with a drain policy that stops every blocking server for which the last resort is
+ * possible.
+ */
 export function withBlockingServersRestarted(
-  input: RebootPlanInput,
+  input: DrainCheckInput,
   serversByHost: ReadonlyMap<string, readonly Server[]>,
-): RebootPlanInput {
+): DrainCheckInput {
   const { needs, waiting, policy } = input;
   const restarted = Object.keys(needs)
     .filter((name) => allowsLastResort(input, name) && !(name in waiting))
@@ -52,9 +58,9 @@ export function withBlockingServersRestarted(
   return { ...input, policy: { ...policy, agreed } };
 }
 
-/** Returns the servers to restart on a blocked hypervisor: all that cannot leave, except those that are barred. */
+/** Returns the servers to restart on a blocked hypervisor: all that cannot leave, unless that is prohibited. */
 function chooseServersToRestart(
-  input: RebootPlanInput,
+  input: DrainCheckInput,
   hypervisor: string,
   servers: readonly Server[],
 ): Server[] {
@@ -69,7 +75,7 @@ function chooseServersToRestart(
 
 /** Lists the servers that would be migrated, if their hypervisor were not above its capacity. */
 function listRefusedByPlacement(
-  { fleet, policy, undrainable }: RebootPlanInput,
+  { fleet, policy, undrainable }: DrainCheckInput,
   hypervisor: string,
   servers: readonly Server[],
 ): Server[] {
@@ -81,11 +87,12 @@ function listRefusedByPlacement(
 }
 
 /**
- * Returns why a drain would be futile. Excess usage is no obstacle if every server that it holds back is restarted.
- * `input` must come from `withBlockingServersRestarted`, whose policy stops those servers instead of migrating them.
+ * Returns why a drain would be futile. Excess usage is no obstacle if every server that it keeps from leaving is
+ * restarted. `input` must come from `withBlockingServersRestarted`, whose policy stops those servers instead of
+ * migrating them.
  */
 export function whyUndrainable(
-  input: RebootPlanInput,
+  input: DrainCheckInput,
   hypervisor: string,
   servers: readonly Server[],
 ): Reason | undefined {
@@ -100,60 +107,13 @@ export function listRestartedBlockingServers({ policy }: RestartInput, servers: 
 }
 
 /** The earliest time at which the server may be restarted, if any notice that it lacks is sent as soon as possible. */
-export function earliestRestart(lastResort: LastResort, { id }: Pick<Server, 'id'>): number {
+export function earliestRestart(lastResort: LastResort, { id }: Pick<Server, 'id'>): EpochMs {
   const status = lastResort.statuses[id];
   if (status?.kind === 'announced') return status.from;
-  return Math.max(endOfNewNotice(lastResort), status?.kind === 'unannounced' ? status.from : 0);
+  const afterNotice = endOfNewNotice(lastResort);
+  return status?.kind === 'unannounced' ? Math.max(afterNotice, status.from) : afterNotice;
 }
 
-export function endOfNewNotice({ notifiesAt, noticeHours }: LastResort): number {
+export function endOfNewNotice({ notifiesAt, noticeHours }: LastResort): EpochMs {
   return notifiesAt + noticeHours * HOUR_MS;
-}
-
-/**
- * The servers of the hypervisor that could stay on it so that the others fit elsewhere, the best choice first. Servers
- * that have been announced are preferred, so that the choice lasts from night to night, and then large ones.
- */
-export function listRestartCandidates(input: RestartInput, hypervisor: string): Server[] {
-  const {
-    fleet,
-    policy,
-    lastResort,
-    exclusions: { now },
-  } = input;
-  if (lastResort === undefined || !allowsLastResort(input, hypervisor)) return [];
-  // The sort key puts servers that may be restarted now first, and those without a notice last.
-  const daysToWait = (server: Server): number => {
-    const status = lastResort.statuses[server.id];
-    if (mayRestartNow(status, now)) return -1;
-    return status?.kind === 'announced' ? Math.round((status.from - now) / DAY_MS) : Number.MAX_SAFE_INTEGER;
-  };
-  const servers = fleet.servers.filter((server) => server.hypervisor === hypervisor);
-  const preferred = servers
-    .filter((server) => decideDrain(server, policy).does === 'live')
-    .toSorted((a, b) => daysToWait(a) - daysToWait(b) || b.size.ramMb - a.size.ramMb);
-  const stopping = listUnmovable(input, servers);
-  const candidates: Server[] = [];
-  for (const server of preferred)
-    if (findRestartProhibition(input, server, [...stopping, ...candidates]) === undefined)
-      candidates.push(server);
-  return candidates;
-}
-
-/**
- * Takes candidates in order until they are enough, and then drops each one that turns out to be unnecessary. Returns
- * undefined if even all of them are not enough.
- */
-export function findSmallestSubset(
-  candidates: readonly Server[],
-  isEnough: (chosen: readonly Server[]) => boolean,
-): Server[] | undefined {
-  const last = candidates.findIndex((_, index) => isEnough(candidates.slice(0, index + 1)));
-  if (last < 0) return undefined;
-  let chosen = candidates.slice(0, last + 1);
-  for (const server of candidates.slice(0, last).toReversed()) {
-    const others = chosen.filter((other) => other !== server);
-    if (isEnough(others)) chosen = others;
-  }
-  return chosen;
 }

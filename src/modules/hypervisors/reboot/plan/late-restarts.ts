@@ -11,6 +11,9 @@ import type { ServerNotice } from '../../tables/owner-notices.ts';
 import type { LastResort, RebootPlanInput } from './reboot-plan.ts';
 import type { RingSettings } from './rings.ts';
 
+/** Stands for a night that would end after the due date. */
+const TOO_LATE = Number.POSITIVE_INFINITY;
+
 type SafetyMargins = Pick<RingSettings, 'rings' | 'ringDays'> & Pick<LastResort, 'noticeHours'>;
 
 /**
@@ -23,12 +26,14 @@ export function lastSafeNight(
   { rings, ringDays, noticeHours }: SafetyMargins,
 ): EpochMs | undefined {
   const starts = nights.filter(({ end }) => end <= dueAt).map(({ start }) => start);
-  const nightAfter = (at: EpochMs): EpochMs => starts.find((start) => start > at) ?? Infinity;
+  const nightAfter = (at: EpochMs): EpochMs => starts.find((start) => start > at) ?? TOO_LATE;
+  const nightFrom = (at: EpochMs): EpochMs => starts.find((start) => start >= at) ?? TOO_LATE;
   return starts.findLast((start) => {
     // A ring ends during its night, so the campaign that begins exactly `ringDays` later is too early.
-    const afterRings = rings.slice(1).reduce((at) => nightAfter(at + ringDays * DAY_MS), start);
-    const afterNotice = nightAfter(start + noticeHours * HOUR_MS - 1);
-    return Number.isFinite(nightAfter(Math.max(afterRings, afterNotice)));
+    const lastRingNight = rings.slice(1).reduce((at) => nightAfter(at + ringDays * DAY_MS), start);
+    const nightAfterNotice = nightFrom(start + noticeHours * HOUR_MS);
+    const spareNight = nightAfter(Math.max(lastRingNight, nightAfterNotice));
+    return spareNight !== TOO_LATE;
   });
 }
 

@@ -20,12 +20,12 @@ import { placeGuests, rankTargets } from '../../drain/target-ranks.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
 import { listOwnServers } from '../../options/own-servers.ts';
 import { currentClaim } from '../../tables/claims.ts';
-import { findSmallestSubset } from './last-resort.ts';
-import type { RebootPlanInput } from './reboot-plan.ts';
-import { listMigratingServers } from './why-left-out.ts';
+import { listMigratingServers } from './blocking-servers.ts';
+import type { DrainCheckInput } from './reboot-plan.ts';
+import { findSmallestSubset } from './restart-candidates.ts';
 
 export type RoomInput = Pick<
-  RebootPlanInput,
+  DrainCheckInput,
   | 'fleet'
   | 'needs'
   | 'armed'
@@ -63,7 +63,7 @@ const MAX_FAILED_SEARCHES = 25;
 export class PlannedFleet {
   readonly #input: RoomInput;
   readonly #draft: FleetDraft;
-  readonly #pending: Set<string>;
+  readonly #awaitingReboot: Set<string>;
   /** The servers that are not running normally. Other members of their clusters may have to wait for them. */
   readonly #notRunning: readonly Server[];
   /** The hypervisors for which no room could be made, by zone and by the kind of drain. */
@@ -73,11 +73,17 @@ export class PlannedFleet {
     const { fleet, needs, avoid } = input;
     this.#input = input;
     this.#draft = new FleetDraft(fleet);
-    this.#pending = new Set([...Object.keys(needs).filter((name) => needs[name]?.need !== 'no'), ...avoid]);
+    this.#awaitingReboot = new Set([
+      ...Object.keys(needs).filter((name) => needs[name]?.need !== 'no'),
+      ...avoid,
+    ]);
     this.#notRunning = fleet.servers.filter(({ status, task }) => status !== 'ACTIVE' || task !== undefined);
   }
 
-  /** Plans how to empty the hypervisor now, moving at most `maxMoves` other servers. Returns undefined if there is no way. */
+  /**
+   * Plans how to empty the hypervisor now, moving at most `maxMoves` other servers. Returns undefined if there is no
+   * way.
+   */
   findDrain(name: string, maxMoves = this.#input.makeRoom): PlannedDrain | undefined {
     const places = this.#findPlaces(name);
     if (places !== undefined)
@@ -97,7 +103,8 @@ export class PlannedFleet {
 
   /**
    * Plans a drain in which the fewest `candidates` stay and are restarted, so that the other guests fit. Returns
-   * undefined if all guests fit anyway, because a restart never makes up for missing headroom. */
+   * undefined if all guests fit anyway, because a restart never makes up for missing headroom.
+   */
   findDrainWithRestarts(name: string, candidates: readonly Server[]): PlannedDrain | undefined {
     if (candidates.length === 0 || this.#findPlaces(name) !== undefined) return undefined;
     const restarts = findSmallestSubset(
@@ -113,7 +120,7 @@ export class PlannedFleet {
    * Like `findDrainWithRestarts`, for a later night. The servers that earlier drains are going to move to the hypervisor
    * may stay too. They are not among its `restarts`, because they get their notices once they have arrived.
    */
-  foreseeRestarts(name: string, candidates: readonly Server[]): PlannedDrain | undefined {
+  findLaterDrainWithRestarts(name: string, candidates: readonly Server[]): PlannedDrain | undefined {
     const own = new Set(
       this.#input.fleet.servers.flatMap(({ id, hypervisor }) => (hypervisor === name ? id : [])),
     );
@@ -126,7 +133,7 @@ export class PlannedFleet {
   reboot(name: string, { firstMoves, places }: PlannedDrain): void {
     for (const { server, to } of firstMoves) this.#draft.move(server, to);
     for (const [id, to] of places) this.#draft.move({ id }, to);
-    this.#pending.delete(name);
+    this.#awaitingReboot.delete(name);
     this.#failedSearches.delete(this.#draft.host(name).zone);
   }
 
@@ -140,7 +147,7 @@ export class PlannedFleet {
   /** Returns the free memory of the drained hypervisor. Stopped servers and leaked allocations keep theirs. */
   freeMbAfterDrain(name: string): number {
     return (
-      this.#draft.freeOn(name).ramMb + sum(this.#prepareSearch(name).guests.map(({ size }) => size.ramMb))
+      this.#draft.freeOn(name).ramMb + sum(this.#describeDrain(name).guests.map(({ size }) => size.ramMb))
     );
   }
 
@@ -150,7 +157,7 @@ export class PlannedFleet {
     const places = this.#findPlaces(name);
     if (places !== undefined) return asReason('no-room', this.#whyNoHeadroom(name, places));
 
-    const { from, guests, rules } = this.#prepareSearch(name);
+    const { from, guests, rules } = this.#describeDrain(name);
     const { fleet } = this.#draft;
     const shortage = findShortage(fleet, from, guests, rules);
     const targets = guests.map((guest) => {
@@ -177,7 +184,7 @@ export class PlannedFleet {
     return { code: 'room-in-pieces', facts };
   }
 
-  #prepareSearch(name: string) {
+  #describeDrain(name: string) {
     const {
       policy,
       lastChoices,
@@ -185,12 +192,12 @@ export class PlannedFleet {
     } = this.#input;
     const guests = listMigratingServers(this.#draft.serversOn(name), policy);
     const cold = guests.filter((server) => decideDrain(server, policy).does === 'cold');
-    const rules = { ...reach, cold, lastChoices, pending: this.#pending };
+    const rules = { ...reach, cold, lastChoices, pending: this.#awaitingReboot };
     return { from: this.#draft.host(name), guests, rules };
   }
 
   #findPlaces(name: string, staying: readonly Server[] = []): ReadonlyMap<string, string> | undefined {
-    const { from, guests, rules } = this.#prepareSearch(name);
+    const { from, guests, rules } = this.#describeDrain(name);
     const leaving = guests.filter((guest) => staying.every(({ id }) => id !== guest.id));
     return leaving.length === 0 ? new Map() : placeGuests(this.#draft.fleet, from, leaving, rules);
   }
@@ -201,7 +208,7 @@ export class PlannedFleet {
   }
 
   #makeRoom(name: string, maxMoves: number): DraftMove[] | undefined {
-    const { from, guests, rules } = this.#prepareSearch(name);
+    const { from, guests, rules } = this.#describeDrain(name);
     const failed = this.#failedSearchesLike(from, guests, maxMoves);
     if (failed.size >= MAX_FAILED_SEARCHES && !failed.has(name)) return undefined;
     const { fleet } = this.#draft;

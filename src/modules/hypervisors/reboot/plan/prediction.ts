@@ -13,23 +13,22 @@ const ASSUMED_BOOT_SECONDS = 600;
 /** Earlier releases counted the hours until an operator resumed a failed run as part of its boot. */
 const LONGEST_BOOT_SECONDS = 2 * 3600;
 
+/** What the prediction falls back on where too little has been measured. */
 interface SizeEstimate {
   readonly name: string;
+  /** The duration of the drain, estimated from the size of its servers. */
   readonly drainSeconds: number;
+  /** The longest that a reboot may take. */
   readonly backSeconds: number;
 }
 
-/**
- * In seconds. `drainSeconds` is the estimate by size and `backSeconds` the longest that a reboot may take. Both
- * are used where too little has been measured.
- */
 export function predictSeconds(records: RebootRecords, estimate: SizeEstimate): number {
   return predictorFor(records)(estimate);
 }
 
 /** `predictSeconds` for many hypervisors. */
 export function predictorFor(records: RebootRecords): (estimate: SizeEstimate) => number {
-  const fleetMeasurements = Object.values(records).flatMap((record) => measurements(record));
+  const fleetMeasurements = Object.values(records).flatMap((record) => listPlausibleDurations(record));
   const ratios = fleetMeasurements.flatMap((measurement) =>
     measurement.plannedSeconds > 0 ? [measurement.drainSeconds / measurement.plannedSeconds] : [],
   );
@@ -39,14 +38,16 @@ export function predictorFor(records: RebootRecords): (estimate: SizeEstimate) =
       ? percentile90(fleetMeasurements.map(({ bootSeconds }) => bootSeconds))
       : undefined;
   return ({ name, drainSeconds, backSeconds }) => {
-    const ownBootSeconds = measurements(records[name], backSeconds).map(({ bootSeconds }) => bootSeconds);
+    const ownBootSeconds = listPlausibleDurations(records[name], backSeconds).map(
+      ({ bootSeconds }) => bootSeconds,
+    );
     const boot =
       ownBootSeconds.length >= ENOUGH_OF_ONE_HOST ? percentile90(ownBootSeconds) : (usualBoot ?? backSeconds);
     return Math.ceil(drainSeconds * factor + boot);
   };
 }
 
-function measurements(record: RebootRecord | undefined, bootTimeoutSeconds = 0): RebootDurations[] {
+function listPlausibleDurations(record: RebootRecord | undefined, bootTimeoutSeconds = 0): RebootDurations[] {
   const longest = Math.max(LONGEST_BOOT_SECONDS, bootTimeoutSeconds);
   return record?.took.filter(({ bootSeconds }) => bootSeconds <= longest) ?? [];
 }
@@ -75,7 +76,7 @@ export interface AveragePace {
 export function averagePace(records: RebootRecords, settleSeconds: number): AveragePace {
   const recent = Object.values(records)
     .toSorted((a, b) => b.at - a.at)
-    .flatMap((record) => measurements(record).slice(-1))
+    .flatMap((record) => listPlausibleDurations(record).slice(-1))
     .slice(0, RECENT_REBOOTS);
   const sum = (field: keyof RebootDurations): number =>
     recent.reduce((total, measurement) => total + measurement[field], 0);

@@ -6,10 +6,10 @@ import { needsDeviceElsewhere, withGroupTies } from '../../drain/drain-policy.ts
 import { failedDrainSinceBoot } from '../../tables/reboots.ts';
 import { isReserved, type Reservations, withoutReservations } from '../../tables/reservations.ts';
 import { withBlockingServersRestarted } from './last-resort.ts';
-import type { RebootPlanInput } from './reboot-plan.ts';
+import type { DrainCheckInput } from './reboot-plan.ts';
 
 /** Counts reserved hypervisors as enabled, and completes the drain policy with what follows from the whole fleet. */
-export function prepareInput(rawInput: RebootPlanInput) {
+export function prepareInput<Input extends DrainCheckInput>(rawInput: Input) {
   const reserved = findUsableReservations(rawInput);
   // Reserved hypervisors are rebooted first, so the servers of later ones find room on them.
   const fleet = withoutReservations(rawInput.fleet, reserved);
@@ -18,18 +18,18 @@ export function prepareInput(rawInput: RebootPlanInput) {
   );
   const serversByHost = Map.groupBy(fleet.servers, (server) => server.hypervisor);
   const policy = withGroupTies(rawInput.policy, fleet, rawInput.room.reach);
-  const input = withBlockingServersRestarted(
+  const completed = withBlockingServersRestarted(
     withColdTargets({ ...rawInput, fleet, policy }, serversByHost),
     serversByHost,
   );
-  return { input, serversByHost, reservedNames };
+  return { input: { ...rawInput, fleet, policy: completed.policy }, serversByHost, reservedNames };
 }
 
 /**
  * Returns the reservations of hypervisors that were emptied for this campaign. A reserved hypervisor that is not empty,
  * or whose drain has failed, does not go first and does not count as room.
  */
-function findUsableReservations({ reserved, needs, exclusions }: RebootPlanInput): Reservations {
+function findUsableReservations({ reserved, needs, exclusions }: DrainCheckInput): Reservations {
   const usable = Object.entries(reserved).filter(
     ([name, { forRestarts }]) =>
       !forRestarts && failedDrainSinceBoot(exclusions.records[name], needs[name]) === undefined,
@@ -39,9 +39,9 @@ function findUsableReservations({ reserved, needs, exclusions }: RebootPlanInput
 
 /** Adds a target for each server that is to be migrated cold with its device. Hypervisors are drained one at a time. */
 function withColdTargets(
-  input: RebootPlanInput,
+  input: DrainCheckInput,
   serversByHost: ReadonlyMap<string, readonly Server[]>,
-): RebootPlanInput {
+): DrainCheckInput {
   const {
     fleet,
     needs,
@@ -49,11 +49,10 @@ function withColdTargets(
     devices,
     room: { reach },
   } = input;
-  if (policy === undefined || devices === undefined) return input;
+  if (devices === undefined) return input;
   const places = fleet.hypervisors.map((from) => {
-    const withDevices = (needs[from.name] === undefined ? [] : (serversByHost.get(from.name) ?? [])).filter(
-      (server) => needsDeviceElsewhere(server, policy),
-    );
+    const servers = from.name in needs ? (serversByHost.get(from.name) ?? []) : [];
+    const withDevices = servers.filter((server) => needsDeviceElsewhere(server, policy));
     return findColdTargets({ fleet, devices, from, reach }, withDevices);
   });
   return { ...input, policy: { ...policy, coldTargets: Object.assign({}, ...places) as ColdTargets } };

@@ -17,6 +17,7 @@ import { findOwnHypervisors } from '../../options/own-servers.ts';
 import { withWhy } from '../../state/describe-reason.ts';
 import { afterWaits, markConsents, withLaterObstacles } from './after-the-wait.ts';
 import { applyRoom, withRestarts, withRoom } from './apply-room.ts';
+import { chooseWaits, withEarlyStarts } from './choose-waits.ts';
 import { classifyHypervisors } from './classify-hypervisors.ts';
 import { allowsLastResort } from './last-resort.ts';
 import { prepareInput } from './prepare-input.ts';
@@ -31,31 +32,33 @@ import {
   type RebootPlanInput,
 } from './reboot-plan.ts';
 import { sortForReboot } from './reboot-sort-order.ts';
-import { chooseWaits, withEarlyStarts } from './reboot-waits.ts';
 import { type Postponement, postponeForRestarts } from './restart-dates.ts';
 import { listUnderWay } from './rings.ts';
 import { RoomOrder } from './room-order.ts';
 import { createStartRules, isTonight } from './start-limits.ts';
 import { applyStartRules } from './start-rules.ts';
 
-/** The hypervisors pass through several stages. Each stage holds some back, with a reason, and passes on the rest. */
+/** The hypervisors pass through several stages. Each stage leaves some out, with a reason, and passes on the rest. */
 export function planReboots(rawInput: RebootPlanInput): RebootPlan {
   const { input, serversByHost, reservedNames } = prepareInput(rawInput);
 
   // 1. Look at each hypervisor by itself.
   const classified = classifyHypervisors(input, serversByHost);
 
-  // 2. Simulate the drains, and hold back the hypervisors whose servers find no room.
-  const own = findOwnHypervisors(input.fleet, input.policy);
-  const roomOrder = new RoomOrder(input, sortForReboot(classified.ready, { reserved: reservedNames, own }));
-  const { drainable, waits, heldByObstacles } = applyRoom(input, roomOrder, classified);
+  // 2. Simulate the drains, and leave out the hypervisors whose servers find no room.
+  const hostsOfNightshift = findOwnHypervisors(input.fleet, input.policy);
+  const roomOrder = new RoomOrder(
+    input,
+    sortForReboot(classified.ready, { reserved: reservedNames, hostsOfNightshift }),
+  );
+  const { drainable, waits, leftOut: withObstacles } = applyRoom(input, roomOrder, classified);
 
-  // 3. Hold back those that have to wait for the date of a restart.
+  // 3. Leave out those that have to wait for the date of a restart.
   const postponed = postponeForRestarts(input, roomOrder, drainable);
-  const { queue, heldForRestarts } = applyPostponements(input, drainable, postponed);
+  const { queue, awaitingRestarts } = applyPostponements(input, drainable, postponed);
 
   // 4. Apply rings, window, budgets and limit.
-  const { tonight, later, allowedWaits, heldByLimits } = applyStartLimits(input, roomOrder, { queue, waits });
+  const { tonight, later, allowedWaits, overLimits } = applyStartLimits(input, roomOrder, { queue, waits });
   const order = tonight.map(({ name }) => {
     // Tonight's drains may differ from those of stage 2, so each reboot is completed anew from its bare estimate.
     const estimate = classified.ready.find((reboot) => reboot.name === name)!;
@@ -66,7 +69,7 @@ export function planReboots(rawInput: RebootPlanInput): RebootPlan {
   // 5. Choose the blocked hypervisors to wait for.
   const { chosen, tooMany, neededAsTargets } = chooseWaits(input, allowedWaits);
 
-  const held = [...heldByObstacles, ...heldForRestarts, ...heldByLimits, ...tooMany, ...neededAsTargets];
+  const held = [...withObstacles, ...awaitingRestarts, ...overLimits, ...tooMany, ...neededAsTargets];
   // Journals store the plan, so its fields keep their short names. `RebootPlan` describes them.
   return {
     order,
@@ -99,14 +102,14 @@ function applyStartLimits(input: RebootPlanInput, roomOrder: RoomOrder, { queue,
   const newWaits = waits.filter((wait) => !isUnderWay(wait));
   const startingWaits = applyStartRules(newWaits, [rules.rings], waits.length);
 
-  const heldByLimits = [...reboots.held, ...startingWaits.held].map(({ name, code, why }) => {
+  const overLimits = [...reboots.held, ...startingWaits.held].map(({ name, code, why }) => {
     const held = withWhy([{ code, facts: { finding: why } }], exclusions.zone);
     // The servers that block a hypervisor will still be there when its ring begins.
     const blocking = newWaits.find((wait) => wait.name === name)?.reasons ?? [];
     return { name, ...held, reasons: [...held.reasons, ...blocking] };
   });
   const allowedWaits = [...waits.filter(isUnderWay), ...startingWaits.order];
-  return { tonight: reboots.order, later: reboots.later, allowedWaits, heldByLimits };
+  return { tonight: reboots.order, later: reboots.later, allowedWaits, overLimits };
 }
 
 /** A ring must not wait for a hypervisor that needs the room of a later ring, so only those that have room count. */
@@ -136,18 +139,18 @@ function applyPostponements(
   { lastResort, exclusions }: RebootPlanInput,
   queue: readonly PlannedReboot[],
   postponed: ReadonlyMap<string, Postponement>,
-): { readonly queue: readonly PlannedReboot[]; readonly heldForRestarts: readonly LeftOutHypervisor[] } {
+): { readonly queue: readonly PlannedReboot[]; readonly awaitingRestarts: readonly LeftOutHypervisor[] } {
   // A forecast covers later nights too, so it keeps the postponed hypervisors in the queue.
-  if (lastResort?.looksAhead) return { queue, heldForRestarts: [] };
-  const heldForRestarts = Array.from(postponed, ([name, { reason, lacksRoom }]) => ({
+  if (lastResort?.looksAhead) return { queue, awaitingRestarts: [] };
+  const awaitingRestarts = Array.from(postponed, ([name, { reason, lacksRoom }]) => ({
     name,
     ...withWhy([reason], exclusions.zone),
     lacksRoom,
   }));
-  return { queue: queue.filter(({ name }) => !postponed.has(name)), heldForRestarts };
+  return { queue: queue.filter(({ name }) => !postponed.has(name)), awaitingRestarts };
 }
 
-/** When the notice periods that hold a hypervisor end. Undefined while an owner has yet to be notified. */
+/** When the notice periods of a hypervisor's servers end. Undefined while an owner has yet to be notified. */
 function endOfNotices(reason: Reason | undefined): string | undefined {
   if (reason?.code === 'notice-period') return reason.facts.until;
   if (reason?.code !== 'restart-planned') return undefined;

@@ -35,7 +35,7 @@ export type PlannedReboot = Urgency & {
   readonly domains: readonly FailureDomain[];
   /** The number of features of its CPU, if they limit where its guests can go. */
   readonly cpuFeatures?: number;
-  /** Set if its drain has failed since its last boot. It then goes last. */
+  /** When its drain last failed, if it has since its last boot. It then goes last. See `hasFailedDrain`. */
   readonly givenBackAt?: string;
   /** Its drain has failed on more than one night. */
   readonly keepsFailing?: boolean;
@@ -114,9 +114,9 @@ export type LeftOutHypervisor = {
   readonly unchecked?: string;
   /** Set if its servers cannot be migrated, and `maxWaiting` does not let it wait for them now. */
   readonly isBlocked?: true;
-  /** Set if only the lack of room holds it, so that the campaign asks again after its reboots. */
+  /** Set if it is left out only for lack of room, so that the campaign asks again after its reboots. */
   readonly lacksRoom?: true;
-  /** Set if a notice period holds it only until this time of the same night. */
+  /** Set if its only obstacle is a notice period that ends at this time of the same night. */
   readonly laterTonight?: string;
 };
 
@@ -160,9 +160,12 @@ export type RebootPlan = {
   readonly held: readonly LeftOutHypervisor[];
   /** Beyond the limit, in the order in which they would go. */
   readonly later: readonly string[];
-  /** Hypervisors that were left disabled. Those that need a reboot are in `held` as well. Absent in journals of older versions. */
+  /**
+   * Hypervisors that were left disabled. Those that need a reboot are in `held` as well. Absent in journals of older
+   * versions.
+   */
   readonly left?: readonly LeftDisabled[];
-  /** The number of hypervisors that are held only because of `maxWaiting`. */
+  /** The number of hypervisors that are left out only because of `maxWaiting`. */
   readonly unwaited?: number;
   /** Ids of the servers that count as ones that cannot be moved, because their live migration keeps failing. */
   readonly stubborn?: readonly string[];
@@ -185,13 +188,20 @@ export function serversToNotify({ tell }: Pick<LeftOutHypervisor, 'tell'>): read
   return tell;
 }
 
+export function withServersToNotify(
+  hypervisor: LeftOutHypervisor,
+  ids: readonly string[],
+): LeftOutHypervisor {
+  return { ...hypervisor, tell: ids };
+}
+
 /** Whether a drain of the hypervisor has failed since it last booted. */
 export function hasFailedDrain({ givenBackAt }: Pick<PlannedReboot, 'givenBackAt'>): boolean {
   return givenBackAt !== undefined;
 }
 
-/** The input of the planner. */
-export interface RebootPlanInput {
+/** What decides whether a hypervisor can be drained. It is enough for the run of one hypervisor, but not for a plan. */
+export interface DrainCheckInput {
   readonly fleet: Fleet;
   /** By hypervisor name. Only these hypervisors are considered. */
   readonly needs: Readonly<Record<string, RebootNeed>>;
@@ -206,16 +216,11 @@ export interface RebootPlanInput {
   /** How many servers of other hypervisors may move before one drain. */
   readonly makeRoom: number;
   readonly armed: Armed;
-  readonly limit: number;
-  /** Waits under way, by hypervisor name. */
+  /** The hypervisors that are disabled until their servers have ended, by name. */
   readonly waiting: Readonly<Record<string, WaitingHypervisor>>;
-  /** Maximum number of hypervisors that may be out of service for a wait. */
-  readonly maxWaiting: number;
-  /** The ids of the runs that have ended and left a hypervisor disabled. */
-  readonly ended: readonly string[];
   /** The reason with which the calling run disables hypervisors in Nova. The plan does not skip those hypervisors. */
   readonly ownDisableReason?: string;
-  /** Hypervisors emptied for a campaign and kept disabled for it. They are not held, and go before all others. */
+  /** Hypervisors emptied for a campaign and kept disabled for it. They are not left out, and go before all others. */
   readonly reserved: Reservations;
   /** Throughput of live migration, memory and disk together. */
   readonly mbPerSecond: number;
@@ -223,16 +228,14 @@ export interface RebootPlanInput {
   readonly measured: Readonly<Record<string, Measured>>;
   /** Claims, breakers and past results. */
   readonly exclusions: Exclusions;
-  /** The site's rings, budgets and window. */
-  readonly startLimits: StartLimits;
+  /** For the estimate of each reboot. */
+  readonly startLimits: Pick<StartLimits, 'backSeconds' | 'rackPrefixes'>;
   /** Requirements on the hypervisors that take the guests. */
   readonly room: RoomRules;
   /** Observed lifetimes of servers that cannot be moved. */
   readonly lives: Lives;
   /** By hypervisor name: what makes its drain futile, although `fleet` does not show it. */
   readonly undrainable: Readonly<Record<string, Reason>>;
-  /** Ids of the servers that were recently lost after a move or a restart. */
-  readonly lost: readonly string[];
   /** Owners' preferences and what the site allows. */
   readonly policy: DrainPolicy;
   /** Notice period for stops and cold migrations, and the notices given. Absent if owners are not notified. */
@@ -241,11 +244,24 @@ export interface RebootPlanInput {
   readonly devices?: readonly DeviceStock[] | undefined;
 }
 
+/** The input of the planner. It adds what a campaign needs in order to choose among the hypervisors. */
+export interface RebootPlanInput extends DrainCheckInput {
+  readonly limit: number;
+  /** Maximum number of hypervisors that may be disabled while they wait for their servers. */
+  readonly maxWaiting: number;
+  /** The site's rings, budgets and window. */
+  readonly startLimits: StartLimits;
+  /** The ids of the runs that have ended and left a hypervisor disabled. */
+  readonly ended: readonly string[];
+  /** Ids of the servers that were recently lost after a move or a restart. */
+  readonly lost: readonly string[];
+}
+
 interface KnownNotices {
   readonly noticeHours: number;
   readonly notices: NoticesByServer;
   /** Refusals of owners to have a server stopped. Such servers are not waited for. */
-  readonly refusals?: Refusals;
+  readonly refusals: Refusals;
 }
 
 /** The input of a plan that may restart servers as a last resort. */

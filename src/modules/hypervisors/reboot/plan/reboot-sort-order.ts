@@ -25,14 +25,14 @@ interface ReadyHypervisor extends Urgency {
  * 4. The earliest due date goes first.
  * 5. Those whose drain has failed go behind the others, with the latest failure last.
  * 6. The one that has waited longest goes first.
- * 7. `own`, the hypervisors that Nightshift runs on, go behind the others.
+ * 7. The hypervisors that Nightshift itself runs on go behind the others.
  * 8. Empty hypervisors go first.
  * 9. The newest CPUs go first, because once they are rebooted they can take the guests of all others.
  * 10. The shortest drain goes first.
  */
 export function sortForReboot<T extends ReadyHypervisor>(
   ready: readonly T[],
-  { reserved, own }: { readonly reserved: ReadonlySet<string>; readonly own: ReadonlySet<string> },
+  { reserved, hostsOfNightshift }: Readonly<Record<'reserved' | 'hostsOfNightshift', ReadonlySet<string>>>,
 ): T[] {
   return ready.toSorted(
     (a, b) =>
@@ -42,7 +42,7 @@ export function sortForReboot<T extends ReadyHypervisor>(
       byDueDate(a, b) ||
       timeOfLastFailure(a) - timeOfLastFailure(b) ||
       byUrgency(a, b) ||
-      Number(own.has(a.name)) - Number(own.has(b.name)) ||
+      Number(hostsOfNightshift.has(a.name)) - Number(hostsOfNightshift.has(b.name)) ||
       Math.sign(a.drainSeconds) - Math.sign(b.drainSeconds) ||
       (b.cpuFeatures ?? 0) - (a.cpuFeatures ?? 0) ||
       a.drainSeconds - b.drainSeconds ||

@@ -25,8 +25,10 @@ export class RestartCalendar {
    * before the due date. Durations are only estimates, so from that night on, only the limit can make a night full.
    */
   findFreeTime(earliest: EpochMs, lastNight: EpochMs): EpochMs {
-    const freeNight = this.#nights.find((night) => this.#hasRoom(night, earliest, night.start >= lastNight));
-    return periodFrom(this.#nights, Math.max(earliest, freeNight?.start ?? 0)).from;
+    const freeNight = this.#nights.find((night) =>
+      this.#hasRoom(night, earliest, { cannotWaitLonger: night.start >= lastNight }),
+    );
+    return periodFrom(this.#nights, Math.max(earliest, freeNight?.start ?? earliest)).from;
   }
 
   /** Returns the start of the last night between the two times that can take one more hypervisor. */
@@ -39,7 +41,7 @@ export class RestartCalendar {
   #hasRoom(
     { start, startBy, hypervisors, workMs }: BookedNight,
     earliest: EpochMs,
-    cannotWaitLonger = false,
+    { cannotWaitLonger = false } = {},
   ): boolean {
     const { limit, hasWindow } = this.#capacity;
     const isWindowFull = hasWindow && Math.max(start, earliest) + workMs >= startBy;

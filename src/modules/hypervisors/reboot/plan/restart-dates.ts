@@ -1,37 +1,27 @@
 /**
  * As a last resort, servers are restarted in place if they cannot be migrated or fit nowhere else. Their owners get a
- * notice first. This file finds the date of each restart, the hypervisors that must wait for it, and the owners to
- * notify.
+ * notice first. This file finds the date of each restart, and the hypervisors that must wait for it.
  */
 
 import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
-import { sum } from '../../../../common/totals.ts';
-import type { Server } from '../../../openstack/fleet/cloud.ts';
-import { findTie } from '../../drain/drain-policy.ts';
 import { lastNightBefore, periodFrom } from '../../drain/restart-nights.ts';
 import { mayRestartNow } from '../../drain/restart-notices.ts';
 import type { Reason } from '../../names/reason.ts';
 import { KeptRoom } from './kept-room.ts';
-import {
-  earliestRestart,
-  endOfNewNotice,
-  listRestartCandidates,
-  listRestartedBlockingServers,
-} from './last-resort.ts';
+import { earliestRestart, endOfNewNotice, listRestartedBlockingServers } from './last-resort.ts';
 import { findLateNight, isAnnouncedLate } from './late-restarts.ts';
 import { averagePace } from './prediction.ts';
-import type {
-  Announcement,
-  LastResort,
-  LastResortInput,
-  PlannedReboot,
-  RebootPlanInput,
-} from './reboot-plan.ts';
+import type { Announcement, LastResortInput, PlannedReboot, RebootPlanInput } from './reboot-plan.ts';
+import {
+  extendToDueDate,
+  type HypervisorRestarts,
+  isAboveCapacity,
+  listAnnouncements,
+  notifiedAt,
+} from './restart-announcements.ts';
 import { RestartCalendar } from './restart-calendar.ts';
 import type { RoomOrder } from './room-order.ts';
-import { chooseSpares, countFurtherNotices } from './spare-servers.ts';
 import { isTonight } from './start-limits.ts';
-import { listMigratingServers } from './why-left-out.ts';
 
 export interface Postponement {
   /** The hypervisor waits until this time. If it has servers to restart, that is the time of their restart. */
@@ -82,9 +72,9 @@ export function postponeForRestarts(
     const dependsOnRoom = roomConflict !== undefined || forRoom.length > 0;
     const holdsUp = (other: PlannedReboot): boolean =>
       other.after === name ||
-      (dependsOnRoom && keptRoom.competes(name, other.name, roomOrder.targetsOf(other.name)));
+      (dependsOnRoom && keptRoom.wouldTakeRoomOf(name, other.name, roomOrder.targetsOf(other.name)));
     const mayBeLate = () => !queue.slice(index + 1).some(holdsUp);
-    const notBefore = roomConflict?.until ?? 0;
+    const notBefore = roomConflict?.until;
     const postponement = scheduleRestarts(input, { name, servers, forRoom, calendar, mayBeLate, notBefore });
     postponed.set(name, postponement);
 
@@ -99,8 +89,8 @@ export function postponeForRestarts(
 
 /** Returns a function that estimates how much of a night the drain and the reboot of a hypervisor take. */
 function createWorkEstimator({ exclusions, lastResort }: LastResortInput) {
-  const settleSeconds = 0; // Nothing is deducted from the measured drains.
-  const pace = averagePace(exclusions.records, settleSeconds);
+  const fixedSecondsPerDrain = 0;
+  const pace = averagePace(exclusions.records, fixedSecondsPerDrain);
   // The assumed speed of migrations is far too low on most clouds, so drains count only once they have been measured.
   const drainFactor = pace.reboots === 0 ? 0 : pace.drainFactor;
   return (
@@ -121,12 +111,10 @@ function goesAfter(hypervisor: string): Reason {
   };
 }
 
-interface Restarts {
-  readonly name: string;
-  readonly servers: readonly Server[];
-  /** Those of `servers` that could leave if there were room. */
-  readonly forRoom: readonly Server[];
-  readonly notBefore: EpochMs;
+interface Restarts extends HypervisorRestarts {
+  /** Set if the hypervisor has to go after another one whose room it would take. */
+  readonly notBefore: EpochMs | undefined;
+  /** Whether the restarts may be put off until shortly before the due date. */
   readonly mayBeLate: () => boolean;
   readonly calendar: RestartCalendar;
 }
@@ -170,98 +158,18 @@ function findLateTime(
   return latest !== undefined && mayBeLate() ? calendar.findLateTime(earliest, latest) : undefined;
 }
 
-/** A late notice covers every night up to the due date, because there is no time for another one. */
-function extendToDueDate(
-  { lastResort, urgencies }: LastResortInput,
-  announcement: Announcement,
-): Announcement {
-  const dueAt = urgencies[announcement.hypervisor]?.dueAt ?? 0;
-  const until = lastResort.nights.findLast(({ end }) => end <= dueAt)?.end ?? 0;
-  return until > announcement.from ? { ...announcement, until, isLate: true } : announcement;
-}
-
-function isAboveCapacity({ undrainable }: LastResortInput, name: string): boolean {
-  return undrainable[name]?.code === 'above-capacity';
-}
-
-/** Chooses the servers whose owners get a notice now. */
-function chooseServersToAnnounce(
-  input: LastResortInput,
-  { name, servers, forRoom }: Restarts,
-  restartAt: EpochMs,
-): Server[] {
-  const { lastResort, urgencies } = input;
-  const otherCandidates =
-    forRoom.length === 0
-      ? []
-      : listRestartCandidates(input, name).filter((server) => !forRoom.includes(server));
-  const lacksNotice = (server: Server): boolean => notifiedAt(lastResort, server, restartAt) === undefined;
-  const furtherNotices = countFurtherNotices(lastResort, restartAt, urgencies[name]?.dueAt);
-  const hasFallenShort = forRoom.some(lacksNotice) && !forRoom.every(lacksNotice);
-  // No room is kept for the last night, so other drains may use all of it.
-  const isLastNight = restartAt >= lastNightBefore(lastResort.nights, urgencies[name]?.dueAt);
-  const spares = isLastNight
-    ? otherCandidates
-    : chooseSpares(otherCandidates, furtherNotices, hasFallenShort);
-  // Near a deadline, the spares are made up every night, before they are needed.
-  const sendsNotices = furtherNotices === 'none' || servers.some(lacksNotice);
-  return sendsNotices ? [...servers, ...spares].filter(lacksNotice) : [];
-}
-
-function listAnnouncements(input: LastResortInput, restarts: Restarts, restartAt: EpochMs): Announcement[] {
-  const { name, servers, forRoom } = restarts;
-  const { lastResort, urgencies, policy } = input;
-  const announcedPeriod = periodFrom(lastResort.nights, Math.max(restartAt, endOfNewNotice(lastResort)));
-  const findCause = (server: Server): Announcement['cause'] => {
-    if (forRoom.includes(server)) return 'no-room';
-    if (!servers.includes(server)) return 'spare';
-    return findTie(server, policy)?.code ?? (isAboveCapacity(input, name) ? 'above-capacity' : 'policy');
-  };
-  const missingRoom = forRoom.length === 0 ? undefined : measureMissingRoom(input, name);
-  return chooseServersToAnnounce(input, restarts, restartAt).map(
-    (server): Announcement => ({
-      id: server.id,
-      hypervisor: name,
-      cause: findCause(server),
-      missingRoom: forRoom.includes(server) ? missingRoom : undefined,
-      ...announcedPeriod,
-      // The owner may choose a later time instead, up to the last night before the due date.
-      lastChoice: Math.max(announcedPeriod.from, lastNightBefore(lastResort.nights, urgencies[name]?.dueAt)),
-    }),
-  );
-}
-
-/** Today's shortage would be too little tomorrow, so this is the room for all servers that have to leave the hypervisor. */
-function measureMissingRoom({ fleet, policy }: LastResortInput, name: string): Announcement['missingRoom'] {
-  const { zone } = fleet.hypervisors.find((host) => host.name === name)!;
-  const leaving = listMigratingServers(
-    fleet.servers.filter(({ hypervisor }) => hypervisor === name),
-    policy,
-  );
-  return {
-    zone,
-    ramMb: sum(leaving.map(({ size }) => size.ramMb)),
-    hypervisors: fleet.hypervisors.filter((host) => host.zone === zone).length,
-  };
-}
-
 /** All servers of a hypervisor stop together. A notice that lapses before the last of them may stop has to be renewed. */
 function firstCommonTime(
   { lastResort, startLimits, urgencies, exclusions }: LastResortInput,
   { name, servers, notBefore, calendar }: Restarts,
-): number {
+): EpochMs {
   const { nights } = lastResort;
-  const earliest = Math.max(notBefore, ...servers.map((server) => earliestRestart(lastResort, server)));
+  const afterNotices = Math.max(...servers.map((server) => earliestRestart(lastResort, server)));
+  const earliest = Math.max(afterNotices, notBefore ?? afterNotices);
   const restartAt = isTonight(earliest, startLimits.window, exclusions.now)
     ? earliest
     : periodFrom(nights, earliest).from;
   if (servers.every((server) => notifiedAt(lastResort, server, restartAt) !== undefined)) return restartAt;
   const lastNight = lastNightBefore(nights, urgencies[name]?.dueAt);
   return calendar.findFreeTime(Math.max(earliest, endOfNewNotice(lastResort)), lastNight);
-}
-
-/** Undefined unless the server has a notice that is still valid at the time `at`. */
-function notifiedAt({ statuses }: LastResort, { id }: Server, at: EpochMs): string | undefined {
-  const status = statuses[id];
-  return status?.kind === 'announced' && at < status.until ? status.notifiedAt : undefined;
 }

@@ -69,7 +69,8 @@ export class KernelGuests {
   /** Drains prefer the hypervisors that are already rebooted, but keep servers in their zone. */
   #bringsGuests(name: string): boolean {
     const source = this.#sources.get(name);
-    if (source === undefined || source.keepsGuests) return source !== undefined;
+    if (source === undefined) return false;
+    if (source.keepsGuests) return true;
     const { fleet, reach } = this.#input;
     const from = fleet.hypervisors.find((hypervisor) => hypervisor.name === name)!;
     return this.#targets.some((to) => to.zone === from.zone && canMigrateTo(from, to, reach));

@@ -1,29 +1,30 @@
 /**
  * Rollout rings: a new kernel goes to a few hypervisors first, so that a bad one affects only those. With the rings
  * `[{ hypervisors: 2 }, 'all']`, two hypervisors get it, and the others follow once those have run it with guests for
- * `ringDays`. No progress is stored: it is derived from the latest reboot of each hypervisor.
+ * `ringDays`.
  */
 
 import { formatCount, formatDay, formatDuration } from '../../../../common/format.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
-import type { EpochMs } from '../../../../common/time/instant.ts';
-import type { Fleet, Hypervisor } from '../../../openstack/fleet/cloud.ts';
+import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import {
   describeDisabled,
   maintenancePurposeInReason,
   rebootRunIdInReason,
 } from '../../compute-service/disable-reason.ts';
-import { Verdict } from '../../names/verdict.ts';
-import { isProven } from '../../state/crashes.ts';
-import { type Claims, currentClaim } from '../../tables/claims.ts';
-import { kernelToBoot, type RebootNeed } from '../../tables/reboot-need.ts';
-import { failedDrainSinceBoot, type RebootRecord } from '../../tables/reboots.ts';
+import { currentClaim } from '../../tables/claims.ts';
+import { kernelToBoot } from '../../tables/reboot-need.ts';
 import type { WaitingHypervisor } from '../../tables/waiting-hypervisors.ts';
-import { type GuestInput, type GuestSource, KernelGuests } from './ring-guests.ts';
+import {
+  pendingKernel,
+  type Ring,
+  type RingInput,
+  type Rollout,
+  takePlace,
+  traceRollout,
+  type VerifiedHost,
+} from './rollout-progress.ts';
 import type { StartRule } from './start-rules.ts';
-
-/** A number of hypervisors, an aggregate, or all. Each ring takes what earlier rings have left. */
-export type Ring = { readonly hypervisors: number } | { readonly aggregate: string } | 'all';
 
 export interface RingSettings {
   readonly rings: readonly Ring[];
@@ -31,46 +32,10 @@ export interface RingSettings {
   readonly ringDays: number;
 }
 
-export interface RingInput extends GuestInput {
-  readonly needs: Readonly<Record<string, RebootNeed>>;
-  readonly claims: Claims;
-  /** Ids of the servers that were recently lost after a move or a restart. */
-  readonly lost: readonly string[];
-  /** Names of the hypervisors that only the rings could hold back tonight. */
-  readonly ready: readonly string[];
-  /** Those of them whose drain could give a kernel its first guests. */
-  readonly sources: readonly GuestSource[];
-  /** Names of the hypervisors that other runs are about to reboot. They take their places first. */
-  readonly underWay: readonly string[];
-  readonly now: EpochMs;
-  readonly zone: string;
-}
-
-/** A hypervisor that was verified with a kernel. */
-interface VerifiedHost {
-  readonly hypervisor: Hypervisor;
-  readonly record: RebootRecord;
-}
-
-/** Progress of a kernel's rollout: the completed rings and the current one. */
-interface Rollout {
-  readonly kernel: string;
-  /** The members of each completed ring. */
-  readonly completed: readonly (readonly VerifiedHost[])[];
-  /** The current ring. Undefined once all are completed. */
-  readonly ring: Ring | undefined;
-  /** How many more hypervisors the current ring takes. */
-  freePlaces: number;
-  /** How many hypervisors have the kernel or get it tonight. */
-  size: number;
-  readonly guests: KernelGuests;
-  readonly isProven: boolean;
-}
-
 /** One hypervisor alone stays empty after its reboot, so guests are expected from the second on. */
-const LEAST_FOR_GUESTS = 2;
+const HYPERVISORS_NEEDED_FOR_GUESTS = 2;
 
-/** Holds the hypervisors of later rings. Without rings it holds none. */
+/** Leaves out the hypervisors of later rings. Without rings it leaves out none. */
 export function limitByRings(rule: RingSettings, input: RingInput): StartRule<{ readonly name: string }> {
   const rollouts = new Map<string, Rollout>();
   const findRollout = (name: string): Rollout | undefined => {
@@ -85,7 +50,7 @@ export function limitByRings(rule: RingSettings, input: RingInput): StartRule<{ 
     code: 'ring',
     whyNot({ name }) {
       const rollout = findRollout(name);
-      return rollout === undefined ? undefined : whyHeldByRing(rollout, rule, input, name);
+      return rollout === undefined ? undefined : whyNotInCurrentRing(rollout, rule, input, name);
     },
     take({ name }) {
       const rollout = findRollout(name);
@@ -114,94 +79,7 @@ export function listUnderWay(
   });
 }
 
-function takePlace(rollout: Rollout, name: string): void {
-  rollout.freePlaces -= 1;
-  rollout.size += 1;
-  rollout.guests.take(name);
-}
-
-/** The latest answer of such a hypervisor may be older than its next kernel, so it counts for every kernel. */
-function withUnderWay(rollout: Rollout, verified: readonly VerifiedHost[], { underWay }: RingInput): Rollout {
-  for (const name of underWay)
-    if (verified.every(({ hypervisor }) => hypervisor.name !== name)) takePlace(rollout, name);
-  return rollout;
-}
-
-function traceRollout(kernel: string, rings: readonly Ring[], input: RingInput): Rollout {
-  const verified = verifiedWith(kernel, input);
-  const hypervisors = verified.map(({ hypervisor }) => hypervisor);
-  const sources = input.sources.filter(({ name }) => pendingKernel(input.needs[name]) === kernel);
-  const machines = Object.fromEntries(hypervisors.map(({ name }) => [name, input.machines[name] ?? {}]));
-  const progress = {
-    kernel,
-    size: verified.length,
-    guests: new KernelGuests(input, hypervisors, sources),
-    isProven: isProven(kernel, machines, input.now),
-  };
-  let inNoRing = verified;
-  const completed: (readonly VerifiedHost[])[] = [];
-  for (const ring of rings) {
-    const members = listMembers(ring, inNoRing);
-    const isLast = ring === rings.at(-1);
-    // A hypervisor whose drain failed does not keep the next ring from starting.
-    const ready = input.ready.filter(
-      (name) => isLast || failedDrainSinceBoot(input.records[name], input.needs[name]) === undefined,
-    );
-    const freePlaces = countFreePlaces(ring, kernel, { ...input, ready, members });
-    if (freePlaces > 0) return withUnderWay({ ...progress, completed, ring, freePlaces }, verified, input);
-    completed.push(members);
-    inNoRing = inNoRing.filter((candidate) => !members.includes(candidate));
-  }
-  return { ...progress, completed, ring: undefined, freePlaces: 0 };
-}
-
-/**
- * Hypervisors whose latest reboot was into this kernel and succeeded, the earliest first. One that is waiting for
- * another update has not tried that update yet.
- */
-function verifiedWith(kernel: string, { fleet, records, needs }: RingInput): VerifiedHost[] {
-  return fleet.hypervisors
-    .flatMap((hypervisor) => {
-      const record = records[hypervisor.name];
-      const need = needs[hypervisor.name];
-      if (need?.need === 'yes' && need.kernelAfterUpdate !== undefined) return [];
-      return record?.kernel === kernel && record.verdict === Verdict.rebooted ? [{ hypervisor, record }] : [];
-    })
-    .toSorted((a, b) => a.record.at - b.record.at);
-}
-
-function listMembers(ring: Ring, verified: readonly VerifiedHost[]): readonly VerifiedHost[] {
-  if (ring === 'all') return verified;
-  if ('hypervisors' in ring) return verified.slice(0, ring.hypervisors);
-  return verified.filter(({ hypervisor }) => hypervisor.aggregates.includes(ring.aggregate));
-}
-
-/**
- * Returns how many more hypervisors the ring takes, or 0 when it is complete. The ring of an aggregate takes all of its
- * hypervisors that are ready. If none is ready, one earlier success completes it.
- */
-function countFreePlaces(
-  ring: Ring,
-  kernel: string,
-  { fleet, needs, ready, members, records }: RingInput & { readonly members: readonly VerifiedHost[] },
-): number {
-  if (ring === 'all') return Number.POSITIVE_INFINITY;
-  if ('hypervisors' in ring) return ring.hypervisors - members.length;
-  const inAggregate = fleet.hypervisors.filter(({ aggregates }) => aggregates.includes(ring.aggregate));
-  if (inAggregate.some(({ name }) => ready.includes(name) && pendingKernel(needs[name]) === kernel))
-    return Number.POSITIVE_INFINITY;
-  const hasSuccess = inAggregate.some(
-    ({ name }) => records[name]?.kernel === kernel && records[name]?.verdict === Verdict.rebooted,
-  );
-  const isKernelPending = inAggregate.some(({ name }) => pendingKernel(needs[name]) === kernel);
-  return isKernelPending && !hasSuccess ? 1 : 0;
-}
-
-function pendingKernel(need: RebootNeed | undefined): string | undefined {
-  return need?.need === 'yes' ? kernelToBoot(need) : undefined;
-}
-
-function whyHeldByRing(
+function whyNotInCurrentRing(
   rollout: Rollout,
   rule: RingSettings,
   input: RingInput,
@@ -236,7 +114,8 @@ function whyRingStartsLater(
 ): string | undefined {
   const { kernel, completed, guests } = rollout;
   const rebootTimes = completed.flat().map(({ record }) => record.at);
-  const testedSince = Math.max(expectsGuests(rollout) ? (guests.since ?? 0) : 0, ...rebootTimes);
+  const firstGuestTimes = expectsGuests(rollout) && guests.since !== undefined ? [guests.since] : [];
+  const testedSince = Math.max(...rebootTimes, ...firstGuestTimes);
   const startsAt = testedSince + ringDays * DAY_MS;
   if (completed.length === 0 || now >= startsAt) return undefined;
   const days = ringDays === 1 ? '1 day' : formatDuration(ringDays * DAY_MS);
@@ -248,19 +127,23 @@ function whyGuestsComeFirst(rollout: Rollout, ring: Ring, name: string): string 
   // After rings that have stayed empty, one more hypervisor goes ahead to bring them guests.
   if (expectsGuests(rollout) && guests.areComing)
     return `kernel ${kernel} has had no guests yet, so ring ${completed.length + 1} begins with one hypervisor that brings some`;
-  const isLastChance = expectsGuests(rollout) || (freePlaces === 1 && size + 1 >= LEAST_FOR_GUESTS);
-  const mayChoose = ring === 'all' || 'hypervisors' in ring;
-  if (isLastChance && mayChoose && guests.prefersAnotherTo(name))
+  const isLastPlace = freePlaces === 1 && size + 1 >= HYPERVISORS_NEEDED_FOR_GUESTS;
+  const mustBringGuests = expectsGuests(rollout) || isLastPlace;
+  if (mustBringGuests && takesAnyHypervisor(ring) && guests.prefersAnotherTo(name))
     return `kernel ${kernel} has had no guests yet, so a hypervisor whose servers can move to it goes first`;
   return undefined;
 }
 
 function expectsGuests({ completed }: Rollout): boolean {
-  return completed.flat().length >= LEAST_FOR_GUESTS;
+  return completed.flat().length >= HYPERVISORS_NEEDED_FOR_GUESTS;
+}
+
+function takesAnyHypervisor(ring: Ring): ring is Exclude<Ring, { aggregate: string }> {
+  return ring === 'all' || 'hypervisors' in ring;
 }
 
 function belongsToRing(ring: Ring, fleet: Fleet, name: string): boolean {
-  if (ring === 'all' || 'hypervisors' in ring) return true;
+  if (takesAnyHypervisor(ring)) return true;
   const hypervisor = fleet.hypervisors.find((host) => host.name === name);
   return hypervisor?.aggregates.includes(ring.aggregate) === true;
 }

@@ -29,17 +29,14 @@ export function countFurtherNotices(
   return afterNotice(afterNotice(restartAt)) >= lastNight ? 'one' : 'several';
 }
 
-/**
- * `moving` are the servers that are expected to find room, the best spare first. `hasFallenShort`: the earlier notices
- * for their hypervisor have turned out to be too few.
- */
+/** `moving` are the servers that are expected to find room, the best spare first. */
 export function chooseSpares(
   moving: readonly Server[],
   furtherNotices: FurtherNotices,
-  hasFallenShort: boolean,
+  wereNoticesTooFew: boolean,
 ): readonly Server[] {
-  if (furtherNotices === 'several' && !hasFallenShort) return [];
-  if (furtherNotices === 'none' && hasFallenShort) return moving;
+  if (furtherNotices === 'several' && !wereNoticesTooFew) return [];
+  if (furtherNotices === 'none' && wereNoticesTooFew) return moving;
   const ramOf = (servers: readonly Server[]): number => sum(servers.map(({ size }) => size.ramMb));
   const marginMb = SPARE_SHARE * ramOf(moving);
   return moving.filter((_, index) => index < FEWEST_SPARES || ramOf(moving.slice(0, index)) < marginMb);

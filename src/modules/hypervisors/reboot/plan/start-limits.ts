@@ -6,11 +6,12 @@ import { type SiteWindow, whyNotNow, windowAt } from '../../../../common/time/wi
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { domainsOf, type FailureDomain } from '../../../openstack/fleet/failure-domains.ts';
 import { ANYWHERE } from '../../../openstack/fleet/migration-compatibility.ts';
-import { type Exclusions } from '../../state/exclusions.ts';
+import type { Exclusions } from '../../state/exclusions.ts';
 import { SAME_RUN_MS } from '../../state/timetable.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import { type Budget, limitByBudgets } from './budgets.ts';
-import { limitByRings, type RingInput, type RingSettings } from './rings.ts';
+import { limitByRings, type RingSettings } from './rings.ts';
+import type { RingInput } from './rollout-progress.ts';
 import type { StartRule } from './start-rules.ts';
 
 /** The site's rules. By default every hypervisor that can be rebooted is. */
@@ -100,7 +101,7 @@ export function isTonight(at: EpochMs, window: SiteWindow | undefined, now: Epoc
 export function endOfEarlyNight(
   { opensAt, backBy }: { readonly opensAt: Date; readonly backBy: Date },
   starts: readonly EpochMs[] = [],
-): number {
+): EpochMs {
   const firstStart = starts.find((start) => start >= opensAt.getTime()) ?? opensAt.getTime();
   return (firstStart + backBy.getTime()) / 2;
 }
@@ -116,7 +117,7 @@ export function whyNotInWindow(
   return whyNotNow(window, now, isEarly ? 0 : needSeconds * 1000);
 }
 
-/** While the window is open, holds hypervisors that could not be back before it closes. */
+/** While the window is open, leaves out the hypervisors that could not be back before it closes. */
 function limitByWindow(window: CampaignWindow | undefined, now: EpochMs): StartRule<RuleCandidate> {
   const isOpen = window !== undefined && windowAt(window.times, window.zone, now).mayStart;
   return {

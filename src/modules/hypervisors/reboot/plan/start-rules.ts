@@ -5,7 +5,7 @@ import type { FindingCode } from '../../names/reason.ts';
 export interface StartRule<Candidate> {
   /** The kind of reason that it gives. */
   readonly code: FindingCode;
-  /** Why this candidate is held; undefined when it may go. */
+  /** Why this candidate must not start tonight; undefined if it may. */
   whyNot(candidate: Candidate): string | undefined;
   /** Records that this candidate starts tonight. */
   take(candidate: Candidate): void;

@@ -6,107 +6,27 @@ import { tryStep } from '../../../../core/steps/try-step.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { type Agreements, byNotice, decideDrain, withGroupTies } from '../../drain/drain-policy.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
-import { asReason, loadReason, type Reason } from '../../names/reason.ts';
-import type { DetectedRole } from '../../names/roles.ts';
-import { Verdict } from '../../names/verdict.ts';
-import { longestBootTimeout } from '../../options/boot-timeout.ts';
+import { loadReason } from '../../names/reason.ts';
 import { roomRules } from '../../options/capacity-options.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
 import { type Exclusions, whyAllStopped } from '../../state/exclusions.ts';
 import { findNeedAgain } from '../../state/steps/find-need.ts';
 import { readExclusions } from '../../state/steps/read-exclusions.ts';
 import { readPendingReboots } from '../../state/steps/read-needs.ts';
-import { expectsNewKernel, type KnownNeed } from '../../tables/reboot-need.ts';
-import { mayInstallFirst } from '../../update/install-order.ts';
-import { checkDrain } from '../plan/check-drain.ts';
-import { predictSeconds } from '../plan/prediction.ts';
-import { type LastResort, type PlannedReboot, serversToNotify } from '../plan/reboot-plan.ts';
+import { checkOwnDrain } from '../plan/check-drain.ts';
+import { type LastResort, serversToNotify } from '../plan/reboot-plan.ts';
+import {
+  type HypervisorCheck,
+  loadCheck,
+  type MustWait,
+  type ReadyToDrain,
+  storeCheck,
+} from './check-result.ts';
 import { readInputForOne } from './read-input-for-one.ts';
 import { readLastResort } from './read-last-resort.ts';
 import { checkReadiness } from './readiness.ts';
+import { readBaseline } from './reboot-baseline.ts';
 import type { RebootWork } from './reboot-work.ts';
-
-/** State of a hypervisor before its reboot, needed to verify the reboot afterwards. */
-export type RebootBaseline = {
-  readonly bootId: string;
-  /** The kernel that will boot. */
-  readonly next: string;
-  readonly serviceId: string;
-  /** Binaries of the network agents that are alive on it. Absent in journals of older versions. */
-  readonly agents?: readonly string[];
-  readonly why: string;
-  /** Number of its servers in ERROR. */
-  readonly errors: number;
-  /** Estimated duration of its drain. */
-  readonly drainSeconds: number;
-  /** Number of running guests that must move first. */
-  readonly guests: number;
-  /** Predicted duration of its reboot, 90th percentile. Absent in journals of older versions. */
-  readonly backSeconds?: number;
-  /** The reboot installs firmware. */
-  readonly firmware?: true;
-  readonly roles?: readonly DetectedRole[];
-  /** Servers of other hypervisors have to move before its drain. */
-  readonly makesRoom?: true;
-  /** The update may come before the shutdowns. Absent in journals of older versions, whose runs keep their order. */
-  readonly mayInstallFirst?: boolean;
-  /** The update will replace the kernel `next`. */
-  readonly expectsNewKernel?: true;
-};
-
-export interface ReadyToDrain {
-  readonly kind: 'ready';
-  readonly checkedAt: Date;
-  readonly before: RebootBaseline;
-  readonly agreed: Agreements | undefined;
-  /** The hypervisors that are still to be drained. */
-  readonly avoid: readonly string[];
-}
-
-/** Servers that cannot be moved must end first, or their owners must agree to a stop. */
-export interface MustWait extends WaitFacts {
-  readonly kind: 'must-wait';
-  readonly checkedAt: Date;
-}
-
-export type HypervisorCheck =
-  | ReadyToDrain
-  | MustWait
-  | { readonly kind: 'no-reboot-needed'; readonly why: string }
-  | {
-      readonly kind: 'obstructed';
-      readonly unnotified?: readonly string[];
-      readonly obstacle: Reason<ObstacleCode>;
-    };
-
-type WaitFacts = {
-  readonly why: string;
-  /** Why the hypervisor needs a reboot. */
-  readonly need: string;
-  /** Absent in journals of older versions. */
-  readonly before?: Pick<RebootBaseline, 'bootId' | 'next' | 'errors'>;
-};
-
-/**
- * The result of the step. `go` says whether the drain may start now, not at all, or after a wait for servers that
- * cannot be moved. Journals store it, so its shape must not change.
- */
-type StoredCheck =
-  | {
-      readonly go: true;
-      readonly before: RebootBaseline;
-      readonly agreed?: Agreements;
-      readonly avoid?: readonly string[];
-    }
-  | {
-      readonly go: false;
-      readonly verdict: (typeof Verdict)['notStarted' | 'notNeeded'];
-      readonly why: string;
-      readonly code?: 'no-room';
-      /** The ids of the servers whose owners have to be notified first. */
-      readonly unnotified?: readonly string[];
-    }
-  | ({ readonly go: 'waits' } & WaitFacts);
 
 const CHECK_TIMEOUT_MS = 5 * 60_000;
 /** Age up to which a check need not be repeated. */
@@ -123,50 +43,32 @@ export async function checkHypervisor(
   const { ctx } = work;
   const label = `Check whether ${work.name} can be rebooted`;
   const options = { effect: 'read', timeoutMs: CHECK_TIMEOUT_MS, label } as const;
-  const step = await tryStep(() => ctx.step(key, options, (scope) => examineHypervisor(work, scope, agreed)));
+  const step = await tryStep(() =>
+    ctx.step(key, options, async (scope) => storeCheck(await examineHypervisor(work, scope, agreed))),
+  );
   if (!step.ok)
-    return {
-      kind: 'obstructed',
-      obstacle: asReason(
-        'step-failed',
-        joinClauses('the hypervisor could not be checked', step.error.message),
-      ),
-    };
+    return obstructed(joinClauses('the hypervisor could not be checked', step.error.message), 'step-failed');
 
-  return fromStoredCheck(work, step.value, agreed);
-}
-
-function fromStoredCheck(
-  { ctx }: RebootWork,
-  stored: StoredCheck,
-  agreed: Agreements | undefined,
-): HypervisorCheck {
-  if (stored.go === true) {
-    const { before, avoid = ctx.options.avoid } = stored;
-    return { kind: 'ready', checkedAt: ctx.now(), before, agreed: stored.agreed ?? agreed, avoid };
-  }
-  if (stored.go === 'waits')
-    return ctx.options.wait
-      ? { ...stored, kind: 'must-wait', checkedAt: ctx.now() }
-      : { kind: 'obstructed', obstacle: loadReason(stored) };
-  return stored.verdict === Verdict.notNeeded
-    ? { kind: 'no-reboot-needed', why: stored.why }
-    : { kind: 'obstructed', obstacle: loadReason(stored), unnotified: stored.unnotified };
+  const check = loadCheck(step.value);
+  if (check.kind === 'must-wait' && !ctx.options.wait) return obstructed(check.why);
+  // Journals of older versions do not repeat the agreements.
+  return check.kind === 'ready' ? { ...check, agreed: check.agreed ?? agreed } : check;
 }
 
 /**
  * Returns why an earlier check no longer holds, or undefined if it does. Call it in the first step that changes
- * anything, because the run may have waited for its turn or for the end of a freeze.
+ * anything, because the run may have waited for other drains or for the end of a freeze.
  */
 export async function whyChangedSince(
   work: RebootWork,
-  check: ReadyToDrain | MustWait,
+  { check, checkedAt }: { readonly check: ReadyToDrain | MustWait; readonly checkedAt: Date },
   scope: StepScope,
 ): Promise<string | undefined> {
-  if (scope.now().getTime() - check.checkedAt.getTime() < FRESH_MS) return undefined;
+  if (scope.now().getTime() - checkedAt.getTime() < FRESH_MS) return undefined;
   const current = await examineHypervisor(work, scope);
-  if (current.go === false) return current.why;
-  if (current.go === 'waits' && check.kind === 'ready') return current.why;
+  if (current.kind === 'obstructed') return current.obstacle.facts.finding;
+  if (current.kind === 'no-reboot-needed') return current.why;
+  if (current.kind === 'must-wait' && check.kind === 'ready') return current.why;
   const isSameBoot = check.before === undefined || check.before.bootId === current.before?.bootId;
   return isSameBoot ? undefined : 'the host has rebooted since it was checked';
 }
@@ -175,57 +77,58 @@ async function examineHypervisor(
   work: RebootWork,
   scope: StepScope,
   earlierAgreements?: Agreements,
-): Promise<StoredCheck> {
+): Promise<HypervisorCheck> {
   const { ctx, name } = work;
   const settings = ctx.options;
   const reported = await findNeedAgain(ctx, name, scope);
   const need = await checkReadiness(ctx, scope, { name, need: reported, settings });
-  if (need.need === 'no') return { go: false, verdict: Verdict.notNeeded, why: need.why };
+  if (need.need === 'no') return { kind: 'no-reboot-needed', why: need.why };
 
   const fleet = await ctx.cloud.trackedFleet([name]);
   const exclusions = await relevantExclusions(ctx, scope);
   const allStopped = whyAllStopped(exclusions);
-  if (allStopped !== undefined) return notStarted(allStopped);
+  if (allStopped !== undefined) return obstructed(allStopped);
 
   const agreed = earlierAgreements && withoutMovable(earlierAgreements, fleet, ctx.options);
   const room = await readRoomRules(work, scope);
-  const lastResort = await readAnnounced(work, scope, fleet);
+  const lastResort = await readAnnouncedRestarts(work, scope, fleet);
   const subject = { name, need, fleet, exclusions, armed: ctx.armed, agreed, lastResort, ...room };
-  const turn = checkDrain(await readInputForOne(ctx, subject, scope));
+  const drain = checkOwnDrain(await readInputForOne(ctx, subject, scope), name);
 
   const errors = fleet.servers.filter(
     ({ hypervisor, status }) => hypervisor === name && status === 'ERROR',
   ).length;
-  if (turn.kind === 'must-wait') {
+  if (drain.kind === 'must-wait') {
     const before = need.need === 'yes' ? { bootId: need.bootId, next: need.next, errors } : undefined;
-    return { go: 'waits', why: turn.why, need: need.why, before };
+    return { kind: 'must-wait', why: drain.entry.why, need: need.why, before };
   }
-  if (turn.kind === 'obstructed')
+  if (drain.kind === 'obstructed') {
+    const { why, lacksRoom } = drain.entry;
     return {
-      ...notStarted(turn.why),
-      unnotified: serversToNotify(turn),
-      code: turn.lacksRoom ? 'no-room' : undefined,
+      ...obstructed(why, lacksRoom ? 'no-room' : undefined),
+      unnotified: serversToNotify(drain.entry),
     };
-  if (need.need === 'unclear') return notStarted(need.why);
+  }
+  if (need.need === 'unclear') return obstructed(need.why);
 
-  const planned = turn.reboot;
+  const planned = drain.entry;
   return {
-    go: true,
+    kind: 'ready',
     before: await readBaseline(work, { need, planned, errors, exclusions }),
     agreed: planned.restarts === undefined ? agreed : byNotice(planned.restarts),
     avoid: ctx.options.wait ? room.avoid : undefined,
   };
 }
 
-function notStarted(why: string) {
-  return { go: false, verdict: Verdict.notStarted, why } as const;
+function obstructed(why: string, code?: ObstacleCode) {
+  return { kind: 'obstructed', obstacle: loadReason({ why, code }) } as const;
 }
 
 /** Where the servers should not go, and how many other servers may move to make room for them. */
 async function readRoomRules({ ctx, name }: RebootWork, scope: StepScope) {
   const { assigned, makeRoom, wait: mayWait } = ctx.options;
-  // Servers should not move to hypervisors that still need a reboot. A campaign passes those in `avoid`, but a wait
-  // ends days after its campaign, so its run reads the current list.
+  // Servers should not move to hypervisors that still need a reboot. A campaign passes those in `avoid`, but a run that
+  // waits for servers goes on days after its campaign, so it reads the current list.
   const pending = mayWait ? (await readPendingReboots(scope)).filter((other) => other !== name) : [];
   const avoid = [...new Set([...ctx.options.avoid, ...pending])];
   // A parallel drain makes only the moves that its campaign has checked.
@@ -233,40 +136,8 @@ async function readRoomRules({ ctx, name }: RebootWork, scope: StepScope) {
   return { makeRoom: isParallelDrain ? 0 : makeRoom, avoid };
 }
 
-interface Examination {
-  readonly need: KnownNeed;
-  readonly planned: PlannedReboot;
-  readonly errors: number;
-  readonly exclusions: Exclusions;
-}
-
-async function readBaseline(
-  work: RebootWork,
-  { need, planned, errors, exclusions }: Examination,
-): Promise<RebootBaseline> {
-  const { ctx, name } = work;
-  const { bootId, next, why, firmware, roles } = need;
-  const { drainSeconds, guests } = planned;
-  const bootOnly = { name, drainSeconds: 0, backSeconds: longestBootTimeout(ctx.options) * 60 };
-  return {
-    bootId,
-    next,
-    why,
-    errors,
-    drainSeconds,
-    guests,
-    backSeconds: predictSeconds(exclusions.records, bootOnly),
-    firmware,
-    roles,
-    makesRoom: planned.makesRoom === undefined ? undefined : true,
-    mayInstallFirst: mayInstallFirst(ctx.options),
-    expectsNewKernel: expectsNewKernel(need) || undefined,
-    ...(await readServices(work)),
-  };
-}
-
 /** Undefined unless a campaign has already announced restarts (the last resort) on this hypervisor. */
-async function readAnnounced(
+async function readAnnouncedRestarts(
   { ctx, name }: RebootWork,
   scope: StepScope,
   fleet: Fleet,
@@ -284,16 +155,6 @@ function withoutMovable(agreed: Agreements, fleet: Fleet, settings: RebootSettin
   const isMovable = (id: string) =>
     fleet.servers.some((server) => server.id === id && decideDrain(server, policy).does === 'live');
   return Object.fromEntries(Object.entries(agreed).filter(([id]) => !isMovable(id)));
-}
-
-/** The compute service and the network agents that have to be back after the reboot. */
-async function readServices({
-  ctx,
-  name,
-}: RebootWork): Promise<Pick<RebootBaseline, 'serviceId' | 'agents'>> {
-  const service = await ctx.cloud.service(name);
-  const agents = await ctx.cloud.agents(name);
-  return { serviceId: service.id, agents: agents.filter(({ alive }) => alive).map(({ binary }) => binary) };
 }
 
 /** Breakers and futile reboots do not apply when a person has named this one hypervisor. */

@@ -19,7 +19,10 @@ export function unreadableRecords(error: unknown): Reason<ObstacleCode> {
   );
 }
 
-/** Returns why the hypervisor is not empty, or may not stay so. Ask right before acting: an earlier answer proves nothing. */
+/**
+ * Returns why the hypervisor is not empty, or may not stay so. Ask right before acting: an earlier answer proves
+ * nothing.
+ */
 export async function whyNotEmpty(
   ctx: Context<RebootSettings>,
   name: string,
@@ -29,33 +32,33 @@ export async function whyNotEmpty(
   try {
     // Stale records in Nova and Placement belong to no guest, so those that an earlier check has found are ignored.
     let staleKeys = (await table(STALE_RECORDS).get(name)) ?? [];
-    let evidence = await readEvidence(ctx, name, signal);
+    let seen = await observeHypervisor(ctx, name, signal);
     // Nova leaks an allocation if a server is deleted during its migration, so the drain itself may have left one.
-    const mayHaveLeaked = reasonsByAllocations(evidence.occupancy, staleKeys).length > 0;
+    const mayHaveLeaked = reasonsByAllocations(seen.occupancy, staleKeys).length > 0;
     if (mayHaveLeaked) {
       const stale = await findStaleRecords(ctx, name, { table });
       noteStaleRecords(ctx, name, stale);
       staleKeys = stale.map(({ key }) => key);
     }
-    // Evidence that took too long to collect is not valid, but one slow answer should not waste a drain. It is often
+    // An observation that took too long is not valid, but one slow answer should not waste a drain. It is often
     // the first, for which systemd has to start libvirt.
-    const wasTooSlow = evidence.tookMs > MAX_READING_MS;
-    if (mayHaveLeaked || wasTooSlow) evidence = await readEvidence(ctx, name, signal);
-    const verdict = checkEmpty({ ...evidence, staleRecords: staleKeys, toStop });
+    const wasTooSlow = seen.tookMs > MAX_READING_MS;
+    if (mayHaveLeaked || wasTooSlow) seen = await observeHypervisor(ctx, name, signal);
+    const verdict = checkEmpty({ ...seen, staleRecords: staleKeys, toStop });
     if (!verdict.empty) return asReason('not-empty', joinClauses(...verdict.reasons));
     // The hypervisor stays empty only as long as it is disabled under this run's reason.
-    return evidence.lostControl;
+    return seen.whyNotOurs;
   } catch (error) {
     signal.throwIfAborted();
     return unreadableRecords(error);
   }
 }
 
-async function readEvidence(ctx: Context<RebootSettings>, name: string, signal: AbortSignal) {
+async function observeHypervisor(ctx: Context<RebootSettings>, name: string, signal: AbortSignal) {
   const began = performance.now();
   const occupancy = await ctx.cloud.occupancy(name);
   const host = await askGuests(ctx, name, ctx.options.listDomains, signal);
   // Last, because an enabled hypervisor may have received a server after the checks above.
-  const lostControl = await whyNotDisabledByUs(ctx, name);
-  return { occupancy, host, lostControl, tookMs: performance.now() - began };
+  const whyNotOurs = await whyNotDisabledByUs(ctx, name);
+  return { occupancy, host, whyNotOurs, tookMs: performance.now() - began };
 }

@@ -60,7 +60,7 @@ async function findObstacle(
   return asReason('not-ready', why);
 }
 
-/** The restarts of the last resort are judged together, because members of a cluster may be among them. */
+/** The restarts that owners were only notified of are judged together, because members of a cluster may be among them. */
 async function whyAnyNoticeForbids(
   { ctx, drain, agreed }: Downtime,
   scope: StepScope,

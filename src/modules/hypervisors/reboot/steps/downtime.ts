@@ -6,16 +6,14 @@ import { Drain } from '../../drain/steps/drain.ts';
 import type { MovedServer } from '../../names/moved-server.ts';
 import { longestBootTimeout } from '../../options/boot-timeout.ts';
 import { RolePrecautions } from '../../roles/steps/role-precautions.ts';
-import type { ReadyToDrain, RebootBaseline } from './check-hypervisor.ts';
+import type { ReadyToDrain } from './check-result.ts';
 import type { PausedSystems } from './pause-other-systems.ts';
 import type { RebootWork } from './reboot-work.ts';
 
 /** The time from the start of the drain until the hypervisor is back in service. */
-export interface Downtime extends RebootWork {
-  readonly before: RebootBaseline;
-  /** The servers whose owners have agreed to a stop. */
-  readonly agreed: ReadyToDrain['agreed'];
-  readonly avoid: ReadyToDrain['avoid'];
+export interface Downtime extends RebootWork, Pick<ReadyToDrain, 'before' | 'agreed'> {
+  /** The hypervisors that are still to be drained. Servers go there last. */
+  readonly avoid: readonly string[];
   readonly drain: Drain;
   /** The servers that the drain has tried to move or stop, by id. */
   readonly touched: Map<string, MovedServer>;
@@ -30,7 +28,8 @@ export interface Downtime extends RebootWork {
   updateMs: number;
 }
 
-export function beginDowntime({ ctx, name }: RebootWork, { before, agreed, avoid }: ReadyToDrain): Downtime {
+export function beginDowntime({ ctx, name }: RebootWork, check: ReadyToDrain): Downtime {
+  const { before, agreed, avoid = ctx.options.avoid } = check;
   scheduleOverdueMail(ctx, name);
   const paused = { roles: new RolePrecautions(ctx, name, before), silenced: false, commands: [] };
   const touched = new Map<string, MovedServer>();

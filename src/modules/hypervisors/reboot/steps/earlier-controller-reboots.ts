@@ -3,7 +3,9 @@
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { rebootKey } from '../../names/reboot-key.ts';
 import type { HostCheck } from '../../probe/check.ts';
-import { finishUpdate, type HostToUpdate, setUpdateGoal } from '../../update/steps/meet-fixes.ts';
+import { finishUpdate } from '../../update/steps/finish-update.ts';
+import type { HostToUpdate } from '../../update/steps/list-packages.ts';
+import { setUpdateGoal } from '../../update/steps/update-goal.ts';
 import { nextKernelKey, type ReadyToBoot } from '../../update/steps/update-host.ts';
 import { type ControllerReboot, guardControllerReboot } from './guard-controller-reboot.ts';
 import { examineMachine, type ReadinessSettings, whyNotReady } from './readiness.ts';

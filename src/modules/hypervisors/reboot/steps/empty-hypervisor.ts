@@ -5,10 +5,10 @@ import { asReason } from '../../names/reason.ts';
 import { type FaultyUnits, recordFaultyUnits, recordStateBeforeReboot } from '../../probe/steps/ask-state.ts';
 import { type ReadyToBoot, updateBesideGuests } from '../../update/steps/update-host.ts';
 import type { ExpectedHost } from '../boot-checks/post-reboot-checks.ts';
+import { recordUuid } from './check-reset.ts';
 import { confirmRebootIsPossible } from './confirm-reboot.ts';
 import type { Downtime } from './downtime.ts';
 import { stopRemainingServers } from './prepare-for-reboot.ts';
-import { recordUuid } from './reset-host.ts';
 import { judgeUpdate, notRebooted, type Setback, toSetback } from './setback.ts';
 
 export interface Emptied {

@@ -8,17 +8,19 @@ import { storeReason } from '../../names/reason.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { withRoles } from '../../roles/host-roles.ts';
 import { describeOutcomeReason } from '../../state/describe-outcome.ts';
+import type { HypervisorResult } from '../reboot-outcome.ts';
 import type { Downtime } from './downtime.ts';
 import { resumeOtherSystems } from './pause-other-systems.ts';
 import { recordFutileReboot } from './record-futile-reboot.ts';
 import {
   abandonDrain,
   failedResult,
-  type HypervisorResult,
   returnToService,
   startServersAfterFailure,
 } from './return-to-service.ts';
 import type { VerifiedReboot } from './update-reboot-and-verify.ts';
+
+const VERIFIED = 'it was rebooted and passed its checks';
 
 export async function returnWithoutReboot(
   { ctx, name, before, touched, paused }: Downtime,
@@ -46,15 +48,15 @@ export async function returnAfterReboot(
   const moved = [...touched.values()];
   const recoveryError = await paused.roles.awaitRecovery();
   const bootMs = ctx.now().getTime() - drainedAt.getTime() + updateMs;
-  const releaseError = await resumeOtherSystems(ctx, name, paused);
+  const unpauseError = await resumeOtherSystems(ctx, name, paused);
   if (recoveryError !== undefined)
     return startServersAfterFailure(
       ctx,
-      failedResult(name, recoveryError, joinClauses(VERIFIED, releaseError?.message)),
+      failedResult(name, recoveryError, joinClauses(VERIFIED, unpauseError?.message)),
       moved,
     );
-  if (releaseError !== undefined)
-    return startServersAfterFailure(ctx, failedResult(name, releaseError, VERIFIED), moved);
+  if (unpauseError !== undefined)
+    return startServersAfterFailure(ctx, failedResult(name, unpauseError, VERIFIED), moved);
 
   const reason = summariseReboot(reboot);
   const why = withRoles({ why: describeOutcomeReason(reason), roles: before.roles });
@@ -63,13 +65,17 @@ export async function returnAfterReboot(
   );
   const drainMs = moved.length === 0 ? 0 : drainedAt.getTime() - startedAt.getTime() - updateMs;
   if (result.verdict !== Verdict.rebooted) return { ...result, drainMs };
-  const updates = reboot.changes.map((change) => `updated: ${formatChanges([change])}`);
-  const evidence = [...reboot.checks.map((check) => `${check.name}: ${check.saw}`), ...updates].join('\n');
-  const updated = reboot.changes.length > 0 ? reboot.changes : undefined;
-  return { ...result, updated, drainMs, bootMs, kernel: reboot.kernel, evidence };
+  const { kernel, changes } = reboot;
+  const updated = changes.length > 0 ? changes : undefined;
+  return { ...result, updated, drainMs, bootMs, kernel, evidence: listChecksAndUpdates(reboot) };
 }
 
-const VERIFIED = 'it was rebooted and passed its checks';
+function listChecksAndUpdates({ checks, changes }: VerifiedReboot): string {
+  return [
+    ...checks.map(({ name, saw }) => `${name}: ${saw}`),
+    ...changes.map((change) => `updated: ${formatChanges([change])}`),
+  ].join('\n');
+}
 
 function summariseReboot({ kernel, bootMs, wasReset, checks, changes }: VerifiedReboot): Reason<OutcomeCode> {
   return {

@@ -24,12 +24,12 @@ const REMIND_AFTER_MS = 7 * DAY_MS - 6 * HOUR_MS;
 /** The owner's date leaves room for a weekend, a notice period and a bad night before the hypervisor is due. */
 const RESERVE_MS = 7 * DAY_MS;
 
-/** The servers of waiting hypervisors are left out, because the wait puts the same request to their owners. */
+/** The servers of waiting hypervisors are left out, because their runs put the same request to their owners. */
 export function listRemovableObstacles({
-  held,
+  held: leftOut,
   waits,
 }: Pick<RebootPlan, 'held' | 'waits'>): RemovableObstacle[] {
-  return held.flatMap(({ name: hypervisor, reasons = [] }) =>
+  return leftOut.flatMap(({ name: hypervisor, reasons = [] }) =>
     reasons.flatMap(({ code, facts }): RemovableObstacle[] => {
       if (code === 'resized-away')
         return facts.servers

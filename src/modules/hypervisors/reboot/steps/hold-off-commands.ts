@@ -1,12 +1,13 @@
-/** Runs the site's `holdOff` commands before a reboot, and undoes them afterwards. */
+/**
+ * Runs the site's `holdOff` commands, which pause other systems, such as monitoring, for a reboot. A shared command does
+ * not name the hypervisor, so every hypervisor that needs it is registered as a user.
+ */
 
-import { messageOf, PermanentError, wasNotSent } from '../../../../common/errors.ts';
-import { formatList } from '../../../../common/format.ts';
+import { messageOf, wasNotSent } from '../../../../common/errors.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { CLEANUP } from '../../../../core/steps/try-step.ts';
 import { precautionDetails } from '../../names/precaution.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
 import { runSiteCommand } from '../../probe/steps/run-site-command.ts';
@@ -29,8 +30,13 @@ export interface AppliedCommands {
   readonly until?: EpochMs | undefined;
 }
 
-const COMMAND_TIMEOUT_MS = 2 * MINUTE_MS;
-const MAX_UNDO_ROUNDS = 5;
+interface CommandInStep {
+  readonly command: FilledHoldOffCommand;
+  readonly paused: AppliedCommands;
+  readonly scope: StepScope;
+}
+
+export const COMMAND_TIMEOUT_MS = 2 * MINUTE_MS;
 const CONNECT_ATTEMPTS = 3;
 const CONNECT_PAUSE_MS = 2000;
 
@@ -42,16 +48,13 @@ export async function reapplyCommands(
 ): Promise<string | undefined> {
   for (const command of paused.commands) {
     if ((await scope.table(APPLIED_COMMANDS).get(appliedCommandKey(name, command))) !== undefined) continue;
-    const why = await runBefore(ctx, name, { command, paused, scope });
+    const why = await applyCommand(ctx, name, { command, paused, scope });
     if (why !== undefined) return joinClauses(`the holdOff command "${command.name}" failed`, why);
   }
   return undefined;
 }
 
-export function registerSharedUse(
-  name: string,
-  { command, paused, scope }: { command: FilledHoldOffCommand; paused: AppliedCommands; scope: StepScope },
-): void {
+export function registerSharedUse(name: string, { command, paused, scope }: CommandInStep): void {
   const row = createAppliedRow(command, scope.now().getTime(), paused.until);
   scope.table(APPLIED_COMMANDS).set(appliedCommandKey(name, command), row);
   scope.table(APPLIED_COMMANDS).set(sharedCommandKey(command), toSharedRow(row));
@@ -90,7 +93,7 @@ export async function applyHoldOffCommand(
       async (scope) => registerSharedUse(name, { command, paused, scope }),
     );
   const refused = await ctx.step(key, options, async (scope) => {
-    const why = await runBefore(ctx, name, { command, paused, scope });
+    const why = await applyCommand(ctx, name, { command, paused, scope });
     if (why === undefined) return null;
     scope.skipped(why);
     // If this is not the first attempt, an earlier one may have taken effect.
@@ -128,10 +131,10 @@ async function isDoneAlready(
 }
 
 /** Writes the instructions for undoing it, then runs `before`. Returns why it did nothing, or undefined on success. */
-async function runBefore(
+async function applyCommand(
   ctx: Context<RebootSettings>,
   name: string,
-  { command, paused, scope }: { command: FilledHoldOffCommand; paused: AppliedCommands; scope: StepScope },
+  { command, paused, scope }: CommandInStep,
 ): Promise<string | undefined> {
   const recovery = undoInstructionsFor(name, { kind: 'site command', command });
   await ctx.handback.write(commandSubject(name, command), describeHowToUndo(command, name), recovery);
@@ -167,69 +170,6 @@ async function sendCommand(
   }
 }
 
-/** A shared command is undone by the last hypervisor that needed it. */
-export async function undoHoldOffCommand(
-  ctx: Context<RebootSettings>,
-  name: string,
-  command: FilledHoldOffCommand,
-): Promise<void> {
-  const ownRowKey = appliedCommandKey(name, command);
-  if (command.shared) {
-    const label = `Unregister ${name} from the hold-off ${command.name}`;
-    await ctx.step(
-      `count ${name} out for ${command.name}`,
-      { effect: 'idempotent', label },
-      async ({ table }) => table(APPLIED_COMMANDS).delete(ownRowKey),
-    );
-  }
-  const label = `End the hold-off ${command.name}`;
-  const details = precautionDetails('undo', 'hold-off', command.name);
-  const options = { ...CLEANUP, timeoutMs: MAX_UNDO_ROUNDS * COMMAND_TIMEOUT_MS, label, details };
-  await ctx.step(`let go ${command.name} for ${name}`, options, async (scope) => {
-    const { isInEffect, otherUsers } = await undoUnlessNeeded(ctx, scope, { name, command });
-    if (isInEffect) scope.skipped(`not undone yet, because it is still needed for ${formatList(otherUsers)}`);
-    else for (const key of [ownRowKey, sharedCommandKey(command)]) scope.table(APPLIED_COMMANDS).delete(key);
-    await ctx.handback.clear(commandSubject(name, command));
-  });
-}
-
-/** Other hypervisors may register or leave meanwhile, so this repeats until the command is in effect only if one needs it. */
-async function undoUnlessNeeded(
-  ctx: Context<RebootSettings>,
-  { table, now, signal }: StepScope,
-  { name, command }: { name: string; command: FilledHoldOffCommand },
-): Promise<{ readonly isInEffect: boolean; readonly otherUsers: readonly string[] }> {
-  const readOtherUsers = async () =>
-    listOtherUsers(await table(APPLIED_COMMANDS).all(), { name, command, now: now().getTime() });
-  let isInEffect = true;
-  let otherUsers = await readOtherUsers();
-  for (let round = 1; round <= MAX_UNDO_ROUNDS; round += 1) {
-    const isNeeded = otherUsers.length > 0;
-    if (isInEffect === isNeeded) break;
-    await applyOrUndo(ctx, { command, shouldApply: isNeeded }, signal);
-    isInEffect = isNeeded;
-    otherUsers = await readOtherUsers();
-  }
-  return { isInEffect, otherUsers };
-}
-
-async function applyOrUndo(
-  ctx: Context<RebootSettings>,
-  { command, shouldApply }: { command: FilledHoldOffCommand; shouldApply: boolean },
-  signal: AbortSignal,
-): Promise<void> {
-  const argv = shouldApply ? command.before : command.after;
-  const result = await runSiteCommand(
-    ctx,
-    { on: command.on, run: argv },
-    { timeoutMs: COMMAND_TIMEOUT_MS, signal },
-  );
-  const why = whySiteCommandFailed(command.on, argv, result);
-  if (why === undefined) return;
-  const action = shouldApply ? 'applied again' : 'undone';
-  throw new PermanentError(joinClauses(`the holdOff command "${command.name}" could not be ${action}`, why));
-}
-
-function commandSubject(name: string, command: FilledHoldOffCommand): string {
+export function commandSubject(name: string, command: FilledHoldOffCommand): string {
   return `${command.name} for ${name}`;
 }

@@ -6,34 +6,30 @@ import { StepFailed } from '../../../../core/engine/errors.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { formatStopped, startAllAgain } from '../../drain/steps/start-again.ts';
 import { askBoot } from '../../probe/steps/ask-host.ts';
+import type { HypervisorResult } from '../reboot-outcome.ts';
 import type { Downtime } from './downtime.ts';
 import { resumeOtherSystems } from './pause-other-systems.ts';
-import {
-  enableWithoutReboot,
-  failedResult,
-  type HypervisorResult,
-  withRemarks,
-} from './return-to-service.ts';
+import { enableWithoutReboot, failedResult, withRemarks } from './return-to-service.ts';
 import type { FailedReboot } from './setback.ts';
 
 /** Stopped servers are started again, unless the host has gone down: then it cannot be trusted to run them. */
 export async function keepDisabled(downtime: Downtime, failure: FailedReboot): Promise<HypervisorResult> {
   const { ctx, name, touched, paused } = downtime;
   const { during, error, wasReset } = failure;
-  const releaseError = await resumeOtherSystems(ctx, name, paused);
+  const unpauseError = await resumeOtherSystems(ctx, name, paused);
   const stopped = formatStopped(touched);
   const mayStart = stopped !== undefined && (during === 'update' || (await hasStayedUp(downtime)));
   if (!mayStart) {
     const reset = wasReset ? 'the host hung and was reset through its BMC' : undefined;
-    return failedResult(name, error, joinClauses(reset, stopped, releaseError?.message));
+    return failedResult(name, error, joinClauses(reset, stopped, unpauseError?.message));
   }
 
   const startError = await startAllAgain(ctx, name, [...touched.values()]);
   const started = startError?.message ?? 'the servers that were shut down for the reboot were started again';
-  const result = withRemarks(failedResult(name, error), started, releaseError?.message);
+  const result = withRemarks(failedResult(name, error), started, unpauseError?.message);
   const isResumable = error instanceof StepFailed;
   if (during === 'reboot' || !isResumable) return result;
-  const cleanupError = startError ?? releaseError;
+  const cleanupError = startError ?? unpauseError;
   return cleanupError === undefined
     ? enableOnceRepaired(downtime, result)
     : { ...result, error: cleanupError };

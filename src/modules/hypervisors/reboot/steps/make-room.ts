@@ -22,8 +22,8 @@ import { carryOutMoves } from './move-for-room.ts';
 type RoomPlan =
   | { readonly kind: 'moves'; readonly moves: readonly RoomMove[] }
   | { readonly kind: 'obstructed'; readonly obstacle: StoredReason };
-/** A move that has failed, or a new server that has taken the gap, costs one round. */
-const MAX_ROUNDS = 4;
+/** A move that has failed, or a new server that has taken the gap, costs one attempt. */
+const MAX_ATTEMPTS = 4;
 
 /**
  * Plans the moves and carries them out, and plans again until no move is left. Returns undefined once the remaining
@@ -34,11 +34,11 @@ export async function makeRoomForDrain(downtime: Downtime): Promise<Reason<Obsta
   const { ctx, name, before } = downtime;
   if (!before.makesRoom) return undefined;
   const staying: string[] = [];
-  for (let round = 1; ; round += 1) {
+  for (let attempt = 1; ; attempt += 1) {
     const label = `Plan how to make room for the servers of ${name}`;
     const plan = await tryStep(() =>
-      ctx.step(`room for ${name}, round ${round}`, { effect: 'read', label }, (scope) =>
-        planRoom(downtime, scope, { round, staying }),
+      ctx.step(`room for ${name}, round ${attempt}`, { effect: 'read', label }, (scope) =>
+        planRoom(downtime, scope, { attempt, staying }),
       ),
     );
     if (!plan.ok)
@@ -48,11 +48,11 @@ export async function makeRoomForDrain(downtime: Downtime): Promise<Reason<Obsta
       );
     if (plan.value.kind === 'obstructed') return loadReason(plan.value.obstacle);
     if (plan.value.moves.length === 0) return undefined;
-    if (round > MAX_ROUNDS)
-      return asReason('no-room', `${MAX_ROUNDS} attempts to make room for its servers have failed`);
-    const result = await carryOutMoves(downtime, plan.value.moves, round);
+    if (attempt > MAX_ATTEMPTS)
+      return asReason('no-room', `${MAX_ATTEMPTS} attempts to make room for its servers have failed`);
+    const result = await carryOutMoves(downtime, plan.value.moves, attempt);
     if (result.kind === 'obstructed') return result.obstacle;
-    // The next round plans without moving this server to make room.
+    // The next attempt plans without moving this server to make room.
     if (result.kind === 'replan') staying.push(result.serverId);
   }
 }
@@ -60,12 +60,12 @@ export async function makeRoomForDrain(downtime: Downtime): Promise<Reason<Obsta
 async function planRoom(
   downtime: Downtime,
   scope: StepScope,
-  { round, staying }: { readonly round: number; readonly staying: readonly string[] },
+  { attempt, staying }: { readonly attempt: number; readonly staying: readonly string[] },
 ): Promise<RoomPlan> {
   const { ctx, name, agreed, avoid, movedForRoom } = downtime;
   const { options, cloud } = ctx;
-  const lostControl = await whyNotDisabledByUs(ctx, name);
-  if (lostControl !== undefined) return { kind: 'obstructed', obstacle: storeReason(lostControl) };
+  const whyNotOurs = await whyNotDisabledByUs(ctx, name);
+  if (whyNotOurs !== undefined) return { kind: 'obstructed', obstacle: storeReason(whyNotOurs) };
 
   const policy = { ...options, agreed };
   const fleet = await withCandidates(
@@ -73,7 +73,7 @@ async function planRoom(
     await cloud.trackedFleet([name]),
     (server) => server.hypervisor === name,
   );
-  if (round === 1) {
+  if (attempt === 1) {
     const leaving = fleet.servers.filter(
       (server) => server.hypervisor === name && decideDrain(server, policy).does !== 'stays',
     );

@@ -38,19 +38,19 @@ function obstructed(code: ObstacleCode, finding: string): RoomMoveResult {
 export async function carryOutMoves(
   downtime: Downtime,
   moves: readonly RoomMove[],
-  round: number,
+  attempt: number,
 ): Promise<RoomMoveResult> {
   for (const move of moves) {
-    const result = await carryOutMove(downtime, move, round);
+    const result = await carryOutMove(downtime, move, attempt);
     if (result.kind !== 'done') return result;
   }
   return { kind: 'done' };
 }
 
-async function carryOutMove(downtime: Downtime, move: RoomMove, round: number): Promise<RoomMoveResult> {
+async function carryOutMove(downtime: Downtime, move: RoomMove, attempt: number): Promise<RoomMoveResult> {
   const { ctx, name, agreed, touched, movedForRoom } = downtime;
   const { id, from, to } = move;
-  const key = `migrate ${id} off ${from}, room ${round}`;
+  const key = `migrate ${id} off ${from}, room ${attempt}`;
   const label = `Check that a server may move off ${from} to make room`;
   // Disruptive, so that a freeze holds the run before this check and not after it.
   const checked = await tryStep(() =>
@@ -101,8 +101,8 @@ async function checkMove(
     scope.skipped(why);
     return { kind: 'outdated', why };
   };
-  const lostControl = await whyNotDisabledByUs(ctx, name);
-  if (lostControl !== undefined) return outdated(lostControl.facts.finding);
+  const whyNotOurs = await whyNotDisabledByUs(ctx, name);
+  if (whyNotOurs !== undefined) return outdated(whyNotOurs.facts.finding);
   const server = await ctx.cloud.server(id);
   if (server?.hypervisor !== from) return outdated(`${serverName} is no longer on ${from}`);
   const isOnOtherHypervisor = from !== name;

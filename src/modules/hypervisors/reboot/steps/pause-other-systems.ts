@@ -1,6 +1,6 @@
 /**
  * Pauses other systems while a hypervisor is rebooted: with silences in Alertmanager, which expire even if
- * Nightshift dies, and with site commands, for which the hand-back file has instructions to undo them.
+ * Nightshift dies, and with site commands, for which a file on disk says how to undo them by hand.
  */
 
 import { messageOf } from '../../../../common/errors.ts';
@@ -18,9 +18,9 @@ import {
   applyHoldOffCommand,
   reapplyCommands,
   registerSharedUse,
-  undoHoldOffCommand,
 } from './hold-off-commands.ts';
 import { endSilences, silenceAlerts } from './silences.ts';
+import { undoHoldOffCommand } from './undo-hold-off.ts';
 
 /** What a run has paused. Starts out empty and is filled by `pauseOtherSystems`. */
 export interface PausedSystems extends AppliedCommands {
@@ -30,11 +30,12 @@ export interface PausedSystems extends AppliedCommands {
 
 /** How much longer a silence lasts than the longest reboot: enough for the steps in between, but not for hours. */
 const MARGIN_MINUTES = 30;
-const LEAST_MARGIN_MINUTES = 10;
+const RENEWAL_MARGIN_MINUTES = 10;
+
 /**
- * Prepares the host's roles, silences its alerts and runs the site's `holdOff` commands. Returns an obstacle unless all
- * of that succeeds. Everything is added to `paused` before it is started, so that `resumeOtherSystems` can undo it even if this
- * throws.
+ * Prepares the host's roles, silences its alerts and runs the site's `holdOff` commands. Returns an obstacle unless
+ * all of that succeeds. Everything is added to `paused` before it is started, so that `resumeOtherSystems` can undo it
+ * even if this throws.
  */
 export async function pauseOtherSystems(
   ctx: Context<RebootSettings>,
@@ -60,8 +61,8 @@ export async function pauseOtherSystems(
       );
   }
   for (const command of ctx.options.holdOff.map((template) => fillHoldOffCommand(template, name))) {
-    const begun = await tryStep(() => applyHoldOffCommand(ctx, name, { command, paused }));
-    const why = begun.ok ? begun.value : messageOf(begun.error);
+    const applied = await tryStep(() => applyHoldOffCommand(ctx, name, { command, paused }));
+    const why = applied.ok ? applied.value : messageOf(applied.error);
     if (why !== undefined)
       return asReason('hold-off-failed', joinClauses(`the holdOff command "${command.name}" failed`, why));
   }
@@ -82,7 +83,7 @@ export async function renewPauses(
       await silenceAlerts(ctx, name, {
         scope,
         maintenanceEnd: paused.until,
-        marginMinutes: LEAST_MARGIN_MINUTES,
+        marginMinutes: RENEWAL_MARGIN_MINUTES,
       });
     return await reapplyCommands(ctx, name, { paused, scope });
   } catch (error) {

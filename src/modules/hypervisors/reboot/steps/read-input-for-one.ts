@@ -1,4 +1,4 @@
-/** Reads what the planner's rules need in order to judge a single hypervisor. For use inside a step. */
+/** Reads what `checkOwnDrain` needs in order to judge a single hypervisor. For use inside a step. */
 
 import type { Clients, Context, StepScope } from '../../../../core/context.ts';
 import { withCandidates } from '../../../openstack/fleet/candidates.ts';
@@ -15,10 +15,10 @@ import type { Exclusions } from '../../state/exclusions.ts';
 import { BANDWIDTH } from '../../tables/bandwidth.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import type { Reservations } from '../../tables/reservations.ts';
-import type { RebootPlanInput } from '../plan/reboot-plan.ts';
+import type { DrainCheckInput } from '../plan/reboot-plan.ts';
 import { NO_START_LIMITS } from '../plan/start-limits.ts';
 
-interface SingleReboot extends Partial<Pick<RebootPlanInput, 'makeRoom' | 'avoid' | 'lastResort'>> {
+interface SingleReboot extends Partial<Pick<DrainCheckInput, 'makeRoom' | 'avoid' | 'lastResort'>> {
   readonly name: string;
   readonly need: RebootNeed;
   readonly fleet: Fleet;
@@ -31,7 +31,7 @@ export async function readInputForOne(
   ctx: Context<RebootSettings>,
   { name, need, fleet, exclusions, armed, agreed, ...rest }: SingleReboot,
   scope: StepScope,
-): Promise<RebootPlanInput> {
+): Promise<DrainCheckInput> {
   const { mbPerSecond } = ctx.options;
   const policy = { ...ctx.options, agreed };
   const measured = Object.fromEntries(await scope.table(BANDWIDTH).all());
@@ -41,19 +41,18 @@ export async function readInputForOne(
     makeRoom: 0,
     avoid: [],
     ...rest,
-    // Rings, budgets and the expected ends of servers matter only when a campaign chooses among hypervisors.
+    // These matter only when a campaign chooses among hypervisors.
     startLimits: NO_START_LIMITS,
-    lost: [],
+
     lives: {},
-    ended: [],
+    waiting: {},
     fleet: await withCandidates(ctx.cloud, fleet, ({ hypervisor }) => hypervisor === name),
     needs: { [name]: need },
     armed,
-    limit: 1,
+
     mbPerSecond,
     measured,
-    waiting: {},
-    maxWaiting: 1,
+
     ownDisableReason: rebootReason(ctx.runId),
     // Other reserved hypervisors cannot take guests yet.
     reserved: keepOwnReservation(await readReservations(scope), name),

@@ -4,6 +4,7 @@
  */
 
 import { DAY_MS, durationMs, HOUR_MS } from '../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { lastInterruption } from '../../drain/owners/judge-outcome.ts';
@@ -19,20 +20,22 @@ import { SERVER_MOVES } from '../../tables/servers.ts';
 import { isNoLongerSafe } from '../plan/late-restarts.ts';
 import type { LastResort } from '../plan/reboot-plan.ts';
 
-/** Returns undefined unless the site has turned the last resort on. Looks up only the servers that have a restart notice. */
+interface Subject extends OwnerSettings {
+  readonly servers: readonly Server[];
+  /** How many hypervisors the campaign drains at the same time. */
+  readonly atOnce?: number;
+  /** The due dates of the hypervisors. The run of a single hypervisor has none. */
+  readonly urgencies?: Urgencies;
+}
+
+/**
+ * Returns undefined unless the site has turned the last resort on. Looks up only the servers that have a restart
+ * notice.
+ */
 export async function readLastResort(
   ctx: Context<unknown>,
   scope: StepScope,
-  {
-    owners,
-    servers,
-    atOnce,
-    urgencies,
-  }: OwnerSettings & {
-    readonly servers: readonly Server[];
-    readonly atOnce?: number;
-    readonly urgencies?: Urgencies;
-  },
+  { owners, servers, atOnce, urgencies }: Subject,
 ): Promise<LastResort | undefined> {
   if (owners?.otherwise !== 'restart') return undefined;
   const { noticeHours } = owners;
@@ -40,25 +43,25 @@ export async function readLastResort(
   const withNotice: Server[] = [];
   for (const server of servers.filter(({ id }) => notices.has(id)))
     if ((await readRestartNotice(scope, server)) !== undefined) withNotice.push(server);
-  const facts = await readRestartFacts(ctx, scope, withNotice);
+  const factsByServer = await readRestartFacts(ctx, scope, withNotice);
   const { starts, nights } = await readComingNights(ctx, scope);
-  // A dry run sends no notices, so it assumes that the next scheduled campaign will.
-  const notifiesAt = ctx.acting ? scope.now().getTime() : (starts[0] ?? scope.now().getTime());
+
   const now = scope.now().getTime();
-  const soonest = periodFrom(nights, notifiesAt + noticeHours * HOUR_MS).from;
-  const statuses = Array.from(facts, ([id, known]) => {
-    const restart = known.notice?.restart;
-    const isTooLate =
-      urgencies !== undefined &&
-      restart !== undefined &&
-      isNoLongerSafe(restart, urgencies[restart.hypervisor], soonest);
+  // A dry run sends no notices, so it assumes that the next scheduled campaign will.
+  const notifiesAt = ctx.acting ? now : (starts[0] ?? now);
+  const dateOfNewNotice = periodFrom(nights, notifiesAt + noticeHours * HOUR_MS).from;
+  const statuses = Array.from(factsByServer, ([id, facts]) => {
+    const restart = facts.notice?.restart;
+    const needsEarlierDate =
+      restart && isNoLongerSafe(restart, urgencies?.[restart.hypervisor], dateOfNewNotice);
     return [
       id,
-      restartStatus(isTooLate ? { ...known, notice: undefined } : known, noticeHours, now),
+      restartStatus(needsEarlierDate ? { ...facts, notice: undefined } : facts, noticeHours, now),
     ] as const;
   });
-  const candidates = servers.filter(({ id, pinned }) => notices.has(id) || pinned !== undefined);
-  const recentlyRestarted = urgencies && (await readRecentlyRestarted(ctx, scope, candidates));
+
+  const mayNeedRestart = servers.filter(({ id, pinned }) => notices.has(id) || pinned !== undefined);
+  const recentlyRestarted = urgencies && (await readRecentlyRestarted(ctx, scope, mayNeedRestart));
   return {
     noticeHours,
     notifiesAt,
@@ -76,21 +79,24 @@ async function readRecentlyRestarted(
 ): Promise<string[]> {
   if (ctx.patchWithin === undefined) return [];
   const since = now().getTime() - durationMs(ctx.patchWithin);
-  const moves = await Promise.all(servers.map(({ id }) => table(SERVER_MOVES).get(id)));
-  return servers
-    .filter((_, index) => (lastInterruption(moves[index])?.endedAt ?? 0) > since)
-    .map(({ id }) => id);
+  const recent = await Promise.all(
+    servers.map(async ({ id }) => {
+      const endedAt = lastInterruption(await table(SERVER_MOVES).get(id))?.endedAt;
+      return endedAt !== undefined && endedAt > since ? [id] : [];
+    }),
+  );
+  return recent.flat();
 }
 
 /** `starts` are those of the campaign's schedule. */
 export async function readComingNights(
   ctx: Context<unknown>,
   scope: StepScope,
-): Promise<{ starts: readonly number[]; nights: RestartNight[] }> {
+): Promise<{ starts: readonly EpochMs[]; nights: RestartNight[] }> {
   const schedule = ctx.scheduleOf?.(CAMPAIGN_JOB);
   const starts = (await schedule?.startsWithin?.(NIGHTS_AHEAD * DAY_MS, scope)) ?? [];
   const nights = comingNights(starts, schedule?.window ?? ctx.window, scope.now().getTime());
   // No campaign begins before the date that customers were given.
-  const roundStart = (await readOpenRound(scope))?.from ?? 0;
-  return { starts, nights: nights.filter(({ start }) => start >= roundStart) };
+  const round = await readOpenRound(scope);
+  return { starts, nights: nights.filter(({ start }) => round === undefined || start >= round.from) };
 }

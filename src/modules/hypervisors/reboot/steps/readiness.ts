@@ -1,6 +1,6 @@
 /**
- * Whether a machine may go down, be it a hypervisor or a controller. Fleet checks, `check-config --connect`, the start of a
- * drain and the moment before a reboot all ask here, and an unknown answer always blocks. For use inside a step.
+ * Whether a machine may go down, be it a hypervisor or a controller. Fleet checks, `check-config --connect`, the start
+ * of a drain and the moment before a reboot all ask here, and an unknown answer always blocks. For use inside a step.
  *
  * The answer is stored in the machine's `RebootNeed`. A failed check turns the need 'yes' into 'unclear' with `unfit`
  * set, and a role that objects sets `blockedByRole`. `whyNotReady` reads both.
@@ -57,7 +57,7 @@ export async function examineMachine(
   return (await examineMachines(ctx, scope, { names: [name], settings: ctx.options }))[name]!;
 }
 
-interface Candidate {
+interface MachineWithNeed {
   readonly name: string;
   readonly need: RebootNeed;
   readonly settings: ReadinessSettings;
@@ -67,10 +67,10 @@ interface Candidate {
 export async function checkReadiness(
   ctx: Clients,
   scope: CheckScope,
-  candidate: Candidate,
+  machine: MachineWithNeed,
 ): Promise<RebootNeed> {
-  const { name, settings } = candidate;
-  const need = await checkPrerequisites(ctx, scope, candidate);
+  const { name, settings } = machine;
+  const need = await checkPrerequisites(ctx, scope, machine);
   return (await assessRoles(ctx, scope, { [name]: need }, settings))[name]!;
 }
 
@@ -78,18 +78,18 @@ export function whyNotReady(need: RebootNeed): string | undefined {
   return need.need === 'unclear' ? need.why : need.blockedByRole;
 }
 
-interface ComingBoot extends PlannedBoot {
+interface ImminentBoot extends PlannedBoot {
   readonly roles: RolePrecautions;
 }
 
 /**
- * Asks again once the roles are prepared, because a drain, an update or a wait may have taken hours. The guests are left to
- * the reboot itself, which looks for them last.
+ * Asks again once the roles are prepared, because a drain, an update or a wait may have taken hours. The guests are
+ * left to the reboot itself, which looks for them last.
  */
 export async function whyNotReadyNow(
   ctx: Context<ReadinessSettings>,
   scope: StepScope,
-  { roles, ...boot }: ComingBoot,
+  { roles, ...boot }: ImminentBoot,
 ): Promise<string | undefined> {
   return (
     (await whyNextBootIsUnsafe(ctx, scope, boot)) ??
@@ -103,7 +103,7 @@ export async function whyNotReadyNow(
 async function checkPrerequisites(
   ctx: Clients,
   { signal }: CheckScope,
-  { name, need, settings }: Candidate,
+  { name, need, settings }: MachineWithNeed,
 ): Promise<RebootNeed> {
   if (need.need !== 'yes') return need;
   const { running, bootedAt } = need;
@@ -124,7 +124,7 @@ async function checkPrerequisites(
 /** Tries the site's command `devices`, without which the reboot could not be verified. */
 async function whyDevicesUnknown(
   ctx: Clients,
-  { name, settings }: Candidate,
+  { name, settings }: MachineWithNeed,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   if (settings.devices === undefined) return undefined;

@@ -1,11 +1,15 @@
-/** The whole procedure for one hypervisor: check, disable, migrate, update, shut down, reboot, verify, start and enable. */
+/**
+ * The whole procedure for one hypervisor: check, disable, migrate, update, shut down, reboot, verify, start and
+ * enable.
+ */
 
 import { isCancelled } from '../../../../core/steps/try-step.ts';
 import { sendOutcomesOn } from '../../drain/owners/steps/send-outcomes.ts';
 import { asReason } from '../../names/reason.ts';
 import { Verdict } from '../../names/verdict.ts';
+import type { HypervisorResult } from '../reboot-outcome.ts';
 import { assertConfigured } from './assert-configured.ts';
-import { checkHypervisor, type RebootBaseline } from './check-hypervisor.ts';
+import { checkHypervisor } from './check-hypervisor.ts';
 import { beginDowntime, type Downtime } from './downtime.ts';
 import { emptyHypervisor } from './empty-hypervisor.ts';
 import { returnAfterReboot, returnWithoutReboot } from './end-downtime.ts';
@@ -13,11 +17,12 @@ import { hypervisorAsMachine } from './hypervisor-machine.ts';
 import { keepDisabled } from './keep-disabled.ts';
 import { notifyOfShutdowns } from './notify-of-plan.ts';
 import { prepareForReboot } from './prepare-for-reboot.ts';
+import type { RebootBaseline } from './reboot-baseline.ts';
 import { type RebootWork, type RequestedReboot, toRebootWork } from './reboot-work.ts';
 import { recheckFixes } from './recheck-fixes.ts';
 import { recordOutcome } from './record-outcome.ts';
 import { requestDecision } from './request-decision.ts';
-import { type HypervisorResult, skipHypervisor } from './return-to-service.ts';
+import { skipHypervisor } from './return-to-service.ts';
 import { takeOutOfService } from './take-out-of-service.ts';
 import { updateRebootAndVerify } from './update-reboot-and-verify.ts';
 import { waitUntilDrainable } from './wait-until-drainable.ts';
@@ -52,12 +57,12 @@ async function rebootIfNeeded(work: RebootWork): Promise<HypervisorResult> {
   const notStarted = await takeOutOfService(work, check);
   if (notStarted !== undefined) return notStarted;
 
-  const plan = check.kind === 'must-wait' ? await waitUntilDrainable(work, check) : check;
-  if (plan.kind === 'gave-up') return plan.result;
+  const ready = check.kind === 'must-wait' ? await waitUntilDrainable(work, check) : check;
+  if (ready.kind === 'gave-up') return ready.result;
 
-  const downtime = beginDowntime(work, plan);
+  const downtime = beginDowntime(work, ready);
   const result = await drainAndReboot(downtime);
-  await recordResult(work, result, plan.before);
+  await recordResult(work, result, ready.before);
   // A run that has waited for the owners tells them in its report.
   if (!work.ctx.options.wait) await sendOutcomesOn(work.ctx, work.name);
   if (result.verdict === Verdict.failed) await recheckFixes(work);

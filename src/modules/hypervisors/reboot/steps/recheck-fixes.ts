@@ -6,8 +6,8 @@ import { hasPatchDeadlines } from '../../state/steps/record-evidence.ts';
 import type { RebootWork } from './reboot-work.ts';
 
 /**
- * The failure has voided the earlier evidence. Without a new answer, the morning mail would call fixes overdue that the
- * host has had for months. A host that does not answer stays unknown.
+ * After the failure, the host's earlier answer no longer counts. Without a new answer, the morning mail would call
+ * fixes overdue that the host has had for months. A host that does not answer stays unknown.
  */
 export async function recheckFixes({ ctx, name }: RebootWork): Promise<void> {
   const key = `check the fixes of ${name} after its failure`;
@@ -16,6 +16,7 @@ export async function recheckFixes({ ctx, name }: RebootWork): Promise<void> {
   const label = `Check which fixes ${name} is running`;
   await tryStep(() =>
     ctx.step(key, { effect: 'read', retry: { tries: 1 }, added: true, label }, async (scope) => {
+      // Its result is not needed: the check itself records the fixes that the host is running.
       await findNeed(ctx, name, scope, { settings: ctx.options });
     }),
   );

@@ -8,9 +8,9 @@ import { NIGHTS, nightOf, nightTable, type RebootEntry } from '../../tables/nigh
 import { nextRebootRecord, REBOOTS, type RebootDurations } from '../../tables/reboots.ts';
 import { addNightEntry } from '../../tables/steps/add-night-entry.ts';
 import { UPDATED_HOSTS } from '../../tables/updates.ts';
+import type { HypervisorResult } from '../reboot-outcome.ts';
 import { rebootEntry, rebootStory } from '../reboot-story.ts';
-import type { RebootBaseline } from './check-hypervisor.ts';
-import type { HypervisorResult } from './return-to-service.ts';
+import type { RebootBaseline } from './reboot-baseline.ts';
 
 type WorkResult = Omit<HypervisorResult, 'name'>;
 type StateBefore = Pick<RebootBaseline, 'bootId' | 'next' | 'errors'> &
@@ -20,36 +20,36 @@ type StateBefore = Pick<RebootBaseline, 'bootId' | 'next' | 'errors'> &
 export async function recordOutcome(
   ctx: Context<unknown>,
   name: string,
-  ended: WorkResult,
-  start: StateBefore,
+  result: WorkResult,
+  before: StateBefore,
 ): Promise<void> {
-  const { why, reason } = ended;
+  const { why, reason } = result;
   const verdict =
-    ended.verdict === Verdict.rebooted || ended.verdict === Verdict.returnedToService
-      ? ended.verdict
+    result.verdict === Verdict.rebooted || result.verdict === Verdict.returnedToService
+      ? result.verdict
       : Verdict.failed;
   // A cancellation says nothing against the hypervisor.
-  const hasDrainFailed = verdict === Verdict.returnedToService && ended.error === undefined;
+  const hasDrainFailed = verdict === Verdict.returnedToService && result.error === undefined;
   const label = `Save the result for ${name}`;
   await ctx.step(`remember ${name}`, { effect: 'idempotent', label }, async (scope) => {
     const { table, now } = scope;
     const records = table(REBOOTS);
-    const before = await records.get(name);
+    const previous = await records.get(name);
     const updated = await table(UPDATED_HOSTS).get(name);
     const latest = {
       verdict,
       why,
       reason,
-      kernel: updated?.run === ctx.runId ? updated.kernel : start.next,
-      errors: start.errors,
+      kernel: updated?.run === ctx.runId ? updated.kernel : before.next,
+      errors: before.errors,
       // The times of a resumed run include the wait for the operator.
-      took: scope.resumed ? undefined : measure(ended, start),
-      drainFailedInBoot: hasDrainFailed ? start.bootId : undefined,
+      took: scope.resumed ? undefined : measureDurations(result, before),
+      drainFailedInBoot: hasDrainFailed ? before.bootId : undefined,
       at: now().getTime(),
       run: ctx.runId,
     } as const;
-    records.set(name, nextRebootRecord(before, latest));
-    // What the host ran before its reboot is no longer evidence.
+    records.set(name, nextRebootRecord(previous, latest));
+    // Nobody knows which fixes the host is running now.
     if (verdict === Verdict.failed)
       (await beginCheck(ctx, scope, name)).recordFailure({
         kind: 'no-answer',
@@ -60,7 +60,7 @@ export async function recordOutcome(
   });
 }
 
-function measure(
+function measureDurations(
   { drainMs, bootMs }: WorkResult,
   { drainSeconds = 0 }: StateBefore,
 ): RebootDurations | undefined {

@@ -1,4 +1,7 @@
-/** The ways in which a run ends its work on a disabled hypervisor. None enables it while one of its servers is broken. */
+/**
+ * The ways in which a run ends its work on a disabled hypervisor. None enables it while one of its servers is in ERROR
+ * or was lost.
+ */
 
 import { codeOf, messageOf } from '../../../../common/errors.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
@@ -19,21 +22,10 @@ import { describeOutcomeReason } from '../../state/describe-outcome.ts';
 import { ALL_REBOOTS } from '../../state/reboot-breakers.ts';
 import { runCanary } from '../boot-checks/steps/canary.ts';
 import { soak } from '../boot-checks/steps/soak.ts';
-import type { RebootOutcome } from '../reboot-outcome.ts';
+import type { HypervisorResult } from '../reboot-outcome.ts';
 import { type PausedSystems, resumeOtherSystems } from './pause-other-systems.ts';
 
 type Ctx = Context<RebootSettings>;
-
-/** `error` ends the run: a failed step, from which it can be resumed, or the cancellation. */
-export interface HypervisorResult extends Omit<RebootOutcome, 'run'> {
-  /** From the end of the drain until it was verified, including the update. */
-  readonly bootMs?: number;
-  /** The kernel that it runs now. The update may have installed another one than expected. */
-  readonly kernel?: string;
-  /** The result of each check after the reboot. */
-  readonly evidence?: string;
-  readonly error?: Error;
-}
 
 /** What has happened so far, and the servers that the drain has touched. */
 interface WorkSoFar {
@@ -42,23 +34,23 @@ interface WorkSoFar {
 }
 
 /**
- * Enables a hypervisor that has passed its checks, and tests it in service. `observe` runs in between, and may return a
- * remark. `reason` has the facts behind `why`.
+ * Enables a hypervisor that has passed its checks, and tests it in service. `whileEnabled` runs in between, and may
+ * return a remark. `reason` has the facts behind `why`.
  */
 export async function returnToService(
   ctx: Ctx,
   name: string,
   { why, reason, moved }: WorkSoFar & Pick<HypervisorResult, 'reason'>,
-  observe?: () => Promise<string | undefined>,
+  whileEnabled?: () => Promise<string | undefined>,
 ): Promise<HypervisorResult> {
   const startError = await startAllAgain(ctx, name, moved);
   if (startError !== undefined) return failedResult(name, startError, why);
   const enabled = await tryStep(() => putInService(ctx, name));
   if (!enabled.ok) return failedResult(name, enabled.error, why);
-  const observed = await observe?.();
+  const remark = await whileEnabled?.();
   const tested = await tryStep(() => testInService(ctx, name));
   if (!tested.ok) return failedResult(name, tested.error, why);
-  return withRemarks({ name, verdict: Verdict.rebooted, why, reason }, tested.value, observed);
+  return withRemarks({ name, verdict: Verdict.rebooted, why, reason }, tested.value, remark);
 }
 
 export function withRemarks(
@@ -81,9 +73,9 @@ export async function abandonDrain(
   { why, moved, paused, bootId }: WorkSoFar & { readonly paused: PausedSystems; readonly bootId: string },
 ): Promise<HypervisorResult> {
   await stopCampaignsIfLost(ctx, name, moved);
-  const releaseError = await resumeOtherSystems(ctx, name, paused);
-  if (releaseError !== undefined)
-    return startServersAfterFailure(ctx, failedResult(name, releaseError, why), moved);
+  const unpauseError = await resumeOtherSystems(ctx, name, paused);
+  if (unpauseError !== undefined)
+    return startServersAfterFailure(ctx, failedResult(name, unpauseError, why), moved);
   const sameBoot = await tryStep(() => assertNotRebooted(ctx, name, bootId));
   if (!sameBoot.ok) return startServersAfterFailure(ctx, failedResult(name, sameBoot.error, why), moved);
   return enableWithoutReboot(ctx, name, { why, moved });
@@ -113,7 +105,10 @@ export async function startServersAfterFailure(
   return withRemarks(ended, startError?.message);
 }
 
-/** Tests an enabled hypervisor with a canary and a soak. Returns a remark for the report. Disabled again on failure. */
+/**
+ * Tests an enabled hypervisor with a test server, and monitors it for `soakMinutes`. Returns a remark for the report.
+ * Disabled again on failure.
+ */
 async function testInService(ctx: Ctx, name: string): Promise<string | undefined> {
   await runCanary(ctx, name);
   try {
@@ -126,7 +121,7 @@ async function testInService(ctx: Ctx, name: string): Promise<string | undefined
   }
 }
 
-/** Returns the hypervisor to service without a reboot, unless a guest is broken. */
+/** Returns the hypervisor to service without a reboot, unless its drain has harmed a server. */
 export async function enableWithoutReboot(
   ctx: Ctx,
   name: string,

@@ -25,26 +25,34 @@ export async function silenceAlerts(
   { scope, maintenanceEnd, marginMinutes }: SilenceTerms,
 ): Promise<void> {
   const manager = requireAlertmanager(ctx);
-  const mark = silenceComment(ctx.runId, name);
-  const fromMs = Math.max(scope.now().getTime(), maintenanceEnd ?? 0);
-  const until = new Date(fromMs + (longestBootTimeout(ctx.options) + marginMinutes) * MINUTE_MS);
-  const commands = await manager.expireCommands(mark);
-  const recovery = undoInstructionsFor(name, { kind: 'silences' });
-  await ctx.handback.write(silencesSubject(name), describeHowToEndSilences(name, until, commands), recovery);
-  let latestEnd = until;
+  const comment = silenceComment(ctx.runId, name);
+  const commands = await manager.expireCommands(comment);
+  const writeHowToUndo = (end: Date) =>
+    ctx.handback.write(
+      silencesSubject(name),
+      describeHowToEndSilences(name, end, commands),
+      undoInstructionsFor(name, { kind: 'silences' }),
+    );
+
+  const now = scope.now().getTime();
+  const bootsBy = Math.max(now, maintenanceEnd ?? now);
+  const plannedEnd = new Date(bootsBy + (longestBootTimeout(ctx.options) + marginMinutes) * MINUTE_MS);
+  // The instructions come first, in case the daemon dies half-way.
+  await writeHowToUndo(plannedEnd);
+  let actualEnd = plannedEnd;
   for (const { matchers } of ctx.options.silences) {
     const address = Object.values(matchers).some(hasAddressPlaceholder)
       ? await requireAddress(ctx, name)
       : undefined;
-    const end = await manager.silence({ mark, matchers: fillMatchers(matchers, name, address), until });
-    if (end > latestEnd) latestEnd = end;
+    const end = await manager.silence({
+      mark: comment,
+      matchers: fillMatchers(matchers, name, address),
+      until: plannedEnd,
+    });
+    if (end > actualEnd) actualEnd = end;
   }
-  await ctx.handback.write(
-    silencesSubject(name),
-    describeHowToEndSilences(name, latestEnd, commands),
-    recovery,
-  );
-  scope.log.info('alerts silenced', { until: formatInstant(latestEnd, ctx.zone ?? 'UTC') });
+  await writeHowToUndo(actualEnd);
+  scope.log.info('alerts silenced', { until: formatInstant(actualEnd, ctx.zone ?? 'UTC') });
 }
 
 async function requireAddress({ cloud }: Context<unknown>, name: string): Promise<string> {

@@ -7,12 +7,14 @@ import { checkStaleRecords } from '../../drain/steps/check-stale-records.ts';
 import { storeWait } from '../../drain/steps/wait-for-servers.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { downloadUpdates } from '../../update/steps/install-updates.ts';
-import { type MustWait, type ReadyToDrain, whyChangedSince } from './check-hypervisor.ts';
+import type { HypervisorResult } from '../reboot-outcome.ts';
+import { whyChangedSince } from './check-hypervisor.ts';
+import type { MustWait, ReadyToDrain } from './check-result.ts';
 import { whyTooLateToReboot } from './downtime.ts';
 import { queueForDrain } from './queue-for-drain.ts';
 import type { RebootWork } from './reboot-work.ts';
 import { recordOutcome } from './record-outcome.ts';
-import { enableWithoutReboot, type HypervisorResult, skipHypervisor } from './return-to-service.ts';
+import { enableWithoutReboot, skipHypervisor } from './return-to-service.ts';
 
 /** Returns undefined once the hypervisor is disabled for this run, and otherwise the result with which the run ends. */
 export async function takeOutOfService(
@@ -20,6 +22,7 @@ export async function takeOutOfService(
   check: ReadyToDrain | MustWait,
 ): Promise<HypervisorResult | undefined> {
   const { ctx, name } = work;
+  const checkedAt = ctx.now();
   const obstacle =
     (await checkStaleRecords(ctx, name)) ?? (await downloadUpdates(ctx, name, check.before?.next ?? ''));
   if (obstacle !== undefined) {
@@ -34,28 +37,28 @@ export async function takeOutOfService(
     return skipHypervisor(work, obstacle);
   }
 
-  // A hypervisor that has to wait takes its turn after the wait.
+  // A hypervisor that has to wait for its servers joins the queue afterwards.
   const unhealthy =
     check.kind === 'ready' ? await queueForDrain(work, { isEmpty: check.before.guests === 0 }) : undefined;
   if (unhealthy !== undefined) return skipHypervisor(work, unhealthy);
 
-  // The wait is stored in the same step. Otherwise the disabled hypervisor would look as if it were being drained.
+  // The same step records that the hypervisor is waiting. Otherwise it would look as if it were being drained.
   const record = check.kind === 'must-wait' ? (scope: StepScope) => storeWait(ctx, scope, name) : undefined;
   const disabled = await tryStep(() =>
-    disableInNova(ctx, name, (scope) => whyNotNow(work, check, scope), { record }),
+    disableInNova(ctx, name, (scope) => whyNotNow(work, { check, checkedAt }, scope), { record }),
   );
   if (!disabled.ok) return undoDisabling(work, check, disabled.error);
   return disabled.value && skipHypervisor(work, disabled.value);
 }
 
-/** The window may have closed, and the hypervisor may have changed, while the run was waiting for its turn. */
+/** The window may have closed, and the hypervisor may have changed, while the run was waiting in the queue. */
 async function whyNotNow(
   work: RebootWork,
-  check: ReadyToDrain | MustWait,
+  { check, checkedAt }: { readonly check: ReadyToDrain | MustWait; readonly checkedAt: Date },
   scope: StepScope,
 ): Promise<string | undefined> {
   const tooLate = check.kind === 'ready' ? whyTooLateToReboot({ ...work, ...check }, scope.now()) : undefined;
-  return tooLate ?? whyChangedSince(work, check, scope);
+  return tooLate ?? whyChangedSince(work, { check, checkedAt }, scope);
 }
 
 /** The request may have reached Nova although it failed. */

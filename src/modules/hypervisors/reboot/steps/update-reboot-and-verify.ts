@@ -9,9 +9,10 @@ import type { PackageChange } from '../../names/package-changes.ts';
 import { asReason, loadReason } from '../../names/reason.ts';
 import type { HostCheck } from '../../probe/check.ts';
 import type { RolePrecautions } from '../../roles/steps/role-precautions.ts';
-import { type HostToUpdate, verifyFixes } from '../../update/steps/meet-fixes.ts';
+import type { HostToUpdate } from '../../update/steps/list-packages.ts';
 import type { HostUpdateSettings } from '../../update/steps/run-site-update.ts';
 import { type ReadyToBoot, updateHost } from '../../update/steps/update-host.ts';
+import { verifyFixes } from '../../update/steps/verify-fixes.ts';
 import { type ReadinessSettings, whyNotReadyNow } from './readiness.ts';
 import { type RebootGuard, rebootMachine } from './reboot.ts';
 import {

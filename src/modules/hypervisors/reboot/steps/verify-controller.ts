@@ -1,4 +1,7 @@
-/** The checks of a controller after its reboot: its routing agents and its state. One that has not passed is remembered. */
+/**
+ * The checks of a controller after its reboot: its routing agents and its state. One that has not passed is
+ * remembered.
+ */
 
 import { messageOf, PermanentError } from '../../../../common/errors.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
@@ -31,7 +34,7 @@ export async function recordControllerState(
   const state = await askState({ ...ctx, options: {} }, name, scope.signal);
   if ('unknown' in state) throw new PermanentError(joinClauses(`${name} was not rebooted`, state.unknown));
   forgetAccepted(scope, name);
-  // It ends here, because the daemon could see the reboot before the step that requests it has ended.
+  // The watch for crashes ends here, because the daemon could see the reboot before the step that requests it has ended.
   await endWatch(scope, name);
   const hasRouters = roles?.some((role) => role.name === 'routers' && !role.leftToSite);
   return { next, roles, state, agents: hasRouters ? await workingAgents(ctx, name) : [] };
@@ -80,7 +83,10 @@ export function verifyController(
   });
 }
 
-/** For use inside a step. Checks those of the machines again that have not passed, since the next one could fail likewise. */
+/**
+ * For use inside a step. Checks those of the machines again that have not passed, since the next one could fail
+ * likewise.
+ */
 export async function whyStillFailing(
   ctx: Context<unknown>,
   scope: StepScope,

@@ -21,7 +21,8 @@ import { readExclusions } from '../../state/steps/read-exclusions.ts';
 import { readOpenNeeds } from '../../state/steps/read-needs.ts';
 import { WAITING_HYPERVISORS } from '../../tables/waiting-hypervisors.ts';
 import { LOST_SERVERS } from '../../tables/watched-servers.ts';
-import { competesForPlace, limitByRings, listUnderWay, type RingInput } from '../plan/rings.ts';
+import { competesForPlace, limitByRings, listUnderWay } from '../plan/rings.ts';
+import type { RingInput } from '../plan/rollout-progress.ts';
 import type { RebootWork } from './reboot-work.ts';
 
 const LEASE = 'rollout rings';
@@ -40,8 +41,8 @@ export async function waitForRing(
   if (!followsRings(work)) return undefined;
   const until = ctx.now().getTime() + ctx.options.waitDays * DAY_MS;
   const waited = await tryStep(async () => {
-    for (let round = 1; ; round += 1) {
-      const why = await takePlace(work, { round, agreed });
+    for (let attempt = 1; ; attempt += 1) {
+      const why = await takePlace(work, { attempt, agreed });
       if (why === null) return;
       const wait = {
         label: `Wait for the rollout ring of ${name}`,
@@ -49,7 +50,7 @@ export async function waitForRing(
         withinMs: until - ctx.now().getTime(),
         everyMs: LOOK_EVERY_MS,
       };
-      await ctx.waitUntil(`ring of ${name}, round ${round}`, wait, async (scope) =>
+      await ctx.waitUntil(`ring of ${name}, round ${attempt}`, wait, async (scope) =>
         isWindowOpen(work, scope) && (await whyNoPlace(work, scope)) === undefined ? true : undefined,
       );
     }
@@ -62,18 +63,19 @@ export async function waitForRing(
   return asReason('step-failed', waited.error.message);
 }
 
-function placeKey(name: string, round: number): string {
-  return `place of ${name} in its ring, round ${round}`;
+function placeKey(name: string, attempt: number): string {
+  return `place of ${name} in its ring, round ${attempt}`;
 }
 
 /** A person who reboots one hypervisor has chosen it. */
 function followsRings({ ctx, name }: RebootWork): boolean {
   const key = placeKey(name, 1);
   if (ctx.hasBegun(key)) return true;
-  const isPastIt = [`baseline for ${name}`, `look at ${name} after the wait`].some((next) =>
+  const wasPassedByEarlierRelease = [`baseline for ${name}`, `look at ${name} after the wait`].some((next) =>
     ctx.predates(key, next),
   );
-  return !isPastIt && ctx.trigger.kind === 'run' && readSiteRules(ctx).rings.length > 0;
+  const isStartedByCampaign = ctx.trigger.kind === 'run';
+  return !wasPassedByEarlierRelease && isStartedByCampaign && readSiteRules(ctx).rings.length > 0;
 }
 
 /**
@@ -82,14 +84,14 @@ function followsRings({ ctx, name }: RebootWork): boolean {
  */
 async function takePlace(
   work: RebootWork,
-  { round, agreed }: { readonly round: number; readonly agreed: Agreements },
+  { attempt, agreed }: { readonly attempt: number; readonly agreed: Agreements },
 ): Promise<string | null> {
   const { ctx, name } = work;
   const label = `Check whether the rollout has reached ${name}`;
   const options = { effect: 'idempotent', added: true, timeoutMs: CHECK_TIMEOUT_MS, label } as const;
   await ctx.lease(LEASE, 'one hypervisor at a time takes a place in a rollout ring');
   try {
-    return await ctx.step(placeKey(name, round), options, async (scope) => {
+    return await ctx.step(placeKey(name, attempt), options, async (scope) => {
       const why = await whyNoPlace(work, scope);
       const consents = Object.fromEntries(Object.keys(agreed).map((id) => [id, {}]));
       if (why === undefined) scope.table(WAITING_HYPERVISORS).delete(name);

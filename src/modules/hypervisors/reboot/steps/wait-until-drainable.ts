@@ -8,11 +8,13 @@ import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason, storeReason } from '../../names/reason.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { longestBootTimeout } from '../../options/boot-timeout.ts';
-import { checkHypervisor, type MustWait, type ReadyToDrain } from './check-hypervisor.ts';
+import type { HypervisorResult } from '../reboot-outcome.ts';
+import { checkHypervisor } from './check-hypervisor.ts';
+import type { MustWait, ReadyToDrain } from './check-result.ts';
 import { queueForDrain } from './queue-for-drain.ts';
 import type { RebootWork } from './reboot-work.ts';
 import { recordOutcome } from './record-outcome.ts';
-import { enableWithoutReboot, type HypervisorResult } from './return-to-service.ts';
+import { enableWithoutReboot } from './return-to-service.ts';
 import { waitForRing } from './wait-for-ring.ts';
 
 /** The hypervisor was returned to service, or that has failed. */
@@ -30,15 +32,22 @@ export async function waitUntilDrainable(work: RebootWork, check: MustWait): Pro
 
     await waitForWindow(ctx, `window for ${name}`, longestBootTimeout(ctx.options) * 60_000);
     const obstacle = (await waitForRing(work, wait.agreed)) ?? (await queueForDrain(work));
-    if (obstacle !== undefined) return await enableAgain(work, obstacle);
+    if (obstacle !== undefined) return await returnUnrebooted(work, obstacle);
 
-    const plan = await checkHypervisor(work, { key: `look at ${name} after the wait`, agreed: wait.agreed });
-    if (plan.kind === 'ready') return plan;
-    if (plan.kind === 'no-reboot-needed') return await giveUpWaiting(work, check, noLongerNeeded(plan.why));
-    return await enableAgain(work, plan.kind === 'obstructed' ? plan.obstacle : loadReason(plan));
+    const recheck = await checkHypervisor(work, {
+      key: `look at ${name} after the wait`,
+      agreed: wait.agreed,
+    });
+    if (recheck.kind === 'ready') return recheck;
+    if (recheck.kind === 'no-reboot-needed')
+      return await giveUpWaiting(work, check, noLongerNeeded(recheck.why));
+    return await returnUnrebooted(
+      work,
+      recheck.kind === 'obstructed' ? recheck.obstacle : loadReason(recheck),
+    );
   } catch (error) {
     if (!isCancelled(error)) throw error;
-    const { result } = await enableAgain(work, asReason('cancelled', error.message));
+    const { result } = await returnUnrebooted(work, asReason('cancelled', error.message));
     return { kind: 'gave-up', result: { ...result, error } };
   }
 }
@@ -50,7 +59,7 @@ async function giveUpWaiting(
   obstacle: Reason<ObstacleCode>,
 ): Promise<GaveUp> {
   const { ctx, name } = work;
-  const gaveUp = await enableAgain(work, obstacle);
+  const gaveUp = await returnUnrebooted(work, obstacle);
   if (gaveUp.result.verdict !== Verdict.returnedToService || before === undefined) return gaveUp;
   if (obstacle.code === 'no-reboot-needed')
     return { ...gaveUp, result: { ...gaveUp.result, verdict: Verdict.notNeeded } };
@@ -58,7 +67,7 @@ async function giveUpWaiting(
   return gaveUp;
 }
 
-async function enableAgain({ ctx, name }: RebootWork, obstacle: Reason<ObstacleCode>): Promise<GaveUp> {
+async function returnUnrebooted({ ctx, name }: RebootWork, obstacle: Reason<ObstacleCode>): Promise<GaveUp> {
   const { why, code } = storeReason(obstacle);
   const result = await enableWithoutReboot(ctx, name, { why, moved: [] });
   return { kind: 'gave-up', result: { ...result, code } };

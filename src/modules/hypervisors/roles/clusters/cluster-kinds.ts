@@ -2,7 +2,6 @@
 import { z } from 'zod';
 import { type ClusterMember, quorumOf } from './quorum.ts';
 
-/** `sick` says why a member is unhealthy, and `stays` why it must not be taken down. */
 export type MemberHealth = Omit<ClusterMember, 'name'>;
 
 interface ClusterKind {
@@ -23,12 +22,13 @@ const GALERA: ClusterKind = {
   read(output, memberCount) {
     const status = new Map(output.split('\n').map((line) => line.split('\t') as [string, string]));
     const state = status.get('wsrep_local_state_comment');
-    if (state === undefined) return { sick: 'the member is not running Galera' };
+    if (state === undefined) return { whyUnhealthy: 'the member is not running Galera' };
     const inState = `the member is in the state ${state}`;
-    if (status.get('wsrep_cluster_status') !== 'Primary') return { sick: `${inState}, outside the quorum` };
+    if (status.get('wsrep_cluster_status') !== 'Primary')
+      return { whyUnhealthy: `${inState}, outside the quorum` };
     // The member is sending or receiving a state transfer, which must not be interrupted.
-    if (state !== 'Synced') return { sick: inState, stays: inState };
-    if (status.get('wsrep_ready') !== 'ON') return { sick: 'the member is not accepting queries' };
+    if (state !== 'Synced') return { whyUnhealthy: inState, whyNeeded: inState };
+    if (status.get('wsrep_ready') !== 'ON') return { whyUnhealthy: 'the member is not accepting queries' };
     return healthBySeenMembers(Number(status.get('wsrep_cluster_size')), memberCount);
   },
 };
@@ -46,12 +46,12 @@ const RABBITMQ: ClusterKind = {
   }`,
   mustAgree: true,
   read(output, memberCount) {
-    return { stays: whyRabbitStays(output), ...readRabbitHealth(output, memberCount) };
+    return { whyNeeded: whyRabbitIsNeeded(output), ...readRabbitHealth(output, memberCount) };
   },
 };
 
 /** The words of a refusal differ between versions, so only the exit code 0 counts as a yes. */
-function whyRabbitStays(output: string): string | undefined {
+function whyRabbitIsNeeded(output: string): string | undefined {
   const [, exit, answer = ''] = /^critical_exit=(\d+)$([^]*)/m.exec(output) ?? [];
   if (exit === '0') return undefined;
   const reason = answer.split('\n').find((line) => !/^\s*(Error:)?\s*$/.test(line));
@@ -60,13 +60,13 @@ function whyRabbitStays(output: string): string | undefined {
 
 function readRabbitHealth(output: string, memberCount: number): MemberHealth {
   const status = RabbitStatus.safeParse(findJson(output)).data;
-  if (status === undefined) return { sick: 'the status of the cluster cannot be understood' };
-  if (Object.keys(status.partitions).length > 0) return { sick: 'the cluster is partitioned' };
-  if (status.alarms.length > 0) return { sick: 'a memory or disk alarm is blocking publishers' };
+  if (status === undefined) return { whyUnhealthy: 'the status of the cluster cannot be understood' };
+  if (Object.keys(status.partitions).length > 0) return { whyUnhealthy: 'the cluster is partitioned' };
+  if (status.alarms.length > 0) return { whyUnhealthy: 'a memory or disk alarm is blocking publishers' };
   if (output.includes('in maintenance mode'))
     return {
-      sick: 'the member is in maintenance mode',
-      stays: 'somebody has put the member into maintenance mode',
+      whyUnhealthy: 'the member is in maintenance mode',
+      whyNeeded: 'somebody has put the member into maintenance mode',
     };
   return healthBySeenMembers(status.running_nodes.length, memberCount);
 }
@@ -88,8 +88,8 @@ const ETCD: ClusterKind = {
       (field) => new RegExp(`^"${field}" : (\\d+)$`, 'm').exec(output)?.[1],
     );
     if (member === undefined || leader === undefined)
-      return { sick: 'the status of the member cannot be understood' };
-    return leader === '0' ? { sick: 'the member has no leader' } : { leads: leader === member };
+      return { whyUnhealthy: 'the status of the member cannot be understood' };
+    return leader === '0' ? { whyUnhealthy: 'the member has no leader' } : { leads: leader === member };
   },
 };
 
@@ -97,7 +97,7 @@ const ETCD: ClusterKind = {
 function healthBySeenMembers(seen: number, memberCount: number): MemberHealth {
   return seen >= quorumOf(memberCount)
     ? {}
-    : { sick: `the member sees only ${seen} of ${memberCount} members` };
+    : { whyUnhealthy: `the member sees only ${seen} of ${memberCount} members` };
 }
 
 export const KINDS = { galera: GALERA, rabbitmq: RABBITMQ, etcd: ETCD };

@@ -81,7 +81,7 @@ export function parseMember(service: ClusteredService, { exit, stdout, stderr }:
   const isRunning = units.length === 0 || units.some((unit) => !unit.off);
   const reported = readKind(service, stdout, { isRunning });
   const firstFault = [unitHealth, reported, readCheck(service, stdout)].find(
-    (health) => health?.sick !== undefined,
+    (health) => health?.whyUnhealthy !== undefined,
   );
   const leads = reported.leads === true || parseSection(stdout, 'leads')?.exit === 0;
   return { ...reported, ...firstFault, leads, units };
@@ -89,7 +89,7 @@ export function parseMember(service: ClusteredService, { exit, stdout, stderr }:
 
 /** A member about which nothing is known. Others cannot count on it, and it may still be needed. */
 export function unknownMember(why: string): MemberState {
-  return { units: [], sick: why, stays: why };
+  return { units: [], whyUnhealthy: why, whyNeeded: why };
 }
 
 function readKind(
@@ -100,14 +100,14 @@ function readKind(
   if (kind === undefined) return {};
   const section = parseSection(stdout, 'kind');
   if (section?.exit === 0) return KINDS[kind].read(section.output, members.length);
-  const sick = `the member is not responding: ${formatFault(section)}`;
-  return KINDS[kind].mustAgree && isRunning ? { sick, stays: sick } : { sick };
+  const whyUnhealthy = `the member is not responding: ${formatFault(section)}`;
+  return KINDS[kind].mustAgree && isRunning ? { whyUnhealthy, whyNeeded: whyUnhealthy } : { whyUnhealthy };
 }
 
 function readCheck({ check }: ClusteredService, stdout: string): MemberHealth {
   const section = parseSection(stdout, 'check');
   if (check === undefined || section?.exit === 0) return {};
-  return { sick: `the health check failed: ${formatFault(section)}` };
+  return { whyUnhealthy: `the health check failed: ${formatFault(section)}` };
 }
 
 function readUnits(stdout: string): {
@@ -122,9 +122,12 @@ function readUnits(stdout: string): {
   });
   const inactive = units.find(({ off }) => off !== undefined);
   if (inactive === undefined) return { units };
-  const sick = `${inactive.name} is ${inactive.off}`;
+  const whyUnhealthy = `${inactive.name} is ${inactive.off}`;
   // A failed unit may be restarted. One that is starting or stopping is left alone, and a stopped one may be somebody's work.
-  return { units, health: inactive.off === 'failed' ? { sick } : { sick, stays: sick } };
+  return {
+    units,
+    health: inactive.off === 'failed' ? { whyUnhealthy } : { whyUnhealthy, whyNeeded: whyUnhealthy },
+  };
 }
 
 function restartReason(name: string, output: string): Pick<SystemdUnit, 'why' | 'sign'> {

@@ -7,10 +7,10 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 export interface ClusterMember {
   /** Its machine, which may host members of other clusters, too. */
   readonly name: string;
-  /** Why it is unhealthy; absent if it is healthy. */
-  readonly sick?: string;
+  /** Absent if it is healthy. */
+  readonly whyUnhealthy?: string;
   /** Why it must not be taken down now, even if all others are healthy. */
-  readonly stays?: string;
+  readonly whyNeeded?: string;
   /** It is the leader. It goes last, because users notice each change of leader. */
   readonly leads?: boolean;
 }
@@ -33,11 +33,13 @@ export function whyClustersNeed(clusters: readonly Cluster[], name: string): str
     const own = members.find((member) => member.name === name);
     if (own === undefined) return [];
     const others = members.filter((member) => member !== own);
-    const sick = others.flatMap((member) =>
-      member.sick === undefined ? [] : [{ name: member.name, why: member.sick }],
+    const unhealthy = others.flatMap((member) =>
+      member.whyUnhealthy === undefined ? [] : [{ name: member.name, why: member.whyUnhealthy }],
     );
-    if (sick.length > 0) return [reasonsByName((names) => `${cluster} is unhealthy on ${names}`, sick)];
-    if (own.stays !== undefined) return [joinClauses(`${cluster} has to keep running on ${name}`, own.stays)];
+    if (unhealthy.length > 0)
+      return [reasonsByName((names) => `${cluster} is unhealthy on ${names}`, unhealthy)];
+    if (own.whyNeeded !== undefined)
+      return [joinClauses(`${cluster} has to keep running on ${name}`, own.whyNeeded)];
     if (others.length >= keep) return [];
     return [
       `${cluster} has ${formatCount(members.length, 'member')}, and ${keep} must stay up (option keep)`,

@@ -10,7 +10,7 @@ import { parseServices } from '../../probe/service-probe.ts';
 import { whyOf } from '../../probe/steps/ask-host.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import type { ClusteredService } from '../clusters/cluster-schema.ts';
-import { hasRecipeFor, type SiteCommands } from '../site-recipes.ts';
+import { hasSiteCommandFor, type SiteCommands } from '../site-recipes.ts';
 import { askRole } from './ask-roles.ts';
 import { askServices } from './ask-services.ts';
 import type { ProbedHost } from './host-role.ts';
@@ -45,7 +45,9 @@ export async function assessRoles(
   const detectionFailure = whyRolesAreUnknown(ctx, detections, options);
   const assess = async (name: string, need: RebootNeed): Promise<RebootNeed> => {
     if (need.need === 'unclear') return need;
-    const roles = listRoles(ctx, name, detections).filter((role) => !isOwnCluster(options, name, role.name));
+    const roles = listRoles(ctx, name, detections).filter(
+      (role) => !isProtectedByJob(options, name, role.name),
+    );
     const detected = roles.length > 0 ? { ...need, roles } : need;
     if (need.need === 'no') return detected;
     if (detectionFailure !== undefined) return { ...detected, blockedByRole: detectionFailure };
@@ -60,7 +62,10 @@ export async function assessRoles(
   return Object.fromEntries(assessed);
 }
 
-/** An orchestrator such as cephadm may have placed a service on the host during its drain. Nothing is prepared for that. */
+/**
+ * An orchestrator such as cephadm may have placed a service on the host during its drain. Nothing is prepared for
+ * that.
+ */
 export async function whyNewRole(
   ctx: Context<RoleOptions>,
   { signal }: CheckScope,
@@ -68,7 +73,8 @@ export async function whyNewRole(
   known: readonly RoleName[],
 ): Promise<string | undefined> {
   const unprepared = ROLE_NAMES.filter(
-    (role) => !known.includes(role) && !isHandledBySite(ctx, role) && !isOwnCluster(ctx.options, name, role),
+    (role) =>
+      !known.includes(role) && !isHandledBySite(ctx, role) && !isProtectedByJob(ctx.options, name, role),
   );
   try {
     const running = parseServices(await askServices(ctx, name, signal));
@@ -82,7 +88,7 @@ export async function whyNewRole(
   }
 }
 
-function isOwnCluster({ clusters = {} }: RoleOptions, host: string, role: RoleName): boolean {
+function isProtectedByJob({ clusters = {} }: RoleOptions, host: string, role: RoleName): boolean {
   return Object.values(clusters).some(
     (cluster) => cluster.members.includes(host) && ROLES[role].isServedBy?.(cluster),
   );
@@ -120,7 +126,7 @@ function whyRolesAreUnknown(
   detections: readonly Detection[],
   commands: SiteCommands,
 ): string | undefined {
-  const isLeftToSite = (role: RoleName) => isHandledBySite(ctx, role) || hasRecipeFor(role, commands);
+  const isLeftToSite = (role: RoleName) => isHandledBySite(ctx, role) || hasSiteCommandFor(role, commands);
   return detections.find(({ role, fault }) => fault !== undefined && !isLeftToSite(role))?.fault;
 }
 
@@ -139,8 +145,8 @@ async function askEachRole(
   const reasons: string[] = [];
   for (const role of detected) {
     const refusal = role.leftToSite ? undefined : await askRole(ctx, scope, { name, role: role.name });
-    const blocksDrain = refusal !== undefined && !refusal.awaitsReboot;
-    const reliesOnSite = blocksDrain && refusal.isUnconfigured && hasRecipeFor(role.name, commands);
+    const blocksDrain = refusal !== undefined && !refusal.isOtherRebooting;
+    const reliesOnSite = blocksDrain && refusal.isUnconfigured && hasSiteCommandFor(role.name, commands);
     roles.push(reliesOnSite ? { ...role, leftToSite: 'assumed' } : role);
     if (reliesOnSite)
       scope.log.warn(

@@ -19,7 +19,7 @@ export interface RoleContext {
   readonly settings: RoleSettings;
   /** The hypervisor. */
   readonly name: string;
-  readonly away: readonly TakenDownHost[];
+  readonly othersDown: readonly TakenDownHost[];
 }
 
 export interface RoleRefusal {
@@ -39,7 +39,7 @@ export interface HostRole<State extends Json = Json> {
   detect(ctx: Clients, hosts: readonly ProbedHost[]): Promise<ReadonlyMap<string, string>>;
   /** Whether this cluster of `roll-services` is the service behind the role. */
   isServedBy?(cluster: ClusteredService): boolean;
-  /** Why the host must not go down now, together with those that are away. Without `state` nothing is prepared yet. */
+  /** Why the host must not go down now, together with those that are down. Without `state` nothing is prepared yet. */
   whyNot(call: RoleContext, state?: State): Promise<RoleRefusal | undefined>;
   /** Why the next host must still wait, now that this one is back. */
   whyNotRecovered?(call: RoleContext, state: State): Promise<string | undefined>;
@@ -49,8 +49,8 @@ export interface HostRole<State extends Json = Json> {
 /** What a role changes while the host is down. `apply` and `undo` must tolerate being repeated. */
 interface RolePreparation<State extends Json> {
   observe(call: RoleContext): Promise<State>;
-  /** Lines for the hand-back file; none if `apply` changes nothing. */
-  handback(call: RoleContext, state: State): readonly string[];
+  /** How an operator can undo `apply` by hand; no lines if `apply` changes nothing. */
+  describeUndo(call: RoleContext, state: State): readonly string[];
   apply(call: RoleContext, state: State): Promise<void>;
   /** Must work while the host is down, and after an `apply` that was interrupted. */
   undo(call: RoleContext, state: State): Promise<void>;

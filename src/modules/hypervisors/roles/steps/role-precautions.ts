@@ -1,4 +1,7 @@
-/** The steps for the roles of a hypervisor around its downtime: wait for its turn, prepare, await recovery, undo. */
+/**
+ * The steps for the roles of a hypervisor around its downtime: wait until they allow it, prepare, await recovery,
+ * undo.
+ */
 
 import { messageOf, PermanentError } from '../../../../common/errors.ts';
 import { formatDuration } from '../../../../common/format.ts';
@@ -17,6 +20,7 @@ import {
   askRole,
   createRoleContext,
   HOSTS_TAKEN_DOWN,
+  listOthersDown,
   type RoleAnswer,
   type TakenDownRow,
 } from './ask-roles.ts';
@@ -50,18 +54,17 @@ export class RolePrecautions {
   readonly #ctx: Ctx;
   readonly #name: string;
   /** This row tells other runs that the host may be down. It lists only the roles that Nightshift handles. */
-  readonly #awayRow: TakenDownRow;
+  readonly #takenDownRow: TakenDownRow;
   /** The state of each role before it was prepared. A role is added before anything is changed for it. */
   readonly #prepared = new Map<RoleName, Json>();
-  /** The row has been written, so `release` must delete it. */
-  #isAway = false;
+  #hasWrittenRow = false;
 
   constructor(ctx: Ctx, name: string, { roles = [], inMaintenance = false }: HostToTakeDown) {
     this.#ctx = ctx;
     this.#name = name;
     this.known = roles.map((role) => role.name);
     const handled = roles.flatMap((role) => (role.leftToSite ? [] : [role.name]));
-    this.#awayRow = { run: ctx.runId, roles: handled, inMaintenance };
+    this.#takenDownRow = { run: ctx.runId, roles: handled, inMaintenance };
   }
 
   /** Takes over the preparations of a lost run, with the state of each role before them. */
@@ -76,11 +79,11 @@ export class RolePrecautions {
   /** Waits until the roles let the host go down, and prepares them. Returns why the host must stay up instead. */
   async prepare(): Promise<string | undefined> {
     const ctx = this.#ctx;
-    if (this.#awayRow.roles.length === 0) return undefined;
+    if (this.#takenDownRow.roles.length === 0) return undefined;
     await ctx.lease(LEASE, `it is checking whether ${this.#name} can be taken down`);
     try {
       const attempt = await tryStep(async () => {
-        const whyRefused = (await this.#awaitTurn()) ?? undefined;
+        const whyRefused = (await this.#awaitPermission()) ?? undefined;
         if (whyRefused === undefined) await this.#prepareEach();
         return whyRefused;
       });
@@ -94,12 +97,12 @@ export class RolePrecautions {
 
   /** For the step that lets the host go down. Repeats the preparations if they were undone, as in a resumed run. */
   async whyNotNow(scope: StepScope): Promise<string | undefined> {
-    if (this.#awayRow.roles.length === 0) return undefined;
+    if (this.#takenDownRow.roles.length === 0) return undefined;
     try {
       const isStillPrepared =
-        (await scope.table(HOSTS_TAKEN_DOWN).get(this.#name))?.run === this.#awayRow.run;
+        (await scope.table(HOSTS_TAKEN_DOWN).get(this.#name))?.run === this.#takenDownRow.run;
       if (!isStillPrepared) {
-        scope.table(HOSTS_TAKEN_DOWN).set(this.#name, this.#awayRow);
+        scope.table(HOSTS_TAKEN_DOWN).set(this.#name, this.#takenDownRow);
         for (const [role, state] of this.#prepared) await this.#apply(scope, role, state);
       }
     } catch (error) {
@@ -113,7 +116,7 @@ export class RolePrecautions {
   async awaitRecovery(keySuffix = ''): Promise<Error | undefined> {
     const options = { effect: 'read', timeoutMs: this.#recoveryMs + STEP_MARGIN_MS } as const;
     const recovered = await tryStep(async () => {
-      for (const role of this.#awayRow.roles.filter((name) => 'whyNotRecovered' in ROLES[name])) {
+      for (const role of this.#takenDownRow.roles.filter((name) => 'whyNotRecovered' in ROLES[name])) {
         const key = `wait for ${role} to recover on ${this.#name}${keySuffix}`;
         const label = `Wait for the role ${role} to recover`;
         await this.#ctx.step(key, { ...options, label }, (scope) => this.#pollRecovery(scope, role));
@@ -138,8 +141,8 @@ export class RolePrecautions {
       );
       if (!undone.ok) failures.push(undone.error);
     }
-    if (this.#isAway) {
-      this.#isAway = false;
+    if (this.#hasWrittenRow) {
+      this.#hasWrittenRow = false;
       const label = `Record that ${name} is up again`;
       await ctx.step(`end the downtime of ${name}`, { effect: 'idempotent', label }, async ({ table }) =>
         table(HOSTS_TAKEN_DOWN).delete(name),
@@ -152,7 +155,7 @@ export class RolePrecautions {
    * Returns null once the roles let the host go down, and otherwise why they refuse. It waits for the reboots of other
    * hosts inside the step, because a parked run would lose its place among the drains.
    */
-  async #awaitTurn(): Promise<string | null> {
+  async #awaitPermission(): Promise<string | null> {
     const withinMs = longestBootTimeout(this.#ctx.options) * MINUTE_MS + this.#recoveryMs;
     const options = {
       effect: 'read',
@@ -162,39 +165,39 @@ export class RolePrecautions {
     } as const;
     const why = await this.#ctx.step(`wait until ${this.#name} may go down`, options, async (scope) => {
       const refusal = await this.#askWhileOthersReboot(scope, withinMs);
-      if (refusal === undefined) scope.table(HOSTS_TAKEN_DOWN).set(this.#name, this.#awayRow);
+      if (refusal === undefined) scope.table(HOSTS_TAKEN_DOWN).set(this.#name, this.#takenDownRow);
       return refusal?.why ?? null;
     });
-    this.#isAway = why === null;
+    this.#hasWrittenRow = why === null;
     return why;
   }
 
   /** Returns the last refusal, if any. Only one that may end with another host's reboot is worth waiting for. */
   async #askWhileOthersReboot(scope: StepScope, withinMs: number): Promise<RoleAnswer | undefined> {
-    let latest: { refusal: RoleAnswer | undefined; othersAway: string; validUntilMs: number } | undefined;
+    let latest: { refusal: RoleAnswer | undefined; othersDown: string; validUntilMs: number } | undefined;
     const isDecided = async (): Promise<boolean> => {
-      const othersAway = JSON.stringify(await this.#othersAway(scope));
-      const isLatestValid = othersAway === latest?.othersAway && scope.now().getTime() < latest.validUntilMs;
+      const othersDown = JSON.stringify(await this.#listOthersDown(scope));
+      const isLatestValid = othersDown === latest?.othersDown && scope.now().getTime() < latest.validUntilMs;
       if (isLatestValid) return false;
       const refusal = await this.#askWithRetries(scope);
       const validUntilMs = scope.now().getTime() + POLLS_DURING_REBOOT * this.#ctx.options.pollMs;
-      latest = { refusal, othersAway, validUntilMs };
-      return !refusal?.awaitsReboot;
+      latest = { refusal, othersDown, validUntilMs };
+      return !refusal?.isOtherRebooting;
     };
     const signal = AbortSignal.any([scope.signal, scope.revoked]);
     await pollUntil(isDecided, { ...scope, signal, everyMs: this.#everyMs, withinMs });
     return latest?.refusal;
   }
 
-  #othersAway(scope: StepScope) {
-    const awayIn = async (role: RoleName) =>
-      (await createRoleContext(this.#ctx, scope, { name: this.#name, role })).away;
-    return Promise.all(this.#awayRow.roles.map(awayIn));
+  #listOthersDown(scope: StepScope) {
+    return Promise.all(
+      this.#takenDownRow.roles.map((role) => listOthersDown(scope, { name: this.#name, role })),
+    );
   }
 
   async #prepareEach(): Promise<void> {
     const [ctx, name] = [this.#ctx, this.#name];
-    for (const role of this.#awayRow.roles) {
+    for (const role of this.#takenDownRow.roles) {
       const { preparation } = ROLES[role];
       if (preparation === undefined) continue;
       const readOptions = {
@@ -216,7 +219,7 @@ export class RolePrecautions {
   async #apply(scope: StepScope, role: RoleName, state: Json): Promise<void> {
     const call = await createRoleContext(this.#ctx, scope, { name: this.#name, role });
     const { preparation } = ROLES[role];
-    const lines = preparation?.handback(call, state) ?? [];
+    const lines = preparation?.describeUndo(call, state) ?? [];
     const recovery = undoInstructionsFor(this.#name, { kind: 'role', role, state });
     if (lines.length > 0) await this.#ctx.handback.write(this.#handbackSubject(role), lines, recovery);
     await preparation?.apply(call, state);
@@ -225,7 +228,7 @@ export class RolePrecautions {
   #askWithRetries(scope: StepScope): Promise<RoleAnswer | undefined> {
     return this.#pollUntilClear(scope, POLLS_BEFORE_REFUSAL * this.#ctx.options.pollMs, async () => {
       let refusal: RoleAnswer | undefined;
-      for (const role of this.#awayRow.roles)
+      for (const role of this.#takenDownRow.roles)
         refusal ??= await askRole(this.#ctx, scope, { name: this.#name, role }, this.#prepared.get(role));
       return refusal;
     });

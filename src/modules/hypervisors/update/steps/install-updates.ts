@@ -35,8 +35,8 @@ export async function downloadUpdates(
   name: string,
   nextKernel: string,
 ): Promise<Reason<ObstacleCode> | undefined> {
-  const { install, update, before: offerCommands = [], updateWithinMinutes = 60 } = ctx.options;
-  const isUpdatedBySite = update !== undefined || offerCommands.length > 0;
+  const { install, update, before: beforeCommands = [], updateWithinMinutes = 60 } = ctx.options;
+  const isUpdatedBySite = update !== undefined || beforeCommands.length > 0;
   if (install === undefined || isUpdatedBySite) return undefined;
   const timeoutMs = updateWithinMinutes * MINUTE_MS;
   const options = {
@@ -68,8 +68,8 @@ async function tryDownload(
   if (host.repositories.kind === 'unknown') return host.repositories.why;
   if (plan.selected.length === 0) return null;
   const hasKernel = plan.selected.some(({ kernel }) => kernel !== undefined);
-  const noRoom = hasKernel ? whyNoRoomForKernel(host, ctx.options.bootFreeMb ?? 0) : undefined;
-  if (noRoom !== undefined) return noRoom;
+  const whyNoSpace = hasKernel ? whyNoRoomForKernel(host, ctx.options.bootFreeMb ?? 0) : undefined;
+  if (whyNoSpace !== undefined) return whyNoSpace;
 
   const manager = PACKAGE_MANAGERS[host.manager];
   const command = packageCommandAsRoot(manager, manager.download(plan.selected));

@@ -7,10 +7,12 @@ import type { PackageChange } from '../../names/package-changes.ts';
 import { askFirmware } from '../../probe/steps/ask-host.ts';
 import { askNextKernel } from '../../probe/steps/check-kernel.ts';
 import { KERNEL_UPDATES, UPDATED_HOSTS } from '../../tables/updates.ts';
+import { finishUpdate } from './finish-update.ts';
 import { installUpdates } from './install-updates.ts';
-import { finishUpdate, type HostToUpdate, setUpdateGoal, type UpdateGoal } from './meet-fixes.ts';
+import type { HostToUpdate } from './list-packages.ts';
 import { providePackages } from './provide-packages.ts';
 import { type HostUpdateSettings, runSiteUpdate } from './run-site-update.ts';
+import { setGoalBesideGuests, setUpdateGoal, type UpdateGoal } from './update-goal.ts';
 
 type Ctx = Context<HostUpdateSettings>;
 
@@ -42,7 +44,7 @@ export async function updateBesideGuests(
   ctx: Ctx,
   host: HostToUpdate,
 ): Promise<UpdateResult | 'needs-empty-host'> {
-  const goal = await setUpdateGoal(ctx, host, { hasGuests: true });
+  const goal = await setGoalBesideGuests(ctx, host);
   return goal === null ? 'needs-empty-host' : installUpdateGoal(ctx, host, { goal, hasNewPackages: false });
 }
 

@@ -20,9 +20,9 @@ const service = {
 const well: BootObservation = {
   boot: { bootId: 'boot-2', running: '6.1.0-28' },
   service,
-  heard: ['2026-11-24T22:58:52Z', '2026-11-24T22:59:02Z', '2026-11-24T22:59:12Z'],
+  serviceHeartbeats: ['2026-11-24T22:58:52Z', '2026-11-24T22:59:02Z', '2026-11-24T22:59:12Z'].map(Date.parse),
   agents: [],
-  agentsHeard: {},
+  agentHeartbeats: {},
 };
 
 function failing(look: BootObservation): string[] {
@@ -70,12 +70,12 @@ describe('evaluateChecks', () => {
     },
     {
       what: 'Nova reports as up only because of a heartbeat from before the reboot',
-      look: { heard: [service.heardAt] },
+      look: { serviceHeartbeats: [service.heardAt].map(Date.parse) },
       fails: ['heartbeat: its compute service has not sent a heartbeat since the reboot'],
     },
     {
       what: 'sent only one heartbeat, which may have been an edit of its service record',
-      look: { heard: ['2026-11-24T22:59:02Z', service.heardAt] },
+      look: { serviceHeartbeats: ['2026-11-24T22:59:02Z', service.heardAt].map(Date.parse) },
       fails: [
         'heartbeat: only one heartbeat of its compute service was seen since the reboot, and an edit of the service record can look like a heartbeat',
       ],
@@ -105,51 +105,51 @@ describe('evaluateChecks', () => {
 describe('evaluateChecks, where network agents were alive before', () => {
   const dhcp = { binary: 'neutron-dhcp-agent', alive: true, heardAt: '2026-11-24T22:59:30Z' };
   const ovs = { ...dhcp, binary: 'neutron-openvswitch-agent' };
-  const times = ['2026-11-24T22:58:30Z', '2026-11-24T22:59:30Z'];
+  const times = ['2026-11-24T22:58:30Z', '2026-11-24T22:59:30Z'].map(Date.parse);
   const heardAgain = { [dhcp.binary]: times, [ovs.binary]: times };
   const missing = 'network agents that were alive before are missing: ';
 
   it.each<{
     what: string;
     agents: BootObservation['agents'];
-    agentsHeard: BootObservation['agentsHeard'];
+    agentHeartbeats: BootObservation['agentHeartbeats'];
     saw: string;
   }>([
     {
       what: 'send heartbeats again, regardless of other agents',
       agents: [dhcp, ovs, { ...dhcp, binary: 'neutron-l3-agent', alive: false }],
-      agentsHeard: heardAgain,
+      agentHeartbeats: heardAgain,
       saw: 'ok: neutron-dhcp-agent and neutron-openvswitch-agent sent a new heartbeat',
     },
     {
       what: 'are unknown to Neutron',
       agents: [dhcp],
-      agentsHeard: heardAgain,
+      agentHeartbeats: heardAgain,
       saw: `${missing}neutron-openvswitch-agent (not listed in Neutron)`,
     },
     {
       what: 'are not alive, even though one sent a heartbeat',
       agents: [dhcp, { ...ovs, alive: false }],
-      agentsHeard: heardAgain,
+      agentHeartbeats: heardAgain,
       saw: `${missing}neutron-openvswitch-agent (not alive)`,
     },
     {
       what: 'are reported as alive only because of a heartbeat from before the reboot',
       agents: [dhcp, ovs],
-      agentsHeard: { [dhcp.binary]: times.slice(0, 1) },
+      agentHeartbeats: { [dhcp.binary]: times.slice(0, 1) },
       saw: `${missing}neutron-dhcp-agent (no heartbeat since the reboot) and neutron-openvswitch-agent (no heartbeat since the reboot)`,
     },
     {
       what: 'cannot be listed',
       agents: { away: '503' },
-      agentsHeard: heardAgain,
+      agentHeartbeats: heardAgain,
       saw: 'its network agents cannot be read. 503',
     },
   ])(
     'checks the network agents of a hypervisor after its reboot (the agents $what)',
-    ({ agents, agentsHeard, saw }) => {
+    ({ agents, agentHeartbeats, saw }) => {
       const demanded = { ...expected, agents: [dhcp.binary, ovs.binary] };
-      const checks = evaluateChecks(demanded, { ...well, agents, agentsHeard });
+      const checks = evaluateChecks(demanded, { ...well, agents, agentHeartbeats });
 
       expect(checks).toHaveLength(8);
       expect(checks.slice(0, 7).every(({ ok }) => ok)).toBe(true);
@@ -175,10 +175,13 @@ describe('evaluateChecks, where network agents were alive before', () => {
     const later = { ...ovs, heardAt: '2026-11-24T22:59:45Z' };
     const first = addAgentHeartbeats({}, [dhcp, ovs]);
 
-    expect(first).toEqual({ [dhcp.binary]: [dhcp.heardAt], [ovs.binary]: [ovs.heardAt] });
+    expect(first).toEqual({
+      [dhcp.binary]: [Date.parse(dhcp.heardAt)],
+      [ovs.binary]: [Date.parse(ovs.heardAt)],
+    });
     expect(addAgentHeartbeats(first, [later])).toEqual({
-      [dhcp.binary]: [dhcp.heardAt],
-      [ovs.binary]: [ovs.heardAt, later.heardAt],
+      [dhcp.binary]: [Date.parse(dhcp.heardAt)],
+      [ovs.binary]: [ovs.heardAt, later.heardAt].map(Date.parse),
     });
   });
 });
@@ -197,7 +200,7 @@ describe('addHeartbeat', () => {
     { what: 'a repeated time only once', heard: before, at: '2026-11-24T22:59:02Z', kept: before },
     { what: 'no older time', heard: before, at: '2026-11-24T22:58:52Z', kept: before },
   ])("keeps a list of the times of a service's heartbeats (records $what)", ({ heard, at, kept }) => {
-    expect(addHeartbeat(heard, at)).toEqual(kept);
+    expect(addHeartbeat(heard.map(Date.parse), at)).toEqual(kept.map(Date.parse));
   });
 });
 

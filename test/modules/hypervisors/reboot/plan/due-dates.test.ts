@@ -35,7 +35,7 @@ it('keeps the due date of a hypervisor whose drain has failed, unless it keeps f
   ];
   const sorted = sortForReboot(
     ready.map((one) => ({ ...one, drainSeconds: 1 })),
-    { reserved: new Set(), own: new Set() },
+    { reserved: new Set(), hostsOfNightshift: new Set() },
   );
   expect(sorted.map(({ name }) => name)).toEqual(['due', 'once', 'routine', 'often']);
 });

@@ -7,7 +7,7 @@ import { WEEKDAYS } from '../../../../../src/common/time/window.ts';
 import { missingRoomSection } from '../../../../../src/modules/hypervisors/campaign/missing-room.ts';
 import { comingNights } from '../../../../../src/modules/hypervisors/drain/restart-nights.ts';
 import type { RestartStatus } from '../../../../../src/modules/hypervisors/drain/restart-notices.ts';
-import { checkDrain } from '../../../../../src/modules/hypervisors/reboot/plan/check-drain.ts';
+import { checkOwnDrain } from '../../../../../src/modules/hypervisors/reboot/plan/check-drain.ts';
 import { chooseClosures } from '../../../../../src/modules/hypervisors/reboot/plan/closures.ts';
 import { planReboots } from '../../../../../src/modules/hypervisors/reboot/plan/reboot-order.ts';
 import type { RebootPlan } from '../../../../../src/modules/hypervisors/reboot/plan/reboot-plan.ts';
@@ -353,6 +353,8 @@ describe('the check at the turn of one hypervisor, which knows no due date', () 
     const input = withDueDates(load, { servers: { a: GPU }, urgencies: {} }, { a: status });
     const lastResort = { ...input.lastResort!, announcedOn };
 
-    expect(checkDrain({ ...input, needs: { hv1: input.needs['hv1']! }, lastResort }).kind).toBe(kind);
+    expect(checkOwnDrain({ ...input, needs: { hv1: input.needs['hv1']! }, lastResort }, 'hv1').kind).toBe(
+      kind,
+    );
   });
 });

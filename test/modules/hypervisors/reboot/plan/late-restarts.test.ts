@@ -5,7 +5,7 @@ import {
   isNoLongerSafe,
   lastSafeNight,
 } from '../../../../../src/modules/hypervisors/reboot/plan/late-restarts.ts';
-import type { Ring } from '../../../../../src/modules/hypervisors/reboot/plan/rings.ts';
+import type { Ring } from '../../../../../src/modules/hypervisors/reboot/plan/rollout-progress.ts';
 
 const evening = (day: number): number => Date.UTC(2027, 0, day, 22, 30);
 const MONDAY_TO_THURSDAY = [11, 12, 13, 14, 18, 19, 20, 21, 25, 26, 27, 28];

@@ -2,11 +2,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toIso } from '../../../../../src/common/time/instant.ts';
-import {
-  limitByRings,
-  type Ring,
-  type RingInput,
-} from '../../../../../src/modules/hypervisors/reboot/plan/rings.ts';
+import { limitByRings } from '../../../../../src/modules/hypervisors/reboot/plan/rings.ts';
+import type { Ring, RingInput } from '../../../../../src/modules/hypervisors/reboot/plan/rollout-progress.ts';
 import { applyStartRules } from '../../../../../src/modules/hypervisors/reboot/plan/start-rules.ts';
 import type { RebootRecord } from '../../../../../src/modules/hypervisors/tables/reboots.ts';
 import type { Hypervisor, Server } from '../../../../../src/modules/openstack/fleet/cloud.ts';

@@ -24,26 +24,26 @@ describe('a Galera member', () => {
       'must stay up while it sends its state to another member',
       say('Primary', 'Donor/Desynced', 3),
       {
-        sick: 'the member is in the state Donor/Desynced',
-        stays: 'the member is in the state Donor/Desynced',
+        whyUnhealthy: 'the member is in the state Donor/Desynced',
+        whyNeeded: 'the member is in the state Donor/Desynced',
       },
     ],
     [
       'is unhealthy without a quorum',
       say('non-Primary', 'Initialized', 1, 'OFF'),
-      { sick: 'the member is in the state Initialized, outside the quorum' },
+      { whyUnhealthy: 'the member is in the state Initialized, outside the quorum' },
     ],
     [
       'is unhealthy as a cluster of its own',
       say('Primary', 'Synced', 1),
-      { sick: 'the member sees only 1 of 3 members' },
+      { whyUnhealthy: 'the member sees only 1 of 3 members' },
     ],
     [
       'is unhealthy if it refuses queries',
       say('Primary', 'Synced', 3, 'OFF'),
-      { sick: 'the member is not accepting queries' },
+      { whyUnhealthy: 'the member is not accepting queries' },
     ],
-    ['is unhealthy if it is not a member', '', { sick: 'the member is not running Galera' }],
+    ['is unhealthy if it is not a member', '', { whyUnhealthy: 'the member is not running Galera' }],
   ])('reads the health of a Galera cluster member (it %s)', (_, said, health) => {
     expect(look('galera', said)).toEqual({ ...WELL, ...health });
   });
@@ -51,7 +51,7 @@ describe('a Galera member', () => {
   it('reports a Galera member that does not respond as unhealthy', () => {
     const said =
       "ERROR 2002 (HY000): Can't connect to local server through socket '/run/mysqld/mysqld.sock' (2)";
-    expect(look('galera', said, 1).sick).toBe(`the member is not responding: ${said}`);
+    expect(look('galera', said, 1).whyUnhealthy).toBe(`the member is not responding: ${said}`);
   });
 });
 
@@ -75,29 +75,29 @@ describe('a RabbitMQ member', () => {
         "queue 'notify' in vhost '/' would lose quorum if node rabbit@ctl1 is stopped",
         69,
       ),
-      { stays: "queue 'notify' in vhost '/' would lose quorum if node rabbit@ctl1 is stopped" },
+      { whyNeeded: "queue 'notify' in vhost '/' would lose quorum if node rabbit@ctl1 is stopped" },
     ],
     [
       'is unhealthy if it sees no other member',
       say({ running_nodes: ['rabbit@ctl1'] }),
-      { sick: 'the member sees only 1 of 3 members' },
+      { whyUnhealthy: 'the member sees only 1 of 3 members' },
     ],
     [
       'is unhealthy in a partitioned cluster',
       say({ partitions: { 'rabbit@ctl2': ['rabbit@ctl3'] } }),
-      { sick: 'the cluster is partitioned' },
+      { whyUnhealthy: 'the cluster is partitioned' },
     ],
     [
       'is unhealthy if publishers are blocked',
       say({ alarms: [{ node: 'rabbit@ctl1', resource: 'memory', type: 'resource_limit' }] }),
-      { sick: 'a memory or disk alarm is blocking publishers' },
+      { whyUnhealthy: 'a memory or disk alarm is blocking publishers' },
     ],
     [
       'must stay up if somebody has drained it',
       say({}, 'Node rabbit@ctl1 seems to be in maintenance mode, the check does not apply'),
       {
-        sick: 'the member is in maintenance mode',
-        stays: 'somebody has put the member into maintenance mode',
+        whyUnhealthy: 'the member is in maintenance mode',
+        whyNeeded: 'somebody has put the member into maintenance mode',
       },
     ],
   ])('reads the health of a RabbitMQ cluster member (it %s)', (_, said, health) => {
@@ -115,20 +115,20 @@ describe('a RabbitMQ member', () => {
     ['the check is missing from the output', say({}).split('\n')[0]!],
     ['it refuses during an alarm', say({ alarms: [{}] }, 'not now', 69)],
   ])('keeps a RabbitMQ member up if %s', (_, said) => {
-    expect(look('rabbitmq', said).stays).toMatch(/\w/);
+    expect(look('rabbitmq', said).whyNeeded).toMatch(/\w/);
   });
 
   it.each(['', '{', '{"running_nodes":["a","b","c"]}'])(
     'does not take the status %j for a healthy one',
     (status) => {
-      expect(look('rabbitmq', `${status}\ncritical_exit=0`).sick).toBeDefined();
+      expect(look('rabbitmq', `${status}\ncritical_exit=0`).whyUnhealthy).toBeDefined();
     },
   );
 
   it.each([
     ['active', true],
     ['failed', false],
-  ])('if a RabbitMQ member does not answer and its unit is %s, keeps it up: %s', (state, stays) => {
+  ])('if a RabbitMQ member does not answer and its unit is %s, keeps it up: %s', (state, isNeeded) => {
     const stdout = `kind=69\nkind:Error: unable to perform an operation\nunit=unit ${state} 1\ntold=\n`;
 
     const member = parseMember(
@@ -136,7 +136,7 @@ describe('a RabbitMQ member', () => {
       { exit: 0, stdout, stderr: '' },
     );
 
-    expect([member.sick !== undefined, member.stays !== undefined]).toEqual([true, stays]);
+    expect([member.whyUnhealthy !== undefined, member.whyNeeded !== undefined]).toEqual([true, isNeeded]);
   });
 
   it('keeps a RabbitMQ member up if a queue needs it for quorum, even if its health check fails', () => {
@@ -147,13 +147,13 @@ describe('a RabbitMQ member', () => {
       { kind: 'rabbitmq', members, check: 'true', units: [] },
       { exit: 0, stdout, stderr: '' },
     );
-    expect(look).toMatchObject({ sick: 'the health check failed: no consumer', stays: needed });
+    expect(look).toMatchObject({ whyUnhealthy: 'the health check failed: no consumer', whyNeeded: needed });
   });
 
   it('reports a stopped RabbitMQ member as unhealthy, with the first line of the error', () => {
     const said =
       "Error: this command requires the 'rabbit' app to be running on the target node. Start it with 'rabbitmqctl start_app'.\nArguments given:\n\t-q cluster_status --formatter json";
-    expect(look('rabbitmq', said, 64).sick).toMatch(
+    expect(look('rabbitmq', said, 64).whyUnhealthy).toMatch(
       /^the member is not responding: this command requires the 'rabbit' app/,
     );
   });
@@ -170,8 +170,8 @@ describe('an etcd member', () => {
   it.each<[string, string, object]>([
     ['is healthy', say('7424801986748714316'), {}],
     ['is the leader', say('3586139404936525485'), { leads: true }],
-    ['is unhealthy without a leader', say('0'), { sick: expect.any(String) }],
-    ['is unhealthy if its client prints something else', 'OK', { sick: expect.any(String) }],
+    ['is unhealthy without a leader', say('0'), { whyUnhealthy: expect.any(String) }],
+    ['is unhealthy if its client prints something else', 'OK', { whyUnhealthy: expect.any(String) }],
   ])('reads the health of an etcd cluster member (it %s)', (_, said, health) => {
     expect(look('etcd', said)).toEqual({ ...WELL, ...health });
   });
@@ -180,7 +180,7 @@ describe('an etcd member', () => {
     const said = `{"level":"warn","msg":"retrying of unary invoker failed"}
 http://127.0.0.1:2379 is unhealthy: failed to commit proposal: context deadline exceeded
 Error: unhealthy cluster`;
-    expect(look('etcd', said, 1).sick).toBe(
+    expect(look('etcd', said, 1).whyUnhealthy).toBe(
       'the member is not responding: http://127.0.0.1:2379 is unhealthy: failed to commit proposal: context deadline exceeded',
     );
   });
@@ -195,9 +195,9 @@ describe('a member of any other service', () => {
     [
       'is unhealthy if its check fails',
       'check=1\ncheck:\ncheck:Error: no backend\n',
-      { sick: 'the health check failed: no backend' },
+      { whyUnhealthy: 'the health check failed: no backend' },
     ],
-    ['is unhealthy if its check has not run', '', { sick: 'the health check failed: no output' }],
+    ['is unhealthy if its check has not run', '', { whyUnhealthy: 'the health check failed: no output' }],
     ['is the leader if the custom command says so', 'check=0\nleads=0\nleads:10.0.0.1\n', { leads: true }],
   ])('reads the health of a cluster member from custom commands (it %s)', (_, said, health) => {
     expect(read(`${said}unit=web active 1\nunit=proxy active 2\ntold=\n`)).toMatchObject(health);
@@ -221,9 +221,9 @@ describe('a member of any other service', () => {
   });
 
   it.each<[string, object]>([
-    ['failed', { sick: 'web is failed' }],
-    ['inactive', { sick: 'web is inactive', stays: 'web is inactive' }],
-    ['activating', { sick: 'web is activating', stays: 'web is activating' }],
+    ['failed', { whyUnhealthy: 'web is failed' }],
+    ['inactive', { whyUnhealthy: 'web is inactive', whyNeeded: 'web is inactive' }],
+    ['activating', { whyUnhealthy: 'web is activating', whyNeeded: 'web is activating' }],
   ])('reports a cluster member as unhealthy if one of its units is %s', (state, health) => {
     const { units: _, leads: __, ...known } = read(`unit=web ${state} \nunit=proxy active 2\ntold=\n`);
     expect(known).toEqual(health);
@@ -232,8 +232,8 @@ describe('a member of any other service', () => {
   it('reports a cluster member as unhealthy if the output of the probe is incomplete', () => {
     expect(read('check=0\n', 'sudo: a password is required\n')).toEqual({
       units: [],
-      sick: 'sudo: a password is required',
-      stays: 'sudo: a password is required',
+      whyUnhealthy: 'sudo: a password is required',
+      whyNeeded: 'sudo: a password is required',
     });
   });
 });

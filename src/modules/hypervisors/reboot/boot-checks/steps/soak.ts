@@ -19,7 +19,7 @@ type SoakHealth =
   | { readonly is: typeof Health.unhealthy; readonly why: string }
   | { readonly is: typeof Health.disabledByOthers; readonly why: string };
 
-const LOOK_EVERY_MS = 30_000;
+const CHECK_EVERY_MS = 30_000;
 /** Extra time for checks that could not be made. They are not the hypervisor's fault, but must end at some point. */
 const UNCHECKED_GRACE_MS = 60 * 60_000;
 
@@ -40,19 +40,22 @@ export async function soak(ctx: Context<RebootSettings>, name: string): Promise<
     label: `Monitor ${name} after its return to service`,
     why: `${name} to stay healthy for ${formatDuration(soakMs)}`,
     withinMs: soakMs + UNCHECKED_GRACE_MS,
-    everyMs: Math.min(LOOK_EVERY_MS, soakMs / 4),
+    everyMs: Math.min(CHECK_EVERY_MS, soakMs / 4),
   };
-  const seen = await ctx.waitUntil<SoakHealth>(`soak of ${name}`, wait, async ({ since, now }) => {
+  const lastHealth = await ctx.waitUntil<SoakHealth>(`soak of ${name}`, wait, async ({ since, now }) => {
     const health = await checkHealth(ctx, name, knownErrors);
     const isOver = now().getTime() - since.getTime() >= soakMs;
     return isOver || health.is !== Health.healthy ? health : undefined;
   });
-  if (seen.is === Health.healthy) return undefined;
-  if (seen.is === Health.disabledByOthers) return seen.why;
-  return disableUnhealthy(ctx, { name, knownErrors, why: seen.why });
+  if (lastHealth.is === Health.healthy) return undefined;
+  if (lastHealth.is === Health.disabledByOthers) return lastHealth.why;
+  return disableUnhealthy(ctx, { name, knownErrors, why: lastHealth.why });
 }
 
-/** If this run has already disabled the hypervisor, an operator has resumed the run, and only the current health counts. */
+/**
+ * If this run has already disabled the hypervisor, an operator has resumed the run, and only the current health
+ * counts.
+ */
 async function disableUnhealthy(
   ctx: Context<unknown>,
   { name, knownErrors, why }: { name: string; knownErrors: readonly string[]; why: string },

@@ -54,14 +54,14 @@ export function verifyBoot(ctx: Ctx, verification: Verification): Promise<readon
   const label = `Wait for ${name} and run its checks`;
   const timeoutMs = backWithinMinutes * MINUTE_MS + (MOST_EXTENSIONS + 1) * EXTENSION_MS;
   return ctx.step(key, { effect: 'read', timeoutMs, label, phase: 'checks' }, async (scope) => {
-    const watch = await watchBoot(ctx, verification, scope);
-    const { last, answeredAt, whyHopeless, passedIn } = watch;
+    const progress = await followBoot(ctx, verification, scope);
+    const { last, answeredAt, whyHopeless, passedIn } = progress;
     const checks = last?.checks ?? [];
     // After an early end, the other checks have not failed: they had no time to pass.
     const conclusiveChecks =
       whyHopeless === undefined ? checks : checks.filter(({ ok, saw }) => ok || saw === whyHopeless);
     scope.describe({ answeredAt, checks: conclusiveChecks } satisfies VerificationDetails);
-    if (passedIn === undefined) throw toFailure(verification, watch);
+    if (passedIn === undefined) throw toFailure(verification, progress);
     await onPassed(scope, passedIn);
     const kernel = expected.next === undefined ? '' : `Running kernel ${expected.next}. `;
     scope.log.info(`${kernel}The checks of the host passed.`);
@@ -70,8 +70,8 @@ export function verifyBoot(ctx: Ctx, verification: Verification): Promise<readon
 }
 
 /** What has been seen of a host since the wait for it began. */
-interface Watch {
-  /** The host's latest answer, which may be from its old boot or say that it is away. */
+interface BootProgress {
+  /** The host's latest answer, which may be from its old boot or say that it is not responding. */
   boot?: BootReply;
   last?: Inspection & { readonly boot: BootReply };
   /** When the host first answered from a new boot. */
@@ -87,46 +87,51 @@ interface Watch {
 }
 
 /** Observes the host until it passes its checks, cannot pass them any more, or has used up its time. */
-async function watchBoot(
+async function followBoot(
   ctx: Ctx,
   { name, expected, backWithinMinutes, inspector }: Verification,
   scope: StepScope,
-): Promise<Watch> {
+): Promise<BootProgress> {
   const { signal, timers } = scope;
   const { pollMs, stopWithinSeconds = backWithinMinutes * 60 } = ctx.options;
   const inspect = inspector(scope);
   const shutdownTimeout = timers.after(stopWithinSeconds * 1000);
-  const watch: Watch = { boots: new Set() };
-  const isDecided = async () => {
+  const progress: BootProgress = { boots: new Set() };
+
+  const inspectNewBoot = async (boot: HostBoot): Promise<void> => {
+    progress.answeredAt ??= scope.now().toISOString();
+    progress.boots.add(boot.bootId);
+    const inspection = { ...(await inspect(boot)), boot };
+    progress.last = inspection;
+    progress.passedIn = inspection.checks.every(({ ok }) => ok) ? boot : undefined;
+    progress.whyHopeless = whyWontRecover(expected, inspection);
+    if (inspection.outage !== undefined) progress.outageAt = scope.now().getTime();
+  };
+  const isDecided = async (): Promise<boolean> => {
     const boot = await askBoot(ctx, name, signal);
-    watch.boot = boot;
+    progress.boot = boot;
     if ('away' in boot) return false;
-    if (hasRebooted(expected, boot)) {
-      watch.answeredAt ??= scope.now().toISOString();
-      watch.boots.add(boot.bootId);
-      watch.last = { ...(await inspect(boot)), boot };
-      watch.passedIn = watch.last.checks.every(({ ok }) => ok) ? boot : undefined;
-      watch.whyHopeless = whyWontRecover(expected, watch.last);
-      if (watch.last.outage !== undefined) watch.outageAt = scope.now().getTime();
-    } else if (shutdownTimeout.aborted) watch.whyHopeless = NEVER_WENT_DOWN;
-    return watch.passedIn !== undefined || watch.whyHopeless !== undefined;
+    if (hasRebooted(expected, boot)) await inspectNewBoot(boot);
+    else if (shutdownTimeout.aborted) progress.whyHopeless = NEVER_WENT_DOWN;
+    return progress.passedIn !== undefined || progress.whyHopeless !== undefined;
   };
   const polling = { everyMs: pollMs, withinMs: backWithinMinutes * MINUTE_MS, signal, timers };
-  if (await pollUntil(isDecided, polling)) return watch;
+  if (await pollUntil(isDecided, polling)) return progress;
 
   // Once the cloud is back, it still takes a while to see the heartbeats.
   const extensionMs = Math.min(polling.withinMs, EXTENSION_MS);
-  const isOutageRecent = () => scope.now().getTime() - (watch.outageAt ?? 0) < extensionMs;
+  const isOutageRecent = () =>
+    progress.outageAt !== undefined && scope.now().getTime() - progress.outageAt < extensionMs;
   for (let count = 0; count < MOST_EXTENSIONS && isOutageRecent(); count += 1)
-    if (await pollUntil(isDecided, { ...polling, withinMs: extensionMs })) return watch;
+    if (await pollUntil(isDecided, { ...polling, withinMs: extensionMs })) return progress;
 
   // The error about a host that has not come back also says what the cloud knows.
-  const { boot } = watch;
-  if (boot !== undefined && !hasRebooted(expected, boot)) watch.last = { ...(await inspect(boot)), boot };
-  return watch;
+  const { boot } = progress;
+  if (boot !== undefined && !hasRebooted(expected, boot)) progress.last = { ...(await inspect(boot)), boot };
+  return progress;
 }
 
-function toFailure({ name, expected }: Verification, { last, boots, whyHopeless }: Watch): Error {
+function toFailure({ name, expected }: Verification, { last, boots, whyHopeless }: BootProgress): Error {
   if (last?.outage !== undefined) {
     const unverified = `${name} is responding, but OpenStack did not answer during its checks`;
     return new PermanentError(joinClauses(unverified, last.outage), { code: CLOUD_UNAVAILABLE });

@@ -41,7 +41,7 @@ export function verifyHost(
     key,
     backWithinMinutes,
     inspector: (scope) => createInspector(ctx, { name, expected }, scope),
-    onPassed: (scope, boot) => watchFromNow(ctx, scope, { name, expected, boot }),
+    onPassed: (scope, boot) => beginWatchingForCrashes(ctx, scope, { name, expected, boot }),
   });
 }
 
@@ -56,7 +56,7 @@ function createInspector(
   let seen: BootObservation | undefined;
   return async (boot) => {
     if (seen !== undefined) await scope.timers.pause(extraPauseMs, scope.signal);
-    seen = await observe(ctx, { name, expected, before: seen, boot });
+    seen = await observeCloud(ctx, { name, expected, previous: seen, boot });
     const ofHost = hasRebooted(expected, boot) ? await checkHost(ctx, { name, expected }, scope) : [];
     return {
       checks: [...evaluateChecks(expected, seen), ...ofHost],
@@ -66,7 +66,7 @@ function createInspector(
 }
 
 /** A maintenance expects no new boot, so it begins no watch. */
-async function watchFromNow(
+async function beginWatchingForCrashes(
   { runId: run }: Context<unknown>,
   scope: StepScope,
   { name, expected, boot }: { name: string; expected: ExpectedHost; boot: HostBoot },
@@ -77,8 +77,8 @@ async function watchFromNow(
 }
 
 /**
- * Adds the expected state to the hand-back file, so that `orphan return` makes the same checks if the run is lost. For use
- * inside a step, while the hypervisor is disabled under this run's reason.
+ * Adds the expected state to the undo instructions on disk, so that `orphan return` makes the same checks if the run
+ * is lost. For use inside a step, while the hypervisor is disabled under this run's reason.
  */
 export function writeExpectedState(
   ctx: Context<unknown> & { readonly takenOver?: string | undefined },
@@ -96,17 +96,17 @@ function readBootId(boot: BootReply): string | undefined {
 }
 
 /** Reads what Nova and Neutron report about the host, given its current boot. */
-async function observe(
+async function observeCloud(
   ctx: Context<RebootSettings>,
   {
     name,
     expected,
-    before,
+    previous,
     boot,
   }: {
     name: string;
     expected: ExpectedHost;
-    before: BootObservation | undefined;
+    previous: BootObservation | undefined;
     boot: BootReply;
   },
 ): Promise<BootObservation> {
@@ -114,14 +114,18 @@ async function observe(
   const isNewBoot = hasRebooted(expected, boot);
   const agents = await readAgents(ctx, name, expected);
   // Heartbeats from an earlier boot do not count.
-  const isSameBoot = before !== undefined && readBootId(before.boot) === readBootId(boot);
-  const { heard = [], agentsHeard = {} } = isSameBoot ? before : {};
+  const isSameBoot = previous !== undefined && readBootId(previous.boot) === readBootId(boot);
+  const { serviceHeartbeats = [], agentHeartbeats = {} } = isSameBoot ? previous : {};
   return {
     boot,
     service,
-    heard: isNewBoot && 'heardAt' in service ? addHeartbeat(heard, service.heardAt) : heard,
+    serviceHeartbeats:
+      isNewBoot && 'heardAt' in service
+        ? addHeartbeat(serviceHeartbeats, service.heardAt)
+        : serviceHeartbeats,
     agents,
-    agentsHeard: isNewBoot && !('away' in agents) ? addAgentHeartbeats(agentsHeard, agents) : agentsHeard,
+    agentHeartbeats:
+      isNewBoot && !('away' in agents) ? addAgentHeartbeats(agentHeartbeats, agents) : agentHeartbeats,
   };
 }
 

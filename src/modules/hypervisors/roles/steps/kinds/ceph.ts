@@ -64,7 +64,7 @@ export const ceph: HostRole<CephBefore> = {
     // Hosts that are only rebooting come back soon, so their recovery is waited for as well.
     const daemonsInMaintenance = daemonsOn(
       layout,
-      call.away.filter(({ inMaintenance }) => inMaintenance),
+      call.othersDown.filter(({ inMaintenance }) => inMaintenance),
     );
     return (
       whyDaemonsAreNotBack(layout, status, before) ?? whyNotRedundant(layout, status, daemonsInMaintenance)
@@ -79,7 +79,7 @@ export const ceph: HostRole<CephBefore> = {
       const unflagged = buckets.filter((bucket) => !flags[bucket]?.includes('noout'));
       return { osds, monitors, unflagged, peers: await findPeers(call, layout) };
     },
-    handback: ({ name, settings: { ceph } }, { unflagged }) =>
+    describeUndo: ({ name, settings: { ceph } }, { unflagged }) =>
       unflagged.length === 0
         ? []
         : [
@@ -95,9 +95,9 @@ async function whyCephRefuses(
   call: RoleContext,
   { layout, ask, read }: CephCommand,
 ): Promise<RoleRefusal | undefined> {
-  const { name, away } = call;
+  const { name, othersDown } = call;
   const status = await read(CephStatus, 'status');
-  const weakness = whyNotRedundant(layout, status, daemonsOn(layout, away));
+  const weakness = whyNotRedundant(layout, status, daemonsOn(layout, othersDown));
   if (weakness !== undefined) return { why: joinClauses('Ceph is not fully redundant', weakness) };
 
   const own = daemonsOn(layout, [call]);
@@ -105,7 +105,7 @@ async function whyCephRefuses(
   if (running.osds > 0 && own.osds.length === 0)
     return { why: `${name} runs OSDs that Ceph does not list under that name` };
 
-  const stopping = daemonsOn(layout, [call, ...away]);
+  const stopping = daemonsOn(layout, [call, ...othersDown]);
   let refusal: string | undefined;
   if (own.osds.length > 0)
     refusal = whyOsdsMustStay(
@@ -113,11 +113,13 @@ async function whyCephRefuses(
     );
   if (own.monitors.length > 0)
     refusal ??= whyMonitorsMustStay(await ask('mon', 'ok-to-stop', ...stopping.monitors));
-  // A monitor in a container has a host name of its own. Each host that is away may have such a monitor too.
+  // A monitor in a container has a host name of its own. Each host that is down may have such a monitor too.
   if (running.monitors > own.monitors.length)
-    refusal ??= whyQuorumAtRisk(layout, status, running.monitors + away.length);
+    refusal ??= whyQuorumAtRisk(layout, status, running.monitors + othersDown.length);
   if (refusal === undefined) return undefined;
-  const others = away.map((host) => host.name).filter((host) => findDaemons(layout, [host]) !== undefined);
+  const others = othersDown
+    .map((host) => host.name)
+    .filter((host) => findDaemons(layout, [host]) !== undefined);
   const together = others.length === 0 ? '' : ` together with ${formatList(others)}`;
   return { why: `Ceph does not allow stopping ${name}${together}: ${refusal}` };
 }

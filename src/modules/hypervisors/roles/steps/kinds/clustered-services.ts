@@ -79,7 +79,7 @@ function clusteredRole(service: ServiceKind): HostRole {
       if (clusters.length === 0) return `the option clusters of roll-services no longer lists ${call.name}`;
       const faults = clusters.flatMap(({ name, members }) =>
         members.flatMap((member) =>
-          member.name === call.name && member.sick ? [{ name, why: member.sick }] : [],
+          member.name === call.name && member.whyUnhealthy ? [{ name, why: member.whyUnhealthy }] : [],
         ),
       );
       return faults.length === 0
@@ -101,12 +101,12 @@ function isOfKind(cluster: ClusteredService, { kind, unit }: ServiceKind): boole
 
 /** The host's clusters of this kind. The host appears in them under its name as a hypervisor. */
 function inspectClusters(
-  { ctx, scope: { signal }, name, away }: RoleContext,
+  { ctx, scope: { signal }, name, othersDown }: RoleContext,
   kind: ServiceKind,
 ): Promise<Cluster[]> {
   const inspectMember = async (service: ClusteredService, member: string) => {
-    if (away.some((host) => mayBeSameHost(member, host.name)))
-      return { name: member, sick: 'Nightshift is taking this member down' };
+    if (othersDown.some((host) => mayBeSameHost(member, host.name)))
+      return { name: member, whyUnhealthy: 'Nightshift is taking this member down' };
     const state = await askMember(ctx, member, { service, signal });
     return { ...state, name: mayBeSameHost(member, name) ? name : member };
   };

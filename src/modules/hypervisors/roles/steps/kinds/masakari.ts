@@ -45,7 +45,7 @@ export const masakari: HostRole<WatchedHost> = {
       const host = await findEntry(call);
       return host === undefined || host.onMaintenance ? null : host;
     },
-    handback: ({ name }, host) =>
+    describeUndo: ({ name }, host) =>
       host === null
         ? []
         : [

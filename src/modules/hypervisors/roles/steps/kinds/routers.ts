@@ -40,8 +40,8 @@ export const routers: HostRole<readonly RouterMove[]> = {
     const { own, remaining } = await readAgents(call);
     for (const agent of own) {
       const refusal = await (agent.kind === 'gateway'
-        ? whyGatewayStays(call, agent, remaining)
-        : whyAgentStays(call, agent, { remaining, isPrepared: moves !== undefined }));
+        ? whyGatewayIsNeeded(call, agent, remaining)
+        : whyAgentIsNeeded(call, agent, { remaining, isPrepared: moves !== undefined }));
       if (refusal !== undefined) return refusal;
     }
     return undefined;
@@ -70,7 +70,7 @@ export const routers: HostRole<readonly RouterMove[]> = {
       }
       return moves;
     },
-    handback: ({ name }, moves) =>
+    describeUndo: ({ name }, moves) =>
       moves.length === 0
         ? []
         : [
@@ -90,13 +90,13 @@ export const routers: HostRole<readonly RouterMove[]> = {
   },
 };
 
-async function readAgents({ ctx, name, away }: RoleContext) {
+async function readAgents({ ctx, name, othersDown }: RoleContext) {
   const agents = await ctx.cloud.routingAgents();
-  const remaining = remainingAgents(agents, [name, ...away.map((host) => host.name)]);
+  const remaining = remainingAgents(agents, [name, ...othersDown.map((host) => host.name)]);
   return { own: agentsOn(agents, name), remaining };
 }
 
-async function whyGatewayStays(
+async function whyGatewayIsNeeded(
   { ctx }: RoleContext,
   gateway: RoutingAgent,
   remaining: readonly RoutingAgent[],
@@ -110,7 +110,7 @@ async function whyGatewayStays(
   return { why };
 }
 
-async function whyAgentStays(
+async function whyAgentIsNeeded(
   call: RoleContext,
   agent: RoutingAgent,
   { remaining, isPrepared }: { remaining: readonly RoutingAgent[]; isPrepared: boolean },

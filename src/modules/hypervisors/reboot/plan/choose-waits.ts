@@ -4,67 +4,15 @@
  */
 
 import { byName } from '../../../../common/names.ts';
-import { toIso } from '../../../../common/time/instant.ts';
-import type { Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
-import { expectedEndOf, idleDays } from '../../../openstack/fleet/server-lifetimes.ts';
-import { rebootReason } from '../../compute-service/disable-reason.ts';
-import { isAwaited } from '../../drain/drain-policy.ts';
 import type { Reason } from '../../names/reason.ts';
 import { withWhy } from '../../state/describe-reason.ts';
 import { byUrgency } from '../../state/urgency.ts';
-import { failedDrainSinceBoot } from '../../tables/reboots.ts';
-import type { WaitingHypervisor } from '../../tables/waiting-hypervisors.ts';
 import { PlannedFleet } from './planned-fleet.ts';
 import { isUnderWay, type PlannedReboot, type PlannedWait, type RebootPlanInput } from './reboot-plan.ts';
-import { drainFailedReason, timeOfLastFailure } from './reboot-sort-order.ts';
-
-/** Returns the wait that is keeping the hypervisor disabled, if there is one. */
-export function findRunningWait(
-  { waiting }: RebootPlanInput,
-  { name, disabled }: Hypervisor,
-): WaitingHypervisor | undefined {
-  const known = waiting[name];
-  return known !== undefined && disabled === rebootReason(known.run) ? known : undefined;
-}
-
-/** If somebody has enabled a hypervisor during its wait, no new wait begins until the run of the old one has ended. */
-export function whyNoSecondWait({ waiting }: RebootPlanInput, { name }: Hypervisor): Reason | undefined {
-  const known = waiting[name];
-  return known && { code: 'enabled-during-wait', facts: { run: known.run } };
-}
+import { timeOfLastFailure } from './reboot-sort-order.ts';
 
 /** Sorts unknown idle times behind all known ones. */
 const UNKNOWN_DAYS = 1e6;
-
-/** Estimates how long the devices of a hypervisor will be idle until the last of its blocking servers ends. */
-function estimateIdleDays(
-  { lives, exclusions, policy }: RebootPlanInput,
-  servers: readonly Server[],
-): number | undefined {
-  const awaited = servers.filter((server) => isAwaited(server, policy));
-  const days = idleDays(awaited.map((server) => expectedEndOf(lives, server, exclusions.now)));
-  return Number.isFinite(days) ? days : undefined;
-}
-
-export function plannedWait(
-  input: RebootPlanInput,
-  {
-    hypervisor,
-    whyBlocked,
-    servers,
-  }: { hypervisor: Hypervisor; whyBlocked: Reason; servers: readonly Server[] },
-): PlannedWait {
-  const { name } = hypervisor;
-  const { exclusions, needs } = input;
-  const failedDrain = failedDrainSinceBoot(exclusions.records[name], needs[name]);
-  const reasons = failedDrain === undefined ? [whyBlocked] : [whyBlocked, drainFailedReason(failedDrain)];
-  return {
-    name,
-    ...withWhy(reasons, exclusions.zone),
-    idleDays: estimateIdleDays(input, servers),
-    givenBackAt: toIso(failedDrain?.at),
-  };
-}
 
 const NEEDED_AS_TARGET: Reason = {
   code: 'room-later',
@@ -75,8 +23,9 @@ const NEEDED_AS_TARGET: Reason = {
 };
 
 /**
- * Running waits always go on. New ones are taken in this order: those without a failed drain, then the most urgent, then
- * those with the fewest idle days. `tooMany` are over the limit, and `neededAsTargets` would leave a drain without room.
+ * Waits that are under way always go on. New ones are taken in this order: those without a failed drain, then the most
+ * urgent, then those with the fewest idle days. `tooMany` are over the limit, and `neededAsTargets` would leave a
+ * drain without room.
  */
 export function chooseWaits(input: RebootPlanInput, waits: readonly PlannedWait[]) {
   const {
@@ -91,11 +40,11 @@ export function chooseWaits(input: RebootPlanInput, waits: readonly PlannedWait[
       (a.idleDays ?? UNKNOWN_DAYS) - (b.idleDays ?? UNKNOWN_DAYS) ||
       byName(a.name, b.name),
   );
-  const runningWaits = inOrder.filter(isUnderWay);
+  const waitsUnderWay = inOrder.filter(isUnderWay);
   const newWaits = inOrder.filter((wait) => !isUnderWay(wait));
-  const freeSlots = Math.max(0, maxWaiting - runningWaits.length);
-  const leavesRoom = createRoomTest(input, runningWaits, newWaits.slice(0, freeSlots));
-  const chosen = [...runningWaits];
+  const freeSlots = Math.max(0, maxWaiting - waitsUnderWay.length);
+  const leavesRoom = createRoomTest(input, waitsUnderWay, newWaits.slice(0, freeSlots));
+  const chosen = [...waitsUnderWay];
   const tooMany: PlannedWait[] = [];
   const neededAsTargets: PlannedWait[] = [];
   for (const wait of newWaits) {
@@ -103,16 +52,16 @@ export function chooseWaits(input: RebootPlanInput, waits: readonly PlannedWait[
     else if (leavesRoom([wait, ...chosen])) chosen.push(wait);
     else neededAsTargets.push(wait);
   }
-  const holdBack = (held: readonly PlannedWait[], reason: Reason) =>
-    held.map(({ name, reasons = [] }) => ({
+  const leaveOut = (refused: readonly PlannedWait[], reason: Reason) =>
+    refused.map(({ name, reasons = [] }) => ({
       name,
       ...withWhy([...reasons, reason], zone),
       isBlocked: true as const,
     }));
   return {
     chosen,
-    tooMany: holdBack(tooMany, { code: 'too-many-waits', facts: { waiting: chosen.length, maxWaiting } }),
-    neededAsTargets: holdBack(neededAsTargets, NEEDED_AS_TARGET),
+    tooMany: leaveOut(tooMany, { code: 'too-many-waits', facts: { waiting: chosen.length, maxWaiting } }),
+    neededAsTargets: leaveOut(neededAsTargets, NEEDED_AS_TARGET),
   };
 }
 
@@ -122,20 +71,20 @@ export function chooseWaits(input: RebootPlanInput, waits: readonly PlannedWait[
  */
 function createRoomTest(
   input: RebootPlanInput,
-  runningWaits: readonly PlannedWait[],
+  waitsUnderWay: readonly PlannedWait[],
   preferredNewWaits: readonly PlannedWait[],
 ): (waits: readonly PlannedWait[]) => boolean {
-  const preferredWaits = [...runningWaits, ...preferredNewWaits];
+  const preferredWaits = [...waitsUnderWay, ...preferredNewWaits];
   if (preferredNewWaits.length === 0 || preferredWaits.length < 2) return () => true;
   const fleetDuring = (waits: readonly PlannedWait[]) =>
     fleetWithDisabled(input, new Set(waits.map(({ name }) => name)));
   // Usually there is room for all of them, and one simulation is enough.
   const fleetIfAllWait = fleetDuring(preferredWaits);
   if (preferredWaits.every(({ name }) => fleetIfAllWait.findDrain(name) !== undefined)) return () => true;
-  const presentFleet = fleetDuring(runningWaits);
+  const presentFleet = fleetDuring(waitsUnderWay);
   // A running wait that has no room even now is no reason to refuse a new one.
   const alreadyWithoutRoom = new Set(
-    runningWaits.filter(({ name }) => presentFleet.findDrain(name) === undefined),
+    waitsUnderWay.filter(({ name }) => presentFleet.findDrain(name) === undefined),
   );
   return (waits) => {
     const fleet = fleetDuring(waits);

@@ -46,7 +46,7 @@ interface Emptied {
   readonly problem: string | null;
 }
 
-export function holdMaintenance(
+export function awaitEndOfMaintenance(
   ctx: Ctx,
   maintenance: Maintenance,
   emptied: Emptied,
@@ -62,7 +62,7 @@ class OpenMaintenance {
   #maintenance: Maintenance;
   #events: MaintenanceEvent[] = [];
   #lastChange: MaintenanceChange | undefined;
-  #steps = 0;
+  #stepCount = 0;
 
   constructor(ctx: Ctx, maintenance: Maintenance, emptied: Emptied) {
     this.#ctx = ctx;
@@ -73,7 +73,7 @@ class OpenMaintenance {
 
   async run(): Promise<MaintenanceEnd> {
     let progress = await this.#begin();
-    while (progress.kind === 'open') progress = await this.#next();
+    while (progress.kind === 'open') progress = await this.#awaitAndHandle();
     return progress;
   }
 
@@ -86,7 +86,7 @@ class OpenMaintenance {
     return this.#stayOpen({ state: 'empty', until, problem });
   }
 
-  async #next(): Promise<Progress> {
+  async #awaitAndHandle(): Promise<Progress> {
     const wakeup = await this.#wait();
     if (wakeup === undefined) return STILL_OPEN;
     if ('cancelledBy' in wakeup) return this.#cancel(`cancelled by ${wakeup.cancelledBy}`);
@@ -105,7 +105,7 @@ class OpenMaintenance {
     this.#events.shift();
     await notifyOperators(
       this.#ctx,
-      this.#key('reminder'),
+      this.#numberedKey('reminder'),
       describeReminder(this.#maintenance, this.#ctx.zone),
     );
     return STILL_OPEN;
@@ -127,7 +127,7 @@ class OpenMaintenance {
       label: 'Wait for the end of the maintenance',
     } as const;
     const waited = await tryStep(() =>
-      ctx.waitUntil<Wakeup>(this.#key('wait'), wait, async ({ table, now, cancelled }) => {
+      ctx.waitUntil<Wakeup>(this.#numberedKey('wait'), wait, async ({ table, now, cancelled }) => {
         if (cancelled !== undefined) return { cancelledBy: cancelled };
         // If Nova cannot be asked, the checks at the end say so.
         const takenOver = await whyNotDisabledByUs(ctx, this.#name).catch(() => undefined);
@@ -167,14 +167,14 @@ class OpenMaintenance {
   }
 
   async #check(cause: string): Promise<MaintenanceEnd> {
-    await this.#update({ state: 'checking', problem: null });
+    await this.#setStatus({ state: 'checking', problem: null });
     const { expected } = this.#emptied;
     const compared = this.#lastChange?.acceptChanges ? { ...expected, accepted: ['*'] } : expected;
     const checks = await tryStep(() =>
-      verifyHost(this.#ctx, this.#name, compared, { key: this.#key(`check ${this.#name}`) }),
+      verifyHost(this.#ctx, this.#name, compared, { key: this.#numberedKey(`check ${this.#name}`) }),
     );
     if (!checks.ok) return { kind: 'failed', error: checks.error };
-    const stepKeySuffix = ` (${this.#steps})`;
+    const stepKeySuffix = ` (${this.#stepCount})`;
     const error = await this.#emptied.paused.roles.awaitRecovery(stepKeySuffix);
     if (error !== undefined) return { kind: 'failed', error };
     return { kind: 'passed', why: `${cause}, all ${checks.value.length} checks passed` };
@@ -183,16 +183,16 @@ class OpenMaintenance {
   /** Stores the new status, schedules its reminder and its end, and tells the operators. */
   async #stayOpen(status: Pick<Maintenance, 'state' | 'until' | 'problem'>): Promise<typeof STILL_OPEN> {
     const ctx = this.#ctx;
-    await this.#update(status);
+    await this.#setStatus(status);
     this.#events = listMaintenanceEvents(status.until, ctx.now().getTime(), ctx.options.remindMinutes);
-    await notifyOperators(ctx, this.#key('status'), describeMaintenance(this.#maintenance, ctx.zone));
+    await notifyOperators(ctx, this.#numberedKey('status'), describeMaintenance(this.#maintenance, ctx.zone));
     return STILL_OPEN;
   }
 
-  async #update(status: Partial<Maintenance> & Pick<Maintenance, 'state'>): Promise<void> {
+  async #setStatus(status: Partial<Maintenance> & Pick<Maintenance, 'state'>): Promise<void> {
     const ctx = this.#ctx;
     this.#maintenance = { ...this.#maintenance, ...status };
-    await ctx.step(this.#key(`status: ${status.state}`), { effect: 'idempotent' }, async (scope) => {
+    await ctx.step(this.#numberedKey(`status: ${status.state}`), { effect: 'idempotent' }, async (scope) => {
       publishMaintenanceStatus(ctx, this.#maintenance, scope);
       if (!status.until) return;
       const paused = { ...this.#emptied.paused, until: status.until };
@@ -201,9 +201,9 @@ class OpenMaintenance {
     });
   }
 
-  /** Numbers the key of a step, because each kind of step can occur several times. */
-  #key(name: string): string {
-    this.#steps += 1;
-    return `${name} (${this.#steps})`;
+  /** Each kind of step can occur several times. */
+  #numberedKey(name: string): string {
+    this.#stepCount += 1;
+    return `${name} (${this.#stepCount})`;
   }
 }

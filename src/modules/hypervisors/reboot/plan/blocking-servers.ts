@@ -1,0 +1,115 @@
+/** Finds the servers that keep a hypervisor from being drained, and those that have to find room elsewhere. */
+
+import type { Server } from '../../../openstack/fleet/cloud.ts';
+import { expectedEndOf } from '../../../openstack/fleet/server-lifetimes.ts';
+import { findClusterObstacle } from '../../drain/cluster-members.ts';
+import {
+  type DrainDecision,
+  type DrainPolicy,
+  decideDrain,
+  hasAgreedInAdvance,
+  isAwaited,
+} from '../../drain/drain-policy.ts';
+import type { BlockingServer, Reason } from '../../names/reason.ts';
+import { allowsLastResort, findRestartProhibition, listUnmovable } from './last-resort.ts';
+import type { DrainCheckInput } from './reboot-plan.ts';
+
+/** The servers that can neither leave nor stay; undefined when there are none. */
+export function whyServersBlock(
+  input: DrainCheckInput,
+  servers: readonly Server[],
+): Extract<Reason, { code: 'servers-block' }> | undefined {
+  const blocking = servers.flatMap((server) => findIfBlocking(input, server, servers) ?? []);
+  return blocking.length === 0 ? undefined : { code: 'servers-block', facts: { servers: blocking } };
+}
+
+/** `neighbours` are all servers on its hypervisor. */
+function findIfBlocking(
+  input: DrainCheckInput,
+  server: Server,
+  neighbours: readonly Server[],
+): BlockingServer | undefined {
+  const { policy } = input;
+  const decision = decideDrain(server, policy);
+  if (decision.does === 'live' || decision.does === 'stays') return undefined;
+  if (decision.does === 'stop' || decision.does === 'cold')
+    return findIfClusterNeeds(input, server, neighbours);
+
+  // The last resort restarts blocking servers in place. If one still blocks, something prohibits that restart, so the
+  // campaign neither asks its owner nor waits for it.
+  const isLastResort = allowsLastResort(input, server.hypervisor) && !(server.hypervisor in input.waiting);
+  if (decision.does === 'blocks' && isLastResort) {
+    const prohibition = findRestartProhibition(input, server, listUnmovable(input, neighbours));
+    return { ...asBlocking(input, server, decision.cause), bar: prohibition };
+  }
+
+  // An owner is not asked to agree to a shutdown that the server's cluster would prevent.
+  const neededByCluster = isAskedToStop(server, policy)
+    ? findIfClusterNeeds(input, server, neighbours)
+    : undefined;
+  return (
+    neededByCluster ?? {
+      ...asBlocking(input, server, decision.cause),
+      canAsk: decision.does === 'blocks' && decision.canAsk,
+      isAwaited: decision.does === 'blocks' && decision.isAwaited,
+      hasAgreed: hasAgreedInAdvance(server, policy) ? true : undefined,
+    }
+  );
+}
+
+/** Returns the server if its cluster cannot do without it. */
+function findIfClusterNeeds(
+  input: DrainCheckInput,
+  server: Server,
+  neighbours: readonly Server[],
+): BlockingServer | undefined {
+  const { fleet, policy } = input;
+  // A server whose migration keeps failing is live-migrated once more, so it may not be interrupted at all.
+  if (policy.serversThatKeepFailing?.includes(server.id)) return undefined;
+  const isStopped = (neighbour: Server) =>
+    decideDrain(neighbour, policy).does === 'stop' || isAskedToStop(neighbour, policy);
+  const stoppedWith = isStopped(server) ? neighbours.filter(isStopped) : [];
+  const cause = findClusterObstacle(server, fleet.servers, policy.classes, stoppedWith);
+  return cause && asBlocking(input, server, cause);
+}
+
+function isAskedToStop(server: Server, policy: DrainPolicy): boolean {
+  return policy.owners?.ask === true && isAwaited(server, policy);
+}
+
+/**
+ * Names the servers that fit nowhere else and must not be restarted, because allowing that is easier than adding room.
+ */
+export function whyNoRestartForRoom(input: DrainCheckInput, prohibited: readonly Server[]): Reason[] {
+  const servers = prohibited.map((server): BlockingServer => {
+    const neighbours = input.fleet.servers.filter((other) => other.hypervisor === server.hypervisor);
+    const prohibition = findRestartProhibition(input, server, neighbours);
+    return { ...asBlocking(input, server, { code: 'no-room' }), bar: prohibition };
+  });
+  return servers.length === 0 ? [] : [{ code: 'servers-block', facts: { servers } }];
+}
+
+/** A server whose owner is not asked, and for whose end no run waits. */
+function asBlocking(
+  { lives, exclusions }: DrainCheckInput,
+  server: Server,
+  cause: BlockingServer['cause'],
+): BlockingServer {
+  const { id, name, projectId } = server;
+  return {
+    id,
+    name,
+    projectId,
+    cause,
+    canAsk: false,
+    isAwaited: false,
+    ...expectedEndOf(lives, server, exclusions.now),
+  };
+}
+
+const MOVES = new Set<DrainDecision['does']>(['live', 'cold']);
+
+/** Servers that need a place on another hypervisor. */
+export function listMigratingServers(servers: readonly Server[], policy: DrainPolicy): readonly Server[] {
+  return servers.filter((server) => MOVES.has(decideDrain(server, policy).does));
+}

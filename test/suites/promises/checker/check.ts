@@ -33,10 +33,15 @@ export function isNew({ since, now }: Look, time: number): boolean {
   return since <= time && time < now;
 }
 
+/** A process has one site, whose log only grows. Guests that keep dying add thousands of events to it. */
+const filteredLogs = new Map<string, { read: number; readonly events: LoggedEvent[] }>();
+
 export function logged<What extends LoggedEvent['what']>({ world }: Site, ...kinds: What[]) {
-  return world.log.filter((event): event is LoggedEvent & { what: What } =>
-    kinds.includes(event.what as What),
-  );
+  const filtered = filteredLogs.get(kinds.join()) ?? { read: 0, events: [] };
+  filteredLogs.set(kinds.join(), filtered);
+  for (const event of world.log.slice(filtered.read, (filtered.read = world.log.length)))
+    if (kinds.includes(event.what as What)) filtered.events.push(event);
+  return filtered.events as readonly (LoggedEvent & { what: What })[];
 }
 
 export function operatorMails({ relay }: Site, from: number, until = Infinity): DeliveredMail[] {

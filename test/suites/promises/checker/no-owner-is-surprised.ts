@@ -4,7 +4,7 @@ import type { Site } from '../site/site.ts';
 
 import { type Checks, isNew, logged, newsOf, openNotices, stamp } from './check.ts';
 import { CANNOT_REPORT, CANNOT_SEE } from './excuses.ts';
-import { harmAfterReboots, type Shutdown, shutdowns } from './harm.ts';
+import { type Harm, harmAfterReboots, type Shutdown, shutdowns } from './harm.ts';
 
 const NOTICE_MS = 48 * HOUR_MS;
 /** The shutdown, the reboot of five minutes and the checks, with their time limits after a failure. */
@@ -68,12 +68,14 @@ export const NO_OWNER_IS_SURPRISED: Checks = {
 
   *'the owner of a harmed server is told'(look) {
     const { site } = look;
-    for (const { at, servers } of harmAfterReboots(site)) {
+    const harms = harmAfterReboots(site);
+    for (const { at, servers } of harms) {
       const toldBy = site.history.afterQuiet(CANNOT_REPORT, at, DAY_MS);
       for (const server of isNew(look, toldBy) ? servers.filter((id) => canBeTold(site, id, at)) : [])
         yield {
-          // She needs no second mail if the server keeps dying.
-          isKept: newsOf(site, server, firstHarm(site, server), toldBy).some(({ kind }) => kind === 'harmed'),
+          isKept: newsOf(site, server, startOfTrouble(site, harms, server), toldBy).some(
+            ({ kind }) => kind === 'harmed',
+          ),
           fault: `${server} died on ${stamp(at)} after a reboot, and its owner has not been told`,
         };
     }
@@ -116,6 +118,11 @@ function canBeTold(site: Site, id: string, since: number): boolean {
   return !absences.some(({ subject }) => subject === email);
 }
 
-function firstHarm(site: Site, server: string): number {
-  return harmAfterReboots(site).find(({ servers }) => servers.includes(server))!.at;
+/** An owner needs no second mail if her server keeps dying, even if it first died of something else that day. */
+function startOfTrouble(site: Site, harms: readonly Harm[], server: string): number {
+  const firstHarm = harms.find(({ servers }) => servers.includes(server))!.at;
+  const death = logged(site, 'guest died').find(
+    (one) => one.server === server && one.at > firstHarm - DAY_MS,
+  );
+  return Math.min(firstHarm, death?.at ?? Infinity);
 }

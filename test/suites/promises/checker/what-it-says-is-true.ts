@@ -161,8 +161,8 @@ function whatCallsPatched(site: Site, views: Views, host: SimulatedHypervisor): 
 
 function hasStayedDown(site: Site, id: string, since: number): boolean {
   const starts = logged(site, 'guest started', 'guest resumed', 'guest repaired', 'evacuated');
-  const hasRunAgain = starts.some(({ server, at }) => server === id && at > since);
-  return site.world.server(id)?.vmState === 'stopped' && !hasRunAgain;
+  const isStopped = site.world.server(id)?.vmState === 'stopped';
+  return isStopped && !starts.some(({ server, at }) => server === id && at > since);
 }
 
 function listTroubles(site: Site, now: number): string[] {

@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { claim } from '../../../../src/modules/hypervisors/actions/claims.ts';
+import { crashHost } from '../../../../src/simulation/cloud/crashes.ts';
 import { installMasakari } from '../../../../src/simulation/cloud/masakari.ts';
 import { stopAgent } from '../../../../src/simulation/cloud/power.ts';
 import { purgeServer } from '../../../../src/simulation/cloud/servers.ts';
@@ -94,6 +95,21 @@ it.for([
   await playNight(site, { rings: [] });
 
   expect(countOnNewKernel(site)).toBe(rebooted);
+});
+
+it('tells operators of a moved server that dies with a hypervisor that was not rebooted, and stops nothing', async () => {
+  const site = await openHarmSite({ hosts: 4, serversPerHost: 1 });
+  installMasakari(site.world, 'all');
+  await site.campaign({ limit: 1 });
+  const { server, to } = site.events('moved')[0]!;
+
+  crashHost(site.world, site.world.named(to), 'freezes');
+  await site.watchFor(HOUR_MS);
+
+  const alarms = (await site.mails()).filter(({ subject }) => subject.includes(`lost on ${to}`));
+  expect(alarms.map(({ text }) => text)).toEqual([expect.stringContaining(server)]);
+  expect(alarms[0]?.text).not.toContain('stopped migrating');
+  expect(await site.openBreakers()).toEqual([]);
 });
 
 it('reports one hardware failure late in a round, and finishes that very night', async () => {

@@ -9,6 +9,7 @@ import { enableCommand } from '../../compute-service/disable-reason.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { ALL_REBOOTS, kernelBreaker } from '../../state/reboot-breakers.ts';
 import type { LostServer } from '../../tables/watched-servers.ts';
+import { isHostFailure } from './blame-losses.ts';
 import { lossSection, MAX_NAMED, type OwnersOfLosses } from './describe-losses.ts';
 
 interface Alarm {
@@ -26,8 +27,11 @@ export function lossMail(site: MailSite, alarm: Alarm): Mail {
   const subject = `${formatCount(lost.length, 'server was', 'servers were')} lost on ${hosts}`;
   const blamed = lost.filter(({ isBlamed }) => isBlamed);
   const until = blamed.length > 0 ? 'until you reset the breaker' : 'until its next run';
+  const consequence = lost.every(isHostFailure)
+    ? 'The cause is a failure of the hypervisor, so find out why it went down.'
+    : `Nightshift has stopped migrating servers ${until}.`;
   return operatorMail(site, subject, {
-    headline: `${subject}. Nightshift has stopped migrating servers ${until}.`,
+    headline: `${subject}. ${consequence}`,
     sections: [
       lossSection(lost, owners),
       {

@@ -59,10 +59,12 @@ async function reportCrashes(ctx: Ctx, scope: StepScope): Promise<boolean> {
   return true;
 }
 
+/** Includes the servers that died with a hypervisor that Nightshift has not rebooted, because their owners are told. */
 async function reportLosses(ctx: Ctx, scope: StepScope): Promise<boolean> {
   const rows = scope.table(LOST_SERVERS);
   const lost = [...(await rows.all()).values()].filter(
-    (loss) => !loss.isReported && stopsMigrations(loss, undefined, scope.now().getTime()),
+    (loss) =>
+      !loss.isReported && (isHostFailure(loss) || stopsMigrations(loss, undefined, scope.now().getTime())),
   );
   if (lost.length === 0) return false;
   const disabled = await disableRebooted(ctx, scope, lost);

@@ -1,7 +1,4 @@
-/**
- * Decides whether the loss of a server is blamed on Nightshift's work or may be a coincidence, and whether it stops a
- * run.
- */
+/** Decides whether a lost server is blamed on Nightshift's work or on chance, and whether it stops a run. */
 
 import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';

@@ -1,7 +1,4 @@
-/**
- * A notice period begins when the relay accepts the mail. Decides whether a delayed notice needs a correction of its
- * date.
- */
+/** Decides whether the date in a notice has to be corrected, because the relay has accepted the mail late. */
 
 import type { RepliesOf } from '../../../openstack/owners/replies.ts';
 import type { OutcomeEntry } from '../../names/list-entry.ts';

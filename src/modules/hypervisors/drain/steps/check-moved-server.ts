@@ -9,8 +9,7 @@ import { findSymptom, type WatchSettings, watchMs } from '../harm/judge-servers.
 import { recordLoss } from '../harm/steps/find-harm.ts';
 import { isUntried, markHostTried } from '../harm/steps/first-guest.ts';
 import { judgeHistory, readServerHistory } from '../harm/steps/inspect-servers.ts';
-import type { GuestMove } from './guest.ts';
-import { isOnOtherHypervisor } from './guest.ts';
+import { type GuestMove, isOnOtherHypervisor } from './guest.ts';
 import { loadFinding, type MoveFinding, NO_HARM, storeFinding } from './move-finding.ts';
 import { type Probe, respondsInTime } from './probe-server.ts';
 

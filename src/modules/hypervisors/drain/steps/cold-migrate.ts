@@ -17,7 +17,7 @@ import {
 } from './guest.ts';
 import { guardInterruption, type InterruptionGuard } from './interruption-guards.ts';
 import { avoidStoppedKernels } from './migration-target.ts';
-import { explainFailure, readMoveStatus } from './move-status.ts';
+import { explainFailure, readMoveStatus, verifyMove } from './move-status.ts';
 import { moveStep } from './record-move.ts';
 import { createClusterCheck } from './watch-cluster.ts';
 
@@ -40,10 +40,7 @@ export async function migrateCold(ctx: Context<unknown>, move: GuestMove): Promi
       disruptive: true,
       inputs: { newest: guest.newest },
       timeoutMs: withinMs + 2 * SHUTDOWN_AND_CONFIRM_MS,
-      async verify() {
-        const status = await readMoveStatus(ctx, move);
-        return status.kind === 'over' ? { happened: 'yes', value: status.value } : { happened: 'no' };
-      },
+      verify: () => verifyMove(ctx, move),
     },
     (scope) => new ColdMigration(ctx, move, scope).run(withinMs + SHUTDOWN_AND_CONFIRM_MS),
   );

@@ -1,14 +1,15 @@
 /** The step that live-migrates one server off a hypervisor, and records which targets it has reached or failed to reach. */
 
 import { DAY_MS } from '../../../../common/time/duration.ts';
-import type { Context } from '../../../../core/context.ts';
+import type { Context, StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
+import type { Migration } from '../../../openstack/fleet/cloud.ts';
 import { findServiceOutage } from '../failed-departures.ts';
 import { ABORT_MS } from './abort-migration.ts';
 import { LiveMigration } from './follow-live-migration.ts';
 import { type GuestMove, logArrival, type MigrationOutcome, timeLimitMs } from './guest.ts';
 import { MigrationAttempts } from './migration-attempts.ts';
-import { readMigrationsOfDrain, readMoveStatus } from './move-status.ts';
+import { readMigrationsOfDrain, verifyMove } from './move-status.ts';
 import { recordArrival, recordFailedArrivals } from './record-arrivals.ts';
 import { moveDetails, moveStep, recordMove } from './record-move.ts';
 
@@ -55,29 +56,29 @@ function migrationStep(ctx: Context<unknown>, move: GuestMove): Promise<Migratio
       disruptive: true,
       inputs: { newest: guest.newest },
       timeoutMs: longestMs + 2 * ABORT_MS,
-      async verify() {
-        const status = await readMoveStatus(ctx, move);
-        return status.kind === 'over' ? { happened: 'yes', value: status.value } : { happened: 'no' };
-      },
+      verify: () => verifyMove(ctx, move),
     },
     async (scope) => {
       const attempts = await MigrationAttempts.read(ctx, move, scope);
       const ended = await new LiveMigration(ctx, move, { scope, attempts }).run(longestMs);
-      await recordFailedArrivals(
-        ctx,
-        { guest, migrations: attempts.ended, hasLeft: ended.how === 'moved' },
-        scope,
-      );
-      scope.describe({
-        ...moveDetails(move),
-        attempts: attempts.ended.map(({ to, status }) => ({ to, status })),
-      });
-      if (ended.how === 'moved') {
-        recordArrival(scope, ended.to);
-        logArrival(scope, guest, ended.to);
-      } else if (ended.how === 'refused') scope.log.info(ended.why, { server: guest.name });
-      else scope.skipped('why' in ended ? ended.why : `it was ${ended.how} in the meantime`);
+      await recordAttempts(ctx, scope, move, { failed: attempts.ended, ended });
       return ended;
     },
   );
+}
+
+async function recordAttempts(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  move: GuestMove,
+  { failed, ended }: { readonly failed: readonly Migration[]; readonly ended: MigrationOutcome },
+): Promise<void> {
+  const { guest } = move;
+  await recordFailedArrivals(ctx, { guest, migrations: failed, hasLeft: ended.how === 'moved' }, scope);
+  scope.describe({ ...moveDetails(move), attempts: failed.map(({ to, status }) => ({ to, status })) });
+  if (ended.how === 'moved') {
+    recordArrival(scope, ended.to);
+    logArrival(scope, guest, ended.to);
+  } else if (ended.how === 'refused') scope.log.info(ended.why, { server: guest.name });
+  else scope.skipped('why' in ended ? ended.why : `it was ${ended.how} in the meantime`);
 }

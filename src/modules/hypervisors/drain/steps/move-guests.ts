@@ -5,8 +5,7 @@ import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
 import type { MigrateSettings } from '../migrate-settings.ts';
 import { migrationQueues } from '../migration-queues.ts';
-import type { Guest } from './guest.ts';
-import { timeLimitMs } from './guest.ts';
+import { type Guest, timeLimitMs } from './guest.ts';
 import { type AssignedSettings, migrationsAtOnce } from './parallel-settings.ts';
 
 interface Mover {

@@ -1,6 +1,7 @@
 /** Reads how far the move of a guest has come, from its migrations, the server and Placement. */
 
 import type { Context } from '../../../../core/context.ts';
+import type { Verdict } from '../../../../core/engine/job.ts';
 import { poll } from '../../../../core/steps/pause.ts';
 import type { Cloud, Migration, Server } from '../../../openstack/fleet/cloud.ts';
 import { isFinal } from '../../../openstack/fleet/is-final.ts';
@@ -8,8 +9,13 @@ import { describeServerCause } from '../../state/describe-server-cause.ts';
 import { withAbortsMarked } from '../aborted-migrations.ts';
 import { type DrainDecision, decideDrain } from '../drain-policy.ts';
 import { hasFailedAfterStart } from '../failing-targets.ts';
-import type { Guest, GuestMove, MigrationOutcome, MoveScope } from './guest.ts';
-import { isOnOtherHypervisor } from './guest.ts';
+import {
+  type Guest,
+  type GuestMove,
+  isOnOtherHypervisor,
+  type MigrationOutcome,
+  type MoveScope,
+} from './guest.ts';
 
 export type MoveStatus =
   | { readonly kind: 'not-started'; readonly server: Server }
@@ -35,6 +41,12 @@ export async function readMoveStatus({ cloud }: Context<unknown>, move: GuestMov
   const hasBeenAttempted = latest !== undefined && latest.id !== guest.newest;
   if (hasBeenAttempted) return judgeEndedMigration(cloud, from, latest);
   return judgeBeforeMigration(guest, server, decision);
+}
+
+/** Tells the engine after an interruption whether the step is done. If not, its next try joins a running migration. */
+export async function verifyMove(ctx: Context<unknown>, move: GuestMove): Promise<Verdict<MigrationOutcome>> {
+  const status = await readMoveStatus(ctx, move);
+  return status.kind === 'over' ? { happened: 'yes', value: status.value } : { happened: 'no' };
 }
 
 function judgeOpenMigration({ from, guest }: GuestMove, server: Server, migration: Migration): MoveStatus {

@@ -3,8 +3,7 @@
  * It takes one list of the compute services, and asks a limited number of machines for their boot id.
  */
 
-import type { EpochMs } from '../../../../../common/time/instant.ts';
-import { parseInstants } from '../../../../../common/time/instant.ts';
+import { type EpochMs, parseInstants } from '../../../../../common/time/instant.ts';
 import type { Clients } from '../../../../../core/context.ts';
 import type { ServiceState } from '../../../../openstack/fleet/cloud.ts';
 import { ROLL_SERVICES_JOB } from '../../../names/jobs.ts';

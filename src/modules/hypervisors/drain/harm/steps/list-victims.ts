@@ -1,7 +1,6 @@
 /** Finds the servers that have died because their hypervisor went down or booted. It changes nothing. */
 
-import type { EpochMs } from '../../../../../common/time/instant.ts';
-import { parseInstants } from '../../../../../common/time/instant.ts';
+import { type EpochMs, parseInstants } from '../../../../../common/time/instant.ts';
 import type { Clients } from '../../../../../core/context.ts';
 import type { ListedServer } from '../../../../openstack/fleet/cloud.ts';
 import type { Outage, WatchedBoot } from '../../../tables/watched-machines.ts';

@@ -24,10 +24,11 @@ export async function postOwnerMail(
   const entries = sortList(news.map(({ entry }) => entry));
   const render = (links: MailLinks) => renderWithRevisions(ctx, template, { to, news, round }, links);
   const servers = news.flatMap((one) => toAskedServer(ctx, one));
-  // A mail without servers may go to a mailing list, so it gets no link to anybody's list.
-  const question = news.length === 0 ? undefined : ({ topic: 'reboot', servers, job: CAMPAIGN_JOB } as const);
+  // A mail about a round alone may go to a mailing list, so it gets no link to anybody's servers.
+  const isOnlyAboutRound = news.length === 0;
+  const question = isOnlyAboutRound ? undefined : ({ topic: 'reboot', servers, job: CAMPAIGN_JOB } as const);
   const mail = { to: [to], ...(await withLinks(ctx, scope, { to, question }, render)) };
-  if (news.length === 0) {
+  if (isOnlyAboutRound) {
     scope.mail(`round ${shortHash(mail.subject)} ${to}`, mail);
     return undefined;
   }
@@ -43,16 +44,16 @@ export async function postOwnerMail(
     });
     return key;
   }
-  // Runs that notice the same outcomes at the same moment send one mail.
-  const content = shortHash(
-    JSON.stringify([
-      formatInstants(entries, ENTRY_INSTANTS),
-      news.map(({ follows }) => toIso(follows?.at)),
-      round?.subject,
-    ]),
-  );
-  scope.mail(`outcome ${key}`, { ...mail, id: `outcome.${entries[0]!.server.id}.${content}` });
+  scope.mail(`outcome ${key}`, { ...mail, id: idOfOutcomeMail({ to, news, round }) });
   return undefined;
+}
+
+/** The id follows from the content, so that runs which notice the same outcomes at the same moment send one mail. */
+function idOfOutcomeMail({ news, round }: OwnerMail): string {
+  const entries = sortList(news.map(({ entry }) => entry));
+  const noticeTimes = news.map(({ follows }) => toIso(follows?.at));
+  const content = JSON.stringify([formatInstants(entries, ENTRY_INSTANTS), noticeTimes, round?.subject]);
+  return `outcome.${entries[0]!.server.id}.${shortHash(content)}`;
 }
 
 /** Returns the server if its owner can reply to this entry. */

@@ -153,6 +153,12 @@ export class FakeHost implements Host {
     });
   }
 
+  /** Each kernel's package has its release as its version. */
+  #kernelPackages(): string {
+    const image = `linux-image-${this.next} ${this.next} linux ${this.next} 1`;
+    return `kernel_build=#1 SMP Debian ${this.kernel} (2026-01-01)\ninstalled:ii  ${image}\n`;
+  }
+
   async run(argv: readonly string[], options: CommandOptions): Promise<CommandResult> {
     this.#cloud.tick();
     if (this.#awayUntil !== undefined || this.fault === 'unreachable')
@@ -171,7 +177,7 @@ export class FakeHost implements Host {
         if (this.hasBrokenPackageDatabase)
           return said(`${boot}manager=apt\ninstalled_exit=2\npackages=listed\n`);
         return said(
-          `${boot}${NO_UPDATES}${argv[7]?.includes(UPDATE_PROBE) ? `check:${this.isUpdated ? 0 : 1}\n` : ''}`,
+          `${boot}${this.#kernelPackages()}${NO_UPDATES}${argv[7]?.includes(UPDATE_PROBE) ? `check:${this.isUpdated ? 0 : 1}\n` : ''}`,
         );
       case BOOT_FILES_PROBE:
         return said(this.bootFiles);

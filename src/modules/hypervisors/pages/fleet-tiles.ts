@@ -29,7 +29,10 @@ const TONES: Readonly<Record<HypervisorStatus['label'], Tone>> = {
 };
 
 /** The most urgent tile comes first. If a hypervisor's run is waiting, its tile says what for. */
-export function fleetTiles({ hypervisors, open: openRuns }: Overview): FleetTile[] {
+export function fleetTiles({
+  hypervisors,
+  open: openRuns,
+}: Pick<Overview, 'hypervisors' | 'open'>): FleetTile[] {
   return hypervisors.map((hypervisor) => toTile(hypervisor, openRuns)).toSorted(byTone);
 }
 

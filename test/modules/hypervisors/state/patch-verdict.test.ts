@@ -4,6 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { explainSubject } from '../../../../src/core/actions/explain.ts';
 import { SHOW_STATUS } from '../../../../src/core/actions/status.ts';
+import { fleetSection } from '../../../../src/modules/hypervisors/pages/fleet-section.ts';
+import { fleetTiles } from '../../../../src/modules/hypervisors/pages/fleet-tiles.ts';
 import {
   type ConfiguredSite,
   type Edit,
@@ -39,6 +41,11 @@ describe.each<[string, Edit]>([
       /^hv1 is in an unknown state\..* The last check was more than 8 days ago\./,
     );
     expect(JSON.stringify((await SHOW_STATUS.run({}, site.context())).facts)).toMatch(/0 of 1 .*unknown/);
+    const view = await site.view();
+    const startPage = JSON.stringify(
+      fleetSection(fleetTiles({ hypervisors: view.hypervisors, open: new Map() }), view),
+    );
+    expect([startPage.includes('unknown'), startPage.includes('patched')]).toEqual([true, false]);
   });
 
   it('does not call a hypervisor patched for a reboot that has left an update behind', async () => {

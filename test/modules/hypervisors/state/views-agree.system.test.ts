@@ -105,10 +105,14 @@ async function expectViewsToAgree(site: ConfiguredSite): Promise<void> {
   const { forecast } = await SHOW_FORECAST.run({}, context);
   const metrics = await moduleMetrics(site.engine, context.now, context.config);
   const stuck = list.filter(needsSomebody).length;
-  const done = list.filter(({ label }) => label === 'up-to-date' || label === 'rebooted').length;
+  const done = list.filter(({ patched }) => patched).length;
   const unpatched = list.filter((one) => one.unpatchedSince !== undefined || one.state === 'failed').length;
 
   expect(list).toEqual((await site.view()).hypervisors);
+  for (const { label, state, patched } of list) {
+    if (label === 'up-to-date' || label === 'rebooted') expect(patched).toBe(true);
+    if (state === 'needs-reboot') expect(patched).toBe(false);
+  }
   expect(status).toMatch(new RegExp(`${done} of 3 (is|are) patched`));
   expect(Number(/(\d) needs? somebody to act/.exec(status)?.[1] ?? 0)).toBe(stuck);
   expect(stuck > 0 && status.includes('Nothing needs attention')).toBe(false);

@@ -16,7 +16,7 @@ export const PACKAGES = [
   ),
   ...mutantsOf(
     'src/modules/hypervisors/state/fixes/compare-with-offer.ts',
-    [CLOCKS],
+    [CLOCKS, 'test/modules/hypervisors/fixes/compare-with-offer.test.ts'],
     [
       ['a kernel that the boot loader passes over comes with a reboot', 'installed, true)', 'installed)'],
       [

@@ -12,6 +12,7 @@ export const CLAIMS = {
   lastNight: /Nightshift rebooted (no|\d+) hypervisors?\..* (No|\d+) servers? (?:was|were) shut down/,
   warning: /at risk of missing|overdue/,
   deadlineInDanger: /will be missed|may be missed|at risk|overdue|has passed|was missed/i,
+  nothingHelps: /would not get .+ done in time/,
   allIsWell: /Nothing needs attention/,
   harm: /(?:was|were|has been|have been) lost|servers? lost|crashed/,
   nextStep:

@@ -41,7 +41,7 @@ export function logged<What extends LoggedEvent['what']>({ world }: Site, ...kin
   filteredLogs.set(kinds.join(), filtered);
   for (const event of world.log.slice(filtered.read, (filtered.read = world.log.length)))
     if (kinds.includes(event.what as What)) filtered.events.push(event);
-  return filtered.events as readonly (LoggedEvent & { what: What })[];
+  return filtered.events as (LoggedEvent & { what: What })[];
 }
 
 export function operatorMails({ relay }: Site, from: number, until = Infinity): DeliveredMail[] {

@@ -10,13 +10,13 @@ import { joinSentences, type ReportText, reportText } from '../../../core/report
 import { nightHeadline, summariseNight } from '../history/night-summary.ts';
 import { summarizeRestarts } from '../state/describe-restarts.ts';
 import { describeTonight } from '../state/describe-tonight.ts';
-import { describeContentDate } from '../state/fixes/describe-updates.ts';
 import { summarizeFix } from '../state/fixes/fix-report.ts';
 import { describeExceptions, describeFleet, isWaitingForOthers } from '../state/fleet-outlook.ts';
 import type { FleetView } from '../state/fleet-view.ts';
 import { briefItem, groupObstructed } from '../state/obstructed.ts';
 import { summarizeRule } from '../state/rule/rule-report.ts';
 import { type NightEntry, nightOf, nightTable } from '../tables/nights.ts';
+import { dateRepositories } from './date-repositories.ts';
 import { isDryRunSchedule } from './tonight.ts';
 
 export async function fleetStatusSections(context: ActionContext, view: FleetView): Promise<ReportSection[]> {
@@ -43,17 +43,7 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
 function describeHypervisors(view: FleetView): ReportText | undefined {
   const { rule, hypervisors, forecast, now } = view;
   if (rule && hypervisors.length > 0) return describeExceptions(hypervisors);
-  return joinSentences([
-    describeFleet(hypervisors, forecast, now),
-    describeContentDate(listRepositoryDates(view), view),
-  ]);
-}
-
-/** For each patched hypervisor, when its repositories last published anything. */
-function listRepositoryDates({ hypervisors, observed }: FleetView): EpochMs[] {
-  return hypervisors
-    .filter(({ patched }) => patched)
-    .flatMap(({ name }) => observed.get(name)!.patchVerdict.contentAt ?? []);
+  return joinSentences([describeFleet(hypervisors, forecast, now), dateRepositories(hypervisors, view)]);
 }
 
 async function describeLastNight(context: ActionContext, view: FleetView): Promise<string | undefined> {

@@ -167,8 +167,9 @@ describe('a required fix', () => {
       { ...KERNEL_FIX, mitigation: { ...NO_NESTING, apply: 'true' } },
     );
 
-    await site.campaign();
+    const { notes } = await site.campaign();
 
+    expect(notes[0]?.why).toContain(`machine is still not patched against ${CVE} after its reboot`);
     expect(site.hosts[0]).toMatchObject({ boots: 1, disabled: true });
     const { phases, checks } = await readStory(site);
     expect([phases.checks.state, checks[0]]).toMatchObject(['failed', { name: CVE, ok: false }]);

@@ -41,7 +41,7 @@ export async function verifyFixes(
       scope.describe({ checks });
       const findings = failed.map(({ saw }) => saw).join(' ');
       throw new PermanentError(
-        `the hypervisor is still not patched against ${formatList(failed.map((check) => check.name))} after its reboot. ${findings.replace(/\.$/, '')}`,
+        `the machine is still not patched against ${formatList(failed.map((check) => check.name))} after its reboot. ${findings.replace(/\.$/, '')}`,
       );
     },
   );

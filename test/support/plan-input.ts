@@ -26,7 +26,7 @@ export const PLAIN_SITE = {
   exclusions: NO_EXCLUSIONS,
   startLimits: NO_START_LIMITS,
   room: ANY_ROOM,
-  lives: {},
+  lifetimes: {},
   undrainable: {},
   lost: [],
   policy: LIVE_ONLY,

@@ -227,7 +227,14 @@ class PlanExecution {
     const key = `move ${guest.id} to ${to}, wave ${round}.${this.#order.waveOf(move) + 1}`;
     const whyLate = (now: Date) => whyTooLate(this.#ctx, now, (move.seconds ?? 0) * 1000);
     const ended = await tryStep(() =>
-      moveServer(this.#ctx, { guest, from, key, whyLate, onlyThere: true, settings: this.#ctx.options }),
+      moveServer(this.#ctx, {
+        guest,
+        from,
+        key,
+        whyLate,
+        mustUsePlannedTarget: true,
+        settings: this.#ctx.options,
+      }),
     );
     if (!ended.ok) {
       night.recordFailure(this.#ctx, guest, ended.error.message);

@@ -8,12 +8,12 @@ import { formatChanges } from '../names/package-changes.ts';
 import { Verdict } from '../names/verdict.ts';
 import { mismatchSection } from '../options/rule-references.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
-import { namesIn, obstructedSections } from '../state/obstructed.ts';
+import { countObstructed, namesIn, obstructedSections } from '../state/obstructed.ts';
 import type { CampaignResult, ReportedPlan } from './campaign-result.ts';
 import { missingRoomSection } from './missing-room.ts';
 import { type NightTally, tallyNight, WHY_CLEARED } from './night-tally.ts';
 import { summarizeByCause } from './obstacle-summary.ts';
-import { countByObstacle, formatHeadline, separateEarlierFailures } from './report-headline.ts';
+import { formatHeadline, separateEarlierFailures, withoutOwnSentence } from './report-headline.ts';
 import {
   campaignSection,
   failureItem,
@@ -107,7 +107,7 @@ function newlyDisabled({ nowWaiting = [], outcomes }: CampaignResult): string[] 
 
 function formatNightHeadline(tally: NightTally, { needs }: ReportedPlan, isUnderWay: boolean): string {
   const { rebooted, failed, drainFailed, upToDate, unreached, obstructed } = tally;
-  const { failedEarlier, others } = separateEarlierFailures(countByObstacle(obstructed));
+  const { failedEarlier, others } = separateEarlierFailures(withoutOwnSentence(obstructed));
   const toDo = isUnderWay ? unreached : [];
   const postponed = [
     tally.refusedByCheck,
@@ -124,7 +124,7 @@ function formatNightHeadline(tally: NightTally, { needs }: ReportedPlan, isUnder
       'were returned to service without a reboot',
     ],
     [upToDate.length, 'no longer needed a reboot'],
-    ...others,
+    ...countObstructed(others),
     [tally.byOthers.inProgress.length, 'is in progress', 'are in progress'],
     [toDo.length, 'is still to do', 'are still to do'],
     [postponed.length, 'was postponed', 'were postponed'],

@@ -10,12 +10,12 @@ import type { StateCount } from './report-parts.ts';
 /** The subject of the mail about the night of `date` (`2026-11-24`). */
 export function nightSubject(night: CampaignResult, date: string): string {
   const { rebooted, failed, drainFailed, obstructed, byOthers } = tallyNight(night);
-  const { failedEarlier, others } = separateEarlierFailures(countObstructed(obstructed, 'brief'));
+  const { failedEarlier, others } = separateEarlierFailures(obstructed);
   const counts: StateCount[] = [
     [rebooted.length + byOthers.rebooted.length, 'rebooted'],
     [failed.length + failedEarlier, 'needs attention', 'need attention'],
     [drainFailed.length, 'could not be drained'],
-    ...others,
+    ...countObstructed(others, 'brief'),
   ];
   const lost = night.servers?.lost.length ?? 0;
   const parts: string[] = [];

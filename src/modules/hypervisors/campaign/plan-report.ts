@@ -6,12 +6,12 @@ import type { StructuredReport } from '../../../core/reports/report.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
 import { hasFailedDrain, type PlannedReboot } from '../reboot/plan/reboot-plan.ts';
 import { withRoles } from '../roles/host-roles.ts';
-import { namesIn, obstructedSections } from '../state/obstructed.ts';
+import { countObstructed, namesIn, obstructedSections } from '../state/obstructed.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
 import type { ReportedPlan } from './campaign-result.ts';
 import { listObstructed } from './night-tally.ts';
 import { splitHeldHypervisors } from './plan-obstacles.ts';
-import { countByObstacle, formatHeadline } from './report-headline.ts';
+import { formatHeadline, withoutOwnSentence } from './report-headline.ts';
 import { campaignSection, overLimitItems, pendingUpdateItems, plannedRoomItems } from './report-sections.ts';
 
 const PLAN_COLUMNS = {
@@ -48,7 +48,7 @@ export function describePlan(
     [listsNothing ? splitHeldHypervisors(plan).held.length : 0, 'cannot be rebooted in this run'],
     [tonightCount, `${acting ? 'will' : 'would'} be rebooted in this run`],
     [plannedCount - tonightCount, 'would probably not fit into the window'],
-    ...countByObstacle(obstructed),
+    ...countObstructed(withoutOwnSentence(obstructed)),
     [overLimit.length, `is over the limit of ${limit}`, `are over the limit of ${limit}`],
   ]);
   const rows = order.map((planned, index) => [index + 1, ...planCells(planned, plan)]);

@@ -2,7 +2,7 @@
 
 import { formatCount } from '../../../common/format.ts';
 import { lacksUpdate } from '../state/current-need.ts';
-import { countObstructed, namesIn, type Obstructed } from '../state/obstructed.ts';
+import { namesIn, type Obstructed } from '../state/obstructed.ts';
 import type { ReportedPlan } from './campaign-result.ts';
 import { countStates, type StateCount } from './report-parts.ts';
 
@@ -35,27 +35,36 @@ export function formatHeadline(
   return `${formatCount(total, `hypervisor ${singularVerb}`, `hypervisors ${tense}`)} a reboot. ${countStates(states)}.${remarks}`;
 }
 
-/** Counts the hypervisors with obstacles, except those that get a sentence of their own in the headline. */
-export function countByObstacle(obstructed: readonly Obstructed[]): StateCount[] {
-  return countObstructed(
-    obstructed.filter(
-      (group) => group.label !== 'needs-update' && !isUnchecked(group) && !hasFailedWhilePatched(group),
-    ),
+/** Leaves out the hypervisors that get a sentence of their own in the headline. */
+export function withoutOwnSentence(obstructed: readonly Obstructed[]): Obstructed[] {
+  return obstructed.filter(
+    (group) => group.label !== 'needs-update' && !isUnchecked(group) && !hasFailedWhilePatched(group),
   );
 }
 
 /** A hypervisor that a run has left disabled may be up to date all the same. */
-function hasFailedWhilePatched({ label, unpatchedSince }: Obstructed): boolean {
-  return label === 'failed' && unpatchedSince === undefined;
+function hasFailedWhilePatched(group: Obstructed): boolean {
+  return group.label === 'failed' && !isKnownUnpatched(group);
 }
 
-function isUnchecked({ label, obstacles, unpatchedSince }: Obstructed): boolean {
-  if (label === 'unknown') return true;
-  if (label === 'failed' || unpatchedSince !== undefined) return false;
-  return obstacles.some(({ code }) => code === 'need-unclear');
+/** A hypervisor whose check was unclear counts as unchecked, unless it has failed or is known to be unpatched. */
+function isUnchecked(group: Obstructed): boolean {
+  if (group.label === 'unknown') return true;
+  if (group.label === 'failed' || isKnownUnpatched(group)) return false;
+  return group.obstacles.some(({ code }) => code === 'need-unclear');
 }
 
-/** Hypervisors that failed on earlier nights come first among the counts, and are counted with tonight's. */
-export function separateEarlierFailures([failed, ...others]: readonly StateCount[]) {
-  return { failedEarlier: failed?.[0] ?? 0, others };
+function isKnownUnpatched({ unpatchedSince }: Obstructed): boolean {
+  return unpatchedSince !== undefined;
+}
+
+/** Reports add the number of hypervisors that failed on earlier nights to tonight's failures. */
+export function separateEarlierFailures(obstructed: readonly Obstructed[]): {
+  readonly failedEarlier: number;
+  readonly others: readonly Obstructed[];
+} {
+  return {
+    failedEarlier: namesIn(obstructed.filter(({ label }) => label === 'failed')).length,
+    others: obstructed.filter(({ label }) => label !== 'failed'),
+  };
 }

@@ -81,6 +81,19 @@ function findEnd(step: JournalEntry, steps: readonly JournalEntry[]): JournalEnt
   );
 }
 
+/** How a step that moves or stops a server has ended, as its journal entry says. */
+type MoveEnding =
+  | 'moved'
+  /** Nightshift has shut the server down, or its owner has before it could be migrated. */
+  | 'stopped'
+  | 'deleted'
+  /** The time in which the server could be disturbed was over. */
+  | 'late'
+  /** The loss of a server has ended the drain. */
+  | 'halted'
+  /** Nova has refused the only target that was allowed. */
+  | 'refused';
+
 function judgeMove(
   { state, value, details }: JournalEntry,
   by: MoveDetails['by'],
@@ -90,9 +103,10 @@ function judgeMove(
   if (state === 'begun' || state === 'unknown') return isDrainOver ? 'failed' : 'running';
   // A step that an operator has declared done has no value.
   const intended = by === 'stop' ? 'stopped' : 'moved';
-  const how = (value as { how?: string } | undefined)?.how ?? intended;
+  const how = (value as { how?: MoveEnding } | undefined)?.how ?? intended;
   if (how === 'late' || how === 'halted' || how === 'refused') return 'stayed';
-  if (how !== intended) return 'gone';
+  const wasDeletedOrStoppedByOwner = how !== intended;
+  if (wasDeletedOrStoppedByOwner) return 'gone';
   if (by === 'stop') return 'stopped';
   if (by === 'cold') return 'cold';
   return (details as MoveDetails | undefined)?.attempts?.length ? 'retried' : 'migrated';

@@ -63,9 +63,8 @@ function makingRoom({ makeRoom }: Scenario, { blocked }: Backlog): Speedup[] {
 function everyDay({ starts, window, cron }: Scenario, now: EpochMs): Speedup[] {
   const next = starts.find((start) => start > now);
   if (next === undefined) return [];
-  const daily = [...new Set([...starts, ...dailyStarts(next, now, window?.zone ?? 'UTC')])].toSorted(
-    (a, b) => a - b,
-  );
+  const added = dailyStarts({ atTimeOf: next, after: now, zone: window?.zone ?? 'UTC' });
+  const daily = [...new Set([...starts, ...added])].toSorted((a, b) => a - b);
   const apply = (scenario: Scenario): Scenario => ({
     ...scenario,
     starts: daily,

@@ -15,8 +15,8 @@ const MAX_NAMES_SHOWN = 12;
 export interface AdviceFacts {
   /** The earliest due date of each hypervisor that has one. */
   readonly dueDates: Readonly<Record<string, EpochMs>>;
-  /** The deadlines that no reboot would meet, so that no advice may promise that. */
-  readonly beyondReboots?: readonly DueMachine[];
+  /** No reboot would meet their deadlines, so no advice may promise that. */
+  readonly machinesNeedingMoreThanReboot?: readonly DueMachine[];
   readonly zone: string;
   /** The due date, if all hypervisors have the same one. */
   readonly deadline: EpochMs | undefined;
@@ -73,8 +73,8 @@ function describeUnavoidableDelay({ dates }: CampaignForecast, { dueDates }: Adv
   return [{ key: AdviceKey.summary, text }];
 }
 
-function describeBeyondReboots({ beyondReboots = [] }: AdviceFacts): string {
-  const names = [...new Set(beyondReboots.map(({ name }) => name))];
+function describeBeyondReboots({ machinesNeedingMoreThanReboot = [] }: AdviceFacts): string {
+  const names = [...new Set(machinesNeedingMoreThanReboot.map(({ name }) => name))];
   if (names.length === 0) return '';
   return ` No setting meets every deadline for ${formatList(names, MAX_NAMES_SHOWN)}, because a reboot is not enough there.`;
 }

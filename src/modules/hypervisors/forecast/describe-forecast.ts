@@ -24,7 +24,7 @@ interface ReportFacts extends Omit<AdviceFacts, 'deadline'> {
   /** The owners of the servers that block a hypervisor, by server id. */
   readonly owners: Readonly<Record<string, Owner>>;
   readonly isScheduled: boolean;
-  readonly waitingOptions: WaitingOptions;
+  readonly options: WaitingOptions;
   /** The hypervisors that have obstacles. */
   readonly obstructed: readonly Obstructed[];
 }
@@ -57,7 +57,7 @@ export function describeCampaignForecast(
         text: asSentence(why),
       })),
     },
-    ...describeUnmovableOutlook(forecast.unmovableServers, facts.waitingOptions),
+    ...describeUnmovableOutlook(forecast.unmovableServers, facts.options),
     ...ownerSections(forecast, facts.owners, facts),
     ...describeAdvice(forecast, facts),
     { key: 'tight', text: forecast.lacksSpareRun && ends.length > 0 ? NO_SPARE_RUN : '' },
@@ -84,12 +84,12 @@ function listEstimates({ dates, blocked }: CampaignForecast): Map<string, PatchE
 
 function listDueMachines(
   estimates: ReadonlyMap<string, PatchEstimate>,
-  { dueDates, beyondReboots = [] }: ReportFacts,
+  { dueDates, machinesNeedingMoreThanReboot = [] }: ReportFacts,
 ): DueMachine[] {
   const dueForReboot = [...estimates].flatMap(([name, estimate]) =>
     name in dueDates ? { name, estimate, dueAt: dueDates[name]! } : [],
   );
-  return [...dueForReboot, ...beyondReboots];
+  return [...dueForReboot, ...machinesNeedingMoreThanReboot];
 }
 
 /** Whether somebody has to act. Being out of reach does not count, because the previous forecast has found that. */

@@ -35,12 +35,13 @@ export interface Scenario extends CampaignRuns {
   readonly parallelEmpty: ParallelEmpty;
 }
 
-/** The same time of day as `instant`, on each day after `now`. */
-export function dailyStarts(instant: EpochMs, now: EpochMs, zone: string): EpochMs[] {
-  const midnight = Math.floor(wallClockAt(now, zone) / DAY_MS) * DAY_MS;
-  const timeOfDay = wallClockAt(instant, zone) % DAY_MS;
+/** One start a day, at the same time of day as `atTimeOf`. */
+export function dailyStarts(days: { atTimeOf: EpochMs; after: EpochMs; zone: string }): EpochMs[] {
+  const { atTimeOf, after, zone } = days;
+  const midnight = Math.floor(wallClockAt(after, zone) / DAY_MS) * DAY_MS;
+  const timeOfDay = wallClockAt(atTimeOf, zone) % DAY_MS;
   const first = midnight + timeOfDay;
   return Array.from({ length: HORIZON_DAYS }, (_, day) => instantOf(first + day * DAY_MS, zone)).filter(
-    (start) => start > now,
+    (start) => start > after,
   );
 }

@@ -25,7 +25,7 @@ export interface WaitingOptions {
 }
 
 export function estimateTimeUntilDeleted(
-  { fleet, policy, lives: lifetimes, exclusions }: RebootPlanInput,
+  { fleet, policy, lifetimes, exclusions }: RebootPlanInput,
   hypervisors: readonly string[],
 ): UnmovableOutlook {
   const byHost = Map.groupBy(fleet.servers, ({ hypervisor }) => hypervisor);

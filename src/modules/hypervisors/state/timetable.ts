@@ -18,6 +18,10 @@ export const NEVER: EpochMs = Number.MAX_SAFE_INTEGER;
 /** The end of a pause, a claim or a maintenance that does not exist. */
 export const LONG_AGO: EpochMs = 0;
 
+export function isSet(end: EpochMs): boolean {
+  return end > LONG_AGO;
+}
+
 /** Without a window, this covers the difference between the times at which two nightly runs make their plans. */
 export const SAME_RUN_MS = 15 * MINUTE_MS;
 

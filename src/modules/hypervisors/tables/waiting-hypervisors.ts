@@ -16,7 +16,10 @@ export type WaitingHypervisor = {
   /** The run that keeps it disabled. */
   readonly run: string;
   readonly since: EpochMs;
-  /** When that run gives up. Absent once only a place in a rollout ring is missing. */
+  /**
+   * When that run gives up. Absent if no server blocks the hypervisor any more, and it only waits for its turn in the
+   * rollout of a kernel.
+   */
   readonly until?: EpochMs;
   /** The servers whose owners have agreed to a restart, by id, with the earliest time for it if that is known. */
   readonly agreed?: Readonly<Record<string, { readonly from?: EpochMs | undefined }>>;

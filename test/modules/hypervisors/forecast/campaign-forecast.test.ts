@@ -50,7 +50,7 @@ interface Given {
   readonly scenario?: Partial<Scenario>;
   /** The aggregates of every hypervisor. */
   readonly aggregates?: readonly string[];
-  readonly lives?: Lives;
+  readonly lifetimes?: Lives;
   /** Disable reasons by hypervisor. */
   readonly disabled?: Readonly<Record<string, string>>;
   readonly reserved?: Reservations;
@@ -66,7 +66,7 @@ function forecast({
   exclusions,
   servers = [],
   usedGib = [],
-  lives = {},
+  lifetimes = {},
   waiting = {},
   disabled = {},
   reserved = {},
@@ -96,7 +96,7 @@ function forecast({
       waiting,
       reserved,
       ended,
-      lives,
+      lifetimes,
       devices: undefined,
       urgencies: hasLastResort
         ? Object.fromEntries(hypervisors.map(({ name }) => [name, { dueAt: at(by) }]))
@@ -129,7 +129,7 @@ function forecast({
     owners,
     isScheduled: true,
     obstructed: [],
-    waitingOptions: options,
+    options,
   });
 }
 
@@ -286,12 +286,12 @@ describe('the forecast', () => {
       seenAt: Date.parse(iso(`${days + 1}T00:00`)),
       ended: true,
     });
-    const lives = Object.fromEntries([10, 12, 14, 16, 18].map((days) => [`s${days}`, lived(days)]));
+    const lifetimes = Object.fromEntries([10, 12, 14, 16, 18].map((days) => [`s${days}`, lived(days)]));
     const servers = ['hv0', 'hv1', 'hv1'].map((on, i) =>
       server(`gpu${i}`, on, { pinned: 'virtual GPU', createdAt }),
     );
 
-    expect(forecast({ servers, lives }).lines).toEqual(
+    expect(forecast({ servers, lifetimes }).lines).toEqual(
       expect.arrayContaining([
         '  Judging by the lifetimes of similar servers, the wait will take between 14 days and 16 days for 2 hypervisors.',
         '  waitDays=7 is probably too short for 2 hypervisors. Raise it to 16, or the wait will end before the servers are deleted.',

@@ -96,7 +96,7 @@ export async function readPlannerInput(
     ended: endedRuns,
     maxWaiting,
     reserved: await readReservations(scope),
-    lives: lifetimes,
+    lifetimes,
     policy,
     exclusions,
     startLimits,

@@ -52,13 +52,13 @@ export async function retryFailedMigrations(ctx: CampaignContext, night: Campaig
   const baseline = await tryStep(() => takeBaseline(ctx, 'baseline for retries'));
   if (!baseline.ok) return { unblocked };
 
-  for (const { guest, from, onlyThere } of found.value) {
+  for (const { guest, from, onlyThere: mustUsePlannedTarget } of found.value) {
     const key = `migrate ${guest.id} off ${from}`;
     const { why: healthProblem } = await whyUnhealthy(ctx, from, baseline.value, `gate before ${guest.id}`);
     if (healthProblem !== null) return { unblocked, stop: { stopped: healthProblem, isUnhealthy: true } };
     if (!(await mayMigrateNow(ctx, { guest, from, key }))) continue;
     const whyLate: GuestMove['whyLate'] = (now, takesMs = 0) => whyTooLate(ctx, now, takesMs);
-    const result = await retryMigration(ctx, { guest, from, onlyThere, key, settings, whyLate });
+    const result = await retryMigration(ctx, { guest, from, mustUsePlannedTarget, key, settings, whyLate });
     if (result?.how === 'halted' || result?.how === 'lost')
       return { unblocked, stop: { stopped: result.why } };
     if (result?.how === 'moved') unblocked.push(from);

@@ -47,13 +47,15 @@ async function findFault(
   { id, name, by, lost, wasInError }: MovedServer,
 ): Promise<{ readonly text: string; readonly isCertain: boolean } | undefined> {
   const server = await cloud.server(id);
-  const loss = await table(LOST_SERVERS).get(id);
-  const isLostOnTarget = loss?.work === 'moved' && loss.hypervisor === server?.hypervisor;
+  const recordedLoss = await table(LOST_SERVERS).get(id);
+  // A server that arrived and then died on its target says nothing against the hypervisor that it has left.
+  const isLostOnTarget = recordedLoss?.work === 'moved' && recordedLoss.hypervisor === server?.hypervisor;
   const hasOtherCause = wasInError || isLostOnTarget;
   if (server !== undefined && isHarmed(server, by) && !hasOtherCause)
     return { text: `${name} is in ${server.status}`, isCertain: server.status !== 'UNKNOWN' };
+  const wasLostDuringMigration = lost !== undefined;
   // An operator who resumes the run has dealt with the lost server.
-  return lost === undefined || resumed ? undefined : { text: `${name} was lost`, isCertain: true };
+  return wasLostDuringMigration && !resumed ? { text: `${name} was lost`, isCertain: true } : undefined;
 }
 
 async function isMoving(cloud: Cloud, id: string): Promise<boolean> {

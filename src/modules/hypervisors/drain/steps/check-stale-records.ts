@@ -48,7 +48,10 @@ function fromStored({ old }: ReturnType<typeof toStored>): readonly StaleRecord[
   return old;
 }
 
-/** For use inside a step. Also stores their keys, because a host that hangs can no longer show that it is empty. */
+/**
+ * For use inside a step. Also stores the keys of the records, so that the later checks that the hypervisor is empty
+ * do not take them for guests. Before the reset of a hung host, Nova's and Placement's records are all there is to check.
+ */
 export async function findStaleRecords(
   { cloud, acting }: Context<unknown>,
   name: string,
@@ -61,8 +64,11 @@ export async function findStaleRecords(
 }
 
 export async function readStaleRecords(cloud: Cloud, name: string): Promise<readonly StaleRecord[]> {
-  const servers = await readServers(cloud, consumersToCheck(await cloud.occupancy(name)));
-  return staleRecordsOf(await cloud.occupancy(name), servers);
+  const firstReading = await cloud.occupancy(name);
+  const servers = await readServers(cloud, consumersToCheck(firstReading));
+  // If a migration has ended in the meantime, its allocation in the first reading would look as if it had leaked.
+  const readingAfterServers = await cloud.occupancy(name);
+  return staleRecordsOf(readingAfterServers, servers);
 }
 
 export function noteStaleRecords(ctx: Context<unknown>, name: string, records: readonly StaleRecord[]): void {

@@ -26,7 +26,7 @@ interface DrainOptions {
   /** Why no guest may be disturbed at that time; undefined if one may. */
   readonly whyLate: GuestMove['whyLate'];
   /** The run calls `reviewServers` later, so the drain need not wait to see that its last server stays well. */
-  readonly isReviewedLater?: true;
+  readonly runChecksMovedServersLater?: true;
   readonly onProgress?: (moved: number, total: number) => void;
 }
 
@@ -70,7 +70,7 @@ export class Drain {
   }
 
   async #drain({ mayStop }: { readonly mayStop: boolean }): Promise<Reason<ObstacleCode> | undefined> {
-    const { settings, isReviewedLater } = this.#options;
+    const { settings, runChecksMovedServersLater } = this.#options;
     let emptyChecks = 0;
     while (this.#checkNumber < MAX_CHECKS) {
       this.#checkNumber += 1;
@@ -80,7 +80,7 @@ export class Drain {
         mayStop,
         wasEmpty: emptyChecks > 0,
         lastTried: this.#lastTried,
-        isReviewedLater,
+        runChecksMovedServersLater,
       };
       const listing = await tryStep(() => findGuests(this.#ctx, this.#name, check));
       if (!listing.ok)

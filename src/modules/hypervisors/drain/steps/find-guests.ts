@@ -32,7 +32,7 @@ interface GuestCheck {
   /** Ids of the servers that have had their last try at a live migration. */
   readonly lastTried: ReadonlySet<string>;
   /** The run checks the moved servers later, so the drain need not watch its last one. */
-  readonly isReviewedLater?: true;
+  readonly runChecksMovedServersLater?: true;
   readonly settings: DrainStepSettings;
 }
 
@@ -41,7 +41,7 @@ export async function findGuests(
   name: string,
   check: GuestCheck,
 ): Promise<GuestsFound> {
-  const { checkNumber, settings, wasEmpty, isReviewedLater } = check;
+  const { checkNumber, settings, wasEmpty, runChecksMovedServersLater } = check;
   const { pollMs, migrateAtLeastSeconds } = settings;
   const timeoutMs = migrateAtLeastSeconds * 1000 + watchMs(settings) + SLOW_ANSWERS_MS;
   const label = checkNumber === 1 ? `List the servers on ${name}` : `Check for remaining servers on ${name}`;
@@ -49,7 +49,7 @@ export async function findGuests(
   const stored = await ctx.step(`guests of ${name}, look ${checkNumber}`, options, async (scope) => {
     // Without a pause, the second check would see the same as the first.
     if (checkNumber > 1) await scope.timers.pause(pollMs, scope.signal);
-    if (wasEmpty && !isReviewedLater) await checkAfterWatchPeriod(ctx, scope, settings);
+    if (wasEmpty && !runChecksMovedServersLater) await checkAfterWatchPeriod(ctx, scope, settings);
     return storeGuestsFound(await checkAndListGuests(ctx, scope, { ...check, name }));
   });
   return loadGuestsFound(stored);

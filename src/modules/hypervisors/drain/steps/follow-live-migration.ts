@@ -29,7 +29,14 @@ import { createClusterCheck } from './watch-cluster.ts';
 
 const NOT_STARTED = 'Nova accepted the request, but no migration started';
 
-/** It lasts for one try of the step `liveMigrate`. */
+/**
+ * It lasts for one try of the step `liveMigrate`. Its timer has these phases, and the time limits count anew in each:
+ *
+ * - `pending`: no migration is running. Every attempt begins here, and `restart()` returns here.
+ * - `queued`: Nova keeps the migration behind others of the same drain (`#follow`).
+ * - `running`, then perhaps `post-copy`: as Nova reports them (`#follow`).
+ * - `forced`: it was stuck while running, and Nova was told to complete it (`#escalate`).
+ */
 export class LiveMigration {
   readonly #ctx: Context<unknown>;
   readonly #move: GuestMove;
@@ -85,8 +92,7 @@ export class LiveMigration {
       case 'pending':
         this.#whyPending = status.why;
         // The migration is no longer running, so its progress is meaningless.
-        if (this.#timer.phase === 'running' || this.#timer.phase === 'post-copy')
-          this.#timer.enter('pending');
+        if (this.#timer.phase === 'running' || this.#timer.phase === 'post-copy') this.#timer.restart();
         return undefined;
       case 'running':
         await renewBooking(this.#ctx, this.#scope, status.migration);
@@ -160,7 +166,7 @@ export class LiveMigration {
       target: this.#choice.target,
       settings,
     });
-    if (why !== undefined) this.#timer.enter('pending');
+    if (why !== undefined) this.#timer.restart();
     return why;
   }
 
@@ -173,7 +179,7 @@ export class LiveMigration {
     this.#attempts.end(ended);
     this.#isRequested = false;
     this.#choice = undefined;
-    this.#timer.enter('pending');
+    this.#timer.restart();
   }
 
   /** Prepares another attempt if there is one, and otherwise ends the step. */
@@ -184,7 +190,7 @@ export class LiveMigration {
     why: string;
     migration?: Migration;
   }): Promise<MigrationOutcome | undefined> {
-    const { guest, from, onlyThere } = this.#move;
+    const { guest, from, mustUsePlannedTarget } = this.#move;
     const { log, timers } = this.#scope;
     // A failure in Nova's conductor looks like a refusal, but leaves the server in ERROR.
     const isIntact = (await this.#ctx.cloud.server(guest.id))?.status !== 'ERROR';
@@ -202,7 +208,7 @@ export class LiveMigration {
 
     const polling = { signal: this.#signal, timers, pollMs: this.#move.settings.pollMs };
     const cause = await explainFailure(this.#ctx, migration, polling);
-    if (isIntact && isRefusal(migration) && onlyThere)
+    if (isIntact && isRefusal(migration) && mustUsePlannedTarget)
       return { how: 'refused', why: joinClauses(`Nova refused to move it to ${guest.target}`, cause) };
 
     const message = joinClauses(...failure, cause);
@@ -223,8 +229,8 @@ export class LiveMigration {
     }
     if (status !== 'running' && status !== 'post-migrating') {
       this.#whyPending = `its migration ${id} is ${status}`;
-      const isBehindOurOthers = status === 'queued' && guest.queuedMs !== undefined;
-      const phase = isBehindOurOthers ? 'queued' : 'pending';
+      const leavesWithOthers = guest.queuedMs !== undefined;
+      const phase = status === 'queued' && leavesWithOthers ? 'queued' : 'pending';
       if (!hasStarted && phase !== this.#timer.phase) this.#timer.enter(phase);
       return;
     }
@@ -257,7 +263,9 @@ export class LiveMigration {
   /** A server with a device is never forced, because that may switch to post-copy, which drivers do not survive. */
   async #mayForce(): Promise<boolean> {
     if (!this.#move.settings.allow.forceComplete) return false;
-    return (await this.#ctx.cloud.server(this.#move.guest.id))?.pinned === undefined;
+    const server = await this.#ctx.cloud.server(this.#move.guest.id);
+    const hasDevice = server?.pinned !== undefined;
+    return !hasDevice;
   }
 
   /** Aborts the migration. It may still complete. */

@@ -55,7 +55,7 @@ export interface GuestMove {
   readonly whyLate: (now: Date, takesMs?: number) => string | undefined;
   readonly settings: MigrateSettings;
   /** Move it to its target or not at all. */
-  readonly onlyThere?: true;
+  readonly mustUsePlannedTarget?: true;
   /** Called while its live migration runs: why that harms the guest and must be aborted. */
   readonly whyAbort?: (scope: MoveScope) => Promise<string | undefined>;
 }
@@ -71,7 +71,7 @@ export type MigrationOutcome =
   | { readonly how: 'halted'; readonly why: string }
   | { readonly how: 'deleted' | 'stopped' }
   | TooLate
-  /** Nova has refused the only target that `onlyThere` allows. */
+  /** Nova has refused the only target that `mustUsePlannedTarget` allows. */
   | { readonly how: 'refused'; readonly why: string };
 
 export type MoveScope = Pick<

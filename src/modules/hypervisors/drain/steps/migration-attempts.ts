@@ -64,14 +64,14 @@ export class MigrationAttempts {
 
   /** Whether the guest can be sent elsewhere after this migration. */
   async hasAnotherTarget({ to }: Migration): Promise<boolean> {
-    if (this.#move.onlyThere || this.#triedTargets.length > 0) return false;
+    if (this.#move.mustUsePlannedTarget || this.#triedTargets.length > 0) return false;
     return (await this.#choose(to === undefined ? [] : [to])) !== undefined;
   }
 
   /** Whether another request is worthwhile after this migration has ended without moving the guest. */
   async mayRetry(migration: Migration): Promise<boolean> {
     if (hasFailedAfterStart(migration)) return this.hasAnotherTarget(migration);
-    if (!isRefusal(migration) || this.#move.onlyThere || this.#wasRefused) return false;
+    if (!isRefusal(migration) || this.#move.mustUsePlannedTarget || this.#wasRefused) return false;
     // After the refusal of a named target, Nova's scheduler may still find another one.
     return this.#wasTargetNamed ?? (await this.#preferredTarget()) !== undefined;
   }
@@ -87,9 +87,9 @@ export class MigrationAttempts {
 
   /** The target that was chosen for all guests together, unless there is a reason to choose again. */
   async #preferredTarget(): Promise<string | undefined> {
-    const { guest, onlyThere } = this.#move;
+    const { guest, mustUsePlannedTarget } = this.#move;
     const planned = guest.target ?? undefined;
-    if (onlyThere) return planned;
+    if (mustUsePlannedTarget) return planned;
     if (this.#triedTargets.length > 0) return this.#choose(this.#triedTargets);
     // A guest keeps an avoided target that it was planned for, because the room on better targets is meant for others.
     const { needsLastResort: needsAvoidedTarget } = guest;

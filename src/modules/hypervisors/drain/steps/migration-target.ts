@@ -80,12 +80,12 @@ export async function avoidStoppedKernels(
   move: GuestMove,
   { target, tried = [] }: { readonly target?: string; readonly tried?: readonly string[] },
 ): Promise<string | undefined> {
-  const { guest, from, onlyThere } = move;
+  const { guest, from, mustUsePlannedTarget } = move;
   const unsafe = (await readHostsOnStoppedKernels(scope)).filter((name) => name !== from);
   const isSafe = target === undefined ? unsafe.length === 0 : !unsafe.includes(target);
   if (isSafe || guest.isStopped) return target;
   // The target of a cold migration may have been chosen for its free device.
-  const isTargetFixed = onlyThere || (guest.by === 'cold' && target !== undefined);
+  const isTargetFixed = mustUsePlannedTarget || (guest.by === 'cold' && target !== undefined);
   const other = isTargetFixed ? undefined : await chooseAnother(ctx, move, { tried: [...tried, ...unsafe] });
   if (other !== undefined) return other;
   const breakers = await describeBreakersOf(scope, unsafe);

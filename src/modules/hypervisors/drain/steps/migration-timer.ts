@@ -38,6 +38,11 @@ export class MigrationTimer {
     if (phase === 'running' || phase === 'forced') this.#progress = NO_REPORTS;
   }
 
+  /** No migration is running, and the time limits count anew. */
+  restart(): void {
+    this.enter('pending');
+  }
+
   addReport(report: MigrationProgress | undefined): void {
     this.#progress = withProgressReport(this.#progress, report, this.#now);
   }

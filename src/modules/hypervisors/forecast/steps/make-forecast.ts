@@ -16,9 +16,10 @@ import type { Obstructed } from '../../state/obstructed.ts';
 import { overridesSiteOptions } from '../../state/settings-fingerprints.ts';
 import { readConfiguredSite } from '../../state/site.ts';
 import { readViewInStep } from '../../state/steps/read-view.ts';
-import { claimedUntil, LONG_AGO, pausedUntil } from '../../state/timetable.ts';
+import { claimedUntil, isSet, pausedUntil } from '../../state/timetable.ts';
 import { findRoundStart, readOpenRound } from '../../tables/announced-rounds.ts';
 import { FORECASTS, type StoredForecast } from '../../tables/forecasts.ts';
+import type { AdviceFacts } from '../describe-advice.ts';
 import { describeCampaignForecast } from '../describe-forecast.ts';
 import { dailyStarts, HORIZON_DAYS } from '../scenario.ts';
 import { computeForecast } from './compute-forecast.ts';
@@ -41,7 +42,7 @@ export async function makeForecast(
   const { site } = subject;
   const obstructed = subject.obstructed ?? (await reviewHypervisors(ctx, scope, subject));
   const view = await readViewInStep(ctx, scope);
-  const { dueDates, beyondReboots } = findDueDates(ctx, view, subject);
+  const { dueDates, machinesNeedingMoreThanReboot } = findDueDates(ctx, view, subject);
   const plannerInput = await readForecastInput(ctx, scope, subject, obstructed);
   const zone = ctx.zone ?? site.window?.zone ?? 'UTC';
   const { starts, isScheduled, now } = await readComingStarts(ctx, scope, plannerInput, zone);
@@ -56,11 +57,11 @@ export async function makeForecast(
     now,
     zone,
     dueDates,
-    beyondReboots,
+    machinesNeedingMoreThanReboot,
     owners,
     isScheduled,
     obstructed,
-    waitingOptions: site.options,
+    options: site.options,
   };
   return { ...describeCampaignForecast(forecast, facts), ...listAssumedPauseAndClaims(view), run: ctx.runId };
 }
@@ -87,29 +88,32 @@ function listAssumedPauseAndClaims({
   const claims = Array.from(observed, ([name, facts]) => [name, claimedUntil(facts)] as const);
   const endOfPause = pausedUntil(campaignTimetable);
   return {
-    pausedUntil: endOfPause > LONG_AGO ? endOfPause : undefined,
-    claimedUntil: Object.fromEntries(claims.filter(([, until]) => until > LONG_AGO)),
+    pausedUntil: isSet(endOfPause) ? endOfPause : undefined,
+    claimedUntil: Object.fromEntries(claims.filter(([, until]) => isSet(until))),
   };
 }
 
-/** Returns the earliest due date of each hypervisor, and apart from those the deadlines that no reboot would meet. */
+/** The deadlines of `machinesNeedingMoreThanReboot` are left out of `dueDates`, because no campaign can meet them. */
 function findDueDates(
   ctx: Context<unknown>,
   { dueMachines }: FleetView,
   { site, needs, deadline }: ForecastSubject,
-) {
+): Required<Pick<AdviceFacts, 'dueDates' | 'machinesNeedingMoreThanReboot'>> {
   if (deadline !== undefined)
     return {
       dueDates: Object.fromEntries(Object.keys(needs).map((name) => [name, deadline])),
-      beyondReboots: [],
+      machinesNeedingMoreThanReboot: [],
     };
   // A run with other options than the site's may install updates that the site's campaign does not.
-  const beyondReboots = overridesSiteOptions(ctx, site.options, 'need')
+  const hasOwnUpdateOptions = overridesSiteOptions(ctx, site.options, 'need');
+  const machinesNeedingMoreThanReboot = hasOwnUpdateOptions
     ? []
     : dueMachines.filter((machine) => machine.needsMoreThanReboot);
   return {
-    dueDates: earliestDueDates(dueMachines.filter((machine) => !beyondReboots.includes(machine))),
-    beyondReboots,
+    dueDates: earliestDueDates(
+      dueMachines.filter((machine) => !machinesNeedingMoreThanReboot.includes(machine)),
+    ),
+    machinesNeedingMoreThanReboot,
   };
 }
 
@@ -117,7 +121,7 @@ function findDueDates(
 function listManualStarts(window: SiteWindow | undefined, now: Date, zone: string): EpochMs[] {
   const first = (window && firstStart(window, now, 0)) ?? now;
   const opening = (window && windowAt(window.times, window.zone, now).next?.opensAt) ?? now;
-  return [first.getTime(), ...dailyStarts(opening.getTime(), first.getTime(), zone)];
+  return [first.getTime(), ...dailyStarts({ atTimeOf: opening.getTime(), after: first.getTime(), zone })];
 }
 
 /** If customers are told of each round beforehand, it begins only after their notice period. */

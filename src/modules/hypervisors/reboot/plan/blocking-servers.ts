@@ -11,7 +11,8 @@ import {
   isAwaited,
 } from '../../drain/drain-policy.ts';
 import type { BlockingServer, Reason } from '../../names/reason.ts';
-import { allowsLastResort, findRestartProhibition, listUnmovable } from './last-resort.ts';
+import type { RestartProhibition } from '../../names/restart-prohibition.ts';
+import { findRestartProhibition, listUnmovable, mayPlanLastResort } from './last-resort.ts';
 import type { DrainCheckInput } from './reboot-plan.ts';
 
 /** The servers that can neither leave nor stay; undefined when there are none. */
@@ -35,12 +36,11 @@ function findIfBlocking(
   if (decision.does === 'stop' || decision.does === 'cold')
     return findIfClusterNeeds(input, server, neighbours);
 
-  // The last resort restarts blocking servers in place. If one still blocks, something prohibits that restart, so the
-  // campaign neither asks its owner nor waits for it.
-  const isLastResort = allowsLastResort(input, server.hypervisor) && !(server.hypervisor in input.waiting);
-  if (decision.does === 'blocks' && isLastResort) {
+  // Where the last resort applies, the policy already stops every server that may be restarted. So if this one still
+  // blocks, something prohibits its restart.
+  if (decision.does === 'blocks' && mayPlanLastResort(input, server.hypervisor)) {
     const prohibition = findRestartProhibition(input, server, listUnmovable(input, neighbours));
-    return { ...asBlocking(input, server, decision.cause), bar: prohibition };
+    return withProhibition(asBlocking(input, server, decision.cause), prohibition);
   }
 
   // An owner is not asked to agree to a shutdown that the server's cluster would prevent.
@@ -64,7 +64,7 @@ function findIfClusterNeeds(
   neighbours: readonly Server[],
 ): BlockingServer | undefined {
   const { fleet, policy } = input;
-  // A server whose migration keeps failing is live-migrated once more, so it may not be interrupted at all.
+  // Such a server gets one more live migration first. If that succeeds, its cluster is never without it.
   if (policy.serversThatKeepFailing?.includes(server.id)) return undefined;
   const isStopped = (neighbour: Server) =>
     decideDrain(neighbour, policy).does === 'stop' || isAskedToStop(neighbour, policy);
@@ -78,20 +78,29 @@ function isAskedToStop(server: Server, policy: DrainPolicy): boolean {
 }
 
 /**
- * Names the servers that fit nowhere else and must not be restarted, because allowing that is easier than adding room.
+ * Names the servers that fit nowhere else and must not be restarted, so that an operator can allow their restart
+ * instead of adding capacity.
  */
 export function whyNoRestartForRoom(input: DrainCheckInput, prohibited: readonly Server[]): Reason[] {
   const servers = prohibited.map((server): BlockingServer => {
     const neighbours = input.fleet.servers.filter((other) => other.hypervisor === server.hypervisor);
     const prohibition = findRestartProhibition(input, server, neighbours);
-    return { ...asBlocking(input, server, { code: 'no-room' }), bar: prohibition };
+    return withProhibition(asBlocking(input, server, { code: 'no-room' }), prohibition);
   });
   return servers.length === 0 ? [] : [{ code: 'servers-block', facts: { servers } }];
 }
 
-/** A server whose owner is not asked, and for whose end no run waits. */
+/** Stored plans call the prohibition `bar`. */
+function withProhibition(
+  server: BlockingServer,
+  prohibition: RestartProhibition | undefined,
+): BlockingServer {
+  return { ...server, bar: prohibition };
+}
+
+/** By default, the owner of a blocking server is not asked, and no run waits for the server to end. */
 function asBlocking(
-  { lives, exclusions }: DrainCheckInput,
+  { lifetimes, exclusions }: DrainCheckInput,
   server: Server,
   cause: BlockingServer['cause'],
 ): BlockingServer {
@@ -103,7 +112,7 @@ function asBlocking(
     cause,
     canAsk: false,
     isAwaited: false,
-    ...expectedEndOf(lives, server, exclusions.now),
+    ...expectedEndOf(lifetimes, server, exclusions.now),
   };
 }
 

@@ -21,6 +21,12 @@ export function allowsLastResort({ lastResort, urgencies }: RestartInput, hyperv
   return lastResort !== undefined && urgencies[hypervisor]?.dueAt !== undefined;
 }
 
+/** A waiting hypervisor is left to the run that waits, so no plan chooses servers to restart there. */
+export function mayPlanLastResort(input: DrainCheckInput, hypervisor: string): boolean {
+  const isAlreadyWaiting = hypervisor in input.waiting;
+  return allowsLastResort(input, hypervisor) && !isAlreadyWaiting;
+}
+
 /** `together` lists the servers that stop for the same reboot. */
 export function findRestartProhibition(
   input: RestartInput,
@@ -48,9 +54,9 @@ export function withBlockingServersRestarted(
   input: DrainCheckInput,
   serversByHost: ReadonlyMap<string, readonly Server[]>,
 ): DrainCheckInput {
-  const { needs, waiting, policy } = input;
+  const { needs, policy } = input;
   const restarted = Object.keys(needs)
-    .filter((name) => allowsLastResort(input, name) && !(name in waiting))
+    .filter((name) => mayPlanLastResort(input, name))
     .flatMap((name) => chooseServersToRestart(input, name, serversByHost.get(name) ?? []));
   if (restarted.length === 0) return input;
   // `agreed` lists the servers that a drain may stop. A notice stands in for consent, but never replaces a real one.

@@ -233,7 +233,7 @@ export interface DrainCheckInput {
   /** Requirements on the hypervisors that take the guests. */
   readonly room: RoomRules;
   /** Observed lifetimes of servers that cannot be moved. */
-  readonly lives: Lives;
+  readonly lifetimes: Lives;
   /** By hypervisor name: what makes its drain futile, although `fleet` does not show it. */
   readonly undrainable: Readonly<Record<string, Reason>>;
   /** Owners' preferences and what the site allows. */

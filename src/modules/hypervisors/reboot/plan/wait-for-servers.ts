@@ -49,10 +49,10 @@ export function planWaitForServers(
 
 /** Estimates how long the devices of a hypervisor will be idle until the last of its blocking servers ends. */
 function estimateIdleDays(
-  { lives, exclusions, policy }: DrainCheckInput,
+  { lifetimes, exclusions, policy }: DrainCheckInput,
   servers: readonly Server[],
 ): number | undefined {
   const awaited = servers.filter((server) => isAwaited(server, policy));
-  const days = idleDays(awaited.map((server) => expectedEndOf(lives, server, exclusions.now)));
+  const days = idleDays(awaited.map((server) => expectedEndOf(lifetimes, server, exclusions.now)));
   return Number.isFinite(days) ? days : undefined;
 }

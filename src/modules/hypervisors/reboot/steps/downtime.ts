@@ -1,17 +1,23 @@
-/** Keeps track of what a reboot has changed, so that it can be undone at the end. */
+/** The working state of one reboot, from the start of the drain until the hypervisor is back in service. */
 
 import { whyTooLate } from '../../../../core/steps/maintenance-window.ts';
 import { scheduleOverdueMail } from '../../compute-service/steps/overdue-mail.ts';
+import type { Agreements } from '../../drain/drain-policy.ts';
 import { Drain } from '../../drain/steps/drain.ts';
 import type { MovedServer } from '../../names/moved-server.ts';
 import { longestBootTimeout } from '../../options/boot-timeout.ts';
 import { RolePrecautions } from '../../roles/steps/role-precautions.ts';
 import type { ReadyToDrain } from './check-result.ts';
 import type { PausedSystems } from './pause-other-systems.ts';
+import type { RebootBaseline } from './reboot-baseline.ts';
 import type { RebootWork } from './reboot-work.ts';
 
-/** The time from the start of the drain until the hypervisor is back in service. */
-export interface Downtime extends RebootWork, Pick<ReadyToDrain, 'before' | 'agreed'> {
+/** What the steps of the reboot need to know, and what they have changed and must undo at the end. */
+export interface Downtime extends RebootWork {
+  /** The hypervisor as the last check before the drain has found it. */
+  readonly before: RebootBaseline;
+  /** The servers that may be stopped, because their owners have agreed or were notified. */
+  readonly agreed: Agreements | undefined;
   /** The hypervisors that are still to be drained. Servers go there last. */
   readonly avoid: readonly string[];
   readonly drain: Drain;
@@ -24,7 +30,7 @@ export interface Downtime extends RebootWork, Pick<ReadyToDrain, 'before' | 'agr
   readonly startedAt: Date;
   /** Equal to `startedAt` until the drain has ended. */
   drainedAt: Date;
-  /** How long the drain has paused for an update that came before the shutdowns. */
+  /** The time spent on installing updates between the migrations and the shutdowns. */
   updateMs: number;
 }
 
@@ -37,7 +43,7 @@ export function beginDowntime({ ctx, name }: RebootWork, check: ReadyToDrain): D
     touched,
     settings: { ...ctx.options, agreed, avoid: [...avoid] },
     whyLate: (now, takesMs) => whyTooLateToReboot({ ctx, before }, now, takesMs),
-    isReviewedLater: true,
+    runChecksMovedServersLater: true,
     onProgress: (done, total) => ctx.progress(done, total, 'servers moved'),
   });
   const startedAt = ctx.now();

@@ -57,12 +57,12 @@ export async function findRequests(
 ): Promise<EntryToMail[]> {
   const obstacles = listRemovableObstacles(plan);
   const now = scope.now().getTime();
-  const toAsk: (RemovableObstacle & { readonly server: Server; readonly isUnsent: boolean })[] = [];
+  const toAsk: (RemovableObstacle & { readonly server: Server; readonly isLookupOnly: boolean })[] = [];
   for (const obstacle of new Map(obstacles.map((one) => [one.id, one])).values()) {
-    const isUnsent = ctx.options.owners?.ask !== true || obstacle.hasVeto === true;
-    if (await wasAskedRecently(scope, obstacle, { isUnsent })) continue;
+    const isLookupOnly = ctx.options.owners?.ask !== true || obstacle.hasVeto === true;
+    if (await wasAskedRecently(scope, obstacle, { isLookupOnly })) continue;
     const server = await ctx.cloud.server(obstacle.id);
-    if (server !== undefined) toAsk.push({ ...obstacle, server, isUnsent });
+    if (server !== undefined) toAsk.push({ ...obstacle, server, isLookupOnly });
   }
   if (toAsk.length === 0) return [];
 
@@ -72,14 +72,14 @@ export async function findRequests(
     toAsk.map(({ server }) => server),
   );
   const urgencies = await readUrgencies(ctx, scope, plan.deadline);
-  return toAsk.map(({ server, hypervisor, cause, isUnsent }) => {
+  return toAsk.map(({ server, hypervisor, cause, isLookupOnly }) => {
     const dueAt = urgencies[hypervisor]?.dueAt;
     const by = dueAt === undefined ? undefined : Math.max(now + DAY_MS, dueAt - RESERVE_MS);
     return {
       entry: { kind: 'request', server: listServer(server), cause, by },
       owner: owners[server.id],
       work: { kind: 'reboot', hypervisor },
-      isUnsent,
+      isUnsent: isLookupOnly,
     };
   });
 }
@@ -88,14 +88,18 @@ export async function findRequests(
 async function wasAskedRecently(
   { table, now }: StepScope,
   obstacle: RemovableObstacle,
-  { isUnsent }: { readonly isUnsent: boolean },
+  { isLookupOnly }: { readonly isLookupOnly: boolean },
 ): Promise<boolean> {
   const last = await table(OWNER_NEWS).get(newsKey('request', obstacle.id));
-  const isSame =
-    last?.entry.kind === 'request' && last.entry.cause === obstacle.cause && (isUnsent || !last.isUnsent);
-  const receipt = last?.receipt === undefined ? undefined : await table(NOTICE_RECEIPTS).get(last.receipt);
-  const hasArrived = last?.email !== null && receipt?.state !== 'refused';
-  return isSame && hasArrived && now().getTime() - last.at < REMIND_AFTER_MS;
+  if (last === undefined) return false;
+  const isSameRequest = last.entry.kind === 'request' && last.entry.cause === obstacle.cause;
+  const needsFirstMail = last.isUnsent === true && !isLookupOnly;
+  if (!isSameRequest || needsFirstMail) return false;
+
+  const hadAddress = last.email !== null;
+  const receipt = last.receipt === undefined ? undefined : await table(NOTICE_RECEIPTS).get(last.receipt);
+  const hasArrived = hadAddress && receipt?.state !== 'refused';
+  return hasArrived && now().getTime() - last.at < REMIND_AFTER_MS;
 }
 
 /** Deletes the requests that were met. A request for a shutdown stays until the reboot, after which its owner is told. */

@@ -35,7 +35,7 @@ export function guardHypervisorReboot(ctx: Ctx, reboot: HypervisorReboot): Reboo
   return {
     stepOptions: {
       effect: 'once',
-      // Only an empty hypervisor is rebooted.
+      // If Redis has lost the record of an earlier reboot, a second one harms nobody: the hypervisor must be empty.
       isSafeAfterDataLoss: true,
       failsIfFrozen: hasStoppedServers,
       inputs: { bootId: expected.bootId },
@@ -95,10 +95,11 @@ async function didReboot(
   if (result === 'rebooted') return { happened: 'yes', value: { asked: true } };
   // Servers would stay off for as long as the run waited for a person. After a failure, they are started again.
   if (result === 'never went down' && hasStoppedServers) return { happened: 'failed', why: lastObservation };
-  const campaignOutlook = ctx.options.assigned
+  const isParallelDrain = ctx.options.assigned !== undefined;
+  const campaignOutlook = isParallelDrain
     ? 'will continue with other hypervisors unless you stop it'
     : 'will not start another hypervisor until you decide';
-  // True whether or not the request took effect.
+  // This sentence holds whether or not the host has rebooted.
   const situation = `the hypervisor is empty and disabled (by nightshift), and the campaign ${campaignOutlook}`;
   const why = joinClauses('it is unknown whether the host has rebooted', lastObservation);
   ctx.note({ subject: `hypervisor ${name}`, verdict: NEEDS_ATTENTION, code: 'failed', why });

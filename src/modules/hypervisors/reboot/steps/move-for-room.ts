@@ -70,7 +70,7 @@ async function carryOutMove(downtime: Downtime, move: RoomMove, attempt: number)
       guest,
       from,
       key,
-      onlyThere: true,
+      mustUsePlannedTarget: true,
       settings: { ...ctx.options, agreed },
       whyLate: (now, takesMs) => whyTooLateToReboot(downtime, now, takesMs),
     }),

@@ -44,7 +44,7 @@ export async function readInputForOne(
     // These matter only when a campaign chooses among hypervisors.
     startLimits: NO_START_LIMITS,
 
-    lives: {},
+    lifetimes: {},
     waiting: {},
     fleet: await withCandidates(ctx.cloud, fleet, ({ hypervisor }) => hypervisor === name),
     needs: { [name]: need },

@@ -239,7 +239,7 @@ describe('planReboots', () => {
         seenAt: now,
         ended: true,
       });
-      const lives = Object.fromEntries(
+      const lifetimes = Object.fromEntries(
         [1, 2, 3, 4, 5].flatMap((i) => [
           [`short-${i}`, life(short, 2)],
           [`long-${i}`, life(long, 30)],
@@ -248,7 +248,7 @@ describe('planReboots', () => {
 
       const { waits, held } = planReboots(
         question([hypervisor('hv1'), hypervisor('hv2')], [long, short], {
-          lives,
+          lifetimes,
           exclusions: { ...NO_EXCLUSIONS, now },
         }),
       );

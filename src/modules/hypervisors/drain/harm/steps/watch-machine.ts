@@ -1,6 +1,9 @@
 /**
  * Nightshift watches a machine for a week after its reboot. This file records the start and the end of that watch and
- * every crash, and opens the breaker of a kernel that causes crashes. For use inside a step.
+ * every crash, and opens the circuit breaker of a kernel that causes crashes, so that no further machine gets it.
+ *
+ * A rebooted hypervisor also has to prove itself with one server, its first guest, before others may be migrated to it.
+ * Its row has `isTried` once that server has stayed well. All of this is for use inside a step.
  */
 import { mayBeSameHost } from '../../../../../common/names.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
@@ -24,7 +27,10 @@ export async function readMachines({ table }: Pick<Scope, 'table'>): Promise<Wat
   return Object.fromEntries(await table(WATCHED_MACHINES).all());
 }
 
-/** A step writes when it ends, which may be after a long migration. Its write must then not undo a later one. */
+/**
+ * A step's writes are stored only when it ends, which may be after a long migration. If another step has stored a row
+ * with a later `at` by then, this one is dropped.
+ */
 function write({ table, now }: Scope, name: string, row: WatchedMachine): void {
   table(WATCHED_MACHINES).setUnlessOlder(name, { ...row, at: now().getTime() });
 }
@@ -58,8 +64,7 @@ export async function resumeWatch(scope: Scope, name: string, bootId: string): P
   const { boot } = (await scope.table(WATCHED_MACHINES).get(name)) ?? {};
   const wasRebooted = boot?.bootId !== bootId;
   const endedAt = boot?.endedAt ?? (wasRebooted ? scope.now().getTime() : undefined);
-  // The row is written without `isTried`.
-  write(scope, name, { boot: boot && { ...boot, endedAt } });
+  write(scope, name, { isTried: undefined, boot: boot && { ...boot, endedAt } });
 }
 
 /** Call it before Nightshift takes a machine down. It may be known by another name as a member of a cluster. */
@@ -102,6 +107,7 @@ async function recordMachineChange(
   const endsWatch = change.kind === 'taken-down' || runsOtherKernel;
   const crash = change.kind === 'crashed' ? [{ ...change.outage, noticedAt, isBlamed: false }] : [];
   await changeBoot(scope, name, {
+    // A machine that is down has no boot id, so the old one is erased.
     bootId: presentBoot?.bootId,
     crashes: [...boot.crashes, ...crash],
     endedAt: endsWatch ? noticedAt : undefined,

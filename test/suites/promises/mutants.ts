@@ -30,7 +30,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     allows: 'an owner is called notified while her mail is in the outbox',
     file: `${HYPERVISORS}/state/notice-delivery.ts`,
     from: ": { kind: 'sending' };",
-    to: ": { kind: 'delivered', at: Date.parse(notice.at) };",
+    to: ": { kind: 'delivered', at: sentAt };",
     seed: 32347,
   },
   {
@@ -62,7 +62,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     allows: 'a server is shut down after a notice that the relay has refused',
     file: `${HYPERVISORS}/state/notice-delivery.ts`,
     from: "return { kind: 'undelivered' };",
-    to: "return { kind: 'delivered', at: Date.parse(notice.at) };",
+    to: "return { kind: 'delivered', at: sentAt };",
     seed: 59837,
   },
   {

@@ -10,6 +10,7 @@ import type { Reservations } from '../tables/reservations.ts';
 
 export interface AuditInput {
   readonly fleet: Fleet;
+  readonly fleetReadAt: EpochMs;
   /** Whether each hypervisor needs a reboot, by its name. */
   readonly needs: Readonly<Record<string, RebootNeed>>;
   /** Set if the hosts were not checked. `needs` is then empty. */

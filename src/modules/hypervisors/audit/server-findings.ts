@@ -54,21 +54,21 @@ function describeOrphan({ hypervisor, consumer, resources, why, repair }: Orphan
   };
 }
 
-function findUnconfirmedResizes({ fleet, resizedAt }: AuditInput): AuditFinding[] {
+function findUnconfirmedResizes({ fleet, fleetReadAt, resizedAt }: AuditInput): AuditFinding[] {
   return fleet.servers.flatMap(({ id, name, status, hypervisor, projectId }): AuditFinding[] => {
     const since = resizedAt[id];
     if (status !== 'VERIFY_RESIZE' || since === undefined) return [];
-    if (Date.parse(fleet.takenAt) - since < RESIZE_GRACE_MS) return [];
+    if (fleetReadAt - since < RESIZE_GRACE_MS) return [];
     const why = `the server uses resources on both ${hypervisor} and its previous hypervisor, so neither can be drained (project ${projectId})`;
     const repair = `openstack server resize confirm ${id}`;
     return [{ kind: 'resize', id, subject: serverName({ id, name }), why, since: toIso(since), repair }];
   });
 }
 
-function findStuckMigrations({ fleet, migrationUpdatedAt }: AuditInput): AuditFinding[] {
+function findStuckMigrations({ fleet, fleetReadAt, migrationUpdatedAt }: AuditInput): AuditFinding[] {
   return fleet.servers.flatMap(({ id, name, hypervisor }): AuditFinding[] => {
     const since = migrationUpdatedAt[id];
-    if (since === undefined || Date.parse(fleet.takenAt) - since < STUCK_OPERATION_MS) return [];
+    if (since === undefined || fleetReadAt - since < STUCK_OPERATION_MS) return [];
     const why = `Nova shows the server as being moved from ${hypervisor}, but its migration has not advanced`;
     const advice = createAuditAdvice({
       firstStep: 'Find out on which hypervisor the guest is running',

@@ -4,13 +4,14 @@
  */
 
 import { HOUR_MS } from '../../../common/time/duration.ts';
-import type { EpochMs } from '../../../common/time/instant.ts';
+import { type EpochMs, parseInstants } from '../../../common/time/instant.ts';
 import { isOver, type RunBrief } from '../../../core/engine/runs/runs.ts';
 import type { PeriodicTask } from '../../../core/engine/upkeep/periodic-tasks.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
 import { type CurrentEntry, readLists } from '../drain/owners/clients/read-lists.ts';
 import { CAMPAIGN_JOB, CHECK_JOB } from '../names/jobs.ts';
 import { readConfiguredSite } from '../state/site.ts';
+import { expectsOutcome } from '../tables/owner-notices.ts';
 
 /** A campaign that began longer ago is stuck, and cannot be relied on to write. */
 const LONGEST_NIGHT_MS = 12 * HOUR_MS;
@@ -25,7 +26,8 @@ export function ownerWatch(installation: BackgroundContext): PeriodicTask {
     const site = readConfiguredSite(clientsOf(CHECK_JOB));
     if (site.rules.owners === undefined) return;
     const now = engine().clock.now().getTime();
-    const [campaign] = await engine().runs.list({ job: CAMPAIGN_JOB, limit: 1 });
+    const latestRuns = await engine().runs.list({ job: CAMPAIGN_JOB, limit: 1 });
+    const [campaign] = parseInstants(latestRuns, { createdAt: true });
     if (campaign !== undefined && willWriteToOwners(campaign, now)) return;
 
     const news: CurrentEntry[] = [];
@@ -44,8 +46,11 @@ export function ownerWatch(installation: BackgroundContext): PeriodicTask {
   return { what: 'check what owners have yet to hear', everyMs: HOUR_MS, work: startRunIfNeeded };
 }
 
-function willWriteToOwners(campaign: Pick<RunBrief, 'state' | 'createdAt'>, now: EpochMs): boolean {
-  return !isOver(campaign.state) && now - Date.parse(campaign.createdAt) < LONGEST_NIGHT_MS;
+function willWriteToOwners(
+  campaign: Pick<RunBrief, 'state'> & { readonly createdAt: EpochMs },
+  now: EpochMs,
+): boolean {
+  return !isOver(campaign.state) && now - campaign.createdAt < LONGEST_NIGHT_MS;
 }
 
 async function isNewsForOwner(
@@ -56,7 +61,5 @@ async function isNewsForOwner(
     const server = await clientsOf(CHECK_JOB).cloud.server(entry.server.id);
     return server?.status === 'ACTIVE';
   }
-  // Notices of earlier releases have no entry, and never get a mail about their outcome.
-  const expectsOutcome = notice?.entry !== undefined;
-  return isUnmailed && expectsOutcome;
+  return isUnmailed && notice !== undefined && expectsOutcome(notice);
 }

@@ -14,11 +14,13 @@ export type DeadlineProgress = {
   readonly lastAt: EpochMs | null;
 };
 
+type HostAnswer = Pick<RebootNeed, 'need'> & { readonly unfit?: true; readonly bootedAt?: EpochMs };
+
 export const NO_PROGRESS: DeadlineProgress = { due: {}, done: [], lastAt: null };
 
 export function advanceProgress(
   before: DeadlineProgress,
-  needs: Readonly<Record<string, RebootNeed>>,
+  needs: Readonly<Record<string, HostAnswer>>,
   { records, now }: { readonly records: RebootRecords; readonly now: EpochMs },
 ): DeadlineProgress {
   const due: Record<string, EpochMs> = {};
@@ -41,9 +43,9 @@ export function advanceProgress(
 }
 
 /** The most exact time comes first. A reboot by somebody else counts from the host's boot time, or else from now. */
-function listRebootTimes(record: RebootRecord | undefined, need: RebootNeed, now: EpochMs): EpochMs[] {
+function listRebootTimes(record: RebootRecord | undefined, need: HostAnswer, now: EpochMs): EpochMs[] {
   const times = record?.verdict === Verdict.rebooted ? [record.at] : [];
   if (need.need !== 'no') return times;
-  if (need.bootedAt !== undefined) times.push(Date.parse(need.bootedAt));
+  if (need.bootedAt !== undefined) times.push(need.bootedAt);
   return [...times, now];
 }

@@ -34,14 +34,9 @@ export function listDeadlineTopics(
     ...(view.rule ? [ruleTopic(view.rule, view)] : []),
     ...view.fixes.map((fix) => fixTopic(fix, view, reported.get(fix.id))),
     ...view.manualDeadlines
-      .filter(hasCoveredAnyHypervisor)
+      .filter(({ due }) => due.length > 0)
       .map((deadline) => manualDeadlineTopic(deadline, view)),
   ];
-}
-
-/** Rows of earlier releases do not list their hypervisors, and cover all of them. */
-function hasCoveredAnyHypervisor({ due: hypervisors }: ManualDeadline): boolean {
-  return hypervisors === undefined || hypervisors.length > 0;
 }
 
 /** Returns the situation that is stored once every machine has the fix with this key. */
@@ -85,7 +80,7 @@ function isInNightReport({ state, obstacles }: HostFix): boolean {
 }
 
 function describeLateHosts({ hosts, deadline }: FixStatus): string {
-  const late = hosts.filter(({ since = '' }) => since > toIso(deadline)).map(({ name }) => name);
+  const late = hosts.filter(({ since }) => since !== undefined && since > deadline).map(({ name }) => name);
   return late.length === 0
     ? ''
     : ` On ${formatList(late, 10)}, the fix was first seen running after that deadline.`;

@@ -1,9 +1,8 @@
 /** What has happened to a hypervisor, for `why`: its latest check, its latest reboot, and the notes of runs about it. */
 
 import { isInTree, rootJobOf } from '../../../common/run-names.ts';
-import { compareText } from '../../../common/text/compare-text.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
-import { toIso } from '../../../common/time/instant.ts';
+import { type EpochMs, formatInstants, parseInstants } from '../../../common/time/instant.ts';
 import type { Note } from '../../../core/engine/job.ts';
 import type { SubjectNote } from '../../../core/engine/runs/records.ts';
 import type { EarlierNote } from '../../../core/engine/runs/runs.ts';
@@ -35,13 +34,16 @@ export function listPastEvents(
 ): NonNullable<SubjectNote['history']> {
   const checkResult = latestCheck?.need === 'unclear' ? 'It could not be checked.' : 'It was checked.';
   // The check and the reboot are events of their own.
-  const otherNotes = notes.filter((note) => !isFailedCheck(note) && !(reboot && onlyRestates(reboot, note)));
+  const otherNotes = parseInstants(notes, { at: true }).filter(
+    (note) => !isFailedCheck(note) && !(reboot && onlyRestates(reboot, note)),
+  );
   const events = [
-    latestCheck && { at: toIso(latestCheck.at), text: `${checkResult} ${asSentence(latestCheck.why)}` },
-    reboot && { at: toIso(reboot.at), text: describeReboot(reboot, status), run: reboot.run },
+    latestCheck && { at: latestCheck.at, text: `${checkResult} ${asSentence(latestCheck.why)}` },
+    reboot && { at: reboot.at, text: describeReboot(reboot, status), run: reboot.run },
     ...otherNotes.map((note) => ({ at: note.at, text: describeVerdict(note), run: note.run })),
   ];
-  return events.filter((event) => event !== undefined).toSorted((a, b) => compareText(b.at, a.at));
+  const newestFirst = events.filter((event) => event !== undefined).toSorted((a, b) => b.at - a.at);
+  return formatInstants(newestFirst, { at: true });
 }
 
 export function isFailedCheck({ verdict }: Pick<Note, 'verdict'>): boolean {
@@ -55,10 +57,13 @@ function describeReboot(reboot: RebootRecord, { why }: HypervisorStatus): string
 }
 
 /** Whether a note only repeats the result of this reboot. Its own run writes such a note, and so do later campaigns. */
-function onlyRestates(reboot: RebootRecord, { run, at, verdict }: EarlierNote): boolean {
+function onlyRestates(
+  reboot: RebootRecord,
+  { run, at, verdict }: Omit<EarlierNote, 'at'> & { readonly at: EpochMs },
+): boolean {
   const expectedVerdict = reboot.verdict === Verdict.failed ? NEEDS_ATTENTION : reboot.verdict;
   if (verdict !== expectedVerdict) return false;
   const isFromSameRun = isInTree(reboot.run, run);
-  const isFromLaterCampaign = rootJobOf(run) === CAMPAIGN_JOB && Date.parse(at) >= reboot.at;
+  const isFromLaterCampaign = rootJobOf(run) === CAMPAIGN_JOB && at >= reboot.at;
   return isFromSameRun || isFromLaterCampaign;
 }

@@ -1,7 +1,6 @@
 /** The page of a required fix: the state of each machine, with its evidence. */
 
 import { formatCount, formatList } from '../../../common/format.ts';
-import { parseInstants } from '../../../common/time/instant.ts';
 import { jobButton } from '../../../core/console/parts/actions.ts';
 import {
   badge,
@@ -113,14 +112,13 @@ function unpatchedCard({ zone, overview }: Visit, { hosts }: FixStatus): HtmlCon
 
 /** Every machine counts as unpatched from the first check of any of them, unless its own first check found the fix. */
 function listUnpatchedPeriods({ hosts, unpatched }: FixStatus): UnpatchedPeriod[] {
-  const [firstCheck] = hosts.flatMap(({ firstCheckedAt, since }) => firstCheckedAt ?? since ?? []).toSorted();
-  if (firstCheck === undefined) return [];
+  const firstChecks = hosts.flatMap(({ firstCheck }) => firstCheck?.at ?? []);
+  if (firstChecks.length === 0) return [];
+  const from = Math.min(...firstChecks);
   const patchedLater = hosts.filter(
-    ({ since, firstCheckedAt }) => since !== undefined && since !== firstCheckedAt,
+    ({ since, firstCheck }) => since !== undefined && !firstCheck?.isProtectedSince,
   );
-  return [...patchedLater, ...unpatched].map(({ name, since: patchedAt }) =>
-    parseInstants({ name, from: firstCheck, to: patchedAt }, { from: true, to: true }),
-  );
+  return [...patchedLater, ...unpatched].map(({ name, since: patchedAt }) => ({ name, from, to: patchedAt }));
 }
 
 function requirementsCard({ fixedIn, check: mitigationCheck }: FixStatus): Html {

@@ -5,7 +5,6 @@ import { quoteReason } from '../../../common/text/no-reason.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { RebootRequest } from '../tables/reboot-requests.ts';
-import type { HostBoot } from './host-boot.ts';
 
 /** One reason for a reboot. */
 export interface RebootSign {
@@ -24,21 +23,21 @@ export interface ExternalRebootReasons {
 }
 
 /** Any boot after the request fulfils it, no matter who caused it. */
-export function isFulfilled({ since }: RebootRequest, { bootedAt }: HostBoot): boolean {
-  return bootedAt !== undefined && Date.parse(bootedAt) > since;
+export function isFulfilled({ since }: RebootRequest, bootedAt: EpochMs | undefined): boolean {
+  return bootedAt !== undefined && bootedAt > since;
 }
 
-/** The reasons that apply to this boot, and whether the next one installs firmware. */
+/** The reasons that apply to a boot of this time, and whether the next one installs firmware. */
 export function listExternalSigns(
-  boot: HostBoot,
+  bootedAt: EpochMs | undefined,
   { requests, maxUptimeDays = Number.POSITIVE_INFINITY, hasStagedFirmware, now }: ExternalRebootReasons,
 ): { readonly externalSigns: readonly RebootSign[]; readonly firmware: boolean } {
-  const openRequests = requests.filter((request) => !isFulfilled(request, boot));
+  const openRequests = requests.filter((request) => !isFulfilled(request, bootedAt));
   const externalSigns = openRequests.map(({ by, reason }) => ({
     code: `request:${by}:${reason}`,
     why: quoteReason(`requested by ${by}`, reason),
   }));
-  const uptimeDays = boot.bootedAt === undefined ? 0 : (now - Date.parse(boot.bootedAt)) / DAY_MS;
+  const uptimeDays = bootedAt === undefined ? 0 : (now - bootedAt) / DAY_MS;
   if (uptimeDays >= maxUptimeDays)
     externalSigns.push({
       code: 'uptime',

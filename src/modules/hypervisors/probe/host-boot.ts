@@ -1,4 +1,5 @@
 /** Current boot of a host: its boot id, running kernel and boot time. */
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { CommandResult } from '../../../core/hosts/host.ts';
 
 export interface HostBoot {
@@ -25,6 +26,11 @@ export function parseBoot({ exit, stdout }: CommandResult): HostBoot | undefined
   const seconds = /^\d{1,11}$/.exec(fields.get('booted') ?? '')?.[0];
   const bootedAt = seconds === undefined ? undefined : new Date(Number(seconds) * 1000).toISOString();
   return { bootId, running, bootedAt };
+}
+
+/** A boot goes into journals and rows as it is, so rules get its time from here. */
+export function parseBootTime({ bootedAt }: HostBoot): EpochMs | undefined {
+  return bootedAt === undefined ? undefined : Date.parse(bootedAt);
 }
 
 /** Parses `key=value` lines. The last value of a repeated key counts. */

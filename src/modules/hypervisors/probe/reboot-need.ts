@@ -4,7 +4,7 @@ import { joinClauses } from '../../../common/text/sentence.ts';
 import type { CommandResult } from '../../../core/hosts/host.ts';
 import { type RebootNeed, SITE_UPDATE_SIGN } from '../tables/reboot-need.ts';
 import { type ExternalRebootReasons, listExternalSigns, type RebootSign } from './external-signs.ts';
-import { BOOT_PROBE, parseBoot, parseLines } from './host-boot.ts';
+import { BOOT_PROBE, parseBoot, parseBootTime, parseLines } from './host-boot.ts';
 import { NEXT_KERNEL_PROBE, type NextKernel, parseNextKernel } from './next-kernel.ts';
 import { BOOT_LOADER_BYPASS_PROBE } from './reboot-command.ts';
 import { parseSigns, SIGNS_PROBE } from './reboot-signs.ts';
@@ -46,7 +46,7 @@ export function parseNeed(answer: CommandResult, externalReasons?: ExternalReboo
   const { signs: signsOfPackages, whyIncomplete } = parseSigns(answer.stdout);
   const updateProbe = parseUpdateProbe(answer.stdout);
   const { externalSigns = [], firmware = false } = externalReasons
-    ? listExternalSigns(boot, externalReasons)
+    ? listExternalSigns(parseBootTime(boot), externalReasons)
     : {};
   const allSigns = [
     ...signsOfNext(boot.running, next),

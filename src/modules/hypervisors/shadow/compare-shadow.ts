@@ -12,10 +12,19 @@ import {
   type ShadowCase,
   ShadowVerdict,
 } from './shadow-case.ts';
-import type { Boot, ShadowNight } from './shadow-night.ts';
+import type { ShadowNight } from './shadow-night.ts';
 
 /** The boots that the hypervisors were running at one time. */
-type BootObservation = Pick<ShadowNight, 'at' | 'boots'>;
+type StoredObservation = Pick<ShadowNight, 'at' | 'boots'>;
+
+/** Nights and observations come from the journal, where their times are text. */
+function parseTimes<Stored extends StoredObservation>(stored: Stored) {
+  return parseInstants(stored, { at: true, boots: { '*': { bootedAt: true } } });
+}
+
+type BootObservation = ReturnType<typeof parseTimes<StoredObservation>>;
+type Night = ReturnType<typeof parseTimes<ShadowNight>>;
+type SeenBoot = BootObservation['boots'][string] & { readonly at: EpochMs };
 
 /** What a night's plan says about one hypervisor. */
 interface Decision {
@@ -28,7 +37,7 @@ interface Decision {
 /** What is known of one boot, from the first observation to the last. */
 interface BootHistory {
   /** Absent as long as the hypervisor has never answered. */
-  readonly lastSeen?: Boot & { readonly at: EpochMs };
+  readonly lastSeen?: SeenBoot;
   readonly firstDecisionToReboot?: Decision | undefined;
   readonly latestDecision?: Decision;
 }
@@ -37,14 +46,17 @@ interface BootHistory {
 type BootHistories = Map<string, BootHistory>;
 
 /** Returns the cases, sorted by hypervisor. `nights` must be in the order of time, and `now` is the latest observation. */
-export function compareShadow(nights: readonly ShadowNight[], now?: BootObservation): readonly ShadowCase[] {
+export function compareShadow(
+  nights: readonly ShadowNight[],
+  now?: StoredObservation,
+): readonly ShadowCase[] {
   const histories: BootHistories = new Map();
   const cases: ShadowCase[] = [];
-  for (const night of nights) {
+  for (const night of nights.map(parseTimes)) {
     cases.push(...recordBoots(histories, night));
     recordDecisions(histories, night);
   }
-  if (now !== undefined) cases.push(...recordBoots(histories, now));
+  if (now !== undefined) cases.push(...recordBoots(histories, parseTimes(now)));
   for (const [name, history] of histories) cases.push(...judgeWithoutReboot(name, history));
   return cases.toSorted(byHypervisorAndPlan);
 }
@@ -54,9 +66,8 @@ function byHypervisorAndPlan(a: ShadowCase, b: ShadowCase): number {
 }
 
 /** Begins a new history for each hypervisor that shows a new boot, and returns the cases of the histories that end. */
-function recordBoots(histories: BootHistories, observation: BootObservation): ShadowCase[] {
-  const at = Date.parse(observation.at);
-  return Object.entries(observation.boots).flatMap(([name, boot]) => {
+function recordBoots(histories: BootHistories, { at, boots }: BootObservation): ShadowCase[] {
+  return Object.entries(boots).flatMap(([name, boot]) => {
     const history = histories.get(name) ?? {};
     const [before, after] = [history.lastSeen, { ...boot, at }];
     const isSameBoot = before?.bootId === after.bootId;
@@ -75,18 +86,17 @@ function recordBoots(histories: BootHistories, observation: BootObservation): Sh
 /** The host's own boot time is trusted only if it lies between the two observations. */
 function dateReboot(
   seenBefore: EpochMs,
-  after: Boot & { readonly at: EpochMs },
+  { bootedAt, at: seenAfter }: SeenBoot,
 ): CaseTimes['rebootedBetween'] {
-  const { bootedAt } = parseInstants(after, { bootedAt: true });
-  const isExact = bootedAt !== undefined && seenBefore <= bootedAt && bootedAt <= after.at;
-  return isExact ? { from: bootedAt, to: bootedAt } : { from: seenBefore, to: after.at };
+  const isExact = bootedAt !== undefined && seenBefore <= bootedAt && bootedAt <= seenAfter;
+  return isExact ? { from: bootedAt, to: bootedAt } : { from: seenBefore, to: seenAfter };
 }
 
 /** Adds the night's decision on each hypervisor to its history. */
-function recordDecisions(histories: BootHistories, night: ShadowNight): void {
+function recordDecisions(histories: BootHistories, night: Night): void {
   const { order, later: overLimit, waits: waiting, held: skipped } = night;
   const record = (name: string, undated: Omit<Decision, 'at'>): void => {
-    const decision = { ...undated, at: Date.parse(night.at) };
+    const decision = { ...undated, at: night.at };
     const history = histories.get(name) ?? {};
     const firstDecisionToReboot =
       history.firstDecisionToReboot ?? (decision.kind === 'reboot' ? decision : undefined);

@@ -9,7 +9,7 @@ export const SHADOW = defineTable<ShadowNight>('shadow');
 type HostReason = { readonly name: string; readonly why: string };
 
 /** One boot of a hypervisor. `running` is its kernel. */
-export type Boot = { readonly bootId: string; readonly running: string; readonly bootedAt?: string };
+type Boot = { readonly bootId: string; readonly running: string; readonly bootedAt?: string };
 
 /** By hypervisor. */
 export type Boots = Readonly<Record<string, Boot>>;

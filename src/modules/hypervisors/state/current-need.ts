@@ -24,7 +24,7 @@ export function findOpenNeed(observations: Observations): HostAnswer | undefined
 }
 
 /** A host that is not ready for its reboot still needs one. */
-export function needsReboot(need: RebootNeed): boolean {
+export function needsReboot(need: Pick<RebootNeed, 'need'> & { readonly unfit?: true }): boolean {
   return need.need === 'unclear' ? need.unfit === true : need.need === 'yes';
 }
 

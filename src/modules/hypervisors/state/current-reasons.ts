@@ -92,13 +92,19 @@ function findObservedReasons({
   });
 }
 
+/** A run that an operator has started has no plan. */
+const WAIT_WITHOUT_PLAN: Reason = {
+  code: 'unexplained',
+  facts: { finding: 'it is waiting for servers that cannot be migrated' },
+};
+
+/** An unexplained reason is mentioned only if nothing has been observed that could explain it. */
 function findPlannedReasons(facts: StoredFacts, observed: readonly Reason[]): Reason[] {
   const { plan, wait } = facts;
-  if (plan?.reasons !== undefined)
-    return plan.reasons.flatMap((reason) => applyNewReplies(withPresentRestarts(reason, facts), facts));
-  // An earlier release has stored only a sentence, and a run that an operator has started has no plan.
-  const finding = plan?.why ?? (wait && 'it is waiting for servers that cannot be migrated');
-  return finding === undefined || observed.length > 0 ? [] : [{ code: 'unexplained', facts: { finding } }];
+  const reasons = plan?.reasons ?? (wait === undefined ? [] : [WAIT_WITHOUT_PLAN]);
+  return reasons
+    .filter(({ code }) => code !== 'unexplained' || observed.length === 0)
+    .flatMap((reason) => applyNewReplies(withPresentRestarts(reason, facts), facts));
 }
 
 function withPresentRestarts(reason: Reason, facts: StoredFacts): Reason {
@@ -126,7 +132,7 @@ export function withDeliveredNotices(
 /** A reply that is newer than the plan takes the place of what the plan says about a restart or an exception. */
 function applyNewReplies(reason: Reason, { plan, repliedAt }: StoredFacts): Reason[] {
   const hasNewReply = (server: { readonly id: string }): boolean =>
-    (repliedAt?.get(server.id) ?? 0) > (plan?.at ?? 0);
+    (repliedAt?.get(server.id) ?? 0) > (plan?.repliesReadAt ?? 0);
   if (reason.code === 'restart-planned') {
     const servers = reason.facts.servers.filter(hasNewReply);
     return servers.length === 0 ? [reason] : [{ code: 'new-reply', facts: { servers } }];

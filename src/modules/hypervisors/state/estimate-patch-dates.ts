@@ -40,11 +40,16 @@ function estimatePatchDate(
   forecast: ParsedForecast | undefined,
   facts: EstimateFacts,
 ): PatchEstimate {
-  const { name, unpatchedSince, obstacles } = parseInstants(status, { unpatchedSince: true });
+  const { name, unpatchedSince, obstacles } = parseInstants(status, {
+    unpatchedSince: true,
+    obstacles: { restarts: { from: true } },
+  });
   if (forecast === undefined || obstacles.some(({ code }) => code === 'new-reply')) return NO_FORECAST;
   if (checkValidity(forecast, { unpatchedSince }) === 'predates-need') return NO_FORECAST;
   if (hasNewClaim(status, forecast, facts)) return NO_FORECAST;
-  return notBeforeRestarts(findDate(forecast, name, facts.now), status, forecast);
+  const estimate = findDate(forecast, name, facts.now);
+  const restartsFrom = obstacles.find(({ restarts }) => restarts !== undefined)?.restarts?.from;
+  return forecast.restarts?.[name]?.length ? notBeforeRestarts(estimate, restartsFrom) : estimate;
 }
 
 /** Whether a hypervisor that awaits a campaign has been claimed or released in a way that the forecast does not know. */
@@ -67,12 +72,7 @@ function findDate({ dates, finishAt }: ParsedForecast, name: string, now: EpochM
 }
 
 /** A notice that the relay has accepted late puts off the restarts on which the forecast has counted. */
-function notBeforeRestarts(
-  estimate: PatchEstimate,
-  { name, obstacles }: HypervisorStatus,
-  forecast: ParsedForecast,
-): PatchEstimate {
-  const from = obstacles.find(({ restarts }) => restarts !== undefined)?.restarts?.from;
-  if (estimate.kind !== 'dated' || from === undefined || !forecast.restarts?.[name]?.length) return estimate;
-  return Date.parse(from) > estimate.at ? patchedBy(Date.parse(from)) : estimate;
+function notBeforeRestarts(estimate: PatchEstimate, restartsFrom: EpochMs | undefined): PatchEstimate {
+  if (estimate.kind !== 'dated' || restartsFrom === undefined) return estimate;
+  return restartsFrom > estimate.at ? patchedBy(restartsFrom) : estimate;
 }

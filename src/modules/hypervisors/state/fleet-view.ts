@@ -18,6 +18,7 @@ import { type ControllerStatus, readControllers } from './controller-status.ts';
 import { listOpenCrashes, type OpenCrash } from './crashes.ts';
 import type { DueMachine } from './deadline-outlook.ts';
 import type { PlannedRestarts } from './describe-restarts.ts';
+import { convertEarlierDeadline } from './earlier-deadlines.ts';
 import { estimatePatchDates, hasNewClaim } from './estimate-patch-dates.ts';
 import { type AddDelays, createDelayAdder } from './find-delays.ts';
 import { type FixStatus, fixStatuses } from './fixes/fix-evidence.ts';
@@ -33,6 +34,8 @@ import { type FactSource, readStoredFacts, type StoredFacts } from './stored-fac
 import type { Timetable } from './timetable.ts';
 import { findCampaignDelay, planTonight, type TonightsPlan } from './tonight.ts';
 
+type DeadlineByOption = Required<WatchedDeadline>;
+
 export interface FleetView extends Present {
   readonly site: SiteSettings;
   /** Those with problems come first, and the others follow by name. */
@@ -45,7 +48,7 @@ export interface FleetView extends Present {
   /** The standing rule, if the site has set `patchWithin`. */
   readonly rule: RuleStatus | undefined;
   /** The deadlines that were given with the option `by`, each with the machines that have yet to meet it. */
-  readonly manualDeadlines: readonly (WatchedDeadline & { readonly dueMachines: readonly DueMachine[] })[];
+  readonly manualDeadlines: readonly (DeadlineByOption & { readonly dueMachines: readonly DueMachine[] })[];
   /** Every open deadline of every machine. */
   readonly dueMachines: readonly DueMachine[];
   /** The servers that will be restarted because they cannot be moved, for each hypervisor that has any. */
@@ -66,10 +69,9 @@ export async function readFleetView(
   site: SiteSettings,
   now: EpochMs,
 ): Promise<FleetView> {
-  const [stored, forecasts, deadlinesByOption, activity] = await Promise.all([
+  const [stored, forecasts, activity] = await Promise.all([
     readStoredFacts(source, site, now),
     source.rows(FORECASTS),
-    readDeadlinesByOption(source, site),
     source.activityOf(CAMPAIGN_JOB),
   ]);
   const campaignTimetable = buildCampaignTimetable(activity, site, stored);
@@ -88,6 +90,7 @@ export async function readFleetView(
 
   const machines = listMachines(statuses, { controllers, observed, estimates });
   const addDelays = createDelayAdder({ ...facts, controllerTimetable });
+  const deadlinesByOption = await readDeadlinesByOption(source, site, names);
   const deadlines = judgeDeadlines(machines, { site, now, deadlinesByOption, estimates, addDelays });
   const hasNewClaims = () => statuses.some((status) => hasNewClaim(status, forecast, facts));
   const view = {
@@ -108,7 +111,7 @@ export async function readFleetView(
 }
 
 interface DeadlineFacts extends Pick<FleetView, 'site' | 'now'> {
-  readonly deadlinesByOption: readonly WatchedDeadline[];
+  readonly deadlinesByOption: readonly DeadlineByOption[];
   readonly estimates: ReadonlyMap<string, PatchEstimate>;
   readonly addDelays: AddDelays;
 }
@@ -190,22 +193,25 @@ function buildCampaignTimetable(
   return { ...activity, stoppedBy, job: CAMPAIGN_JOB, schedule: site.schedules.campaign };
 }
 
-/** Reads the deadlines that were given with the option `by`. Earlier releases also stored those of fixes here. */
+/** Reads the deadlines that were given with the option `by`, and whose runs are still open. */
 async function readDeadlinesByOption(
   source: FactSource,
-  { fixes }: SiteSettings,
-): Promise<WatchedDeadline[]> {
-  const open: WatchedDeadline[] = [];
-  for (const [run, deadline] of await source.rows(DEADLINES))
-    if (!Object.hasOwn(fixes, deadline.by) && (await source.isOpen(run))) open.push(deadline);
+  site: SiteSettings,
+  hypervisors: readonly string[],
+): Promise<DeadlineByOption[]> {
+  const open: DeadlineByOption[] = [];
+  for (const [run, row] of await source.rows(DEADLINES)) {
+    const deadline = convertEarlierDeadline(row, site, hypervisors);
+    if (deadline !== undefined && (await source.isOpen(run))) open.push(deadline);
+  }
   return open;
 }
 
 function listDueMachines(
-  { at, due: dueNames }: WatchedDeadline,
+  { at, due }: DeadlineByOption,
   estimates: ReadonlyMap<string, PatchEstimate>,
 ): DueMachine[] {
-  const names = new Set(dueNames ?? estimates.keys());
+  const names = new Set(due);
   return [...estimates]
     .filter(([name]) => names.has(name))
     .map(([name, estimate]) => ({ name, dueAt: at, estimate }));

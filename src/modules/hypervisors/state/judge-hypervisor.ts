@@ -143,8 +143,8 @@ function labelMaintenance(maintenance: Maintenance): ExplainedLabel {
 }
 
 function labelObstacles(reasons: readonly Reason[], { plan, site }: StoredFacts): ExplainedLabel | undefined {
-  const isPlanOfEarlierRelease = plan !== undefined && reasons[0]?.code === 'unexplained';
-  const label = isPlanOfEarlierRelease ? plan.label : chooseLabel(reasons);
+  const isUnexplained = plan !== undefined && reasons[0]?.code === 'unexplained';
+  const label = isUnexplained ? plan.label : chooseLabel(reasons);
   return label && { label, why: withWhy(reasons, site.zone).why };
 }
 

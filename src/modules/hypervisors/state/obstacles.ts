@@ -36,7 +36,7 @@ export function listObstacles(
     return expandReason(name, reason, facts).map((undated) => {
       const since = undated.since ?? findRecordedStart(undated, facts) ?? toIso(firstSeen);
       const obstacle = escalateIfStuck(
-        { ...undated, since, checkedAt: toIso(plan?.at ?? facts.seen.at) },
+        { ...undated, since, checkedAt: toIso(plan?.checkedAt ?? facts.seen.at) },
         facts.seen.at,
       );
       return plan?.isOutdated ? { ...obstacle, ...OUTDATED } : obstacle;

@@ -25,6 +25,7 @@ import { HYPERVISOR_LOADS, LAST_MOVES } from '../tables/servers.ts';
 import { WAITING_HYPERVISORS, type WaitingHypervisor } from '../tables/waiting-hypervisors.ts';
 import { WATCHED_MACHINES } from '../tables/watched-machines.ts';
 import { isDownAfterCrash } from './crashes.ts';
+import { type CurrentPlan, toCurrentPlan } from './current-plan.ts';
 import { convertEarlierPlan } from './earlier-plans.ts';
 import { type NoticeRecords, readNoticeRecords } from './notice-records.ts';
 import { type ParsedForecast, parseForecast } from './parse-forecast.ts';
@@ -38,8 +39,7 @@ import { checkValidity } from './validity.ts';
 export interface ObstacleFacts extends Partial<NoticeRecords> {
   /** What the latest check of the fleet has seen in Nova, and what the host itself has answered. */
   readonly seen: SeenMachine;
-  /** What the latest plan has found. It is outdated if the settings have changed since. */
-  readonly plan?: PlanObstacles & { readonly isOutdated?: boolean };
+  readonly plan?: CurrentPlan;
   readonly obstacleAges?: ObstacleAges;
   /** Set while a run keeps the hypervisor disabled, and waits for servers that cannot be migrated. */
   readonly wait?: WaitingHypervisor;
@@ -166,7 +166,7 @@ export async function readStoredFacts(
 export function findCurrentPlan(
   row: PlanObstacles | undefined,
   { site, seen, activeRun }: Pick<StoredFacts, 'site' | 'seen' | 'activeRun'>,
-): StoredFacts['plan'] {
+): CurrentPlan | undefined {
   if (row === undefined || seen.answer?.need !== 'yes') return undefined;
   const { at, fingerprint } = row;
   if (at === undefined) return convertEarlierPlan(row, seen);
@@ -174,7 +174,7 @@ export function findCurrentPlan(
   const validity = checkValidity({ at, fingerprint }, present);
   if (validity === 'predates-need') return undefined;
   // A run that is waiting keeps the settings with which it began.
-  return { ...row, isOutdated: validity === 'outdated' && activeRun === undefined };
+  return { ...toCurrentPlan(row, at), isOutdated: validity === 'outdated' && activeRun === undefined };
 }
 
 function whyNoRunReaches(

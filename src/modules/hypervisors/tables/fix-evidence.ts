@@ -9,7 +9,11 @@ import type { UpdateClocks } from './security-updates.ts';
 export const FIX_EVIDENCE = defineConvertedTable<HostEvidence>('fix-evidence', {
   instants: {
     at: true,
-    answer: { at: true, updates: { listsAt: true, contentAt: true, open: { firstSeen: true } } },
+    answer: {
+      at: true,
+      verdicts: { '*': { firstCheckedAt: true, since: true, provenAt: true } },
+      updates: { listsAt: true, contentAt: true, open: { firstSeen: true } },
+    },
   },
 });
 
@@ -37,11 +41,23 @@ export type CheckedHost = {
 export type StoredVerdict = FixVerdict & {
   /** The `key` of the requirement against which the host was judged. */
   readonly key: string;
-  /** When the host was first checked for this fix. */
-  readonly firstCheckedAt?: string;
+  /** When the host was first checked for this fix. Read it with `firstCheckOf`. */
+  readonly firstCheckedAt?: EpochMs;
   /** When the host was first seen to be protected, if it still is. */
-  readonly since?: string;
+  readonly since?: EpochMs;
 };
+
+export interface FirstCheck {
+  readonly at: EpochMs;
+  /** The host is known to have been protected then, and ever since. */
+  readonly isProtectedSince: boolean;
+}
+
+/** The earliest known check of the host for this fix. Earlier releases stored only `since`. */
+export function firstCheckOf({ firstCheckedAt, since }: StoredVerdict): FirstCheck | undefined {
+  const at = firstCheckedAt ?? since;
+  return at === undefined ? undefined : { at, isProtectedSince: since === firstCheckedAt };
+}
 
 /** The reports on each required fix, by its name. */
 export const FIX_WATCHES = defineTable<FixWatch>('fix-watches');

@@ -1,5 +1,7 @@
 /** The states of a hypervisor with regard to a required fix, and the findings that lead to each. */
 
+import type { EpochMs } from '../../../common/time/instant.ts';
+
 /** The worst first. */
 export const FIX_STATES = [
   'not-available',
@@ -70,7 +72,7 @@ export type FixVerdict = {
   /** Absent if there is no check for a mitigation, or if it could not be run. */
   readonly isMitigated?: boolean;
   /** When the findings were last observed, if the host has since moved to a newer series. */
-  readonly provenAt?: string;
+  readonly provenAt?: EpochMs;
 };
 
 export function stateOfFinding({ kind }: FixFinding): FixState {

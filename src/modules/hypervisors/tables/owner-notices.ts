@@ -106,6 +106,11 @@ export type ServerNotice = {
   };
 };
 
+/** Whether the owner is due a mail about how the announced work has ended, however long that takes. */
+export function expectsOutcome({ entry }: ServerNotice): boolean {
+  return entry !== undefined;
+}
+
 /** The date that a delayed mail gives for a restart. If it is after the announced nights, the mail says "postponed". */
 export type RevisedDate = { readonly ifSentFrom: EpochMs; readonly from: EpochMs };
 

@@ -24,6 +24,7 @@ function ago(ms: number): EpochMs {
 function question({ fleet, ...more }: Asked = {}): AuditInput {
   const hypervisors = [hypervisor('hv1'), hypervisor('hv2')];
   return {
+    fleetReadAt: Date.parse(NOW),
     needs: {},
     orphanedAllocations: [],
     resizedAt: {},

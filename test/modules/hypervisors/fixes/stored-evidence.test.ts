@@ -65,7 +65,7 @@ it('neither reports nor mitigates a fix whose proof it keeps in a newer series',
     await site.campaign();
   }
 
-  expect((await site.status()).hosts).toMatchObject([{ state: 'fixed', provenAt: expect.any(String) }]);
+  expect((await site.status()).hosts).toMatchObject([{ state: 'fixed', provenAt: expect.any(Number) }]);
   expect([await site.labels(), host.boots]).toEqual([['up-to-date'], 0]);
 });
 

@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
+import { parseInstants } from '../../../../src/common/time/instant.ts';
 import { WEEKDAYS } from '../../../../src/common/time/window.ts';
 import {
   parallelRulesOf,
@@ -436,7 +437,7 @@ it('counts a manual reboot once, at its boot time', () => {
     { hv1: { ...needsNone(), bootedAt: iso('24T15:00') }, hv2: needsNone() },
     { hv1: needsReboot(), hv2: needsNone() },
   ];
-  const progress = checks.reduce(
+  const progress = parseInstants(checks, { '*': { bootedAt: true } }).reduce(
     (before, needs, day) =>
       advanceProgress(before, needs, { records: {}, now: new Date(at(`${24 + day}T08:00`)).getTime() }),
     NO_PROGRESS,

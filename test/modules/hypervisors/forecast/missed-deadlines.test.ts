@@ -40,7 +40,7 @@ it('advises an earlier run for controllers that only wait for their schedule', (
 });
 
 it('says in the last mail about a fix which machines were late', () => {
-  const hosts = Object.entries({ hv1: '2027-02-01T23:00:00.000Z', ctl1: '2027-02-03T23:00:00.000Z' }).map(
+  const hosts = Object.entries({ hv1: Date.UTC(2027, 1, 1, 23), ctl1: Date.UTC(2027, 1, 3, 23) }).map(
     ([name, since]) => ({ name, since, state: 'fixed', findings: [], evidence: {}, obstacles: [] }),
   );
   const fix = { id: 'CVE-1', key: '', deadline: Date.UTC(2027, 1, 2), hosts, unpatched: [], dueMachines: [] };

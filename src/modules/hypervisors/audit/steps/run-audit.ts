@@ -65,6 +65,7 @@ export async function runAudit(ctx: Context<unknown>, answers: HostAnswers): Pro
 async function readAuditFacts(cloud: Cloud, scope: StepScope, fleet: Fleet) {
   const { table } = scope;
   return {
+    fleetReadAt: Date.parse(fleet.takenAt),
     orphanedAllocations: await readOrphanedAllocations(cloud, fleet),
     resizedAt: await readResizeTimes(cloud, fleet),
     migrationUpdatedAt: await readMigrationTimes(cloud, fleet),

@@ -8,6 +8,7 @@ import { waitTermsOf } from '../../drain/wait-terms.ts';
 import { readCampaignSite } from '../../options/site-rules.ts';
 import { planReboots } from '../../reboot/plan/reboot-order.ts';
 import type { RebootPlan, RebootPlanInput } from '../../reboot/plan/reboot-plan.ts';
+import { toCurrentPlan } from '../../state/current-plan.ts';
 import type { HypervisorStatus } from '../../state/hypervisor-status.ts';
 import { hypervisorStatus } from '../../state/judge-hypervisor.ts';
 import { obstacleKey } from '../../state/obstacles.ts';
@@ -67,7 +68,8 @@ export async function recordObstacles(
       fingerprint: siteOfRun.fingerprints?.plan,
     };
     const factsOfRun = usesSiteRules ? facts : withAnswerToThisRun(facts, plannerInput.needs[name]!);
-    const status = hypervisorStatus(name, { ...factsOfRun, plan: obstacle }, now);
+    const currentPlan = obstacle && toCurrentPlan(obstacle, now);
+    const status = hypervisorStatus(name, { ...factsOfRun, plan: currentPlan }, now);
     statuses.push(status);
     if (!usesSiteRules) continue;
     if (obstacle !== undefined) scope.table(PLAN_OBSTACLES).set(name, obstacle);

@@ -1,5 +1,6 @@
 /** What a drain has found when it listed the guests of its hypervisor, and the form in which journals store that. */
 import type { ObstacleCode } from '../../names/obstacle.ts';
+import { type StoredGuest, withEarlierTrialsFirst } from './earlier-trial-guests.ts';
 import type { Guest } from './guest.ts';
 
 export type GuestsFound =
@@ -17,9 +18,6 @@ export type StoredGuestsFound = {
   readonly code?: ObstacleCode | undefined;
 };
 
-/** Earlier releases marked guests that went before all others. */
-type StoredGuest = Guest & { readonly isTrial?: true };
-
 export function storeGuestsFound(found: GuestsFound): StoredGuestsFound {
   switch (found.kind) {
     case 'ready-to-leave':
@@ -35,10 +33,4 @@ export function loadGuestsFound({ running, later = 0, toStop, stuck, code }: Sto
   if (stuck !== null) return { kind: 'blocked', why: stuck, code };
   if (toStop !== undefined) return { kind: 'only-shutdowns-left', ids: toStop };
   return { kind: 'ready-to-leave', guests: withEarlierTrialsFirst(running), laterCount: later };
-}
-
-/** Today, a guest goes first if it has `failedTo`. */
-function withEarlierTrialsFirst(guests: readonly StoredGuest[]): Guest[] {
-  const trials = guests.filter(({ isTrial }) => isTrial).map((guest) => ({ failedTo: [], ...guest }));
-  return [...trials, ...guests.filter(({ isTrial }) => !isTrial)];
 }

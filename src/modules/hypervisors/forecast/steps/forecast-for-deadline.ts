@@ -1,6 +1,6 @@
 /** One day's work of the job watch-deadline: checks the hypervisors, and forecasts whether they will meet its deadline. */
 
-import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
+import { type EpochMs, parseInstants, toIso } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { checkFleet } from '../../campaign/steps/check-fleet.ts';
 import type { CampaignSite } from '../../options/campaign-options.ts';
@@ -28,7 +28,8 @@ export async function forecastForDeadline(
   const allNeeds = await checkFleet(ctx, site.options, `needs, report ${day}`);
   const label = 'Update the forecast';
   return ctx.step(`forecast, report ${day}`, { effect: 'read', label }, async (scope) => {
-    const newProgress = advanceProgress(progress, allNeeds, await readExclusions(ctx, scope));
+    const answers = parseInstants(allNeeds, { '*': { bootedAt: true } });
+    const newProgress = advanceProgress(progress, answers, await readExclusions(ctx, scope));
     const needs = Object.fromEntries(
       Object.entries(allNeeds).filter(([name]) => !newProgress.done.includes(name)),
     );

@@ -13,6 +13,7 @@ import { readOpenNeeds } from '../../state/steps/read-needs.ts';
 import { DEADLINES, OVERDUE_MS } from '../../tables/deadlines.ts';
 import { type ForecastRecord, parseForecastTimes } from '../../tables/forecasts.ts';
 import { type DeadlineProgress, NO_PROGRESS } from '../deadline-progress.ts';
+import { sectionsFromLines } from '../earlier-forecast-lines.ts';
 import { compareForecasts, type DeadlineOutcome, forecastSubject, kernelSection } from '../watch-report.ts';
 import { everyMorning } from './every-morning.ts';
 import { forecastForDeadline, readWatchedSite, type WatchContext } from './forecast-for-deadline.ts';
@@ -107,9 +108,8 @@ const NOTHING_YET: StructuredReport = {
   sections: [{ key: 'summary', text: 'Either the fix is already running, or it is not installed yet.' }],
 };
 
-/** The forecasts in the journals of earlier releases have only lines. */
 function toReport({ headline, sections, lines }: ForecastRecord): StructuredReport {
-  return { headline, sections: sections ?? [{ key: 'details', items: lines.map((text) => ({ text })) }] };
+  return { headline, sections: sections ?? sectionsFromLines(lines) };
 }
 
 async function publish(

@@ -64,15 +64,15 @@ export function evaluateChecks(expected: ExpectedHost, seen: BootObservation): r
 }
 
 /** Appends the heartbeat that Nova or Neutron has reported, if it is newer than the last one. */
-export function addHeartbeat(heartbeats: readonly EpochMs[], heardAt: string): readonly EpochMs[] {
-  const [last, reported] = [heartbeats.at(-1), Date.parse(heardAt)];
-  return last === undefined || reported > last ? [...heartbeats, reported] : heartbeats;
+export function addHeartbeat(heartbeats: readonly EpochMs[], heardAt: EpochMs): readonly EpochMs[] {
+  const last = heartbeats.at(-1);
+  return last === undefined || heardAt > last ? [...heartbeats, heardAt] : heartbeats;
 }
 
 /** Applies `addHeartbeat` to each agent. */
 export function addAgentHeartbeats(
   heartbeats: BootObservation['agentHeartbeats'],
-  agents: readonly NetworkAgent[],
+  agents: readonly { readonly binary: string; readonly heardAt: EpochMs }[],
 ): BootObservation['agentHeartbeats'] {
   const updated = agents.map(({ binary, heardAt }) => [
     binary,

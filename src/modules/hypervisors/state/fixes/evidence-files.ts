@@ -62,7 +62,7 @@ function evidenceRow(host: HostFix): RecordOf<typeof RowSchema> {
     running: host.provenAt === undefined ? listVersions(host, 'running') : null,
     required: listVersions(host, 'required'),
     bootId: host.bootId ?? null,
-    protectedSince: host.since ?? null,
+    protectedSince: toIso(host.since) ?? null,
     checkedAt: toIso(host.checkedAt) ?? null,
     evidence: describeEvidence(host),
     controller: host.isController,

@@ -2,7 +2,7 @@
 
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { fixDeadline, type RequiredFix } from '../../options/required-fixes.ts';
-import type { StoredVerdict } from '../../tables/fix-evidence.ts';
+import { type FirstCheck, firstCheckOf, type StoredVerdict } from '../../tables/fix-evidence.ts';
 import { type FixFinding, isProtected, type Remedy } from '../../tables/fix-verdict.ts';
 import type { DueMachine } from '../deadline-outlook.ts';
 import type { Machine } from '../machines.ts';
@@ -13,7 +13,8 @@ import { requirementKey } from './kept-evidence.ts';
 import { chooseRemedy } from './update-rules.ts';
 
 /** What the latest evidence shows about one machine and one fix. */
-interface CurrentFixVerdict extends Omit<StoredVerdict, 'key'> {
+interface CurrentFixVerdict extends Omit<StoredVerdict, 'key' | 'firstCheckedAt'> {
+  readonly firstCheck?: FirstCheck;
   readonly system?: string;
   readonly bootId?: string;
   readonly checkedAt?: EpochMs;
@@ -126,5 +127,5 @@ function currentFixVerdict(
   }
   if (stored?.key !== key) return unknown({ kind: 'not-checked' });
   if (isTooOld) return unknown({ kind: 'too-old' });
-  return { ...host, ...stored };
+  return { ...host, ...stored, firstCheck: firstCheckOf(stored) };
 }

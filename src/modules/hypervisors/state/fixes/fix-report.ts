@@ -174,7 +174,7 @@ export function describeEvidence({ state, findings, provenAt }: FixVerdict): str
     const versions = formatList(
       findings.flatMap((finding) => (finding.running ? `${finding.package} ${finding.running}` : [])),
     );
-    return `The host was running ${versions} on ${formatDay(new Date(provenAt), 'UTC')}. It has since moved to a newer series, for which no fixed version is configured.`;
+    return `The host was running ${versions} on ${formatDay(provenAt, 'UTC')}. It has since moved to a newer series, for which no fixed version is configured.`;
   }
   const mitigation = state === 'mitigated' ? ['The check for the mitigation passes.'] : [];
   return [...mitigation, ...findings.map(describeFinding)].join(' ');

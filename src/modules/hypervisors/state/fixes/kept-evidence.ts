@@ -1,10 +1,10 @@
 /** Decides what the evidence about a host keeps from one check to the next. */
 import { fingerprint } from '../../../../common/fingerprint.ts';
-import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { RequiredFix, RequiredFixes } from '../../options/required-fixes.ts';
 import type { HostPackages, JudgedHost } from '../../probe/packages/host-packages.ts';
 import { PACKAGE_MANAGERS } from '../../probe/packages/package-managers.ts';
-import type { CheckedHost, StoredVerdict } from '../../tables/fix-evidence.ts';
+import { type CheckedHost, firstCheckOf, type StoredVerdict } from '../../tables/fix-evidence.ts';
 import { type FixFinding, type FixVerdict, isProtected, stateOfFinding } from '../../tables/fix-verdict.ts';
 import { packagesNamed } from './advisory-packages.ts';
 import { judgeFix, listPackageNames } from './judge-fix.ts';
@@ -52,7 +52,7 @@ export function judgeWithEvidence(
   };
   const unproven = verdict.findings.filter((finding) => !isProtected(stateOfFinding(finding)));
   return unproven.every(isNewerSeries)
-    ? { ...earlierVerdict, provenAt: earlierVerdict.provenAt ?? toIso(earlierCheck.at) }
+    ? { ...earlierVerdict, provenAt: earlierVerdict.provenAt ?? earlierCheck.at }
     : verdict;
 }
 
@@ -72,7 +72,7 @@ export function checkedHost(
   for (const [id, fix] of Object.entries(fixes)) {
     const verdict = verdicts[id];
     if (verdict !== undefined)
-      dated[id] = addDates({ ...verdict, key: requirementKey(fix) }, earlierCheck?.verdicts[id], toIso(now));
+      dated[id] = addDates({ ...verdict, key: requirementKey(fix) }, earlierCheck?.verdicts[id], now);
   }
   const packages = Object.values(fixes)
     .flatMap(listPackageNames)
@@ -90,10 +90,10 @@ export function checkedHost(
 function addDates(
   verdict: StoredVerdict,
   earlierVerdict: StoredVerdict | undefined,
-  at: string,
+  at: EpochMs,
 ): StoredVerdict {
-  // A verdict that was stored before `firstCheckedAt` existed has only `since`, which is then its earliest known check.
-  const firstCheckedAt = earlierVerdict?.firstCheckedAt ?? earlierVerdict?.since ?? at;
+  const firstCheck = earlierVerdict && firstCheckOf(earlierVerdict);
+  const firstCheckedAt = firstCheck?.at ?? at;
   if (!isProtected(verdict.state)) return { ...verdict, firstCheckedAt };
   const wasProtected = earlierVerdict?.since !== undefined && isSameRequirement(earlierVerdict, verdict);
   return { ...verdict, firstCheckedAt, since: wasProtected ? earlierVerdict.since : at };

@@ -5,6 +5,7 @@ import type { Clients, Context } from '../../../../core/context.ts';
 import type { CheckScope } from '../../names/check-scope.ts';
 import type { NeedSettings, PackageSettings } from '../../options/need-options.ts';
 import { isFulfilled } from '../../probe/external-signs.ts';
+import { parseBootTime } from '../../probe/host-boot.ts';
 import { askNeed } from '../../probe/steps/ask-need.ts';
 import { LAST_SEEN } from '../../tables/last-seen.ts';
 import { withAnswer } from '../../tables/merge-last-seen.ts';
@@ -56,7 +57,8 @@ export async function findNeed(
   const hasAnswered = boot !== undefined;
   if (!hasAnswered) check.recordFailure({ kind: 'no-answer', detail: causeOf(need) });
   for (const [key, request] of openRequests)
-    if (need.need !== 'unclear' && isFulfilled(request, need)) table(REBOOT_REQUESTS).delete(key);
+    if (need.need !== 'unclear' && isFulfilled(request, parseBootTime(need)))
+      table(REBOOT_REQUESTS).delete(key);
   return need.need === 'unclear' ? { ...need, ...boot } : need;
 }
 

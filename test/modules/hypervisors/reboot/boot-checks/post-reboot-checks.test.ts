@@ -1,5 +1,6 @@
 /** A rebooted hypervisor passes only with a new boot, the right kernel, and a live service and agents. */
 import { describe, expect, it } from 'vitest';
+import { parseInstants } from '../../../../../src/common/time/instant.ts';
 import {
   addAgentHeartbeats,
   addHeartbeat,
@@ -173,13 +174,13 @@ describe('evaluateChecks, where network agents were alive before', () => {
 
   it('keeps the recorded heartbeats of every network agent, including agents that have disappeared', () => {
     const later = { ...ovs, heardAt: '2026-11-24T22:59:45Z' };
-    const first = addAgentHeartbeats({}, [dhcp, ovs]);
+    const first = addAgentHeartbeats({}, parseInstants([dhcp, ovs], { heardAt: true }));
 
     expect(first).toEqual({
       [dhcp.binary]: [Date.parse(dhcp.heardAt)],
       [ovs.binary]: [Date.parse(ovs.heardAt)],
     });
-    expect(addAgentHeartbeats(first, [later])).toEqual({
+    expect(addAgentHeartbeats(first, parseInstants([later], { heardAt: true }))).toEqual({
       [dhcp.binary]: [Date.parse(dhcp.heardAt)],
       [ovs.binary]: [ovs.heardAt, later.heardAt].map(Date.parse),
     });
@@ -200,7 +201,7 @@ describe('addHeartbeat', () => {
     { what: 'a repeated time only once', heard: before, at: '2026-11-24T22:59:02Z', kept: before },
     { what: 'no older time', heard: before, at: '2026-11-24T22:58:52Z', kept: before },
   ])("keeps a list of the times of a service's heartbeats (records $what)", ({ heard, at, kept }) => {
-    expect(addHeartbeat(heard.map(Date.parse), at)).toEqual(kept.map(Date.parse));
+    expect(addHeartbeat(heard.map(Date.parse), Date.parse(at))).toEqual(kept.map(Date.parse));
   });
 });
 

@@ -2,8 +2,8 @@
 
 import { mapWithLimit } from '../../../../../common/concurrency-limit.ts';
 import { CallError } from '../../../../../common/errors.ts';
-import { parseInstants } from '../../../../../common/time/instant.ts';
 import type { Clients } from '../../../../../core/context.ts';
+import { parseBootTime } from '../../../probe/host-boot.ts';
 import { readBoot } from '../../../probe/steps/ask-host.ts';
 import type { BootAnswer } from '../judge-machines.ts';
 
@@ -26,7 +26,7 @@ export async function askMachines(
     try {
       const boot = await readBoot(clients, name, signal);
       if (boot === undefined) return { kind: 'unknown' };
-      return { kind: 'answered', boot, bootedAt: parseInstants(boot, { bootedAt: true }).bootedAt };
+      return { kind: 'answered', boot, bootedAt: parseBootTime(boot) };
     } catch (error) {
       signal.throwIfAborted();
       // A refused login or a wrong host key is not retryable.

@@ -1,14 +1,15 @@
 /** Checks whether the servers that Nightshift's work has harmed are still down. It changes nothing. */
 import { parseInstants } from '../../../../../common/time/instant.ts';
-import type { Cloud, TrackedServer } from '../../../../openstack/fleet/cloud.ts';
+import type { Cloud } from '../../../../openstack/fleet/cloud.ts';
 import type { LostServer } from '../../../tables/watched-servers.ts';
 import { findLaterState, withLaterState } from '../still-down.ts';
+import type { InspectedServer } from './read-servers.ts';
 
 /** Returns the rows that have to be updated. */
 export async function inspectLostServers(
   cloud: Cloud,
   lost: ReadonlyMap<string, LostServer>,
-  servers: readonly TrackedServer[],
+  servers: readonly InspectedServer[],
 ): Promise<LostServer[]> {
   const listed = new Map(servers.filter(({ id }) => lost.has(id)).map((server) => [server.id, server]));
   const changed: LostServer[] = [];

@@ -3,7 +3,7 @@
 import { mapWithLimit } from '../../../../../common/concurrency-limit.ts';
 import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import { type EpochMs, parseInstants, toIso } from '../../../../../common/time/instant.ts';
-import type { Cloud, TrackedServer } from '../../../../openstack/fleet/cloud.ts';
+import type { Cloud } from '../../../../openstack/fleet/cloud.ts';
 import type { Symptom, WatchedServer } from '../../../tables/watched-servers.ts';
 import { isWithinWatch, type NoticedLoss } from '../blame-losses.ts';
 import {
@@ -14,6 +14,7 @@ import {
   unlessCausedByUser,
   type WatchSettings,
 } from '../judge-servers.ts';
+import type { InspectedServer } from './read-servers.ts';
 
 export interface ServerHistory {
   /** Newest first. */
@@ -26,7 +27,7 @@ export interface ServerHistory {
 export type KnownHistories = Map<string, { readonly fingerprint: string; readonly history: ServerHistory }>;
 
 interface Observation {
-  readonly servers: readonly TrackedServer[];
+  readonly servers: readonly InspectedServer[];
   readonly known: KnownHistories;
   readonly now: EpochMs;
   readonly settings: WatchSettings;
@@ -93,8 +94,8 @@ export async function readServerHistory(cloud: Cloud, watched: WatchedServer): P
   return { actions };
 }
 
-function hasChanged({ since, hypervisor }: WatchedServer, server: TrackedServer): boolean {
-  const isUpdated = server.updatedAt !== undefined && Date.parse(server.updatedAt) > since;
+function hasChanged({ since, hypervisor }: WatchedServer, server: InspectedServer): boolean {
+  const isUpdated = server.updatedAt !== undefined && server.updatedAt > since;
   return server.hypervisor !== hypervisor || isUpdated;
 }
 
@@ -102,7 +103,7 @@ async function readHistoryUnlessKnown(
   cloud: Cloud,
   known: KnownHistories,
   watched: WatchedServer,
-  server: TrackedServer | undefined,
+  server: InspectedServer | undefined,
 ): Promise<ServerHistory> {
   const fingerprint = [watched.since, server?.status, server?.hypervisor, server?.updatedAt].join(' ');
   const earlier = known.get(watched.id);

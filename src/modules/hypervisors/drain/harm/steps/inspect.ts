@@ -25,6 +25,7 @@ import {
 } from './inspect-machines.ts';
 import { inspectServers, type KnownHistories, type ServerFindings } from './inspect-servers.ts';
 import type { InspectedServers } from './list-victims.ts';
+import { readServersToInspect } from './read-servers.ts';
 
 const NO_MACHINES = { afterMs: 0, atMost: 0 };
 const ALL_MACHINES = { afterMs: 0, atMost: Infinity };
@@ -100,7 +101,7 @@ async function inspectCloud(
   const isAnyHypervisorWatched = machines?.boots.values().some(({ kind }) => kind === 'hypervisor');
   if (watchList.size === 0 && lost.size === 0 && !isAnyHypervisorWatched) return NO_FINDINGS;
 
-  const servers = await clients.cloud.trackedServers();
+  const servers = await readServersToInspect(clients.cloud);
   const ofServers = {
     ...NO_FINDINGS,
     ...(await inspectServers(clients.cloud, watchList, { servers, known: memory.histories, now, settings })),
@@ -125,7 +126,7 @@ export async function inspectHostOf(
   inspection: Inspection,
 ): Promise<Findings> {
   const guests = {
-    servers: await clients.cloud.trackedServers(),
+    servers: await readServersToInspect(clients.cloud),
     watchList: await inspection.rows(WATCHED_SERVERS),
     losses: [loss],
   };
@@ -168,7 +169,7 @@ function findNewlyOccupied(
     const boot = boots.get(hypervisor);
     if (boot === undefined || boot.guestsSince !== undefined || !isRunning(server)) continue;
     const watched = watchList.get(id);
-    const cameAt = watched?.hypervisor === hypervisor ? watched.since : Date.parse(createdAt);
+    const cameAt = watched?.hypervisor === hypervisor ? watched.since : createdAt;
     // Nobody knows when an older server has come that Nightshift has not brought.
     const since = cameAt >= boot.since ? Math.min(cameAt, now) : now;
     guestsSince.set(hypervisor, Math.min(since, guestsSince.get(hypervisor) ?? since));

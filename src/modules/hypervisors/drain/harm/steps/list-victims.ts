@@ -2,14 +2,14 @@
 
 import { type EpochMs, parseInstants } from '../../../../../common/time/instant.ts';
 import type { Clients } from '../../../../../core/context.ts';
-import type { ListedServer } from '../../../../openstack/fleet/cloud.ts';
 import type { Outage, WatchedBoot } from '../../../tables/watched-machines.ts';
 import type { WatchedServer } from '../../../tables/watched-servers.ts';
 import { type NoticedLoss, timeOfLoss } from '../blame-losses.ts';
 import { hasKilledGuest, isRunning } from '../judge-machines.ts';
+import type { InspectedServer } from './read-servers.ts';
 
 export interface InspectedServers {
-  readonly servers: readonly ListedServer[];
+  readonly servers: readonly InspectedServer[];
   readonly watchList: ReadonlyMap<string, WatchedServer>;
   /** What the inspection of the servers has found. */
   readonly losses: readonly NoticedLoss[];
@@ -38,7 +38,7 @@ export async function listVictims(
     const watched = stored?.hypervisor === name ? stored : undefined;
     const subject = watched ?? asHostedServer(server, host);
     if (subject === undefined) continue;
-    const arrivedAt = watched?.since ?? Date.parse(server.createdAt);
+    const arrivedAt = watched?.since ?? server.createdAt;
     const ranUntil = isRunning(server) ? now : await readStopAfterBoot(cloud, server, outage);
     if (ranUntil !== undefined && hasKilledGuest(outage, { arrivedAt, ranUntil }))
       victims.push({ ...subject, symptom: { kind: 'host-crashed', at: outage.at }, noticedAt: now });
@@ -54,14 +54,14 @@ function explainByOutage(loss: NoticedLoss, outage: Outage): NoticedLoss[] {
 }
 
 /** A server that Nightshift has not touched counts only on a machine that it is watching. */
-function asHostedServer({ id, name }: ListedServer, { name: hypervisor, outage, boot }: FailedHost) {
+function asHostedServer({ id, name }: InspectedServer, { name: hypervisor, outage, boot }: FailedHost) {
   return boot && ({ id, name, work: 'hosted', hypervisor, since: outage.at, run: boot.run } as const);
 }
 
 /** Nova stops the servers of a hypervisor when that is back, unless it resumes them. Returns the time of such a stop. */
 async function readStopAfterBoot(
   cloud: Clients['cloud'],
-  { id, status }: ListedServer,
+  { id, status }: InspectedServer,
   outage: Outage,
 ): Promise<EpochMs | undefined> {
   if (status !== 'SHUTOFF' || outage.kind !== 'rebooted') return undefined;

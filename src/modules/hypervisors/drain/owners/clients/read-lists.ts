@@ -24,6 +24,7 @@ import {
 import { REBOOTS } from '../../../tables/reboots.ts';
 import { SERVER_LISTS, SERVER_MOVES } from '../../../tables/servers.ts';
 import { findCurrentEntry, withFirstPossibleDate, withTimeChosenByOwner } from '../current-entry.ts';
+import { restoreEntry } from '../earlier-notices.ts';
 import type { AnnouncedWork } from '../judge-outcome.ts';
 import { judgeLateNotice } from '../late-notices.ts';
 
@@ -58,9 +59,10 @@ export async function readLists(
   const shown = new Set<string>();
   for (const [id, notice] of await control.rows(OWNER_NOTICES)) {
     const { work } = notice;
+    if (work === undefined || !isRowWanted(notice, id)) continue;
     const planned =
-      work !== undefined && isRowWanted(notice, id) ? await readPlanned(store, id, notice) : undefined;
-    if (work === undefined || planned === undefined) continue;
+      notice.entry ?? (await restoreEntry(id, notice, (name) => control.row(SERVER_LISTS, name)));
+    if (planned === undefined) continue;
     const lastMailed = news.get(newsKey('outcome', id));
     if (lastMailed?.noticeAt === notice.at) shown.add(newsKey('outcome', id));
     const withDelivery = tracked.get(id);
@@ -107,23 +109,5 @@ async function readWorkFacts(
     reboot: await control.row(REBOOTS, work.hypervisor),
     seen: await control.row(LAST_SEEN, work.hypervisor),
     isRunOver: runState === undefined || isOver(runState),
-  };
-}
-
-/** Earlier releases stored only the dates of a restart. */
-async function readPlanned(
-  { control }: Store,
-  id: string,
-  { entry, restart }: ServerNotice,
-): Promise<ListEntry | undefined> {
-  if (entry !== undefined || restart === undefined) return entry;
-  const listed = (await control.row(SERVER_LISTS, restart.hypervisor))?.find((server) => server.id === id);
-  const server = { id, name: listed?.name ?? id, project: listed?.project };
-  return {
-    kind: 'restart',
-    server,
-    cause: 'unknown',
-    from: restart.from,
-    until: restart.until,
   };
 }

@@ -3,10 +3,10 @@
  * step.
  */
 
-import { DAY_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import {
+  expectsOutcome,
   newsKey,
   OWNER_NEWS,
   OWNER_NOTICES,
@@ -15,6 +15,7 @@ import {
 } from '../../../tables/owner-notices.ts';
 import { SERVER_MOVES, type ServerMove } from '../../../tables/servers.ts';
 import type { RestartNight } from '../../restart-nights.ts';
+import { isStillInUse } from '../earlier-notices.ts';
 import { type AnnouncedWork, lastInterruption } from '../judge-outcome.ts';
 import { listShutdowns, type Shutdown } from '../shutdowns.ts';
 
@@ -64,7 +65,8 @@ export async function readOpenRecords(
 
   const readRecords = async (id: string): Promise<ServerRecords> => {
     const stored = notices.get(id);
-    const notice = stored !== undefined && deservesOutcome(stored, run) ? stored : undefined;
+    const notice =
+      stored !== undefined && (expectsOutcome(stored) || isStillInUse(stored, run)) ? stored : undefined;
     const lastMailed = news.get(newsKey('outcome', id));
     const work = notice?.work ?? guessWork(notice, lastMailed, run);
     const move = lastInterruption(await scope.table(SERVER_MOVES).get(id));
@@ -85,7 +87,7 @@ export async function readOpenRecords(
   );
 }
 
-/** For a server without a notice, or with one of an earlier release. */
+/** For a server without a notice, or with one that does not name its work. */
 function guessWork(
   notice: ServerNotice | undefined,
   lastMailed: OwnerNews | undefined,
@@ -102,16 +104,6 @@ interface ReportingRun extends Pick<Occasion, 'hypervisor'> {
   readonly runId: string;
   readonly now: EpochMs;
   readonly ownersAskedByRun: ReadonlySet<string | null>;
-}
-
-/** A notice of an earlier release has no `entry`. It may have been left behind long ago, so it counts only while it is in use. */
-function deservesOutcome(
-  { entry, run, restart }: ServerNotice,
-  { runId, hypervisor, now }: ReportingRun,
-): boolean {
-  const isOwnNotice = hypervisor !== undefined && run === runId;
-  const isRecentRestart = restart !== undefined && restart.until > now - DAY_MS;
-  return entry !== undefined || isOwnNotice || isRecentRestart;
 }
 
 /** The run of one hypervisor reports on its own servers, and on other waits for the owners whom it has asked. */

@@ -1,6 +1,7 @@
 /** The checks of a hypervisor after its reboot: its compute service, its network agents, libvirt and its state. */
 
 import { messageOf } from '../../../../../common/errors.ts';
+import { parseInstants } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Json } from '../../../../../core/engine/job.ts';
 import { ownReason, writeHowToEnable } from '../../../compute-service/disable-reason.ts';
@@ -121,11 +122,13 @@ async function observeCloud(
     service,
     serviceHeartbeats:
       isNewBoot && 'heardAt' in service
-        ? addHeartbeat(serviceHeartbeats, service.heardAt)
+        ? addHeartbeat(serviceHeartbeats, Date.parse(service.heardAt))
         : serviceHeartbeats,
     agents,
     agentHeartbeats:
-      isNewBoot && !('away' in agents) ? addAgentHeartbeats(agentHeartbeats, agents) : agentHeartbeats,
+      isNewBoot && !('away' in agents)
+        ? addAgentHeartbeats(agentHeartbeats, parseInstants(agents, { heardAt: true }))
+        : agentHeartbeats,
   };
 }
 

@@ -30,11 +30,11 @@ import { when } from '../../../core/console/parts/times.ts';
 import type { ConsolePage, Visit } from '../../../core/console/visit.ts';
 import { HYPERVISOR_COLUMNS } from '../hypervisor-columns.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
-import { dateRepositories } from './date-repositories.ts';
 import { defragmentationCard } from './defragmentation.ts';
 import { countPatchedTiles, fleetMap, memoryUse, withLoads } from './fleet-map.ts';
 import { type FleetTile, fleetTiles, MAX_TILES } from './fleet-tiles.ts';
 import { latestDefragmentation } from './read-night.ts';
+import { describeRepositoryDates } from './repository-dates.ts';
 
 const MAX_FORECAST_SECTIONS = 3;
 
@@ -88,7 +88,7 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
   const defragmentation = chosenGroup === undefined ? await latestDefragmentation(visit) : undefined;
   const body = [
     heading(title, {
-      lead: html`${countLine(tilesInGroup, chosenGroup)} ${dateRepositories(tilesInGroup, visit.overview)}`,
+      lead: html`${countLine(tilesInGroup, chosenGroup)} ${describeRepositoryDates(tilesInGroup, visit.overview)}`,
       trail: chosenGroup && link('/hypervisors', 'All hypervisors'),
       aside: [facts, buttons(refreshButton)],
     }),

@@ -16,7 +16,7 @@ import type { FleetView } from '../state/fleet-view.ts';
 import { briefItem, groupObstructed } from '../state/obstructed.ts';
 import { summarizeRule } from '../state/rule/rule-report.ts';
 import { type NightEntry, nightOf, nightTable } from '../tables/nights.ts';
-import { dateRepositories } from './date-repositories.ts';
+import { describeRepositoryDates } from './repository-dates.ts';
 import { isDryRunSchedule } from './tonight.ts';
 
 export async function fleetStatusSections(context: ActionContext, view: FleetView): Promise<ReportSection[]> {
@@ -43,7 +43,10 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
 function describeHypervisors(view: FleetView): ReportText | undefined {
   const { rule, hypervisors, forecast, now } = view;
   if (rule && hypervisors.length > 0) return describeExceptions(hypervisors);
-  return joinSentences([describeFleet(hypervisors, forecast, now), dateRepositories(hypervisors, view)]);
+  return joinSentences([
+    describeFleet(hypervisors, forecast, now),
+    describeRepositoryDates(hypervisors, view),
+  ]);
 }
 
 async function describeLastNight(context: ActionContext, view: FleetView): Promise<string | undefined> {

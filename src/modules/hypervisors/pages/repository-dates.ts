@@ -4,7 +4,7 @@ import { describeContentDate } from '../state/fixes/describe-updates.ts';
 import type { FleetView } from '../state/fleet-view.ts';
 import type { HypervisorStatus } from '../state/hypervisor-status.ts';
 
-export function dateRepositories(
+export function describeRepositoryDates(
   counted: readonly Pick<HypervisorStatus, 'name' | 'patched'>[],
   view: FleetView,
 ): string {

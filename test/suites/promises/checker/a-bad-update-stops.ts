@@ -62,11 +62,8 @@ export const A_BAD_UPDATE_STOPS: Checks = {
           at < overruledAt(site, from) &&
           moves.some((move) => move.server === servers[0] && move.at <= at && at - move.at <= 45_000),
       );
-      if (quickDeaths.length > 0)
-        yield {
-          isKept: quickDeaths.length <= atOnce,
-          fault: `${subject} has killed ${quickDeaths.length} servers`,
-        };
+      const { size } = new Set(quickDeaths.flatMap(({ servers }) => servers));
+      if (size > 0) yield { isKept: size <= atOnce, fault: `${subject} has killed ${size} servers` };
     }
   },
 

@@ -6,6 +6,7 @@ import { localDay } from '../../../common/time/local-time.ts';
 import {
   type DeadlineOutlook,
   type DueMachine,
+  isOnlyUnconfirmed,
   judgeDeadline,
   judgeNextDeadline,
 } from '../state/deadline-outlook.ts';
@@ -37,6 +38,7 @@ export function assessRisk(
   return {
     situation: [
       ...risks.map(({ kind, deadline }) => `${kind} ${localDay(deadline, zone)}`),
+      ...(isOnlyUnconfirmed(outlook) ? ['unconfirmed'] : []),
       ...delayKinds,
     ].join(', '),
     subject: `${subjectStart} ${describeRisks(risks, { now, zone })}`,
@@ -45,6 +47,7 @@ export function assessRisk(
 }
 
 function describeRisks(risks: readonly DeadlineOutlook[], { now, zone }: Present): string {
+  if (risks.every(isOnlyUnconfirmed)) return 'no longer confirmed';
   const days = risks
     .filter(({ kind }) => kind !== 'overdue')
     .map(({ deadline }) => formatDay(deadline, zone, now));

@@ -60,5 +60,7 @@ function fixNeed(id: string, atRisk: readonly DueMachine[]): OperatorNeed {
 
 function describeRisk(atRisk: readonly DueMachine[]): string {
   const names = atRisk.map(({ name }) => name);
+  if (atRisk.every(({ hasExpiredProof }) => hasExpiredProof))
+    return `The last successful check of ${formatList(names, 3)} found the fix, but is too old to count.`;
   return `As things stand, ${formatList(names, 3)} will not be patched in time.`;
 }

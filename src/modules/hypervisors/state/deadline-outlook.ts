@@ -15,6 +15,8 @@ export interface DueMachine {
   /** No reboot would meet this deadline, for example because no mirror has the fix. */
   readonly needsMoreThanReboot?: boolean;
   readonly delay?: PatchDelay;
+  /** It was patched at its last successful check, and is due only because that check is too old. */
+  readonly hasExpiredProof?: boolean;
 }
 
 /** The worst outlook comes first. The values are stored in the record of what operators were told. */
@@ -97,8 +99,15 @@ export function countMachines(machines: readonly { readonly isController?: boole
   );
 }
 
+/** Whether the machines at risk are not known to be late, and only need a new check. */
+export function isOnlyUnconfirmed({ atRisk }: DeadlineOutlook): boolean {
+  return atRisk.length > 0 && atRisk.every(({ hasExpiredProof }) => hasExpiredProof);
+}
+
 /** `date` is the deadline as the reader should see it. */
 export function describeOutlook(outlook: DeadlineOutlook, date: string): string {
+  if (isOnlyUnconfirmed(outlook))
+    return `The last successful check of ${nameMachines(outlook.atRisk)} found the fix, but is too old to count.`;
   switch (outlook.kind) {
     case Outlook.overdue:
       return `The deadline of ${date} has passed for ${nameMachines(outlook.missingDeadline)}.`;

@@ -188,6 +188,29 @@ describe('the evidence', () => {
     },
   );
 
+  it.each([
+    ['was patched', HOST, 'fix is no longer confirmed', 'found the fix, but is too old to count'],
+    [
+      'lacked the fix',
+      { ...HOST, installed: [qemu('1:7.2+dfsg-7+deb12u1')] },
+      'fix is overdue',
+      'has passed for',
+    ],
+  ])(
+    'says what is known of a host that %s at its last check, nine days ago',
+    (_, host, subject, sentence) => {
+      const status = statusWith({ answer: check(host, now - 9 * DAY_MS) });
+      const dueMachines = status.dueMachines.map((machine) => ({ ...machine, dueAt: now - DAY_MS }));
+      const fixes = [{ ...status, dueMachines }];
+      const view = { fixes, manualDeadlines: [], dueMachines, hypervisors: [], now, zone: 'UTC' };
+
+      const { subjects, sections } = findDeadlineNews(view as unknown as FleetView, new Map(), '2026-11-24');
+
+      expect(subjects).toEqual([subject]);
+      expect(sections[0]?.items?.[0]?.text).toContain(sentence);
+    },
+  );
+
   it('counts a protected host as due if it is in service after a failed reboot', () => {
     const failure = { kind: 'no-answer', afterReboot: true } as const;
 

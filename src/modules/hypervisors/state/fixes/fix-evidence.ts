@@ -20,6 +20,8 @@ interface CurrentFixVerdict extends Omit<StoredVerdict, 'key' | 'firstCheckedAt'
   readonly checkedAt?: EpochMs;
   /** The last check has failed, but a recent one found the machine protected. It counts as unknown, but not as late. */
   readonly wasProtected?: boolean;
+  /** Its last successful check found it protected, but is too old to count. */
+  readonly hasExpiredProof?: boolean;
 }
 
 export interface HostFix extends CurrentFixVerdict, Machine {
@@ -71,10 +73,11 @@ export function fixStatuses(
 }
 
 function toDueMachine(host: HostFix, dueAt: EpochMs): DueMachine {
-  const { name, isController } = host;
+  const { name, isController, hasExpiredProof } = host;
   return {
     name,
     isController,
+    hasExpiredProof,
     dueAt,
     estimate: estimatePatchDate(host),
     needsMoreThanReboot: needsOperator(host),
@@ -120,12 +123,13 @@ function currentFixVerdict(
     findings: [finding],
   });
   const isTooOld = answer !== undefined && now - answer.at > MAX_EVIDENCE_AGE_MS;
+  const hasExpiredProof = isTooOld && stored?.key === key && isProtected(stored.state);
   if (failure !== undefined) {
     const isProofValid = stored?.key === key && !isTooOld && !mayExposeServers(failure, machine);
     const wasProtected = isProofValid && isProtected(stored.state);
-    return { ...unknown(failure), wasProtected };
+    return { ...unknown(failure), wasProtected, hasExpiredProof };
   }
   if (stored?.key !== key) return unknown({ kind: 'not-checked' });
-  if (isTooOld) return unknown({ kind: 'too-old' });
+  if (isTooOld) return { ...unknown({ kind: 'too-old' }), hasExpiredProof };
   return { ...host, ...stored, firstCheck: firstCheckOf(stored) };
 }

@@ -9,6 +9,7 @@ import type { Json } from '../../../../../src/core/engine/job.ts';
 import { asConverted, type DeclaredTable } from '../../../../../src/core/engine/table-name.ts';
 import {
   findAndRecordHarm,
+  recordLoss,
   whyHarmStopsRun,
 } from '../../../../../src/modules/hypervisors/drain/harm/steps/find-harm.ts';
 import type { InspectionDepth } from '../../../../../src/modules/hypervisors/drain/harm/steps/inspect.ts';
@@ -465,6 +466,26 @@ it('notices a server that has died and was started again between two looks', asy
 
   expect(await site.look('servers')).toMatchObject({ lost: 'stopped, blamed' });
 });
+
+it.for<[string, Case, number, string[]]>([
+  ['it was watching too', { moved: 0.5 }, 0.5, STOPPED],
+  ['it took for a resident', {}, 0.5, STOPPED],
+  ['has been moved there again since', { moved: 0.5 }, -1, [...STOPPED, 'reboot-hypervisors']],
+])(
+  'decides whether a drain blames its move for a silent server after another run has recorded a crash with a server that %s',
+  async ([, given, movedHoursAgo, open]) => {
+    const { ctx, scope, clock, look } = openSite({ ...DOWN, ...given });
+    await look();
+    const since = hoursAgo(movedHoursAgo);
+    clock.now = Math.max(NOW, since) + MINUTE_MS;
+    const symptom = { kind: 'silent', address: '192.0.2.101' } as const;
+    const move = { id: 'web', name: 'web', work: 'moved', hypervisor: 'hv1', run: 'r', since } as const;
+
+    await recordLoss(ctx, scope, SETTINGS, { ...move, symptom, noticedAt: clock.now });
+
+    expect((await look()).open).toEqual(open);
+  },
+);
 
 it('asks as many machines before a reboot in a large cloud as in a small one, and others each time', async () => {
   const site = openSite({ boot: null, rows: { [WATCHED_MACHINES.name]: witnesses(200) } });

@@ -36,14 +36,14 @@ async function recordLosses(
   const earlier = await table(LOST_SERVERS).all();
   const lost: LostServer[] = [];
   for (const judged of judgeLosses(losses, { earlier: [...earlier.values()], watchedCount })) {
-    const crash = crashes.find(({ name }) => name === judged.hypervisor);
-    const loss = isHostFailure(judged)
-      ? { ...judged, isBlamed: crash?.isBlamed ?? false, kernel: crash?.kernel }
-      : { ...judged, kernel: await readNewKernel(scope, judged) };
+    // Another run may have noticed and reported it a moment ago.
+    const stored = await table(LOST_SERVERS).get(judged.id);
+    const loss =
+      !isHostFailure(judged) && hasDiedWithHost(judged, stored)
+        ? stored
+        : await withKernel(scope, judged, crashes);
     lost.push(loss);
     table(WATCHED_SERVERS).delete(loss.id);
-    // Another drain may have noticed and reported it a moment ago.
-    const stored = await table(LOST_SERVERS).get(loss.id);
     if (stored?.since !== loss.since) table(LOST_SERVERS).set(loss.id, loss);
   }
   log.warn(describeLosses(lost));
@@ -52,6 +52,22 @@ async function recordLosses(
   for (const [kernel, ofKernel] of Map.groupBy(blamed, (loss) => loss.kernel))
     if (kernel !== undefined) await openBreaker(scope, kernelBreaker(kernel), describeLosses(ofKernel));
   return lost;
+}
+
+/** Whether the failure of its hypervisor is already recorded as the cause, so that the move is not to blame. */
+function hasDiedWithHost(loss: NoticedLoss, stored: LostServer | undefined): stored is LostServer {
+  return stored?.hypervisor === loss.hypervisor && isHostFailure(stored) && stored.noticedAt >= loss.since;
+}
+
+/** The loss of a server that has died with its hypervisor takes the verdict on that crash. */
+async function withKernel(
+  scope: Scope,
+  loss: LostServer,
+  crashes: readonly MachineCrash[],
+): Promise<LostServer> {
+  if (!isHostFailure(loss)) return { ...loss, kernel: await readNewKernel(scope, loss) };
+  const crash = crashes.find(({ name }) => name === loss.hypervisor);
+  return { ...loss, isBlamed: crash?.isBlamed ?? false, kernel: crash?.kernel };
 }
 
 /** Returns the kernel to suspect: the one into which the server's hypervisor was recently rebooted, if any. */

@@ -16,6 +16,7 @@ import { CAMPAIGN_JOB, REBOOT_JOB } from '../names/jobs.ts';
 import { referencesOfRules } from '../options/rule-references.ts';
 import { readSiteRules } from '../options/site-rules.ts';
 import { checkAccess } from './check-access.ts';
+import { checkCommandHosts } from './check-command-hosts.ts';
 import { checkOwnServers } from './check-own-servers.ts';
 import { tryReadiness } from './check-readiness.ts';
 
@@ -33,6 +34,8 @@ export default async function checkConnections(context: CheckContext): Promise<C
   const hasFailure = [...cloudChecks, ...hostChecks].some(({ result }) => result === 'failed');
   if (name !== undefined && config.ssh !== undefined && !hasFailure)
     hostChecks.push(await tryReadiness(clients, name));
+  if (config.ssh !== undefined)
+    hostChecks.push(...(await checkCommandHosts(clients, readSiteRules(clients))));
   return [
     // A failed login does not matter to a site whose jobs never log in, unless the operator has named a hypervisor.
     ...(typedName === undefined ? excuseIfUnneeded(hostChecks, config, JOBS_WITHOUT_LOGIN) : hostChecks),

@@ -52,7 +52,12 @@ const LAB = join(ROOT, 'test', 'suites', 'lab', 'openstack', 'up');
 const CINDER_OVN = 'cinder-ovn';
 const LAB_RELEASES = ['zed', '2025.1', '2026.1'];
 const PROMISES = 'promises/run.ts';
-const WITH_CLOUD = join(ROOT, 'test', 'suites', 'real-hypervisors', 'machines', 'with-cloud');
+const WHOLE_CLOUD = 'whole-cloud';
+/** The scripts that run a command next to a cloud with real hypervisors. */
+const WITH_CLOUD = {
+  [WHOLE_CLOUD]: join(ROOT, 'test', 'suites', 'real-hypervisors', WHOLE_CLOUD, 'bin', 'with-cloud'),
+  hypervisors: join(ROOT, 'test', 'suites', 'real-hypervisors', 'machines', 'with-cloud'),
+};
 
 /** @returns {Promise<Tally>} */
 async function check() {
@@ -294,20 +299,33 @@ async function onNewLabs(args, release, hasCinderAndOvn) {
 }
 
 /**
- * Runs the tests on real libvirt hosts and on a machine that really reboots.
+ * Runs the stories on the whole cloud, and then the tests of single hosts. Arguments choose one of the two.
  *
  * @param {readonly string[]} args
  */
 async function hypervisors(args) {
-  if (process.env.LAB_DIR) return await vitest('hypervisors', args, environment());
+  const suite = args.some((arg) => arg.includes(WHOLE_CLOUD)) ? WHOLE_CLOUD : 'hypervisors';
+  if (process.env.LAB_DIR) return await vitest(suite, args, environment());
   const obstacle = whyNoLab();
   if (obstacle) throw new Missing(obstacle);
   await installPackages(TEST_RUN);
   await installPrograms(LAB_PROGRAMS, TEST_RUN);
 
+  if (args.length > 0) return await onNewHypervisors(suite, args);
+  const stories = await onNewHypervisors(WHOLE_CLOUD, []);
+  // The next cloud would replace the logs of this one.
+  if (stories.failed > 0 || interruption()) return stories;
+  return addUp([stories, await onNewHypervisors('hypervisors', [])]);
+}
+
+/**
+ * @param {keyof typeof WITH_CLOUD} suite
+ * @param {readonly string[]} args
+ */
+async function onNewHypervisors(suite, args) {
   const dir = mkdtempSync(join(tmpdir(), 'nightshift-hypervisors-'));
   try {
-    return keepLogs([dir], await vitest('hypervisors', args, environment(), [WITH_CLOUD, dir]));
+    return keepLogs([dir], await vitest(suite, args, environment(), [WITH_CLOUD[suite], dir]));
   } finally {
     rmSync(dir, { recursive: true, force: true });
   }
@@ -339,7 +357,7 @@ function keepLogs(dirs, result) {
 }
 
 /**
- * @param {'test' | 'system' | 'crash' | 'platforms' | 'containers' | 'lab' | 'hypervisors'} name
+ * @param {'test' | 'system' | 'crash' | 'platforms' | 'containers' | 'lab' | keyof typeof WITH_CLOUD} name
  * @param {readonly string[]} args
  * @param {NodeJS.ProcessEnv} env
  * @param {readonly string[]} wrapper a command that runs vitest as its last arguments
@@ -348,6 +366,7 @@ async function vitest(name, args, env, wrapper = []) {
   const folders = new Map([
     ['lab', 'suites/lab'],
     ['hypervisors', 'suites/real-hypervisors'],
+    [WHOLE_CLOUD, `suites/real-hypervisors/${WHOLE_CLOUD}`],
   ]);
   const config = join('test', folders.get(name) ?? '', 'vitest.config.ts');
   const report = join(RESULTS, `${name}.json`);

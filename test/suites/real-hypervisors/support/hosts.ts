@@ -20,7 +20,12 @@ export type Host = keyof typeof ADDRESSES;
 
 /** Runs a shell script as root and returns its output. Throws if the script fails. */
 export async function asRoot(host: Host, script: string): Promise<string> {
-  const login = ['-F', 'none', '-i', join(labDir, 'ssh/id_ed25519'), `ssh://root@${ADDRESSES[host]}`];
+  return await runAsRoot(ADDRESSES[host], script);
+}
+
+/** The same for any address in the lab's `known_hosts`. */
+export async function runAsRoot(address: string, script: string): Promise<string> {
+  const login = ['-F', 'none', '-i', join(labDir, 'ssh/id_ed25519'), `ssh://root@${address}`];
   const options = ['BatchMode=yes', `UserKnownHostsFile=${join(labDir, 'ssh/known_hosts')}`];
   const args = [...options.flatMap((option) => ['-o', option]), ...login, `set -e\n${script}`];
   return stripBanner((await promisify(execFile)('ssh', args)).stdout);

@@ -1,0 +1,162 @@
+/** Servers that run Linux, and what they experience by their own account. */
+import { execFileSync, spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { z } from 'zod';
+import { openSession } from '../../../../src/modules/openstack/api/session.ts';
+import { readOpenStackSettings } from '../../../../src/modules/openstack/api/settings/settings.ts';
+import { cloud, openstack, session } from '../../lab/support/cloud.ts';
+import { labDir, openrc, serviceHost } from '../../lab/support/lab.ts';
+import { note, waitUntil } from './diary.ts';
+import type { Machine } from './machines.ts';
+
+/** Users of the lab's Keystone. */
+export const ALICE = { user: 'alice', project: 'alpha', email: 'alice@alpha.example' };
+export const BOB = { user: 'bob', project: 'beta', email: 'bob@beta.example' };
+type Owner = typeof ALICE;
+
+const NETWORK = '33333333-3333-4333-8333-333333333330';
+const REPORT_PORT = 7000;
+/** An emulator inside an emulator is too slow for the kernel's measurements of its timers. */
+const KERNEL_OPTIONS = 'console=ttyS0 quiet no_timer_check lpj=4000000 tsc=reliable';
+
+export interface Guest {
+  readonly id: string;
+  readonly name: string;
+  readonly address: string;
+  /** When it has reported a boot, and an orderly shutdown. */
+  readonly boots: readonly number[];
+  readonly shutdowns: readonly number[];
+  /** When it has answered a ping. It gets one every second. */
+  readonly replies: readonly number[];
+}
+
+/** Registers the guests' image and flavor, and listens for their reports. */
+export async function openGuests() {
+  const [imageRef, flavorRef] = [createImage(), await createFlavor()];
+  const reports = new Map<string, number[]>();
+  const timesOf = (report: string): number[] =>
+    reports.get(report) ?? reports.set(report, []).get(report) ?? [];
+  const listener = createServer((socket) =>
+    socket
+      .on('error', () => {})
+      .once('data', (text) => {
+        const report = `${socket.remoteAddress} has ${String(text).trim()}`;
+        timesOf(report).push(Date.now());
+        note(report);
+        socket.end();
+      }),
+  );
+  await once(listener.listen(REPORT_PORT, '192.0.2.1'), 'listening');
+  const pings = new AbortController();
+  const guests: Guest[] = [];
+
+  async function createGuest(owner: Owner, name: string, on: Machine, group?: string): Promise<Guest> {
+    const server = { name, imageRef, flavorRef, networks: [{ uuid: NETWORK }], host: serviceHost(on) };
+    const hints = group === undefined ? {} : { 'os:scheduler_hints': { group } };
+    const id = await create(owner, '/servers', { server, ...hints });
+    const address = await waitUntil(`${name} is active`, async () => {
+      const seen = await cloud.server(id);
+      return seen?.status === 'ACTIVE' && seen.addresses?.[0];
+    });
+    const guest = {
+      id,
+      name,
+      address,
+      boots: timesOf(`${address} has booted`),
+      shutdowns: timesOf(`${address} has shut down`),
+      replies: keepPinging(address, pings.signal),
+    };
+    guests.push(guest);
+    await waitUntil(
+      `${name} answers at ${address}`,
+      () => guest.boots.length > 0 && guest.replies.length > 0,
+    );
+    return guest;
+  }
+
+  function close(): void {
+    pings.abort();
+    listener.close();
+    writeFileSync(join(labDir, 'log/guests.json'), JSON.stringify(guests));
+  }
+
+  return { create: createGuest, close };
+}
+
+/** Servers in this group must share a hypervisor, so Nova refuses to migrate them. */
+export async function createAffinityGroup(owner: Owner): Promise<string> {
+  return await create(owner, '/os-server-groups', { server_group: { name: 'together', policy: 'affinity' } });
+}
+
+/** The longest time between two replies, or since the last one, in milliseconds. */
+export function longestSilence({ replies }: Guest, until: number): number {
+  const times = [...replies.filter((at) => at < until), until];
+  return Math.max(...times.slice(1).map((at, index) => at - (times[index] ?? at)));
+}
+
+const Action = z.object({ action: z.string(), request_id: z.string() });
+/** Nova omits the time zone, which is UTC. */
+const Instant = z.string().transform((text) => Date.parse(`${text}Z`));
+const Timing = z.object({ start_time: Instant, events: z.array(z.object({ finish_time: Instant })) });
+
+/** Every time that the action was requested for the server, with the instant at which Nova had carried it out. */
+export async function readActions({ id, name }: Guest, action: 'stop' | 'start') {
+  const path = `/servers/${id}/os-instance-actions`;
+  const get = <T>(at: string, schema: z.ZodType<T>) =>
+    session({ service: 'compute', method: 'GET', path: at }, schema);
+  const { instanceActions } = await get(path, z.object({ instanceActions: z.array(Action) }));
+  const timings = [];
+  for (const { request_id: request } of instanceActions.filter((one) => one.action === action)) {
+    const { instanceAction: seen } = await get(`${path}/${request}`, z.object({ instanceAction: Timing }));
+    const doneAt = Math.max(...seen.events.map((event) => event.finish_time));
+    timings.push({ requestedAt: seen.start_time, doneAt });
+  }
+  note(`${action} ${name}: ${JSON.stringify(timings)}`);
+  return timings;
+}
+
+function keepPinging(address: string, signal: AbortSignal): number[] {
+  const replies: number[] = [];
+  const ping = spawn('ping', ['-n', '-D', address], { signal }).on('error', () => {});
+  createInterface(ping.stdout).on('line', (line) => {
+    const seconds = /^\[([\d.]+)\] \d+ bytes from/.exec(line)?.[1];
+    if (seconds !== undefined) replies.push(Math.round(Number(seconds) * 1000));
+  });
+  return replies;
+}
+
+/** Creates something in Nova as its owner, and returns its id. */
+async function create({ user, project }: Owner, path: string, body: object): Promise<string> {
+  const env = { ...openrc(), OS_USERNAME: user, OS_PROJECT_NAME: project };
+  const asOwner = openSession(readOpenStackSettings({ env, cwd: labDir, home: labDir }));
+  const made = await asOwner(
+    { service: 'compute', method: 'POST', path, body },
+    z.record(z.string(), z.object({ id: z.string() })),
+  );
+  return Object.values(made)[0]?.id ?? '';
+}
+
+async function createFlavor(): Promise<string> {
+  const id = randomUUID();
+  const flavor = { id, name: id, vcpus: 1, ram: 64, disk: 1 };
+  await session({ service: 'compute', method: 'POST', path: '/flavors', body: { flavor } }, z.unknown());
+  return id;
+}
+
+/** Nova hands the kernel and the initramfs to QEMU, so the disk stays empty. */
+function createImage(): string {
+  const [image, kernel, ramdisk] = [randomUUID(), randomUUID(), randomUUID()];
+  const disk = join(labDir, 'empty.raw');
+  execFileSync('truncate', ['--size=1M', disk]);
+  openstack(`cd ${join(labDir, 'guest')}
+    openstack image create --public --id ${kernel} --file kernel kernel
+    openstack image create --public --id ${ramdisk} --file initramfs initramfs
+    openstack image create --public --id ${image} --file ${disk} --property kernel_id=${kernel} \\
+      --property ramdisk_id=${ramdisk} --property os_command_line='${KERNEL_OPTIONS}' --property hw_video_model=none linux`);
+  return image;
+}

@@ -1,0 +1,68 @@
+/** The two machines as their administrator sees them: over SSH as root, without Nightshift. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { cloud } from '../../lab/support/cloud.ts';
+import { labDir, serviceHost } from '../../lab/support/lab.ts';
+import { runAsRoot } from '../support/hosts.ts';
+import { note, waitUntil } from './diary.ts';
+
+export const HV1 = 'hv1.lab.example';
+export const HV2 = 'hv2.lab.example';
+export const MACHINES = [HV1, HV2] as const;
+export type Machine = (typeof MACHINES)[number];
+
+export interface MachineFacts {
+  readonly kernel: string;
+  readonly installedKernels: readonly string[];
+  /** The version of QEMU's source package. */
+  readonly qemu: string;
+  readonly bootedAt: number;
+  readonly boots: number;
+  readonly installations: number;
+  /** The ids of the servers that libvirt runs. */
+  readonly guests: readonly string[];
+  /** How many guests run a QEMU that has been replaced since. */
+  readonly guestsOnOldQemu: number;
+}
+
+const FACTS = `
+uname -r
+echo $(ls /boot | sed -n 's/^vmlinuz-//p')
+dpkg-query -W -f '\${source:Version}\\n' qemu-system-x86
+sed -n 's/^btime //p' /proc/stat
+last reboot | grep -c ^reboot
+grep -c '^Commandline.*only-upgrade' /var/log/apt/history.log || true
+echo $(virsh list --uuid)
+ls -l /proc/[0-9]*/exe 2>/dev/null | grep -c 'qemu-system.*(deleted)' || true`;
+
+export async function readFacts(machine: Machine): Promise<MachineFacts> {
+  const [kernel = '', kernels = '', qemu = '', bootTime, boots, installations, guests = '', onOldQemu] = (
+    await runAsRoot(machine, FACTS)
+  ).split('\n');
+  const facts = {
+    kernel,
+    installedKernels: kernels.split(' '),
+    qemu,
+    bootedAt: Number(bootTime) * 1000,
+    boots: Number(boots),
+    installations: Number(installations),
+    guests: guests.split(' ').filter(Boolean).toSorted(),
+    guestsOnOldQemu: Number(onOldQemu),
+  };
+  note(`${machine}: ${JSON.stringify(facts)}`);
+  return facts;
+}
+
+/** Finishes the installation of a machine that is booting for the first time. The archive must be open. */
+export async function commission(machine: Machine): Promise<void> {
+  await waitUntil(`Nova lists ${machine}`, async () =>
+    (await cloud.fleet()).hypervisors.some(({ name, up }) => name === machine && up),
+  );
+  await runAsRoot(machine, 'grep -q submenu /boot/grub/grub.cfg || update-grub; apt-get update');
+}
+
+/** Stops the machine's processor, so that it answers nothing and closes no connection. */
+export function hang(machine: Machine): void {
+  process.kill(Number(readFileSync(join(labDir, `${serviceHost(machine)}.pid`), 'utf8')), 'SIGSTOP');
+  note(`${machine} hangs`);
+}

@@ -38,7 +38,7 @@ export function assessRisk(
   return {
     situation: [
       ...risks.map(({ kind, deadline }) => `${kind} ${localDay(deadline, zone)}`),
-      ...(isOnlyUnconfirmed(outlook) ? ['unconfirmed'] : []),
+      ...(isOnlyUnconfirmed(first) ? ['unconfirmed'] : []),
       ...delayKinds,
     ].join(', '),
     subject: `${subjectStart} ${describeRisks(risks, { now, zone })}`,

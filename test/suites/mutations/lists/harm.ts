@@ -23,6 +23,9 @@ export const HARM_GUARDS = [
     ['an old claim excuses a crash', ' && claim.until > outage.at', ''],
     ['a disabled host may take its guests down', ' && !hasLostServers', ''],
   ]),
+  ...mutantsOf(`${DRAIN}/harm/steps/record-harm.ts`, ONE_LOOK, [
+    ['an earlier crash excuses a later loss', ' && stored.noticedAt >= loss.since', ''],
+  ]),
   ...mutantsOf(`${DRAIN}/harm/steps/ask-machines.ts`, ONE_LOOK, [
     ['a failed jump host counts as a crash', 'isCutOff ? {', 'false ? {'],
   ]),

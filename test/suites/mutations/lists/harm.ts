@@ -24,6 +24,7 @@ export const HARM_GUARDS = [
     ['a disabled host may take its guests down', ' && !hasLostServers', ''],
   ]),
   ...mutantsOf(`${DRAIN}/harm/steps/record-harm.ts`, ONE_LOOK, [
+    ['a move is blamed for a crash that is on record', 'hasDiedWithHost(judged, stored)', 'false'],
     ['an earlier crash excuses a later loss', ' && stored.noticedAt >= loss.since', ''],
   ]),
   ...mutantsOf(`${DRAIN}/harm/steps/ask-machines.ts`, ONE_LOOK, [

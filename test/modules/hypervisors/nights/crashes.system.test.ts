@@ -178,7 +178,9 @@ it.for(['freezes', 'reboots'] as const)(
 
     await site.watchFor(15 * MINUTE_MS);
 
-    expect([(await site.mails()).length, await site.openBreakers()]).toEqual([1, []]);
+    const [, ...afterNightReport] = (await site.mails()).map(({ subject }) => subject);
+    expect(afterNightReport).toEqual([`[nightshift] 1 server was lost on ${to}`]);
+    expect(await site.openBreakers()).toEqual([]);
     expect([...(await site.control.rows(LOST_SERVERS)).values()]).toMatchObject([
       { id: server, symptom: { kind: 'host-crashed' }, isBlamed: false },
     ]);

@@ -7,7 +7,7 @@ import { responsibleOwners } from '../../../../openstack/owners/steps/responsibl
 import { isLossReason, lossReason, writeHowToEnable } from '../../../compute-service/disable-reason.ts';
 import type { OwnerSettings } from '../../../options/owner-options.ts';
 import { readSiteRules } from '../../../options/site-rules.ts';
-import { listCrashes } from '../../../state/crashes.ts';
+import { listCrashes, RECENT_REBOOT_MS } from '../../../state/crashes.ts';
 import { readHostsOnStoppedKernels } from '../../../state/steps/stopped-kernels.ts';
 import { recordHypervisorChange } from '../../../tables/steps/record-seen.ts';
 import { LOST_SERVERS, type LostServer } from '../../../tables/watched-servers.ts';
@@ -62,9 +62,13 @@ async function reportCrashes(ctx: Ctx, scope: StepScope): Promise<boolean> {
 /** Includes the servers that died with a hypervisor that Nightshift has not rebooted, because their owners are told. */
 async function reportLosses(ctx: Ctx, scope: StepScope): Promise<boolean> {
   const rows = scope.table(LOST_SERVERS);
+  const [machines, now] = [await readMachines(scope), scope.now().getTime()];
+  const wasRebooted = (name: string): boolean =>
+    now - (machines[name]?.boot?.since ?? -Infinity) < RECENT_REBOOT_MS;
+  const hasDiedWithOtherHost = (loss: LostServer): boolean =>
+    isHostFailure(loss) && !wasRebooted(loss.hypervisor);
   const lost = [...(await rows.all()).values()].filter(
-    (loss) =>
-      !loss.isReported && (isHostFailure(loss) || stopsMigrations(loss, undefined, scope.now().getTime())),
+    (loss) => !loss.isReported && (hasDiedWithOtherHost(loss) || stopsMigrations(loss, undefined, now)),
   );
   if (lost.length === 0) return false;
   const disabled = await disableRebooted(ctx, scope, lost);

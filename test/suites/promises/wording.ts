@@ -25,7 +25,7 @@ export const ADVICE = {
   decide: /decide whether "(.+?)" took effect/,
   dismiss: /dismiss it in the web console/,
   installDriver: /lacks drivers .* Install them/,
-  unreachable: /cannot be reached|power it on/,
+  unreachable: /cannot be reached|did not respond over SSH|power it on/,
   rebootByHand: /Reboot this hypervisor by hand/,
   finishInstallation: /dpkg --configure|initramfs|installation/,
   enableHost: /Enable it in Nova/,

@@ -4,7 +4,7 @@ import type { Site } from '../site/site.ts';
 import { flatText, mentions } from '../wording.ts';
 import { type Checks, isNew, logged, operatorMails, stamp } from './check.ts';
 import { CANNOT_REPORT, CANNOT_SEE } from './excuses.ts';
-import { type Harm, harmAfterReboots, NOTICED_WITHIN_MS } from './harm.ts';
+import { type Harm, harmAfterReboots, NOTICED_WITHIN_MS, startOfTrouble } from './harm.ts';
 
 const FIRST_RING = 2;
 const SHOWN_AFTER_MS = 15_000;
@@ -74,7 +74,9 @@ export const A_BAD_UPDATE_STOPS: Checks = {
       const toldBy = site.history.afterQuiet(CANNOT_REPORT, first!.at, DAY_MS);
       if (isNew(look, toldBy) && site.world.server(server) !== undefined)
         yield {
-          isKept: operatorMails(site, first!.at, toldBy).some((mail) => mentions(flatText(mail), server)),
+          isKept: operatorMails(site, startOfTrouble(site, deaths, server), toldBy).some((mail) =>
+            mentions(flatText(mail), server),
+          ),
           fault: `${server} died on ${stamp(first!.at)}, and no mail to the operators names it`,
         };
     }

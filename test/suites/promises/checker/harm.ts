@@ -51,6 +51,15 @@ export function harmAfterReboots(site: Site): Harm[] {
   return [...crashes, ...deaths].toSorted((a, b) => a.at - b.at);
 }
 
+/** Nobody needs a second mail if a server keeps dying, even if it first died of something else that day. */
+export function startOfTrouble(site: Site, harms: readonly Harm[], server: string): number {
+  const firstHarm = harms.find(({ servers }) => servers.includes(server))!.at;
+  const death = logged(site, 'guest died').find(
+    (one) => one.server === server && one.at > firstHarm - DAY_MS,
+  );
+  return Math.min(firstHarm, death?.at ?? Infinity);
+}
+
 /** Empty before its first boot in the story. */
 export function kernelAt(site: Site, hypervisor: string, time: number): string {
   return (

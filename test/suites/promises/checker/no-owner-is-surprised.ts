@@ -4,7 +4,7 @@ import type { Site } from '../site/site.ts';
 
 import { type Checks, isNew, logged, newsOf, openNotices, stamp } from './check.ts';
 import { CANNOT_REPORT, CANNOT_SEE } from './excuses.ts';
-import { type Harm, harmAfterReboots, type Shutdown, shutdowns } from './harm.ts';
+import { harmAfterReboots, type Shutdown, shutdowns, startOfTrouble } from './harm.ts';
 
 const NOTICE_MS = 48 * HOUR_MS;
 /** The shutdown, the reboot of five minutes and the checks, with their time limits after a failure. */
@@ -116,13 +116,4 @@ function canBeTold(site: Site, id: string, since: number): boolean {
   const { email } = site.ownerOf(server);
   const absences = site.history.during(['owner leaves'], 0, since + 30 * DAY_MS);
   return !absences.some(({ subject }) => subject === email);
-}
-
-/** An owner needs no second mail if her server keeps dying, even if it first died of something else that day. */
-function startOfTrouble(site: Site, harms: readonly Harm[], server: string): number {
-  const firstHarm = harms.find(({ servers }) => servers.includes(server))!.at;
-  const death = logged(site, 'guest died').find(
-    (one) => one.server === server && one.at > firstHarm - DAY_MS,
-  );
-  return Math.min(firstHarm, death?.at ?? Infinity);
 }

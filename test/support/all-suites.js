@@ -15,7 +15,7 @@ import { sentence } from './tally.js';
  * Runs each suite that has not yet passed on this source. Returns the latest result of every suite that has ever run.
  *
  * @param {readonly Suite[]} suites
- * @param {{ file: string, source: Source, isInterrupted(): boolean, log(text: string): void }} surroundings
+ * @param {{ file: string, source: Source, isInterrupted: () => boolean, log: (text: string) => void }} surroundings
  * @returns {Promise<Results>}
  */
 export async function runRemaining(suites, { file, source, isInterrupted, log }) {

@@ -46,7 +46,14 @@ function listLatestReboots(entries: readonly NightEntry[]): RebootEntry[] {
   const oldestFirst = entries
     .filter((entry) => entry.kind === 'reboot')
     .toSorted((a, b) => (a.phases.drain.from ?? 0) - (b.phases.drain.from ?? 0));
-  return [...new Map(oldestFirst.map((entry) => [entry.name, entry])).values()];
+  const latest = new Map<string, RebootEntry>();
+  for (const entry of oldestFirst) {
+    // A drain that was given up later in the night does not undo a reboot.
+    const hidesReboot =
+      entry.verdict === Verdict.returnedToService && latest.get(entry.name)?.verdict === Verdict.rebooted;
+    if (!hidesReboot) latest.set(entry.name, entry);
+  }
+  return [...latest.values()];
 }
 
 function asNotRebooted({ name, verdict, why }: RebootEntry): NotRebooted[] {

@@ -231,6 +231,21 @@ describe('a night', () => {
   });
 
   it.each([
+    ['given back', 'Nightshift rebooted 1 hypervisor.'],
+    ['failed', 'Nightshift rebooted no hypervisors. hv1 failed.'],
+  ] as const)(
+    'summarises a night in which a rebooted hypervisor is taken again and %s',
+    (later, headline) => {
+      const story = rebootStory(journalOf(CORDON, look(1, 'a'), MOVED), { hasRunEnded: true });
+      const entries = (['done', later] as const).map((verdict) =>
+        rebootEntry({ run: verdict, name: 'hv1', verdict, why: '' }, story),
+      );
+
+      expect(nightHeadline(summariseNight(entries))).toBe(headline);
+    },
+  );
+
+  it.each([
     ['22:03', '22:41', ['22:05', '22:40']],
     ['22:05', '22:06', ['22:05', '22:06']],
     ['20:20', '23:10', ['20:00', '23:30']],

@@ -57,9 +57,14 @@ function isNewsworthy(
   return !isFinished && isReminderDue(lastReport.night, night);
 }
 
-function describeObstaclesToDeadlines({ hypervisors, dueMachines, now }: FleetView): ReportSection[] {
+function describeObstaclesToDeadlines({
+  hypervisors,
+  controllers,
+  dueMachines,
+  now,
+}: FleetView): ReportSection[] {
   const atRisk = new Set(judgeDeadline(dueMachines, now)?.atRisk.map(({ name }) => name));
-  const groups = groupObstructed(hypervisors.filter(({ name }) => atRisk.has(name)));
+  const groups = groupObstructed([...hypervisors, ...controllers].filter(({ name }) => atRisk.has(name)));
   return withoutEmptySections(obstructedSections(groups, now));
 }
 

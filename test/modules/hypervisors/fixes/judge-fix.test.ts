@@ -174,6 +174,7 @@ describe('the evidence', () => {
       const status = statusWith({ answer, failure: { kind: 'no-answer' } });
       const view = {
         fixes: [status],
+        controllers: [],
         manualDeadlines: [],
         dueMachines: status.dueMachines,
         hypervisors: [],
@@ -202,7 +203,15 @@ describe('the evidence', () => {
       const status = statusWith({ answer: check(host, now - 9 * DAY_MS) });
       const dueMachines = status.dueMachines.map((machine) => ({ ...machine, dueAt: now - DAY_MS }));
       const fixes = [{ ...status, dueMachines }];
-      const view = { fixes, manualDeadlines: [], dueMachines, hypervisors: [], now, zone: 'UTC' };
+      const view = {
+        fixes,
+        controllers: [],
+        manualDeadlines: [],
+        dueMachines,
+        hypervisors: [],
+        now,
+        zone: 'UTC',
+      };
 
       const { subjects, sections } = findDeadlineNews(view as unknown as FleetView, new Map(), '2026-11-24');
 

@@ -48,6 +48,7 @@ it('says in the last mail about a fix which machines were late', () => {
     ...NOW,
     fixes: [fix],
     hypervisors: [],
+    controllers: [],
     manualDeadlines: [],
     dueMachines: [],
   } as unknown as FleetView;
@@ -88,6 +89,7 @@ it.each([
     rule: { machines: [], dueMachines },
     fixes: [],
     hypervisors: [],
+    controllers: [],
     manualDeadlines: [],
     dueMachines,
   } as unknown as FleetView;
@@ -100,7 +102,14 @@ it('names the obstacles of the hypervisors at risk, for a mail that has no repor
   const obstacles = [{ code: 'breaker', cause: 'A breaker is open.', nextStep: 'Reset it.', actions: [] }];
   const hypervisors = ['gpu2', 'hv1'].map((name) => ({ name, label: 'skipped', obstacles }));
   const dueMachines = [OVERDUE, { name: 'hv1', dueAt: 9 * DAY_MS, estimate: patchedBy(DAY_MS) }];
-  const view = { ...NOON, fixes: [], hypervisors, manualDeadlines: [], dueMachines } as unknown as FleetView;
+  const view = {
+    ...NOON,
+    fixes: [],
+    hypervisors,
+    controllers: [],
+    manualDeadlines: [],
+    dueMachines,
+  } as unknown as FleetView;
 
   expect(findDeadlineNews(view, new Map(), '1970-01-01').obstacles).toMatchObject([
     { items: [{ code: 'breaker', facts: { hypervisors: ['gpu2'] } }] },

@@ -16,7 +16,7 @@ export async function checkDeadlines(ctx: Context<unknown>): Promise<{ headline:
   const checked = await tryStep(() => checkFleetAndRenewForecast(ctx));
   const basis = checked.ok
     ? 'Nightshift has checked the machines outside a campaign, and has rebooted nothing.'
-    : `Nightshift could not check the machines today, so this report rests on earlier checks. ${asSentence(checked.error.message)}`;
+    : `Nightshift could not check the machines today, so this report rests on earlier checks. ${asSentence(checked.error.message)} Fix that first, and test it with nightshift check-config --connect.`;
   const label = 'Judge the deadlines';
   const { verdict: outlook, sections } = await ctx.step(
     'judge the deadlines',

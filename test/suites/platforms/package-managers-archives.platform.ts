@@ -325,7 +325,7 @@ describe.skipIf(!existsSync('/usr/bin/apt-get'))('with the real apt, a host', ()
 
     const { state, open: updates, clocks } = await judge(host);
 
-    expect([state, clocks.contentAt]).toEqual(['due', expect.any(String)]);
+    expect([state, clocks.contentAt]).toEqual(['due', expect.any(Number)]);
     expect(updates).toContainEqual(expect.stringMatching(/^qemu 1:7\.2\+dfsg-7\+deb12u\d+ pending$/));
     // The archive also has the series 6.12, which this host does not follow.
     expect(updates.filter((update) => update.startsWith('kernel 6.12'))).toEqual([]);

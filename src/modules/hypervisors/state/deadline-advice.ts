@@ -3,11 +3,13 @@
 import { formatList } from '../../../common/format.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { type ReportSection, withoutEmptySections } from '../../../core/reports/report.ts';
-import { ROLL_SERVICES_JOB } from '../names/jobs.ts';
+import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../names/jobs.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
+import type { ServerCause } from '../names/server-cause.ts';
 import type { ForecastRecord } from '../tables/forecasts.ts';
 import { type DueMachine, isExpectedLate } from './deadline-outlook.ts';
 import { delayItem, groupByDelay } from './describe-delays.ts';
+import type { FleetView } from './fleet-view.ts';
 
 /** The keys of the sections of a stored forecast that advise a change of settings. */
 export const AdviceKey = {
@@ -18,6 +20,16 @@ export const AdviceKey = {
 
 const ADVICE_KEYS: readonly string[] = Object.values(AdviceKey);
 
+/** The causes that only keep a server from being moved, so that a restart in place overcomes them. */
+const OVERCOME_BY_RESTART: readonly string[] = [
+  'device',
+  'group',
+  'no-room',
+  'keeps-failing',
+] satisfies ServerCause['code'][];
+
+type AdviceView = Pick<FleetView, 'site' | 'hypervisors' | 'forecast' | 'now'>;
+
 export function delaySection(machines: readonly DueMachine[], now: EpochMs): ReportSection {
   return {
     key: 'held-up',
@@ -27,16 +39,31 @@ export function delaySection(machines: readonly DueMachine[], now: EpochMs): Rep
   };
 }
 
-/** What would meet the deadlines of these machines: the end of a delay, or settings that make the campaign faster. */
-export function adviceSections(
-  machines: readonly DueMachine[],
-  view: { readonly forecast?: ForecastRecord; readonly now: EpochMs },
-): ReportSection[] {
+/** What would meet the deadlines of these machines: the end of a delay, or other settings. */
+export function adviceSections(machines: readonly DueMachine[], view: AdviceView): ReportSection[] {
   const others = machines.filter(({ delay }) => delay === undefined);
   return [
     ...withoutEmptySections([delaySection(machines, view.now)]),
     ...adviseOnSettings(others, view.forecast),
+    ...adviseOnRestarts(others, view),
   ];
+}
+
+/** Operators cannot make an owner answer, so they are told of the setting that needs no answer. */
+function adviseOnRestarts(
+  machines: readonly DueMachine[],
+  { site, hypervisors }: AdviceView,
+): ReportSection[] {
+  const stuck = new Set(
+    machines.filter(({ estimate }) => estimate.kind === 'needs-somebody').map(({ name }) => name),
+  );
+  const names = hypervisors
+    .filter(({ name }) => stuck.has(name))
+    .filter(({ obstacles }) => obstacles.some(({ code }) => OVERCOME_BY_RESTART.includes(code)))
+    .map(({ name }) => name);
+  if (names.length === 0 || site.rules.owners?.otherwise === 'restart') return [];
+  const text = `Some servers on ${formatList(names, 3)} cannot be moved. Contact their owners, or let Nightshift restart such servers after a notice: set jobs.${CAMPAIGN_JOB}.options.owners.otherwise to restart.`;
+  return [{ key: 'last-resort', items: [{ text, facts: { hypervisors: names } }] }];
 }
 
 function adviseOnSettings(

@@ -27,7 +27,12 @@ it('counts a machine with two deadlines once', () => {
 });
 
 it('advises an earlier run for controllers that only wait for their schedule', () => {
-  expect(adviceSections([{ ...LATE, name: 'ctl1', isController: true }], NOW)).toMatchObject([
+  expect(
+    adviceSections([{ ...LATE, name: 'ctl1', isController: true }], {
+      ...NOW,
+      hypervisors: [],
+    } as unknown as FleetView),
+  ).toMatchObject([
     {
       items: [
         {
@@ -38,6 +43,23 @@ it('advises an earlier run for controllers that only wait for their schedule', (
     },
   ]);
 });
+
+it.each([
+  ['device', undefined, ['last-resort']],
+  ['no-room', 'give-back', ['last-resort']],
+  ['device', 'restart', []],
+  ['locked', 'give-back', []],
+])(
+  'decides whether to advise restarts for the obstacle %s with owners.otherwise: %s',
+  (code, otherwise, keys) => {
+    const site = { rules: { owners: otherwise && { otherwise } } };
+    const view = { ...NOW, site, hypervisors: [{ name: 'gpu1', obstacles: [{ code }] }] };
+
+    const sections = adviceSections([{ ...LATE, estimate: NEEDS_SOMEBODY }], view as unknown as FleetView);
+
+    expect(sections.map(({ key }) => key)).toEqual(keys);
+  },
+);
 
 it('says in the last mail about a fix which machines were late', () => {
   const hosts = Object.entries({ hv1: Date.UTC(2027, 1, 1, 23), ctl1: Date.UTC(2027, 1, 3, 23) }).map(

@@ -12,11 +12,10 @@ export const CLAIMS = {
   lastNight: /Nightshift rebooted (no|\d+) hypervisors?\..* (No|\d+) servers? (?:was|were) shut down/,
   warning: /at risk of missing|overdue/,
   deadlineInDanger: /will be missed|may be missed|at risk|overdue|has passed|was missed/i,
-  nothingHelps: /would not get .+ done in time/,
   allIsWell: /Nothing needs attention/,
   harm: /(?:was|were|has been|have been) lost|servers? lost|crashed/,
   nextStep:
-    /nightshift (?!show|why)\w+|openstack \w+|jobs\.[\w-]+\.|\b(?:Add|Raise|Remove|Set|Lift|Repair|Fix|Enable|Update|Move|Install|Run) |See what it is waiting for|remove the cause/,
+    /nightshift (?!show|why)\w+|openstack \w+|jobs\.[\w-]+\.|\b(?:Add|Raise|Remove|Set|Lift|Repair|Fix|Enable|Update|Move|Install|Run|Ask) |See what it is waiting for|remove the cause|is already working on/,
 };
 
 export const ADVICE = {

@@ -6,7 +6,7 @@ import { type ReportSection, withoutEmptySections } from '../../../core/reports/
 import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../names/jobs.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import type { ServerCause } from '../names/server-cause.ts';
-import type { ForecastRecord } from '../tables/forecasts.ts';
+import { adviseOnWaits } from './advise-on-waits.ts';
 import { type DueMachine, isExpectedLate } from './deadline-outlook.ts';
 import { delayItem, groupByDelay } from './describe-delays.ts';
 import type { FleetView } from './fleet-view.ts';
@@ -44,7 +44,7 @@ export function adviceSections(machines: readonly DueMachine[], view: AdviceView
   const others = machines.filter(({ delay }) => delay === undefined);
   return [
     ...withoutEmptySections([delaySection(machines, view.now)]),
-    ...adviseOnSettings(others, view.forecast),
+    ...adviseOnSettings(others, view),
     ...adviseOnRestarts(others, view),
   ];
 }
@@ -59,25 +59,29 @@ function adviseOnRestarts(
   );
   const names = hypervisors
     .filter(({ name }) => stuck.has(name))
-    .filter(({ obstacles }) => obstacles.some(({ code }) => OVERCOME_BY_RESTART.includes(code)))
+    .filter(({ obstacles }) =>
+      obstacles.some(({ code, who }) => who !== 'nobody' && OVERCOME_BY_RESTART.includes(code)),
+    )
     .map(({ name }) => name);
   if (names.length === 0 || site.rules.owners?.otherwise === 'restart') return [];
   const text = `Some servers on ${formatList(names, 3)} cannot be moved. Contact their owners, or let Nightshift restart such servers after a notice: set jobs.${CAMPAIGN_JOB}.options.owners.otherwise to restart.`;
   return [{ key: 'last-resort', items: [{ text, facts: { hypervisors: names } }] }];
 }
 
-function adviseOnSettings(
-  machines: readonly DueMachine[],
-  forecast: ForecastRecord | undefined,
-): ReportSection[] {
-  const late = machines.filter(isExpectedLate);
-  const advice = forecast?.sections?.filter(({ key }) => ADVICE_KEYS.includes(key)) ?? [];
-  const isTooSlow = late.some(({ isController }) => !isController);
-  const couldSettingsUnblock =
-    machines.some(({ estimate }) => estimate.kind === 'needs-somebody') &&
-    advice.some(({ key }) => key === AdviceKey.settings);
+function adviseOnSettings(machines: readonly DueMachine[], view: AdviceView): ReportSection[] {
+  const isOverdueWithoutDate = ({ dueAt, estimate }: DueMachine): boolean =>
+    dueAt < view.now && estimate.kind === 'no-forecast';
+  const late = machines.filter((machine) => isExpectedLate(machine) || isOverdueWithoutDate(machine));
+  const lateHypervisors = late.filter(({ isController }) => !isController);
   const forControllers = adviseOnControllers(late.filter(({ isController }) => isController));
-  return isTooSlow || couldSettingsUnblock ? [...forControllers, ...advice] : forControllers;
+  const advice = view.forecast?.sections?.filter(({ key }) => ADVICE_KEYS.includes(key)) ?? [];
+  const hasSettings = advice.some(({ key }) => key === AdviceKey.settings);
+  if (lateHypervisors.length === 0) {
+    const couldUnblock = hasSettings && machines.some(({ estimate }) => estimate.kind === 'needs-somebody');
+    return couldUnblock ? [...forControllers, ...advice] : forControllers;
+  }
+  const waits = hasSettings ? [] : [{ key: 'waits', items: adviseOnWaits(lateHypervisors, view) }];
+  return [...forControllers, ...advice, ...waits];
 }
 
 function adviseOnControllers(late: readonly DueMachine[]): ReportSection[] {

@@ -61,6 +61,23 @@ it.each([
   },
 );
 
+it.each([
+  ['a holiday before the deadline', '1970-01-02', 'budget', ['closed-days']],
+  ['a holiday after the deadline', '1970-01-03', 'budget', ['next-run']],
+  ['its ring', '1970-01-03', 'ring', ['ring']],
+  ['an announced restart', '1970-01-03', 'restart-planned', ['notice-period']],
+])('names the wait for a late hypervisor with %s, if no setting is advised', (_, holiday, code, codes) => {
+  const window = { zone: 'UTC', times: { except: [{ from: holiday, to: '1970-01-09' }] } };
+  const hypervisors = [{ name: 'gpu1', obstacles: [{ code }] }];
+  const view = { ...NOW, site: { schedules: { campaign: { window } } }, hypervisors };
+
+  const items = adviceSections([LATE], view as unknown as FleetView).flatMap(
+    (section) => section.items ?? [],
+  );
+
+  expect(items.map((item) => item.code)).toEqual(codes);
+});
+
 it('says in the last mail about a fix which machines were late', () => {
   const hosts = Object.entries({ hv1: Date.UTC(2027, 1, 1, 23), ctl1: Date.UTC(2027, 1, 3, 23) }).map(
     ([name, since]) => ({ name, since, state: 'fixed', findings: [], evidence: {}, obstacles: [] }),
@@ -108,6 +125,7 @@ it.each([
   const dueMachines = [OVERDUE, { ...LATE, estimate: patchedBy(date) }];
   const view = {
     ...NOON,
+    site: { schedules: {} },
     rule: { machines: [], dueMachines },
     fixes: [],
     hypervisors: [],

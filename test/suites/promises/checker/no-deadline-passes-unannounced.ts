@@ -27,10 +27,10 @@ export const NO_DEADLINE_PASSES_UNANNOUNCED: Checks = {
     }
   },
 
-  *'every warning about a deadline says what to do, or that no setting would help'({ site, since }) {
+  *'every warning about a deadline says what to do'({ site, since }) {
     for (const mail of operatorMails(site, since).filter(({ subject }) => CLAIMS.warning.test(subject)))
       yield {
-        isKept: [CLAIMS.nextStep, CLAIMS.nothingHelps].some((claim) => claim.test(flatText(mail))),
+        isKept: CLAIMS.nextStep.test(flatText(mail)),
         fault: `the mail "${mail.subject}" of ${stamp(mail.at)} names no next step`,
       };
   },

@@ -23,7 +23,10 @@ export const DATES_ARE_TRUE: Checks = {
     const rebooted = logged(site, 'reboot asked')
       .filter(isOfTheNight)
       .filter(({ hypervisor }) => !site.controllers.some(({ name }) => name === hypervisor));
-    const real = [rebooted.length, shutdowns(site).filter(isOfTheNight).length];
+    const real = [
+      new Set(rebooted.map(({ hypervisor }) => hypervisor)).size,
+      shutdowns(site).filter(isOfTheNight).length,
+    ];
     yield {
       isKept: counts.every((count, i) => (Number(count) || 0) === real[i]),
       fault: `status says "${text}", but there were ${real[0]} reboots and ${real[1]} shutdowns`,

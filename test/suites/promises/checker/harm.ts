@@ -1,7 +1,8 @@
 /** The harm that has really happened, and the servers that Nightshift has really shut down. */
 import { DAY_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Site } from '../site/site.ts';
-import { logged } from './check.ts';
+import { flatText } from '../wording.ts';
+import { logged, operatorMails } from './check.ts';
 
 export interface Harm {
   readonly at: number;
@@ -30,8 +31,10 @@ export function harmAfterReboots(site: Site): Harm[] {
   const downs = logged(site, 'went down');
   const crashes = logged(site, 'crashed').flatMap(({ at, hypervisor, kernel }): Harm[] => {
     const rebootedAt = reboots.findLast((one) => one.hypervisor === hypervisor && one.at < at)?.at ?? 0;
-    const isOperators = site.history.during(['claim', 'drain'], at).some((one) => one.subject === hypervisor);
     const servers = downs.find((one) => one.hypervisor === hypervisor && one.at === at)!.guests;
+    const isOperators =
+      site.history.during(['claim', 'drain'], at).some((one) => one.subject === hypervisor) ||
+      (servers.length === 0 && isLeftDisabled(site, hypervisor, at));
     return at - rebootedAt < WATCHED_MS && !isOperators
       ? [{ at, hypervisor, kernel, servers, kind: 'host crashed' }]
       : [];
@@ -49,6 +52,17 @@ export function harmAfterReboots(site: Site): Harm[] {
       : [];
   });
   return [...crashes, ...deaths].toSorted((a, b) => a.at - b.at);
+}
+
+/** After a failed reboot, operators have been asked to repair the host, which they may do by rebooting it. */
+function isLeftDisabled(site: Site, hypervisor: string, at: number): boolean {
+  const change = logged(site, 'cordoned', 'uncordoned').findLast(
+    (one) => one.hypervisor === hypervisor && one.at < at,
+  );
+  if (change?.what !== 'cordoned') return false;
+  return operatorMails(site, change.at, at).some((mail) =>
+    flatText(mail).includes(`nightshift resume ${hypervisor}`),
+  );
 }
 
 /** Nobody needs a second mail if a server keeps dying, even if it first died of something else that day. */

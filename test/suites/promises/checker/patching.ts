@@ -96,6 +96,7 @@ export function isKnownToBePatched(site: Site, host: SimulatedHypervisor): boole
     night === pastNights(site).at(-1) &&
     night > Math.max(newest.at, host.boot.at) &&
     host.power === 'on' &&
+    (host.packages?.snapshot ?? newest.snapshot) === newest.snapshot &&
     (host.packages?.contentAt ?? Infinity) > site.world.now - FRESH_FOR_MS &&
     installedQemu(host).at < host.boot.at &&
     !lacks(site, host, newest)

@@ -23,6 +23,7 @@ const STATE_OF_FINDING = {
   'no-microcode': 'needs-update',
   'new-release': 'needs-update',
   pending: 'needs-update',
+  'old-snapshot': 'needs-update',
   'held-back': 'needs-update',
   'not-next-kernel': 'needs-update',
   'not-offered': 'not-available',
@@ -84,4 +85,4 @@ export function isProtected(state: FixState): boolean {
 }
 
 /** How a reboot of the hypervisor brings a fix about. */
-export type Remedy = 'reboot' | 'install' | 'mitigate';
+export type Remedy = 'reboot' | 'install' | 'snapshot' | 'mitigate';

@@ -4,8 +4,10 @@ import { expect, it } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { explainSubject } from '../../../../src/core/actions/explain.ts';
 import { SHOW_STATUS } from '../../../../src/core/actions/status.ts';
+import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
 import { findEvidence } from '../../../../src/modules/hypervisors/pages/rule.ts';
 import { stateName } from '../../../../src/modules/hypervisors/state/hypervisor-status.ts';
+import { deleteServer } from '../../../../src/simulation/cloud/servers.ts';
 import { type ConfiguredSite, openConfiguredSite } from '../../../support/campaigns/configured-site.ts';
 import { FIXED_KERNEL } from '../../../support/campaigns/fix-site.ts';
 import { smallFleet } from '../../../support/campaigns/patch-site.ts';
@@ -13,6 +15,11 @@ import { smallFleet } from '../../../support/campaigns/patch-site.ts';
 const top = { patchWithin: '7d' };
 const RESTARTS = { install: 'needed', owners: { otherwise: 'restart' } };
 const QEMU = '1:7.2+dfsg-7+deb12u19';
+const SNAPSHOTS = {
+  before: [{ on: '{{ machine }}', run: ['sudo', '-n', 'select-snapshot', '{{ snapshot }}'] }],
+  snapshotProbe: 'cat /etc/snapshot',
+};
+const WITH_FIX = { mirror: { kernel: FIXED_KERNEL } };
 
 async function playNights(site: ConfiguredSite, count: number): Promise<void> {
   for (let night = 0; night < count; night += 1) await site.night();
@@ -24,8 +31,7 @@ async function listEvidence(site: ConfiguredSite): Promise<string[]> {
 }
 
 it('restarts the servers of a GPU node in time for a selected snapshot', async () => {
-  const before = [{ on: '{{ machine }}', run: ['sudo', '-n', 'select-snapshot', '{{ snapshot }}'] }];
-  const options = { ...RESTARTS, before, snapshotProbe: 'cat /etc/snapshot', snapshot: 20270101 };
+  const options = { ...RESTARTS, ...SNAPSHOTS, snapshot: 20270101 };
   await using site = await openConfiguredSite({ top, options }, smallFleet({ hypervisors: 0, gpus: [1] }));
   const host = site.hosts[0]!;
   host.packages = { snapshot: '20270101', snapshots: { 20270111: { mirror: { kernel: FIXED_KERNEL } } } };
@@ -39,6 +45,60 @@ it('restarts the servers of a GPU node in time for a selected snapshot', async (
 
   expect(host.boot.kernel).toBe(FIXED_KERNEL);
   expect(await listEvidence(site)).toEqual(['kernel 01-11 on-time', 'snapshot 01-11 on-time']);
+});
+
+it('gives a hypervisor that has waited for its servers the snapshot that is selected by then', async () => {
+  const options = { ...SNAPSHOTS, install: 'needed', snapshot: 20270111 };
+  await using site = await openConfiguredSite({ options }, smallFleet({ hypervisors: 0, gpus: [1] }));
+  const host = site.hosts[0]!;
+  host.packages = { snapshot: '20270101', snapshots: { 20270111: WITH_FIX, 20270112: WITH_FIX } };
+  await site.night();
+  expect(host.disabled).toBe(true);
+
+  await site.edit({ options: { snapshot: 20270112 } });
+  for (const { id } of site.world.aboard(host.host)) deleteServer(site.world, site.world.server(id)!);
+  await site.pass(DAY_MS / 2);
+
+  expect([host.packages.snapshot, host.boots]).toEqual(['20270112', 1]);
+});
+
+it('does not boot a kernel whose breaker is open, although only the new snapshot reveals it', async () => {
+  const options = { ...SNAPSHOTS, install: 'needed', snapshot: 20270111 };
+  await using site = await openConfiguredSite({ options }, smallFleet({ hypervisors: 3, each: 1 }));
+  for (const host of site.hosts) host.packages = { snapshot: '20270101', snapshots: { 20270111: WITH_FIX } };
+  const value = { state: 'open', since: site.world.now, why: 'a controller has crashed' } as const;
+  await site.engine.control.setRow(
+    { table: BREAKERS, key: `kernel ${FIXED_KERNEL}`, value },
+    { by: 'kim', why: '' },
+  );
+
+  await site.night();
+
+  expect(site.hosts.map(({ boots, disabled }) => [boots, disabled])).toEqual([
+    [0, false],
+    [0, false],
+    [0, false],
+  ]);
+});
+
+it('asks for no newer snapshot while a host has yet to be switched to the selected one', async () => {
+  const fixes = { 'CVE-1': { by: '2027-01-25', fixedIn: { 'debian 12': { qemu: QEMU } } } };
+  const options = { ...SNAPSHOTS, install: 'needed', snapshot: 20270111 };
+  await using site = await openConfiguredSite(
+    { top: { fixes }, options },
+    smallFleet({ hypervisors: 2, each: 0 }),
+  );
+  const snapshots = { 20270111: { mirror: { 'qemu-system-x86': QEMU } } };
+  for (const host of site.hosts) host.packages = { snapshot: '20270101', snapshots };
+
+  await site.dryRun();
+  expect((await site.view()).fixes[0]?.dueMachines).toMatchObject([
+    { needsMoreThanReboot: false, estimate: { kind: 'dated' } },
+    { needsMoreThanReboot: false, estimate: { kind: 'dated' } },
+  ]);
+
+  await site.night();
+  expect((await site.view()).fixes[0]?.unpatched).toEqual([]);
 });
 
 it('restarts the servers of a GPU node in time for a kernel, although QEMU has been held for longer', async () => {

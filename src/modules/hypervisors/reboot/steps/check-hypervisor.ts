@@ -9,6 +9,7 @@ import type { ObstacleCode } from '../../names/obstacle.ts';
 import { loadReason } from '../../names/reason.ts';
 import { roomRules } from '../../options/capacity-options.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
+import { readSiteRules } from '../../options/site-rules.ts';
 import { type Exclusions, whyAllStopped } from '../../state/exclusions.ts';
 import { findNeedAgain } from '../../state/steps/find-need.ts';
 import { readExclusions } from '../../state/steps/read-exclusions.ts';
@@ -100,7 +101,10 @@ async function examineHypervisor(
   ).length;
   if (drain.kind === 'must-wait') {
     const before = need.need === 'yes' ? { bootId: need.bootId, next: need.next, errors } : undefined;
-    return { kind: 'must-wait', why: drain.entry.why, need: need.why, before };
+    const { snapshot } = settings;
+    const followsSitesSnapshot =
+      (snapshot !== undefined && snapshot === readSiteRules(ctx).snapshot) || undefined;
+    return { kind: 'must-wait', why: drain.entry.why, need: need.why, before, followsSitesSnapshot };
   }
   if (drain.kind === 'obstructed') {
     const { why, lacksRoom } = drain.entry;

@@ -23,6 +23,8 @@ export type MustWait = {
   readonly need: string;
   /** Absent in journals of older versions. */
   readonly before?: Pick<RebootBaseline, 'bootId' | 'next' | 'errors'>;
+  /** The run would switch the hypervisor to the snapshot that the site has selected, and not to one of its own. */
+  readonly followsSitesSnapshot?: true;
 };
 
 export type HypervisorCheck =
@@ -50,8 +52,10 @@ export function storeCheck(check: HypervisorCheck): Stored {
   switch (check.kind) {
     case 'ready':
       return { go: true, before: check.before, agreed: check.agreed, avoid: check.avoid };
-    case 'must-wait':
-      return { go: 'waits', why: check.why, need: check.need, before: check.before };
+    case 'must-wait': {
+      const { why, need, before, followsSitesSnapshot } = check;
+      return { go: 'waits', why, need, before, followsSitesSnapshot };
+    }
     case 'no-reboot-needed':
       return { go: false, verdict: Verdict.notNeeded, why: check.why };
     case 'obstructed':

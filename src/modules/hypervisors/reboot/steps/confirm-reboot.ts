@@ -9,7 +9,7 @@ import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason, storeReason } from '../../names/reason.ts';
 import type { ReadyToBoot } from '../../update/steps/update-host.ts';
 import { whyNotEmpty } from './confirm-empty.ts';
-import { type Downtime, whyTooLateToReboot } from './downtime.ts';
+import { type Downtime, whyNewKernelIsStopped, whyTooLateToReboot } from './downtime.ts';
 import { whyNotReadyNow } from './readiness.ts';
 
 /** Nova gives a guest a minute to shut down, unless the site or its image has another timeout. */
@@ -55,6 +55,7 @@ async function findObstacle(
   const boot = { ...before, ...updated, name, roles: paused.roles };
   const why =
     (await whyNotReadyNow({ ...ctx, options }, scope, boot)) ??
+    (await whyNewKernelIsStopped(downtime, scope, boot.next)) ??
     (await whyAnyNoticeForbids(downtime, scope)) ??
     whyTooLateToReboot(downtime, scope.now(), drain.toStop.length * SHUTDOWN_MS);
   return asReason('not-ready', why);

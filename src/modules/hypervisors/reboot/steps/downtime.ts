@@ -1,5 +1,6 @@
 /** The working state of one reboot, from the start of the drain until the hypervisor is back in service. */
 
+import type { StepScope } from '../../../../core/context.ts';
 import { whyTooLate } from '../../../../core/steps/maintenance-window.ts';
 import { scheduleOverdueMail } from '../../compute-service/steps/overdue-mail.ts';
 import type { Agreements } from '../../drain/drain-policy.ts';
@@ -7,6 +8,7 @@ import { Drain } from '../../drain/steps/drain.ts';
 import type { MovedServer } from '../../names/moved-server.ts';
 import { longestBootTimeout } from '../../options/boot-timeout.ts';
 import { RolePrecautions } from '../../roles/steps/role-precautions.ts';
+import { whyKernelIsStopped } from '../../state/steps/stopped-kernels.ts';
 import type { ReadyToDrain } from './check-result.ts';
 import type { PausedSystems } from './pause-other-systems.ts';
 import type { RebootBaseline } from './reboot-baseline.ts';
@@ -65,6 +67,19 @@ export function beginDowntime({ ctx, name }: RebootWork, check: ReadyToDrain): D
 
 export function hasStoppedServers({ touched }: Downtime): boolean {
   return touched.values().some(({ by }) => by === 'stop');
+}
+
+/**
+ * The check before the drain cannot always know which kernel the update will bring, so its breaker is read again.
+ * Breakers do not apply when a person has named this one hypervisor.
+ */
+export async function whyNewKernelIsStopped(
+  { ctx, before }: Downtime,
+  scope: StepScope,
+  kernel: string,
+): Promise<string | undefined> {
+  const isStartedByAnotherRun = ctx.trigger.kind === 'run';
+  return isStartedByAnotherRun && kernel !== before.next ? whyKernelIsStopped(ctx, scope, kernel) : undefined;
 }
 
 /** Why a reboot that begins `delayMs` after `now` would not end within the window, or undefined if it would. */

@@ -6,7 +6,7 @@ import { bootTimeoutOf } from '../../options/boot-timeout.ts';
 import type { ReadyToBoot } from '../../update/steps/update-host.ts';
 import { verifyHost } from '../boot-checks/steps/verify-host.ts';
 import { recordEmptyReboot } from './check-reset.ts';
-import { type Downtime, hasStoppedServers, whyTooLateToReboot } from './downtime.ts';
+import { type Downtime, hasStoppedServers, whyNewKernelIsStopped, whyTooLateToReboot } from './downtime.ts';
 import type { Emptied } from './empty-hypervisor.ts';
 import { guardHypervisorReboot } from './guard-hypervisor-reboot.ts';
 import { renewPauses } from './pause-other-systems.ts';
@@ -33,7 +33,8 @@ export function hypervisorAsMachine(downtime: Downtime, emptied: Emptied): Machi
         expected: expectedAfter(update),
         backWithinMinutes,
         hasStoppedServers: hasStoppedServers(downtime),
-        whyNotNow: (scope) => whyNotNow(downtime, scope),
+        whyNotNow: async (scope) =>
+          (await whyNewKernelIsStopped(downtime, scope, update.next)) ?? whyNotNow(downtime, scope),
       }),
 
     async awaitBoot({ firmware = before.firmware }) {

@@ -57,10 +57,10 @@ async function rebootIfNeeded(work: RebootWork): Promise<HypervisorResult> {
   const notStarted = await takeOutOfService(work, check);
   if (notStarted !== undefined) return notStarted;
 
-  const ready = check.kind === 'must-wait' ? await waitUntilDrainable(work, check) : check;
+  const ready = check.kind === 'must-wait' ? await waitUntilDrainable(work, check) : { ...check, work };
   if (ready.kind === 'gave-up') return ready.result;
 
-  const downtime = beginDowntime(work, ready);
+  const downtime = beginDowntime(ready.work, ready);
   const result = await drainAndReboot(downtime);
   await recordResult(work, result, ready.before);
   // A run that has waited for the owners tells them in its report.

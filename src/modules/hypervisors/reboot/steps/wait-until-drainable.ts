@@ -8,6 +8,7 @@ import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason, storeReason } from '../../names/reason.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { longestBootTimeout } from '../../options/boot-timeout.ts';
+import { readSiteRules } from '../../options/site-rules.ts';
 import type { HypervisorResult } from '../reboot-outcome.ts';
 import { checkHypervisor } from './check-hypervisor.ts';
 import type { MustWait, ReadyToDrain } from './check-result.ts';
@@ -23,8 +24,14 @@ interface GaveUp {
   readonly result: HypervisorResult;
 }
 
+/** `work` has the options that hold after the wait. */
+type ReadyAfterWait = ReadyToDrain & { readonly work: RebootWork };
+
 /** The hypervisor stays disabled meanwhile, so that no new servers replace those that end. */
-export async function waitUntilDrainable(work: RebootWork, check: MustWait): Promise<ReadyToDrain | GaveUp> {
+export async function waitUntilDrainable(
+  work: RebootWork,
+  check: MustWait,
+): Promise<ReadyAfterWait | GaveUp> {
   const { ctx, name } = work;
   try {
     const wait = await waitForServers(ctx, name, check);
@@ -34,11 +41,12 @@ export async function waitUntilDrainable(work: RebootWork, check: MustWait): Pro
     const obstacle = (await waitForRing(work, wait.agreed)) ?? (await queueForDrain(work));
     if (obstacle !== undefined) return await returnUnrebooted(work, obstacle);
 
-    const recheck = await checkHypervisor(work, {
+    const current = check.followsSitesSnapshot ? await withSitesSnapshot(work) : work;
+    const recheck = await checkHypervisor(current, {
       key: `look at ${name} after the wait`,
       agreed: wait.agreed,
     });
-    if (recheck.kind === 'ready') return recheck;
+    if (recheck.kind === 'ready') return { ...recheck, work: current };
     if (recheck.kind === 'no-reboot-needed')
       return await giveUpWaiting(work, check, noLongerNeeded(recheck.why));
     return await returnUnrebooted(
@@ -50,6 +58,15 @@ export async function waitUntilDrainable(work: RebootWork, check: MustWait): Pro
     const { result } = await returnUnrebooted(work, asReason('cancelled', error.message));
     return { kind: 'gave-up', result: { ...result, error } };
   }
+}
+
+/** The site may have replaced or withdrawn its snapshot during the wait. */
+async function withSitesSnapshot({ ctx, name }: RebootWork): Promise<RebootWork> {
+  const label = 'Read which snapshot is selected';
+  const { snapshot } = await ctx.step(`snapshot for ${name}`, { effect: 'read', label }, async () => ({
+    snapshot: readSiteRules(ctx).snapshot,
+  }));
+  return { name, ctx: { ...ctx, options: { ...ctx.options, snapshot } } };
 }
 
 /** Unless the hypervisor no longer needs a reboot, later campaigns wait for other hypervisors first. */

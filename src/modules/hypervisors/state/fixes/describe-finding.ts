@@ -70,6 +70,10 @@ const WORDINGS: Readonly<Record<FindingKind, Wording>> = {
         : `The newest ${name} in the repositories is ${other}, and the fix needs ${required}.`,
     next: 'Update the mirror or select a newer snapshot, or apply a mitigation.',
   },
+  'old-snapshot': {
+    evidence: ({ name, required, detail }) =>
+      `The present snapshot does not have ${name} ${required}, and the switch to ${detail} is still to come.`,
+  },
   'not-checked': {
     evidence: () => 'There has been no check since the fix was configured or changed.',
     next: CHECK_AGAIN,
@@ -129,6 +133,7 @@ const WORDINGS: Readonly<Record<FindingKind, Wording>> = {
 const REMEDIES: Readonly<Record<Remedy, string>> = {
   reboot: 'The next reboot will activate the fix.',
   install: 'A campaign will install the fix when it drains the host.',
+  snapshot: 'A campaign will make that switch, which shows whether the selected snapshot has the fix.',
   mitigate: 'A campaign will apply the mitigation when it drains the host.',
 };
 

@@ -95,7 +95,8 @@ export function needsOperator({ state, findings, remedy, isController }: HostFix
   if (findings[0].kind === 'not-checked') return false;
   if (!isController) return remedy === undefined;
   // Controllers have no remedy. The job roll-services installs their pending updates and reboots them.
-  const isUpToControllerJob = state === 'needs-reboot' || findings[0].kind === 'pending';
+  const isUpToControllerJob =
+    state === 'needs-reboot' || ['pending', 'old-snapshot'].includes(findings[0].kind);
   return !isUpToControllerJob;
 }
 

@@ -1,5 +1,5 @@
 /** Builds the findings that say why a host lacks a fix. They are the same for the kernel and for other packages. */
-import type { HostPackages } from '../../probe/packages/host-packages.ts';
+import type { HostPackages, JudgedHost } from '../../probe/packages/host-packages.ts';
 import type { FixFinding } from '../../tables/fix-verdict.ts';
 import { type FixedVersions, judgeVersion, nameSeries } from './fixed-versions.ts';
 
@@ -29,7 +29,8 @@ export function explainPending({ repositories }: HostPackages, facts: FindingFac
     : { kind: 'new-release', ...facts, detail: release };
 }
 
-export function explainNotOffered({ repositories }: HostPackages, facts: FindingFacts): FixFinding {
+export function explainNotOffered({ repositories, snapshot }: JudgedHost, facts: FindingFacts): FixFinding {
+  if (snapshot?.kind === 'behind') return { kind: 'old-snapshot', ...facts, detail: snapshot.selected };
   if (repositories.kind === 'unknown') return { kind: 'no-lists', ...facts, detail: repositories.why };
   const { refreshFailure } = repositories;
   if (refreshFailure !== undefined)

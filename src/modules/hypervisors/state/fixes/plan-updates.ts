@@ -38,6 +38,7 @@ export interface UpdatePlan {
 const REMEDY_PHRASES: Readonly<Record<Remedy, string>> = {
   reboot: 'is installed but not active',
   install: 'can be installed',
+  snapshot: 'may be in the selected snapshot',
   mitigate: 'cannot be installed, but its mitigation can be applied',
 };
 

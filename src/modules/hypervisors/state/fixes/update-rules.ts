@@ -69,6 +69,7 @@ export function chooseRemedy(fix: RequiredFix, verdict: FixVerdict, rules: Updat
   if (unmet.length === 0 || unmet.some(({ kind }) => kind === 'unfinished')) return undefined;
   if (unmet.every(awaitsBoot)) return 'reboot';
   if (unmet.every((finding) => awaitsBoot(finding) || canInstall(finding))) return 'install';
+  if (unmet.some(({ kind }) => kind === 'old-snapshot')) return 'snapshot';
   // `isMitigated` is undefined if the mitigation's check gave no usable answer.
   const canMitigate = verdict.isMitigated === false && fix.mitigation?.apply !== undefined;
   return canMitigate ? 'mitigate' : undefined;

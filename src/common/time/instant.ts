@@ -43,16 +43,22 @@ type Converted<Value, Marks, From, To> = Marks extends true
             : Value[Field];
       };
 
+/** A stored value as the rules see it. */
+export type Parsed<Value, Marks> = Converted<Value, Marks, string, EpochMs>;
+
+/** A value of the rules as it is stored. */
+export type Formatted<Value, Marks> = Converted<Value, Marks, EpochMs, string>;
+
 /** Parses the ISO strings in the marked fields. Call it where a value is read, so that no rule has to. */
 export function parseInstants<Value, const Marks extends object | true>(value: Value, marks: Marks) {
   const parse = (field: unknown) => (typeof field === 'string' ? Date.parse(field) : field);
-  return convertMarked(value, marks, parse) as Converted<Value, Marks, string, EpochMs>;
+  return convertMarked(value, marks, parse) as Parsed<Value, Marks>;
 }
 
 /** Undoes `parseInstants`, for a value that goes into a row, a journal or JSON. */
 export function formatInstants<Value, const Marks extends object | true>(value: Value, marks: Marks) {
   const format = (field: unknown) => (typeof field === 'number' ? toIso(field) : field);
-  return convertMarked(value, marks, format) as Converted<Value, Marks, EpochMs, string>;
+  return convertMarked(value, marks, format) as Formatted<Value, Marks>;
 }
 
 function convertMarked(value: unknown, marks: object | true, convert: (field: unknown) => unknown): unknown {

@@ -20,10 +20,12 @@ export const ReportTextSchema = z
   .meta({ id: 'ReportText', description: 'Sentences, as a string or as a list of strings, times and links' });
 export type ReportText = RecordOf<typeof ReportTextSchema>;
 
+type TimePart = { readonly at: EpochMs | string } | { readonly day: EpochMs | string };
+
 /** A template tag for sentences with times or links: reportText`It has been waiting since ${{ at: since }}.` */
 export function reportText(
   literals: TemplateStringsArray,
-  ...values: readonly (TextPart | ReportText | number | { readonly at: EpochMs | string })[]
+  ...values: readonly (TextPart | ReportText | number | TimePart)[]
 ): ReportText {
   const parts: TextPart[] = [];
   for (const value of literals.flatMap((literal, i) => [literal, values[i] ?? ''].flat())) {
@@ -36,10 +38,14 @@ export function reportText(
   return parts.length === 1 && typeof first === 'string' ? first : parts;
 }
 
-function toPart(value: TextPart | number | { readonly at: EpochMs | string }): TextPart {
+function toPart(value: TextPart | number | TimePart): TextPart {
   if (typeof value !== 'object') return String(value);
-  if (!('at' in value)) return value;
-  return { at: typeof value.at === 'number' ? toIso(value.at) : value.at };
+  if ('at' in value) return { at: asStored(value.at) };
+  return 'day' in value ? { day: asStored(value.day) } : value;
+}
+
+function asStored(time: EpochMs | string): string {
+  return typeof time === 'number' ? toIso(time) : time;
 }
 
 /** Joins clauses, as reasons are worded, into one sentence each. */

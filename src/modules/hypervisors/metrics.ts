@@ -1,5 +1,6 @@
 /** Metrics of the fleet and the campaign, from what jobs have stored. Unknown values are left out. */
 
+import type { EpochMs } from '../../common/time/instant.ts';
 import type { ExplainContext } from '../../core/actions/explain.ts';
 import type { Engine } from '../../core/engine/engine.ts';
 import type { AddGauge, Sample } from '../../core/http/module-metrics.ts';
@@ -7,6 +8,7 @@ import { readView } from './actions/read-view.ts';
 import type { FixStatus, HostFix } from './state/fixes/fix-evidence.ts';
 import { RULE_STATES } from './state/rule/rule-status.ts';
 import { FIX_STATES } from './tables/fix-verdict.ts';
+import { parseForecastTimes } from './tables/forecasts.ts';
 
 export default async function readMetrics(
   gauge: AddGauge,
@@ -60,7 +62,11 @@ export default async function readMetrics(
     '1 if the campaign is expected to meet its deadline, otherwise 0',
     ifKnown(forecast?.onTime),
   );
-  gauge('campaign_forecast_timestamp_seconds', 'When the latest forecast was made', timestamp(forecast?.at));
+  gauge(
+    'campaign_forecast_timestamp_seconds',
+    'When the latest forecast was made',
+    timestamp(forecast && parseForecastTimes(forecast).at),
+  );
 }
 
 function countByFix(fixes: readonly FixStatus[], isCounted: (host: HostFix) => boolean): Sample[] {
@@ -82,6 +88,6 @@ function ifKnown(value: number | boolean | null | undefined): Sample[] {
   return value === undefined || value === null ? [] : [[{}, Number(value)]];
 }
 
-function timestamp(time: string | undefined): Sample[] {
-  return time === undefined ? [] : ifKnown(Date.parse(time) / 1000);
+function timestamp(time: EpochMs | undefined): Sample[] {
+  return time === undefined ? [] : ifKnown(time / 1000);
 }

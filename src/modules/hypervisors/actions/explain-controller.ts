@@ -26,10 +26,9 @@ export async function whyController(
   const headline = obstacles.length > 0 ? state : `${state} ${asSentence(why)}`;
   const sections = obstacleSections(controller, now, 'controller');
   if (estimate?.kind === 'dated') {
-    const day = toIso(estimate.at);
     sections.push({
       key: 'remarks',
-      text: reportText`The next run of ${ROLL_SERVICES_JOB} should be done by ${{ day }}.`,
+      text: reportText`The next run of ${ROLL_SERVICES_JOB} should be done by ${{ day: estimate.at }}.`,
     });
   }
   sections.push({ key: 'checked', text: reportText`Nightshift last checked this on ${{ at: seenAt }}.` });
@@ -37,7 +36,8 @@ export async function whyController(
   const subject = `machine ${name}`;
   const latestNote = await runs.why(subject);
   const baseNote =
-    latestNote ?? noteOf({ run: '', at: seenAt }, { subject, verdict: stateAsNoteVerdict(controller), why });
+    latestNote ??
+    noteOf({ run: '', at: toIso(seenAt) }, { subject, verdict: stateAsNoteVerdict(controller), why });
   const history = latestNote && [
     { at: latestNote.at, run: latestNote.run, text: describeVerdict(latestNote.note) },
   ];

@@ -13,6 +13,7 @@ import { describeNotified, describePlannedRestarts } from '../state/describe-res
 import { expectedBy } from '../state/fleet-outlook.ts';
 import type { FleetView } from '../state/fleet-view.ts';
 import type { HypervisorStatus } from '../state/hypervisor-status.ts';
+import { parseForecastTimes } from '../tables/forecasts.ts';
 import { listClaims, type ShownClaim } from './claims.ts';
 
 /** Explains `hypervisor hv19`, or its name alone. */
@@ -38,7 +39,7 @@ export async function whyHypervisor(
     reboot,
     latestNote: latestNote && (await readDetailedNote(engine, status, latestNote)),
     earlierNotes: await engine.runs.earlierNotes(subject),
-    expectedBy: expectedBy(status, view.forecast, view.now),
+    expectedBy: expectedBy(status, view.forecast && parseForecastTimes(view.forecast), view.now),
     now: view.now,
     zone: view.zone,
   });

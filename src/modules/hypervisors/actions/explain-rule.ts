@@ -17,7 +17,7 @@ export function whyRule(words: string, view: FleetView, consoleUrl = ''): Subjec
     text: `The console has the evidence for any period at ${consoleUrl}${RULE_PATH}`,
   });
   const isDone = rule.machines.length > 0 && rule.machines.every(({ state }) => state === 'up-to-date');
-  const source = { run: forecast?.run ?? '', at: hypervisors[0]?.seenAt ?? toIso(now) };
+  const source = { run: forecast?.run ?? '', at: toIso(hypervisors[0]?.seenAt ?? now) };
   const note = { subject: 'rule patching', verdict: isDone ? 'done' : 'open', why: report.headline };
   return withReport(noteOf(source, note), report, zone);
 }

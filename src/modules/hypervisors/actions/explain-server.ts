@@ -111,7 +111,7 @@ function listRemarks(
   return [
     device === undefined || isInTheWay ? '' : `It cannot be live-migrated (${nameDevice(device)}).`,
     moves.length === 0 ? 'Nightshift has no record of moving or stopping this server.' : '',
-    seenAt === undefined ? '' : reportText`Its place was last checked on ${{ at: toIso(seenAt) }}.`,
+    seenAt === undefined ? '' : reportText`Its place was last checked on ${{ at: seenAt }}.`,
   ];
 }
 

@@ -13,6 +13,8 @@ import {
   HYPERVISOR_LABELS,
   type HypervisorStatus,
   HypervisorStatusSchema,
+  hypervisorAsJson,
+  parseHypervisor,
 } from '../state/hypervisor-status.ts';
 import { mergeAlike } from '../state/obstructed.ts';
 import { type SiteSource } from '../state/settings-fingerprints.ts';
@@ -43,15 +45,15 @@ export const LIST_HYPERVISORS = defineRedisAction({
       site,
       context.now.getTime(),
     );
-    return hypervisors.filter(
-      (hypervisor) =>
-        (state === undefined || hypervisor.state === state || hypervisor.label === state) &&
-        (zone === undefined || hypervisor.zone === zone),
-    );
+    return hypervisors
+      .filter((hypervisor) => state === undefined || hypervisor.state === state || hypervisor.label === state)
+      .filter((hypervisor) => zone === undefined || hypervisor.zone === zone)
+      .map(hypervisorAsJson);
   },
   description:
     'Lists hypervisors with their last known state and kernel. Hypervisors with problems come first. Every run of reboot-hypervisors or audit-cloud, even a dry run, refreshes the list.',
-  print(hypervisors, { zone }) {
+  print(json, { zone }) {
+    const hypervisors = json.map(parseHypervisor);
     const refresh = 'To refresh the list with a dry run: nightshift run reboot-hypervisors';
     const [first] = hypervisors;
     if (first === undefined) return [`No matching hypervisors were found. ${refresh}`];
@@ -66,7 +68,7 @@ export const LIST_HYPERVISORS = defineRedisAction({
       ...[...sharedReasons].map(
         ([why, names]) => `${formatList(names, MAX_NAMED)} need a reboot. ${asSentence(why)}`,
       ),
-      `Read from the cloud on ${formatInstant(new Date(first.seenAt), zone)}. ${refresh}`,
+      `Read from the cloud on ${formatInstant(first.seenAt, zone)}. ${refresh}`,
     ];
   },
 });
@@ -101,6 +103,6 @@ export async function listHypervisors(
   now: Date,
   source: SiteSource = {},
 ): Promise<readonly HypervisorStatus[]> {
-  return (await readFleetView(engineSource(engine, now), readConfiguredSite(source), now.getTime()))
-    .hypervisors;
+  const view = await readFleetView(engineSource(engine, now), readConfiguredSite(source), now.getTime());
+  return view.hypervisors;
 }

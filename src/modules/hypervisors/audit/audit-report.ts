@@ -11,16 +11,16 @@ import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import { mismatchSection } from '../options/rule-references.ts';
 import { namesIn, obstructedSections } from '../state/obstructed.ts';
 import { AUDIT_KINDS, type AuditKind, KINDS_WORST_FIRST } from './audit-finding.ts';
-import type { Audit, DatedFinding } from './compare-audits.ts';
+import { type Audit, type DatedFinding, parseAuditTimes } from './compare-audits.ts';
 
 /** A finding takes a few hundred bytes, and a run may return 64 KiB. */
 const MAX_FINDINGS_IN_RESULT = 60;
 
 /** Lists at most `maxShown` findings per kind. */
 export function describeAudit(audit: Audit, maxShown: number): StructuredReport {
-  const unpatched = obstructedSections(audit.unpatched ?? [], Date.parse(audit.at));
+  const { unpatched = [], at } = parseAuditTimes(audit);
   const sections = [
-    ...unpatched.map((section) => ({
+    ...obstructedSections(unpatched, at).map((section) => ({
       ...section,
       title: `Not patched: ${verdictName(section.state ?? '')}`,
     })),

@@ -1,7 +1,8 @@
 /** Compares an audit with the previous one: how old each finding is, and which findings are new or resolved. */
 
 import { byName } from '../../../common/names.ts';
-import type { Obstructed } from '../state/obstructed.ts';
+import { parseInstants } from '../../../common/time/instant.ts';
+import { OBSTRUCTED_INSTANTS, type StoredObstructed } from '../state/obstructed.ts';
 import {
   type AuditFinding,
   type AuditKind,
@@ -31,10 +32,14 @@ export type Audit = {
   /** The kinds of problems that the audit could not check, with the reason. */
   readonly unasked: UncheckedKinds;
   /** The hypervisors that stay unpatched until somebody acts. */
-  readonly unpatched?: readonly Obstructed[];
+  readonly unpatched?: readonly StoredObstructed[];
   /** A sentence for each name in the site's rules that the cloud does not have. */
   readonly mismatches?: readonly string[];
 };
+
+export function parseAuditTimes(audit: Audit) {
+  return parseInstants(audit, { at: true, unpatched: OBSTRUCTED_INSTANTS });
+}
 
 export function findingKey({ kind, id }: Pick<AuditFinding, 'kind' | 'id'>): string {
   return `${kind} ${id}`;

@@ -1,5 +1,6 @@
 /** What a campaign knows about its night: its plan, the outcomes so far, and what has stopped it. */
 
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { ServerReview } from '../drain/harm/describe-harm.ts';
 import type { RebootPlan, RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
@@ -53,7 +54,7 @@ export interface CampaignResult extends CampaignStop {
   readonly zone: string;
   /** When the remaining hypervisors will be done. */
   readonly forecast?: string | null;
-  readonly at: Date;
+  readonly at: EpochMs;
 }
 
 /** What the hypervisors have reported before the plan was made, without those that are up to date now. */

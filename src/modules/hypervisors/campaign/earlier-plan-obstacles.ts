@@ -1,6 +1,6 @@
 /** The plans in the journals of earlier releases have no obstacles, but only a sentence for each hypervisor. */
 
-import { type EpochMs, toIso } from '../../../common/time/instant.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { toSentences } from '../../../core/reports/text.ts';
 import type { RebootPlan } from '../reboot/plan/reboot-plan.ts';
 import type { Obstructed } from '../state/obstructed.ts';
@@ -18,7 +18,7 @@ export function obstaclesOfEarlierPlan(plan: RebootPlan, now: EpochMs): Obstruct
   const unexplained = {
     code: 'unexplained',
     who: 'operator',
-    since: toIso(now),
+    since: now,
     nextStep: '',
     actions: [],
   } as const;

@@ -36,7 +36,7 @@ export function tallyNight(night: CampaignResult): NightTally {
   const finished = new Set([...rebooted, ...failed, ...upToDate].map(({ name }) => name));
   const takenByOthers = new Set([...byOthers.rebooted, ...byOthers.inProgress]);
 
-  const obstructedAtStart = listObstructed(plan, night.at.getTime());
+  const obstructedAtStart = listObstructed(plan, night.at);
   const obstructed = keepObstructed(
     night.obstructed ?? obstructedAtStart,
     (name) => !finished.has(name) && !takenByOthers.has(name),

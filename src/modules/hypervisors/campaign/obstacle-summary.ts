@@ -2,11 +2,11 @@
 
 import { formatCount, formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
-import { compareText } from '../../../common/text/compare-text.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { ReportItem } from '../../../core/reports/report.ts';
 import { joinSentences, reportText } from '../../../core/reports/text.ts';
 import {
+  byAge,
   describeAge,
   describeObstacles,
   namesIn,
@@ -29,7 +29,7 @@ export function summarizeByCause(groups: readonly Obstructed[], now: EpochMs, zo
 }
 
 function summaryItem(alike: readonly Obstructed[], now: EpochMs): ReportItem {
-  const oldest = findLongestUnpatched(alike);
+  const oldest = alike.toSorted((a, b) => byAge(a.unpatchedSince, b.unpatchedSince))[0]!;
   const all = {
     ...oldest,
     names: namesIn(alike).toSorted(byName),
@@ -44,11 +44,6 @@ function summaryItem(alike: readonly Obstructed[], now: EpochMs): ReportItem {
     text: joinSentences([summary, describeAge(all, now)]),
     actions: [{ label: 'To see each hypervisor', command: 'nightshift hypervisors', path: '/hypervisors' }],
   };
-}
-
-function findLongestUnpatched(groups: readonly Obstructed[]): Obstructed {
-  const dated = groups.filter(({ unpatchedSince }) => unpatchedSince !== undefined);
-  return dated.toSorted((a, b) => compareText(a.unpatchedSince!, b.unpatchedSince!))[0] ?? groups[0]!;
 }
 
 /** A summary would lose the commands that operators have to run. */
@@ -70,9 +65,7 @@ function findRestarts({ obstacles }: Obstructed) {
 }
 
 function describeRestarts(alike: readonly Obstructed[]) {
-  const restarts = alike
-    .flatMap((group) => findRestarts(group) ?? [])
-    .toSorted((a, b) => compareText(a.from, b.from));
+  const restarts = alike.flatMap((group) => findRestarts(group) ?? []).toSorted((a, b) => a.from - b.from);
   const total = (key: 'servers' | 'unnotified'): number => restarts.reduce((sum, one) => sum + one[key], 0);
   const { from, lacksRoom } = restarts[0]!;
   const cause = lacksRoom ? 'there is too little room elsewhere' : 'they cannot be moved';

@@ -9,6 +9,7 @@ import { joinClauses } from '../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Migration, Occupancy } from '../../openstack/fleet/cloud.ts';
+import { lastUpdateOf, startOfReading } from '../../openstack/fleet/record-times.ts';
 import { allocationKey, type KnownRows, migrationKey } from '../../openstack/fleet/stale-records.ts';
 import type { HostGuests } from '../probe/host-guests.ts';
 import { describeServerCause } from '../state/describe-server-cause.ts';
@@ -74,7 +75,7 @@ export function whyCannotBeEmptied(
 ): string | undefined {
   const lasting = occupancy.migrations
     .filter(({ serverId }) => !leaving.some(({ id }) => id === serverId))
-    .filter((migration) => outlastsDrain(migration, Date.parse(occupancy.from)));
+    .filter((migration) => outlastsDrain(migration, startOfReading(occupancy)));
   const reasons = [
     ...reasonsByMigrations({ ...occupancy, migrations: lasting }, staleRecords),
     ...reasonsByUnknownGuests(host, leaving.length),
@@ -96,8 +97,8 @@ function reasonsByUnknownGuests(host: HostGuests, guestCount: number): string[] 
 }
 
 /** Whether an open migration will still be open after a drain that begins at `at`. A `finished` one awaits confirmation. */
-export function outlastsDrain({ status, updatedAt }: Migration, at: EpochMs): boolean {
-  return status === 'finished' || at - Date.parse(updatedAt) > STUCK_MS;
+export function outlastsDrain(migration: Migration, at: EpochMs): boolean {
+  return migration.status === 'finished' || at - lastUpdateOf(migration) > STUCK_MS;
 }
 
 function withoutServers(occupancy: Occupancy, ids: readonly string[]): Occupancy {

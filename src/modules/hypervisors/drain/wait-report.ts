@@ -2,6 +2,7 @@
 
 import { formatCount, formatDuration, formatList } from '../../../common/format.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import { nameDevice } from '../../openstack/fleet/pinned.ts';
@@ -34,8 +35,8 @@ export interface WaitNoteRow {
 
 export interface WaitNoteFacts {
   readonly run: string;
-  readonly since: Date;
-  readonly until: Date;
+  readonly since: EpochMs;
+  readonly until: EpochMs;
   readonly servers: readonly WaitNoteRow[];
   /** Reason under which the hypervisor is disabled; undefined while it is enabled. */
   readonly disabled: string | undefined;
@@ -52,8 +53,8 @@ export function describeWait({ run, since, until, servers, disabled }: WaitNoteF
     why:
       formatAllAgreed(servers) ??
       `${formatCount(servers.length, 'server')} cannot be live-migrated (${formatList(causes, 3)}), so ${theyHave} to be deleted or shut down${orToAgree}`,
-    since: since.toISOString(),
-    until: until.toISOString(),
+    since: toIso(since),
+    until: toIso(until),
     sheet: tabulateServers(servers, { showsCause: causes.length > 1 }),
     lines: [
       formatDisabled(disabled, run),

@@ -3,6 +3,7 @@
  * a run has recorded about the hypervisor, such as the reason for skipping it.
  */
 
+import { toIso } from '../../../common/time/instant.ts';
 import { noteOf, withReport } from '../../../core/actions/explain.ts';
 import type { EarlierNote, SubjectNote } from '../../../core/engine/runs/runs.ts';
 import { stateAsNoteVerdict } from '../state/hypervisor-status.ts';
@@ -38,7 +39,7 @@ function noteFromStatus({ status, seen }: StateFacts): SubjectNote {
   const hasCheckFailed = status.state === 'unknown' && seen.answer !== undefined;
   const verdict = hasCheckFailed ? 'not checked' : stateAsNoteVerdict(status);
   return noteOf(
-    { run: status.run ?? '', at: status.seenAt },
+    { run: status.run ?? '', at: toIso(status.seenAt) },
     { subject: `hypervisor ${status.name}`, verdict, why: status.why },
   );
 }

@@ -88,10 +88,7 @@ function summarizeForSubject(
 
 function reminderSubject({ obstructed = [], at }: CampaignResult): string {
   const { length: unpatchedCount } = listNeedingSomebody(obstructed);
-  const days = Math.max(
-    0,
-    ...obstructed.filter(needsSomebody).map((group) => daysUnpatched(group, at.getTime())),
-  );
+  const days = Math.max(0, ...obstructed.filter(needsSomebody).map((group) => daysUnpatched(group, at)));
   const upTo = unpatchedCount === 1 ? '' : 'up to ';
   const age = days === 0 ? '' : ` after ${upTo}${formatCount(days, 'day')}`;
   return `Reminder: ${formatCount(unpatchedCount, 'hypervisor is', 'hypervisors are')} still not patched${age}`;

@@ -17,7 +17,7 @@ export interface StateFacts {
   readonly status: HypervisorStatus;
   readonly seen: SeenHypervisor;
   /** The day by which the campaign should have rebooted it. */
-  readonly expectedBy?: string | undefined;
+  readonly expectedBy?: EpochMs | undefined;
   readonly now: EpochMs;
   readonly zone: string;
 }
@@ -68,7 +68,10 @@ export function describePresentState(facts: StateFacts, note: Note | undefined):
       evidenceSection(note?.evidence),
       {
         key: 'checked',
-        text: checkedAt && reportText`Nightshift last checked this on ${{ at: checkedAt }}.`,
+        text:
+          checkedAt === undefined
+            ? undefined
+            : reportText`Nightshift last checked this on ${{ at: checkedAt }}.`,
       },
     ],
   };
@@ -79,7 +82,7 @@ interface StateParts {
   readonly remarks: readonly ReportText[];
   /** The columns of the note's table of servers that would only repeat the obstacles. */
   readonly repeatedColumns: readonly string[];
-  readonly checkedAt?: string;
+  readonly checkedAt?: EpochMs;
 }
 
 const COLUMNS_IN_OBSTACLES = ['notified', 'from'];
@@ -140,9 +143,9 @@ export function obstacleSections(
   now: EpochMs,
   noun = 'hypervisor',
 ): ReportSection[] {
-  const obviousStarts = unpatchedSince === undefined ? [now] : [now, Date.parse(unpatchedSince)];
+  const obviousStarts = unpatchedSince === undefined ? [now] : [now, unpatchedSince];
   const items = mergeAlike(obstacles).map(({ code, cause, since, nextStep, actions }) => {
-    const isAgeObvious = obviousStarts.some((at) => Math.abs(at - Date.parse(since)) < DAY_MS / 2);
+    const isAgeObvious = obviousStarts.some((at) => Math.abs(at - since) < DAY_MS / 2);
     const age = isAgeObvious ? '' : reportText`This has been so since ${{ day: since }}.`;
     return { code, text: joinSentences([cause, age, nextStep]), actions };
   });

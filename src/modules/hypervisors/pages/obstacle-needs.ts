@@ -1,7 +1,7 @@
 /** The items under "Needs attention" for machines that stay unpatched until an operator removes an obstacle. */
 
 import { formatList } from '../../../common/format.ts';
-import type { EpochMs } from '../../../common/time/instant.ts';
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import type { OperatorNeed } from '../../../core/console/needs.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
 import { joinSentences } from '../../../core/reports/text.ts';
@@ -31,7 +31,7 @@ export function obstructedHypervisorNeeds(
       headline: nameWithState(group),
       lines: describeObstacles(obstacles),
       otherwise: `${names.length === 1 ? name : 'These hypervisors'} will not be patched.`,
-      since: unpatchedSince ?? obstacles[0]?.since,
+      since: toIso(unpatchedSince ?? obstacles[0]?.since),
       command: `nightshift why ${name}`,
       item: briefItem(group, now),
       source: [name, pathTo('hypervisors', name)],
@@ -54,7 +54,7 @@ export function obstructedControllerNeeds({ controllers, dueMachines, now }: Fle
       headline: nameWithState(group),
       lines,
       otherwise: `${formatList(names)} will not be patched.`,
-      since: obstacles[0]?.since,
+      since: toIso(obstacles[0]?.since),
       command: `nightshift why ${names[0]}`,
       item: {
         subject: formatList(names),

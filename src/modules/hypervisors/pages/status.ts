@@ -15,6 +15,7 @@ import { describeExceptions, describeFleet, isWaitingForOthers } from '../state/
 import type { FleetView } from '../state/fleet-view.ts';
 import { briefItem, groupObstructed } from '../state/obstructed.ts';
 import { summarizeRule } from '../state/rule/rule-report.ts';
+import { parseForecastTimes } from '../tables/forecasts.ts';
 import { type NightEntry, nightOf, nightTable } from '../tables/nights.ts';
 import { describeRepositoryDates } from './repository-dates.ts';
 import { isDryRunSchedule } from './tonight.ts';
@@ -29,7 +30,7 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
     ['Last night', await describeLastNight(context, view)],
     ['Tonight', describeTonight(tonight, isDryRunSchedule(context.config))],
     ['Restarts', describeComingRestarts(view)],
-    ['Last check', seenAt && reportText`${{ at: seenAt }}.`],
+    ['Last check', seenAt === undefined ? undefined : reportText`${{ at: seenAt }}.`],
   ];
   const items = lines.flatMap(([subject, text]): ReportItem[] => (text ? [{ subject, text }] : []));
   const waiting = groupObstructed(hypervisors).filter((group) => isWaitingForOthers(group, now));
@@ -44,7 +45,7 @@ function describeHypervisors(view: FleetView): ReportText | undefined {
   const { rule, hypervisors, forecast, now } = view;
   if (rule && hypervisors.length > 0) return describeExceptions(hypervisors);
   return joinSentences([
-    describeFleet(hypervisors, forecast, now),
+    describeFleet(hypervisors, forecast && parseForecastTimes(forecast), now),
     describeRepositoryDates(hypervisors, view),
   ]);
 }

@@ -29,7 +29,7 @@ export function parseBoot({ exit, stdout }: CommandResult): HostBoot | undefined
 }
 
 /** A boot goes into journals and rows as it is, so rules get its time from here. */
-export function parseBootTime({ bootedAt }: HostBoot): EpochMs | undefined {
+export function parseBootTime({ bootedAt }: Pick<HostBoot, 'bootedAt'>): EpochMs | undefined {
   return bootedAt === undefined ? undefined : Date.parse(bootedAt);
 }
 

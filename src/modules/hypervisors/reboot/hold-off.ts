@@ -5,6 +5,7 @@
 
 import { formatInstant } from '../../../common/format.ts';
 import { asTyped, shellQuote } from '../../../common/text/shell-quote.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { type CommandResult, lastWords } from '../../../core/hosts/host.ts';
 import { fillInHypervisor, hasHypervisorPlaceholder } from '../names/placeholders.ts';
 import type { FilledHoldOffCommand, HoldOffCommand } from '../tables/hold-off-command.ts';
@@ -33,7 +34,7 @@ export function describeHowToUndo({ name, on, after, undo }: HoldOffCommand, hyp
 
 export function describeHowToEndSilences(
   hypervisor: string,
-  until: Date,
+  until: EpochMs,
   commands: readonly string[],
 ): string[] {
   const ends = formatInstant(until, 'UTC');

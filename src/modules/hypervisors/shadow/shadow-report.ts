@@ -107,7 +107,7 @@ function describeCase(shadowCase: ShadowCase): ReportText {
 function describePlannedReboot({ plannedAt }: CaseTimes, drainSeconds: number | undefined): ReportText[] {
   if (plannedAt === undefined) return [];
   const drain = drainSeconds ? `, with a drain of ${formatEstimate(drainSeconds * 1000)}` : '';
-  return [reportText`Nightshift planned it for ${{ at: toIso(plannedAt) }}${drain}`];
+  return [reportText`Nightshift planned it for ${{ at: plannedAt }}${drain}`];
 }
 
 function describeActualReboot(times: CaseTimes): ReportText[] {

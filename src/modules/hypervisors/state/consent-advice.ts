@@ -1,7 +1,7 @@
 /** The next step for a server whose owner is asked to agree to a restart. */
 
 import { formatCount } from '../../../common/format.ts';
-import { type EpochMs, toIso } from '../../../common/time/instant.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { withQuery } from '../../../core/console/parts/links.ts';
 import { type ReportText, reportText, toSentences } from '../../../core/reports/text.ts';
 import { consentCommand } from '../names/consent-command.ts';
@@ -47,7 +47,7 @@ function adviseOnConsentRequest(server: BlockingServer, notice: TrackedNotice): 
     );
   if (delivery.kind === 'sending')
     return { who: 'nobody', nextStep: toSentences(describeDelivery(notice)), actions: [recordYes] };
-  const asked = reportText`asked on ${{ day: toIso(at) }} to agree to a restart`;
+  const asked = reportText`asked on ${{ day: at }} to agree to a restart`;
   return {
     who: describeServerCause(server.cause).who,
     nextStep: reportText`The owner of ${server.name} was ${asked}, and has not agreed yet.`,

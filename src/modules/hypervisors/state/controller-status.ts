@@ -28,7 +28,7 @@ import { checkValidity } from './validity.ts';
 
 export interface ControllerStatus extends MachineStatus {
   readonly evidence: HostEvidence;
-  readonly seenAt?: string;
+  readonly seenAt?: EpochMs;
   /** It is undefined if the controller needs neither an update nor a reboot. */
   readonly estimate?: PatchEstimate;
 }
@@ -76,10 +76,10 @@ function judgeController(
   const failure = failures.get(name);
   const reasons = failure === undefined ? listControllerReasons(seen.answer, site) : [failure];
   const obstacles = listObstacles(name, reasons, { seen }, seen.unpatched?.since ?? seen.at);
-  const unpatchedSince = toIso(seen.unpatched?.since);
+  const unpatchedSince = seen.unpatched?.since;
   const otherUpdates =
     seen.answer.need === 'no' && failure === undefined ? countOtherUpdates(seen.answer.updates) : undefined;
-  const status = { name, label, why, otherUpdates, obstacles, unpatchedSince, seenAt: toIso(seen.at) };
+  const status = { name, label, why, otherUpdates, obstacles, unpatchedSince, seenAt: seen.at };
 
   if (failure !== undefined) return { ...status, label: 'failed', estimate: NEEDS_SOMEBODY };
   if (label === 'up-to-date') return status;

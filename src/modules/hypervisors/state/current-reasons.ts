@@ -5,6 +5,7 @@
 
 import { formatInstants, toIso } from '../../../common/time/instant.ts';
 import type { BlockingServer, Reason } from '../names/reason.ts';
+import { startOfRestarts } from '../names/reason-times.ts';
 import { kernelToBoot } from '../tables/reboot-need.ts';
 import { failedDrainSinceBoot, hasFailedOnSeveralNights } from '../tables/reboots.ts';
 import type { PlannedRestarts } from './describe-restarts.ts';
@@ -118,7 +119,7 @@ export function withDeliveredNotices(
   planned: PlannedRestarts,
   { notices, restartTerms, isCampaignDelayed }: StoredFacts,
 ): PlannedRestarts {
-  const intended = Date.parse(planned.from);
+  const intended = startOfRestarts(planned);
   const sent = planned.servers.flatMap(({ id }) => notices?.get(id) ?? []);
   const from = restartTerms === undefined ? intended : findCommonRestartTime(intended, sent, restartTerms);
   const servers = planned.servers.map(({ id, name }) => ({

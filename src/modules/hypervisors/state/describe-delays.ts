@@ -52,7 +52,7 @@ export function describePatchDelay(delay: PatchDelay): ReportText {
   const { job } = delay;
   switch (delay.kind) {
     case 'freeze':
-      return reportText`Nightshift has been frozen since ${{ day: toIso(delay.since) }} by ${endSentence(withoutNoReason(delay.why))}`;
+      return reportText`Nightshift has been frozen since ${{ day: delay.since }} by ${endSentence(withoutNoReason(delay.why))}`;
     case 'pause': {
       const end = delay.until === undefined ? '' : reportText` until ${{ at: delay.until }}`;
       return reportText`The schedule of ${job} is paused${end}. ${quoteReason(`${delay.by} paused it`, delay.why)}.`;

@@ -1,6 +1,6 @@
 /** Gives each hypervisor its date from the stored forecast, as far as that still holds. */
 
-import { type EpochMs, parseInstants } from '../../../common/time/instant.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { isPending } from './fleet-outlook.ts';
 import { wouldSkipSameRuns } from './forecast-validity.ts';
 import type { HypervisorStatus } from './hypervisor-status.ts';
@@ -40,10 +40,7 @@ function estimatePatchDate(
   forecast: ParsedForecast | undefined,
   facts: EstimateFacts,
 ): PatchEstimate {
-  const { name, unpatchedSince, obstacles } = parseInstants(status, {
-    unpatchedSince: true,
-    obstacles: { restarts: { from: true } },
-  });
+  const { name, unpatchedSince, obstacles } = status;
   if (forecast === undefined || obstacles.some(({ code }) => code === 'new-reply')) return NO_FORECAST;
   if (checkValidity(forecast, { unpatchedSince }) === 'predates-need') return NO_FORECAST;
   if (hasNewClaim(status, forecast, facts)) return NO_FORECAST;

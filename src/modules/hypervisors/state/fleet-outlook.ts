@@ -3,7 +3,7 @@
 import { formatList } from '../../../common/format.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
-import type { ForecastRecord } from '../tables/forecasts.ts';
+import type { Forecast } from '../tables/forecasts.ts';
 import { displayedLabel, type HypervisorStatus, needsNoWork, stateName } from './hypervisor-status.ts';
 import type { HypervisorObstacle } from './obstacle-types.ts';
 import { needsSomebody } from './obstacles.ts';
@@ -30,7 +30,7 @@ const VERB_PHRASES: Partial<Record<HypervisorStatus['label'], readonly [one: str
   'needs-update': ['needs an update', 'need an update'],
 };
 
-type FinishDate = Pick<ForecastRecord, 'finishAt' | 'undated'>;
+type FinishDate = Pick<Forecast, 'finishAt' | 'undated'>;
 
 /** Whether operators should act now. Otherwise the hypervisors are waiting for others, or for a later night. */
 export function mustOperatorsAct(group: Obstructed, now: EpochMs): boolean {
@@ -55,11 +55,11 @@ export function expectedBy(
   hypervisor: HypervisorStatus,
   forecast: FinishDate | undefined,
   now: EpochMs,
-): string | undefined {
+): EpochMs | undefined {
   const finishAt = forecast?.finishAt ?? undefined;
   const isCovered = isPending(hypervisor) && !forecast?.undated?.includes(hypervisor.name);
   // A date that has passed was wrong.
-  return isCovered && finishAt !== undefined && Date.parse(finishAt) > now ? finishAt : undefined;
+  return isCovered && finishAt !== undefined && finishAt > now ? finishAt : undefined;
 }
 
 /** Whether a campaign is going to reboot the hypervisor without anybody's help. */

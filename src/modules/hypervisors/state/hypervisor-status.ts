@@ -2,7 +2,8 @@
 
 import { z } from 'zod';
 import { type RecordOf, Strings, Timestamp } from '../../../common/record-type.ts';
-import { ObstacleSchema } from './obstacle-types.ts';
+import { formatInstants, type Parsed, parseInstants } from '../../../common/time/instant.ts';
+import { OBSTACLE_INSTANTS, ObstacleSchema } from './obstacle-types.ts';
 
 /** The most urgent state comes first. */
 export const HYPERVISOR_STATES = [
@@ -73,7 +74,23 @@ export const HypervisorStatusSchema = z
   })
   .meta({ id: 'Hypervisor' });
 
-export type HypervisorStatus = RecordOf<typeof HypervisorStatusSchema>;
+const INSTANTS = {
+  unpatchedSince: true,
+  bootedAt: true,
+  seenAt: true,
+  obstacles: OBSTACLE_INSTANTS,
+} as const;
+
+type HypervisorJson = RecordOf<typeof HypervisorStatusSchema>;
+export type HypervisorStatus = Parsed<HypervisorJson, typeof INSTANTS>;
+
+export function hypervisorAsJson(status: HypervisorStatus): HypervisorJson {
+  return formatInstants(status, INSTANTS);
+}
+
+export function parseHypervisor(json: HypervisorJson): HypervisorStatus {
+  return parseInstants(json, INSTANTS);
+}
 
 /** The part of the status that hypervisors and controllers have in common. */
 export type MachineStatus = Pick<

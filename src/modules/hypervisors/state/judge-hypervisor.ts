@@ -55,14 +55,14 @@ export function hypervisorStatus(
     otherUpdates,
     run: state.run,
     obstacles: listObstacles(name, reasons, facts, firstSeen),
-    unpatchedSince: findOpenNeed(facts) && toIso(seen.unpatched?.since),
+    unpatchedSince: findOpenNeed(facts) && seen.unpatched?.since,
     zone: seen.zone,
     aggregates: seen.aggregates,
     roles: seen.roles && formatRoles(seen.roles),
     servers: findLatestServerCount(facts),
     kernel,
     bootedAt,
-    seenAt: toIso(seen.at),
+    seenAt: seen.at,
   };
   return withPatchVerdict(status, facts.patchVerdict);
 }

@@ -1,7 +1,8 @@
 /** The updates, the boot and the number of servers of a hypervisor, each from the newest record that has it. */
 
-import { toIso } from '../../../common/time/instant.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { Verdict } from '../names/verdict.ts';
+import { parseBootTime } from '../probe/host-boot.ts';
 import type { UpdateStatus } from '../tables/updates.ts';
 import { findRebootSinceAnswer } from './current-need.ts';
 import type { StoredFacts } from './stored-facts.ts';
@@ -14,11 +15,11 @@ export function findLatestUpdates(facts: StoredFacts): UpdateStatus | undefined 
 }
 
 /** After a failed reboot, the kernel is unknown until the host has been asked again. */
-export function findLatestBoot(facts: StoredFacts): { kernel?: string; bootedAt?: string } {
+export function findLatestBoot(facts: StoredFacts): { kernel?: string; bootedAt?: EpochMs } {
   const { answer } = facts.seen;
   const reboot = findRebootSinceAnswer(facts);
-  if (reboot === undefined) return { kernel: answer?.running, bootedAt: answer?.bootedAt };
-  return reboot.verdict === Verdict.rebooted ? { kernel: reboot.kernel, bootedAt: toIso(reboot.at) } : {};
+  if (reboot === undefined) return { kernel: answer?.running, bootedAt: answer && parseBootTime(answer) };
+  return reboot.verdict === Verdict.rebooted ? { kernel: reboot.kernel, bootedAt: reboot.at } : {};
 }
 
 /** Returns the newest count, or undefined if servers may have been moved since. */

@@ -1,6 +1,7 @@
 /** What every view knows about an obstacle. */
 import { z } from 'zod';
 import { type RecordOf, Timestamp } from '../../../common/record-type.ts';
+import type { EpochMs, Parsed } from '../../../common/time/instant.ts';
 import { ActionSchema } from '../../../core/reports/report.ts';
 import { ReportTextSchema } from '../../../core/reports/text.ts';
 
@@ -45,7 +46,9 @@ export const ObstacleSchema = z
     actions: z.array(ActionSchema),
   })
   .meta({ id: 'Obstacle' });
-export type HypervisorObstacle = RecordOf<typeof ObstacleSchema>;
+
+export const OBSTACLE_INSTANTS = { since: true, checkedAt: true, restarts: { from: true } } as const;
+export type HypervisorObstacle = Parsed<RecordOf<typeof ObstacleSchema>, typeof OBSTACLE_INSTANTS>;
 
 /** An obstacle whose age is known only if its cause says when it began. */
-export type UndatedObstacle = Omit<HypervisorObstacle, 'since'> & { readonly since?: string };
+export type UndatedObstacle = Omit<HypervisorObstacle, 'since'> & { readonly since?: EpochMs };

@@ -2,10 +2,11 @@
 
 import { asSentence } from '../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
-import { type EpochMs, toIso } from '../../../common/time/instant.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { toSentences } from '../../../core/reports/text.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import type { Reason } from '../names/reason.ts';
+import { startOfReason, startOfRestarts } from '../names/reason-times.ts';
 import type { PlannedRestarts } from './describe-restarts.ts';
 import { findKind, isAboutServers, needsPlan } from './obstacle-kinds/index.ts';
 import { byOperator } from './obstacle-kinds/obstacle-kind.ts';
@@ -34,9 +35,9 @@ export function listObstacles(
   return reasons.flatMap((reason) => {
     const plan = needsPlan(reason) ? facts.plan : undefined;
     return expandReason(name, reason, facts).map((undated) => {
-      const since = undated.since ?? findRecordedStart(undated, facts) ?? toIso(firstSeen);
+      const since = undated.since ?? findRecordedStart(undated, facts) ?? firstSeen;
       const obstacle = escalateIfStuck(
-        { ...undated, since, checkedAt: toIso(plan?.checkedAt ?? facts.seen.at) },
+        { ...undated, since, checkedAt: plan?.checkedAt ?? facts.seen.at },
         facts.seen.at,
       );
       return plan?.isOutdated ? { ...obstacle, ...OUTDATED } : obstacle;
@@ -57,30 +58,32 @@ function expandReason(name: string, reason: Reason, facts: ObstacleFacts): Undat
   const { answer } = facts.seen;
   const sharedCause = reason.code === 'need-unclear' && answer ? asSentence(causeOf(answer)) : undefined;
   const restarts = reason.code === 'restart-planned' ? countRestarts(reason.facts) : undefined;
-  return [{ code: reason.code, cause, sharedCause, restarts, ...kind.advise(reason.facts, name) }];
+  const since = startOfReason(reason);
+  return [{ code: reason.code, cause, sharedCause, restarts, since, ...kind.advise(reason.facts, name) }];
 }
 
 /** A hypervisor above its capacity has a remedy of its own, and a postponed restart has no date, so neither is counted. */
-function countRestarts({ from, servers, lacksRoom = false, isAboveCapacity, isPostponed }: PlannedRestarts) {
+function countRestarts(planned: PlannedRestarts) {
+  const { servers, lacksRoom = false, isAboveCapacity, isPostponed } = planned;
   const unnotified = servers.filter(({ notifiedAt }) => notifiedAt === undefined).length;
   return isAboveCapacity || isPostponed
     ? undefined
-    : { from, servers: servers.length, unnotified, lacksRoom };
+    : { from: startOfRestarts(planned), servers: servers.length, unnotified, lacksRoom };
 }
 
 /** A time from before the present need belongs to an earlier round of patching, and does not count. */
 function findRecordedStart(
   obstacle: UndatedObstacle,
   { obstacleAges, seen }: ObstacleFacts,
-): string | undefined {
+): EpochMs | undefined {
   const recorded = obstacleAges?.since[obstacleKey(obstacle)];
-  return recorded !== undefined && recorded >= (seen.unpatched?.since ?? 0) ? toIso(recorded) : undefined;
+  return recorded !== undefined && recorded >= (seen.unpatched?.since ?? 0) ? recorded : undefined;
 }
 
 /** An operation on a server that was still in progress half a day later will not end by itself. */
 function escalateIfStuck(obstacle: HypervisorObstacle, seenAt: EpochMs): HypervisorObstacle {
   const { code, server, since } = obstacle;
-  if (code !== 'busy' || seenAt - Date.parse(since) < STUCK_OPERATION_MS) return obstacle;
+  if (code !== 'busy' || seenAt - since < STUCK_OPERATION_MS) return obstacle;
   const listEvents = { label: 'See its operations', command: `openstack server event list ${server?.id}` };
   return { ...obstacle, ...byOperator('The operation seems to be stuck, so repair the server.', listEvents) };
 }

@@ -2,23 +2,26 @@
 
 import { formatCount, formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
-import { compareText } from '../../../common/text/compare-text.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
-import type { EpochMs } from '../../../common/time/instant.ts';
+import { type EpochMs, type Formatted, toIso } from '../../../common/time/instant.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
 import { formatText, joinSentences, type ReportText } from '../../../core/reports/text.ts';
 import { verdictName } from '../../../core/reports/verdicts.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import type { MachineStatus } from './hypervisor-status.ts';
-import type { HypervisorObstacle } from './obstacle-types.ts';
+import { type HypervisorObstacle, OBSTACLE_INSTANTS } from './obstacle-types.ts';
 
 /** A group of hypervisors with the same state and obstacles. It has the times of the one that has waited longest. */
 export type Obstructed = {
   readonly names: readonly string[];
   readonly label: MachineStatus['label'];
   readonly obstacles: readonly HypervisorObstacle[];
-  readonly unpatchedSince?: string;
+  readonly unpatchedSince?: EpochMs;
 };
+
+/** For the results of steps, which have ISO strings in these fields. */
+export const OBSTRUCTED_INSTANTS = { unpatchedSince: true, obstacles: OBSTACLE_INSTANTS } as const;
+export type StoredObstructed = Formatted<Obstructed, typeof OBSTRUCTED_INSTANTS>;
 
 /** The section of a report for each state that can have obstacles, the most urgent first. Never rename the keys. */
 const SECTIONS = {
@@ -80,9 +83,8 @@ function toGroup(members: readonly MachineStatus[]): Obstructed {
 }
 
 /** Sorts the oldest time first, and an unknown one last. */
-function byAge(a: string | undefined, b: string | undefined): number {
-  if (a === undefined || b === undefined) return Number(a === undefined) - Number(b === undefined);
-  return compareText(a, b);
+export function byAge(a = Number.MAX_SAFE_INTEGER, b = Number.MAX_SAFE_INTEGER): number {
+  return a - b;
 }
 
 /** The groups with only the hypervisors for which `keep` is true. */
@@ -92,7 +94,7 @@ export function keepObstructed(groups: readonly Obstructed[], keep: (name: strin
     .filter(({ names }) => names.length > 0);
 }
 
-export function namesIn(groups: readonly Obstructed[]): string[] {
+export function namesIn(groups: readonly Pick<Obstructed, 'names'>[]): string[] {
   return groups.flatMap(({ names }) => names);
 }
 
@@ -144,7 +146,7 @@ export function obstructedItem(group: Obstructed, now: EpochMs): ReportItem {
     code,
     server: server?.name,
     who,
-    since,
+    since: toIso(since),
   }));
   const facts = { hypervisors: names, label, obstacles: listed };
   const actions = shown.flatMap((obstacle) => obstacle.actions);
@@ -159,7 +161,7 @@ export function obstructedItem(group: Obstructed, now: EpochMs): ReportItem {
     subject: formatList(names, NAMES_SHOWN),
     path: names.length === 1 ? `/hypervisors/${encodeURIComponent(name)}` : undefined,
     code: obstacles[0]?.code ?? label,
-    facts: unpatchedSince === undefined ? facts : { ...facts, unpatchedSince: { at: unpatchedSince } },
+    facts: unpatchedSince === undefined ? facts : { ...facts, unpatchedSince: { at: toIso(unpatchedSince) } },
     text: joinSentences([...describeObstacles(shown), describeAge(group, now)]),
     actions,
   };
@@ -208,7 +210,7 @@ function mergeNextSteps(alike: readonly HypervisorObstacle[]): ReportText {
 }
 
 export function daysUnpatched({ unpatchedSince }: Pick<Obstructed, 'unpatchedSince'>, now: EpochMs): number {
-  return unpatchedSince === undefined ? 0 : Math.round((now - Date.parse(unpatchedSince)) / DAY_MS);
+  return unpatchedSince === undefined ? 0 : Math.round((now - unpatchedSince) / DAY_MS);
 }
 
 /** Returns an empty text on the first day. */

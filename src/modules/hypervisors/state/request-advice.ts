@@ -1,6 +1,5 @@
 /** The next step for a server whose owner has been asked to remove an obstacle, such as a lock. */
 
-import { toIso } from '../../../common/time/instant.ts';
 import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
 import type { BlockingServer } from '../names/reason.ts';
 import type { ServerCause } from '../names/server-cause.ts';
@@ -50,8 +49,5 @@ export function adviseOnRemovalRequest(
     );
   if (delivery.kind !== 'delivered')
     return advise('owner', `Nightshift is asking the owner, ${email}, to ${task}.`);
-  return advise(
-    'owner',
-    reportText`The owner, ${email}, was asked on ${{ day: toIso(request.at) }} to ${task}.`,
-  );
+  return advise('owner', reportText`The owner, ${email}, was asked on ${{ day: request.at }} to ${task}.`);
 }

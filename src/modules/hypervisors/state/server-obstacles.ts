@@ -1,7 +1,6 @@
 /** Makes an obstacle of each server that is in the way of a drain. Its next step depends on what the owner has been asked. */
 
 import { formatCount } from '../../../common/format.ts';
-import { toIso } from '../../../common/time/instant.ts';
 import { type ReportText, reportText } from '../../../core/reports/text.ts';
 import { replyActions } from '../../openstack/owners/reply-mails.ts';
 import type { BlockingServer, ResizedServer } from '../names/reason.ts';
@@ -95,7 +94,7 @@ function adviseOnCause(server: BlockingServer, facts: ObstacleFacts): Advice {
 /** Says how long Nightshift waits for the cause to be removed. Undefined if it does not wait. */
 function describeMeanwhile({ wait, plan }: ObstacleFacts): ReportText | undefined {
   if (wait?.until !== undefined)
-    return reportText`Nightshift is waiting for that until ${{ day: toIso(wait.until) }}.`;
+    return reportText`Nightshift is waiting for that until ${{ day: wait.until }}.`;
   const days = plan?.waitTerms?.days;
   if (days === undefined) return undefined;
   return `A campaign disables the hypervisor and waits up to ${formatCount(days, 'day')} for that.`;

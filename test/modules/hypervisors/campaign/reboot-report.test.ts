@@ -51,7 +51,7 @@ const night: CampaignResult = {
     { name: 'hv03', verdict: 'done', why: 'rebooted in 41 s', run: `${RUN}~hv03` },
     { name: 'hv07', verdict: 'done', why: 'rebooted in 50 s', drainMs: 660_000, run: `${RUN}~hv07` },
   ],
-  at: new Date('2026-11-24T23:30:00Z'),
+  at: Date.parse('2026-11-24T23:30:00Z'),
 };
 
 it('does not blame the limit for a hypervisor whose obstacle was removed during the night', () => {

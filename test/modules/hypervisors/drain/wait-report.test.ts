@@ -26,8 +26,8 @@ const GPU_B: WaitNoteRow = {
 };
 const QUESTION = {
   run: 'r1~hv19',
-  since: new Date('2026-11-24T22:58:00Z'),
-  until: new Date('2026-12-08T22:58:00Z'),
+  since: Date.parse('2026-11-24T22:58:00Z'),
+  until: Date.parse('2026-12-08T22:58:00Z'),
   servers: [GPU_A, GPU_B],
   disabled: 'nightshift r1~hv19: reboot for a new kernel',
 };

@@ -235,7 +235,7 @@ describe('the evidence', () => {
       code: 'reboot-failed',
       who: 'operator',
       cause: '',
-      since: '',
+      since: 0,
       nextStep: '',
       actions: [],
     } as const;

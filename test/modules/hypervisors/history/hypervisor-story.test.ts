@@ -117,7 +117,7 @@ it('explains in a sentence why a hypervisor is waiting, and mentions only once t
     answer: undefined,
     needsAnswer: false,
   };
-  const times = { since: new Date(at('22:00')), until: new Date(at('23:00')) };
+  const times = { since: Date.parse(at('22:00')), until: Date.parse(at('23:00')) };
   const report = describeWait({ run: 'r1', ...times, servers: [awaited], disabled });
 
   const { lines } = why(

@@ -6,7 +6,7 @@ import { olderKernelSection } from '../../../../src/modules/hypervisors/history/
 import type { HypervisorObstacle } from '../../../../src/modules/hypervisors/state/obstacle-types.ts';
 import type { Obstructed } from '../../../../src/modules/hypervisors/state/obstructed.ts';
 
-const SINCE = '2027-01-11T22:30:00.000Z';
+const SINCE = Date.parse('2027-01-11T22:30:00.000Z');
 
 function hosts(names: string, obstacle: Partial<HypervisorObstacle>): Obstructed[] {
   return names.split(' ').map((name) => ({
@@ -27,11 +27,12 @@ function hosts(names: string, obstacle: Partial<HypervisorObstacle>): Obstructed
 }
 
 function restartsAt(names: string, from: string, lacksRoom: boolean): Obstructed[] {
-  return hosts(names, { code: 'restart-planned', restarts: { from, servers: 2, unnotified: 0, lacksRoom } });
+  const restarts = { from: Date.parse(from), servers: 2, unnotified: 0, lacksRoom };
+  return hosts(names, { code: 'restart-planned', restarts });
 }
 
 function summarize(...groups: Obstructed[][]): string[] {
-  const items = summarizeByCause(groups.flat(), Date.parse(SINCE), 'UTC');
+  const items = summarizeByCause(groups.flat(), SINCE, 'UTC');
   return items.map(({ subject, text }) => `${subject}: ${formatText(text, 'UTC')}`);
 }
 

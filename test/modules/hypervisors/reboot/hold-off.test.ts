@@ -71,7 +71,7 @@ describe('the contents of the recovery file', () => {
   });
 
   it('the recovery file says when the alert silences expire', () => {
-    expect(describeHowToEndSilences(HV, new Date('2026-11-24T23:41:00Z'), ['amtool …'])).toEqual([
+    expect(describeHowToEndSilences(HV, Date.parse('2026-11-24T23:41:00Z'), ['amtool …'])).toEqual([
       '# Alerts for hv01.example.org are silenced until Tue 24 Nov 2026 23:41 UTC. To end the silence now:',
       'amtool …',
     ]);

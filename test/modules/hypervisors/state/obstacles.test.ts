@@ -169,25 +169,25 @@ it.each<[string, Partial<Rows>, string, string[]]>([
 });
 
 it.each([
-  ['from when it was first seen', isoDay(-2), isoDay(-2)],
-  ['anew if it was last seen before the present need', isoDay(-30), isoDay(0)],
+  ['from when it was first seen', day(-2), day(-2)],
+  ['anew if it was last seen before the present need', day(-30), day(0)],
 ])('counts the age of an obstacle %s', (_, recorded, since) => {
   const { obstacles } = statusOf({
     obstacle: planned(LOCKED),
-    obstacleAges: { since: { 'locked s1': Date.parse(recorded) } },
+    obstacleAges: { since: { 'locked s1': recorded } },
   });
 
   expect(obstacles).toMatchObject([{ since }]);
 });
 
 it.each([
-  ['keeps counting while the need persists', [NEEDS_REBOOT, NEEDS_REBOOT], isoDay(0)],
+  ['keeps counting while the need persists', [NEEDS_REBOOT, NEEDS_REBOOT], day(0)],
   [
     'keeps counting while the host does not answer',
     [NEEDS_REBOOT, { need: 'unclear', why: '' }, NEEDS_REBOOT],
-    isoDay(0),
+    day(0),
   ],
-  ['starts again after a boot', [NEEDS_REBOOT, { ...NEEDS_REBOOT, bootId: 'b' }], isoDay(1)],
+  ['starts again after a boot', [NEEDS_REBOOT, { ...NEEDS_REBOOT, bootId: 'b' }], day(1)],
   ['ends with the need', [NEEDS_REBOOT, { ...NEEDS_REBOOT, need: 'no' }], undefined],
 ] as const)('the time for which a hypervisor is unpatched %s', (_, answers, since) => {
   const fleet = { hypervisors: [hypervisor('hv1')], servers: [] };
@@ -227,11 +227,11 @@ it.each([
 
 describe('the overview', () => {
   it('promises no date for a hypervisor that the forecast had left out, even once its obstacle is gone', () => {
-    const forecast = { finishAt: isoDay(1), undated: ['hv1'] };
+    const forecast = { finishAt: day(1), undated: ['hv1'] };
 
     const dates = ['hv1', 'hv2'].map((name) => expectedBy(statusOf({}, name), forecast, day(0)));
 
-    expect(dates).toEqual([undefined, isoDay(1)]);
+    expect(dates).toEqual([undefined, day(1)]);
   });
 
   it.each<[string, Partial<Rows>, boolean, boolean]>([
@@ -257,8 +257,8 @@ describe('the overview', () => {
   });
 
   it.each([
-    [isoDay(2), '1 of 3 is patched. 1 should be done by Thu 26 Nov 2026. 1 needs somebody to act.'],
-    [isoDay(-1), '1 of 3 is patched. 1 still needs a reboot, and has no date yet. 1 needs somebody to act.'],
+    [day(2), '1 of 3 is patched. 1 should be done by Thu 26 Nov 2026. 1 needs somebody to act.'],
+    [day(-1), '1 of 3 is patched. 1 still needs a reboot, and has no date yet. 1 needs somebody to act.'],
   ])(
     'promises a date only for hypervisors without an obstacle, and only if it is still ahead (%s)',
     (finishAt, text) => {

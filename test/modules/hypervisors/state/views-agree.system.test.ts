@@ -13,7 +13,7 @@ import { SHOW_FORECAST } from '../../../../src/modules/hypervisors/actions/campa
 import { LIST_HYPERVISORS } from '../../../../src/modules/hypervisors/actions/hypervisors.ts';
 import { countPatched } from '../../../../src/modules/hypervisors/state/fixes/fix-report.ts';
 import type { FleetView } from '../../../../src/modules/hypervisors/state/fleet-view.ts';
-import { stateName } from '../../../../src/modules/hypervisors/state/hypervisor-status.ts';
+import { parseHypervisor, stateName } from '../../../../src/modules/hypervisors/state/hypervisor-status.ts';
 import { needsSomebody } from '../../../../src/modules/hypervisors/state/obstacles.ts';
 import { ConsoleClient } from '../../../core/console/support/client.ts';
 import { OPERATE, TOKENS } from '../../../core/http/support/server.ts';
@@ -98,7 +98,7 @@ function verdictsIn({ hypervisors, forecast }: FleetView) {
 async function expectViewsToAgree(site: ConfiguredSite): Promise<void> {
   const context = site.context();
   // `hypervisors` and `why` read the raw file, and the others the validated configuration.
-  const list = await LIST_HYPERVISORS.run({}, { ...context, config: site.raw() });
+  const list = (await LIST_HYPERVISORS.run({}, { ...context, config: site.raw() })).map(parseHypervisor);
   const why = (subject: string) =>
     explainSubject(site.engine, subject, { ...context, raw: { config: site.raw() } });
   const status = JSON.stringify(await SHOW_STATUS.run({}, context));

@@ -1,6 +1,6 @@
 /** Reads the cloud and its hosts and runs the audit on them. Changes nothing. */
 
-import type { EpochMs } from '../../../../common/time/instant.ts';
+import { type EpochMs, formatInstants } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { ORPHANS } from '../../../../core/engine/runs/orphan.ts';
 import type { Cloud, Fleet } from '../../../openstack/fleet/cloud.ts';
@@ -9,13 +9,14 @@ import {
   type OrphanedAllocation,
   possibleOrphans,
 } from '../../../openstack/fleet/orphaned-allocations.ts';
+import { lastUpdateOf } from '../../../openstack/fleet/record-times.ts';
 import { reviewHypervisors } from '../../campaign/steps/review-hypervisors.ts';
 import { readEndedRuns } from '../../compute-service/steps/ended-runs.ts';
 import { cloudForRules } from '../../options/rule-references.ts';
 import { readCampaignSite } from '../../options/site-rules.ts';
 import { describeMismatches } from '../../options/steps/warn-of-mismatches.ts';
 import { needsSomebody } from '../../state/obstacles.ts';
-import { groupObstructed, type Obstructed } from '../../state/obstructed.ts';
+import { groupObstructed, OBSTRUCTED_INSTANTS, type Obstructed } from '../../state/obstructed.ts';
 import { armedAsInDryRun } from '../../state/settings-fingerprints.ts';
 import { readViewInStep } from '../../state/steps/read-view.ts';
 import { listOrphanedChanges } from '../../tables/hand-back.ts';
@@ -56,7 +57,7 @@ export async function runAudit(ctx: Context<unknown>, answers: HostAnswers): Pro
       servers: fleet.servers.length,
       findings: await scope.compute(AUDITOR, auditCloud, input),
       unasked: listUncheckedKinds(input),
-      unpatched: obstructed.filter(needsSomebody),
+      unpatched: formatInstants(obstructed.filter(needsSomebody), OBSTRUCTED_INSTANTS),
       mismatches: await describeMismatches({ ...site, cloud }, fleet),
     };
   });
@@ -133,7 +134,7 @@ async function readMigrationTimes(cloud: Cloud, { servers }: Fleet): Promise<Rec
   const updated: Record<string, EpochMs> = {};
   for (const { id, status } of servers) {
     if (status !== 'MIGRATING' && status !== 'RESIZE') continue;
-    const times = (await cloud.migrations(id)).map(({ updatedAt }) => Date.parse(updatedAt));
+    const times = (await cloud.migrations(id)).map(lastUpdateOf);
     if (times.length > 0) updated[id] = Math.max(...times);
   }
   return updated;

@@ -1,6 +1,6 @@
 /** Planning step of a campaign: queries all hypervisors, plans tonight's reboots and reports every decision. */
 
-import type { EpochMs } from '../../../../common/time/instant.ts';
+import { type EpochMs, formatInstants, parseInstants } from '../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { addSections, type ReportSection } from '../../../../core/reports/report.ts';
 import { previewHealthChecks } from '../../health/steps/await-health.ts';
@@ -13,6 +13,7 @@ import { planReboots } from '../../reboot/plan/reboot-order.ts';
 import { isUnderWay, type RebootPlanInput } from '../../reboot/plan/reboot-plan.ts';
 import { whyAllStopped } from '../../state/exclusions.ts';
 import { fixSection } from '../../state/fixes/fix-report.ts';
+import { OBSTRUCTED_INSTANTS } from '../../state/obstructed.ts';
 import { ALL_REBOOTS } from '../../state/reboot-breakers.ts';
 import { readViewInStep } from '../../state/steps/read-view.ts';
 import { notesOnUnchecked } from '../../state/unchecked.ts';
@@ -49,7 +50,7 @@ export async function planCampaign(ctx: CampaignContext, deadline?: EpochMs): Pr
   const plan = await ctx.step('plan', { effect: 'read', label: 'Plan the night' }, (scope) =>
     planNight(ctx, scope, { needs, deadline }),
   );
-  const campaignPlan = { ...plan, needs, deadline };
+  const campaignPlan = { ...parseInstants(plan, { obstructed: OBSTRUCTED_INSTANTS }), needs, deadline };
   noteDecisions(ctx, campaignPlan);
   ctx.report(reportOnPlan(ctx, campaignPlan));
   return campaignPlan;
@@ -82,7 +83,7 @@ async function planNight(
     stopped: whyAllStopped(exclusions) ?? null,
     idle: claimsOnUnknownHosts,
     avoid: plannerInput.avoid,
-    obstructed,
+    obstructed: formatInstants(obstructed, OBSTRUCTED_INSTANTS),
     drainFactor: averagePace(exclusions.records, 0).drainFactor,
     fixes,
     warnings,

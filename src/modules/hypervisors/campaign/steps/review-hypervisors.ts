@@ -95,9 +95,7 @@ function recordAges(
     if (before !== undefined && mayForget) table(OBSTACLE_AGES).delete(name);
     return;
   }
-  const since = Object.fromEntries(
-    obstacles.map((obstacle) => [obstacleKey(obstacle), Date.parse(obstacle.since)]),
-  );
+  const since = Object.fromEntries(obstacles.map((obstacle) => [obstacleKey(obstacle), obstacle.since]));
   const keptAges = mayForget ? {} : before?.since;
   table(OBSTACLE_AGES).set(name, { ...before, since: { ...keptAges, ...since } });
 }

@@ -1,11 +1,12 @@
 /** Finds out at the end of a campaign which obstacles are left, and what other runs have done meanwhile. */
 
+import { formatInstants, parseInstants } from '../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
 import { hypervisorStatus } from '../../state/judge-hypervisor.ts';
-import { namesIn, type Obstructed } from '../../state/obstructed.ts';
+import { namesIn, OBSTRUCTED_INSTANTS, type Obstructed } from '../../state/obstructed.ts';
 import { overridesSiteOptions } from '../../state/settings-fingerprints.ts';
 import { readConfiguredSite } from '../../state/site.ts';
 import { readOpenNeeds } from '../../state/steps/read-needs.ts';
@@ -15,6 +16,8 @@ import { readStoredFacts } from '../../state/stored-facts.ts';
 import { namesWithVerdict } from '../campaign-progress.ts';
 import { type CampaignResult, listRemainingNeeds, type TakenByOthers } from '../campaign-result.ts';
 import { reviewHypervisors } from './review-hypervisors.ts';
+
+const REVIEW_INSTANTS = { obstructed: OBSTRUCTED_INSTANTS } as const;
 
 /**
  * Adds the obstacles that are left after the night's work, which may have cleared some and found others. If the cloud
@@ -40,10 +43,14 @@ export async function reviewNight<Night extends CampaignResult>(
         waitingRunIds,
         deadline: plan.deadline,
       });
-      return { obstructed, byOthers: await readTakenByOthers(ctx, scope, night, obstructed) };
+      const byOthers = await readTakenByOthers(ctx, scope, night, obstructed);
+      return formatInstants({ obstructed, byOthers }, REVIEW_INSTANTS);
     }),
   );
-  return { ...night, ...(reviewed.ok ? reviewed.value : { obstructed: plan.obstructed }) };
+  return {
+    ...night,
+    ...(reviewed.ok ? parseInstants(reviewed.value, REVIEW_INSTANTS) : { obstructed: plan.obstructed }),
+  };
 }
 
 /** The plan is older than the run's mails to owners, and after a freeze it may be older than its own dates. */

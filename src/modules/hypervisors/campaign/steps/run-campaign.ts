@@ -55,7 +55,7 @@ export async function runCampaign(
     waitingRunIds: night.waitingRunIds,
     announcedServers: night.announcedServers,
     outcomes: night.outcomes,
-    at: ctx.now(),
+    at: ctx.now().getTime(),
   });
   const stop = await runNight(ctx, night);
   const result = getResultSoFar();

@@ -32,7 +32,8 @@ export async function noteAwaitedServers(
   {
     name,
     servers,
-    ...period
+    since,
+    until,
   }: WaitPeriod & { readonly name: string; readonly servers: readonly WaitNoteEntry[] },
 ): Promise<void> {
   const lifetimes = Object.fromEntries(await scope.table(SERVER_LIFETIMES).all());
@@ -54,6 +55,7 @@ export async function noteAwaitedServers(
       whyNoticeIsDelayed,
     }),
   );
+  const period = { since: since.getTime(), until: until.getTime() };
   const description = describeWait({ run: ctx.runId, servers: rows, disabled, ...period });
   ctx.note({ subject: `hypervisor ${name}`, verdict: 'waits', ...description });
 }

@@ -19,7 +19,7 @@ export async function reportNight(
   finished: CampaignResult,
   forecast: string | null,
 ): Promise<void> {
-  const result = { ...finished, forecast, at: ctx.now() };
+  const result = { ...finished, forecast, at: ctx.now().getTime() };
   publishResult(ctx, result);
   const savedNight = await recordCampaign(ctx, result);
   const date = savedNight?.date ?? nightOf(result.at, ctx.zone);

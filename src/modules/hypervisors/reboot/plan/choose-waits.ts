@@ -8,8 +8,13 @@ import type { Reason } from '../../names/reason.ts';
 import { withWhy } from '../../state/describe-reason.ts';
 import { byUrgency } from '../../state/urgency.ts';
 import { PlannedFleet } from './planned-fleet.ts';
-import { isUnderWay, type PlannedReboot, type PlannedWait, type RebootPlanInput } from './reboot-plan.ts';
-import { timeOfLastFailure } from './reboot-sort-order.ts';
+import {
+  isUnderWay,
+  type PlannedReboot,
+  type PlannedWait,
+  type RebootPlanInput,
+  timeOfLastFailure,
+} from './reboot-plan.ts';
 
 /** Sorts unknown idle times behind all known ones. */
 const UNKNOWN_DAYS = 1e6;

@@ -8,6 +8,7 @@ import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { sum } from '../../../../common/totals.ts';
 import { periodFrom } from '../../drain/restart-nights.ts';
+import { startOfRestarts } from '../../names/reason-times.ts';
 import { SAME_RUN_MS } from '../../state/timetable.ts';
 import { isReserved } from '../../tables/reservations.ts';
 import { isAnnouncedLate } from './late-restarts.ts';
@@ -53,7 +54,7 @@ function listAnnouncedRestarts({ fleet, lastResort, exclusions }: RebootPlanInpu
     const mainReason = reasons?.[0];
     if (mainReason?.code !== 'restart-planned') return [];
     const { servers } = mainReason.facts;
-    const from = Date.parse(mainReason.facts.from);
+    const from = startOfRestarts(mainReason.facts);
     const isAnnounced = servers.some(({ id, notifiedAt }) => withDevices.has(id) && notifiedAt !== undefined);
     // A late restart closes its hypervisor for one notice period. Servers that come earlier get their notice in time.
     const isTooEarly = from > endOfNewNotice && servers.some(({ id }) => isAnnouncedLate(lastResort, id));

@@ -10,9 +10,11 @@
 import { formatDay } from '../../../../common/format.ts';
 import { byName } from '../../../../common/names.ts';
 import { beginSentence } from '../../../../common/text/sentence.ts';
+import { toIso } from '../../../../common/time/instant.ts';
 import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { rebootRunIdInReason } from '../../compute-service/disable-reason.ts';
 import type { Reason } from '../../names/reason.ts';
+import { endOfNotices } from '../../names/reason-times.ts';
 import { findOwnHypervisors } from '../../options/own-servers.ts';
 import { withWhy } from '../../state/describe-reason.ts';
 import { afterWaits, markConsents, withLaterObstacles } from './after-the-wait.ts';
@@ -150,24 +152,15 @@ function applyPostponements(
   return { queue: queue.filter(({ name }) => !postponed.has(name)), awaitingRestarts };
 }
 
-/** When the notice periods of a hypervisor's servers end. Undefined while an owner has yet to be notified. */
-function endOfNotices(reason: Reason | undefined): string | undefined {
-  if (reason?.code === 'notice-period') return reason.facts.until;
-  if (reason?.code !== 'restart-planned') return undefined;
-  return reason.facts.servers.every(({ notifiedAt }) => notifiedAt !== undefined)
-    ? reason.facts.from
-    : undefined;
-}
-
 /** Marks a hypervisor whose only obstacle is a notice period that ends tonight. */
 function markLaterTonight(
   { startLimits, exclusions }: RebootPlanInput,
   held: LeftOutHypervisor,
 ): LeftOutHypervisor {
   const [reason, ...others] = held.reasons ?? [];
-  const until = others.length === 0 ? endOfNotices(reason) : undefined;
-  const endsTonight = until !== undefined && isTonight(Date.parse(until), startLimits.window, exclusions.now);
-  return endsTonight ? { ...held, laterTonight: until } : held;
+  const until = reason && others.length === 0 ? endOfNotices(reason) : undefined;
+  const endsTonight = until !== undefined && isTonight(until, startLimits.window, exclusions.now);
+  return endsTonight ? { ...held, laterTonight: toIso(until) } : held;
 }
 
 /**
@@ -190,7 +183,7 @@ function findLeftDisabled(
   const record = exclusions.records[name];
   const why =
     record?.run === run
-      ? `it failed on ${formatDay(new Date(record.at), exclusions.zone)}. ${beginSentence(record.why)}`
+      ? `it failed on ${formatDay(record.at, exclusions.zone)}. ${beginSentence(record.why)}`
       : 'the run that disabled it has ended without re-enabling it';
   return [{ name, why, run }];
 }

@@ -200,6 +200,11 @@ export function hasFailedDrain({ givenBackAt }: Pick<PlannedReboot, 'givenBackAt
   return givenBackAt !== undefined;
 }
 
+/** When its drain last failed; -Infinity if it never did. A plan is part of the journal, so it has the time as a string. */
+export function timeOfLastFailure({ givenBackAt }: Pick<PlannedReboot, 'givenBackAt'>): EpochMs {
+  return givenBackAt === undefined ? Number.NEGATIVE_INFINITY : Date.parse(givenBackAt);
+}
+
 /** What decides whether a hypervisor can be drained. It is enough for the run of one hypervisor, but not for a plan. */
 export interface DrainCheckInput {
   readonly fleet: Fleet;

@@ -1,17 +1,16 @@
 /** Sort order of the hypervisors that are ready to be rebooted. */
 
 import { byName } from '../../../../common/names.ts';
-import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
+import { toIso } from '../../../../common/time/instant.ts';
 import type { Reason } from '../../names/reason.ts';
 import { byDueDate, byUrgency, type Urgency } from '../../state/urgency.ts';
 import type { FailedDrain } from '../../tables/reboots.ts';
+import { type PlannedReboot, timeOfLastFailure } from './reboot-plan.ts';
 
-interface ReadyHypervisor extends Urgency {
+interface ReadyHypervisor extends Urgency, Pick<PlannedReboot, 'givenBackAt'> {
   readonly name: string;
   readonly drainSeconds: number;
   readonly cpuFeatures?: number;
-  /** When its drain last failed since it booted, ISO 8601 in UTC. */
-  readonly givenBackAt?: string;
   readonly isAnnounced?: boolean;
   readonly keepsFailing?: boolean;
 }
@@ -52,11 +51,6 @@ export function sortForReboot<T extends ReadyHypervisor>(
 
 function failsDespiteDueDate({ keepsFailing = false, dueAt }: ReadyHypervisor): boolean {
   return keepsFailing && dueAt !== undefined;
-}
-
-/** When its drain last failed; -Infinity if it never did. */
-export function timeOfLastFailure({ givenBackAt }: Pick<ReadyHypervisor, 'givenBackAt'>): EpochMs {
-  return givenBackAt === undefined ? Number.NEGATIVE_INFINITY : Date.parse(givenBackAt);
 }
 
 /** Why a hypervisor goes last. */

@@ -30,7 +30,7 @@ export async function silenceAlerts(
   const writeHowToUndo = (end: Date) =>
     ctx.handback.write(
       silencesSubject(name),
-      describeHowToEndSilences(name, end, commands),
+      describeHowToEndSilences(name, end.getTime(), commands),
       undoInstructionsFor(name, { kind: 'silences' }),
     );
 

@@ -21,8 +21,6 @@ export interface Advice {
   /** The next step in words that fit several servers. */
   readonly sharedNextStep?: ReportText;
   readonly actions: readonly ReportAction[];
-  /** When the obstacle began, if its facts say so. */
-  readonly since?: string;
 }
 
 export function byOperator(nextStep: ReportText, ...actions: ReportAction[]): Advice {

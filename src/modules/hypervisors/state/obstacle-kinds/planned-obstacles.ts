@@ -41,10 +41,7 @@ export const PLANNED_OBSTACLES = {
     label: 'skipped',
     describe: ({ at, why }) =>
       reportText`the hypervisor was rebooted on ${{ day: at }} but still reports that it needs a reboot. ${beginSentence(why)}`,
-    advise: ({ at }) => ({
-      ...byOperator('Another reboot would not help, so find out why the need persists.'),
-      since: at,
-    }),
+    advise: () => byOperator('Another reboot would not help, so find out why the need persists.'),
   },
   'cell-down': {
     label: 'blocked',

@@ -15,20 +15,20 @@ export const RECORDED_OBSTACLES = {
   'reboot-failed': {
     label: 'blocked',
     describe: ({ why }) => why,
-    advise({ at, run }, name) {
+    advise({ run }, name) {
       const path = withQuery('/do/resume', { run });
       const resume = { label: 'After fixing it, run', command: `nightshift resume ${name}`, path };
       const enable = { label: 'Or enable it yourself', command: enableCommand(name) };
-      return { ...byOperator('It is still disabled.', resume, enable), since: at };
+      return byOperator('It is still disabled.', resume, enable);
     },
   },
   'drain-failed': {
     label: 'blocked',
     describe: ({ at, why }) =>
       reportText`its drain failed on ${{ day: at }}, so it goes last. ${beginSentence(why)}`,
-    advise({ at, since = at, isRepeated }) {
-      if (!isRepeated) return { ...byItself('The next campaign tries again.'), since };
-      return { ...byOperator('This has happened on more than one night, so remove the cause.'), since };
+    advise({ isRepeated }) {
+      if (!isRepeated) return byItself('The next campaign tries again.');
+      return byOperator('This has happened on more than one night, so remove the cause.');
     },
   },
   'in-maintenance': {
@@ -44,16 +44,16 @@ export const RECORDED_OBSTACLES = {
   'breaker-open': {
     label: 'skipped',
     describe: (breaker) => describeOpenBreaker(breaker.name, breaker),
-    advise({ name, since }) {
+    advise({ name }) {
       const path = withQuery('/do/reset-breaker', { name });
       const command = resetCommand(name);
       if (name === ALL_REBOOTS) {
         const reset = { label: 'Then reset the breaker', command, path };
-        return { ...byOperator('Find the cause of the failures.', reset), since };
+        return byOperator('Find the cause of the failures.', reset);
       }
       const nextStep =
         'If this kernel is the cause, provide a newer one, which this breaker does not hold back.';
-      return { ...byOperator(nextStep, { label: 'Otherwise reset the breaker', command, path }), since };
+      return byOperator(nextStep, { label: 'Otherwise reset the breaker', command, path });
     },
   },
   'new-reply': {
@@ -95,12 +95,9 @@ export const RECORDED_OBSTACLES = {
   unverified: {
     label: 'blocked',
     describe: () => 'it has not passed the checks after its reboot',
-    advise({ at, run }) {
+    advise({ run }) {
       const show = { label: 'To see what failed', command: `nightshift show ${run}` };
-      return {
-        ...byOperator(`Repair it, because ${ROLL_SERVICES_JOB} reboots no other machine until then.`, show),
-        since: at,
-      };
+      return byOperator(`Repair it, because ${ROLL_SERVICES_JOB} reboots no other machine until then.`, show);
     },
   },
   'not-scheduled': {

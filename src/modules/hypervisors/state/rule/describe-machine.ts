@@ -1,6 +1,5 @@
 /** Says which updates a machine lacks, when they are due, and what an operator has to do. */
 
-import { toIso } from '../../../../common/time/instant.ts';
 import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
 import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import { KERNEL } from '../../options/required-fixes.ts';
@@ -43,7 +42,7 @@ function describeDeadlineOf(
     needsMoreThanReboot === !update.comesWithReboot;
   const due = dueDates.find(isForThisUpdate);
   if (due === undefined) return [];
-  const deadline = reportText`Its deadline is ${{ at: toIso(due.dueAt) }}.`;
+  const deadline = reportText`Its deadline is ${{ at: due.dueAt }}.`;
   // An obstacle explains why there is no reboot, but not why a reboot would not help.
   const isExplained =
     update.comesWithReboot && (obstacles.length > 0 || isController || due.delay !== undefined);

@@ -78,8 +78,8 @@ export function countKernels(needs: readonly RebootNeed[]): Record<string, numbe
   return Object.fromEntries([...byKernel].map(([kernel, hypervisors]) => [kernel, hypervisors.length]));
 }
 
-/** Reboots do not prove that a fix is running. Journals of earlier releases have no counts. */
-export function kernelSection(counts: Readonly<Record<string, number>> = {}): ReportSection {
+/** Reboots do not prove that a fix is running. */
+export function kernelSection(counts: Readonly<Record<string, number>>): ReportSection {
   return {
     key: 'kernels',
     title: 'Running kernels',

@@ -5,7 +5,10 @@ import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { findDeadlineNews } from '../../../../src/modules/hypervisors/history/deadline-news.ts';
 import { deadlineChart } from '../../../../src/modules/hypervisors/pages/deadline-chart.ts';
 import { adviceSections } from '../../../../src/modules/hypervisors/state/deadline-advice.ts';
-import { describeDeadline } from '../../../../src/modules/hypervisors/state/deadline-outlook.ts';
+import {
+  describeDeadline,
+  earliestDueDates,
+} from '../../../../src/modules/hypervisors/state/deadline-outlook.ts';
 import type { FleetView } from '../../../../src/modules/hypervisors/state/fleet-view.ts';
 import { NEEDS_SOMEBODY, patchedBy } from '../../../../src/modules/hypervisors/state/patch-estimate.ts';
 
@@ -24,6 +27,15 @@ it('counts a machine with two deadlines once', () => {
   expect(describeDeadline([LATE, { ...LATE, dueAt: 9 * DAY_MS }], NOW)).toContain(
     '1 hypervisor should be done',
   );
+});
+
+it('plans a machine with two deadlines for the earlier one', () => {
+  const later = { ...LATE, dueAt: 9 * DAY_MS };
+
+  expect([earliestDueDates([LATE, later]), earliestDueDates([later, LATE])]).toEqual([
+    { gpu1: DAY_MS },
+    { gpu1: DAY_MS },
+  ]);
 });
 
 it('advises an earlier run for controllers that only wait for their schedule', () => {
@@ -53,7 +65,7 @@ it.each([
   'decides whether to advise restarts for the obstacle %s with owners.otherwise: %s',
   (code, otherwise, keys) => {
     const site = { rules: { owners: otherwise && { otherwise } } };
-    const view = { ...NOW, site, hypervisors: [{ name: 'gpu1', obstacles: [{ code }] }] };
+    const view = { ...NOW, site, hypervisors: [{ name: 'gpu1', obstacles: [{ code, who: 'owner' }] }] };
 
     const sections = adviceSections([{ ...LATE, estimate: NEEDS_SOMEBODY }], view as unknown as FleetView);
 

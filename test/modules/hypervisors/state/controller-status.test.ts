@@ -81,12 +81,12 @@ it.each<[string, Changes, string, string]>([
   ],
   ['has no armed job', { job: { armed: false } }, 'skipped', 'not-scheduled'],
   ['may not be rebooted', { options: { restartsOnly: true } }, 'skipped', 'not-scheduled'],
-  ['has failed its checks', { unverified: { ctl1: { run: 'ended' } } }, 'failed', 'unverified'],
+  ['has failed its checks', { unverified: { ctl1: { run: 'ended', at: SEEN_AT } } }, 'failed', 'unverified'],
 ])('asks an operator to act for a controller that %s', async (_, changes, label, code) => {
   expect(await readController(changes)).toMatchObject({
     label,
     estimate: NEEDS_SOMEBODY,
-    obstacles: [{ code, who: 'operator', since: toIso(SEEN_AT) }],
+    obstacles: [{ code, who: 'operator', since: SEEN_AT }],
   });
 });
 

@@ -209,4 +209,29 @@ export const HARM_GUARDS = [
       ['a crashing unit passes while it happens to run', 'return wasJustRestarted ||', 'return'],
     ],
   ),
+  ...mutantsOf('src/modules/hypervisors/drain/harm/steps/watch-machine.ts', ONE_LOOK, [
+    [
+      'a hypervisor needs no first guest after a maintenance',
+      '{ isTried: undefined, boot: boot && { ...boot, endedAt } }',
+      '{ boot: boot && { ...boot, endedAt } }',
+    ],
+  ]),
+  ...mutantsOf('src/modules/hypervisors/drain/harm/steps/record-harm.ts', ONE_LOOK, [
+    ['the second loss of a server is not recorded', 'stored?.since !== loss.since', 'stored === undefined'],
+  ]),
+  ...mutantsOf('src/modules/hypervisors/drain/harm/steps/inspect-lost-servers.ts', ONE_LOOK, [
+    ['an old stop by its owner excuses a lost server', ' && at !== undefined && at > noticedAt', ''],
+  ]),
+  ...mutantsOf('src/modules/hypervisors/reboot/plan/rings.ts', RINGS, [
+    [
+      'a ring is timed from the first guest, and not from its last reboot',
+      'Math.max(...rebootTimes, ...firstGuestTimes)',
+      'firstGuestTimes[0] ?? Math.max(...rebootTimes)',
+    ],
+  ]),
+  ...mutantsOf(
+    'src/modules/hypervisors/state/deadline-outlook.ts',
+    ['test/modules/hypervisors/forecast/missed-deadlines.test.ts'],
+    [['a machine is planned for its latest deadline', 'b.dueAt - a.dueAt', 'a.dueAt - b.dueAt']],
+  ),
 ];

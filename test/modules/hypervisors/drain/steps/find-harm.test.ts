@@ -17,6 +17,7 @@ import {
   endWatch,
   resumeWatch,
 } from '../../../../../src/modules/hypervisors/drain/harm/steps/watch-machine.ts';
+import { isStillDown } from '../../../../../src/modules/hypervisors/drain/harm/still-down.ts';
 import { CLAIMS } from '../../../../../src/modules/hypervisors/tables/claims.ts';
 import { MAINTENANCES } from '../../../../../src/modules/hypervisors/tables/maintenances.ts';
 import {
@@ -543,3 +544,50 @@ it.for<[string, (scope: StepScope) => Promise<void>, boolean]>([
 
   expect(await site.look()).toMatchObject({ hasEnded, boot: { kernel: KERNEL } });
 });
+
+it('needs a first guest again after a maintenance', async () => {
+  const { scope } = openSite({ rows: { [WATCHED_MACHINES.name]: { hv1: { ...watched(), isTried: true } } } });
+
+  await resumeWatch(scope, 'hv1', 'new');
+
+  expect((await scope.table(WATCHED_MACHINES).get('hv1'))?.isTried).toBeUndefined();
+});
+
+const EARLIER_LOSS = {
+  id: 'web',
+  name: 'web',
+  work: 'moved',
+  hypervisor: 'hv1',
+  run: 'earlier',
+  since: hoursAgo(50),
+  noticedAt: hoursAgo(49),
+};
+
+it('records the loss of a server that has been lost and repaired before', async () => {
+  const earlier = { ...EARLIER_LOSS, symptom: { kind: 'stopped' }, fate: 'settled' };
+  const web = { status: 'SHUTOFF', updatedAt: isoHoursAgo(1) };
+  const rows = { [LOST_SERVERS.name]: { web: earlier } };
+
+  const { loss } = await openSite({ moved: 1.2, web, actions: [['nova', 'stop', 1]], rows }).look('servers');
+
+  expect(loss).toMatchObject({ run: 'r', since: hoursAgo(1.2) });
+});
+
+it.for([
+  ['before', 60, true],
+  ['after', 40, false],
+] as const)(
+  'decides whether a lost server is still down if its owner stopped it %s the loss',
+  async ([, hours, isDown]) => {
+    const lost = { ...EARLIER_LOSS, symptom: { kind: 'host-crashed', at: hoursAgo(49) } };
+    const rows = { [LOST_SERVERS.name]: { web: lost } };
+
+    const { loss } = await openSite({
+      web: { status: 'SHUTOFF' },
+      actions: [['owner', 'stop', hours]],
+      rows,
+    }).look();
+
+    expect(isStillDown(loss!)).toBe(isDown);
+  },
+);

@@ -253,6 +253,11 @@ describe('a first ring of two hypervisors', () => {
       [],
     ],
     [
+      'holds the others until its last reboot is a day old',
+      { verified: { hv1: 2, hv2: 0.5 }, servers: on('hv1', 'hv4'), more: hv1({ guestsSince: hoursAgo(40) }) },
+      [],
+    ],
+    [
       'counts the day anew after a crash',
       { verified: DONE, servers: on('hv1'), more: hv1({ guestsSince: hoursAgo(40), crashes: [crashAt(5)] }) },
       [],

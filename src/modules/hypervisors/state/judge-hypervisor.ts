@@ -4,7 +4,12 @@ import { quoteReason } from '../../../common/text/no-reason.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import { toIso } from '../../../common/time/instant.ts';
-import { describeDisabled, rebootRunIdInReason, runIdInReason } from '../compute-service/disable-reason.ts';
+import {
+  describeDisabled,
+  isLossReason,
+  rebootRunIdInReason,
+  runIdInReason,
+} from '../compute-service/disable-reason.ts';
 import type { Reason } from '../names/reason.ts';
 import { formatRoles } from '../names/roles.ts';
 import { Verdict } from '../names/verdict.ts';
@@ -103,17 +108,25 @@ function judgeMaintenance({ by, reason, problem, run }: Maintenance): ExplainedS
 
 /** Returns what keeps the hypervisor from being patched and in service. */
 function findReasons({ state, why }: ExplainedState, facts: StoredFacts): Reason[] {
-  const { reboot, activeRun, maintenance, site } = facts;
+  const { seen, reboot, activeRun, maintenance } = facts;
   if (state === 'failed' && maintenance === undefined && reboot !== undefined)
     return [{ code: 'reboot-failed', facts: { at: toIso(reboot.at), why, run: reboot.run } }];
-  if (state === 'up-to-date') {
-    const updates = findLatestUpdates(facts);
-    const reason = updates && whyNoUpdates(updates, site.rules);
-    return reason === undefined ? [] : [reason];
-  }
+  if (state === 'up-to-date') return findUpdateReasons(facts);
   const isBeingRebooted = activeRun !== undefined && maintenance === undefined && !isWaitingForServers(facts);
   if (isBeingRebooted) return [];
-  return mayNeedReboot(facts) || isLeftDisabled(facts) ? listReasons(facts) : [];
+  const awaitsRepair = isLeftDisabled(facts) || isLossReason(seen.disabled ?? '');
+  const isDisabledWithServers = state === 'disabled' && maintenance === undefined && seen.servers > 0;
+  return [
+    ...(mayNeedReboot(facts) || awaitsRepair ? listReasons(facts) : []),
+    ...(isDisabledWithServers ? findUpdateReasons(facts) : []),
+  ];
+}
+
+/** Why campaigns cannot update a hypervisor that needs no reboot. */
+function findUpdateReasons(facts: StoredFacts): Reason[] {
+  const updates = findLatestUpdates(facts);
+  const reason = updates && whyNoUpdates(updates, facts.site.rules);
+  return reason === undefined ? [] : [reason];
 }
 
 function mayNeedReboot(facts: StoredFacts): boolean {

@@ -55,6 +55,7 @@ const BREAKER: Reason = {
   code: 'breaker-open',
   facts: { name: 'all', since: isoDay(-2), why: 'hv1 failed' },
 };
+const PINNED = { ...NEEDS_REBOOT, need: 'no', updates: { kind: 'pending', pinnedKernel: 'old' } } as const;
 const breakers = { 'reboot-hypervisors': { state: 'open', since: day(-2), why: 'hv1 failed' } } as const;
 
 function givenBackOn(...days: number[]) {
@@ -122,6 +123,24 @@ it.each<[string, Partial<Rows>, string, string[]]>([
   [
     'is disabled but needs no reboot',
     { seen: { ...seen, disabled: 'disk', answer: { ...NEEDS_REBOOT, need: 'no' } } },
+    'disabled',
+    [],
+  ],
+  [
+    'was disabled after a loss, and needs no reboot',
+    { seen: { ...seen, disabled: lossReason('run~1'), answer: { ...NEEDS_REBOOT, need: 'no' } } },
+    'disabled',
+    ['disabled-after-loss operator'],
+  ],
+  [
+    'is disabled with servers on a pinned kernel',
+    { seen: { ...seen, disabled: 'disk', servers: 2, answer: PINNED } },
+    'disabled',
+    ['kernel-pinned operator'],
+  ],
+  [
+    'is disabled and empty on a pinned kernel',
+    { seen: { ...seen, disabled: 'disk', servers: 0, answer: PINNED } },
     'disabled',
     [],
   ],

@@ -39,7 +39,7 @@ export type ObstacleCode =
   | 'taken-over'
   /** The hypervisor has got a deadline during its wait, so its blocking servers will be restarted after a notice. */
   | 'restart-due'
-  /** Somebody else has rebooted the hypervisor. */
+  /** Somebody else has rebooted the hypervisor, or has removed it from Nova. */
   | 'no-reboot-needed'
   /** Its servers have not ended in time, and their owners have not agreed to a stop. */
   | 'waited-in-vain';

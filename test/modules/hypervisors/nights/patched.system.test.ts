@@ -7,7 +7,7 @@ import { SHOW_STATUS } from '../../../../src/core/actions/status.ts';
 import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
 import { findEvidence } from '../../../../src/modules/hypervisors/pages/rule.ts';
 import { stateName } from '../../../../src/modules/hypervisors/state/hypervisor-status.ts';
-import { deleteServer } from '../../../../src/simulation/cloud/servers.ts';
+import { deleteServer, purgeServer } from '../../../../src/simulation/cloud/servers.ts';
 import { type ConfiguredSite, openConfiguredSite } from '../../../support/campaigns/configured-site.ts';
 import { FIXED_KERNEL } from '../../../support/campaigns/fix-site.ts';
 import { smallFleet } from '../../../support/campaigns/patch-site.ts';
@@ -60,6 +60,26 @@ it('gives a hypervisor that has waited for its servers the snapshot that is sele
   await site.pass(DAY_MS / 2);
 
   expect([host.packages.snapshot, host.boots]).toEqual(['20270112', 1]);
+});
+
+it('ends the wait for a hypervisor that an operator has retired', async () => {
+  await using site = await openConfiguredSite(
+    { options: { install: 'needed' } },
+    smallFleet({ hypervisors: 1, gpus: [1] }),
+  );
+  const host = site.hosts.at(-1)!;
+  host.packages = WITH_FIX;
+  const campaign = await site.night();
+  expect(host.disabled).toBe(true);
+
+  for (const { id } of site.world.aboard(host.host)) purgeServer(site.world, id);
+  site.world.retireHypervisor(host);
+  await site.pass(DAY_MS / 2);
+
+  expect(await site.engine.runs.get(`${campaign.id}~${host.name}`)).toMatchObject({
+    state: 'succeeded',
+    result: { verdict: 'skipped', why: 'it has been removed from Nova' },
+  });
 });
 
 it('does not boot a kernel whose breaker is open, although only the new snapshot reveals it', async () => {

@@ -18,11 +18,20 @@ const FAILURES: readonly EventName[] = [
   'credential expires',
 ];
 
+/** A host may need several repairs, and each shows only after the one before. */
+const MOST_TRIES = 7;
+
 export const IT_FINISHES: Checks = {
   *'nothing is left to do at the end'({ site, views, isEnd }) {
     if (!isEnd) return;
     const left = listUnfinished(site, views!);
     yield { isKept: left.length === 0, fault: `people have followed all advice, but ${left.join('; ')}` };
+  },
+
+  *'operators are not asked to resume the same run day after day'({ site, isEnd }) {
+    const typed = site.history.all.filter(({ what }) => isEnd && what === 'advised resume');
+    for (const [run, { length }] of Map.groupBy(typed, ({ subject }) => subject))
+      yield { isKept: length <= MOST_TRIES, fault: `operators were told ${length} times to resume ${run}` };
   },
 
   *'no host is rebooted twice for the same update'(look) {

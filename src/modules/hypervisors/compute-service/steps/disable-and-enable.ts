@@ -11,6 +11,7 @@ import { isReasonOfReservation, RESERVATIONS } from '../../tables/reservations.t
 import { recordHypervisorChange } from '../../tables/steps/record-seen.ts';
 import { describeDisabled, ownReason, removalReason, writeHowToEnable } from '../disable-reason.ts';
 import { assertServersUnharmed, type MovedServers, SETTLE_MS } from './assert-unharmed.ts';
+import { findService, REMOVED_FROM_NOVA } from './find-service.ts';
 import { withdrawOverdueMail } from './overdue-mail.ts';
 
 /** The stored result of a step that disables a hypervisor. */
@@ -82,7 +83,12 @@ export async function enableInNova(
   const options = { ...CLEANUP, timeoutMs: SETTLE_MS + 5 * 60_000, label, phase: 'enable' };
   const result = await ctx.step<EnableResult>(`uncordon ${name}`, options, async (scope) => {
     await assertServersUnharmed(ctx, { moved, pollMs }, scope);
-    const { disabled } = await ctx.cloud.service(name);
+    const service = await findService(ctx.cloud, name);
+    if (service === undefined) {
+      await ctx.handback.clear(handBackSubject(name));
+      return { to: ReleasedTo.whoeverDisabledIt, why: 'removed from Nova' };
+    }
+    const { disabled } = service;
     if (disabled === reason) {
       await ctx.cloud.uncordon(name);
       scope.log.info('Back in service.');
@@ -115,7 +121,10 @@ export async function putInService(
   if (result.to === ReleasedTo.service) return;
   const label = `Check that ${name} is in service`;
   await ctx.step(`check that ${name} is in service`, { effect: 'read', label }, async () => {
-    const { disabled } = await ctx.cloud.service(name);
+    const service = await findService(ctx.cloud, name);
+    if (service === undefined)
+      throw new PermanentError(REMOVED_FROM_NOVA.why, { code: REMOVED_FROM_NOVA.code });
+    const { disabled } = service;
     if (disabled !== undefined)
       throw new PermanentError(
         `the hypervisor is not back in service, because it was ${describeDisabled(disabled)}`,
@@ -129,7 +138,9 @@ export async function whyNotDisabledByUs(
   name: string,
   reason = ownReason(ctx),
 ): Promise<Reason<ObstacleCode> | undefined> {
-  const { disabled } = await ctx.cloud.service(name);
+  const service = await findService(ctx.cloud, name);
+  if (service === undefined) return asReason('no-reboot-needed', REMOVED_FROM_NOVA.why);
+  const { disabled } = service;
   if (disabled === reason || disabled === removalReason(ctx.runId)) return undefined;
   return disabled === undefined ? ENABLED_BY_OTHERS : asReason('taken-over', describeDisabled(disabled));
 }

@@ -10,6 +10,7 @@ import type { Context } from '../../../../core/context.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
 import { CLOUD_UNAVAILABLE } from '../../../openstack/fleet/no-cloud.ts';
 import { putInService } from '../../compute-service/steps/disable-and-enable.ts';
+import { REMOVED_FROM_NOVA } from '../../compute-service/steps/find-service.ts';
 import { startAllAgain } from '../../drain/steps/start-again.ts';
 import type { HypervisorWork } from '../../names/hypervisor-work.ts';
 import type { MovedServer } from '../../names/moved-server.ts';
@@ -130,8 +131,9 @@ export async function enableWithoutReboot(
   const startError = await startAllAgain(ctx, name, moved);
   if (startError !== undefined) return failedResult(name, startError, why);
   const enabled = await tryStep(() => putInService(ctx, name, moved));
-  if (!enabled.ok) return failedResult(name, enabled.error, why);
-  return { name, verdict: Verdict.returnedToService, why };
+  if (enabled.ok) return { name, verdict: Verdict.returnedToService, why };
+  if (codeOf(enabled.error) !== REMOVED_FROM_NOVA.code) return failedResult(name, enabled.error, why);
+  return { name, verdict: Verdict.notNeeded, why: REMOVED_FROM_NOVA.why };
 }
 
 /** `before` is what had happened until the error. */

@@ -15,7 +15,7 @@ import { openClients } from '../../../src/core/installation/clients.ts';
 import { readView } from '../../../src/modules/hypervisors/actions/read-view.ts';
 import { CAMPAIGN_JOB, WATCH_JOB } from '../../../src/modules/hypervisors/names/jobs.ts';
 import { openFleetSimulator } from '../../../src/simulation/cloud/simulator.ts';
-import { openEnvironment } from '../../../src/simulation/rehearse/environment.ts';
+import { connectInProcess, openEnvironment } from '../../../src/simulation/rehearse/environment.ts';
 import { openTestBed } from '../engine.ts';
 import { REBOOT_JOBS } from '../reboot-jobs.ts';
 import { OLD_KERNEL } from './fix-site.ts';
@@ -143,7 +143,10 @@ export async function openConfiguredSite(
     background: (): BackgroundContext => ({
       config: loaded.config,
       log: console,
-      clientsOf: (name) => loaded.clients.forRun({ id: '', job: name, acting: false }),
+      clientsOf: (name) => ({
+        ...loaded.clients.forRun({ id: '', job: name, acting: false }),
+        cloud: connectInProcess(simulator, stateDir),
+      }),
       engine: () => engine,
     }),
     pass,

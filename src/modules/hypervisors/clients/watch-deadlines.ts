@@ -6,10 +6,10 @@ import { localDay, midnightBefore, wallClockAt } from '../../../common/time/loca
 import type { Engine } from '../../../core/engine/engine.ts';
 import type { PeriodicTask } from '../../../core/engine/upkeep/periodic-tasks.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
-import { isCheckDue, needsNewForecast } from '../history/check-is-due.ts';
+import { isCheckDue, listExempt, needsNewForecast } from '../history/check-is-due.ts';
 import { CAMPAIGN_JOB, WATCH_JOB } from '../names/jobs.ts';
 import { engineSource } from '../state/engine-source.ts';
-import { readFleetView } from '../state/fleet-view.ts';
+import { type FleetView, readFleetView } from '../state/fleet-view.ts';
 import { readConfiguredSite } from '../state/site.ts';
 import { DEADLINE_REPORTS } from '../tables/deadlines.ts';
 
@@ -32,7 +32,7 @@ export function deadlineWatch({ config, clientsOf, engine }: BackgroundContext):
       check.kind === 'first-of-day'
         ? isCheckDue(view, await engine().control.rows(DEADLINE_REPORTS))
         : needsNewForecast(view);
-    if (!isDue) return;
+    if (!isDue && !(await hasExemptionEnded(view))) return;
     await engine().create({
       id: check.runId,
       job: WATCH_JOB,
@@ -40,6 +40,14 @@ export function deadlineWatch({ config, clientsOf, engine }: BackgroundContext):
       acting: true,
       trigger: { kind: 'cron' },
     });
+  }
+
+  /** An operator may enable an unpatched hypervisor days before the next campaign would notice. */
+  async function hasExemptionEnded(view: FleetView): Promise<boolean> {
+    const exempt = listExempt(view);
+    if (exempt.length === 0) return false;
+    const services = await clientsOf(WATCH_JOB).cloud.serviceStates(exempt);
+    return services.values().some(({ disabled }) => disabled === undefined);
   }
 
   return { what: 'check the deadlines', everyMs: EVERY_MS, work: startRunIfDue };

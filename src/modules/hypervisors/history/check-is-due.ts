@@ -3,6 +3,7 @@
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import type { FleetView } from '../state/fleet-view.ts';
 import type { DeadlineReport } from '../tables/deadlines.ts';
+import { isProtected } from '../tables/fix-verdict.ts';
 import { hasNewRisk } from './deadline-news.ts';
 
 /** A shorter freeze or pause usually belongs to an incident, and its command has already named the deadline. */
@@ -20,6 +21,15 @@ export function isCheckDue(view: FleetView, reported: ReadonlyMap<string, Deadli
     ({ estimate, isController }) => estimate.kind === 'no-forecast' && !isController,
   );
   return lacksForecast || hasNewRisk(view, reported);
+}
+
+/** The hypervisors that lack an update, and have no deadline only because they were last seen disabled and empty. */
+export function listExempt({ rule, fixes }: FleetView): string[] {
+  const lacking = [
+    ...(rule?.machines.filter(({ openUpdates }) => openUpdates.length > 0) ?? []),
+    ...fixes.flatMap(({ hosts }) => hosts.filter(({ state }) => !isProtected(state))),
+  ];
+  return [...new Set(lacking.filter(({ isOutOfService }) => isOutOfService).map(({ name }) => name))];
 }
 
 /** Whether operators have changed something since the forecast was made, so that another check today is worthwhile. */

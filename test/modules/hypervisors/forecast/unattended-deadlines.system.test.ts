@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest';
 import { PAUSE_SCHEDULE } from '../../../../src/core/actions/schedules.ts';
 import { NO_FORECAST } from '../../../../src/modules/hypervisors/state/patch-estimate.ts';
+import { cordon, uncordon } from '../../../../src/simulation/cloud/cordon.ts';
 import { FIXED_KERNEL, NEWER_KERNEL } from '../../../support/campaigns/fix-site.ts';
 import { smallFleet } from '../../../support/campaigns/patch-site.ts';
 import { KIM, openWatchedSite } from '../support/watched-site.ts';
@@ -40,6 +41,23 @@ it('warns during a freeze, starts the clocks of new updates, and finishes after 
 
   expect(site.hosts.map(({ boot }) => boot.kernel)).toEqual([NEWER_KERNEL, NEWER_KERNEL, NEWER_KERNEL]);
   expect((await site.status()).commands).toEqual([]);
+});
+
+it('notices between two campaigns that an unpatched hypervisor has been enabled', async () => {
+  await using site = await openWatchedSite({}, smallFleet({ hypervisors: 2, each: 0 }));
+  const host = site.hosts[0]!;
+  cordon(site.world, host, 'disk');
+  site.offer(FIXED_KERNEL);
+  await site.passDays(4);
+  expect((await site.view()).rule?.machines).toMatchObject([
+    { state: 'out-of-service' },
+    { state: 'up-to-date' },
+  ]);
+
+  uncordon(site.world, host);
+  await site.passDays(1);
+
+  expect((await site.view()).rule?.machines).toMatchObject([{ state: 'due' }, { state: 'up-to-date' }]);
 });
 
 it('names the deadline and the error while Keystone refuses the credential', async () => {

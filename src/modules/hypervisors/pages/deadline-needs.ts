@@ -2,21 +2,25 @@
 import { formatList } from '../../../common/format.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { OperatorNeed } from '../../../core/console/needs.ts';
+import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
 import { countMachines, type DueMachine, judgeDeadline } from '../state/deadline-outlook.ts';
 import { fixPath, needingAction } from '../state/fixes/fix-report.ts';
 import type { FleetView } from '../state/fleet-view.ts';
 import { needsSomebody } from '../state/obstacles.ts';
-import { RULE_PATH, SHOW_RULE } from '../state/rule/rule-report.ts';
+import { RULE_PATH, ruleItems, SHOW_RULE } from '../state/rule/rule-report.ts';
+
+const CAUSES_SHOWN = 2;
 
 /** Leaves out the machines that have a card of their own, because of a freeze, a pause, a claim or an obstacle. */
-export function deadlineNeeds({ rule, fixes, hypervisors, controllers, now }: FleetView): OperatorNeed[] {
+export function deadlineNeeds(view: FleetView): OperatorNeed[] {
+  const { rule, fixes, hypervisors, controllers, now } = view;
   const obstructed = [...hypervisors, ...controllers].filter((machine) => needsSomebody(machine));
   const atRiskUnderRule = findAtRisk(rule?.dueMachines ?? [], obstructed, now);
   const needsOfFixes = fixes.flatMap((fix) => {
     const atRisk = findAtRisk(fix.dueMachines, [...obstructed, ...needingAction(fix)], now);
     return atRisk.length === 0 ? [] : [fixNeed(fix.id, atRisk)];
   });
-  return [...(atRiskUnderRule.length === 0 ? [] : [ruleNeed(atRiskUnderRule)]), ...needsOfFixes];
+  return [...(atRiskUnderRule.length === 0 ? [] : [ruleNeed(atRiskUnderRule, view)]), ...needsOfFixes];
 }
 
 function findAtRisk(
@@ -29,13 +33,23 @@ function findAtRisk(
   return judgeDeadline(others, now)?.atRisk ?? [];
 }
 
-function ruleNeed(atRisk: readonly DueMachine[]): OperatorNeed {
-  const text = describeRisk(atRisk);
+/** Says what the machines lack that no job will patch, and what an operator has to do. */
+function describeCauses(atRisk: readonly DueMachine[], view: FleetView): ReportText[] {
+  if (view.rule === undefined) return [];
+  const stuck = atRisk.filter(({ estimate }) => estimate.kind === 'needs-somebody');
+  const machines = view.rule.machines.filter(({ name }) => stuck.some((due) => due.name === name));
+  return ruleItems(view.rule, machines, view)
+    .slice(0, CAUSES_SHOWN)
+    .map(({ subject = '', text }) => reportText`${subject}: ${text}`);
+}
+
+function ruleNeed(atRisk: readonly DueMachine[], view: FleetView): OperatorNeed {
+  const lines = [describeRisk(atRisk), ...describeCauses(atRisk, view)];
   return {
     tone: 'needs',
     headline: `Security updates are at risk on ${countMachines(atRisk)}`,
-    lines: [text],
-    item: { subject: 'Patching', text, actions: [SHOW_RULE] },
+    lines,
+    item: { subject: 'Patching', text: joinSentences(lines), actions: [SHOW_RULE] },
     otherwise: 'The period in patchWithin will be exceeded.',
     command: SHOW_RULE.command,
     source: ['Security updates', RULE_PATH],

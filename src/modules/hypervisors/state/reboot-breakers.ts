@@ -78,11 +78,11 @@ export function openBreakers(
 }
 
 function stopsKernel(
-  { kernel, at, reason }: RebootRecord,
+  { kernel, at, reason, isKernelUntried }: RebootRecord,
   breaker: Breaker | undefined,
   machines: WatchedMachines,
 ): boolean {
-  if (reason?.code === 'cloud-unavailable') return false;
+  if (isKernelUntried || reason?.code === 'cloud-unavailable') return false;
   return isSinceLastReset(breaker, at) && !isProven(kernel, machines, at);
 }
 

@@ -22,6 +22,8 @@ export type RebootRecord = {
   readonly reason?: Reason<OutcomeCode>;
   /** The kernel that was expected to boot. */
   readonly kernel: string;
+  /** The run has failed before it installed or booted `kernel`, which is therefore not to blame. */
+  readonly isKernelUntried?: true;
   readonly run: string;
   /** Number of its servers in ERROR before anything was done. Only daemons of earlier releases read it. */
   readonly errors: number;

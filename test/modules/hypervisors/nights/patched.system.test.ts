@@ -101,6 +101,29 @@ it('does not boot a kernel whose breaker is open, although only the new snapshot
   ]);
 });
 
+it('does not blame the running kernel if a new snapshot cannot be read', async () => {
+  const options = { ...SNAPSHOTS, install: 'needed', snapshot: 20270111, rings: [{ hypervisors: 2 }, 'all'] };
+  await using site = await openConfiguredSite({ options }, smallFleet({ hypervisors: 2, each: 0 }));
+  for (const host of site.hosts)
+    host.packages = { snapshot: '20270101', snapshots: { 20270111: WITH_FIX }, fault: 'mirror down' };
+
+  expect(await site.night()).toMatchObject({ state: 'failed' });
+
+  expect([...(await site.engine.control.rows(BREAKERS)).keys()]).toEqual(['reboot-hypervisors']);
+});
+
+it('names the cure in status if only a held package keeps a hypervisor from being patched', async () => {
+  await using site = await openConfiguredSite(
+    { top, options: RESTARTS },
+    smallFleet({ hypervisors: 1, each: 0 }),
+  );
+  site.hosts[0]!.packages = { mirror: { 'qemu-system-x86': QEMU }, held: ['qemu-system-x86'] };
+
+  await site.night();
+
+  expect(JSON.stringify((await SHOW_STATUS.run({}, site.context())).needs)).toContain('Remove the hold');
+});
+
 it('asks for no newer snapshot while a host has yet to be switched to the selected one', async () => {
   const fixes = { 'CVE-1': { by: '2027-01-25', fixedIn: { 'debian 12': { qemu: QEMU } } } };
   const options = { ...SNAPSHOTS, install: 'needed', snapshot: 20270111 };

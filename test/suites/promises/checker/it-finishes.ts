@@ -100,5 +100,7 @@ function isHealthy(site: Site, now: number): boolean {
       reboots.some((one) => one.hypervisor === hypervisor && one.at < at) ||
       site.nova.actions.some((one) => 'server' in event && one.server === event.server && one.at < at),
   );
-  return !hasDeath && site.history.during(FAILURES, 0, now).length === 0;
+  // A new snapshot can be read only after the switch to it, so a dead mirror then fails the update.
+  const failures = site.layout.choices?.usesSnapshots ? [...FAILURES, 'mirror down'] : FAILURES;
+  return !hasDeath && site.history.during(failures, 0, now).length === 0;
 }

@@ -1,6 +1,7 @@
 /** Records the outcome of a hypervisor's reboot for later campaigns. */
 
 import type { Context, StepScope } from '../../../../core/context.ts';
+import { rebootKey } from '../../names/reboot-key.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { countNight } from '../../state/steps/count-night.ts';
 import { beginCheck } from '../../state/steps/record-evidence.ts';
@@ -36,11 +37,15 @@ export async function recordOutcome(
     const records = table(REBOOTS);
     const previous = await records.get(name);
     const updated = await table(UPDATED_HOSTS).get(name);
+    const kernel = updated?.run === ctx.runId ? updated.kernel : before.next;
+    const hasTriedKernel =
+      kernel !== before.next || scope.journal().some(({ key }) => key === rebootKey(name));
     const latest = {
       verdict,
       why,
       reason,
-      kernel: updated?.run === ctx.runId ? updated.kernel : before.next,
+      kernel,
+      isKernelUntried: (verdict === Verdict.failed && !hasTriedKernel) || undefined,
       errors: before.errors,
       // The times of a resumed run include the wait for the operator.
       took: scope.resumed ? undefined : measureDurations(result, before),

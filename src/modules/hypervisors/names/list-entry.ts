@@ -71,7 +71,12 @@ export type OutcomeEntry =
       readonly isCorrection?: true;
     }
   /** The notice no longer counts. `isOff`: somebody else has shut the server down. */
-  | { readonly kind: 'postponed' | 'called-off'; readonly isOff?: boolean };
+  | {
+      readonly kind: 'postponed' | 'called-off';
+      readonly isOff?: boolean;
+      /** Set in a mail that was delayed past this date of the restart. A newer notice may have overtaken that mail. */
+      readonly missedDate?: EpochMs;
+    };
 
 export type ListEntry = { readonly server: ListedServer } & (
   | PlannedEntry
@@ -84,6 +89,7 @@ export const ENTRY_INSTANTS = {
   from: true,
   until: true,
   lastChoice: true,
+  missedDate: true,
   declined: { until: true },
   deadline: true,
   by: true,

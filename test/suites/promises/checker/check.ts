@@ -57,7 +57,14 @@ export function newsOf({ relay, world, ownerOf }: Site, id: string, from: number
   return relay.mails
     .filter(({ to, at }) => (owner ? to === owner : to !== OPERATORS) && from <= at && at <= until)
     .flatMap((mail) => newsOfMails.get(mail) ?? newsOfMails.set(mail, readNews(mail)).get(mail)!)
-    .filter((news) => news.server === id);
+    .filter((news) => news.server === id)
+    .filter((news, i, all) => !isOvertaken(news, all.slice(0, i)));
+}
+
+/** A delayed mail that withdraws a date says that a later date holds, if the owner has had one. */
+function isOvertaken({ kind, times: [missed] }: News, earlier: readonly News[]): boolean {
+  if (kind !== 'withdrawn' || missed === undefined) return false;
+  return openNotices(earlier).some(({ times: [from = 0] }) => from > missed);
 }
 
 /** The announcements and questions that no later news has ended. */

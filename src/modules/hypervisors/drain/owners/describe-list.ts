@@ -144,6 +144,12 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
     case 'delayed':
       return { heading: `Restart postponed until ${period(entry)}` };
     case 'postponed':
+      if (entry.missedDate !== undefined)
+        return {
+          heading: `Restart postponed from ${at(entry.missedDate)}`,
+          textForAll:
+            'This mail was delayed. If we have sent you a later date, that one holds. Otherwise we will write again before we restart anything.',
+        };
       return {
         heading: 'Restart postponed',
         sentences: [entry.isOff && 'It is shut down. If you start it, it may need a restart later.'],

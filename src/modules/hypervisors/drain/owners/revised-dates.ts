@@ -47,7 +47,7 @@ function revisedDateAt(dates: readonly RevisedDate[], sentAt: EpochMs): EpochMs 
 export function reviseEntry(entry: ListEntry, dates: readonly RevisedDate[], sentAt: EpochMs): ListEntry {
   const from = revisedDateAt(dates, sentAt);
   if (entry.kind !== 'restart' || from === undefined) return entry;
-  if (from >= entry.until) return { kind: 'postponed', server: entry.server };
+  if (from >= entry.until) return { kind: 'postponed', server: entry.server, missedDate: entry.from };
   const hasLaterChoice = entry.lastChoice !== undefined && entry.lastChoice > from;
   return { ...entry, from, lastChoice: hasLaterChoice ? entry.lastChoice : undefined };
 }

@@ -428,21 +428,28 @@ describe('the observation period after a reboot (soakMinutes)', () => {
     expect(worked.run.steps.map(({ key }) => key)).toContain('soak of hv1');
   });
 
-  it('resumes a run that failed during the post-reboot observation period once an operator has repaired the hypervisor', async () => {
-    const process = await open();
-    await create(process, { soakMinutes: 0.05 });
-    await work(process, ID);
-    cloud.add(server('late', 'hv1', { status: 'ERROR' }));
-    await workToEnd(process);
-    cloud.servers.delete('late');
+  it.for([
+    ['repaired', false],
+    ['repaired and enabled', true],
+  ] as const)(
+    'resumes a run that failed during the observation period once an operator has %s the hypervisor',
+    async ([, isEnabled]) => {
+      const process = await open();
+      await create(process, { soakMinutes: 0.05 });
+      await work(process, ID);
+      cloud.add(server('late', 'hv1', { status: 'ERROR' }));
+      await workToEnd(process);
+      cloud.servers.delete('late');
+      if (isEnabled) hv1().disabled = undefined;
 
-    await process.engine.control.resume(ID, { by: 'kim', why: 'deleted it' });
-    const { run } = await workToEnd(process);
+      await process.engine.control.resume(ID, { by: 'kim', why: 'deleted it' });
+      const { run } = await workToEnd(process);
 
-    expect(run.state).toBe('succeeded');
-    expect(hv1()).toMatchObject({ reboots: 1, disabled: undefined });
-    expect(world.handback).toEqual(new Map());
-  });
+      expect(run.state).toBe('succeeded');
+      expect(hv1()).toMatchObject({ reboots: 1, disabled: undefined });
+      expect(world.handback).toEqual(new Map());
+    },
+  );
 
   it('ends the observation period if the run is cancelled, and leaves the hypervisor enabled', async () => {
     const process = await open();

@@ -15,8 +15,8 @@ export async function disableAgain(ctx: Context<unknown>, name: string): Promise
 /** For use inside a step. Enables it if it is disabled under this run's reason; returns whether it was. */
 export async function enableAgain(ctx: Context<unknown>, name: string): Promise<boolean> {
   const { disabled } = await ctx.cloud.service(name);
-  if (disabled !== ownReason(ctx)) return false;
-  await ctx.cloud.uncordon(name);
-  await ctx.handback.clear(`hypervisor ${name}`);
-  return true;
+  const isOurs = disabled === ownReason(ctx);
+  if (isOurs) await ctx.cloud.uncordon(name);
+  if (isOurs || disabled === undefined) await ctx.handback.clear(`hypervisor ${name}`);
+  return isOurs;
 }

@@ -52,10 +52,7 @@ export async function soak(ctx: Context<RebootSettings>, name: string): Promise<
   return disableUnhealthy(ctx, { name, knownErrors, why: lastHealth.why });
 }
 
-/**
- * If this run has already disabled the hypervisor, an operator has resumed the run, and only the current health
- * counts.
- */
+/** Once an operator has resumed the run at this step, only the current health counts. */
 async function disableUnhealthy(
   ctx: Context<unknown>,
   { name, knownErrors, why }: { name: string; knownErrors: readonly string[]; why: string },
@@ -63,7 +60,7 @@ async function disableUnhealthy(
   const label = `Disable ${name} again`;
   await ctx.step(`take ${name} out after its soak`, { effect: 'idempotent', label }, async (scope) => {
     const { disabled } = await ctx.cloud.service(name);
-    const isResumed = disabled === ownReason(ctx);
+    const isResumed = disabled === ownReason(ctx) || (scope.resumed && scope.attempt > 1);
     const health = isResumed
       ? await checkHealth(ctx, name, knownErrors)
       : ({ is: Health.unhealthy, why } as const);

@@ -58,7 +58,9 @@ export function initialize(options: InitOptions, tokenHash: string): Initialized
     tokenHash,
   });
   try {
-    mkdirSync(dirname(file), { recursive: true });
+    const created = mkdirSync(dirname(file), { recursive: true });
+    // The service account must be able to enter it, whatever the umask of root is.
+    if (created !== undefined && serviceAccount !== undefined) chmodSync(dirname(file), 0o755);
     if (needsNewKey) createKey(newKey, serviceAccount);
     if (knownHosts && !existsSync(knownHosts)) createReadable(knownHosts, '');
     createReadable(file, text);

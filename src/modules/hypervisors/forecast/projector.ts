@@ -65,17 +65,17 @@ export function createProjector(input: ForecastInput): Projector {
   const cachedDrains = createCache<PossibleDrains>();
   const cachedProjection = createCache<Projection>();
 
-  const plan = (scenario: Scenario): Backlog =>
+  const backlogFor = (scenario: Scenario): Backlog =>
     cachedBacklog([scenario.makeRoom, scenario.starts, scenario.window?.times.days], () =>
       planScenario(plannerInput, scenario),
     );
-  const backlog = plan(applyChanges(input.scenario, NO_CHANGES));
+  const configuredBacklog = backlogFor(applyChanges(input.scenario, NO_CHANGES));
 
   const project: Projector['project'] = (changes, assumption) => {
     const scenario = applyChanges(input.scenario, changes);
     const limits = scenario.parallel;
     const possibleDrains = cachedDrains(limits, () =>
-      countPossibleDrains(plannerInput, backlog, { ...rules, limits }),
+      countPossibleDrains(plannerInput, configuredBacklog, { ...rules, limits }),
     );
     const conditions = {
       ...scenario,
@@ -85,20 +85,22 @@ export function createProjector(input: ForecastInput): Projector {
       overheadSeconds,
       possibleDrains,
     };
-    const planned = plan(scenario);
-    const work = assumption === 'second-notice' ? withSecondNotice(planned, plannerInput) : planned;
-    return cachedProjection([scenario, assumption], () => projectCampaign(work, conditions));
+    const backlog =
+      assumption === 'second-notice'
+        ? withSecondNotice(backlogFor(scenario), plannerInput)
+        : backlogFor(scenario);
+    return cachedProjection([scenario, assumption], () => projectCampaign(backlog, conditions));
   };
-  return { pace: paces.usual, backlog, project };
+  return { pace: paces.usual, backlog: configuredBacklog, project };
 }
 
 function planScenario(plannerInput: RebootPlanInput, { makeRoom, starts, window }: Scenario): Backlog {
-  const {
-    lastResort: forcedRestarts,
-    exclusions: { now },
-  } = plannerInput;
+  const { now } = plannerInput.exclusions;
   // Restarts can be announced only for the nights in which the campaign runs.
-  const lastResort = forcedRestarts && { ...forcedRestarts, nights: comingNights(starts, window, now) };
+  const lastResort = plannerInput.lastResort && {
+    ...plannerInput.lastResort,
+    nights: comingNights(starts, window, now),
+  };
   return planBacklog({ ...plannerInput, makeRoom, lastResort }, starts[0] ?? now);
 }
 

@@ -10,7 +10,7 @@ import type {
 } from '../../../../src/modules/hypervisors/probe/packages/host-packages.ts';
 import { checkedHost } from '../../../../src/modules/hypervisors/state/fixes/kept-evidence.ts';
 import { planUpdates } from '../../../../src/modules/hypervisors/state/fixes/plan-updates.ts';
-import { withoutNeedlessRebuilds } from '../../../../src/modules/hypervisors/state/rule/earlier-clocks.ts';
+import { withoutClocksOfRunningSources } from '../../../../src/modules/hypervisors/state/rule/earlier-clocks.ts';
 import { summarizeRule } from '../../../../src/modules/hypervisors/state/rule/rule-report.ts';
 import { type RuleState, ruleStatus } from '../../../../src/modules/hypervisors/state/rule/rule-status.ts';
 import { advanceClocks } from '../../../../src/modules/hypervisors/state/rule/update-clocks.ts';
@@ -258,7 +258,9 @@ describe('a source with two packages', () => {
     const applied = { ...stored({ version: U18 }), machine: 'hv1', due: 0, runningSince: 0, running: U18 };
     const open = [stored({ version: `${U18}+b3` })];
 
-    expect([withoutNeedlessRebuilds(open, [applied]), withoutNeedlessRebuilds(open, [])]).toEqual([[], open]);
+    expect([withoutClocksOfRunningSources(open, [applied]), withoutClocksOfRunningSources(open, [])]).toEqual(
+      [[], open],
+    );
   });
 });
 

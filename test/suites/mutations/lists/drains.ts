@@ -243,9 +243,9 @@ export const DRAINS = [
     'src/modules/hypervisors/drain/steps/interruption-guards.ts',
     [DRAIN_LOOKS, STOPPED],
     [
-      ['a server is stopped that its owner has just locked', 'decision.does !== guest.by', 'false'],
+      ['a server is stopped that its owner has just locked', 'decision.does === guest.by', 'true'],
       ['a cluster loses a second member', 'if (whyWaiting !== undefined)', 'if (false)'],
-      ['a server is interrupted without its notice', 'if (whyTooEarly !== undefined)', 'if (false)'],
+      ['a server is interrupted without its notice', 'if (whyForbidden !== undefined)', 'if (false)'],
     ],
   ),
   ...mutantsOf(
@@ -270,7 +270,7 @@ export const DRAINS = [
     [
       ['servers stay off after a refused reboot', '(await hasStayedUp(downtime))', 'false'],
       ['servers are started on a host that has failed its checks', ' && boot.bootId === before.bootId', ''],
-      ['a failed update is repeated under running servers', "during === 'reboot' || !isResumable", 'true'],
+      ['a failed update is repeated under running servers', '!wouldResumeRepeatUpdate)', 'true)'],
     ],
   ),
   ...mutantsOf(

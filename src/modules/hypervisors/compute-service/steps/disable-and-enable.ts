@@ -49,8 +49,8 @@ export async function disableInNova(
       const isReserved = reservation !== undefined && isReasonOfReservation(reservation, disabled);
       const mayDisable = disabled === undefined || disabled === ctx.takenOver || isReserved;
       // An earlier attempt of this step may already have disabled the hypervisor.
-      const isOurs = disabled === reason;
-      if (!isOurs) {
+      const isDisabledByThisRun = disabled === reason;
+      if (!isDisabledByThisRun) {
         const why = mayDisable ? await whyNot(scope) : describeDisabled(disabled);
         if (why !== undefined) {
           scope.skipped(why);
@@ -60,7 +60,7 @@ export async function disableInNova(
       if (reservation !== undefined) scope.table(RESERVATIONS).delete(name);
       await recordHypervisorChange(scope, name, { disabled: reason, switchedAt: scope.now().getTime() });
       record?.(scope);
-      if (isOurs) return { ours: true };
+      if (isDisabledByThisRun) return { ours: true };
       await writeHowToEnable(ctx.handback, name, reason, { takenOver: ctx.takenOver });
       await ctx.cloud.cordon(name, reason);
       scope.log.info('Disabled in Nova.');

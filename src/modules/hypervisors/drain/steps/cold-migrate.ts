@@ -15,7 +15,7 @@ import {
   refuseIfNoTimeToMigrate,
   timeLimitMs,
 } from './guest.ts';
-import { guardInterruption, type InterruptionGuard } from './interruption-guards.ts';
+import { createInterruptionGuard, type InterruptionGuard } from './interruption-guards.ts';
 import { avoidStoppedKernels } from './migration-target.ts';
 import { explainFailure, readMoveStatus, verifyMove } from './move-status.ts';
 import { moveStep } from './record-move.ts';
@@ -63,7 +63,7 @@ class ColdMigration {
     this.#move = move;
     this.#scope = scope;
     this.#whyClusterNotReady = createClusterCheck(ctx, move, scope);
-    this.#guard = guardInterruption(ctx, move, scope);
+    this.#guard = createInterruptionGuard(ctx, move, scope);
   }
 
   async run(withinMs: number): Promise<MigrationOutcome> {

@@ -11,8 +11,7 @@ import { createClusterCheck } from './watch-cluster.ts';
 /** Returns why the server has to wait, or undefined if it may go down now. Throws a permanent error if it must keep running. */
 export type InterruptionGuard = (server: Server) => Promise<string | undefined>;
 
-/** The drain decision covers Nightshift's own servers, secrets, locks, drain policies and consent. */
-export function guardInterruption(
+export function createInterruptionGuard(
   ctx: Context<unknown>,
   move: GuestMove,
   scope: StepScope,
@@ -20,22 +19,26 @@ export function guardInterruption(
   const { guest, settings } = move;
   const whyClusterNotReady = createClusterCheck(ctx, move, scope);
   return async (server) => {
+    // This covers Nightshift's own servers, secrets, locks, drain policies and consent.
     const decision = decideDrain(server, settings);
-    const problem =
-      'cause' in decision
-        ? `it ${describeServerCause(decision.cause).problem}`
-        : 'its drain policy has changed';
-    if (decision.does === 'waits') return problem;
-    if (decision.does !== guest.by)
+    if (decision.does === 'waits') return describeRefusal(decision);
+    const isStillAsPlanned = decision.does === guest.by;
+    if (!isStillAsPlanned)
       throw new PermanentError(
-        `${guest.name} was not ${guest.by === 'stop' ? 'stopped' : 'migrated'}, because ${problem}`,
+        `${guest.name} was not ${guest.by === 'stop' ? 'stopped' : 'migrated'}, because ${describeRefusal(decision)}`,
       );
 
     const whyWaiting = await whyClusterNotReady();
     if (whyWaiting !== undefined) return whyWaiting;
 
-    const whyTooEarly = await whyNoticeForbids(ctx, scope, server, settings);
-    if (whyTooEarly !== undefined) throw new PermanentError(whyTooEarly);
+    const whyForbidden = await whyNoticeForbids(ctx, scope, server, settings);
+    if (whyForbidden !== undefined) throw new PermanentError(whyForbidden);
     return undefined;
   };
+}
+
+function describeRefusal(decision: ReturnType<typeof decideDrain>): string {
+  return 'cause' in decision
+    ? `it ${describeServerCause(decision.cause).problem}`
+    : 'its drain policy has changed';
 }

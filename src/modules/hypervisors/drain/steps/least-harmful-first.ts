@@ -2,7 +2,15 @@
 
 import type { Guest } from './guest.ts';
 
-const STOP_RANKS = { mayBeRefused: 0, firstMember: 1, inNoCluster: 2, furtherMember: 3 };
+/** No server should be off while the drain waits for another, so the shutdowns that may take long come first. */
+const STOP_RANKS = {
+  mayBeRefused: 0,
+  /** It may have to wait for members of its cluster on other hypervisors. */
+  firstOfItsCluster: 1,
+  inNoCluster: 2,
+  /** It waits for the shutdown of the first. */
+  laterInItsCluster: 3,
+};
 
 const LEAST_HARMFUL_FIRST = ['live', 'cold', 'stop'] as const;
 
@@ -15,13 +23,10 @@ export function selectLeastHarmful(guests: readonly Guest[]): Guest[] {
     : selected;
 }
 
-/**
- * No server should be off while the drain waits for another. So those that Nova may refuse, or that may have to wait for
- * members elsewhere, come first. A member that waits for the shutdown of another one comes last.
- */
-function rankStop(guest: Guest, together: readonly Guest[]): number {
-  if (guest.status !== undefined) return STOP_RANKS.mayBeRefused;
+function rankStop(guest: Guest, guestsToStop: readonly Guest[]): number {
+  const hasUnusualStatus = guest.status !== undefined;
+  if (hasUnusualStatus) return STOP_RANKS.mayBeRefused;
   if (guest.cluster === null) return STOP_RANKS.inNoCluster;
-  const isFirstMember = together.find(({ cluster }) => cluster === guest.cluster) === guest;
-  return isFirstMember ? STOP_RANKS.firstMember : STOP_RANKS.furtherMember;
+  const isFirst = guestsToStop.find(({ cluster }) => cluster === guest.cluster) === guest;
+  return isFirst ? STOP_RANKS.firstOfItsCluster : STOP_RANKS.laterInItsCluster;
 }

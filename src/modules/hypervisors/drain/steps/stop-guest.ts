@@ -10,7 +10,7 @@ import { actionSinceStop } from '../acted-since-stop.ts';
 import { decideDrain } from '../drain-policy.ts';
 import { shutdownKey } from '../journaled-moves.ts';
 import { type GuestMove, refuseIfTooLate, type TooLate, timeLimitMs } from './guest.ts';
-import { guardInterruption, type InterruptionGuard } from './interruption-guards.ts';
+import { createInterruptionGuard, type InterruptionGuard } from './interruption-guards.ts';
 import { moveStep } from './record-move.ts';
 import { stoppedServerSubject } from './start-again.ts';
 
@@ -87,7 +87,7 @@ class StopRequest {
     this.#ctx = ctx;
     this.#move = move;
     this.#scope = scope;
-    this.#guard = guardInterruption(ctx, move, scope);
+    this.#guard = createInterruptionGuard(ctx, move, scope);
   }
 
   async run(withinMs: number): Promise<StopResult> {

@@ -32,19 +32,20 @@ export function classifyHypervisors(
   for (const hypervisor of fleet.hypervisors) {
     const { name } = hypervisor;
     const need = needs[name];
-    if (need === undefined || need.need === 'no' || only?.includes(name) === false) continue;
+    const isSelected = only?.includes(name) ?? true;
+    if (!isSelected || need === undefined || need.need === 'no') continue;
     const servers = serversByHost.get(name) ?? [];
     const waitingRun = findWaitingRun(input, hypervisor);
-    const blockingServers = whyServersBlock(input, servers);
+    const whyBlocked = whyServersBlock(input, servers);
     if (waitingRun !== undefined) {
-      const reason: Reason = blockingServers ?? { code: 'awaiting-turn', facts: {} };
+      const reason: Reason = whyBlocked ?? { code: 'awaiting-turn', facts: {} };
       waits.push({ name, ...withWhy([reason], zone), ...formatInstants(waitingRun, WAITING_INSTANTS) });
       continue;
     }
-    const leftOut = findLeftOut(input, { hypervisor, need, servers, blockingServers });
+    const leftOut = findLeftOut(input, { hypervisor, need, servers, whyBlocked });
     if (leftOut !== undefined) held.push(leftOut);
-    else if (blockingServers !== undefined)
-      waits.push(planWaitForServers(input, { hypervisor, whyBlocked: blockingServers, servers }));
+    else if (whyBlocked !== undefined)
+      waits.push(planWaitForServers(input, { hypervisor, whyBlocked, servers }));
     else ready.push(estimateReboot(input, { hypervisor, why: withRoles(need), servers }));
   }
   return { ready, waits, held };
@@ -55,13 +56,13 @@ interface Candidate {
   readonly need: RebootNeed;
   readonly servers: readonly Server[];
   /** Set if servers on it can neither leave nor stay. */
-  readonly blockingServers: Reason | undefined;
+  readonly whyBlocked: Reason | undefined;
 }
 
-/** Returns undefined unless the campaign may neither drain the hypervisor nor wait for its servers. */
+/** Says why the campaign leaves the hypervisor out. Undefined if it may drain it, or wait for its servers. */
 function findLeftOut(
   input: DrainCheckInput,
-  { hypervisor, need, servers, blockingServers }: Candidate,
+  { hypervisor, need, servers, whyBlocked }: Candidate,
 ): LeftOutHypervisor | undefined {
   const notice = whyNoticeIsPending(input, servers);
   const reason =
@@ -72,12 +73,12 @@ function findLeftOut(
   if (reason === undefined) return undefined;
 
   // Servers take longest to clear, so people should not learn of them only when the first reason is gone.
-  const isAlsoBlocked = blockingServers !== undefined && blockingServers.code !== reason.code;
+  const isAlsoBlocked = whyBlocked !== undefined && whyBlocked.code !== reason.code;
   const { why } = withWhy([reason], input.exclusions.zone);
   const leftOut = {
     name: hypervisor.name,
     why,
-    reasons: isAlsoBlocked ? [reason, blockingServers] : [reason],
+    reasons: isAlsoBlocked ? [reason, whyBlocked] : [reason],
   };
   if (isUnchecked(need)) {
     // A claim, a breaker or a disabled service explains more than the failed check.

@@ -102,9 +102,9 @@ async function examineHypervisor(
   if (drain.kind === 'must-wait') {
     const before = need.need === 'yes' ? { bootId: need.bootId, next: need.next, errors } : undefined;
     const { snapshot } = settings;
-    const followsSitesSnapshot =
+    const usesSelectedSnapshot =
       (snapshot !== undefined && snapshot === readSiteRules(ctx).snapshot) || undefined;
-    return { kind: 'must-wait', why: drain.entry.why, need: need.why, before, followsSitesSnapshot };
+    return { kind: 'must-wait', why: drain.entry.why, need: need.why, before, usesSelectedSnapshot };
   }
   if (drain.kind === 'obstructed') {
     const { why, lacksRoom } = drain.entry;

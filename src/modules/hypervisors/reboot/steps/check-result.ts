@@ -24,7 +24,7 @@ export type MustWait = {
   /** Absent in journals of older versions. */
   readonly before?: Pick<RebootBaseline, 'bootId' | 'next' | 'errors'>;
   /** The run would switch the hypervisor to the snapshot that the site has selected, and not to one of its own. */
-  readonly followsSitesSnapshot?: true;
+  readonly usesSelectedSnapshot?: true;
 };
 
 export type HypervisorCheck =
@@ -53,8 +53,8 @@ export function storeCheck(check: HypervisorCheck): Stored {
     case 'ready':
       return { go: true, before: check.before, agreed: check.agreed, avoid: check.avoid };
     case 'must-wait': {
-      const { why, need, before, followsSitesSnapshot } = check;
-      return { go: 'waits', why, need, before, followsSitesSnapshot };
+      const { why, need, before, usesSelectedSnapshot } = check;
+      return { go: 'waits', why, need, before, usesSelectedSnapshot };
     }
     case 'no-reboot-needed':
       return { go: false, verdict: Verdict.notNeeded, why: check.why };

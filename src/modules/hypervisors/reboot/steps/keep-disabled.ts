@@ -17,18 +17,27 @@ export async function keepDisabled(downtime: Downtime, failure: FailedReboot): P
   const { ctx, name, touched, paused } = downtime;
   const { during, error, wasReset } = failure;
   const unpauseError = await resumeOtherSystems(ctx, name, paused);
-  const stopped = formatStopped(touched);
-  const mayStart = stopped !== undefined && (during === 'update' || (await hasStayedUp(downtime)));
-  if (!mayStart) {
-    const reset = wasReset ? 'the host hung and was reset through its BMC' : undefined;
-    return failedResult(name, error, joinClauses(reset, stopped, unpauseError?.message));
-  }
+  const stoppedRemark = formatStopped(touched);
+  const hasServersToStart = stoppedRemark !== undefined;
+  if (hasServersToStart && (during === 'update' || (await hasStayedUp(downtime))))
+    return startServersAndFail(downtime, failure, unpauseError);
 
+  const resetRemark = wasReset ? 'the host hung and was reset through its BMC' : undefined;
+  return failedResult(name, error, joinClauses(resetRemark, stoppedRemark, unpauseError?.message));
+}
+
+async function startServersAndFail(
+  downtime: Downtime,
+  { during, error }: FailedReboot,
+  unpauseError: Error | undefined,
+): Promise<HypervisorResult> {
+  const { ctx, name, touched } = downtime;
   const startError = await startAllAgain(ctx, name, [...touched.values()]);
-  const started = startError?.message ?? 'the servers that were shut down for the reboot were started again';
-  const result = withRemarks(failedResult(name, error), started, unpauseError?.message);
-  const isResumable = error instanceof StepFailed;
-  if (during === 'reboot' || !isResumable) return result;
+  const startRemark =
+    startError?.message ?? 'the servers that were shut down for the reboot were started again';
+  const result = withRemarks(failedResult(name, error), startRemark, unpauseError?.message);
+  const wouldResumeRepeatUpdate = during !== 'reboot' && error instanceof StepFailed;
+  if (!wouldResumeRepeatUpdate) return result;
   const cleanupError = startError ?? unpauseError;
   return cleanupError === undefined
     ? enableOnceRepaired(downtime, result)

@@ -35,20 +35,20 @@ export async function waitUntilDrainable(
   const { ctx, name } = work;
   try {
     const wait = await waitForServers(ctx, name, check);
-    if (wait.kind === 'gave-up') return await giveUpWaiting(work, check, wait.obstacle);
+    if (wait.kind === 'gave-up') return await returnAndRecordWait(work, check, wait.obstacle);
 
     await waitForWindow(ctx, `window for ${name}`, longestBootTimeout(ctx.options) * 60_000);
     const obstacle = (await waitForRing(work, wait.agreed)) ?? (await queueForDrain(work));
     if (obstacle !== undefined) return await returnUnrebooted(work, obstacle);
 
-    const current = check.followsSitesSnapshot ? await withSitesSnapshot(work) : work;
+    const current = check.usesSelectedSnapshot ? await withSelectedSnapshot(work) : work;
     const recheck = await checkHypervisor(current, {
       key: `look at ${name} after the wait`,
       agreed: wait.agreed,
     });
     if (recheck.kind === 'ready') return { ...recheck, work: current };
     if (recheck.kind === 'no-reboot-needed')
-      return await giveUpWaiting(work, check, noLongerNeeded(recheck.why));
+      return await returnAndRecordWait(work, check, noLongerNeeded(recheck.why));
     return await returnUnrebooted(
       work,
       recheck.kind === 'obstructed' ? recheck.obstacle : loadReason(recheck),
@@ -61,7 +61,7 @@ export async function waitUntilDrainable(
 }
 
 /** The site may have replaced or withdrawn its snapshot during the wait. */
-async function withSitesSnapshot({ ctx, name }: RebootWork): Promise<RebootWork> {
+async function withSelectedSnapshot({ ctx, name }: RebootWork): Promise<RebootWork> {
   const label = 'Read which snapshot is selected';
   const { snapshot } = await ctx.step(`snapshot for ${name}`, { effect: 'read', label }, async () => ({
     snapshot: readSiteRules(ctx).snapshot,
@@ -69,8 +69,7 @@ async function withSitesSnapshot({ ctx, name }: RebootWork): Promise<RebootWork>
   return { name, ctx: { ...ctx, options: { ...ctx.options, snapshot } } };
 }
 
-/** Unless the hypervisor no longer needs a reboot, later campaigns wait for other hypervisors first. */
-async function giveUpWaiting(
+async function returnAndRecordWait(
   work: RebootWork,
   { before }: MustWait,
   obstacle: Reason<ObstacleCode>,
@@ -80,6 +79,7 @@ async function giveUpWaiting(
   if (gaveUp.result.verdict !== Verdict.returnedToService || before === undefined) return gaveUp;
   if (obstacle.code === 'no-reboot-needed')
     return { ...gaveUp, result: { ...gaveUp.result, verdict: Verdict.notNeeded } };
+  // With this record, later campaigns wait for other hypervisors first.
   await recordOutcome(ctx, name, gaveUp.result, before);
   return gaveUp;
 }

@@ -5,7 +5,7 @@ import type { AppliedUpdate, OpenUpdate } from '../../tables/security-updates.ts
 import { type Component, listUpdates } from '../fixes/components.ts';
 
 /** Leaves out the clock of a rebuild whose source was running already, or has a record of its own. */
-export function withoutNeedlessRebuilds(
+export function withoutClocksOfRunningSources(
   open: readonly OpenUpdate[],
   applied: readonly AppliedUpdate[],
 ): OpenUpdate[] {
@@ -26,7 +26,7 @@ export type VersionedUpdate = OpenUpdate & { readonly version: string };
  * Returns one clock for each source version of the component, with the earliest `firstSeen`. `clocks` are in that order. The
  * clock of a hold stays without a version until complete package lists show what was held.
  */
-export function upgradeEarlierClocks(
+export function convertEarlierClocks(
   clocks: readonly OpenUpdate[],
   component: Component,
   { areListsComplete }: { readonly areListsComplete: boolean },

@@ -10,7 +10,7 @@ import { type OpenUpdate, REPO_SNAPSHOT, type UpdateClocks } from '../../tables/
 import { type Component, findUpdateProgress, listComponents, listUpdates } from '../fixes/components.ts';
 import type { ComparedHost } from '../fixes/package-versions.ts';
 import { areComplete } from '../patch-verdict.ts';
-import { upgradeEarlierClocks, type VersionedUpdate } from './earlier-clocks.ts';
+import { convertEarlierClocks, type VersionedUpdate } from './earlier-clocks.ts';
 import { type AdvancedClocks, advanceSnapshots, type StoppedClock } from './snapshot-clocks.ts';
 
 /** Without `nextKernel`, each update keeps what was last known about the boot loader. */
@@ -18,19 +18,19 @@ type ClockedHost = ComparedHost & Pick<JudgedHost, 'snapshot'>;
 
 /** The clock of a package that has been removed is dropped. */
 export function advanceClocks(
-  earlierClocks: readonly OpenUpdate[],
+  previouslyOpen: readonly OpenUpdate[],
   host: ClockedHost,
   now: EpochMs,
 ): { readonly clocks: UpdateClocks; readonly stopped: readonly StoppedClock[] } {
-  const lists = describeLists(host, now);
-  const snapshots = earlierClocks.filter((update) => update.package === REPO_SNAPSHOT);
+  const lists = collectListFacts(host, now);
+  const snapshots = previouslyOpen.filter((update) => update.package === REPO_SNAPSHOT);
   // What a snapshot brings has been on offer since its selection, although the host sees it only after the switch.
   const selectionTimes = host.snapshot ? snapshots.map(({ firstSeen }) => firstSeen) : [];
   const offeredSince = selectionTimes.length === 0 ? now : Math.min(...selectionTimes);
   const progress = [
     advanceSnapshots(snapshots, host, now),
     ...listComponents(host).map((component) =>
-      advanceComponent(earlierClocks, component, { lists, offeredSince }),
+      advanceComponent(previouslyOpen, component, { lists, offeredSince }),
     ),
   ];
   const open = progress.flatMap((part) => part.open).toSorted((a, b) => a.firstSeen - b.firstSeen);
@@ -39,7 +39,7 @@ export function advanceClocks(
 
 type PackageListFacts = Omit<UpdateClocks, 'open'>;
 
-function describeLists(
+function collectListFacts(
   { repositories, runningKernel, containers, snapshot }: ClockedHost,
   now: EpochMs,
 ): PackageListFacts {
@@ -58,12 +58,12 @@ function describeLists(
 }
 
 function advanceComponent(
-  earlierClocks: readonly OpenUpdate[],
+  previouslyOpen: readonly OpenUpdate[],
   component: Component,
   { lists, offeredSince }: { readonly lists: PackageListFacts; readonly offeredSince: EpochMs },
 ): AdvancedClocks {
-  const own = earlierClocks.filter((update) => update.package === component.name);
-  const { known, withoutVersion } = upgradeEarlierClocks(own, component, {
+  const own = previouslyOpen.filter((update) => update.package === component.name);
+  const { known, withoutVersion } = convertEarlierClocks(own, component, {
     areListsComplete: areComplete(lists),
   });
   const open = [...withoutVersion];

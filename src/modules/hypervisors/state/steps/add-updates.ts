@@ -42,7 +42,7 @@ export async function addUpdates(
   const checked = await checkPackages(ctx, scope, {
     name,
     nextKernel: need.next,
-    isNextKernelCurrent: true,
+    hasReadBootLoader: true,
     settings,
     refresh,
     checks,

@@ -19,7 +19,7 @@ export interface PackageCheck {
   readonly name: string;
   readonly nextKernel: string;
   /** The boot loader has only just been asked. Otherwise an update may have changed `nextKernel` since. */
-  readonly isNextKernelCurrent?: boolean;
+  readonly hasReadBootLoader?: boolean;
   readonly settings: UpdateRules;
   readonly refresh?: boolean;
   /** Packages and commands to ask about, besides those of the required fixes. */
@@ -67,7 +67,7 @@ export async function checkPackages(
     },
     recorder.earlier,
   );
-  recorder.recordAnswer(host, plan.verdicts, check.isNextKernelCurrent);
+  recorder.recordAnswer(host, plan.verdicts, check.hasReadBootLoader);
   return { kind: 'known', host, plan };
 }
 

@@ -17,7 +17,7 @@ import { recordUpdates } from './record-updates.ts';
 interface EvidenceRecorder {
   /** The latest answer before this check. */
   readonly earlier: CheckedHost | undefined;
-  recordAnswer(host: JudgedHost, verdicts: UpdatePlan['verdicts'], isNextKernelCurrent?: boolean): void;
+  recordAnswer(host: JudgedHost, verdicts: UpdatePlan['verdicts'], hasReadBootLoader?: boolean): void;
   /** The earlier answer is kept, so that people can see what the host was running then. */
   recordFailure(failure: FixFinding): void;
 }
@@ -34,11 +34,11 @@ export async function beginCheck(ctx: Clients, scope: CheckScope, name: string):
   const at = Math.max(earlierAt, now);
   return {
     earlier,
-    recordAnswer(host, verdicts, isNextKernelCurrent = false) {
+    recordAnswer(host, verdicts, hasReadBootLoader = false) {
       const updates = recordUpdates(ctx, scope, {
         name,
         host,
-        isNextKernelCurrent,
+        hasReadBootLoader,
         open: unlessBeforeRule(earlier?.updates, { hasRule: ctx.patchWithin !== undefined })?.open,
         recentlyApplied,
       });

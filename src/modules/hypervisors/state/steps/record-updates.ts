@@ -12,7 +12,7 @@ import {
   RECENT_UPDATES,
   type UpdateClocks,
 } from '../../tables/security-updates.ts';
-import { withoutNeedlessRebuilds } from '../rule/earlier-clocks.ts';
+import { withoutClocksOfRunningSources } from '../rule/earlier-clocks.ts';
 import { findRolledBack, reopenUpdate } from '../rule/rollbacks.ts';
 import { dueDate } from '../rule/rule-status.ts';
 import { advanceClocks } from '../rule/update-clocks.ts';
@@ -20,7 +20,7 @@ import { advanceClocks } from '../rule/update-clocks.ts';
 interface CheckedUpdates {
   readonly name: string;
   readonly host: JudgedHost;
-  readonly isNextKernelCurrent: boolean;
+  readonly hasReadBootLoader: boolean;
   /** The updates that were open before this check, and those that had recently been applied. */
   readonly open?: readonly OpenUpdate[];
   readonly recentlyApplied?: readonly AppliedUpdate[];
@@ -33,12 +33,12 @@ const RECENT_UPDATES_KEPT = 30;
 export function recordUpdates(
   { patchWithin }: Clients,
   { table, now }: CheckScope,
-  { name, host, isNextKernelCurrent, open = [], recentlyApplied = [] }: CheckedUpdates,
+  { name, host, hasReadBootLoader, open = [], recentlyApplied = [] }: CheckedUpdates,
 ): UpdateClocks {
   const rolledBack = findRolledBack(recentlyApplied, host);
   const { clocks, stopped: nowInEffect } = advanceClocks(
-    [...rolledBack.map(reopenUpdate), ...withoutNeedlessRebuilds(open, recentlyApplied)],
-    isNextKernelCurrent ? host : { ...host, nextKernel: undefined },
+    [...rolledBack.map(reopenUpdate), ...withoutClocksOfRunningSources(open, recentlyApplied)],
+    hasReadBootLoader ? host : { ...host, nextKernel: undefined },
     now().getTime(),
   );
   if (patchWithin === undefined) return { ...clocks, isWithoutRule: true };
@@ -51,8 +51,20 @@ export function recordUpdates(
     listsAt: clocks.listsAt,
     contentAt: clocks.contentAt,
   }));
-  if (rolledBack.length === 0 && applied.length === 0) return clocks;
+  if (rolledBack.length > 0 || applied.length > 0)
+    storeEvidence(table, name, { applied, rolledBack, recentlyApplied });
+  return clocks;
+}
 
+type EvidenceChanges = Readonly<
+  Record<'applied' | 'rolledBack' | 'recentlyApplied', readonly AppliedUpdate[]>
+>;
+
+function storeEvidence(
+  table: CheckScope['table'],
+  name: string,
+  { applied, rolledBack, recentlyApplied }: EvidenceChanges,
+): void {
   const toKey = (update: AppliedUpdate): string =>
     `${name} ${update.package} ${update.version} ${toIso(update.firstSeen)}`;
   const monthlyTable = (update: AppliedUpdate) => table(appliedUpdatesTable(update.runningSince));
@@ -60,5 +72,4 @@ export function recordUpdates(
   for (const update of applied) monthlyTable(update).set(toKey(update), update);
   const kept = recentlyApplied.filter((update) => !rolledBack.includes(update));
   table(RECENT_UPDATES).set(name, [...kept, ...applied].slice(-RECENT_UPDATES_KEPT));
-  return clocks;
 }

@@ -18,6 +18,13 @@ export async function playRule({ engine, play }: Installation, { world }: RuleSi
   await play({ upTo: Date.UTC(2026, 10, 24, 12) });
 }
 
+/** Goes on to the night that was announced, until both servers of hv12 have been shut down for its reboot. */
+export async function playUntilShutdown(installation: Installation, site: RuleSite): Promise<void> {
+  await playRule(installation, site);
+  const areBothOff = () => site.cloud.log.filter(({ what }) => what === 'guest stopped').length === 2;
+  await installation.play({ upTo: Date.UTC(2026, 10, 26, 6), when: areBothOff });
+}
+
 export async function beginCheck(installation: Pick<Installation, 'engine'>, site: RuleSite): Promise<void> {
   await begin(installation, site, 'check-moved-servers', {});
 }

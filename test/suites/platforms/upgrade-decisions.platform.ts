@@ -1,5 +1,5 @@
 /**
- * Release 0.4.0 and this version plan the same clouds and feeds with the same configuration. A different decision is a
+ * An earlier release and this version plan the same clouds and feeds with the same configuration. A different decision is a
  * fault, unless the upgrade guide announces it.
  */
 import { readFileSync } from 'node:fs';
@@ -12,7 +12,8 @@ import {
   putInRescue,
 } from '../../../src/simulation/cloud/untidy.ts';
 import type { World } from '../../../src/simulation/cloud/world.ts';
-import { HAS_LAST_RELEASE, planWithBoth } from './upgrade/plan-with-both.ts';
+import { planWithBoth } from './upgrade/plan-with-both.ts';
+import { hasCommit } from './upgrade/release.ts';
 
 const GUIDE = readFileSync(new URL('../../../docs/guides/upgrade.md', import.meta.url), 'utf8');
 
@@ -108,25 +109,25 @@ function decisionsOf({ job, state, notes, report, result }: RunRecord): Record<s
   ]);
 }
 
-describe.skipIf(!HAS_LAST_RELEASE)(
-  'after an upgrade from 0.4.0 (needs its commit in the git history)',
-  () => {
-    it.each(CASES)(
-      '$job decides as before, or as the guide announces, for $cloud',
-      async ({ changes = {}, ...given }) => {
-        const { before, now } = await planWithBoth(given);
+describe.each([
+  ['0.4.0', '861ad782'],
+  ['0.5.0', '67f26ea4'],
+])('after an upgrade from %s (needs its commit in the git history)', (_, commit) => {
+  it.skipIf(!hasCommit(commit)).each(CASES)(
+    '$job decides as before, or as the guide announces, for $cloud',
+    async ({ changes = {}, ...given }) => {
+      const { before, now } = await planWithBoth(commit, given);
 
-        const [earlier, present] = [decisionsOf(before), decisionsOf(now)];
-        const different = Object.keys({ ...earlier, ...present }).filter(
-          (key) => earlier[key] !== present[key],
-        );
-        expect(earlier['the run']).toBe('succeeded');
-        expect(Object.keys(earlier).length).toBeGreaterThan(1);
-        expect(Object.fromEntries(different.map((key) => [key, [earlier[key], present[key]]]))).toEqual(
-          Object.fromEntries(Object.entries(changes).map(([key, [from, to]]) => [key, [from, to]])),
-        );
-        for (const [, , announcement] of Object.values(changes)) expect(GUIDE).toContain(announcement);
-      },
-    );
-  },
-);
+      const [earlier, present] = [decisionsOf(before), decisionsOf(now)];
+      const different = Object.keys({ ...earlier, ...present }).filter(
+        (key) => earlier[key] !== present[key],
+      );
+      expect(earlier['the run']).toBe('succeeded');
+      expect(Object.keys(earlier).length).toBeGreaterThan(1);
+      expect(Object.fromEntries(different.map((key) => [key, [earlier[key], present[key]]]))).toEqual(
+        Object.fromEntries(Object.entries(changes).map(([key, [from, to]]) => [key, [from, to]])),
+      );
+      for (const [, , announcement] of Object.values(changes)) expect(GUIDE).toContain(announcement);
+    },
+  );
+});

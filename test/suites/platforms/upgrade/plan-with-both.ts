@@ -1,4 +1,4 @@
-/** Starts the same dry run with the last release and with this version, each with its own Redis, on one simulated cloud. */
+/** Starts the same dry run with an earlier release and with this version, each with its own Redis, on one simulated cloud. */
 import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,10 +11,7 @@ import { redisServer } from '../../../core/engine/support/redis-server.ts';
 import { COMPILE_CACHE } from '../../../support/compile-cache.ts';
 import { patchList } from '../../../support/patch-list.ts';
 import { freePort } from '../../../support/ports.ts';
-import { hasCommit, installRelease, REPOSITORY } from './release.ts';
-
-const LAST_RELEASE = '861ad782';
-export const HAS_LAST_RELEASE = hasCommit(LAST_RELEASE);
+import { installRelease, REPOSITORY } from './release.ts';
 
 interface DryRun {
   readonly job: string;
@@ -22,11 +19,14 @@ interface DryRun {
   readonly prepare?: (world: World) => void;
 }
 
-export async function planWithBoth(dryRun: DryRun): Promise<{ before: RunRecord; now: RunRecord }> {
+export async function planWithBoth(
+  commit: string,
+  dryRun: DryRun,
+): Promise<{ before: RunRecord; now: RunRecord }> {
   const simulator = await openSimulator({ seed: 7, hypervisors: 12, servers: 120, clock: Date });
   onTestFinished(() => simulator.close());
   dryRun.prepare?.(simulator.world);
-  const before = await plan(installRelease(LAST_RELEASE), simulator, dryRun);
+  const before = await plan(installRelease(commit), simulator, dryRun);
   return { before, now: await plan(REPOSITORY, simulator, dryRun) };
 }
 

@@ -67,6 +67,7 @@ const CASES: Case[] = [
     job: CAMPAIGN,
     cloud: 'a tidy cloud, with rings and budgets',
     options: { ...ALL, rings: [{ hypervisors: 2 }, 'all'], budgets: [{ per: 'zone', atMost: 1 }] },
+    changes: { 'hypervisor hv08': ['rebooted', 'held', 'must now run a kernel with guests'] },
   },
   { job: CAMPAIGN, cloud: 'hypervisors with other roles', prepare: addRoles, options: ALL },
   { job: CAMPAIGN, cloud: 'servers with drain policies', prepare: statePolicies, options: ALL },

@@ -1,4 +1,5 @@
 /** The real installation and its HTTP server in simulated time. Only the connections to the cloud and the hosts differ. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Clients } from '../../../../src/context.ts';
@@ -17,6 +18,8 @@ export type Daemon = Awaited<ReturnType<typeof startDaemon>>;
 const CALM_PAUSE_MS = 2 * HOUR_MS;
 const WATCHFUL_PAUSE_MS = 2.5 * MINUTE_MS;
 const WATCHFUL_FOR_MS = 20 * MINUTE_MS;
+const ALIVE_EVERY_MS = 50;
+const DAEMONS = '{nightshift}:nodes';
 /** The checker asks more often than a person would, and a busy machine is no fault of the daemon. */
 const HTTP_LIMITS = { perMinute: 1e6, anonymousPerMinute: 1e6, silenceMs: 600_000, answerMs: 600_000 };
 
@@ -27,6 +30,7 @@ export async function startDaemon(
 ) {
   let virtual!: VirtualEngine<Clients>;
   let cache!: ReturnType<typeof cacheTables>;
+  let redis!: Redis;
   let tasks: readonly PeriodicTask[] = [];
   const installation = await openInstallation({
     path,
@@ -39,7 +43,9 @@ export async function startDaemon(
       }),
       async openEngine(options) {
         tasks = options.periodicTasks ?? [];
-        await skipSyncs(options.redis.connect());
+        redis = options.redis.connect();
+        // No machine loses its power here, and waiting for the disk would take most of the time.
+        await redis.config('SET', 'appendfsync', 'no');
         cache = cacheTables(options.redis);
         const cached = { ...options, redis: cache.redis, around: cache.around };
         virtual = await openVirtualEngine(cached, { startAt: world.now, beside: followedByDate(world) });
@@ -84,15 +90,16 @@ export async function startDaemon(
         if (world.log.length > seen || upTo === nextEvent) watchfulUntil = world.now + WATCHFUL_FOR_MS;
       }
     },
+    /** A command such as `resume` waits in real time until the daemon renews its entry, but simulated time stands still. */
+    async stayAliveDuring(command: Promise<unknown>): Promise<void> {
+      const hasEnded = command.then(() => true);
+      while (!(await Promise.race([hasEnded, sleep(ALIVE_EVERY_MS, false)])))
+        for (const node of await redis.zrange(DAEMONS, '0', '-1')) await redis.zincrby(DAEMONS, 1, node);
+    },
     async stop(): Promise<void> {
+      redis.disconnect();
       await server.close();
       await installation.close();
     },
   };
-}
-
-/** No machine loses its power here, and waiting for the disk would take most of the time. */
-async function skipSyncs(redis: Redis): Promise<void> {
-  await redis.config('SET', 'appendfsync', 'no');
-  redis.disconnect();
 }

@@ -149,7 +149,9 @@ export async function openSite(
       return response.ok;
     },
     async type(words: readonly string[]): Promise<boolean> {
-      const { hasSucceeded, output } = await typeCommand(file, words);
+      const command = typeCommand(file, words);
+      await daemon?.stayAliveDuring(command);
+      const { hasSucceeded, output } = await command;
       daemon?.forgetTables();
       trace(`$ nightshift ${words.join(' ')}\n${output.trimEnd()}`);
       return hasSucceeded;

@@ -17,7 +17,7 @@ export type DeadlineNews = {
   readonly sections: readonly ReportSection[];
   /** The hypervisors that no campaign will bring to the newest kernel. Absent in the journals of earlier releases. */
   readonly olderKernels?: ReportSection;
-  /** What blocks the hypervisors that are at risk, for a mail without a night's report. Absent in earlier journals. */
+  /** What blocks the hypervisors that are at risk, for a mail whose report does not say so. Absent in earlier journals. */
   readonly obstacles?: readonly ReportSection[];
   /** The evidence for the fixes that have just been met. */
   readonly attachments: NonNullable<Mail['attachments']>;

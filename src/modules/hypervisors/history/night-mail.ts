@@ -3,7 +3,7 @@ import { formatCount } from '../../../common/format.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
 import type { Mail } from '../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../core/reports/operator-mail.ts';
-import type { ReportSection } from '../../../core/reports/report.ts';
+import { type ReportSection, withoutEmptySections } from '../../../core/reports/report.ts';
 import { showAction } from '../../../core/reports/run-actions.ts';
 import type { CampaignResult } from '../campaign/campaign-result.ts';
 import { describeNight, hasNews } from '../campaign/night-report.ts';
@@ -13,7 +13,7 @@ import { failingDrainsSections } from '../drain/decision-mails.ts';
 import { describeStoppingHarm } from '../drain/harm/describe-harm.ts';
 import { Verdict } from '../names/verdict.ts';
 import { needsSomebody } from '../state/obstacles.ts';
-import { daysUnpatched } from '../state/obstructed.ts';
+import { daysUnpatched, namesIn, namesInItem } from '../state/obstructed.ts';
 import type { DeadlineNews } from './deadline-news.ts';
 import type { NightSummary } from './night-summary.ts';
 import { listNeedingSomebody, type MailReason } from './reminders.ts';
@@ -52,6 +52,7 @@ export function nightMail(
     ...failures,
     ...decisions,
     ...(deadlines?.sections ?? []),
+    ...listUnreportedObstacles(result, deadlines),
     ...(deadlines?.olderKernels ? [deadlines.olderKernels] : []),
     // These lists of hypervisors can fill several screens.
     ...routine,
@@ -62,6 +63,20 @@ export function nightMail(
     reportsFailure:
       harmToServers !== undefined || result.outcomes.some(({ verdict }) => verdict === Verdict.failed),
   };
+}
+
+/** The report of the night lacks a hypervisor that became due after the plan was made, for example during a freeze. */
+function listUnreportedObstacles(
+  { obstructed = [], outcomes }: CampaignResult,
+  deadlines: DeadlineNews | undefined,
+): ReportSection[] {
+  const reported = new Set([...namesIn(obstructed), ...outcomes.map(({ name }) => name)]);
+  const sections = (deadlines?.obstacles ?? []).map(({ key, items = [], ...section }) => ({
+    ...section,
+    key: `due-${key}`,
+    items: items.filter((item) => namesInItem(item).some((name) => !reported.has(name))),
+  }));
+  return withoutEmptySections(sections);
 }
 
 /** Splits the report of the campaign where its routine lists begin, with the rebooted hypervisors. */

@@ -167,6 +167,11 @@ export function obstructedItem(group: Obstructed, now: EpochMs): ReportItem {
   };
 }
 
+/** The machines of an item from `obstructedItem`. */
+export function namesInItem({ facts }: ReportItem): readonly string[] {
+  return (facts?.hypervisors as readonly string[] | undefined) ?? [];
+}
+
 /** Returns the item for `status`, which gives one command and leaves the others to `why`. */
 export function briefItem(group: Obstructed, now: EpochMs): ReportItem {
   const item = obstructedItem(group, now);

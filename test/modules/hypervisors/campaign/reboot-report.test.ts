@@ -291,6 +291,20 @@ describe('nightMail', () => {
     expect(mail?.text).toMatch(/^Needs attention$.*^Security updates$.*^Skipped$/ms);
   });
 
+  it('adds the obstacle of a hypervisor at risk that the report of the night lacks', () => {
+    const outcomes = [{ name: 'hv03', verdict: 'failed', why: 'it is down', run: 'r~hv03' } as const];
+    const items = ['hv03', 'hv99'].map((name) => ({
+      text: `Enable ${name}.`,
+      facts: { hypervisors: [name] },
+    }));
+    const obstacles = [{ key: 'disabled', items }];
+    const deadlines = { subjects: [], sections: [], obstacles, attachments: [], situations: {} };
+
+    const mail = nightMail({ ...night, outcomes }, { operators: [], date: '2026-11-24', deadlines });
+
+    expect(mail?.text.match(/Enable hv\d+/g)).toEqual(['Enable hv99']);
+  });
+
   it('writes no morning report for a night in which nothing was changed', () => {
     const outcomes = [{ name: 'hv03', verdict: 'held', why: 'no room', run: `${RUN}~hv03` } as const];
 

@@ -112,6 +112,25 @@ it('does not blame the running kernel if a new snapshot cannot be read', async (
   expect([...(await site.engine.control.rows(BREAKERS)).keys()]).toEqual(['reboot-hypervisors']);
 });
 
+it('expects a machine that is back on an old snapshot to get its kernel with the switch', async () => {
+  const options = { ...SNAPSHOTS, install: 'needed', snapshot: 20270111 };
+  await using site = await openConfiguredSite({ top, options }, smallFleet({ hypervisors: 1, each: 0 }));
+  const host = site.hosts[0]!;
+  host.packages = { snapshot: '20270111', ...WITH_FIX };
+  await site.dryRun();
+
+  host.packages = {
+    snapshot: '20270101',
+    contentAt: site.world.now - DAY_MS,
+    snapshots: { 20270111: WITH_FIX },
+  };
+  await site.dryRun();
+
+  const { machines, dueMachines } = (await site.view()).rule!;
+  expect(machines[0]?.openUpdates[0]).toMatchObject({ package: 'kernel', stage: 'missing' });
+  expect(dueMachines).toMatchObject([{ needsMoreThanReboot: false }]);
+});
+
 it('names the cure in status if only a held package keeps a hypervisor from being patched', async () => {
   await using site = await openConfiguredSite(
     { top, options: RESTARTS },

@@ -18,6 +18,7 @@ import { recordHypervisorChange } from '../../tables/steps/record-seen.ts';
 import { describeDisabled, writeHowToEnable } from '../disable-reason.ts';
 import { assertServersUnharmed } from './assert-unharmed.ts';
 import { type DisableResult, handBackSubject } from './disable-and-enable.ts';
+import { findService, REMOVED_FROM_NOVA } from './find-service.ts';
 
 /** Has a row for each run that is still reserving hypervisors. */
 const RESERVING_RUNS = defineTable<true>('emptying');
@@ -111,10 +112,12 @@ export async function endReservation(
       rows.delete(name);
       return { to: ReleasedTo.operator, why: whyHarmed };
     }
-    const { disabled } = await ctx.cloud.service(name);
+    const service = await findService(ctx.cloud, name);
+    const disabled = service?.disabled;
     if (isReasonOfReservation(row, disabled)) await ctx.cloud.uncordon(name);
     await ctx.handback.clear(handBackSubject(name));
     rows.delete(name);
+    if (service === undefined) return { to: ReleasedTo.whoeverDisabledIt, why: REMOVED_FROM_NOVA.why };
     const otherReason = isReasonOfReservation(row, disabled) ? undefined : disabled;
     await recordHypervisorChange(scope, name, { disabled: otherReason, switchedAt: scope.now().getTime() });
     return otherReason === undefined

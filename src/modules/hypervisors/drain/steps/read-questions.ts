@@ -2,6 +2,7 @@
  * Reads the questions that owners have yet to answer, so that one mail can ask about all of an owner's servers. For use
  * inside a step.
  */
+
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Owner, Server } from '../../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';
@@ -9,6 +10,7 @@ import type { ConsentRequest } from '../../../openstack/owners/linked-mail.ts';
 import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
 import { OWNER_QUESTIONS } from '../../../openstack/owners/tables.ts';
 import { rebootReason } from '../../compute-service/disable-reason.ts';
+import { findService } from '../../compute-service/steps/find-service.ts';
 import type { ServerCause } from '../../names/server-cause.ts';
 import type { OwnerRules } from '../../options/owner-options.ts';
 import { OWNER_MAILS } from '../../tables/owner-notices.ts';
@@ -43,8 +45,8 @@ export async function readOtherQuestions(
   const relevant: ServerQuestion[] = [];
   for (const [id, question] of await table(OWNER_QUESTIONS).all()) {
     if (question.run === runId) continue;
-    const { disabled } = await cloud.service(question.hypervisor);
-    const isAbandoned = disabled !== rebootReason(question.run);
+    const service = await findService(cloud, question.hypervisor);
+    const isAbandoned = service?.disabled !== rebootReason(question.run);
     if (isAbandoned) {
       table(OWNER_QUESTIONS).delete(id);
       continue;

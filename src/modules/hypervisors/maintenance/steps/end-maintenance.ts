@@ -1,9 +1,10 @@
 /** Ends a maintenance: undoes what it has changed, and returns the hypervisor to service. */
 
-import { PermanentError } from '../../../../common/errors.ts';
+import { codeOf, PermanentError } from '../../../../common/errors.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { putInService } from '../../compute-service/steps/disable-and-enable.ts';
+import { findService, REMOVED_FROM_NOVA } from '../../compute-service/steps/find-service.ts';
 import { formatStopped, startAllAgain } from '../../drain/steps/start-again.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { MaintenanceContext as Ctx } from '../../options/maintenance-options.ts';
@@ -51,7 +52,7 @@ async function leaveToOthers(
   const ended = await tryStep(async () => {
     if (stopped !== undefined)
       await ctx.step('check that servers may start', { effect: 'read' }, async () => {
-        if ((await ctx.cloud.service(name)).disabled === undefined) return;
+        if ((await findService(ctx.cloud, name))?.disabled === undefined) return;
         throw new PermanentError(
           joinClauses(stopped, `Once ${name} is enabled, run: nightshift resume ${name}`),
         );
@@ -60,5 +61,6 @@ async function leaveToOthers(
     if (error !== undefined) throw error;
     await putInService(ctx, name);
   });
-  return ended.ok ? { name, verdict: Verdict.maintained, why } : failedResult(name, ended.error, why);
+  const isOver = ended.ok || codeOf(ended.error) === REMOVED_FROM_NOVA.code;
+  return isOver ? { name, verdict: Verdict.maintained, why } : failedResult(name, ended.error, why);
 }

@@ -13,12 +13,21 @@ import { cloudForRules } from '../../options/rule-references.ts';
 import { configuredRules, parseStoredRules } from '../../options/site-rules.ts';
 import type { Maintenance } from '../../tables/maintenances.ts';
 
+type StoredRequest =
+  | {
+      readonly hypervisor: string;
+      readonly takenOver?: string;
+      readonly until: string | null;
+      readonly rules: string;
+    }
+  | { readonly fault: string };
+
 /** Journals the hypervisor, the end and the rules, so that a later change of the configuration cannot affect this run. */
 export async function openMaintenance(
   jobCtx: Context<MaintenanceOrder>,
 ): Promise<{ ctx: MaintenanceContext; maintenance: Maintenance }> {
   const { options, runId: run, trigger, zone = 'UTC' } = jobCtx;
-  const { rules, takenOver, ...target } = await jobCtx.step(
+  const request = await jobCtx.step<StoredRequest>(
     'read the request',
     { effect: 'read' },
     async ({ now }) => {
@@ -27,7 +36,7 @@ export async function openMaintenance(
           'set `until`, `commands` or both; otherwise the hypervisor would be enabled again immediately',
         );
       const end = options.until === undefined ? undefined : deadlineFrom(options.until, { now: now(), zone });
-      if (end !== undefined && 'fault' in end) throw new PermanentError(`until: ${end.fault}`);
+      if (end !== undefined && 'fault' in end) return { fault: `until: ${end.fault}` };
       const hypervisor = await resolveHypervisor(jobCtx, options.hypervisor);
       const disabled = options.takeOver ? (await jobCtx.cloud.service(hypervisor)).disabled : undefined;
       return {
@@ -39,6 +48,9 @@ export async function openMaintenance(
       };
     },
   );
+  // This fails outside the step, because resuming the run could not help.
+  if ('fault' in request) throw new PermanentError(request.fault);
+  const { rules, takenOver, ...target } = request;
   const reason = plainName(options.reason, 1000);
   const optionsWithRules = { ...parseStoredRules(rules), ...options, ownServer: jobCtx.ownServer };
   const window = jobCtx.window ?? jobCtx.scheduleOf?.(CAMPAIGN_JOB).window;

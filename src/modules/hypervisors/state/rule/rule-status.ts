@@ -93,7 +93,13 @@ function judgeMachine(
 function isBroughtByReboot(update: OpenUpdate, machine: Machine, rules: SiteRules): boolean {
   const { stage, isPassedOver: isSkippedByBootLoader } = update;
   if (isSkippedByBootLoader) return false;
+  if (stage === 'missing') return awaitsSnapshot(machine);
   return stage === 'installed' || (stage === 'pending' && willBeInstalled(update, machine, rules));
+}
+
+/** A machine that was reinstalled on an old snapshot sees its updates again after the switch to the selected one. */
+function awaitsSnapshot({ evidence }: Machine): boolean {
+  return evidence.answer?.updates?.open.some((update) => update.package === REPO_SNAPSHOT) ?? false;
 }
 
 function willBeInstalled(

@@ -8,6 +8,7 @@ import { showAction } from '../../../core/reports/run-actions.ts';
 import type { CampaignResult } from '../campaign/campaign-result.ts';
 import { describeNight, hasNews } from '../campaign/night-report.ts';
 import { nightSubject } from '../campaign/night-subject.ts';
+import { tallyNight } from '../campaign/night-tally.ts';
 import { countStates } from '../campaign/report-parts.ts';
 import { failingDrainsSections } from '../drain/decision-mails.ts';
 import { describeStoppingHarm } from '../drain/harm/describe-harm.ts';
@@ -65,12 +66,13 @@ export function nightMail(
   };
 }
 
-/** The report of the night lacks a hypervisor that became due after the plan was made, for example during a freeze. */
+/** The report of the night lacks the obstacle of a hypervisor that it has rebooted, or that became due after its plan. */
 function listUnreportedObstacles(
-  { obstructed = [], outcomes }: CampaignResult,
+  result: CampaignResult,
   deadlines: DeadlineNews | undefined,
 ): ReportSection[] {
-  const reported = new Set([...namesIn(obstructed), ...outcomes.map(({ name }) => name)]);
+  const { obstructed, failed } = tallyNight(result);
+  const reported = new Set([...namesIn(obstructed), ...failed.map(({ name }) => name)]);
   const sections = (deadlines?.obstacles ?? []).map(({ key, items = [], ...section }) => ({
     ...section,
     key: `due-${key}`,

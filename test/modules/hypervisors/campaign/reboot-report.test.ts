@@ -292,8 +292,11 @@ describe('nightMail', () => {
   });
 
   it('adds the obstacle of a hypervisor at risk that the report of the night lacks', () => {
-    const outcomes = [{ name: 'hv03', verdict: 'failed', why: 'it is down', run: 'r~hv03' } as const];
-    const items = ['hv03', 'hv99'].map((name) => ({
+    const outcomes = [
+      { name: 'hv03', verdict: 'failed', why: 'it is down', run: 'r~hv03' },
+      { name: 'hv98', verdict: 'done', why: '', run: 'r~hv98' },
+    ] as const;
+    const items = ['hv03', 'hv98', 'hv99'].map((name) => ({
       text: `Enable ${name}.`,
       facts: { hypervisors: [name] },
     }));
@@ -302,7 +305,7 @@ describe('nightMail', () => {
 
     const mail = nightMail({ ...night, outcomes }, { operators: [], date: '2026-11-24', deadlines });
 
-    expect(mail?.text.match(/Enable hv\d+/g)).toEqual(['Enable hv99']);
+    expect(mail?.text.match(/Enable hv\d+/g)).toEqual(['Enable hv98', 'Enable hv99']);
   });
 
   it('writes no morning report for a night in which nothing was changed', () => {

@@ -4,6 +4,8 @@
  */
 
 import type { Context, StepScope } from '../../../../core/context.ts';
+import type { Fleet } from '../../../openstack/fleet/cloud.ts';
+import { isOwnReason } from '../../compute-service/disable-reason.ts';
 import { waitTermsOf } from '../../drain/wait-terms.ts';
 import { readCampaignSite } from '../../options/site-rules.ts';
 import { planReboots } from '../../reboot/plan/reboot-order.ts';
@@ -18,9 +20,11 @@ import { readConfiguredSite } from '../../state/site.ts';
 import { readOpenNeeds } from '../../state/steps/read-needs.ts';
 import { stepSource } from '../../state/steps/read-view.ts';
 import { readStoredFacts, type StoredFacts } from '../../state/stored-facts.ts';
+import { LAST_SEEN } from '../../tables/last-seen.ts';
 import { withAnswer } from '../../tables/merge-last-seen.ts';
 import { OBSTACLE_AGES, type ObstacleAges, PLAN_OBSTACLES } from '../../tables/plan-obstacles.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
+import { recordHypervisorChange } from '../../tables/steps/record-seen.ts';
 import { listPlanObstacles } from '../plan-obstacles.ts';
 import { PLANNER, type PlannerInputSubject, readPlannerInput } from './read-planner-input.ts';
 
@@ -54,6 +58,7 @@ export async function recordObstacles(
     const needs = await readOpenNeeds(scope, Object.keys(plannerInput.needs));
     await reviewHypervisors(ctx, scope, { site: readCampaignSite(ctx), needs, waitingRunIds });
   }
+  await recordDisabledByOthers(scope, plannerInput.fleet);
   const now = scope.now().getTime();
   const siteOfRun = { ...readConfiguredSite(ctx), rules: site.options, armed: plannerInput.armed };
   const stored = await readStoredFacts(stepSource(scope), siteOfRun, now);
@@ -77,6 +82,14 @@ export async function recordObstacles(
     recordAges(scope, status, { before: facts.obstacleAges, mayForget: ctx.acting });
   }
   return groupObstructed(statuses);
+}
+
+/** A campaign that was frozen plans again days after its check of the fleet, and then knows more than the views. */
+async function recordDisabledByOthers(scope: StepScope, { hypervisors }: Fleet): Promise<void> {
+  const lastSeen = await scope.table(LAST_SEEN).all();
+  for (const { name, disabled } of hypervisors)
+    if (disabled !== undefined && !isOwnReason(disabled) && lastSeen.get(name)?.disabled === undefined)
+      await recordHypervisorChange(scope, name, { disabled });
 }
 
 /** Replaces the stored answer of the host with the one that it has given under this run's options. */

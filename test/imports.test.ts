@@ -255,7 +255,11 @@ describe('the import rules', () => {
     ],
     ['sends that request', /'os-stop'/, ['server-actions.ts']],
     ['runs the step of a shutdown', /\bstopGuest\b[^;]*\} from/, ['drain.ts']],
-    ['applies the guards of an interruption', /= guardInterruption\(/, ['cold-migrate.ts', 'stop-guest.ts']],
+    [
+      'applies the guards of an interruption',
+      /= createInterruptionGuard\(/,
+      ['cold-migrate.ts', 'stop-guest.ts'],
+    ],
     ['builds the command that reboots a host', /\brebootRequest\(/, ['reboot.ts']],
     ['sends that command', /\brequestReboot\(/, ['reboot.ts']],
     [

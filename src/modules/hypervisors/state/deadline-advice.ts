@@ -1,14 +1,12 @@
 /** Chooses the advice that would meet the deadlines of some machines. */
 
 import { formatList } from '../../../common/format.ts';
-import type { EpochMs } from '../../../common/time/instant.ts';
 import { type ReportSection, withoutEmptySections } from '../../../core/reports/report.ts';
 import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../names/jobs.ts';
-import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import type { ServerCause } from '../names/server-cause.ts';
 import { adviseOnWaits } from './advise-on-waits.ts';
 import { type DueMachine, isExpectedLate } from './deadline-outlook.ts';
-import { delayItem, groupByDelay } from './describe-delays.ts';
+import { delaySection } from './describe-delays.ts';
 import type { FleetView } from './fleet-view.ts';
 
 /** The keys of the sections of a stored forecast that advise a change of settings. */
@@ -29,15 +27,6 @@ const OVERCOME_BY_RESTART: readonly string[] = [
 ] satisfies ServerCause['code'][];
 
 type AdviceView = Pick<FleetView, 'site' | 'hypervisors' | 'forecast' | 'now'>;
-
-export function delaySection(machines: readonly DueMachine[], now: EpochMs): ReportSection {
-  return {
-    key: 'held-up',
-    state: NEEDS_ATTENTION,
-    title: 'What is in the way',
-    items: groupByDelay(machines).map((group) => delayItem(group, now)),
-  };
-}
 
 /** What would meet the deadlines of these machines: the end of a delay, or other settings. */
 export function adviceSections(machines: readonly DueMachine[], view: AdviceView): ReportSection[] {

@@ -5,9 +5,10 @@ import { quoteReason, withoutNoReason } from '../../../common/text/no-reason.ts'
 import { endSentence } from '../../../common/text/sentence.ts';
 import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import { pathTo, withQuery } from '../../../core/console/parts/links.ts';
-import type { ReportAction, ReportItem } from '../../../core/reports/report.ts';
+import type { ReportAction, ReportItem, ReportSection } from '../../../core/reports/report.ts';
 import { showAction } from '../../../core/reports/run-actions.ts';
 import { joinSentences, type ReportText, reportText, toSentences } from '../../../core/reports/text.ts';
+import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import type { DueMachine } from './deadline-outlook.ts';
 import type { PatchDelay } from './patch-delay.ts';
 
@@ -30,6 +31,15 @@ export function groupByDelay(machines: readonly DueMachine[]): DelayedMachines[]
     names: [...new Set(group.map(({ name }) => name))],
     dueAt: group[0]!.dueAt,
   }));
+}
+
+export function delaySection(machines: readonly DueMachine[], now: EpochMs): ReportSection {
+  return {
+    key: 'held-up',
+    state: NEEDS_ATTENTION,
+    title: 'What is in the way',
+    items: groupByDelay(machines).map((group) => delayItem(group, now)),
+  };
 }
 
 export function delayItem(group: DelayedMachines, now: EpochMs): ReportItem {

@@ -15,7 +15,7 @@ export const CLAIMS = {
   allIsWell: /Nothing needs attention/,
   harm: /(?:was|were|has been|have been) lost|servers? lost|crashed/,
   nextStep:
-    /nightshift (?!show|why)\w+|openstack \w+|jobs\.[\w-]+\.|\b(?:Add|Raise|Remove|Set|Lift|Repair|Fix|Enable|Update|Move|Install|Run|Ask|Check|Find|Give|Correct|Reboot|Contact|Finish|Refresh|Renew|Make sure|Agree with) |See what it is waiting for|remove the cause|is already working on/,
+    /nightshift (?!show|why)\w+|openstack \w+|jobs\.[\w-]+\.|\b(?:Add|Raise|Remove|Set|Lift|Repair|Fix|Enable|Update|Move|Install|Run|Ask|Check (?:the|that|which)|Find|Give|Correct|Reboot|Contact|Finish|Refresh|Renew|Make sure|Agree with) |See what it is waiting for|remove the cause|is already working on/,
 };
 
 export const ADVICE = {

@@ -2,7 +2,6 @@
 
 import { expect, it } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
-import { toIso } from '../../../../src/common/time/instant.ts';
 import { asConverted } from '../../../../src/core/engine/table-name.ts';
 import { readFleetView } from '../../../../src/modules/hypervisors/state/fleet-view.ts';
 import {

@@ -13,7 +13,6 @@ import { beginSentence } from '../../../../common/text/sentence.ts';
 import { toIso } from '../../../../common/time/instant.ts';
 import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { rebootRunIdInReason } from '../../compute-service/disable-reason.ts';
-import type { Reason } from '../../names/reason.ts';
 import { endOfNotices } from '../../names/reason-times.ts';
 import { findOwnHypervisors } from '../../options/own-servers.ts';
 import { withWhy } from '../../state/describe-reason.ts';

@@ -1,6 +1,7 @@
 /** Hypervisors that stay unpatched for weeks: what operators hear of them, and that the list follows the cloud. */
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
+import { toIso } from '../../../../src/common/time/instant.ts';
 import { listHypervisors } from '../../../../src/modules/hypervisors/actions/hypervisors.ts';
 import { confirm } from '../../../../src/simulation/cloud/cold-migration.ts';
 import { leaveResizeUnconfirmed } from '../../../../src/simulation/cloud/untidy.ts';
@@ -40,7 +41,7 @@ it('reports a hypervisor that stays blocked once a week, and stops when it has b
     subject: '[nightshift] Reminder: 1 hypervisor is still not patched after 14 days',
     text: expect.stringContaining('hv1-s1'),
   });
-  const firstNight = expect.stringMatching(/^2027-01-11T22:3/);
+  const firstNight = expect.toSatisfy((at: number) => toIso(at).startsWith('2027-01-11T22:3'));
   expect(blocked).toMatchObject({
     label: 'blocked',
     unpatchedSince: firstNight,

@@ -26,7 +26,7 @@ import {
 } from '../src/setup/install-prerequisites.js';
 import { describeResults, runRemaining } from './support/all-suites.js';
 import { COMPILE_CACHE_FOLDER } from './support/compile-cache-folder.js';
-import { IN_CI, PROMISES_IN_CI, SYSTEM_TESTS_NOT_IN_CI } from './support/in-ci.js';
+import { IN_CI, PROMISES_IN_CI } from './support/in-ci.js';
 import {
   CHROMIUM,
   CLUSTER_PROGRAMS,
@@ -399,7 +399,7 @@ async function ci() {
     check,
     'test:bench': benchmarks,
     test: () => installed.then(() => test([])),
-    'most of test:system': () => system(SYSTEM_TESTS_NOT_IN_CI.flatMap((file) => ['--exclude', file])),
+    'test:system': () => system([]),
     'fixed seeds of test:promises': () => suite(PROMISES, PROMISES_IN_CI),
     'a part of test:crash': () => crash(IN_CI.crash),
     'a part of test:containers': () => containers(IN_CI.containers),

@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { IN_CI, SYSTEM_TESTS_NOT_IN_CI } from './support/in-ci.js';
+import { IN_CI } from './support/in-ci.js';
 import { endStrays, run } from './support/processes.js';
 import { addUp, describeFailures, sentence, tally, tallyProgram } from './support/tally.js';
 
@@ -148,7 +148,7 @@ describe.runIf(existsSync('/usr/bin/prlimit'))('a process that outlives its test
 });
 
 it('every test file that is listed for CI exists', () => {
-  const files = [...Object.values(IN_CI).flat(), ...SYSTEM_TESTS_NOT_IN_CI];
+  const files = Object.values(IN_CI).flat();
 
   expect(files.filter((file) => !existsSync(join(import.meta.dirname, '..', file)))).toEqual([]);
 });

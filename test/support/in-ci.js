@@ -1,4 +1,4 @@
-/** The choice of tests that keeps .ci/run under 30 minutes. */
+/** The choice of tests that keeps .ci/run under 40 minutes. */
 
 /** The files of the long suites that .ci/run runs. Each stands for one way in which Nightshift can break. */
 export const IN_CI = {
@@ -23,24 +23,3 @@ export const IN_CI = {
 
 /** The seeds of the test of the promises. */
 export const PROMISES_IN_CI = ['--seed', '1', '--count', '6', '--quick'];
-
-/** The system tests that .ci/run leaves out. They take a quarter of that suite's time. */
-export const SYSTEM_TESTS_NOT_IN_CI = [
-  // The demo's tour, rehearsals and drills.
-  'test/simulation/demo/showcase.system.test.ts',
-  'test/simulation/demo/console.system.test.ts',
-  'test/simulation/rehearse/rehearse.system.test.ts',
-  'test/simulation/commands/rehearse.system.test.ts',
-  'test/simulation/job-testing/drill.system.test.ts',
-  // Very large inputs.
-  'test/modules/ai-factory/clients/bundles/bombs.system.test.ts',
-  'test/modules/hypervisors/nights/cloud-load.system.test.ts',
-  // Compiles the project once without each module.
-  'test/modules/removal.system.test.ts',
-  // Long scenarios with many commands, in which no hypervisor is touched.
-  'test/modules/ai-factory/commands/update-day.system.test.ts',
-  'test/modules/ai-factory/commands/watch-announcements.system.test.ts',
-  'test/modules/patching/commands/patch-day.system.test.ts',
-  'test/core/cli/patient-runs.system.test.ts',
-  'test/core/yaml-jobs/fleet.system.test.ts',
-];

@@ -37,20 +37,23 @@ const USUAL_COUNT = 30;
 async function main(): Promise<boolean> {
   const { values, positionals } = parseArgs({ options: OPTIONS, allowPositionals: true });
   const { seed, count, parallel, quick, events, keep, replay, mutants } = values;
-  if (mutants) return catchMutants(positionals.join(' '), wholeNumber('--parallel', parallel));
+  if (mutants) return catchMutants(positionals.join(' '), wholeNumber('--parallel', parallel, 1));
   if (positionals.length > 0)
     throw new Error(`"${positionals[0]}" is no option. To choose a seed, use --seed.`);
   if (replay !== undefined) return playOne(readReplay(replay));
   const first = wholeNumber('--seed', seed);
   if (events === undefined && keep === undefined) {
-    const length = count === undefined ? USUAL_COUNT : wholeNumber('--count', count);
+    const length = count === undefined ? USUAL_COUNT : wholeNumber('--count', count, 1);
     const seeds = Array.from({ length }, (_, i) => first + i);
-    return search(seeds, { concurrency: wholeNumber('--parallel', parallel), quick });
+    return search(seeds, { concurrency: wholeNumber('--parallel', parallel, 1), quick });
   }
   const positions = events
     ?.split(',')
     .filter(Boolean)
     .map((word) => wholeNumber('--events', word));
+  const { length } = drawStory(first).events;
+  if (positions?.some((position) => position >= length))
+    throw new Error(`The seed ${first} has the events 0 to ${length - 1}, so --events cannot be ${events}.`);
   const story = positions === undefined ? drawStory(first) : withEvents(drawStory(first), positions);
   if (keep !== undefined) console.log(`The story is kept in ${keepReplay(keep, story)}.`);
   return playOne(story);
@@ -113,8 +116,9 @@ function describe({ promise, at, fault }: Breach): string {
   return `  Promise ${promise}, "${PROMISES[promise - 1]!.title}", is broken on ${stamp(at)}: ${fault}.`;
 }
 
-function wholeNumber(flag: string, text: string): number {
-  if (!/^\d+$/.test(text)) throw new Error(`${flag} takes a whole number, and not "${text}".`);
+function wholeNumber(flag: string, text: string, least = 0): number {
+  if (!/^\d+$/.test(text) || Number(text) < least)
+    throw new Error(`${flag} takes a whole number from ${least}, and not "${text}".`);
   return Number(text);
 }
 

@@ -4,7 +4,7 @@ import { PUBLIC_URL } from './site/settings.ts';
 import { START } from './site/start.ts';
 
 export const CLAIMS = {
-  patchedCount: /(\d+) of (\d+) (?:hypervisors?|machines?) (?:is|are) patched(?! against)/,
+  patchedCount: /(\d+) of (\d+) (?:hypervisors? |machines? )?(?:is|are) patched(?! against)/,
   protectedCount: /(CVE-[\d-]+) (?:All )?(\d+)(?: of \d+)? (?:hypervisors?|machines?) (?:is|are) patched/g,
   ownersNotified: /(?:has|have) been (?:notified|told)|(?:was|were) (?:notified|told)/,
   comingDay:

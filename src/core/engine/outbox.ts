@@ -29,6 +29,8 @@ export interface DeliveryFailure {
   readonly outcome?: string;
   /** Affects all mails, such as a server that is down: sending pauses, and this try does not count. */
   readonly forAll?: boolean;
+  /** The server has seen nothing of this mail, so the mail cannot be the cause, and keeps its place in the queue. */
+  readonly isUnseen?: boolean;
   /** Recipients that this try reached. */
   readonly taken?: readonly string[];
   /** Recipients that the server refused permanently, with its reply. */
@@ -248,6 +250,8 @@ interface TakenMail {
   readonly tries: number;
   readonly unknowns: number;
   readonly done: readonly string[];
+  /** Its score in the queue before it was taken. */
+  readonly place: string;
 }
 
 /**
@@ -280,9 +284,11 @@ async function sendBatches(
       // allowed a longer delay, so that a slow Redis does not stop all progress.
       const maxHeldMs = i === 0 ? outbox.hideMs / 2 : outbox.hideMs / 20;
       if (isQueuePaused || heldMs > maxHeldMs) {
-        const ids = mails.slice(i).map(({ id }) => id);
+        const untried = mails.slice(i);
+        const [ids, places] = [untried.map(({ id }) => id), untried.map(({ place }) => place)];
         // Mails that were held for longer are not given back, because another sender may have taken them by now.
-        if (heldMs < outbox.hideMs / 2) inBackground(outbox.call('give-back-mails', { ids, ...queue }));
+        if (heldMs < outbox.hideMs / 2)
+          inBackground(outbox.call('give-back-mails', { ids, places, ...queue }));
         break;
       }
       const settlement = await send(outbox, mail);
@@ -303,24 +309,28 @@ async function take(
   const limits = { most: BATCH, lines: atOnce, ...(perMinute !== undefined && { perMinute }) };
   const { verdict, rest } = await call('take-mail', { ...queue, ...limits, hideMs });
   if (verdict !== 'OK') return [];
-  return (rest as [string, string, number, number, string][]).map(([id, body, tries, unknowns, done]) => ({
-    id,
-    body,
-    tries,
-    unknowns,
-    done: JSON.parse(done) as readonly string[],
-  }));
+  return (rest as [string, string, number, number, string, string][]).map(
+    ([id, body, tries, unknowns, done, place]) => ({
+      id,
+      body,
+      tries,
+      unknowns,
+      done: JSON.parse(done) as readonly string[],
+      place,
+    }),
+  );
 }
 
 /** Sends a mail and returns what happens to it next. */
 async function send({ deliver, refusals, now }: Outbox, mail: TakenMail): Promise<Settlement> {
-  const { id, body, tries, unknowns, done } = mail;
+  const { id, body, tries, unknowns, done, place } = mail;
   const { receipt, ...outgoing } = JSON.parse(body) as OutgoingMail;
   const settlement = await deliver(asOf(outgoing, now()), done).then(
     (): Settlement => ({ state: 'sent', isAccepted: true }),
     (error: unknown): Settlement => ({
       ...afterFailure(error, tries, unknowns),
       ...recipientResults(error, { id, done, refusals }),
+      ...((error as DeliveryFailure).isUnseen && { place }),
     }),
   );
   if (receipt === undefined) return settlement;
@@ -379,6 +389,8 @@ interface Settlement {
   /** Pauses the whole queue for this long at first, doubling up to `mostClosedMs`. */
   readonly closedMs?: number;
   readonly mostClosedMs?: number;
+  /** Its place in the paused queue. Default: the last. A later mail may replace what it says, so the order matters. */
+  readonly place?: string;
   /** JSON list of recipients that need no further try. */
   readonly done?: string;
   /** JSON of a `RelayRefusal` by address, and the table that they are written to. */

@@ -53,6 +53,8 @@ export class MailError extends Error {
   readonly outcome: 'not sent' | 'partly sent' | 'unknown';
   /** Any other mail would fail, too: the relay is down, or refuses the login. */
   readonly forAll: boolean;
+  /** The try has failed before the relay saw a recipient or the text. */
+  readonly isUnseen: boolean;
   /** Recipients for whom the relay accepted the mail in this try. */
   readonly taken: readonly string[];
   /** Recipients that the relay refused permanently, with its reply to RCPT. */
@@ -63,12 +65,13 @@ export class MailError extends Error {
   constructor(
     message: string,
     how: Pick<MailError, 'retryable'> &
-      Partial<Pick<MailError, 'outcome' | 'forAll' | 'taken' | 'refused' | 'blocked' | 'cause'>>,
+      Partial<Pick<MailError, 'outcome' | 'forAll' | 'isUnseen' | 'taken' | 'refused' | 'blocked' | 'cause'>>,
   ) {
     super(message, 'cause' in how ? { cause: how.cause } : {});
     this.retryable = how.retryable;
     this.outcome = how.outcome ?? 'not sent';
     this.forAll = how.forAll ?? false;
+    this.isUnseen = how.isUnseen ?? false;
     this.taken = how.taken ?? [];
     this.refused = how.refused ?? [];
     this.blocked = how.blocked ?? [];

@@ -210,7 +210,7 @@ function failure(error: SmtpError, tally: Tally, lent: PooledConnection | undefi
   const knownOutcome = has.length > 0 ? 'partly sent' : 'not sent';
   const failed = (
     why: string,
-    how: { retryable: boolean; unknown?: true; forAll?: boolean; blocked?: string[] },
+    how: { retryable: boolean; unknown?: true; forAll?: boolean; isUnseen?: boolean; blocked?: string[] },
   ) =>
     new MailError(
       joinClauses(`sending the mail ${message.id} to ${to.join(', ')} through ${relay} failed`, why),
@@ -235,11 +235,16 @@ function failure(error: SmtpError, tally: Tally, lent: PooledConnection | undefi
       {
         retryable: false,
         forAll,
+        isUnseen: forAll,
       },
     );
   }
   if (/CERT|ISSUER|SIGNATURE/.test(error.originalCode ?? '')) {
-    return failed(`its certificate is not trusted: ${error.message}`, { retryable: false, forAll });
+    return failed(`its certificate is not trusted: ${error.message}`, {
+      retryable: false,
+      forAll,
+      isUnseen: forAll,
+    });
   }
   const isBlocked = !forAll && isUnexplained(error);
   // The relay has not seen a recipient yet, so only the size can be a fault of this mail.
@@ -247,6 +252,7 @@ function failure(error: SmtpError, tally: Tally, lent: PooledConnection | undefi
   return failed(said ? `the relay answered "${replyOf(error)}"` : replyOf(error), {
     retryable: said ? isTemporary(error) || isBlocked || refusesSender : isBroken(error),
     forAll: forAll || refusesSender || isOverLimit(error) || error.responseCode === 421,
+    isUnseen: forAll || refusesSender,
     blocked: isBlocked ? to.filter((address) => !has.includes(address)) : [],
   });
 }

@@ -305,6 +305,28 @@ describe('a mail in the outbox', () => {
     expect(await redis.exists('{nightshift}:outbox:closed')).toBe(0);
   });
 
+  it.each([
+    ['keeps the order of mails while the relay is down', true],
+    ['lets other mails pass one that may itself have made the relay hang up', false],
+  ])('%s', async (_, isUnseen) => {
+    const tried: string[] = [];
+    const engine = await sender(({ messageId }) => {
+      const failure = new MailError('the relay is away', { retryable: true, forAll: true, isUnseen });
+      return tried.push(messageId) <= 2 ? Promise.reject(failure) : Promise.resolve();
+    });
+    await post(engine, 4);
+    const queue = await redis.zrange('{nightshift}:outbox:due', '0', '-1');
+    for (const [place, id] of queue.entries()) await redis.zadd('{nightshift}:outbox:due', place, id);
+
+    for (let i = 0; i < 3; i += 1) {
+      await engine.sendMails();
+      await redis.hset('{nightshift}:outbox:closed', 'until', 1);
+    }
+
+    const order = isUnseen ? [0, 0, 0, 1, 2, 3] : [0, 1, 2, 3];
+    expect(tried.slice(0, order.length)).toEqual(order.map((place) => queue[place]));
+  });
+
   describe('that the relay refuses without blaming the address', () => {
     const denied = new MailError('554 5.7.1 Access denied', {
       retryable: true,

@@ -54,7 +54,7 @@ end
 
 if args.closedMs then
   redis.call('HINCRBY', key('outbox', 'tries'), args.id, -1)
-  redis.call('ZADD', due, now_ms, args.id)
+  redis.call('ZADD', due, args.place or now_ms, args.id)
 elseif args.retryMs then
   redis.call('ZADD', due, now_ms + args.retryMs, args.id)
   if args.unknown then redis.call('HINCRBY', key('outbox', 'unknown'), args.id, 1) end

@@ -22,6 +22,7 @@ end
 
 local taken = {}
 for i, id in ipairs(redis.call('ZRANGEBYSCORE', due, '-inf', now_ms, 'LIMIT', 0, count)) do
+  local place = redis.call('ZSCORE', due, id)
   redis.call('ZADD', due, now_ms + args.hideMs, id)
   local tries = redis.call('HINCRBY', key('outbox', 'tries'), id, 1)
   if args.perMinute then
@@ -30,6 +31,6 @@ for i, id in ipairs(redis.call('ZRANGEBYSCORE', due, '-inf', now_ms, 'LIMIT', 0,
   end
   local unknown = tonumber(redis.call('HGET', key('outbox', 'unknown'), id) or '0')
   local done = redis.call('HGET', key('outbox', 'done'), id) or '[]'
-  taken[i] = { id, redis.call('HGET', key('outbox'), id), tries, unknown, done }
+  taken[i] = { id, redis.call('HGET', key('outbox'), id), tries, unknown, done, place }
 end
 return { 'OK', redis.call('HGET', key('meta'), 'seq'), unpack(taken) }

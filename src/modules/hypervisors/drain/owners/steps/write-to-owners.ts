@@ -48,13 +48,26 @@ export async function writeToOwners(
   news: readonly EntryToMail[],
   rounds: readonly RoundNews[] = [],
 ): Promise<WrittenEntry[]> {
-  const completed = withRevisedDates(ctx, await withProjects(ctx, news), scope.now().getTime());
+  const completed = withRevisedDates(
+    ctx,
+    await withProjects(ctx, withoutReplacedWithdrawals(news)),
+    scope.now().getTime(),
+  );
   const onlyRecorded = completed.filter((one) => !isMailed(one));
   for (const one of onlyRecorded) await recordEntry(ctx, scope, one);
   const written: WrittenEntry[] = onlyRecorded.map((one) => ({ ...toWritten(one), email: null }));
   for (const mail of groupByReader(completed.filter(isMailed), rounds))
     written.push(...(await writeToOwner(ctx, scope, mail)));
   return written;
+}
+
+/** A mail must not both announce the restart of a server and say that it is postponed. The new notice replaces the old one. */
+function withoutReplacedWithdrawals(news: readonly EntryToMail[]): readonly EntryToMail[] {
+  const announced = new Set(
+    news.filter((one) => isMailed(one) && isPlannedEntry(one.entry)).map(({ entry }) => entry.server.id),
+  );
+  const isWithdrawal = ({ kind }: ListEntry): boolean => kind === 'postponed' || kind === 'called-off';
+  return news.filter(({ entry }) => !(isWithdrawal(entry) && announced.has(entry.server.id)));
 }
 
 function isMailed(news: EntryToMail): news is EntryToMail & { readonly owner: Owner } {

@@ -113,10 +113,14 @@ function rebootByHand({ world, archive, note }: Site, host: SimulatedHypervisor)
 }
 
 /** The console shows a host that has booted by itself into a kernel without its network driver. */
-function repairAtConsole({ world, note }: Site, host: SimulatedHypervisor): void {
+function repairAtConsole({ world, history, note }: Site, host: SimulatedHypervisor): void {
   const { kernels = {} } = world.state.faults;
   const kernel = host.kernels.at(-1)!;
-  if (host.power !== 'off' || kernels[kernel]?.what !== 'lacks driver') return;
+  // The driver may have been provided since, for the sake of another host.
+  const hasLackedDriver = history.all.some(
+    ({ what, subject }) => what === 'kernel lacks a driver' && subject === kernel,
+  );
+  if (host.power !== 'off' || !hasLackedDriver) return;
   delete kernels[kernel];
   powerOn(world, host);
   note('advised repair', host.name);

@@ -1,7 +1,8 @@
-/** Decides whether the deadlines need a check outside a campaign. At a healthy site, they never do. */
+/** Decides whether the machines need a check outside a campaign. Where a campaign runs every week, they do not. */
 
-import { HOUR_MS } from '../../../common/time/duration.ts';
+import { DAY_MS, HOUR_MS } from '../../../common/time/duration.ts';
 import type { FleetView } from '../state/fleet-view.ts';
+import { MAX_EVIDENCE_AGE_MS } from '../state/patch-verdict.ts';
 import type { DeadlineReport } from '../tables/deadlines.ts';
 import { isProtected } from '../tables/fix-verdict.ts';
 import { hasNewRisk } from './deadline-news.ts';
@@ -11,9 +12,8 @@ const SHORT_STOP_MS = 2 * HOUR_MS;
 
 /** `reported` has what the latest mail said about each deadline. */
 export function isCheckDue(view: FleetView, reported: ReadonlyMap<string, DeadlineReport>): boolean {
-  const { campaignTimetable, rule, fixes, manualDeadlines, dueMachines, now } = view;
-  const hasDeadlines = rule !== undefined || fixes.length > 0 || manualDeadlines.length > 0;
-  if (!hasDeadlines) return false;
+  const { campaignTimetable, dueMachines, now } = view;
+  if (expiresWithinDay(view)) return true;
   if (campaignTimetable.stoppedBy.length > 0)
     return campaignTimetable.stoppedBy.some(({ since }) => now - since >= SHORT_STOP_MS);
   if (campaignTimetable.isRunning) return false;
@@ -21,6 +21,15 @@ export function isCheckDue(view: FleetView, reported: ReadonlyMap<string, Deadli
     ({ estimate, isController }) => estimate.kind === 'no-forecast' && !isController,
   );
   return lacksForecast || hasNewRisk(view, reported);
+}
+
+/** Without another check today, a hypervisor would become unknown only because nobody has asked it. */
+function expiresWithinDay({ observed, now }: FleetView): boolean {
+  return observed.values().some(({ evidence: { answer } }) => {
+    if (answer === undefined) return false;
+    const validForMs = answer.at + MAX_EVIDENCE_AGE_MS - now;
+    return validForMs >= 0 && validForMs < DAY_MS;
+  });
 }
 
 /** The hypervisors that lack an update, and have no deadline only because they were last seen disabled and empty. */

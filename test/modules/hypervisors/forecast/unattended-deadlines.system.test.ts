@@ -43,6 +43,27 @@ it('warns during a freeze, starts the clocks of new updates, and finishes after 
   expect((await site.status()).commands).toEqual([]);
 });
 
+it('keeps checking a frozen site that has no deadline', async () => {
+  await using site = await openWatchedSite({ top: { patchWithin: undefined } });
+  await site.passDays(1);
+  await site.engine.control.setMode('freeze', KIM);
+
+  site.offer(FIXED_KERNEL);
+  await site.passDays(2);
+
+  expect((await site.view()).hypervisors).toMatchObject([{ patched: false }, { patched: false }]);
+});
+
+it('checks once a week between monthly campaigns, so that no hypervisor becomes unknown', async () => {
+  await using site = await openWatchedSite({ job: { schedule: '30 22 11 * *' } });
+
+  await site.passDays(17);
+
+  expect((await site.view()).hypervisors).toMatchObject([{ patched: true }, { patched: true }]);
+  expect(await site.checks()).toHaveLength(2);
+  expect(site.operatorMails).toEqual([]);
+});
+
 it('notices between two campaigns that an unpatched hypervisor has been enabled', async () => {
   await using site = await openWatchedSite({}, smallFleet({ hypervisors: 2, each: 0 }));
   const host = site.hosts[0]!;

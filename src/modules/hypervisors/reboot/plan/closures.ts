@@ -8,12 +8,15 @@ import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { sum } from '../../../../common/totals.ts';
 import { periodFrom } from '../../drain/restart-nights.ts';
+import type { Reason } from '../../names/reason.ts';
 import { startOfRestarts } from '../../names/reason-times.ts';
 import { SAME_RUN_MS } from '../../state/timetable.ts';
 import { isReserved } from '../../tables/reservations.ts';
 import { isAnnouncedLate } from './late-restarts.ts';
 import { planReboots } from './reboot-order.ts';
-import type { RebootPlan, RebootPlanInput } from './reboot-plan.ts';
+import type { LeftOutHypervisor, RebootPlan, RebootPlanInput } from './reboot-plan.ts';
+
+const NO_ROOM: readonly Reason['code'][] = ['no-room', 'capacity-missing', 'room-in-pieces'];
 
 /**
  * Returns the hypervisors to close, and when to enable them again: at the end of the period that was announced for the
@@ -76,10 +79,15 @@ function planWithClosed(input: RebootPlanInput, names: readonly string[]): Reboo
  * adds one point, or, if it is to restart servers instead, one point for each of those servers.
  */
 function measureLackOfRoom({ held }: RebootPlan): number {
-  const reasonsWithoutRoom = held.filter(({ lacksRoom }) => lacksRoom).map(({ reasons }) => reasons?.[0]);
+  const reasonsWithoutRoom = held.filter(hasNoRoom).map(({ reasons }) => reasons?.[0]);
   return sum(
     reasonsWithoutRoom.map((reason) =>
       reason?.code === 'restart-planned' ? reason.facts.servers.length : 1,
     ),
   );
+}
+
+/** `lacksRoom` is not set for a hypervisor that also has to wait for a notice or for its servers. */
+function hasNoRoom({ lacksRoom, reasons = [] }: LeftOutHypervisor): boolean {
+  return lacksRoom === true || reasons.some(({ code }) => NO_ROOM.includes(code));
 }

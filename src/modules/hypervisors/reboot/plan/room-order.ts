@@ -9,8 +9,10 @@ import { canMigrateTo } from '../../../openstack/fleet/migration-compatibility.t
 import { decideDrain } from '../../drain/drain-policy.ts';
 import { mayRestartNow } from '../../drain/restart-notices.ts';
 import type { Reason } from '../../names/reason.ts';
+import { withoutReservations } from '../../tables/reservations.ts';
 import { allowsLastResort } from './last-resort.ts';
 import { listMovesForRoom, type PlannedDrain, PlannedFleet, type RoomInput } from './planned-fleet.ts';
+import type { DrainCheckInput } from './reboot-plan.ts';
 import { listRestartCandidates } from './restart-candidates.ts';
 import { type Candidate, chooseOrder } from './simulate-drains.ts';
 import type { StartRule } from './start-rules.ts';
@@ -20,13 +22,17 @@ export const ROOM_LATER = {
   facts: { finding: 'its servers will fit elsewhere after other hypervisors have been rebooted' },
 } as const satisfies Reason;
 
+type OrderInput = RoomInput & Pick<DrainCheckInput, 'reserved'>;
+
 export class RoomOrder {
   /** The hypervisors that get room, in their order. */
   readonly names: readonly string[];
-  readonly #input: RoomInput;
+  readonly #input: OrderInput;
   readonly #present: PlannedFleet;
   /** The fleet after all of `names` have been rebooted. */
   readonly #afterwards: PlannedFleet;
+  /** The present fleet with the hypervisors enabled that are closed until their restarts, if there are any. */
+  readonly #reopened: PlannedFleet | undefined;
   /** The hypervisors whose servers fit elsewhere as the fleet is. */
   readonly #withRoomNow: ReadonlySet<string>;
   readonly #drains: Map<string, PlannedDrain>;
@@ -34,10 +40,11 @@ export class RoomOrder {
   readonly #hasAmpleRoom: boolean;
 
   /** `queue` is in the preferred order, which is kept as far as room allows. */
-  constructor(input: RoomInput, queue: readonly Candidate[]) {
+  constructor(input: OrderInput, queue: readonly Candidate[]) {
     const names = queue.map(({ name }) => name);
     this.#input = input;
     this.#present = new PlannedFleet(input);
+    this.#reopened = reopenClosed(input);
     this.#withRoomNow = new Set(names.filter((name) => this.#present.findDrain(name, 0) !== undefined));
     const someLackRoom = this.#withRoomNow.size < names.length;
     const simulation = chooseOrder(input, queue, { someLackRoom, presentFleet: this.#present });
@@ -90,7 +97,7 @@ export class RoomOrder {
   /** Why the hypervisor has no room even after all the reboots that are possible; undefined if it has. */
   whyNeverRoom(name: string): Reason | undefined {
     const afterwards = this.#afterwards.whyNoRoom(name);
-    if (afterwards === undefined) return undefined;
+    if (afterwards === undefined || this.#reopened?.findDrain(name) !== undefined) return undefined;
     // The reason from the present fleet is preferred, because it does not count room that later drains would use up.
     return this.#present.whyNoRoom(name) ?? afterwards;
   }
@@ -156,4 +163,13 @@ export class RoomOrder {
       mayRestartNow(lastResort?.statuses[id], exclusions.now),
     );
   }
+}
+
+function reopenClosed(input: OrderInput): PlannedFleet | undefined {
+  const closures = Object.entries(input.reserved).filter(([, { forRestarts }]) => forRestarts);
+  if (closures.length === 0) return undefined;
+  return new PlannedFleet({
+    ...input,
+    fleet: withoutReservations(input.fleet, Object.fromEntries(closures)),
+  });
 }

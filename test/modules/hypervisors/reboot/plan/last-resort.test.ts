@@ -13,6 +13,7 @@ import { planReboots } from '../../../../../src/modules/hypervisors/reboot/plan/
 import type { RebootPlan } from '../../../../../src/modules/hypervisors/reboot/plan/reboot-plan.ts';
 import { NO_START_LIMITS } from '../../../../../src/modules/hypervisors/reboot/plan/start-limits.ts';
 import { listRemovableObstacles } from '../../../../../src/modules/hypervisors/reboot/steps/find-requests.ts';
+import { reservedReason } from '../../../../../src/modules/hypervisors/tables/reservations.ts';
 import { size } from '../../../../support/builders.ts';
 import { NEW, OLD, POLICY, question, type Site } from '../../support/plan-question.ts';
 import { NEEDS_REBOOT, SEEN_AT, statusFromRows } from '../../support/stored-facts.ts';
@@ -339,6 +340,33 @@ it.each<[string, Load, string[]]>([
 ])('%s', (_, load, names) => {
   const asked = withDueDates(load, { servers: { a: GPU } }, { a: { ...TONIGHT, from: 2 * DAY_MS } });
   expect(chooseClosures(asked, 6 * DAY_MS).names).toEqual(names);
+});
+
+it('leaves a GPU node open for a drain that still has to wait for a notice', () => {
+  const site = {
+    servers: { a: GPU, c: { metadata: { 'nightshift:drain': 'stop' } } },
+    notice: { noticeHours: 48, notices: {} },
+  };
+  const asked = withDueDates({ hv1: { a: 8 }, hv2: { b: 8, c: 8 } }, site, {
+    a: { ...TONIGHT, from: 2 * DAY_MS },
+  });
+
+  expect(planReboots(asked).held[1]?.reasons).toMatchObject([{ code: 'notice-period' }]);
+  expect(chooseClosures(asked, 6 * DAY_MS).names).toEqual([]);
+});
+
+it('asks for no capacity if the room is on a GPU node that is closed until its restart', () => {
+  const closure = { run: 'reboot-hypervisors~1', until: 3 * DAY_MS, forRestarts: true };
+  const site = {
+    servers: { a: GPU },
+    hosts: { hv1: { disabled: reservedReason(closure) } },
+    reserved: { hv1: closure },
+    urgencies: { hv1: { dueAt: 7 * DAY_MS } },
+  };
+
+  const { held } = plan({ hv1: { a: 8 }, hv2: { b: 8 } }, site, { a: { ...TONIGHT, from: 2 * DAY_MS } });
+
+  expect(held.map(({ reasons }) => reasons?.[0]?.code)).toEqual(['restart-planned', 'room-later']);
 });
 
 describe('the check at the turn of one hypervisor, which knows no due date', () => {

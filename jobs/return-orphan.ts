@@ -6,6 +6,7 @@ import { returnOrphan } from '../src/modules/hypervisors/orphans/steps/return-or
 export default defineJob({
   title: 'Return an orphaned hypervisor',
   summary: 'Check a hypervisor that a lost or killed run left disabled, and return it to service',
+  version: 2,
   options: z.strictObject({
     hypervisor: z
       .string()

@@ -1,4 +1,4 @@
-/** The members of `defineJob` and `ctx` in releases 0.1.0 and 0.2.0. The type check fails if one of them disappears. */
+/** The members of `defineJob` and `ctx` that have been released. The type check fails if one of them disappears. */
 import type { Context, defineJob, StepScope } from '../../src/context.ts';
 
 type Ctx = Context<unknown>;
@@ -180,4 +180,124 @@ export type MembersAddedInSecondRelease = [
   Pick<Member<'local'>, 'machine' | 'host'>,
   Pick<NonNullable<Result<Member<'bmc'>>>, 'address' | 'status' | 'reset'>,
   Pick<Result<Member<'scheduleOf'>>, 'armed' | 'window' | 'startsWithin'>,
+];
+
+/** From 0.3.0 to 0.6.0. */
+export type MembersAddedLater = [
+  Pick<
+    Parameters<typeof defineJob>[0],
+    'dryRunNote' | 'hasNoDryRun' | 'layout' | 'overlap' | 'passesOn' | 'restricted'
+  >,
+  Pick<
+    Ctx,
+    | 'concurrency'
+    | 'consoleUrl'
+    | 'fixes'
+    | 'hasBegun'
+    | 'hasOwnTemplate'
+    | 'hostRoles'
+    | 'isOptionSet'
+    | 'outputBytes'
+    | 'patchWithin'
+    | 'scheduleMail'
+    | 'shareLease'
+    | 'withdrawMail'
+  >,
+  Pick<
+    StepScope,
+    | 'activityOf'
+    | 'describe'
+    | 'isKnownRun'
+    | 'journal'
+    | 'markUntraced'
+    | 'signalParent'
+    | 'untraced'
+    | 'withdrawEndMail'
+  >,
+  Pick<
+    Argument<'step', 1>,
+    | 'cleanup'
+    | 'command'
+    | 'details'
+    | 'failsIfFrozen'
+    | 'isSafeAfterDataLoss'
+    | 'label'
+    | 'name'
+    | 'onUnknown'
+    | 'phase'
+    | 'target'
+  >,
+  Pick<Argument<'waitUntil', 1>, 'label' | 'name' | 'phase' | 'target'>,
+  Pick<Argument<'approval', 1>, 'details'>,
+  Pick<Result<Ctx['approval']>, 'value'>,
+  Pick<Result<Ctx['call']>, 'job'>,
+  Pick<
+    Argument<'mail', 1>,
+    | 'atEnd'
+    | 'attachments'
+    | 'chat'
+    | 'path'
+    | 'receipt'
+    | 'replyTo'
+    | 'reportsFailure'
+    | 'revisions'
+    | 'wrappedText'
+  >,
+  Pick<Argument<'note', 0>, 'code'>,
+  Pick<Argument<'report', 0>, 'code' | 'sections'>,
+  Pick<Member<'trigger'>, 'schedule'>,
+  Pick<
+    Member<'cloud'>,
+    | 'addRouter'
+    | 'address'
+    | 'agentsOfRouter'
+    | 'allServers'
+    | 'candidates'
+    | 'credentialExpiry'
+    | 'disableReasons'
+    | 'externalRouters'
+    | 'failedGuests'
+    | 'failoverHosts'
+    | 'hypervisorNames'
+    | 'hypervisors'
+    | 'inventory'
+    | 'mayHaveEncryptedVolume'
+    | 'network'
+    | 'openMigrations'
+    | 'projects'
+    | 'recoveringHosts'
+    | 'refusesMigrationsAboveCapacity'
+    | 'remainingFaults'
+    | 'removeRouter'
+    | 'routersOn'
+    | 'routingAgents'
+    | 'serverGroups'
+    | 'serversOn'
+    | 'serviceStates'
+    | 'setOnMaintenance'
+    | 'trackedFleet'
+    | 'trackedServers'
+    | 'unpause'
+    | 'unrescue'
+    | 'volumesAttachedTwice'
+    | 'whyStartFailed'
+  >,
+  Pick<Fleet['hypervisors'][number], 'version'>,
+  Pick<
+    Fleet['servers'][number],
+    | 'bareMetal'
+    | 'coldMigration'
+    | 'extraRequest'
+    | 'isGuestPaused'
+    | 'isProjectNameShared'
+    | 'pinnedBy'
+    | 'poweredOff'
+    | 'projectName'
+    | 'rejectedBy'
+    | 'requiredTraits'
+  >,
+  Pick<Member<'announcements'>, 'channelVersion'>,
+  Pick<Member<'releaseSite'>, 'preReleases'>,
+  Pick<Member<'local'>, 'ansibleAccess' | 'hostIn'>,
+  Pick<Result<Member<'scheduleOf'>>, 'cron' | 'schedules' | 'zone'>,
 ];

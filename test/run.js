@@ -67,6 +67,7 @@ async function check() {
   const checks = [
     ['tsc'],
     ['tsc', '-p', 'src/core/console/browser'],
+    ['tsc', '-p', 'tsconfig.types.json', '--noEmit'],
     ['oxlint', '--type-aware', '--deny-warnings'],
     ['biome', 'check'],
     ['knip'],

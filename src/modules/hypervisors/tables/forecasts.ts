@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { type RecordOf, Strings, Timestamp } from '../../../common/record-type.ts';
-import { type EpochMs, parseInstants } from '../../../common/time/instant.ts';
+import { type EpochMs, type Parsed, parseInstants } from '../../../common/time/instant.ts';
 import type { Json } from '../../../core/engine/job.ts';
 import { defineTable } from '../../../core/engine/table-name.ts';
 import { SectionSchema } from '../../../core/reports/report.ts';
@@ -53,12 +53,16 @@ export const ForecastSchema = z
   .meta({ id: 'CampaignForecast' });
 export type ForecastRecord = RecordOf<typeof ForecastSchema>;
 
+const TIMES = { at: true, finishAt: true, latestFinishAt: true, deadline: true } as const;
+
 /** A forecast is the same JSON in its table, in journals and in the API. Rules parse it where they read it. */
-export function parseForecastTimes<Stored extends ForecastRecord>(stored: Stored) {
-  return parseInstants(stored, { at: true, finishAt: true, latestFinishAt: true, deadline: true });
+export function parseForecastTimes<Stored extends ForecastRecord>(
+  stored: Stored,
+): Parsed<Stored, typeof TIMES> {
+  return parseInstants(stored, TIMES);
 }
 
-export type Forecast = ReturnType<typeof parseForecastTimes<ForecastRecord>>;
+export type Forecast = Parsed<ForecastRecord, typeof TIMES>;
 
 /** Its counts and its headline describe the moment at which it was made. Earlier releases stored nothing else. */
 export type StoredForecast = ForecastRecord & {

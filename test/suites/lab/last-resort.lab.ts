@@ -33,11 +33,11 @@ it(
     });
     onTestFinished(() => site.close());
     const daemon = await site.daemon();
-    const notices = () => site.mails().filter(({ to }) => to === OWNER);
+    const ownerMails = () => site.mails().filter(({ to }) => to === OWNER);
 
     await site.reached(await site.start(), 'succeeded');
-    await until(() => expect(notices()).toHaveLength(1));
-    for (const id of [gpu, ...fillers]) expect(notices()[0]?.text).toContain(id);
+    await until(() => expect(ownerMails()).toHaveLength(1));
+    for (const id of [gpu, ...fillers]) expect(ownerMails()[0]?.text).toContain(id);
     expect(await standing()).toEqual(before);
 
     const watching = await watch();
@@ -52,7 +52,10 @@ it(
     expect(await watching.stop()).toMatchObject({ cutOff: [] });
     expect(await standing()).toEqual(before);
     expect(await disabled()).toEqual({});
-    expect([site.handback(), notices().length]).toEqual([[], 1]);
+    expect(site.handback()).toEqual([]);
+    await until(() => expect(ownerMails()).toHaveLength(2));
+    const outcome = ownerMails().find(({ subject }) => subject.endsWith('running again'));
+    expect(outcome?.text).toContain(gpu);
   },
   30 * 60_000,
 );

@@ -200,9 +200,10 @@ it('asks the owner whose unconfirmed resize blocks the hypervisor that the serve
   expect(await powerActionsOf(resized)).toEqual([]);
 });
 
-/** They answer yes to every question. One of them deletes a server while it is being migrated. */
+/** They agree to every restart, but repair nothing. One of them deletes a server while it is being migrated. */
 async function actAsOwners(): Promise<void> {
-  const links = site.mails().flatMap(({ text }) => text.match(/http:\S+\/mail\/reply\/\S+/g) ?? []);
+  const questions = site.mails().filter(({ subject }) => subject.startsWith('May we restart'));
+  const links = questions.flatMap(({ text }) => text.match(/http:\S+\/mail\/reply\/\S+/g) ?? []);
   for (const link of new Set(links).difference(usedLinks)) {
     const body = new URLSearchParams({ server: 'all', answer: 'may-stop', from: '' });
     expect((await fetch(link, { method: 'POST', body })).status).toBe(200);

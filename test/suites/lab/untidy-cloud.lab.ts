@@ -120,6 +120,7 @@ it('reboots every hypervisor once', { timeout: 1_800_000 }, async () => {
   for (let campaign = 1; campaign <= MOST_CAMPAIGNS && !isAllRebooted(); campaign += 1) {
     await site.start();
     await until(async () => {
+      await site.forgetWhenOwnersWereMailed();
       await actAsOwners();
       const runs = await site.ask<RunSummary[]>('runs');
       expect(runs.filter(({ state }) => ['queued', 'running', 'waiting'].includes(state))).toEqual([]);

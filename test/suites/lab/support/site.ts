@@ -1,11 +1,14 @@
 /** Test environment of an operator: configuration, command line, daemons and received mails. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Redis } from 'ioredis';
 import { expect } from 'vitest';
 import type { RunRecord, RunState } from '../../../../src/core/engine/runs/runs.ts';
+import { OWNER_MAILS } from '../../../../src/modules/hypervisors/tables/owner-notices.ts';
 import { runCommand } from '../../../support/command-hosts.ts';
 import { ADDRESSES, labDir, openrc, until } from './lab.ts';
 
@@ -203,6 +206,16 @@ export class Site {
     const folder = join(this.dir, 'state/handback');
     const files = existsSync(folder) ? readdirSync(folder).toSorted() : [];
     return files.map((file) => readFileSync(join(folder, file), 'utf8'));
+  }
+
+  /** An owner gets one question a day, and a test cannot wait that long. */
+  async forgetWhenOwnersWereMailed(): Promise<void> {
+    const redis = new Redis(join(this.dir, 'state/redis/redis.sock'));
+    try {
+      await redis.del(`{nightshift}:table:${OWNER_MAILS.name}`);
+    } finally {
+      redis.disconnect();
+    }
   }
 
   /** Kills the private Redis and deletes its data. No daemon may be running, or it would restart it. */

@@ -25,7 +25,8 @@ type Settings = Readonly<Record<string, Json>>;
 
 /** Keys at the top of the file, of the campaign's job, and of its options. */
 export interface Edit {
-  readonly top?: Settings;
+  /** A key whose value is undefined is left out. */
+  readonly top?: Partial<Settings>;
   readonly job?: Settings;
   readonly options?: Settings;
 }

@@ -345,7 +345,7 @@ it.each<[string, Load, string[]]>([
 it('leaves a GPU node open for a drain that still has to wait for a notice', () => {
   const site = {
     servers: { a: GPU, c: { metadata: { 'nightshift:drain': 'stop' } } },
-    notice: { noticeHours: 48, notices: {} },
+    notice: { noticeHours: 48, notices: {}, refusals: {} },
   };
   const asked = withDueDates({ hv1: { a: 8 }, hv2: { b: 8, c: 8 } }, site, {
     a: { ...TONIGHT, from: 2 * DAY_MS },

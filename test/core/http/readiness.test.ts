@@ -1,8 +1,10 @@
 /** A daemon that cannot do its work stops, and says so in `/readyz` and `status`. */
+
 import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import type { CronJob } from '../../../src/core/engine/cron.ts';
+import { LIMITS } from '../../../src/core/http/limits.ts';
 import { eventually } from '../../support/engine.ts';
 import { CLI, gate, jobOf } from '../engine/support/jobs.ts';
 import { openTestServer, type TestServerOptions } from './support/server.ts';
@@ -20,7 +22,7 @@ const MINUTELY: CronJob = {
 const idle = { try: jobOf(async () => {}) };
 
 async function open(options: TestServerOptions) {
-  const server = await openTestServer(options);
+  const server = await openTestServer({ limits: LIMITS, ...options });
   onTestFinished(async () => {
     vi.useRealTimers();
     vi.restoreAllMocks();

@@ -1,5 +1,7 @@
 /** The API and console while a real Redis is down, and after it returns with or without its data. */
+
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { LIMITS } from '../../../src/core/http/limits.ts';
 import { eventually } from '../../support/engine.ts';
 import { CLI, type Gate, gate, jobOf } from '../engine/support/jobs.ts';
 import { privatePid } from '../engine/support/redis-server.ts';
@@ -20,7 +22,7 @@ beforeAll(async () => {
         ctx.log.info('meanwhile');
       }),
     },
-    limits: { pollMs: 20 },
+    limits: { ...LIMITS, pollMs: 20 },
   });
 });
 

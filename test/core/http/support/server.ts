@@ -62,6 +62,9 @@ export interface TestServerOptions {
   readonly durable?: boolean;
 }
 
+/** On a busy machine, the real limits take a slow Redis or a slow page for an outage. A test of an outage passes them. */
+const PATIENT = { silenceMs: 60_000, answerMs: 60_000 };
+
 export async function openTestServer({
   jobs = {},
   http = TOKENS,
@@ -79,10 +82,12 @@ export async function openTestServer({
   const say = (message: string, fields?: object): void =>
     void testBed.logged.push(`${message} ${JSON.stringify(fields ?? {})}`);
   const log = { info: say, warn: say, error: say };
-  const server = await openServer({ engine, config, log, limits }).catch(async (error: unknown) => {
-    await testBed.close();
-    throw error;
-  });
+  const server = await openServer({ engine, config, log, limits: { ...PATIENT, ...limits } }).catch(
+    async (error: unknown) => {
+      await testBed.close();
+      throw error;
+    },
+  );
 
   const ask: TestServer['ask'] = async (
     path,

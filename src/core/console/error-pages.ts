@@ -6,7 +6,7 @@ import type { Config } from '../config/read-config.ts';
 import { summarizeTrouble } from '../health/describe-trouble.ts';
 import { readHealth } from '../health/read-health.ts';
 import { applyProblem } from '../http/error-handler.ts';
-import { resultIfAvailable } from '../http/redis-timeout.ts';
+import { resultIfAvailable, SlowQuery } from '../http/redis-timeout.ts';
 import { readCookie } from './access/cookies.ts';
 import { BASIC_PATH } from './access/sign-in.ts';
 import { heading, link } from './parts/blocks.ts';
@@ -44,10 +44,11 @@ export async function sendErrorPage(
     stays disabled. Runs will continue automatically when Redis is back.</p>
     <p>To test the connection, run <code>nightshift check-config --connect</code> on the daemon's machine. The files in
     the <code>handback</code> folder of its state directory list the commands that undo unfinished work.</p>`;
-  const faults = status === 503 ? (await readHealth(context)).faults.map(summarizeTrouble) : [];
+  const isOutage = status === 503 && !(error instanceof SlowQuery);
+  const faults = isOutage ? (await readHealth(context)).faults.map(summarizeTrouble) : [];
   const causes = faults.filter((cause) => cause !== detail).map((cause) => html`<p>${asSentence(cause)}</p>`);
-  const body = html`<h1>${title}</h1><p>${detail}</p>${causes}${status === 503 && outage}<p>${status === 401 ? link('/sign-in', 'Sign in') : link('/', 'Go to the start page')}</p>`;
-  return sendBarePage(reply, config, { title, body, isStatic: status !== 503 || request.method !== 'GET' });
+  const body = html`<h1>${title}</h1><p>${detail}</p>${causes}${isOutage && outage}<p>${status === 401 ? link('/sign-in', 'Sign in') : link('/', 'Go to the start page')}</p>`;
+  return sendBarePage(reply, config, { title, body, isStatic: !isOutage || request.method !== 'GET' });
 }
 
 export function sendUnknownPage(reply: FastifyReply, config: Config, known: readonly string[]): FastifyReply {

@@ -5,7 +5,7 @@ import { InvalidField } from '../actions/action.ts';
 import { RedisDistrusted, RefusedError } from '../engine/errors.ts';
 import { IdempotencyKeyReused } from '../engine/runs/idempotency-key.ts';
 import { faulty, Problem, type ProblemKind } from './problem.ts';
-import { RedisTimeout } from './redis-timeout.ts';
+import { RedisTimeout, SlowQuery } from './redis-timeout.ts';
 
 export interface FailedRequest {
   readonly id: string;
@@ -15,6 +15,7 @@ export interface FailedRequest {
 }
 
 const SOON = { 'retry-after': '2' };
+const CHECK_FIRST = 'Check before you try again (a request with an Idempotency-Key can be repeated safely)';
 
 export function toProblem(error: unknown, request: FailedRequest): Problem {
   if (error instanceof Problem) return error;
@@ -37,6 +38,8 @@ export function toProblem(error: unknown, request: FailedRequest): Problem {
       `${error.message}. No jobs will start until an operator has checked the data and run: nightshift accept-redis`,
     );
   }
+  if (error instanceof SlowQuery)
+    return new Problem('unavailable', describeSlowQuery(error, request), { headers: SOON });
   if (error instanceof RedisTimeout)
     return new Problem('unavailable', describeOutage(error, request), { headers: SOON });
   return fromFastify(error, request) ?? unexpected(request);
@@ -45,10 +48,12 @@ export function toProblem(error: unknown, request: FailedRequest): Problem {
 function describeOutage({ asked }: RedisTimeout, { readOnly }: FailedRequest): string {
   if (readOnly) return 'Redis is not responding, so there is no data to show; try again when it is back';
   if (!asked) return 'Redis is not responding, so nothing was done; try again when it is back';
-  return (
-    'Redis stopped responding during the request, which may still take effect when Redis is back. Check before you try ' +
-    'again (a request with an Idempotency-Key can be repeated safely)'
-  );
+  return `Redis stopped responding during the request, which may still take effect when Redis is back. ${CHECK_FIRST}`;
+}
+
+function describeSlowQuery({ message }: SlowQuery, { readOnly }: FailedRequest): string {
+  const next = readOnly ? 'Try again in a moment' : `The request may still take effect. ${CHECK_FIRST}`;
+  return `${message}. The daemon's machine may be overloaded. ${next}`;
 }
 
 /** Fastify's own errors that are caused by the client. */

@@ -1,4 +1,5 @@
 /** Timeout for Redis queries of HTTP requests. Fails within a second if Redis does not respond. */
+import { formatDuration } from '../../common/format.ts';
 import { within } from '../engine/within.ts';
 
 /** Redis did not respond in time. `asked`: the query may have reached Redis and may still take effect. */
@@ -6,9 +7,16 @@ export class RedisTimeout extends Error {
   override readonly name = 'RedisAway';
   readonly retryable = true;
   readonly asked: boolean;
-  constructor(asked: boolean) {
-    super('Redis is not responding');
+  constructor(asked: boolean, message = 'Redis is not responding') {
+    super(message);
     this.asked = asked;
+  }
+}
+
+/** A query has run out of time although Redis responds to probes, so there is no outage. */
+export class SlowQuery extends RedisTimeout {
+  constructor(limitMs: number) {
+    super(true, `The request took longer than ${formatDuration(limitMs)}, although Redis is responding`);
   }
 }
 
@@ -44,7 +52,8 @@ export function withRedisTimeout({ probe, silenceMs, answerMs }: AskOptions): Qu
     for (;;) {
       const settled = await within(silenceMs, result);
       if (settled !== undefined) return settled.value;
-      if (performance.now() > deadline || !(await isResponding())) throw new RedisTimeout(true);
+      if (!(await isResponding())) throw new RedisTimeout(true);
+      if (performance.now() > deadline) throw new SlowQuery(answerMs);
     }
   };
 }

@@ -50,7 +50,8 @@ export function nextHistory(
     oldFindings,
   );
   const pause = { pausedAt: before?.pausedAt, takenAt, lastReport: evidence.host?.lastReport };
-  const cases = isStopped ? pauseDeadlines(updated, pause) : updated;
+  const postponed = isStopped ? pauseDeadlines(updated, pause) : updated;
+  const cases = postponed.map((finding) => withMissedDue(finding, polled, pollContext));
   const hasOpenFindings = cases.some(({ resolvedAt }) => resolvedAt === undefined);
   const name = evidence.host?.hostname?.toLowerCase() ?? before?.listedAs?.[pollContext.feed];
   const silentSince = updateSilence(before?.silentSince, evidence, pollContext);
@@ -86,8 +87,7 @@ function updateFindings(
   const earliestStartMs = Number.isNaN(createdMs) ? 0 : createdMs + pollContext.minAgeMs;
   const kept = old.map((stored) => {
     const shownAgain = shown.get(stored.id);
-    if (shownAgain !== undefined)
-      return withMissedDue(onSeen(stored, shownAgain, pollContext, earliestStartMs), polled, pollContext);
+    if (shownAgain !== undefined) return onSeen(stored, shownAgain, pollContext, earliestStartMs);
     if (stored.resolvedAt !== undefined) return stored;
     if (polled.isUnconfirmed) return onUnconfirmed(stored, pollContext);
     const outcome = outcomeOf(stored);
@@ -96,9 +96,7 @@ function updateFindings(
   const opened: TrackedFinding[] = [];
   for (const matched of shown.values())
     if (!old.some(({ id }) => id === matched.finding.id))
-      opened.push(
-        withMissedDue(onSeen(undefined, matched, pollContext, earliestStartMs), polled, pollContext),
-      );
+      opened.push(onSeen(undefined, matched, pollContext, earliestStartMs));
   const findings =
     opened.length === 0 ? kept : [...kept, ...opened].toSorted((a, b) => compareText(a.id, b.id));
   return findings.filter((finding) => !isForgotten(finding, pollContext));
@@ -107,10 +105,10 @@ function updateFindings(
 /** Records once that a scan from after the due date shows the finding. Without that, it may have been fixed in time. */
 function withMissedDue(
   known: TrackedFinding,
-  { evidence: { host }, grantOf }: PolledServer,
+  { evidence: { host }, shown, grantOf }: PolledServer,
   { takenAt }: PollContext,
 ): TrackedFinding {
-  if (known.due > takenAt || host?.scanFailed) return known;
+  if (known.due > takenAt || !shown.has(known.id) || host?.scanFailed) return known;
   const dueMs = Math.max(Date.parse(known.due), grantOf(known.id)?.endsAt.getTime() ?? 0);
   const missedDue = toIsoSeconds(new Date(dueMs));
   const isProven = missedDue <= takenAt && Date.parse(host?.lastReport ?? takenAt) >= dueMs;

@@ -51,6 +51,17 @@ const history = fc.array(look, { minLength: 1, maxLength: 20 }).map((looks) => {
   });
 });
 
+const hoursLater = (hours: number) => new Date(FIRST_POLL.getTime() + hours * HOUR_MS);
+
+/** The last poll both postpones the due date of a reboot and shows that the new date has been missed. */
+const REOPENED_REBOOT = [
+  poll(hoursLater(1), [host('db', [], { rebootRequired: true })]),
+  poll(hoursLater(2), []),
+  poll(hoursLater(15), [host('db', [finding('CVE-2026-1', { tags: ['Critical'] })])], { complete: false }),
+  poll(hoursLater(26), []),
+  poll(hoursLater(200), [host('db', [], { rebootRequired: true })], { complete: false }),
+];
+
 const memory = (afterCompletePolls = 2) =>
   new Memory({ servers: servers(...NAMES), policy: policy({ resolve: { afterCompletePolls } }) });
 
@@ -179,7 +190,7 @@ describe('for any sequence of polls', () => {
           expect(site.rows).toEqual(rows);
         }
       }),
-      { numRuns: upTo(100) },
+      { numRuns: upTo(100), examples: [[REOPENED_REBOOT]] },
     );
   });
 

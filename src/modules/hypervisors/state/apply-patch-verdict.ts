@@ -10,12 +10,13 @@ import { isPatched, type PatchVerdict } from './patch-verdict.ts';
 export function withPatchVerdict<Status extends Omit<MachineStatus, 'patched'>>(
   status: Status,
   verdict: PatchVerdict,
+  { isCheckedSinceReboot = false } = {},
 ): Status & { readonly patched: boolean } {
   const judged = { ...status, patched: isPatched(verdict) };
   if (judged.patched || !needsNoWork(status)) return judged;
   const [update] = verdict.openUpdates;
   // A reboot may have put the open updates into effect, which only the next check can show.
-  if (update === undefined || status.label === 'rebooted')
+  if (update === undefined || (status.label === 'rebooted' && !isCheckedSinceReboot))
     return { ...judged, why: addSentence(status.why, DOUBTS[verdict.doubt ?? 'not-checked']) };
   const why = addSentence(status.why, describeOpenUpdate(update));
   return { ...judged, label: 'needs-update', otherUpdates: undefined, why };

@@ -69,7 +69,8 @@ export function hypervisorStatus(
     bootedAt,
     seenAt: seen.at,
   };
-  return withPatchVerdict(status, facts.patchVerdict);
+  const isCheckedSinceReboot = (facts.evidence.answer?.at ?? 0) > (facts.reboot?.at ?? 0);
+  return withPatchVerdict(status, facts.patchVerdict, { isCheckedSinceReboot });
 }
 
 /**

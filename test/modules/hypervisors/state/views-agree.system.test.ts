@@ -238,6 +238,16 @@ it('shows the same true state in every view after each event', { timeout: 600_00
     ['colleague locks', 0],
     ['night', 0],
   ];
-  await fc.assert(property, { numRuns: 11, examples: [[blockedNight]], endOnFailure: true });
+  const newKernelAfterReboot: typeof blockedNight = [
+    ['night', 0],
+    ['edit the scope', 0],
+    ['colleague installs', 0],
+    ['reboot', 0],
+  ];
+  await fc.assert(property, {
+    numRuns: 12,
+    examples: [[blockedNight], [newKernelAfterReboot]],
+    endOnFailure: true,
+  });
   expect(mailedObstacles).toBeGreaterThan(0);
 });

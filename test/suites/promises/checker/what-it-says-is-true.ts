@@ -124,7 +124,11 @@ export const WHAT_IT_SAYS_IS_TRUE: Checks = {
   *'owners are called notified only if a mail has reached them'({ site, views }) {
     const [text] = CLAIMS.ownersNotified.exec(views?.statusText ?? '') ?? [];
     if (text === undefined) return;
-    const hasOpenNotice = site.servers().some(({ id }) => openNotices(newsOf(site, id, 0)).length > 0);
+    // The notice for a deleted server counts until a night has had the chance to see that the server is gone.
+    const lastLook = Math.max(0, ...site.hosts().flatMap((host) => chancesToCheck(site, host, [])));
+    const deleted = logged(site, 'server went').filter(({ at }) => at >= lastLook);
+    const servers = [...site.servers().map(({ id }) => id), ...deleted.map(({ server }) => server)];
+    const hasOpenNotice = servers.some((id) => openNotices(newsOf(site, id, 0)).length > 0);
     yield { isKept: hasOpenNotice, fault: `status says "${text}", but no notice has been delivered` };
   },
 

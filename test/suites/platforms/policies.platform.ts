@@ -86,11 +86,9 @@ const NOTHING = /^$/;
 /** With Nova's old defaults, these read-only APIs trust the flag is_admin. The guide names them. */
 const READ_WITH_OLD_DEFAULTS = /:(os-server-shares:show|os-tenant-networks:(list|show)) /;
 
-describe.skipIf(SOURCES === '').each(RELEASES)('the policy files on OpenStack %s', (release) => {
-  beforeAll(() =>
-    installPrograms([{ any: ['oslopolicy-checker'], debian: 'python3-oslo.policy' }], TEST_RUN),
-  );
+beforeAll(() => installPrograms([{ any: ['oslopolicy-checker'], debian: 'python3-oslo.policy' }], TEST_RUN));
 
+describe.skipIf(SOURCES === '').each(RELEASES)('the policy files on OpenStack %s', (release) => {
   it.each(['nova', 'placement', 'keystone', 'neutron'] as const)(
     "give Nightshift's roles their rights in %s, and change no other role",
     (service) => {
@@ -102,10 +100,12 @@ describe.skipIf(SOURCES === '').each(RELEASES)('the policy files on OpenStack %s
       }
     },
   );
+});
 
-  it.runIf(RELEASES.indexOf(release) >= RELEASES.indexOf('2024.1'))(
-    "let the drainer read ports with Neutron's new defaults, and change no other role",
-    () => {
+describe.skipIf(SOURCES === '')("the policy files with Neutron's new defaults", () => {
+  it.each(RELEASES.slice(RELEASES.indexOf('2024.1')))(
+    'let the drainer read ports on OpenStack %s, and change no other role',
+    (release) => {
       const files = ['neutron', 'neutron-drainer'];
       for (const version of listVersions('neutron', release))
         expectOnlyOurRolesChange(evaluate('neutron', version, files).new, files, NOTHING);

@@ -143,6 +143,8 @@ export async function openPatchSite(
     /** Runs a job now with the site's options, without changing the cloud. */
     dryRun: (job: 'reboot-hypervisors' | 'audit-cloud') =>
       runNow({ job, options: job === 'audit-cloud' ? {} : options, acting: false }),
+    /** The run that the daemon starts when it sees a crash. */
+    checkForHarm: () => runNow({ job: 'check-moved-servers', options: {}, acting: true }),
     runByHand: (changes: Readonly<Record<string, Json>>) =>
       runNow({ job: 'reboot-hypervisors', options: { ...options, ...changes }, acting: true }),
     /** The hypervisors that run their newest kernel and are in service. */

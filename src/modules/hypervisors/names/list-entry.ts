@@ -62,7 +62,7 @@ export type OutcomeEntry =
   | { readonly kind: 'running-again'; readonly downFrom: EpochMs; readonly downUntil?: EpochMs }
   /** `down`: the work is in progress. `left-down`: somebody else has acted on the server since its shutdown. */
   | { readonly kind: 'down' | 'still-down' | 'left-down'; readonly downFrom: EpochMs }
-  | { readonly kind: 'harmed'; readonly noticedAt: EpochMs }
+  | { readonly kind: 'harmed'; readonly noticedAt: EpochMs; readonly isRecurring?: true | undefined }
   /** The restart has moved to another of the nights that were announced. `isCorrection`: the notice came too late. */
   | {
       readonly kind: 'delayed';

@@ -43,6 +43,27 @@ export function listCrashes(machines: WatchedMachines): MachineCrash[] {
   );
 }
 
+/** Whether a further crash is the third within a day. `earlier` are the crashes of its machine, oldest first. */
+export function keepsCrashing(earlier: readonly Crash[], noticedAt: EpochMs): boolean {
+  return noticedAt - (earlier.at(-2)?.noticedAt ?? -Infinity) < DAY_MS;
+}
+
+/**
+ * Whether operators were told within a day that the machine keeps crashing, so that this crash is no news. It is news
+ * if it has opened `breaker`, which is that of its kernel.
+ */
+export function isKnownToRecur(
+  crash: MachineCrash,
+  machines: WatchedMachines,
+  breaker: Breaker | undefined,
+): boolean {
+  if (breaker?.state === 'open' && breaker.since >= crash.noticedAt) return false;
+  const lastMailed = machines[crash.name]?.boot?.crashes.findLast(
+    ({ isReported, isMuted }) => isReported && !isMuted,
+  );
+  return lastMailed?.isRecurring === true && crash.noticedAt - lastMailed.noticedAt < DAY_MS;
+}
+
 /** The latest crash of a machine, while operators should look at it. */
 export type OpenCrash = MachineCrash & { readonly isDown: boolean };
 

@@ -48,5 +48,9 @@ export type Crash = Outage & {
   readonly noticedAt: EpochMs;
   /** Whether the crash is put down to the kernel, and has stopped its rollout. */
   readonly isBlamed: boolean;
+  /** The machine has crashed at least three times within a day. */
+  readonly isRecurring?: true | undefined;
   readonly isReported?: true;
+  /** It was recorded without a mail, because operators had recently heard that the machine keeps crashing. */
+  readonly isMuted?: true | undefined;
 };

@@ -48,6 +48,8 @@ export type LostServer = Omit<WatchedServer, 'work'> & {
   readonly isBlamed: boolean;
   /** The kernel of its hypervisor, if Nightshift has recently rebooted that. */
   readonly kernel?: string;
+  /** It has died again with a hypervisor that keeps crashing. */
+  readonly isRecurring?: true | undefined;
   readonly isReported?: true;
   /** What a later look has shown. `settled`: it has run again, or somebody has deleted it or chosen to leave it off. */
   readonly fate?: 'down' | 'settled' | undefined;

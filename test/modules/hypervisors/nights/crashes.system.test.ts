@@ -127,6 +127,59 @@ it('continues after a power cut once the breaker is reset, and stops again at th
   expect(await site.openBreakers()).toEqual([KERNEL_BREAKER]);
 });
 
+describe('a hypervisor that keeps crashing', () => {
+  async function openWithThreeCrashes(prepare: (site: Night) => unknown = () => {}) {
+    const site = await openAfterFirstNight(({ world }) => void (world.state.resumesGuests = true));
+    async function crashHourly(times: number): Promise<void> {
+      for (let i = 0; i < times; i++) {
+        crashHost(site.world, site.hv1, 'reboots');
+        await site.watchFor(HOUR_MS);
+      }
+    }
+    prepare(site);
+    await site.pass(10 * MINUTE_MS);
+    await crashHourly(3);
+    return { ...site, crashHourly };
+  }
+
+  it('is reported three times, and then once a day', async () => {
+    const site = await openWithThreeCrashes();
+    const isCalledRecurring = async () =>
+      (await site.alarms()).map(({ text }) => text.includes('keeps crashing'));
+    expect(await isCalledRecurring()).toEqual([false, false, true]);
+
+    await site.crashHourly(22);
+    expect(await site.alarms()).toHaveLength(3);
+
+    await site.crashHourly(4);
+    expect(await isCalledRecurring()).toEqual([false, false, true, true]);
+  });
+
+  it('is reported at once if it opens the breaker again', async () => {
+    const site = await openWithThreeCrashes();
+    await resetBreaker(
+      site.control,
+      { name: KERNEL_BREAKER, by: 'kim', why: 'new RAM' },
+      new Date(site.world.now),
+    );
+    await site.pass(MINUTE_MS);
+
+    await site.crashHourly(2);
+
+    expect([(await site.alarms()).length, await site.openBreakers()]).toEqual([4, [KERNEL_BREAKER]]);
+  });
+
+  it('is reported at once if it harms a further server', async () => {
+    const site = await openWithThreeCrashes(({ actAsOwner, guest }) => actAsOwner(guest.id, 'stop'));
+    site.actAsOwner(site.guest.id, 'start');
+    await site.pass(10 * MINUTE_MS);
+
+    await site.crashHourly(2);
+
+    expect((await site.alarms()).slice(3)).toMatchObject([{ text: expect.stringContaining(site.guest.id) }]);
+  });
+});
+
 type Night = Awaited<ReturnType<typeof openAfterFirstNight>>;
 
 it.for<[string, (site: Night) => unknown, number]>([

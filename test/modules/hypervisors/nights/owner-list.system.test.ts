@@ -17,7 +17,7 @@ import { ownerWatch } from '../../../../src/modules/hypervisors/clients/watch-ow
 import { CLAIMS } from '../../../../src/modules/hypervisors/tables/claims.ts';
 import { OWNER_REPLIES } from '../../../../src/modules/openstack/owners/tables.ts';
 import { erasePerson } from '../../../../src/modules/patching/actions/person.ts';
-import { crashGuest } from '../../../../src/simulation/cloud/crashes.ts';
+import { crashGuest, crashHost } from '../../../../src/simulation/cloud/crashes.ts';
 import { OPERATOR, openPatchSite, smallFleet } from '../../../support/campaigns/patch-site.ts';
 
 const KIM = { by: 'kim', why: 'test' };
@@ -176,6 +176,21 @@ it('calls the restart off when the kernel is withdrawn', async () => {
   await site.passDays(4);
 
   expect((await site.subjects()).slice(1)).toEqual(['The restart of your server gpu1-s1 is called off']);
+});
+
+it('tells an owner three times that her machine has crashed, and then once a day', async () => {
+  const site = await openSite(TWO_HOSTS, { owners: {} });
+  site.world.state.resumesGuests = true;
+  await site.passDays(1);
+
+  for (let crashes = 0; crashes < 8; crashes++) {
+    crashHost(site.world, site.world.named('hv1'), 'reboots');
+    await site.passDays(5 / 24);
+    await site.checkForHarm();
+  }
+
+  const mails = (await site.ownerMails()).filter(({ text }) => text.includes('hv1-s1'));
+  expect(mails.map(({ text }) => text.includes('keeps failing'))).toEqual([false, false, true, true]);
 });
 
 it.each([

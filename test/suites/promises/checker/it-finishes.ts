@@ -1,5 +1,7 @@
 /** Promise 6: once the faults have ended, all work gets done, once, and a healthy site hears no alarm. */
+import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import type { EventName } from '../events/index.ts';
+import type { DeliveredMail } from '../site/relay.ts';
 import type { Site } from '../site/site.ts';
 import { textOf, type Views } from '../views.ts';
 import { CLAIMS, flatText } from '../wording.ts';
@@ -20,6 +22,8 @@ const FAILURES: readonly EventName[] = [
 
 /** A host may need several repairs, and each shows only after the one before. */
 const MOST_TRIES = 7;
+/** Each of several crashes or resets in a day may be worth a mail. */
+const MOST_EQUAL_MAILS = 8;
 
 export const IT_FINISHES: Checks = {
   *'nothing is left to do at the end'({ site, views, isEnd }) {
@@ -59,6 +63,16 @@ export const IT_FINISHES: Checks = {
     for (const { at, hypervisor, guests } of logged(look.site, 'went down'))
       if (isNew(look, at) && !crashes.some((crash) => crash.at === at && crash.hypervisor === hypervisor))
         yield { isKept: guests.length === 0, fault: `${hypervisor} was rebooted with ${guests.join(', ')}` };
+  },
+
+  *'nobody gets the same mail all day long'({ site, isEnd }) {
+    const kindOf = ({ at, to, subject }: DeliveredMail) =>
+      `"${subject}" to ${to} on day ${Math.floor(at / DAY_MS)}`;
+    for (const [first, ...others] of isEnd ? Map.groupBy(site.relay.mails, kindOf).values() : [])
+      yield {
+        isKept: others.length < MOST_EQUAL_MAILS,
+        fault: `${first!.to} got "${first!.subject}" ${others.length + 1} times from ${stamp(first!.at)} until midnight`,
+      };
   },
 
   *'a healthy site hears no alarm'({ site, views, since, now }) {

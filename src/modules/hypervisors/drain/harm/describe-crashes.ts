@@ -61,7 +61,7 @@ export function crashMail(site: MailSite, { crashes, lostServers, onSameKernel }
   const subject = stopped.length > 0 ? `${whoCrashed}, and the rollout of ${kernels} is stopped` : whoCrashed;
   const cause = `Look for the cause on ${formatList(names, MAX_NAMED)}, in the log of the BMC and with \`journalctl -k -b -1\`.`;
   const others = onSameKernel.filter((name) => !names.includes(name));
-  const steps = [{ text: cause }, ...listDecisions(stopped, others)];
+  const steps = [{ text: cause }, ...adviseOnRecurring(crashes), ...listDecisions(stopped, others)];
   return operatorMail(site, subject, {
     headline: `${whoCrashed} within a week of being rebooted. ${consequence}`,
     sections: [
@@ -70,6 +70,13 @@ export function crashMail(site: MailSite, { crashes, lostServers, onSameKernel }
       lostServers,
     ],
   });
+}
+
+function adviseOnRecurring(crashes: readonly MachineCrash[]): ReportItem[] {
+  const names = new Set(crashes.filter(({ isRecurring }) => isRecurring).map(({ name }) => name));
+  return Array.from(names, (name) => ({
+    text: `${name} keeps crashing, so take it out of service. For the next 24 hours, another crash of ${name} is mailed only if it opens a breaker or harms a further server.`,
+  }));
 }
 
 function listDecisions(stopped: readonly string[], others: readonly string[]): ReportItem[] {

@@ -137,7 +137,10 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
     case 'harmed':
       return {
         heading: 'Failed after our maintenance',
-        sentences: [`We noticed this on ${at(entry.noticedAt)}.`],
+        sentences: [
+          `We noticed this on ${at(entry.noticedAt)}.`,
+          ...(entry.isRecurring ? [KEEPS_FAILING] : []),
+        ],
         textForAll:
           'We are sorry, because our work may be the cause. Please check each server and its services, and contact us if you cannot start it.',
       };
@@ -163,6 +166,9 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
       };
   }
 }
+
+const KEEPS_FAILING =
+  'Its machine keeps failing, so this may happen again. While that lasts, we will write only once a day.';
 
 const NOT_RUNNING = {
   down: {

@@ -1,13 +1,15 @@
 /** Keeps further servers off the hypervisors on which servers were lost, and tells the operators of losses and crashes. */
 
 import { messageOf } from '../../../../../common/errors.ts';
+import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import { responsibleOwners } from '../../../../openstack/owners/steps/responsible-owners.ts';
 import { isLossReason, lossReason, writeHowToEnable } from '../../../compute-service/disable-reason.ts';
 import type { OwnerSettings } from '../../../options/owner-options.ts';
 import { readSiteRules } from '../../../options/site-rules.ts';
-import { listCrashes, RECENT_REBOOT_MS } from '../../../state/crashes.ts';
+import { isKnownToRecur, listCrashes, RECENT_REBOOT_MS } from '../../../state/crashes.ts';
+import { kernelBreaker } from '../../../state/reboot-breakers.ts';
 import { readHostsOnStoppedKernels } from '../../../state/steps/stopped-kernels.ts';
 import { recordHypervisorChange } from '../../../tables/steps/record-seen.ts';
 import { LOST_SERVERS, type LostServer } from '../../../tables/watched-servers.ts';
@@ -42,15 +44,21 @@ async function raiseAlarm(ctx: Ctx, scope: StepScope): Promise<void> {
 
 /** A crashed hypervisor is not disabled, so that one reset of a breaker is enough after an unrelated fault. */
 async function reportCrashes(ctx: Ctx, scope: StepScope): Promise<boolean> {
-  const crashes = listCrashes(await readMachines(scope)).filter(({ isReported }) => !isReported);
+  const machines = await readMachines(scope);
+  const crashes = listCrashes(machines).filter(({ isReported }) => !isReported);
   if (crashes.length === 0) return false;
   const rows = scope.table(LOST_SERVERS);
   const lost = [...(await rows.all()).values()].filter(
     (loss) => !loss.isReported && isHostFailure(loss) && crashes.some(({ name }) => name === loss.hypervisor),
   );
-  for (const crash of crashes) await changeCrash(scope, crash, { isReported: true });
+  const breakers = await scope.table(BREAKERS).all();
+  const isMuted =
+    crashes.every((crash) => isKnownToRecur(crash, machines, breakers.get(kernelBreaker(crash.kernel)))) &&
+    lost.every(({ isRecurring }) => isRecurring);
+  for (const crash of crashes)
+    await changeCrash(scope, crash, { isReported: true, isMuted: isMuted || undefined });
   for (const loss of lost) rows.set(loss.id, { ...loss, isReported: true });
-  if (ctx.operators.length === 0) return true;
+  if (isMuted || ctx.operators.length === 0) return true;
   const lostServers = lossSection(lost, await readOwners(ctx, scope, lost));
   const mail = crashMail(ctx, { crashes, lostServers, onSameKernel: await readHostsOnStoppedKernels(scope) });
   // Runs that notice the same crashes at the same moment send one mail.

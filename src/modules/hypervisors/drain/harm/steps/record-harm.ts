@@ -41,7 +41,7 @@ async function recordLosses(
     const loss =
       !isHostFailure(judged) && hasDiedWithHost(judged, stored)
         ? stored
-        : await withKernel(scope, judged, crashes);
+        : await withKernel(scope, judged, { crashes, stored });
     lost.push(loss);
     table(WATCHED_SERVERS).delete(loss.id);
     if (stored?.since !== loss.since) table(LOST_SERVERS).set(loss.id, loss);
@@ -63,11 +63,12 @@ function hasDiedWithHost(loss: NoticedLoss, stored: LostServer | undefined): sto
 async function withKernel(
   scope: Scope,
   loss: LostServer,
-  crashes: readonly MachineCrash[],
+  { crashes, stored }: { readonly crashes: readonly MachineCrash[]; readonly stored: LostServer | undefined },
 ): Promise<LostServer> {
   if (!isHostFailure(loss)) return { ...loss, kernel: await readNewKernel(scope, loss) };
   const crash = crashes.find(({ name }) => name === loss.hypervisor);
-  return { ...loss, isBlamed: crash?.isBlamed ?? false, kernel: crash?.kernel };
+  const isRecurring = stored?.hypervisor === loss.hypervisor ? crash?.isRecurring : undefined;
+  return { ...loss, isBlamed: crash?.isBlamed ?? false, kernel: crash?.kernel, isRecurring };
 }
 
 /** Returns the kernel to suspect: the one into which the server's hypervisor was recently rebooted, if any. */

@@ -9,7 +9,13 @@ import { mayBeSameHost } from '../../../../../common/names.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
 import type { StepScope } from '../../../../../core/context.ts';
-import { isWatched, listCrashes, type MachineCrash, stopsRollout } from '../../../state/crashes.ts';
+import {
+  isWatched,
+  keepsCrashing,
+  listCrashes,
+  type MachineCrash,
+  stopsRollout,
+} from '../../../state/crashes.ts';
 import { kernelBreaker } from '../../../state/reboot-breakers.ts';
 import {
   type Crash,
@@ -105,7 +111,9 @@ async function recordMachineChange(
   if (boot === undefined || boot.bootId !== change.boot.bootId || boot.endedAt !== undefined) return false;
   const runsOtherKernel = presentBoot !== undefined && presentBoot.running !== boot.kernel;
   const endsWatch = change.kind === 'taken-down' || runsOtherKernel;
-  const crash = change.kind === 'crashed' ? [{ ...change.outage, noticedAt, isBlamed: false }] : [];
+  const isRecurring = keepsCrashing(boot.crashes, noticedAt) || undefined;
+  const crash =
+    change.kind === 'crashed' ? [{ ...change.outage, noticedAt, isBlamed: false, isRecurring }] : [];
   await changeBoot(scope, name, {
     // A machine that is down has no boot id, so the old one is erased.
     bootId: presentBoot?.bootId,

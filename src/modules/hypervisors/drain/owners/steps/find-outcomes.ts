@@ -1,5 +1,6 @@
 /** Finds what owners have yet to hear about the work on their servers, from Nova's present state. For use inside a step. */
 
+import { DAY_MS } from '../../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Owner, Server } from '../../../../openstack/fleet/cloud.ts';
 import { isDisowned } from '../../../../openstack/owners/replies.ts';
@@ -56,7 +57,10 @@ export async function findHarm(ctx: Context<unknown>, scope: StepScope): Promise
   const unmailed: { loss: LostServer; server: Server }[] = [];
   for (const loss of (await scope.table(LOST_SERVERS).all()).values()) {
     const lastMailed = await scope.table(OWNER_NEWS).get(newsKey('harm', loss.id));
-    const isNew = isOurHarm(loss) && (lastMailed?.at ?? 0) < loss.noticedAt;
+    const isKnownToRecur =
+      loss.isRecurring && lastMailed?.entry.kind === 'harmed' && lastMailed.entry.isRecurring;
+    const quietUntil = (lastMailed?.at ?? 0) + (isKnownToRecur ? DAY_MS : 0);
+    const isNew = isOurHarm(loss) && quietUntil < loss.noticedAt;
     const server = isNew ? await ctx.cloud.server(loss.id) : undefined;
     if (server !== undefined) unmailed.push({ loss, server });
   }
@@ -65,8 +69,8 @@ export async function findHarm(ctx: Context<unknown>, scope: StepScope): Promise
     scope,
     unmailed.map(({ server }) => server),
   );
-  return unmailed.map(({ loss: { noticedAt, hypervisor }, server }) => ({
-    entry: { kind: 'harmed', server: listServer(server), noticedAt },
+  return unmailed.map(({ loss: { noticedAt, hypervisor, isRecurring }, server }) => ({
+    entry: { kind: 'harmed', server: listServer(server), noticedAt, isRecurring },
     owner: owners[server.id],
     work: { kind: 'reboot', hypervisor },
   }));

@@ -88,6 +88,11 @@ it.each<[string, RestartFacts, object]>([
     { prohibition: { code: 'undelivered' } },
   ],
   [
+    'the address has bounced before any notice',
+    { notice: undefined, deliveryProblem: { state: 'bounced', since: ms(10) } },
+    { prohibition: { code: 'undelivered' } },
+  ],
+  [
     'a mail has come back since',
     { deliveryProblem: { state: 'doubtful', since: ms(12) } },
     { prohibition: { code: 'undelivered' } },

@@ -365,7 +365,7 @@ export const DRAINS = [
     'src/modules/hypervisors/drain/restart-notices.ts',
     ['test/modules/hypervisors/drain/restart-notices.test.ts'],
     [
-      ['a notice to a bounced address counts', "deliveryProblem?.state === 'bounced'", 'false'],
+      ['a bounced address gets a notice', "deliveryProblem?.state === 'bounced'", 'false'],
       [
         'the night that an owner has chosen is ignored',
         'isDeclinedByOperator(reply) ? undefined',

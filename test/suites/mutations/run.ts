@@ -1,5 +1,5 @@
 /**
- * Puts small bugs into the guards of a copy of the project, one at a time, and reports those that `npm test` misses.
+ * Puts small bugs into the guards of a copy of the project, one at a time, and reports those that the tests miss.
  *
  *   npm run test:mutations -- [--quick] [--list] [WORD…]
  *
@@ -162,6 +162,8 @@ function runTests(folder: string, tests: readonly string[]): TestResult {
   rmSync(report, { force: true });
   const options = [
     '--project=nightshift',
+    // A guard that acts across whole nights names a system test.
+    ...(tests.length > 0 ? ['--project=system'] : []),
     '--bail=1',
     `--testTimeout=${TEST_MS}`,
     '--reporter=json',

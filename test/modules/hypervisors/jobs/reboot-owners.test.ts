@@ -1,9 +1,11 @@
 /** Notices to owners before their servers are stopped, and their consent. */
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { DAY_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Clients } from '../../../../src/context.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { isOver } from '../../../../src/core/engine/runs/runs.ts';
 import { STOP_REQUESTS } from '../../../../src/modules/hypervisors/tables/stop-requests.ts';
+import { OWNER_QUESTIONS } from '../../../../src/modules/openstack/owners/tables.ts';
 import { hypervisor, server } from '../../../support/builders.ts';
 import { eventually, openTestBed, type TestBed, type TestEngine } from '../../../support/engine.ts';
 import { FakeCloud } from '../../../support/fake-cloud.ts';
@@ -301,7 +303,19 @@ describe('two hypervisors that wait for servers of one owner', () => {
     cloud.add(server('gpu-d', 'hv2', GPU));
     cloud.add(server('gpu-e', 'hv2', { ...GPU, userId: 'carol' }));
     cloud.users.set('carol', 'carol@gamma.example');
+    // The clock stands still, so that a slow machine cannot end the time in which questions are collected.
+    vi.useFakeTimers({ toFake: ['Date'] });
+    return () => vi.useRealTimers();
   });
+
+  async function collectQuestions(owners: Record<string, Json> = {}): Promise<void> {
+    await campaign({ owners: { ask: true, noticeHours: 0, gatherMinutes: 10, ...owners }, maxWaiting: 2 });
+    await eventually('all questions to be stored', async () => {
+      for (const id of [CHILD, OTHER]) await work(process, id);
+      return (await process.engine.control.rows(OWNER_QUESTIONS)).size === 5;
+    });
+    vi.setSystemTime(Date.now() + 10 * MINUTE_MS);
+  }
 
   /** `alice@alpha.example gpu-a gpu-b gpu-d`: whom a mail is about. */
   async function mailTopics() {
@@ -310,8 +324,7 @@ describe('two hypervisors that wait for servers of one owner', () => {
   }
 
   it('sends an owner one email about two waiting hypervisors, without the servers of other owners', async () => {
-    const owners = { ask: true, noticeHours: 0, gatherMinutes: 0.003 };
-    await campaign({ owners, maxWaiting: 2 });
+    await collectQuestions();
     const waiting = await eventually('all to be told', async () => {
       const runs = await Promise.all([CHILD, OTHER].map(async (id) => (await work(process, id)).run));
       const subjects = runs.flatMap(({ notes }) => notes.filter(({ verdict }) => verdict === 'told'));
@@ -329,23 +342,14 @@ describe('two hypervisors that wait for servers of one owner', () => {
   });
 
   it('sends one reminder, only to owners who have not answered', async () => {
-    const owners = {
-      ask: true,
-      noticeHours: 0,
-      gatherMinutes: 0.003,
-      deadlineDays: 20,
-      reminderDays: 19.99996,
-    };
-    await campaign({ owners, maxWaiting: 2 });
+    await collectQuestions({ deadlineDays: 20, reminderDays: 18 });
     await eventually('all to be told', async () => {
       for (const id of [CHILD, OTHER]) await work(process, id);
       return (await mails()).length === 3;
     });
     agree('gpu-b');
     await process.engine.control.approve(OTHER, { key: 'stop gpu-e', answer: 'yes', ...KIM });
-    // A day passes.
-    for (const email of ['alice@alpha.example', 'bob@beta.example', 'carol@gamma.example'])
-      await process.engine.control.setRow({ table: 'owner-mails', key: email }, KIM);
+    vi.setSystemTime(Date.now() + 2 * DAY_MS);
     await eventually('reminders', async () => {
       for (const id of [CHILD, OTHER]) await work(process, id);
       return (await mails()).length === 5;

@@ -11,7 +11,7 @@ import { readServerRow } from '../../../src/modules/openstack/api/servers.ts';
 import type { ServiceCall } from '../../../src/modules/openstack/api/session.ts';
 import { sql } from './support/cell.ts';
 import { cloud, createServers, session, settings } from './support/cloud.ts';
-import { HYPERVISORS, RELEASE, resetLab } from './support/lab.ts';
+import { HYPERVISORS, RELEASE, resetLab, restartCompute } from './support/lab.ts';
 import { Site } from './support/site.ts';
 
 const [HV01, HV02, HV03, HV04, HV05] = HYPERVISORS;
@@ -114,6 +114,9 @@ it.each([
     onTestFinished(async () => {
       resetLab();
       await send('placement', 'DELETE', provider);
+      // nova-compute may have cached the provider, and would then fail every build for five minutes.
+      await restartCompute(on);
+      resetLab();
     });
     await send('placement', 'PUT', `${provider}/inventories`, {
       resource_provider_generation: 0,

@@ -9,6 +9,7 @@ import {
   NETWORK_AGENTS,
   NEW_KERNEL,
   OLD_KERNEL,
+  RELEASE,
   resetLab,
   setMigrations,
   until,
@@ -117,52 +118,56 @@ it('returns the hypervisor to service and starts no further reboots if the campa
   expect((await site.nightshift('log', '-f', run)).exit).toBe(1);
 });
 
-it('refuses to reboot a hypervisor that only looks empty because its cell is down, and continues when the cell is back', async () => {
-  // Nova may have moved the servers of the other tests to hv05.
-  await site.close();
-  resetLab();
-  const { busy, asleep } = await createServers({ busy: { on: HV05 }, asleep: { on: HV05, is: 'SHUTOFF' } });
-  site = new Site();
-  await site.daemon();
-  setMigrations({ [busy]: 5 });
-  const run = await site.start('--option', `hosts=${HV05}`);
-  await migrationOf(busy);
-  await site.nightshift('freeze', '--reason', 'the database is moved');
-  await site.reached(runOf(run, HV05), 'waiting');
-  await act(asleep, 'os-start', 'ACTIVE');
-  release = await silenceCell();
+// In 2026.1, a list hangs or fails instead of being empty. The contract suite tests that.
+it.skipIf(RELEASE === '2026.1')(
+  'refuses to reboot a hypervisor that only looks empty because its cell is down, and continues when the cell is back',
+  async () => {
+    // Nova may have moved the servers of the other tests to hv05.
+    await site.close();
+    resetLab();
+    const { busy, asleep } = await createServers({ busy: { on: HV05 }, asleep: { on: HV05, is: 'SHUTOFF' } });
+    site = new Site();
+    await site.daemon();
+    setMigrations({ [busy]: 5 });
+    const run = await site.start('--option', `hosts=${HV05}`);
+    await migrationOf(busy);
+    await site.nightshift('freeze', '--reason', 'the database is moved');
+    await site.reached(runOf(run, HV05), 'waiting');
+    await act(asleep, 'os-start', 'ACTIVE');
+    release = await silenceCell();
 
-  const [listed] = await Promise.all([listedOn(HV05), site.nightshift('thaw')]);
+    const [listed] = await Promise.all([listedOn(HV05), site.nightshift('thaw')]);
 
-  expect(listed).toEqual([]);
-  const { notes } = await site.reached(run, 'failed');
-  expect(notes.map(({ verdict, why }) => `${verdict}: ${why}`)).toEqual([
-    expect.stringMatching(/^needs you: .*Nova gets no response from a cell/),
-  ]);
-  await release();
-  release = undefined;
-  await until(async () => expect(await standing()).toMatchObject({ asleep: `ACTIVE on ${HV05}` }));
-  expect(kernelOf(HV05)).toBe(OLD_KERNEL);
-  expect(domainsOn(HV05).running).toEqual([asleep]);
-  expect(await disabled()).toEqual({ hv05: expect.stringContaining(run) });
+    expect(listed).toEqual([]);
+    const { notes } = await site.reached(run, 'failed');
+    expect(notes.map(({ verdict, why }) => `${verdict}: ${why}`)).toEqual([
+      expect.stringMatching(/^needs you: .*Nova gets no response from a cell/),
+    ]);
+    await release();
+    release = undefined;
+    await until(async () => expect(await standing()).toMatchObject({ asleep: `ACTIVE on ${HV05}` }));
+    expect(kernelOf(HV05)).toBe(OLD_KERNEL);
+    expect(domainsOn(HV05).running).toEqual([asleep]);
+    expect(await disabled()).toEqual({ hv05: expect.stringContaining(run) });
 
-  const mail = await until(() => {
-    const found = site.mails().find(({ text }) => text.includes(run) && text.includes('Needs attention'));
-    expect(found).toBeDefined();
-    return found;
-  });
-  const [command] = commandsAfter('After fixing it, run:', mail?.text ?? '');
-  expect(await site.type(command)).toMatchObject({
-    exit: 0,
-    out: expect.stringContaining(`${runOf(run, HV05)} resumed.`),
-  });
-  const { result } = await site.reached(runOf(run, HV05), 'succeeded');
-  // With a real Neutron, the check of the routers is the first to notice that the cell is down.
-  const why =
-    NETWORK_AGENTS.length > 0
-      ? /no response from a cell/
-      : /^1 domain active on the host: .*asleep .*is ACTIVE/;
-  expect(result).toMatchObject({ verdict: 'given back', why: expect.stringMatching(why) });
-  expect(await disabled()).toEqual({});
-  expect(kernelOf(HV05)).toBe(OLD_KERNEL);
-});
+    const mail = await until(() => {
+      const found = site.mails().find(({ text }) => text.includes(run) && text.includes('Needs attention'));
+      expect(found).toBeDefined();
+      return found;
+    });
+    const [command] = commandsAfter('After fixing it, run:', mail?.text ?? '');
+    expect(await site.type(command)).toMatchObject({
+      exit: 0,
+      out: expect.stringContaining(`${runOf(run, HV05)} resumed.`),
+    });
+    const { result } = await site.reached(runOf(run, HV05), 'succeeded');
+    // With a real Neutron, the check of the routers is the first to notice that the cell is down.
+    const why =
+      NETWORK_AGENTS.length > 0
+        ? /no response from a cell/
+        : /^1 domain active on the host: .*asleep .*is ACTIVE/;
+    expect(result).toMatchObject({ verdict: 'given back', why: expect.stringMatching(why) });
+    expect(await disabled()).toEqual({});
+    expect(kernelOf(HV05)).toBe(OLD_KERNEL);
+  },
+);

@@ -89,17 +89,23 @@ interface HostFiles {
   readonly 'guests.json': GuestsFile;
 }
 
+export async function restartCompute(hypervisor: string, meanwhile: () => void = () => {}): Promise<void> {
+  execFileSync(up, ['host', '--dir', labDir, serviceHost(hypervisor), 'crash']);
+  meanwhile();
+  await pressButton(hypervisor, 'agent');
+}
+
 /** Stops the nova-compute of a hypervisor, lets `change` edit one of its JSON files, and starts it again. */
 export async function editHost<File extends keyof HostFiles>(
   hypervisor: string,
   file: File,
   change: (content: HostFiles[File]) => void,
 ): Promise<void> {
-  execFileSync(up, ['host', '--dir', labDir, serviceHost(hypervisor), 'crash']);
-  const content: HostFiles[File] = JSON.parse(readFileSync(fileOf(hypervisor, file), 'utf8'));
-  change(content);
-  writeFileSync(fileOf(hypervisor, file), JSON.stringify(content));
-  await pressButton(hypervisor, 'agent');
+  await restartCompute(hypervisor, () => {
+    const content: HostFiles[File] = JSON.parse(readFileSync(fileOf(hypervisor, file), 'utf8'));
+    change(content);
+    writeFileSync(fileOf(hypervisor, file), JSON.stringify(content));
+  });
 }
 
 async function pressButton(hypervisor: string, act: 'on' | 'reboot' | 'agent'): Promise<void> {

@@ -213,7 +213,7 @@ export const HARM_GUARDS = [
     [
       'a hypervisor needs no first guest after a maintenance',
       '{ isTried: undefined, boot: boot && { ...boot, endedAt } }',
-      '{ boot: boot && { ...boot, endedAt } }',
+      '{ isTried: true, boot: boot && { ...boot, endedAt } }',
     ],
   ]),
   ...mutantsOf('src/modules/hypervisors/drain/harm/steps/record-harm.ts', ONE_LOOK, [

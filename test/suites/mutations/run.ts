@@ -147,7 +147,9 @@ function isCaught(folder: string, mutant: Mutant, tests: readonly string[]): boo
   const result = runTests(folder, tests);
   writeFileSync(file, original);
   if (result.kind === 'broken')
-    throw new Error(`No test could be run with ${describe(mutant)}\n${result.output}`);
+    console.log(
+      `No test could be run with the following mutant. Check that it is valid code.\n${result.output}`,
+    );
   console.log(
     result.kind === 'failed'
       ? `caught  ${describe(mutant)}\n        by ${result.test}`

@@ -59,7 +59,7 @@ export const VIEWS = [
     ['an older answer replaces a newer one', 'elseif not is_older(write) then', 'else'],
   ]),
   ...mutantsOf(`${SOURCE}/reboot/steps/reboot-hypervisor.ts`, EVIDENCE, [
-    ['a host is not asked after a failed reboot', 'await recheckFixes(work);', ''],
+    ['a host is not asked after a failed reboot', 'await recheckFixes(work);', 'void work;'],
   ]),
   ...mutantsOf(
     `${SOURCE}/history/deadline-risk.ts`,

@@ -75,7 +75,7 @@ export const VIEWS = [
     ['test/modules/hypervisors/fixes/judge-fix.test.ts'],
     [
       ['a silent host never becomes overdue', ' && !isTooOld', ''],
-      ['a proof outlives a failed reboot', ' && !mayExposeServers', ''],
+      ['a proof outlives a failed reboot', ' && !mayExposeServers(failure, machine)', ''],
     ],
   ),
   ...mutantsOf(

@@ -175,7 +175,9 @@ engine: { leaseMs: 10000, renewMs: 1000, reconcileMs: 1000 }`,
     const items = report?.sections?.flatMap((section) => section.items ?? []) ?? [];
     const blamed = items.filter(({ text }) => JSON.stringify(text).includes(why));
     expect(blamed.flatMap(({ facts }) => facts?.['hypervisors'])).toHaveLength(3);
-    expect(sectionItems(rolled.report, 'skipped')).toEqual(HOSTS.map(() => expect.stringContaining(why)));
+    expect(sectionItems(rolled.report, 'skipped')).toEqual(
+      HOSTS.map((_, index) => expect.stringContaining(index === 0 ? why : `the same reason as ${HOSTS[0]}`)),
+    );
   }
 
   /** Measures progress, so that a slow machine gets as far between two kills as a fast one. */

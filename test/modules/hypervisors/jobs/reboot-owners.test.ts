@@ -392,7 +392,10 @@ describe('servers that prefer a stop or a cold migration', () => {
 
     await process.engine.control.setRow(lastMail, KIM);
     await campaign(options, NEXT);
-    expect((await mails()).map(({ to }) => to)).toEqual([['alice@alpha.example']]);
+    expect(await mails()).toMatchObject([
+      { to: ['alice@alpha.example'], subject: expect.stringContaining('will be') },
+    ]);
+    expect(cloud.calls).toEqual([]);
   });
 
   it('does not drain a hypervisor until the notice period for stopping or cold-migrating its servers has passed', async () => {

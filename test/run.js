@@ -440,7 +440,11 @@ function listSuites() {
       needs: programs,
       run: () => platforms([path]),
     })),
-    ...LAB_RELEASES.map((release) => ({ name: `lab ${release}`, needs, run: () => lab([], release) })),
+    ...LAB_RELEASES.map((release) => ({
+      name: `lab ${release}`,
+      needs: `${needs}, and skips the tests that do not apply to its release`,
+      run: () => lab([], release),
+    })),
     { name: 'hypervisors', needs, run: () => hypervisors([]) },
     { name: 'mutations', run: () => suite('mutations/run.ts', []) },
   ];

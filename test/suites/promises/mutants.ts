@@ -153,4 +153,12 @@ export const MUTANTS: readonly PromiseMutant[] = [
     to: "subcommands: ['show'],",
     seed: 13909,
   },
+  {
+    promise: 6,
+    allows: 'every crash of a host in a crash loop is mailed',
+    file: `${HYPERVISORS}/state/crashes.ts`,
+    from: 'return noticedAt - (earlier.at(-2)?.noticedAt ?? -Infinity) < DAY_MS;',
+    to: 'return false;',
+    seed: 543566951,
+  },
 ];

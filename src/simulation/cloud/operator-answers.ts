@@ -1,5 +1,5 @@
 /** Decides steps with an unknown outcome as an operator would who checks the simulated machine. */
-import { rebootKey } from '../../modules/hypervisors/names/reboot-key.ts';
+import { rebootKey } from '../../modules/hypervisors/names/step-keys.ts';
 import type { SimulatorState } from './state.ts';
 
 export interface OperatorDecision {

@@ -14,7 +14,7 @@ import { CAMPAIGN_JOB } from '../../../src/modules/hypervisors/names/jobs.ts';
 import { FORECASTS } from '../../../src/modules/hypervisors/tables/forecasts.ts';
 import type { FleetFile, FleetServer } from '../../../src/modules/openstack/fleet/fleet-file.ts';
 import { openFleetSimulator } from '../../../src/simulation/cloud/simulator.ts';
-import { openEnvironment } from '../../../src/simulation/rehearse/environment.ts';
+import { connectInProcess, openEnvironment } from '../../../src/simulation/rehearse/environment.ts';
 import { REHEARSED_PACE } from '../../../src/simulation/rehearse/rehearse.ts';
 import { openTestBed } from '../engine.ts';
 import { fleetFile } from '../fleet-file.ts';
@@ -123,6 +123,7 @@ export async function openPatchSite(
       jobs: { 'reboot-hypervisors': { armed: true, schedule: cron, window: 'nightly', options } },
     },
     faults: simulator.faults,
+    cloud: connectInProcess(simulator, testBed.stateDir),
     stateDir: testBed.stateDir,
     mails: () => environment.mails(),
     /** Ends the outbox's pause after an outage, which passes in real time. */

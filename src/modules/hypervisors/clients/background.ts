@@ -5,6 +5,7 @@ import { mayDrain } from '../../openstack/clients/may-drain.ts';
 import { harmWatch } from '../drain/harm/clients/watch-between-runs.ts';
 import { ROLL_SERVICES_JOB } from '../names/jobs.ts';
 import { orphanWatch } from '../orphans/clients/compare-with-nova.ts';
+import { outageWatch } from './resume-after-outage.ts';
 import { deadlineWatch } from './watch-deadlines.ts';
 import { ownerWatch } from './watch-owner-lists.ts';
 
@@ -15,7 +16,7 @@ export default function listBackgroundWork(installation: BackgroundContext): Bac
   const mayRebootControllers = !config.dryRun && Boolean(config.jobs[ROLL_SERVICES_JOB]?.armed);
   const periodicTasks = [
     ...(mayRebootHypervisors
-      ? [orphanWatch(installation), ownerWatch(installation), deadlineWatch(installation)]
+      ? [orphanWatch, outageWatch, ownerWatch, deadlineWatch].map((watch) => watch(installation))
       : []),
     ...(mayRebootHypervisors || mayRebootControllers ? [harmWatch(installation)] : []),
   ];

@@ -6,6 +6,7 @@ import type { Context } from '../../../../core/context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
 import { CLEANUP, tryStep } from '../../../../core/steps/try-step.ts';
 import type { MovedServer } from '../../names/moved-server.ts';
+import { startKey } from '../../names/step-keys.ts';
 import { watchServer } from '../harm/steps/find-harm.ts';
 import { type EndOfStop, recordEndOfStop } from './record-move.ts';
 import { StartAttempt, type StartResult, type ToStart } from './start-attempt.ts';
@@ -102,10 +103,6 @@ async function recordFailedStart(ctx: Ctx, guest: ToStart, { message }: Error): 
   await ctx.step(`remember the failure to ${startKey(guest)}`, options, (scope) =>
     recordEndOfStop(scope, guest, { kind: 'failed', why: message }),
   );
-}
-
-function startKey({ id, hypervisor }: ToStart): string {
-  return `start ${id} on ${hypervisor}`;
 }
 
 /** `1 server is stopped because of the drain: db-1 3f2a…`; undefined if none is. */

@@ -1,7 +1,7 @@
 /** Continues the reboots of controllers that earlier releases have begun. */
 
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { rebootKey } from '../../names/reboot-key.ts';
+import { rebootKey } from '../../names/step-keys.ts';
 import type { HostCheck } from '../../probe/check.ts';
 import { finishUpdate } from '../../update/steps/finish-update.ts';
 import type { HostToUpdate } from '../../update/steps/list-packages.ts';

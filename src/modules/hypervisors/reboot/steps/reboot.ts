@@ -8,7 +8,7 @@ import { containHarm } from '../../drain/harm/steps/contain-harm.ts';
 import { endWatch } from '../../drain/harm/steps/watch-machine.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { type Reason, type StoredReason, storeReason } from '../../names/reason.ts';
-import { rebootKey } from '../../names/reboot-key.ts';
+import { rebootKey } from '../../names/step-keys.ts';
 import { COUNT_GUESTS } from '../../probe/host-guests.ts';
 
 type Ctx = Context<{ readonly reboot: string }>;

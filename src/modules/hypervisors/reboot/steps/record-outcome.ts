@@ -1,7 +1,7 @@
 /** Records the outcome of a hypervisor's reboot for later campaigns. */
 
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { rebootKey } from '../../names/reboot-key.ts';
+import { rebootKey } from '../../names/step-keys.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { countNight } from '../../state/steps/count-night.ts';
 import { beginCheck } from '../../state/steps/record-evidence.ts';

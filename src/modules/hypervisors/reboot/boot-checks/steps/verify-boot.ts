@@ -8,6 +8,7 @@ import type { Context, StepScope } from '../../../../../core/context.ts';
 import { pollUntil } from '../../../../../core/steps/pause.ts';
 import { CLOUD_UNAVAILABLE } from '../../../../openstack/fleet/no-cloud.ts';
 import { CHECKS_FAILED } from '../../../names/reason.ts';
+import { checksKey } from '../../../names/step-keys.ts';
 import type { HostCheck } from '../../../probe/check.ts';
 import type { HostBoot } from '../../../probe/host-boot.ts';
 import { acceptCommand } from '../../../probe/steps/accepted-differences.ts';
@@ -50,7 +51,7 @@ const NEVER_WENT_DOWN =
 
 /** Returns the checks once all have passed. Throws a permanent error with the failed ones once waiting cannot help. */
 export function verifyBoot(ctx: Ctx, verification: Verification): Promise<readonly HostCheck[]> {
-  const { name, expected, backWithinMinutes, key = `prove ${name}`, onPassed } = verification;
+  const { name, expected, backWithinMinutes, key = checksKey(name), onPassed } = verification;
   const label = `Wait for ${name} and run its checks`;
   const timeoutMs = backWithinMinutes * MINUTE_MS + (MOST_EXTENSIONS + 1) * EXTENSION_MS;
   return ctx.step(key, { effect: 'read', timeoutMs, label, phase: 'checks' }, async (scope) => {

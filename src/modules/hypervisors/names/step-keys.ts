@@ -1,0 +1,16 @@
+/** The keys of the steps that are looked up from outside their own file. Journals contain them, so never change one. */
+
+/** The step that reboots a hypervisor or a controller. */
+export function rebootKey(machine: string): string {
+  return `reboot ${machine}`;
+}
+
+/** The step that waits for a rebooted machine and runs its checks. */
+export function checksKey(machine: string): string {
+  return `prove ${machine}`;
+}
+
+/** The step that starts a server which a drain has stopped. */
+export function startKey({ id, hypervisor }: { readonly id: string; readonly hypervisor: string }): string {
+  return `start ${id} on ${hypervisor}`;
+}

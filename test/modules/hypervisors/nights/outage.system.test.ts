@@ -96,6 +96,28 @@ it.for<[string, (site: Site) => Promise<unknown>]>([
   expect(await site.run()).toMatchObject({ state: 'failed', resumes: 0 });
 });
 
+it.for<[string, (site: Site) => Promise<unknown>]>([
+  ['during a freeze', ({ engine }) => engine.control.setMode('freeze', { by: 'kim', why: 'Nova is away' })],
+  ['if no daemon has looked for a month', ({ passDays }) => passDays(30)],
+])('starts the server, and reboots nothing, %s', async ([, before]) => {
+  const site = await openFailedSite('went down');
+  site.apiFaults.splice(0);
+  await before(site);
+
+  await site.watchOnce();
+
+  expect([site.count('guest started'), site.count('booted')]).toEqual([1, 1]);
+});
+
+it('waits for Neutron too, so that the one automatic resume is not wasted', async () => {
+  const site = await openFailedSite('went down');
+  site.apiFaults.splice(0, Infinity, { service: 'network', answer: 503 });
+
+  await site.watchOnce();
+
+  expect(await site.run()).toMatchObject({ state: 'failed', resumes: 0 });
+});
+
 it('leaves a hypervisor without stopped servers to operators', async () => {
   const site = await openFailedSite('went down', 0);
   site.apiFaults.splice(0);

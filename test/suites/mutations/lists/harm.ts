@@ -10,6 +10,25 @@ const ROLLOUT = ['test/modules/hypervisors/nights/rollout.system.test.ts'];
 const RINGS = ['test/modules/hypervisors/reboot/plan/rings.test.ts'];
 
 export const HARM_GUARDS = [
+  ...mutantsOf(
+    'src/modules/hypervisors/clients/resume-after-outage.ts',
+    ['test/modules/hypervisors/nights/outage.system.test.ts'],
+    [
+      ['a run is resumed again and again', 'run.resumes > 0', 'false'],
+      ['a run without stopped servers is resumed', "!safeSteps.includes(run.failedStep ?? '')", 'false'],
+      [
+        'a claimed hypervisor is enabled',
+        'clock.now().getTime()) !== undefined',
+        'clock.now().getTime()) === null',
+      ],
+      ['a run is resumed while Neutron is away', 'codeOf(error) === CLOUD_UNAVAILABLE', 'false'],
+      [
+        "another's hypervisor is enabled",
+        "runIdInReason(service?.disabled ?? '') === id",
+        'service !== undefined',
+      ],
+    ],
+  ),
   ...mutantsOf('src/modules/hypervisors/state/crashes.ts', CRASH_RULES, [
     [
       'nineteen machines prove a kernel',

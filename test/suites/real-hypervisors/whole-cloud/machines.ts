@@ -58,6 +58,8 @@ export async function commission(machine: Machine): Promise<void> {
   await waitUntil(`Nova lists ${machine}`, async () =>
     (await cloud.fleet()).hypervisors.some(({ name, up }) => name === machine && up),
   );
+  // Nova hears of the machine through another network card than the one that SSH uses.
+  await waitUntil(`${machine} answers over SSH`, () => runAsRoot(machine, 'true'));
   await runAsRoot(machine, 'grep -q submenu /boot/grub/grub.cfg || update-grub; apt-get update');
 }
 

@@ -11,7 +11,7 @@ import { openPatchSite, smallFleet } from '../../../support/campaigns/patch-site
 const NOVA_AWAY = { service: 'compute', answer: 503 } as const;
 
 /** Nova goes away at the first event of the kind `awayFrom`, and the run has failed when this returns. */
-async function openFailedSite(awayFrom: string, servers = 1) {
+async function openFailedSite(awayFrom: string, { servers = 1, path = '' } = {}) {
   const fleet = smallFleet({ hypervisors: 2, each: servers });
   const site = await openPatchSite(fleet, { pollMs: 60_000, allow: { stop: true }, limit: 1 });
   onTestFinished(site.close);
@@ -25,7 +25,7 @@ async function openFailedSite(awayFrom: string, servers = 1) {
   world.watch(() => {
     if (hasGoneAway || count(awayFrom) === 0) return;
     hasGoneAway = true;
-    faults.push({ ...NOVA_AWAY });
+    faults.push({ ...NOVA_AWAY, path });
   });
   await site.passDays(0.75);
   const { run: id } = (await engine.control.row(REBOOTS, host.name))!;
@@ -119,7 +119,7 @@ it('waits for Neutron too, so that the one automatic resume is not wasted', asyn
 });
 
 it('leaves a hypervisor without stopped servers to operators', async () => {
-  const site = await openFailedSite('went down', 0);
+  const site = await openFailedSite('went down', { servers: 0 });
   site.apiFaults.splice(0);
 
   await site.watchOnce();
@@ -127,8 +127,11 @@ it('leaves a hypervisor without stopped servers to operators', async () => {
   expect(await site.run()).toMatchObject({ state: 'failed', resumes: 0 });
 });
 
-it('starts the server without a reboot if Nova has gone away during its shutdown', async () => {
-  const site = await openFailedSite('guest stopped');
+it.for([
+  ['during its shutdown', ''],
+  ['during the last check before the reboot', '/v2.1/os-services'],
+])('starts the server without a reboot if Nova has gone away %s', async ([, path]) => {
+  const site = await openFailedSite('guest stopped', { path });
   site.apiFaults.splice(0);
 
   await site.watchOnce();

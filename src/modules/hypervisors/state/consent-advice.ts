@@ -28,7 +28,7 @@ export function adviseOnConsent(
   if (wasAskedByWaitingRun) return adviseOnConsentRequest(server, notice);
   const terms = plan?.waitTerms;
   const willBeAsked = terms?.asksOwners && who === 'owner';
-  return willBeAsked ? { who, nextStep: describeComingConsentRequest(terms.days), actions: [] } : undefined;
+  return willBeAsked ? adviseBeforeConsentRequest(server, terms.days) : undefined;
 }
 
 function adviseOnConsentRequest(server: BlockingServer, notice: TrackedNotice): Advice {
@@ -64,8 +64,15 @@ function adviseAfterConsent(server: string, from: EpochMs | undefined): Advice {
   };
 }
 
-function describeComingConsentRequest(days: number): string {
-  return `Nightshift disables the hypervisor, asks the owner to agree to a restart, and waits up to ${formatCount(days, 'day')}.`;
+/** A deadline can be at risk before any run is waiting, and so before a consent can be recorded. */
+function adviseBeforeConsentRequest(server: BlockingServer, days: number): Advice {
+  const { who, nextStep } = describeServerCause(server.cause);
+  const plan = `Nightshift disables the hypervisor, asks the owner to agree to a restart, and waits up to ${formatCount(days, 'day')}.`;
+  return {
+    who,
+    nextStep: `${plan} The owner can clear this sooner. ${nextStep}`,
+    actions: listCauseActions(server),
+  };
 }
 
 /** Returns undefined unless the owner has refused to have the server stopped. */

@@ -414,3 +414,20 @@ it.each<[ServerCause, boolean]>([
   expect(obstacles).toMatchObject([{ actions: [{ command: 'openstack server unlock s1' }] }]);
   expect(JSON.stringify(obstacles).includes('allow.locked')).toBe(isSuggested);
 });
+
+it.each<[ServerCause, string, string[]]>([
+  [{ code: 'unconfirmed-resize' }, 'Confirm or revert the resize.', ['openstack server resize confirm s1']],
+  [{ code: 'policy-invalid', says: 'x', valid: ['live'] }, 'Correct the drain policy of the server.', []],
+])(
+  'says how to clear the cause %j before its owner has been asked for a restart',
+  (cause, step, commands) => {
+    const obstacle = { ...planned(blockedBy(cause)), waitTerms: { days: 14, asksOwners: true } };
+
+    const { nextStep, actions } = statusOf({ obstacle }).obstacles[0]!;
+
+    expect(formatText(nextStep, 'UTC')).toContain(
+      `waits up to 14 days. The owner can clear this sooner. ${step}`,
+    );
+    expect(actions.map(({ command }) => command)).toEqual(commands);
+  },
+);

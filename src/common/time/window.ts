@@ -112,6 +112,25 @@ export function firstStart({ times, zone }: SiteWindow, from: Date, needMs: numb
   return undefined;
 }
 
+/**
+ * The first of the sorted `starts` in each opening at which work may begin. It looks at the window only once per
+ * opening, because a frequent schedule has enough starts to block the daemon for longer than its lease.
+ */
+export function firstOfEachOpening(
+  { times, zone }: SiteWindow,
+  starts: readonly EpochMs[],
+): { readonly start: EpochMs; readonly opening: Opening }[] {
+  const firsts = [];
+  let nextOpensAt = -Infinity;
+  for (const start of starts) {
+    if (start < nextOpensAt) continue;
+    const { current, mayStart, next } = windowAt(times, zone, start);
+    if (current !== undefined && mayStart) firsts.push({ start, opening: current });
+    nextOpensAt = next?.opensAt.getTime() ?? Infinity;
+  }
+  return firsts;
+}
+
 /** Why these three times do not form a valid window; undefined if they do. Each must be a valid time of day. */
 export function windowFault(window: Pick<Window, 'open' | 'startBy' | 'backBy'>): string | undefined {
   if (lasts(window.open, window.startBy) <= lasts(window.open, window.backBy)) return undefined;

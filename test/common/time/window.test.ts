@@ -2,7 +2,14 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { memoize } from '../../../src/common/memoize.ts';
-import { WEEKDAYS, type Window, whyNotNow, windowAt, windowFault } from '../../../src/common/time/window.ts';
+import {
+  firstOfEachOpening,
+  WEEKDAYS,
+  type Window,
+  whyNotNow,
+  windowAt,
+  windowFault,
+} from '../../../src/common/time/window.ts';
 
 const nightly: Window = {
   open: '22:00',
@@ -314,4 +321,48 @@ it.each([
   const window = { name: 'nightly', times: everyNight, zone: 'UTC' };
 
   expect(whyNotNow(window, new Date('2026-11-27T03:30Z'), minutes * 60_000) === undefined).toBe(mayBegin);
+});
+
+describe('firstOfEachOpening', () => {
+  const zone = 'Europe/London';
+  /** The clocks change ten days later. */
+  const from = Date.parse('2026-10-15T00:00Z');
+
+  it('finds the same starts as a look at the window at each of them', () => {
+    const minutes = fc.uniqueArray(fc.nat(20 * 24 * 60), { maxLength: 60, size: 'max' });
+    const times = fc.constantFrom(nightly, everyNight, { ...everyNight, startBy: '22:00', backBy: '22:00' });
+    fc.assert(
+      fc.property(times, minutes, (window, offsets) => {
+        const starts = offsets.map((minute) => from + minute * 60_000).toSorted((a, b) => a - b);
+        const allowed = starts.flatMap((start) => {
+          const { mayStart, current } = windowAt(window, zone, start);
+          return mayStart ? [{ start, opening: current }] : [];
+        });
+
+        expect(firstOfEachOpening({ name: 'w', times: window, zone }, starts)).toEqual(
+          allowed.filter(({ opening }, i) => opening?.day !== allowed[i - 1]?.opening?.day),
+        );
+      }),
+    );
+  });
+
+  it('looks at the window no more often for a start every minute than for one every hour', () => {
+    function countLooks(everyMinutes: number): number {
+      let looks = 0;
+      const times = new Proxy(nightly, {
+        get(target, key) {
+          looks += 1;
+          return Reflect.get(target, key);
+        },
+      });
+      const starts = Array.from(
+        { length: (7 * 24 * 60) / everyMinutes },
+        (_, i) => from + i * everyMinutes * 60_000,
+      );
+      expect(firstOfEachOpening({ name: 'w', times, zone }, starts)).toHaveLength(5);
+      return looks;
+    }
+
+    expect(countLooks(1)).toBe(countLooks(60));
+  });
 });

@@ -2,7 +2,7 @@
 
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
-import { type SiteWindow, windowAt } from '../../../common/time/window.ts';
+import { firstOfEachOpening, type SiteWindow, windowAt } from '../../../common/time/window.ts';
 import { LONG_AGO, SAME_RUN_MS } from '../state/timetable.ts';
 
 export interface RestartNight {
@@ -24,25 +24,20 @@ export function comingNights(
   now: EpochMs,
 ): RestartNight[] {
   const daily = Array.from({ length: NIGHTS_AHEAD }, (_, day) => now + day * DAY_MS);
-  const nights = new Map<EpochMs, RestartNight>();
-  for (const start of scheduled.length > 0 ? scheduled : daily.map((at) => nextOpening(window, at))) {
-    const night = nightStartingAt(start, window);
-    if (night !== undefined && !nights.has(night.end)) nights.set(night.end, night);
-  }
-  return [...nights.values()];
+  const starts = scheduled.length > 0 ? scheduled : daily.map((at) => nextOpening(window, at));
+  if (window === undefined)
+    return starts.map((start) => ({ start, startBy: start + SAME_RUN_MS, end: start + DAY_MS }));
+  return firstOfEachOpening(window, starts).map(({ start, opening }) => ({
+    start,
+    startBy: opening.startBy.getTime(),
+    end: opening.backBy.getTime(),
+  }));
 }
 
 function nextOpening(window: SiteWindow | undefined, at: EpochMs): EpochMs {
   if (window === undefined) return at;
   const { mayStart, current, next } = windowAt(window.times, window.zone, at);
   return (mayStart ? current : next)?.opensAt.getTime() ?? at;
-}
-
-function nightStartingAt(start: EpochMs, window: SiteWindow | undefined): RestartNight | undefined {
-  if (window === undefined) return { start, startBy: start + SAME_RUN_MS, end: start + DAY_MS };
-  const { mayStart, current } = windowAt(window.times, window.zone, start);
-  if (current === undefined || !mayStart) return undefined;
-  return { start, startBy: current.startBy.getTime(), end: current.backBy.getTime() };
 }
 
 /** The period to announce for a restart that must not come before `earliest`. */

@@ -1,7 +1,6 @@
 /** Stores when the next scheduled run of `roll-services` should have patched the controllers. */
 import { DAY_MS, MINUTE_MS } from '../../../../common/time/duration.ts';
-import type { EpochMs } from '../../../../common/time/instant.ts';
-import { whyNotNow } from '../../../../common/time/window.ts';
+import { firstOfEachOpening } from '../../../../common/time/window.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import { CONTROLLER_FORECASTS } from '../../tables/controllers.ts';
@@ -19,10 +18,13 @@ export async function storeControllerForecast(
 ): Promise<void> {
   const { startsWithin, window } = ctx.scheduleOf?.(ROLL_SERVICES_JOB) ?? {};
   const durationMs = controllers * REBOOT_MS;
-  const fitsWindow = (start: EpochMs): boolean =>
-    window === undefined || whyNotNow(window, new Date(start), durationMs) === undefined;
   const starts = (await startsWithin?.(HORIZON_MS, scope)) ?? [];
-  const start = starts.find(fitsWindow);
+  const start =
+    window === undefined
+      ? starts[0]
+      : firstOfEachOpening(window, starts).find(
+          (first) => first.start + durationMs <= first.opening.backBy.getTime(),
+        )?.start;
   scope.table(CONTROLLER_FORECASTS).set(ROLL_SERVICES_JOB, {
     at: scope.now().getTime(),
     fingerprint: readConfiguredSite(ctx).fingerprints?.controllerJob,

@@ -21,8 +21,11 @@ type Owner = typeof ALICE;
 
 const NETWORK = '33333333-3333-4333-8333-333333333330';
 const REPORT_PORT = 7000;
-/** An emulator inside an emulator is too slow for the kernel's measurements of its timers. */
-const KERNEL_OPTIONS = 'console=ttyS0 quiet no_timer_check lpj=4000000 tsc=reliable';
+/**
+ * An emulator inside an emulator is too slow for the kernel's measurements of its timers. It can also be too slow for
+ * ACPI's table of interrupts, and the network card then gets none.
+ */
+const KERNEL_OPTIONS = 'console=ttyS0 quiet no_timer_check lpj=4000000 tsc=reliable acpi=noirq';
 
 export interface Guest {
   readonly id: string;

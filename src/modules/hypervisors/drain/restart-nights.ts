@@ -25,13 +25,22 @@ export function comingNights(
 ): RestartNight[] {
   const daily = Array.from({ length: NIGHTS_AHEAD }, (_, day) => now + day * DAY_MS);
   const starts = scheduled.length > 0 ? scheduled : daily.map((at) => nextOpening(window, at));
-  if (window === undefined)
-    return starts.map((start) => ({ start, startBy: start + SAME_RUN_MS, end: start + DAY_MS }));
+  if (window === undefined) return nightsWithoutWindow(starts);
   return firstOfEachOpening(window, starts).map(({ start, opening }) => ({
     start,
     startBy: opening.startBy.getTime(),
     end: opening.backBy.getTime(),
   }));
+}
+
+/** Starts that count as the same run are one night, so that a frequent schedule does not slow down the plan. */
+function nightsWithoutWindow(starts: readonly EpochMs[]): RestartNight[] {
+  const nights: RestartNight[] = [];
+  for (const start of starts) {
+    if (start < (nights.at(-1)?.startBy ?? start)) continue;
+    nights.push({ start, startBy: start + SAME_RUN_MS, end: start + DAY_MS });
+  }
+  return nights;
 }
 
 function nextOpening(window: SiteWindow | undefined, at: EpochMs): EpochMs {

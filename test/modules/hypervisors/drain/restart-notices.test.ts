@@ -181,6 +181,21 @@ it('announces the openings of the window if the campaign has no schedule', () =>
 });
 
 it.each([
+  [1, [0, 15, 30, 45]],
+  [10, [0, 20, 40]],
+  [15, [0, 15, 30, 45]],
+])(
+  'counts starts within 15 minutes as one night if there is no window (period: %i min)',
+  (every, minutes) => {
+    const starts = Array.from({ length: 60 / every }, (_, i) => ms(14) + i * every * 60_000);
+
+    const nights = comingNights(starts, undefined, NOW.getTime());
+
+    expect(nights.map(({ start }) => (start - ms(14)) / 60_000)).toEqual(minutes);
+  },
+);
+
+it.each([
   [['device'], 'Your server a will be restarted'],
   [['spare'], 'Your server a may be restarted'],
   [['spare', 'spare'], '2 of your servers may be restarted'],

@@ -1,6 +1,6 @@
 /** Stores when the next scheduled run of `roll-services` should have patched the controllers. */
 import { DAY_MS, MINUTE_MS } from '../../../../common/time/duration.ts';
-import { firstOfEachOpening } from '../../../../common/time/window.ts';
+import { firstOfEachOpening, whyNotBack } from '../../../../common/time/window.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import { CONTROLLER_FORECASTS } from '../../tables/controllers.ts';
@@ -23,7 +23,7 @@ export async function storeControllerForecast(
     window === undefined
       ? starts[0]
       : firstOfEachOpening(window, starts).find(
-          (first) => first.start + durationMs <= first.opening.backBy.getTime(),
+          (first) => whyNotBack(window, first.start, durationMs) === undefined,
         )?.start;
   scope.table(CONTROLLER_FORECASTS).set(ROLL_SERVICES_JOB, {
     at: scope.now().getTime(),

@@ -87,6 +87,7 @@ it('calculates the same exposure as a packet-level check on 1,000 generated netw
       ).toEqual({ missed: false, exposed: certain.has(id), ports: ports.toSorted().join() });
     }
   }
+  console.log(`${counts.exposed} exposed, ${counts.internal} internal, ${counts.unknown} unknown`);
   expect(counts.exposed).toBeGreaterThan(NETWORKS);
   expect(counts.unknown).toBeLessThan(counts.internal / 5);
 });

@@ -425,7 +425,7 @@ export class FakeCloud extends FakeHostServices implements Cloud {
     if (migration === undefined || server?.status !== 'VERIFY_RESIZE') return;
     this.note(id, 'confirmResize', { ours: true });
     migration.status = 'confirmed';
-    this.allocations.delete(migration.uuid);
+    if (this.faults.get(id) !== 'booked for ever') this.allocations.delete(migration.uuid);
     server.status = migration.was;
     this.changed(`confirm ${id}`);
   }

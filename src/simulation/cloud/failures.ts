@@ -52,6 +52,10 @@ export const FAILURES = {
     on: 'abort',
     means: 'an aborted migration gets the status failed, not cancelled',
   },
+  'abort comes too late': {
+    on: 'abort',
+    means: 'Nova accepts the abort of a running migration, which then completes',
+  },
   'post-copy': {
     on: 'migration',
     means: 'it switches to post-copy half-way; from then on it reports no progress and cannot be aborted',

@@ -44,8 +44,11 @@ export function abortLiveMigration(world: World, migration: SimulatedMigration):
   migration.aborting = true;
   world.forget(migration.uuid);
   world.changed();
-  const fails = shouldFail(world, 'abort', { hypervisor: world.nameOf(migration.from) });
-  world.plan(stepMs(world), 'live roll back', migration.uuid, fails ? 'failed' : 'cancelled');
+  const fault = shouldFail(world, 'abort', { hypervisor: world.nameOf(migration.from) })?.what;
+  if (fault === 'abort comes too late' && migration.status === 'running')
+    return world.plan(stepMs(world), 'live arrive', migration.uuid);
+  const status = fault === 'abort ends as failed' ? 'failed' : 'cancelled';
+  world.plan(stepMs(world), 'live roll back', migration.uuid, status);
 }
 
 /** Pauses the guest until everything is copied. */
@@ -81,6 +84,7 @@ export const liveHandlers = {
   'live post-copy': (world, { of: uuid }) => enterStatus(world, world.migration(uuid), 'running (post-copy)'),
   'live arrive': arrive,
   'live finish': finish,
+  'live release': (world, { of: uuid }) => world.unbook(uuid),
   'live lose': lose,
   'live roll back': rollBack,
   'live fail': (world, { of: uuid }) => {
@@ -320,12 +324,16 @@ function arrive(world: World, { of: uuid }: Event): void {
   if (harm?.what === 'guest stays paused') server.power = 3;
 }
 
+/** Nova releases the source just after it has completed a migration. After a late abort, a poll shall fall in between. */
+const LATE_RELEASE_MS = 10_000;
+
 function finish(world: World, { of: uuid }: Event): void {
   const migration = world.migration(uuid);
   const { fault, from } = migration;
   const server = world.server(migration.server);
   if (fault === 'allocation left')
     world.record({ what: 'allocation left', consumer: uuid, hypervisor: world.nameOf(from) });
+  else if (migration.aborting) world.plan(LATE_RELEASE_MS, 'live release', uuid);
   else world.unbook(uuid);
   if (fault === 'completed, not moved' && server !== undefined) server.task = null;
   enterStatus(world, migration, fault === 'failed, but moved' ? 'failed' : 'completed');

@@ -416,6 +416,25 @@ describe('a night with failing migrations, reboots or APIs', () => {
     expect((await rehearsal?.control.rows('failed-arrivals'))?.size).toBe(0);
   });
 
+  it.each([
+    ['there is another target', 9],
+    ['there is no other target', 3],
+  ])(
+    'a server counts as moved if the abort of its migration comes too late, and %s',
+    async (_, hypervisors) => {
+      const { says, world } = await night({
+        hypervisors,
+        servers: 3 * hypervisors,
+        rules: [{ what: 'never converges' }, { what: 'abort comes too late' }],
+      });
+
+      expect(says('hv01')).toMatch(/^done/);
+      expect(new Set(world.state.migrations.map(({ status }) => status))).toEqual(new Set(['completed']));
+      expect(world.log.filter(({ what }) => what === 'cordoned')).toHaveLength(1);
+      expect((await rehearsal?.control.rows('failed-arrivals'))?.size).toBe(0);
+    },
+  );
+
   it('does not treat a post-copy migration as stalled, although it reports no progress', async () => {
     const { says } = await night({
       rules: [{ when: { nth: 1 }, what: 'post-copy' }],

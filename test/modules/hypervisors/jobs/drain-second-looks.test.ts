@@ -178,6 +178,42 @@ it('does not count a server as moved while Placement still books it on the hyper
   expect(run.cloud.state.servers.b).toBe('ACTIVE on hv1');
 });
 
+it('does not say that a cold-migrated server has stayed if only its allocation has', async () => {
+  run.cloud.add(server('a', 'hv1', { metadata: { 'nightshift:drain': 'cold' } }));
+  run.cloud.faults.set('a', 'booked for ever');
+
+  const { result } = await run.start('reboot-hypervisor', {
+    hypervisor: 'hv1',
+    allow: { cold: true },
+    pollMs: 10_000,
+  });
+
+  expect(result).toMatchObject({
+    code: 'allocation-left',
+    why: expect.stringContaining('a has been migrated'),
+  });
+});
+
+it('does not call a migration aborted if it has completed first, and Placement keeps its allocation', async () => {
+  run.cloud.add(server('a', 'hv1'));
+  run.cloud.faults.set('a', 'stuck');
+  run.cloud.lostAborts = Infinity;
+  run.cloud.onCall = (call) => {
+    if (call === 'abort a') run.cloud.faults.set('a', 'booked for ever');
+  };
+  // The migration is found stuck when it is too late for another attempt.
+  run.before('migrate a off hv1', () => run.passUntil('04:26'));
+  const limits = { stalledAfterSeconds: 360, migrateAtLeastSeconds: 1800 };
+
+  const { result } = await run.start('reboot-hypervisor', { hypervisor: 'hv1', pollMs: 10_000, ...limits });
+
+  expect(run.cloud.state.servers.a).toBe('ACTIVE on hv2');
+  expect(result).toMatchObject({
+    code: 'allocation-left',
+    why: expect.stringContaining('a has been migrated'),
+  });
+});
+
 it('records a wait in the step that disables the hypervisor', async () => {
   run.cloud.add(server('a', 'hv1', { pinned: 'PCI device of class gpu' }));
   let wait: unknown;

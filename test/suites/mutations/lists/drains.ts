@@ -193,6 +193,11 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
+    'src/modules/hypervisors/drain/steps/abort-migration.ts',
+    [DRAIN_LOOKS],
+    [['a completed migration is called aborted', 'if (settling !== undefined) return undefined;', '']],
+  ),
+  ...mutantsOf(
     'src/modules/hypervisors/drain/steps/guest.ts',
     [DRAIN_LOOKS],
     [['a migration begins although it cannot end in time', '(ramMb / mbPerSecond) * 1000', '0']],

@@ -5,7 +5,7 @@ import type { Context } from '../../../../core/context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
 import type { Migration } from '../../../openstack/fleet/cloud.ts';
 import type { GuestMove, MigrationOutcome, MoveScope } from './guest.ts';
-import { readMoveStatus } from './move-status.ts';
+import { notSettledError, readMoveStatus, type Settling } from './move-status.ts';
 
 export const ABORT_MS = 3 * 60_000;
 /** Aborts are repeated after this many checks, because Nova silently loses those that come too early. */
@@ -25,9 +25,13 @@ export async function abortMigration(
   const { guest, from, settings } = move;
   let checks = 0;
   let aborted: Migration | undefined;
+  let settling: Settling | undefined;
   const tryToAbort = async (): Promise<AbortResult | undefined> => {
     const status = await readMoveStatus(ctx, move);
     if (status.kind === 'over') return status;
+    // The abort has come too late, and the server is about to count as moved.
+    settling = status.kind === 'settling' ? status : undefined;
+    if (settling !== undefined) return undefined;
     if (status.kind !== 'running') return { kind: 'stayed', migration: aborted };
     aborted = status.migration;
     if (checks === 0) log.info(`Aborting the migration of ${guest.name}.`, { server: guest.name });
@@ -39,6 +43,7 @@ export async function abortMigration(
 
   const ended = await poll(tryToAbort, { everyMs: settings.pollMs, withinMs: ABORT_MS, signal, timers });
   if (ended !== undefined) return ended;
+  if (settling !== undefined) throw notSettledError(move, settling);
   throw new PermanentError(
     `the migration of ${guest.name} off ${from} did not finish and could not be aborted`,
   );

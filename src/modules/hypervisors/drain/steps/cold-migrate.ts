@@ -17,7 +17,7 @@ import {
 } from './guest.ts';
 import { createInterruptionGuard, type InterruptionGuard } from './interruption-guards.ts';
 import { avoidStoppedKernels } from './migration-target.ts';
-import { explainFailure, readMoveStatus, verifyMove } from './move-status.ts';
+import { explainFailure, notSettledError, readMoveStatus, type Settling, verifyMove } from './move-status.ts';
 import { moveStep } from './record-move.ts';
 import { createClusterCheck } from './watch-cluster.ts';
 
@@ -57,6 +57,7 @@ class ColdMigration {
   #isConfirmed = false;
   /** The reason to give if the time runs out. */
   #whyPending = NOT_STARTED;
+  #settling: Settling | undefined;
 
   constructor(ctx: Context<unknown>, move: GuestMove, scope: StepScope) {
     this.#ctx = ctx;
@@ -70,6 +71,8 @@ class ColdMigration {
     const { guest, settings } = this.#move;
     const { signal, timers } = this.#scope;
     const ended = await poll(() => this.#advance(), { everyMs: settings.pollMs, withinMs, signal, timers });
+    if (ended === undefined && this.#settling !== undefined)
+      throw notSettledError(this.#move, this.#settling);
     if (ended === undefined)
       throw new PermanentError(
         joinClauses(`${this.#didNotLeave} within ${formatDuration(withinMs)}`, this.#whyPending),
@@ -82,10 +85,12 @@ class ColdMigration {
   /** Returns undefined to be called again. */
   async #advance(): Promise<MigrationOutcome | undefined> {
     const status = await readMoveStatus(this.#ctx, this.#move);
+    this.#settling = status.kind === 'settling' ? status : undefined;
     switch (status.kind) {
       case 'not-started':
         return this.#isRequested ? undefined : this.#request(status.server);
       case 'pending':
+      case 'settling':
         this.#whyPending = status.why;
         return undefined;
       case 'running':

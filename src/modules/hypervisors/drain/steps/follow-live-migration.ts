@@ -24,7 +24,7 @@ import {
 } from './guest.ts';
 import { isRefusal, type MigrationAttempts } from './migration-attempts.ts';
 import { MigrationTimer } from './migration-timer.ts';
-import { explainFailure, type MoveStatus, readMoveStatus } from './move-status.ts';
+import { explainFailure, type MoveStatus, notSettledError, readMoveStatus } from './move-status.ts';
 import { createClusterCheck } from './watch-cluster.ts';
 
 const NOT_STARTED = 'Nova accepted the request, but no migration started';
@@ -90,6 +90,7 @@ export class LiveMigration {
       case 'not-started':
         return this.#isRequested ? undefined : this.#request();
       case 'pending':
+      case 'settling':
         this.#whyPending = status.why;
         // The migration is no longer running, so its progress is meaningless.
         if (this.#timer.phase === 'running' || this.#timer.phase === 'post-copy') this.#timer.restart();
@@ -109,10 +110,7 @@ export class LiveMigration {
   async #escalateIfStuck(status: MoveStatus): Promise<MigrationOutcome | undefined> {
     const trouble = this.#timer.whyStuck();
     if (trouble === undefined) return undefined;
-    if (status.kind === 'pending' && status.hasLeft) {
-      const message = joinClauses(`${this.#move.guest.name} has been migrated`, status.why);
-      throw new PermanentError(message, { code: 'allocation-left' satisfies ObstacleCode });
-    }
+    if (status.kind === 'settling') throw notSettledError(this.#move, status);
     return this.#escalate(trouble, status.kind === 'running' ? status.migration : undefined);
   }
 

@@ -1,10 +1,13 @@
 /** Reads how far the move of a guest has come, from its migrations, the server and Placement. */
 
+import { PermanentError } from '../../../../common/errors.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context } from '../../../../core/context.ts';
 import type { Verdict } from '../../../../core/engine/job.ts';
 import { poll } from '../../../../core/steps/pause.ts';
 import type { Cloud, Migration, Server } from '../../../openstack/fleet/cloud.ts';
 import { isFinal } from '../../../openstack/fleet/is-final.ts';
+import type { ObstacleCode } from '../../names/obstacle.ts';
 import { describeServerCause } from '../../state/describe-server-cause.ts';
 import { withAbortsMarked } from '../aborted-migrations.ts';
 import { type DrainDecision, decideDrain } from '../drain-policy.ts';
@@ -17,10 +20,18 @@ import {
   type MoveScope,
 } from './guest.ts';
 
+export interface Settling {
+  readonly kind: 'settling';
+  readonly why: string;
+  readonly hasLeft: boolean;
+}
+
 export type MoveStatus =
   | { readonly kind: 'not-started'; readonly server: Server }
-  /** Another operation must end first. With `hasLeft`, only the server's allocation is still on the source. */
-  | { readonly kind: 'pending'; readonly why: string; readonly hasLeft?: true }
+  /** Another operation must end first. */
+  | { readonly kind: 'pending'; readonly why: string }
+  /** The migration has ended, but the server's record or allocation is still on the source. That is usually brief. */
+  | Settling
   | { readonly kind: 'running'; readonly migration: Migration }
   | { readonly kind: 'failed'; readonly why: string; readonly migration?: Migration }
   | { readonly kind: 'over'; readonly value: MigrationOutcome };
@@ -49,6 +60,13 @@ export async function verifyMove(ctx: Context<unknown>, move: GuestMove): Promis
   return status.kind === 'over' ? { happened: 'yes', value: status.value } : { happened: 'no' };
 }
 
+/** The failure of a move that has been settling for too long. */
+export function notSettledError({ guest, from }: GuestMove, { why, hasLeft }: Settling): PermanentError {
+  if (!hasLeft) return new PermanentError(joinClauses(`${guest.name} did not leave ${from}`, why));
+  const code: ObstacleCode = 'allocation-left';
+  return new PermanentError(joinClauses(`${guest.name} has been migrated`, why), { code });
+}
+
 function judgeOpenMigration({ from, guest }: GuestMove, server: Server, migration: Migration): MoveStatus {
   const isOurColdMigration =
     guest.by === 'cold' && migration.kind === 'migration' && migration.id !== guest.newest;
@@ -71,7 +89,7 @@ async function judgeArrival(
   const allocatedOn = await Promise.all(consumers.map((consumer) => cloud.allocatedOn(consumer)));
   if (allocatedOn.flat().includes(from)) {
     const why = `it is on ${to}, but Placement still has an allocation for it on ${from}`;
-    return { kind: 'pending', why, hasLeft: true };
+    return { kind: 'settling', why, hasLeft: true };
   }
   const inError = server.status === 'ERROR' ? true : undefined;
   return { kind: 'over', value: { how: 'moved', to, inError, needsWatch: server.isGuestPaused } };
@@ -82,7 +100,7 @@ async function judgeEndedMigration(cloud: Cloud, from: string, ended: Migration)
   const { id, status } = ended;
   if (status === 'completed' || status === 'confirmed') {
     const why = `its migration ${id} is ${status}, but Nova still shows the server on ${from}`;
-    return { kind: 'pending', why };
+    return { kind: 'settling', why, hasLeft: false };
   }
   const [migration = ended] = await markAborts(cloud, [ended]);
   const to = migration.to === undefined ? '' : ` to ${migration.to}`;

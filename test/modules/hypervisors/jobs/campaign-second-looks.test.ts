@@ -63,6 +63,20 @@ describe('a campaign', () => {
     },
   );
 
+  it.each([
+    ['waits for its ring', { rings: [{ hypervisors: 1 }, 'all'] }],
+    ['is over the limit', { limit: 1 }],
+  ])('reports a hypervisor as down that %s and fails during the night', async (_, options) => {
+    run.before('review the night', ({ cloud }) => cloud.hosts.get('hv2')!.hang());
+
+    const { report } = await run.start('reboot-hypervisors', { hosts: ['hv1', 'hv2'], ...options });
+
+    const items = report?.sections?.flatMap((section) => section.items ?? []) ?? [];
+    const aboutHv2 = items.filter(({ facts }) => String(facts?.hypervisors) === 'hv2');
+    expect(new Set(aboutHv2.map(({ code }) => code))).toEqual(new Set(['service-down']));
+    expect(report?.headline).toContain('1 is down');
+  });
+
   it('does not drain a hypervisor a second time once the health check has failed', async () => {
     run.cloud.add(server('a', 'hv1'));
     run.cloud.faults.set('a', 'rolled back');

@@ -46,6 +46,11 @@ export const VIEWS = [
   ...mutantsOf(`${SOURCE}/campaign/steps/review-hypervisors.ts`, VIEW, [
     ['the plan of a trial is stored', 'if (!usesSiteRules) continue;', ''],
   ]),
+  ...mutantsOf(
+    `${SOURCE}/campaign/steps/review-hypervisors.ts`,
+    ['test/modules/hypervisors/jobs/campaign-second-looks.test.ts'],
+    [['nothing is in the way of a hypervisor that went down in the night', 'up !== seen?.up', 'false']],
+  ),
   ...mutantsOf(`${SOURCE}/state/validity.ts`, VIEW, [
     ['nothing is ever outdated', 'stored.fingerprint !== fingerprint', 'false'],
   ]),

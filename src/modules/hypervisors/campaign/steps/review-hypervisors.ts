@@ -58,7 +58,7 @@ export async function recordObstacles(
     const needs = await readOpenNeeds(scope, Object.keys(plannerInput.needs));
     await reviewHypervisors(ctx, scope, { site: readCampaignSite(ctx), needs, waitingRunIds });
   }
-  await recordDisabledByOthers(scope, plannerInput.fleet);
+  await recordServices(scope, plannerInput.fleet);
   const now = scope.now().getTime();
   const siteOfRun = { ...readConfiguredSite(ctx), rules: site.options, armed: plannerInput.armed };
   const stored = await readStoredFacts(stepSource(scope), siteOfRun, now);
@@ -84,12 +84,15 @@ export async function recordObstacles(
   return groupObstructed(statuses);
 }
 
-/** A campaign that was frozen plans again days after its check of the fleet, and then knows more than the views. */
-async function recordDisabledByOthers(scope: StepScope, { hypervisors }: Fleet): Promise<void> {
+/** A campaign plans again hours after its check of the fleet, or days after a freeze, and then knows more than the views. */
+async function recordServices(scope: StepScope, { hypervisors }: Fleet): Promise<void> {
   const lastSeen = await scope.table(LAST_SEEN).all();
-  for (const { name, disabled } of hypervisors)
-    if (disabled !== undefined && !isOwnReason(disabled) && lastSeen.get(name)?.disabled === undefined)
-      await recordHypervisorChange(scope, name, { disabled });
+  for (const { name, up, disabled } of hypervisors) {
+    const seen = lastSeen.get(name);
+    if (disabled !== undefined && !isOwnReason(disabled) && seen?.disabled === undefined)
+      await recordHypervisorChange(scope, name, { up, disabled });
+    else if (up !== seen?.up) await recordHypervisorChange(scope, name, { up });
+  }
 }
 
 /** Replaces the stored answer of the host with the one that it has given under this run's options. */

@@ -12,11 +12,13 @@ export async function recordFleetCheck({ table, now }: StepScope, check: FleetCh
   for (const [name, seen] of after) rows.set(name, seen);
 }
 
-/** Records what a run has done to a hypervisor. `disabled: undefined` means that the run has enabled it. */
+/** Records what a run has done to a hypervisor, or has seen of it. `disabled: undefined` means that the run has enabled it. */
 export async function recordHypervisorChange(
   { table }: StepScope,
   name: string,
-  change: Pick<SeenHypervisor, 'disabled' | 'switchedAt' | 'drainedSince' | 'updatesAfterReboot'>,
+  change: Partial<
+    Pick<SeenHypervisor, 'up' | 'disabled' | 'switchedAt' | 'drainedSince' | 'updatesAfterReboot'>
+  >,
 ): Promise<void> {
   const seen = await table(LAST_SEEN).get(name);
   if (seen !== undefined) table(LAST_SEEN).set(name, { ...seen, ...change });

@@ -1,11 +1,11 @@
 /** Whether a deadline will be met, from the due date and the estimate of each machine. */
 
 import { formatCount, formatDay, formatList } from '../../../common/format.ts';
-import { HOUR_MS } from '../../../common/time/duration.ts';
 import type { EpochMs, Present } from '../../../common/time/instant.ts';
 import { localDay } from '../../../common/time/local-time.ts';
 import type { PatchDelay } from './patch-delay.ts';
 import { lastDate, type PatchEstimate } from './patch-estimate.ts';
+import { SAME_DATE_MS } from './urgency.ts';
 
 export interface DueMachine {
   readonly name: string;
@@ -65,8 +65,7 @@ export function judgeDeadline(machines: readonly DueMachine[], now: EpochMs): De
   const worst = byKind[kind] ?? [];
   const deadline = Math.min(...worst.map(({ dueAt }) => dueAt));
   const atRisk = [Outlook.overdue, Outlook.late, Outlook.needsSomebody].flatMap((risk) => byKind[risk] ?? []);
-  // An hour of tolerance is needed, because the due dates from one fleet check differ by minutes.
-  const missingDeadline = atRisk.filter(({ dueAt }) => dueAt < deadline + HOUR_MS);
+  const missingDeadline = atRisk.filter(({ dueAt }) => dueAt < deadline + SAME_DATE_MS);
   return {
     kind,
     deadline,

@@ -1,4 +1,5 @@
 /** Which of two hypervisors is more urgent. */
+import { HOUR_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 
 export type Urgency = {
@@ -14,6 +15,19 @@ export type Urgency = {
 export type Urgencies = Readonly<Record<string, Urgency>>;
 
 const NEVER = Number.MAX_SAFE_INTEGER;
+/** The due dates from one fleet check differ by up to this much, because each counts from the answer of its host. */
+export const SAME_DATE_MS = HOUR_MS;
+
+/** Replaces dates that are close together by the earliest of them, so that the speed of an answer does not decide the order. */
+export function alignDates(dates: Readonly<Record<string, EpochMs>>): Record<string, EpochMs> {
+  const aligned: Record<string, EpochMs> = {};
+  let shared = -Infinity;
+  for (const [name, at] of Object.entries(dates).toSorted(([, a], [, b]) => a - b)) {
+    if (at >= shared + SAME_DATE_MS) shared = at;
+    aligned[name] = shared;
+  }
+  return aligned;
+}
 
 export function byDueDate(a: Urgency, b: Urgency): number {
   return (a.dueAt ?? NEVER) - (b.dueAt ?? NEVER);

@@ -1,6 +1,6 @@
 /** A site that states only `patchWithin`: its deadlines, mails, advice and evidence. */
 import { expect, it } from 'vitest';
-import { DAY_MS } from '../../../../src/common/time/duration.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { explainSubject } from '../../../../src/core/actions/explain.ts';
 import { SHOW_STATUS } from '../../../../src/core/actions/status.ts';
 import { moduleMetrics } from '../../../../src/core/http/module-metrics.ts';
@@ -177,4 +177,25 @@ it('says in a dry run by day how many hypervisors fit into the window', async ()
     /2 would be rebooted in this run,? and 1 would probably not fit into the window/,
   );
   expect(report?.lines?.join()).toContain('3 hypervisors should be done by Tue 12 Jan');
+});
+
+it.each([
+  ['a minute', 'hv2', MINUTE_MS],
+  ['two hours', 'hv1', 2 * HOUR_MS],
+])('if the empty hv2 shows an update %s after hv1, %s goes first', async (_, first, delayMs) => {
+  const edit = { top: { patchWithin: '7d' }, options: { install: 'needed', limit: 1 } };
+  const fleet = smallFleet({ hypervisors: 2, each: 1 });
+  await using site = await openConfiguredSite(edit, {
+    ...fleet,
+    servers: fleet.servers.slice(0, 1),
+  });
+  for (const host of site.hosts) {
+    host.packages = { mirror: { kernel: FIXED_KERNEL } };
+    await site.dryRun();
+    await site.pass(delayMs);
+  }
+
+  await site.night();
+
+  expect(site.world.log.filter(({ what }) => what === 'cordoned')).toMatchObject([{ hypervisor: first }]);
 });

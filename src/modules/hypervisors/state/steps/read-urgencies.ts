@@ -3,7 +3,7 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { LAST_SEEN } from '../../tables/last-seen.ts';
 import { type DueMachine, earliestDueDates } from '../deadline-outlook.ts';
-import type { Urgencies, Urgency } from '../urgency.ts';
+import { alignDates, type Urgencies, type Urgency } from '../urgency.ts';
 import { readViewInStep } from './read-view.ts';
 
 /** `ownDeadline` comes from the run's option `by`, and may not be stored yet. */
@@ -13,18 +13,23 @@ export async function readUrgencies(
   ownDeadline?: EpochMs,
 ): Promise<Urgencies> {
   const { dueMachines, fixes, manualDeadlines } = await readViewInStep(ctx, scope);
-  const dueDates = earliestDueDates(dueMachines.filter(isHelpedByReboot));
+  const dueDates = alignDates(earliestDueDates(dueMachines.filter(isHelpedByReboot)));
   const dueByFixOrOption = [...fixes, ...manualDeadlines].flatMap((source) => source.dueMachines);
   const urgentNames = new Set(dueByFixOrOption.filter(isHelpedByReboot).map(({ name }) => name));
+  const lastSeen = await scope.table(LAST_SEEN).all();
+  const unpatchedSince = [...lastSeen].flatMap(([name, { unpatched }]) =>
+    unpatched ? [[name, unpatched.since] as const] : [],
+  );
+  const pendingSince = alignDates(Object.fromEntries(unpatchedSince));
   const urgencies: Record<string, Urgency> = {};
-  for (const [name, { unpatched }] of await scope.table(LAST_SEEN).all()) {
+  for (const name of lastSeen.keys()) {
     const deadlines = [dueDates[name], ownDeadline].filter((deadline) => deadline !== undefined);
     const hasDeadline = deadlines.length > 0;
     const isDueOnlyByRule = hasDeadline && ownDeadline === undefined && !urgentNames.has(name);
     urgencies[name] = {
       dueAt: hasDeadline ? Math.min(...deadlines) : undefined,
       mayWait: isDueOnlyByRule || undefined,
-      pendingSince: unpatched?.since,
+      pendingSince: pendingSince[name],
     };
   }
   return urgencies;

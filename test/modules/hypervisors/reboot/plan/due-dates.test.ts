@@ -1,10 +1,12 @@
 /** Due dates, and what follows from them: the order of reboots, the time for an answer, and what is worth emptying. */
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { DAY_MS } from '../../../../../src/common/time/duration.ts';
+import { DAY_MS, HOUR_MS } from '../../../../../src/common/time/duration.ts';
 import { mostUrgent } from '../../../../../src/modules/defragment/reboot-candidates.ts';
 import { termsForAnswer } from '../../../../../src/modules/hypervisors/drain/consent-mails.ts';
 import { planReboots } from '../../../../../src/modules/hypervisors/reboot/plan/reboot-order.ts';
 import { sortForReboot } from '../../../../../src/modules/hypervisors/reboot/plan/reboot-sort-order.ts';
+import { alignDates } from '../../../../../src/modules/hypervisors/state/urgency.ts';
 import { question } from '../../support/plan-question.ts';
 
 it('reboots by due date and then by age, although the hypervisors rebooted last would be quicker', () => {
@@ -17,6 +19,20 @@ it('reboots by due date and then by age, although the hypervisors rebooted last 
   };
   const { order } = planReboots(question(load, { urgencies }));
   expect(order.map(({ name }) => name)).toEqual(['early', 'late', 'old', 'fresh']);
+});
+
+it('aligns dates without postponing one, advancing one by an hour, or reversing two', () => {
+  fc.assert(
+    fc.property(fc.array(fc.nat(5 * HOUR_MS)), (times) => {
+      const sorted = times.toSorted((a, b) => a - b);
+      const aligned = alignDates(Object.fromEntries(sorted.map((at, i) => [`hv${i}`, at]).toReversed()));
+      for (const [i, at] of sorted.entries()) {
+        expect(at - aligned[`hv${i}`]!).toSatisfy((gap: number) => gap >= 0 && gap < HOUR_MS);
+        const step = aligned[`hv${i}`]! - (aligned[`hv${i - 1}`] ?? -Infinity);
+        expect(step).toSatisfy((ms: number) => ms === 0 || ms >= HOUR_MS);
+      }
+    }),
+  );
 });
 
 it('lets a hypervisor without a due date go first to make room', () => {

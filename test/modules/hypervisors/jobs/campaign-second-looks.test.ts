@@ -1,6 +1,7 @@
 /** Campaigns and drains for maintenance check again before each change: the tests change the world in between. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { namesInItem } from '../../../../src/modules/hypervisors/state/obstructed.ts';
 import { PLAN_OBSTACLES } from '../../../../src/modules/hypervisors/tables/plan-obstacles.ts';
 import { WAITING_HYPERVISORS } from '../../../../src/modules/hypervisors/tables/waiting-hypervisors.ts';
 import { server, size } from '../../../support/builders.ts';
@@ -72,7 +73,7 @@ describe('a campaign', () => {
     const { report } = await run.start('reboot-hypervisors', { hosts: ['hv1', 'hv2'], ...options });
 
     const items = report?.sections?.flatMap((section) => section.items ?? []) ?? [];
-    const aboutHv2 = items.filter(({ facts }) => String(facts?.hypervisors) === 'hv2');
+    const aboutHv2 = items.filter((item) => namesInItem(item).includes('hv2'));
     expect(new Set(aboutHv2.map(({ code }) => code))).toEqual(new Set(['service-down']));
     expect(report?.headline).toContain('1 is down');
   });

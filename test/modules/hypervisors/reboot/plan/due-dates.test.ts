@@ -1,5 +1,5 @@
 /** Due dates, and what follows from them: the order of reboots, the time for an answer, and what is worth emptying. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS } from '../../../../../src/common/time/duration.ts';
 import { mostUrgent } from '../../../../../src/modules/defragment/reboot-candidates.ts';

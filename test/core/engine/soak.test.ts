@@ -80,6 +80,8 @@ class Fleet {
       victim.signal('SIGKILL');
       await victim.ended;
       this.killed.add(victim.pid);
+      // A daemon that started after `end()` would outlive the test, and keep Vitest from exiting.
+      if (this.#over) return;
       const coming = this.#add().finally(() => this.#coming.delete(coming));
       this.#coming.add(coming);
     }

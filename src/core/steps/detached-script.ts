@@ -136,7 +136,8 @@ echo $code 1<>"$dir/exit"`;
  *     join        records the running command as the requested try
  *     forestall   records a try that has not arrived yet as stopped
  *     copy        prints the file `$1` from byte `$2` on, and sets `$size`
- *     members     sets `$found` to the processes of `$sessions` and their descendants
+ *     members     sets `$found` to the processes of `$sessions` and their descendants. Each session takes two passes,
+ *                 because a child that has left it can be listed before its parent
  *     await_end   exits the script if all of them end within `$1` seconds
  *     signal      sends them the signal `$1`, through sudo as the user `$2` if necessary
  *
@@ -232,15 +233,15 @@ follow() {
 }
 
 members() {
-  found= more=1
-  while [ "$more" ]; do
-    more=
+  found= passes=2
+  while [ "$passes" -gt 0 ]; do
+    passes=$((passes - 1))
     for stat in /proc/[0-9]*/stat; do
       { read -r line <"$stat"; } 2>/dev/null || continue
       set -- \${line%% *} \${line##*) }
       case "$2$found " in Z*|*" $1 "*) continue ;; esac
       case " $sessions " in *" $5 "*) ;; *)
-        case "$found " in *" $3 "*) sessions="$sessions $5" more=1 ;; *) continue ;; esac
+        case "$found " in *" $3 "*) sessions="$sessions $5" passes=2 ;; *) continue ;; esac
       esac
       found="$found $1"
     done

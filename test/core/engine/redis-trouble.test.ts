@@ -3,14 +3,17 @@ import { execSync, spawn } from 'node:child_process';
 import { appendFileSync, cpSync, globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { Engine } from '../../../src/core/engine/engine.ts';
+import { RedisDistrusted } from '../../../src/core/engine/errors.ts';
 import {
   ensurePrivateRedis,
   findServer,
   leavePrivateRedis,
 } from '../../../src/core/engine/redis/private-redis.ts';
 import { openRedis, type RedisAccess } from '../../../src/core/engine/redis/redis.ts';
+import { RedisTrust } from '../../../src/core/engine/redis/redis-trust.ts';
+import { scriptsOn } from '../../../src/core/engine/redis/scripts.ts';
 import { eventually, openTestBed, type TestBed } from '../../support/engine.ts';
 import { CLI, type Context, gate, jobOf, KIM, until } from './support/jobs.ts';
 import { gone, lives, privatePid, type RedisServer, redisServer } from './support/redis-server.ts';
@@ -146,6 +149,38 @@ describe('a Redis that has lost data', () => {
 
     expect(engine.doubt).toContain('Redis');
     redis.disconnect();
+  });
+
+  it('trusts an accepted Redis although it refuses a request that was sent during the acceptance', async () => {
+    const redis = testBed.redis.connect();
+    onTestFinished(() => redis.disconnect());
+    const trust = new RedisTrust(join(testBed.stateDir, 'mark.json'), '{nightshift}:meta');
+    const call = scriptsOn(redis, '{nightshift}', trust);
+    await trust.check(redis);
+    await redis.flushall();
+    await call('accept-redis', { by: 'kim', newEpoch: 'new', replaces: [trust.epoch], waitingFor: '' });
+
+    const request = call('reap-stale-runs', {});
+    trust.accept('new', 1);
+
+    await expect(request).rejects.toMatchObject({ name: 'RedisDistrusted', isAcceptable: false });
+    expect(trust.doubt).toBeUndefined();
+  });
+
+  it('refuses to accept a data loss that was already accepted on another machine, and leaves newer runs alone', async () => {
+    const redis = testBed.redis.connect();
+    onTestFinished(() => redis.disconnect());
+    const here = await machine('here');
+    const there = await machine('there');
+    await redis.flushall();
+    for (const engine of [here, there])
+      await expect(engine.create({ job: 'try', ...CLI })).rejects.toThrow(RedisDistrusted);
+    await here.control.acceptRedis({ by: 'kim' });
+    const id = await here.create({ job: 'try', ...CLI });
+
+    await expect(there.control.acceptRedis({ by: 'kim' })).rejects.toThrow('Redis is already trusted');
+
+    expect(await here.runs.state(id)).toBe('queued');
   });
 
   it('after Redis is restored from a backup, starts no queued or scheduled run that may have been executed since the backup', async () => {

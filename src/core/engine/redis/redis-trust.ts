@@ -132,9 +132,12 @@ export class RedisTrust {
     this.#saveSoon();
   }
 
-  /** Called when a script was refused: nothing is started until `check` or `accept` clears the doubt. */
-  distrust(): void {
-    this.#doubt ??= 'Redis has lost Nightshift data';
+  /**
+   * Called when a script was refused: nothing is started until `check` or `accept` clears the doubt. A script that was
+   * sent with an earlier epoch raises no doubt, because that loss has been accepted since.
+   */
+  distrust(sentEpoch: string): void {
+    if (sentEpoch === this.#epoch) this.#doubt ??= 'Redis has lost Nightshift data';
   }
 
   /** Called after a person accepted Redis as it is; `epoch` is the new epoch. */

@@ -98,6 +98,8 @@ const STARTS_WORK: ReadonlySet<ScriptName> = new Set([
   'take-mail',
 ]);
 const RETRY_MS = 250;
+const ACCEPTED_MEANWHILE =
+  'Redis refused this request, because an operator was accepting a data loss at the same time. Try again';
 /** How JSON escapes an unpaired surrogate; complete pairs are not escaped. */
 const UNPAIRED_SURROGATE = '\\ud';
 
@@ -126,19 +128,22 @@ export function scriptsOn(redis: Redis, prefix: string, trust: RedisTrust): Call
       if (fault !== undefined) throw new RedisDistrusted(fault, { isAcceptable: false });
     }
     const script = scripts.get(name) ?? define(name);
-    const run = (): Promise<unknown[]> => {
-      const json = jsonForLua({ ...args, epoch: trust.epoch, mark: trust.seq, format: DATA_FORMAT });
-      return blob === undefined ? script(prefix, json) : script(prefix, json, blob);
-    };
-    const answer = await retryWhileUnavailable(run);
+    const { sentEpoch, answer } = await retryWhileUnavailable(async () => {
+      const { epoch } = trust;
+      const json = jsonForLua({ ...args, epoch, mark: trust.seq, format: DATA_FORMAT });
+      const reply = blob === undefined ? script(prefix, json) : script(prefix, json, blob);
+      return { sentEpoch: epoch, answer: await reply };
+    });
     const [verdict, seq] = answer;
     if (verdict === 'FORMAT') {
       await trust.check(redis);
       throw new RedisDistrusted(trust.doubt, { isAcceptable: false });
     }
     if (verdict === 'EPOCH' || verdict === 'ROLLBACK') {
-      trust.distrust();
-      throw new RedisDistrusted(trust.doubt);
+      trust.distrust(sentEpoch);
+      throw new RedisDistrusted(trust.doubt ?? ACCEPTED_MEANWHILE, {
+        isAcceptable: trust.doubt !== undefined,
+      });
     }
     if (verdict === 'FENCE' || verdict === 'GONE')
       throw new FenceLost(`this process no longer owns the run (${verdict})`);

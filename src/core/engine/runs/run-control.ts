@@ -258,7 +258,9 @@ export class RunControl {
    * `isRestored` says that Redis is an old copy, which cannot be noticed if the state directory is just as old.
    */
   async acceptRedis({ by }: Pick<Actor, 'by'>, { isRestored = false } = {}): Promise<number> {
-    const { call, trust } = this.#options;
+    const { call, trust, redis, prefix } = this.#options;
+    // Somebody may have accepted the loss on another machine since this process last looked.
+    await trust.check(redis);
     if (trust.doubt === undefined && !isRestored)
       throw new RefusedError(
         'Redis is already trusted, so nothing was changed. If you have restored it from a backup, add --restored',
@@ -271,7 +273,6 @@ export class RunControl {
       replaces: [trust.epoch],
       waitingFor: WAIT_AFTER_DATA_LOSS,
     });
-    const { redis, prefix } = this.#options;
     trust.accept(newEpoch, Number((await redis.hget(`${prefix}:meta`, 'seq')) ?? 0));
     return Number(rest[0]);
   }

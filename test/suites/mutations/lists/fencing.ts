@@ -2,6 +2,7 @@
 import { mutantsOf } from '../mutant.ts';
 
 const FENCING_TESTS = 'test/core/engine/fencing.test.ts';
+const DATA_LOSS_TESTS = 'test/core/engine/redis-trouble.test.ts';
 
 export const FENCING = [
   ...mutantsOf(
@@ -20,6 +21,16 @@ export const FENCING = [
     'src/core/engine/lua/prelude/basics.lua',
     [FENCING_TESTS],
     [['a daemon writes to a Redis that was rolled back', "tonumber(seq or '0') < args.mark", 'false']],
+  ),
+  ...mutantsOf(
+    'src/core/engine/redis/redis-trust.ts',
+    [DATA_LOSS_TESTS],
+    [['a late refusal reports a data loss that was already accepted', 'sentEpoch === this.#epoch', 'true']],
+  ),
+  ...mutantsOf(
+    'src/core/engine/runs/run-control.ts',
+    [DATA_LOSS_TESTS],
+    [['one data loss is accepted twice', 'await trust.check(redis);', '']],
   ),
   ...mutantsOf(
     'src/core/engine/lua/begin-step.lua',

@@ -7,6 +7,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
 import { DAY_MS, HOUR_MS } from '../../common/time/duration.ts';
 import { Engine, type EngineOptions, type Timings } from './engine.ts';
+import { RedisDistrusted } from './errors.ts';
 import type { Outcome } from './execution/execution.ts';
 import type { CallScript, ScriptName } from './redis/scripts.ts';
 import { type VirtualClock, virtualClock } from './virtual-clock.ts';
@@ -150,7 +151,8 @@ export async function openVirtualEngine<Clients extends object>(
       await engine.sendMails();
       if (ENDS.has(outcome)) ended.add(id);
     } catch (error) {
-      failure ??= { error };
+      // A daemon too outlives a loss of data, and sends its mails once an operator has accepted that.
+      if (!(error instanceof RedisDistrusted)) failure ??= { error };
     } finally {
       active.delete(id);
     }

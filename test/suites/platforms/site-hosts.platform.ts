@@ -24,7 +24,7 @@ const qemu = (version: string, names = ['qemu-system-x86', 'qemu-system-common',
 
 describe.skipIf(process.getuid?.() !== 0 || !DnfRoot.isInstalled).each([
   { programs: "this machine's programs", root: () => '/' },
-  { programs: 'apt 3 and dnf 5', root: () => provideRoot('forky', 'make-package-root') },
+  { programs: 'apt 3 and dnf 5', root: () => provideRoot('package-host', 'make-package-root') },
 ])('with $programs', ({ root }) => {
   describe('an Ubuntu host', () => {
     const open = (installed: readonly Built[] = [], system = 'ubuntu 24.04') =>

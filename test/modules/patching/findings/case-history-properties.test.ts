@@ -62,6 +62,28 @@ const REOPENED_REBOOT = [
   poll(hoursLater(200), [host('db', [], { rebootRequired: true })], { complete: false }),
 ];
 
+const reportAt = (hours: number) =>
+  host('ml', [finding('CVE-2026-1', { tags: ['High'] })], { lastReport: hoursLater(hours).toISOString() });
+
+/** Pakiti goes on listing the last report from an earlier address, after the patched server has left the list. */
+const ONLY_THE_OLD_REPORT_REMAINS = [
+  poll(hoursLater(2), [reportAt(1), reportAt(2)], { listsClean: false }),
+  poll(hoursLater(3), [reportAt(1)], { listsClean: false }),
+];
+
+/** Whether the feed has already listed two reports of this host at once, of which neither is older than this one. */
+function wasReplaced(
+  { hostname, lastReport }: Poll['hosts'][number],
+  feed: string,
+  earlier: readonly Poll[],
+) {
+  if (lastReport === undefined) return false;
+  return earlier.some((one) => {
+    const times = one.hosts.flatMap((other) => (other.hostname === hostname ? (other.lastReport ?? []) : []));
+    return one.feed === feed && new Set(times.filter((time) => time >= lastReport)).size > 1;
+  });
+}
+
 const memory = (afterCompletePolls = 2) =>
   new Memory({ servers: servers(...NAMES), policy: policy({ resolve: { afterCompletePolls } }) });
 
@@ -109,7 +131,9 @@ describe('for any sequence of polls', () => {
       fc.property(history, fc.integer({ min: 1, max: 4 }), (polls, needed) => {
         // By finding and feed: complete polls since the feed last showed it.
         const without = new Map<string, Map<string, number>>();
-        walk(polls, memory(needed), ({ feed, complete, hosts }, before, after) => {
+        const earlier: Poll[] = [];
+        walk(polls, memory(needed), (latest, before, after) => {
+          const { feed, complete, hosts } = latest;
           for (const [key, { resolvedAt }] of after) {
             const [name, id] = key.split(' ') as [string, string];
             const counts = without.get(key) ?? new Map<string, number>();
@@ -121,15 +145,17 @@ describe('for any sequence of polls', () => {
                 hostname === name && findings.some((each) => each.id === id && !each.tags.includes('Info')),
             );
             if (!CVES.includes(id)) continue;
-            if (showers.length > 0 && hosts.filter(({ hostname }) => hostname === name).length === 1)
+            const isListedOnce = hosts.filter(({ hostname }) => hostname === name).length === 1;
+            if (isListedOnce && showers.some((report) => !wasReplaced(report, feed, earlier)))
               counts.set(feed, 0);
             else if (complete && counts.has(feed)) counts.set(feed, counts.get(feed)! + 1);
             if (resolvedAt !== undefined && before.has(key) && wasOpen)
               for (const count of counts.values()) expect(count).toBeGreaterThanOrEqual(needed);
           }
+          earlier.push(latest);
         });
       }),
-      { numRuns: upTo(100) },
+      { numRuns: upTo(100), examples: [[ONLY_THE_OLD_REPORT_REMAINS, 1]] },
     );
   });
 

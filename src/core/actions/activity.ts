@@ -95,6 +95,7 @@ const PHRASES: AuditPhrases = {
   kill: 'killed a run',
   resume: 'resumed a run',
   decide: 'decided the outcome of a step',
+  verify: 'checked the outcome of a step again',
   'sign-out': 'ended a session',
   freeze: 'froze all jobs',
   halt: 'halted all jobs',

@@ -33,7 +33,7 @@ export function decisionMail({ run, step, evidence, ...site }: UnknownStep): Mai
     sections: [
       {
         key: 'summary',
-        text: 'Nightshift started the step but does not know whether it completed. It will not retry the step until you have checked.',
+        text: 'Nightshift started the step but does not know whether it completed. It will not retry the step while that is unknown.',
       },
       decideSection({ text: toSentences(evidence), actions }),
     ],

@@ -56,7 +56,7 @@ it('says what is known about a step whose outcome is unknown, and links to each 
   expect(mail?.text).toMatchInlineSnapshot(`
     "Did the step "reboot hv07" of upgrade happen?
 
-    Nightshift started the step but does not know whether it completed. It will not retry the step until you have checked.
+    Nightshift started the step but does not know whether it completed. It will not retry the step while that is unknown.
 
     Decide
       The host does not answer.

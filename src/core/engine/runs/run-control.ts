@@ -187,6 +187,23 @@ export class RunControl {
   }
 
   /**
+   * Lets steps with an unknown outcome call their `verify` again, as they would after a crash. It leaves alone a step that
+   * a person has decided on meanwhile, and a run that is no longer waiting for a decision.
+   */
+  async verifyAgain(id: string, steps: readonly string[], actor: Actor): Promise<void> {
+    const { journal, fence } = await this.#journal(id);
+    const { state, outdated } = await this.#get(id);
+    if (state !== 'needs-decision' || outdated) return;
+    const reopened = steps.flatMap((key): [string, StepRecord][] => {
+      const record = journal.get(key);
+      const isUndecided = record?.state === 'unknown' && !record.again;
+      return isUndecided && record.effect === 'verify' ? [[key, { ...record, state: 'begun' }]] : [];
+    });
+    if (reopened.length > 0)
+      await this.#amend(id, fence, { ...actor, act: 'verify', records: serialized(reopened) });
+  }
+
+  /**
    * Resumes a run from its last completed step: one that failed (its failed step and everything after it are
    * tried again), was killed, or was parked for a person. One with an undecided step needs `decide`. A run with
    * an outdated journal ends instead. Returns the id of the run that continues the work, if there is one.

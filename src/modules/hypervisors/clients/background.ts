@@ -6,6 +6,7 @@ import { harmWatch } from '../drain/harm/clients/watch-between-runs.ts';
 import { ROLL_SERVICES_JOB } from '../names/jobs.ts';
 import { orphanWatch } from '../orphans/clients/compare-with-nova.ts';
 import { outageWatch } from './resume-after-outage.ts';
+import { unknownMoveWatch } from './verify-after-outage.ts';
 import { deadlineWatch } from './watch-deadlines.ts';
 import { ownerWatch } from './watch-owner-lists.ts';
 
@@ -16,7 +17,9 @@ export default function listBackgroundWork(installation: BackgroundContext): Bac
   const mayRebootControllers = !config.dryRun && Boolean(config.jobs[ROLL_SERVICES_JOB]?.armed);
   const periodicTasks = [
     ...(mayRebootHypervisors
-      ? [orphanWatch, outageWatch, ownerWatch, deadlineWatch].map((watch) => watch(installation))
+      ? [orphanWatch, outageWatch, unknownMoveWatch, ownerWatch, deadlineWatch].map((watch) =>
+          watch(installation),
+        )
       : []),
     ...(mayRebootHypervisors || mayRebootControllers ? [harmWatch(installation)] : []),
   ];

@@ -68,6 +68,19 @@ export function listMovesIn(
   return [...begun, ...listed.values().map((guest): JournaledMove => ({ ...guest, outcome }))];
 }
 
+/** A step that could not find out whether it has moved or stopped its server. */
+export interface UnknownMove extends Pick<MoveDetails, 'id' | 'source'> {
+  readonly key: string;
+}
+
+export function listUnknownMoves(journal: readonly JournalEntry[]): UnknownMove[] {
+  return journal.flatMap(({ key, state, phase, details }) => {
+    const { id, source } = (details ?? {}) as Partial<MoveDetails>;
+    const isMove = phase === 'drain' && id !== undefined && source !== undefined;
+    return isMove && state === 'unknown' ? [{ key, id, source }] : [];
+  });
+}
+
 /** The key of the step that waits for the shutdown that the step `stopKey` has requested. */
 export function shutdownKey(stopKey: string): string {
   return `wait after ${stopKey}`;

@@ -5,6 +5,7 @@ const DRAIN = 'src/modules/hypervisors/drain';
 const HARM = ['test/modules/hypervisors/nights/harm.test.ts'];
 const HEALTHY = ['test/modules/hypervisors/nights/healthy-servers.test.ts'];
 const ONE_LOOK = ['test/modules/hypervisors/drain/steps/find-harm.test.ts'];
+const OUTAGE_DURING_MOVE = ['test/modules/hypervisors/nights/outage-during-move.system.test.ts'];
 const CRASH_RULES = ['test/modules/hypervisors/state/crashes.test.ts'];
 const ROLLOUT = ['test/modules/hypervisors/nights/rollout.system.test.ts'];
 const RINGS = ['test/modules/hypervisors/reboot/plan/rings.test.ts'];
@@ -29,13 +30,27 @@ export const HARM_GUARDS = [
       ],
     ],
   ),
+  ...mutantsOf('src/modules/hypervisors/clients/verify-after-outage.ts', OUTAGE_DURING_MOVE, [
+    ['a claimed hypervisor is rebooted after an outage', 'await isAnySourceClaimed(moves)', 'false'],
+    ['a run is woken again and again while Placement is away', 'await cloud.allocatedOn(id);', ''],
+  ]),
+  ...mutantsOf('src/modules/hypervisors/drain/steps/record-move.ts', OUTAGE_DURING_MOVE, [
+    ['the watch of a server leaves out an outage', 'await readArrivalTime(ctx, scope, move)', 'undefined'],
+  ]),
+  ...mutantsOf('src/core/engine/runs/run-control.ts', OUTAGE_DURING_MOVE, [
+    ['a step of an outdated journal is verified again', "state !== 'needs-decision' || outdated", 'false'],
+  ]),
   ...mutantsOf('src/modules/hypervisors/state/crashes.ts', CRASH_RULES, [
     [
       'nineteen machines prove a kernel',
       'provingMachines.length >= PROVEN_BY',
       'provingMachines.length >= PROVEN_BY - 1',
     ],
-    ['two crashes do not stop a proven kernel', 'crashesWithinADay.length >= 2', 'thatDay.length > 2'],
+    [
+      'two crashes do not stop a proven kernel',
+      'crashesWithinADay.length >= 2',
+      'crashesWithinADay.length > 2',
+    ],
   ]),
   ...mutantsOf(`${DRAIN}/harm/judge-machines.ts`, ONE_LOOK, [
     ['a quick reboot goes unnoticed', ' && answer.boot.bootId === watched.bootId', ''],

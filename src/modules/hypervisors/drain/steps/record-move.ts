@@ -31,7 +31,9 @@ export function moveStep<Result extends StepResult>(
   const verify = async (scope: StepScope) => {
     const verdict = await options.verify(scope);
     if (verdict.happened !== 'yes') return verdict;
-    return { ...verdict, value: await recordResult(ctx, scope, move, verdict.value) };
+    const result = verdict.value;
+    const arrivedAt = result.to === undefined ? undefined : await readArrivalTime(ctx, scope, move);
+    return { ...verdict, value: await recordResult(ctx, scope, move, { result, arrivedAt }) };
   };
   const display = {
     label: `${VERBS[move.guest.by]} ${move.guest.name}`,
@@ -39,8 +41,20 @@ export function moveStep<Result extends StepResult>(
     details: moveDetails(move),
   };
   return ctx.step<Result>(move.key, { ...options, ...display, verify }, async (scope) =>
-    recordResult(ctx, scope, move, await act(scope)),
+    recordResult(ctx, scope, move, { result: await act(scope) }),
   );
+}
+
+/** After an interruption, the server may have arrived hours ago. Its watch has to cover what has happened to it since. */
+async function readArrivalTime(
+  { cloud }: Context<unknown>,
+  { since, now }: StepScope,
+  { guest }: GuestMove,
+): Promise<EpochMs | undefined> {
+  const [latest] = await cloud.migrations(guest.id);
+  if (latest === undefined) return undefined;
+  // Nova's clock can differ from ours.
+  return Math.min(Math.max(Date.parse(latest.updatedAt), since.getTime()), now().getTime());
 }
 
 /** Returns the result, with `needsWatch` set if the server is the first one on a rebooted hypervisor. */
@@ -48,19 +62,19 @@ async function recordResult<Result extends StepResult>(
   ctx: Context<unknown>,
   scope: StepScope,
   move: GuestMove,
-  result: Result,
+  { result, arrivedAt }: { readonly result: Result; readonly arrivedAt?: EpochMs | undefined },
 ): Promise<Result> {
   const { id, name, by, isStopped, wasPaused } = move.guest;
   const { how, to } = result;
   const isAsIntended = by === 'stop' ? how === 'stopping' || how === 'stopped' : how === 'moved';
-  if (isAsIntended) await recordMove(ctx, scope, move, { how: by, to });
+  if (isAsIntended) await recordMove(ctx, scope, move, { how: by, to, endedAt: arrivedAt });
   const hasArrivedRunning = to !== undefined && !isStopped;
   if (!hasArrivedRunning) return result;
 
   // The server has already moved, so the drain goes on even if Cinder cannot be asked.
   const staleVolumes = await ctx.cloud.volumesAttachedTwice(id).catch(() => []);
   for (const volume of staleVolumes) scope.log.warn(describeStaleVolume(volume, name), { server: name });
-  watchServer(ctx, scope, { id, name, work: 'moved', hypervisor: to, wasPaused, staleVolumes });
+  watchServer(ctx, scope, { id, name, work: 'moved', hypervisor: to, wasPaused, staleVolumes }, arrivedAt);
   const isFirstGuest = await recordFirstGuest(scope, to);
   return isFirstGuest ? { ...result, needsWatch: true } : result;
 }
@@ -70,11 +84,11 @@ export async function recordMove(
   { runId: run }: Context<unknown>,
   { table, since, now }: Pick<StepScope, 'table' | 'since' | 'now'>,
   { guest: { id, name, isStopped }, from }: GuestMove,
-  result: Pick<ServerMove, 'how' | 'to'>,
+  { endedAt, ...result }: Pick<ServerMove, 'how' | 'to'> & { readonly endedAt?: EpochMs | undefined },
 ): Promise<void> {
-  const times = { startedAt: since.getTime(), endedAt: now().getTime() };
+  const times = { startedAt: since.getTime(), endedAt: endedAt ?? now().getTime() };
   if (result.to !== undefined)
-    for (const host of [from, result.to]) table(LAST_MOVES).set(host, times.endedAt);
+    for (const host of [from, result.to]) table(LAST_MOVES).set(host, now().getTime());
   const earlier = (await table(SERVER_MOVES).get(id)) ?? [];
   table(SERVER_MOVES).set(id, withMove(earlier, { name, from, run, isStopped, ...result, ...times }));
 }

@@ -45,8 +45,9 @@ export function watchServer(
   { runId: run }: Ctx,
   { table, now }: Pick<Scope, 'table' | 'now'>,
   server: Omit<WatchedServer, 'since' | 'run'>,
+  since: EpochMs = now().getTime(),
 ): void {
-  table(WATCHED_SERVERS).set(server.id, { ...server, since: now().getTime(), run });
+  table(WATCHED_SERVERS).set(server.id, { ...server, since, run });
 }
 
 /**

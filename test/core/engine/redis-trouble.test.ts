@@ -351,6 +351,18 @@ describe('a private Redis', () => {
     await gone(pid);
   });
 
+  it('does not take a private Redis that hangs for one that has stopped', async () => {
+    await ensurePrivateRedis({ stateDir });
+    const pid = privatePid(stateDir);
+    process.kill(pid, 'SIGSTOP');
+
+    const hasStopped = await leavePrivateRedis({ stateDir });
+    process.kill(pid, 'SIGCONT');
+
+    expect([hasStopped, await leavePrivateRedis({ stateDir })]).toEqual([false, true]);
+    await gone(pid);
+  });
+
   it('restarts the private Redis with all its data if it is killed while the engine is running', async () => {
     const testBed = await openTestBed({ durable: true });
     const did: string[] = [];

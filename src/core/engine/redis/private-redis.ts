@@ -139,7 +139,8 @@ function hasEnded({ exitCode, signalCode }: ChildProcess): boolean {
  */
 export async function leavePrivateRedis(place: PrivateRedisOptions): Promise<boolean> {
   const socket = socketOf(place);
-  if (!(await isReady(socket))) return true;
+  if (!(await isListening(socket))) return true;
+  const deadline = performance.now() + GONE_WITHIN_MS;
   const redis = new Redis(socket, {
     connectionName: LEAVING,
     retryStrategy: () => null,
@@ -155,16 +156,27 @@ export async function leavePrivateRedis(place: PrivateRedisOptions): Promise<boo
     if (clients.some((client) => !client.includes(` name=${LEAVING} `))) return false;
     await redis.shutdown();
   } catch {
-    // SHUTDOWN closes the connection, which means that it succeeded.
+    // SHUTDOWN closes the connection instead of replying, so only the socket shows whether it has succeeded.
   } finally {
     redis.disconnect();
   }
-  const deadline = performance.now() + GONE_WITHIN_MS;
-  while (await isReady(socket)) {
+  while (await isListening(socket)) {
     if (performance.now() > deadline) return false;
     await sleep(POLL_MS);
   }
   return true;
+}
+
+/** Whether a server holds the socket, even if it is too busy to reply, as while it writes its files to a slow disk. */
+function isListening(socket: string): Promise<boolean> {
+  return new Promise((done) => {
+    const connection = createConnection(socket, () => {
+      connection.destroy();
+      done(true);
+    });
+    // EAGAIN means that the server's queue of new connections is full.
+    connection.once('error', (error: NodeJS.ErrnoException) => done(error.code === 'EAGAIN'));
+  });
 }
 
 /** Whether a server listens on the socket and has finished loading. */

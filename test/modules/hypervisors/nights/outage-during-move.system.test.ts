@@ -13,7 +13,7 @@ const KIM = { by: 'kim', why: 'test' };
 
 /** Nova goes away when the first of two servers has moved. It is midnight when this returns, and Nova is back. */
 async function openInterruptedDrain(policy = 'live') {
-  const options = { allow: { cold: true }, hosts: ['hv1'] };
+  const options = { allow: { cold: true, stop: true }, hosts: ['hv1'] };
   const site = await openPatchSite(smallFleet({ hypervisors: 2, each: 2 }), options);
   onTestFinished(site.close);
   const { world, engine, cloud } = site;
@@ -21,7 +21,8 @@ async function openInterruptedDrain(policy = 'live') {
   for (const server of Object.values(world.state.servers)) server.metadata['nightshift:drain'] = policy;
   let hasGoneAway = false;
   world.watch(() => {
-    if (hasGoneAway || site.moves().length === 0) return;
+    const isStopping = Object.values(world.state.servers).some(({ task }) => task === 'powering-off');
+    if (hasGoneAway || (site.moves().length === 0 && !isStopping)) return;
     hasGoneAway = true;
     apiFaults.push({ service: 'compute', answer: 503 });
   });
@@ -62,6 +63,15 @@ it.for(['live', 'cold'])(
     expect([site.moves().length, [...site.patched()]]).toEqual([2, ['hv1']]);
   },
 );
+
+it('starts a server again whose shutdown the outage has interrupted', async () => {
+  const site = await openInterruptedDrain('stop');
+
+  await site.watchOnce();
+
+  expect(await site.run()).toMatchObject({ state: 'succeeded' });
+  expect(Object.values(site.world.state.servers).filter(({ vmState }) => vmState !== 'active')).toEqual([]);
+});
 
 it('dates the move and its watch from the arrival, and not from the end of the outage', async () => {
   const { engine, firstMove, watchOnce } = await openInterruptedDrain();

@@ -7,7 +7,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { expect } from 'vitest';
+import type { Json } from '../../../../src/core/engine/runs/records.ts';
 import type { RunRecord, RunState } from '../../../../src/core/engine/runs/runs.ts';
+import type { DeclaredTable } from '../../../../src/core/engine/table-name.ts';
+import { tableIn } from '../../../../src/core/engine/tables.ts';
 import { OWNER_MAILS } from '../../../../src/modules/hypervisors/tables/owner-notices.ts';
 import { runCommand } from '../../../support/command-hosts.ts';
 import { ADDRESSES, labDir, openrc, until } from './lab.ts';
@@ -210,9 +213,18 @@ export class Site {
 
   /** An owner gets one question a day, and a test cannot wait that long. */
   async forgetWhenOwnersWereMailed(): Promise<void> {
+    await this.#askRedis((redis) => redis.del(`{nightshift}:table:${OWNER_MAILS.name}`));
+  }
+
+  /** A stored row, for facts that no command shows exactly. */
+  async row<Row extends Json>(table: DeclaredTable<Row>, key: string): Promise<Row | undefined> {
+    return await this.#askRedis((redis) => tableIn<Row>(redis, '{nightshift}', table, []).get(key));
+  }
+
+  async #askRedis<T>(ask: (redis: Redis) => Promise<T>): Promise<T> {
     const redis = new Redis(join(this.dir, 'state/redis/redis.sock'));
     try {
-      await redis.del(`{nightshift}:table:${OWNER_MAILS.name}`);
+      return await ask(redis);
     } finally {
       redis.disconnect();
     }

@@ -27,6 +27,7 @@ export const ADVICE = {
   unreachable: /cannot be reached|did not respond over SSH|power it on/,
   rebootByHand: /Reboot this hypervisor by hand/,
   finishInstallation: /dpkg --configure|initramfs|installation/,
+  endFailedMaintenance: /failed its checks.*nightshift undrain (\S+)/s,
   enableHost: /Enable it in Nova/,
   addCapacity: /\b[Aa]dd (?:a hypervisor|or free|that capacity)|\badds? \d[\d,.]* [GT]iB/,
 };

@@ -46,6 +46,7 @@ export async function followStatus(
   await runServerCommands(site, administrator, mailed.join('\n').replaceAll('server stop', ''));
   runServiceCommands(site, urgent.join('\n'));
   await typeCures(site, urgent.join('\n'));
+  for (const text of urgent) await endFailedMaintenance(site, text);
   for (const need of needs) await decide(site, need);
   for (const text of urgent.filter((item) => ADVICE.dismiss.test(item))) await dismiss(site, text);
   if (buysHardware && urgent.some((text) => ADVICE.addCapacity.test(text))) addCapacity(site);
@@ -76,6 +77,12 @@ async function typeCures(site: Site, text: string): Promise<void> {
     const words = [...command.matchAll(WORD)].map(([, single, double, bare]) => single ?? double ?? bare!);
     if (await site.type(words.slice(1))) site.note(`advised ${words[1]}`, words[2]);
   }
+}
+
+/** Operators let a maintenance last as long as they have planned, but ask for new checks if those at its end have failed. */
+async function endFailedMaintenance(site: Site, item: string): Promise<void> {
+  const host = ADVICE.endFailedMaintenance.exec(item)?.[1];
+  if (host !== undefined && (await site.type(['undrain', host]))) site.note('advised undrain', host);
 }
 
 /** The operator looks at the cloud to find out whether a step has happened. */

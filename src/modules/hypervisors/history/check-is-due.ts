@@ -3,6 +3,7 @@
 import { DAY_MS, HOUR_MS } from '../../../common/time/duration.ts';
 import type { FleetView } from '../state/fleet-view.ts';
 import { MAX_EVIDENCE_AGE_MS } from '../state/patch-verdict.ts';
+import { firstStartFrom, SAME_RUN_MS } from '../state/timetable.ts';
 import type { DeadlineReport } from '../tables/deadlines.ts';
 import { isProtected } from '../tables/fix-verdict.ts';
 import { hasNewRisk } from './deadline-news.ts';
@@ -20,7 +21,14 @@ export function isCheckDue(view: FleetView, reported: ReadonlyMap<string, Deadli
   const lacksForecast = dueMachines.some(
     ({ estimate, isController }) => estimate.kind === 'no-forecast' && !isController,
   );
-  return lacksForecast || hasNewRisk(view, reported);
+  return lacksForecast || hasMissedScheduledCheck(view) || hasNewRisk(view, reported);
+}
+
+/** A campaign was skipped, or has ended before its check. The cause may be over, but the next one can be days away. */
+function hasMissedScheduledCheck({ observed, campaignTimetable: { schedule }, now }: FleetView): boolean {
+  if (observed.size === 0) return false;
+  const checkedAt = Math.max(...observed.values().map(({ seen }) => seen.at));
+  return firstStartFrom(schedule, checkedAt + SAME_RUN_MS) < now - SAME_RUN_MS;
 }
 
 /** Without another check today, a hypervisor would become unknown only because nobody has asked it. */

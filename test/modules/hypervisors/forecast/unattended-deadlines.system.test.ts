@@ -1,6 +1,7 @@
 /** Weeks in which no campaign can act. Operators must hear of the deadline before it passes, with the cure. */
 
 import { expect, it } from 'vitest';
+import { HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { PAUSE_SCHEDULE } from '../../../../src/core/actions/schedules.ts';
 import { NO_FORECAST } from '../../../../src/modules/hypervisors/state/patch-estimate.ts';
 import { cordon, uncordon } from '../../../../src/simulation/cloud/cordon.ts';
@@ -53,6 +54,40 @@ it('keeps checking a frozen site that has no deadline', async () => {
 
   expect((await site.view()).hypervisors).toMatchObject([{ patched: false }, { patched: false }]);
 });
+
+type Site = Awaited<ReturnType<typeof openWatchedSite>>;
+
+it.for<[string, (site: Site) => Promise<void>]>([
+  [
+    'a pause',
+    async (site) => {
+      await PAUSE_SCHEDULE.run({ job: 'reboot-hypervisors', until: '8h', why: 'demo' }, site.context());
+      await site.pass(8 * HOUR_MS);
+    },
+  ],
+  [
+    'an outage of Nova',
+    async ({ faults, pass }) => {
+      faults.api.push({ service: 'compute', answer: 503 });
+      await pass(8 * HOUR_MS);
+      faults.api.length = 0;
+    },
+  ],
+])(
+  "makes up once for the week's last check, after %s that has ended by the morning",
+  async ([, loseNight]) => {
+    await using site = await openWatchedSite();
+    const untilThursdayEvening = 3 + 9 / 24;
+    await site.passDays(untilThursdayEvening);
+    site.offer(FIXED_KERNEL);
+
+    await loseNight(site);
+    await site.passDays(3);
+
+    expect((await site.view()).hypervisors).toMatchObject([{ patched: false }, { patched: false }]);
+    expect(await site.checks()).toMatchObject([{ id: 'watch-deadline~20270115' }]);
+  },
+);
 
 it('checks once a week between monthly campaigns, so that no hypervisor becomes unknown', async () => {
   await using site = await openWatchedSite({ job: { schedule: '30 22 11 * *' } });

@@ -60,18 +60,18 @@ async function measureGrowth(
   [before, after]: Parser['frames'][number],
   piece: string,
 ): Promise<{ ms: number; longestBlockMs?: number; fault?: string }> {
+  const inputOf = (size: number) =>
+    before + numbered(Array.from({ length: Math.ceil(size / piece.length) }, () => piece)) + after;
   let previousMs = Number.POSITIVE_INFINITY;
   let longestBlockMs = 0;
   for (const size of SIZES) {
-    const text =
-      before + numbered(Array.from({ length: Math.ceil(size / piece.length) }, () => piece)) + after;
+    const text = inputOf(size);
     const isTooSlow = (ms: number) => ms > NOISE_MS && ms > MAX_GROWTH * previousMs;
     let ms: number;
     try {
       const endWatch = watchLongestBlock();
       ms = await cpuMs(() => feed(parser, text)).finally(() => (longestBlockMs = endWatch()));
-      for (let tries = 1; tries < 3 && isTooSlow(ms); tries += 1)
-        ms = Math.min(ms, await cpuMs(() => feed(parser, text)));
+      if (isTooSlow(ms)) [previousMs, ms] = await measureInTurns(parser, inputOf(size / 4), text);
     } catch (error) {
       return { ms: 0, fault: `crashes at ${size} characters (${String(error).slice(0, 100)})` };
     }
@@ -83,6 +83,14 @@ async function measureGrowth(
     previousMs = ms;
   }
   return { ms: previousMs, longestBlockMs };
+}
+
+/** Returns the pair of times with the median ratio. A machine's speed varies, so only neighbouring times compare. */
+async function measureInTurns(parser: Parser, small: string, large: string): Promise<[number, number]> {
+  const pairs: [number, number][] = [];
+  for (let i = 0; i < 5; i += 1)
+    pairs.push([await cpuMs(() => feed(parser, small)), await cpuMs(() => feed(parser, large))]);
+  return pairs.toSorted((a, b) => a[1] / a[0] - b[1] / b[0])[2]!;
 }
 
 /** The times include the client, which runs in this process. */

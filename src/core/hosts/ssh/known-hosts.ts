@@ -1,5 +1,5 @@
 /** Verification of SSH host keys against known_hosts files. Pure functions. */
-import { createHash, createHmac } from 'node:crypto';
+import { createHash, createHmac, createSecretKey, type KeyObject } from 'node:crypto';
 import { shellQuote } from '../../../common/text/shell-quote.ts';
 import { matchesWildcard } from '../../../common/text/wildcard.ts';
 
@@ -160,12 +160,8 @@ export function keyFingerprint(key: Buffer): string {
   return `SHA256:${createHash('sha256').update(key).digest('base64').replace(/=+$/, '')}`;
 }
 
-/** A host name as `ssh-keygen -H` writes it; `salt` is 20 random bytes. */
-export function hashedName(name: string, salt: Buffer): string {
-  return `|1|${salt.toString('base64')}|${createHmac('sha1', salt).update(name).digest('base64')}`;
-}
-
-function linesAbout(lines: readonly KnownHost[], names: LookupNames): KnownHost[] {
+/** The lines that list any of the names. The other functions give the same answers for these as for all lines. */
+export function linesAbout(lines: readonly KnownHost[], names: LookupNames): KnownHost[] {
   const all = [...names.exact, ...names.portless];
   // Most lines of a large file name another host outright, which is much quicker to see than to match.
   const mayList = (hosts: string) => /[|*?]/.test(hosts) || all.some((name) => hosts.includes(name));
@@ -173,15 +169,24 @@ function linesAbout(lines: readonly KnownHost[], names: LookupNames): KnownHost[
 }
 
 function lists(line: KnownHost, name: string): boolean {
-  if (line.hosts.startsWith('|')) {
-    const [, version, salt] = line.hosts.split('|');
-    return version === '1' && hashedName(name, Buffer.from(salt ?? '', 'base64')) === line.hosts;
-  }
+  if (line.hosts.startsWith('|')) return isHashOf(line, name);
   const patterns = line.hosts.toLowerCase().split(',');
   const denied = patterns.some(
     (pattern) => pattern.startsWith('!') && matchesWildcard(name, pattern.slice(1)),
   );
   return !denied && patterns.some((pattern) => matchesWildcard(name, pattern));
+}
+
+/** Node takes five times as long for a hash if it must first turn the salt into a key. */
+const salts = new WeakMap<KnownHost, KeyObject>();
+
+/** `ssh-keygen -H` writes `|1|SALT|HASH`. */
+function isHashOf(line: KnownHost, name: string): boolean {
+  const [, version, salt = '', ...hash] = line.hosts.split('|');
+  if (version !== '1') return false;
+  const key = salts.get(line) ?? createSecretKey(salt, 'base64');
+  salts.set(line, key);
+  return createHmac('sha1', key).update(name).digest('base64') === hash.join('|');
 }
 
 /** The key type from the beginning of a public key; empty if there is none. */

@@ -1,6 +1,5 @@
 /** Opens SSH connections, directly or through jump hosts. Always verifies host keys. */
 
-import { readFile } from 'node:fs/promises';
 import net from 'node:net';
 import type { Duplex } from 'node:stream';
 import ssh2, { type AgentAuthMethod, type Client, type ParsedKey, type PublicKeyAuthMethod } from 'ssh2';
@@ -10,13 +9,12 @@ import {
   describeHostKey,
   explainRefusal,
   hostKeyAlgorithms,
-  type KnownHost,
   keyFingerprint,
   lookupNames,
   type NewHostKey,
-  parseKnownHosts,
   verifyHostKey,
 } from './known-hosts.ts';
+import { readLinesAbout } from './known-hosts-files.ts';
 import type { SharedConnections } from './shared-connections.ts';
 
 const CLOSE_MS = 1000;
@@ -209,9 +207,11 @@ async function connectHop(
 
 /** `checkHostKey` returns the error for a key that must be refused. */
 async function prepareHostKeyCheck(login: SshLogin, to: SshEndpoint) {
-  const known = await readKnownHosts(login.knownHosts);
   const names =
     to.keyName === undefined ? lookupNames([to.host, to.name], to.port) : lookupNames([to.keyName], 22);
+  const known = await readLinesAbout(login.knownHosts, names).catch((cause: unknown) => {
+    throw new SshError(`cannot read known_hosts: ${messageOf(cause)}`, { retryable: false, cause });
+  });
   const host = { name: formatEndpoint(to), listAs: names.exact[0], file: login.knownHosts[0] };
 
   function checkHostKey(key: Buffer): SshError | undefined {
@@ -257,25 +257,6 @@ function listLoginMethods(
 function formatEndpoint({ name, host, port }: SshEndpoint): string {
   const place = port === 22 ? host : `${host}:${port}`;
   return name === host ? place : `${name} (${place})`;
-}
-
-/** Parsing thousands of lines takes longer than a login, so each file is parsed again only when its text has changed. */
-const parsedFiles = new Map<string, { readonly text: string; readonly lines: readonly KnownHost[] }>();
-
-async function readKnownHosts(files: readonly string[]): Promise<KnownHost[]> {
-  const texts = files.map(async (file) => {
-    try {
-      const text = await readFile(file, 'utf8');
-      if (parsedFiles.get(file)?.text !== text)
-        parsedFiles.set(file, { text, lines: parseKnownHosts(text, file) });
-      return parsedFiles.get(file)!.lines;
-    } catch (cause) {
-      // A missing file counts as empty. The error for the unknown key then says how to create it.
-      if (isCoded(cause) && cause.code === 'ENOENT') return [];
-      throw new SshError(`cannot read known_hosts: ${messageOf(cause)}`, { retryable: false, cause });
-    }
-  });
-  return (await Promise.all(texts)).flat();
 }
 
 /** Opens a channel through `via`, to use as the socket to `to`. */

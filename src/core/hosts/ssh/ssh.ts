@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientChannel } from 'ssh2';
 import { assertMayAct } from '../../../common/step-guard.ts';
 import type { CommandOptions, CommandResult, Host, HostAccess } from '../host.ts';
+import { IdleConnections } from '../one-login.ts';
 import { loginCommand } from './login-command.ts';
 import { SharedConnections } from './shared-connections.ts';
 import { SshCommand } from './ssh-command.ts';
@@ -58,7 +59,8 @@ const GRACE_MS = 500;
 
 /**
  * Opens a new connection for each command: a login takes only 35 ms on a local network, and a pooled connection would be
- * dead after a reboot, just when it matters. Only the connections to jump hosts are shared.
+ * dead after a reboot, just when it matters. Only the connections to jump hosts are shared, and those within
+ * `withOneLogin`.
  *
  * @throws SshError if the settings are invalid: no login method, or an unreadable key.
  */
@@ -67,31 +69,34 @@ export function sshHosts(settings: SshSettings): SshHosts {
   // Reports an invalid jump host now, instead of once for each host.
   jumpsOf(settings);
   const closing = new AbortController();
+  const idle = new IdleConnections<SshConnection>();
 
-  async function run(
-    route: SshRoute,
-    argv: readonly string[],
-    options: CommandOptions,
-  ): Promise<CommandResult> {
-    const command = new SshCommand(route.to, argv, options, closing.signal);
-    let connection: SshConnection | undefined;
+  async function run(route: SshRoute, routeKey: string, command: SshCommand): Promise<CommandResult> {
+    const earlier = idle.take(routeKey);
+    let connection = earlier;
     try {
-      connection = await connect(login, route, command.stop);
-      return await execute(connection, command);
+      connection ??= await connect(login, route, command.stop);
+      const result = await execute(connection, command);
+      idle.keep(routeKey, connection);
+      return result;
     } catch (error) {
-      throw command.explain(error, { mayBeSent: connection !== undefined });
-    } finally {
       connection?.end();
+      const failure = command.explain(error, { mayBeSent: connection !== undefined });
+      // The host may have closed the earlier connection, or allow only one session for each login.
+      const needsOwnLogin = earlier !== undefined && failure.retryable && !failure.sent;
+      if (needsOwnLogin) return run(route, routeKey, command);
+      throw failure;
     }
   }
 
   return {
     host(name, access) {
       const route = routeTo(name, settings, access);
+      const routeKey = JSON.stringify([name, access]);
       return {
         async run(argv, options) {
           const to = { ...route.to, inventoryKey: await readInventoryKey(access) };
-          return run({ ...route, to }, argv, options);
+          return run({ ...route, to }, routeKey, new SshCommand(to, argv, options, closing.signal));
         },
       };
     },
@@ -132,6 +137,8 @@ async function execute(connection: SshConnection, command: SshCommand): Promise<
 async function begin(connection: SshConnection, command: SshCommand): Promise<ClientChannel> {
   const { argv, stop, input, mark } = command;
   assertMayAct();
+  if (stop.aborted) throw command.explain(stop.reason, { mayBeSent: false });
+  if (connection.lost) throw command.notSent('the connection was lost', connection.lost);
   const begun = Promise.withResolvers<ClientChannel>();
   try {
     connection.client.exec(loginCommand(argv, input !== undefined, mark), (error, channel) => {

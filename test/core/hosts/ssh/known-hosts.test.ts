@@ -1,6 +1,6 @@
 /** Host key checks against known_hosts files, including hashed and revoked entries, compared with ssh-keygen. */
 import { spawnSync } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
+import { createHmac, randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +8,6 @@ import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import {
   explainRefusal,
-  hashedName,
   hostKeyAlgorithms,
   keyFingerprint,
   lookupNames,
@@ -242,4 +241,9 @@ function text(key: Buffer): string {
 function linesFoundBySshKeygen(name: string): number[] {
   const { stdout } = spawnSync('ssh-keygen', ['-F', name.toLowerCase(), '-f', file], { encoding: 'utf8' });
   return [...stdout.matchAll(/found: line (\d+)/g)].map(([, line]) => Number(line));
+}
+
+/** A host name as `ssh-keygen -H` writes it; `salt` is 20 random bytes. */
+function hashedName(name: string, salt: Buffer): string {
+  return `|1|${salt.toString('base64')}|${createHmac('sha1', salt).update(name).digest('base64')}`;
 }

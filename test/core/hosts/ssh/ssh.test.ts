@@ -5,8 +5,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import net from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import ssh2, { type Connection, type ServerChannel } from 'ssh2';
+import ssh2, { type Client, type Connection, type ServerChannel } from 'ssh2';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { withOneLogin } from '../../../../src/core/hosts/one-login.ts';
 import {
   type SshError,
   type SshHosts,
@@ -339,6 +340,122 @@ describe('the SSH client', () => {
 
     expect(stderr).toBe('');
     expect(stdout).toBe('there\n\nSshError\n');
+  });
+});
+
+describe('one login for several commands', () => {
+  /** The addresses and ports of the connection that a command uses. */
+  async function connectionTo(hosts: SshHosts, name = 'hv01'): Promise<string> {
+    return (await hosts.host(name).run(['printenv', 'SSH_CONNECTION'], { timeoutMs: 60_000 })).stdout;
+  }
+
+  async function ownServer(...config: string[]): Promise<Sshd> {
+    const server = await startSshd({ config });
+    onTestFinished(() => server.stop());
+    return server;
+  }
+
+  it('uses one connection for each host, and closes them when the work ends', async () => {
+    const server = await ownServer();
+    const hosts = connected({ addresses: { hv01: '127.0.0.1', hv02: '127.0.0.1' } }, server);
+
+    const used = await withOneLogin(async () => [
+      await connectionTo(hosts, 'hv01'),
+      await connectionTo(hosts, 'hv02'),
+      await connectionTo(hosts, 'hv01'),
+    ]);
+
+    expect(used[2]).toBe(used[0]);
+    expect(used[1]).not.toBe(used[0]);
+    await vi.waitFor(() => expect(server.sessionCount()).toBe(0), 60_000);
+  });
+
+  it('gives its connection to no other work, which may be rebooting the host', async () => {
+    const hosts = connected();
+    const isIdle = Promise.withResolvers<string>();
+    const mayEnd = Promise.withResolvers<void>();
+    const work = withOneLogin(async () => {
+      isIdle.resolve(await connectionTo(hosts));
+      await mayEnd.promise;
+    });
+
+    const used = [
+      await isIdle.promise,
+      await connectionTo(hosts),
+      await connectionTo(hosts),
+      await withOneLogin(() => connectionTo(hosts)),
+    ];
+    mayEnd.resolve();
+    await work;
+
+    expect(new Set(used).size).toBe(4);
+  });
+
+  it('closes the connection of a command that outlives the work', async () => {
+    const server = await ownServer();
+    const hosts = connected({}, server);
+
+    const { running } = await withOneLogin(async () => ({ running: connectionTo(hosts) }));
+    await running;
+
+    await vi.waitFor(() => expect(server.sessionCount()).toBe(0), 60_000);
+  });
+
+  it('works with a host that allows only one session for each login', async () => {
+    const hosts = connected({}, await ownServer('MaxSessions 1'));
+
+    const used = await withOneLogin(async () => [
+      await connectionTo(hosts),
+      await connectionTo(hosts),
+      ...(await Promise.all([connectionTo(hosts), connectionTo(hosts)])),
+    ]);
+
+    expect(used).toEqual(Array(4).fill(expect.stringMatching(/^127/)));
+  });
+
+  it('logs in again after a command whose connection was lost, and does not repeat that command', async () => {
+    const server = await ownServer();
+    const hosts = connected({}, server);
+    const onLine = vi.fn(() => server.signalSessions('SIGKILL'));
+
+    await withOneLogin(async () => {
+      const first = await connectionTo(hosts);
+      await expect(
+        hosts.host('hv01').run(['sh', '-c', 'echo begun; sleep 60'], { timeoutMs: 60_000, onLine }),
+      ).rejects.toMatchObject({ sent: true });
+
+      expect(await connectionTo(hosts)).not.toBe(first);
+    });
+
+    expect(onLine).toHaveBeenCalledOnce();
+  });
+
+  it('logs in again if the host has closed the connection between two commands', async () => {
+    const server = await ownServer();
+    const hosts = connected({}, server);
+    const logins = vi.spyOn(ssh2.Client.prototype, 'connect');
+    onTestFinished(() => logins.mockRestore());
+
+    await withOneLogin(async () => {
+      const first = await connectionTo(hosts);
+      await new Promise<void>((resolve) => {
+        (logins.mock.contexts[0] as Client).once('close', resolve);
+        server.signalSessions('SIGKILL');
+      });
+
+      expect(await connectionTo(hosts)).not.toBe(first);
+    });
+  });
+
+  it('does not send a command that was aborted while the connection was idle', async () => {
+    const hosts = connected();
+
+    await withOneLogin(async () => {
+      await connectionTo(hosts);
+      const aborted = hosts.host('hv01').run(['true'], { timeoutMs: 60_000, signal: AbortSignal.abort() });
+
+      await expect(aborted).rejects.toMatchObject({ sent: false });
+    });
   });
 });
 

@@ -18,7 +18,16 @@ export const COMMANDS = [
   ...mutantsOf(
     'src/core/hosts/ssh/ssh.ts',
     ['test/core/hosts/ssh/ssh.test.ts'],
-    [['a command whose output was diverted counts as not started', 'sessionExit > 0', 'true']],
+    [
+      ['a command whose output was diverted counts as not started', 'sessionExit > 0', 'true'],
+      ['a command that may have run is repeated after a new login', ' && !failure.sent', ''],
+      ['an aborted command is sent on an open connection', 'if (stop.aborted) throw', 'if (false) throw'],
+    ],
+  ),
+  ...mutantsOf(
+    'src/core/hosts/ssh/known-hosts-files.ts',
+    ['test/core/hosts/ssh/known-hosts-files.test.ts'],
+    [['a revoked key stays trusted until a restart', 'earlier?.text === text', 'earlier !== undefined']],
   ),
   ...mutantsOf(
     'src/core/engine/execution/step.ts',

@@ -10,6 +10,7 @@ import { mapWithLimit } from '../../../../common/concurrency-limit.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Clients, Context, StepScope } from '../../../../core/context.ts';
 import type { Host } from '../../../../core/hosts/host.ts';
+import { withOneLogin } from '../../../../core/hosts/one-login.ts';
 import { isAtRest } from '../../drain/is-empty.ts';
 import type { CheckScope } from '../../names/check-scope.ts';
 import type { NeedSettings } from '../../options/need-options.ts';
@@ -42,10 +43,12 @@ export async function examineMachines(
   scope: CheckScope,
   { names, settings, refreshed }: Examination,
 ): Promise<Record<string, RebootNeed>> {
-  const needs = await mapWithLimit(names, AT_ONCE, async (name) => {
-    const need = await findNeed(ctx, name, scope, { settings, refresh: refreshed?.has(name) });
-    return [name, await checkPrerequisites(ctx, scope, { name, need, settings })] as const;
-  });
+  const needs = await mapWithLimit(names, AT_ONCE, (name) =>
+    withOneLogin(async () => {
+      const need = await findNeed(ctx, name, scope, { settings, refresh: refreshed?.has(name) });
+      return [name, await checkPrerequisites(ctx, scope, { name, need, settings })] as const;
+    }),
+  );
   return assessRoles(ctx, scope, Object.fromEntries(needs), settings);
 }
 

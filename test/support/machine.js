@@ -23,6 +23,7 @@ export const SYSTEM_PROGRAMS = [
   { any: ['fish'], debian: 'fish' },
   { any: ['tcsh'], debian: 'tcsh' },
   { any: ['curl'], debian: 'curl' },
+  { any: ['ip'], debian: 'iproute2' },
   { any: ['python3'], debian: 'python3' },
   { any: ['/usr/lib/python3/dist-packages/pyrundeck'], debian: 'python3-pyrundeck' },
 ];

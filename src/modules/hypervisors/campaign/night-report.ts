@@ -8,6 +8,7 @@ import { formatChanges } from '../names/package-changes.ts';
 import { Verdict } from '../names/verdict.ts';
 import { mismatchSection } from '../options/rule-references.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
+import { describeLostArguments } from '../state/describe-outcome.ts';
 import { countObstructed, namesIn, obstructedSections } from '../state/obstructed.ts';
 import type { CampaignResult, ReportedPlan } from './campaign-result.ts';
 import { missingRoomSection } from './missing-room.ts';
@@ -42,6 +43,7 @@ export function describeNight(night: CampaignResult): StructuredReport {
     campaignSection('attention', [
       ...tally.failed.map(failureItem),
       ...(earlierFailures?.items ?? []),
+      ...lostArgumentItems(tally.rebooted),
       ...(openBreaker === undefined ? [] : [{ code: 'breaker-open', text: asSentence(openBreaker) }]),
     ]),
     ...reviewSections(night.servers),
@@ -147,6 +149,24 @@ function rebootedItems(rebooted: readonly RebootOutcome[]): ReportItem[] {
     },
     ...updateItems(rebooted),
   ];
+}
+
+/** One item for all hypervisors that lost the same kernel arguments. */
+function lostArgumentItems(rebooted: readonly RebootOutcome[]): ReportItem[] {
+  const losses = rebooted.flatMap(({ name, reason }) =>
+    reason?.code === 'rebooted' && reason.facts.lostArguments
+      ? [{ name, lost: reason.facts.lostArguments }]
+      : [],
+  );
+  return [...Map.groupBy(losses, ({ lost }) => lost.join(' ')).values()].map((group) => {
+    const hypervisors = listNames(group);
+    const lostArguments = group[0]?.lost ?? [];
+    return {
+      code: 'kernel-arguments-lost',
+      facts: { hypervisors, lostArguments },
+      text: `${formatList(hypervisors, SHOWN)} booted ${describeLostArguments(lostArguments)}. Unless you intended that, correct the boot loader's configuration and request another reboot.`,
+    };
+  });
 }
 
 /** One item for all hypervisors that received the same update. */

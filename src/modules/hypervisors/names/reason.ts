@@ -147,6 +147,8 @@ type OutcomeFacts = {
     /** How many checks it has passed. */
     readonly checks: number;
     readonly wasReset: boolean;
+    /** The kernel arguments that it had only before the reboot, if any. */
+    readonly lostArguments?: readonly string[] | undefined;
     readonly updated: readonly PackageChange[];
   };
   readonly [CHECKS_FAILED]: Failure;

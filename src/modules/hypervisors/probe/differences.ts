@@ -24,9 +24,7 @@ export function judgeDifferences(
   { name, unchanged, differences }: Comparison,
   accepted: readonly string[],
 ): HostCheck {
-  const unaccepted = differences.filter(
-    ({ id }) => !accepted.some((pattern) => matchesWildcard(id, pattern)),
-  );
+  const unaccepted = differences.filter(({ id }) => !isAccepted(id, accepted));
   if (unaccepted.length > 0)
     return { name, ok: false, saw: describe(unaccepted), acceptable: unaccepted.map(({ id }) => id) };
   return {
@@ -34,6 +32,10 @@ export function judgeDifferences(
     ok: true,
     saw: differences.length === 0 ? unchanged : `${describe(differences)} (accepted)`,
   };
+}
+
+export function isAccepted(id: Difference['id'], accepted: readonly string[]): boolean {
+  return accepted.some((pattern) => matchesWildcard(id, pattern));
 }
 
 function describe(differences: readonly Difference[]): string {

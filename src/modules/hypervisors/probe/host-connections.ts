@@ -1,15 +1,28 @@
-/** The network links and storage mounts on which a host's guests depend, and the check that a reboot has kept them. */
+/** The network and the storage mounts on which a host's guests depend, and the check that a reboot has kept them. */
 import type { Comparison, Difference } from './differences.ts';
+import {
+  ADDRESSES_PROBE,
+  compareAddresses,
+  compareDefaultRoutes,
+  type DefaultRoute,
+  type HostAddress,
+  parseAddresses,
+  parseDefaultRoutes,
+} from './host-addresses.ts';
 
 export type HostConnections = {
   /** Maps each link or bridge that is up to its master: the bond or bridge that it belongs to, or `NO_MASTER`. */
   readonly links: Readonly<Record<string, string>>;
+  /** The MTU of these links, and of those with an address. Journals of older versions lack it, and the next two. */
+  readonly mtus?: Readonly<Record<string, number>>;
+  readonly addresses?: readonly HostAddress[];
+  readonly defaultRoutes?: readonly DefaultRoute[];
   /** Whether the file system can be written, by mount point. */
   readonly mounts: Readonly<Record<string, boolean>>;
 };
 
 /**
- * Shell script that lists the links and mounts, and changes nothing. `grep -sH .` prints files as `PATH:LINE`. If the
+ * Shell script that lists the network and mounts, and changes nothing. `grep -sH .` prints files as `PATH:LINE`. If the
  * user may not ask Open vSwitch for its bridges, sysfs still shows the links that belong to `ovs-system`.
  */
 export const CONNECTIONS_PROBE = `
@@ -20,6 +33,12 @@ if command -v ovs-vsctl >/dev/null 2>&1; then
     for port in $(ovs-vsctl --timeout=5 list-ifaces "$bridge" 2>/dev/null); do echo "ovs:$bridge $port"; done
   done
 fi
+grep -sH . /sys/class/net/*/mtu
+(
+  PATH=$PATH:/usr/sbin:/sbin
+  ip -o link show type veth | sed 's/^/veth:/'
+  ${ADDRESSES_PROBE}
+) 2>/dev/null
 grep -sH . /proc/mounts
 if [ -r /etc/fstab ]; then awk '$1 !~ /^#/ && $4 !~ /noauto/ { print "fstab:" $2 }' /etc/fstab; fi`;
 
@@ -27,6 +46,9 @@ const NO_MASTER = '';
 
 /** Nova, Neutron, libvirt and Docker create these on demand, so an empty host need not have them. */
 const ON_DEMAND = /^(tap|vhu|qbr|qg-|brq|tbr-|patch-|phy-|br-[0-9a-f]{12}$|br-.*\.\d+$)/;
+/** Veth pairs and devices with addresses that belong to guests, containers or keepalived. */
+const OF_OTHERS =
+  /^(qv[bo]|int-|veth[0-9a-f]{7,8}$|cilium_|flannel|vxlan\.calico|tunl0$|kube-|nodelocaldns$|ovn-k8s-|bgp-nic$|vrrp\.)/;
 /** The ports of these bridges belong to guests and tunnels. */
 const INNER_BRIDGES = new Set(['br-int', 'br-tun']);
 /** Where guests' disks usually are. A unit may mount these without an entry in /etc/fstab. */
@@ -34,7 +56,27 @@ const GUEST_STORAGE = /^\/var\/lib\/(nova|nova\/instances|libvirt|libvirt\/image
 
 /** Parses the probe's output, which may contain other lines. */
 export function parseConnections(text: string): HostConnections {
-  return { links: parseLinks(text), mounts: parseMounts(text) };
+  const facts = readLinkFacts(text);
+  const links = parseLinks(text, facts);
+  // A bridge without a link of the host, such as docker0, serves only guests or containers.
+  const isOfHost = (name: string) =>
+    facts.carriers.get(name) === '1' &&
+    (name in links || (facts.types.get(name) !== 'bridge' && !isOfOthers(name)));
+  const addresses = parseAddresses(text).filter(({ link }) => isOfHost(link));
+  const mtus = [...facts.mtus].filter(
+    ([name]) => name in links || addresses.some(({ link, isStatic }) => isStatic && link === name),
+  );
+  return {
+    links,
+    mtus: Object.fromEntries(mtus.map(([name, mtu]) => [name, Number(mtu)])),
+    addresses,
+    defaultRoutes: parseDefaultRoutes(text),
+    mounts: parseMounts(text),
+  };
+}
+
+function isOfOthers(link: string): boolean {
+  return ON_DEMAND.test(link) || OF_OTHERS.test(link);
 }
 
 /** The first and the second group of each line that matches. */
@@ -42,7 +84,7 @@ function matchPairs(text: string, pattern: string): [string, string][] {
   return [...text.matchAll(new RegExp(`^${pattern}$`, 'gm'))].map(([, key = '', value = '']) => [key, value]);
 }
 
-/** What sysfs says about the links, each by the name of the link. */
+/** What sysfs and `ip` say about the links, each by the name of the link. */
 function readLinkFacts(text: string) {
   // `file` is a pattern for the rest of a line about a link. The result maps each link to the group in that pattern.
   const readByLink = (file: string) => new Map(matchPairs(text, `/sys/class/net/([^/\\n]+)/${file}`));
@@ -50,6 +92,13 @@ function readLinkFacts(text: string) {
     types: readByLink('uevent:DEVTYPE=(.*)'),
     masters: readByLink('master/uevent:INTERFACE=(.*)'),
     carriers: readByLink('carrier:(\\d)'),
+    mtus: readByLink('mtu:(\\d+)'),
+    // `ip` shows a number instead of the name of a peer that is in a container.
+    permanentVeths: new Map(
+      matchPairs(text, 'veth:\\d+: ([^@\\s]+)@(?!if\\d+:)(\\S+): .*').filter(
+        (ends) => !ends.some(isOfOthers),
+      ),
+    ),
     physicalCards: readByLink('device/vendor'),
     // Virtual functions and their representors belong to guests.
     virtualFunctions: new Map([...readByLink('device/physfn'), ...readByLink('phys_port_name:.*[vs]f\\d+')]),
@@ -58,8 +107,7 @@ function readLinkFacts(text: string) {
 
 type LinkFacts = ReturnType<typeof readLinkFacts>;
 
-function parseLinks(text: string): HostConnections['links'] {
-  const facts = readLinkFacts(text);
+function parseLinks(text: string, facts: LinkFacts): HostConnections['links'] {
   const { types, carriers, physicalCards } = facts;
   const links = listUplinks(facts);
   // Only the bridges of these links count, because any other bridge has a carrier only while it has guests.
@@ -72,20 +120,21 @@ function parseLinks(text: string): HostConnections['links'] {
   return Object.fromEntries([...links].filter(([name]) => !ON_DEMAND.test(name)));
 }
 
-/** Maps the cards, bonds and permanent VLANs that are up to their masters. */
+/** Maps the cards, bonds, permanent VLANs and permanent veth links that are up to their masters. */
 function listUplinks({
   types,
   masters,
   carriers,
   physicalCards,
   virtualFunctions,
+  permanentVeths,
 }: LinkFacts): Map<string, string> {
   const links = new Map<string, string>();
   for (const [name, carrier] of carriers) {
     const master = masters.get(name) ?? NO_MASTER;
     const isUplink = (physicalCards.has(name) && !virtualFunctions.has(name)) || types.get(name) === 'bond';
-    const isPermanentVlan = types.get(name) === 'vlan' && !ON_DEMAND.test(master);
-    if (carrier === '1' && (isUplink || isPermanentVlan))
+    const isPermanent = (types.get(name) === 'vlan' || permanentVeths.has(name)) && !ON_DEMAND.test(master);
+    if (carrier === '1' && (isUplink || isPermanent))
       links.set(name, ON_DEMAND.test(master) ? NO_MASTER : master);
   }
   return links;
@@ -114,7 +163,22 @@ export function compareConnections(before: HostConnections, after: HostConnectio
     if (!(path in after.mounts)) return { id, text: `${path} is no longer mounted` };
     return wasWritable && !after.mounts[path] ? { id, text: `${path} is mounted read-only` } : undefined;
   });
-  return [...summarise('network links', links), ...summarise('mounts', mounts)];
+  const mtus = Object.entries(before.mtus ?? {}).map(([name, was]): Difference | undefined => {
+    const mtu = after.mtus?.[name] ?? was;
+    return mtu < was
+      ? { id: `mtu:${name}`, text: `the MTU of ${name} is ${mtu} instead of ${was}` }
+      : undefined;
+  });
+  return [
+    ...summarise('network links', links),
+    ...summarise('MTUs', mtus),
+    ...summarise('addresses', compareAddresses(before.addresses ?? [], after.addresses ?? [])),
+    ...summarise(
+      'default routes',
+      compareDefaultRoutes(before.defaultRoutes ?? [], after.defaultRoutes ?? []),
+    ),
+    ...summarise('mounts', mounts),
+  ];
 }
 
 function summarise(name: string, results: readonly (Difference | undefined)[]): Comparison[] {

@@ -1,8 +1,8 @@
-/** State of a host: capacity, devices, connections, units, clock and model, and the checks that a reboot has not made it worse. */
+/** State of a host: capacity, devices, connections, units and the like, and the checks that a reboot has not made it worse. */
 
 import type { CommandResult } from '../../../core/hosts/host.ts';
 import type { HostCheck } from './check.ts';
-import { type Comparison, judgeDifferences } from './differences.ts';
+import { type Comparison, isAccepted, judgeDifferences } from './differences.ts';
 import { parseLines } from './host-boot.ts';
 import {
   CAPACITY_PROBE,
@@ -26,6 +26,8 @@ export type HostState = {
   readonly connections?: HostConnections;
   /** Services that systemd keeps restarting, so that they never count as failed. Absent in older journals. */
   readonly restartingUnits?: readonly string[];
+  /** Absent in journals of older versions. */
+  readonly kernelArguments?: readonly string[];
   readonly devices: HostDevices;
   /** Names; null if systemd does not answer. */
   readonly failedUnits: readonly string[] | null;
@@ -40,6 +42,7 @@ export type HostState = {
 /** Shell script that reads the state. Takes the same arguments as `DEVICES_PROBE`. Changes nothing. */
 export const STATE_PROBE = `
 echo "model=$(cat /sys/class/dmi/id/product_name 2>/dev/null)"
+echo "cmdline=$(cat /proc/cmdline 2>/dev/null)"
 if command -v systemctl >/dev/null 2>&1; then
   units=$(systemctl list-units --state=failed --plain --no-legend --no-pager 2>/dev/null); echo "units_exit=$?"
   printf '%s\\n' "$units" | sed -n 's/^\\([^ ][^ ]*\\) .*$/unit:\\1/p'
@@ -81,12 +84,23 @@ export function parseState({
     capacity: parseCapacity(stdout),
     connections: parseConnections(stdout),
     restartingUnits: parseRestarting(stdout, Number.parseFloat(fields.get('uptime') ?? '')),
+    kernelArguments: parseKernelArguments(fields.get('cmdline') ?? ''),
     devices: parseDevices(stdout, devicesExit),
     failedUnits: fields.get('units_exit') === '0' ? units.toSorted() : null,
     starting: ['initializing', 'starting'].includes(fields.get('system') ?? ''),
     synchronised: isSynchronised(fields),
     model: fields.get('model') || null,
   };
+}
+
+/** Arguments that the boot loader or an update changes by itself. */
+const CHANGES_BY_ITSELF = /^(BOOT_IMAGE|BOOTIF|initrd|ostree|composefs|crashkernel|vt\.handoff|\$\w+)(=|$)/;
+/** A host that boots from the network may have credentials among its arguments, and the state goes into the journal. */
+const MAY_BE_SECRET = /^[^=]*(pass(word|wd|phrase)|secret|token|credential|key)[^=]*=|@|:\/\//i;
+
+function parseKernelArguments(cmdline: string): string[] {
+  const words = cmdline.match(/(?:[^\s"]|"[^"]*")+/g) ?? [];
+  return [...new Set(words)].filter((word) => !CHANGES_BY_ITSELF.test(word) && !MAY_BE_SECRET.test(word));
 }
 
 /** A unit that crashes again and again is running for part of the time, so a restarted one must last this long. */
@@ -145,16 +159,41 @@ export function checkState(
   if (before.connections && after.connections)
     comparisons.push(...compareConnections(before.connections, after.connections));
   comparisons.push(...compareUnits(before, after), ...compareClock(before, after));
-  return [...checks, ...comparisons.map((comparison) => judgeDifferences(comparison, accepted))];
+  return [
+    ...checks,
+    ...comparisons.map((comparison) => judgeDifferences(comparison, accepted)),
+    ...checkKernelArguments(before, after, accepted),
+  ];
+}
+
+/** Never fails, because sites also reboot their hosts in order to change an argument. */
+function checkKernelArguments(
+  { kernelArguments: before = [] }: HostState,
+  { kernelArguments: after = [] }: HostState,
+  accepted: readonly string[],
+): HostCheck[] {
+  if (before.length === 0) return [];
+  const check = { name: 'kernel arguments', ok: true };
+  const lost = before.filter((argument) => !after.includes(argument));
+  if (lost.length === 0) return [{ ...check, saw: `${before.length} as before` }];
+  const lostArguments = lost.filter((argument) => !isAccepted(`argument:${argument}`, accepted));
+  return [{ ...check, saw: `the host has booted without ${lost.join(' ')}`, lostArguments }];
+}
+
+/** Podman runs the health check of a container as a unit, whose name gets a new random suffix at every start. */
+function withoutRandomSuffix(unit: string): string {
+  return unit.replace(/^([0-9a-f]{64})(?:-startup)?-[0-9a-f]+(?=\.(?:service|timer)$)/, '$1');
 }
 
 /** The units that have failed or keep restarting, and did neither before the reboot. */
 function listNewlyFaultyUnits(before: HostState, after: HostState): string[] {
   // An older journal does not say which units were already restarting, so none is held against the host.
   const restarting = before.restartingUnits === undefined ? [] : (after.restartingUnits ?? []);
-  const faultyBefore = [...(before.failedUnits ?? []), ...(before.restartingUnits ?? [])];
+  const faultyBefore = [...(before.failedUnits ?? []), ...(before.restartingUnits ?? [])].map(
+    withoutRandomSuffix,
+  );
   return [...new Set([...(after.failedUnits ?? []), ...restarting])].filter(
-    (unit) => !faultyBefore.includes(unit) && !HARMLESS_UNITS.has(unit),
+    (unit) => !faultyBefore.includes(withoutRandomSuffix(unit)) && !HARMLESS_UNITS.has(unit),
   );
 }
 

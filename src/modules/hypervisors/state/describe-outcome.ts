@@ -9,14 +9,19 @@ const CHANGES_SHOWN = 3;
 
 export function describeOutcomeReason({ code, facts, remarks = [] }: Reason<OutcomeCode>): string {
   if (code !== 'rebooted') return joinClauses(facts.before, facts.finding, ...remarks);
-  const { kernel, bootMs, wasReset, checks, updated } = facts;
+  const { kernel, bootMs, wasReset, lostArguments, checks, updated } = facts;
   const reset = wasReset ? ' after a reset through its BMC' : '';
   // In a resumed run, the time includes the repair.
   return joinClauses(
     `it rebooted into kernel ${kernel}${reset}, and passed all ${checks} checks within ${formatDuration(bootMs)}`,
+    lostArguments && `it has booted ${describeLostArguments(lostArguments)}`,
     updated.length > 0 ? `Nightshift updated ${formatChanges(updated, CHANGES_SHOWN)}` : undefined,
     ...remarks,
   );
+}
+
+export function describeLostArguments(lost: readonly string[]): string {
+  return `without the earlier kernel ${lost.length === 1 ? 'argument' : 'arguments'} ${lost.join(' ')}`;
 }
 
 /** Outcomes of earlier releases have only their text, and so have those of a hypervisor that was not rebooted. */

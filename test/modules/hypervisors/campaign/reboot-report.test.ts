@@ -54,6 +54,20 @@ const night: CampaignResult = {
   at: Date.parse('2026-11-24T23:30:00Z'),
 };
 
+it('asks for attention once for all hypervisors that have lost the same kernel arguments', () => {
+  const facts = { kernel: '6.1.0-28', bootMs: 1, checks: 9, wasReset: false, updated: [] };
+  const reason = { code: 'rebooted', facts: { ...facts, lostArguments: ['intel_iommu=on'] } } as const;
+
+  const { sections } = describeNight({
+    ...night,
+    outcomes: night.outcomes.map((one) => ({ ...one, reason })),
+  });
+
+  expect(sections.find(({ key }) => key === 'attention')?.items?.map(({ text }) => text)).toEqual([
+    "hv03 and hv07 booted without the earlier kernel argument intel_iommu=on. Unless you intended that, correct the boot loader's configuration and request another reboot.",
+  ]);
+});
+
 it('does not blame the limit for a hypervisor whose obstacle was removed during the night', () => {
   const { sections } = describeNight({ ...night, obstructed: [] });
 

@@ -155,6 +155,16 @@ describe('the checks after a reboot', () => {
     expect(hv1()).toMatchObject({ reboots: 1, disabled: `nightshift ${ID}: reboot for a new kernel` });
   });
 
+  it('enables a hypervisor that has lost a kernel argument, and says so', async () => {
+    hv1().stateAfter = `${hv1().state}cmdline=ro\n`;
+    hv1().state += 'cmdline=ro intel_iommu=on\n';
+
+    const worked = await reboot();
+
+    expect(worked.outcome).toBe('succeeded');
+    expect(outcomeOf(worked)).toContain('booted without the earlier kernel argument intel_iommu=on');
+  });
+
   it('keeps a rebooted hypervisor disabled if Nova registers it under a new ID', async () => {
     hv1().fault = 'registers a second hypervisor';
 

@@ -81,6 +81,19 @@ it('ignores the devices and mounts that come and go with guests', () => {
   expect(differences([...HOST, ...OF_GUESTS], HOST)).toEqual([]);
 });
 
+it('checks only links and mounts if an earlier release recorded the state', () => {
+  const now = stateOf([...HOST, '/sys/class/net/eno1/mtu:1500', 'cmdline=ro']);
+  const { kernelArguments: _, connections: { links = {}, mounts = {} } = {}, ...rest } = now;
+
+  const checks = checkState({ ...rest, connections: { links, mounts } }, now);
+
+  expect(checks.map(({ name, ok }) => [name, ok])).toEqual([
+    ['network links', true],
+    ['mounts', true],
+    ['failed units', true],
+  ]);
+});
+
 it.each([
   ['is waiting to restart', 'auto-restart', 0, 100, true],
   ['has only just been restarted', 'running', 3, 195, true],

@@ -82,7 +82,8 @@ function parse(stdout: string, exit = 0): HostState {
 describe('parseState', () => {
   it("records a host's devices, including the number of virtual functions and only those mediated devices that are persistent", () => {
     expect(parse(DEBIAN)).toEqual({
-      connections: { links: {}, mounts: {} },
+      connections: { links: {}, mtus: {}, addresses: [], defaultRoutes: [], mounts: {} },
+      kernelArguments: [],
       restartingUnits: [],
       model: 'PowerEdge R7525',
       capacity: {
@@ -263,6 +264,43 @@ describe('checkState', () => {
     },
   );
 
+  it.each([
+    { what: 'had already failed under another name', container: 'a', fails: false },
+    { what: 'fails for another container', container: 'b', fails: true },
+  ])("judges Podman's health check that $what", ({ container, fails }) => {
+    const withUnit = (unit: string) => parse(`units_exit=0\nunit:${unit}.service\nstate=told\n`);
+
+    const checks = checkState(
+      withUnit(`${'a'.repeat(64)}-5f1c0e3b9d27a841`),
+      withUnit(`${container.repeat(64)}-7be04d19c3a6f52`),
+    );
+
+    expect(checks).toMatchObject([{ name: 'failed units', ok: !fails }]);
+  });
+
+  describe('kernel arguments', () => {
+    const booted = (cmdline: string) => parse(`cmdline=${cmdline}\nstate=told\n`);
+    const old = booted('BOOT_IMAGE=/vmlinuz-1 ro crashkernel=1G-4G:192M intel_iommu=on kvm_intel.nested=0');
+
+    it.each([
+      { now: 'BOOT_IMAGE=/vmlinuz-2 ro crashkernel=1G-2G:192M kvm_intel.nested=0 intel_iommu=on quiet' },
+      { now: 'ro', lost: ['intel_iommu=on', 'kvm_intel.nested=0'] },
+      { now: 'ro intel_iommu=off kvm_intel.nested=0', lost: ['intel_iommu=on'] },
+      { now: 'ro', accepted: ['argument:kvm_intel.*'], lost: ['intel_iommu=on'] },
+    ])('passes a host that boots with "$now", and reports the loss of $lost', ({ now, accepted, lost }) => {
+      const checks = checkState(old, booted(now), accepted);
+
+      expect(checks.map(({ ok, lostArguments }) => [ok, lostArguments])).toEqual([[true, lost]]);
+    });
+
+    it('records no argument that may hold a credential', () => {
+      const cmdline =
+        'iommu.passthrough=1 rd.iscsi.password=s3 netroot=iscsi:me:s3@192.0.2.1::::iqn dyndbg="a b"';
+
+      expect(booted(cmdline).kernelArguments).toEqual(['iommu.passthrough=1', 'dyndbg="a b"']);
+    });
+  });
+
   it('lets only the accepted differences pass the post-reboot checks, and still reports them', () => {
     const after = parse(DEBIAN.replace('DRIVER=ahci', 'DRIVER=ahci2').replace('cpus=128', 'cpus=64'));
 
@@ -320,6 +358,7 @@ describe('the probe, in a real shell', () => {
   beforeEach(async () => {
     root = await mkdtemp(join(tmpdir(), 'state-'));
   });
+  beforeEach(() => command('ip', 'exit 1'));
   afterEach(() => rm(root, { recursive: true }));
 
   it('reads devices from /sys, and runs the diagnostic commands that are installed', async () => {
@@ -334,6 +373,7 @@ describe('the probe, in a real shell', () => {
     await put('proc/stat', 'cpu  9 0 4\ncpu0 5 0 2\ncpu1 4 0 2\nbtime 1\n');
     await put('proc/meminfo', 'MemTotal:       24681188 kB\nMemFree:        1 kB\n');
     await put('dev/kvm', '');
+    await put('proc/cmdline', 'BOOT_IMAGE=/vmlinuz-6.8.0-51-generic ro intel_iommu=on\n');
     await put('sys/class/misc/kvm/dev', '10:232\n');
     await put('sys/kernel/mm/hugepages/hugepages-2048kB/nr_hugepages', '64\n');
     await command(
@@ -344,7 +384,8 @@ describe('the probe, in a real shell', () => {
     await command('chronyc', `printf 'Stratum : 3\nLeap status     : Normal\n'`);
 
     expect(await probe('printf "GPU 0\n\n  MIG 1\n"')).toEqual({
-      connections: { links: {}, mounts: {} },
+      connections: { links: {}, mtus: {}, addresses: [], defaultRoutes: [], mounts: {} },
+      kernelArguments: ['ro', 'intel_iommu=on'],
       restartingUnits: [],
       model: 'PowerEdge R640',
       capacity: { libvirtRuns: true, kvm: true, cpus: 2, memoryKib: 24_681_188, hugePages: { '2048kB': 64 } },
@@ -367,7 +408,8 @@ describe('the probe, in a real shell', () => {
     await command('chronyc', 'exit 1');
 
     expect(await probe('')).toEqual({
-      connections: { links: {}, mounts: {} },
+      connections: { links: {}, mtus: {}, addresses: [], defaultRoutes: [], mounts: {} },
+      kernelArguments: [],
       restartingUnits: [],
       model: null,
       capacity: { libvirtRuns: false, kvm: false, cpus: 0, memoryKib: 0, hugePages: {} },

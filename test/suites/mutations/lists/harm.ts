@@ -4,6 +4,7 @@ import { mutantsOf } from '../mutant.ts';
 const DRAIN = 'src/modules/hypervisors/drain';
 const HARM = ['test/modules/hypervisors/nights/harm.test.ts'];
 const HEALTHY = ['test/modules/hypervisors/nights/healthy-servers.test.ts'];
+const NETWORK = ['test/modules/hypervisors/probe/host-network.system.test.ts'];
 const ONE_LOOK = ['test/modules/hypervisors/drain/steps/find-harm.test.ts'];
 const OUTAGE_DURING_MOVE = ['test/modules/hypervisors/nights/outage-during-move.system.test.ts'];
 const CRASH_RULES = ['test/modules/hypervisors/state/crashes.test.ts'];
@@ -243,6 +244,12 @@ export const HARM_GUARDS = [
       ['a crashing unit passes while it happens to run', 'return wasJustRestarted ||', 'return'],
     ],
   ),
+  ...mutantsOf('src/modules/hypervisors/probe/host-connections.ts', NETWORK, [
+    ['a lower MTU passes the checks', 'return mtu < was', 'return false'],
+    ['a lost veth pair passes the checks', ' || permanentVeths.has(name)', ''],
+    ['a lost address passes the checks', 'compareAddresses(before.', 'compareAddresses(after.'],
+    ['a lost default route passes the checks', 'compareDefaultRoutes(before.', 'compareDefaultRoutes(after.'],
+  ]),
   ...mutantsOf('src/modules/hypervisors/drain/harm/steps/watch-machine.ts', ONE_LOOK, [
     [
       'a hypervisor needs no first guest after a maintenance',

@@ -78,9 +78,11 @@ function listChecksAndUpdates({ checks, changes }: VerifiedReboot): string {
 }
 
 function summariseReboot({ kernel, bootMs, wasReset, checks, changes }: VerifiedReboot): Reason<OutcomeCode> {
+  const lost = checks.flatMap(({ lostArguments = [] }) => lostArguments);
+  const lostArguments = lost.length > 0 ? lost : undefined;
   return {
     code: 'rebooted',
-    facts: { kernel, bootMs, checks: checks.length, wasReset, updated: changes },
+    facts: { kernel, bootMs, checks: checks.length, wasReset, lostArguments, updated: changes },
     remarks: [],
   };
 }

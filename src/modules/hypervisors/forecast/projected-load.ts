@@ -115,11 +115,8 @@ function chooseTarget(
   return best;
 }
 
-/** A drain chooses the fullest target of the best rank. Nova's scheduler chooses the emptiest. */
+/** A drain chooses the emptiest target of the best rank, and so does Nova's scheduler. */
 function isBetter(target: Target, best: Target | undefined): boolean {
   if (best === undefined) return true;
-  if (target.rank !== best.rank) return target.rank < best.rank;
-  return target.rank === LEFT_TO_NOVA
-    ? target.free.ramMb > best.free.ramMb
-    : target.free.ramMb < best.free.ramMb;
+  return target.rank === best.rank ? target.free.ramMb > best.free.ramMb : target.rank < best.rank;
 }

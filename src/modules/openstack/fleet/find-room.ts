@@ -56,8 +56,8 @@ interface HardGroup {
  * Finds a place for each of `guests`, which are on `from`. Targets must be enabled and up, have free capacity in
  * Placement, be in the zone that the guest is pinned to, have the traits that it requires, not be in its `rejectedBy`, and
  * respect hard server groups.
- * If Nova does not report the pinned zone, it is that of `from`. Best fit, most constrained and largest first,
- * followed by a bounded search.
+ * If Nova does not report the pinned zone, it is that of `from`. The most constrained and largest guests go first,
+ * each to the emptiest target, followed by a bounded search. If that fails, the tightest fit is searched in the same way.
  *
  * Devices, NUMA and the site's own filters are left to the scheduler, which may refuse these targets. If it
  * moves a guest to another zone, that only leaves more room here.
@@ -159,12 +159,13 @@ function search(
   const rankOf = (name: string): number => ranks.get(name)!;
   const candidates = guests.toSorted(hardestFirst);
   const places = new Map<string, string>();
-  const seek = { free, zones, places, from: from.name, rankOf, triesLeft: TRIES };
+  const seek = { free, zones, places, from: from.name, rankOf, order: emptiestFirst, triesLeft: TRIES };
 
   const unplaceable = candidates.find((guest) => !hasPlace(guest, seek));
   if (unplaceable) return { found: false, why: whyNowhere(unplaceable, seek) };
   const isEnough = fits(sizeOf(candidates), [...free.values()].reduce(plus, NOTHING));
-  if (isEnough && placeAll(candidates, seek)) return { found: true, places };
+  if (isEnough && [emptiestFirst, fullestFirst].some((order) => placeAll(candidates, { ...seek, order })))
+    return { found: true, places };
   return { found: false, why: whyNotTogether(candidates, free) };
 }
 
@@ -182,6 +183,7 @@ interface Search {
   readonly places: Map<string, string>;
   readonly from: string;
   readonly rankOf: (target: string) => number;
+  readonly order: (a: Place, b: Place) => number;
   triesLeft: number;
 }
 
@@ -202,26 +204,34 @@ function placeAll(guests: readonly ServerToPlace[], search: Search): boolean {
   return false;
 }
 
-/**
- * By rank, and then the fullest first, to keep large gaps for large guests. The first usually works, so the others are
- * sorted only when they are needed.
- */
-function* legalPlaces(guest: ServerToPlace, { free, zones, from, rankOf }: Search): Generator<string> {
+/** The first usually works, so the others are sorted only when they are needed. */
+function* legalPlaces(guest: ServerToPlace, { free, zones, from, rankOf, order }: Search): Generator<string> {
   const isOpen = ({ name, left }: Place) => isLegal(guest, name, { left, zone: zones.get(name), from });
   let best: Place | undefined;
   for (const [name, left] of free) {
     const place = { name, left, rank: rankOf(name) };
-    if ((best === undefined || bestFirst(place, best) < 0) && isOpen(place)) best = place;
+    if ((best === undefined || order(place, best) < 0) && isOpen(place)) best = place;
   }
   if (best === undefined) return;
   yield best.name;
   const all = [...free].map(([name, left]) => ({ name, left, rank: rankOf(name) }));
-  for (const { name } of all.filter(isOpen).toSorted(bestFirst).slice(1)) yield name;
+  for (const { name } of all.filter(isOpen).toSorted(order).slice(1)) yield name;
 }
 
 type Place = { readonly name: string; readonly left: Resources; readonly rank: number };
 
-function bestFirst(a: Place, b: Place): number {
+/** Keeps the load even. The fullest target would be filled to Placement's limit, which may exceed its physical memory. */
+function emptiestFirst(a: Place, b: Place): number {
+  return (
+    a.rank - b.rank ||
+    b.left.ramMb - a.left.ramMb ||
+    b.left.vcpus - a.left.vcpus ||
+    compareText(a.name, b.name)
+  );
+}
+
+/** Keeps large gaps for large guests. */
+function fullestFirst(a: Place, b: Place): number {
   return (
     a.rank - b.rank ||
     a.left.ramMb - b.left.ramMb ||

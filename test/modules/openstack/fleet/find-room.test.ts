@@ -37,13 +37,32 @@ describe('findRoom', () => {
     });
   });
 
-  it('tries other placements if the tightest fit leaves no room for the remaining servers', () => {
-    const guests = [6, 4, 4, 4].map((gib, n) => server(`g${n}`, 'hv1', { size: size(gib) }));
+  it('spreads the servers over the emptiest hypervisors, instead of filling the fullest one', () => {
+    const guests = [0, 1, 2, 3].map((n) => server(`g${n}`, 'hv1', { size: size(8) }));
+    const targets = [roomFor('hv2', 32), roomFor('hv3', 64), roomFor('hv4', 64)];
 
-    // Best fit puts the 6 into the 8, which leaves a 4 without a place. The only solution is 6 + 4 in 10 and 4 + 4 in 8.
-    const room = findRoom(fleet([full, roomFor('hv2', 8), roomFor('hv3', 10)], guests), full, guests);
+    const room = findRoom(fleet([full, ...targets], guests), full, guests);
+
+    expect(room.found && [...room.places.values()]).toEqual(['hv3', 'hv4', 'hv3', 'hv4']);
+  });
+
+  it('tries other placements if the first choice leaves no room for the remaining servers', () => {
+    const guests = [6, 5, 5].map((gib, n) => server(`g${n}`, 'hv1', { size: size(gib) }));
+
+    // The 6 first goes into the 10, which leaves a 5 without a place. The only solution is 6 in 6 and 5 + 5 in 10.
+    const room = findRoom(fleet([full, roomFor('hv2', 6), roomFor('hv3', 10)], guests), full, guests);
 
     expect(room.found).toBe(true);
+  });
+
+  it('finds the tightest fit where spreading the servers wastes the gaps', () => {
+    const tens = (value: number): number[] => Array.from({ length: 10 }, () => value);
+    const guests = [...tens(6), ...tens(5), ...tens(5)].map((gib, n) =>
+      server(`g${n}`, 'hv1', { size: size(gib) }),
+    );
+    const targets = [...tens(6), ...tens(10)].map((gib, n) => roomFor(`target${n}`, gib));
+
+    expect(findRoom(fleet([full, ...targets], guests), full, guests).found).toBe(true);
   });
 
   it('the capacity check always succeeds if there are no servers to place', () => {

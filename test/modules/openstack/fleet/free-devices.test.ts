@@ -103,7 +103,7 @@ describe('cold migration of a server with a device', () => {
   });
 
   it('uses a hypervisor that is about to be drained only as a last resort', () => {
-    const others = [hypervisor('hv2', { used: size(64) }), hypervisor('hv3')];
+    const others = [hypervisor('hv2'), hypervisor('hv3', { used: size(64) })];
     const devices = [stock('hv2'), stock('hv3')];
 
     expect(ask(others, devices)).toEqual({ a: { to: 'hv2' } });

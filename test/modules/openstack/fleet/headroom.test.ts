@@ -43,8 +43,8 @@ describe('headroom', () => {
   });
 
   it('includes newly migrated servers in the headroom check, and reports the missing capacity', () => {
-    // hv2 takes the 8 of hv1. If it then fails, 28 GiB need room, but hv3 has only 24 left.
-    expect(why(fleetOf({ hv1: [8], hv2: [10, 10], hv3: [8] }), {})).toBe(
+    // hv2 takes the 8 of hv1. If it then fails, 20 GiB need room, but hv3 has only 16 left.
+    expect(why(fleetOf({ hv1: [8], hv2: [6, 6], hv3: [16] }), {})).toBe(
       'no headroom for a failure of hv2. The other hypervisors are short of 4 GiB of memory for 3 running servers',
     );
   });

@@ -149,6 +149,17 @@ it.for(['live', 'cold'])(
   },
 );
 
+it('brings a corrected kernel to a cloud whose hypervisors all have guests and run a stopped kernel', async () => {
+  const site = await openHarmSite();
+  const key = `kernel ${site.world.named('hv1').boot.kernel}`;
+  const value = { state: 'open', since: 0, why: 'hv2 crashed' } as const;
+  await site.control.setRow({ table: BREAKERS, key, value }, { by: 'kim', why: 'a test' });
+
+  const { state } = await site.campaign();
+
+  expect([state, site.events('booted').length]).toEqual(['succeeded', 3]);
+});
+
 it('closes the breaker of a kernel that a newer one has replaced', async () => {
   const site = await openHarmSite({ hosts: 2, serversPerHost: 0 });
   const value = { state: 'open', since: 0, why: 'a server was lost' } as const;

@@ -180,6 +180,14 @@ export const HARM_GUARDS = [
     ['a guest is sent to a kernel whose breaker is open', 'isSafe || guest.isStopped', 'true'],
   ]),
   ...mutantsOf(
+    'src/modules/hypervisors/state/steps/stopped-kernels.ts',
+    ['test/modules/hypervisors/state/steps/stopped-kernels.test.ts'],
+    [
+      ['a guest moves to another stopped kernel than its own', 'kernel !== own || ', ''],
+      ['a guest moves to a kernel that has harmed arriving guests', ' || hasHarmedArrivals', ''],
+    ],
+  ),
+  ...mutantsOf(
     'src/modules/hypervisors/reboot/steps/reboot-controller.ts',
     ['test/modules/rolling-updates/jobs/roll-services.test.ts'],
     [

@@ -6,7 +6,11 @@
 import { PermanentError } from '../../../../common/errors.ts';
 import type { Context } from '../../../../core/context.ts';
 import { withCandidates } from '../../../openstack/fleet/candidates.ts';
-import { describeBreakersOf, readHostsOnStoppedKernels } from '../../state/steps/stopped-kernels.ts';
+import {
+  describeBreakersOf,
+  readBarredTargets,
+  readHostsOnStoppedKernels,
+} from '../../state/steps/stopped-kernels.ts';
 import type { TargetSettings } from '../migrate-settings.ts';
 import { groupsByServer } from '../migration-queues.ts';
 import { mayLeaveToScheduler, placeGuests } from '../target-ranks.ts';
@@ -72,7 +76,7 @@ export async function fallbackTarget(
 
 /**
  * Returns `target`, unless it is running a kernel whose breaker is open, or Nova's scheduler could choose such a
- * hypervisor. Then it returns another target, or throws a permanent error if there is none.
+ * hypervisor. Then it returns another target, or throws a permanent error if `readBarredTargets` leaves none.
  */
 export async function avoidStoppedKernels(
   ctx: Context<unknown>,
@@ -86,9 +90,15 @@ export async function avoidStoppedKernels(
   if (isSafe || guest.isStopped) return target;
   // The target of a cold migration may have been chosen for its free device.
   const isTargetFixed = mustUsePlannedTarget || (guest.by === 'cold' && target !== undefined);
-  const other = isTargetFixed ? undefined : await chooseAnother(ctx, move, { tried: [...tried, ...unsafe] });
+  const chooseWithout = async (names: readonly string[]): Promise<string | undefined> =>
+    isTargetFixed ? undefined : chooseAnother(ctx, move, { tried: [...tried, ...names] });
+  const other = await chooseWithout(unsafe);
   if (other !== undefined) return other;
-  const breakers = await describeBreakersOf(scope, unsafe);
+  const barred = await readBarredTargets(scope, from);
+  if (target === undefined ? barred.length === 0 : !barred.includes(target)) return target;
+  const onSameKernel = await chooseWithout(barred);
+  if (onSameKernel !== undefined) return onSameKernel;
+  const breakers = await describeBreakersOf(scope, barred);
   throw new PermanentError(`${guest.name} did not leave ${from}, because it has no safe target. ${breakers}`);
 }
 

@@ -47,7 +47,7 @@ export async function readLastChoiceTargets(
   return [
     ...(await readFailingTargets(scope)),
     ...blamedTargets,
-    // `avoidStoppedKernels` refuses these even if no other has room.
+    // `avoidStoppedKernels` refuses most of these even if no other has room.
     ...(await readHostsOnStoppedKernels(scope)),
     ...failedSources.filter((name) => pending.includes(name)),
   ];

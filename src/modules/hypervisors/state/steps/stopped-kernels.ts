@@ -6,13 +6,30 @@ import { Verdict } from '../../names/verdict.ts';
 import { CONTROLLERS } from '../../tables/controllers.ts';
 import { LAST_SEEN } from '../../tables/last-seen.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
+import { LOST_SERVERS } from '../../tables/watched-servers.ts';
 import { isSuperseded, kernelBreaker, listStoppedKernels } from '../reboot-breakers.ts';
 
 type Scope = Pick<StepScope, 'table' | 'now'>;
 
-/** The hypervisors that were last seen running a kernel whose breaker is open. They must get no guests. */
+/** The hypervisors that were last seen running a kernel whose breaker is open. */
 export async function readHostsOnStoppedKernels(scope: Scope): Promise<string[]> {
   return (await readStoppedKernelsInUse(scope)).map(({ name }) => name);
+}
+
+/**
+ * Those of them that must get no guests from `from`, even if no other has room. A guest is no worse off on the kernel
+ * that it is leaving, unless that has harmed arriving guests, and a corrected kernel needs an empty hypervisor.
+ */
+export async function readBarredTargets(scope: Scope, from: string): Promise<string[]> {
+  const inUse = await readStoppedKernelsInUse(scope);
+  const own = inUse.find(({ name }) => name === from)?.kernel;
+  const hasHarmedArrivals = [...(await scope.table(LOST_SERVERS).all()).values()].some(
+    ({ kernel, isBlamed, work, symptom }) =>
+      kernel === own && isBlamed && work === 'moved' && !['host-crashed', 'evacuated'].includes(symptom.kind),
+  );
+  return inUse.flatMap(({ name, kernel }) =>
+    name !== from && (kernel !== own || hasHarmedArrivals) ? name : [],
+  );
 }
 
 /** Names the open breakers that keep guests away from these hypervisors, and the commands that reset them. */

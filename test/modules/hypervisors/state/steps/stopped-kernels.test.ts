@@ -5,6 +5,7 @@ import { readLastChoiceTargets } from '../../../../../src/modules/hypervisors/dr
 import { FAILED_DEPARTURES } from '../../../../../src/modules/hypervisors/drain/steps/record-departures.ts';
 import {
   closeSupersededBreakers,
+  readBarredTargets,
   readHostsOnStoppedKernels,
 } from '../../../../../src/modules/hypervisors/state/steps/stopped-kernels.ts';
 import { CONTROLLERS } from '../../../../../src/modules/hypervisors/tables/controllers.ts';
@@ -61,6 +62,26 @@ it.for<[string, StoredRow[], string]>([
   await closeSupersededBreakers(scope, ['ctl1']);
 
   expect(stored(BREAKERS)[OPEN[1]]).toMatchObject({ state });
+});
+
+const source = (running: string): StoredRow => [LAST_SEEN, 'hv2', answer(running)];
+const lostOn = (kernel: string, kind: string): StoredRow => [
+  LOST_SERVERS,
+  'web',
+  { work: 'moved', isBlamed: true, kernel, symptom: { kind } },
+];
+
+it.for<[string, StoredRow[], string[]]>([
+  ['a good kernel', [source(OLD)], ['hv1']],
+  ['another stopped kernel', [source(OLD), [BREAKERS, `kernel ${OLD}`, OPEN[2]]], ['hv1']],
+  ['the same kernel', [source(BAD)], []],
+  ['the same kernel, which has crashed a host', [source(BAD), lostOn(BAD, 'host-crashed')], []],
+  ['the same kernel, which has killed an arriving guest', [source(BAD), lostOn(BAD, 'stopped')], ['hv1']],
+  ['the same kernel, after another has killed one', [source(BAD), lostOn(OLD, 'stopped')], []],
+])('decides whether a stopped kernel is barred to the guests of %s', async ([, rows, barred]) => {
+  const { scope } = memoryScope(day(14), [OPEN, seen(BAD), ...rows]);
+
+  expect(await readBarredTargets(scope, 'hv2')).toEqual(barred);
 });
 
 const loss = (work: string, isBlamed: boolean): StoredRow => [

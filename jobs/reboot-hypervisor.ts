@@ -9,6 +9,7 @@ import { assertNoneLost, reviewServers } from '../src/modules/hypervisors/drain/
 import { AssignmentSchema } from '../src/modules/hypervisors/drain/parallel-limits.ts';
 import { forecastAfterWait } from '../src/modules/hypervisors/forecast/steps/refresh-forecast.ts';
 import { reportEndOfWait } from '../src/modules/hypervisors/history/steps/report-wait.ts';
+import { whoHasStarted } from '../src/modules/hypervisors/names/hypervisor-work.ts';
 import { Verdict } from '../src/modules/hypervisors/names/verdict.ts';
 import { REBOOT_LAYOUT } from '../src/modules/hypervisors/options/option-layout.ts';
 import { rebootSettings } from '../src/modules/hypervisors/options/reboot-options.ts';
@@ -64,7 +65,7 @@ export default defineJob({
     });
     const ctx = await warnOfMismatches(withRules);
     const { hypervisor } = ctx.options;
-    const result = await rebootHypervisor({ ctx, name: hypervisor });
+    const result = await rebootHypervisor({ ctx, name: hypervisor, ...whoHasStarted(ctx.trigger) });
     // A campaign checks the servers of its drains itself.
     const servers =
       ctx.acting && !ctx.options.gated ? await reviewServers(ctx, { depth: 'quick' }) : undefined;

@@ -1,9 +1,25 @@
-/** The hypervisor that a run is working on, together with the context of that run. */
+/** The hypervisor that a run is working on, together with the context of that run and who has asked for the work. */
 import type { Context } from '../../../core/context.ts';
+import type { Trigger } from '../../../core/engine/job.ts';
 
 /** `Settings` are the job options that the work needs. */
 export interface HypervisorWork<Settings = unknown> {
   readonly ctx: Context<Settings>;
   /** The full hostname. */
   readonly name: string;
+}
+
+/** Each entry point states this once, and hands it down with its options. */
+export interface AskedBy {
+  /**
+   * Only a `person` who has named this one hypervisor is exempt from breakers. A `campaign` also has rings and deadlines
+   * that apply after a wait. A `site job` is a schedule, or a YAML job that selects its targets.
+   */
+  readonly askedBy: 'person' | 'campaign' | 'site job';
+}
+
+/** For a job whose options name one hypervisor. Any run that starts such a job gets the restrictions of a campaign. */
+export function whoHasStarted({ kind }: Trigger): AskedBy {
+  if (kind === 'cli' || kind === 'http') return { askedBy: 'person' };
+  return { askedBy: kind === 'run' ? 'campaign' : 'site job' };
 }

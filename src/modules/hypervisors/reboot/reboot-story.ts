@@ -49,6 +49,19 @@ export function rebootStory(
   };
 }
 
+/**
+ * A YAML job reboots its targets one after another in one run, and begins each with a look at it. A step belongs to the
+ * hypervisor that its key names, or else to the latest one.
+ */
+export function selectStepsFor(hypervisor: string, journal: readonly JournalEntry[]): JournalEntry[] {
+  const targets = new Set(journal.flatMap(({ key }) => /^look at (\S+)$/.exec(key)?.[1] ?? []));
+  let current = hypervisor;
+  return journal.filter(({ key }) => {
+    current = key.split(/,? /).find((word) => targets.has(word)) ?? current;
+    return current === hypervisor;
+  });
+}
+
 /** The names of the checks that the hypervisor failed after its reboot. */
 export function failedChecks(journal: readonly JournalEntry[]): string[] {
   return rebootStory(journal, { hasRunEnded: true }).checks.flatMap(({ ok, name }) => (ok ? [] : [name]));

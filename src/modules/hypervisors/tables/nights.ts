@@ -15,7 +15,7 @@ const NIGHT_INSTANTS = {
   phases: { '*': { from: true, to: true } },
 } as const;
 
-/** What happened in one night, by the id of each run. */
+/** What happened in one night, with one row for each campaign, defragmentation and reboot. */
 export function nightTable(date: string): ConvertedTable<NightEntry> {
   return defineConvertedTable<NightEntry>(`night-${date}`, { instants: NIGHT_INSTANTS });
 }

@@ -39,7 +39,11 @@ export const rebootStep = stepType({
         settings: rebootSettings,
         planningStep: `look at ${host}`,
       });
-      const { error, verdict, why } = await rebootHypervisor({ ctx: ctxWithRules, name: host });
+      const { error, verdict, why } = await rebootHypervisor({
+        ctx: ctxWithRules,
+        name: host,
+        askedBy: 'site job',
+      });
       if (error !== undefined) throw error;
       if (verdict === Verdict.failed || verdict === Verdict.returnedToService) throw new YamlStepFailure(why);
       return { verdict, why };

@@ -3,6 +3,7 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { whyNotDisabledByUs } from '../../compute-service/steps/disable-and-enable.ts';
+import type { AskedBy } from '../../names/hypervisor-work.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
 import type { NeedSettings } from '../../options/need-options.ts';
@@ -10,7 +11,7 @@ import type { OwnerSettings } from '../../options/owner-options.ts';
 import { findNeedAgain } from '../../state/steps/find-need.ts';
 import { readUrgencies } from '../../state/steps/read-urgencies.ts';
 
-export type CheckWaitSettings = NeedSettings & OwnerSettings & { readonly waitPollSeconds: number };
+export type CheckWaitSettings = NeedSettings & OwnerSettings & AskedBy & { readonly waitPollSeconds: number };
 
 /**
  * Why the wait has lost its purpose: somebody has enabled the hypervisor, taken it over or rebooted it. Undefined if
@@ -44,8 +45,7 @@ async function givesWayToLastResort(
   name: string,
   scope: StepScope,
 ): Promise<boolean> {
-  const isStartedByCampaign = ctx.trigger.kind === 'run';
-  if (ctx.options.owners?.otherwise !== 'restart' || !isStartedByCampaign) return false;
+  if (ctx.options.owners?.otherwise !== 'restart' || ctx.options.askedBy !== 'campaign') return false;
   return (await readUrgencies(ctx, scope))[name]?.dueAt !== undefined;
 }
 

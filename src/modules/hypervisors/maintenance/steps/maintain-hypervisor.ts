@@ -10,6 +10,7 @@ import { CLEANUP, isCancelled, tryStep } from '../../../../core/steps/try-step.t
 import { disableInNova } from '../../compute-service/steps/disable-and-enable.ts';
 import { sendOutcomesOn } from '../../drain/owners/steps/send-outcomes.ts';
 import { checkStaleRecords } from '../../drain/steps/check-stale-records.ts';
+import { whoHasStarted } from '../../names/hypervisor-work.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { MaintenanceContext as Ctx } from '../../options/maintenance-options.ts';
 import type { HypervisorResult } from '../../reboot/reboot-outcome.ts';
@@ -97,7 +98,8 @@ async function disableForMaintenance(
   // Drains queue for their turn, which leaves no step in the journal. A replay that is already past the drain must not
   // queue again.
   const isDrained = ctx.hasBegun(CHECK_EMPTY);
-  const unhealthy = isDrained ? undefined : await queueForDrain({ ctx, name });
+  const options = { ...ctx.options, ...whoHasStarted(ctx.trigger) };
+  const unhealthy = isDrained ? undefined : await queueForDrain({ ctx: { ...ctx, options }, name });
   if (unhealthy !== undefined) return skipHypervisor({ ctx, name }, unhealthy);
   const disabled = await tryStep(() =>
     disableInNova(ctx, name, async (scope) => {

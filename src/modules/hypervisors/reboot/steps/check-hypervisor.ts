@@ -1,7 +1,7 @@
 /** Last check of a hypervisor before anything is done to it, to confirm that the plan still holds. */
 
 import { joinClauses } from '../../../../common/text/sentence.ts';
-import type { Context, StepScope } from '../../../../core/context.ts';
+import type { StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { type Agreements, byNotice, decideDrain, withGroupTies } from '../../drain/drain-policy.ts';
@@ -162,8 +162,7 @@ function withoutMovable(agreed: Agreements, fleet: Fleet, settings: RebootSettin
 }
 
 /** Breakers and futile reboots do not apply when a person has named this one hypervisor. */
-async function relevantExclusions(ctx: Context<RebootSettings>, scope: StepScope): Promise<Exclusions> {
+async function relevantExclusions(ctx: RebootWork['ctx'], scope: StepScope): Promise<Exclusions> {
   const exclusions = await readExclusions(ctx, scope);
-  const isStartedByAnotherRun = ctx.trigger.kind === 'run';
-  return isStartedByAnotherRun ? exclusions : { ...exclusions, breakers: {}, futileReboots: {} };
+  return ctx.options.askedBy === 'person' ? { ...exclusions, breakers: {}, futileReboots: {} } : exclusions;
 }

@@ -78,8 +78,8 @@ export async function whyNewKernelIsStopped(
   scope: StepScope,
   kernel: string,
 ): Promise<string | undefined> {
-  const isStartedByAnotherRun = ctx.trigger.kind === 'run';
-  return isStartedByAnotherRun && kernel !== before.next ? whyKernelIsStopped(ctx, scope, kernel) : undefined;
+  if (ctx.options.askedBy === 'person' || kernel === before.next) return undefined;
+  return whyKernelIsStopped(ctx, scope, kernel);
 }
 
 /** Why a reboot that begins `delayMs` after `now` would not end within the window, or undefined if it would. */

@@ -6,12 +6,12 @@ import type { Context } from '../../../../core/context.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
 import type { AssignedSettings } from '../../drain/steps/parallel-settings.ts';
 import { takeBaseline, whyUnhealthy } from '../../health/steps/await-health.ts';
-import type { HypervisorWork } from '../../names/hypervisor-work.ts';
+import type { AskedBy, HypervisorWork } from '../../names/hypervisor-work.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
 
-type QueueSettings = RebootSettings & AssignedSettings & { readonly isCheckedByCampaign?: boolean };
+type QueueSettings = RebootSettings & AssignedSettings & AskedBy & { readonly isCheckedByCampaign?: boolean };
 
 /**
  * Waits until no other run is draining or rebooting a hypervisor. The obstacle is a health check of the cloud that has
@@ -26,9 +26,8 @@ export async function queueForDrain(
     return undefined;
   }
   // A person who starts a run may be repairing the damage of an earlier reboot.
-  const isStartedByPerson = ctx.trigger.kind !== 'run';
   const baseline = await tryStep(() =>
-    takeBaseline(ctx, `baseline for ${name}`, { acceptsAllFaults: isStartedByPerson }),
+    takeBaseline(ctx, `baseline for ${name}`, { acceptsAllFaults: ctx.options.askedBy === 'person' }),
   );
   if (!baseline.ok)
     return asReason('step-failed', joinClauses('nothing was started', messageOf(baseline.error)));

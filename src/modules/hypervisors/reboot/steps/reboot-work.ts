@@ -1,11 +1,11 @@
 /** What every step of one hypervisor's reboot receives: the run, its options and the name of the hypervisor. */
 
 import type { AssignedSettings } from '../../drain/steps/parallel-settings.ts';
-import type { HypervisorWork } from '../../names/hypervisor-work.ts';
+import type { AskedBy, HypervisorWork } from '../../names/hypervisor-work.ts';
 import type { OwnServers } from '../../options/own-servers.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
 
-interface RebootRunSettings extends RebootSettings, OwnServers {
+interface RebootRunSettings extends RebootSettings, OwnServers, AskedBy {
   /** The run waits for servers that cannot be moved, with the hypervisor out of service. */
   readonly wait: boolean;
   /** A campaign has just checked the settings and the health of the cloud, and waits for this run to report on it. */
@@ -20,13 +20,17 @@ export type RebootWork = HypervisorWork<RebootRunSettings>;
 
 /** The options as the job `reboot-hypervisor` names them. */
 export type RequestedReboot = HypervisorWork<
-  Omit<RebootRunSettings, 'isCheckedByCampaign' | 'serversThatKeepFailing'> & {
+  Omit<RebootRunSettings, 'isCheckedByCampaign' | 'serversThatKeepFailing' | 'askedBy'> & {
     readonly gated?: boolean;
     readonly stubborn?: readonly string[];
   }
->;
+> &
+  AskedBy;
 
-export function toRebootWork({ ctx, name }: RequestedReboot): RebootWork {
+export function toRebootWork({ ctx, name, askedBy }: RequestedReboot): RebootWork {
   const { gated: isCheckedByCampaign, stubborn: serversThatKeepFailing, ...options } = ctx.options;
-  return { name, ctx: { ...ctx, options: { ...options, isCheckedByCampaign, serversThatKeepFailing } } };
+  return {
+    name,
+    ctx: { ...ctx, options: { ...options, askedBy, isCheckedByCampaign, serversThatKeepFailing } },
+  };
 }

@@ -7,17 +7,17 @@ import { countNight } from '../../state/steps/count-night.ts';
 import { beginCheck } from '../../state/steps/record-evidence.ts';
 import { NIGHTS, nightOf, nightTable, type RebootEntry } from '../../tables/nights.ts';
 import { nextRebootRecord, REBOOTS, type RebootDurations } from '../../tables/reboots.ts';
-import { addNightEntry } from '../../tables/steps/add-night-entry.ts';
+import { addNightEntry, findEntryKey } from '../../tables/steps/add-night-entry.ts';
 import { UPDATED_HOSTS } from '../../tables/updates.ts';
 import type { HypervisorResult } from '../reboot-outcome.ts';
-import { rebootEntry, rebootStory } from '../reboot-story.ts';
+import { rebootEntry, rebootStory, selectStepsFor } from '../reboot-story.ts';
 import type { RebootBaseline } from './reboot-baseline.ts';
 
 type WorkResult = Omit<HypervisorResult, 'name'>;
 type StateBefore = Pick<RebootBaseline, 'bootId' | 'next' | 'errors'> &
   Partial<Pick<RebootBaseline, 'drainSeconds'>>;
 
-/** Runs once per run. A resumed run overwrites its earlier record. */
+/** Runs once for each hypervisor of a run. A resumed run overwrites its earlier record. */
 export async function recordOutcome(
   ctx: Context<unknown>,
   name: string,
@@ -79,12 +79,14 @@ async function addToNight(
   scope: StepScope,
   outcome: Pick<RebootEntry, 'name' | 'verdict' | 'why'>,
 ): Promise<void> {
-  const story = rebootStory(scope.journal(), { hasRunEnded: true });
+  const story = rebootStory(selectStepsFor(outcome.name, scope.journal()), { hasRunEnded: true });
   if (story.phases.drain.from === undefined) return;
   const date = nightOf(story.phases.drain.from, zone);
-  const isRecorded = (await scope.table(nightTable(date)).get(run)) !== undefined;
+  const entry = rebootEntry({ ...outcome, run }, story);
+  const key = await findEntryKey(scope, date, entry);
+  const isRecorded = (await scope.table(nightTable(date)).get(key)) !== undefined;
   if (isRecorded && nightOf(scope.now(), zone) !== date) return;
-  await addNightEntry(scope, date, rebootEntry({ ...outcome, run }, story));
+  await addNightEntry(scope, date, entry);
   if (outcome.verdict === Verdict.rebooted && (await isBetweenCampaigns(scope, trigger)))
     await countNight(scope, date);
 }

@@ -74,8 +74,9 @@ function followsRings({ ctx, name }: RebootWork): boolean {
   const wasPassedByEarlierRelease = [`baseline for ${name}`, `look at ${name} after the wait`].some((next) =>
     ctx.predates(key, next),
   );
-  const isStartedByCampaign = ctx.trigger.kind === 'run';
-  return !wasPassedByEarlierRelease && isStartedByCampaign && readSiteRules(ctx).rings.length > 0;
+  return (
+    !wasPassedByEarlierRelease && ctx.options.askedBy === 'campaign' && readSiteRules(ctx).rings.length > 0
+  );
 }
 
 /**

@@ -5,9 +5,17 @@ import { NIGHTS, type NightEntry, nightTable } from '../nights.ts';
 /** The table `NIGHTS` also lists the nights, so each needs a row before its totals are known. */
 const NOT_COUNTED_YET = {};
 
-export async function addNightEntry({ table }: StepScope, date: string, entry: NightEntry): Promise<void> {
-  table(nightTable(date)).set(entry.run, entry);
+export async function addNightEntry(scope: StepScope, date: string, entry: NightEntry): Promise<void> {
+  const { table } = scope;
+  table(nightTable(date)).set(await findEntryKey(scope, date, entry), entry);
   if ((await table(NIGHTS).get(date)) === undefined) table(NIGHTS).set(date, NOT_COUNTED_YET);
+}
+
+/** The id of its run. A YAML job can reboot several hypervisors in one run, so the further ones add their name. */
+export async function findEntryKey({ table }: StepScope, date: string, entry: NightEntry): Promise<string> {
+  if (entry.kind !== 'reboot') return entry.run;
+  const first = await table(nightTable(date)).get(entry.run);
+  return first?.kind === 'reboot' && first.name !== entry.name ? `${entry.run} ${entry.name}` : entry.run;
 }
 
 /** The options of a step that saves a night. It changes nothing in the cloud, and is not worth a second try. */

@@ -19,8 +19,15 @@ export default defineJob({
   title: 'Check the moved servers',
   summary:
     'Report servers that were lost after a migration and machines that crashed after a reboot, and stop the rollout',
-  version: 2,
-  options: z.strictObject({}),
+  version: 3,
+  options: z.strictObject({
+    onlyReport: z
+      .boolean()
+      .default(false)
+      .describe(
+        'Tell only the operators, and disable no hypervisor. The daemon sets this option if the job that did the work is no longer armed',
+      ),
+  }),
 
   async run(ctx) {
     // A loss that a dry run had recorded would never be mailed.
@@ -29,7 +36,12 @@ export default defineJob({
         headline: 'A dry run checks no server. The daemon starts this job when it sees a loss or a crash.',
       });
 
-    const checking = { ...ctx, options: readSiteRules(ctx) };
+    const { onlyReport } = ctx.options;
+    const rules = readSiteRules(ctx);
+    const checking = {
+      ...ctx,
+      options: { ...rules, onlyReport, owners: onlyReport ? undefined : rules.owners },
+    };
     // Nova may have failed together with a controller, so they are reported first.
     await reviewMachines(checking, 'check the controllers', 'controllers');
     const review = await reviewServers(checking);

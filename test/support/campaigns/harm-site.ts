@@ -89,6 +89,7 @@ function openDaemonWatch({ simulator, engine, pass }: Rehearsal) {
     return inProcess.exchange(request);
   });
   const task = harmWatch({
+    config: { dryRun: false, jobs: { 'reboot-hypervisors': { armed: true } } },
     clientsOf: () => ({ cloud, host: (name: string) => inProcess.host(name) }),
     engine: () => engine,
   } as unknown as BackgroundContext);

@@ -8,6 +8,7 @@ import { type EpochMs, parseInstants } from '../../../common/time/instant.ts';
 import { isOver, type RunBrief } from '../../../core/engine/runs/runs.ts';
 import type { PeriodicTask } from '../../../core/engine/upkeep/periodic-tasks.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
+import { mayFollowUp } from '../drain/harm/clients/arming.ts';
 import { type CurrentEntry, readLists } from '../drain/owners/clients/read-lists.ts';
 import { CAMPAIGN_JOB, CHECK_JOB } from '../names/jobs.ts';
 import { readConfiguredSite } from '../state/site.ts';
@@ -19,7 +20,7 @@ const LONGEST_NIGHT_MS = 12 * HOUR_MS;
 const RETRY_AFTER_MS = 6 * HOUR_MS;
 
 export function ownerWatch(installation: BackgroundContext): PeriodicTask {
-  const { clientsOf, engine } = installation;
+  const { config, clientsOf, engine } = installation;
   let lastTry: { readonly fingerprint: string; readonly at: EpochMs } | undefined;
 
   async function startRunIfNeeded(): Promise<void> {
@@ -37,8 +38,8 @@ export function ownerWatch(installation: BackgroundContext): PeriodicTask {
     const fingerprint = JSON.stringify(news.map(({ entry }) => [entry.server.id, entry.kind]));
     if (fingerprint === lastTry?.fingerprint && now - lastTry.at < RETRY_AFTER_MS) return;
 
-    // This completes the work of the run that sent the notice, so it needs no arming of its own.
     const by = news[0].notice?.run ?? campaign?.id ?? '';
+    if (!mayFollowUp(config, by)) return;
     await engine().create({ job: CHECK_JOB, options: {}, acting: true, trigger: { kind: 'run', by } });
     lastTry = { fingerprint, at: now };
   }

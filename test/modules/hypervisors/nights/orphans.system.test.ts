@@ -131,7 +131,7 @@ describe('an orphaned hypervisor', () => {
       return new Map([['hv01', `nightshift ${RUN}: maintenance: disk swap`]]);
     }
     const task = orphanWatch({
-      config: { stateDir },
+      config: { stateDir, jobs: { 'drain-hypervisor': { armed: true } } },
       clientsOf: () => ({ cloud: { disableReasons } }),
       engine: () => engine,
     } as unknown as BackgroundContext);
@@ -153,7 +153,7 @@ describe('an orphaned hypervisor', () => {
       await writeHowToEnable(handbackIn(handbackDir(stateDir), RUN), 'hv01', lossReason(RUN));
       const reasons = new Map(service === 'disabled' ? [['hv01', lossReason(RUN)]] : []);
       const task = orphanWatch({
-        config: { stateDir },
+        config: { stateDir, jobs: { 'drain-hypervisor': { armed: true } } },
         clientsOf: () => ({ cloud: { disableReasons: async () => reasons } }),
         engine: () => ({ runs: { state: async () => state, isAbandoned: async () => false } }),
       } as unknown as BackgroundContext);

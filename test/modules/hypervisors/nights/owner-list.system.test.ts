@@ -58,7 +58,8 @@ async function openSite(
     },
     /** Lets the days pass with the daemon's watch. */
     async watchFor(days: number): Promise<void> {
-      const daemon = { clientsOf: () => ({ optionsOf: () => options }), engine: () => site.engine };
+      const config = { dryRun: false, jobs: { 'reboot-hypervisors': { armed: true } } };
+      const daemon = { config, clientsOf: () => ({ optionsOf: () => options }), engine: () => site.engine };
       const watch = ownerWatch(daemon as unknown as BackgroundContext);
       for (let day = 0; day < days; day += 1) {
         await watch.work();

@@ -10,8 +10,18 @@ const OUTAGE_DURING_MOVE = ['test/modules/hypervisors/nights/outage-during-move.
 const CRASH_RULES = ['test/modules/hypervisors/state/crashes.test.ts'];
 const ROLLOUT = ['test/modules/hypervisors/nights/rollout.system.test.ts'];
 const RINGS = ['test/modules/hypervisors/reboot/plan/rings.test.ts'];
+const ENTRY_POINTS = ['test/modules/hypervisors/nights/every-entry-point.system.test.ts'];
 
 export const HARM_GUARDS = [
+  ...mutantsOf('src/modules/hypervisors/drain/harm/clients/arming.ts', ENTRY_POINTS, [
+    ['a disarmed site mails owners', 'Boolean(config.jobs[rootJobOf(run)]?.armed)', 'true'],
+  ]),
+  ...mutantsOf('src/modules/hypervisors/yaml-steps/reboot.ts', ENTRY_POINTS, [
+    ['a YAML job ignores the breakers', "askedBy: 'site job'", "askedBy: 'person'"],
+  ]),
+  ...mutantsOf('src/modules/hypervisors/names/hypervisor-work.ts', ENTRY_POINTS, [
+    ['a schedule ignores the breakers', "kind === 'cli' || kind === 'http'", "kind !== 'run'"],
+  ]),
   ...mutantsOf(
     'src/modules/hypervisors/clients/resume-after-outage.ts',
     ['test/modules/hypervisors/nights/outage.system.test.ts'],

@@ -11,6 +11,7 @@ import { isOver } from '../../../../core/engine/runs/runs.ts';
 import type { PeriodicTask } from '../../../../core/engine/upkeep/periodic-tasks.ts';
 import type { BackgroundContext } from '../../../../core/installation/background-work.ts';
 import { handbackDir, handbackIn, readHandback } from '../../../../core/installation/handback.ts';
+import { mayDrain } from '../../../openstack/clients/may-drain.ts';
 import type { Cloud } from '../../../openstack/fleet/cloud.ts';
 import { isLossReason, runIdInReason, writeHowToEnable } from '../../compute-service/disable-reason.ts';
 import { RETURN_JOB } from '../../names/jobs.ts';
@@ -33,8 +34,9 @@ export function orphanWatch({ config, clientsOf, engine }: BackgroundContext): P
     const isNewEpoch = epoch !== epochOfLastTry;
     turnsToWait = isNewEpoch ? 0 : turnsToWait - 1;
     if (unacceptedDataLoss !== undefined || turnsToWait > 0) return;
-    const hasComparedInThisEpoch = epoch === epochOfLastSuccess;
-    if (hasComparedInThisEpoch && (await orphanedHypervisors(engine(), dir)).length === 0) return;
+    // Hypervisors whose files are lost can exist only at a site that drains.
+    const mayHaveLostFiles = epoch !== epochOfLastSuccess && mayDrain(config);
+    if (!mayHaveLostFiles && (await orphanedHypervisors(engine(), dir)).length === 0) return;
     epochOfLastTry = epoch;
     // This shorter pause applies if the comparison throws.
     turnsToWait = TURNS_AFTER_FAILURE;

@@ -16,6 +16,7 @@ import { isHostFailure, judgeLosses } from '../blame-losses.ts';
 import { WATCHED_FOR_MS } from '../judge-servers.ts';
 import { InspectionCache, type InspectionDepth, inspectForHarm } from '../steps/inspect.ts';
 import { isStillDown } from '../still-down.ts';
+import { mayFollowUp } from './arming.ts';
 
 const EVERY_MS = 5 * MINUTE_MS;
 /** A bad kernel may kill its guests one after another, and each alarm is a mail. */
@@ -32,7 +33,7 @@ interface RunTrigger {
   readonly run: string;
 }
 
-export function harmWatch({ clientsOf, engine }: BackgroundContext): PeriodicTask {
+export function harmWatch({ config, clientsOf, engine }: BackgroundContext): PeriodicTask {
   const memory = new InspectionCache();
   const quietUntil = new Map<string, EpochMs>();
 
@@ -74,10 +75,10 @@ export function harmWatch({ clientsOf, engine }: BackgroundContext): PeriodicTas
   async function startRunFor(all: readonly RunTrigger[], now: EpochMs): Promise<boolean> {
     const triggers = all.filter(({ key }) => now >= (quietUntil.get(key) ?? 0));
     if (triggers[0] === undefined) return false;
-    // This completes the work of an earlier run, so it needs no arming of its own.
+    const isArmed = triggers.some(({ run }) => mayFollowUp(config, run));
     await engine().create({
       job: CHECK_JOB,
-      options: {},
+      options: isArmed ? {} : { onlyReport: true },
       acting: true,
       trigger: { kind: 'run', by: triggers[0].run },
     });

@@ -79,7 +79,7 @@ async function reportLosses(ctx: Ctx, scope: StepScope): Promise<boolean> {
     (loss) => !loss.isReported && (hasDiedWithOtherHost(loss) || stopsMigrations(loss, undefined, now)),
   );
   if (lost.length === 0) return false;
-  const disabled = await disableRebooted(ctx, scope, lost);
+  const disabled = isOnlyReporting(ctx) ? [] : await disableRebooted(ctx, scope, lost);
   for (const loss of lost) rows.set(loss.id, { ...loss, isReported: true });
   if (ctx.operators.length === 0) return true;
   const owners = await readOwners(ctx, scope, lost);
@@ -139,5 +139,11 @@ async function readOwners(ctx: Ctx, scope: StepScope, lost: readonly LostServer[
 
 /** A job without the option `owners`, such as a rolling update, follows the site's rules. */
 function readOwnerRules(ctx: Ctx): OwnerSettings['owners'] {
+  if (isOnlyReporting(ctx)) return undefined;
   return (ctx.options as OwnerSettings).owners ?? readSiteRules(ctx).owners;
+}
+
+/** The daemon's check sets this option while the job that did the work is not armed. */
+function isOnlyReporting({ options }: Ctx): boolean {
+  return (options as { readonly onlyReport?: boolean }).onlyReport === true;
 }

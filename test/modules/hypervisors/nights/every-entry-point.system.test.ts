@@ -1,0 +1,93 @@
+/** The watch for harm, the breakers and the record of a night must not depend on how a reboot was started. */
+import { describe, expect, it } from 'vitest';
+import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
+import { Verdict } from '../../../../src/modules/hypervisors/names/verdict.ts';
+import { nightTable } from '../../../../src/modules/hypervisors/tables/nights.ts';
+import { crashGuest } from '../../../../src/simulation/cloud/crashes.ts';
+import { NEW_KERNEL, openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
+
+const TUESDAY = { armed: true, schedule: '30 22 * * tue' };
+const WEDNESDAY = { armed: true, schedule: '30 22 * * wed' };
+const CAMPAIGN = { ...TUESDAY, options: { limit: 2, owners: {} } };
+const DISARMED = { 'reboot-hypervisors': { ...CAMPAIGN, armed: false } };
+const FREEZES = { [NEW_KERNEL]: { what: 'host freezes', seconds: 3 * 3600 } } as const;
+
+function rebootOf(...name: string[]) {
+  return {
+    summary: 'Reboot a rack',
+    targets: { from: 'hypervisors', where: { name } },
+    steps: [{ reboot: {} }],
+  };
+}
+
+describe('a kernel that freezes its hosts after three hours', () => {
+  it.for([
+    ['a campaign that was then disarmed', { 'reboot-hypervisors': CAMPAIGN }, { jobs: DISARMED }],
+    [
+      'a campaign before the site went back to dry runs',
+      { 'reboot-hypervisors': CAMPAIGN },
+      { dryRun: true },
+    ],
+    ["the site's own job", { rack: TUESDAY }, {}],
+  ] as const)('is stopped and reported after %s', async ([, jobs, edit]) => {
+    const site = await openDaemonSite({ jobs, ownJobs: { rack: rebootOf('hv1', 'hv2') } });
+    site.world.state.faults.kernels = FREEZES;
+    await site.pass(2 * HOUR_MS);
+    await site.reload(edit);
+    const mailsBefore = site.mailsToOperators().length;
+
+    await site.pass(3 * HOUR_MS);
+
+    expect(await site.openBreakers()).toContain(`kernel ${NEW_KERNEL}`);
+    expect(site.mailsToOperators()[mailsBefore]?.text).toContain(NEW_KERNEL);
+    expect(site.mailsToOwners()).toEqual([]);
+  });
+
+  it.for([
+    ['a YAML job', { rack2: WEDNESDAY }],
+    ['a reboot of one hypervisor', { 'reboot-hypervisor': { ...WEDNESDAY, options: { hypervisor: 'hv4' } } }],
+  ] as const)('is not booted by the schedule of %s', async ([, later]) => {
+    const ownJobs = { rack: rebootOf('hv1', 'hv2'), rack2: rebootOf('hv4') };
+    const site = await openDaemonSite({ jobs: { rack: TUESDAY, ...later }, ownJobs });
+    site.world.state.faults.kernels = FREEZES;
+
+    await site.pass(DAY_MS + 2 * HOUR_MS);
+
+    expect(site.events('reboot asked').map(({ hypervisor }) => hypervisor)).toEqual(['hv1', 'hv2']);
+    expect(await site.engine.runs.list({ job: Object.keys(later)[0]!, limit: 9 })).toHaveLength(1);
+  });
+});
+
+it.for([
+  ['armed', {}, { disabled: 1, mailsToOwners: 1 }],
+  ['disarmed', { jobs: DISARMED }, { disabled: 0, mailsToOwners: 0 }],
+] as const)('operators hear of a lost server while the campaign is %s', async ([, edit, expected]) => {
+  const site = await openDaemonSite({ jobs: { 'reboot-hypervisors': CAMPAIGN } });
+  while (site.events('reboot asked').length < 2) await site.pass(HOUR_MS / 12);
+  await site.pass(HOUR_MS / 4);
+  await site.reload(edit);
+  const server = site.world.server(site.events('moved').at(-1)!.server)!;
+
+  crashGuest(site.world, server);
+  await site.pass(HOUR_MS);
+
+  expect(site.mailsToOperators().at(-1)?.text).toContain(server.name);
+  expect({ disabled: site.disabled().length, mailsToOwners: site.mailsToOwners().length }).toEqual(expected);
+});
+
+it('each hypervisor of a YAML job appears in the night, with its own moves and times', async () => {
+  const site = await openDaemonSite({ jobs: { rack: TUESDAY }, ownJobs: { rack: rebootOf('hv1', 'hv2') } });
+
+  await site.pass(2 * HOUR_MS);
+
+  const entries = [...(await site.engine.control.rows(nightTable('2027-01-12'))).values()];
+  const [first, second] = entries
+    .filter((entry) => entry.kind === 'reboot')
+    .toSorted((a, b) => a.name.localeCompare(b.name));
+  expect([first, second]).toMatchObject([
+    { name: 'hv1', verdict: Verdict.rebooted },
+    { name: 'hv2', verdict: Verdict.rebooted },
+  ]);
+  expect(first!.moves.length + second!.moves.length).toBe(site.events('moved').length);
+  expect(second!.phases.drain.from).toBeGreaterThanOrEqual(first!.phases.enable.to!);
+});

@@ -1,0 +1,154 @@
+/**
+ * The real installation with the daemon's watches, on a small simulated cloud and in simulated time. All hypervisors need
+ * `NEW_KERNEL`. The story begins on Tuesday 12 January 2027 at 22:00, half an hour before the first scheduled campaign.
+ */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { onTestFinished } from 'vitest';
+import { MINUTE_MS } from '../../../src/common/time/duration.ts';
+import { BREAKERS } from '../../../src/core/breakers/breakers.ts';
+import type { Clients } from '../../../src/core/context.ts';
+import type { Json } from '../../../src/core/engine/job.ts';
+import type { OutgoingMail } from '../../../src/core/engine/outbox.ts';
+import { openVirtualEngine, type VirtualEngine } from '../../../src/core/engine/virtual-engine.ts';
+import { openInstallation } from '../../../src/core/installation/installation.ts';
+import listBackgroundWork from '../../../src/modules/hypervisors/clients/background.ts';
+import { parseFleet } from '../../../src/modules/openstack/fleet/fleet-file.ts';
+import { readOnly } from '../../../src/modules/openstack/fleet/read-only.ts';
+import type { LoggedEvent } from '../../../src/simulation/cloud/log.ts';
+import { openFleetSimulator } from '../../../src/simulation/cloud/simulator.ts';
+import { connectInProcess } from '../../../src/simulation/rehearse/environment.ts';
+import { REHEARSED_PACE } from '../../../src/simulation/rehearse/rehearse.ts';
+import { openTestBed } from '../engine.ts';
+
+type Settings = Readonly<Record<string, Json>>;
+
+interface Layout {
+  readonly hosts?: number;
+  readonly serversPerHost?: number;
+  /** The key `jobs` of the configuration. */
+  readonly jobs: Settings;
+  /** The site's own YAML jobs, by name. */
+  readonly ownJobs?: Settings;
+}
+
+export const NEW_KERNEL = '6.1.0-28-amd64';
+const OPERATORS = 'operators@example.org';
+const START = Date.UTC(2027, 0, 12, 22);
+const TURN_MS = 5 * MINUTE_MS;
+
+/** The hypervisors are hv1, hv2 and so on, and the servers of hv1 are web-hv1-0, web-hv1-1 and so on. */
+export async function openDaemonSite({ hosts = 4, serversPerHost = 1, jobs, ownJobs = {} }: Layout) {
+  const testBed = await openTestBed({ durable: true });
+  const redis = testBed.redis.connect();
+  // No machine loses its power here, and waiting for the disk would take most of the time.
+  await redis.config('SET', 'appendfsync', 'everysec');
+  redis.disconnect();
+  const { stateDir } = testBed;
+  // The API answers at once, because the watches cannot wait for simulated time.
+  const pace = { ...REHEARSED_PACE, apiMs: 0, rowMs: 0 };
+  const simulator = openFleetSimulator(equalFleet(hosts, serversPerHost), { seed: 1, at: START, pace });
+  const { world, inProcess } = simulator;
+  const cloud = connectInProcess(simulator, stateDir);
+  const mails: (OutgoingMail & { readonly at: number })[] = [];
+  const jobsDir = join(stateDir, 'own-jobs');
+  mkdirSync(jobsDir);
+  for (const [name, job] of Object.entries(ownJobs))
+    writeFileSync(join(jobsDir, `${name}.yaml`), JSON.stringify(job));
+  const settings = {
+    dryRun: false,
+    stateDir,
+    jobsDir,
+    timezone: 'UTC',
+    operators: { mail: [OPERATORS] },
+    mail: { smtp: 'smtp://relay.invalid', from: 'nightshift@example.org' },
+    jobs,
+  };
+
+  async function startDaemon() {
+    const path = join(stateDir, 'nightshift.yaml');
+    writeFileSync(path, JSON.stringify(settings));
+    let virtual!: VirtualEngine<Clients>;
+    const installation = await openInstallation({
+      path,
+      logTo: { write: () => {} },
+      surroundings: {
+        adaptClients: (clients) => ({
+          ...clients,
+          deliver: async (mail) => void mails.push({ ...mail, at: world.now }),
+          forRun: (run) => ({
+            ...clients.forRun(run),
+            host: (name) => inProcess.host(name),
+            cloud: run.acting ? cloud : readOnly(cloud),
+          }),
+        }),
+        async openEngine(options) {
+          virtual = await openVirtualEngine(options, { startAt: world.now, beside: world });
+          return virtual.engine;
+        },
+      },
+    });
+    const { engine } = installation;
+    for (const { id } of await engine.runs.open()) await engine.control.wake(id);
+    const { periodicTasks } = listBackgroundWork({ ...installation, engine: () => engine });
+    return { ...installation, play: virtual.play, periodicTasks };
+  }
+
+  let daemon = await startDaemon();
+  onTestFinished(async () => {
+    await daemon.close();
+    await testBed.close();
+  });
+
+  return {
+    world,
+    get engine() {
+      return daemon.engine;
+    },
+    /** Lets the daemon work. It looks around every five minutes. */
+    async pass(ms: number): Promise<void> {
+      for (const end = world.now + ms; world.now < end; ) {
+        await daemon.play({ upTo: Math.min(end, world.now + TURN_MS) });
+        for (const task of daemon.periodicTasks) await task.work();
+        await daemon.play({ upTo: world.now });
+        await daemon.engine.sendMails();
+      }
+    },
+    /** Replaces keys at the top of the configuration. */
+    async reload(edit: Settings): Promise<void> {
+      Object.assign(settings, edit);
+      await daemon.close();
+      daemon = await startDaemon();
+    },
+    mailsToOperators: () => mails.filter(({ to }) => to.includes(OPERATORS)),
+    mailsToOwners: () => mails.filter(({ to }) => !to.includes(OPERATORS)),
+    events: <What extends LoggedEvent['what']>(what: What) =>
+      world.log.filter((event): event is LoggedEvent & { what: What } => event.what === what),
+    disabled: () =>
+      Object.values(world.state.hypervisors).flatMap(({ name, disabled }) => (disabled ? [name] : [])),
+    openBreakers: async () =>
+      [...(await daemon.engine.control.rows(BREAKERS))]
+        .flatMap(([name, { state }]) => (state === 'open' ? [name] : []))
+        .toSorted(),
+  };
+}
+
+function equalFleet(hosts: number, serversPerHost: number) {
+  const hypervisors = Array.from({ length: hosts }, (_, i) => ({
+    name: `hv${i + 1}`,
+    vcpus: 96,
+    ramMb: 131_072,
+    diskGb: 3000,
+  }));
+  const servers = hypervisors.flatMap(({ name: hypervisor }) =>
+    Array.from({ length: serversPerHost }, (_, i) => ({
+      id: `web-${hypervisor}-${i}`,
+      hypervisor,
+      vcpus: 2,
+      ramMb: 4096,
+      diskGb: 10,
+    })),
+  );
+  const file = { format: 'fleet/1', name: 'equal', migrationGbps: 10, groups: [], hypervisors, servers };
+  return parseFleet(JSON.stringify(file), 'equal');
+}

@@ -19,7 +19,7 @@ import {
   runAudit,
   type UndatedAudit,
 } from '../src/modules/hypervisors/audit/steps/run-audit.ts';
-import { checkFleet } from '../src/modules/hypervisors/campaign/steps/check-fleet.ts';
+import { checkFleet } from '../src/modules/hypervisors/campaign/planning/steps/check-fleet.ts';
 import { needSettings } from '../src/modules/hypervisors/options/need-options.ts';
 import { SHARED_LAYOUT } from '../src/modules/hypervisors/options/option-layout.ts';
 import { readSiteRules } from '../src/modules/hypervisors/options/site-rules.ts';
@@ -57,7 +57,7 @@ export default defineJob({
   title: 'Audit the cloud',
   summary:
     'List problems in the cloud, such as orphaned allocations, stuck servers and hypervisors that cannot be drained',
-  version: 3,
+  version: 4,
   options: Options,
   layout: { ...SHARED_LAYOUT, common: ['askHosts', 'mail', 'shown'] },
 

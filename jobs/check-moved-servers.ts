@@ -7,12 +7,12 @@ import { z } from 'zod';
 import { PermanentError } from '../src/common/errors.ts';
 import { asSentence, joinClauses } from '../src/common/text/sentence.ts';
 import { defineJob } from '../src/context.ts';
-import { describeCrashes } from '../src/modules/hypervisors/drain/harm/describe-crashes.ts';
-import { reviewSections } from '../src/modules/hypervisors/drain/harm/describe-harm.ts';
-import { describeLosses } from '../src/modules/hypervisors/drain/harm/describe-losses.ts';
-import { reviewMachines, reviewServers } from '../src/modules/hypervisors/drain/harm/steps/review-servers.ts';
-import { findOutcomes } from '../src/modules/hypervisors/drain/owners/steps/find-outcomes.ts';
-import { sendOwnerNews } from '../src/modules/hypervisors/drain/owners/steps/send-outcomes.ts';
+import { describeCrashes } from '../src/modules/hypervisors/harm/crashed-machines/describe-crashes.ts';
+import { reviewSections } from '../src/modules/hypervisors/harm/describe-harm.ts';
+import { describeLosses } from '../src/modules/hypervisors/harm/lost-servers/describe-losses.ts';
+import { reviewMachines, reviewServers } from '../src/modules/hypervisors/harm/steps/review-servers.ts';
+import { findOutcomes } from '../src/modules/hypervisors/notices/outcomes/steps/find-outcomes.ts';
+import { sendOwnerNews } from '../src/modules/hypervisors/notices/outcomes/steps/send-outcomes.ts';
 import { readSiteRules } from '../src/modules/hypervisors/options/site-rules.ts';
 
 export default defineJob({

@@ -5,21 +5,21 @@ import { joinClauses } from '../src/common/text/sentence.ts';
 import { defineJob } from '../src/context.ts';
 import { toSentences } from '../src/core/reports/text.ts';
 import { REFUSED } from '../src/core/steps/refused.ts';
-import {
-  maintainHypervisor,
-  previewMaintenance,
-} from '../src/modules/hypervisors/maintenance/steps/maintain-hypervisor.ts';
-import { notifyOperators } from '../src/modules/hypervisors/maintenance/steps/maintenance-status.ts';
-import { warnOfOpenFixes } from '../src/modules/hypervisors/maintenance/steps/open-fixes.ts';
-import { openMaintenance } from '../src/modules/hypervisors/maintenance/steps/open-maintenance.ts';
 import { Verdict } from '../src/modules/hypervisors/names/verdict.ts';
 import { MaintenanceOptions } from '../src/modules/hypervisors/options/maintenance-options.ts';
 import { warnOfMismatches } from '../src/modules/hypervisors/options/steps/warn-of-mismatches.ts';
-import { SEPARATE_MAIL_STEPS } from '../src/modules/hypervisors/reboot/steps/earlier-mail-steps.ts';
+import {
+  maintainHypervisor,
+  previewMaintenance,
+} from '../src/modules/hypervisors/reboot/maintenance/steps/maintain-hypervisor.ts';
+import { notifyOperators } from '../src/modules/hypervisors/reboot/maintenance/steps/maintenance-status.ts';
+import { warnOfOpenFixes } from '../src/modules/hypervisors/reboot/maintenance/steps/open-fixes.ts';
+import { openMaintenance } from '../src/modules/hypervisors/reboot/maintenance/steps/open-maintenance.ts';
+import { SEPARATE_MAIL_STEPS } from '../src/modules/hypervisors/reboot/steps/tell-owners/earlier-mail-steps.ts';
 
 export default defineJob({
   summary: 'Drain one hypervisor for maintenance, and enable it again afterwards',
-  version: 3,
+  version: 4,
   removedSteps: SEPARATE_MAIL_STEPS,
   options: MaintenanceOptions,
   layout: {

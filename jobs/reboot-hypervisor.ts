@@ -4,11 +4,11 @@ import { z } from 'zod';
 import { defineJob } from '../src/context.ts';
 import { addSections } from '../src/core/reports/report.ts';
 import { isCancelled } from '../src/core/steps/try-step.ts';
-import { reviewSections } from '../src/modules/hypervisors/drain/harm/describe-harm.ts';
-import { assertNoneLost, reviewServers } from '../src/modules/hypervisors/drain/harm/steps/review-servers.ts';
+import { forecastAfterWait } from '../src/modules/hypervisors/campaign/planning/steps/refresh-forecast.ts';
+import { reportEndOfWait } from '../src/modules/hypervisors/campaign/reports/steps/report-wait.ts';
 import { AssignmentSchema } from '../src/modules/hypervisors/drain/parallel-limits.ts';
-import { forecastAfterWait } from '../src/modules/hypervisors/forecast/steps/refresh-forecast.ts';
-import { reportEndOfWait } from '../src/modules/hypervisors/history/steps/report-wait.ts';
+import { reviewSections } from '../src/modules/hypervisors/harm/describe-harm.ts';
+import { assertNoneLost, reviewServers } from '../src/modules/hypervisors/harm/steps/review-servers.ts';
 import { whoHasStarted } from '../src/modules/hypervisors/names/hypervisor-work.ts';
 import { Verdict } from '../src/modules/hypervisors/names/verdict.ts';
 import { REBOOT_LAYOUT } from '../src/modules/hypervisors/options/option-layout.ts';
@@ -16,8 +16,8 @@ import { rebootSettings } from '../src/modules/hypervisors/options/reboot-option
 import { followSiteRules } from '../src/modules/hypervisors/options/steps/follow-site-rules.ts';
 import { warnOfMismatches } from '../src/modules/hypervisors/options/steps/warn-of-mismatches.ts';
 import { describeOutcome } from '../src/modules/hypervisors/reboot/outcome-report.ts';
-import { SEPARATE_MAIL_STEPS } from '../src/modules/hypervisors/reboot/steps/earlier-mail-steps.ts';
 import { rebootHypervisor } from '../src/modules/hypervisors/reboot/steps/reboot-hypervisor.ts';
+import { SEPARATE_MAIL_STEPS } from '../src/modules/hypervisors/reboot/steps/tell-owners/earlier-mail-steps.ts';
 
 const Options = z.strictObject({
   hypervisor: z.string().min(1).describe('Hypervisor hostname'),
@@ -55,7 +55,7 @@ export default defineJob({
   summary: 'Drain and reboot one hypervisor that needs a reboot',
   options: Options,
   layout: REBOOT_LAYOUT,
-  version: 4,
+  version: 5,
   removedSteps: [...SEPARATE_MAIL_STEPS, /^tell owners that .* has failed$/],
 
   async run(requested) {

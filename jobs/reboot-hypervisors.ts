@@ -12,36 +12,39 @@
 
 import { z } from 'zod';
 import { defineJob } from '../src/context.ts';
-import { mailOutcomes, mailPlan } from '../src/modules/hypervisors/campaign/steps/mail-owners.ts';
-import { planCampaign } from '../src/modules/hypervisors/campaign/steps/plan-campaign.ts';
-import { reviewNight } from '../src/modules/hypervisors/campaign/steps/review-night.ts';
-import { assertSucceeded, runCampaign } from '../src/modules/hypervisors/campaign/steps/run-campaign.ts';
-import { reviewEarlierMoves } from '../src/modules/hypervisors/drain/harm/steps/review-servers.ts';
-import { recordLifetimes } from '../src/modules/hypervisors/drain/steps/record-lifetimes.ts';
 import {
   beginRound,
   previewRound,
   roundOpener,
-} from '../src/modules/hypervisors/forecast/steps/announce-round.ts';
+} from '../src/modules/hypervisors/campaign/announcements/steps/announce-round.ts';
+import { closeRound } from '../src/modules/hypervisors/campaign/announcements/steps/close-round.ts';
+import {
+  mailOutcomes,
+  mailPlan,
+} from '../src/modules/hypervisors/campaign/announcements/steps/mail-owners.ts';
+import { planCampaign } from '../src/modules/hypervisors/campaign/planning/steps/plan-campaign.ts';
+import { previewForecast } from '../src/modules/hypervisors/campaign/planning/steps/preview-forecast.ts';
+import { forecastAfterRun } from '../src/modules/hypervisors/campaign/planning/steps/refresh-forecast.ts';
+import { reviewNight } from '../src/modules/hypervisors/campaign/planning/steps/review-night.ts';
+import { reportDeadlinesOnly } from '../src/modules/hypervisors/campaign/reports/steps/report-deadlines.ts';
+import { reportNight } from '../src/modules/hypervisors/campaign/reports/steps/report-night.ts';
 import {
   campaignDeadline,
   startWatching,
-} from '../src/modules/hypervisors/forecast/steps/campaign-deadline.ts';
-import { closeRound } from '../src/modules/hypervisors/forecast/steps/close-round.ts';
-import { previewForecast } from '../src/modules/hypervisors/forecast/steps/preview-forecast.ts';
-import { forecastAfterRun } from '../src/modules/hypervisors/forecast/steps/refresh-forecast.ts';
-import { reportDeadlinesOnly } from '../src/modules/hypervisors/history/steps/report-deadlines.ts';
-import { reportNight } from '../src/modules/hypervisors/history/steps/report-night.ts';
+} from '../src/modules/hypervisors/campaign/steps/deadline-reports/campaign-deadline.ts';
+import { assertSucceeded, runCampaign } from '../src/modules/hypervisors/campaign/steps/run-campaign.ts';
+import { reviewEarlierMoves } from '../src/modules/hypervisors/harm/steps/review-servers.ts';
 import { campaignSettings } from '../src/modules/hypervisors/options/campaign-options.ts';
 import { CAMPAIGN_LAYOUT } from '../src/modules/hypervisors/options/option-layout.ts';
 import { followSiteRules } from '../src/modules/hypervisors/options/steps/follow-site-rules.ts';
-import { assertConfigured } from '../src/modules/hypervisors/reboot/steps/assert-configured.ts';
-import { SEPARATE_MAIL_STEPS } from '../src/modules/hypervisors/reboot/steps/earlier-mail-steps.ts';
+import { assertConfigured } from '../src/modules/hypervisors/reboot/steps/readiness/assert-configured.ts';
+import { SEPARATE_MAIL_STEPS } from '../src/modules/hypervisors/reboot/steps/tell-owners/earlier-mail-steps.ts';
+import { recordLifetimes } from '../src/modules/hypervisors/reboot/wait-for-servers/steps/record-lifetimes.ts';
 import { recordShadow } from '../src/modules/hypervisors/shadow/steps/record-shadow.ts';
 
 export default defineJob({
   summary: 'Drain and reboot the hypervisors that need a reboot, such as for a new kernel',
-  version: 3,
+  version: 4,
   removedSteps: SEPARATE_MAIL_STEPS,
   options: z.strictObject(campaignSettings),
   layout: CAMPAIGN_LAYOUT,

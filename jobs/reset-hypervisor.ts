@@ -5,19 +5,16 @@ import { PermanentError } from '../src/common/errors.ts';
 import { asSentence } from '../src/common/text/sentence.ts';
 import { type Context, defineJob, type StepScope } from '../src/context.ts';
 import { resumeAction } from '../src/core/reports/run-actions.ts';
-import {
-  describeDisabled,
-  rebootRunIdInReason,
-} from '../src/modules/hypervisors/compute-service/disable-reason.ts';
-import { resolveHypervisor } from '../src/modules/hypervisors/compute-service/steps/resolve-hypervisor.ts';
+import { resolveHypervisor } from '../src/modules/hypervisors/machine/compute-service/steps/resolve-hypervisor.ts';
 import { rebootSettings } from '../src/modules/hypervisors/options/reboot-options.ts';
-import { checkReset } from '../src/modules/hypervisors/reboot/steps/check-reset.ts';
+import { checkReset } from '../src/modules/hypervisors/reboot/steps/recovery/check-reset.ts';
 import {
   answersInTime,
   isAnswering,
   resetHost,
   waitTimeoutOf,
-} from '../src/modules/hypervisors/reboot/steps/reset-host.ts';
+} from '../src/modules/hypervisors/reboot/steps/recovery/reset-host.ts';
+import { describeDisabled, rebootRunIdInReason } from '../src/modules/hypervisors/tables/disable-reason.ts';
 
 const Options = z.strictObject({
   hypervisor: z.string().min(1).describe('Full or short hostname of the hypervisor'),
@@ -30,7 +27,7 @@ type Ctx = Context<z.output<typeof Options>>;
 
 export default defineJob({
   summary: 'Use the BMC to reset a hypervisor that did not come back from a reboot',
-  version: 3,
+  version: 4,
   options: Options,
 
   async run(ctx) {

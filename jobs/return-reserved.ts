@@ -12,7 +12,7 @@ import {
   endReservation,
   endReserving,
   readRemainingReservations,
-} from '../src/modules/hypervisors/compute-service/steps/reserve.ts';
+} from '../src/modules/hypervisors/machine/compute-service/steps/reserve.ts';
 import { ReleasedTo } from '../src/modules/hypervisors/names/released-to.ts';
 import { Verdict } from '../src/modules/hypervisors/names/verdict.ts';
 
@@ -37,7 +37,7 @@ const LOOK_EVERY_MS = 60_000;
 export default defineJob({
   title: 'Return reserved hypervisors',
   summary: 'Enable hypervisors that were kept empty for a reboot campaign but were not rebooted',
-  version: 3,
+  version: 4,
   options: Options,
 
   async run(ctx) {

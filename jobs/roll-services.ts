@@ -27,7 +27,7 @@ type Ctx = Context<RollSettings>;
 export default defineJob({
   summary:
     'Update, restart or reboot the machines of clustered services one at a time, without losing quorum',
-  version: 4,
+  version: 5,
   options: RollOptions,
   layout: {
     ...SHARED_LAYOUT,

@@ -11,12 +11,12 @@ import { isSameHost, shortName } from '../src/common/names.ts';
 import { joinClauses } from '../src/common/text/sentence.ts';
 import { type Context, defineJob, type StepScope } from '../src/context.ts';
 import { withFailureHeadline } from '../src/core/steps/failure-headline.ts';
-import { handBackSubject } from '../src/modules/hypervisors/compute-service/steps/disable-and-enable.ts';
+import { handBackSubject } from '../src/modules/hypervisors/machine/compute-service/steps/disable-and-enable.ts';
 import {
   drainForRemoval,
   whyNotRemovable,
   whyNotVacant,
-} from '../src/modules/hypervisors/maintenance/steps/drain-for-removal.ts';
+} from '../src/modules/hypervisors/reboot/maintenance/steps/drain-for-removal.ts';
 import type { Hypervisor } from '../src/modules/openstack/fleet/cloud.ts';
 import {
   COMPUTE_ROLES,
@@ -63,7 +63,7 @@ const REGISTERS_WITHIN_MS = 30 * 60_000;
 export default defineJob({
   title: 'Scale OSISM',
   summary: 'Add a compute node to a cloud that OSISM manages, or drain and remove one',
-  version: 3,
+  version: 4,
   options: Options,
   layout: {
     common: ['add', 'remove'],

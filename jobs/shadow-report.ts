@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { compareText } from '../src/common/text/compare-text.ts';
 import { defineJob } from '../src/context.ts';
 import { tryStep } from '../src/core/steps/try-step.ts';
-import { checkFleet } from '../src/modules/hypervisors/campaign/steps/check-fleet.ts';
+import { checkFleet } from '../src/modules/hypervisors/campaign/planning/steps/check-fleet.ts';
 import { needSettings } from '../src/modules/hypervisors/options/need-options.ts';
 import { compareShadow } from '../src/modules/hypervisors/shadow/compare-shadow.ts';
 import { countAgreement, countShadow } from '../src/modules/hypervisors/shadow/shadow-case.ts';
@@ -31,7 +31,7 @@ const Options = z.strictObject({
 export default defineJob({
   summary:
     'Compare the reboots that a campaign planned in dry runs with the reboots that operators performed',
-  version: 3,
+  version: 4,
   options: Options,
 
   async run(ctx) {

@@ -116,7 +116,7 @@ type OsismUpgradeRecord = { readonly run: string; readonly isDone: boolean };
 export default defineJob({
   title: 'Upgrade OSISM',
   summary: 'Upgrade a cloud that OSISM manages, or replace the containers of a few services',
-  version: 5,
+  version: 6,
   options: Options,
   layout: {
     common: ['services', 'advisory', 'limit', 'thenReboot', 'thenRollServices'],

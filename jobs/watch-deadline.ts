@@ -4,15 +4,15 @@
  */
 import { z } from 'zod';
 import { defineJob } from '../src/context.ts';
-import { checkDeadlines } from '../src/modules/hypervisors/forecast/steps/check-deadlines.ts';
-import { watchDeadline } from '../src/modules/hypervisors/forecast/steps/watch-deadline.ts';
-import { reportDeadlinesOnly } from '../src/modules/hypervisors/history/steps/report-deadlines.ts';
+import { reportDeadlinesOnly } from '../src/modules/hypervisors/campaign/reports/steps/report-deadlines.ts';
+import { checkDeadlines } from '../src/modules/hypervisors/campaign/steps/deadline-reports/check-deadlines.ts';
+import { watchDeadline } from '../src/modules/hypervisors/campaign/steps/deadline-reports/watch-deadline.ts';
 import { campaignSettings } from '../src/modules/hypervisors/options/campaign-options.ts';
 import { DeadlineOption } from '../src/modules/hypervisors/options/deadline-option.ts';
 
 export default defineJob({
   summary: 'Report whether all hypervisors will be rebooted by their deadlines',
-  version: 3,
+  version: 4,
   options: z
     .strictObject({
       by: DeadlineOption.optional(),

@@ -35,7 +35,7 @@ const COMPUTING_PACKAGES = [
 
 /** The files and folders of a module that connect it to the core and to the outside world. */
 const WIRING =
-  /\/(api|clients|feeds|actions|commands|pages|config|setup)\/|\/(module|config|metrics|yaml-targets)\.ts$/;
+  /\/(api|clients|feeds|actions|commands|pages|config|setup)\/|\/(module|config|metrics|yaml-targets|watch\/[^/]+)\.ts$/;
 
 /**
  * The layers of the module `hypervisors`, from the bottom. A folder imports only from itself and from lower layers. The
@@ -44,12 +44,17 @@ const WIRING =
 const HYPERVISOR_LAYERS = [
   ['names'],
   ['tables', 'options'],
-  ['probe', 'compute-service', 'bmc'],
-  ['state'],
-  ['drain', 'update', 'roles', 'health'],
+  ['obstacles'],
+  ['machine'],
+  ['updates'],
+  ['notices'],
+  ['harm'],
+  ['drain'],
+  ['planner'],
+  ['outlook'],
   ['reboot'],
-  ['campaign', 'maintenance', 'orphans'],
-  ['forecast', 'history', 'audit', 'shadow'],
+  ['campaign'],
+  ['watch', 'audit', 'shadow'],
   ['clients', 'setup', 'yaml-steps', 'actions'],
   ['pages', 'commands'],
 ];
@@ -177,7 +182,7 @@ describe('the import rules', () => {
     ['src/modules/osism/a.ts', 'node:fs', 'rules may not import node:fs'],
     ['src/modules/osism/steps/a.ts', '../clients/b.ts', 'steps may not import wiring'],
     ['src/modules/hypervisors/reboot/a.ts', '../campaign/b.ts', 'campaign is not in a layer below reboot'],
-    ['src/modules/hypervisors/drain/a.ts', '../roles/b.ts', 'roles is not in a layer below drain'],
+    ['src/modules/hypervisors/tables/a.ts', '../options/b.ts', 'options is not in a layer below tables'],
     ['src/modules/hypervisors/misc/a.ts', '../names/b.ts', 'misc belongs to no layer'],
     ['src/core/http/a.ts', 'ioredis', 'only its client may import ioredis'],
   ])('the import check reports an error if the file %s imports %s', (file, imported, why) => {
@@ -280,7 +285,7 @@ describe('the import rules', () => {
       /\b(LAST_SEEN|CONTROLLERS|REBOOTS|PLAN_OBSTACLES|OBSTACLE_AGES|FORECASTS|DEADLINES|FIX_EVIDENCE|readStoredFacts|hypervisorStatus|fixStatuses)\b/;
     // The two exceptions are writers: one archives a night's forecast, and the other the dates of reminders.
     const views = FILES.filter((file) =>
-      /hypervisors\/(pages\/|actions\/|commands\/|metrics|history\/(?!steps\/(record|report)-night)|.*-(mails?|report)\.ts)/.test(
+      /hypervisors\/(pages\/|actions\/|commands\/|metrics|campaign\/reports\/(?!steps\/(record|report)-night)|outlook\/deadlines\/deadline-(news|risk|topics)|outlook\/fleet\/(older-kernels|reminders)|.*-(mails?|report)\.ts)/.test(
         file,
       ),
     );

@@ -1,6 +1,6 @@
 /** The BMC of hv01, opened from one entry of the configuration as the product does it. */
-import { bmcsOf } from '../../src/modules/hypervisors/bmc/clients/open-bmc.ts';
-import { bmcSchema } from '../../src/modules/hypervisors/bmc/config.ts';
+import { bmcsOf } from '../../src/modules/hypervisors/machine/bmc/clients/open-bmc.ts';
+import { bmcSchema } from '../../src/modules/hypervisors/machine/bmc/config.ts';
 import { BMC_LOGIN } from './redfish.ts';
 
 export const LOGIN_KEYS = { user: BMC_LOGIN.user, password: 'env:RIGHT' };

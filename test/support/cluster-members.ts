@@ -1,6 +1,6 @@
 /** Makes any fake or simulated host a member of a cluster for `roll-services`. */
 import type { Host } from '../../src/core/hosts/host.ts';
-import { BOOT_PROBE } from '../../src/modules/hypervisors/probe/host-boot.ts';
+import { BOOT_PROBE } from '../../src/modules/hypervisors/machine/probes/host-boot.ts';
 
 /** Options of `roll-services` for one cluster of proxies. */
 export function proxyCluster(members: readonly string[]) {

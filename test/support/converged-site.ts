@@ -1,5 +1,5 @@
 /** Three empty hypervisors that need a reboot, to which tests of host roles add Ceph, routers or Masakari. */
-import { RoleSettingsSchema } from '../../src/modules/hypervisors/roles/host-roles.ts';
+import { RoleSettingsSchema } from '../../src/modules/hypervisors/machine/roles/host-roles.ts';
 import type { RoutingAgent } from '../../src/modules/openstack/fleet/host-services.ts';
 import { hypervisor } from './builders.ts';
 import { asMember } from './cluster-members.ts';

@@ -3,15 +3,15 @@
 import { CallError } from '../../src/common/errors.ts';
 import type { CommandOptions, CommandResult, Host } from '../../src/core/hosts/host.ts';
 import { DETACHED, ENDED, HELLO } from '../../src/core/steps/detached-script.ts';
-import { BOOT_FILES_PROBE } from '../../src/modules/hypervisors/probe/boot-files.ts';
-import { BOOT_PROBE } from '../../src/modules/hypervisors/probe/host-boot.ts';
-import { GUESTS_PROBE } from '../../src/modules/hypervisors/probe/host-guests.ts';
-import { STATE_PROBE } from '../../src/modules/hypervisors/probe/host-state.ts';
-import { PACKAGE_PROBE } from '../../src/modules/hypervisors/probe/packages/package-probe.ts';
-import { NEED_PROBE } from '../../src/modules/hypervisors/probe/reboot-need.ts';
-import { SERVICE_PROBE } from '../../src/modules/hypervisors/probe/service-probe.ts';
-import { SUDO_PROBE } from '../../src/modules/hypervisors/probe/sudo-rules.ts';
+import { BOOT_FILES_PROBE } from '../../src/modules/hypervisors/machine/next-boot/boot-files.ts';
+import { BOOT_PROBE } from '../../src/modules/hypervisors/machine/probes/host-boot.ts';
+import { GUESTS_PROBE } from '../../src/modules/hypervisors/machine/probes/host-guests.ts';
+import { STATE_PROBE } from '../../src/modules/hypervisors/machine/probes/host-state.ts';
+import { NEED_PROBE } from '../../src/modules/hypervisors/machine/probes/reboot-need.ts';
+import { SERVICE_PROBE } from '../../src/modules/hypervisors/machine/probes/service-probe.ts';
+import { SUDO_PROBE } from '../../src/modules/hypervisors/machine/probes/sudo-rules.ts';
 import { rebootRequest } from '../../src/modules/hypervisors/reboot/steps/reboot.ts';
+import { PACKAGE_PROBE } from '../../src/modules/hypervisors/updates/package-managers/package-probe.ts';
 import type {
   ComputeService,
   Hypervisor,

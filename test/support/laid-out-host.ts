@@ -8,10 +8,10 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, wri
 import { dirname, join } from 'node:path';
 import type { Context } from '../../src/context.ts';
 import type { CommandResult, Host } from '../../src/core/hosts/host.ts';
+import { SERVICE_PROBE } from '../../src/modules/hypervisors/machine/probes/service-probe.ts';
 import type { NeedSettings } from '../../src/modules/hypervisors/options/need-options.ts';
-import { SERVICE_PROBE } from '../../src/modules/hypervisors/probe/service-probe.ts';
-import { askNeed } from '../../src/modules/hypervisors/probe/steps/ask-need.ts';
 import type { RebootNeed } from '../../src/modules/hypervisors/tables/reboot-need.ts';
+import { askNeed } from '../../src/modules/hypervisors/updates/reboot-need/steps/ask-need.ts';
 
 const BASIC_PROGRAMS = 'cat df grep id ls sed sh sort stat tail tr'.split(' ');
 const FIXED_PATH =

@@ -3,7 +3,7 @@ import {
   NO_REPORTS,
   type ProgressHistory,
   withProgressReport,
-} from '../../src/modules/hypervisors/drain/migration-progress.ts';
+} from '../../src/modules/hypervisors/drain/migration/migration-progress.ts';
 import type { CopyProgress } from '../../src/modules/openstack/fleet/cloud.ts';
 
 export const PATIENCE = { stalledAfterMs: 150_000, mostRewrites: 3 };

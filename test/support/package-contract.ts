@@ -5,12 +5,15 @@ import type { RequiredFix } from '../../src/modules/hypervisors/options/required
 import {
   PACKAGE_MANAGERS,
   packageCommandAsRoot,
-} from '../../src/modules/hypervisors/probe/packages/package-managers.ts';
-import { packageProbe } from '../../src/modules/hypervisors/probe/packages/package-probe.ts';
-import { parsePackages } from '../../src/modules/hypervisors/probe/packages/parse-packages.ts';
-import { judgeFix } from '../../src/modules/hypervisors/state/fixes/judge-fix.ts';
-import { buildPackageQuestion, planUpdates } from '../../src/modules/hypervisors/state/fixes/plan-updates.ts';
-import { selectUpdates } from '../../src/modules/hypervisors/state/fixes/update-rules.ts';
+} from '../../src/modules/hypervisors/updates/package-managers/package-managers.ts';
+import { packageProbe } from '../../src/modules/hypervisors/updates/package-managers/package-probe.ts';
+import { parsePackages } from '../../src/modules/hypervisors/updates/package-managers/parse-packages.ts';
+import { selectUpdates } from '../../src/modules/hypervisors/updates/patched/update-rules.ts';
+import {
+  buildPackageQuestion,
+  planUpdates,
+} from '../../src/modules/hypervisors/updates/reboot-need/plan-updates.ts';
+import { judgeFix } from '../../src/modules/hypervisors/updates/required-fixes/judge-fix.ts';
 import type { Published } from './package-roots.ts';
 
 export interface ContractHost extends Host, Disposable {

@@ -1,9 +1,9 @@
 /** The planner's input at a site that has no history and no rules, for tests to add to. */
 
-import { LIVE_ONLY } from '../../src/modules/hypervisors/drain/drain-policy.ts';
-import type { RebootPlanInput } from '../../src/modules/hypervisors/reboot/plan/reboot-plan.ts';
-import { NO_START_LIMITS } from '../../src/modules/hypervisors/reboot/plan/start-limits.ts';
-import type { Exclusions } from '../../src/modules/hypervisors/state/exclusions.ts';
+import { LIVE_ONLY } from '../../src/modules/hypervisors/obstacles/servers/drain-policy.ts';
+import type { Exclusions } from '../../src/modules/hypervisors/planner/exclusions.ts';
+import type { RebootPlanInput } from '../../src/modules/hypervisors/planner/reboot-plan.ts';
+import { NO_START_LIMITS } from '../../src/modules/hypervisors/planner/start-limits.ts';
 import { ANY_ROOM } from '../../src/modules/openstack/fleet/capacity-rules.ts';
 
 export const NO_EXCLUSIONS: Exclusions = {

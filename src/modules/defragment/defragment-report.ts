@@ -13,7 +13,7 @@ import {
 } from '../../core/reports/report.ts';
 import { createSheet } from '../../core/reports/sheet.ts';
 import { reportText } from '../../core/reports/text.ts';
-import { reviewSections, type ServerReview } from '../hypervisors/drain/harm/describe-harm.ts';
+import { reviewSections, type ServerReview } from '../hypervisors/harm/describe-harm.ts';
 import type { FleetFile } from '../openstack/fleet/fleet-file.ts';
 import type { DefragmentPlan } from './defragment-plan.ts';
 import { headlineOf } from './plan-report.ts';

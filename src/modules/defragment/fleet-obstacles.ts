@@ -1,6 +1,6 @@
 /** Adds to a fleet file what a rehearsal needs to meet the same obstacles as a campaign on the real cloud. */
 
-import { type DrainPolicy, preferenceOf } from '../hypervisors/drain/drain-policy.ts';
+import { type DrainPolicy, preferenceOf } from '../hypervisors/obstacles/servers/drain-policy.ts';
 import type { Fleet, Server } from '../openstack/fleet/cloud.ts';
 import type { FleetFile, FleetHypervisor, FleetServer } from '../openstack/fleet/fleet-file.ts';
 

@@ -1,7 +1,7 @@
 /** Converts a live fleet to the fleet file format, including what the site and the owners of servers allow. */
 
-import { type DrainPolicy, decideDrain } from '../hypervisors/drain/drain-policy.ts';
-import { describeServerCause } from '../hypervisors/state/describe-server-cause.ts';
+import { describeServerCause } from '../hypervisors/obstacles/servers/describe-server-cause.ts';
+import { type DrainPolicy, decideDrain } from '../hypervisors/obstacles/servers/drain-policy.ts';
 import type { Fleet, Hypervisor, Resources, Server, ServerGroup } from '../openstack/fleet/cloud.ts';
 import type { FleetFile, FleetGroup, FleetHypervisor, FleetServer } from '../openstack/fleet/fleet-file.ts';
 import { STAYS_BY_PREFERENCE } from '../openstack/fleet/fleet-file.ts';

@@ -1,9 +1,9 @@
 /** Finds the hypervisors that the next campaign could reboot if they were empty. */
 
-import { createStartRules, type StartLimits } from '../hypervisors/reboot/plan/start-limits.ts';
-import { applyStartRules } from '../hypervisors/reboot/plan/start-rules.ts';
-import { type Exclusions, whyExcluded } from '../hypervisors/state/exclusions.ts';
-import { byUrgency, type Urgencies } from '../hypervisors/state/urgency.ts';
+import { type Exclusions, whyExcluded } from '../hypervisors/planner/exclusions.ts';
+import { createStartRules, type StartLimits } from '../hypervisors/planner/start-limits.ts';
+import { applyStartRules } from '../hypervisors/planner/start-rules.ts';
+import { byUrgency, type Urgencies } from '../hypervisors/planner/urgency.ts';
 import type { RebootNeed } from '../hypervisors/tables/reboot-need.ts';
 import type { Fleet } from '../openstack/fleet/cloud.ts';
 import { domainsOf } from '../openstack/fleet/failure-domains.ts';

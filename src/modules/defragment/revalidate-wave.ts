@@ -1,5 +1,5 @@
 /** Checks which moves of a plan are still valid on the current fleet, up to the wave that is about to start. */
-import { decideDrain } from '../hypervisors/drain/drain-policy.ts';
+import { decideDrain } from '../hypervisors/obstacles/servers/drain-policy.ts';
 import type { FleetFile, FleetHypervisor, FleetServer } from '../openstack/fleet/fleet-file.ts';
 import type { PlannedMove } from './defragment-plan.ts';
 import { withoutResting } from './fleet-snapshot.ts';

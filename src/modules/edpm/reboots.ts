@@ -7,10 +7,10 @@ import { formatCount } from '../../common/format.ts';
 import type { CommandResult } from '../../core/hosts/host.ts';
 import { type ReportItem, type StructuredReport } from '../../core/reports/report.ts';
 import { createSheet } from '../../core/reports/sheet.ts';
-import { parseBoot } from '../hypervisors/probe/host-boot.ts';
-import { parseNextKernel } from '../hypervisors/probe/next-kernel.ts';
-import { describeUnexpectedOutput, signsOfNext } from '../hypervisors/probe/reboot-need.ts';
-import { parseSigns } from '../hypervisors/probe/reboot-signs.ts';
+import { parseNextKernel } from '../hypervisors/machine/next-boot/next-kernel.ts';
+import { parseBoot } from '../hypervisors/machine/probes/host-boot.ts';
+import { describeUnexpectedOutput, signsOfNext } from '../hypervisors/machine/probes/reboot-need.ts';
+import { parseSigns } from '../hypervisors/machine/probes/reboot-signs.ts';
 
 export type RebootAnswer = { readonly need: 'yes' | 'no' | 'unknown'; readonly why: string };
 

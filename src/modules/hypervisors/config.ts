@@ -2,10 +2,10 @@
 
 import type { ConfigOf } from '../../core/config/schema.ts';
 import type { SchemaContext } from '../../core/config/schema-context.ts';
-import { bmcSchema } from './bmc/config.ts';
+import { bmcSchema } from './machine/bmc/config.ts';
+import { RoleSettingsSchema } from './machine/roles/host-roles.ts';
 import { PatchWithinSchema } from './options/patch-within.ts';
 import { RequiredFixesSchema } from './options/required-fixes.ts';
-import { RoleSettingsSchema } from './roles/host-roles.ts';
 
 export default function configKeys(site: SchemaContext) {
   return {

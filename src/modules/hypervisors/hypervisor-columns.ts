@@ -1,5 +1,5 @@
 /** The columns of the list of hypervisors, on the command line and in the console. */
-import { type HypervisorStatus, stateName } from './state/hypervisor-status.ts';
+import { type HypervisorStatus, stateName } from './outlook/fleet/hypervisor-status.ts';
 
 /** The value of each column by its title, in their order; undefined if it is not known. */
 export const HYPERVISOR_COLUMNS: Readonly<

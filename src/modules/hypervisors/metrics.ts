@@ -5,8 +5,8 @@ import type { ExplainContext } from '../../core/actions/explain.ts';
 import type { Engine } from '../../core/engine/engine.ts';
 import type { AddGauge, Sample } from '../../core/http/module-metrics.ts';
 import { readView } from './actions/read-view.ts';
-import type { FixStatus, HostFix } from './state/fixes/fix-evidence.ts';
-import { RULE_STATES } from './state/rule/rule-status.ts';
+import type { FixStatus, HostFix } from './outlook/required-fixes/fix-evidence.ts';
+import { RULE_STATES } from './outlook/standing-rule/rule-status.ts';
 import { FIX_STATES } from './tables/fix-verdict.ts';
 import { parseForecastTimes } from './tables/forecasts.ts';
 

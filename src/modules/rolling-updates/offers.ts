@@ -10,7 +10,11 @@ import { formatList } from '../../common/format.ts';
 import { asTyped } from '../../common/text/shell-quote.ts';
 import { defineTable } from '../../core/engine/table-name.ts';
 import type { PackageSources, PreUpdateCommand } from '../hypervisors/options/snapshot-options.ts';
-import { offersFor, selectedSnapshot, whyDowngrade } from '../hypervisors/probe/package-snapshot.ts';
+import {
+  offersFor,
+  selectedSnapshot,
+  whyDowngrade,
+} from '../hypervisors/updates/snapshots/package-snapshot.ts';
 import type { LockedSnapshots } from './package-snapshots.ts';
 import type { ClusterState } from './rolling.ts';
 import type { HeldMachine } from './rolling-order.ts';

@@ -2,7 +2,7 @@
 
 import { formatList } from '../../common/format.ts';
 import { byName } from '../../common/names.ts';
-import type { HostSnapshot } from '../hypervisors/probe/package-snapshot.ts';
+import type { HostSnapshot } from '../hypervisors/updates/snapshots/package-snapshot.ts';
 import type { ClusteredServices } from './rolling.ts';
 
 /** By machine. */

@@ -1,6 +1,6 @@
 /** The command that restarts the units of a cluster member. */
 import { asRoot } from '../../core/hosts/as-root.ts';
-import type { SystemdUnit } from '../hypervisors/roles/clusters/cluster-member-probe.ts';
+import type { SystemdUnit } from '../hypervisors/machine/roles/clusters/cluster-member-probe.ts';
 import { END_GUARD } from './restart-guard.ts';
 
 /**

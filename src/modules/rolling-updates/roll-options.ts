@@ -1,6 +1,7 @@
 /** The options of the job `roll-services`. */
 
 import { z } from 'zod';
+import { ClusterSchema } from '../hypervisors/machine/roles/clusters/cluster-schema.ts';
 import { needSettings } from '../hypervisors/options/need-options.ts';
 import { rebootSettings } from '../hypervisors/options/reboot-options.ts';
 import {
@@ -9,7 +10,6 @@ import {
   selectsSnapshot,
   snapshotSettings,
 } from '../hypervisors/options/snapshot-options.ts';
-import { ClusterSchema } from '../hypervisors/roles/clusters/cluster-schema.ts';
 
 const NonEmpty = z.string().min(1);
 

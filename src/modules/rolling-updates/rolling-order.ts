@@ -1,5 +1,9 @@
 /** Order in which the machines of clusters can be taken down, one at a time, so that every service keeps its quorum. */
-import { type Cluster, type ClusterMember, whyClustersNeed } from '../hypervisors/roles/clusters/quorum.ts';
+import {
+  type Cluster,
+  type ClusterMember,
+  whyClustersNeed,
+} from '../hypervisors/machine/roles/clusters/quorum.ts';
 
 export type HeldMachine = { readonly name: string; readonly why: string };
 

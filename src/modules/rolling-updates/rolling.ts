@@ -5,9 +5,9 @@
 
 import { reasonsByName } from '../../common/text/reasons-by-name.ts';
 import { joinClauses } from '../../common/text/sentence.ts';
-import type { MemberState, SystemdUnit } from '../hypervisors/roles/clusters/cluster-member-probe.ts';
-import type { ClusteredService } from '../hypervisors/roles/clusters/cluster-schema.ts';
-import { type Cluster, whyClustersNeed } from '../hypervisors/roles/clusters/quorum.ts';
+import type { MemberState, SystemdUnit } from '../hypervisors/machine/roles/clusters/cluster-member-probe.ts';
+import type { ClusteredService } from '../hypervisors/machine/roles/clusters/cluster-schema.ts';
+import { type Cluster, whyClustersNeed } from '../hypervisors/machine/roles/clusters/quorum.ts';
 import { signsOfEarlierAction } from './earlier-releases.ts';
 import { type HeldMachine, rollingOrder, withRecovered } from './rolling-order.ts';
 

@@ -8,7 +8,7 @@ import { openServer } from '../../core/http/server.ts';
 import { writeStatus } from '../../core/installation/daemon-status.ts';
 import type { Installation } from '../../core/installation/installation.ts';
 import { readView } from '../../modules/hypervisors/actions/read-view.ts';
-import { summarizeRule } from '../../modules/hypervisors/state/rule/rule-report.ts';
+import { summarizeRule } from '../../modules/hypervisors/outlook/standing-rule/rule-report.ts';
 import { type Demo, openOutsideWorld } from './environment.ts';
 import { type DemoFacts, readDemoFacts } from './facts.ts';
 import { fasterMachines } from './fleet.ts';

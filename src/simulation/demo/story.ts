@@ -5,8 +5,8 @@ import { byName } from '../../common/names.ts';
 import { asSentence } from '../../common/text/sentence.ts';
 import type { EpochMs } from '../../common/time/instant.ts';
 import { isOver, type RunRecord } from '../../core/engine/runs/runs.ts';
-import { hasMoved } from '../../modules/hypervisors/drain/journaled-moves.ts';
 import { Verdict } from '../../modules/hypervisors/names/verdict.ts';
+import { hasMoved } from '../../modules/hypervisors/tables/journaled-moves.ts';
 import type { MoveSpan, RebootEntry } from '../../modules/hypervisors/tables/nights.ts';
 import type { DemoFacts, Night } from './facts.ts';
 

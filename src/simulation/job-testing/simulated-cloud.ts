@@ -1,6 +1,6 @@
 /** The simulated cloud of a job test, and a client for it that records each request for a change. */
 
-import type { Bmc } from '../../modules/hypervisors/bmc/bmc.ts';
+import type { Bmc } from '../../modules/hypervisors/machine/bmc/bmc.ts';
 import type { Cloud } from '../../modules/openstack/fleet/cloud.ts';
 import { readOnly } from '../../modules/openstack/fleet/read-only.ts';
 import { type InProcessSimulator, openInProcessSimulator } from '../cloud/simulator.ts';

@@ -1,8 +1,8 @@
 /** Formats recommended settings for people: what was compared, what to configure, and what that gains and costs. */
 
 import { formatCount } from '../../common/format.ts';
-import { formatAdvice } from '../../modules/hypervisors/forecast/describe-advice.ts';
 import { CAMPAIGN_JOB } from '../../modules/hypervisors/names/jobs.ts';
+import { formatAdvice } from '../../modules/hypervisors/outlook/advice/describe-advice.ts';
 import type { AdvisedSettings } from '../../modules/hypervisors/tables/forecasts.ts';
 import type { FleetFile } from '../../modules/openstack/fleet/fleet-file.ts';
 import type { Recommendation, Trial } from './recommend.ts';

@@ -14,7 +14,7 @@ import { ownJobs, siteJobs } from '../../core/installation/jobs.ts';
 import { scheduledStarts } from '../../core/installation/scheduled-starts.ts';
 import { openTemplates, readTemplates } from '../../core/mail/mail-templates.ts';
 import { CAMPAIGN_JOB } from '../../modules/hypervisors/names/jobs.ts';
-import { parseSite, type SiteSettings } from '../../modules/hypervisors/state/site.ts';
+import { parseSite, type SiteSettings } from '../../modules/hypervisors/options/site.ts';
 import type { FleetFile } from '../../modules/openstack/fleet/fleet-file.ts';
 
 /** Options of a job, as they are written in the configuration. */

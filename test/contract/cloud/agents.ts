@@ -1,6 +1,10 @@
 /** Contract of a cloud's network agents. A cloud may have none. */
 import { beforeEach, expect, it } from 'vitest';
-import { BOOT_PROBE, type HostBoot, parseBoot } from '../../../src/modules/hypervisors/probe/host-boot.ts';
+import {
+  BOOT_PROBE,
+  type HostBoot,
+  parseBoot,
+} from '../../../src/modules/hypervisors/machine/probes/host-boot.ts';
 import type { NetworkAgent } from '../../../src/modules/openstack/fleet/cloud.ts';
 import type { Bench } from './bench.ts';
 import type { CloudBench } from './cloud-bench.ts';

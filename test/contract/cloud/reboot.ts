@@ -2,10 +2,14 @@
 import { beforeAll, expect, it } from 'vitest';
 import type { CommandResult } from '../../../src/core/hosts/host.ts';
 import type { SshError } from '../../../src/core/hosts/ssh/ssh.ts';
+import {
+  BOOT_PROBE,
+  type HostBoot,
+  parseBoot,
+} from '../../../src/modules/hypervisors/machine/probes/host-boot.ts';
+import { guestsProbe, parseHostGuests } from '../../../src/modules/hypervisors/machine/probes/host-guests.ts';
+import { needProbe, parseNeed } from '../../../src/modules/hypervisors/machine/probes/reboot-need.ts';
 import { REBOOT_COMMAND } from '../../../src/modules/hypervisors/options/reboot-options.ts';
-import { BOOT_PROBE, type HostBoot, parseBoot } from '../../../src/modules/hypervisors/probe/host-boot.ts';
-import { guestsProbe, parseHostGuests } from '../../../src/modules/hypervisors/probe/host-guests.ts';
-import { needProbe, parseNeed } from '../../../src/modules/hypervisors/probe/reboot-need.ts';
 import { rebootRequest } from '../../../src/modules/hypervisors/reboot/steps/reboot.ts';
 import type { Bench } from './bench.ts';
 

@@ -1,7 +1,7 @@
 /** Breakers for all reboots and for single kernels open after failures, and stay open until a person resets them. */
 import { describe, expect, it } from 'vitest';
 import { type Breaker, whyOpen } from '../../../src/core/breakers/breakers.ts';
-import { openBreakers } from '../../../src/modules/hypervisors/state/reboot-breakers.ts';
+import { openBreakers } from '../../../src/modules/hypervisors/harm/breakers/reboot-breakers.ts';
 import type { RebootRecord } from '../../../src/modules/hypervisors/tables/reboots.ts';
 
 const NOW = Date.parse('2026-11-24T22:41:00Z');

@@ -5,7 +5,7 @@ import { siteIdentityOf } from '../../../src/core/config/site.ts';
 import { EXAMPLE_SITE, exampleLinks } from '../../../src/core/mail/mail-examples.ts';
 import { openTemplates, readTemplates, templateFaults } from '../../../src/core/mail/mail-templates.ts';
 import { MAIL_TEMPLATES, TEMPLATES } from '../../../src/core/mail/template-list.ts';
-import type { MaintenanceMailData } from '../../../src/modules/hypervisors/drain/owners/site-templates.ts';
+import type { MaintenanceMailData } from '../../../src/modules/hypervisors/notices/mails/site-templates.ts';
 
 const ours = await readTemplates();
 

@@ -4,7 +4,7 @@ import {
   type RebootCandidatesInput,
   rebootCandidates,
 } from '../../../src/modules/defragment/reboot-candidates.ts';
-import { NO_START_LIMITS } from '../../../src/modules/hypervisors/reboot/plan/start-limits.ts';
+import { NO_START_LIMITS } from '../../../src/modules/hypervisors/planner/start-limits.ts';
 import type { Hypervisor } from '../../../src/modules/openstack/fleet/cloud.ts';
 import { hypervisor, needsNone, needsReboot } from '../../support/builders.ts';
 import { NO_EXCLUSIONS } from '../../support/plan-input.ts';

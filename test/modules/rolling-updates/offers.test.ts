@@ -1,8 +1,8 @@
 /** Which machines are offered new packages, and that a downgrade happens only if it is allowed. */
 import { describe, expect, it } from 'vitest';
+import type { SystemdUnit } from '../../../src/modules/hypervisors/machine/roles/clusters/cluster-member-probe.ts';
 import { isForOneMachine } from '../../../src/modules/hypervisors/options/snapshot-options.ts';
-import { offersFor } from '../../../src/modules/hypervisors/probe/package-snapshot.ts';
-import type { SystemdUnit } from '../../../src/modules/hypervisors/roles/clusters/cluster-member-probe.ts';
+import { offersFor } from '../../../src/modules/hypervisors/updates/snapshots/package-snapshot.ts';
 import {
   formatOffers,
   listInvocations,

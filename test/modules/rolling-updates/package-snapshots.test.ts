@@ -1,7 +1,10 @@
 /** Package snapshots: parsing the probe, ordering by date, and detecting downgrades and mismatches. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { parseSnapshot, whyDowngrade } from '../../../src/modules/hypervisors/probe/package-snapshot.ts';
+import {
+  parseSnapshot,
+  whyDowngrade,
+} from '../../../src/modules/hypervisors/updates/snapshots/package-snapshot.ts';
 import { describeSnapshots } from '../../../src/modules/rolling-updates/package-snapshots.ts';
 
 it.each([

@@ -1,6 +1,6 @@
 /** The order of machines in a rolling update, and which ones are left out. */
 import { describe, expect, it } from 'vitest';
-import type { Cluster } from '../../../src/modules/hypervisors/roles/clusters/quorum.ts';
+import type { Cluster } from '../../../src/modules/hypervisors/machine/roles/clusters/quorum.ts';
 import { rollingOrder } from '../../../src/modules/rolling-updates/rolling-order.ts';
 
 /** `db: a b? c* d.`: b is unhealthy, c is the leader, d must stay. */

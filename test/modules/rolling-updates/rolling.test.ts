@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import type {
   MemberState,
   SystemdUnit,
-} from '../../../src/modules/hypervisors/roles/clusters/cluster-member-probe.ts';
+} from '../../../src/modules/hypervisors/machine/roles/clusters/cluster-member-probe.ts';
 import {
   type ClusteredServices,
   type ClusterState,

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import ssh2 from 'ssh2';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { sshHosts } from '../../../src/core/hosts/ssh/ssh.ts';
-import { BOOT_PROBE, parseBoot } from '../../../src/modules/hypervisors/probe/host-boot.ts';
+import { BOOT_PROBE, parseBoot } from '../../../src/modules/hypervisors/machine/probes/host-boot.ts';
 import { openStackCloud } from '../../../src/modules/openstack/api/cloud.ts';
 import { HANDLERS } from '../../../src/simulation/cloud/event-handlers.ts';
 import { makeSshKeys } from '../../../src/simulation/cloud/hosts/hosts.ts';

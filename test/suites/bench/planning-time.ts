@@ -1,8 +1,8 @@
 /** Benchmark: how long a campaign plans on a large, full cloud in which every hypervisor needs a reboot. */
 import { tmpdir } from 'node:os';
 import { sum } from '../../../src/common/totals.ts';
-import { planReboots } from '../../../src/modules/hypervisors/reboot/plan/reboot-order.ts';
-import type { RebootPlanInput } from '../../../src/modules/hypervisors/reboot/plan/reboot-plan.ts';
+import { planReboots } from '../../../src/modules/hypervisors/planner/reboot-order.ts';
+import type { RebootPlanInput } from '../../../src/modules/hypervisors/planner/reboot-plan.ts';
 import { openStackCloud } from '../../../src/modules/openstack/api/cloud.ts';
 import { readOpenStackSettings } from '../../../src/modules/openstack/api/settings/settings.ts';
 import { ANY_ROOM } from '../../../src/modules/openstack/fleet/capacity-rules.ts';

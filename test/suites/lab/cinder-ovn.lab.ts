@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { messageOf } from '../../../src/common/errors.ts';
-import { findServiceOutage } from '../../../src/modules/hypervisors/drain/failed-departures.ts';
+import { findServiceOutage } from '../../../src/modules/hypervisors/drain/failed-migrations/failed-departures.ts';
 import { cloud, createServers, disabled, session, setMetadata, standing } from './support/cloud.ts';
 import {
   atMachine,

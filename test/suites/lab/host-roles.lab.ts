@@ -2,10 +2,10 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { REAL_TIMERS } from '../../../src/core/engine/clock.ts';
-import { RoleSettingsSchema } from '../../../src/modules/hypervisors/roles/host-roles.ts';
-import type { RoleContext } from '../../../src/modules/hypervisors/roles/steps/host-role.ts';
-import { masakari } from '../../../src/modules/hypervisors/roles/steps/kinds/masakari.ts';
-import { routers } from '../../../src/modules/hypervisors/roles/steps/kinds/routers.ts';
+import { RoleSettingsSchema } from '../../../src/modules/hypervisors/machine/roles/host-roles.ts';
+import type { RoleContext } from '../../../src/modules/hypervisors/machine/roles/steps/host-role.ts';
+import { masakari } from '../../../src/modules/hypervisors/machine/roles/steps/kinds/masakari.ts';
+import { routers } from '../../../src/modules/hypervisors/machine/roles/steps/kinds/routers.ts';
 import { openStackCloud } from '../../../src/modules/openstack/api/cloud.ts';
 import { unlessGone } from '../../../src/modules/openstack/api/error.ts';
 import { cloud, session, settings } from './support/cloud.ts';

@@ -6,7 +6,7 @@ import { statSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { z } from 'zod';
 import type { RunSummary } from '../../../src/core/engine/runs/runs.ts';
-import type { HypervisorStatus } from '../../../src/modules/hypervisors/state/hypervisor-status.ts';
+import type { HypervisorStatus } from '../../../src/modules/hypervisors/outlook/fleet/hypervisor-status.ts';
 import { freePort } from '../../support/ports.ts';
 import {
   act,

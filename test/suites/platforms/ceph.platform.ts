@@ -11,7 +11,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished }
 import rollServices from '../../../jobs/roll-services.ts';
 import type { Clients } from '../../../src/context.ts';
 import { isOver, type RunRecord } from '../../../src/core/engine/runs/runs.ts';
-import { RoleSettingsSchema } from '../../../src/modules/hypervisors/roles/host-roles.ts';
+import { RoleSettingsSchema } from '../../../src/modules/hypervisors/machine/roles/host-roles.ts';
 import { clientsOver } from '../../support/clients.ts';
 import { asMember, proxyCluster } from '../../support/cluster-members.ts';
 import { eventually, openTestBed } from '../../support/engine.ts';

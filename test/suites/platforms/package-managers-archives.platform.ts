@@ -2,19 +2,19 @@
 import { cpSync, existsSync, globSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { DAY_MS } from '../../../src/common/time/duration.ts';
-import { PACKAGE_MANAGERS } from '../../../src/modules/hypervisors/probe/packages/package-managers.ts';
-import { packageProbe } from '../../../src/modules/hypervisors/probe/packages/package-probe.ts';
-import { parsePackages } from '../../../src/modules/hypervisors/probe/packages/parse-packages.ts';
-import { askSnapshotStatus } from '../../../src/modules/hypervisors/probe/steps/ask-snapshot.ts';
-import { checkedHost } from '../../../src/modules/hypervisors/state/fixes/kept-evidence.ts';
+import { readConfiguredSite } from '../../../src/modules/hypervisors/options/site.ts';
+import { ruleStatus } from '../../../src/modules/hypervisors/outlook/standing-rule/rule-status.ts';
+import type { OpenUpdate } from '../../../src/modules/hypervisors/tables/security-updates.ts';
+import { advanceClocks } from '../../../src/modules/hypervisors/updates/clocks/update-clocks.ts';
+import { PACKAGE_MANAGERS } from '../../../src/modules/hypervisors/updates/package-managers/package-managers.ts';
+import { packageProbe } from '../../../src/modules/hypervisors/updates/package-managers/package-probe.ts';
+import { parsePackages } from '../../../src/modules/hypervisors/updates/package-managers/parse-packages.ts';
+import { checkedHost } from '../../../src/modules/hypervisors/updates/patched/kept-evidence.ts';
 import {
   buildPackageQuestion,
   planUpdates,
-} from '../../../src/modules/hypervisors/state/fixes/plan-updates.ts';
-import { ruleStatus } from '../../../src/modules/hypervisors/state/rule/rule-status.ts';
-import { advanceClocks } from '../../../src/modules/hypervisors/state/rule/update-clocks.ts';
-import { readConfiguredSite } from '../../../src/modules/hypervisors/state/site.ts';
-import type { OpenUpdate } from '../../../src/modules/hypervisors/tables/security-updates.ts';
+} from '../../../src/modules/hypervisors/updates/reboot-need/plan-updates.ts';
+import { askSnapshotStatus } from '../../../src/modules/hypervisors/updates/snapshots/steps/ask-snapshot.ts';
 import { AptRoot, type Built, DnfRoot } from '../../support/package-roots.ts';
 
 /** Judges a host as a survey does. Every host must get the same answer from the rule and from its list of updates. */

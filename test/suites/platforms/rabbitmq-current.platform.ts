@@ -4,7 +4,7 @@ import rollServices from '../../../jobs/roll-services.ts';
 import type { Clients, Context } from '../../../src/context.ts';
 import type { Json } from '../../../src/core/engine/job.ts';
 import { isOver, type RunRecord } from '../../../src/core/engine/runs/runs.ts';
-import { askMember } from '../../../src/modules/hypervisors/roles/clusters/steps/ask-member.ts';
+import { askMember } from '../../../src/modules/hypervisors/machine/roles/clusters/steps/ask-member.ts';
 import { clientsOver } from '../../support/clients.ts';
 import { eventually, openTestBed } from '../../support/engine.ts';
 import { FakeCloud } from '../../support/fake-cloud.ts';

@@ -1,6 +1,6 @@
 /** Required fixes on hosts as sites have them, with two generations of apt and dnf. */
 import { describe, expect, it } from 'vitest';
-import { whyNoUpdates } from '../../../src/modules/hypervisors/state/fixes/update-rules.ts';
+import { whyNoUpdates } from '../../../src/modules/hypervisors/updates/patched/update-rules.ts';
 import { lookAt } from '../../support/package-contract.ts';
 import { type Built, DnfRoot } from '../../support/package-roots.ts';
 import { openPackageHost, provideRoot, rockyKernel, ubuntuKernel } from './support/package-host.ts';

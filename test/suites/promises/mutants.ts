@@ -12,7 +12,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
   {
     promise: 1,
     allows: 'a pinned package is invisible',
-    file: `${HYPERVISORS}/state/fixes/package-versions.ts`,
+    file: `${HYPERVISORS}/updates/patched/package-versions.ts`,
     from: '[...inRepositories, ...versionsOf(regular)]',
     to: 'versionsOf(regular)',
     seed: 36541,
@@ -20,7 +20,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
   {
     promise: 1,
     allows: 'a frozen mirror proves that a host is patched',
-    file: `${HYPERVISORS}/state/fixes/compare-with-offer.ts`,
+    file: `${HYPERVISORS}/updates/patched/compare-with-offer.ts`,
     from: 'return contentAgeMs > Math.max(STALE_CONTENT_MS, periodMs);',
     to: 'return false;',
     seed: 45087,
@@ -28,7 +28,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
   {
     promise: 1,
     allows: 'an owner is called notified while her mail is in the outbox',
-    file: `${HYPERVISORS}/state/notice-delivery.ts`,
+    file: `${HYPERVISORS}/notices/notice-delivery.ts`,
     from: ": { kind: 'sending' };",
     to: ": { kind: 'delivered', at: sentAt };",
     seed: 32347,
@@ -36,7 +36,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
   {
     promise: 2,
     allows: 'only a campaign that finishes watches the deadlines',
-    file: `${HYPERVISORS}/clients/watch-deadlines.ts`,
+    file: `${HYPERVISORS}/watch/watch-deadlines.ts`,
     from: 'if (config.dryRun || !armed || schedule === undefined) return;',
     to: 'return;',
     seed: 44688,
@@ -44,7 +44,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
   {
     promise: 2,
     allows: 'nobody is warned while the campaign keeps failing',
-    file: `${HYPERVISORS}/history/check-is-due.ts`,
+    file: `${HYPERVISORS}/outlook/deadlines/check-is-due.ts`,
     from: 'if (expiresWithinDay(view))',
     to: "if (campaignTimetable.stoppedBy.some(({ kind }) => kind === 'failures')) return false; if (expiresWithinDay(view))",
     seed: 55099,
@@ -52,7 +52,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
   {
     promise: 2,
     allows: 'nobody is warned during a pause',
-    file: `${HYPERVISORS}/clients/watch-deadlines.ts`,
+    file: `${HYPERVISORS}/watch/watch-deadlines.ts`,
     from: 'const isDue =',
     to: "if (view.campaignTimetable.stoppedBy.some(({ kind }) => kind === 'pause')) return; const isDue =",
     seed: 35359,
@@ -60,7 +60,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
   {
     promise: 3,
     allows: 'a server is shut down after a notice that the relay has refused',
-    file: `${HYPERVISORS}/state/notice-delivery.ts`,
+    file: `${HYPERVISORS}/notices/notice-delivery.ts`,
     from: "return { kind: 'undelivered' };",
     to: "return { kind: 'delivered', at: sentAt };",
     seed: 59837,
@@ -68,7 +68,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
   {
     promise: 3,
     allows: 'an owner never hears that her server is running again',
-    file: `${HYPERVISORS}/drain/owners/steps/judge-interruption.ts`,
+    file: `${HYPERVISORS}/notices/outcomes/steps/judge-interruption.ts`,
     from: "if (result !== 'restarted' || !expectsNews) return undefined;",
     to: 'return undefined;',
     seed: 54423,
@@ -76,7 +76,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
   {
     promise: 3,
     allows: 'the owner of a harmed server hears nothing',
-    file: `${HYPERVISORS}/drain/harm/blame-losses.ts`,
+    file: `${HYPERVISORS}/tables/watched-servers.ts`,
     from: 'return loss.isBlamed || isHostFailure(loss);',
     to: 'return false;',
     seed: 51016,
@@ -84,7 +84,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
   {
     promise: 4,
     allows: 'a kernel that crashes its hosts is rolled out further',
-    file: `${HYPERVISORS}/state/crashes.ts`,
+    file: `${HYPERVISORS}/harm/crashed-machines/crashes.ts`,
     from: 'if (!isProven(crash.kernel, machines, crash.at)) return true;',
     to: 'return false;',
     seed: 57046,
@@ -92,7 +92,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
   {
     promise: 4,
     allows: 'a crash is missed if Masakari repairs the server',
-    file: `${HYPERVISORS}/drain/harm/judge-servers.ts`,
+    file: `${HYPERVISORS}/harm/lost-servers/judge-servers.ts`,
     from: 'const during = listActionsDuringWatch(watched, actions);',
     to: 'return undefined; const during = [];',
     seed: 48016,
@@ -100,7 +100,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
   {
     promise: 4,
     allows: "only drivers from outside the kernel's tree are checked",
-    file: `${HYPERVISORS}/probe/boot-files.ts`,
+    file: `${HYPERVISORS}/machine/next-boot/boot-files.ts`,
     from: 'isSameSeries ? [] :',
     to: '',
     seed: 14830,
@@ -124,7 +124,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
   {
     promise: 5,
     allows: 'Nightshift shuts down the server on which it runs',
-    file: `${HYPERVISORS}/drain/drain-policy.ts`,
+    file: `${HYPERVISORS}/obstacles/servers/drain-policy.ts`,
     from: "if (listOwnServers(policy).includes(server.id ?? '')) return 'runs-nightshift';",
     to: '',
     seed: 1449,
@@ -132,7 +132,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
   {
     promise: 6,
     allows: 'a host stays due for good after a rebuild of QEMU',
-    file: `${HYPERVISORS}/state/fixes/components.ts`,
+    file: `${HYPERVISORS}/updates/patched/components.ts`,
     from: "const current = host.repositories.kind === 'known' ? all.filter(isStillBuilt) : all;",
     to: "const current = packages.some((pkg) => pkg.version.includes('+b')) ? all.map((versions) => ({ ...versions, running: '0' })) : all;",
     seed: 9562,
@@ -140,7 +140,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
   {
     promise: 6,
     allows: "an owner's own shutdown raises the alarm",
-    file: `${HYPERVISORS}/drain/harm/judge-servers.ts`,
+    file: `${HYPERVISORS}/harm/lost-servers/judge-servers.ts`,
     from: "if (symptom.kind === 'stopped') return undefined;",
     to: "if (symptom.kind === 'stopped') return symptom;",
     seed: 16836,
@@ -148,7 +148,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
   {
     promise: 6,
     allows: 'nobody is told how to remove a lock',
-    file: `${HYPERVISORS}/state/owner-requests.ts`,
+    file: `${HYPERVISORS}/obstacles/servers/owner-requests.ts`,
     from: "subcommands: ['unlock'],",
     to: "subcommands: ['show'],",
     seed: 13909,
@@ -156,7 +156,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
   {
     promise: 6,
     allows: 'every crash of a host in a crash loop is mailed',
-    file: `${HYPERVISORS}/state/crashes.ts`,
+    file: `${HYPERVISORS}/harm/crashed-machines/crashes.ts`,
     from: 'return noticedAt - (earlier.at(-2)?.noticedAt ?? -Infinity) < DAY_MS;',
     to: 'return false;',
     seed: 543566951,

@@ -2,7 +2,7 @@
 import { cp, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { nextDrain } from '../../../src/modules/hypervisors/campaign/parallel/parallel-scheduler.ts';
+import type { nextDrain } from '../../../src/modules/hypervisors/planner/parallel/parallel-scheduler.ts';
 
 type Edit = readonly [file: string, correct: string, wrong: string];
 

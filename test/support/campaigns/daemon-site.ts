@@ -12,7 +12,7 @@ import type { Json } from '../../../src/core/engine/job.ts';
 import type { OutgoingMail } from '../../../src/core/engine/outbox.ts';
 import { openVirtualEngine, type VirtualEngine } from '../../../src/core/engine/virtual-engine.ts';
 import { openInstallation } from '../../../src/core/installation/installation.ts';
-import listBackgroundWork from '../../../src/modules/hypervisors/clients/background.ts';
+import listBackgroundWork from '../../../src/modules/hypervisors/watch/background.ts';
 import { parseFleet } from '../../../src/modules/openstack/fleet/fleet-file.ts';
 import { readOnly } from '../../../src/modules/openstack/fleet/read-only.ts';
 import type { LoggedEvent } from '../../../src/simulation/cloud/log.ts';

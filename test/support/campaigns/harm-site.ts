@@ -4,7 +4,7 @@ import checkMovedServers from '../../../jobs/check-moved-servers.ts';
 import { BREAKERS } from '../../../src/core/breakers/breakers.ts';
 import type { Json } from '../../../src/core/engine/job.ts';
 import type { BackgroundContext } from '../../../src/core/installation/background-work.ts';
-import { harmWatch } from '../../../src/modules/hypervisors/drain/harm/clients/watch-between-runs.ts';
+import { harmWatch } from '../../../src/modules/hypervisors/watch/watch-between-runs.ts';
 import { openStackCloud } from '../../../src/modules/openstack/api/cloud.ts';
 import { readOpenStackSettings } from '../../../src/modules/openstack/api/settings/settings.ts';
 import { parseFleet } from '../../../src/modules/openstack/fleet/fleet-file.ts';

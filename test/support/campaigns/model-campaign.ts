@@ -5,17 +5,17 @@
  */
 import { z } from 'zod';
 import { pickIndex, type Random, randomFrom } from '../../../src/common/random.ts';
-import { parallelRulesOf } from '../../../src/modules/hypervisors/campaign/campaign-rules.ts';
-import { checkParallelDrain } from '../../../src/modules/hypervisors/campaign/parallel/parallel-check.ts';
-import { nextDrain } from '../../../src/modules/hypervisors/campaign/parallel/parallel-scheduler.ts';
-import type {
-  AssignedDrain,
-  ParallelRules,
-} from '../../../src/modules/hypervisors/campaign/parallel/parallel-state.ts';
+import { parallelRulesOf } from '../../../src/modules/hypervisors/campaign/planning/campaign-rules.ts';
 import { migrationQueues } from '../../../src/modules/hypervisors/drain/migration-queues.ts';
 import { mayDivert, migrationsOfSoleDrain } from '../../../src/modules/hypervisors/drain/parallel-limits.ts';
 import { campaignSettings } from '../../../src/modules/hypervisors/options/campaign-options.ts';
 import { DEFAULT_CLASSES } from '../../../src/modules/hypervisors/options/drain-options.ts';
+import { checkParallelDrain } from '../../../src/modules/hypervisors/planner/parallel/parallel-check.ts';
+import { nextDrain } from '../../../src/modules/hypervisors/planner/parallel/parallel-scheduler.ts';
+import type {
+  AssignedDrain,
+  ParallelRules,
+} from '../../../src/modules/hypervisors/planner/parallel/parallel-state.ts';
 import { type AuditedHost, type AuditedServer, CampaignAudit } from './audit.ts';
 import { between, optionsFor, randomLimits } from './limits.ts';
 import { ModelCloud } from './model-cloud.ts';

@@ -3,10 +3,10 @@
 import { formatInstant } from '../../../common/format.ts';
 import { serverName } from '../../../common/names.ts';
 import type { StepScope } from '../../../core/context.ts';
-import { clusterOf } from '../../hypervisors/drain/cluster-members.ts';
 import type { Guest } from '../../hypervisors/drain/steps/guest.ts';
-import { type Exclusions, whyAllStopped } from '../../hypervisors/state/exclusions.ts';
-import { readExclusions } from '../../hypervisors/state/steps/read-exclusions.ts';
+import { clusterOf } from '../../hypervisors/obstacles/servers/cluster-members.ts';
+import { type Exclusions, whyAllStopped } from '../../hypervisors/planner/exclusions.ts';
+import { readExclusions } from '../../hypervisors/planner/steps/read-exclusions.ts';
 import { BANDWIDTH } from '../../hypervisors/tables/bandwidth.ts';
 import { usualSpeed } from '../../openstack/fleet/bandwidth.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';

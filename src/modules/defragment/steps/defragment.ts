@@ -8,15 +8,15 @@ import { joinClauses } from '../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import type { Answered } from '../../../core/engine/job.ts';
 import { isCancelled, tryStep } from '../../../core/steps/try-step.ts';
-import { beginReserving, endReserving } from '../../hypervisors/compute-service/steps/reserve.ts';
+import { type Baseline, NOTHING_WRONG } from '../../hypervisors/harm/cloud-health/health-check.ts';
+import { takeBaseline } from '../../hypervisors/harm/cloud-health/steps/await-health.ts';
 import {
   assertNoneLost,
   reviewEarlierMoves,
   reviewServers,
-} from '../../hypervisors/drain/harm/steps/review-servers.ts';
-import { type Baseline, NOTHING_WRONG } from '../../hypervisors/health/health-check.ts';
-import { takeBaseline } from '../../hypervisors/health/steps/await-health.ts';
-import { announceMoves } from '../../hypervisors/reboot/steps/notify-of-plan.ts';
+} from '../../hypervisors/harm/steps/review-servers.ts';
+import { beginReserving, endReserving } from '../../hypervisors/machine/compute-service/steps/reserve.ts';
+import { announceMoves } from '../../hypervisors/reboot/steps/tell-owners/notify-of-plan.ts';
 import {
   describeEmptied,
   describeRefusedPlan,

@@ -4,8 +4,8 @@
 
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { tryStep } from '../../../core/steps/try-step.ts';
-import { endReservation } from '../../hypervisors/compute-service/steps/reserve.ts';
-import type { Baseline } from '../../hypervisors/health/health-check.ts';
+import type { Baseline } from '../../hypervisors/harm/cloud-health/health-check.ts';
+import { endReservation } from '../../hypervisors/machine/compute-service/steps/reserve.ts';
 import type { DefragmentContext } from './defragment-options.ts';
 import { type ExecutePlanInput, executePlan, type PlanStatus } from './execute-plan.ts';
 import type { NightResult } from './night-result.ts';

@@ -4,13 +4,13 @@
 
 import { serverName } from '../../../common/names.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
-import type { ReservationEnd } from '../../hypervisors/compute-service/steps/reserve.ts';
-import { decideDrain } from '../../hypervisors/drain/drain-policy.ts';
 import type { Guest } from '../../hypervisors/drain/steps/guest.ts';
 import type { MoveResult } from '../../hypervisors/drain/steps/move-server.ts';
+import type { ReservationEnd } from '../../hypervisors/machine/compute-service/steps/reserve.ts';
 import type { MovedServer } from '../../hypervisors/names/moved-server.ts';
 import { ReleasedTo } from '../../hypervisors/names/released-to.ts';
 import { Verdict } from '../../hypervisors/names/verdict.ts';
+import { decideDrain } from '../../hypervisors/obstacles/servers/drain-policy.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import type { EmptiedNight } from '../defragment-report.ts';
 import type { DefragmentContext } from './defragment-options.ts';

@@ -6,7 +6,7 @@ import {
   type JournaledMove,
   listMovesIn,
   toMoveSpans,
-} from '../../hypervisors/drain/journaled-moves.ts';
+} from '../../hypervisors/tables/journaled-moves.ts';
 import { type MemoryChange, nightOf } from '../../hypervisors/tables/nights.ts';
 import { addNightEntry, NIGHT_RECORD_STEP } from '../../hypervisors/tables/steps/add-night-entry.ts';
 import { refreshServers } from '../../hypervisors/tables/steps/record-servers.ts';

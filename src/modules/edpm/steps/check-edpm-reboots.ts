@@ -2,8 +2,8 @@
 import { mapWithLimit } from '../../../common/concurrency-limit.ts';
 import { messageOf, PermanentError } from '../../../common/errors.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
+import { needProbe } from '../../hypervisors/machine/probes/reboot-need.ts';
 import { ASK_BOOT_LOADER } from '../../hypervisors/options/need-options.ts';
-import { needProbe } from '../../hypervisors/probe/reboot-need.ts';
 import { selectNodeSets, whyUnknownNodeSet } from '../edpm.ts';
 import { type NodeReboot, parseRebootNeed, type RebootAnswer } from '../reboots.ts';
 import { REBOOTS_LEFT } from '../tables.ts';

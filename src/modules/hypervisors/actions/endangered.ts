@@ -4,12 +4,12 @@ import { mayBeSameHost } from '../../../common/names.ts';
 import type { DescribeEndangered, OperatorStop } from '../../../core/actions/endangered.ts';
 import { formatText } from '../../../core/reports/text.ts';
 import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../names/jobs.ts';
-import type { DueMachine } from '../state/deadline-outlook.ts';
-import { describeEndangeredMachines, groupByDelay } from '../state/describe-delays.ts';
-import { engineSource } from '../state/engine-source.ts';
-import { type FleetView, readFleetView } from '../state/fleet-view.ts';
-import type { PatchDelay } from '../state/patch-delay.ts';
-import { parseSite } from '../state/site.ts';
+import { parseSite } from '../options/site.ts';
+import type { DueMachine } from '../outlook/deadlines/deadline-outlook.ts';
+import { describeEndangeredMachines, groupByDelay } from '../outlook/deadlines/describe-delays.ts';
+import type { PatchDelay } from '../outlook/deadlines/patch-delay.ts';
+import { engineSource } from '../outlook/fleet/engine-source.ts';
+import { type FleetView, readFleetView } from '../outlook/fleet/fleet-view.ts';
 
 /** A freeze, a pause or a claim. With `isPlanned`, the operator has not confirmed it yet, so its end is unknown. */
 type Stop = OperatorStop | { readonly kind: 'claim'; readonly key: string; readonly isPlanned?: true };

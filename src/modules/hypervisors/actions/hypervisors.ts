@@ -7,18 +7,18 @@ import { defineRedisAction } from '../../../core/actions/action.ts';
 import type { ExplainEngine } from '../../../core/actions/explain.ts';
 import { formatText, joinSentences } from '../../../core/reports/text.ts';
 import { HYPERVISOR_COLUMNS } from '../hypervisor-columns.ts';
-import { engineSource } from '../state/engine-source.ts';
-import { readFleetView } from '../state/fleet-view.ts';
+import { type SiteSource } from '../options/settings-fingerprints.ts';
+import { parseSite, readConfiguredSite } from '../options/site.ts';
+import { engineSource } from '../outlook/fleet/engine-source.ts';
+import { readFleetView } from '../outlook/fleet/fleet-view.ts';
 import {
   HYPERVISOR_LABELS,
   type HypervisorStatus,
   HypervisorStatusSchema,
   hypervisorAsJson,
   parseHypervisor,
-} from '../state/hypervisor-status.ts';
-import { mergeAlike } from '../state/obstructed.ts';
-import { type SiteSource } from '../state/settings-fingerprints.ts';
-import { parseSite, readConfiguredSite } from '../state/site.ts';
+} from '../outlook/fleet/hypervisor-status.ts';
+import { mergeAlike } from '../outlook/fleet/obstructed.ts';
 
 const MAX_NAMED = 8;
 

@@ -18,10 +18,10 @@ import type { Engine } from '../../../core/engine/engine.ts';
 import { RefusedError } from '../../../core/engine/errors.ts';
 import { isOver } from '../../../core/engine/runs/runs.ts';
 import { followAction } from '../../../core/reports/run-actions.ts';
-import { formatStaying } from '../maintenance/maintenance-report.ts';
 import { findHypervisor } from '../names/find-hypervisor.ts';
 import { DRAIN_JOB } from '../names/jobs.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
+import { formatStaying } from '../reboot/maintenance/maintenance-report.ts';
 import {
   MAINTENANCE_CHANGES,
   MAINTENANCES,

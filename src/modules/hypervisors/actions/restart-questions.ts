@@ -9,7 +9,7 @@ import { shortRunName } from '../../../common/run-names.ts';
 import { RefusedError } from '../../../core/engine/errors.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
 import { OWNER_QUESTIONS } from '../../openstack/owners/tables.ts';
-import { isPlainName } from '../names/consent-command.ts';
+import { isPlainName } from '../notices/consent/consent-command.ts';
 import { SERVER_LISTS } from '../tables/servers.ts';
 import { WAITING_HYPERVISORS } from '../tables/waiting-hypervisors.ts';
 

@@ -3,7 +3,7 @@
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Fleet } from '../../openstack/fleet/cloud.ts';
 import type { OrphanedAllocation } from '../../openstack/fleet/orphaned-allocations.ts';
-import type { DrainPolicy } from '../drain/drain-policy.ts';
+import type { DrainPolicy } from '../obstacles/servers/drain-policy.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
 import type { RebootRecords } from '../tables/reboots.ts';
 import type { Reservations } from '../tables/reservations.ts';

@@ -6,10 +6,10 @@ import type { ReportItem, ReportSection, StructuredReport } from '../../../core/
 import { createSheet } from '../../../core/reports/sheet.ts';
 import { joinSentences, type ReportText, reportText, toSentences } from '../../../core/reports/text.ts';
 import { verdictName } from '../../../core/reports/verdicts.ts';
-import { countStates } from '../campaign/report-parts.ts';
+import { countStates } from '../campaign/reports/report-parts.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import { mismatchSection } from '../options/rule-references.ts';
-import { namesIn, obstructedSections } from '../state/obstructed.ts';
+import { namesIn, obstructedSections } from '../outlook/fleet/obstructed.ts';
 import { AUDIT_KINDS, type AuditKind, KINDS_WORST_FIRST } from './audit-finding.ts';
 import { type Audit, type DatedFinding, parseAuditTimes } from './compare-audits.ts';
 

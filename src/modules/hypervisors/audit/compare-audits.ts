@@ -2,7 +2,7 @@
 
 import { byName } from '../../../common/names.ts';
 import { parseInstants } from '../../../common/time/instant.ts';
-import { OBSTRUCTED_INSTANTS, type StoredObstructed } from '../state/obstructed.ts';
+import { OBSTRUCTED_INSTANTS, type StoredObstructed } from '../outlook/fleet/obstructed.ts';
 import {
   type AuditFinding,
   type AuditKind,

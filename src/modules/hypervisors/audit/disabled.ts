@@ -5,6 +5,7 @@
 
 import { asSentence } from '../../../common/text/sentence.ts';
 import type { Hypervisor } from '../../openstack/fleet/cloud.ts';
+import { Verdict } from '../names/verdict.ts';
 import {
   enableCommand,
   isLossReason,
@@ -12,8 +13,7 @@ import {
   rebootRunIdInReason,
   removalReason,
   runIdInReason,
-} from '../compute-service/disable-reason.ts';
-import { Verdict } from '../names/verdict.ts';
+} from '../tables/disable-reason.ts';
 import { returnCommand } from '../tables/hand-back.ts';
 import type { RebootRecords } from '../tables/reboots.ts';
 import { isReserved, reservedRunOf } from '../tables/reservations.ts';

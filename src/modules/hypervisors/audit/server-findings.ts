@@ -6,9 +6,9 @@ import { DAY_MS } from '../../../common/time/duration.ts';
 import { toIso } from '../../../common/time/instant.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import type { OrphanedAllocation } from '../../openstack/fleet/orphaned-allocations.ts';
-import { decideDrain } from '../drain/drain-policy.ts';
-import { describeServerCause } from '../state/describe-server-cause.ts';
-import { STUCK_OPERATION_MS } from '../state/obstacles.ts';
+import { describeServerCause } from '../obstacles/servers/describe-server-cause.ts';
+import { decideDrain } from '../obstacles/servers/drain-policy.ts';
+import { STUCK_OPERATION_MS } from '../outlook/fleet/obstacles.ts';
 import { type AuditFinding, createAuditAdvice } from './audit-finding.ts';
 import type { AuditInput } from './audit-input.ts';
 

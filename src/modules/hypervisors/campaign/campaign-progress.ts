@@ -8,7 +8,7 @@ import {
   type PlannedReboot,
   type RebootPlan,
   type RebootPlanInput,
-} from '../reboot/plan/reboot-plan.ts';
+} from '../planner/reboot-plan.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
 import { listHostsLackingFixes } from '../tables/reboot-need.ts';
 

@@ -1,10 +1,10 @@
 /** What a campaign knows about its night: its plan, the outcomes so far, and what has stopped it. */
 
 import type { EpochMs } from '../../../common/time/instant.ts';
-import type { ServerReview } from '../drain/harm/describe-harm.ts';
-import type { RebootPlan, RebootPlanInput } from '../reboot/plan/reboot-plan.ts';
+import type { ServerReview } from '../harm/describe-harm.ts';
+import type { Obstructed } from '../outlook/fleet/obstructed.ts';
+import type { RebootPlan, RebootPlanInput } from '../planner/reboot-plan.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
-import type { Obstructed } from '../state/obstructed.ts';
 import { findUpToDate } from './campaign-progress.ts';
 
 export type ReportedPlan = RebootPlan & {

@@ -1,7 +1,7 @@
 /** Stops a campaign after too many failed drains in a row: the cause is then likely the site, not one hypervisor. */
 import { formatCount } from '../../../common/format.ts';
 import { Verdict } from '../names/verdict.ts';
-import { hasFailedDrain, type PlannedReboot } from '../reboot/plan/reboot-plan.ts';
+import { hasFailedDrain, type PlannedReboot } from '../planner/reboot-plan.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
 
 interface DrainsSoFar {

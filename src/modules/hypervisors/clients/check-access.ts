@@ -3,15 +3,15 @@
 import { formatCount } from '../../../common/format.ts';
 import { type Connection, runCheck, skipped } from '../../../core/connections/check.ts';
 import type { Host } from '../../../core/hosts/host.ts';
+import { parseNextKernel, sudoCommandOf } from '../machine/next-boot/next-kernel.ts';
+import { guestsProbe, type HostGuests, parseHostGuests } from '../machine/probes/host-guests.ts';
+import { LIBVIRT_PLACES } from '../machine/probes/libvirt-places.ts';
+import { needProbe } from '../machine/probes/reboot-need.ts';
+import type { SudoAnswer } from '../machine/probes/sudo-rules.ts';
 import { ASK_BOOT_LOADER } from '../options/need-options.ts';
 import { REBOOT_COMMAND as DEFAULT_REBOOT_COMMAND } from '../options/reboot-options.ts';
 import type { SiteRules } from '../options/site-rules.ts';
-import { guestsProbe, type HostGuests, parseHostGuests } from '../probe/host-guests.ts';
-import { LIBVIRT_PLACES } from '../probe/libvirt-places.ts';
-import { parseNextKernel, sudoCommandOf } from '../probe/next-kernel.ts';
-import { needProbe } from '../probe/reboot-need.ts';
-import { askRightToInstall, askRightToReboot, askSudo } from '../probe/steps/ask-rights.ts';
-import type { SudoAnswer } from '../probe/sudo-rules.ts';
+import { askRightToInstall, askRightToReboot, askSudo } from '../updates/install/steps/ask-rights.ts';
 
 /** A hypervisor that has accepted the login. */
 export interface HypervisorLogin {

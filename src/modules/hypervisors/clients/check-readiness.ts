@@ -6,12 +6,12 @@ import type { Connection } from '../../../core/connections/check.ts';
 import type { Clients } from '../../../core/context.ts';
 import { REAL_TIMERS } from '../../../core/engine/clock.ts';
 import { whyOccupied } from '../drain/steps/find-occupied.ts';
-import { previewHealthChecks } from '../health/steps/await-health.ts';
+import { previewHealthChecks } from '../harm/cloud-health/steps/await-health.ts';
+import { withRoles } from '../machine/roles/host-roles.ts';
 import type { CheckScope } from '../names/check-scope.ts';
 import { readSiteRules } from '../options/site-rules.ts';
-import { checkReadiness, whyNotReady } from '../reboot/steps/readiness.ts';
-import { withRoles } from '../roles/host-roles.ts';
-import { findNeed } from '../state/steps/find-need.ts';
+import { checkReadiness, whyNotReady } from '../reboot/steps/readiness/readiness.ts';
+import { findNeed } from '../updates/reboot-need/steps/find-need.ts';
 
 const TIMEOUT_MS = 10 * 60_000;
 

@@ -10,7 +10,7 @@ import {
   checkMainCloud,
   JOBS_WITHOUT_CLOUD,
 } from '../../openstack/clients/connection-checks.ts';
-import { checkBmc } from '../bmc/clients/connection-check.ts';
+import { checkBmc } from '../machine/bmc/clients/connection-check.ts';
 import { findHypervisor } from '../names/find-hypervisor.ts';
 import { CAMPAIGN_JOB, REBOOT_JOB } from '../names/jobs.ts';
 import { referencesOfRules } from '../options/rule-references.ts';

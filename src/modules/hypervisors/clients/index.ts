@@ -2,10 +2,10 @@
 
 import type { Clients } from '../../../core/context.ts';
 import type { ClientContext, RunIdentity } from '../../../core/installation/module-clients.ts';
-import type { Bmc } from '../bmc/bmc.ts';
-import { bmcsOf } from '../bmc/clients/open-bmc.ts';
+import type { Bmc } from '../machine/bmc/bmc.ts';
+import { bmcsOf } from '../machine/bmc/clients/open-bmc.ts';
+import type { RoleSettings } from '../machine/roles/host-roles.ts';
 import type { RequiredFixes } from '../options/required-fixes.ts';
-import type { RoleSettings } from '../roles/host-roles.ts';
 
 declare module '../../../core/context.ts' {
   interface Clients {

@@ -4,9 +4,9 @@ import type { Present } from '../../../common/time/instant.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import type { OwnerList } from '../../openstack/owners/owner-list.ts';
-import { readLists } from '../drain/owners/clients/read-lists.ts';
-import { describeList } from '../drain/owners/describe-list.ts';
-import { parseSite } from '../state/site.ts';
+import { readLists } from '../notices/clients/read-lists.ts';
+import { describeList } from '../notices/mails/describe-list.ts';
+import { parseSite } from '../options/site.ts';
 
 export default async function readOwnerList(
   engine: Engine,

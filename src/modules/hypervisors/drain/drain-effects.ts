@@ -2,8 +2,8 @@
 
 import { plainName, serverName } from '../../../common/names.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
-import { describeServerCause } from '../state/describe-server-cause.ts';
-import { type DrainPolicy, decideDrain, whyStoppedStays } from './drain-policy.ts';
+import { describeServerCause } from '../obstacles/servers/describe-server-cause.ts';
+import { type DrainPolicy, decideDrain, whyStoppedStays } from '../obstacles/servers/drain-policy.ts';
 
 /** What a drain does to one server. */
 export type DrainEffect = {

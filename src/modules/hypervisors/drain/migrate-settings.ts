@@ -2,9 +2,9 @@
 
 import type { Settings } from '../../../common/record-type.ts';
 import type { MigrationRules } from '../../openstack/fleet/migration-compatibility.ts';
+import type { WatchSettings } from '../harm/lost-servers/judge-servers.ts';
+import type { DrainPolicy } from '../obstacles/servers/drain-policy.ts';
 import type { drainSettings } from '../options/drain-options.ts';
-import type { DrainPolicy } from './drain-policy.ts';
-import type { WatchSettings } from './harm/judge-servers.ts';
 
 export interface TargetSettings extends DrainPolicy, MigrationRules {
   /** Hypervisors that are still to be drained themselves. Guests sent there would move twice. */

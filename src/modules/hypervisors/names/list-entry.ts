@@ -1,6 +1,6 @@
 /**
  * The entries of an owner's list: what is planned for a server, what she has to do, and what has happened.
- * `drain/owners/describe-list.ts` puts them into words. Kinds and facts are stored, so never rename them.
+ * `notices/mails/describe-list.ts` puts them into words. Kinds and facts are stored, so never rename them.
  */
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { ServerCause } from './server-cause.ts';

@@ -139,7 +139,7 @@ export const CHECKS_FAILED = 'checks-failed';
 /** `finding` is the error of the step, and `before` says what had happened until then. */
 type Failure = { readonly finding: string; readonly before?: string };
 
-/** How a reboot can end once it has begun. `state/describe-outcome.ts` puts these into words. */
+/** How a reboot can end once it has begun. `obstacles/describe-outcome.ts` puts these into words. */
 type OutcomeFacts = {
   readonly rebooted: {
     readonly kernel: string;

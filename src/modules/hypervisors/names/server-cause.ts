@@ -1,5 +1,5 @@
 /**
- * Why a server blocks its hypervisor: a code with its facts. `state/describe-server-cause.ts` puts them into words.
+ * Why a server blocks its hypervisor: a code with its facts. `obstacles/servers/describe-server-cause.ts` puts them into words.
  * Codes and the names of facts are stored and are part of the JSON, so never rename them.
  */
 

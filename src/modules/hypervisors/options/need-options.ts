@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import type { Settings } from '../../../common/record-type.ts';
+import { type RequiredFixes } from './required-fixes.ts';
 import {
   isForOneMachine,
   type PackageSources,
@@ -103,4 +104,15 @@ export interface NeedSettings extends Partial<ProbeSettings> {
   readonly expectsNewKernel?: boolean;
   /** The command that will reboot the host. Absent if nothing is rebooted. */
   readonly reboot?: string;
+}
+
+export interface UpdateRules {
+  readonly install?: 'needed' | 'all';
+  /** The site's own command, which installs in place of Nightshift. */
+  readonly update?: string;
+  /** Patterns of the kernels that may be booted. An empty list allows all of them. */
+  readonly kernels?: readonly string[];
+  readonly fixes?: RequiredFixes;
+  /** The period of the standing rule, under which updates of drivers must take effect too. */
+  readonly patchWithinMs?: number;
 }

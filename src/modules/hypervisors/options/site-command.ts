@@ -1,6 +1,6 @@
 /**
  * The one form in which a site gives a command of its own: the host, and the words to run there. The options `before`,
- * `checks`, `commands`, `gate.commands`, `holdOff` and `monitor` build on it, and `probe/steps/run-site-command.ts` runs it.
+ * `checks`, `commands`, `gate.commands`, `holdOff` and `monitor` build on it, and `machine/probes/steps/run-site-command.ts` runs it.
  */
 import { z } from 'zod';
 import { fillPlaceholders } from '../../../common/text/placeholders.ts';

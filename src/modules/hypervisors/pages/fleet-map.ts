@@ -6,7 +6,7 @@ import { percent } from '../../../core/console/parts/charts.ts';
 import { type Html, html } from '../../../core/console/parts/html.ts';
 import { pathTo, withQuery } from '../../../core/console/parts/links.ts';
 import type { Visit } from '../../../core/console/visit.ts';
-import type { HypervisorStatus } from '../state/hypervisor-status.ts';
+import type { HypervisorStatus } from '../outlook/fleet/hypervisor-status.ts';
 import { HYPERVISOR_LOADS, type HypervisorLoad } from '../tables/servers.ts';
 import { type FleetTile, MAX_TILES } from './fleet-tiles.ts';
 

@@ -2,7 +2,7 @@
 
 import { type BadgeCount, countBadges, shareBar } from '../../../core/console/parts/blocks.ts';
 import { type HtmlContent, html } from '../../../core/console/parts/html.ts';
-import type { FleetView } from '../state/fleet-view.ts';
+import type { FleetView } from '../outlook/fleet/fleet-view.ts';
 import { type FleetTile, MAX_TILES, tileGrid } from './fleet-tiles.ts';
 
 const PATCHED = { tone: 'fine', word: 'patched' } as const;

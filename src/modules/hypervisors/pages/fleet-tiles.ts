@@ -6,7 +6,7 @@ import { type Html, html } from '../../../core/console/parts/html.ts';
 import { byTone, icon, type Tone } from '../../../core/console/parts/icons.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
 import { runBadge, runLine } from '../../../core/console/parts/run-labels.ts';
-import { displayedLabel, type HypervisorStatus, stateName } from '../state/hypervisor-status.ts';
+import { displayedLabel, type HypervisorStatus, stateName } from '../outlook/fleet/hypervisor-status.ts';
 
 /** Larger fleets are drawn more densely. */
 export const MAX_TILES = 60;

@@ -30,11 +30,11 @@ import { when } from '../../../core/console/parts/times.ts';
 import type { ConsolePage, Visit } from '../../../core/console/visit.ts';
 import { HYPERVISOR_COLUMNS } from '../hypervisor-columns.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
+import { describeRepositoryDates } from './deadlines/repository-dates.ts';
 import { defragmentationCard } from './defragmentation.ts';
 import { countPatchedTiles, fleetMap, memoryUse, withLoads } from './fleet-map.ts';
 import { type FleetTile, fleetTiles, MAX_TILES } from './fleet-tiles.ts';
-import { latestDefragmentation } from './read-night.ts';
-import { describeRepositoryDates } from './repository-dates.ts';
+import { latestDefragmentation } from './night/read-night.ts';
 
 const MAX_FORECAST_SECTIONS = 3;
 

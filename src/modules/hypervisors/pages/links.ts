@@ -3,7 +3,7 @@ import { shortName } from '../../../common/names.ts';
 import { link } from '../../../core/console/parts/blocks.ts';
 import type { Html, HtmlContent } from '../../../core/console/parts/html.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
-import { nightTitle } from '../history/night-summary.ts';
+import { nightTitle } from '../campaign/reports/night-summary.ts';
 
 export function hypervisorLink(name: string): Html {
   return link(pathTo('hypervisors', name), shortName(name));

@@ -21,7 +21,7 @@ import { clockTime, timeBetween } from '../../../core/console/parts/times.ts';
 import type { ConsoleDownload, Visit } from '../../../core/console/visit.ts';
 import { isOver } from '../../../core/engine/runs/runs.ts';
 import { findRunDetails } from '../../../core/http/find-run.ts';
-import { type JournaledMove, listMovesIn } from '../drain/journaled-moves.ts';
+import { type JournaledMove, listMovesIn } from '../tables/journaled-moves.ts';
 import type { MoveOutcome } from '../tables/nights.ts';
 import { hypervisorLink, serverLink } from './links.ts';
 

@@ -3,10 +3,14 @@ import type { FastifyReply } from 'fastify';
 import { z } from 'zod';
 import { type App, ERROR_RESPONSES, type ServerContext } from '../../../core/http/context.ts';
 import { readView } from '../actions/read-view.ts';
-import { evidenceFiles, FixEvidenceSchema, fixEvidence } from '../state/fixes/evidence-files.ts';
-import { PeriodSchema, RuleEvidenceSchema, ruleEvidenceFiles } from '../state/rule/rule-evidence.ts';
-import { findFix } from './fix.ts';
-import { findEvidence } from './rule.ts';
+import { evidenceFiles, FixEvidenceSchema, fixEvidence } from '../outlook/required-fixes/evidence-files.ts';
+import {
+  PeriodSchema,
+  RuleEvidenceSchema,
+  ruleEvidenceFiles,
+} from '../outlook/standing-rule/rule-evidence.ts';
+import { findFix } from './deadlines/fix.ts';
+import { findEvidence } from './deadlines/rule.ts';
 
 const params = z.object({
   id: z.string().describe('The name of the fix in the configuration, such as CVE-2026-1234'),

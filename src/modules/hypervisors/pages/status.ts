@@ -7,17 +7,17 @@ import type { ActionContext } from '../../../core/actions/action.ts';
 import { OVERVIEW } from '../../../core/actions/status-sections.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
 import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
-import { nightHeadline, summariseNight } from '../history/night-summary.ts';
-import { summarizeRestarts } from '../state/describe-restarts.ts';
-import { describeTonight } from '../state/describe-tonight.ts';
-import { summarizeFix } from '../state/fixes/fix-report.ts';
-import { describeExceptions, describeFleet, isWaitingForOthers } from '../state/fleet-outlook.ts';
-import type { FleetView } from '../state/fleet-view.ts';
-import { briefItem, groupObstructed } from '../state/obstructed.ts';
-import { summarizeRule } from '../state/rule/rule-report.ts';
+import { nightHeadline, summariseNight } from '../campaign/reports/night-summary.ts';
+import { summarizeRestarts } from '../obstacles/servers/describe-restarts.ts';
+import { describeTonight } from '../outlook/fleet/describe-tonight.ts';
+import { describeExceptions, describeFleet, isWaitingForOthers } from '../outlook/fleet/fleet-outlook.ts';
+import type { FleetView } from '../outlook/fleet/fleet-view.ts';
+import { briefItem, groupObstructed } from '../outlook/fleet/obstructed.ts';
+import { summarizeFix } from '../outlook/required-fixes/fix-report.ts';
+import { summarizeRule } from '../outlook/standing-rule/rule-report.ts';
 import { parseForecastTimes } from '../tables/forecasts.ts';
 import { type NightEntry, nightOf, nightTable } from '../tables/nights.ts';
-import { describeRepositoryDates } from './repository-dates.ts';
+import { describeRepositoryDates } from './deadlines/repository-dates.ts';
 import { isDryRunSchedule } from './tonight.ts';
 
 export async function fleetStatusSections(context: ActionContext, view: FleetView): Promise<ReportSection[]> {

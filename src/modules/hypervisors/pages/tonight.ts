@@ -8,7 +8,7 @@ import { pathTo } from '../../../core/console/parts/links.ts';
 import type { Visit } from '../../../core/console/visit.ts';
 import { formatText } from '../../../core/reports/text.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
-import { describeTonight } from '../state/describe-tonight.ts';
+import { describeTonight } from '../outlook/fleet/describe-tonight.ts';
 
 const HOSTS_SHOWN = 6;
 const SERVERS_SHOWN = 8;

@@ -5,7 +5,7 @@ import type { StructuredReport } from '../../../core/reports/report.ts';
 import { resumeAction } from '../../../core/reports/run-actions.ts';
 import { CHECKS_FAILED } from '../names/reason.ts';
 import { Verdict } from '../names/verdict.ts';
-import { explainOutcome } from '../state/describe-outcome.ts';
+import { explainOutcome } from '../obstacles/describe-outcome.ts';
 import type { RebootOutcome } from './reboot-outcome.ts';
 
 const ENDS = {

@@ -1,9 +1,9 @@
 /** Reads from the journal of a run, open or ended, what its reboot did: its phases, its moves and its checks. */
 import { parseInstants } from '../../../common/time/instant.ts';
 import type { JournalEntry } from '../../../core/engine/job.ts';
-import { findListings, type JournaledMove, listMovesIn, toMoveSpans } from '../drain/journaled-moves.ts';
+import type { HostCheck } from '../machine/probes/check.ts';
 import { upgradeEarlierStep } from '../names/earlier-steps.ts';
-import type { HostCheck } from '../probe/check.ts';
+import { findListings, type JournaledMove, listMovesIn, toMoveSpans } from '../tables/journaled-moves.ts';
 import type { Phase, PhaseName, RebootEntry } from '../tables/nights.ts';
 
 /** The details of the step that waits for a hypervisor and checks it. */

@@ -54,3 +54,15 @@ export type LostServer = Omit<WatchedServer, 'work'> & {
   /** What a later look has shown. `settled`: it has run again, or somebody has deleted it or chosen to leave it off. */
   readonly fate?: 'down' | 'settled' | undefined;
 };
+
+export type NoticedLoss = Omit<LostServer, 'isBlamed'>;
+
+/** The server has died with its hypervisor. The verdict on that machine then decides what stops. */
+export function isHostFailure({ symptom }: NoticedLoss): boolean {
+  return symptom.kind === 'host-crashed' || symptom.kind === 'evacuated';
+}
+
+/** Other losses may be the owner's own doing, such as `poweroff` in the guest. */
+export function isOurHarm(loss: LostServer): boolean {
+  return loss.isBlamed || isHostFailure(loss);
+}

@@ -4,9 +4,9 @@ import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context } from '../../../core/context.ts';
 import { withFailureHeadline } from '../../../core/steps/failure-headline.ts';
 import { tryStep } from '../../../core/steps/try-step.ts';
-import type { Baseline } from '../../hypervisors/health/health-check.ts';
-import { takeBaseline, whyUnhealthy } from '../../hypervisors/health/steps/await-health.ts';
-import type { HealthCheckSettings } from '../../hypervisors/health/steps/take-readings.ts';
+import type { Baseline } from '../../hypervisors/harm/cloud-health/health-check.ts';
+import { takeBaseline, whyUnhealthy } from '../../hypervisors/harm/cloud-health/steps/await-health.ts';
+import type { HealthCheckSettings } from '../../hypervisors/harm/cloud-health/steps/take-readings.ts';
 import { readSiteRules } from '../../hypervisors/options/site-rules.ts';
 
 const UNHEALTHY = 'the update is installed, but the cloud is not healthy';

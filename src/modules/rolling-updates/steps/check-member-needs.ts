@@ -3,16 +3,16 @@
 import { formatCount } from '../../../common/format.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
+import { whyKernelIsStopped } from '../../hypervisors/harm/breakers/steps/stopped-kernels.ts';
 import {
   controllerSettings,
   hasConfiguredOptions,
   recordController,
-} from '../../hypervisors/reboot/steps/check-controllers.ts';
-import { examineMachines } from '../../hypervisors/reboot/steps/readiness.ts';
-import { whyNotWithoutDrain } from '../../hypervisors/reboot/steps/reboot-controller.ts';
-import { describeUpdates } from '../../hypervisors/state/fixes/describe-updates.ts';
-import { whyKernelIsStopped } from '../../hypervisors/state/steps/stopped-kernels.ts';
+} from '../../hypervisors/reboot/steps/controllers/check-controllers.ts';
+import { whyNotWithoutDrain } from '../../hypervisors/reboot/steps/controllers/reboot-controller.ts';
+import { examineMachines } from '../../hypervisors/reboot/steps/readiness/readiness.ts';
 import type { KnownNeed, RebootNeed } from '../../hypervisors/tables/reboot-need.ts';
+import { describeUpdates } from '../../hypervisors/updates/patched/describe-updates.ts';
 import type { RollSettings } from '../roll-options.ts';
 import { type ClusterState, findUnhealthy, type MachineNeed } from '../rolling.ts';
 import { isUpdated, mapByName } from './inspect-clusters.ts';

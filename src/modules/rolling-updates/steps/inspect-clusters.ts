@@ -2,9 +2,9 @@
 
 import { PermanentError } from '../../../common/errors.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
-import { askBoot } from '../../hypervisors/probe/steps/ask-host.ts';
-import { unknownMember } from '../../hypervisors/roles/clusters/cluster-member-probe.ts';
-import { askMember } from '../../hypervisors/roles/clusters/steps/ask-member.ts';
+import { askBoot } from '../../hypervisors/machine/probes/steps/ask-host.ts';
+import { unknownMember } from '../../hypervisors/machine/roles/clusters/cluster-member-probe.ts';
+import { askMember } from '../../hypervisors/machine/roles/clusters/steps/ask-member.ts';
 import type { RollSettings } from '../roll-options.ts';
 import { type ClusterState, listClusterMembers, type MachineNeed } from '../rolling.ts';
 

@@ -3,8 +3,12 @@
 import { isPermanent } from '../../../common/errors.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
-import { type HostSnapshot, parseSnapshot, whyNotOn } from '../../hypervisors/probe/package-snapshot.ts';
-import { whyOf } from '../../hypervisors/probe/steps/ask-host.ts';
+import { whyOf } from '../../hypervisors/machine/probes/steps/ask-host.ts';
+import {
+  type HostSnapshot,
+  parseSnapshot,
+  whyNotOn,
+} from '../../hypervisors/updates/snapshots/package-snapshot.ts';
 import { packageLockCommand } from '../package-lock.ts';
 import type { LockedSnapshots } from '../package-snapshots.ts';
 import type { RollSettings } from '../roll-options.ts';

@@ -4,12 +4,21 @@ import { PermanentError } from '../../../common/errors.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context } from '../../../core/context.ts';
 import type { NeedSettings } from '../../hypervisors/options/need-options.ts';
-import { askPackages, PACKAGE_PROBE_MS } from '../../hypervisors/probe/steps/ask-host.ts';
-import { refreshFailed } from '../../hypervisors/state/fixes/missing-fix.ts';
-import { buildPackageQuestion } from '../../hypervisors/state/fixes/plan-updates.ts';
-import { selectUpdates } from '../../hypervisors/state/fixes/update-rules.ts';
-import { describeNextBootProblem, findNextBootProblem } from '../../hypervisors/state/next-boot.ts';
-import { installCommand, type PlannedInstall } from '../../hypervisors/update/steps/install-updates.ts';
+import {
+  installCommand,
+  type PlannedInstall,
+} from '../../hypervisors/updates/install/steps/install-updates.ts';
+import {
+  askPackages,
+  PACKAGE_PROBE_MS,
+} from '../../hypervisors/updates/package-managers/steps/ask-packages.ts';
+import { selectUpdates } from '../../hypervisors/updates/patched/update-rules.ts';
+import {
+  describeNextBootProblem,
+  findNextBootProblem,
+} from '../../hypervisors/updates/reboot-need/next-boot.ts';
+import { buildPackageQuestion } from '../../hypervisors/updates/reboot-need/plan-updates.ts';
+import { refreshFailed } from '../../hypervisors/updates/required-fixes/missing-fix.ts';
 import { type ClusteredServices, listClusterMembers } from '../rolling.ts';
 
 type Ctx = Context<NeedSettings & { readonly clusters: ClusteredServices }>;

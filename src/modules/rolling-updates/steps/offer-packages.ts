@@ -14,7 +14,7 @@ import type { Context, StepScope } from '../../../core/context.ts';
 import { whyTooLate } from '../../../core/steps/maintenance-window.ts';
 import { runRemotely } from '../../../core/steps/remote-command.ts';
 import { isForOneMachine } from '../../hypervisors/options/snapshot-options.ts';
-import { offersFor, selectedSnapshot } from '../../hypervisors/probe/package-snapshot.ts';
+import { offersFor, selectedSnapshot } from '../../hypervisors/updates/snapshots/package-snapshot.ts';
 import { LATE_MACHINES, type UnitInvocations } from '../offers.ts';
 import type { RollSettings } from '../roll-options.ts';
 import { describeUnhealthy, findUnhealthy, listClusterMembers, whyMustStayUp } from '../rolling.ts';

@@ -2,9 +2,9 @@
 
 import type { Context, StepScope } from '../../../core/context.ts';
 import { defineTable } from '../../../core/engine/table-name.ts';
-import { selectedSnapshot } from '../../hypervisors/probe/package-snapshot.ts';
-import { whyStillFailing } from '../../hypervisors/reboot/steps/verify-controller.ts';
+import { whyStillFailing } from '../../hypervisors/reboot/steps/controllers/verify-controller.ts';
 import { CLAIMS, whyClaimed } from '../../hypervisors/tables/claims.ts';
+import { selectedSnapshot } from '../../hypervisors/updates/snapshots/package-snapshot.ts';
 import { planOffers } from '../offers.ts';
 import { describeSnapshots } from '../package-snapshots.ts';
 import type { RollSettings } from '../roll-options.ts';

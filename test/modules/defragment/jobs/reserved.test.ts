@@ -7,7 +7,7 @@ import {
   beginReserving,
   endReserving,
   reserve,
-} from '../../../../src/modules/hypervisors/compute-service/steps/reserve.ts';
+} from '../../../../src/modules/hypervisors/machine/compute-service/steps/reserve.ts';
 import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
 import { hypervisor } from '../../../support/builders.ts';
 import { openTestBed, type TestBed } from '../../../support/engine.ts';

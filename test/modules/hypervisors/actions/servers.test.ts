@@ -1,8 +1,8 @@
 /** What `why` says about a server that was lost after Nightshift had moved it. */
 import { expect, it } from 'vitest';
 import { formatInstant } from '../../../../src/common/format.ts';
-import { whyServer } from '../../../../src/modules/hypervisors/actions/explain-server.ts';
 import { readView } from '../../../../src/modules/hypervisors/actions/read-view.ts';
+import { whyServer } from '../../../../src/modules/hypervisors/actions/why/explain-server.ts';
 import { LOST_SERVERS } from '../../../../src/modules/hypervisors/tables/watched-servers.ts';
 import { openHarmSite } from '../../../support/campaigns/harm-site.ts';
 

@@ -6,7 +6,7 @@ import type { EpochMs } from '../../../../src/common/time/instant.ts';
 import { auditCloud, listUncheckedKinds } from '../../../../src/modules/hypervisors/audit/audit.ts';
 import type { AuditKind } from '../../../../src/modules/hypervisors/audit/audit-finding.ts';
 import type { AuditInput } from '../../../../src/modules/hypervisors/audit/audit-input.ts';
-import { LIVE_ONLY } from '../../../../src/modules/hypervisors/drain/drain-policy.ts';
+import { LIVE_ONLY } from '../../../../src/modules/hypervisors/obstacles/servers/drain-policy.ts';
 import type { RebootRecord } from '../../../../src/modules/hypervisors/tables/reboots.ts';
 import type { Fleet, Hypervisor, Server } from '../../../../src/modules/openstack/fleet/cloud.ts';
 import { group, hypervisor, needsNone, needsReboot, server, size } from '../../../support/builders.ts';

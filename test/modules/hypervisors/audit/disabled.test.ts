@@ -1,10 +1,7 @@
 /** The audit suggests enabling a disabled hypervisor only if a run left it behind and it needs no repair. */
 import { describe, expect, it } from 'vitest';
 import { adviseOnDisabled } from '../../../../src/modules/hypervisors/audit/disabled.ts';
-import {
-  enableCommand,
-  rebootReason,
-} from '../../../../src/modules/hypervisors/compute-service/disable-reason.ts';
+import { enableCommand, rebootReason } from '../../../../src/modules/hypervisors/tables/disable-reason.ts';
 import type { RebootRecord } from '../../../../src/modules/hypervisors/tables/reboots.ts';
 import { reservedReason } from '../../../../src/modules/hypervisors/tables/reservations.ts';
 import { hypervisor } from '../../../support/builders.ts';

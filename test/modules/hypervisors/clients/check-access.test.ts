@@ -2,8 +2,8 @@
 import { expect, it } from 'vitest';
 import type { Host } from '../../../../src/core/hosts/host.ts';
 import { checkAccess } from '../../../../src/modules/hypervisors/clients/check-access.ts';
+import { NEED_PROBE } from '../../../../src/modules/hypervisors/machine/probes/reboot-need.ts';
 import { readSiteRules } from '../../../../src/modules/hypervisors/options/site-rules.ts';
-import { NEED_PROBE } from '../../../../src/modules/hypervisors/probe/reboot-need.ts';
 import { openInProcessSimulator } from '../../../../src/simulation/cloud/simulator.ts';
 import type { HostSetup } from '../../../../src/simulation/cloud/state.ts';
 

@@ -1,7 +1,7 @@
 /** Campaigns and drains for maintenance check again before each change: the tests change the world in between. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { MINUTE_MS } from '../../../../src/common/time/duration.ts';
-import { namesInItem } from '../../../../src/modules/hypervisors/state/obstructed.ts';
+import { namesInItem } from '../../../../src/modules/hypervisors/outlook/fleet/obstructed.ts';
 import { PLAN_OBSTACLES } from '../../../../src/modules/hypervisors/tables/plan-obstacles.ts';
 import { WAITING_HYPERVISORS } from '../../../../src/modules/hypervisors/tables/waiting-hypervisors.ts';
 import { server, size } from '../../../support/builders.ts';

@@ -6,7 +6,7 @@ import returnOrphan from '../../../../jobs/return-orphan.ts';
 import type { Recovery } from '../../../../src/context.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import type { RunRecord } from '../../../../src/core/engine/runs/runs.ts';
-import explainHypervisor from '../../../../src/modules/hypervisors/actions/explain.ts';
+import explainHypervisor from '../../../../src/modules/hypervisors/actions/why/explain.ts';
 import { undoInstructionsFor } from '../../../../src/modules/hypervisors/tables/hand-back.ts';
 import { ConvergedSite, HOSTS } from '../../../support/converged-site.ts';
 import { openTestBed, type TestBed } from '../../../support/engine.ts';

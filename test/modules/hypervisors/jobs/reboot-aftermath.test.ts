@@ -1,7 +1,7 @@
 /** A hypervisor is rebooted after an update, reset, or enabled again only on evidence that this is safe. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Json } from '../../../../src/core/engine/job.ts';
-import { UUID_PROBE } from '../../../../src/modules/hypervisors/bmc/bmc.ts';
+import { UUID_PROBE } from '../../../../src/modules/hypervisors/machine/bmc/bmc.ts';
 import { rebootRequest } from '../../../../src/modules/hypervisors/reboot/steps/reboot.ts';
 import { REBOOTS } from '../../../../src/modules/hypervisors/tables/reboots.ts';
 import { UPDATED_HOSTS } from '../../../../src/modules/hypervisors/tables/updates.ts';

@@ -4,8 +4,8 @@ import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration
 import { explainSubject } from '../../../../src/core/actions/explain.ts';
 import { SHOW_STATUS } from '../../../../src/core/actions/status.ts';
 import { moduleMetrics } from '../../../../src/core/http/module-metrics.ts';
-import { rebootReason } from '../../../../src/modules/hypervisors/compute-service/disable-reason.ts';
-import { findEvidence } from '../../../../src/modules/hypervisors/pages/rule.ts';
+import { findEvidence } from '../../../../src/modules/hypervisors/pages/deadlines/rule.ts';
+import { rebootReason } from '../../../../src/modules/hypervisors/tables/disable-reason.ts';
 import { type Edit, openConfiguredSite } from '../../../support/campaigns/configured-site.ts';
 import { FIXED_KERNEL } from '../../../support/campaigns/fix-site.ts';
 import { smallFleet } from '../../../support/campaigns/patch-site.ts';

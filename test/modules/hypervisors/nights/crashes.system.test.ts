@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { resetBreaker } from '../../../../src/core/actions/breakers.ts';
 import { claim } from '../../../../src/modules/hypervisors/actions/claims.ts';
-import { lostServerNeeds } from '../../../../src/modules/hypervisors/pages/lost-server-needs.ts';
+import { lostServerNeeds } from '../../../../src/modules/hypervisors/pages/needs/lost-server-needs.ts';
 import { LOST_SERVERS } from '../../../../src/modules/hypervisors/tables/watched-servers.ts';
 import { cordon } from '../../../../src/simulation/cloud/cordon.ts';
 import { crashGuest, crashHost } from '../../../../src/simulation/cloud/crashes.ts';

@@ -6,7 +6,7 @@
 import { afterEach, expect, it } from 'vitest';
 import { beginSentence } from '../../../../src/common/text/sentence.ts';
 import { type SiteWindow, WEEKDAYS } from '../../../../src/common/time/window.ts';
-import { NEED_PROBE } from '../../../../src/modules/hypervisors/probe/reboot-need.ts';
+import { NEED_PROBE } from '../../../../src/modules/hypervisors/machine/probes/reboot-need.ts';
 import {
   networkAgents,
   startNetworkAgent,

@@ -9,11 +9,8 @@ import type { BackgroundContext } from '../../../../src/core/installation/backgr
 import { handbackDir, handbackIn } from '../../../../src/core/installation/handback.ts';
 import { describeOrphans } from '../../../../src/core/orphans/describe-orphans.ts';
 import { listOrphans, recordedOrphans, syncOrphans } from '../../../../src/core/orphans/find-orphans.ts';
-import {
-  lossReason,
-  writeHowToEnable,
-} from '../../../../src/modules/hypervisors/compute-service/disable-reason.ts';
-import { orphanWatch } from '../../../../src/modules/hypervisors/orphans/clients/compare-with-nova.ts';
+import { lossReason, writeHowToEnable } from '../../../../src/modules/hypervisors/tables/disable-reason.ts';
+import { orphanWatch } from '../../../../src/modules/hypervisors/watch/compare-with-nova.ts';
 import { FakeAlertmanager, FakeSite } from '../../../support/fake-site.ts';
 import { openScene } from '../../../support/on-demand.ts';
 import { guestsOn, hv, takeOut } from '../../../support/play-night.ts';

@@ -3,10 +3,10 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { BackgroundContext } from '../../../../src/core/installation/background-work.ts';
-import { unknownMoveWatch } from '../../../../src/modules/hypervisors/clients/verify-after-outage.ts';
 import { CLAIMS } from '../../../../src/modules/hypervisors/tables/claims.ts';
 import { SERVER_MOVES } from '../../../../src/modules/hypervisors/tables/servers.ts';
 import { LOST_SERVERS, WATCHED_SERVERS } from '../../../../src/modules/hypervisors/tables/watched-servers.ts';
+import { unknownMoveWatch } from '../../../../src/modules/hypervisors/watch/verify-after-outage.ts';
 import { openPatchSite, smallFleet } from '../../../support/campaigns/patch-site.ts';
 
 const KIM = { by: 'kim', why: 'test' };

@@ -3,9 +3,9 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { HOUR_MS } from '../../../../src/common/time/duration.ts';
 import type { BackgroundContext } from '../../../../src/core/installation/background-work.ts';
-import { outageWatch } from '../../../../src/modules/hypervisors/clients/resume-after-outage.ts';
 import { CLAIMS } from '../../../../src/modules/hypervisors/tables/claims.ts';
 import { REBOOTS } from '../../../../src/modules/hypervisors/tables/reboots.ts';
+import { outageWatch } from '../../../../src/modules/hypervisors/watch/resume-after-outage.ts';
 import { openPatchSite, smallFleet } from '../../../support/campaigns/patch-site.ts';
 
 const NOVA_AWAY = { service: 'compute', answer: 503 } as const;

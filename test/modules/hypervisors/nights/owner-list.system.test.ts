@@ -9,12 +9,12 @@ import { PAUSED_SCHEDULES } from '../../../../src/core/engine/schedule-pauses.ts
 import type { BackgroundContext } from '../../../../src/core/installation/background-work.ts';
 import { EXAMPLE_SITE } from '../../../../src/core/mail/mail-examples.ts';
 import { openTemplates, readTemplates } from '../../../../src/core/mail/mail-templates.ts';
-import { whyServer } from '../../../../src/modules/hypervisors/actions/explain-server.ts';
 import { listHypervisors } from '../../../../src/modules/hypervisors/actions/hypervisors.ts';
 import { readView } from '../../../../src/modules/hypervisors/actions/read-view.ts';
+import { whyServer } from '../../../../src/modules/hypervisors/actions/why/explain-server.ts';
 import readOwnerList from '../../../../src/modules/hypervisors/clients/owner-list.ts';
-import { ownerWatch } from '../../../../src/modules/hypervisors/clients/watch-owner-lists.ts';
 import { CLAIMS } from '../../../../src/modules/hypervisors/tables/claims.ts';
+import { ownerWatch } from '../../../../src/modules/hypervisors/watch/watch-owner-lists.ts';
 import { OWNER_REPLIES } from '../../../../src/modules/openstack/owners/tables.ts';
 import { erasePerson } from '../../../../src/modules/patching/actions/person.ts';
 import { crashGuest, crashHost } from '../../../../src/simulation/cloud/crashes.ts';

@@ -2,10 +2,10 @@
 
 import { describe, expect, it } from 'vitest';
 import type { Json } from '../../../../src/core/engine/job.ts';
-import { whyServer } from '../../../../src/modules/hypervisors/actions/explain-server.ts';
 import { listHypervisors } from '../../../../src/modules/hypervisors/actions/hypervisors.ts';
 import { listMaintenances } from '../../../../src/modules/hypervisors/actions/maintenance.ts';
 import { readView } from '../../../../src/modules/hypervisors/actions/read-view.ts';
+import { whyServer } from '../../../../src/modules/hypervisors/actions/why/explain-server.ts';
 import { WAITING_HYPERVISORS } from '../../../../src/modules/hypervisors/tables/waiting-hypervisors.ts';
 import { beginColdMigration } from '../../../../src/simulation/cloud/cold-migration.ts';
 import { cordon } from '../../../../src/simulation/cloud/cordon.ts';

@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { claim } from '../../../../src/modules/hypervisors/actions/claims.ts';
-import { readHypervisorNeeds } from '../../../../src/modules/hypervisors/pages/needs.ts';
+import { readHypervisorNeeds } from '../../../../src/modules/hypervisors/pages/needs/needs.ts';
 import { crashHost } from '../../../../src/simulation/cloud/crashes.ts';
 import { purgeServer } from '../../../../src/simulation/cloud/servers.ts';
 import { type ConfiguredSite, openConfiguredSite } from '../../../support/campaigns/configured-site.ts';

@@ -1,6 +1,9 @@
 /** Rules that name a project, an aggregate or a hypervisor: they hold, or they are reported. */
 import { describe, expect, it } from 'vitest';
-import { LIVE_ONLY, preferenceOf } from '../../../../src/modules/hypervisors/drain/drain-policy.ts';
+import {
+  LIVE_ONLY,
+  preferenceOf,
+} from '../../../../src/modules/hypervisors/obstacles/servers/drain-policy.ts';
 import {
   cloudForRules,
   type RulesWithCloudNames,

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import type { JournalEntry, StepDisplay } from '../../../../src/core/engine/job.ts';
 import { rebootStory } from '../../../../src/modules/hypervisors/reboot/reboot-story.ts';
-import { installUpdates } from '../../../../src/modules/hypervisors/update/steps/install-updates.ts';
+import { installUpdates } from '../../../../src/modules/hypervisors/updates/install/steps/install-updates.ts';
 
 it('shows a failed installation as a failed reboot phase', async () => {
   const journal: JournalEntry[] = [];

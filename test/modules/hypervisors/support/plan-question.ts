@@ -1,5 +1,5 @@
 /** The planner's input for a small cloud. */
-import type { RebootPlanInput } from '../../../../src/modules/hypervisors/reboot/plan/reboot-plan.ts';
+import type { RebootPlanInput } from '../../../../src/modules/hypervisors/planner/reboot-plan.ts';
 import { ANY_ROOM } from '../../../../src/modules/openstack/fleet/capacity-rules.ts';
 import type { Hypervisor, Server } from '../../../../src/modules/openstack/fleet/cloud.ts';
 import { NOTHING, plus } from '../../../../src/modules/openstack/fleet/resources.ts';

@@ -3,7 +3,7 @@ import type { Context, StepScope } from '../../../../src/context.ts';
 import type {
   RoleContext,
   TakenDownHost,
-} from '../../../../src/modules/hypervisors/roles/steps/host-role.ts';
+} from '../../../../src/modules/hypervisors/machine/roles/steps/host-role.ts';
 import type { ConvergedSite } from '../../../support/converged-site.ts';
 
 export function rebooting(name: string): TakenDownHost {

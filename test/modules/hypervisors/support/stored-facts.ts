@@ -1,11 +1,14 @@
 /** Rows as the tables of hypervisors hold them, for tests of the rules that read them. */
 
 import type { Armed } from '../../../../src/common/dry-run.ts';
-import type { JudgedHost } from '../../../../src/modules/hypervisors/probe/packages/host-packages.ts';
-import { hypervisorStatus } from '../../../../src/modules/hypervisors/state/judge-hypervisor.ts';
-import { readConfiguredSite } from '../../../../src/modules/hypervisors/state/site.ts';
-import { findCurrentPlan, type StoredFacts } from '../../../../src/modules/hypervisors/state/stored-facts.ts';
+import { readConfiguredSite } from '../../../../src/modules/hypervisors/options/site.ts';
+import { hypervisorStatus } from '../../../../src/modules/hypervisors/outlook/fleet/judge-hypervisor.ts';
+import {
+  findCurrentPlan,
+  type StoredFacts,
+} from '../../../../src/modules/hypervisors/outlook/fleet/stored-facts.ts';
 import type { PlanObstacles } from '../../../../src/modules/hypervisors/tables/plan-obstacles.ts';
+import type { JudgedHost } from '../../../../src/modules/hypervisors/updates/package-managers/host-packages.ts';
 
 export const SEEN_AT = Date.parse('2026-11-24T22:00:00Z');
 

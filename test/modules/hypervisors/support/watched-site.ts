@@ -1,7 +1,7 @@
 /** A site with a standing rule, a real schedule and the daemon's watch over its deadlines, in virtual time. */
 import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { SHOW_STATUS } from '../../../../src/core/actions/status.ts';
-import { deadlineWatch } from '../../../../src/modules/hypervisors/clients/watch-deadlines.ts';
+import { deadlineWatch } from '../../../../src/modules/hypervisors/watch/watch-deadlines.ts';
 import { type Edit, openConfiguredSite } from '../../../support/campaigns/configured-site.ts';
 import { OPERATOR, smallFleet } from '../../../support/campaigns/patch-site.ts';
 

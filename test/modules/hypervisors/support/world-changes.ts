@@ -1,6 +1,6 @@
 /** Things that people and other systems do to the world of a `StagedRun`. */
-import { GUESTS_PROBE } from '../../../../src/modules/hypervisors/probe/host-guests.ts';
-import { ALL_REBOOTS } from '../../../../src/modules/hypervisors/state/reboot-breakers.ts';
+import { GUESTS_PROBE } from '../../../../src/modules/hypervisors/machine/probes/host-guests.ts';
+import { ALL_REBOOTS } from '../../../../src/modules/hypervisors/names/breakers.ts';
 import { KIM, type StagedRun } from './staged-run.ts';
 
 export type Change = (run: StagedRun) => unknown;

@@ -1,6 +1,6 @@
 /** Reservations of empty hypervisors: their disable reason, their expiry, and the fleet without them. */
 import { expect, it } from 'vitest';
-import { describeDisabled } from '../../../../src/modules/hypervisors/compute-service/disable-reason.ts';
+import { describeDisabled } from '../../../../src/modules/hypervisors/tables/disable-reason.ts';
 import {
   isReserved,
   reservedReason,

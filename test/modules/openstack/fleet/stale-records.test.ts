@@ -1,6 +1,6 @@
 /** Stale records on a hypervisor: telling new ones from old, and their effect on the emptiness check. */
 import { describe, expect, it } from 'vitest';
-import { checkEmpty } from '../../../../src/modules/hypervisors/drain/is-empty.ts';
+import { checkEmpty } from '../../../../src/modules/hypervisors/machine/is-empty.ts';
 import type { Migration, Occupancy, Server } from '../../../../src/modules/openstack/fleet/cloud.ts';
 import { consumersToCheck, staleRecordsOf } from '../../../../src/modules/openstack/fleet/stale-records.ts';
 import { server } from '../../../support/builders.ts';

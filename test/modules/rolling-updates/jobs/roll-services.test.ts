@@ -7,7 +7,7 @@ import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
 import type { Host } from '../../../../src/core/hosts/host.ts';
 import { DETACHED } from '../../../../src/core/steps/detached-script.ts';
 import { runRemotely } from '../../../../src/core/steps/remote-command.ts';
-import { PACKAGE_PROBE } from '../../../../src/modules/hypervisors/probe/packages/package-probe.ts';
+import { PACKAGE_PROBE } from '../../../../src/modules/hypervisors/updates/package-managers/package-probe.ts';
 import { rollServices as rollMachines } from '../../../../src/modules/rolling-updates/steps/roll-services.ts';
 import { openInProcessSimulator } from '../../../../src/simulation/cloud/simulator.ts';
 import { type DeathPoint, openTestBed, type TestBed } from '../../../support/engine.ts';

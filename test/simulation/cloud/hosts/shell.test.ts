@@ -1,10 +1,13 @@
 /** The simulated shell behaves like a real one and affects nothing but its machine. */
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
+import { BOOT_PROBE, parseBoot } from '../../../../src/modules/hypervisors/machine/probes/host-boot.ts';
+import {
+  GUESTS_PROBE,
+  parseHostGuests,
+} from '../../../../src/modules/hypervisors/machine/probes/host-guests.ts';
+import { NEED_PROBE, parseNeed } from '../../../../src/modules/hypervisors/machine/probes/reboot-need.ts';
 import { REBOOT_COMMAND } from '../../../../src/modules/hypervisors/options/reboot-options.ts';
-import { BOOT_PROBE, parseBoot } from '../../../../src/modules/hypervisors/probe/host-boot.ts';
-import { GUESTS_PROBE, parseHostGuests } from '../../../../src/modules/hypervisors/probe/host-guests.ts';
-import { NEED_PROBE, parseNeed } from '../../../../src/modules/hypervisors/probe/reboot-need.ts';
 import { rebootRequest } from '../../../../src/modules/hypervisors/reboot/steps/reboot.ts';
 import type { SimulatedMachine } from '../../../../src/simulation/cloud/hosts/program.ts';
 import { runShell } from '../../../../src/simulation/cloud/hosts/shell.ts';

@@ -17,17 +17,17 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/state/steps/read-urgencies.ts',
+    'src/modules/hypervisors/outlook/deadlines/steps/read-urgencies.ts',
     ['test/modules/hypervisors/jobs/standing-rule.test.ts'],
     [['a server is restarted for an update that nobody installs', '!needsMoreThanReboot', 'true']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/campaign/parallel/parallel-assignment.ts',
-    ['test/modules/hypervisors/campaign/parallel/parallel-scheduler.test.ts'],
+    'src/modules/hypervisors/planner/parallel/parallel-assignment.ts',
+    ['test/modules/hypervisors/planner/parallel/parallel-scheduler.test.ts'],
     [['a parallel drain uses up the room of a newer CPU', '!isRoomComing', 'true']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/steps/read-notices.ts',
+    'src/modules/hypervisors/notices/steps/read-notices.ts',
     ['test/modules/hypervisors/nights/notice-periods.test.ts'],
     [['one notice allows a second restart', 'isUsed ? undefined :', 'false ? undefined :']],
   ),
@@ -40,7 +40,7 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/steps/read-consent-statuses.ts',
+    'src/modules/hypervisors/reboot/wait-for-servers/steps/read-consent-statuses.ts',
     [WAYS_OUT],
     [
       [
@@ -51,8 +51,8 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/is-empty.ts',
-    ['test/modules/hypervisors/drain/is-empty.test.ts'],
+    'src/modules/hypervisors/machine/is-empty.ts',
+    ['test/modules/hypervisors/machine/is-empty.test.ts'],
     [
       [
         'one guest that libvirt does not know counts as none',
@@ -70,7 +70,7 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/is-empty.ts',
+    'src/modules/hypervisors/machine/is-empty.ts',
     [DRAIN_LOOKS],
     [
       [
@@ -81,13 +81,13 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/server-status.ts',
-    ['test/modules/hypervisors/drain/drain-policy.test.ts'],
+    'src/modules/hypervisors/obstacles/servers/server-status.ts',
+    ['test/modules/hypervisors/obstacles/servers/drain-policy.test.ts'],
     [['a server in ERROR that may run is overlooked', ' && poweredOff === true', '']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/drain-policy.ts',
-    ['test/modules/hypervisors/drain/drain-policy.test.ts'],
+    'src/modules/hypervisors/obstacles/servers/drain-policy.ts',
+    ['test/modules/hypervisors/obstacles/servers/drain-policy.test.ts'],
     [
       ['a locked server is moved', "choice.kind === 'live' && policy.allow.locked", "choice.kind === 'live'"],
       [
@@ -114,13 +114,13 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/drain-policy.ts',
+    'src/modules/hypervisors/obstacles/servers/drain-policy.ts',
     ['test/modules/hypervisors/nights/repairs.test.ts'],
     [['a locked server is moved because it is stopped', "if (server.locked) return 'is locked';", '']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/drain-policy.ts',
-    ['test/modules/hypervisors/drain/failed-departures.test.ts'],
+    'src/modules/hypervisors/obstacles/servers/drain-policy.ts',
+    ['test/modules/hypervisors/drain/failed-migrations/failed-departures.test.ts'],
     [
       [
         'a drain falls back to a cold migration at a site that notifies no owners',
@@ -147,7 +147,7 @@ export const DRAINS = [
     [['servers are stopped before the roles are prepared', '!mayStop && ', 'false && ']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/steps/confirm-reboot.ts',
+    'src/modules/hypervisors/reboot/steps/readiness/confirm-reboot.ts',
     [SECOND_LOOKS],
     [
       ['a server is stopped although another guest remains', 'occupied !== undefined', 'false'],
@@ -181,7 +181,7 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/steps/move-status.ts',
+    'src/modules/hypervisors/drain/migration/steps/move-status.ts',
     [DRAIN_LOOKS],
     [
       [
@@ -193,7 +193,7 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/steps/abort-migration.ts',
+    'src/modules/hypervisors/drain/migration/steps/abort-migration.ts',
     [DRAIN_LOOKS],
     [['a completed migration is called aborted', 'if (settling !== undefined) return undefined;', '']],
   ),
@@ -203,7 +203,7 @@ export const DRAINS = [
     [['a migration begins although it cannot end in time', '(ramMb / mbPerSecond) * 1000', '0']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/steps/follow-live-migration.ts',
+    'src/modules/hypervisors/drain/migration/steps/follow-live-migration.ts',
     [DRAIN_LOOKS],
     [
       [
@@ -221,12 +221,12 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/steps/live-migrate.ts',
+    'src/modules/hypervisors/drain/migration/steps/live-migrate.ts',
     [DRAIN_LOOKS],
     [['a live migration begins during a freeze', 'disruptive: true,', '']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/steps/cold-migrate.ts',
+    'src/modules/hypervisors/drain/migration/steps/cold-migrate.ts',
     [DRAIN_LOOKS],
     [
       ['a cluster loses a second member to a cold migration', 'if (whyWaiting !== undefined)', 'if (false)'],
@@ -234,7 +234,7 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/steps/stop-guest.ts',
+    'src/modules/hypervisors/drain/stop-and-start/steps/stop-guest.ts',
     [DRAIN_LOOKS],
     [
       [
@@ -245,7 +245,7 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/steps/interruption-guards.ts',
+    'src/modules/hypervisors/drain/stop-and-start/steps/interruption-guards.ts',
     [DRAIN_LOOKS, STOPPED],
     [
       ['a server is stopped that its owner has just locked', 'decision.does === guest.by', 'true'],
@@ -254,7 +254,7 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/steps/start-attempt.ts',
+    'src/modules/hypervisors/drain/stop-and-start/steps/start-attempt.ts',
     [DRAIN_LOOKS, STOPPED],
     [
       [
@@ -265,12 +265,12 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/steps/start-again.ts',
+    'src/modules/hypervisors/drain/stop-and-start/steps/start-again.ts',
     [DRAIN_LOOKS, STOPPED],
     [['each server waits for the start of the one before it', 'await requestStarts(ctx, guests);', '']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/steps/keep-disabled.ts',
+    'src/modules/hypervisors/reboot/steps/recovery/keep-disabled.ts',
     [STOPPED],
     [
       ['servers stay off after a refused reboot', '(await hasStayedUp(downtime))', 'false'],
@@ -279,20 +279,20 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/plan/check-drain.ts',
-    ['test/modules/hypervisors/reboot/plan/last-resort.test.ts'],
+    'src/modules/hypervisors/planner/check-drain.ts',
+    ['test/modules/hypervisors/planner/restarts/last-resort.test.ts'],
     [['a drain begins before the announced restart', 'names.length === 0', 'true']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/update/install-order.ts',
-    ['test/modules/hypervisors/update/install-order.test.ts'],
+    'src/modules/hypervisors/updates/install/install-order.ts',
+    ['test/modules/hypervisors/updates/install/install-order.test.ts'],
     [['any package is installed under running servers', 'roleOn(host, name) === undefined', 'false']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/drain-policy.ts',
+    'src/modules/hypervisors/obstacles/servers/drain-policy.ts',
     [
-      'test/modules/hypervisors/drain/drain-policy.test.ts',
-      'test/modules/hypervisors/drain/drain-preference.test.ts',
+      'test/modules/hypervisors/obstacles/servers/drain-policy.test.ts',
+      'test/modules/hypervisors/obstacles/servers/drain-preference.test.ts',
     ],
     [
       [
@@ -304,13 +304,13 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/steps/unmovable-servers.ts',
+    'src/modules/hypervisors/reboot/wait-for-servers/steps/unmovable-servers.ts',
     [SECOND_LOOKS],
     [['a wait ends because a cell is down', "if (status === 'UNKNOWN')", 'if (false)']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/acted-since-stop.ts',
-    ['test/modules/hypervisors/drain/acted-since-stop.test.ts'],
+    'src/modules/hypervisors/drain/stop-and-start/acted-since-stop.ts',
+    ['test/modules/hypervisors/drain/stop-and-start/acted-since-stop.test.ts'],
     [
       [
         'a server that its owner has stopped is started',
@@ -320,7 +320,7 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/compute-service/steps/assert-unharmed.ts',
+    'src/modules/hypervisors/machine/compute-service/steps/assert-unharmed.ts',
     [DRAIN_LOOKS],
     [
       ['a hypervisor is enabled although a cold migration is unconfirmed', "by === 'cold' &&", 'false &&'],
@@ -332,8 +332,8 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/probe/host-guests.ts',
-    ['test/modules/hypervisors/probe/host-guests.test.ts'],
+    'src/modules/hypervisors/machine/probes/host-guests.ts',
+    ['test/modules/hypervisors/machine/probes/host-guests.test.ts'],
     [
       ['a failing libvirt counts as having no guests', "listExit !== '0' && notAsked === undefined", 'false'],
       [
@@ -344,8 +344,8 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/stuck-migration.ts',
-    ['test/modules/hypervisors/drain/stuck-migration.test.ts'],
+    'src/modules/hypervisors/drain/migration/stuck-migration.ts',
+    ['test/modules/hypervisors/drain/migration/stuck-migration.test.ts'],
     [
       [
         'a stuck migration that was already forced is tried or forced again',
@@ -355,8 +355,8 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/state/notice-delivery.ts',
-    ['test/modules/hypervisors/drain/restart-notices.test.ts'],
+    'src/modules/hypervisors/notices/notice-delivery.ts',
+    ['test/modules/hypervisors/notices/restart-dates/restart-notices.test.ts'],
     [
       [
         'a notice counts before the relay has accepted it',
@@ -367,8 +367,8 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/restart-notices.ts',
-    ['test/modules/hypervisors/drain/restart-notices.test.ts'],
+    'src/modules/hypervisors/notices/restart-dates/restart-notices.ts',
+    ['test/modules/hypervisors/notices/restart-dates/restart-notices.test.ts'],
     [
       ['a bounced address gets a notice', "deliveryProblem?.state === 'bounced'", 'false'],
       [
@@ -382,8 +382,8 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/restart-notices.ts',
-    ['test/modules/hypervisors/reboot/plan/last-resort.test.ts'],
+    'src/modules/hypervisors/notices/restart-dates/restart-notices.ts',
+    ['test/modules/hypervisors/planner/restarts/last-resort.test.ts'],
     [
       [
         'a protected server is chosen for a restart',
@@ -395,8 +395,8 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/plan/last-resort.ts',
-    ['test/modules/hypervisors/reboot/plan/last-resort.test.ts'],
+    'src/modules/hypervisors/planner/restarts/last-resort.ts',
+    ['test/modules/hypervisors/planner/restarts/last-resort.test.ts'],
     [
       ['servers are restarted without a due date', ' && urgencies[hypervisor]?.dueAt !== undefined', ''],
       [
@@ -407,8 +407,8 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/plan/restart-calendar.ts',
-    ['test/modules/hypervisors/reboot/plan/last-resort.test.ts'],
+    'src/modules/hypervisors/planner/restarts/restart-calendar.ts',
+    ['test/modules/hypervisors/planner/restarts/last-resort.test.ts'],
     [
       ['restarts are announced beyond the limit', 'hypervisors < limit', 'true'],
       ['restarts are announced for a full night', '!isWindowFull', 'true'],
@@ -416,8 +416,8 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/forecast/choose-advice.ts',
-    ['test/modules/hypervisors/forecast/campaign-forecast.test.ts'],
+    'src/modules/hypervisors/outlook/advice/choose-advice.ts',
+    ['test/modules/hypervisors/outlook/forecast/campaign-forecast.test.ts'],
     [
       [
         'a longer window is advised although it saves no deadline',
@@ -427,17 +427,17 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/steps/confirm-reboot.ts',
+    'src/modules/hypervisors/reboot/steps/readiness/confirm-reboot.ts',
     ['test/modules/hypervisors/jobs/last-resort.test.ts'],
     [['one server is stopped although the restart of another is off', 'ids: drain.toStop', 'ids: []']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/steps/confirm-reboot.ts',
+    'src/modules/hypervisors/reboot/steps/readiness/confirm-reboot.ts',
     ['test/modules/hypervisors/jobs/required-fixes.test.ts'],
     [['the check after an update expects the earlier kernel', '...before, ...updated,', '...before,']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/steps/notice-guard.ts',
+    'src/modules/hypervisors/notices/steps/notice-guard.ts',
     ['test/modules/hypervisors/jobs/last-resort.test.ts'],
     [['a notice is not checked at the shutdown', 'ids: [server.id]', 'ids: []']],
   ),

@@ -1,19 +1,19 @@
 /** Bugs in the guards that notice harm to servers, and that keep a healthy server from being given up. */
 import { mutantsOf } from '../mutant.ts';
 
-const DRAIN = 'src/modules/hypervisors/drain';
+const SOURCE = 'src/modules/hypervisors';
 const HARM = ['test/modules/hypervisors/nights/harm.test.ts'];
 const HEALTHY = ['test/modules/hypervisors/nights/healthy-servers.test.ts'];
-const NETWORK = ['test/modules/hypervisors/probe/host-network.system.test.ts'];
-const ONE_LOOK = ['test/modules/hypervisors/drain/steps/find-harm.test.ts'];
+const NETWORK = ['test/modules/hypervisors/machine/probes/host-network.system.test.ts'];
+const ONE_LOOK = ['test/modules/hypervisors/harm/steps/find-harm.test.ts'];
 const OUTAGE_DURING_MOVE = ['test/modules/hypervisors/nights/outage-during-move.system.test.ts'];
-const CRASH_RULES = ['test/modules/hypervisors/state/crashes.test.ts'];
+const CRASH_RULES = ['test/modules/hypervisors/harm/crashed-machines/crashes.test.ts'];
 const ROLLOUT = ['test/modules/hypervisors/nights/rollout.system.test.ts'];
-const RINGS = ['test/modules/hypervisors/reboot/plan/rings.test.ts'];
+const RINGS = ['test/modules/hypervisors/planner/rings/rings.test.ts'];
 const ENTRY_POINTS = ['test/modules/hypervisors/nights/every-entry-point.system.test.ts'];
 
 export const HARM_GUARDS = [
-  ...mutantsOf('src/modules/hypervisors/drain/harm/clients/arming.ts', ENTRY_POINTS, [
+  ...mutantsOf('src/modules/hypervisors/watch/arming.ts', ENTRY_POINTS, [
     ['a disarmed site mails owners', 'Boolean(config.jobs[rootJobOf(run)]?.armed)', 'true'],
   ]),
   ...mutantsOf('src/modules/hypervisors/yaml-steps/reboot.ts', ENTRY_POINTS, [
@@ -23,7 +23,7 @@ export const HARM_GUARDS = [
     ['a schedule ignores the breakers', "kind === 'cli' || kind === 'http'", "kind !== 'run'"],
   ]),
   ...mutantsOf(
-    'src/modules/hypervisors/clients/resume-after-outage.ts',
+    'src/modules/hypervisors/watch/resume-after-outage.ts',
     ['test/modules/hypervisors/nights/outage.system.test.ts'],
     [
       ['a run is resumed again and again', 'run.resumes > 0', 'false'],
@@ -41,7 +41,7 @@ export const HARM_GUARDS = [
       ],
     ],
   ),
-  ...mutantsOf('src/modules/hypervisors/clients/verify-after-outage.ts', OUTAGE_DURING_MOVE, [
+  ...mutantsOf('src/modules/hypervisors/watch/verify-after-outage.ts', OUTAGE_DURING_MOVE, [
     ['a claimed hypervisor is rebooted after an outage', 'await isAnySourceClaimed(moves)', 'false'],
     ['a run is woken again and again while Placement is away', 'await cloud.allocatedOn(id);', ''],
   ]),
@@ -51,7 +51,7 @@ export const HARM_GUARDS = [
   ...mutantsOf('src/core/engine/runs/run-control.ts', OUTAGE_DURING_MOVE, [
     ['a step of an outdated journal is verified again', "state !== 'needs-decision' || outdated", 'false'],
   ]),
-  ...mutantsOf('src/modules/hypervisors/state/crashes.ts', CRASH_RULES, [
+  ...mutantsOf('src/modules/hypervisors/harm/crashed-machines/crashes.ts', CRASH_RULES, [
     [
       'nineteen machines prove a kernel',
       'provingMachines.length >= PROVEN_BY',
@@ -63,24 +63,24 @@ export const HARM_GUARDS = [
       'crashesWithinADay.length > 2',
     ],
   ]),
-  ...mutantsOf(`${DRAIN}/harm/judge-machines.ts`, ONE_LOOK, [
+  ...mutantsOf(`${SOURCE}/harm/crashed-machines/judge-machines.ts`, ONE_LOOK, [
     ['a quick reboot goes unnoticed', ' && answer.boot.bootId === watched.bootId', ''],
     ['an old claim excuses a crash', ' && claim.until > outage.at', ''],
     ['a disabled host may take its guests down', ' && !hasLostServers', ''],
   ]),
-  ...mutantsOf(`${DRAIN}/harm/steps/record-harm.ts`, ONE_LOOK, [
+  ...mutantsOf(`${SOURCE}/harm/steps/record-harm.ts`, ONE_LOOK, [
     ['a move is blamed for a crash that is on record', 'hasDiedWithHost(judged, stored)', 'false'],
     ['an earlier crash excuses a later loss', ' && stored.noticedAt >= loss.since', ''],
   ]),
-  ...mutantsOf(`${DRAIN}/harm/steps/ask-machines.ts`, ONE_LOOK, [
+  ...mutantsOf(`${SOURCE}/harm/crashed-machines/steps/ask-machines.ts`, ONE_LOOK, [
     ['a failed jump host counts as a crash', 'isCutOff ? {', 'false ? {'],
   ]),
-  ...mutantsOf(`${DRAIN}/harm/steps/inspect-servers.ts`, ONE_LOOK, [
+  ...mutantsOf(`${SOURCE}/harm/lost-servers/steps/inspect-servers.ts`, ONE_LOOK, [
     ['a repaired server counts as unharmed', ' && !hasChanged(watched, server)', ''],
     ["another server's failure is taken for this one's", 'serverId === watched.id', 'serverId'],
     ['a repair between two looks goes unnoticed', ', server?.updatedAt]', ']'],
   ]),
-  ...mutantsOf(`${DRAIN}/harm/steps/inspect-machines.ts`, ONE_LOOK, [
+  ...mutantsOf(`${SOURCE}/harm/crashed-machines/steps/inspect-machines.ts`, ONE_LOOK, [
     ['a reboot during a claim on the short name is a crash', 'claimOn(claims, name)', 'claims[name]'],
   ]),
   ...mutantsOf(
@@ -89,8 +89,8 @@ export const HARM_GUARDS = [
     [['a reboot counts for the kernel of an earlier update', 'updated?.run === ctx.runId', 'updated']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/steps/wait-for-ring.ts',
-    ['test/modules/hypervisors/reboot/steps/wait-for-ring.test.ts'],
+    'src/modules/hypervisors/reboot/wait-for-servers/steps/wait-for-ring.ts',
+    ['test/modules/hypervisors/reboot/wait-for-servers/steps/wait-for-ring.test.ts'],
     [
       [
         'a hypervisor that has waited holds no place in its ring',
@@ -103,11 +103,11 @@ export const HARM_GUARDS = [
     ['a host is rebooted after another has crashed', '(await whyHarmForbids(ctx, scope))', 'undefined'],
   ]),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/steps/verify-controller.ts',
+    'src/modules/hypervisors/reboot/steps/controllers/verify-controller.ts',
     ['test/modules/rolling-updates/jobs/controller-reboots.test.ts'],
     [['a controller is not watched', 'beginWatch(scope, name, {', 'void ({']],
   ),
-  ...mutantsOf('src/modules/hypervisors/reboot/steps/wait-for-ring.ts', ROLLOUT, [
+  ...mutantsOf('src/modules/hypervisors/reboot/wait-for-servers/steps/wait-for-ring.ts', ROLLOUT, [
     [
       'a run that has waited ignores the rings',
       'limitByRings(rules, ringInput).whyNot({ name })',
@@ -115,11 +115,11 @@ export const HARM_GUARDS = [
     ],
     ['a run that has waited takes the place of a running campaign', 'return isRunning ?', 'return false ?'],
   ]),
-  ...mutantsOf('src/modules/hypervisors/state/reboot-breakers.ts', ROLLOUT, [
+  ...mutantsOf('src/modules/hypervisors/harm/breakers/reboot-breakers.ts', ROLLOUT, [
     ['an outage of Nova is blamed on the kernel', "reason?.code === 'cloud-unavailable'", 'false'],
   ]),
   ...mutantsOf(
-    'src/modules/hypervisors/health/steps/judge-readings.ts',
+    'src/modules/hypervisors/harm/cloud-health/steps/judge-readings.ts',
     ['test/modules/hypervisors/nights/bad-kernel.system.test.ts'],
     [
       [
@@ -129,24 +129,24 @@ export const HARM_GUARDS = [
       ],
     ],
   ),
-  ...mutantsOf('src/modules/hypervisors/health/rebooted-hosts.ts', CRASH_RULES, [
+  ...mutantsOf('src/modules/hypervisors/harm/cloud-health/rebooted-hosts.ts', CRASH_RULES, [
     ["yesterday's damage becomes the baseline", '!downSinceReboot.includes(one)', 'true'],
   ]),
-  ...mutantsOf('src/modules/hypervisors/reboot/plan/rollout-progress.ts', RINGS, [
+  ...mutantsOf('src/modules/hypervisors/planner/rings/rollout-progress.ts', RINGS, [
     ['the reboots of other runs take no place', 'const name of underWay', 'const name of []'],
   ]),
-  ...mutantsOf('src/modules/hypervisors/reboot/plan/rings.ts', RINGS, [
+  ...mutantsOf('src/modules/hypervisors/planner/rings/rings.ts', RINGS, [
     ['the first ring stays empty', 'guests.prefersAnotherTo(name)', 'false'],
     ['the day of a ring begins without guests', '[guests.since]', '[]'],
   ]),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/harm/blame-losses.ts',
-    ['test/modules/hypervisors/drain/judge-servers.test.ts'],
+    'src/modules/hypervisors/harm/lost-servers/blame-losses.ts',
+    ['test/modules/hypervisors/harm/lost-servers/judge-servers.test.ts'],
     [['an old reset of the breaker covers a new loss', ' && breaker.since >= loss.noticedAt', '']],
   ),
   ...mutantsOf(
-    `${DRAIN}/harm/judge-servers.ts`,
-    ['test/modules/hypervisors/drain/judge-servers.test.ts'],
+    `${SOURCE}/harm/lost-servers/judge-servers.ts`,
+    ['test/modules/hypervisors/harm/lost-servers/judge-servers.test.ts'],
     [
       [
         "an owner's shutdown counts as harm",
@@ -156,8 +156,8 @@ export const HARM_GUARDS = [
     ],
   ),
   ...mutantsOf(
-    `${DRAIN}/harm/clients/watch-between-runs.ts`,
-    ['test/modules/hypervisors/drain/watch-between-runs.test.ts'],
+    `${SOURCE}/watch/watch-between-runs.ts`,
+    ['test/modules/hypervisors/watch/watch-between-runs.test.ts'],
     [
       ['a coincidence raises an alarm', '.filter(({ isBlamed }) => isBlamed)', ''],
       [
@@ -168,37 +168,37 @@ export const HARM_GUARDS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/probe/steps/assert-not-rebooted.ts',
-    ['test/modules/hypervisors/probe/steps/assert-not-rebooted.test.ts'],
+    'src/modules/hypervisors/machine/probes/steps/assert-not-rebooted.ts',
+    ['test/modules/hypervisors/machine/probes/steps/assert-not-rebooted.test.ts'],
     [['a crash of the daemon lets a silent host pass', 'resumed && attempt > 1', 'attempt > 1']],
   ),
-  ...mutantsOf(`${DRAIN}/steps/guest.ts`, HARM, [
+  ...mutantsOf(`${SOURCE}/drain/steps/guest.ts`, HARM, [
     [
       'a migration starts after a loss',
       "why === undefined ? undefined : { how: 'halted', why }",
       'undefined',
     ],
   ]),
-  ...mutantsOf('src/modules/hypervisors/drain/steps/follow-live-migration.ts', HARM, [
+  ...mutantsOf('src/modules/hypervisors/drain/migration/steps/follow-live-migration.ts', HARM, [
     [
       'a server in ERROR counts as merely refused',
       'isIntact && isRefusal(migration)',
       'isRefusal(migration)',
     ],
   ]),
-  ...mutantsOf(`${DRAIN}/steps/migration-target.ts`, HARM, [
+  ...mutantsOf(`${SOURCE}/drain/targets/steps/migration-target.ts`, HARM, [
     ['a guest is sent to a kernel whose breaker is open', 'isSafe || guest.isStopped', 'true'],
   ]),
   ...mutantsOf(
-    'src/modules/hypervisors/state/steps/stopped-kernels.ts',
-    ['test/modules/hypervisors/state/steps/stopped-kernels.test.ts'],
+    'src/modules/hypervisors/harm/breakers/steps/stopped-kernels.ts',
+    ['test/modules/hypervisors/harm/breakers/steps/stopped-kernels.test.ts'],
     [
       ['a guest moves to another stopped kernel than its own', 'kernel !== own || ', ''],
       ['a guest moves to a kernel that has harmed arriving guests', ' || hasHarmedArrivals', ''],
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/steps/reboot-controller.ts',
+    'src/modules/hypervisors/reboot/steps/controllers/reboot-controller.ts',
     ['test/modules/rolling-updates/jobs/roll-services.test.ts'],
     [
       [
@@ -208,13 +208,13 @@ export const HARM_GUARDS = [
       ],
     ],
   ),
-  ...mutantsOf('src/modules/hypervisors/drain/steps/check-moved-server.ts', HARM, [
+  ...mutantsOf('src/modules/hypervisors/drain/migration/steps/check-moved-server.ts', HARM, [
     ['the first guest is not watched', '!isFirstGuest && !latest.isPaused', '!latest.isPaused'],
   ]),
-  ...mutantsOf(`${DRAIN}/steps/move-server.ts`, HARM, []),
+  ...mutantsOf(`${SOURCE}/drain/steps/move-server.ts`, HARM, []),
   ...mutantsOf(
-    `${DRAIN}/harm/steps/first-guest.ts`,
-    ['test/modules/hypervisors/drain/steps/first-guest.test.ts'],
+    `${SOURCE}/harm/lost-servers/steps/first-guest.ts`,
+    ['test/modules/hypervisors/harm/lost-servers/steps/first-guest.test.ts'],
     [
       ['a rebooted host gets several first guests at once', 'booking.target === name', 'false'],
       [
@@ -226,33 +226,33 @@ export const HARM_GUARDS = [
     ],
   ),
   ...mutantsOf(
-    `${DRAIN}/cluster-members.ts`,
-    ['test/modules/hypervisors/reboot/plan/blocking-servers.test.ts'],
+    `${SOURCE}/obstacles/servers/cluster-members.ts`,
+    ['test/modules/hypervisors/planner/blocking-servers.test.ts'],
     [
       ['a shutdown is planned while another member is down', 'down !== undefined', 'false'],
       ['two members are planned to be down together', 'return neighbour &&', 'return undefined &&'],
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/steps/readiness.ts',
+    'src/modules/hypervisors/reboot/steps/readiness/readiness.ts',
     ['test/modules/hypervisors/nights/readiness.test.ts'],
     [['a host is drained although its devices cannot be listed', 'return isDeviceInUse ?', 'return true ?']],
   ),
-  ...mutantsOf(`${DRAIN}/harm/steps/contain-harm.ts`, HARM, [
+  ...mutantsOf(`${SOURCE}/harm/steps/contain-harm.ts`, HARM, [
     ['a host that kills guests stays enabled', 'await cloud.cordon(name, reason);', ''],
   ]),
-  ...mutantsOf(`${DRAIN}/harm/steps/review-servers.ts`, HARM, [
+  ...mutantsOf(`${SOURCE}/harm/steps/review-servers.ts`, HARM, [
     ['the report does not wait for the last server', 'leftMs > 0', 'false'],
   ]),
-  ...mutantsOf(`${DRAIN}/steps/drain.ts`, HEALTHY, [
+  ...mutantsOf(`${SOURCE}/drain/steps/drain.ts`, HEALTHY, [
     ['a server is interrupted during an outage', " && obstacle.code !== 'outage'", ''],
   ]),
-  ...mutantsOf('src/modules/hypervisors/drain/steps/last-try.ts', HEALTHY, [
+  ...mutantsOf('src/modules/hypervisors/drain/failed-migrations/steps/last-try.ts', HEALTHY, [
     ['a server that keeps failing is interrupted without a last try', 'return mayMove ?', 'return false ?'],
   ]),
   ...mutantsOf(
-    'src/modules/hypervisors/probe/host-state.ts',
-    ['test/modules/hypervisors/probe/host-connections.test.ts'],
+    'src/modules/hypervisors/machine/probes/host-state.ts',
+    ['test/modules/hypervisors/machine/probes/host-connections.test.ts'],
     [
       [
         'a lost uplink passes the checks',
@@ -262,26 +262,26 @@ export const HARM_GUARDS = [
       ['a crashing unit passes while it happens to run', 'return wasJustRestarted ||', 'return'],
     ],
   ),
-  ...mutantsOf('src/modules/hypervisors/probe/host-connections.ts', NETWORK, [
+  ...mutantsOf('src/modules/hypervisors/machine/probes/host-connections.ts', NETWORK, [
     ['a lower MTU passes the checks', 'return mtu < was', 'return false'],
     ['a lost veth pair passes the checks', ' || permanentVeths.has(name)', ''],
     ['a lost address passes the checks', 'compareAddresses(before.', 'compareAddresses(after.'],
     ['a lost default route passes the checks', 'compareDefaultRoutes(before.', 'compareDefaultRoutes(after.'],
   ]),
-  ...mutantsOf('src/modules/hypervisors/drain/harm/steps/watch-machine.ts', ONE_LOOK, [
+  ...mutantsOf('src/modules/hypervisors/harm/crashed-machines/steps/watch-machine.ts', ONE_LOOK, [
     [
       'a hypervisor needs no first guest after a maintenance',
       '{ isTried: undefined, boot: boot && { ...boot, endedAt } }',
       '{ isTried: true, boot: boot && { ...boot, endedAt } }',
     ],
   ]),
-  ...mutantsOf('src/modules/hypervisors/drain/harm/steps/record-harm.ts', ONE_LOOK, [
+  ...mutantsOf('src/modules/hypervisors/harm/steps/record-harm.ts', ONE_LOOK, [
     ['the second loss of a server is not recorded', 'stored?.since !== loss.since', 'stored === undefined'],
   ]),
-  ...mutantsOf('src/modules/hypervisors/drain/harm/steps/inspect-lost-servers.ts', ONE_LOOK, [
+  ...mutantsOf('src/modules/hypervisors/harm/lost-servers/steps/inspect-lost-servers.ts', ONE_LOOK, [
     ['an old stop by its owner excuses a lost server', ' && at !== undefined && at > noticedAt', ''],
   ]),
-  ...mutantsOf('src/modules/hypervisors/reboot/plan/rings.ts', RINGS, [
+  ...mutantsOf('src/modules/hypervisors/planner/rings/rings.ts', RINGS, [
     [
       'a ring is timed from the first guest, and not from its last reboot',
       'Math.max(...rebootTimes, ...firstGuestTimes)',
@@ -289,8 +289,8 @@ export const HARM_GUARDS = [
     ],
   ]),
   ...mutantsOf(
-    'src/modules/hypervisors/state/deadline-outlook.ts',
-    ['test/modules/hypervisors/forecast/missed-deadlines.test.ts'],
+    'src/modules/hypervisors/outlook/deadlines/deadline-outlook.ts',
+    ['test/modules/hypervisors/outlook/deadlines/missed-deadlines.test.ts'],
     [['a machine is planned for its latest deadline', 'b.dueAt - a.dueAt', 'a.dueAt - b.dueAt']],
   ),
 ];

@@ -3,13 +3,13 @@ import { mutantsOf } from '../mutant.ts';
 
 export const NOTICES = [
   ...mutantsOf(
-    'src/modules/hypervisors/forecast/steps/announce-round.ts',
-    ['test/modules/hypervisors/forecast/announce-round.test.ts'],
+    'src/modules/hypervisors/campaign/announcements/steps/announce-round.ts',
+    ['test/modules/hypervisors/campaign/announcements/steps/announce-round.test.ts'],
     [['customers never hear that a campaign was killed', 'await prepareForAbruptEnd(ctx, customers);', '']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/forecast/steps/close-round.ts',
-    ['test/modules/hypervisors/forecast/announce-round.test.ts'],
+    'src/modules/hypervisors/campaign/announcements/steps/close-round.ts',
+    ['test/modules/hypervisors/campaign/announcements/steps/announce-round.test.ts'],
     [
       [
         'customers hear that a round has ended although it continues',
@@ -19,13 +19,13 @@ export const NOTICES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/plan/restart-dates.ts',
-    ['test/modules/hypervisors/reboot/plan/last-resort.test.ts'],
+    'src/modules/hypervisors/planner/restarts/restart-dates.ts',
+    ['test/modules/hypervisors/planner/restarts/last-resort.test.ts'],
     [['a restart is put off although another hypervisor needs its room', ' && mayBeLate() ? ', ' ? ']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/plan/spare-servers.ts',
-    ['test/modules/hypervisors/reboot/plan/last-resort.test.ts'],
+    'src/modules/hypervisors/planner/restarts/spare-servers.ts',
+    ['test/modules/hypervisors/planner/restarts/last-resort.test.ts'],
     [
       [
         'the last notices before a deadline are too few again',
@@ -58,7 +58,7 @@ export const NOTICES = [
   ),
   ...mutantsOf(
     'src/modules/hypervisors/tables/announced-rounds.ts',
-    ['test/modules/hypervisors/forecast/announce-round.test.ts'],
+    ['test/modules/hypervisors/campaign/announcements/steps/announce-round.test.ts'],
     [['a round that was closed continues without a new notice', 'isClosed ? undefined : round', 'round']],
   ),
   ...mutantsOf(
@@ -133,10 +133,10 @@ export const NOTICES = [
     [['the breaker closes by itself', "if (breaker?.state === 'open')", 'if (false)']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/consent.ts',
+    'src/modules/hypervisors/notices/consent/consent.ts',
     [
-      'test/modules/hypervisors/drain/consent.test.ts',
-      'test/modules/hypervisors/drain/consent-limits.test.ts',
+      'test/modules/hypervisors/notices/consent/consent.test.ts',
+      'test/modules/hypervisors/notices/consent/consent-limits.test.ts',
     ],
     [
       ['a server is stopped before its notice period is over', 'noticeHours > 0', 'false'],
@@ -145,8 +145,8 @@ export const NOTICES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/restart-notices.ts',
-    ['test/modules/hypervisors/drain/restart-notices.test.ts'],
+    'src/modules/hypervisors/notices/restart-dates/restart-notices.ts',
+    ['test/modules/hypervisors/notices/restart-dates/restart-notices.test.ts'],
     [
       [
         'a restart comes before the date in its delayed notice',
@@ -156,8 +156,8 @@ export const NOTICES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/state/notice-records.ts',
-    ['test/modules/hypervisors/state/notice-records.test.ts'],
+    'src/modules/hypervisors/notices/notice-records.ts',
+    ['test/modules/hypervisors/notices/notice-records.test.ts'],
     [
       ['a notice counts after it was called off', "entry.kind === 'called-off'", 'false'],
       ['a notice counts after it was postponed', "entry.kind === 'postponed'", 'false'],
@@ -165,8 +165,8 @@ export const NOTICES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/plan/late-restarts.ts',
-    ['test/modules/hypervisors/reboot/plan/late-restarts.test.ts'],
+    'src/modules/hypervisors/planner/restarts/late-restarts.ts',
+    ['test/modules/hypervisors/planner/restarts/late-restarts.test.ts'],
     [
       [
         'a late restart leaves no night for the rings',
@@ -177,15 +177,15 @@ export const NOTICES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/owner-notices.ts',
-    ['test/modules/hypervisors/drain/owner-notices.test.ts'],
+    'src/modules/hypervisors/notices/owner-notices.ts',
+    ['test/modules/hypervisors/notices/owner-notices.test.ts'],
     [
       ['a notice from months ago still counts', '>= KEPT_MS', '>= Infinity'],
       ['a notice counts ten times as long as it should', '>= KEPT_MS', '>= 10 * KEPT_MS'],
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/owners/steps/write-to-owners.ts',
+    'src/modules/hypervisors/notices/mails/steps/write-to-owners.ts',
     ['test/modules/hypervisors/jobs/reboot-owners.test.ts'],
     [
       [
@@ -196,8 +196,8 @@ export const NOTICES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/steps/read-restarts.ts',
-    ['test/modules/hypervisors/drain/steps/read-restarts.test.ts'],
+    'src/modules/hypervisors/notices/restart-dates/steps/read-restarts.ts',
+    ['test/modules/hypervisors/notices/restart-dates/steps/read-restarts.test.ts'],
     [
       [
         'a notice outlasts the reboot that it announced',
@@ -207,7 +207,7 @@ export const NOTICES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/plan/last-resort.ts',
+    'src/modules/hypervisors/planner/restarts/last-resort.ts',
     ['test/modules/hypervisors/jobs/standing-rule.test.ts'],
     [
       [

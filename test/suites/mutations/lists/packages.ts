@@ -1,13 +1,13 @@
 /** Bugs in the guards that decide what a boot would achieve, what is installed, and what counts as protected. */
 import { mutantsOf } from '../mutant.ts';
 
-const NEXT_BOOT = 'test/modules/hypervisors/fixes/next-boot.test.ts';
-const SITE_PACKAGES = 'test/modules/hypervisors/fixes/site-packages.test.ts';
-const CLOCKS = 'test/modules/hypervisors/fixes/update-clocks.test.ts';
+const NEXT_BOOT = 'test/modules/hypervisors/updates/reboot-need/next-boot.test.ts';
+const SITE_PACKAGES = 'test/modules/hypervisors/updates/package-managers/site-packages.test.ts';
+const CLOCKS = 'test/modules/hypervisors/updates/clocks/update-clocks.test.ts';
 
 export const PACKAGES = [
   ...mutantsOf(
-    'src/modules/hypervisors/state/fixes/package-versions.ts',
+    'src/modules/hypervisors/updates/patched/package-versions.ts',
     [CLOCKS],
     [
       ['a held update counts as installable', '({ isHeld }) => !isHeld', '() => true'],
@@ -15,8 +15,8 @@ export const PACKAGES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/state/fixes/compare-with-offer.ts',
-    [CLOCKS, 'test/modules/hypervisors/fixes/compare-with-offer.test.ts'],
+    'src/modules/hypervisors/updates/patched/compare-with-offer.ts',
+    [CLOCKS, 'test/modules/hypervisors/updates/patched/compare-with-offer.test.ts'],
     [
       ['a kernel that the boot loader passes over comes with a reboot', 'installed, true)', 'installed)'],
       [
@@ -27,7 +27,7 @@ export const PACKAGES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/state/rule/update-clocks.ts',
+    'src/modules/hypervisors/updates/clocks/update-clocks.ts',
     [CLOCKS],
     [
       ['an older mirror ends a deadline', ' && publishedAt > firstSeen', ''],
@@ -35,7 +35,7 @@ export const PACKAGES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/state/rule/rule-status.ts',
+    'src/modules/hypervisors/outlook/standing-rule/rule-status.ts',
     [CLOCKS],
     [
       ['servers are restarted for a kernel that would not boot', 'if (isSkippedByBootLoader)', 'if (false)'],
@@ -44,7 +44,7 @@ export const PACKAGES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/state/next-boot.ts',
+    'src/modules/hypervisors/updates/reboot-need/next-boot.ts',
     [NEXT_BOOT],
     [
       ['a host is rebooted during an installation', 'if (host.isInstalling)', 'if (false)'],
@@ -54,12 +54,12 @@ export const PACKAGES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/state/steps/add-updates.ts',
+    'src/modules/hypervisors/updates/reboot-need/steps/add-updates.ts',
     [NEXT_BOOT],
     [['a host is drained for a boot that falls short', 'whyNotReady !== undefined', 'false']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/state/steps/check-next-boot.ts',
+    'src/modules/hypervisors/updates/reboot-need/steps/check-next-boot.ts',
     [NEXT_BOOT],
     [
       [
@@ -70,35 +70,35 @@ export const PACKAGES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/update/steps/finish-update.ts',
+    'src/modules/hypervisors/updates/install/steps/finish-update.ts',
     [NEXT_BOOT],
     [['an updated host boots its old kernel', 'kernel !== next && host.nextKernel === next', 'false']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/probe/boot-files.ts',
-    ['test/modules/hypervisors/probe/steps/check-kernel.test.ts'],
+    'src/modules/hypervisors/machine/next-boot/boot-files.ts',
+    ['test/modules/hypervisors/machine/next-boot/steps/check-kernel.test.ts'],
     [
       ['a host boots without its drivers', 'drivers.length > 0', 'false'],
       ['only out-of-tree drivers are checked', '=== seriesOf(next)', "=== ''"],
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/state/fixes/advisory-packages.ts',
+    'src/modules/hypervisors/updates/required-fixes/advisory-packages.ts',
     [SITE_PACKAGES],
     [['a missing metapackage counts as protection', ' || isSibling(pkg, name, host)', '']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/state/fixes/judge-package.ts',
+    'src/modules/hypervisors/updates/required-fixes/judge-package.ts',
     [SITE_PACKAGES],
     [['missing microcode counts as protection', 'if (lacksMicrocode(name, host))', 'if (false)']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/state/fixes/judge-fix.ts',
+    'src/modules/hypervisors/updates/required-fixes/judge-fix.ts',
     [SITE_PACKAGES],
     [['a check vouches for the guests of an earlier container', ' || overlooksGuests(fix, host)', '']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/state/fixes/fixed-versions.ts',
+    'src/modules/hypervisors/updates/required-fixes/fixed-versions.ts',
     [SITE_PACKAGES],
     [
       [
@@ -114,7 +114,7 @@ export const PACKAGES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/probe/packages/libvirt-container.ts',
+    'src/modules/hypervisors/updates/package-managers/libvirt-container.ts',
     [SITE_PACKAGES],
     [
       ['a new container protects old guests', 'firstGuestStart >= Math.max(...daemonStarts)', 'true'],
@@ -122,12 +122,12 @@ export const PACKAGES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/state/fixes/update-rules.ts',
+    'src/modules/hypervisors/updates/patched/update-rules.ts',
     [SITE_PACKAGES],
     [['a host gets half of a new release', 'host.repositories.newRelease !== undefined', 'false']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/state/steps/check-next-boot.ts',
+    'src/modules/hypervisors/updates/reboot-need/steps/check-next-boot.ts',
     ['test/modules/hypervisors/jobs/reboot-second-looks.test.ts'],
     [
       [

@@ -7,7 +7,7 @@ const CAMPAIGN_LOOKS = 'test/modules/hypervisors/jobs/campaign-second-looks.test
 
 export const REBOOTS = [
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/steps/confirm-empty.ts',
+    'src/modules/hypervisors/reboot/steps/readiness/confirm-empty.ts',
     [SECOND_LOOKS],
     [
       [
@@ -61,7 +61,7 @@ export const REBOOTS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/steps/check-hypervisor.ts',
+    'src/modules/hypervisors/reboot/steps/readiness/check-hypervisor.ts',
     [SECOND_LOOKS],
     [
       ['a check is trusted for an hour', 'const FRESH_MS = 60_000', 'const FRESH_MS = 3_600_000'],
@@ -82,7 +82,7 @@ export const REBOOTS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/steps/wait-until-drainable.ts',
+    'src/modules/hypervisors/reboot/wait-for-servers/steps/wait-until-drainable.ts',
     [SECOND_LOOKS],
     [['the health check is skipped after a wait', ' ?? (await queueForDrain(work))', '']],
   ),
@@ -103,17 +103,17 @@ export const REBOOTS = [
     [['a hypervisor that has gone down by itself is enabled unchecked', '!sameBoot.ok', 'false']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/harm/steps/record-harm.ts',
+    'src/modules/hypervisors/harm/steps/record-harm.ts',
     ['test/modules/hypervisors/nights/recovery.test.ts'],
     [['one lost server does not open the breaker', 'if (blamed.length > 0)', 'if (blamed.length > 1)']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/steps/re-disable.ts',
+    'src/modules/hypervisors/reboot/steps/recovery/re-disable.ts',
     [AFTERMATH],
     [["somebody else's disable reason is overwritten", 'if (disabled !== undefined)', 'if (false)']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/steps/check-reset.ts',
+    'src/modules/hypervisors/reboot/steps/recovery/check-reset.ts',
     [AFTERMATH],
     [
       ['a host is reset that somebody has forced down', 'if (forcedDown)', 'if (false)'],
@@ -121,7 +121,7 @@ export const REBOOTS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/steps/reset-host.ts',
+    'src/modules/hypervisors/reboot/steps/recovery/reset-host.ts',
     [AFTERMATH],
     [['a host that answers is reset', 'if (await isAnswering(ctx, name, scope))', 'if (false)']],
   ),
@@ -143,12 +143,12 @@ export const REBOOTS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/update/steps/run-site-update.ts',
+    'src/modules/hypervisors/updates/install/steps/run-site-update.ts',
     [SECOND_LOOKS],
     [['an update begins during a freeze', 'disruptive: true,', '']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/maintenance/steps/drain-for-maintenance.ts',
+    'src/modules/hypervisors/reboot/maintenance/steps/drain-for-maintenance.ts',
     [CAMPAIGN_LOOKS],
     [
       [
@@ -160,13 +160,13 @@ export const REBOOTS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/probe/reboot-command.ts',
-    ['test/modules/hypervisors/probe/reboot-command.test.ts'],
+    'src/modules/hypervisors/machine/next-boot/reboot-command.ts',
+    ['test/modules/hypervisors/machine/next-boot/reboot-command.test.ts'],
     [['a soft reboot keeps the old kernel', "shortcuts.includes('soft-reboot')", 'false']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/health/health-check.ts',
-    ['test/modules/hypervisors/health/health-check.test.ts'],
+    'src/modules/hypervisors/harm/cloud-health/health-check.ts',
+    ['test/modules/hypervisors/harm/cloud-health/health-check.test.ts'],
     [
       [
         'a query without a result passes',

@@ -12,7 +12,7 @@ export const ROLES = [
     [['a controller installs a kernel whose breaker has just opened', '?? whyStopped ??', '??']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/steps/reboot-controller.ts',
+    'src/modules/hypervisors/reboot/steps/controllers/reboot-controller.ts',
     [CONTROLLERS],
     [
       ['the roles of a controller are not prepared', 'await roles.prepare()', 'undefined'],
@@ -22,7 +22,7 @@ export const ROLES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/steps/guard-controller-reboot.ts',
+    'src/modules/hypervisors/reboot/steps/controllers/guard-controller-reboot.ts',
     [CONTROLLERS],
     [
       ['a controller boots a kernel that has just crashed another', '(await whyNotFirst(scope)) ??', ''],
@@ -35,7 +35,7 @@ export const ROLES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/steps/readiness.ts',
+    'src/modules/hypervisors/reboot/steps/readiness/readiness.ts',
     ['test/modules/hypervisors/nights/readiness.test.ts', SECOND_LOOKS, CONTROLLERS],
     [
       ['a host that cannot list its guests is planned', 'return notReady(guests.why)', 'return need'],
@@ -56,7 +56,7 @@ export const ROLES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/drain/is-empty.ts',
+    'src/modules/hypervisors/machine/is-empty.ts',
     ['test/modules/hypervisors/jobs/reboot-hypervisors.test.ts'],
     [
       [
@@ -67,8 +67,8 @@ export const ROLES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/roles/clusters/cluster-kinds.ts',
-    ['test/modules/hypervisors/roles/clusters/cluster-member-probe.test.ts'],
+    'src/modules/hypervisors/machine/roles/clusters/cluster-kinds.ts',
+    ['test/modules/hypervisors/machine/roles/clusters/cluster-member-probe.test.ts'],
     [
       ["RabbitMQ's refusal is ignored", "exit === '0'", "exit === '0' || exit === '69'"],
       ['a Galera member goes down during a state transfer', "if (state !== 'Synced')", 'if (false)'],
@@ -77,21 +77,21 @@ export const ROLES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/roles/clusters/cluster-member-probe.ts',
-    ['test/modules/hypervisors/roles/clusters/cluster-member-probe.test.ts'],
+    'src/modules/hypervisors/machine/roles/clusters/cluster-member-probe.ts',
+    ['test/modules/hypervisors/machine/roles/clusters/cluster-member-probe.test.ts'],
     [['a RabbitMQ node that does not answer is stopped', 'KINDS[kind].mustAgree && isRunning', 'false']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/roles/clusters/quorum.ts',
-    ['test/modules/hypervisors/roles/clustered-services.test.ts'],
+    'src/modules/hypervisors/machine/roles/clusters/quorum.ts',
+    ['test/modules/hypervisors/machine/roles/clustered-services.test.ts'],
     [
       ['a member goes down that the quorum needs', 'others.length >= keep', 'members.length >= keep'],
       ['a member that must stay goes down', 'if (own.whyNeeded !== undefined)', 'if (false)'],
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/roles/steps/kinds/clustered-services.ts',
-    ['test/modules/hypervisors/roles/clustered-services.test.ts'],
+    'src/modules/hypervisors/machine/roles/steps/kinds/clustered-services.ts',
+    ['test/modules/hypervisors/machine/roles/clustered-services.test.ts'],
     [
       [
         'two members of a database cluster go down together',
@@ -101,8 +101,8 @@ export const ROLES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/roles/ceph-state.ts',
-    ['test/modules/hypervisors/roles/ceph-state.test.ts'],
+    'src/modules/hypervisors/machine/roles/ceph-state.ts',
+    ['test/modules/hypervisors/machine/roles/ceph-state.test.ts'],
     [
       [
         'a monitor outside the quorum is overlooked',
@@ -115,8 +115,8 @@ export const ROLES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/roles/steps/kinds/ceph.ts',
-    ['test/modules/hypervisors/roles/ceph.test.ts'],
+    'src/modules/hypervisors/machine/roles/steps/kinds/ceph.ts',
+    ['test/modules/hypervisors/machine/roles/ceph.test.ts'],
     [
       ['a monitor in a container goes down unchecked', 'running.monitors > own.monitors.length', 'false'],
       [
@@ -133,7 +133,7 @@ export const ROLES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/roles/steps/kinds/ceph.ts',
+    'src/modules/hypervisors/machine/roles/steps/kinds/ceph.ts',
     ['test/modules/hypervisors/jobs/host-roles.test.ts'],
     [
       [
@@ -144,8 +144,8 @@ export const ROLES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/roles/router-rules.ts',
-    ['test/modules/hypervisors/roles/routers.test.ts'],
+    'src/modules/hypervisors/machine/roles/router-rules.ts',
+    ['test/modules/hypervisors/machine/roles/routers.test.ts'],
     [
       [
         'an L3 agent counts as ready with one router',
@@ -166,13 +166,13 @@ export const ROLES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/roles/steps/kinds/routers.ts',
-    ['test/modules/hypervisors/roles/routers.test.ts'],
+    'src/modules/hypervisors/machine/roles/steps/kinds/routers.ts',
+    ['test/modules/hypervisors/machine/roles/routers.test.ts'],
     [['a router that arrives after the moves is stranded', 'if (isPrepared)', 'if (false)']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/roles/steps/kinds/masakari.ts',
-    ['test/modules/hypervisors/roles/masakari.test.ts'],
+    'src/modules/hypervisors/machine/roles/steps/kinds/masakari.ts',
+    ['test/modules/hypervisors/machine/roles/masakari.test.ts'],
     [
       [
         'a host reboots after its maintenance in Masakari was ended',
@@ -182,7 +182,7 @@ export const ROLES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/roles/steps/role-precautions.ts',
+    'src/modules/hypervisors/machine/roles/steps/role-precautions.ts',
     [AFTERMATH, SECOND_LOOKS],
     [
       [
@@ -198,7 +198,7 @@ export const ROLES = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/roles/steps/assess-roles.ts',
+    'src/modules/hypervisors/machine/roles/steps/assess-roles.ts',
     ['test/modules/hypervisors/jobs/host-roles.test.ts'],
     [
       [

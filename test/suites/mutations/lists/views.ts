@@ -2,31 +2,31 @@
 import { mutantsOf } from '../mutant.ts';
 
 const SOURCE = 'src/modules/hypervisors';
-const VIEW = ['test/modules/hypervisors/state/fleet-view.test.ts'];
-const CONTROLLERS = ['test/modules/hypervisors/state/controller-status.test.ts'];
-const EVIDENCE = ['test/modules/hypervisors/fixes/stored-evidence.test.ts'];
-const CLOCKS = ['test/modules/hypervisors/fixes/update-clocks.test.ts'];
-const HOLD_UPS = ['test/modules/hypervisors/forecast/delays.test.ts'];
+const VIEW = ['test/modules/hypervisors/outlook/fleet/fleet-view.test.ts'];
+const CONTROLLERS = ['test/modules/hypervisors/outlook/fleet/controller-status.test.ts'];
+const EVIDENCE = ['test/modules/hypervisors/updates/patched/stored-evidence.test.ts'];
+const CLOCKS = ['test/modules/hypervisors/updates/clocks/update-clocks.test.ts'];
+const HOLD_UPS = ['test/modules/hypervisors/outlook/deadlines/delays.test.ts'];
 
 export const VIEWS = [
   ...mutantsOf(
-    `${SOURCE}/history/steps/report-deadlines.ts`,
-    ['test/modules/hypervisors/history/report-deadlines.test.ts'],
+    `${SOURCE}/campaign/reports/steps/report-deadlines.ts`,
+    ['test/modules/hypervisors/campaign/reports/steps/report-deadlines.test.ts'],
     [['a deadline that is removed and set again is no news', '!Object.hasOwn(situations, id)', 'false']],
   ),
-  ...mutantsOf(`${SOURCE}/state/find-delays.ts`, HOLD_UPS, [
+  ...mutantsOf(`${SOURCE}/outlook/deadlines/find-delays.ts`, HOLD_UPS, [
     ['a freeze endangers no deadline', 'stop !== undefined', 'false'],
     ['a pause endangers no deadline', 'makesLate(pausedUntil(facts.timetable), machine, facts)', 'false'],
     ['a claim endangers no deadline', 'makesLate(claim.until, machine, facts)', 'false'],
     ['a window without a run endangers no deadline', 'next > due', 'false'],
   ]),
-  ...mutantsOf(`${SOURCE}/state/forecast-validity.ts`, HOLD_UPS, [
+  ...mutantsOf(`${SOURCE}/outlook/forecast/forecast-validity.ts`, HOLD_UPS, [
     ['a forecast outlives a pause', "return 'pause';", 'return undefined;'],
     ['a forecast outlives a missed run', 'runAfterForecast < now - START_DELAY_MS', 'false'],
   ]),
   ...mutantsOf(
-    `${SOURCE}/state/machines.ts`,
-    ['test/modules/hypervisors/fixes/judge-fix.test.ts'],
+    `${SOURCE}/outlook/fleet/machines.ts`,
+    ['test/modules/hypervisors/updates/required-fixes/judge-fix.test.ts'],
     [
       [
         'a fix is met while an unprotected host is kept empty for one night',
@@ -36,28 +36,28 @@ export const VIEWS = [
     ],
   ),
   ...mutantsOf(
-    `${SOURCE}/state/fleet-outlook.ts`,
-    ['test/modules/hypervisors/state/obstacles.test.ts'],
+    `${SOURCE}/outlook/fleet/fleet-outlook.ts`,
+    ['test/modules/hypervisors/outlook/fleet/obstacles.test.ts'],
     [['an open breaker is said to wait for others', "code !== 'breaker-open'", 'true']],
   ),
-  ...mutantsOf(`${SOURCE}/campaign/steps/check-fleet.ts`, VIEW, [
+  ...mutantsOf(`${SOURCE}/campaign/planning/steps/check-fleet.ts`, VIEW, [
     ['the answers of a trial are stored', 'needs: needsBySiteRules', 'needs'],
   ]),
-  ...mutantsOf(`${SOURCE}/campaign/steps/review-hypervisors.ts`, VIEW, [
+  ...mutantsOf(`${SOURCE}/campaign/planning/steps/review-hypervisors.ts`, VIEW, [
     ['the plan of a trial is stored', 'if (!usesSiteRules) continue;', ''],
   ]),
   ...mutantsOf(
-    `${SOURCE}/campaign/steps/review-hypervisors.ts`,
+    `${SOURCE}/campaign/planning/steps/review-hypervisors.ts`,
     ['test/modules/hypervisors/jobs/campaign-second-looks.test.ts'],
     [['nothing is in the way of a hypervisor that went down in the night', 'up !== seen?.up', 'false']],
   ),
-  ...mutantsOf(`${SOURCE}/state/validity.ts`, VIEW, [
+  ...mutantsOf(`${SOURCE}/outlook/fleet/validity.ts`, VIEW, [
     ['nothing is ever outdated', 'stored.fingerprint !== fingerprint', 'false'],
   ]),
-  ...mutantsOf(`${SOURCE}/state/validity.ts`, CONTROLLERS, [
+  ...mutantsOf(`${SOURCE}/outlook/fleet/validity.ts`, CONTROLLERS, [
     ['a forecast covers a later need', 'stored.at < unpatchedSince', 'false'],
   ]),
-  ...mutantsOf(`${SOURCE}/state/controller-status.ts`, CONTROLLERS, [
+  ...mutantsOf(`${SOURCE}/outlook/fleet/controller-status.ts`, CONTROLLERS, [
     ['a controller has a date although another has failed', ' || failures.size > 0', ''],
   ]),
   ...mutantsOf('src/core/engine/lua/finish-step.lua', EVIDENCE, [
@@ -67,28 +67,28 @@ export const VIEWS = [
     ['a host is not asked after a failed reboot', 'await recheckFixes(work);', 'void work;'],
   ]),
   ...mutantsOf(
-    `${SOURCE}/history/deadline-risk.ts`,
-    ['test/modules/hypervisors/forecast/missed-deadlines.test.ts'],
+    `${SOURCE}/outlook/deadlines/deadline-risk.ts`,
+    ['test/modules/hypervisors/outlook/deadlines/missed-deadlines.test.ts'],
     [['an overdue machine hides a round that is too slow', "later?.kind === 'late'", 'false']],
   ),
-  ...mutantsOf(`${SOURCE}/state/fixes/kept-evidence.ts`, EVIDENCE, [
+  ...mutantsOf(`${SOURCE}/updates/patched/kept-evidence.ts`, EVIDENCE, [
     ['a proof outlives a corrected advisory', ' && earlierVerdict.key === requirementKey(fix)', ''],
     ['a proof outlives a downgrade', 'unproven.every(isNewerSeries)', 'true'],
   ]),
   ...mutantsOf(
-    `${SOURCE}/state/fixes/fix-evidence.ts`,
-    ['test/modules/hypervisors/fixes/judge-fix.test.ts'],
+    `${SOURCE}/outlook/required-fixes/fix-evidence.ts`,
+    ['test/modules/hypervisors/updates/required-fixes/judge-fix.test.ts'],
     [
       ['a silent host never becomes overdue', ' && !isTooOld', ''],
       ['a proof outlives a failed reboot', ' && !mayExposeServers(failure, machine)', ''],
     ],
   ),
   ...mutantsOf(
-    `${SOURCE}/state/steps/record-updates.ts`,
-    ['test/modules/hypervisors/state/rollback.test.ts'],
+    `${SOURCE}/updates/clocks/steps/record-updates.ts`,
+    ['test/modules/hypervisors/updates/clocks/rollback.test.ts'],
     [['a rollback restarts the clock', 'findRolledBack(recentlyApplied, host)', '[]']],
   ),
-  ...mutantsOf(`${SOURCE}/state/rule/update-clocks.ts`, CLOCKS, [
+  ...mutantsOf(`${SOURCE}/updates/clocks/update-clocks.ts`, CLOCKS, [
     [
       'an installation stops the clock',
       "stage === 'running'",
@@ -96,8 +96,8 @@ export const VIEWS = [
     ],
   ]),
   ...mutantsOf(
-    `${SOURCE}/state/patch-verdict.ts`,
-    [...CLOCKS, 'test/modules/hypervisors/state/patch-verdict.test.ts'],
+    `${SOURCE}/updates/patched/patch-verdict.ts`,
+    [...CLOCKS, 'test/modules/hypervisors/updates/patched/patch-verdict.test.ts'],
     [
       ['an unchecked machine is up to date', ' && doubt === undefined', ''],
       ['a machine stays patched without a check', 'now - answer.at > MAX_EVIDENCE_AGE_MS', 'false'],

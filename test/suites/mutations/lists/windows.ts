@@ -62,7 +62,7 @@ export const WINDOWS = [
     [['a hypervisor is disabled after the window', 'return tooLate ??', 'return']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/steps/wait-until-drainable.ts',
+    'src/modules/hypervisors/reboot/wait-for-servers/steps/wait-until-drainable.ts',
     [SECOND_LOOKS],
     [['a wait ends outside the window', 'await waitForWindow(', 'void (']],
   ),
@@ -100,8 +100,8 @@ export const WINDOWS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/plan/start-limits.ts',
-    ['test/modules/hypervisors/reboot/plan/start-limits.test.ts'],
+    'src/modules/hypervisors/planner/start-limits.ts',
+    ['test/modules/hypervisors/planner/start-limits.test.ts'],
     [['a late schedule lets an estimate exclude a hypervisor', '(current, window.starts)', '(current)']],
   ),
   ...mutantsOf(

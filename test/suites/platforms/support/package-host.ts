@@ -15,12 +15,12 @@ import {
   type RequiredFix,
   RequiredFixesSchema,
 } from '../../../../src/modules/hypervisors/options/required-fixes.ts';
-import { whyNextBootIsUnsafe } from '../../../../src/modules/hypervisors/state/steps/check-next-boot.ts';
-import { findNeed } from '../../../../src/modules/hypervisors/state/steps/find-need.ts';
-import { downloadUpdates } from '../../../../src/modules/hypervisors/update/steps/install-updates.ts';
-import type { HostUpdateSettings } from '../../../../src/modules/hypervisors/update/steps/run-site-update.ts';
-import { updateHost } from '../../../../src/modules/hypervisors/update/steps/update-host.ts';
-import { verifyFixes } from '../../../../src/modules/hypervisors/update/steps/verify-fixes.ts';
+import { downloadUpdates } from '../../../../src/modules/hypervisors/updates/install/steps/install-updates.ts';
+import type { HostUpdateSettings } from '../../../../src/modules/hypervisors/updates/install/steps/run-site-update.ts';
+import { updateHost } from '../../../../src/modules/hypervisors/updates/install/steps/update-host.ts';
+import { whyNextBootIsUnsafe } from '../../../../src/modules/hypervisors/updates/reboot-need/steps/check-next-boot.ts';
+import { findNeed } from '../../../../src/modules/hypervisors/updates/reboot-need/steps/find-need.ts';
+import { verifyFixes } from '../../../../src/modules/hypervisors/updates/required-fixes/steps/verify-fixes.ts';
 import { openTestBed } from '../../../support/engine.ts';
 import { AptRoot, type Built, DnfRoot } from '../../../support/package-roots.ts';
 import { startSshd } from '../../../support/sshd.ts';

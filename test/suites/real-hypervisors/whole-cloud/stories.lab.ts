@@ -4,8 +4,8 @@
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
-import type { HypervisorStatus } from '../../../../src/modules/hypervisors/state/hypervisor-status.ts';
-import type { RuleEvidence } from '../../../../src/modules/hypervisors/state/rule/rule-evidence.ts';
+import type { HypervisorStatus } from '../../../../src/modules/hypervisors/outlook/fleet/hypervisor-status.ts';
+import type { RuleEvidence } from '../../../../src/modules/hypervisors/outlook/standing-rule/rule-evidence.ts';
 import { cloud, disabled, standing } from '../../lab/support/cloud.ts';
 import { CLAIMS, flatText } from '../../promises/wording.ts';
 import { migrationsOf } from '../support/guests.ts';

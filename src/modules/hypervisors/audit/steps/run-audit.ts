@@ -10,15 +10,15 @@ import {
   possibleOrphans,
 } from '../../../openstack/fleet/orphaned-allocations.ts';
 import { lastUpdateOf } from '../../../openstack/fleet/record-times.ts';
-import { reviewHypervisors } from '../../campaign/steps/review-hypervisors.ts';
-import { readEndedRuns } from '../../compute-service/steps/ended-runs.ts';
+import { reviewHypervisors } from '../../campaign/planning/steps/review-hypervisors.ts';
+import { readEndedRuns } from '../../machine/compute-service/steps/ended-runs.ts';
 import { cloudForRules } from '../../options/rule-references.ts';
+import { armedAsInDryRun } from '../../options/settings-fingerprints.ts';
 import { readCampaignSite } from '../../options/site-rules.ts';
 import { describeMismatches } from '../../options/steps/warn-of-mismatches.ts';
-import { needsSomebody } from '../../state/obstacles.ts';
-import { groupObstructed, OBSTRUCTED_INSTANTS, type Obstructed } from '../../state/obstructed.ts';
-import { armedAsInDryRun } from '../../state/settings-fingerprints.ts';
-import { readViewInStep } from '../../state/steps/read-view.ts';
+import { needsSomebody } from '../../outlook/fleet/obstacles.ts';
+import { groupObstructed, OBSTRUCTED_INSTANTS, type Obstructed } from '../../outlook/fleet/obstructed.ts';
+import { readViewInStep } from '../../outlook/fleet/steps/read-view.ts';
 import { listOrphanedChanges } from '../../tables/hand-back.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
 import { RESERVATIONS } from '../../tables/reservations.ts';

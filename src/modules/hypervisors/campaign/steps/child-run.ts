@@ -3,13 +3,13 @@
 import { REBOOT_JOB } from '../../names/jobs.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
 import { rebootSettings } from '../../options/reboot-options.ts';
+import type { AssignedDrain } from '../../planner/parallel/parallel-state.ts';
 import {
   type CampaignProgress,
   listPendingReboots,
   listStillLackingFixes,
   nextRunKey,
 } from '../campaign-progress.ts';
-import type { AssignedDrain } from '../parallel/parallel-state.ts';
 
 interface RunKind {
   /** The run keeps the hypervisor disabled until its servers that cannot be migrated are gone or may be restarted. */

@@ -4,26 +4,31 @@ import { isInTree } from '../../../../common/run-names.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { withCandidates } from '../../../openstack/fleet/candidates.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
-import { rebootRunIdInReason, runIdInReason } from '../../compute-service/disable-reason.ts';
-import { byNotice } from '../../drain/drain-policy.ts';
-import { readLastChoiceTargets } from '../../drain/steps/record-arrivals.ts';
+import { readLastChoiceTargets } from '../../drain/targets/steps/record-arrivals.ts';
 import { Verdict } from '../../names/verdict.ts';
+import { byNotice } from '../../obstacles/servers/drain-policy.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
 import { findOwnHypervisors } from '../../options/own-servers.ts';
-import { listMigratingServers } from '../../reboot/plan/blocking-servers.ts';
-import { predictorFor } from '../../reboot/plan/prediction.ts';
-import type { PlannedReboot } from '../../reboot/plan/reboot-plan.ts';
-import { budgetStart, whyNotInWindow } from '../../reboot/plan/start-limits.ts';
-import { whyAllStopped } from '../../state/exclusions.ts';
-import { readExclusions } from '../../state/steps/read-exclusions.ts';
+import { listMigratingServers } from '../../planner/blocking-servers.ts';
+import { whyAllStopped } from '../../planner/exclusions.ts';
+import {
+  Next,
+  type NextDrain,
+  nextDrain,
+  whyTooManyOutOfService,
+} from '../../planner/parallel/parallel-scheduler.ts';
+import type { AssignedDrain, ParallelRules } from '../../planner/parallel/parallel-state.ts';
+import { predictorFor } from '../../planner/prediction.ts';
+import type { PlannedReboot } from '../../planner/reboot-plan.ts';
+import { budgetStart, whyNotInWindow } from '../../planner/start-limits.ts';
+import { readExclusions } from '../../planner/steps/read-exclusions.ts';
+import { rebootRunIdInReason, runIdInReason } from '../../tables/disable-reason.ts';
 import { MAINTENANCES } from '../../tables/maintenances.ts';
 import { WAITING_HYPERVISORS } from '../../tables/waiting-hypervisors.ts';
 import { listPendingReboots, listStillLackingFixes, namesWithVerdict } from '../campaign-progress.ts';
-import { parallelRulesOf } from '../campaign-rules.ts';
-import { Next, type NextDrain, nextDrain, whyTooManyOutOfService } from '../parallel/parallel-scheduler.ts';
-import type { AssignedDrain, ParallelRules } from '../parallel/parallel-state.ts';
+import { parallelRulesOf } from '../planning/campaign-rules.ts';
+import { readStartLimits } from '../planning/steps/read-start-limits.ts';
 import { type CampaignNight, readStopRequest } from './campaign-night.ts';
-import { readStartLimits } from './read-start-limits.ts';
 
 export interface RunningHypervisor {
   /** Id of its run. */

@@ -2,10 +2,10 @@
 
 import { Verdict } from '../../names/verdict.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
-import type { PlannedReboot } from '../../reboot/plan/reboot-plan.ts';
+import type { PlannedReboot } from '../../planner/reboot-plan.ts';
 import { listPostponedForRoom, nextRunKey } from '../campaign-progress.ts';
+import { planPostponed, turnsLeft } from '../planning/steps/plan-postponed.ts';
 import type { CampaignNight } from './campaign-night.ts';
-import { planPostponed, turnsLeft } from './plan-postponed.ts';
 
 /** `label` makes the keys of the checks before this hypervisor differ from those of its earlier turn. */
 export type NewTurn = PlannedReboot & { readonly label: string };

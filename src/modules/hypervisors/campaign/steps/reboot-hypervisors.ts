@@ -1,10 +1,11 @@
 /** Starts the runs of a campaign's hypervisors in their order, and collects their outcomes. */
 import type { CampaignContext } from '../../options/campaign-options.ts';
+import { batchesOf } from '../../planner/parallel/parallel-batches.ts';
+import { awaitEndOfNotice, listNoticeEnds } from '../announcements/steps/await-end-of-notice.ts';
 import { listSecondTries } from '../campaign-progress.ts';
 import type { CampaignStop } from '../campaign-result.ts';
 import { whyNoMoreDrains } from '../failed-drains.ts';
-import { batchesOf } from '../parallel/parallel-batches.ts';
-import { awaitEndOfNotice, listNoticeEnds } from './await-end-of-notice.ts';
+import type { CampaignPlan } from '../planning/steps/plan-campaign.ts';
 import { checkBeforeStart, toCampaignStop } from './before-start/start-checks.ts';
 import {
   addOutcomeToNight,
@@ -16,7 +17,6 @@ import {
 } from './campaign-night.ts';
 import { describeChildRun } from './child-run.ts';
 import { findNewlyDrainable } from './find-newly-drainable.ts';
-import type { CampaignPlan } from './plan-campaign.ts';
 import { retryDrains, retryRemaining } from './retry-drains.ts';
 import { ParallelCampaign } from './run-parallel.ts';
 

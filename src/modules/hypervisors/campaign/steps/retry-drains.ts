@@ -2,7 +2,7 @@
 
 import { Verdict } from '../../names/verdict.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
-import type { PlannedReboot } from '../../reboot/plan/reboot-plan.ts';
+import type { PlannedReboot } from '../../planner/reboot-plan.ts';
 import { readOpenDeadlines } from '../../tables/deadlines.ts';
 import { listFirstFailures, nextRunKey } from '../campaign-progress.ts';
 import type { CampaignStop } from '../campaign-result.ts';

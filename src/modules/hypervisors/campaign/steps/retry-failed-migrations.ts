@@ -4,23 +4,23 @@ import { codeOf } from '../../../../common/errors.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { whyTooLate } from '../../../../core/steps/maintenance-window.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import { decideDrain } from '../../drain/drain-policy.ts';
-import type { FailedDeparture } from '../../drain/failed-departures.ts';
-import { REVIEW_BEFORE_PLAN } from '../../drain/harm/steps/review-servers.ts';
-import type { Guest, GuestMove } from '../../drain/steps/guest.ts';
-import { chooseAnother, withTargets } from '../../drain/steps/migration-target.ts';
-import { moveServer } from '../../drain/steps/move-server.ts';
-import { asGuest } from '../../drain/steps/read-guests.ts';
 import {
   FAILED_DEPARTURES,
   readFailedDepartures,
   recordFailedDeparture,
-} from '../../drain/steps/record-departures.ts';
-import { takeBaseline, whyUnhealthy } from '../../health/steps/await-health.ts';
+} from '../../drain/failed-migrations/steps/record-departures.ts';
+import type { Guest, GuestMove } from '../../drain/steps/guest.ts';
+import { moveServer } from '../../drain/steps/move-server.ts';
+import { asGuest } from '../../drain/steps/read-guests.ts';
+import { chooseAnother, withTargets } from '../../drain/targets/steps/migration-target.ts';
+import { takeBaseline, whyUnhealthy } from '../../harm/cloud-health/steps/await-health.ts';
+import { REVIEW_BEFORE_PLAN } from '../../harm/steps/review-servers.ts';
+import { decideDrain } from '../../obstacles/servers/drain-policy.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
-import { isUnderWay } from '../../reboot/plan/reboot-plan.ts';
-import { readExclusions } from '../../state/steps/read-exclusions.ts';
+import { isUnderWay } from '../../planner/reboot-plan.ts';
+import { readExclusions } from '../../planner/steps/read-exclusions.ts';
 import { currentClaim } from '../../tables/claims.ts';
+import type { FailedDeparture } from '../../tables/failed-departures.ts';
 import { listPendingReboots } from '../campaign-progress.ts';
 import type { CampaignStop } from '../campaign-result.ts';
 import { type CampaignNight, readStopRequest } from './campaign-night.ts';

@@ -10,11 +10,11 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { ForkedRun } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
-import type { PlannedReboot } from '../../reboot/plan/reboot-plan.ts';
+import { Next, type NextDrain } from '../../planner/parallel/parallel-scheduler.ts';
+import type { PlannedReboot } from '../../planner/reboot-plan.ts';
 import { listSecondTries } from '../campaign-progress.ts';
 import type { CampaignStop } from '../campaign-result.ts';
 import { whyNoMoreDrains } from '../failed-drains.ts';
-import { Next, type NextDrain } from '../parallel/parallel-scheduler.ts';
 import { checkBeforeStart, toCampaignStop } from './before-start/start-checks.ts';
 import {
   addOutcomeToNight,

@@ -6,7 +6,7 @@
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
-import { isUnderWay, type PlannedWait } from '../../reboot/plan/reboot-plan.ts';
+import { isUnderWay, type PlannedWait } from '../../planner/reboot-plan.ts';
 import { nextRunKey } from '../campaign-progress.ts';
 import type { CampaignStop } from '../campaign-result.ts';
 import { checkBeforeStart, toCampaignStop } from './before-start/start-checks.ts';

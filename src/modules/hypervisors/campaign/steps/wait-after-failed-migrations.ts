@@ -2,13 +2,13 @@
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { isRepeatedFailure } from '../../names/obstacle.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
-import { planReboots } from '../../reboot/plan/reboot-order.ts';
+import { planReboots } from '../../planner/reboot-order.ts';
 import { listPendingReboots } from '../campaign-progress.ts';
 import type { CampaignStop } from '../campaign-result.ts';
 import { whyNoMoreDrains } from '../failed-drains.ts';
+import type { CampaignPlan } from '../planning/steps/plan-campaign.ts';
+import { PLANNER, readPlannerInput } from '../planning/steps/read-planner-input.ts';
 import type { CampaignNight } from './campaign-night.ts';
-import type { CampaignPlan } from './plan-campaign.ts';
-import { PLANNER, readPlannerInput } from './read-planner-input.ts';
 import { listNowWaiting, startWaitingForServers } from './start-waiting-for-servers.ts';
 
 /**

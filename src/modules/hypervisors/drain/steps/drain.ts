@@ -5,19 +5,19 @@ import { compareText } from '../../../../common/text/compare-text.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
+import { containHarm } from '../../harm/steps/contain-harm.ts';
 import type { MovedServer } from '../../names/moved-server.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason } from '../../names/reason.ts';
-import { containHarm } from '../harm/steps/contain-harm.ts';
+import { forLastTry } from '../failed-migrations/steps/last-try.ts';
+import { recordFailedDeparture } from '../failed-migrations/steps/record-departures.ts';
+import { awaitShutdown, stopGuest } from '../stop-and-start/steps/stop-guest.ts';
+import { failingInsteadOfWaiting } from '../stop-and-start/steps/without-waiting.ts';
 import { findGuests } from './find-guests.ts';
 import type { Guest, GuestMove } from './guest.ts';
-import { forLastTry } from './last-try.ts';
 import { formatLate, moveGuests } from './move-guests.ts';
 import { moveServer } from './move-server.ts';
 import type { DrainStepSettings } from './read-guests.ts';
-import { recordFailedDeparture } from './record-departures.ts';
-import { awaitShutdown, stopGuest } from './stop-guest.ts';
-import { failingInsteadOfWaiting } from './without-waiting.ts';
 
 interface DrainOptions {
   readonly settings: DrainStepSettings;

@@ -2,23 +2,23 @@
 
 import { formatCount } from '../../../../common/format.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { whyNotDisabledByUs } from '../../compute-service/steps/disable-and-enable.ts';
-import { askGuests } from '../../probe/steps/ask-host.ts';
-import { describeBlockingServers } from '../../state/describe-servers.ts';
+import { watchMs } from '../../harm/lost-servers/judge-servers.ts';
+import { whyHarmStopsRun } from '../../harm/steps/find-harm.ts';
+import { checkAfterWatchPeriod } from '../../harm/steps/review-servers.ts';
+import { whyNotDisabledByUs } from '../../machine/compute-service/steps/disable-and-enable.ts';
+import { whyCannotBeEmptied } from '../../machine/is-empty.ts';
+import { askGuests } from '../../machine/probes/steps/ask-host.ts';
+import { describeBlockingServers } from '../../obstacles/servers/describe-servers.ts';
 import { STALE_RECORDS } from '../../tables/stale-records.ts';
-import { watchMs } from '../harm/judge-servers.ts';
-import { whyHarmStopsRun } from '../harm/steps/find-harm.ts';
-import { checkAfterWatchPeriod } from '../harm/steps/review-servers.ts';
-import { whyCannotBeEmptied } from '../is-empty.ts';
+import { withLastTry } from '../failed-migrations/steps/last-try.ts';
+import { withFailedTargets } from '../failed-migrations/steps/record-departures.ts';
+import { withTargets } from '../targets/steps/migration-target.ts';
+import { readLastChoiceTargets } from '../targets/steps/record-arrivals.ts';
 import type { Guest } from './guest.ts';
 import { type GuestsFound, loadGuestsFound, storeGuestsFound } from './guests-found.ts';
-import { withLastTry } from './last-try.ts';
 import { selectLeastHarmful } from './least-harmful-first.ts';
-import { withTargets } from './migration-target.ts';
 import { whyUnassigned } from './parallel-settings.ts';
 import { awaitIdleGuests, type DrainStepSettings } from './read-guests.ts';
-import { readLastChoiceTargets } from './record-arrivals.ts';
-import { withFailedTargets } from './record-departures.ts';
 
 const SLOW_ANSWERS_MS = 5 * 60_000;
 

@@ -6,10 +6,10 @@
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Clients, StepScope } from '../../../../core/context.ts';
 import type { Fleet, Migration } from '../../../openstack/fleet/cloud.ts';
+import { isAtRest, outlastsDrain, whyCannotBeEmptied } from '../../machine/is-empty.ts';
+import { askGuests } from '../../machine/probes/steps/ask-host.ts';
 import type { Reason } from '../../names/reason.ts';
-import { askGuests } from '../../probe/steps/ask-host.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
-import { isAtRest, outlastsDrain, whyCannotBeEmptied } from '../is-empty.ts';
 import { readStaleRecords } from './check-stale-records.ts';
 
 type Needs = Readonly<Record<string, RebootNeed>>;

@@ -5,9 +5,9 @@ import { commandToRaise, findExcess } from '../../../openstack/fleet/above-capac
 import type { Fleet, Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { readResizeSources } from '../../../openstack/fleet/resize-sources.ts';
 import type { Reason } from '../../names/reason.ts';
-import { type DrainPolicy, decideDrain, preferenceOf } from '../drain-policy.ts';
-import { hasVeto } from '../drain-preference.ts';
-import { readFailedDepartures } from './record-departures.ts';
+import { type DrainPolicy, decideDrain, preferenceOf } from '../../obstacles/servers/drain-policy.ts';
+import { hasVeto } from '../../obstacles/servers/drain-preference.ts';
+import { readFailedDepartures } from '../failed-migrations/steps/record-departures.ts';
 
 type ByHypervisor = Record<string, Reason>;
 

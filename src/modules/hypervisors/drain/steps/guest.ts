@@ -3,7 +3,7 @@
 import { formatDuration } from '../../../../common/format.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { allowedMs } from '../../../openstack/fleet/bandwidth.ts';
-import { whyHarmStopsRun } from '../harm/steps/find-harm.ts';
+import { whyHarmStopsRun } from '../../harm/steps/find-harm.ts';
 import type { MigrateSettings } from '../migrate-settings.ts';
 
 /** Journals store this, so its fields keep their names. */

@@ -3,13 +3,13 @@
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import { findServiceOutage } from '../failed-departures.ts';
-import { containHarm } from '../harm/steps/contain-harm.ts';
-import { checkMovedServer } from './check-moved-server.ts';
-import { migrateCold } from './cold-migrate.ts';
+import { containHarm } from '../../harm/steps/contain-harm.ts';
+import { findServiceOutage } from '../failed-migrations/failed-departures.ts';
+import { checkMovedServer } from '../migration/steps/check-moved-server.ts';
+import { migrateCold } from '../migration/steps/cold-migrate.ts';
+import { liveMigrate } from '../migration/steps/live-migrate.ts';
+import { createSilenceCheck, findProbe, type Probe } from '../migration/steps/probe-server.ts';
 import type { GuestMove, MigrationOutcome } from './guest.ts';
-import { liveMigrate } from './live-migrate.ts';
-import { createSilenceCheck, findProbe, type Probe } from './probe-server.ts';
 
 type Ctx = Context<unknown>;
 

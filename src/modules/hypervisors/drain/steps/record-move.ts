@@ -2,11 +2,11 @@
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { StepOptions } from '../../../../core/engine/job.ts';
+import { describeStaleVolume } from '../../harm/describe-harm.ts';
+import { recordFirstGuest } from '../../harm/lost-servers/steps/first-guest.ts';
+import { watchServer } from '../../harm/steps/find-harm.ts';
+import type { MoveDetails } from '../../tables/journaled-moves.ts';
 import { LAST_MOVES, SERVER_MOVES, type ServerMove, withMove } from '../../tables/servers.ts';
-import { describeStaleVolume } from '../harm/describe-harm.ts';
-import { watchServer } from '../harm/steps/find-harm.ts';
-import { recordFirstGuest } from '../harm/steps/first-guest.ts';
-import type { MoveDetails } from '../journaled-moves.ts';
 import type { GuestMove } from './guest.ts';
 
 const VERBS = { live: 'Live-migrate', cold: 'Cold-migrate', stop: 'Shut down' };

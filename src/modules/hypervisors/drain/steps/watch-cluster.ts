@@ -2,7 +2,7 @@
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
-import { membersToWaitFor, whyMustWait } from '../cluster-members.ts';
+import { membersToWaitFor, whyMustWait } from '../../obstacles/servers/cluster-members.ts';
 import type { GuestMove, MoveScope } from './guest.ts';
 
 interface AwaitedMembers {

@@ -4,9 +4,9 @@ import { formatList } from '../../../../common/format.ts';
 import { beginSentence, joinClauses } from '../../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { ComputeService, NetworkAgent } from '../../../openstack/fleet/cloud.ts';
-import type { HostCheck } from '../../probe/check.ts';
-import type { HostBoot } from '../../probe/host-boot.ts';
-import type { HostState } from '../../probe/host-state.ts';
+import type { HostCheck } from '../../machine/probes/check.ts';
+import type { HostBoot } from '../../machine/probes/host-boot.ts';
+import type { HostState } from '../../machine/probes/host-state.ts';
 
 export interface ExpectedBoot {
   /** Id of the old boot, which must have ended. Absent after a maintenance, which need not include a reboot. */

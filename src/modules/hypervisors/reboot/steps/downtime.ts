@@ -2,16 +2,16 @@
 
 import type { StepScope } from '../../../../core/context.ts';
 import { whyTooLate } from '../../../../core/steps/maintenance-window.ts';
-import { scheduleOverdueMail } from '../../compute-service/steps/overdue-mail.ts';
-import type { Agreements } from '../../drain/drain-policy.ts';
 import { Drain } from '../../drain/steps/drain.ts';
+import { whyKernelIsStopped } from '../../harm/breakers/steps/stopped-kernels.ts';
+import { scheduleOverdueMail } from '../../machine/compute-service/steps/overdue-mail.ts';
+import { RolePrecautions } from '../../machine/roles/steps/role-precautions.ts';
 import type { MovedServer } from '../../names/moved-server.ts';
+import type { Agreements } from '../../obstacles/servers/drain-policy.ts';
 import { longestBootTimeout } from '../../options/boot-timeout.ts';
-import { RolePrecautions } from '../../roles/steps/role-precautions.ts';
-import { whyKernelIsStopped } from '../../state/steps/stopped-kernels.ts';
-import type { ReadyToDrain } from './check-result.ts';
-import type { PausedSystems } from './pause-other-systems.ts';
-import type { RebootBaseline } from './reboot-baseline.ts';
+import type { RebootBaseline } from '../boot-checks/steps/reboot-baseline.ts';
+import type { PausedSystems } from '../hold-off/steps/pause-other-systems.ts';
+import type { ReadyToDrain } from './readiness/check-result.ts';
 import type { RebootWork } from './reboot-work.ts';
 
 /** What the steps of the reboot need to know, and what they have changed and must undo at the end. */

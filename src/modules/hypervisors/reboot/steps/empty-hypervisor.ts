@@ -1,14 +1,18 @@
 /** Shuts the last servers of a hypervisor down. If its update cannot disturb them, that is installed first. */
 
 import { tryStep } from '../../../../core/steps/try-step.ts';
+import {
+  type FaultyUnits,
+  recordFaultyUnits,
+  recordStateBeforeReboot,
+} from '../../machine/probes/steps/ask-state.ts';
 import { asReason } from '../../names/reason.ts';
-import { type FaultyUnits, recordFaultyUnits, recordStateBeforeReboot } from '../../probe/steps/ask-state.ts';
-import { type ReadyToBoot, updateBesideGuests } from '../../update/steps/update-host.ts';
+import { type ReadyToBoot, updateBesideGuests } from '../../updates/install/steps/update-host.ts';
 import type { ExpectedHost } from '../boot-checks/post-reboot-checks.ts';
-import { recordUuid } from './check-reset.ts';
-import { confirmRebootIsPossible } from './confirm-reboot.ts';
 import type { Downtime } from './downtime.ts';
 import { stopRemainingServers } from './prepare-for-reboot.ts';
+import { confirmRebootIsPossible } from './readiness/confirm-reboot.ts';
+import { recordUuid } from './recovery/check-reset.ts';
 import { judgeUpdate, notRebooted, type Setback, toSetback } from './setback.ts';
 
 export interface Emptied {

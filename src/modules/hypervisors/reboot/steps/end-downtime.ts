@@ -1,16 +1,16 @@
 /** Returns a hypervisor to service, with or without a reboot, and undoes what was paused for it. */
 
 import { joinClauses } from '../../../../common/text/sentence.ts';
+import { withRoles } from '../../machine/roles/host-roles.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { formatChanges } from '../../names/package-changes.ts';
 import type { OutcomeCode, Reason } from '../../names/reason.ts';
 import { storeReason } from '../../names/reason.ts';
 import { Verdict } from '../../names/verdict.ts';
-import { withRoles } from '../../roles/host-roles.ts';
-import { describeOutcomeReason } from '../../state/describe-outcome.ts';
+import { describeOutcomeReason } from '../../obstacles/describe-outcome.ts';
+import { resumeOtherSystems } from '../hold-off/steps/pause-other-systems.ts';
 import type { HypervisorResult } from '../reboot-outcome.ts';
 import type { Downtime } from './downtime.ts';
-import { resumeOtherSystems } from './pause-other-systems.ts';
 import { recordFutileReboot } from './record-futile-reboot.ts';
 import {
   abandonDrain,

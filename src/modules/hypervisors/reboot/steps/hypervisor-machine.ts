@@ -3,14 +3,14 @@
 import type { StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { bootTimeoutOf } from '../../options/boot-timeout.ts';
-import type { ReadyToBoot } from '../../update/steps/update-host.ts';
+import type { ReadyToBoot } from '../../updates/install/steps/update-host.ts';
 import { verifyHost } from '../boot-checks/steps/verify-host.ts';
-import { recordEmptyReboot } from './check-reset.ts';
+import { renewPauses } from '../hold-off/steps/pause-other-systems.ts';
 import { type Downtime, hasStoppedServers, whyNewKernelIsStopped, whyTooLateToReboot } from './downtime.ts';
 import type { Emptied } from './empty-hypervisor.ts';
 import { guardHypervisorReboot } from './guard-hypervisor-reboot.ts';
-import { renewPauses } from './pause-other-systems.ts';
-import { recoverIfHung } from './recover-host.ts';
+import { recordEmptyReboot } from './recovery/check-reset.ts';
+import { recoverIfHung } from './recovery/recover-host.ts';
 import { failedReboot } from './setback.ts';
 import type { Machine } from './update-reboot-and-verify.ts';
 

@@ -4,18 +4,18 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { usualSpeed } from '../../../openstack/fleet/bandwidth.ts';
-import { whyNotDisabledByUs } from '../../compute-service/steps/disable-and-enable.ts';
-import { decideDrain } from '../../drain/drain-policy.ts';
 import type { Guest } from '../../drain/steps/guest.ts';
 import { formatLate } from '../../drain/steps/move-guests.ts';
 import { moveServer } from '../../drain/steps/move-server.ts';
 import { asGuest } from '../../drain/steps/read-guests.ts';
+import { whyNotDisabledByUs } from '../../machine/compute-service/steps/disable-and-enable.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
-import { readExclusions } from '../../state/steps/read-exclusions.ts';
+import { decideDrain } from '../../obstacles/servers/drain-policy.ts';
+import type { RoomMove } from '../../planner/reboot-plan.ts';
+import { readExclusions } from '../../planner/steps/read-exclusions.ts';
 import { BANDWIDTH } from '../../tables/bandwidth.ts';
 import { currentClaim } from '../../tables/claims.ts';
-import type { RoomMove } from '../plan/reboot-plan.ts';
 import { type Downtime, whyTooLateToReboot } from './downtime.ts';
 
 /** The result of a step, so journals store it. */

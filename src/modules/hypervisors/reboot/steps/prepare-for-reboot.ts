@@ -2,10 +2,10 @@
 
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
-import { confirmRebootIsPossible } from './confirm-reboot.ts';
+import { pauseOtherSystems } from '../hold-off/steps/pause-other-systems.ts';
 import { type Downtime, whyTooLateToReboot } from './downtime.ts';
 import { makeRoomForDrain } from './make-room.ts';
-import { pauseOtherSystems } from './pause-other-systems.ts';
+import { confirmRebootIsPossible } from './readiness/confirm-reboot.ts';
 
 type Preparation = (downtime: Downtime) => Promise<Reason<ObstacleCode> | undefined>;
 

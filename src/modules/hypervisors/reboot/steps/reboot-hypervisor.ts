@@ -4,28 +4,28 @@
  */
 
 import { isCancelled } from '../../../../core/steps/try-step.ts';
-import { sendOutcomesOn } from '../../drain/owners/steps/send-outcomes.ts';
 import { asReason } from '../../names/reason.ts';
 import { Verdict } from '../../names/verdict.ts';
+import { sendOutcomesOn } from '../../notices/outcomes/steps/send-outcomes.ts';
+import type { RebootBaseline } from '../boot-checks/steps/reboot-baseline.ts';
 import type { HypervisorResult } from '../reboot-outcome.ts';
-import { assertConfigured } from './assert-configured.ts';
-import { checkHypervisor } from './check-hypervisor.ts';
+import { waitUntilDrainable } from '../wait-for-servers/steps/wait-until-drainable.ts';
 import { beginDowntime, type Downtime } from './downtime.ts';
 import { emptyHypervisor } from './empty-hypervisor.ts';
 import { returnAfterReboot, returnWithoutReboot } from './end-downtime.ts';
 import { hypervisorAsMachine } from './hypervisor-machine.ts';
-import { keepDisabled } from './keep-disabled.ts';
-import { notifyOfShutdowns } from './notify-of-plan.ts';
 import { prepareForReboot } from './prepare-for-reboot.ts';
-import type { RebootBaseline } from './reboot-baseline.ts';
+import { assertConfigured } from './readiness/assert-configured.ts';
+import { checkHypervisor } from './readiness/check-hypervisor.ts';
 import { type RebootWork, type RequestedReboot, toRebootWork } from './reboot-work.ts';
-import { recheckFixes } from './recheck-fixes.ts';
 import { recordOutcome } from './record-outcome.ts';
+import { keepDisabled } from './recovery/keep-disabled.ts';
+import { recheckFixes } from './recovery/recheck-fixes.ts';
 import { requestDecision } from './request-decision.ts';
 import { skipHypervisor } from './return-to-service.ts';
 import { takeOutOfService } from './take-out-of-service.ts';
+import { notifyOfShutdowns } from './tell-owners/notify-of-plan.ts';
 import { updateRebootAndVerify } from './update-reboot-and-verify.ts';
-import { waitUntilDrainable } from './wait-until-drainable.ts';
 
 /**
  * Always ends in a safe state. If the drain fails and all servers are intact, the hypervisor is enabled again at once.

@@ -4,12 +4,12 @@ import { CallError, messageOf, PermanentError } from '../../../../common/errors.
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { StepOptions } from '../../../../core/engine/job.ts';
-import { containHarm } from '../../drain/harm/steps/contain-harm.ts';
-import { endWatch } from '../../drain/harm/steps/watch-machine.ts';
+import { endWatch } from '../../harm/crashed-machines/steps/watch-machine.ts';
+import { containHarm } from '../../harm/steps/contain-harm.ts';
+import { COUNT_GUESTS } from '../../machine/probes/host-guests.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { type Reason, type StoredReason, storeReason } from '../../names/reason.ts';
 import { rebootKey } from '../../names/step-keys.ts';
-import { COUNT_GUESTS } from '../../probe/host-guests.ts';
 
 type Ctx = Context<{ readonly reboot: string }>;
 

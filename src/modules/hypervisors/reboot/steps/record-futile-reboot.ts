@@ -5,9 +5,9 @@ import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { Context } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import type { NeedSettings } from '../../options/need-options.ts';
-import { findNeed } from '../../state/steps/find-need.ts';
 import { detectFutileReboot, FUTILE_REBOOTS } from '../../tables/futile-reboots.ts';
 import { recordHypervisorChange } from '../../tables/steps/record-seen.ts';
+import { findNeed } from '../../updates/reboot-need/steps/find-need.ts';
 
 /** If a run is resumed later than this, a need may have arisen since the reboot, such as the next kernel. */
 const PROMPT_MS = 6 * HOUR_MS;

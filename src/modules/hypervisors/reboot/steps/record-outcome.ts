@@ -3,15 +3,15 @@
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { rebootKey } from '../../names/step-keys.ts';
 import { Verdict } from '../../names/verdict.ts';
-import { countNight } from '../../state/steps/count-night.ts';
-import { beginCheck } from '../../state/steps/record-evidence.ts';
+import { countNight } from '../../outlook/fleet/steps/count-night.ts';
 import { NIGHTS, nightOf, nightTable, type RebootEntry } from '../../tables/nights.ts';
 import { nextRebootRecord, REBOOTS, type RebootDurations } from '../../tables/reboots.ts';
 import { addNightEntry, findEntryKey } from '../../tables/steps/add-night-entry.ts';
 import { UPDATED_HOSTS } from '../../tables/updates.ts';
+import { beginCheck } from '../../updates/patched/steps/record-evidence.ts';
+import type { RebootBaseline } from '../boot-checks/steps/reboot-baseline.ts';
 import type { HypervisorResult } from '../reboot-outcome.ts';
 import { rebootEntry, rebootStory, selectStepsFor } from '../reboot-story.ts';
-import type { RebootBaseline } from './reboot-baseline.ts';
 
 type WorkResult = Omit<HypervisorResult, 'name'>;
 type StateBefore = Pick<RebootBaseline, 'bootId' | 'next' | 'errors'> &

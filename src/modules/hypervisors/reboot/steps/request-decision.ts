@@ -2,7 +2,7 @@
 
 import type { Context } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import { failingDrainsMail } from '../../drain/decision-mails.ts';
+import { failingDrainsMail } from '../../drain/failed-migrations/decision-mails.ts';
 import type { StoredReason } from '../../names/reason.ts';
 import type { OwnerSettings } from '../../options/owner-options.ts';
 import { recordDecisionRequest, wasDecisionRequested } from '../../tables/decision-requests.ts';

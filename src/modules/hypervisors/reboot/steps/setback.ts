@@ -6,7 +6,7 @@ import { FROZEN } from '../../../../core/engine/errors.ts';
 import type { TriedStep } from '../../../../core/steps/try-step.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
-import type { ReadyToBoot, UpdateResult } from '../../update/steps/update-host.ts';
+import type { ReadyToBoot, UpdateResult } from '../../updates/install/steps/update-host.ts';
 
 /** The machine was not rebooted, and can return to service. If that fails, the run is resumed at the step of `error`. */
 interface NotRebooted {

@@ -2,16 +2,16 @@
 
 import type { StepScope } from '../../../../core/engine/job.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import { disableInNova } from '../../compute-service/steps/disable-and-enable.ts';
 import { checkStaleRecords } from '../../drain/steps/check-stale-records.ts';
-import { storeWait } from '../../drain/steps/wait-for-servers.ts';
+import { disableInNova } from '../../machine/compute-service/steps/disable-and-enable.ts';
 import { Verdict } from '../../names/verdict.ts';
-import { downloadUpdates } from '../../update/steps/install-updates.ts';
+import { downloadUpdates } from '../../updates/install/steps/install-updates.ts';
 import type { HypervisorResult } from '../reboot-outcome.ts';
-import { whyChangedSince } from './check-hypervisor.ts';
-import type { MustWait, ReadyToDrain } from './check-result.ts';
+import { storeWait } from '../wait-for-servers/steps/wait-for-servers.ts';
 import { whyTooLateToReboot } from './downtime.ts';
-import { queueForDrain } from './queue-for-drain.ts';
+import { whyChangedSince } from './readiness/check-hypervisor.ts';
+import type { MustWait, ReadyToDrain } from './readiness/check-result.ts';
+import { queueForDrain } from './readiness/queue-for-drain.ts';
 import type { RebootWork } from './reboot-work.ts';
 import { recordOutcome } from './record-outcome.ts';
 import { enableWithoutReboot, skipHypervisor } from './return-to-service.ts';

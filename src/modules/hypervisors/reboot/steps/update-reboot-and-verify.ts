@@ -3,17 +3,17 @@
 import { codeOf } from '../../../../common/errors.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import { failingInsteadOfWaiting } from '../../drain/steps/without-waiting.ts';
+import { failingInsteadOfWaiting } from '../../drain/stop-and-start/steps/without-waiting.ts';
+import type { HostCheck } from '../../machine/probes/check.ts';
+import type { RolePrecautions } from '../../machine/roles/steps/role-precautions.ts';
 import { codeOfEarlierObstacle } from '../../names/earlier-releases.ts';
 import type { PackageChange } from '../../names/package-changes.ts';
 import { asReason, loadReason } from '../../names/reason.ts';
-import type { HostCheck } from '../../probe/check.ts';
-import type { RolePrecautions } from '../../roles/steps/role-precautions.ts';
-import type { HostToUpdate } from '../../update/steps/list-packages.ts';
-import type { HostUpdateSettings } from '../../update/steps/run-site-update.ts';
-import { type ReadyToBoot, updateHost } from '../../update/steps/update-host.ts';
-import { verifyFixes } from '../../update/steps/verify-fixes.ts';
-import { type ReadinessSettings, whyNotReadyNow } from './readiness.ts';
+import type { HostToUpdate } from '../../updates/install/steps/list-packages.ts';
+import type { HostUpdateSettings } from '../../updates/install/steps/run-site-update.ts';
+import { type ReadyToBoot, updateHost } from '../../updates/install/steps/update-host.ts';
+import { verifyFixes } from '../../updates/required-fixes/steps/verify-fixes.ts';
+import { type ReadinessSettings, whyNotReadyNow } from './readiness/readiness.ts';
 import { type RebootGuard, rebootMachine } from './reboot.ts';
 import {
   type FailedReboot,

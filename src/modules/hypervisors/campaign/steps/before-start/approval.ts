@@ -5,9 +5,9 @@ import { quoteReason } from '../../../../../common/text/no-reason.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import { effectsOn } from '../../../drain/drain-effects.ts';
-import type { DrainPolicy } from '../../../drain/drain-policy.ts';
+import type { DrainPolicy } from '../../../obstacles/servers/drain-policy.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
-import { policyOfPlan } from '../../../reboot/plan/reboot-plan.ts';
+import { policyOfPlan } from '../../../planner/reboot-plan.ts';
 import type { StartCheck } from './start-check.ts';
 
 const LISTED_SERVERS = 30;

@@ -1,5 +1,5 @@
 /** Check before a hypervisor: the cloud is as healthy as it was when the campaign began. */
-import { whyUnhealthy } from '../../../health/steps/await-health.ts';
+import { whyUnhealthy } from '../../../harm/cloud-health/steps/await-health.ts';
 import { isDrainedNow, type StartCheck } from './start-check.ts';
 
 export const healthCheck: StartCheck = {

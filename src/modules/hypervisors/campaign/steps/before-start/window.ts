@@ -1,10 +1,10 @@
 /** Check before a hypervisor: it will be back before the maintenance window closes, judging by the latest reboots. */
 
-import { predictSeconds } from '../../../reboot/plan/prediction.ts';
-import { whyNotInWindow } from '../../../reboot/plan/start-limits.ts';
+import { predictSeconds } from '../../../planner/prediction.ts';
+import { whyNotInWindow } from '../../../planner/start-limits.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
-import { startLimitsOf } from '../../campaign-rules.ts';
-import { readStartLimits } from '../read-start-limits.ts';
+import { startLimitsOf } from '../../planning/campaign-rules.ts';
+import { readStartLimits } from '../../planning/steps/read-start-limits.ts';
 import type { StartCheck } from './start-check.ts';
 
 export const windowCheck: StartCheck = {

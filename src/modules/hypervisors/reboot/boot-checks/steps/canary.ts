@@ -6,7 +6,7 @@ import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { poll, pollUntil } from '../../../../../core/steps/pause.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
-import { disableAgain, enableAgain } from '../../steps/re-disable.ts';
+import { disableAgain, enableAgain } from '../../steps/recovery/re-disable.ts';
 
 type Canary = NonNullable<RebootSettings['canary']>;
 

@@ -6,10 +6,10 @@ import { serverName } from '../../../../../common/names.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import { parseInstants } from '../../../../../common/time/instant.ts';
 import type { Context } from '../../../../../core/context.ts';
-import { describeDisabled, ownReason } from '../../../compute-service/disable-reason.ts';
-import { unlessCausedByUser } from '../../../drain/harm/judge-servers.ts';
+import { unlessCausedByUser } from '../../../harm/lost-servers/judge-servers.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
-import { disableAgain, enableAgain } from '../../steps/re-disable.ts';
+import { describeDisabled, ownReason } from '../../../tables/disable-reason.ts';
+import { disableAgain, enableAgain } from '../../steps/recovery/re-disable.ts';
 
 /** Journals store the values, so only the names may change. */
 const Health = { healthy: 'well', unhealthy: 'sick', disabledByOthers: 'theirs' } as const;

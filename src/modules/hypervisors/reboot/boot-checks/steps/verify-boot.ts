@@ -7,12 +7,12 @@ import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { pollUntil } from '../../../../../core/steps/pause.ts';
 import { CLOUD_UNAVAILABLE } from '../../../../openstack/fleet/no-cloud.ts';
+import type { HostCheck } from '../../../machine/probes/check.ts';
+import type { HostBoot } from '../../../machine/probes/host-boot.ts';
+import { acceptCommand } from '../../../machine/probes/steps/accepted-differences.ts';
+import { askBoot } from '../../../machine/probes/steps/ask-host.ts';
 import { CHECKS_FAILED } from '../../../names/reason.ts';
 import { checksKey } from '../../../names/step-keys.ts';
-import type { HostCheck } from '../../../probe/check.ts';
-import type { HostBoot } from '../../../probe/host-boot.ts';
-import { acceptCommand } from '../../../probe/steps/accepted-differences.ts';
-import { askBoot } from '../../../probe/steps/ask-host.ts';
 import type { VerificationDetails } from '../../reboot-story.ts';
 import {
   type BootReply,

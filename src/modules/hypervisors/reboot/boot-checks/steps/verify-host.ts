@@ -4,16 +4,16 @@ import { messageOf } from '../../../../../common/errors.ts';
 import { parseInstants } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Json } from '../../../../../core/engine/job.ts';
-import { ownReason, writeHowToEnable } from '../../../compute-service/disable-reason.ts';
-import { beginWatch, resumeWatch } from '../../../drain/harm/steps/watch-machine.ts';
+import { beginWatch, resumeWatch } from '../../../harm/crashed-machines/steps/watch-machine.ts';
+import type { HostCheck } from '../../../machine/probes/check.ts';
+import type { HostBoot } from '../../../machine/probes/host-boot.ts';
+import { checkLibvirt } from '../../../machine/probes/host-capacity.ts';
+import { checkState } from '../../../machine/probes/host-state.ts';
+import { readAccepted } from '../../../machine/probes/steps/accepted-differences.ts';
+import { askGuests } from '../../../machine/probes/steps/ask-host.ts';
+import { askChecks, askState } from '../../../machine/probes/steps/ask-state.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
-import type { HostCheck } from '../../../probe/check.ts';
-import type { HostBoot } from '../../../probe/host-boot.ts';
-import { checkLibvirt } from '../../../probe/host-capacity.ts';
-import { checkState } from '../../../probe/host-state.ts';
-import { readAccepted } from '../../../probe/steps/accepted-differences.ts';
-import { askGuests } from '../../../probe/steps/ask-host.ts';
-import { askChecks, askState } from '../../../probe/steps/ask-state.ts';
+import { ownReason, writeHowToEnable } from '../../../tables/disable-reason.ts';
 import {
   addAgentHeartbeats,
   addHeartbeat,

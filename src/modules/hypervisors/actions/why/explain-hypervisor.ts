@@ -1,0 +1,91 @@
+/** Answers `why` for a hypervisor that a job has seen or a person has claimed. */
+
+import { quoteReason } from '../../../../common/text/no-reason.ts';
+import { type ExplainEngine, noteOf, withReport, withRunNote } from '../../../../core/actions/explain.ts';
+import { presentReport } from '../../../../core/actions/why-report.ts';
+import type { SubjectNote } from '../../../../core/engine/runs/records.ts';
+import type { ReportSection } from '../../../../core/reports/report.ts';
+import { toSentences } from '../../../../core/reports/text.ts';
+import { findHypervisor } from '../../names/find-hypervisor.ts';
+import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
+import { describeNotified, describePlannedRestarts } from '../../obstacles/servers/describe-restarts.ts';
+import { expectedBy } from '../../outlook/fleet/fleet-outlook.ts';
+import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
+import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
+import { parseForecastTimes } from '../../tables/forecasts.ts';
+import { listClaims, type ShownClaim } from '../claims.ts';
+import { explainHypervisor } from './explain-state.ts';
+
+/** Explains `hypervisor hv19`, or its name alone. */
+export async function whyHypervisor(
+  engine: ExplainEngine,
+  words: string,
+  view: FleetView,
+): Promise<SubjectNote | undefined> {
+  const typed = words.trim().replace(/^hypervisor\s+/, '');
+  const found = findHypervisor(typed, [...view.observed.keys()]);
+  const name = typeof found === 'string' ? found : typed;
+  const subject = `hypervisor ${name}`;
+  const latestNote = await engine.runs.why(subject);
+  const status = view.hypervisors.find((candidate) => candidate.name === name);
+  const claim = (await listClaims(engine.control, view.now)).find(({ hypervisor }) => hypervisor === name);
+  // If no job has seen the hypervisor, a claim is all that is known.
+  if (status === undefined) return claim && withRunNote(toClaimNote(claim), latestNote);
+
+  const { seen, reboot } = view.observed.get(name)!;
+  const explanation = explainHypervisor({
+    status,
+    seen,
+    reboot,
+    latestNote: latestNote && (await readDetailedNote(engine, status, latestNote)),
+    earlierNotes: await engine.runs.earlierNotes(subject),
+    expectedBy: expectedBy(status, view.forecast && parseForecastTimes(view.forecast), view.now),
+    now: view.now,
+    zone: view.zone,
+  });
+  if (claim === undefined) return withComingRestarts(explanation, status, view);
+  // The state is another one if something more urgent than the claim is the matter.
+  if (status.state === 'claimed') return { ...explanation, ...toClaimNote(claim), isCurrent: true };
+  const text = `${quoteReason(`${claim.by} has claimed this hypervisor`, claim.reason)}.`;
+  return withSection(explanation, { key: 'claim', text }, view.zone);
+}
+
+function toClaimNote({ hypervisor, by, reason, since, until }: ShownClaim): SubjectNote {
+  const subject = `hypervisor ${hypervisor}`;
+  // A claim has no run, so its operator is shown as the author of the note.
+  return noteOf({ run: by, at: since }, { subject, verdict: 'claimed', why: reason, since, until });
+}
+
+function withSection(explanation: SubjectNote, section: ReportSection, zone: string): SubjectNote {
+  const { headline, sections } = presentReport(explanation);
+  return withReport(explanation, { headline, sections: [...sections, section] }, zone);
+}
+
+/** Names the servers that will be restarted, unless an obstacle does. They stop being one once their time has come. */
+function withComingRestarts(
+  explanation: SubjectNote,
+  { name, obstacles }: HypervisorStatus,
+  { restarts, zone }: FleetView,
+): SubjectNote {
+  const coming = restarts.find(({ hypervisor }) => hypervisor === name);
+  if (coming === undefined || obstacles.some(({ code }) => code === 'restart-planned')) return explanation;
+  const text = toSentences(describePlannedRestarts(coming), describeNotified(coming));
+  return withSection(explanation, { key: 'restarts', text }, zone);
+}
+
+/**
+ * Prefers the note of the run that is waiting for the hypervisor or has failed on it, because that note has the details.
+ * The latest note may be a shorter one that a campaign has written since.
+ */
+async function readDetailedNote(
+  { runs }: ExplainEngine,
+  { label, run }: HypervisorStatus,
+  latest: SubjectNote,
+): Promise<SubjectNote> {
+  const mayBeShortened =
+    label === 'blocked' || (label === 'failed' && latest.note.verdict === NEEDS_ATTENTION);
+  if (run === undefined || !mayBeShortened) return latest;
+  const notes = (await runs.getWithoutChildren(run))?.notes ?? [];
+  const note = notes.find(({ subject }) => subject === latest.note.subject);
+  return note === undefined ? latest : { ...latest, run, note };
+}

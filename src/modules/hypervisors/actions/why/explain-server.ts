@@ -1,0 +1,159 @@
+/** Answers `why` for a server: where it is, what is in its way, and what Nightshift has done to it. */
+
+import { plainName } from '../../../../common/names.ts';
+import { compareText } from '../../../../common/text/compare-text.ts';
+import { asSentence } from '../../../../common/text/sentence.ts';
+import { toIso } from '../../../../common/time/instant.ts';
+import { type ExplainEngine, noteOf, withReport } from '../../../../core/actions/explain.ts';
+import type { SubjectNote } from '../../../../core/engine/runs/records.ts';
+import type { ReportSection } from '../../../../core/reports/report.ts';
+import { readColumn } from '../../../../core/reports/sheet.ts';
+import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
+import { describeVerdict } from '../../../../core/reports/verdicts.ts';
+import { nameDevice } from '../../../openstack/fleet/pinned.ts';
+import { datedLossItem } from '../../harm/lost-servers/describe-losses.ts';
+import { readLists } from '../../notices/clients/read-lists.ts';
+import { describeList } from '../../notices/mails/describe-list.ts';
+import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
+import { describeMove } from '../../tables/servers.ts';
+import { LOST_SERVERS } from '../../tables/watched-servers.ts';
+import { findServers, type KnownServer } from '../servers.ts';
+
+const MAX_SERVERS_SHOWN = 10;
+/** The start of an id, as tables print it: `server b318…`. */
+const SHORT_ID = /^server\s+([\w-]{4,})…?$/;
+
+/** Answers `why` for the name, the id or the short id of a server. Several servers can have the same name. */
+export async function whyServer(
+  engine: ExplainEngine,
+  words: string,
+  view: FleetView,
+): Promise<SubjectNote | undefined> {
+  const matches = await matchServers(engine, words.trim());
+  const [server] = matches.servers;
+  if (server === undefined) return undefined;
+  return matches.total > 1 ? describeAmbiguity(server, matches) : explainServer(engine, server, view);
+}
+
+interface ServerMatches {
+  readonly servers: readonly KnownServer[];
+  readonly total: number;
+  /** Set if the servers were matched by the start of their id. */
+  readonly idPrefix?: string;
+}
+
+async function matchServers({ control }: ExplainEngine, words: string): Promise<ServerMatches> {
+  const nameOrId = words.replace(/^server\s+/, '');
+  const exact = await findServers(
+    control,
+    ({ id, name }) => id === nameOrId || name === nameOrId,
+    MAX_SERVERS_SHOWN,
+  );
+  const idPrefix = SHORT_ID.exec(words)?.[1];
+  if (exact.total > 0 || idPrefix === undefined) return exact;
+  return {
+    ...(await findServers(control, ({ id }) => id.startsWith(idPrefix), MAX_SERVERS_SHOWN)),
+    idPrefix,
+  };
+}
+
+function describeAmbiguity(first: KnownServer, { servers, total, idPrefix }: ServerMatches): SubjectNote {
+  const name = plainName(first.name);
+  const shared = idPrefix === undefined ? `are called ${name}` : `have an ID that starts with ${idPrefix}`;
+  const why = `${total} servers ${shared}. To ask about one of them, use its ID:`;
+  const locations = servers.map(
+    ({ id, project, projectId, hypervisor }) =>
+      `${id} is in project ${plainName(project ?? projectId)}, on ${hypervisor}.`,
+  );
+  const note = { subject: `server ${idPrefix ?? name}`, verdict: 'ambiguous', why };
+  return { ...noteOf(sourceOfNote(first), note), present: [why, ...locations] };
+}
+
+function sourceOfNote({ moves, seenAt }: KnownServer): Pick<SubjectNote, 'run' | 'at'> {
+  return { run: moves.at(-1)?.run ?? '', at: toIso(seenAt) ?? '' };
+}
+
+async function explainServer(
+  engine: ExplainEngine,
+  server: KnownServer,
+  view: FleetView,
+): Promise<SubjectNote> {
+  const { control, runs } = engine;
+  const name = plainName(server.name);
+  const latestNote = await runs.why(`server ${server.name}`);
+  const status = view.hypervisors.find((host) => host.name === server.hypervisor);
+  const obstacles = (status?.obstacles ?? [])
+    .filter((obstacle) => obstacle.server?.id === server.id)
+    .map(({ code, cause, nextStep, actions }) => ({ code, text: joinSentences([cause, nextStep]), actions }));
+  const isInTheWay = obstacles.length > 0;
+  const waitingRunId = isInTheWay ? status?.run : undefined;
+  const ownersAnswer = waitingRunId === undefined ? '' : await describeAnswer(runs, server, waitingRunId);
+  const why = `${name} was last seen on ${server.hypervisor}${isInTheWay ? ', where it is in the way of a reboot' : ''}.`;
+  const outage = await control.row(LOST_SERVERS, server.id);
+  const sections = [
+    ...(outage ? [{ key: 'lost', items: [datedLossItem(outage)] }] : []),
+    { key: 'obstacles', items: obstacles },
+    { key: 'place', text: joinSentences([ownersAnswer, ...listRemarks(server, { isInTheWay })]) },
+    ...(await describeWhatOwnerSees(engine, server.id, view)),
+  ];
+  const baseNote =
+    latestNote ?? noteOf(sourceOfNote(server), { subject: `server ${name}`, verdict: 'found', why });
+  return {
+    ...withReport(baseNote, { headline: why, sections }, view.zone),
+    history: listHistory(server, latestNote),
+  };
+}
+
+function listRemarks(
+  { pinned: device, moves, seenAt }: KnownServer,
+  { isInTheWay }: { isInTheWay: boolean },
+): ReportText[] {
+  return [
+    device === undefined || isInTheWay ? '' : `It cannot be live-migrated (${nameDevice(device)}).`,
+    moves.length === 0 ? 'Nightshift has no record of moving or stopping this server.' : '',
+    seenAt === undefined ? '' : reportText`Its place was last checked on ${{ at: seenAt }}.`,
+  ];
+}
+
+/** The newest event comes first. */
+function listHistory({ moves }: KnownServer, latest: SubjectNote | undefined): SubjectNote['history'] {
+  const events = moves.map((move) => ({ at: toIso(move.endedAt), text: describeMove(move), run: move.run }));
+  if (latest !== undefined)
+    events.push({ at: latest.at, text: describeVerdict(latest.note), run: latest.run });
+  return events.toSorted((a, b) => compareText(b.at, a.at));
+}
+
+/** What the page behind its owner's links says about the server. */
+async function describeWhatOwnerSees(
+  engine: Pick<ExplainEngine, 'control' | 'runs'>,
+  serverId: string,
+  { now, zone, site }: FleetView,
+): Promise<ReportSection[]> {
+  const list = await readLists(engine, (_, id) => id === serverId, now, site);
+  const items = describeList(
+    list.map(({ entry }) => entry),
+    zone,
+  ).map(({ kind, heading, servers }) => ({
+    code: kind,
+    text: joinSentences([`${heading}.`, servers[0]?.text ?? '']),
+  }));
+  return items.length === 0 ? [] : [{ key: 'owner', title: 'What its owner sees', items }];
+}
+
+/**
+ * Reads the owner's answer from the table in the note of the run that is waiting for the server. That table has only the
+ * names of servers, so the result is empty if the name occurs twice.
+ */
+async function describeAnswer(
+  runs: ExplainEngine['runs'],
+  { name, hypervisor }: KnownServer,
+  waitingRunId: string,
+): Promise<string> {
+  const run = await runs.getWithoutChildren(waitingRunId);
+  const sheet = run?.notes.find(({ subject }) => subject === `hypervisor ${hypervisor}`)?.sheet;
+  if (sheet === undefined) return '';
+  const row = readColumn(sheet, 'server').indexOf(name);
+  const isNameUnique = row === readColumn(sheet, 'server').lastIndexOf(name);
+  const answer = readColumn(sheet, 'answer')[row];
+  return isNameUnique && typeof answer === 'string' ? asSentence(answer) : '';
+}

@@ -1,0 +1,161 @@
+/** Describes the present state of a machine for `why`, with its obstacles and their next steps. */
+
+import { asSentence } from '../../../../common/text/sentence.ts';
+import { DAY_MS } from '../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import { evidenceSection } from '../../../../core/actions/why-report.ts';
+import type { Note } from '../../../../core/engine/job.ts';
+import type { ReportSection, StructuredReport } from '../../../../core/reports/report.ts';
+import { withoutColumn } from '../../../../core/reports/sheet.ts';
+import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
+import { describeVerdict } from '../../../../core/reports/verdicts.ts';
+import {
+  displayedLabel,
+  type HypervisorStatus,
+  type MachineStatus,
+} from '../../outlook/fleet/hypervisor-status.ts';
+import { describeAge, mergeAlike } from '../../outlook/fleet/obstructed.ts';
+import type { SeenHypervisor } from '../../tables/last-seen.ts';
+
+export interface StateFacts {
+  readonly status: HypervisorStatus;
+  readonly seen: SeenHypervisor;
+  /** The day by which the campaign should have rebooted it. */
+  readonly expectedBy?: EpochMs | undefined;
+  readonly now: EpochMs;
+  readonly zone: string;
+}
+
+const STATE_PHRASES: Readonly<Record<HypervisorStatus['label'], string>> = {
+  failed: 'has failed and needs attention',
+  down: 'is down',
+  unknown: 'is in an unknown state',
+  'in-progress': 'is in progress',
+  'in-maintenance': 'is in maintenance',
+  blocked: 'needs a reboot but is blocked',
+  skipped: 'is skipped',
+  disabled: 'is disabled',
+  'needs-update': 'needs an update',
+  'needs-reboot': 'needs a reboot',
+  rebooted: 'is patched',
+  'up-to-date': 'is patched',
+};
+
+export function describeState(status: MachineStatus): string {
+  const phrase = isPlanned(status)
+    ? 'needs a reboot, and is waiting for its turn'
+    : STATE_PHRASES[displayedLabel(status)];
+  return `${status.name} ${phrase}.`;
+}
+
+/** The label "skipped" also covers a hypervisor that a later campaign takes by itself, unless somebody has claimed it. */
+function isPlanned({ label, obstacles }: MachineStatus): boolean {
+  const endsByItself = obstacles.every(({ who, code }) => who === 'nobody' && code !== 'claimed');
+  return label === 'skipped' && obstacles.length > 0 && endsByItself;
+}
+
+/** `note` comes from the run that is responsible for the present state. It may have a table of servers and evidence. */
+export function describePresentState(facts: StateFacts, note: Note | undefined): StructuredReport {
+  const { status } = facts;
+  const state = describeState(status);
+  const isWaitingForServers = note?.verdict === 'waits' && note.until !== undefined;
+  const parts = isWaitingForServers ? describeWhileWaiting(facts, note) : describeWhileNotWaiting(facts);
+  const sheet = note?.sheet && parts.repeatedColumns.reduce(withoutColumn, note.sheet);
+  const { checkedAt } = parts;
+  return {
+    headline: status.obstacles.length > 0 ? state : `${state} ${asSentence(status.why)}`,
+    sections: [
+      ...parts.obstacles,
+      { key: 'remarks', text: joinSentences(parts.remarks) },
+      { key: 'servers', sheet },
+      { key: 'details', items: (note?.lines ?? []).map((text) => ({ text })) },
+      evidenceSection(note?.evidence),
+      {
+        key: 'checked',
+        text:
+          checkedAt === undefined
+            ? undefined
+            : reportText`Nightshift last checked this on ${{ at: checkedAt }}.`,
+      },
+    ],
+  };
+}
+
+interface StateParts {
+  readonly obstacles: readonly ReportSection[];
+  readonly remarks: readonly ReportText[];
+  /** The columns of the note's table of servers that would only repeat the obstacles. */
+  readonly repeatedColumns: readonly string[];
+  readonly checkedAt?: EpochMs;
+}
+
+const COLUMNS_IN_OBSTACLES = ['notified', 'from'];
+
+/** The run's note already says that the hypervisor is disabled, and gives the commands to record an owner's answer. */
+function describeWhileWaiting(facts: StateFacts, note: Note): StateParts {
+  const { status, now } = facts;
+  const remarks = listRemarks(facts);
+  // Runs of earlier releases recorded their servers only in the note, so their obstacles lack the cause.
+  const lacksCauses = status.obstacles.every(({ code }) => code === 'unexplained');
+  if (lacksCauses)
+    return {
+      obstacles: [{ key: 'wait', text: describeVerdict(note) }],
+      remarks,
+      repeatedColumns: ['notified'],
+    };
+  return {
+    obstacles: obstacleSections(withoutActions(status), now),
+    remarks,
+    repeatedColumns: COLUMNS_IN_OBSTACLES,
+  };
+}
+
+function describeWhileNotWaiting(facts: StateFacts): StateParts {
+  const { status, now } = facts;
+  return {
+    obstacles: obstacleSections(status, now),
+    remarks: [...remarkIfDisabled(facts), ...listRemarks(facts)],
+    repeatedColumns: COLUMNS_IN_OBSTACLES,
+    checkedAt: status.label === 'failed' ? undefined : status.obstacles[0]?.checkedAt,
+  };
+}
+
+function remarkIfDisabled({ status: { label, obstacles }, seen }: StateFacts): string[] {
+  const isAlreadyMentioned =
+    label === 'disabled' ||
+    label === 'failed' ||
+    obstacles.some(({ code }) => code === 'disabled' || code === 'disabled-after-loss');
+  if (seen.disabled === undefined || isAlreadyMentioned) return [];
+  return ['It is disabled in Nova, so no new servers are placed on it.'];
+}
+
+function listRemarks({ status: { roles }, expectedBy }: StateFacts): ReportText[] {
+  const remarks: ReportText[] = [];
+  if (expectedBy !== undefined)
+    remarks.push(reportText`The campaign is expected to reboot it by ${{ day: expectedBy }}.`);
+  if (roles !== undefined) remarks.push(`Host roles: ${roles}.`);
+  return remarks;
+}
+
+function withoutActions(status: HypervisorStatus): HypervisorStatus {
+  return { ...status, obstacles: status.obstacles.map((obstacle) => ({ ...obstacle, actions: [] })) };
+}
+
+/** Every obstacle with its next step, and its age unless it is new or as old as the need for a reboot. */
+export function obstacleSections(
+  { name, obstacles, unpatchedSince }: MachineStatus,
+  now: EpochMs,
+  noun = 'hypervisor',
+): ReportSection[] {
+  const obviousStarts = unpatchedSince === undefined ? [now] : [now, unpatchedSince];
+  const items = mergeAlike(obstacles).map(({ code, cause, since, nextStep, actions }) => {
+    const isAgeObvious = obviousStarts.some((at) => Math.abs(at - since) < DAY_MS / 2);
+    const age = isAgeObvious ? '' : reportText`This has been so since ${{ day: since }}.`;
+    return { code, text: joinSentences([cause, age, nextStep]), actions };
+  });
+  const age = describeAge({ names: [name], unpatchedSince }, now, noun);
+  return [
+    { key: 'obstacles', items },
+    { key: 'age', text: age },
+  ];
+}

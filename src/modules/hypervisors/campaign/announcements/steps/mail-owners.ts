@@ -1,0 +1,116 @@
+/** The two mails that a campaign sends to an owner: one about its plan, and one about the outcome of its night. */
+import type { StepScope } from '../../../../../core/context.ts';
+import { isCancelled, tryStep } from '../../../../../core/steps/try-step.ts';
+import { mailKey } from '../../../../openstack/fleet/owners.ts';
+import { mailAcceptedExceptions } from '../../../../openstack/owners/steps/mail-replies.ts';
+import type { EntryToMail } from '../../../notices/mails/steps/entry-to-mail.ts';
+import { type WrittenEntry, writeToOwners } from '../../../notices/mails/steps/write-to-owners.ts';
+import { findOutcomes } from '../../../notices/outcomes/steps/find-outcomes.ts';
+import { forgetOldNews, sendOwnerNews } from '../../../notices/outcomes/steps/send-outcomes.ts';
+import type { CampaignContext } from '../../../options/campaign-options.ts';
+import { readComingNights } from '../../../reboot/steps/readiness/read-last-resort.ts';
+import {
+  noteNotices,
+  notifyOfPlan,
+  type OpenRound,
+} from '../../../reboot/steps/tell-owners/notify-of-plan.ts';
+import { pendingNeeds } from '../../campaign-progress.ts';
+import type { CampaignPlan } from '../../planning/steps/plan-campaign.ts';
+import type { CampaignNight } from '../../steps/campaign-night.ts';
+import { findRestarts } from './announce-restarts.ts';
+
+/** Returns the names of the servers whose restarts it has announced. */
+export async function mailPlan(
+  ctx: CampaignContext,
+  plan: CampaignPlan,
+  openRound?: OpenRound,
+): Promise<string[]> {
+  const { owners } = ctx.options;
+  const label = 'Confirm accepted exceptions';
+  if (owners?.otherwise === 'restart')
+    await tryStep(() =>
+      ctx.step('confirm accepted exceptions', { effect: 'idempotent', added: true, label }, (scope) =>
+        mailAcceptedExceptions(ctx, scope),
+      ),
+    );
+  const hasRestarts = plan.stopped === null && (plan.announcements?.length ?? 0) > 0;
+  const findExtraEntries = async (scope: StepScope): Promise<EntryToMail[]> => {
+    await forgetOldNews(ctx, scope);
+    if (owners === undefined) return [];
+    // Outcomes come first, because a new notice replaces the one that they follow.
+    const outcomes = await findOutcomes(ctx, scope);
+    return withRestarts(
+      outcomes,
+      hasRestarts ? await findRestarts(ctx, scope, { needs: plan.needs, deadline: plan.deadline }) : [],
+    );
+  };
+  try {
+    return listAnnounced(
+      await notifyOfPlan(ctx, plan, { work: 'reboot', findExtraEntries, openRound, hasDates: hasRestarts }),
+    );
+  } catch (error) {
+    // The campaign notices the cancellation again, and then writes its report.
+    if (isCancelled(error)) return [];
+    throw error;
+  }
+}
+
+/** Announces restarts for the servers that turned out tonight to be unable to leave, in the mail about the outcome. */
+export async function mailFurtherRestarts(ctx: CampaignContext, night: CampaignNight): Promise<void> {
+  const options = {
+    effect: 'idempotent',
+    disruptive: true,
+    label: 'Notify owners of planned restarts',
+  } as const;
+  const written = await tryStep(() =>
+    ctx.step('announce further restarts', options, async (scope) => {
+      const outcomes = await findNightOutcomes(ctx, scope, night.plan);
+      const restarts = await findRestarts(ctx, scope, {
+        needs: pendingNeeds(night),
+        deadline: night.plan.deadline,
+      });
+      // The other owners hear of their outcomes when the night is over.
+      const recipients = new Set(restarts.map(({ owner }) => mailKey(owner?.email ?? '')));
+      const isRecipient = ({ owner }: EntryToMail): boolean => recipients.has(mailKey(owner?.email ?? ''));
+      const renewed = new Set(restarts.map(({ entry }) => entry.server.id));
+      const outcomesToSendNow = outcomes.filter(
+        (news) => isRecipient(news) || renewed.has(news.entry.server.id),
+      );
+      return writeToOwners(ctx, scope, withRestarts(outcomesToSendNow, restarts));
+    }),
+  );
+  if (!written.ok) return ctx.note({ subject: 'owners', verdict: 'not told', why: written.error.message });
+  noteNotices(ctx, written.value);
+  night.announcedServers.push(...listAnnounced(written.value));
+}
+
+export function mailOutcomes(ctx: CampaignContext, plan: CampaignPlan): Promise<void> {
+  return sendOwnerNews(ctx, 'tell owners the outcome of the night', (scope) =>
+    findNightOutcomes(ctx, scope, plan),
+  );
+}
+
+/** After the last night of a round, no restart can be promised for the next one. */
+export async function findNightOutcomes(
+  ctx: CampaignContext,
+  scope: StepScope,
+  { needs = {} }: CampaignNight['plan'],
+  { isLastNight = false } = {},
+): Promise<EntryToMail[]> {
+  if (ctx.options.owners === undefined) return [];
+  const nights = isLastNight ? [] : (await readComingNights(ctx, scope)).nights;
+  const noticeHours = ctx.options.owners.noticeHours;
+  return findOutcomes(ctx, scope, { campaign: { hypervisors: Object.keys(needs), nights, noticeHours } });
+}
+
+/** A new date says by itself that the old one is off. */
+function withRestarts(outcomes: readonly EntryToMail[], restarts: readonly EntryToMail[]): EntryToMail[] {
+  const renewed = new Set(restarts.map(({ entry }) => entry.server.id));
+  const isReplaced = ({ entry }: EntryToMail): boolean =>
+    renewed.has(entry.server.id) && ['postponed', 'delayed', 'called-off'].includes(entry.kind);
+  return [...outcomes.filter((outcome) => !isReplaced(outcome)), ...restarts];
+}
+
+function listAnnounced(written: readonly WrittenEntry[]): string[] {
+  return written.flatMap(({ kind, name }) => (kind === 'restart' ? [name] : []));
+}

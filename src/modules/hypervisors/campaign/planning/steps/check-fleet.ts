@@ -1,0 +1,97 @@
+/** Asks each machine whether it needs a reboot, and whether it is ready for one. */
+
+import { whyNotArmed } from '../../../../../common/dry-run.ts';
+import { PermanentError } from '../../../../../common/errors.ts';
+import { joinClauses } from '../../../../../common/text/sentence.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import type { Fleet } from '../../../../openstack/fleet/cloud.ts';
+import { markOccupied } from '../../../drain/steps/find-occupied.ts';
+import { closeSupersededBreakers } from '../../../harm/breakers/steps/stopped-kernels.ts';
+import type { SiteCommands } from '../../../machine/roles/site-recipes.ts';
+import { findHypervisor } from '../../../names/find-hypervisor.ts';
+import { ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
+import { formatNoneChecked, noneChecked, notesOnUnchecked } from '../../../obstacles/unchecked.ts';
+import type { NeedSettings } from '../../../options/need-options.ts';
+import { overridesSiteOptions } from '../../../options/settings-fingerprints.ts';
+import { readSiteRules } from '../../../options/site-rules.ts';
+import { checkControllers } from '../../../reboot/steps/controllers/check-controllers.ts';
+import { examineMachines } from '../../../reboot/steps/readiness/readiness.ts';
+import { controllersOf } from '../../../tables/controllers.ts';
+import type { RebootNeed } from '../../../tables/reboot-need.ts';
+import { recordFleetCheck } from '../../../tables/steps/record-seen.ts';
+import { recordServers } from '../../../tables/steps/record-servers.ts';
+import { pruneEvidence } from '../../../updates/patched/steps/prune-evidence.ts';
+
+export interface FleetCheckSettings extends NeedSettings, SiteCommands {
+  /** The hypervisors to ask. An empty list means all. */
+  readonly hosts: readonly string[];
+  /** Refresh the package lists of the hypervisors for which the job is armed. A fleet check changes nothing else. */
+  readonly refresh?: boolean;
+  /** The command that lists the guests of a host. By default, it is that of the site's campaigns. */
+  readonly listDomains?: string;
+}
+
+/**
+ * Returns the needs by hypervisor name. It fails if a named hypervisor does not exist, or if none could be reached.
+ * Resuming the run then asks all of them again.
+ */
+export async function checkFleet(
+  ctx: Context<unknown>,
+  settings: FleetCheckSettings,
+  key = 'needs',
+): Promise<Readonly<Record<string, RebootNeed>>> {
+  const label = 'Ask each hypervisor whether it needs a reboot';
+  return ctx.step(key, { effect: 'read', timeoutMs: 30 * 60_000, label }, async (scope) => {
+    const at = scope.now().getTime();
+    const fleet = await ctx.cloud.fleet();
+    const allNames = fleet.hypervisors.map(({ name }) => name);
+    const needs = await askHypervisors(ctx, scope, fleet, settings);
+    // Only answers under the site's rules are stored. A run that overrides those asks the hypervisors a second time.
+    const needsBySiteRules = overridesSiteOptions(ctx, settings, 'need')
+      ? await askHypervisors(ctx, scope, fleet, { ...readSiteRules(ctx), hosts: settings.hosts })
+      : needs;
+    const controllers = controllersOf(ctx.optionsOf?.(ROLL_SERVICES_JOB), allNames);
+    const coversAll = settings.hosts.length === 0;
+    if (coversAll) await checkControllers(ctx, scope, controllers);
+    await recordFleetCheck(scope, { fleet, needs: needsBySiteRules, at });
+    if (ctx.acting && coversAll) await closeSupersededBreakers(scope, controllers);
+    await pruneEvidence(ctx, scope, [...allNames, ...controllers]);
+    await recordServers(ctx, scope, { fleet, at });
+    const failedChecks = noneChecked(needs);
+    const wasAnyChecked = failedChecks === undefined;
+    if (wasAnyChecked) return needs;
+    for (const note of notesOnUnchecked(failedChecks)) ctx.note(note);
+    throw new PermanentError(formatNoneChecked(failedChecks));
+  });
+}
+
+async function askHypervisors(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  fleet: Fleet,
+  settings: FleetCheckSettings,
+): Promise<Readonly<Record<string, RebootNeed>>> {
+  const names = resolveNames(
+    fleet.hypervisors.map(({ name }) => name),
+    settings.hosts,
+  );
+  const armed = fleet.hypervisors.filter(
+    ({ aggregates }) => whyNotArmed(ctx.armed, aggregates) === undefined,
+  );
+  const refreshed = new Set(settings.refresh ? armed.map(({ name }) => name) : []);
+  const { listDomains = readSiteRules(ctx).listDomains } = settings;
+  const needs = await examineMachines(ctx, scope, {
+    names,
+    refreshed,
+    settings: { ...settings, listDomains },
+  });
+  return markOccupied(ctx, scope, { fleet, needs, listDomains });
+}
+
+function resolveNames(allNames: readonly string[], wanted: readonly string[]): string[] {
+  if (wanted.length === 0) return [...allNames];
+  const matches = wanted.map((typed) => findHypervisor(typed, allNames));
+  const faults = matches.flatMap((match) => (typeof match === 'string' ? [] : [match.fault]));
+  if (faults.length > 0) throw new PermanentError(joinClauses(...faults));
+  return [...new Set(matches.filter((match) => typeof match === 'string'))];
+}

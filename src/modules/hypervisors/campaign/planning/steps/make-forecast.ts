@@ -1,0 +1,147 @@
+/** A forecast for the reboot campaign from the current state of the cloud. For use inside a step. */
+
+import { rootJobOf } from '../../../../../common/run-names.ts';
+import { DAY_MS } from '../../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../../common/time/instant.ts';
+import { firstStart, type SiteWindow, windowAt } from '../../../../../common/time/window.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
+import type { CampaignSite } from '../../../options/campaign-options.ts';
+import { overridesSiteOptions } from '../../../options/settings-fingerprints.ts';
+import { readConfiguredSite } from '../../../options/site.ts';
+import { claimedUntil, isSet, pausedUntil } from '../../../options/timetable.ts';
+import type { AdviceFacts } from '../../../outlook/advice/describe-advice.ts';
+import { earliestDueDates } from '../../../outlook/deadlines/deadline-outlook.ts';
+import type { FleetView } from '../../../outlook/fleet/fleet-view.ts';
+import type { Obstructed } from '../../../outlook/fleet/obstructed.ts';
+import { readViewInStep } from '../../../outlook/fleet/steps/read-view.ts';
+import { describeCampaignForecast } from '../../../outlook/forecast/describe-forecast.ts';
+import { dailyStarts, HORIZON_DAYS } from '../../../outlook/forecast/scenario.ts';
+import type { RebootPlanInput } from '../../../planner/reboot-plan.ts';
+import { findRoundStart, readOpenRound } from '../../../tables/announced-rounds.ts';
+import { FORECASTS, type StoredForecast } from '../../../tables/forecasts.ts';
+import { computeForecast } from './compute-forecast.ts';
+import { listRebooting, readForecastInput } from './read-forecast-input.ts';
+import { type PlannerInputSubject } from './read-planner-input.ts';
+import { reviewHypervisors } from './review-hypervisors.ts';
+
+interface ForecastSubject extends PlannerInputSubject {
+  /** The hypervisors that have obstacles, if this run has just found that out. */
+  readonly obstructed?: readonly Obstructed[];
+  /** A deadline for all hypervisors. It replaces the deadlines that the site has set. */
+  readonly deadline?: EpochMs;
+  /** The start of the round that this run is announcing to customers. */
+  readonly roundStart?: EpochMs;
+}
+
+export async function makeForecast(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  subject: ForecastSubject,
+): Promise<StoredForecast> {
+  const { site } = subject;
+  const obstructed = subject.obstructed ?? (await reviewHypervisors(ctx, scope, subject));
+  const view = await readViewInStep(ctx, scope);
+  const { dueDates, machinesNeedingMoreThanReboot } = findDueDates(ctx, view, subject);
+  const plannerInput = await readForecastInput(ctx, scope, subject, obstructed);
+  const zone = ctx.zone ?? site.window?.zone ?? 'UTC';
+  const { starts, isScheduled, now } = await readComingStarts(ctx, scope, plannerInput, zone);
+  const notBefore = subject.roundStart ?? (await readRoundStart(site, scope, starts[0] ?? now));
+
+  const runs = { starts, notBefore, cron: ctx.scheduleOf?.(CAMPAIGN_JOB).cron, concurrency: ctx.concurrency };
+  const forecast = await computeForecast(scope, site.options, { plannerInput, dueDates, runs });
+
+  const { ownersHelp } = forecast;
+  const owners = ownersHelp === undefined ? {} : await ctx.cloud.owners(ownersHelp.servers);
+  const facts = {
+    now,
+    zone,
+    dueDates,
+    machinesNeedingMoreThanReboot,
+    owners,
+    isScheduled,
+    obstructed,
+    options: site.options,
+  };
+  return { ...describeCampaignForecast(forecast, facts), ...listAssumedPauseAndClaims(view), run: ctx.runId };
+}
+
+/** When the runs of the campaign will start. A campaign that is under way counts as a run that starts now. */
+async function readComingStarts(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  plannerInput: RebootPlanInput,
+  zone: string,
+) {
+  const scheduled = await ctx.scheduleOf?.(CAMPAIGN_JOB).startsWithin?.(HORIZON_DAYS * DAY_MS, scope);
+  const now = scope.now().getTime();
+  const later = scheduled ?? listManualStarts(plannerInput.startLimits.window, scope.now(), zone);
+  const isUnderWay = listRebooting(plannerInput).length > 0 || (await isChildOfOpenCampaign(ctx, scope));
+  return { starts: isUnderWay ? [now, ...later] : later, isScheduled: scheduled !== undefined, now };
+}
+
+/** Views compare these with the present pause and claims, to find out whether the forecast still holds. */
+function listAssumedPauseAndClaims({
+  campaignTimetable,
+  observed,
+}: FleetView): Pick<StoredForecast, 'pausedUntil' | 'claimedUntil'> {
+  const claims = Array.from(observed, ([name, facts]) => [name, claimedUntil(facts)] as const);
+  const endOfPause = pausedUntil(campaignTimetable);
+  return {
+    pausedUntil: isSet(endOfPause) ? endOfPause : undefined,
+    claimedUntil: Object.fromEntries(claims.filter(([, until]) => isSet(until))),
+  };
+}
+
+/** The deadlines of `machinesNeedingMoreThanReboot` are left out of `dueDates`, because no campaign can meet them. */
+function findDueDates(
+  ctx: Context<unknown>,
+  { dueMachines }: FleetView,
+  { site, needs, deadline }: ForecastSubject,
+): Required<Pick<AdviceFacts, 'dueDates' | 'machinesNeedingMoreThanReboot'>> {
+  if (deadline !== undefined)
+    return {
+      dueDates: Object.fromEntries(Object.keys(needs).map((name) => [name, deadline])),
+      machinesNeedingMoreThanReboot: [],
+    };
+  // A run with other options than the site's may install updates that the site's campaign does not.
+  const hasOwnUpdateOptions = overridesSiteOptions(ctx, site.options, 'need');
+  const machinesNeedingMoreThanReboot = hasOwnUpdateOptions
+    ? []
+    : dueMachines.filter((machine) => machine.needsMoreThanReboot);
+  return {
+    dueDates: earliestDueDates(
+      dueMachines.filter((machine) => !machinesNeedingMoreThanReboot.includes(machine)),
+    ),
+    machinesNeedingMoreThanReboot,
+  };
+}
+
+/** Without a schedule, somebody is assumed to start the campaign as soon as possible, and then once a day. */
+function listManualStarts(window: SiteWindow | undefined, now: Date, zone: string): EpochMs[] {
+  const first = (window && firstStart(window, now, 0)) ?? now;
+  const opening = (window && windowAt(window.times, window.zone, now).next?.opensAt) ?? now;
+  return [first.getTime(), ...dailyStarts({ atTimeOf: opening.getTime(), after: first.getTime(), zone })];
+}
+
+/** If customers are told of each round beforehand, it begins only after their notice period. */
+async function readRoundStart({ options }: CampaignSite, scope: StepScope, nextRun: EpochMs) {
+  if (options.customers === undefined) return undefined;
+  return findRoundStart(await readOpenRound(scope), nextRun, options.noticeHours);
+}
+
+/** Stores the forecast that every view shows. It must have been made with the site's settings. */
+export function storeForecast(ctx: Context<unknown>, { table }: StepScope, forecast: StoredForecast): void {
+  table(FORECASTS).set(CAMPAIGN_JOB, {
+    ...forecast,
+    fingerprint: readConfiguredSite(ctx).fingerprints?.forecast,
+  });
+}
+
+async function isChildOfOpenCampaign(
+  { trigger }: Context<unknown>,
+  { hasEnded }: StepScope,
+): Promise<boolean> {
+  const { kind, by: parent = '' } = trigger;
+  return kind === 'run' && rootJobOf(parent) === CAMPAIGN_JOB && !(await hasEnded(parent));
+}

@@ -1,0 +1,134 @@
+/** Planning step of a campaign: queries all hypervisors, plans tonight's reboots and reports every decision. */
+
+import { type EpochMs, formatInstants, parseInstants } from '../../../../../common/time/instant.ts';
+import type { StepScope } from '../../../../../core/context.ts';
+import { addSections, type ReportSection } from '../../../../../core/reports/report.ts';
+import { previewHealthChecks } from '../../../harm/cloud-health/steps/await-health.ts';
+import { ALL_REBOOTS } from '../../../names/breakers.ts';
+import { NEEDS_ATTENTION } from '../../../names/needs-attention.ts';
+import { Verdict } from '../../../names/verdict.ts';
+import { notesOnUnchecked } from '../../../obstacles/unchecked.ts';
+import type { CampaignContext } from '../../../options/campaign-options.ts';
+import { describeMismatches } from '../../../options/steps/warn-of-mismatches.ts';
+import { OBSTRUCTED_INSTANTS } from '../../../outlook/fleet/obstructed.ts';
+import { readViewInStep } from '../../../outlook/fleet/steps/read-view.ts';
+import { fixSection } from '../../../outlook/required-fixes/fix-report.ts';
+import { whyAllStopped } from '../../../planner/exclusions.ts';
+import { batchesOf } from '../../../planner/parallel/parallel-batches.ts';
+import { averagePace } from '../../../planner/prediction.ts';
+import { planReboots } from '../../../planner/reboot-order.ts';
+import { isUnderWay, type RebootPlanInput } from '../../../planner/reboot-plan.ts';
+import { listClaimsOnUnknownHosts } from '../../../tables/claims.ts';
+import { awaitImminentRestarts } from '../../announcements/steps/announce-restarts.ts';
+import type { ReportedPlan } from '../../campaign-result.ts';
+import { describePlan } from '../../reports/plan-report.ts';
+import { settingsHints } from '../../reports/settings-hints.ts';
+import { splitHeldHypervisors } from '../plan-obstacles.ts';
+import { checkFleet } from './check-fleet.ts';
+import { PLANNER, readPlannerInput } from './read-planner-input.ts';
+import { recordObstacles } from './review-hypervisors.ts';
+
+export type CampaignPlan = ReportedPlan & {
+  readonly needs: RebootPlanInput['needs'];
+  /** The hypervisors that should get no servers. */
+  readonly avoid?: readonly string[];
+  /** Why nothing of the plan is started, or null. */
+  readonly stopped: string | null;
+  /** The claims that match no hypervisor. */
+  readonly idle: readonly string[];
+  /** A section of the report for each required fix. */
+  readonly fixes?: readonly ReportSection[];
+};
+
+/** Changes nothing in the cloud. Every hypervisor that is left out is noted with the reason. */
+export async function planCampaign(ctx: CampaignContext, deadline?: EpochMs): Promise<CampaignPlan> {
+  const needs = await checkFleet(ctx, {
+    ...ctx.options,
+    refresh: ctx.acting && ctx.options.install !== undefined,
+  });
+  await awaitImminentRestarts(ctx);
+  const plan = await ctx.step('plan', { effect: 'read', label: 'Plan the night' }, (scope) =>
+    planNight(ctx, scope, { needs, deadline }),
+  );
+  const campaignPlan = { ...parseInstants(plan, { obstructed: OBSTRUCTED_INSTANTS }), needs, deadline };
+  noteDecisions(ctx, campaignPlan);
+  ctx.report(reportOnPlan(ctx, campaignPlan));
+  return campaignPlan;
+}
+
+async function planNight(
+  ctx: CampaignContext,
+  scope: StepScope,
+  { needs, deadline }: Pick<CampaignPlan, 'needs' | 'deadline'>,
+) {
+  const plannerInput = await readPlannerInput(ctx, scope, { site: ctx, needs, deadline });
+  const { fleet, exclusions } = plannerInput;
+  const names = fleet.hypervisors.map(({ name }) => name);
+  const claimsOnUnknownHosts = listClaimsOnUnknownHosts(exclusions.claims, names, exclusions.now);
+  const warnings = await describeMismatches(ctx, fleet);
+  const planned = await scope.compute(PLANNER, planReboots, plannerInput);
+  const obstructed = await recordObstacles(ctx, scope, {
+    site: ctx,
+    plannerInput,
+    plan: planned,
+  });
+  const fixes = (await readViewInStep(ctx, scope)).fixes.map((fix) => fixSection(fix, exclusions));
+  const order = batchesOf(planned.order, ctx.options.parallelEmpty).flat();
+  const [first] = order;
+  if (!ctx.acting && first !== undefined)
+    warnings.push(...(await previewHealthChecks(ctx, first.name, scope.signal)));
+  return {
+    ...planned,
+    order,
+    stopped: whyAllStopped(exclusions) ?? null,
+    idle: claimsOnUnknownHosts,
+    avoid: plannerInput.avoid,
+    obstructed: formatInstants(obstructed, OBSTRUCTED_INSTANTS),
+    drainFactor: averagePace(exclusions.records, 0).drainFactor,
+    fixes,
+    warnings,
+  };
+}
+
+function noteDecisions(ctx: CampaignContext, plan: CampaignPlan): void {
+  const { idle: claimsOnUnknownHosts } = plan;
+  for (const name of claimsOnUnknownHosts)
+    ctx.note({
+      subject: `claim ${name}`,
+      verdict: 'holds nothing',
+      why: `there is no hypervisor named ${name}`,
+    });
+  const { stopped } = plan;
+  if (stopped !== null) ctx.note({ subject: `breaker ${ALL_REBOOTS}`, verdict: 'open', why: stopped });
+  const { held: leftOut, unchecked } = splitHeldHypervisors(plan);
+  const blocked = new Set(
+    plan.obstructed?.filter(({ label }) => label === 'blocked').flatMap(({ names }) => names),
+  );
+  for (const { name, why } of leftOut) {
+    const code = blocked.has(name) ? 'blocked' : undefined;
+    ctx.note({ subject: `hypervisor ${name}`, verdict: Verdict.notStarted, code, why });
+  }
+  for (const note of notesOnUnchecked(unchecked)) ctx.note(note);
+  const { left: leftDisabled = [] } = plan;
+  for (const { name, why } of leftDisabled)
+    ctx.note({ subject: `hypervisor ${name}`, verdict: NEEDS_ATTENTION, why });
+  // A run that is already waiting reports more detail itself.
+  for (const { name, why } of plan.waits.filter((wait) => !isUnderWay(wait)))
+    ctx.note({ subject: `hypervisor ${name}`, verdict: 'waits', why });
+}
+
+/**
+ * Returns the report on the plan. A dry run also points out settings that slow the campaign down. `fitting` is the
+ * number of reboots that the forecast expects to fit into one run.
+ */
+export function reportOnPlan(ctx: CampaignContext, plan: CampaignPlan, fitting?: number) {
+  const { options, acting } = ctx;
+  const report = describePlan(plan, { limit: options.limit, acting, now: ctx.now().getTime(), fitting });
+  const hints = acting ? [] : settingsHints(plan, options);
+  const headline = [...(plan.warnings ?? []), report.headline].join(' ');
+  return addSections({ ...report, headline }, ...(plan.fixes ?? []), {
+    key: 'hints',
+    title: 'How to finish sooner',
+    items: hints.map((text) => ({ text })),
+  });
+}

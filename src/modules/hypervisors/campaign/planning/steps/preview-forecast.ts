@@ -1,0 +1,70 @@
+/** Adds the forecast and the state of the standing rule to the report of a campaign's dry run. */
+
+import type { EpochMs } from '../../../../../common/time/instant.ts';
+import { addSections, type ReportSection } from '../../../../../core/reports/report.ts';
+import { toSentences } from '../../../../../core/reports/text.ts';
+import { tryStep } from '../../../../../core/steps/try-step.ts';
+import type { CampaignContext } from '../../../options/campaign-options.ts';
+import { overridesSiteOptions } from '../../../options/settings-fingerprints.ts';
+import { isObstructedSection } from '../../../outlook/fleet/obstructed.ts';
+import { readViewInStep } from '../../../outlook/fleet/steps/read-view.ts';
+import { describeMissingInstall, summarizeRule } from '../../../outlook/standing-rule/rule-report.ts';
+import type { ForecastRecord } from '../../../tables/forecasts.ts';
+import { isDeadlineConfigured } from '../../steps/deadline-reports/campaign-deadline.ts';
+import { makeForecast, storeForecast } from './make-forecast.ts';
+import { type CampaignPlan, reportOnPlan } from './plan-campaign.ts';
+
+export async function previewForecast(
+  ctx: CampaignContext,
+  plan: CampaignPlan,
+  deadline: EpochMs | undefined,
+): Promise<void> {
+  if (deadline === undefined && ctx.scheduleOf === undefined) return;
+  const label = 'Update the forecast';
+  const result = await tryStep(() =>
+    ctx.step('forecast', { effect: 'read', retry: { tries: 1 }, label }, async (scope) => {
+      const { needs, obstructed } = plan;
+      const forecast = await makeForecast(ctx, scope, { site: ctx, needs, obstructed, deadline });
+      // `status` and the console show only a forecast for the site's own settings.
+      const hasOwnDeadline = deadline !== undefined && !isDeadlineConfigured(ctx);
+      if (!hasOwnDeadline && !hasOwnOptions(ctx)) storeForecast(ctx, scope, forecast);
+      return forecast;
+    }),
+  );
+  const sections = result.ok ? forecastSections(result.value) : [failureSection(result.error)];
+  const countFittingWindow = result.ok && ctx.window !== undefined ? result.value.firstRun : undefined;
+  const report = addSections(reportOnPlan(ctx, plan, countFittingWindow), ...sections);
+  ctx.report({ ...report, headline: [...(await describeStandingRule(ctx)), report.headline].join(' ') });
+}
+
+/** Whether an operator is trying other options than those of the configuration. */
+function hasOwnOptions(ctx: CampaignContext): boolean {
+  return overridesSiteOptions(ctx, ctx.options, 'forecast');
+}
+
+function failureSection({ message }: Error): ReportSection {
+  return { key: 'forecast', title: 'Forecast', text: toSentences('There is no forecast', message) };
+}
+
+/**
+ * The state of the standing rule as `status` shows it, which a plan without reboots does not tell. The rule is judged
+ * by the configuration, so a run with other options says nothing about it.
+ */
+async function describeStandingRule(ctx: CampaignContext): Promise<string[]> {
+  if (ctx.patchWithin === undefined || hasOwnOptions(ctx)) return [];
+  const label = 'Check the standing rule';
+  return ctx.step('check the standing rule', { effect: 'read', label }, async (scope) => {
+    const view = await readViewInStep(ctx, scope);
+    if (view.rule === undefined) return [];
+    return [summarizeRule(view.rule, view), ...describeMissingInstall(view.rule, view.site.rules)];
+  });
+}
+
+/** Returns the sections of the forecast without its obstacles, which the plan already lists. */
+function forecastSections({ remaining, headline, sections = [] }: ForecastRecord): ReportSection[] {
+  if (remaining === 0) return [];
+  const details = sections
+    .filter((section) => !isObstructedSection(section))
+    .map((section) => ({ ...section, key: `forecast-${section.key}` }));
+  return [{ key: 'forecast', title: 'Forecast', text: headline }, ...details];
+}

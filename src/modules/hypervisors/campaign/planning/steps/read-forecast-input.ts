@@ -1,0 +1,80 @@
+/** Reads the planner's input for a forecast. For use inside a step. */
+
+import { rootJobOf } from '../../../../../common/run-names.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import { OWNER_QUESTIONS } from '../../../../openstack/owners/tables.ts';
+import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
+import { loadConsentLookup } from '../../../notices/consent/steps/read-consent.ts';
+import { type Agreements, hasAgreedInAdvance } from '../../../obstacles/servers/drain-policy.ts';
+import type { Obstructed } from '../../../outlook/fleet/obstructed.ts';
+import {
+  markUndrainableAsNotReady,
+  withMaintenancesAsClaims,
+} from '../../../outlook/forecast/forecast-assumptions.ts';
+import type { RebootPlanInput } from '../../../planner/reboot-plan.ts';
+import { rebootRunIdInReason } from '../../../tables/disable-reason.ts';
+import { MAINTENANCES } from '../../../tables/maintenances.ts';
+import { type PlannerInputSubject, readPlannerInput } from './read-planner-input.ts';
+
+/** A hypervisor does not answer during its reboot, but is not blocked. */
+const NEED_WHILE_BOOTING = {
+  need: 'yes',
+  why: 'it is rebooting',
+  bootId: '',
+  running: '',
+  next: '',
+} as const;
+
+/**
+ * Unlike tonight's plan, a forecast looks past the maintenances and reboots that will end by themselves, and counts on
+ * the restarts that owners have agreed to.
+ */
+export async function readForecastInput(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  subject: PlannerInputSubject,
+  obstructed: readonly Obstructed[],
+): Promise<RebootPlanInput> {
+  const maintenances = await scope.table(MAINTENANCES).all();
+  const input = withMaintenancesAsClaims(await readPlannerInput(ctx, scope, subject), maintenances);
+  const needs = { ...subject.needs };
+  for (const name of listRebooting(input))
+    if (needs[name]?.need === 'unclear') needs[name] = NEED_WHILE_BOOTING;
+  return {
+    ...input,
+    policy: { ...input.policy, agreed: await readAgreements(ctx, scope, input) },
+    needs: markUndrainableAsNotReady(needs, obstructed),
+  };
+}
+
+/** Lists the hypervisors that a campaign is draining or rebooting. Those that only wait for their servers do not count. */
+export function listRebooting({ fleet, waiting, ended: endedRuns }: RebootPlanInput): string[] {
+  const rebooting = fleet.hypervisors.filter(({ name, disabled = '' }) => {
+    const run = rebootRunIdInReason(disabled);
+    if (run === undefined || name in waiting) return false;
+    return rootJobOf(run) === CAMPAIGN_JOB && !endedRuns.includes(run);
+  });
+  return rebooting.map(({ name }) => name);
+}
+
+/** The consents to a restart that drain policies state, and those that the runs of waiting hypervisors have received. */
+async function readAgreements(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  { fleet: { servers }, waiting, policy }: RebootPlanInput,
+): Promise<Agreements> {
+  const questions = await scope.table(OWNER_QUESTIONS).all();
+  const asked = servers.filter(({ id, hypervisor }) => questions.has(id) && hypervisor in waiting);
+  const inAdvance = servers.filter((server) => hasAgreedInAdvance(server, policy));
+  const agreed: Record<string, Agreements[string]> = Object.fromEntries(
+    inAdvance.map(({ id, status, locked }) => [id, { by: 'owner', askedIn: { status, locked } }]),
+  );
+  if (asked.length === 0) return agreed;
+  const consentOf = await loadConsentLookup(ctx, scope);
+  for (const server of asked) {
+    const { answer } = await consentOf(server, waiting[server.hypervisor]!.run);
+    if (answer?.kind === 'yes')
+      agreed[server.id] = { by: answer.by, askedIn: questions.get(server.id)?.askedIn };
+  }
+  return agreed;
+}

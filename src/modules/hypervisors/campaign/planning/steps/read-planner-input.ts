@@ -1,0 +1,189 @@
+/** Reads the planner's input from the cloud and the tables. */
+
+import type { EpochMs } from '../../../../../common/time/instant.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import { withCandidates } from '../../../../openstack/fleet/candidates.ts';
+import type { Fleet } from '../../../../openstack/fleet/cloud.ts';
+import { listServersThatKeepFailing } from '../../../drain/failed-migrations/failed-departures.ts';
+import { readFailedDepartures } from '../../../drain/failed-migrations/steps/record-departures.ts';
+import { findOccupied } from '../../../drain/steps/find-occupied.ts';
+import { findAboveCapacity, findResizedAway } from '../../../drain/steps/find-undrainable.ts';
+import { readDevicesIfNeeded } from '../../../drain/targets/steps/cold-targets.ts';
+import { breakerRule } from '../../../harm/breakers/reboot-breakers.ts';
+import { readEndedRuns } from '../../../machine/compute-service/steps/ended-runs.ts';
+import { readReservations } from '../../../machine/compute-service/steps/reserve.ts';
+import { readNoticesSoFar } from '../../../notices/steps/read-notices.ts';
+import type { CampaignSite } from '../../../options/campaign-options.ts';
+import { roomRules } from '../../../options/capacity-options.ts';
+import { cloudForRules } from '../../../options/rule-references.ts';
+import { readUrgencies } from '../../../outlook/deadlines/steps/read-urgencies.ts';
+import { readPendingReboots } from '../../../outlook/fleet/steps/read-needs.ts';
+import type { RebootPlanInput } from '../../../planner/reboot-plan.ts';
+import { readExclusions } from '../../../planner/steps/read-exclusions.ts';
+import { readLastResort } from '../../../reboot/steps/readiness/read-last-resort.ts';
+import { BANDWIDTH } from '../../../tables/bandwidth.ts';
+import { rebootReason } from '../../../tables/disable-reason.ts';
+import { failedDrainSinceBoot } from '../../../tables/reboots.ts';
+import { SERVER_LIFETIMES } from '../../../tables/servers.ts';
+import { WAITING_HYPERVISORS, type WaitingHypervisor } from '../../../tables/waiting-hypervisors.ts';
+import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
+import { readStartLimits } from './read-start-limits.ts';
+
+/** The module that `scope.compute` loads to make a plan in another thread. */
+export const PLANNER = import.meta.resolve('../../../planner/reboot-order.ts');
+
+/** What a plan is made for. */
+export interface PlannerInputSubject {
+  readonly site: CampaignSite;
+  readonly needs: RebootPlanInput['needs'];
+  /** Limits the plan to these hypervisors. */
+  readonly only?: readonly string[];
+  /** The ids of the waiting runs that this campaign has started, by hypervisor. */
+  readonly waitingRunIds?: ReadonlyMap<string, string>;
+  /** The deadline of the option `by`. */
+  readonly deadline?: EpochMs;
+}
+
+/** Returns the planner's input. Call it inside a step. */
+export async function readPlannerInput(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  { site, needs, only, waitingRunIds, deadline }: PlannerInputSubject,
+) {
+  const { table } = scope;
+  const { limit, mbPerSecond, maxWaiting, owners, listDomains } = site.options;
+  // An unarmed job still shows what it would do.
+  const isUnarmedDryRun = !ctx.acting && site.armed === false;
+  const armed = isUnarmedDryRun ? true : site.armed;
+  const exclusions = await readExclusions({ ...site, zone: ctx.zone }, scope, breakerRule(site.options));
+  const isWanted = (name: string) =>
+    needs[name]?.need === 'yes' && (only === undefined || only.includes(name));
+  const cloud = cloudForRules(ctx.cloud, site.options);
+  const waitingBeforeRead = await table(WAITING_HYPERVISORS).all();
+  const trackedFleet = await withCandidates(cloud, await cloud.trackedFleet(), ({ hypervisor }) =>
+    isWanted(hypervisor),
+  );
+  const endedRuns = await readEndedRuns(scope, trackedFleet);
+  const { fleet, waiting } = await readWaitingHypervisors(scope, trackedFleet, {
+    waitingBeforeRead,
+    waitingRunIds,
+  });
+  const lifetimes = Object.fromEntries(await table(SERVER_LIFETIMES).all());
+  const policy = await readDrainPolicy(ctx, scope, { site, fleet });
+  const measuredSpeeds = Object.fromEntries(await table(BANDWIDTH).all());
+  const startLimits = await readStartLimits(ctx, scope, site);
+  const search = { fleet, isWanted, policy };
+  const undrainable = await findUndrainable(ctx, scope, { ...search, needs, exclusions, listDomains });
+  const urgencies = await readUrgencies(ctx, scope, deadline);
+  return {
+    fleet,
+    needs,
+    urgencies,
+    lastResort: await readLastResort(ctx, scope, {
+      owners,
+      urgencies,
+      atOnce: site.options.parallel.hypervisors,
+      servers: fleet.servers.filter(({ hypervisor }) => isWanted(hypervisor)),
+    }),
+    only,
+    avoid: [...new Set([...site.options.avoid, ...(await readUnlistedPending(site, scope, needs))])],
+    makeRoom: site.options.makeRoom,
+    armed,
+    limit,
+    mbPerSecond,
+    measured: measuredSpeeds,
+    waiting,
+    ended: endedRuns,
+    maxWaiting,
+    reserved: await readReservations(scope),
+    lifetimes,
+    policy,
+    exclusions,
+    startLimits,
+    undrainable,
+    lost: [...(await table(LOST_SERVERS).all()).keys()],
+    notice: await readNoticesSoFar(site.options, scope),
+    devices: await readDevicesIfNeeded(ctx.cloud, fleet.servers, policy),
+    room: roomRules(site.options),
+  };
+}
+
+/** The site's drain policy, with the servers whose migrations have failed. */
+async function readDrainPolicy(
+  { ownServer }: Context<unknown>,
+  scope: StepScope,
+  { site, fleet }: { readonly site: CampaignSite; readonly fleet: Fleet },
+) {
+  const { projects, classes, allow, movable, owners, self } = site.options;
+  const failures = await readFailedDepartures(scope);
+  const serversThatKeepFailing = listServersThatKeepFailing(fleet.servers, failures);
+  return { projects, classes, allow, movable, owners, self, ownServer, serversThatKeepFailing, failures };
+}
+
+type UndrainableSearch = Parameters<typeof findResizedAway>[1] &
+  Pick<RebootPlanInput, 'needs' | 'exclusions'> & { readonly listDomains: string };
+
+/** Returns why a drain would not empty a hypervisor, for each to which that applies. */
+async function findUndrainable(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  { needs, exclusions, listDomains, ...search }: UndrainableSearch,
+) {
+  const { fleet, isWanted } = search;
+  // These hypervisors may have guests that Nova does not list.
+  const suspects = Object.entries(needs).flatMap(([name, need]) => {
+    const hasDrainFailed = failedDrainSinceBoot(exclusions.records[name], need) !== undefined;
+    return isWanted(name) && (hasDrainFailed || (need.need === 'yes' && need.wasOccupied)) ? [name] : [];
+  });
+  // If a hypervisor has several of these reasons, a later one overwrites an earlier one. Being above capacity comes
+  // first, because it is the only reason that restarting servers (the last resort) overcomes.
+  return {
+    ...(await findAboveCapacity(ctx, scope, search)),
+    ...(await findResizedAway(ctx, search)),
+    ...(await findOccupied(ctx, scope, { fleet, suspects, listDomains })),
+  };
+}
+
+/**
+ * Reads the runs that are waiting for servers. A run that has only just started counts as if it had already disabled its
+ * hypervisor, so that no plan relies on the room there. That includes a run that has begun to wait while `fleet` was read.
+ */
+async function readWaitingHypervisors(
+  { table, hasEnded, now }: StepScope,
+  fleet: Fleet,
+  {
+    waitingBeforeRead,
+    waitingRunIds = new Map(),
+  }: Pick<PlannerInputSubject, 'waitingRunIds'> & {
+    readonly waitingBeforeRead: ReadonlyMap<string, WaitingHypervisor>;
+  },
+) {
+  const waiting: Record<string, WaitingHypervisor> = {};
+  const comingDisableReasons = new Map<string, string>();
+  for (const [name, wait] of await table(WAITING_HYPERVISORS).all()) {
+    if (await hasEnded(wait.run)) continue;
+    waiting[name] = wait;
+    if (waitingBeforeRead.get(name)?.run !== wait.run) comingDisableReasons.set(name, rebootReason(wait.run));
+  }
+  for (const [name, run] of waitingRunIds) {
+    if (name in waiting || (await hasEnded(run))) continue;
+    waiting[name] = { run, since: now().getTime() };
+    comingDisableReasons.set(name, rebootReason(run));
+  }
+  const hypervisors = fleet.hypervisors.map((host) => {
+    const disabled = comingDisableReasons.get(host.name);
+    // A reason that the hypervisor already has in Nova overwrites the coming one.
+    return disabled === undefined ? host : { disabled, ...host };
+  });
+  return { fleet: { ...fleet, hypervisors }, waiting };
+}
+
+/** The hypervisors that the option `hosts` leaves out, and that needed a reboot when they were last asked. */
+async function readUnlistedPending(
+  { options }: CampaignSite,
+  scope: StepScope,
+  needs: RebootPlanInput['needs'],
+): Promise<string[]> {
+  if (options.hosts.length === 0) return [];
+  return (await readPendingReboots(scope)).filter((name) => needs[name] === undefined);
+}

@@ -1,0 +1,73 @@
+/** Brings the stored forecast up to date after work that has changed it. A failure here never fails that work. */
+
+import { joinClauses } from '../../../../../common/text/sentence.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import { isCancelled, tryStep } from '../../../../../core/steps/try-step.ts';
+import type { CampaignContext } from '../../../options/campaign-options.ts';
+import { readCampaignSite } from '../../../options/site-rules.ts';
+import { groupObstructed } from '../../../outlook/fleet/obstructed.ts';
+import { readOpenNeeds } from '../../../outlook/fleet/steps/read-needs.ts';
+import { readViewInStep } from '../../../outlook/fleet/steps/read-view.ts';
+import type { StoredForecast } from '../../../tables/forecasts.ts';
+import type { CampaignResult } from '../../campaign-result.ts';
+import { makeForecast, storeForecast } from './make-forecast.ts';
+
+const FORECAST_STEP = {
+  effect: 'read',
+  retry: { tries: 1 },
+  added: true,
+  label: 'Update the forecast',
+} as const;
+
+/** Returns the headline for the morning report. It is null if no work is left, or if a person has started the run. */
+export async function forecastAfterRun(ctx: CampaignContext, night?: CampaignResult): Promise<string | null> {
+  const isScheduled = ctx.trigger.kind === 'cron';
+  const isCancelledManualRun = !isScheduled && night?.cancelled;
+  if (ctx.scheduleOf === undefined || isCancelledManualRun) return null;
+  const key = isScheduled ? 'forecast' : 'renew the forecast';
+  const renewal = await tryStep(() =>
+    ctx.step(key, FORECAST_STEP, async (scope) => {
+      // The obstacles have just been recorded.
+      const obstructed = groupObstructed((await readViewInStep(ctx, scope)).hypervisors);
+      const { remaining, headline } = await renewForecast(ctx, scope, {
+        obstructed,
+        waitingRunIds: night?.waitingRunIds,
+      });
+      return remaining === 0 ? null : headline;
+    }),
+  );
+  if (!isScheduled) return null;
+  return renewal.ok ? (renewal.value ?? null) : joinClauses('There is no forecast', renewal.error.message);
+}
+
+/**
+ * A hypervisor that has waited for its servers is rebooted days after its campaign, which frees or fills room for others.
+ * This renews the forecast and the obstacles at the end of its run. `error` is the one with which that run is failing.
+ */
+export async function forecastAfterWait(ctx: Context<unknown>, error: unknown): Promise<void> {
+  if (!ctx.acting || ctx.scheduleOf === undefined || isCancelled(error)) return;
+  const key = error === undefined ? 'forecast after the wait' : 'forecast after the failure';
+  await tryStep(() =>
+    ctx.step(key, FORECAST_STEP, async (stepScope) => {
+      // This is the last step, so the run counts as ended: a hypervisor that it has left disabled stays disabled.
+      const scope = {
+        ...stepScope,
+        hasEnded: async (run: string) => run === ctx.runId || stepScope.hasEnded(run),
+      };
+      await renewForecast(ctx, scope);
+    }),
+  );
+}
+
+/** Makes and stores the forecast for the site's settings, from the latest answers of the hosts. For use inside a step. */
+export async function renewForecast(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  known: Pick<CampaignResult, 'obstructed' | 'waitingRunIds'> = {},
+): Promise<StoredForecast> {
+  const site = readCampaignSite(ctx);
+  const needs = await readOpenNeeds(scope, site.options.hosts);
+  const forecast = await makeForecast(ctx, scope, { ...known, site, needs });
+  storeForecast(ctx, scope, forecast);
+  return forecast;
+}

@@ -1,0 +1,87 @@
+/** Finds out at the end of a campaign which obstacles are left, and what other runs have done meanwhile. */
+
+import { formatInstants, parseInstants } from '../../../../../common/time/instant.ts';
+import type { StepScope } from '../../../../../core/context.ts';
+import { tryStep } from '../../../../../core/steps/try-step.ts';
+import { Verdict } from '../../../names/verdict.ts';
+import type { CampaignContext } from '../../../options/campaign-options.ts';
+import { overridesSiteOptions } from '../../../options/settings-fingerprints.ts';
+import { readConfiguredSite } from '../../../options/site.ts';
+import { readRunStart } from '../../../options/steps/run-start.ts';
+import { hypervisorStatus } from '../../../outlook/fleet/judge-hypervisor.ts';
+import { namesIn, OBSTRUCTED_INSTANTS, type Obstructed } from '../../../outlook/fleet/obstructed.ts';
+import { readOpenNeeds } from '../../../outlook/fleet/steps/read-needs.ts';
+import { stepSource } from '../../../outlook/fleet/steps/read-view.ts';
+import { readStoredFacts } from '../../../outlook/fleet/stored-facts.ts';
+import { namesWithVerdict } from '../../campaign-progress.ts';
+import { type CampaignResult, listRemainingNeeds, type TakenByOthers } from '../../campaign-result.ts';
+import { reviewHypervisors } from './review-hypervisors.ts';
+
+const REVIEW_INSTANTS = { obstructed: OBSTRUCTED_INSTANTS } as const;
+
+/**
+ * Adds the obstacles that are left after the night's work, which may have cleared some and found others. If the cloud
+ * cannot be read now, those of the plan stand.
+ */
+export async function reviewNight<Night extends CampaignResult>(
+  ctx: CampaignContext,
+  night: Night,
+): Promise<Night> {
+  const { plan, outcomes, nowWaiting = [], waitingRunIds } = night;
+  const hasDoneNothing = outcomes.length + nowWaiting.length === 0 && !plan.announcements?.length;
+  if (hasDoneNothing && !dependsOnOwnerMails(ctx, plan)) return { ...night, obstructed: plan.obstructed };
+  const label = 'List the obstacles that are left';
+  const reviewed = await tryStep(() =>
+    ctx.step('review the night', { effect: 'read', retry: { tries: 1 }, label }, async (scope) => {
+      // What hosts have answered under other options than the site's is not stored, so only this run knows it.
+      const needs = overridesSiteOptions(ctx, ctx.options, 'need')
+        ? listRemainingNeeds(night)
+        : await readOpenNeeds(scope, ctx.options.hosts);
+      const obstructed = await reviewHypervisors(ctx, scope, {
+        site: ctx,
+        needs,
+        waitingRunIds,
+        deadline: plan.deadline,
+      });
+      const byOthers = await readTakenByOthers(ctx, scope, night, obstructed);
+      return formatInstants({ obstructed, byOthers }, REVIEW_INSTANTS);
+    }),
+  );
+  return {
+    ...night,
+    ...(reviewed.ok ? parseInstants(reviewed.value, REVIEW_INSTANTS) : { obstructed: plan.obstructed }),
+  };
+}
+
+/** The plan is older than the run's mails to owners, and after a freeze it may be older than its own dates. */
+function dependsOnOwnerMails(
+  { options }: CampaignContext,
+  { obstructed = [] }: CampaignResult['plan'],
+): boolean {
+  const obstacles = obstructed.flatMap((group) => group.obstacles);
+  return (
+    options.owners !== undefined &&
+    obstacles.some(({ code, server }) => code === 'restart-planned' || server !== undefined)
+  );
+}
+
+async function readTakenByOthers(
+  ctx: CampaignContext,
+  scope: StepScope,
+  night: CampaignResult,
+  obstructed: readonly Obstructed[],
+): Promise<TakenByOthers> {
+  const stored = await readStoredFacts(stepSource(scope), readConfiguredSite(ctx), scope.now().getTime());
+  const runStartedAt = readRunStart(scope);
+  const failed = namesWithVerdict(night.outcomes, Verdict.failed);
+  const explained = new Set([...failed, ...namesIn(obstructed)]);
+  const rebooted: string[] = [];
+  const inProgress: string[] = [];
+  for (const [name, { need }] of Object.entries(listRemainingNeeds(night))) {
+    const facts = stored.get(name);
+    if (need !== 'yes' || facts === undefined || explained.has(name)) continue;
+    if (facts.reboot?.verdict === Verdict.rebooted && facts.reboot.at >= runStartedAt) rebooted.push(name);
+    else if (hypervisorStatus(name, facts).label === 'in-progress') inProgress.push(name);
+  }
+  return { rebooted, inProgress };
+}

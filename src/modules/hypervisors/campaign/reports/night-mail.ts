@@ -1,0 +1,131 @@
+/** The morning report as a mail: the result of the campaign, with its migrations and a link to the night's page. */
+import { formatCount } from '../../../../common/format.ts';
+import { asSentence } from '../../../../common/text/sentence.ts';
+import type { Mail } from '../../../../core/engine/job.ts';
+import { type MailSite, operatorMail } from '../../../../core/reports/operator-mail.ts';
+import { type ReportSection, withoutEmptySections } from '../../../../core/reports/report.ts';
+import { showAction } from '../../../../core/reports/run-actions.ts';
+import { failingDrainsSections } from '../../drain/failed-migrations/decision-mails.ts';
+import { describeStoppingHarm } from '../../harm/describe-harm.ts';
+import { Verdict } from '../../names/verdict.ts';
+import type { DeadlineNews } from '../../outlook/deadlines/deadline-news.ts';
+import { needsSomebody } from '../../outlook/fleet/obstacles.ts';
+import { daysUnpatched, namesIn, namesInItem } from '../../outlook/fleet/obstructed.ts';
+import { listNeedingSomebody, type MailReason } from '../../outlook/fleet/reminders.ts';
+import type { CampaignResult } from '../campaign-result.ts';
+import { describeNight, hasNews } from './night-report.ts';
+import { nightSubject } from './night-subject.ts';
+import type { NightSummary } from './night-summary.ts';
+import { tallyNight } from './night-tally.ts';
+import { countStates } from './report-parts.ts';
+
+interface MailFacts extends MailSite {
+  /** The night, as in `2026-11-24`. */
+  readonly date: string;
+  /** Absent if the night has no record, and therefore no page. */
+  readonly moves?: NightSummary['moves'] | undefined;
+  /** Set if hypervisors that stay unpatched are reason enough for a mail. */
+  readonly mailReason?: MailReason | undefined;
+  /** The hypervisors whose drains keep failing, and about which no mail has asked operators to decide yet. */
+  readonly undecided?: readonly string[];
+  readonly deadlines?: DeadlineNews;
+}
+
+/** Returns the morning mail, or undefined if there is nothing to tell. */
+export function nightMail(
+  result: CampaignResult,
+  { date, moves, mailReason, undecided = [], deadlines, ...site }: MailFacts,
+): Mail | undefined {
+  const summary = summarizeForSubject(result, { date, mailReason, deadlines });
+  if (summary === undefined) return undefined;
+  const { attachments = [] } = deadlines ?? {};
+  const decisions = failingDrainsSections(result.outcomes.filter(({ name }) => undecided.includes(name)));
+  const subject = decisions.length === 0 ? summary : `Your decision is needed: ${summary}`;
+  const { headline, failures, routine } = splitNightReport(result, deadlines);
+  const showRun = site.runId === undefined ? undefined : showAction(site.runId);
+  const details = moves && { label: 'See the details', ...showRun, path: `/nights/${date}` };
+  const harmToServers = describeStoppingHarm(result.servers);
+  const mailSections: ReportSection[] = [
+    {
+      key: 'migrations',
+      text: harmToServers === undefined ? describeMoves(moves ?? {}) : asSentence(harmToServers),
+    },
+    ...failures,
+    ...decisions,
+    ...(deadlines?.sections ?? []),
+    ...listUnreportedObstacles(result, deadlines),
+    ...(deadlines?.olderKernels ? [deadlines.olderKernels] : []),
+    // These lists of hypervisors can fill several screens.
+    ...routine,
+  ];
+  return {
+    ...operatorMail({ ...site, zone: result.zone }, subject, { headline, sections: mailSections }, details),
+    attachments: attachments.length === 0 ? undefined : attachments,
+    reportsFailure:
+      harmToServers !== undefined || result.outcomes.some(({ verdict }) => verdict === Verdict.failed),
+  };
+}
+
+/** The report of the night lacks the obstacle of a hypervisor that it has rebooted, or that became due after its plan. */
+function listUnreportedObstacles(
+  result: CampaignResult,
+  deadlines: DeadlineNews | undefined,
+): ReportSection[] {
+  const { obstructed, failed } = tallyNight(result);
+  const reported = new Set([...namesIn(obstructed), ...failed.map(({ name }) => name)]);
+  const sections = (deadlines?.obstacles ?? []).map(({ key, items = [], ...section }) => ({
+    ...section,
+    key: `due-${key}`,
+    items: items.filter((item) => namesInItem(item).some((name) => !reported.has(name))),
+  }));
+  return withoutEmptySections(sections);
+}
+
+/** Splits the report of the campaign where its routine lists begin, with the rebooted hypervisors. */
+function splitNightReport(result: CampaignResult, deadlines: DeadlineNews | undefined) {
+  // Each deadline's section has its own forecast, which replaces the general one.
+  const hasDeadlines = deadlines !== undefined && deadlines.sections.length > 0;
+  const { headline, sections } = describeNight(hasDeadlines ? { ...result, forecast: null } : result);
+  const routineStart = sections.findIndex(({ key }) => key === 'rebooted');
+  return { headline, failures: sections.slice(0, routineStart), routine: sections.slice(routineStart) };
+}
+
+/** Names the most urgent deadline, followed by the result of the night. Returns undefined if there is neither. */
+function summarizeForSubject(
+  result: CampaignResult,
+  { date, mailReason, deadlines }: Pick<MailFacts, 'date' | 'mailReason' | 'deadlines'>,
+): string | undefined {
+  const [deadlineSubject] = deadlines?.subjects ?? [];
+  const isQuietNight = mailReason === undefined && !hasNews(result);
+  if (isQuietNight) return deadlineSubject;
+  const isReminder = mailReason === 'reminder' && !hasNews(result);
+  const nightSummary = isReminder ? reminderSubject(result) : nightSubject(result, date);
+  return deadlineSubject === undefined ? nightSummary : `${deadlineSubject}; ${nightSummary}`;
+}
+
+function reminderSubject({ obstructed = [], at }: CampaignResult): string {
+  const { length: unpatchedCount } = listNeedingSomebody(obstructed);
+  const days = Math.max(0, ...obstructed.filter(needsSomebody).map((group) => daysUnpatched(group, at)));
+  const upTo = unpatchedCount === 1 ? '' : 'up to ';
+  const age = days === 0 ? '' : ` after ${upTo}${formatCount(days, 'day')}`;
+  return `Reminder: ${formatCount(unpatchedCount, 'hypervisor is', 'hypervisors are')} still not patched${age}`;
+}
+
+/** Empty if no server was touched. */
+function describeMoves(moves: NightSummary['moves']): string {
+  const { migrated = 0, retried = 0, failed = 0, cold = 0, stopped = 0 } = moves;
+  const live = migrated + retried;
+  if (live + failed + cold + stopped === 0) return '';
+  const shutdowns = countStates([
+    [stopped, 'server was stopped for a reboot', 'servers were stopped for a reboot'],
+    [cold, 'server was migrated cold', 'servers were migrated cold'],
+  ]);
+  return [
+    live > 0 && `${formatCount(live, 'live migration')} succeeded.`,
+    retried > 0 && `${retried} of them needed a retry.`,
+    failed > 0 && `${formatCount(failed, 'migration')} failed.`,
+    stopped + cold > 0 ? `${shutdowns}.` : 'No server was shut down.',
+  ]
+    .filter(Boolean)
+    .join(' ');
+}

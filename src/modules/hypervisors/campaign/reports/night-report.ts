@@ -1,0 +1,189 @@
+/** The report on the night of a campaign: what has become of each hypervisor of its plan. */
+
+import { formatDuration, formatList } from '../../../../common/format.ts';
+import { asSentence } from '../../../../common/text/sentence.ts';
+import type { ReportItem, StructuredReport } from '../../../../core/reports/report.ts';
+import { reviewSections } from '../../harm/describe-harm.ts';
+import { formatChanges } from '../../names/package-changes.ts';
+import { Verdict } from '../../names/verdict.ts';
+import { describeLostArguments } from '../../obstacles/describe-outcome.ts';
+import { mismatchSection } from '../../options/rule-references.ts';
+import { countObstructed, namesIn, obstructedSections } from '../../outlook/fleet/obstructed.ts';
+import type { RebootOutcome } from '../../reboot/reboot-outcome.ts';
+import type { CampaignResult, ReportedPlan } from '../campaign-result.ts';
+import { missingRoomSection } from './missing-room.ts';
+import { type NightTally, tallyNight, WHY_CLEARED } from './night-tally.ts';
+import { summarizeByCause } from './obstacle-summary.ts';
+import { formatHeadline, separateEarlierFailures, withoutOwnSentence } from './report-headline.ts';
+import {
+  campaignSection,
+  failureItem,
+  madeRoomItems,
+  otherRunItems,
+  outcomeItem,
+  overLimitItems,
+  pendingUpdateItems,
+  postponedItems,
+  SHOWN,
+  waitingItems,
+} from './report-sections.ts';
+
+/** The result of the night. Every hypervisor of the plan is counted once. */
+export function describeNight(night: CampaignResult): StructuredReport {
+  const { plan, limit, stopped, openBreaker, notWaiting = [], at } = night;
+  const tally = tallyNight(night);
+  const { unreached, byOthers } = tally;
+  const isUnderWay = stopped === undefined && unreached.length > 0;
+  // The first section has the hypervisors that failed on earlier nights. They join tonight's failures.
+  const [earlierFailures, ...obstacleSections] = obstructedSections(tally.obstructed, at, (groups) =>
+    summarizeByCause(groups, at, night.zone),
+  );
+  const harmAfter = ({ name }: RebootOutcome) => findHarmAfterReboot(night, name);
+  const sections = [
+    campaignSection('attention', [
+      ...tally.failed.map(failureItem),
+      ...(earlierFailures?.items ?? []),
+      ...lostArgumentItems(tally.rebooted),
+      ...(openBreaker === undefined ? [] : [{ code: 'breaker-open', text: asSentence(openBreaker) }]),
+    ]),
+    ...reviewSections(night.servers),
+    campaignSection('rebooted', [
+      ...rebootedItems(tally.rebooted.filter((outcome) => !harmAfter(outcome))),
+      ...tally.rebooted.filter(harmAfter).map((outcome) => ({
+        subject: outcome.name,
+        text: `It passed its checks, but then ${harmAfter(outcome)}.`,
+      })),
+      ...otherRunItems(byOthers, 'rebooted'),
+    ]),
+    campaignSection('room', madeRoomItems(night.outcomes)),
+    missingRoomSection(plan.announcements ?? []),
+    campaignSection('returned', tally.drainFailed.map(outcomeItem)),
+    campaignSection('upToDate', tally.upToDate.map(outcomeItem)),
+    ...obstacleSections,
+    campaignSection('waits', waitingItems(newlyDisabled(night), notWaiting)),
+    campaignSection('toDo', [
+      ...otherRunItems(byOthers, 'inProgress'),
+      ...(isUnderWay ? [{ facts: { hypervisors: unreached }, text: formatList(unreached, SHOWN) }] : []),
+    ]),
+    campaignSection('postponed', [
+      ...tally.refusedByCheck.map(outcomeItem),
+      ...(stopped === undefined ? [] : postponedItems(unreached, 'campaign-stopped', stopped)),
+      ...overLimitItems(tally.overLimit, limit),
+      ...postponedItems(tally.noLongerObstructed, 'obstacle-removed', WHY_CLEARED),
+    ]),
+    campaignSection('needsUpdate', pendingUpdateItems(plan.needs ?? {}, namesIn(tally.obstructed))),
+    mismatchSection(plan.warnings),
+    { key: 'forecast', title: 'Forecast', text: night.forecast ?? '' },
+  ];
+  return { headline: formatNightHeadline(tally, plan, isUnderWay), sections };
+}
+
+function findHarmAfterReboot({ servers }: CampaignResult, name: string): string | undefined {
+  if (servers?.crashes?.some((crash) => crash.name === name)) return 'it crashed';
+  const hasLoss = servers?.lost.some(({ isBlamed, hypervisor }) => isBlamed && hypervisor === name);
+  return hasLoss ? 'a server was lost on it' : undefined;
+}
+
+/**
+ * Whether the night has changed anything or announced a restart, or a health check has stopped it. It is no news that a
+ * hypervisor is still waiting for its servers.
+ */
+export function hasNews(night: CampaignResult): boolean {
+  const { outcomes, plan, isUnhealthy } = night;
+  if (night.servers?.lost.length || night.servers?.crashes?.length || night.announcedServers?.length)
+    return true;
+  const isChanged = outcomes.some(
+    ({ verdict }) => verdict !== Verdict.notNeeded && verdict !== Verdict.notStarted,
+  );
+  const { left: leftDisabledEarlier } = plan;
+  const hasEarlierFailures = leftDisabledEarlier !== undefined;
+  return isChanged || newlyDisabled(night).length > 0 || hasEarlierFailures || isUnhealthy === true;
+}
+
+/** The hypervisors that this run has disabled in order to wait for their servers. */
+function newlyDisabled({ nowWaiting = [], outcomes }: CampaignResult): string[] {
+  return [...nowWaiting, ...listNames(outcomes.filter(({ isWaiting }) => isWaiting))];
+}
+
+function formatNightHeadline(tally: NightTally, { needs }: ReportedPlan, isUnderWay: boolean): string {
+  const { rebooted, failed, drainFailed, upToDate, unreached, obstructed } = tally;
+  const { failedEarlier, others } = separateEarlierFailures(withoutOwnSentence(obstructed));
+  const toDo = isUnderWay ? unreached : [];
+  const postponed = [
+    tally.refusedByCheck,
+    tally.overLimit,
+    tally.noLongerObstructed,
+    isUnderWay ? [] : unreached,
+  ].flat();
+  return formatHeadline('needed', { obstructed, needs }, [
+    [rebooted.length + tally.byOthers.rebooted.length, 'was rebooted', 'were rebooted'],
+    [failed.length + failedEarlier, 'needs attention', 'need attention'],
+    [
+      drainFailed.length,
+      'was returned to service without a reboot',
+      'were returned to service without a reboot',
+    ],
+    [upToDate.length, 'no longer needed a reboot'],
+    ...countObstructed(others),
+    [tally.byOthers.inProgress.length, 'is in progress', 'are in progress'],
+    [toDo.length, 'is still to do', 'are still to do'],
+    [postponed.length, 'was postponed', 'were postponed'],
+  ]);
+}
+
+function rebootedItems(rebooted: readonly RebootOutcome[]): ReportItem[] {
+  const [slowest] = rebooted.toSorted((a, b) => (b.drainMs ?? 0) - (a.drainMs ?? 0));
+  if (slowest === undefined) return [];
+  const duration = slowest.drainMs ? formatDuration(slowest.drainMs) : undefined;
+  const sentence =
+    rebooted.length === 1
+      ? ` Its drain took ${duration}.`
+      : ` The longest drain took ${duration} (${slowest.name}).`;
+  const drainRemark = duration === undefined ? '' : sentence;
+  const are = rebooted.length === 1 ? 'is' : 'are';
+  const hypervisors = listNames(rebooted);
+  return [
+    {
+      facts: { hypervisors },
+      text: `${formatList(hypervisors, SHOWN)} ${are} back in service.${drainRemark}`,
+    },
+    ...updateItems(rebooted),
+  ];
+}
+
+/** One item for all hypervisors that lost the same kernel arguments. */
+function lostArgumentItems(rebooted: readonly RebootOutcome[]): ReportItem[] {
+  const losses = rebooted.flatMap(({ name, reason }) =>
+    reason?.code === 'rebooted' && reason.facts.lostArguments
+      ? [{ name, lost: reason.facts.lostArguments }]
+      : [],
+  );
+  return [...Map.groupBy(losses, ({ lost }) => lost.join(' ')).values()].map((group) => {
+    const hypervisors = listNames(group);
+    const lostArguments = group[0]?.lost ?? [];
+    return {
+      code: 'kernel-arguments-lost',
+      facts: { hypervisors, lostArguments },
+      text: `${formatList(hypervisors, SHOWN)} booted ${describeLostArguments(lostArguments)}. Unless you intended that, correct the boot loader's configuration and request another reboot.`,
+    };
+  });
+}
+
+/** One item for all hypervisors that received the same update. */
+function updateItems(rebooted: readonly RebootOutcome[]): ReportItem[] {
+  const withUpdate = rebooted.filter(({ updated }) => updated !== undefined);
+  const byUpdate = Map.groupBy(withUpdate, ({ updated }) => JSON.stringify(updated));
+  return [...byUpdate.values()].map((group) => {
+    const hypervisors = listNames(group);
+    const packages = group[0]?.updated ?? [];
+    return {
+      code: 'updated',
+      facts: { hypervisors, packages },
+      text: `Updated on ${formatList(hypervisors, SHOWN)}: ${formatChanges(packages, SHOWN)}.`,
+    };
+  });
+}
+
+function listNames(hypervisors: readonly { readonly name: string }[]): string[] {
+  return hypervisors.map(({ name }) => name);
+}

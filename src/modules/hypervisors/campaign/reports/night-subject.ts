@@ -1,0 +1,37 @@
+/** The subject of the mail to operators about the night of a campaign. */
+
+import { formatCount } from '../../../../common/format.ts';
+import { countObstructed } from '../../outlook/fleet/obstructed.ts';
+import type { CampaignResult } from '../campaign-result.ts';
+import { tallyNight } from './night-tally.ts';
+import { separateEarlierFailures } from './report-headline.ts';
+import type { StateCount } from './report-parts.ts';
+
+/** The subject of the mail about the night of `date` (`2026-11-24`). */
+export function nightSubject(night: CampaignResult, date: string): string {
+  const { rebooted, failed, drainFailed, obstructed, byOthers } = tallyNight(night);
+  const { failedEarlier, others } = separateEarlierFailures(obstructed);
+  const counts: StateCount[] = [
+    [rebooted.length + byOthers.rebooted.length, 'rebooted'],
+    [failed.length + failedEarlier, 'needs attention', 'need attention'],
+    [drainFailed.length, 'could not be drained'],
+    ...countObstructed(others, 'brief'),
+  ];
+  const lost = night.servers?.lost.length ?? 0;
+  const parts: string[] = [];
+  if (night.cancelled) parts.push('Campaign cancelled');
+  if (night.isUnhealthy) parts.push('Campaign stopped by a health check');
+  const crashed = new Set(night.servers?.crashes?.map(({ name }) => name));
+  if (crashed.size > 0) parts.push(`${formatCount(crashed.size, 'machine')} crashed`);
+  if (lost > 0) parts.push(`${formatCount(lost, 'server')} lost`);
+  const shown = counts.filter(([count]) => count > 0);
+  for (const [index, [count, singular, plural = singular]] of shown.entries()) {
+    // Only the first count has the noun.
+    const number = index === 0 ? formatCount(count, 'hypervisor') : count;
+    parts.push(`${number} ${count === 1 ? singular : plural}`);
+  }
+  const announced = night.announcedServers?.length ?? 0;
+  if (announced > 0) parts.push(`restart notices for ${formatCount(announced, 'server')}`);
+  const day = new Date(date).toLocaleDateString('en-GB', { day: 'numeric', month: 'long', timeZone: 'UTC' });
+  return `${parts.join(', ')} (night of ${day})`;
+}

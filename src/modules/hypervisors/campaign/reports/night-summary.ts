@@ -1,0 +1,146 @@
+/** The result of a night in figures and sentences. The night's page and the morning report both show it. */
+
+import { formatCount, formatDay, formatList } from '../../../../common/format.ts';
+import { Verdict } from '../../names/verdict.ts';
+import type { MoveOutcome, NightEntry, NotRebooted, RebootEntry } from '../../tables/nights.ts';
+import { countStates } from './report-parts.ts';
+
+export type NightSummary = {
+  readonly rebooted: readonly string[];
+  readonly inProgress: readonly string[];
+  /** The most urgent first. */
+  readonly notRebooted: readonly NotRebooted[];
+  /** The number of migrations and shutdowns, by their outcome. */
+  readonly moves: Readonly<Partial<Record<MoveOutcome, number>>>;
+};
+
+/** The names of the states, the most urgent first. */
+export const NOT_REBOOTED_WORDS: Readonly<Record<NotRebooted['state'], string>> = {
+  failed: 'Failed',
+  returned: 'Returned to service',
+  blocked: 'Blocked',
+  unknown: 'Unknown',
+  disabled: 'Disabled',
+  skipped: 'Skipped',
+  postponed: 'Needs reboot',
+};
+const STATES_BY_URGENCY = Object.keys(NOT_REBOOTED_WORDS);
+
+/** Each hypervisor counts once: by its latest reboot if it had one, and otherwise by the latest campaign that names it. */
+export function summariseNight(entries: readonly NightEntry[]): NightSummary {
+  const reboots = listLatestReboots(entries);
+  const listByVerdict = (verdict: string) =>
+    reboots.filter((reboot) => reboot.verdict === verdict).map(({ name }) => name);
+  const notRebooted = [...reboots.flatMap(asNotRebooted), ...listLeftByCampaigns(entries, reboots)];
+  return {
+    rebooted: listByVerdict(Verdict.rebooted),
+    inProgress: listByVerdict('running'),
+    notRebooted: notRebooted.toSorted(
+      (a, b) => STATES_BY_URGENCY.indexOf(a.state) - STATES_BY_URGENCY.indexOf(b.state),
+    ),
+    moves: countMoves(entries),
+  };
+}
+
+function listLatestReboots(entries: readonly NightEntry[]): RebootEntry[] {
+  const oldestFirst = entries
+    .filter((entry) => entry.kind === 'reboot')
+    .toSorted((a, b) => (a.phases.drain.from ?? 0) - (b.phases.drain.from ?? 0));
+  const latest = new Map<string, RebootEntry>();
+  for (const entry of oldestFirst) {
+    // A drain that was given up later in the night does not undo a reboot.
+    const hidesReboot =
+      entry.verdict === Verdict.returnedToService && latest.get(entry.name)?.verdict === Verdict.rebooted;
+    if (!hidesReboot) latest.set(entry.name, entry);
+  }
+  return [...latest.values()];
+}
+
+function asNotRebooted({ name, verdict, why }: RebootEntry): NotRebooted[] {
+  if (verdict === Verdict.failed) return [{ names: [name], state: 'failed', why }];
+  return verdict === Verdict.returnedToService ? [{ names: [name], state: 'returned', why }] : [];
+}
+
+/** The hypervisors without a reboot of their own, as the latest campaign that names each has recorded it. */
+function listLeftByCampaigns(entries: readonly NightEntry[], reboots: readonly RebootEntry[]): NotRebooted[] {
+  const newestFirst = entries
+    .filter((entry) => entry.kind === 'campaign')
+    .toSorted((a, b) => b.endedAt - a.endedAt);
+  const listed = new Set(reboots.map(({ name }) => name));
+  const groups: NotRebooted[] = [];
+  for (const group of newestFirst.flatMap((campaign) => campaign.notRebooted)) {
+    const names = group.names.filter((name) => !listed.has(name));
+    for (const name of names) listed.add(name);
+    if (names.length > 0) groups.push({ ...group, names });
+  }
+  return groups;
+}
+
+function countMoves(entries: readonly NightEntry[]): NightSummary['moves'] {
+  const counts: Partial<Record<MoveOutcome, number>> = {};
+  for (const [, , outcome] of entries.flatMap((entry) => (entry.kind === 'campaign' ? [] : entry.moves)))
+    counts[outcome] = (counts[outcome] ?? 0) + 1;
+  return counts;
+}
+
+/** `Nightshift rebooted 8 hypervisors. hv17 failed, and 10 others were not rebooted.` */
+export function nightHeadline({ rebooted, inProgress, notRebooted }: NightSummary): string {
+  const failed = notRebooted.flatMap(({ state, names }) => (state === 'failed' ? names : []));
+  const otherCount = notRebooted.flatMap(({ names }) => names).length - failed.length;
+  const noun = failed.length + rebooted.length > 0 ? 'other' : 'hypervisor';
+  const clauses = [
+    ...(failed.length === 0 ? [] : [`${formatList(failed, 3)} failed`]),
+    ...(otherCount === 0 ? [] : [`${formatCount(otherCount, `${noun} was`, `${noun}s were`)} not rebooted`]),
+  ];
+  return [
+    inProgress.length === 0
+      ? `Nightshift rebooted ${formatCount(rebooted.length, 'hypervisor')}.`
+      : `Nightshift has rebooted ${formatCount(rebooted.length, 'hypervisor')} so far and is working on ${formatList(inProgress, 3)}.`,
+    ...(clauses.length === 0 ? [] : [`${clauses.join(', and ')}.`]),
+  ].join(' ');
+}
+
+interface NightFigure {
+  readonly label: string;
+  readonly value: string;
+  readonly of?: string;
+  readonly note: string;
+}
+
+export function nightFigures({ rebooted, inProgress, notRebooted, moves }: NightSummary): NightFigure[] {
+  const { migrated = 0, retried = 0, failed = 0, cold = 0, stopped = 0 } = moves;
+  const notRebootedCount = notRebooted.flatMap(({ names }) => names).length;
+  const troubles = [
+    ...(retried === 0 ? [] : [`${retried} needed a retry.`]),
+    ...(failed === 0 ? [] : [`${formatCount(failed, 'migration')} failed.`]),
+  ];
+  return [
+    {
+      label: 'Hypervisors rebooted',
+      value: String(rebooted.length),
+      of: notRebootedCount > 0 ? `of ${rebooted.length + inProgress.length + notRebootedCount}` : undefined,
+      note: rebooted.length === 0 ? '' : formatList(rebooted, 3),
+    },
+    {
+      label: 'Live migrations',
+      value: String(migrated + retried),
+      note: troubles.join(' ') || (migrated === 0 ? '' : 'None needed a retry.'),
+    },
+    {
+      label: 'Servers stopped',
+      value: String(stopped + cold),
+      note:
+        stopped + cold === 0
+          ? 'No server was shut down.'
+          : `${countStates([
+              [stopped, 'for a reboot'],
+              [cold, 'for a cold migration'],
+            ])}.`,
+    },
+  ];
+}
+
+/** `Night of Tue 24 Nov 2026`. */
+export function nightTitle(date: string): string {
+  return `Night of ${formatDay(new Date(date), 'UTC')}`;
+}

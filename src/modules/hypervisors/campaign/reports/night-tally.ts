@@ -1,0 +1,68 @@
+/** Sorts the hypervisors of a campaign by what became of them, so that each is counted once. */
+
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import { Verdict } from '../../names/verdict.ts';
+import { keepObstructed, namesIn, type Obstructed } from '../../outlook/fleet/obstructed.ts';
+import type { RebootOutcome } from '../../reboot/reboot-outcome.ts';
+import type { CampaignResult, ReportedPlan, TakenByOthers } from '../campaign-result.ts';
+import { obstaclesOfEarlierPlan } from '../planning/earlier-plan-obstacles.ts';
+
+export const WHY_CLEARED = 'No reboot was possible when this run was planned, but nothing is in the way now';
+
+export interface NightTally {
+  readonly rebooted: readonly RebootOutcome[];
+  readonly failed: readonly RebootOutcome[];
+  /** They no longer needed a reboot when their turn came. */
+  readonly upToDate: readonly RebootOutcome[];
+  readonly drainFailed: readonly RebootOutcome[];
+  readonly refusedByCheck: readonly RebootOutcome[];
+  readonly obstructed: readonly Obstructed[];
+  readonly byOthers: TakenByOthers;
+  /** They were planned, but their turn has not come. */
+  readonly unreached: readonly string[];
+  /** They are over the option `limit`. */
+  readonly overLimit: readonly string[];
+  /** The plan left them out because of an obstacle that the night has removed. */
+  readonly noLongerObstructed: readonly string[];
+}
+
+/** A hypervisor that has an obstacle after the night is counted for that, even if its drain failed or was refused. */
+export function tallyNight(night: CampaignResult): NightTally {
+  const { plan, outcomes, byOthers = { rebooted: [], inProgress: [] } } = night;
+  const endedAs = (wanted: Verdict) => outcomes.filter(({ verdict }) => verdict === wanted);
+  const rebooted = endedAs(Verdict.rebooted);
+  const failed = endedAs(Verdict.failed);
+  const upToDate = endedAs(Verdict.notNeeded);
+  const finished = new Set([...rebooted, ...failed, ...upToDate].map(({ name }) => name));
+  const takenByOthers = new Set([...byOthers.rebooted, ...byOthers.inProgress]);
+
+  const obstructedAtStart = listObstructed(plan, night.at);
+  const obstructed = keepObstructed(
+    night.obstructed ?? obstructedAtStart,
+    (name) => !finished.has(name) && !takenByOthers.has(name),
+  );
+
+  // A hypervisor that fits several of the remaining groups goes into the first of them.
+  const counted = new Set([...finished, ...takenByOthers, ...namesIn(obstructed)]);
+  const countOnce = (name: string): boolean => {
+    const isNew = !counted.has(name);
+    counted.add(name);
+    return isNew;
+  };
+  return {
+    rebooted,
+    failed,
+    upToDate,
+    byOthers,
+    obstructed,
+    drainFailed: endedAs(Verdict.returnedToService).filter(({ name }) => countOnce(name)),
+    refusedByCheck: endedAs(Verdict.notStarted).filter(({ name }) => countOnce(name)),
+    unreached: plan.order.map(({ name }) => name).filter(countOnce),
+    noLongerObstructed: namesIn(obstructedAtStart).filter(countOnce),
+    overLimit: plan.later.filter(countOnce),
+  };
+}
+
+export function listObstructed(plan: ReportedPlan, now: EpochMs): readonly Obstructed[] {
+  return plan.obstructed ?? obstaclesOfEarlierPlan(plan, now);
+}

@@ -1,0 +1,80 @@
+/** The report on the plan of a campaign, as a dry run shows it. */
+
+import { formatEstimate } from '../../../../common/format.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import type { StructuredReport } from '../../../../core/reports/report.ts';
+import { createSheet } from '../../../../core/reports/sheet.ts';
+import { withRoles } from '../../machine/roles/host-roles.ts';
+import { countObstructed, namesIn, obstructedSections } from '../../outlook/fleet/obstructed.ts';
+import { hasFailedDrain, type PlannedReboot } from '../../planner/reboot-plan.ts';
+import type { RebootNeed } from '../../tables/reboot-need.ts';
+import type { ReportedPlan } from '../campaign-result.ts';
+import { splitHeldHypervisors } from '../planning/plan-obstacles.ts';
+import { listObstructed } from './night-tally.ts';
+import { formatHeadline, withoutOwnSentence } from './report-headline.ts';
+import { campaignSection, overLimitItems, pendingUpdateItems, plannedRoomItems } from './report-sections.ts';
+
+const PLAN_COLUMNS = {
+  rank: '#',
+  hypervisor: 'hypervisor',
+  servers: 'servers',
+  reason: 'reason',
+  drainTime: 'drain time',
+  gibToMove: 'GiB to move',
+};
+
+interface PlanFacts {
+  readonly limit: number;
+  readonly acting: boolean;
+  readonly now: EpochMs;
+  /** How many reboots the forecast expects to fit into one run. */
+  readonly fitting?: number;
+}
+
+/** The plan, as shown before anything is done. */
+export function describePlan(
+  plan: ReportedPlan,
+  { limit, acting, now, fitting }: PlanFacts,
+): StructuredReport {
+  const { order } = plan;
+  const obstructed = listObstructed(plan, now);
+  const obstructedNames = new Set(namesIn(obstructed));
+  const overLimit = plan.later.filter((name) => !obstructedNames.has(name));
+  const plannedCount = order.filter(({ name }) => !obstructedNames.has(name)).length;
+  const tonightCount = fitting ? Math.min(plannedCount, fitting) : plannedCount;
+  // A hypervisor that another run has disabled has no obstacle, but a dry run must not say that none needs a reboot.
+  const listsNothing = !acting && order.length + overLimit.length + obstructed.length === 0;
+  const headline = formatHeadline('need', { obstructed, needs: plan.needs }, [
+    [listsNothing ? splitHeldHypervisors(plan).held.length : 0, 'cannot be rebooted in this run'],
+    [tonightCount, `${acting ? 'will' : 'would'} be rebooted in this run`],
+    [plannedCount - tonightCount, 'would probably not fit into the window'],
+    ...countObstructed(withoutOwnSentence(obstructed)),
+    [overLimit.length, `is over the limit of ${limit}`, `are over the limit of ${limit}`],
+  ]);
+  const rows = order.map((planned, index) => [index + 1, ...planCells(planned, plan)]);
+  const sections = [
+    campaignSection('room', plannedRoomItems(order, acting)),
+    ...obstructedSections(obstructed, now),
+    campaignSection('postponed', overLimitItems(overLimit, limit)),
+    campaignSection('needsUpdate', pendingUpdateItems(plan.needs ?? {}, namesIn(obstructed))),
+  ];
+  return { headline, sheet: rows.length > 0 ? createSheet(PLAN_COLUMNS, rows) : undefined, sections };
+}
+
+function planCells(planned: PlannedReboot, { needs, drainFactor = 1 }: ReportedPlan) {
+  const { name, guests: servers, why, drainSeconds, ramMb, diskGb } = planned;
+  // After a failed drain, the full reason is shown, because it mentions that failure.
+  const reason = hasFailedDrain(planned) ? why : (shortReason(needs?.[name]) ?? why);
+  const drainTime = servers === 0 ? null : formatEstimate(drainSeconds * drainFactor * 1000);
+  const gibToMove = servers === 0 ? null : Math.round(ramMb / 1024 + diskGb);
+  return [name, servers, reason, drainTime, gibToMove];
+}
+
+/** The usual reason, a kernel that is yet to be installed, fits into one line of the table. `why` has the details. */
+function shortReason(need: RebootNeed | undefined): string | undefined {
+  if (need?.need !== 'yes' || need.kernelAfterUpdate === undefined) return undefined;
+  const isOnlyKernel = need.signs?.every(
+    (sign) => sign === `install:${need.kernelAfterUpdate}` || sign.startsWith('fix:'),
+  );
+  return isOnlyKernel ? withRoles({ ...need, why: `new kernel ${need.kernelAfterUpdate}` }) : undefined;
+}

@@ -1,0 +1,27 @@
+/**
+ * If servers are restarted for lack of room, the morning mail advises adding a hypervisor to their zone. This keeps that
+ * advice from being repeated every night.
+ */
+
+import type { CampaignContext } from '../../../options/campaign-options.ts';
+import { recordRoomAdvice, wasRoomAdviceMailed } from '../../../tables/mailed-reminders.ts';
+import type { CampaignResult } from '../../campaign-result.ts';
+
+/** A zone gets the advice once, and again only if its number of hypervisors has changed and is still too low. */
+export async function withoutRepeatedAdvice(
+  ctx: CampaignContext,
+  result: CampaignResult,
+): Promise<CampaignResult> {
+  const { announcements: announcedRestarts = [] } = result.plan;
+  const shortages = announcedRestarts.flatMap(({ missingRoom }) => missingRoom ?? []);
+  if (shortages.length === 0) return result;
+  const options = { effect: 'read', added: true, label: 'Check for new advice on capacity' } as const;
+  const newZones = await ctx.step('check for advice on capacity', options, async (scope) => {
+    const wasMailed = await Promise.all(shortages.map((shortage) => wasRoomAdviceMailed(scope, shortage)));
+    const unmailed = shortages.filter((_, index) => !wasMailed[index]);
+    for (const shortage of unmailed) recordRoomAdvice(scope, shortage);
+    return [...new Set(unmailed.map(({ zone = '' }) => zone))];
+  });
+  const advised = announcedRestarts.filter(({ missingRoom }) => newZones.includes(missingRoom?.zone ?? ''));
+  return { ...result, plan: { ...result.plan, announcements: advised } };
+}

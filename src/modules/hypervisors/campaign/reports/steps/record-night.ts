@@ -1,0 +1,98 @@
+/** Saves what a campaign did for the page of its night, and deletes the nights that have expired. */
+
+import { isInTree } from '../../../../../common/run-names.ts';
+import { DAY_MS } from '../../../../../common/time/duration.ts';
+import { windowAt } from '../../../../../common/time/window.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import { tryStep } from '../../../../../core/steps/try-step.ts';
+import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
+import type { CampaignContext } from '../../../options/campaign-options.ts';
+import { countNight } from '../../../outlook/fleet/steps/count-night.ts';
+import { FORECASTS } from '../../../tables/forecasts.ts';
+import {
+  type CampaignEntry,
+  NIGHTS,
+  type NightEntry,
+  type NotRebooted,
+  nightOf,
+  nightTable,
+} from '../../../tables/nights.ts';
+import { addNightEntry, NIGHT_RECORD_STEP } from '../../../tables/steps/add-night-entry.ts';
+import { refreshServers } from '../../../tables/steps/record-servers.ts';
+import type { CampaignResult } from '../../campaign-result.ts';
+import { type NightSummary, summariseNight } from '../night-summary.ts';
+import { listNotRebooted } from '../not-rebooted.ts';
+
+const MAX_NIGHTS_DELETED_AT_ONCE = 50;
+
+/** Returns the summary of the campaign's work. It is undefined if there was none, or if it could not be saved. */
+export async function recordCampaign(
+  ctx: CampaignContext,
+  result: CampaignResult,
+): Promise<(NightSummary & { readonly date: string }) | undefined> {
+  const notRebooted = listNotRebooted(result);
+  if (result.outcomes.length === 0 && notRebooted.length === 0) return undefined;
+  const saved = await tryStep(() =>
+    ctx.step('save the night', { ...NIGHT_RECORD_STEP, label: 'Save the record of the night' }, (scope) =>
+      saveNight(ctx, scope, result, notRebooted),
+    ),
+  );
+  return saved.ok ? saved.value : undefined;
+}
+
+async function saveNight(
+  ctx: CampaignContext,
+  scope: StepScope,
+  result: CampaignResult,
+  notRebooted: readonly NotRebooted[],
+) {
+  const plannedAt = scope.journal().find(({ key }) => key === 'plan')?.startedAt;
+  const start = plannedAt === undefined ? scope.now() : new Date(plannedAt);
+  const date = nightOf(start, ctx.zone);
+  const forecast = await scope.table(FORECASTS).get(CAMPAIGN_JOB);
+  await addNightEntry(scope, date, {
+    kind: 'campaign',
+    run: ctx.runId,
+    endedAt: scope.now().getTime(),
+    window: findOpenWindow(ctx, start),
+    notRebooted,
+    forecast: forecast?.run === ctx.runId ? forecast : undefined,
+  });
+  const entries = [...(await scope.table(nightTable(date)).all()).values()];
+  await countNight(scope, date);
+  await deleteOldNights(ctx, scope);
+  if (result.outcomes.length > 0) await refreshServers(ctx, scope);
+  return { date, ...summariseNight(entries.filter((entry) => isWorkOfCampaign(entry, ctx.runId, result))) };
+}
+
+/** A reboot by another run counts as well if its hypervisor was in this campaign's plan. */
+function isWorkOfCampaign(entry: NightEntry, runId: string, { byOthers }: CampaignResult): boolean {
+  if (isInTree(entry.run, runId)) return true;
+  const takenByOtherRuns = Object.values(byOthers ?? {}).flat();
+  return entry.kind === 'reboot' && takenByOtherRuns.includes(entry.name);
+}
+
+async function deleteOldNights(
+  { options: { keepDays }, zone }: CampaignContext,
+  { table, now }: StepScope,
+): Promise<void> {
+  if (keepDays === undefined) return;
+  const oldestKept = nightOf(now().getTime() - keepDays * DAY_MS, zone);
+  const expired = [...(await table(NIGHTS).all()).keys()].filter((date) => date < oldestKept);
+  // A site that sets the option after years catches up over several nights, so that no single write is huge.
+  for (const date of expired.toSorted().slice(0, MAX_NIGHTS_DELETED_AT_ONCE)) {
+    const entries = table(nightTable(date));
+    for (const run of (await entries.all(() => null)).keys()) entries.delete(run);
+    table(NIGHTS).delete(date);
+  }
+}
+
+function findOpenWindow({ window }: Context<unknown>, at: Date): CampaignEntry['window'] {
+  const current = window && windowAt(window.times, window.zone, at).current;
+  if (current === undefined) return undefined;
+  return {
+    opensAt: current.opensAt.getTime(),
+    startBy: current.startBy.getTime(),
+    backBy: current.backBy.getTime(),
+  };
+}

@@ -1,0 +1,74 @@
+/** Reads the news about deadlines for the morning mail, and remembers what operators have been told. */
+
+import type { Context } from '../../../../../core/context.ts';
+import { operatorMail } from '../../../../../core/reports/operator-mail.ts';
+import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
+import { type DeadlineNews, findDeadlineNews } from '../../../outlook/deadlines/deadline-news.ts';
+import { metSituation } from '../../../outlook/deadlines/deadline-topics.ts';
+import { readViewInStep } from '../../../outlook/fleet/steps/read-view.ts';
+import { DEADLINE_REPORTS } from '../../../tables/deadlines.ts';
+import { FIX_WATCHES } from '../../../tables/fix-evidence.ts';
+import { nightOf } from '../../../tables/nights.ts';
+
+const STEP_KEY = 'check the deadlines';
+
+/** Returns undefined if the site has no deadline that a morning mail could cover. */
+export async function readDeadlineNews(
+  ctx: Context<unknown>,
+  night: string,
+): Promise<DeadlineNews | undefined> {
+  const isScheduled = ctx.scheduleOf?.(CAMPAIGN_JOB).startsWithin !== undefined;
+  const mayHaveDeadlines = isScheduled || ctx.fixes !== undefined || ctx.patchWithin !== undefined;
+  // A step that has begun is replayed even if the configuration has changed since.
+  if (!mayHaveDeadlines && !ctx.hasBegun(STEP_KEY)) return undefined;
+  return ctx.step(STEP_KEY, { effect: 'read', added: true, label: 'Check the deadlines' }, async (scope) => {
+    const reported = new Map(await scope.table(DEADLINE_REPORTS).all());
+    // A run of watch-deadline may have sent the evidence already.
+    for (const [id, { met: metKey }] of await scope.table(FIX_WATCHES).all())
+      if (metKey !== undefined && !reported.has(id))
+        reported.set(id, { situation: metSituation(metKey), night });
+    return findDeadlineNews(await readViewInStep(ctx, scope), reported, night);
+  });
+}
+
+/** The end of a risk is recorded even without a mail, so that its return is news. */
+export async function recordDeadlineNews(
+  ctx: Context<unknown>,
+  { situations }: DeadlineNews,
+  { night, isMailed }: { readonly night: string; readonly isMailed: boolean },
+): Promise<void> {
+  const label = 'Record which deadlines were reported';
+  await ctx.step('remember the deadlines', { effect: 'read', added: true, label }, async ({ table }) => {
+    const rows = table(DEADLINE_REPORTS);
+    const earlierReports = await rows.all();
+    for (const id of earlierReports.keys()) if (!Object.hasOwn(situations, id)) rows.delete(id);
+    for (const [id, situation] of Object.entries(situations))
+      if (isMailed || earlierReports.get(id)?.situation !== situation) rows.set(id, { situation, night });
+  });
+}
+
+/** Mails the news about deadlines when no campaign has worked, for example during a freeze. The mail begins with `why`. */
+export async function reportDeadlinesOnly(
+  ctx: Context<unknown>,
+  why: { readonly headline: string; readonly remark?: string },
+): Promise<void> {
+  const night = nightOf(ctx.now(), ctx.zone);
+  const news = ctx.operators.length === 0 ? undefined : await readDeadlineNews(ctx, night);
+  if (news === undefined) return;
+  const { subjects, sections, obstacles = [], attachments } = news;
+  const [subject] = subjects;
+  if (subject !== undefined) {
+    await ctx.mail(
+      'report',
+      {
+        ...operatorMail(ctx, subject, {
+          headline: why.headline,
+          sections: [...sections, ...obstacles, { key: 'remark', text: why.remark ?? '' }],
+        }),
+        attachments,
+      },
+      'Send the report',
+    );
+  }
+  await recordDeadlineNews(ctx, news, { night, isMailed: subject !== undefined });
+}

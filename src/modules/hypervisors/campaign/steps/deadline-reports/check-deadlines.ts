@@ -1,0 +1,49 @@
+/** Checks the machines and renews the forecast while no campaign does, for example during a freeze. */
+
+import { asSentence } from '../../../../../common/text/sentence.ts';
+import type { Context } from '../../../../../core/context.ts';
+import { tryStep } from '../../../../../core/steps/try-step.ts';
+import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
+import { readCampaignSite } from '../../../options/site-rules.ts';
+import { adviceSections } from '../../../outlook/advice/deadline-advice.ts';
+import { describeDeadline } from '../../../outlook/deadlines/deadline-outlook.ts';
+import { readViewInStep } from '../../../outlook/fleet/steps/read-view.ts';
+import { checkFleet } from '../../planning/steps/check-fleet.ts';
+import { renewForecast } from '../../planning/steps/refresh-forecast.ts';
+
+/** A cloud that cannot be read does not fail the run, because the known deadlines must be reported all the more. */
+export async function checkDeadlines(ctx: Context<unknown>): Promise<{ headline: string; remark: string }> {
+  const checked = await tryStep(() => checkFleetAndRenewForecast(ctx));
+  const basis = checked.ok
+    ? 'Nightshift has checked the machines outside a campaign, and has rebooted nothing.'
+    : `Nightshift could not check the machines today, so this report rests on earlier checks. ${asSentence(checked.error.message)} Fix that first, and test it with nightshift check-config --connect.`;
+  const label = 'Judge the deadlines';
+  const { verdict: outlook, sections } = await ctx.step(
+    'judge the deadlines',
+    { effect: 'read', label },
+    async (scope) => {
+      const view = await readViewInStep(ctx, scope);
+      return {
+        verdict: describeDeadline(view.dueMachines, view),
+        sections: adviceSections(view.dueMachines, view),
+      };
+    },
+  );
+  const headline = outlook || 'No machine is known to be due.';
+  ctx.report({
+    headline,
+    sections: [...sections, { key: 'basis', text: basis }],
+  });
+  return { headline, remark: basis };
+}
+
+async function checkFleetAndRenewForecast(ctx: Context<unknown>): Promise<void> {
+  const { options } = readCampaignSite(ctx);
+  // New updates show only in fresh package lists. They are refreshed wherever a campaign would do so.
+  const armed = ctx.scheduleOf?.(CAMPAIGN_JOB).armed ?? false;
+  await checkFleet({ ...ctx, armed }, { ...options, refresh: ctx.acting && options.install !== undefined });
+  const label = 'Update the forecast';
+  await ctx.step('forecast', { effect: 'read', retry: { tries: 1 }, label }, async (scope) => {
+    await renewForecast(ctx, scope);
+  });
+}

@@ -1,0 +1,163 @@
+/** Reads how far the move of a guest has come, from its migrations, the server and Placement. */
+
+import { PermanentError } from '../../../../../common/errors.ts';
+import { joinClauses } from '../../../../../common/text/sentence.ts';
+import type { Context } from '../../../../../core/context.ts';
+import type { Verdict } from '../../../../../core/engine/job.ts';
+import { poll } from '../../../../../core/steps/pause.ts';
+import type { Cloud, Migration, Server } from '../../../../openstack/fleet/cloud.ts';
+import { isFinal } from '../../../../openstack/fleet/is-final.ts';
+import type { ObstacleCode } from '../../../names/obstacle.ts';
+import { describeServerCause } from '../../../obstacles/servers/describe-server-cause.ts';
+import { type DrainDecision, decideDrain } from '../../../obstacles/servers/drain-policy.ts';
+import {
+  type Guest,
+  type GuestMove,
+  isOnOtherHypervisor,
+  type MigrationOutcome,
+  type MoveScope,
+} from '../../steps/guest.ts';
+import { hasFailedAfterStart } from '../../targets/failing-targets.ts';
+import { withAbortsMarked } from '../aborted-migrations.ts';
+
+export interface Settling {
+  readonly kind: 'settling';
+  readonly why: string;
+  readonly hasLeft: boolean;
+}
+
+export type MoveStatus =
+  | { readonly kind: 'not-started'; readonly server: Server }
+  /** Another operation must end first. */
+  | { readonly kind: 'pending'; readonly why: string }
+  /** The migration has ended, but the server's record or allocation is still on the source. That is usually brief. */
+  | Settling
+  | { readonly kind: 'running'; readonly migration: Migration }
+  | { readonly kind: 'failed'; readonly why: string; readonly migration?: Migration }
+  | { readonly kind: 'over'; readonly value: MigrationOutcome };
+
+/** Reads the server before its migrations, so that a migration that started in between is not missed. */
+export async function readMoveStatus({ cloud }: Context<unknown>, move: GuestMove): Promise<MoveStatus> {
+  const { from, guest, settings } = move;
+  const server = await cloud.server(guest.id);
+  if (server === undefined) return { kind: 'over', value: { how: 'deleted' } };
+  const [latest] = await cloud.migrations(guest.id);
+  if (latest !== undefined && !isFinal(latest)) return judgeOpenMigration(move, server, latest);
+  const hasLeft = isOnOtherHypervisor(server.hypervisor, from);
+  if (hasLeft) return judgeArrival(cloud, from, server, latest);
+
+  // A guest that has crashed into ERROR during its move has not simply been stopped.
+  const decision = decideDrain({ ...server, poweredOff: undefined }, settings);
+  if (decision.does === 'stays' && !guest.isStopped) return { kind: 'over', value: { how: 'stopped' } };
+  const hasBeenAttempted = latest !== undefined && latest.id !== guest.newest;
+  if (hasBeenAttempted) return judgeEndedMigration(cloud, from, latest);
+  return judgeBeforeMigration(guest, server, decision);
+}
+
+/** Tells the engine after an interruption whether the step is done. If not, its next try joins a running migration. */
+export async function verifyMove(ctx: Context<unknown>, move: GuestMove): Promise<Verdict<MigrationOutcome>> {
+  const status = await readMoveStatus(ctx, move);
+  return status.kind === 'over' ? { happened: 'yes', value: status.value } : { happened: 'no' };
+}
+
+/** The failure of a move that has been settling for too long. */
+export function notSettledError({ guest, from }: GuestMove, { why, hasLeft }: Settling): PermanentError {
+  if (!hasLeft) return new PermanentError(joinClauses(`${guest.name} did not leave ${from}`, why));
+  const code: ObstacleCode = 'allocation-left';
+  return new PermanentError(joinClauses(`${guest.name} has been migrated`, why), { code });
+}
+
+function judgeOpenMigration({ from, guest }: GuestMove, server: Server, migration: Migration): MoveStatus {
+  const isOurColdMigration =
+    guest.by === 'cold' && migration.kind === 'migration' && migration.id !== guest.newest;
+  if (migration.kind === 'live-migration' || isOurColdMigration) return { kind: 'running', migration };
+  // Somebody else has migrated the server and has not confirmed that yet. The check for emptiness sees that migration.
+  if (migration.status === 'finished' && server.hypervisor !== from)
+    return { kind: 'over', value: { how: 'moved', to: server.hypervisor } };
+  return { kind: 'pending', why: `its ${migration.kind} is under way (${migration.status})` };
+}
+
+/** A move is over only when Placement has released the source. */
+async function judgeArrival(
+  cloud: Cloud,
+  from: string,
+  server: Server,
+  migration: Migration | undefined,
+): Promise<MoveStatus> {
+  const to = server.hypervisor;
+  const consumers = migration === undefined ? [server.id] : [server.id, migration.uuid];
+  const allocatedOn = await Promise.all(consumers.map((consumer) => cloud.allocatedOn(consumer)));
+  if (allocatedOn.flat().includes(from)) {
+    const why = `it is on ${to}, but Placement still has an allocation for it on ${from}`;
+    return { kind: 'settling', why, hasLeft: true };
+  }
+  const inError = server.status === 'ERROR' ? true : undefined;
+  return { kind: 'over', value: { how: 'moved', to, inError, needsWatch: server.isGuestPaused } };
+}
+
+/** The migration has ended, but the server is still on its source. */
+async function judgeEndedMigration(cloud: Cloud, from: string, ended: Migration): Promise<MoveStatus> {
+  const { id, status } = ended;
+  if (status === 'completed' || status === 'confirmed') {
+    const why = `its migration ${id} is ${status}, but Nova still shows the server on ${from}`;
+    return { kind: 'settling', why, hasLeft: false };
+  }
+  const [migration = ended] = await markAborts(cloud, [ended]);
+  const to = migration.to === undefined ? '' : ` to ${migration.to}`;
+  return { kind: 'failed', why: `its migration ${id}${to} ended as ${migration.status}`, migration };
+}
+
+function judgeBeforeMigration({ by, isStopped }: Guest, server: Server, decision: DrainDecision): MoveStatus {
+  if (decision.does === 'blocks')
+    return { kind: 'failed', why: `it ${describeServerCause(decision.cause).problem}` };
+  // The request may well be our own.
+  if (server.status === 'MIGRATING')
+    return { kind: 'pending', why: 'Nova shows it as migrating, but has no record of the migration' };
+  if (decision.does === 'waits')
+    return { kind: 'pending', why: `it ${describeServerCause(decision.cause).problem}` };
+  if (isStopped)
+    return decision.does === 'stays'
+      ? { kind: 'not-started', server }
+      : { kind: 'failed', why: 'it has been started' };
+  return decision.does === by
+    ? { kind: 'not-started', server }
+    : { kind: 'failed', why: 'its drain policy has changed' };
+}
+
+/** See `withAbortsMarked`. Reads the server's actions only if one of the migrations has failed. */
+async function markAborts(cloud: Cloud, migrations: readonly Migration[]): Promise<readonly Migration[]> {
+  const failed = migrations.find(({ status }) => status === 'failed');
+  return failed ? withAbortsMarked(migrations, await cloud.actions(failed.serverId)) : migrations;
+}
+
+/**
+ * A clause about a migration that ended without success: Nova's own explanation, which may appear shortly
+ * after the end, or else where to find one. Nova records none when libvirt fails.
+ */
+export async function explainFailure(
+  { cloud }: Context<unknown>,
+  migration: Migration,
+  { signal, timers, pollMs }: Pick<MoveScope, 'signal' | 'timers'> & { readonly pollMs: number },
+): Promise<string> {
+  const polling = poll(() => cloud.whyMigrationFailed(migration.serverId), {
+    everyMs: pollMs,
+    withinMs: 2 * pollMs,
+    signal,
+    timers,
+  });
+  const message = await polling.catch(() => undefined);
+  if (message !== undefined) return `Nova says "${message.replace(/\.$/, '')}"`;
+  if (!hasFailedAfterStart(migration)) return '';
+  return `Look for the cause in the logs of nova-compute and libvirt on ${migration.from} and ${migration.to}`;
+}
+
+/** The guest's migrations since its drain began, oldest first. */
+export async function readMigrationsOfDrain(
+  { cloud }: Pick<Context<unknown>, 'cloud'>,
+  { id, newest: idBeforeDrain }: Pick<Guest, 'id' | 'newest'>,
+): Promise<Migration[]> {
+  const newestFirst = await cloud.migrations(id);
+  const lastBeforeDrain = newestFirst.findIndex((migration) => migration.id === idBeforeDrain);
+  const duringDrain = lastBeforeDrain < 0 ? newestFirst : newestFirst.slice(0, lastBeforeDrain);
+  return (await markAborts(cloud, duringDrain)).toReversed();
+}

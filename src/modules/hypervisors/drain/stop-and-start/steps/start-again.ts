@@ -1,0 +1,118 @@
+/** Starts the servers that a drain has stopped, and records for each whether it is running again. */
+
+import { PermanentError } from '../../../../../common/errors.ts';
+import { formatCount, formatList } from '../../../../../common/format.ts';
+import type { Context } from '../../../../../core/context.ts';
+import { poll } from '../../../../../core/steps/pause.ts';
+import { CLEANUP, tryStep } from '../../../../../core/steps/try-step.ts';
+import { watchServer } from '../../../harm/steps/find-harm.ts';
+import type { MovedServer } from '../../../names/moved-server.ts';
+import { startKey } from '../../../names/step-keys.ts';
+import { type EndOfStop, recordEndOfStop } from '../../steps/record-move.ts';
+import { StartAttempt, type StartResult, type ToStart } from './start-attempt.ts';
+
+type Ctx = Context<{ readonly pollMs: number }>;
+
+const START_MS = 10 * 60_000;
+
+/** Starts every server that a drain has stopped, all at once. Waits for all of them, and returns the first error. */
+export async function startAllAgain(
+  ctx: Ctx,
+  hypervisor: string,
+  touched: readonly MovedServer[],
+  stoppedBy = ctx.runId,
+): Promise<Error | undefined> {
+  const guests = touched
+    .filter(({ by }) => by === 'stop')
+    .map((guest) => ({ ...guest, hypervisor, stoppedBy }));
+  await requestStarts(ctx, guests);
+  const errors: Error[] = [];
+  for (const guest of guests) {
+    const started = await tryStep(() => startAgain(ctx, guest));
+    if (started.ok) continue;
+    errors.push(started.error);
+    await recordFailedStart(ctx, guest, started.error);
+  }
+  return errors[0];
+}
+
+/** Only keeps the servers from waiting for each other. The step of each server makes up for a failed request. */
+async function requestStarts(ctx: Ctx, guests: readonly ToStart[]): Promise<void> {
+  const [first] = guests;
+  if (first === undefined || guests.length === 1) return;
+  const key = `start the servers on ${first.hypervisor}`;
+  const hasStartedOneByOne = ctx.predates(key, startKey(first));
+  if (hasStartedOneByOne) return;
+  const label = `Start ${guests.length} servers again`;
+  await tryStep(() =>
+    ctx.step(key, { effect: 'idempotent', added: true, timeoutMs: START_MS, label }, async (scope) => {
+      for (const guest of guests)
+        await new StartAttempt(ctx, scope, guest).advance().catch(() => scope.signal.throwIfAborted());
+    }),
+  );
+}
+
+/**
+ * Starts the server, unless somebody else has acted on it since we stopped it: then it is left to them. When repeated,
+ * it waits for the start already requested. Permanent error when the server does not run.
+ */
+async function startAgain(ctx: Ctx, guest: ToStart): Promise<void> {
+  const { id, name, hypervisor } = guest;
+  const options = {
+    ...CLEANUP,
+    added: true,
+    timeoutMs: START_MS + 5 * 60_000,
+    label: `Start ${name} again`,
+    details: { id, by: 'start' },
+  };
+  const whyNotStarted = await ctx.step<string | null>(startKey(guest), options, async (scope) => {
+    const { signal, timers } = scope;
+    const start = new StartAttempt(ctx, scope, guest);
+    const ended = await poll(() => start.advance(), {
+      everyMs: ctx.options.pollMs,
+      withinMs: START_MS,
+      signal,
+      timers,
+    });
+    if (ended === undefined) throw new PermanentError(`the server ${name} did not start in time`);
+    await ctx.handback.clear(stoppedServerSubject(guest));
+    await recordEndOfStop(scope, guest, toEndOfStop(ended));
+    if (ended.kind === 'started') {
+      if (!guest.wasInError) watchServer(ctx, scope, { id, name, work: 'restarted', hypervisor });
+      return null;
+    }
+    const why = ended.kind === 'left' ? ended.why : 'it has not shut down';
+    scope.skipped(why);
+    return why;
+  });
+  ctx.note({
+    subject: `server ${name}`,
+    verdict: whyNotStarted === null ? 'started again' : 'left',
+    why: whyNotStarted ?? `it was stopped for the reboot of ${hypervisor}`,
+  });
+}
+
+function toEndOfStop(ended: StartResult): EndOfStop {
+  if (ended.kind === 'left' && !ended.isRunning) return { kind: 'left', why: ended.why };
+  return { kind: ended.kind === 'never stopped' ? ended.kind : 'running' };
+}
+
+/** A step that fails writes no rows, so this takes a step of its own. */
+async function recordFailedStart(ctx: Ctx, guest: ToStart, { message }: Error): Promise<void> {
+  const options = { effect: 'read', label: `Record that ${guest.name} did not start` } as const;
+  await ctx.step(`remember the failure to ${startKey(guest)}`, options, (scope) =>
+    recordEndOfStop(scope, guest, { kind: 'failed', why: message }),
+  );
+}
+
+/** `1 server is stopped because of the drain: db-1 3f2a…`; undefined if none is. */
+export function formatStopped(touched: ReadonlyMap<string, MovedServer>): string | undefined {
+  const names = [...touched.values()].filter(({ by }) => by === 'stop').map(({ name }) => name);
+  if (names.length === 0) return undefined;
+  const are = names.length === 1 ? 'is' : 'are';
+  return `${formatCount(names.length, 'server')} ${are} stopped because of the drain: ${formatList(names, 3)}`;
+}
+
+export function stoppedServerSubject({ name, id }: { readonly name: string; readonly id: string }): string {
+  return `server ${name} ${id}`;
+}

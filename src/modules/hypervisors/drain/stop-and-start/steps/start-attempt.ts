@@ -1,0 +1,88 @@
+/**
+ * One try to start a server that a drain has stopped. It leaves the server alone if somebody else has acted on it
+ * since.
+ */
+import { PermanentError } from '../../../../../common/errors.ts';
+import { joinClauses } from '../../../../../common/text/sentence.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import type { Server } from '../../../../openstack/fleet/cloud.ts';
+import type { MovedServer } from '../../../names/moved-server.ts';
+import { describeDisabled, ownReason, runIdInReason } from '../../../tables/disable-reason.ts';
+import { actionSinceStop } from '../acted-since-stop.ts';
+
+/** A server that the run `stoppedBy` has stopped, or may have. */
+export interface ToStart extends MovedServer {
+  readonly hypervisor: string;
+  readonly stoppedBy: string;
+}
+
+export type StartResult =
+  | { readonly kind: 'started' }
+  /** Nova accepted our request to stop it, but it kept running. */
+  | { readonly kind: 'never stopped' }
+  /** Nightshift has left it as it is. */
+  | { readonly kind: 'left'; readonly why: string; readonly isRunning: boolean };
+
+export class StartAttempt {
+  readonly #ctx: Context<unknown>;
+  readonly #scope: StepScope;
+  readonly #guest: ToStart;
+  /** A start that has failed is requested once more when an operator resumes the run. */
+  #mayRepeat: boolean;
+
+  constructor(ctx: Context<unknown>, scope: StepScope, guest: ToStart) {
+    this.#ctx = ctx;
+    this.#scope = scope;
+    this.#guest = guest;
+    this.#mayRepeat = scope.resumed && scope.attempt > 1;
+  }
+
+  /** Requests the start if it is due. Returns undefined to be called again. */
+  async advance(): Promise<StartResult | undefined> {
+    const { cloud } = this.#ctx;
+    const { id, name, action: lastActionBeforeStop, wasInError } = this.#guest;
+    const server = await cloud.server(id);
+    const isRunning = server?.status === 'ACTIVE';
+    const leave = (why: string): StartResult => ({ kind: 'left', why, isRunning });
+    if (server === undefined) return leave('it was deleted in the meantime');
+    if (server.task !== undefined) return undefined;
+
+    const sinceStop = actionSinceStop(await cloud.actions(id), lastActionBeforeStop);
+    if (sinceStop.kind === 'no-action') return leave('Nightshift did not stop it');
+    if (sinceStop.kind === 'foreign-action')
+      return leave(`somebody has acted on it since (${sinceStop.action}), so Nightshift did not start it`);
+    if (isRunning) return { kind: sinceStop.isStartedAgain ? 'started' : 'never stopped' };
+
+    const isOffDespiteStart = sinceStop.isStartedAgain && !this.#mayRepeat;
+    const hasFailed = isOffDespiteStart || server.status !== 'SHUTOFF';
+    if (hasFailed && wasInError) return leave('it was in ERROR before, and does not start');
+    if (hasFailed) throw new PermanentError(await this.#explainFailure(server));
+
+    await this.#assertNotHeldByAnotherRun();
+    await cloud.start(id);
+    this.#mayRepeat = false;
+    this.#scope.log.info(`Starting ${name} again.`, { server: name });
+    return undefined;
+  }
+
+  /** After a failed start, Nova leaves a server SHUTOFF. Only the events of the action tell that from a crash. */
+  async #explainFailure({ status, fault }: Server): Promise<string> {
+    const { id, name } = this.#guest;
+    const message = (await this.#ctx.cloud.whyStartFailed(id).catch(() => undefined)) ?? fault;
+    const novaSays = message && `Nova says "${message.replace(/\.$/, '')}"`;
+    if (status !== 'SHUTOFF') return joinClauses(`the server ${name} is in ${status}`, novaSays);
+    if (novaSays) return joinClauses(`the server ${name} could not be started`, novaSays);
+    return `the server ${name} is off although it was started, and Nova gives no reason`;
+  }
+
+  /** Another run that has the hypervisor may have stopped the server again, and somebody may be repairing the host. */
+  async #assertNotHeldByAnotherRun(): Promise<void> {
+    const { name, hypervisor } = this.#guest;
+    const { disabled = '' } = await this.#ctx.cloud.service(hypervisor);
+    const holder = runIdInReason(disabled);
+    if (holder !== undefined && holder !== runIdInReason(ownReason(this.#ctx)))
+      throw new PermanentError(
+        `the server ${name} was not started, because ${hypervisor} is now ${describeDisabled(disabled)}`,
+      );
+  }
+}

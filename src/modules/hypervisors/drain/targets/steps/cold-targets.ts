@@ -1,0 +1,31 @@
+/** Finds targets for cold migrations of servers with devices, from Placement's current inventory. */
+import type { Context } from '../../../../../core/context.ts';
+import type { Cloud, DeviceStock, Server } from '../../../../openstack/fleet/cloud.ts';
+import { type ColdTargets, findColdTargets } from '../../../../openstack/fleet/free-devices.ts';
+import { type DrainPolicy, needsDeviceElsewhere } from '../../../obstacles/servers/drain-policy.ts';
+import type { TargetSettings } from '../../migrate-settings.ts';
+
+/** Returns the targets by server ID, or undefined if none of the servers needs a device on another hypervisor. */
+export async function readColdTargets(
+  { cloud }: Context<unknown>,
+  name: string,
+  servers: readonly Server[],
+  settings: TargetSettings,
+): Promise<ColdTargets | undefined> {
+  const needingDevice = servers.filter((server) => needsDeviceElsewhere(server, settings));
+  if (needingDevice.length === 0) return undefined;
+  const devices = await cloud.devices();
+  const fleet = await cloud.trackedFleet();
+  const from = fleet.hypervisors.find((hypervisor) => hypervisor.name === name);
+  const { avoid } = settings;
+  return from && findColdTargets({ fleet, devices, from, reach: settings, avoid }, needingDevice);
+}
+
+/** Returns all devices of the cloud, or undefined if none of the servers needs a device on another hypervisor. */
+export async function readDevicesIfNeeded(
+  cloud: Cloud,
+  servers: readonly Server[],
+  policy: DrainPolicy,
+): Promise<readonly DeviceStock[] | undefined> {
+  return servers.some((server) => needsDeviceElsewhere(server, policy)) ? cloud.devices() : undefined;
+}

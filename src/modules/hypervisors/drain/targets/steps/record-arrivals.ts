@@ -1,0 +1,92 @@
+/** Remembers between runs which targets live migrations have failed to reach. */
+
+import type { StepScope } from '../../../../../core/context.ts';
+import { defineConvertedTable } from '../../../../../core/engine/table-name.ts';
+import type { MailSite } from '../../../../../core/reports/operator-mail.ts';
+import type { Migration } from '../../../../openstack/fleet/cloud.ts';
+import { readHostsOnStoppedKernels } from '../../../harm/breakers/steps/stopped-kernels.ts';
+import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
+import { readFailedDepartures } from '../../failed-migrations/steps/record-departures.ts';
+import type { Guest } from '../../steps/guest.ts';
+import {
+  type FailedArrivals,
+  failingTargetMail,
+  hasFailedAfterStart,
+  keepsFailing,
+  withFailedArrival,
+} from '../failing-targets.ts';
+
+/** By target hypervisor. */
+const FAILED_ARRIVALS = defineConvertedTable<FailedArrivals>('failed-arrivals', { instants: { at: true } });
+
+/** The hypervisors that are currently avoided as targets. */
+export async function readFailingTargets({
+  table,
+  now,
+}: Pick<StepScope, 'table' | 'now'>): Promise<string[]> {
+  const rows = await table(FAILED_ARRIVALS).all();
+  return [...rows]
+    .filter(([, failures]) => keepsFailing(failures, now().getTime()))
+    .map(([target]) => target);
+}
+
+/**
+ * The hypervisors that get servers only if no other has room: those that migrations fail to reach, those that have
+ * lost a server, and those of `pending` that a server has failed to leave. Those are nearly empty, so Nova's scheduler
+ * would fill them again.
+ */
+export async function readLastChoiceTargets(
+  scope: Pick<StepScope, 'table' | 'now'>,
+  pending: readonly string[],
+): Promise<string[]> {
+  const failedSources = Object.values(await readFailedDepartures(scope)).map(({ from }) => from);
+  const lost = [...(await scope.table(LOST_SERVERS).all()).values()];
+  const blamedTargets = lost
+    .filter(({ isBlamed, work }) => isBlamed && work === 'moved')
+    .map(({ hypervisor }) => hypervisor);
+  return [
+    ...(await readFailingTargets(scope)),
+    ...blamedTargets,
+    // `avoidStoppedKernels` refuses most of these even if no other has room.
+    ...(await readHostsOnStoppedKernels(scope)),
+    ...failedSources.filter((name) => pending.includes(name)),
+  ];
+}
+
+interface Attempts {
+  readonly guest: Guest;
+  readonly migrations: readonly Migration[];
+  readonly hasLeft: boolean;
+}
+
+/** Records those of the guest's `migrations` that failed, and tells operators when a target begins to be avoided. */
+export async function recordFailedArrivals(
+  site: MailSite,
+  { guest: { id, name, failedTo = [] }, migrations, hasLeft }: Attempts,
+  scope: Pick<StepScope, 'table' | 'now' | 'log' | 'mail'>,
+): Promise<void> {
+  const failures = migrations.filter(hasFailedAfterStart);
+  // If the server has failed to reach several targets, the cause is more likely the server or its source.
+  if (new Set([...failedTo, ...failures.map(({ to }) => to)]).size > 1) return;
+  const table = scope.table(FAILED_ARRIVALS);
+  const now = scope.now().getTime();
+  for (const { uuid, from, to } of failures) {
+    const before = (await table.get(to)) ?? [];
+    const after = withFailedArrival(before, {
+      migration: uuid,
+      server: { id, name },
+      from,
+      at: now,
+      hasStayed: hasLeft ? undefined : true,
+    });
+    table.set(to, after);
+    if (keepsFailing(before, now) || !keepsFailing(after, now)) continue;
+    scope.log.warn(`live migrations to ${to} keep failing, so other targets are preferred from now on`);
+    if (site.operators.length > 0) scope.mail(`failing ${to}`, failingTargetMail(site, to, after));
+  }
+}
+
+/** A server has arrived, so the target works. */
+export function recordArrival({ table }: Pick<StepScope, 'table'>, target: string): void {
+  table(FAILED_ARRIVALS).delete(target);
+}

@@ -1,0 +1,91 @@
+/** Applies the open breakers of kernels to the machines that are running or would boot them. For use inside a step. */
+import { formatList } from '../../../../../common/format.ts';
+import { BREAKERS, resetCommand, whyOpen } from '../../../../../core/breakers/breakers.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import { Verdict } from '../../../names/verdict.ts';
+import { CONTROLLERS } from '../../../tables/controllers.ts';
+import { LAST_SEEN } from '../../../tables/last-seen.ts';
+import { REBOOTS } from '../../../tables/reboots.ts';
+import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
+import { isSuperseded, kernelBreaker, listStoppedKernels } from '../reboot-breakers.ts';
+
+type Scope = Pick<StepScope, 'table' | 'now'>;
+
+/** The hypervisors that were last seen running a kernel whose breaker is open. */
+export async function readHostsOnStoppedKernels(scope: Scope): Promise<string[]> {
+  return (await readStoppedKernelsInUse(scope)).map(({ name }) => name);
+}
+
+/**
+ * Those of them that must get no guests from `from`, even if no other has room. A guest is no worse off on the kernel
+ * that it is leaving, unless that has harmed arriving guests, and a corrected kernel needs an empty hypervisor.
+ */
+export async function readBarredTargets(scope: Scope, from: string): Promise<string[]> {
+  const inUse = await readStoppedKernelsInUse(scope);
+  const own = inUse.find(({ name }) => name === from)?.kernel;
+  const hasHarmedArrivals = [...(await scope.table(LOST_SERVERS).all()).values()].some(
+    ({ kernel, isBlamed, work, symptom }) =>
+      kernel === own && isBlamed && work === 'moved' && !['host-crashed', 'evacuated'].includes(symptom.kind),
+  );
+  return inUse.flatMap(({ name, kernel }) =>
+    name !== from && (kernel !== own || hasHarmedArrivals) ? name : [],
+  );
+}
+
+/** Names the open breakers that keep guests away from these hypervisors, and the commands that reset them. */
+export async function describeBreakersOf(scope: Scope, hypervisors: readonly string[]): Promise<string> {
+  const inUse = (await readStoppedKernelsInUse(scope)).filter(({ name }) => hypervisors.includes(name));
+  const byBreaker = [...Map.groupBy(inUse, ({ kernel }) => kernelBreaker(kernel))];
+  const sentences = byBreaker.map(([breaker, hosts]) => {
+    const names = hosts.map(({ name }) => name);
+    return `The breaker "${breaker}" is open, so no server is migrated to ${formatList(names, 5)}.`;
+  });
+  const commands = byBreaker.map(([breaker]) => resetCommand(breaker));
+  return `${sentences.join(' ')} If the kernel is not at fault, run: ${commands.join(' && ')}`;
+}
+
+async function readStoppedKernelsInUse({ table }: Scope): Promise<{ name: string; kernel: string }[]> {
+  const stopped = listStoppedKernels(await table(BREAKERS).all());
+  if (stopped.length === 0) return [];
+  const lastSeen = await table(LAST_SEEN).all();
+  const reboots = await table(REBOOTS).all();
+  return [...new Set([...lastSeen.keys(), ...reboots.keys()])].flatMap((name) => {
+    const answer = lastSeen.get(name)?.answer;
+    const reboot = reboots.get(name);
+    const isRebootNewer =
+      reboot?.verdict === Verdict.rebooted && (answer?.running === undefined || reboot.at >= answer.at);
+    const kernel = isRebootNewer ? reboot.kernel : answer?.running;
+    return kernel !== undefined && stopped.includes(kernel) ? [{ name, kernel }] : [];
+  });
+}
+
+export async function whyKernelIsStopped(
+  { zone = 'UTC' }: Context<unknown>,
+  { table }: Scope,
+  kernel: string,
+): Promise<string | undefined> {
+  return whyOpen(Object.fromEntries(await table(BREAKERS).all()), kernelBreaker(kernel), zone);
+}
+
+/** Call it after a check of all machines. */
+export async function closeSupersededBreakers(
+  { table, now }: Scope,
+  controllers: readonly string[],
+): Promise<void> {
+  for (const kernel of listStoppedKernels(await table(BREAKERS).all())) {
+    const seen = await table(CONTROLLERS).all();
+    const machines = [
+      ...(await table(LAST_SEEN).all()).values(),
+      ...controllers.map((name) => seen.get(name)),
+    ];
+    const answers = machines.map((machine) => machine?.answer);
+    if (!isSuperseded(kernel, answers)) continue;
+    const why = 'a newer kernel has replaced it on every machine';
+    table(BREAKERS).set(kernelBreaker(kernel), {
+      state: 'closed',
+      since: now().getTime(),
+      why,
+      by: 'nightshift',
+    });
+  }
+}

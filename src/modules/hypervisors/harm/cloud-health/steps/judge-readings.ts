@@ -1,0 +1,33 @@
+/** Judges the readings of the health checks together with what is stored about the hosts. For use inside a step. */
+import type { StepScope } from '../../../../../core/context.ts';
+import { CLAIMS } from '../../../tables/claims.ts';
+import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
+import { type Baseline, evaluateHealthChecks, type HealthResult, type Readings } from '../health-check.ts';
+import { listDownSinceReboot, listIgnoredHosts } from '../rebooted-hosts.ts';
+import type { HealthCheckContext } from './take-readings.ts';
+
+type Scope = Pick<StepScope, 'table' | 'now'>;
+
+export async function readMachineFacts({ table, now }: Scope) {
+  return {
+    machines: Object.fromEntries(await table(WATCHED_MACHINES).all()),
+    claims: Object.fromEntries(await table(CLAIMS).all()),
+    now: now().getTime(),
+  };
+}
+
+/** A host may be claimed, or its crash may be judged, while the health check is waiting. */
+export async function judgeReadings(
+  { options }: HealthCheckContext,
+  scope: Scope,
+  readings: Readings,
+  baseline: Baseline,
+): Promise<readonly HealthResult[]> {
+  const down = readings.cloud !== undefined && 'health' in readings.cloud ? readings.cloud.health.down : [];
+  if (down.length === 0) return evaluateHealthChecks(readings, options.gate, baseline);
+  const machines = await readMachineFacts(scope);
+  return evaluateHealthChecks(readings, options.gate, baseline, {
+    downSinceReboot: listDownSinceReboot(down, machines),
+    ignoredHosts: listIgnoredHosts(machines),
+  });
+}

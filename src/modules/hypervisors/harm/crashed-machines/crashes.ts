@@ -1,0 +1,122 @@
+/**
+ * Nightshift watches each machine for a week after its reboot. These rules say whether a kernel has proven itself in
+ * that time, and which crash stops its rollout.
+ */
+import { DAY_MS } from '../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import type { Breaker } from '../../../../core/breakers/breakers.ts';
+import type { Crash, WatchedBoot, WatchedMachines } from '../../tables/watched-machines.ts';
+
+/** For this long after a reboot, harm on the machine is put down to its new kernel. */
+export const RECENT_REBOOT_MS = 7 * DAY_MS;
+/** A kernel is proven once so many machines have run it with guests for a day. */
+export const PROVEN_BY = 20;
+
+/** A crash together with its machine. */
+export type MachineCrash = Crash & {
+  readonly name: string;
+  readonly kernel: string;
+  /** When the machine was rebooted, and by which run. */
+  readonly rebootedAt: EpochMs;
+  readonly run: string;
+};
+
+export function isWatched(boot: WatchedBoot | undefined, now: EpochMs): boot is WatchedBoot {
+  return boot !== undefined && boot.endedAt === undefined && now - boot.since < RECENT_REBOOT_MS;
+}
+
+export function isDownAfterCrash(boot: WatchedBoot | undefined, now: EpochMs): boolean {
+  const hasAnswered = boot?.bootId !== undefined;
+  return isWatched(boot, now) && !hasAnswered;
+}
+
+export function listCrashes(machines: WatchedMachines): MachineCrash[] {
+  return Object.entries(machines).flatMap(
+    ([name, { boot }]) =>
+      boot?.crashes.map((crash) => ({
+        ...crash,
+        name,
+        kernel: boot.kernel,
+        rebootedAt: boot.since,
+        run: boot.run,
+      })) ?? [],
+  );
+}
+
+/** Whether a further crash is the third within a day. `earlier` are the crashes of its machine, oldest first. */
+export function keepsCrashing(earlier: readonly Crash[], noticedAt: EpochMs): boolean {
+  return noticedAt - (earlier.at(-2)?.noticedAt ?? -Infinity) < DAY_MS;
+}
+
+/**
+ * Whether operators were told within a day that the machine keeps crashing, so that this crash is no news. It is news
+ * if it has opened `breaker`, which is that of its kernel.
+ */
+export function isKnownToRecur(
+  crash: MachineCrash,
+  machines: WatchedMachines,
+  breaker: Breaker | undefined,
+): boolean {
+  if (breaker?.state === 'open' && breaker.since >= crash.noticedAt) return false;
+  const lastMailed = machines[crash.name]?.boot?.crashes.findLast(
+    ({ isReported, isMuted }) => isReported && !isMuted,
+  );
+  return lastMailed?.isRecurring === true && crash.noticedAt - lastMailed.noticedAt < DAY_MS;
+}
+
+/** The latest crash of a machine, while operators should look at it. */
+export type OpenCrash = MachineCrash & { readonly isDown: boolean };
+
+/**
+ * A crash stays open while the machine is down, and for the day in which a second crash would stop its kernel. It also
+ * stays open until a check of the fleet has found the machine up again.
+ */
+export function listOpenCrashes(
+  machines: WatchedMachines,
+  now: EpochMs,
+  wasDownAtLatestCheck: (name: string) => boolean = () => false,
+): OpenCrash[] {
+  const latest = new Map(listCrashes(machines).map((crash) => [crash.name, crash]));
+  return [...latest.values()].flatMap((crash) => {
+    const isDown = isDownAfterCrash(machines[crash.name]?.boot, now);
+    const { isBlamed: hasOpenedBreaker } = crash;
+    const awaitsSecondCrash = !hasOpenedBreaker && now - crash.at < DAY_MS;
+    const needsNewCheck = isWatched(machines[crash.name]?.boot, now) && wasDownAtLatestCheck(crash.name);
+    return isDown || awaitsSecondCrash || needsNewCheck ? [{ ...crash, isDown }] : [];
+  });
+}
+
+export function isProven(kernel: string, machines: WatchedMachines, at: EpochMs): boolean {
+  const hasRunForADay = ({ guestsSince, crashes, endedAt }: WatchedBoot): boolean => {
+    const interruptions = [crashes[0]?.at, endedAt].flatMap((time) => time ?? []);
+    return guestsSince !== undefined && Math.min(at, ...interruptions) - guestsSince >= DAY_MS;
+  };
+  const provingMachines = Object.values(machines).filter(
+    ({ boot }) => boot?.kernel === kernel && hasRunForADay(boot),
+  );
+  return provingMachines.length >= PROVEN_BY;
+}
+
+/** What happened before an operator closed the breaker no longer counts against it. */
+export function isSinceLastReset(breaker: Breaker | undefined, at: EpochMs): boolean {
+  return breaker?.state !== 'closed' || at > breaker.since;
+}
+
+/**
+ * One crash stops a kernel until that is proven. After that it takes two within a day, because hardware fails every week
+ * in a large cloud. `machines` already have this crash, and `breaker` is that of the kernel.
+ */
+export function stopsRollout(
+  crash: Pick<MachineCrash, 'kernel' | 'at'>,
+  machines: WatchedMachines,
+  breaker: Breaker | undefined,
+): boolean {
+  if (breaker?.state === 'open') return true;
+  const isSinceReset = ({ at }: Pick<Crash, 'at'>) => isSinceLastReset(breaker, at);
+  if (!isSinceReset(crash)) return false;
+  if (!isProven(crash.kernel, machines, crash.at)) return true;
+  const crashesWithinADay = listCrashes(machines).filter(
+    (other) => other.kernel === crash.kernel && isSinceReset(other) && Math.abs(other.at - crash.at) < DAY_MS,
+  );
+  return crashesWithinADay.length >= 2;
+}

@@ -1,0 +1,71 @@
+/** Finds the servers that have died because their hypervisor went down or booted. It changes nothing. */
+
+import { type EpochMs, parseInstants } from '../../../../../common/time/instant.ts';
+import type { Clients } from '../../../../../core/context.ts';
+import type { Outage, WatchedBoot } from '../../../tables/watched-machines.ts';
+import type { WatchedServer } from '../../../tables/watched-servers.ts';
+import { type NoticedLoss } from '../../../tables/watched-servers.ts';
+import { timeOfLoss } from '../../lost-servers/blame-losses.ts';
+import type { InspectedServer } from '../../lost-servers/steps/read-servers.ts';
+import { hasKilledGuest, isRunning } from '../judge-machines.ts';
+
+export interface InspectedServers {
+  readonly servers: readonly InspectedServer[];
+  readonly watchList: ReadonlyMap<string, WatchedServer>;
+  /** What the inspection of the servers has found. */
+  readonly losses: readonly NoticedLoss[];
+}
+
+interface FailedHost {
+  readonly name: string;
+  readonly outage: Outage;
+  /** Absent if it is not watched. Only its watched servers count then. */
+  readonly boot: WatchedBoot | undefined;
+  readonly now: EpochMs;
+}
+
+export async function listVictims(
+  { cloud }: Clients,
+  host: FailedHost,
+  { servers, watchList, losses }: InspectedServers,
+): Promise<NoticedLoss[]> {
+  const { name, outage, now } = host;
+  const victims = losses
+    .filter(({ hypervisor }) => hypervisor === name)
+    .flatMap((loss) => explainByOutage(loss, outage));
+  for (const server of servers) {
+    if (server.hypervisor !== name || losses.some(({ id }) => id === server.id)) continue;
+    const stored = watchList.get(server.id);
+    const watched = stored?.hypervisor === name ? stored : undefined;
+    const subject = watched ?? asHostedServer(server, host);
+    if (subject === undefined) continue;
+    const arrivedAt = watched?.since ?? server.createdAt;
+    const ranUntil = isRunning(server) ? now : await readStopAfterBoot(cloud, server, outage);
+    if (ranUntil !== undefined && hasKilledGuest(outage, { arrivedAt, ranUntil }))
+      victims.push({ ...subject, symptom: { kind: 'host-crashed', at: outage.at }, noticedAt: now });
+  }
+  return victims;
+}
+
+/** Returns the loss with its cause if the outage explains it, and otherwise nothing. */
+function explainByOutage(loss: NoticedLoss, outage: Outage): NoticedLoss[] {
+  if (loss.symptom.kind === 'evacuated') return [loss];
+  if (!hasKilledGuest(outage, { arrivedAt: loss.since, ranUntil: timeOfLoss(loss) })) return [];
+  return [{ ...loss, symptom: { kind: 'host-crashed', at: outage.at } }];
+}
+
+/** A server that Nightshift has not touched counts only on a machine that it is watching. */
+function asHostedServer({ id, name }: InspectedServer, { name: hypervisor, outage, boot }: FailedHost) {
+  return boot && ({ id, name, work: 'hosted', hypervisor, since: outage.at, run: boot.run } as const);
+}
+
+/** Nova stops the servers of a hypervisor when that is back, unless it resumes them. Returns the time of such a stop. */
+async function readStopAfterBoot(
+  cloud: Clients['cloud'],
+  { id, status }: InspectedServer,
+  outage: Outage,
+): Promise<EpochMs | undefined> {
+  if (status !== 'SHUTOFF' || outage.kind !== 'rebooted') return undefined;
+  const [latest] = parseInstants(await cloud.actions(id), { at: true });
+  return latest?.byNova ? latest.at : undefined;
+}

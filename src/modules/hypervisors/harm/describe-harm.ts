@@ -1,0 +1,111 @@
+/**
+ * The part of a run's report that says whether the servers that it moved and the machines that it rebooted have stayed
+ * well.
+ */
+
+import { formatCount, formatList } from '../../../common/format.ts';
+import { asSentence, joinClauses } from '../../../common/text/sentence.ts';
+import { resetCommand } from '../../../core/breakers/breakers.ts';
+import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
+import { ALL_REBOOTS } from '../names/breakers.ts';
+import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
+import type { LostServer, WatchedServer } from '../tables/watched-servers.ts';
+import { isHostFailure } from '../tables/watched-servers.ts';
+import { kernelBreaker } from './breakers/reboot-breakers.ts';
+import type { MachineCrash } from './crashed-machines/crashes.ts';
+import { crashSection, describeCrashes } from './crashed-machines/describe-crashes.ts';
+import { describeLosses, lossSection } from './lost-servers/describe-losses.ts';
+
+/** What has become of the servers that a run has moved or restarted. */
+export type ServerReview = {
+  /** Includes servers of earlier runs whose loss was noticed during this one. */
+  readonly lost: readonly LostServer[];
+  /** The machines whose crash was noticed during this run. Absent in journals of earlier releases, as is `deleted`. */
+  readonly crashes?: readonly MachineCrash[];
+  /** How many servers were deleted afterwards. */
+  readonly deleted?: number;
+  /** How many servers show no harm. */
+  readonly well: number;
+  /** How many of those have answered the probe of the option `monitor`. */
+  readonly responded: number;
+  /** The servers with a volume that is still attached to their previous hypervisor. */
+  readonly stillAttached?: readonly WatchedServer[];
+  /** The error, if Nova could not be asked. */
+  readonly whyUnknown?: string;
+};
+
+/** The harm that has opened a breaker; undefined if there is none. */
+export function describeStoppingHarm(review: ServerReview | undefined): string | undefined {
+  const crashes = review?.crashes?.filter(({ isBlamed }) => isBlamed) ?? [];
+  const lost = review?.lost.filter(({ isBlamed }) => isBlamed) ?? [];
+  if (crashes.length + lost.length === 0) return undefined;
+  return joinClauses(
+    crashes.length > 0 ? describeCrashes(crashes) : undefined,
+    lost.length > 0 ? describeLosses(lost) : undefined,
+  );
+}
+
+export function reviewSections(review: ServerReview | undefined): ReportSection[] {
+  if (review === undefined) return [];
+  return [
+    crashSection(review.crashes ?? []),
+    lossSection(review.lost),
+    { key: 'opened-breakers', title: 'Circuit breakers', items: describeOpenedBreakers(review) },
+    {
+      key: 'volumes',
+      title: 'Volumes that were not detached',
+      state: NEEDS_ATTENTION,
+      items: (review.stillAttached ?? []).flatMap(volumeItems),
+    },
+    {
+      key: 'watched',
+      title: 'Servers afterwards',
+      text: [describeWellServers(review), describeDeleted(review)].filter(Boolean).join(' '),
+    },
+  ];
+}
+
+function describeOpenedBreakers({ lost, crashes = [] }: ServerReview): ReportItem[] {
+  const stopsAllReboots = lost.some((loss) => loss.isBlamed && !isHostFailure(loss));
+  const kernels = [...lost, ...crashes].flatMap(({ isBlamed, kernel }) => (isBlamed && kernel) || []);
+  const breakers = [...(stopsAllReboots ? [ALL_REBOOTS] : []), ...new Set(kernels.map(kernelBreaker))];
+  if (breakers.length === 0) return [];
+  const names = formatList(breakers.map((name) => `"${name}"`));
+  const actions = breakers.map((name) => ({
+    label: 'After fixing the cause, run',
+    command: resetCommand(name),
+  }));
+  const text = `This harm has opened the ${breakers.length > 1 ? 'breakers' : 'breaker'} ${names}.`;
+  return [{ code: 'breakers-opened', facts: { breakers }, text, actions }];
+}
+
+export function describeStaleVolume(volume: string, server: string): string {
+  return `The volume ${volume} of ${server} is still attached to its previous hypervisor. The log of cinder-volume has the cause.`;
+}
+
+function volumeItems({ id, name, staleVolumes = [] }: WatchedServer): ReportItem[] {
+  return staleVolumes.map((volume) => ({
+    code: 'volume-not-detached',
+    facts: { server: id, volume },
+    text: describeStaleVolume(volume, name),
+    actions: [
+      { label: 'To see both attachments, run', command: `openstack volume show ${volume} -c attachments` },
+    ],
+  }));
+}
+
+function describeWellServers({ well, responded, whyUnknown }: ServerReview): string {
+  if (whyUnknown !== undefined) return `The servers could not be checked. ${asSentence(whyUnknown)}`;
+  if (well === 0) return '';
+  const inNova = `Nova shows no harm to ${formatCount(well, 'server that was', 'servers that were')} moved or restarted.`;
+  if (responded === 0) return `${inNova} Reachability was not checked; see the option monitor.`;
+  const others = responded < well ? ' The reachability of the others was not checked.' : '';
+  return `${inNova} ${responded} responded over the network.${others}`;
+}
+
+function describeDeleted({ deleted = 0 }: ServerReview): string {
+  if (deleted === 0) return '';
+  const [servers, they] =
+    deleted === 1 ? ['1 server was', 'it was'] : [`${deleted} servers were`, 'they were'];
+  return `${servers} deleted after the work, so it is unknown whether ${they} well.`;
+}

@@ -1,0 +1,84 @@
+/** The mail that tells operators at once that servers have failed after a migration or a restart, and what to do. */
+
+import { formatCount, formatList } from '../../../common/format.ts';
+import { resetCommand } from '../../../core/breakers/breakers.ts';
+import type { Mail } from '../../../core/engine/job.ts';
+import { type MailSite, operatorMail } from '../../../core/reports/operator-mail.ts';
+import type { ReportItem } from '../../../core/reports/report.ts';
+import { ALL_REBOOTS } from '../names/breakers.ts';
+import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
+import { enableCommand } from '../tables/disable-reason.ts';
+import type { LostServer } from '../tables/watched-servers.ts';
+import { isHostFailure } from '../tables/watched-servers.ts';
+import { kernelBreaker } from './breakers/reboot-breakers.ts';
+import { lossSection, MAX_NAMED, type OwnersOfLosses } from './lost-servers/describe-losses.ts';
+
+interface Alarm {
+  readonly lost: readonly LostServer[];
+  readonly owners: OwnersOfLosses;
+  /** The hypervisors that were disabled because of these losses. */
+  readonly disabled: readonly string[];
+  /** The hypervisors that are running a kernel whose breaker is open. */
+  readonly onSameKernel: readonly string[];
+}
+
+export function lossMail(site: MailSite, alarm: Alarm): Mail {
+  const { lost, owners } = alarm;
+  const hosts = formatList([...new Set(lost.map(({ hypervisor }) => hypervisor))], MAX_NAMED);
+  const subject = `${formatCount(lost.length, 'server was', 'servers were')} lost on ${hosts}`;
+  const blamed = lost.filter(({ isBlamed }) => isBlamed);
+  const until = blamed.length > 0 ? 'until you reset the breaker' : 'until its next run';
+  const consequence = lost.every(isHostFailure)
+    ? 'The cause is a failure of the hypervisor, so find out why it went down.'
+    : `Nightshift has stopped migrating servers ${until}.`;
+  return operatorMail(site, subject, {
+    headline: `${subject}. ${consequence}`,
+    sections: [
+      lossSection(lost, owners),
+      {
+        key: 'attention',
+        title: 'What to do',
+        state: NEEDS_ATTENTION,
+        items: listRecoverySteps(blamed, alarm),
+      },
+    ],
+  });
+}
+
+function listRecoverySteps(blamed: readonly LostServer[], { disabled, onSameKernel }: Alarm): ReportItem[] {
+  if (blamed.length === 0) return [];
+  const kernelsByHost = new Map(blamed.map(({ hypervisor, kernel }) => [hypervisor, kernel]));
+  const steps = [...kernelsByHost].map(([name, kernel]) =>
+    adviseOnHost(name, { kernel, isDisabled: disabled.includes(name) }),
+  );
+  const others = onSameKernel.filter((name) => !kernelsByHost.has(name));
+  if (others.length > 0) {
+    const text = `The suspected kernel is also running on ${formatList(others, 20)}. Nightshift migrates no servers there, but Nova may still place new ones there.`;
+    steps.push({ text });
+  }
+  return [...steps, adviseOnBreakers(blamed)];
+}
+
+/** `kernel` is set if the hypervisor was recently rebooted. */
+function adviseOnHost(
+  name: string,
+  { kernel, isDisabled }: { readonly kernel?: string; readonly isDisabled: boolean },
+): ReportItem {
+  const cause = `Look for the cause on ${name}, in its network and in the logs of libvirt and the kernel.`;
+  const update =
+    kernel &&
+    `It was recently rebooted into kernel ${kernel}, so try its previous kernel. See docs/guides/health-checks.md.`;
+  return {
+    text: [cause, update, isDisabled && 'Nightshift has disabled it.'].filter(Boolean).join(' '),
+    actions: isDisabled ? [{ label: 'When it is repaired, run', command: enableCommand(name) }] : [],
+  };
+}
+
+function adviseOnBreakers(blamed: readonly LostServer[]): ReportItem {
+  const kernelResets = [...new Set(blamed.flatMap(({ kernel }) => kernel ?? []))].map((kernel) => ({
+    label: `If kernel ${kernel} was not the cause, also run`,
+    command: resetCommand(kernelBreaker(kernel)),
+  }));
+  const resume = { label: 'To continue, run', command: resetCommand(ALL_REBOOTS) };
+  return { text: 'Reboots and defragmentation are stopped.', actions: [resume, ...kernelResets] };
+}

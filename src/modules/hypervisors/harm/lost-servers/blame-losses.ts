@@ -1,0 +1,64 @@
+/** Decides whether a lost server is blamed on Nightshift's work or on chance, and whether it stops a run. */
+
+import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import type { Breaker } from '../../../../core/breakers/breakers.ts';
+import type { LostServer } from '../../tables/watched-servers.ts';
+import { isHostFailure, type NoticedLoss } from '../../tables/watched-servers.ts';
+import { WATCHED_FOR_MS } from './judge-servers.ts';
+
+/** Nova compares the power states every ten minutes, so it has shown an early death well within this time. */
+const SOON_MS = HOUR_MS;
+
+/** Nova cannot tell a crash from `poweroff` in the guest, so some late shutdowns a day are normal in a large cloud. */
+const NORMAL_SHUTDOWN_SHARE = 0.02;
+
+/** The time of a stop or a crash is recorded. For other symptoms, the time of the check has to do. */
+export function timeOfLoss({ symptom, noticedAt }: NoticedLoss): EpochMs {
+  return ('at' in symptom ? symptom.at : undefined) ?? noticedAt;
+}
+
+/** Whether the server was lost before its watch expired. Expired rows stay in the table until a run deletes them. */
+export function isWithinWatch(loss: NoticedLoss): boolean {
+  return timeOfLoss(loss) - loss.since < WATCHED_FOR_MS;
+}
+
+/** Decides for each loss whether Nightshift's work is blamed. `earlier` are the losses that are already recorded. */
+export function judgeLosses(
+  found: readonly NoticedLoss[],
+  { earlier, watchedCount }: { readonly earlier: readonly LostServer[]; readonly watchedCount: number },
+): LostServer[] {
+  // Losses that passed as coincidences may add up to a pattern. Blamed ones have already opened the breakers.
+  const knownLosses = [...found, ...earlier.filter(({ isBlamed }) => !isBlamed)].filter(
+    (loss) => !isHostFailure(loss),
+  );
+  return found.map((loss) => ({
+    ...loss,
+    isBlamed: !isHostFailure(loss) && isBlamedOnWork(loss, { knownLosses, watchedCount }),
+  }));
+}
+
+/** The move or restart is blamed if the loss came soon after it, or if more servers were lost that day than chance explains. */
+export function isBlamedOnWork(
+  loss: NoticedLoss,
+  {
+    knownLosses,
+    watchedCount,
+  }: { readonly knownLosses: readonly NoticedLoss[]; readonly watchedCount: number },
+): boolean {
+  if (timeOfLoss(loss) - loss.since < SOON_MS) return true;
+  const lossesThatDay = knownLosses.filter(
+    (other) => Math.abs(timeOfLoss(other) - timeOfLoss(loss)) < DAY_MS,
+  );
+  return lossesThatDay.length > Math.max(1, NORMAL_SHUTDOWN_SHARE * watchedCount);
+}
+
+/**
+ * Whether a run that was under way when the loss was noticed may move no further server. A fresh loss stops it even if
+ * that may be a coincidence, because it may also be the first of many.
+ */
+export function stopsMigrations(loss: LostServer, breaker: Breaker | undefined, now: EpochMs): boolean {
+  if (isHostFailure(loss)) return false;
+  const isAcknowledged = breaker?.state === 'closed' && breaker.since >= loss.noticedAt;
+  return !isAcknowledged && (loss.isBlamed || now - timeOfLoss(loss) < SOON_MS);
+}

@@ -1,0 +1,116 @@
+/**
+ * Describes the servers that were lost, which means that they failed after Nightshift had moved them or rebooted their
+ * host.
+ */
+import { formatCount } from '../../../../common/format.ts';
+import { asSentence, joinClauses } from '../../../../common/text/sentence.ts';
+import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
+import { joinSentences, reportText } from '../../../../core/reports/text.ts';
+import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
+import type { LostServer, Symptom } from '../../tables/watched-servers.ts';
+import { isHostFailure } from '../../tables/watched-servers.ts';
+
+export const MAX_NAMED = 3;
+
+/** A power cut can cost thousands of servers. */
+const MAX_LISTED = 100;
+
+const AFTERWARDS = { started: 'It has been started again', deleted: 'It has been deleted since' } as const;
+
+const COINCIDENCE = 'It ran for a while first, so its owner may be the cause';
+
+/** Completes a sentence about the server. */
+export function describeSymptom(symptom: Symptom): string {
+  switch (symptom.kind) {
+    case 'error':
+      return 'is in ERROR';
+    case 'paused':
+      return 'is stuck in a paused state';
+    case 'stopped':
+      return 'stopped running';
+    case 'host-crashed':
+      return 'went down with its hypervisor';
+    case 'evacuated':
+      return 'was evacuated from its failed hypervisor';
+    case 'silent':
+      return `no longer responds at ${symptom.address}`;
+  }
+}
+
+function describeLoss(loss: LostServer): string {
+  const { name, symptom, work, hypervisor } = loss;
+  if (work === 'hosted' || isHostFailure(loss)) return `${name} ${describeSymptom(symptom)} ${hypervisor}`;
+  const after = {
+    moved: 'its migration to',
+    restarted: 'its restart on',
+    stayed: 'its failed migration off',
+  };
+  return `${name} ${describeSymptom(symptom)} after ${after[work]} ${hypervisor}`;
+}
+
+export function describeLosses(lost: readonly LostServer[]): string {
+  const count = lost.length === 1 ? 'a server was lost' : `${lost.length} servers were lost`;
+  return joinClauses(count, ...lost.slice(0, MAX_NAMED).map(describeLoss));
+}
+
+function lossItem(loss: LostServer, remark?: string): ReportItem {
+  const { id, hypervisor, symptom, isBlamed } = loss;
+  const afterwards =
+    symptom.kind === 'stopped' && symptom.afterwards ? AFTERWARDS[symptom.afterwards] : undefined;
+  const mayBeDown = afterwards === undefined && symptom.kind !== 'evacuated';
+  const mayBeCoincidence = !isBlamed && !isHostFailure(loss);
+  return {
+    code: 'server-lost',
+    facts: { server: id, hypervisor, symptom: symptom.kind },
+    text: asSentence(
+      joinClauses(describeLoss(loss), mayBeCoincidence ? COINCIDENCE : undefined, afterwards, remark),
+    ),
+    actions: mayBeDown && !mayBeCoincidence ? [restartAction(loss)] : [],
+  };
+}
+
+function restartAction({ id, hypervisor, symptom }: LostServer) {
+  const isStopped = symptom.kind === 'stopped' || symptom.kind === 'host-crashed';
+  return {
+    label: `If it is still down once ${hypervisor} is repaired, run`,
+    command: `openstack server ${isStopped ? 'start' : 'reboot --hard'} ${id}`,
+  };
+}
+
+/** By server id. */
+export type OwnersOfLosses = Readonly<
+  Record<string, { readonly email: string; readonly isMailed?: boolean }>
+>;
+
+function describeOwner(owner: OwnersOfLosses[string] | undefined): string {
+  if (owner === undefined) return 'Its owner is unknown';
+  return `Its owner, ${owner.email}, ${owner.isMailed ? 'gets a mail about this' : 'has not been told'}`;
+}
+
+/** With `owners`, it says of each server whose it is. */
+export function lossSection(lost: readonly LostServer[], owners?: OwnersOfLosses): ReportSection {
+  const items = lost
+    .slice(0, MAX_LISTED)
+    .map((loss) => lossItem(loss, owners && describeOwner(owners[loss.id])));
+  const others = lost.length - items.length;
+  const rest = {
+    text: `${formatCount(others, 'more server was', 'more servers were')} lost. \`nightshift why SERVER\` shows each loss.`,
+  };
+  return {
+    key: 'lost',
+    title: 'Lost servers',
+    state: NEEDS_ATTENTION,
+    items: others > 0 ? [...items, rest] : items,
+  };
+}
+
+/** For a report about the server itself. The time of a stop or a crash is known, but not that of the other symptoms. */
+export function datedLossItem(loss: LostServer): ReportItem {
+  const { symptom, noticedAt } = loss;
+  const when =
+    'at' in symptom && symptom.at !== undefined
+      ? reportText`This server was lost on ${{ at: symptom.at }}.`
+      : reportText`Nightshift noticed the loss of this server on ${{ at: noticedAt }}.`;
+  const item = lossItem(loss);
+  return { ...item, text: joinSentences([when, item.text]) };
+}

@@ -1,0 +1,118 @@
+/**
+ * A rebooted hypervisor is untried until one server, its first guest, has stayed well on it. No other server may be
+ * migrated there in the meantime. All of this is for use inside a step.
+ */
+
+import type { EpochMs } from '../../../../../common/time/instant.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import type { Cloud, Migration } from '../../../../openstack/fleet/cloud.ts';
+import { outlastsDrain } from '../../../machine/is-empty.ts';
+import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
+import { changeMachine } from '../../crashed-machines/steps/watch-machine.ts';
+import { type WatchSettings, watchMs } from '../judge-servers.ts';
+
+type Scope = Pick<StepScope, 'table' | 'now'>;
+
+interface Arrival {
+  readonly id: string;
+  /** Undefined if Nova's scheduler chooses. */
+  readonly target: string | undefined;
+  readonly settings: WatchSettings;
+}
+
+type TargetBooking = { readonly target: string; readonly at: EpochMs };
+
+/**
+ * The first guests that are on their way, by server id. A step's writes to a table are visible only once it has ended,
+ * so the migrations of one process agree here. A booking expires unless its migration renews it.
+ */
+const bookingsByCloud = new WeakMap<Cloud, Map<string, TargetBooking>>();
+
+/** The wait for a first guest ends after this time. It outlasts the watch, but must end even if the run that watches was killed. */
+export function firstGuestTimeoutMs(settings: WatchSettings): number {
+  return 3 * watchMs(settings);
+}
+
+/**
+ * Returns why the server must wait for the first guest of a hypervisor, or undefined if it may go. If it becomes the
+ * first guest itself, it books its target, so that others wait for it.
+ */
+export async function bookTarget(
+  { cloud }: Context<unknown>,
+  scope: Scope,
+  { id, target, settings }: Arrival,
+): Promise<string | undefined> {
+  const machines = await scope.table(WATCHED_MACHINES).all();
+  const untried = new Map(machines.entries().filter(([, { isTried }]) => !isTried));
+  const bookings = getBookings(cloud);
+  const now = scope.now().getTime();
+  const isRecent = (at: EpochMs | undefined) =>
+    at !== undefined && Math.abs(now - at) < firstGuestTimeoutMs(settings);
+  // The server must not wait for its own earlier booking.
+  bookings.delete(id);
+  for (const [server, { at }] of bookings) if (!isRecent(at)) bookings.delete(server);
+
+  const hasFirstGuest = (name: string) =>
+    isRecent(untried.get(name)?.firstGuestAt) || bookings.values().some((booking) => booking.target === name);
+  const possibleTargets = untried.keys().filter((name) => target === undefined || name === target);
+  const hostWithFirstGuest = possibleTargets.find(hasFirstGuest);
+  if (hostWithFirstGuest !== undefined) return describeFirstGuestRule(hostWithFirstGuest);
+
+  const isFirstGuest = target !== undefined && untried.has(target);
+  return isFirstGuest ? bookUnlessTaken(cloud, id, { target, at: now }) : undefined;
+}
+
+/** Only Nova knows the migrations that other daemons have started. If there is one, its server gets the booking. */
+async function bookUnlessTaken(
+  cloud: Cloud,
+  id: string,
+  booking: TargetBooking,
+): Promise<string | undefined> {
+  const { target, at } = booking;
+  const bookings = getBookings(cloud);
+  // Other migrations of this process must see the booking while Nova is being asked.
+  bookings.set(id, booking);
+  const { migrations } = await cloud.occupancy(target);
+  const incoming = migrations.find((migration) => migration.to === target && !outlastsDrain(migration, at));
+  if (incoming === undefined) return undefined;
+  bookings.delete(id);
+  bookings.set(incoming.serverId, booking);
+  return describeFirstGuestRule(target);
+}
+
+/** Books the target of a running migration, whoever has chosen it. */
+export async function renewBooking(
+  { cloud }: Context<unknown>,
+  { table, now }: Scope,
+  { serverId, to }: Migration,
+): Promise<void> {
+  if (to !== undefined && (await isUntried({ table }, to)))
+    getBookings(cloud).set(serverId, { target: to, at: now().getTime() });
+}
+
+function getBookings(cloud: Cloud): Map<string, TargetBooking> {
+  const bookings = bookingsByCloud.get(cloud) ?? new Map<string, TargetBooking>();
+  bookingsByCloud.set(cloud, bookings);
+  return bookings;
+}
+
+function describeFirstGuestRule(hypervisor: string): string {
+  return `${hypervisor} was just rebooted, and its first server must stay well first`;
+}
+
+/** Records an arrival. Returns whether the hypervisor is untried, so that the server must be watched before others follow. */
+export async function recordFirstGuest(scope: Scope, hypervisor: string): Promise<boolean> {
+  if (!(await isUntried(scope, hypervisor))) return false;
+  await changeMachine(scope, hypervisor, { firstGuestAt: scope.now().getTime() });
+  return true;
+}
+
+export async function isUntried({ table }: Pick<Scope, 'table'>, hypervisor: string): Promise<boolean> {
+  const machine = await table(WATCHED_MACHINES).get(hypervisor);
+  return machine !== undefined && !machine.isTried;
+}
+
+/** The hypervisor has shown that it can run guests, so it may get more of them. */
+export async function markHostTried(scope: Scope, hypervisor: string): Promise<void> {
+  if (await isUntried(scope, hypervisor)) await changeMachine(scope, hypervisor, { isTried: true });
+}

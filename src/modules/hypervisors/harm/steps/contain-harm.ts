@@ -1,0 +1,149 @@
+/** Keeps further servers off the hypervisors on which servers were lost, and tells the operators of losses and crashes. */
+
+import { messageOf } from '../../../../common/errors.ts';
+import { BREAKERS } from '../../../../core/breakers/breakers.ts';
+import type { Context, StepScope } from '../../../../core/context.ts';
+import { tryStep } from '../../../../core/steps/try-step.ts';
+import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
+import { sendNewsOfHarm } from '../../notices/outcomes/steps/send-outcomes.ts';
+import type { OwnerSettings } from '../../options/owner-options.ts';
+import { readSiteRules } from '../../options/site-rules.ts';
+import { isLossReason, lossReason, writeHowToEnable } from '../../tables/disable-reason.ts';
+import { recordHypervisorChange } from '../../tables/steps/record-seen.ts';
+import { isHostFailure, isOurHarm, LOST_SERVERS, type LostServer } from '../../tables/watched-servers.ts';
+import { kernelBreaker } from '../breakers/reboot-breakers.ts';
+import { readHostsOnStoppedKernels } from '../breakers/steps/stopped-kernels.ts';
+import { isKnownToRecur, listCrashes, RECENT_REBOOT_MS } from '../crashed-machines/crashes.ts';
+import { crashMail } from '../crashed-machines/describe-crashes.ts';
+import { changeCrash, readMachines } from '../crashed-machines/steps/watch-machine.ts';
+import { lossMail } from '../loss-mail.ts';
+import { stopsMigrations } from '../lost-servers/blame-losses.ts';
+import { lossSection, type OwnersOfLosses } from '../lost-servers/describe-losses.ts';
+
+type Ctx = Context<unknown>;
+
+/** Losses on more hypervisors may have a common cause such as storage, and disabling them all would close the cloud. */
+const MAX_DISABLED = 3;
+
+/** `stepKey` is the key of the step that has found a loss. */
+export async function containHarm(ctx: Ctx, stepKey: string): Promise<void> {
+  const label = 'Report the lost servers';
+  await tryStep(() =>
+    ctx.step(`report the loss after ${stepKey}`, { effect: 'idempotent', added: true, label }, (scope) =>
+      raiseAlarm(ctx, scope),
+    ),
+  );
+  await sendNewsOfHarm({ ...ctx, options: { owners: readOwnerRules(ctx) } }, stepKey);
+}
+
+async function raiseAlarm(ctx: Ctx, scope: StepScope): Promise<void> {
+  const hadNewCrashes = await reportCrashes(ctx, scope);
+  const hadNewLosses = await reportLosses(ctx, scope);
+  if (!hadNewCrashes && !hadNewLosses) scope.skipped('it has already been reported');
+}
+
+/** A crashed hypervisor is not disabled, so that one reset of a breaker is enough after an unrelated fault. */
+async function reportCrashes(ctx: Ctx, scope: StepScope): Promise<boolean> {
+  const machines = await readMachines(scope);
+  const crashes = listCrashes(machines).filter(({ isReported }) => !isReported);
+  if (crashes.length === 0) return false;
+  const rows = scope.table(LOST_SERVERS);
+  const lost = [...(await rows.all()).values()].filter(
+    (loss) => !loss.isReported && isHostFailure(loss) && crashes.some(({ name }) => name === loss.hypervisor),
+  );
+  const breakers = await scope.table(BREAKERS).all();
+  const isMuted =
+    crashes.every((crash) => isKnownToRecur(crash, machines, breakers.get(kernelBreaker(crash.kernel)))) &&
+    lost.every(({ isRecurring }) => isRecurring);
+  for (const crash of crashes)
+    await changeCrash(scope, crash, { isReported: true, isMuted: isMuted || undefined });
+  for (const loss of lost) rows.set(loss.id, { ...loss, isReported: true });
+  if (isMuted || ctx.operators.length === 0) return true;
+  const lostServers = lossSection(lost, await readOwners(ctx, scope, lost));
+  const mail = crashMail(ctx, { crashes, lostServers, onSameKernel: await readHostsOnStoppedKernels(scope) });
+  // Runs that notice the same crashes at the same moment send one mail.
+  const [firstKey] = crashes.map(({ name, at }) => `${name}.${at}`).toSorted();
+  scope.mail('crash', { ...mail, id: `crash.${firstKey}.${crashes.length}` });
+  return true;
+}
+
+/** Includes the servers that died with a hypervisor that Nightshift has not rebooted, because their owners are told. */
+async function reportLosses(ctx: Ctx, scope: StepScope): Promise<boolean> {
+  const rows = scope.table(LOST_SERVERS);
+  const [machines, now] = [await readMachines(scope), scope.now().getTime()];
+  const wasRebooted = (name: string): boolean =>
+    now - (machines[name]?.boot?.since ?? -Infinity) < RECENT_REBOOT_MS;
+  const hasDiedWithOtherHost = (loss: LostServer): boolean =>
+    isHostFailure(loss) && !wasRebooted(loss.hypervisor);
+  const lost = [...(await rows.all()).values()].filter(
+    (loss) => !loss.isReported && (hasDiedWithOtherHost(loss) || stopsMigrations(loss, undefined, now)),
+  );
+  if (lost.length === 0) return false;
+  const disabled = isOnlyReporting(ctx) ? [] : await disableRebooted(ctx, scope, lost);
+  for (const loss of lost) rows.set(loss.id, { ...loss, isReported: true });
+  if (ctx.operators.length === 0) return true;
+  const owners = await readOwners(ctx, scope, lost);
+  const onSameKernel = await readHostsOnStoppedKernels(scope);
+  const mail = lossMail(ctx, { lost, owners, disabled, onSameKernel });
+  // Drains that notice the same losses at the same moment send one mail.
+  const [firstLossKey] = lost.map(({ id, since }) => `${id}.${since}`).toSorted();
+  scope.mail('loss', { ...mail, id: `loss.${firstLossKey}.${lost.length}` });
+  return true;
+}
+
+/** A hypervisor that Nightshift has not rebooted is left as it is, because no job may be armed for it. */
+async function disableRebooted(ctx: Ctx, scope: StepScope, lost: readonly LostServer[]): Promise<string[]> {
+  // A loss has a `kernel` only if its hypervisor was recently rebooted.
+  const suspects = lost.filter(({ isBlamed, kernel }) => isBlamed && kernel !== undefined);
+  const disabled: string[] = [];
+  const hypervisors = [...new Set(suspects.map(({ hypervisor }) => hypervisor))];
+  for (const name of hypervisors.slice(0, MAX_DISABLED)) {
+    try {
+      if (await disable(ctx, scope, name)) disabled.push(name);
+    } catch (error) {
+      scope.log.warn(`${name} could not be disabled: ${messageOf(error)}`);
+    }
+  }
+  return disabled;
+}
+
+/** Returns false if the hypervisor is already disabled for another purpose. */
+async function disable({ cloud, handback, runId }: Ctx, scope: StepScope, name: string): Promise<boolean> {
+  const { disabled } = await cloud.service(name);
+  const reason = disabled ?? lossReason(runId);
+  if (!isLossReason(reason)) return false;
+  if (disabled === undefined) {
+    await writeHowToEnable(handback, name, reason);
+    await cloud.cordon(name, reason);
+    scope.log.info(`Disabled ${name} in Nova.`);
+  }
+  await recordHypervisorChange(scope, name, { disabled: reason, switchedAt: scope.now().getTime() });
+  return true;
+}
+
+/** Empty if the cloud no longer answers, because the mail must go out all the same. */
+async function readOwners(ctx: Ctx, scope: StepScope, lost: readonly LostServer[]): Promise<OwnersOfLosses> {
+  if (lost.length === 0) return {};
+  const losses = new Map(lost.map((loss) => [loss.id, loss]));
+  const mailsOwners = readOwnerRules(ctx) !== undefined;
+  try {
+    const servers = (await ctx.cloud.trackedServers()).filter(({ id }) => losses.has(id));
+    const owners = Object.entries(await responsibleOwners(ctx, scope, servers));
+    return Object.fromEntries(
+      owners.map(([id, { email }]) => [id, { email, isMailed: mailsOwners && isOurHarm(losses.get(id)!) }]),
+    );
+  } catch {
+    return {};
+  }
+}
+
+/** A job without the option `owners`, such as a rolling update, follows the site's rules. */
+function readOwnerRules(ctx: Ctx): OwnerSettings['owners'] {
+  if (isOnlyReporting(ctx)) return undefined;
+  return (ctx.options as OwnerSettings).owners ?? readSiteRules(ctx).owners;
+}
+
+/** The daemon's check sets this option while the job that did the work is not armed. */
+function isOnlyReporting({ options }: Ctx): boolean {
+  return (options as { readonly onlyReport?: boolean }).onlyReport === true;
+}

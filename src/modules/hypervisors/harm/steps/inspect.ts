@@ -1,0 +1,182 @@
+/**
+ * Checks the recently moved servers and rebooted machines for harm, and changes nothing. Runs use it, and so does the
+ * daemon between runs.
+ */
+import { MINUTE_MS } from '../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import type { Clients } from '../../../../core/context.ts';
+import type { Json } from '../../../../core/engine/job.ts';
+import type { DeclaredTable } from '../../../../core/engine/table-name.ts';
+import { CLAIMS } from '../../tables/claims.ts';
+import { MAINTENANCES } from '../../tables/maintenances.ts';
+import { WATCHED_MACHINES, type WatchedBoot } from '../../tables/watched-machines.ts';
+import type { NoticedLoss } from '../../tables/watched-servers.ts';
+import { LOST_SERVERS, type LostServer, WATCHED_SERVERS } from '../../tables/watched-servers.ts';
+import { isWatched } from '../crashed-machines/crashes.ts';
+import { isRunning } from '../crashed-machines/judge-machines.ts';
+import type { MachineAskOptions } from '../crashed-machines/steps/ask-machines.ts';
+import {
+  inspectControllers,
+  inspectHypervisors,
+  type MachineFindings,
+  type MachineInspection,
+} from '../crashed-machines/steps/inspect-machines.ts';
+import type { InspectedServers } from '../crashed-machines/steps/list-victims.ts';
+import type { WatchSettings } from '../lost-servers/judge-servers.ts';
+import { inspectLostServers } from '../lost-servers/steps/inspect-lost-servers.ts';
+import {
+  inspectServers,
+  type KnownHistories,
+  type ServerFindings,
+} from '../lost-servers/steps/inspect-servers.ts';
+import { readServersToInspect } from '../lost-servers/steps/read-servers.ts';
+
+const NO_MACHINES = { afterMs: 0, atMost: 0 };
+const ALL_MACHINES = { afterMs: 0, atMost: Infinity };
+
+/**
+ * How much an inspection covers. `sample` says how many machines are asked for their boot id, because a quick reboot shows
+ * nowhere else if Nova resumes the guests.
+ */
+const DEPTHS = {
+  /** Before each migration. A hypervisor is checked only if a server was lost on it. */
+  servers: { sample: NO_MACHINES, rechecksLostServers: false },
+  /** This needs no Nova, which may have failed together with a controller. */
+  controllers: { sample: ALL_MACHINES, rechecksLostServers: false },
+  /** Before each drain and each reboot, whose cost must not grow with the cloud. */
+  quick: { sample: { afterMs: MINUTE_MS, atMost: 10 }, rechecksLostServers: false },
+  routine: { sample: { afterMs: 15 * MINUTE_MS, atMost: 100 }, rechecksLostServers: true },
+  thorough: { sample: ALL_MACHINES, rechecksLostServers: true },
+} as const;
+
+export type InspectionDepth = keyof typeof DEPTHS;
+
+/** Saves the next inspection the requests whose answers cannot have changed. */
+export class InspectionCache {
+  readonly histories: KnownHistories = new Map();
+  readonly askedAt = new Map<string, EpochMs>();
+}
+
+export interface Inspection extends MachineAskOptions {
+  readonly rows: <Row extends Json>(table: DeclaredTable<Row>) => Promise<ReadonlyMap<string, Row>>;
+  readonly memory: InspectionCache;
+  readonly now: EpochMs;
+  readonly settings: WatchSettings;
+  readonly depth: InspectionDepth;
+}
+
+export interface Findings extends ServerFindings, MachineFindings {
+  /** The number of servers that were checked. The more there were, the more losses can be a coincidence. */
+  readonly watchedCount: number;
+  /** The watched hypervisors that are seen with guests for the first time, and since when they have had them. */
+  readonly guestsSince: ReadonlyMap<string, EpochMs>;
+  /** The servers that were lost earlier, and have now been found down or running again. */
+  readonly updatedLosses: readonly LostServer[];
+}
+
+export const NO_FINDINGS: Findings = {
+  losses: [],
+  changedByUsers: [],
+  deleted: [],
+  changes: [],
+  watchedCount: 0,
+  guestsSince: new Map(),
+  updatedLosses: [],
+};
+
+export async function inspectForHarm(clients: Clients, inspection: Inspection): Promise<Findings> {
+  if (inspection.depth === 'servers') return inspectCloud(clients, inspection);
+  const machines = await readWatchedMachines(inspection);
+  const controllerChanges = await inspectControllers(clients, machines);
+  const found =
+    inspection.depth === 'controllers' ? NO_FINDINGS : await inspectCloud(clients, inspection, machines);
+  return { ...found, changes: [...controllerChanges, ...found.changes] };
+}
+
+/** Inspects servers and hypervisors. Without `machines`, it turns to hypervisors only if a server was lost. */
+async function inspectCloud(
+  clients: Clients,
+  inspection: Inspection,
+  machines?: MachineInspection,
+): Promise<Findings> {
+  const { rows, memory, now, settings, depth } = inspection;
+  const watchList = await rows(WATCHED_SERVERS);
+  const lost = DEPTHS[depth].rechecksLostServers ? await rows(LOST_SERVERS) : new Map<string, LostServer>();
+  const isAnyHypervisorWatched = machines?.boots.values().some(({ kind }) => kind === 'hypervisor');
+  if (watchList.size === 0 && lost.size === 0 && !isAnyHypervisorWatched) return NO_FINDINGS;
+
+  const servers = await readServersToInspect(clients.cloud);
+  const ofServers = {
+    ...NO_FINDINGS,
+    ...(await inspectServers(clients.cloud, watchList, { servers, known: memory.histories, now, settings })),
+    updatedLosses: await inspectLostServers(clients.cloud, lost, servers),
+    watchedCount: watchList.size,
+  };
+  if (machines === undefined && ofServers.losses.length === 0) return ofServers;
+
+  const guests = { servers, watchList, losses: ofServers.losses };
+  const hosts = machines ?? (await readWatchedMachines(inspection));
+  return {
+    ...ofServers,
+    ...(await inspectHypervisors(clients, hosts, guests)),
+    guestsSince: findNewlyOccupied(hosts, guests),
+  };
+}
+
+/** Finds out whether a server that a run has seen harmed has died with its hypervisor. */
+export async function inspectHostOf(
+  clients: Clients,
+  loss: NoticedLoss,
+  inspection: Inspection,
+): Promise<Findings> {
+  const guests = {
+    servers: await readServersToInspect(clients.cloud),
+    watchList: await inspection.rows(WATCHED_SERVERS),
+    losses: [loss],
+  };
+  return {
+    ...NO_FINDINGS,
+    ...(await inspectHypervisors(clients, await readWatchedMachines(inspection), guests)),
+  };
+}
+
+async function readWatchedMachines({
+  rows,
+  memory,
+  now,
+  depth,
+  signal,
+  pause,
+}: Inspection): Promise<MachineInspection> {
+  const boots = new Map<string, WatchedBoot>();
+  for (const [name, { boot }] of await rows(WATCHED_MACHINES))
+    if (isWatched(boot, now)) boots.set(name, boot);
+  return {
+    now,
+    signal,
+    pause,
+    boots,
+    claims: Object.fromEntries(await rows(CLAIMS)),
+    inMaintenance: new Set((await rows(MAINTENANCES)).keys()),
+    sample: { ...DEPTHS[depth].sample, askedAt: memory.askedAt },
+  };
+}
+
+/** Returns the watched hypervisors that are running their first guests, and since when. */
+function findNewlyOccupied(
+  { boots, now }: MachineInspection,
+  { servers, watchList }: InspectedServers,
+): Map<string, EpochMs> {
+  const guestsSince = new Map<string, EpochMs>();
+  for (const server of servers) {
+    const { id, hypervisor, createdAt } = server;
+    const boot = boots.get(hypervisor);
+    if (boot === undefined || boot.guestsSince !== undefined || !isRunning(server)) continue;
+    const watched = watchList.get(id);
+    const cameAt = watched?.hypervisor === hypervisor ? watched.since : createdAt;
+    // Nobody knows when an older server has come that Nightshift has not brought.
+    const since = cameAt >= boot.since ? Math.min(cameAt, now) : now;
+    guestsSince.set(hypervisor, Math.min(since, guestsSince.get(hypervisor) ?? since));
+  }
+  return guestsSince;
+}

@@ -1,0 +1,90 @@
+/** Stores what an inspection has found, and opens the breakers if Nightshift's work is blamed. For use inside a step. */
+import type { StepScope } from '../../../../core/context.ts';
+import { ALL_REBOOTS } from '../../names/breakers.ts';
+import { Verdict } from '../../names/verdict.ts';
+import { REBOOTS } from '../../tables/reboots.ts';
+import {
+  isHostFailure,
+  LOST_SERVERS,
+  type LostServer,
+  type NoticedLoss,
+  WATCHED_SERVERS,
+} from '../../tables/watched-servers.ts';
+import { kernelBreaker } from '../breakers/reboot-breakers.ts';
+import { type MachineCrash, RECENT_REBOOT_MS } from '../crashed-machines/crashes.ts';
+import { changeBoot, openBreaker, recordChanges } from '../crashed-machines/steps/watch-machine.ts';
+import { judgeLosses } from '../lost-servers/blame-losses.ts';
+import { describeLosses } from '../lost-servers/describe-losses.ts';
+import type { Findings } from './inspect.ts';
+
+type Scope = Pick<StepScope, 'table' | 'now' | 'log'>;
+
+/** Returns the new losses with their verdicts. */
+export async function recordFindings(scope: Scope, findings: Findings): Promise<LostServer[]> {
+  const watchList = scope.table(WATCHED_SERVERS);
+  for (const id of findings.changedByUsers) watchList.delete(id);
+  for (const id of findings.deleted) {
+    const watched = await watchList.get(id);
+    if (watched !== undefined) watchList.set(id, { ...watched, isDeleted: true });
+  }
+  for (const loss of findings.updatedLosses) scope.table(LOST_SERVERS).set(loss.id, loss);
+  const crashes = await recordChanges(scope, findings.changes);
+  for (const [name, guestsSince] of findings.guestsSince) await changeBoot(scope, name, { guestsSince });
+  return findings.losses.length === 0 ? [] : recordLosses(scope, findings, crashes);
+}
+
+/** Stores the losses, and opens the breakers if a move or restart is blamed. */
+async function recordLosses(
+  scope: Scope,
+  { losses, watchedCount }: Findings,
+  crashes: readonly MachineCrash[],
+): Promise<LostServer[]> {
+  const { table, log } = scope;
+  const earlier = await table(LOST_SERVERS).all();
+  const lost: LostServer[] = [];
+  for (const judged of judgeLosses(losses, { earlier: [...earlier.values()], watchedCount })) {
+    // Another run may have noticed and reported it a moment ago.
+    const stored = await table(LOST_SERVERS).get(judged.id);
+    const loss =
+      !isHostFailure(judged) && hasDiedWithHost(judged, stored)
+        ? stored
+        : await withKernel(scope, judged, { crashes, stored });
+    lost.push(loss);
+    table(WATCHED_SERVERS).delete(loss.id);
+    if (stored?.since !== loss.since) table(LOST_SERVERS).set(loss.id, loss);
+  }
+  log.warn(describeLosses(lost));
+  const blamed = lost.filter((loss) => loss.isBlamed && !isHostFailure(loss));
+  if (blamed.length > 0) await openBreaker(scope, ALL_REBOOTS, describeLosses(blamed));
+  for (const [kernel, ofKernel] of Map.groupBy(blamed, (loss) => loss.kernel))
+    if (kernel !== undefined) await openBreaker(scope, kernelBreaker(kernel), describeLosses(ofKernel));
+  return lost;
+}
+
+/** Whether the failure of its hypervisor is already recorded as the cause, so that the move is not to blame. */
+function hasDiedWithHost(loss: NoticedLoss, stored: LostServer | undefined): stored is LostServer {
+  return stored?.hypervisor === loss.hypervisor && isHostFailure(stored) && stored.noticedAt >= loss.since;
+}
+
+/** The loss of a server that has died with its hypervisor takes the verdict on that crash. */
+async function withKernel(
+  scope: Scope,
+  loss: LostServer,
+  { crashes, stored }: { readonly crashes: readonly MachineCrash[]; readonly stored: LostServer | undefined },
+): Promise<LostServer> {
+  if (!isHostFailure(loss)) return { ...loss, kernel: await readNewKernel(scope, loss) };
+  const crash = crashes.find(({ name }) => name === loss.hypervisor);
+  const isRecurring = stored?.hypervisor === loss.hypervisor ? crash?.isRecurring : undefined;
+  return { ...loss, isBlamed: crash?.isBlamed ?? false, kernel: crash?.kernel, isRecurring };
+}
+
+/** Returns the kernel to suspect: the one into which the server's hypervisor was recently rebooted, if any. */
+async function readNewKernel(
+  { table, now }: Scope,
+  { hypervisor, work }: NoticedLoss,
+): Promise<string | undefined> {
+  const reboot = await table(REBOOTS).get(hypervisor);
+  const isLostInFailedMigration = work === 'stayed';
+  if (isLostInFailedMigration || reboot?.verdict !== Verdict.rebooted) return undefined;
+  return now().getTime() - reboot.at < RECENT_REBOOT_MS ? reboot.kernel : undefined;
+}

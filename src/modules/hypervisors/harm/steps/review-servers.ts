@@ -1,0 +1,129 @@
+/** Checks that moved servers and rebooted machines are unharmed. A run does so before it plans, and before it reports. */
+import { PermanentError } from '../../../../common/errors.ts';
+import { isInTree } from '../../../../common/run-names.ts';
+import { MINUTE_MS } from '../../../../common/time/duration.ts';
+import { formatInstants, type Instants, parseInstants } from '../../../../common/time/instant.ts';
+import type { Context, StepScope } from '../../../../core/context.ts';
+import { tryStep } from '../../../../core/steps/try-step.ts';
+import {
+  LOSS_INSTANTS,
+  LOST_SERVERS,
+  WATCHED_SERVERS,
+  type WatchedServer,
+} from '../../tables/watched-servers.ts';
+import { listCrashes } from '../crashed-machines/crashes.ts';
+import { readMachines } from '../crashed-machines/steps/watch-machine.ts';
+import { describeStoppingHarm, type ServerReview } from '../describe-harm.ts';
+import { WATCHED_FOR_MS, type WatchSettings, watchMs } from '../lost-servers/judge-servers.ts';
+import { containHarm } from './contain-harm.ts';
+import { findAndRecordHarm, readCrashesOfRun, readLossesOfRun } from './find-harm.ts';
+import type { InspectionDepth } from './inspect.ts';
+
+type Ctx = Context<WatchSettings>;
+
+export const REVIEW_BEFORE_PLAN = 'check the servers of earlier runs';
+
+const REVIEW_INSTANTS = {
+  lost: LOSS_INSTANTS,
+  crashes: { at: true, noticedAt: true, rebootedAt: true },
+  stillAttached: { since: true },
+} as const satisfies Instants<ServerReview>;
+
+/** Call it before the step `plan`, which obeys the breakers that a loss opens. */
+export async function reviewEarlierMoves(ctx: Ctx): Promise<void> {
+  if (ctx.acting && !ctx.predates(REVIEW_BEFORE_PLAN, 'plan'))
+    await reviewServers(ctx, { key: REVIEW_BEFORE_PLAN });
+}
+
+export async function reviewServers(
+  ctx: Ctx,
+  {
+    key = 'check the moved servers',
+    depth = 'thorough',
+  }: { readonly key?: string; readonly depth?: InspectionDepth } = {},
+): Promise<ServerReview> {
+  const label = 'Check the servers that were moved';
+  const options = { effect: 'read', timeoutMs: watchMs(ctx.options) + 30 * MINUTE_MS, label } as const;
+  const step = await tryStep(() =>
+    ctx.step(key, options, async (scope) =>
+      formatInstants(await makeReview(ctx, scope, depth), REVIEW_INSTANTS),
+    ),
+  );
+  if (!step.ok) return { lost: [], well: 0, responded: 0, whyUnknown: step.error.message };
+  const review = parseInstants(step.value, REVIEW_INSTANTS);
+  const { lost, crashes = [] } = review;
+  if ([...lost, ...crashes].some(({ isReported }) => !isReported)) await containHarm(ctx, key);
+  return review;
+}
+
+async function makeReview(ctx: Ctx, scope: StepScope, depth: InspectionDepth): Promise<ServerReview> {
+  await checkAfterWatchPeriod(ctx, scope, ctx.options, depth);
+  const watched = await readWatchedByRun(ctx, scope);
+  const unharmed = watched.filter(({ isDeleted }) => !isDeleted);
+  // Whoever resumes a run has dealt with the harm that was reported.
+  const isStillOpen = ({ isReported }: { readonly isReported?: true }) => !(isReported && scope.resumed);
+  const lost = (await readLossesOfRun(scope)).filter(isStillOpen);
+  const crashes = (await readCrashesOfRun(scope)).filter(isStillOpen);
+  await deleteOldRows(scope);
+  return {
+    lost,
+    crashes,
+    well: unharmed.length,
+    deleted: watched.length - unharmed.length,
+    responded: unharmed.filter(({ hasResponded }) => hasResponded).length,
+    stillAttached: unharmed.filter(({ staleVolumes }) => staleVolumes?.length),
+  };
+}
+
+/**
+ * Looks for harm, and reports every crash of which operators have not heard yet. If Nova cannot be asked, the run goes on
+ * to its own checks.
+ */
+export async function reviewMachines(ctx: Ctx, key: string, depth: InspectionDepth): Promise<void> {
+  const options = {
+    effect: 'read',
+    added: true,
+    timeoutMs: 15 * MINUTE_MS,
+    label: 'Check the machines that were rebooted',
+  } as const;
+  const hasUnreportedHarm = await tryStep(() =>
+    ctx.step(key, options, async (scope) => {
+      await findAndRecordHarm(ctx, scope, ctx.options, depth);
+      const harm = [...listCrashes(await readMachines(scope)), ...(await readLossesOfRun(scope))];
+      return harm.some(({ isReported }) => !isReported);
+    }),
+  );
+  if (hasUnreportedHarm.ok && hasUnreportedHarm.value) await containHarm(ctx, key);
+}
+
+/** A run that has cost a server or a machine has not succeeded. */
+export function assertNoneLost(review: ServerReview | undefined): void {
+  const harm = describeStoppingHarm(review);
+  if (harm !== undefined) throw new PermanentError(harm);
+}
+
+/** Waits until Nova would show harm to the run's last server, and then looks for losses. For use inside a step. */
+export async function checkAfterWatchPeriod(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  settings: WatchSettings,
+  depth: InspectionDepth = 'servers',
+): Promise<void> {
+  const watched = await readWatchedByRun(ctx, scope);
+  const lastArrivalAt = watched.reduce((latest, { since }) => Math.max(latest, since), -Infinity);
+  const leftMs = watchMs(settings) - Math.max(0, scope.now().getTime() - lastArrivalAt);
+  if (leftMs > 0 && scope.cancelled === undefined) await scope.timers.pause(leftMs, scope.signal);
+  await findAndRecordHarm(ctx, scope, settings, depth);
+}
+
+async function readWatchedByRun({ runId }: Context<unknown>, { table }: StepScope): Promise<WatchedServer[]> {
+  return [...(await table(WATCHED_SERVERS).all()).values()].filter(({ run }) => isInTree(run, runId));
+}
+
+async function deleteOldRows({ table, now }: StepScope): Promise<void> {
+  const oldest = now().getTime() - WATCHED_FOR_MS;
+  for (const [id, { since }] of await table(WATCHED_SERVERS).all())
+    if (since < oldest) table(WATCHED_SERVERS).delete(id);
+  for (const [id, { noticedAt }] of await table(LOST_SERVERS).all())
+    if (noticedAt < oldest) table(LOST_SERVERS).delete(id);
+}

@@ -1,0 +1,156 @@
+/** Disables a hypervisor under a reason of our own, and enables it again only while that reason still stands. */
+
+import { PermanentError } from '../../../../../common/errors.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import { CLEANUP } from '../../../../../core/steps/try-step.ts';
+import type { MovedServer } from '../../../names/moved-server.ts';
+import type { ObstacleCode } from '../../../names/obstacle.ts';
+import { asReason, loadReason, type Reason } from '../../../names/reason.ts';
+import { ReleasedTo } from '../../../names/released-to.ts';
+import {
+  describeDisabled,
+  ownReason,
+  removalReason,
+  writeHowToEnable,
+} from '../../../tables/disable-reason.ts';
+import { isReasonOfReservation, RESERVATIONS } from '../../../tables/reservations.ts';
+import { recordHypervisorChange } from '../../../tables/steps/record-seen.ts';
+import { assertServersUnharmed, type MovedServers, SETTLE_MS } from './assert-unharmed.ts';
+import { findService, REMOVED_FROM_NOVA } from './find-service.ts';
+import { withdrawOverdueMail } from './overdue-mail.ts';
+
+/** The stored result of a step that disables a hypervisor. */
+export type DisableResult = { readonly ours: true } | { readonly ours: false; readonly why: string };
+
+/** The hypervisor returns to service, unless somebody else has disabled it in the meantime. */
+export type EnableResult =
+  | { readonly to: (typeof ReleasedTo)['service'] }
+  | { readonly to: (typeof ReleasedTo)['whoeverDisabledIt']; readonly why: string };
+
+const ENABLED_BY_OTHERS = asReason(
+  'enabled-by-others',
+  'the hypervisor was enabled in the meantime, so new servers may be placed on it',
+);
+
+/**
+ * Disables the hypervisor's compute service, after writing the instructions for undoing that. A hypervisor that somebody
+ * else has disabled is left alone, unless it is reserved for a campaign, or an operator has told the run to take it
+ * over. In that case, `takenOver` is the reason under which it was disabled.
+ *
+ * `whyNot` is asked last and can still refuse. The rows that `record` writes become visible together with the new state.
+ */
+export async function disableInNova(
+  ctx: Context<unknown> & { readonly takenOver?: string },
+  name: string,
+  whyNot: (scope: StepScope) => Promise<string | undefined>,
+  { reason = ownReason(ctx), record }: { reason?: string; record?: (scope: StepScope) => void } = {},
+): Promise<Reason<ObstacleCode> | undefined> {
+  const result = await ctx.step<DisableResult>(
+    `cordon ${name}`,
+    { effect: 'idempotent', disruptive: true, label: `Disable ${name} in Nova`, phase: 'disable' },
+    async (scope) => {
+      const { disabled } = await ctx.cloud.service(name);
+      const reservation = await scope.table(RESERVATIONS).get(name);
+      const isReserved = reservation !== undefined && isReasonOfReservation(reservation, disabled);
+      const mayDisable = disabled === undefined || disabled === ctx.takenOver || isReserved;
+      // An earlier attempt of this step may already have disabled the hypervisor.
+      const isDisabledByThisRun = disabled === reason;
+      if (!isDisabledByThisRun) {
+        const why = mayDisable ? await whyNot(scope) : describeDisabled(disabled);
+        if (why !== undefined) {
+          scope.skipped(why);
+          return { ours: false, why };
+        }
+      }
+      if (reservation !== undefined) scope.table(RESERVATIONS).delete(name);
+      await recordHypervisorChange(scope, name, { disabled: reason, switchedAt: scope.now().getTime() });
+      record?.(scope);
+      if (isDisabledByThisRun) return { ours: true };
+      await writeHowToEnable(ctx.handback, name, reason, { takenOver: ctx.takenOver });
+      await ctx.cloud.cordon(name, reason);
+      scope.log.info('Disabled in Nova.');
+      return { ours: true };
+    },
+  );
+  return result.ours ? undefined : loadReason(result);
+}
+
+/**
+ * Enables the hypervisor again if it is still disabled under exactly `reason`. If one of the moved servers is
+ * in ERROR or was lost, this fails and the hypervisor stays disabled.
+ */
+export async function enableInNova(
+  ctx: Context<unknown>,
+  name: string,
+  { moved, reason, pollMs }: MovedServers & { readonly reason: string },
+): Promise<EnableResult> {
+  const label = `Enable ${name} in Nova`;
+  const options = { ...CLEANUP, timeoutMs: SETTLE_MS + 5 * 60_000, label, phase: 'enable' };
+  const result = await ctx.step<EnableResult>(`uncordon ${name}`, options, async (scope) => {
+    await assertServersUnharmed(ctx, { moved, pollMs }, scope);
+    const service = await findService(ctx.cloud, name);
+    if (service === undefined) {
+      await ctx.handback.clear(handBackSubject(name));
+      return { to: ReleasedTo.whoeverDisabledIt, why: 'removed from Nova' };
+    }
+    const { disabled } = service;
+    if (disabled === reason) {
+      await ctx.cloud.uncordon(name);
+      scope.log.info('Back in service.');
+    }
+    await recordHypervisorChange(scope, name, {
+      disabled: disabled === reason ? undefined : disabled,
+      switchedAt: scope.now().getTime(),
+      drainedSince: true,
+    });
+    await ctx.handback.clear(handBackSubject(name));
+    if (disabled === undefined || disabled === reason) return { to: ReleasedTo.service };
+    const why = describeDisabled(disabled);
+    scope.skipped(why);
+    return { to: ReleasedTo.whoeverDisabledIt, why };
+  });
+  withdrawOverdueMail(ctx, name);
+  return result;
+}
+
+/**
+ * Like `enableInNova`, but fails if the hypervisor stays disabled under another reason: the cloud has lost a host,
+ * whether a person or a program such as Masakari has disabled it. A resumed run looks again.
+ */
+export async function putInService(
+  ctx: Context<{ readonly pollMs: number }>,
+  name: string,
+  moved: readonly MovedServer[] = [],
+): Promise<void> {
+  const result = await enableInNova(ctx, name, { moved, reason: ownReason(ctx), pollMs: ctx.options.pollMs });
+  if (result.to === ReleasedTo.service) return;
+  const label = `Check that ${name} is in service`;
+  await ctx.step(`check that ${name} is in service`, { effect: 'read', label }, async () => {
+    const service = await findService(ctx.cloud, name);
+    if (service === undefined)
+      throw new PermanentError(REMOVED_FROM_NOVA.why, { code: REMOVED_FROM_NOVA.code });
+    const { disabled } = service;
+    if (disabled !== undefined)
+      throw new PermanentError(
+        `the hypervisor is not back in service, because it was ${describeDisabled(disabled)}`,
+      );
+  });
+}
+
+/** Why it is not safe to drain or reboot it; undefined while it is disabled under this run's reason. */
+export async function whyNotDisabledByUs(
+  ctx: Context<unknown>,
+  name: string,
+  reason = ownReason(ctx),
+): Promise<Reason<ObstacleCode> | undefined> {
+  const service = await findService(ctx.cloud, name);
+  if (service === undefined) return asReason('no-reboot-needed', REMOVED_FROM_NOVA.why);
+  const { disabled } = service;
+  if (disabled === reason || disabled === removalReason(ctx.runId)) return undefined;
+  return disabled === undefined ? ENABLED_BY_OTHERS : asReason('taken-over', describeDisabled(disabled));
+}
+
+/** The name under which the instructions for enabling the hypervisor by hand are filed. */
+export function handBackSubject(name: string): string {
+  return `hypervisor ${name}`;
+}

@@ -1,0 +1,142 @@
+/** Reservations: keeps emptied hypervisors disabled for the next campaign, and enables them again in time. */
+
+import { isPermanent, messageOf } from '../../../../../common/errors.ts';
+import { type EpochMs, toIso } from '../../../../../common/time/instant.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import { defineTable } from '../../../../../core/engine/table-name.ts';
+import { CLEANUP } from '../../../../../core/steps/try-step.ts';
+import type { MovedServer } from '../../../names/moved-server.ts';
+import { ReleasedTo } from '../../../names/released-to.ts';
+import { describeDisabled, writeHowToEnable } from '../../../tables/disable-reason.ts';
+import {
+  isReasonOfReservation,
+  RESERVATIONS,
+  type Reservation,
+  type Reservations,
+  reservedReason,
+} from '../../../tables/reservations.ts';
+import { recordHypervisorChange } from '../../../tables/steps/record-seen.ts';
+import { assertServersUnharmed } from './assert-unharmed.ts';
+import { type DisableResult, handBackSubject } from './disable-and-enable.ts';
+import { findService, REMOVED_FROM_NOVA } from './find-service.ts';
+
+/** Has a row for each run that is still reserving hypervisors. */
+const RESERVING_RUNS = defineTable<true>('emptying');
+
+/** How a reservation ended. */
+export type ReservationEnd =
+  | { readonly to: (typeof ReleasedTo)['service' | 'campaign'] }
+  | { readonly to: (typeof ReleasedTo)['whoeverDisabledIt' | 'operator']; readonly why: string };
+
+/** To be called inside a step. */
+export async function readReservations({ table }: Pick<StepScope, 'table'>): Promise<Reservations> {
+  return Object.fromEntries(await table(RESERVATIONS).all());
+}
+
+/**
+ * Announces that this run is about to reserve, and starts a run that enables at `until` every hypervisor no campaign has
+ * taken, even if this run dies. A frozen run stops here.
+ */
+export async function beginReserving(
+  ctx: Context<unknown>,
+  until: EpochMs,
+  polling: { readonly pollMs?: number } = {},
+): Promise<void> {
+  const label = 'Start reserving hypervisors';
+  await ctx.step('begin to reserve', { effect: 'idempotent', disruptive: true, label }, async ({ table }) => {
+    table(RESERVING_RUNS).set(ctx.runId, true);
+  });
+  await ctx.start('reserved', 'return-reserved', { run: ctx.runId, until: toIso(until), ...polling });
+}
+
+/** Marks `run` as done with reserving. */
+export async function endReserving(ctx: Context<unknown>, run: string): Promise<void> {
+  const label = 'Finish reserving hypervisors';
+  await ctx.step('end of reserving', { effect: 'idempotent', label }, async ({ table }) => {
+    table(RESERVING_RUNS).delete(run);
+  });
+}
+
+/** The hypervisors that `run` still has reserved. `isOver`: it will not reserve any more. */
+export async function readRemainingReservations(
+  scope: Pick<StepScope, 'table'>,
+  run: string,
+): Promise<{ readonly isOver: boolean; readonly names: readonly string[] }> {
+  const reservations = await readReservations(scope);
+  const names = Object.keys(reservations).filter((name) => reservations[name]?.run === run);
+  return { isOver: (await scope.table(RESERVING_RUNS).get(run)) === undefined, names };
+}
+
+/** Like `disableInNova`, but under a reason that lets a campaign take the hypervisor over. */
+export async function reserve(
+  ctx: Context<unknown>,
+  name: string,
+  until: EpochMs,
+  { forRestarts }: Pick<Reservation, 'forRestarts'> = {},
+): Promise<DisableResult> {
+  const row: Reservation = { run: ctx.runId, until, forRestarts };
+  const reason = reservedReason(row);
+  const options = { effect: 'idempotent', disruptive: true, label: `Disable and reserve ${name}` } as const;
+  return ctx.step<DisableResult>(`reserve ${name}`, options, async (scope) => {
+    const { disabled } = await ctx.cloud.service(name);
+    if (disabled !== undefined && !isReasonOfReservation(row, disabled)) {
+      const why = describeDisabled(disabled);
+      scope.skipped(why);
+      return { ours: false, why };
+    }
+    if (disabled === undefined) {
+      await writeHowToEnable(ctx.handback, name, reason);
+      await ctx.cloud.cordon(name, reason);
+    }
+    scope.table(RESERVATIONS).set(name, row);
+    return { ours: true };
+  });
+}
+
+/**
+ * Enables the hypervisor again if it is still disabled under exactly the reason of `run`. `moved` are the servers
+ * that were to leave it: while one of them is broken, it stays disabled and an operator has to inspect it.
+ */
+export async function endReservation(
+  ctx: Context<{ readonly pollMs: number }>,
+  name: string,
+  { run, moved = [] }: { readonly run: string; readonly moved?: readonly MovedServer[] },
+): Promise<ReservationEnd> {
+  const options = { ...CLEANUP, timeoutMs: 20 * 60_000, label: `End the reservation of ${name}` };
+  return ctx.step<ReservationEnd>(`give back ${name}`, options, async (scope) => {
+    const rows = scope.table(RESERVATIONS);
+    const row = await rows.get(name);
+    if (row === undefined || row.run !== run) return { to: ReleasedTo.campaign };
+    const whyHarmed = await whyServersAreHarmed(ctx, moved, scope);
+    if (whyHarmed !== undefined) {
+      rows.delete(name);
+      return { to: ReleasedTo.operator, why: whyHarmed };
+    }
+    const service = await findService(ctx.cloud, name);
+    const disabled = service?.disabled;
+    if (isReasonOfReservation(row, disabled)) await ctx.cloud.uncordon(name);
+    await ctx.handback.clear(handBackSubject(name));
+    rows.delete(name);
+    if (service === undefined) return { to: ReleasedTo.whoeverDisabledIt, why: REMOVED_FROM_NOVA.why };
+    const otherReason = isReasonOfReservation(row, disabled) ? undefined : disabled;
+    await recordHypervisorChange(scope, name, { disabled: otherReason, switchedAt: scope.now().getTime() });
+    return otherReason === undefined
+      ? { to: ReleasedTo.service }
+      : { to: ReleasedTo.whoeverDisabledIt, why: describeDisabled(otherReason) };
+  });
+}
+
+async function whyServersAreHarmed(
+  ctx: Context<{ readonly pollMs: number }>,
+  moved: readonly MovedServer[],
+  scope: StepScope,
+): Promise<string | undefined> {
+  try {
+    await assertServersUnharmed(ctx, { moved, pollMs: ctx.options.pollMs }, scope);
+    return undefined;
+  } catch (error) {
+    // Transient errors are retried by the step itself.
+    if (!isPermanent(error)) throw error;
+    return messageOf(error);
+  }
+}

@@ -1,0 +1,54 @@
+/** Checks over SSH that the kernel which boots next is allowed and can boot. Throws if the host does not answer. */
+
+import { matchesWildcard } from '../../../../../common/text/wildcard.ts';
+import type { Host } from '../../../../../core/hosts/host.ts';
+import type { NeedSettings } from '../../../options/need-options.ts';
+import { parseBoot } from '../../probes/host-boot.ts';
+import { describeUnexpectedOutput, needProbe } from '../../probes/reboot-need.ts';
+import { bootFilesProbe, whyUnbootable } from '../boot-files.ts';
+import { parseNextKernel } from '../next-kernel.ts';
+import { whyNoFullReboot } from '../reboot-command.ts';
+
+/** Long enough to unpack a large initramfs on a busy host. */
+const PROBE_MS = 120_000;
+
+/** Why the kernel `next` must not be booted; undefined when it may be. */
+export async function whyKernelMustNotBoot(
+  host: Host,
+  next: string,
+  {
+    kernels = [],
+    bootFiles = false,
+    bootFreeMb = 0,
+    isPolling = false,
+    expectsNewKernel = false,
+  }: NeedSettings,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const isAllowed = kernels.length === 0 || kernels.some((pattern) => matchesWildcard(next, pattern));
+  if (!isAllowed && !expectsNewKernel)
+    return `the next kernel, ${next}, is not on the list of allowed kernels (option kernels)`;
+  if (!bootFiles) return undefined;
+  const { stdout } = await host.run(bootFilesProbe(next, { unpack: !isPolling }), {
+    timeoutMs: PROBE_MS,
+    signal,
+  });
+  return whyUnbootable(stdout, next, bootFreeMb, { checksDrivers: !expectsNewKernel });
+}
+
+/** The kernel that boots next, or why the host must not be rebooted, and the boot in which that was seen. */
+export async function askNextKernel(
+  host: Host,
+  settings: NeedSettings,
+  signal: AbortSignal,
+): Promise<{ readonly bootId?: string } & ({ readonly next: string } | { readonly unfit: string })> {
+  const answer = await host.run(needProbe(settings.nextKernel), { timeoutMs: PROBE_MS, signal });
+  const bootId = parseBoot(answer)?.bootId;
+  if (bootId === undefined) return { unfit: describeUnexpectedOutput(answer) };
+  const next = parseNextKernel(answer);
+  if ('unknown' in next) return { bootId, unfit: next.unknown };
+  const unfit =
+    whyNoFullReboot(answer.stdout, settings.reboot) ??
+    (await whyKernelMustNotBoot(host, next.kernel, settings, signal));
+  return unfit === undefined ? { bootId, next: next.kernel } : { bootId, unfit };
+}

@@ -1,0 +1,46 @@
+/** Differences between a host before and after its reboot, and how an operator accepts them. */
+import { formatList } from '../../../../common/format.ts';
+import { matchesWildcard } from '../../../../common/text/wildcard.ts';
+import type { HostCheck } from './check.ts';
+
+export interface Difference {
+  /** The name by which an operator accepts it, such as `unit:smartd.service`. */
+  readonly id: string;
+  readonly text: string;
+}
+
+/** One aspect of a host, compared with what it was before. */
+export interface Comparison {
+  readonly name: string;
+  /** What to report if there is no difference. */
+  readonly unchanged: string;
+  readonly differences: readonly Difference[];
+}
+
+const MAX_SHOWN = 4;
+
+/** The check passes if one of the `accepted` patterns matches each difference. Accepted ones are still reported. */
+export function judgeDifferences(
+  { name, unchanged, differences }: Comparison,
+  accepted: readonly string[],
+): HostCheck {
+  const unaccepted = differences.filter(({ id }) => !isAccepted(id, accepted));
+  if (unaccepted.length > 0)
+    return { name, ok: false, saw: describe(unaccepted), acceptable: unaccepted.map(({ id }) => id) };
+  return {
+    name,
+    ok: true,
+    saw: differences.length === 0 ? unchanged : `${describe(differences)} (accepted)`,
+  };
+}
+
+export function isAccepted(id: Difference['id'], accepted: readonly string[]): boolean {
+  return accepted.some((pattern) => matchesWildcard(id, pattern));
+}
+
+function describe(differences: readonly Difference[]): string {
+  return formatList(
+    differences.map(({ text }) => text),
+    MAX_SHOWN,
+  );
+}

@@ -1,0 +1,28 @@
+/** The differences that an operator has accepted for the current reboot or maintenance of one hypervisor. */
+import { shortName } from '../../../../../common/names.ts';
+import { shellQuote } from '../../../../../common/text/shell-quote.ts';
+import type { StepScope } from '../../../../../core/context.ts';
+import { ACCEPTED_DIFFERENCES } from '../../../tables/accepted-differences.ts';
+
+type Scope = Pick<StepScope, 'table'>;
+
+export async function readAccepted({ table }: Scope, name: string): Promise<readonly string[]> {
+  const rows = await Promise.all(listKeys(name).map((key) => table(ACCEPTED_DIFFERENCES).get(key)));
+  return rows.flatMap((row) => row?.differences ?? []);
+}
+
+/** The step that records the state calls this, because what was accepted earlier does not apply to the coming reboot. */
+export function forgetAccepted({ table }: Scope, name: string): void {
+  for (const key of listKeys(name)) table(ACCEPTED_DIFFERENCES).delete(key);
+}
+
+/** The command that accepts these differences once. */
+export function acceptCommand(name: string, ids: readonly string[]): string {
+  const differences = [...new Set(ids)].map(shellQuote).join(' --difference ');
+  return `nightshift reboot accept ${name} --difference ${differences}`;
+}
+
+/** An operator may have named the hypervisor in full or up to the first dot. */
+function listKeys(name: string): string[] {
+  return [...new Set([name, shortName(name)])];
+}

@@ -1,0 +1,113 @@
+/**
+ * Reads what is planned for the servers of owners and what has happened to them, for pages and commands. It asks only
+ * Redis.
+ */
+
+import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
+import type { Engine } from '../../../../core/engine/engine.ts';
+import { isOver } from '../../../../core/engine/runs/runs.ts';
+import { indexReplies } from '../../../openstack/owners/replies.ts';
+import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
+import type { ListEntry } from '../../names/list-entry.ts';
+import type { SiteSettings } from '../../options/site.ts';
+import { CLAIMS, currentClaim } from '../../tables/claims.ts';
+import { LAST_SEEN } from '../../tables/last-seen.ts';
+import {
+  newsKey,
+  OWNER_NEWS,
+  OWNER_NOTICES,
+  type OwnerNews,
+  type ServerNotice,
+} from '../../tables/owner-notices.ts';
+import { REBOOTS } from '../../tables/reboots.ts';
+import { SERVER_LISTS, SERVER_MOVES } from '../../tables/servers.ts';
+import { findCurrentEntry, withFirstPossibleDate, withTimeChosenByOwner } from '../current-entry.ts';
+import { restoreEntry } from '../earlier-notices.ts';
+import { readNoticeRecords } from '../notice-records.ts';
+import type { AnnouncedWork } from '../outcomes/judge-outcome.ts';
+import { judgeLateNotice } from '../restart-dates/late-notices.ts';
+import { restartTermsOf } from '../restart-dates/restart-time.ts';
+
+type Store = Pick<Engine, 'control'> & { readonly runs: Pick<Engine['runs'], 'state'> };
+
+export interface CurrentEntry {
+  readonly entry: ListEntry;
+  /** No mail has said so yet. */
+  readonly isUnmailed: boolean;
+  /** The notice that it has come from, if any. */
+  readonly notice?: ServerNotice;
+  /** The announced time of a restart that its owner can still reply to. */
+  readonly openRestart?: string;
+}
+
+/** Returns the entries of the addresses and servers for which `isWanted` holds. */
+export async function readLists(
+  store: Store,
+  isWanted: (email: string, serverId: string) => boolean,
+  now: EpochMs,
+  site: SiteSettings,
+): Promise<CurrentEntry[]> {
+  const { control } = store;
+  const isRowWanted = ({ email }: Pick<ServerNotice, 'email'>, id: string): boolean =>
+    email !== null && isWanted(email, id);
+  const news = await control.rows(OWNER_NEWS);
+  const claims = Object.fromEntries(await control.rows(CLAIMS));
+  const repliesOf = indexReplies((await control.rows(OWNER_REPLIES)).values());
+  const { notices: tracked } = await readNoticeRecords((table) => control.rows(table));
+  const terms = restartTermsOf(site, now);
+  const entries: CurrentEntry[] = [];
+  const shown = new Set<string>();
+  for (const [id, notice] of await control.rows(OWNER_NOTICES)) {
+    const { work } = notice;
+    if (work === undefined || !isRowWanted(notice, id)) continue;
+    const planned =
+      notice.entry ?? (await restoreEntry(id, notice, (name) => control.row(SERVER_LISTS, name)));
+    if (planned === undefined) continue;
+    const lastMailed = news.get(newsKey('outcome', id));
+    if (lastMailed?.noticeAt === notice.at) shown.add(newsKey('outcome', id));
+    const withDelivery = tracked.get(id);
+    const facts = {
+      notice,
+      work,
+      planned,
+      lastMailed,
+      correction: withDelivery && judgeLateNotice(withDelivery, terms, repliesOf),
+      ...(await readWorkFacts(store, { id, notice, work })),
+    };
+    const present = findCurrentEntry({ ...facts, claim: currentClaim(claims, work.hypervisor, now) }, now);
+    const isHarmedSince =
+      'downFrom' in present.entry && (news.get(newsKey('harm', id))?.at ?? 0) >= present.entry.downFrom;
+    if (isHarmedSince) continue;
+    const { entry, isUnmailed } = present;
+    const openRestart =
+      entry.kind === 'restart' || entry.kind === 'delayed' ? toIso(notice.restart?.from) : undefined;
+    const answered = withTimeChosenByOwner(entry, notice.email, repliesOf);
+    const dated =
+      withDelivery === undefined ? answered : withFirstPossibleDate(answered, withDelivery, terms);
+    entries.push({ entry: dated, isUnmailed, notice, openRestart });
+  }
+  const otherNews = [...news].filter(
+    ([key, row]) => !shown.has(key) && isRowWanted(row, row.entry.server.id) && standsAlone(row),
+  );
+  return [...entries, ...otherNews.map(([, { entry }]) => ({ entry, isUnmailed: false }))];
+}
+
+/** That an earlier notice was postponed or called off is out of date once there is a newer notice. */
+function standsAlone({ entry, noticeAt, isUnsent }: OwnerNews): boolean {
+  const isAboutEarlierNotice = noticeAt !== undefined && !('downFrom' in entry);
+  return !isUnsent && !isAboutEarlierNotice;
+}
+
+/** What has happened to the server, its hypervisor and the run that sent the notice. */
+async function readWorkFacts(
+  { control, runs }: Store,
+  { id, notice, work }: { readonly id: string; readonly notice: ServerNotice; readonly work: AnnouncedWork },
+) {
+  const runState = work.kind === 'wait' ? await runs.state(notice.run) : undefined;
+  return {
+    moves: await control.row(SERVER_MOVES, id),
+    reboot: await control.row(REBOOTS, work.hypervisor),
+    seen: await control.row(LAST_SEEN, work.hypervisor),
+    isRunOver: runState === undefined || isOver(runState),
+  };
+}

@@ -1,0 +1,216 @@
+/** Puts an owner's list into words. Servers with the same news share a section, and no explanation is repeated. */
+
+import { formatCount, formatDay, formatInstant } from '../../../../common/format.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import type { ListSection } from '../../../openstack/owners/owner-list.ts';
+import type { ListEntry, ListedServer } from '../../names/list-entry.ts';
+import { describeRequest } from '../../obstacles/servers/owner-requests.ts';
+import { isCertainRestart } from '../outcomes/judge-outcome.ts';
+
+/** The order of the sections: bad news, what the owner has to do, what is planned, and what is over. */
+const ORDER: readonly ListEntry['kind'][] = [
+  'harmed',
+  'still-down',
+  'left-down',
+  'down',
+  'question',
+  'request',
+  'restart',
+  'stop',
+  'cold-move',
+  'running-again',
+  'delayed',
+  'postponed',
+  'called-off',
+  'live-move',
+];
+
+interface EntryInWords {
+  readonly heading: string;
+  /** The same for all servers under the heading. */
+  readonly textForAll?: string;
+  /** The sentences about this server. Those that do not apply are false or undefined. */
+  readonly sentences?: readonly (string | false | undefined)[];
+  readonly commands?: readonly string[];
+}
+
+export function sortList(entries: readonly ListEntry[]): ListEntry[] {
+  const dateOf = (entry: ListEntry): EpochMs => ('from' in entry ? entry.from : 0);
+  return entries.toSorted(
+    (a, b) =>
+      ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind) ||
+      dateOf(a) - dateOf(b) ||
+      a.server.name.localeCompare(b.server.name, 'en', { numeric: true }),
+  );
+}
+
+export function describeList(entries: readonly ListEntry[], zone: string): ListSection[] {
+  const worded = sortList(entries).map((entry) => ({ entry, ...describeEntry(entry, zone) }));
+  return Array.from(
+    Map.groupBy(worded, ({ heading }) => heading),
+    ([heading, alike]) => ({
+      kind: alike[0]!.entry.kind,
+      heading,
+      servers: alike.map(({ entry: { server }, sentences = [], commands = [] }) => ({
+        id: server.id,
+        name: server.name,
+        details: describeServer(server),
+        text: sentences.filter(Boolean).join(' '),
+        commands,
+      })),
+      text: alike[0]!.textForAll ?? '',
+    }),
+  );
+}
+
+/** Names need not be unique, so a server without an address is shown with its ID. */
+function describeServer({ id, address = `ID ${id}`, project }: ListedServer): string {
+  return project === undefined ? address : `${address}, project ${project}`;
+}
+
+function describeEntry(entry: ListEntry, zone: string): EntryInWords {
+  const at = (time: EpochMs): string => formatInstant(time, zone);
+  const day = (time: EpochMs): string => formatDay(time, zone);
+  const period = ({ from, until }: { readonly from: EpochMs; readonly until: EpochMs }): string =>
+    `after ${at(from)} (if delayed, before ${at(until)})`;
+  switch (entry.kind) {
+    case 'restart': {
+      const { cause, isRenewed, declined } = entry;
+      return {
+        heading: `${isCertainRestart(entry) ? 'Restart' : 'Possible restart'} ${period(entry)}`,
+        sentences: [
+          WHY_RESTARTED.get(cause) ?? 'Its settings forbid moving it.',
+          isRenewed && 'This replaces its earlier date.',
+          declined &&
+            `You asked us to keep it running until ${day(declined.until)}, but we cannot wait that long. Our reason: ${declined.why}`,
+        ],
+      };
+    }
+    case 'stop':
+      return {
+        heading: `Restart on ${at(entry.from)} or later`,
+        sentences: [preparation(entry.status, 'will')],
+      };
+    case 'cold-move':
+      return { heading: `Restart on another machine on ${at(entry.from)} or later` };
+    case 'live-move':
+      return {
+        heading: `Move without a restart on ${at(entry.from)} or later`,
+        textForAll:
+          'We move each server to another machine while it keeps running. It may be slower or pause briefly.',
+      };
+    case 'question':
+      return {
+        heading: `Please tell us by ${at(entry.deadline)} whether we may restart`,
+        sentences: [
+          `Technical reason: ${entry.why}.`,
+          preparation(entry.status, 'would'),
+          entry.instead && `You can also solve this yourself. ${entry.instead.text}`,
+        ],
+        commands: entry.instead && [entry.instead.command],
+        textForAll: `We will not stop any of these servers before ${at(entry.from)}. Without your consent or a further notice, the maintenance has to wait. If you no longer need a server, you can shut it down or delete it instead of answering.`,
+      };
+    case 'request': {
+      const { action, text, commands } = describeRequest(entry.cause, entry.server.id)!;
+      return {
+        heading: `Please ${action}${entry.by ? ` by ${day(entry.by)}` : ''}`,
+        textForAll: text,
+        commands,
+      };
+    }
+    case 'running-again': {
+      const { downFrom, downUntil } = entry;
+      return {
+        heading: 'Running again',
+        sentences: [
+          downUntil
+            ? `It was down from ${at(downFrom)} to ${at(downUntil)}.`
+            : `We shut it down on ${at(downFrom)}.`,
+        ],
+        textForAll: 'Please check that your services have started.',
+      };
+    }
+    case 'down':
+    case 'still-down':
+    case 'left-down':
+      return { ...NOT_RUNNING[entry.kind], sentences: [`We shut it down on ${at(entry.downFrom)}.`] };
+    case 'harmed':
+      return {
+        heading: 'Failed after our maintenance',
+        sentences: [
+          `We noticed this on ${at(entry.noticedAt)}.`,
+          ...(entry.isRecurring ? [KEEPS_FAILING] : []),
+        ],
+        textForAll:
+          'We are sorry, because our work may be the cause. Please check each server and its services, and contact us if you cannot start it.',
+      };
+    case 'delayed':
+      return { heading: `Restart postponed until ${period(entry)}` };
+    case 'postponed':
+      if (entry.missedDate !== undefined)
+        return {
+          heading: `Restart postponed from ${at(entry.missedDate)}`,
+          textForAll:
+            'This mail was delayed. If we have sent you a later date, that one holds. Otherwise we will write again before we restart anything.',
+        };
+      return {
+        heading: 'Restart postponed',
+        sentences: [entry.isOff && 'It is shut down. If you start it, it may need a restart later.'],
+        textForAll: 'The maintenance is still needed. We will write again before we restart anything.',
+      };
+    case 'called-off':
+      return {
+        heading: 'Restart called off',
+        sentences: [entry.isOff && 'It is shut down. You can start it whenever you like.'],
+        textForAll: 'We no longer need to restart anything for this maintenance.',
+      };
+  }
+}
+
+const KEEPS_FAILING =
+  'Its machine keeps failing, so this may happen again. While that lasts, we will write only once a day.';
+
+const NOT_RUNNING = {
+  down: {
+    heading: 'Down for maintenance',
+    textForAll: 'We will start each server as soon as its machine is back.',
+  },
+  'still-down': {
+    heading: 'Still down',
+    textForAll:
+      'We are sorry that the maintenance is taking longer than planned. We will write again when it is over. Please contact us if you need a server urgently.',
+  },
+  'left-down': {
+    heading: 'Not running',
+    textForAll:
+      'Somebody else has acted since then, so we will not start anything. Please do that yourself when you are ready.',
+  },
+} satisfies Record<string, EntryInWords>;
+
+const WHY_RESTARTED: ReadonlyMap<string, string> = new Map([
+  ['device', 'It has a GPU or a similar device.'],
+  ['group', 'Its server group forbids moving it.'],
+  ['keeps-failing', 'Our attempts to move it have failed.'],
+  ['above-capacity', 'Its machine is overbooked.'],
+  ['no-room', 'We have no room for it elsewhere.'],
+  ['spare', 'Only if we run out of room.'],
+  ['unknown', 'We cannot move it.'],
+]);
+
+/** Nova cannot stop a server in these states as it is. */
+function preparation(status: string | undefined, verb: 'will' | 'would'): string | undefined {
+  return new Map([
+    ['RESCUE', `We ${verb} end its rescue mode first, so it ${verb} start from its own disk afterwards.`],
+    ['VERIFY_RESIZE', `We ${verb} confirm its resize first. After that, the resize cannot be reverted.`],
+    ['PAUSED', `We ${verb} unpause it first, and it ${verb} be running afterwards.`],
+  ]).get(status ?? '');
+}
+
+/** What a restart means, once for the whole list. Empty if the list announces none. */
+export function describeRestartEffects(entries: readonly ListEntry[]): string {
+  if (!entries.some(({ kind }) => ['restart', 'stop', 'cold-move', 'question', 'delayed'].includes(kind)))
+    return '';
+  const minutes = Math.max(...entries.map((entry) => (entry.kind === 'restart' && entry.minutes) || 0));
+  const duration = minutes === 0 ? '' : ` takes about ${formatCount(minutes, 'minute')}, and`;
+  return `A restart${duration} ends all running programs. Disks and addresses stay the same. Please save your work, and make sure that your services start by themselves.`;
+}

@@ -1,0 +1,71 @@
+/** The subject of a mail to an owner about her servers. */
+
+import { formatDay } from '../../../../common/format.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import type { ListEntry } from '../../names/list-entry.ts';
+import { isCertainRestart } from '../outcomes/judge-outcome.ts';
+import { sortList } from './describe-list.ts';
+
+/** Names the two most important kinds of news. A question stands alone, because its deadline matters most. */
+export function describeSubject(entries: readonly ListEntry[], zone: string): string {
+  const topicOf = (entry: ListEntry): string => (entry.kind === 'cold-move' ? 'stop' : entry.kind);
+  const topics = [...Map.groupBy(sortList(entries), topicOf).values()];
+  const clauses = topics
+    .slice(0, topics[0]?.[0]?.kind === 'question' ? 1 : 2)
+    .map((alike) => summarise(alike, zone));
+  const subject = clauses.join('; ');
+  return subject.charAt(0).toUpperCase() + subject.slice(1);
+}
+
+function summarise(alike: readonly ListEntry[], zone: string): string {
+  const first = alike[0]!;
+  const day = (time: EpochMs): string => formatDay(time, zone);
+  const [servers, are] = [nameServers(alike), alike.length === 1 ? 'is' : 'are'];
+  switch (first.kind) {
+    case 'restart':
+      return summariseRestarts(alike, day(first.from), zone);
+    case 'stop':
+    case 'cold-move':
+      return `${servers} will be restarted on ${day(first.from)} or later`;
+    case 'live-move':
+      return `${servers} will be moved without a restart`;
+    case 'question': {
+      const questions = alike.filter((entry) => entry.kind === 'question');
+      const deadline = Math.min(...questions.map((entry) => entry.deadline));
+      const reminder = questions.every(({ isReminder }) => isReminder) ? 'Reminder: ' : '';
+      return `${reminder}May we restart ${alike.length} of your servers? Please answer by ${day(deadline)}`;
+    }
+    case 'request':
+      return `${servers} ${alike.length === 1 ? 'needs' : 'need'} your attention${first.by ? ` by ${day(first.by)}` : ''}`;
+    case 'running-again':
+      return `${servers} ${are} running again`;
+    case 'down':
+    case 'still-down':
+      return `${servers} ${are} still down`;
+    case 'left-down':
+      return `${servers} ${are} not running after our maintenance`;
+    case 'harmed':
+      return `${servers} failed after our maintenance`;
+    case 'delayed':
+    case 'postponed':
+      return `the restart of ${servers} is postponed`;
+    case 'called-off':
+      return `the restart of ${servers} is called off`;
+  }
+}
+
+function summariseRestarts(restarts: readonly ListEntry[], firstDay: string, zone: string): string {
+  const days = new Set(restarts.map((entry) => 'from' in entry && formatDay(entry.from, zone)));
+  const when = days.size > 1 ? `, the first on ${firstDay}` : ` on ${firstDay}`;
+  const certain = restarts.filter(isCertainRestart);
+  if (certain.length === 0) return `${nameServers(restarts)} may be restarted${when}`;
+  const possibleCount = restarts.length - certain.length;
+  const more = possibleCount > 0 ? ` and ${possibleCount} more may be` : '';
+  return `${nameServers(certain)} will be restarted${more}${when}`;
+}
+
+function nameServers(entries: readonly ListEntry[]): string {
+  return entries.length === 1
+    ? `your server ${entries[0]!.server.name}`
+    : `${entries.length} of your servers`;
+}

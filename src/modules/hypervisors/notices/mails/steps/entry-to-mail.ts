@@ -1,0 +1,44 @@
+/** The news about one server that its owner is to get, and the mail that holds all news for one owner. */
+import { plainName } from '../../../../../common/names.ts';
+import type { Owner, Server } from '../../../../openstack/fleet/cloud.ts';
+import type { ListEntry, ListedServer } from '../../../names/list-entry.ts';
+import type { RevisedDate, ServerNotice } from '../../../tables/owner-notices.ts';
+import type { AnnouncedWork } from '../../outcomes/judge-outcome.ts';
+import type { RoundNews } from '../list-mail.ts';
+
+/** An entry for an owner's list. */
+export interface EntryToMail {
+  readonly entry: ListEntry;
+  /** Undefined if nobody is responsible. */
+  readonly owner: Owner | undefined;
+  readonly work: AnnouncedWork;
+  /** The run that waits for the owner, if it is another one. */
+  readonly run?: string;
+  /** For an outcome or a reminder: the notice that it follows. */
+  readonly follows?: ServerNotice;
+  /** It is recorded, but no mail is sent. */
+  readonly isUnsent?: boolean;
+  /** For a restart. */
+  readonly revisedDates?: readonly RevisedDate[];
+}
+
+/** All that one reader is to hear now. */
+export interface OwnerMail {
+  readonly to: string;
+  readonly news: readonly EntryToMail[];
+  readonly round?: RoundNews;
+}
+
+export function listServer({
+  id,
+  name,
+  projectId,
+  addresses,
+}: Pick<Server, 'id' | 'name' | 'projectId' | 'addresses'>): ListedServer {
+  return { id, name: plainName(name), projectId, address: addresses?.[0] };
+}
+
+/** An owner gets at most one mail a day about such entries. Restarts with a date and outcomes cannot wait. */
+export function canWait({ kind }: ListEntry): boolean {
+  return ['stop', 'cold-move', 'live-move', 'question', 'request'].includes(kind);
+}

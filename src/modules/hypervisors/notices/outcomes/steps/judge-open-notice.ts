@@ -1,0 +1,91 @@
+/**
+ * Decides whether an announced restart that has not happened is called off, postponed or moved to another night. For
+ * use inside a step.
+ */
+
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import type { Server } from '../../../../openstack/fleet/cloud.ts';
+import { readReplies } from '../../../../openstack/owners/steps/read-replies.ts';
+import type { OutcomeEntry } from '../../../names/list-entry.ts';
+import { readConfiguredSite } from '../../../options/site.ts';
+import { CLAIMS, currentClaim } from '../../../tables/claims.ts';
+import { LAST_SEEN } from '../../../tables/last-seen.ts';
+import type { ServerNotice } from '../../../tables/owner-notices.ts';
+import { REBOOTS } from '../../../tables/reboots.ts';
+import { judgeLateNotice } from '../../restart-dates/late-notices.ts';
+import { mayRestartNow, restartStatus } from '../../restart-dates/restart-notices.ts';
+import { restartTermsOf } from '../../restart-dates/restart-time.ts';
+import { readRestartFacts } from '../../restart-dates/steps/read-restarts.ts';
+import { trackNotice } from '../../steps/read-notices.ts';
+import { isCertainRestart, judgeUnusedNotice } from '../judge-outcome.ts';
+import type { Occasion, ServerRecords } from './read-server-records.ts';
+
+export async function judgeOpenNotice(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  {
+    records,
+    server,
+    occasion,
+  }: { readonly records: ServerRecords; readonly server: Server; readonly occasion: Occasion },
+): Promise<OutcomeEntry | undefined> {
+  const { table } = scope;
+  const [notice, work, now] = [records.notice!, records.work, scope.now().getTime()];
+  const { hypervisor } = work;
+  const facts = {
+    reboot: await table(REBOOTS).get(hypervisor),
+    seen: await table(LAST_SEEN).get(hypervisor),
+    claim: currentClaim(Object.fromEntries(await table(CLAIMS).all()), hypervisor, now),
+    isRunOver: notice.run === ctx.runId || (work.kind === 'wait' && (await scope.hasEnded(notice.run))),
+    isUnneeded:
+      (occasion.isUnneeded && occasion.hypervisor === hypervisor) || server.hypervisor !== hypervisor,
+  };
+  const kind = judgeUnusedNotice(notice, work, facts, now);
+  if (kind !== undefined) return { kind, isOff: server.status === 'SHUTOFF' || undefined };
+
+  const correction = await findCorrection(ctx, scope, records);
+  if (correction !== undefined) return correction;
+  const { campaign } = occasion;
+  return campaign?.hypervisors.includes(hypervisor)
+    ? judgeMissedRestart(ctx, scope, { notice, server, campaign })
+    : undefined;
+}
+
+/** A notice that has arrived late is corrected once. */
+async function findCorrection(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  { notice, lastMailed }: ServerRecords,
+): Promise<OutcomeEntry | undefined> {
+  if (notice?.restart === undefined || lastMailed?.noticeAt === notice.at) return undefined;
+  const terms = restartTermsOf(readConfiguredSite(ctx), scope.now().getTime());
+  return judgeLateNotice(await trackNotice(scope, notice), terms, await readReplies(scope));
+}
+
+/** Returns the new date of a restart that was announced for a night which the campaign has finished without it. */
+async function judgeMissedRestart(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  {
+    notice,
+    server,
+    campaign,
+  }: {
+    readonly notice: ServerNotice;
+    readonly server: Server;
+    readonly campaign: NonNullable<Occasion['campaign']>;
+  },
+): Promise<OutcomeEntry | undefined> {
+  const { restart, entry } = notice;
+  const now = scope.now().getTime();
+  const wasCertain = isCertainRestart(entry) && server.status !== 'SHUTOFF';
+  if (restart === undefined || !wasCertain) return undefined;
+  if (notice.run === ctx.runId || restart.from > now) return undefined;
+  // The owner may have chosen a later night herself.
+  const known = (await readRestartFacts(ctx, scope, [server])).get(server.id)!;
+  if (!mayRestartNow(restartStatus(known, campaign.noticeHours, now), now)) return undefined;
+  const next = campaign.nights.find(({ start }) => start > now && start < restart.until);
+  return next === undefined
+    ? { kind: 'postponed' }
+    : { kind: 'delayed', from: next.start, until: restart.until };
+}

@@ -1,0 +1,135 @@
+/**
+ * Finds the servers whose owners are still waiting to hear how a notice or an interruption has ended. For use inside a
+ * step.
+ */
+
+import type { EpochMs } from '../../../../../common/time/instant.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import {
+  expectsOutcome,
+  newsKey,
+  OWNER_NEWS,
+  OWNER_NOTICES,
+  type OwnerNews,
+  type ServerNotice,
+} from '../../../tables/owner-notices.ts';
+import { SERVER_MOVES, type ServerMove } from '../../../tables/servers.ts';
+import { isStillInUse } from '../../earlier-notices.ts';
+import type { RestartNight } from '../../restart-dates/restart-nights.ts';
+import { type AnnouncedWork, lastInterruption } from '../judge-outcome.ts';
+import { listShutdowns, type Shutdown } from '../shutdowns.ts';
+
+export interface Occasion {
+  /** The run has finished its work on this hypervisor. Others are left to their own runs, except for ended waits of the same owners. */
+  readonly hypervisor?: string;
+  /** That hypervisor has turned out to need no reboot. */
+  readonly isUnneeded?: boolean;
+  /** A campaign has finished its night. */
+  readonly campaign?: {
+    readonly hypervisors: readonly string[];
+    readonly nights: readonly RestartNight[];
+    readonly noticeHours: number;
+  };
+}
+
+/** What is stored about one server. */
+export interface ServerRecords {
+  readonly id: string;
+  readonly notice?: ServerNotice;
+  readonly work: AnnouncedWork;
+  /** The latest outcome and harm that its owner was told of. */
+  readonly lastMailed?: OwnerNews;
+  readonly harm?: OwnerNews;
+  readonly move?: ServerMove;
+  /** By this run. A request that has failed is in no table, but may have worked. */
+  readonly shutdown?: Shutdown;
+}
+
+/** The servers with a notice that has not ended, or with an interruption whose end their owners have not heard. */
+export async function readOpenRecords(
+  { runId }: Context<unknown>,
+  scope: StepScope,
+  occasion: Occasion,
+): Promise<ServerRecords[]> {
+  const notices = await scope.table(OWNER_NOTICES).all();
+  const news = await scope.table(OWNER_NEWS).all();
+  const shutdowns =
+    occasion.hypervisor === undefined ? new Map<string, Shutdown>() : listShutdowns(scope.journal());
+  const ownersAskedByRun = new Set(
+    [...notices.values()].flatMap(({ run, email }) => (run === runId ? [email] : [])),
+  );
+  const stillDown = [...news.values()].flatMap(({ entry }) =>
+    entry.kind === 'still-down' ? [entry.server.id] : [],
+  );
+  const run = { runId, hypervisor: occasion.hypervisor, now: scope.now().getTime(), ownersAskedByRun };
+
+  const readRecords = async (id: string): Promise<ServerRecords> => {
+    const stored = notices.get(id);
+    const notice =
+      stored !== undefined && (expectsOutcome(stored) || isStillInUse(stored, run)) ? stored : undefined;
+    const lastMailed = news.get(newsKey('outcome', id));
+    const work = notice?.work ?? guessWork(notice, lastMailed, run);
+    const move = lastInterruption(await scope.table(SERVER_MOVES).get(id));
+    return {
+      id,
+      notice,
+      work,
+      lastMailed,
+      harm: news.get(newsKey('harm', id)),
+      move,
+      shutdown: shutdowns.get(id),
+    };
+  };
+
+  const ids = [...new Set([...notices.keys(), ...shutdowns.keys(), ...stillDown])].toSorted();
+  return (await Promise.all(ids.map(readRecords))).filter(
+    (records) => concernsRun(records, run) && (isInterrupted(records) || isNoticeOpen(records)),
+  );
+}
+
+/** For a server without a notice, or with one that does not name its work. */
+function guessWork(
+  notice: ServerNotice | undefined,
+  lastMailed: OwnerNews | undefined,
+  run: ReportingRun,
+): AnnouncedWork {
+  return {
+    kind: notice?.run === run.runId ? 'wait' : 'reboot',
+    hypervisor: run.hypervisor ?? lastMailed?.hypervisor ?? '',
+  };
+}
+
+/** The run that is about to write to owners. */
+interface ReportingRun extends Pick<Occasion, 'hypervisor'> {
+  readonly runId: string;
+  readonly now: EpochMs;
+  readonly ownersAskedByRun: ReadonlySet<string | null>;
+}
+
+/** The run of one hypervisor reports on its own servers, and on other waits for the owners whom it has asked. */
+function concernsRun(
+  { work, notice, shutdown }: ServerRecords,
+  { hypervisor, ownersAskedByRun }: ReportingRun,
+): boolean {
+  if (hypervisor === undefined || hypervisor === work.hypervisor || shutdown !== undefined) return true;
+  return work.kind === 'wait' && ownersAskedByRun.has(notice?.email ?? '');
+}
+
+/** Whether the server was taken down, and its owner has not heard the end of that. */
+export function isInterrupted({ notice, lastMailed, harm, move, shutdown }: ServerRecords): boolean {
+  if (lastMailed?.entry.kind === 'still-down') return true;
+  const isAfterNotice = move !== undefined && notice !== undefined && move.endedAt > notice.at;
+  const downSince = shutdown?.at ?? (isAfterNotice ? move.startedAt : undefined);
+  if (downSince === undefined) return false;
+  const isEnd = lastMailed?.entry.kind === 'running-again' || lastMailed?.entry.kind === 'left-down';
+  const hasHeardOfEnd = isEnd && lastMailed.at >= downSince;
+  const hasHeardOfHarm = harm !== undefined && harm.at >= downSince;
+  return !hasHeardOfEnd && !hasHeardOfHarm;
+}
+
+function isNoticeOpen({ notice, lastMailed, move }: ServerRecords): boolean {
+  if (notice === undefined || notice.email === null) return false;
+  const isUsed = move !== undefined && move.endedAt > notice.at;
+  const hasFinalOutcome = lastMailed?.noticeAt === notice.at && lastMailed.entry.kind !== 'delayed';
+  return !isUsed && !hasFinalOutcome;
+}

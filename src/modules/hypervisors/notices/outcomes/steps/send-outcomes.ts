@@ -1,0 +1,78 @@
+/** The steps that tell owners what has happened to their servers. A failure is noted, and changes no run's result. */
+import { DAY_MS } from '../../../../../common/time/duration.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import { tryStep } from '../../../../../core/steps/try-step.ts';
+import type { OwnerSettings } from '../../../options/owner-options.ts';
+import { NOTICE_RECEIPTS, newsKey, OWNER_NEWS, OWNER_NOTICES } from '../../../tables/owner-notices.ts';
+import type { EntryToMail } from '../../mails/steps/entry-to-mail.ts';
+import { writeToOwners } from '../../mails/steps/write-to-owners.ts';
+import { hasExpired } from '../../owner-notices.ts';
+import { findHarm, findOutcomes } from './find-outcomes.ts';
+import { selectOutcomesToSendNow } from './gather-outcomes.ts';
+
+/** Sites without the option `owners` send nothing. */
+export async function sendOwnerNews(
+  ctx: Context<OwnerSettings>,
+  key: string,
+  findNews: (scope: StepScope) => Promise<readonly EntryToMail[]>,
+): Promise<void> {
+  if (!ctx.acting || ctx.options.owners === undefined) return;
+  const options = { effect: 'idempotent', added: true, label: 'Tell owners what has happened' } as const;
+  const sent = await tryStep(() =>
+    ctx.step(key, options, async (scope) => {
+      const written = await writeToOwners(
+        ctx,
+        scope,
+        await selectOutcomesToSendNow(ctx, scope, await findNews(scope)),
+      );
+      if (written.length === 0) scope.skipped('there is nothing to tell');
+    }),
+  );
+  if (!sent.ok) ctx.note({ subject: 'owners', verdict: 'not told', why: sent.error.message });
+}
+
+/** A campaign tells each owner about its whole night, so its runs write only about servers that stay down. */
+export function sendOutcomesOn(ctx: Context<OwnerSettings>, hypervisor: string): Promise<void> {
+  return sendOwnerNews(ctx, `tell owners the outcome on ${hypervisor}`, async (scope) => {
+    const { kind, by: parentRun = '' } = ctx.trigger;
+    const news = await findOutcomes(ctx, scope, { hypervisor });
+    const isInRunningCampaign = kind === 'run' && !(await scope.hasEnded(parentRun));
+    if (!isInRunningCampaign) return news;
+    // News that follows no notice would not be found again by the campaign.
+    return news.filter(
+      ({ entry, follows }) =>
+        entry.kind === 'still-down' || entry.kind === 'left-down' || follows === undefined,
+    );
+  });
+}
+
+export function sendNewsOfHarm(ctx: Context<OwnerSettings>, stepKey: string): Promise<void> {
+  return sendOwnerNews(ctx, `tell owners of the loss after ${stepKey}`, (scope) => findHarm(ctx, scope));
+}
+
+/** Deletes the rows of servers that no longer exist or whose news is a month old, and receipts that nothing refers to. */
+export async function forgetOldNews({ cloud }: Context<unknown>, { table, now }: StepScope): Promise<void> {
+  const [notices, news] = [await table(OWNER_NOTICES).all(), await table(OWNER_NEWS).all()];
+  const existing = new Set(
+    notices.size + news.size === 0 ? [] : (await cloud.trackedServers()).map(({ id }) => id),
+  );
+  const usedReceipts = new Set<string | undefined>();
+  const forgotten = new Set<string>();
+  for (const [key, row] of news) {
+    const isOld = hasExpired(row, now().getTime()) && row.entry.kind !== 'still-down';
+    if (isOld || !existing.has(row.entry.server.id)) forgotten.add(key);
+    else usedReceipts.add(row.receipt);
+  }
+  for (const key of forgotten) table(OWNER_NEWS).delete(key);
+  for (const [id, notice] of notices) {
+    const hasEndedLongAgo =
+      hasExpired(notice, now().getTime()) &&
+      (forgotten.has(newsKey('outcome', id)) || forgotten.has(newsKey('harm', id)));
+    if (hasEndedLongAgo || !existing.has(id)) table(OWNER_NOTICES).delete(id);
+    else usedReceipts.add(notice.receipt);
+  }
+  // Another run may have posted a notice since the notices were read.
+  const yesterday = now().getTime() - DAY_MS;
+  for (const [key, { postedAt }] of await table(NOTICE_RECEIPTS).all())
+    if (!usedReceipts.has(key) && postedAt < yesterday) table(NOTICE_RECEIPTS).delete(key);
+}

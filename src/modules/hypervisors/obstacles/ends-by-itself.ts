@@ -1,0 +1,12 @@
+/** Recognises the reasons against a reboot that pass with time, so that nobody has to act. */
+import { type Reason } from '../names/reason.ts';
+
+/** Whether the reason only says that a later campaign takes the hypervisor. */
+export function isLaterTurn({ code }: Reason): boolean {
+  return code === 'ring' || code === 'window' || code === 'budget' || code === 'room-later';
+}
+
+export function endsByItself(reason: Reason): boolean {
+  if (reason.code === 'notice-period') return !reason.facts.isUndelivered;
+  return isLaterTurn(reason) || reason.code === 'restart-planned';
+}

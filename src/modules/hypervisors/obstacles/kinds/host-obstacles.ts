@@ -1,0 +1,124 @@
+/**
+ * The obstacles that follow from the state of one machine. Plans and views apply the same rules, so an entry in this
+ * file keeps campaigns off a hypervisor, and appears in every view.
+ */
+import { type Armed, whyNotArmed } from '../../../../common/dry-run.ts';
+import { toIso } from '../../../../common/time/instant.ts';
+import { CAMPAIGN_JOB } from '../../names/jobs.ts';
+import type { Reason } from '../../names/reason.ts';
+import { type Claim, describeClaim } from '../../tables/claims.ts';
+import {
+  describeDisabled,
+  enableCommand,
+  isLossReason,
+  rebootRunIdInReason,
+  runIdInReason,
+} from '../../tables/disable-reason.ts';
+import type { RebootNeed } from '../../tables/reboot-need.ts';
+import { type Advice, byItself, byOperator, type ObstacleKind } from './obstacle-kind.ts';
+
+export interface ObservedHost {
+  /** The host's own answer, with its kernels, updates and roles. */
+  readonly need: RebootNeed | undefined;
+  readonly aggregates: readonly string[];
+  readonly armed: Armed;
+  readonly claim?: Claim;
+  /** The reason in Nova, unless the host is disabled for a reboot that is still to come. */
+  readonly disabled?: string;
+  readonly isServiceDown?: boolean;
+}
+
+/** The facts of each obstacle by its code. They are stored and are part of the JSON, so never rename them. */
+interface HostFacts {
+  readonly 'not-armed': { readonly finding: string };
+  readonly disabled: { readonly reason: string };
+  readonly 'disabled-after-loss': { readonly reason: string };
+  readonly claimed: { readonly by: string; readonly until: string; readonly reason: string };
+  readonly 'service-down': Record<string, never>;
+  readonly 'need-unclear': { readonly finding: string };
+  readonly 'host-role': { readonly finding: string };
+}
+
+// This adds the codes to the type `Reason`.
+declare module '../../names/reason.ts' {
+  interface ReasonFacts extends HostFacts {}
+}
+
+interface HostObstacle<Facts> extends ObstacleKind<Facts> {
+  /** Returns the facts of the obstacle, or undefined if the host does not have it. */
+  find(host: ObservedHost): Facts | undefined;
+}
+
+/** Obstacles are shown in this order. */
+export const HOST_OBSTACLES: { readonly [Code in keyof HostFacts]: HostObstacle<HostFacts[Code]> } = {
+  'not-armed': {
+    label: 'skipped',
+    find({ armed, aggregates }) {
+      const finding = whyNotArmed(armed, aggregates);
+      return finding === undefined ? undefined : { finding };
+    },
+    describe: ({ finding }) => finding,
+    advise: () => byOperator(`Arm the job ${CAMPAIGN_JOB} for this hypervisor in the configuration.`),
+  },
+  disabled: {
+    label: 'skipped',
+    find: ({ disabled }) =>
+      disabled === undefined || isLossReason(disabled) ? undefined : { reason: disabled },
+    describe: ({ reason }) => describeDisabled(reason),
+    advise: ({ reason }, name) => adviseOnDisabledHost(name, reason),
+  },
+  'disabled-after-loss': {
+    label: 'blocked',
+    find: ({ disabled = '' }) => (isLossReason(disabled) ? { reason: disabled } : undefined),
+    describe: () => 'it is disabled, because a server was lost on it',
+    advise: (_, name) =>
+      byOperator('Find the cause.', { label: 'When it is repaired, run', command: enableCommand(name) }),
+  },
+  claimed: {
+    label: 'skipped',
+    find: ({ claim }) => claim && { by: claim.by, until: toIso(claim.until), reason: claim.reason },
+    describe: describeClaim,
+    advise: () => byItself('Campaigns skip it until the claim ends.'),
+  },
+  'service-down': {
+    label: 'blocked',
+    find: ({ isServiceDown }) => (isServiceDown ? {} : undefined),
+    describe: () => 'its compute service is down',
+    advise: () => byOperator('Find out why the compute service is not reporting to Nova.'),
+  },
+  'need-unclear': {
+    label: 'blocked',
+    find: ({ need }) => (need?.need === 'unclear' ? { finding: need.why } : undefined),
+    describe: ({ finding }) => finding,
+    advise: () => byOperator('Fix that, and check the host again with a dry run.'),
+  },
+  'host-role': {
+    label: 'blocked',
+    find({ need }) {
+      const finding = need?.need === 'unclear' ? undefined : need?.blockedByRole;
+      return finding === undefined ? undefined : { finding };
+    },
+    describe: ({ finding }) => finding,
+    advise: () => byOperator('Every campaign checks the roles of the host again.'),
+  },
+};
+
+export function findHostReasons(host: ObservedHost): Reason[] {
+  const reasons: Reason[] = [];
+  for (const [code, obstacle] of Object.entries(HOST_OBSTACLES)) {
+    const facts = obstacle.find(host);
+    if (facts !== undefined) reasons.push({ code, facts } as Reason);
+  }
+  return reasons;
+}
+
+/** The command that enables a host is offered only if a reboot has left it disabled. Others may have their reasons. */
+function adviseOnDisabledHost(name: string, reason: string): Advice {
+  const run = runIdInReason(reason);
+  if (run === undefined) return byOperator('Enable it in Nova when it is ready for service.');
+  const show = { label: 'See the run', command: `nightshift show ${run}` };
+  if (rebootRunIdInReason(reason) === undefined)
+    return byOperator('Find out whether that run still needs it.', show);
+  const enable = { label: 'If it is healthy, run', command: enableCommand(name) };
+  return byOperator('That run has ended, so check the hypervisor.', show, enable);
+}

@@ -1,0 +1,129 @@
+/** The words and next steps for the obstacles that only a plan can find, because they depend on the rest of the cloud. */
+import { formatCount } from '../../../../common/format.ts';
+import { beginSentence, joinClauses } from '../../../../common/text/sentence.ts';
+import { reportText } from '../../../../core/reports/text.ts';
+import { formatExcess, formatHowToRaise } from '../../../openstack/fleet/above-capacity.ts';
+import { CAMPAIGN_JOB, REBOOT_JOB } from '../../names/jobs.ts';
+import { describeFragmentedRoom, describeShortage } from '../describe-room.ts';
+import { describeNotified, describePlannedRestarts } from '../servers/describe-restarts.ts';
+import { byItself, byOperator, type ObstacleKind, type ObstacleKinds } from './obstacle-kind.ts';
+
+const LATER_CAMPAIGN = byItself('The reboot is left to a later campaign.');
+
+const LATER_TURN: ObstacleKind<{ readonly finding: string }> = {
+  label: 'skipped',
+  describe: ({ finding }) => finding,
+  advise: () => LATER_CAMPAIGN,
+};
+
+export const PLANNED_OBSTACLES = {
+  ring: LATER_TURN,
+  window: LATER_TURN,
+  budget: LATER_TURN,
+  'room-later': LATER_TURN,
+  'restart-planned': {
+    label: 'skipped',
+    describe: describePlannedRestarts,
+    advise: (restarts) => byItself(describeNotified(restarts)),
+  },
+  'notice-period': {
+    label: 'skipped',
+    describe: ({ finding, until }) =>
+      until === undefined ? finding : reportText`${finding}. The notice period ends on ${{ at: until }}`,
+    advise: ({ isUndelivered }) =>
+      isUndelivered
+        ? byOperator(
+            "Correct the owner's address, give the project a contact, or shut the server down yourself.",
+          )
+        : LATER_CAMPAIGN,
+  },
+  'futile-reboot': {
+    label: 'skipped',
+    describe: ({ at, why }) =>
+      reportText`the hypervisor was rebooted on ${{ day: at }} but still reports that it needs a reboot. ${beginSentence(why)}`,
+    advise: () => byOperator('Another reboot would not help, so find out why the need persists.'),
+  },
+  'cell-down': {
+    label: 'blocked',
+    describe: ({ invisibleServers }) =>
+      `Nova cannot see ${formatCount(invisibleServers, 'server')}, because a cell is down`,
+    advise: () => byOperator("Restore Nova's connection to the database of the cell."),
+  },
+  'above-capacity': {
+    label: 'blocked',
+    describe: ({ excess }) => `${formatExcess(excess)}, so Nova refuses to migrate its servers`,
+    advise({ excess, command }) {
+      const actions = command === undefined ? [] : [{ label: 'To raise it, run', command }];
+      return byOperator(formatHowToRaise(excess), ...actions);
+    },
+  },
+  occupied: {
+    label: 'blocked',
+    describe: ({ finding }) => joinClauses('it would not be empty after a drain', finding),
+    advise: () => byOperator('End the migration that is stuck, or remove the guest that Nova does not know.'),
+  },
+  'no-departures': {
+    label: 'blocked',
+    describe: ({ why }) =>
+      joinClauses(
+        'several servers have failed to leave it, and none has succeeded, so the cause is probably not a server',
+        why,
+      ),
+    advise: ({ retryAt }, name) =>
+      byOperator(
+        reportText`Check the logs of nova-compute and libvirt on the hypervisor. If Nova found no valid host, check the log of nova-scheduler, and the options isolatedAggregates and cellPrefixes. Campaigns try again after ${{ day: retryAt }}.`,
+        {
+          label: 'To try again now',
+          command: `nightshift run ${REBOOT_JOB} --option hypervisor=${name} --go`,
+        },
+      ),
+  },
+  'enabled-during-wait': {
+    label: 'blocked',
+    describe: ({ run }) =>
+      `somebody enabled it while the run ${run} was waiting for its servers. That run will end at its next check`,
+    advise: () => byItself('The next campaign starts a new wait.'),
+  },
+  'awaiting-turn': {
+    label: 'blocked',
+    describe: () => 'no server blocks it any more, and it is waiting for its turn',
+    advise: () => byItself('It will be drained in the next maintenance window.'),
+  },
+  'too-many-waits': {
+    label: 'blocked',
+    describe({ waiting, maxWaiting }) {
+      if (waiting === 0) return `waiting for such servers is turned off (maxWaiting=${maxWaiting})`;
+      const others = formatCount(waiting, 'other hypervisor is', 'other hypervisors are');
+      return `${others} already disabled and waiting for such servers (maxWaiting=${maxWaiting})`;
+    },
+    advise: () => byItself('To wait for more hypervisors at once, raise the option maxWaiting.'),
+  },
+  'no-room': {
+    label: 'blocked',
+    describe: ({ finding }) => finding,
+    advise: () => byOperator('Add or free capacity on hypervisors that can take its servers.'),
+  },
+  'capacity-missing': {
+    label: 'blocked',
+    describe: describeShortage,
+    advise: ({ outOfService }) =>
+      outOfService.length > 0
+        ? byOperator('Return that capacity to service, or add or free capacity there.')
+        : byOperator(
+            'Add that capacity, or delete, shelve or shrink servers there. Moving servers does not help.',
+          ),
+  },
+  'room-in-pieces': {
+    label: 'blocked',
+    describe: describeFragmentedRoom,
+    advise: ({ movesNeeded }) =>
+      movesNeeded === undefined
+        ? byOperator('Add a hypervisor, or shut down its largest servers for the reboot.')
+        : byOperator(`Set the option makeRoom of ${CAMPAIGN_JOB} to at least ${movesNeeded}.`),
+  },
+  unexplained: {
+    label: 'blocked',
+    describe: ({ finding }) => finding,
+    advise: () => byOperator('To see what would help, start a dry run.'),
+  },
+} satisfies ObstacleKinds;

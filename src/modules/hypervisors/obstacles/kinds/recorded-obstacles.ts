@@ -1,0 +1,115 @@
+/** The words and next steps for the obstacles that the view finds in the records of runs, replies and updates. */
+import { quoteReason } from '../../../../common/text/no-reason.ts';
+import { beginSentence, joinClauses } from '../../../../common/text/sentence.ts';
+import { describeOpenBreaker, resetCommand } from '../../../../core/breakers/breakers.ts';
+import { withQuery } from '../../../../core/console/parts/links.ts';
+import { reportText } from '../../../../core/reports/text.ts';
+import { ALL_REBOOTS } from '../../names/breakers.ts';
+import { ROLL_SERVICES_JOB } from '../../names/jobs.ts';
+import { enableCommand } from '../../tables/disable-reason.ts';
+import { READ_LISTS, UPGRADE_RELEASE } from '../repository-advice.ts';
+import { listServers } from '../servers/describe-servers.ts';
+import { byItself, byOperator, type ObstacleKinds } from './obstacle-kind.ts';
+
+export const RECORDED_OBSTACLES = {
+  'reboot-failed': {
+    label: 'blocked',
+    describe: ({ why }) => why,
+    advise({ run }, name) {
+      const path = withQuery('/do/resume', { run });
+      const resume = { label: 'After fixing it, run', command: `nightshift resume ${name}`, path };
+      const enable = { label: 'Or enable it yourself', command: enableCommand(name) };
+      return byOperator('It is still disabled.', resume, enable);
+    },
+  },
+  'drain-failed': {
+    label: 'blocked',
+    describe: ({ at, why }) =>
+      reportText`its drain failed on ${{ day: at }}, so it goes last. ${beginSentence(why)}`,
+    advise({ isRepeated }) {
+      if (!isRepeated) return byItself('The next campaign tries again.');
+      return byOperator('This has happened on more than one night, so remove the cause.');
+    },
+  },
+  'in-maintenance': {
+    label: 'blocked',
+    describe: ({ by, reason }) => quoteReason(`${by} has drained it for maintenance`, reason),
+    advise({ until }, hypervisor) {
+      if (until !== undefined) return byItself(reportText`The maintenance ends on ${{ at: until }}.`);
+      const path = withQuery('/do/undrain', { hypervisor });
+      const end = { label: 'End the maintenance', command: `nightshift undrain ${hypervisor}`, path };
+      return byOperator('End the maintenance when the work is done.', end);
+    },
+  },
+  'breaker-open': {
+    label: 'skipped',
+    describe: (breaker) => describeOpenBreaker(breaker.name, breaker),
+    advise({ name }) {
+      const path = withQuery('/do/reset-breaker', { name });
+      const command = resetCommand(name);
+      if (name === ALL_REBOOTS) {
+        const reset = { label: 'Then reset the breaker', command, path };
+        return byOperator('Find the cause of the failures.', reset);
+      }
+      const nextStep =
+        'If this kernel is the cause, provide a newer one, which this breaker does not hold back.';
+      return byOperator(nextStep, { label: 'Otherwise reset the breaker', command, path });
+    },
+  },
+  'new-reply': {
+    label: 'blocked',
+    describe: ({ servers }) =>
+      `there is a new reply or decision about the restart of ${listServers(servers)}, so its date is open again`,
+    advise: () => byItself('The next campaign or dry run plans it again.'),
+  },
+  'out-of-reach': {
+    label: 'skipped',
+    describe: ({ finding }) => finding,
+    advise: () => byOperator('Change the schedule, the window or the limits of the campaign.'),
+  },
+  'updates-unknown': {
+    label: 'blocked',
+    describe: ({ finding }) => joinClauses('its updates cannot be listed', finding),
+    advise: () => byOperator(READ_LISTS),
+  },
+  'kernel-pinned': {
+    label: 'blocked',
+    describe: ({ kernel }) => `its boot loader is pinned to the older kernel ${kernel}`,
+    advise: () =>
+      byOperator(
+        'If the pin avoids a faulty kernel, keep it until a corrected one is available. Otherwise remove it.',
+      ),
+  },
+  'kernel-held': {
+    label: 'blocked',
+    describe: () => 'its package manager is holding a new kernel back',
+    advise: () =>
+      byOperator('Remove the hold, pin, exclude or version lock, or install the metapackage of the kernel.'),
+  },
+  'new-release': {
+    label: 'blocked',
+    describe: ({ release }) =>
+      `its repositories have moved on to release ${release}, and \`install: needed\` would upgrade only a part of the host`,
+    advise: () => byOperator(UPGRADE_RELEASE),
+  },
+  unverified: {
+    label: 'blocked',
+    describe: () => 'it has not passed the checks after its reboot',
+    advise({ run }) {
+      const show = { label: 'To see what failed', command: `nightshift show ${run}` };
+      return byOperator(`Repair it, because ${ROLL_SERVICES_JOB} reboots no other machine until then.`, show);
+    },
+  },
+  'not-scheduled': {
+    label: 'skipped',
+    describe: () => `no scheduled run of ${ROLL_SERVICES_JOB} is going to patch it`,
+    advise: () =>
+      byOperator(
+        `Arm and schedule that job with the option install and without restartsOnly, or run it yourself.`,
+        {
+          label: 'To see its plan',
+          command: `nightshift run ${ROLL_SERVICES_JOB}`,
+        },
+      ),
+  },
+} satisfies ObstacleKinds;

@@ -1,0 +1,53 @@
+/** The next step for a server whose owner has been asked to remove an obstacle, such as a lock. */
+
+import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
+import type { BlockingServer } from '../../names/reason.ts';
+import type { ServerCause } from '../../names/server-cause.ts';
+import type { TrackedRequest } from '../../notices/notice-records.ts';
+import type { Advice } from '../../obstacles/kinds/obstacle-kind.ts';
+import { describeRequest, findRemovableCause } from '../../obstacles/servers/owner-requests.ts';
+import type { ObstacleFacts } from '../fleet/stored-facts.ts';
+
+/** Undefined unless the owner has a request to remove the cause. */
+export function adviseOnRemovableCause(
+  server: BlockingServer,
+  { wait, requests }: ObstacleFacts,
+): Advice | undefined {
+  // A run that is waiting for the server asks for consent instead.
+  if (wait !== undefined) return undefined;
+  const request = requests?.get(server.id);
+  const cause = findRemovableCause(server);
+  if (cause === undefined || request?.entry.kind !== 'request' || request.entry.cause !== cause)
+    return undefined;
+  const advice = adviseOnRemovalRequest(request, server.cause.code);
+  const [command = ''] = describeRequest(cause, server.id)?.commands ?? [];
+  return advice && { ...advice, actions: [{ label: `The owner of ${server.name} can run`, command }] };
+}
+
+/** Says who can remove the cause, whether they have been asked, and which setting would make that unnecessary. */
+export function adviseOnRemovalRequest(
+  request: TrackedRequest,
+  cause: ServerCause['code'],
+): Omit<Advice, 'actions'> | undefined {
+  const { entry, email, delivery, isUnsent } = request;
+  if (entry.kind !== 'request') return undefined;
+  const words = describeRequest(entry.cause, entry.server.id);
+  if (words === undefined) return undefined;
+  const task = `${words.action}${words.ofServer ? ' of' : ''} ${entry.server.name}`;
+  // A locked server that cannot leave anyway is not helped by a setting that lets it move.
+  const setting = entry.cause === cause ? words.setting : undefined;
+  const advise = (who: Advice['who'], step: ReportText) => ({
+    who,
+    nextStep: joinSentences([step, setting ?? '']),
+  });
+  if (email === null) return advise('operator', `No owner is known, so find somebody who can ${task}.`);
+  if (isUnsent) return advise('operator', `Ask the owner, ${email}, to ${task}.`);
+  if (delivery.kind === 'undelivered')
+    return advise(
+      'operator',
+      `Mail to the owner, ${email}, was refused or has bounced, so find somebody who can ${task}.`,
+    );
+  if (delivery.kind !== 'delivered')
+    return advise('owner', `Nightshift is asking the owner, ${email}, to ${task}.`);
+  return advise('owner', reportText`The owner, ${email}, was asked on ${{ day: request.at }} to ${task}.`);
+}

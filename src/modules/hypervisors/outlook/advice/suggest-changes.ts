@@ -1,0 +1,69 @@
+/** The changes of settings that a forecast suggests when a deadline is at risk. */
+
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import type { AdvisedSettings } from '../../tables/forecasts.ts';
+import type { Backlog } from '../forecast/campaign-backlog.ts';
+import type { Projection } from '../forecast/campaign-projection.ts';
+import { type ForecastInput, isPaceMeasured, type Projector } from '../forecast/projector.ts';
+import { listSpeedups } from './campaign-speedups.ts';
+import { chooseAdvice } from './choose-advice.ts';
+
+export interface Suggestion {
+  /** The changes in words. They have to be made together. */
+  readonly changes: readonly string[];
+  readonly settings: AdvisedSettings;
+  /** A longer window that is needed as well, but only if migrations turn out to be as slow as assumed. */
+  readonly settingsIfSlow?: AdvisedSettings;
+  readonly finish: EpochMs;
+  /** Whether every hypervisor then meets its due date. */
+  readonly isEnough: boolean;
+  readonly stillBlockedCount: number;
+}
+
+/** Returns undefined if the campaign is fast enough, or if no setting helps. */
+export function suggestChanges(
+  { backlog, pace, project }: Projector,
+  input: ForecastInput,
+): Suggestion | undefined {
+  const { scenario, plannerInput } = input;
+  const dueDates = listOpenDueDates(input, backlog);
+  const speedups = listSpeedups(scenario, backlog, plannerInput);
+  const advice = chooseAdvice(
+    speedups,
+    dueDates,
+    (changes, assumption) => project(changes, assumption).dates,
+  );
+  if (advice === undefined) return undefined;
+
+  // A longer window costs working hours. If only a guessed migration speed calls for it, it is advised as a fallback.
+  const longerWindow = advice.changes.find((change) => speedups.longerWindows.includes(change));
+  const otherChanges = advice.changes.filter((change) => change !== longerWindow);
+  const isSpeedGuessed = !isPaceMeasured(pace) && input.pace === undefined;
+  const mayKeepWindow =
+    longerWindow !== undefined && isSpeedGuessed && meetsDueDates(project(otherChanges, 'fast'), dueDates);
+  const certainChanges = mayKeepWindow ? otherChanges : advice.changes;
+  const { ends, blocked } = project(advice.changes, 'usual');
+  return {
+    changes: advice.changes.map(({ instruction }) => instruction),
+    settings: Object.fromEntries(certainChanges.flatMap(({ settings }) => Object.entries(settings))),
+    settingsIfSlow: mayKeepWindow ? longerWindow.settings : undefined,
+    finish: ends.at(-1)!,
+    isEnough: advice.isEnough,
+    stillBlockedCount: blocked.length,
+  };
+}
+
+/** A date that has passed must not hide the advice for the dates that can still be met, so it counts only if all have. */
+function listOpenDueDates(
+  { dueDates, plannerInput }: ForecastInput,
+  { queue, blocked }: Backlog,
+): ForecastInput['dueDates'] {
+  const notRebooted = new Set([...queue, ...blocked].map(({ name }) => name));
+  const open = Object.entries(dueDates).filter(([name]) => notRebooted.has(name));
+  const future = open.filter(([, dueAt]) => dueAt > plannerInput.exclusions.now);
+  return Object.fromEntries(future.length > 0 ? future : open);
+}
+
+export function meetsDueDates({ dates }: Projection, dueDates: ForecastInput['dueDates']): boolean {
+  return Object.entries(dates).every(([name, end]) => end <= (dueDates[name] ?? Infinity));
+}

@@ -1,0 +1,56 @@
+/** Decides whether the machines need a check outside a campaign. Where a campaign runs every week, they do not. */
+
+import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
+import { firstStartFrom, SAME_RUN_MS } from '../../options/timetable.ts';
+import type { DeadlineReport } from '../../tables/deadlines.ts';
+import { isProtected } from '../../tables/fix-verdict.ts';
+import { MAX_EVIDENCE_AGE_MS } from '../../updates/patched/patch-verdict.ts';
+import type { FleetView } from '../fleet/fleet-view.ts';
+import { hasNewRisk } from './deadline-news.ts';
+
+/** A shorter freeze or pause usually belongs to an incident, and its command has already named the deadline. */
+const SHORT_STOP_MS = 2 * HOUR_MS;
+
+/** `reported` has what the latest mail said about each deadline. */
+export function isCheckDue(view: FleetView, reported: ReadonlyMap<string, DeadlineReport>): boolean {
+  const { campaignTimetable, dueMachines, now } = view;
+  if (expiresWithinDay(view)) return true;
+  if (campaignTimetable.stoppedBy.length > 0)
+    return campaignTimetable.stoppedBy.some(({ since }) => now - since >= SHORT_STOP_MS);
+  if (campaignTimetable.isRunning) return false;
+  const lacksForecast = dueMachines.some(
+    ({ estimate, isController }) => estimate.kind === 'no-forecast' && !isController,
+  );
+  return lacksForecast || hasMissedScheduledCheck(view) || hasNewRisk(view, reported);
+}
+
+/** A campaign was skipped, or has ended before its check. The cause may be over, but the next one can be days away. */
+function hasMissedScheduledCheck({ observed, campaignTimetable: { schedule }, now }: FleetView): boolean {
+  if (observed.size === 0) return false;
+  const checkedAt = Math.max(...observed.values().map(({ seen }) => seen.at));
+  return firstStartFrom(schedule, checkedAt + SAME_RUN_MS) < now - SAME_RUN_MS;
+}
+
+/** Without another check today, a hypervisor would become unknown only because nobody has asked it. */
+function expiresWithinDay({ observed, now }: FleetView): boolean {
+  return observed.values().some(({ evidence: { answer } }) => {
+    if (answer === undefined) return false;
+    const validForMs = answer.at + MAX_EVIDENCE_AGE_MS - now;
+    return validForMs >= 0 && validForMs < DAY_MS;
+  });
+}
+
+/** The hypervisors that lack an update, and have no deadline only because they were last seen disabled and empty. */
+export function listExempt({ rule, fixes }: FleetView): string[] {
+  const lacking = [
+    ...(rule?.machines.filter(({ openUpdates }) => openUpdates.length > 0) ?? []),
+    ...fixes.flatMap(({ hosts }) => hosts.filter(({ state }) => !isProtected(state))),
+  ];
+  return [...new Set(lacking.filter(({ isOutOfService }) => isOutOfService).map(({ name }) => name))];
+}
+
+/** Whether operators have changed something since the forecast was made, so that another check today is worthwhile. */
+export function needsNewForecast({ campaignTimetable, dueMachines, isForecastOutdated }: FleetView): boolean {
+  const isHypervisorDue = dueMachines.some(({ isController }) => !isController);
+  return isForecastOutdated && !campaignTimetable.isRunning && isHypervisorDue;
+}

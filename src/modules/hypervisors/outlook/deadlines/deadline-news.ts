@@ -1,0 +1,76 @@
+/** What the morning mail says about the site's deadlines, and whether that alone is worth a mail. */
+
+import type { Mail } from '../../../../core/engine/job.ts';
+import { type ReportSection, withoutEmptySections } from '../../../../core/reports/report.ts';
+import type { DeadlineReport } from '../../tables/deadlines.ts';
+import { adviceSections } from '../advice/deadline-advice.ts';
+import type { FleetView } from '../fleet/fleet-view.ts';
+import { groupObstructed, obstructedSections } from '../fleet/obstructed.ts';
+import { olderKernelSection } from '../fleet/older-kernels.ts';
+import { isReminderDue } from '../fleet/reminders.ts';
+import { judgeDeadline } from './deadline-outlook.ts';
+import { type DeadlineTopic, listDeadlineTopics } from './deadline-topics.ts';
+
+export type DeadlineNews = {
+  /** The candidates for the mail's subject, the earliest deadline first. There are none if nothing is new or due. */
+  readonly subjects: readonly string[];
+  readonly sections: readonly ReportSection[];
+  /** The hypervisors that no campaign will bring to the newest kernel. Absent in the journals of earlier releases. */
+  readonly olderKernels?: ReportSection;
+  /** What blocks the hypervisors that are at risk, for a mail whose report does not say so. Absent in earlier journals. */
+  readonly obstacles?: readonly ReportSection[];
+  /** The evidence for the fixes that have just been met. */
+  readonly attachments: NonNullable<Mail['attachments']>;
+  /** A fingerprint of the situation of each deadline. It is stored, so that the next night can tell what has changed. */
+  readonly situations: Readonly<Record<string, string>>;
+};
+
+/** A risk is reported when it arises or changes, and then every week. `night` is a date: `2026-11-24`. */
+export function findDeadlineNews(
+  view: FleetView,
+  reported: ReadonlyMap<string, DeadlineReport>,
+  night: string,
+): DeadlineNews {
+  const topics = listDeadlineTopics(view, reported);
+  const newsworthy = topics.filter((topic) => isNewsworthy(topic, reported.get(topic.id), night));
+  const noDeadline = Number.MAX_SAFE_INTEGER;
+  const earliestFirst = newsworthy.toSorted(
+    (a, b) => (a.deadline ?? noDeadline) - (b.deadline ?? noDeadline),
+  );
+  const shown = topics.filter((topic) => !topic.isFinished || newsworthy.includes(topic));
+  return {
+    subjects: earliestFirst.flatMap(({ subject }) => subject ?? []),
+    sections: [...shown.map(({ section }) => section), ...adviceSections(view.dueMachines, view)],
+    olderKernels: olderKernelSection(view.hypervisors),
+    obstacles: describeObstaclesToDeadlines(view),
+    attachments: newsworthy.flatMap(({ attachments = [] }) => attachments),
+    situations: Object.fromEntries(topics.map(({ id, situation }) => [id, situation])),
+  };
+}
+
+function isNewsworthy(
+  { situation, isFinished }: DeadlineTopic,
+  lastReport: DeadlineReport | undefined,
+  night: string,
+): boolean {
+  if (lastReport?.situation !== situation) return true;
+  return !isFinished && isReminderDue(lastReport.night, night);
+}
+
+function describeObstaclesToDeadlines({
+  hypervisors,
+  controllers,
+  dueMachines,
+  now,
+}: FleetView): ReportSection[] {
+  const atRisk = new Set(judgeDeadline(dueMachines, now)?.atRisk.map(({ name }) => name));
+  const groups = groupObstructed([...hypervisors, ...controllers].filter(({ name }) => atRisk.has(name)));
+  return withoutEmptySections(obstructedSections(groups, now));
+}
+
+/** Whether a deadline is at risk in a way of which no mail has told. */
+export function hasNewRisk(view: FleetView, reported: ReadonlyMap<string, DeadlineReport>): boolean {
+  return listDeadlineTopics(view, reported).some(
+    ({ id, situation, deadline }) => deadline !== undefined && reported.get(id)?.situation !== situation,
+  );
+}

@@ -1,0 +1,167 @@
+/** Whether a deadline will be met, from the due date and the estimate of each machine. */
+
+import { formatCount, formatDay, formatList } from '../../../../common/format.ts';
+import type { EpochMs, Present } from '../../../../common/time/instant.ts';
+import { localDay } from '../../../../common/time/local-time.ts';
+import { SAME_DATE_MS } from '../../planner/urgency.ts';
+import { lastDate, type PatchEstimate } from '../forecast/patch-estimate.ts';
+import type { PatchDelay } from './patch-delay.ts';
+
+export interface DueMachine {
+  readonly name: string;
+  readonly dueAt: EpochMs;
+  readonly estimate: PatchEstimate;
+  readonly isController?: boolean;
+  /** No reboot would meet this deadline, for example because no mirror has the fix. */
+  readonly needsMoreThanReboot?: boolean;
+  readonly delay?: PatchDelay;
+  /** It was patched at its last successful check, and is due only because that check is too old. */
+  readonly hasExpiredProof?: boolean;
+}
+
+/** The worst outlook comes first. The values are stored in the record of what operators were told. */
+export const Outlook = {
+  overdue: 'overdue',
+  late: 'late',
+  needsSomebody: 'stuck',
+  noForecast: 'undated',
+  onTrack: 'on-track',
+} as const;
+
+const OUTLOOKS = Object.values(Outlook);
+
+const MAX_NAMED = 3;
+
+export interface DeadlineOutlook {
+  readonly kind: (typeof OUTLOOKS)[number];
+  /** The earliest due date of the machines with the worst outlook. */
+  readonly deadline: EpochMs;
+  /** The machines that have missed their due date, or will as things stand. */
+  readonly atRisk: readonly DueMachine[];
+  /** The machines at risk that miss `deadline` itself, and not a later due date. */
+  readonly missingDeadline: readonly DueMachine[];
+  /** When the last machine that has a date should be patched. */
+  readonly finish: EpochMs | undefined;
+}
+
+/** Whether the machine has a date, and that date misses its deadline. */
+export function isExpectedLate({ dueAt, estimate }: DueMachine): boolean {
+  return estimate.kind === 'dated' && estimate.at > dueAt;
+}
+
+function judgeMachine(machine: DueMachine, now: EpochMs): DeadlineOutlook['kind'] {
+  if (machine.dueAt < now) return Outlook.overdue;
+  if (machine.estimate.kind === 'needs-somebody') return Outlook.needsSomebody;
+  if (machine.estimate.kind === 'no-forecast') return Outlook.noForecast;
+  return isExpectedLate(machine) ? Outlook.late : Outlook.onTrack;
+}
+
+/** Returns undefined if nothing is due. A machine may be listed with several due dates. */
+export function judgeDeadline(machines: readonly DueMachine[], now: EpochMs): DeadlineOutlook | undefined {
+  const byKind = Object.groupBy(machines, (machine) => judgeMachine(machine, now));
+  const kind = OUTLOOKS.find((outlook) => outlook in byKind);
+  if (kind === undefined) return undefined;
+
+  const worst = byKind[kind] ?? [];
+  const deadline = Math.min(...worst.map(({ dueAt }) => dueAt));
+  const atRisk = [Outlook.overdue, Outlook.late, Outlook.needsSomebody].flatMap((risk) => byKind[risk] ?? []);
+  const missingDeadline = atRisk.filter(({ dueAt }) => dueAt < deadline + SAME_DATE_MS);
+  return {
+    kind,
+    deadline,
+    atRisk: withoutDuplicates(atRisk),
+    missingDeadline: withoutDuplicates(missingDeadline),
+    finish: lastDate(machines.map(({ estimate }) => estimate)),
+  };
+}
+
+/**
+ * Judges the due dates that are still to come after one that has passed or needs somebody. One blocked machine can last
+ * for months, and must not hide how the rounds after it are going.
+ */
+export function judgeNextDeadline(
+  machines: readonly DueMachine[],
+  { now, zone }: Present,
+): DeadlineOutlook | undefined {
+  const worst = judgeDeadline(machines, now);
+  if (worst?.kind !== Outlook.overdue && worst?.kind !== Outlook.needsSomebody) return undefined;
+  const worstDay = localDay(worst.deadline, zone);
+  const later = machines.filter(({ dueAt }) => dueAt >= now && localDay(dueAt, zone) > worstDay);
+  return judgeDeadline(later, now);
+}
+
+/** Returns `4 hypervisors`, or `4 machines` if there is a controller among them. */
+export function countMachines(machines: readonly { readonly isController?: boolean }[]): string {
+  return formatCount(
+    machines.length,
+    machines.some(({ isController }) => isController) ? 'machine' : 'hypervisor',
+  );
+}
+
+/** Whether the machines at risk are not known to be late, and only need a new check. */
+export function isOnlyUnconfirmed({ atRisk }: DeadlineOutlook): boolean {
+  return atRisk.length > 0 && atRisk.every(({ hasExpiredProof }) => hasExpiredProof);
+}
+
+/** `date` is the deadline as the reader should see it. */
+export function describeOutlook(outlook: DeadlineOutlook, date: string): string {
+  if (isOnlyUnconfirmed(outlook))
+    return `The last successful check of ${nameMachines(outlook.atRisk)} found the fix, but is too old to count.`;
+  switch (outlook.kind) {
+    case Outlook.overdue:
+      return `The deadline of ${date} has passed for ${nameMachines(outlook.missingDeadline)}.`;
+    case Outlook.late:
+      return describeMiss(outlook, date);
+    case Outlook.needsSomebody:
+      return `The deadline of ${date} will be missed for ${nameMachines(outlook.missingDeadline)} unless somebody acts.`;
+    case Outlook.noForecast:
+      return `The deadline is ${date}, and there is no forecast for it yet.`;
+    case Outlook.onTrack:
+      return `The deadline of ${date} should be met.`;
+  }
+}
+
+/** Answers "will we make it?". */
+export function describeDeadline(machines: readonly DueMachine[], { now, zone }: Present): string {
+  const outlook = judgeDeadline(machines, now);
+  if (outlook === undefined) return '';
+  const day = (time: EpochMs): string => formatDay(time, zone, now);
+  const sentences = [describeOutlook(outlook, day(outlook.deadline))];
+  const earliestUndated = Math.min(
+    ...machines.filter(({ estimate }) => estimate.kind === 'no-forecast').map(({ dueAt }) => dueAt),
+  );
+  if (earliestUndated < outlook.deadline && day(earliestUndated) !== day(outlook.deadline))
+    sentences.push(`There is no forecast yet for the earlier deadline of ${day(earliestUndated)}.`);
+  const next = judgeNextDeadline(machines, { now, zone });
+  if (next !== undefined) sentences.push(describeOutlook(next, day(next.deadline)));
+  const dated = withoutDuplicates(machines.filter(({ estimate }) => estimate.kind === 'dated'));
+  if (outlook.finish !== undefined)
+    sentences.push(`${countMachines(dated)} should be done by ${day(outlook.finish)}.`);
+  return sentences.join(' ');
+}
+
+/** Returns the earliest due date of each machine, by its name. */
+export function earliestDueDates(machines: readonly DueMachine[]): Record<string, number> {
+  const latestFirst = machines.toSorted((a, b) => b.dueAt - a.dueAt);
+  return Object.fromEntries(latestFirst.map(({ name, dueAt }) => [name, dueAt]));
+}
+
+function describeMiss({ atRisk, missingDeadline }: DeadlineOutlook, date: string): string {
+  const names = missingDeadline.map(({ name }) => name);
+  const verdict = `The deadline of ${date} will be missed for ${nameMachines(missingDeadline)}.`;
+  const others = atRisk.filter(({ name }) => !names.includes(name));
+  return others.length === 0
+    ? verdict
+    : `${verdict} A later deadline is at risk for ${countMachines(others)}.`;
+}
+
+/** Names a few machines, and counts many. */
+function nameMachines(machines: readonly DueMachine[]): string {
+  return machines.length <= MAX_NAMED
+    ? formatList(machines.map(({ name }) => name))
+    : countMachines(machines);
+}
+
+function withoutDuplicates(machines: readonly DueMachine[]): DueMachine[] {
+  return [...new Map(machines.map((machine) => [machine.name, machine])).values()];
+}

@@ -1,0 +1,57 @@
+/** Judges whether a deadline is at risk, and words that for the subject of a mail. */
+
+import { formatDay, formatList } from '../../../../common/format.ts';
+import type { EpochMs, Present } from '../../../../common/time/instant.ts';
+import { localDay } from '../../../../common/time/local-time.ts';
+import {
+  type DeadlineOutlook,
+  type DueMachine,
+  isOnlyUnconfirmed,
+  judgeDeadline,
+  judgeNextDeadline,
+} from './deadline-outlook.ts';
+import { groupByDelay } from './describe-delays.ts';
+
+export interface DeadlineRisk {
+  /** A fingerprint, which is stored. It changes when there is something new to say. */
+  readonly situation: string;
+  /** The subject of the mail. It is absent if the situation alone is not worth one. */
+  readonly subject?: string;
+  /** The date that is at risk. */
+  readonly deadline?: EpochMs;
+}
+
+/** `subjectStart` has the first words of the mail's subject, such as "Reboots are". */
+export function assessRisk(
+  subjectStart: string,
+  dueMachines: readonly DueMachine[],
+  { now, zone }: Present,
+): DeadlineRisk {
+  const first = judgeDeadline(dueMachines, now);
+  if (first === undefined || first.atRisk.length === 0) return { situation: 'fine' };
+  // A deadline that has passed or is blocked must not hide that a later one will be missed, too.
+  const later = judgeNextDeadline(dueMachines, { now, zone });
+  const isLaterAtRisk = later?.kind === 'late' || later?.atRisk.some(({ delay }) => delay !== undefined);
+  const risks = later !== undefined && isLaterAtRisk ? [first, later] : [first];
+  // A new cause of delay, such as a freeze after a pause, calls for another action and therefore for another mail.
+  const delayKinds = new Set(groupByDelay(dueMachines).map(({ delay }) => delay.kind));
+  return {
+    situation: [
+      ...risks.map(({ kind, deadline }) => `${kind} ${localDay(deadline, zone)}`),
+      ...(isOnlyUnconfirmed(first) ? ['unconfirmed'] : []),
+      ...delayKinds,
+    ].join(', '),
+    subject: `${subjectStart} ${describeRisks(risks, { now, zone })}`,
+    deadline: first.deadline,
+  };
+}
+
+function describeRisks(risks: readonly DeadlineOutlook[], { now, zone }: Present): string {
+  if (risks.every(isOnlyUnconfirmed)) return 'no longer confirmed';
+  const days = risks
+    .filter(({ kind }) => kind !== 'overdue')
+    .map(({ deadline }) => formatDay(deadline, zone, now));
+  const atRisk = `at risk of missing the ${days.length === 1 ? 'deadline' : 'deadlines'} of ${formatList(days)}`;
+  if (days.length === risks.length) return atRisk;
+  return days.length === 0 ? 'overdue' : `overdue, and ${atRisk}`;
+}

@@ -1,0 +1,132 @@
+/** The section of the morning mail for each of the site's deadlines. */
+
+import { formatDay, formatList } from '../../../../common/format.ts';
+import { toIso } from '../../../../common/time/instant.ts';
+import type { Mail } from '../../../../core/engine/job.ts';
+import type { ReportSection } from '../../../../core/reports/report.ts';
+import type { DeadlineReport } from '../../tables/deadlines.ts';
+import type { FleetView } from '../fleet/fleet-view.ts';
+import { evidenceFiles } from '../required-fixes/evidence-files.ts';
+import { type FixStatus, type HostFix, isMet } from '../required-fixes/fix-evidence.ts';
+import { countPatched, fixPath, fixSection, summarizeFix } from '../required-fixes/fix-report.ts';
+import { ruleItems, SHOW_RULE, summarizeRule } from '../standing-rule/rule-report.ts';
+import type { RuleStatus } from '../standing-rule/rule-status.ts';
+import { countMachines, describeDeadline } from './deadline-outlook.ts';
+import { assessRisk, type DeadlineRisk } from './deadline-risk.ts';
+
+/** A deadline that was given with the option `by`. */
+type ManualDeadline = FleetView['manualDeadlines'][number];
+
+/** One deadline in the mail: that of `patchWithin`, of a required fix, or of the option `by`. */
+export interface DeadlineTopic extends DeadlineRisk {
+  readonly id: string;
+  readonly section: ReportSection;
+  /** A deadline without work left is reported only once. */
+  readonly isFinished?: boolean;
+  readonly attachments?: NonNullable<Mail['attachments']>;
+}
+
+export function listDeadlineTopics(
+  view: FleetView,
+  reported: ReadonlyMap<string, DeadlineReport>,
+): DeadlineTopic[] {
+  return [
+    ...(view.rule ? [ruleTopic(view.rule, view)] : []),
+    ...view.fixes.map((fix) => fixTopic(fix, view, reported.get(fix.id))),
+    ...view.manualDeadlines
+      .filter(({ due }) => due.length > 0)
+      .map((deadline) => manualDeadlineTopic(deadline, view)),
+  ];
+}
+
+/** Returns the situation that is stored once every machine has the fix with this key. */
+export function metSituation(key: string): string {
+  return `met ${key}`;
+}
+
+function fixTopic(fix: FixStatus, view: FleetView, lastReport: DeadlineReport | undefined): DeadlineTopic {
+  const { id, key } = fix;
+  const text = summarizeFix(fix, view);
+  const actions = [{ label: 'See each machine', command: `nightshift why ${id}`, path: fixPath(id) }];
+  const { items = [], ...section } = fixSection(
+    { ...fix, unpatched: fix.unpatched.filter((host) => !isInNightReport(host)) },
+    view,
+  );
+  // A fix that was reported as met is not opened again by patched machines that have merely missed a check.
+  const staysMet = fix.dueMachines.length === 0 && lastReport?.situation === metSituation(key);
+  if (!isMet(fix) && !staysMet)
+    return {
+      id,
+      ...assessRisk(`${id} is`, fix.dueMachines, view),
+      section: { ...section, text: '', items: [{ text, actions }, ...items] },
+    };
+  const sectionWithEvidence = {
+    ...section,
+    text: `${text}${describeLateHosts(fix)} The evidence is attached to the mail.`,
+  };
+  return {
+    id,
+    situation: metSituation(key),
+    subject: `${id}: ${countPatched(fix)}`,
+    section: sectionWithEvidence,
+    isFinished: true,
+    attachments: Object.values(evidenceFiles(fix)),
+  };
+}
+
+/** The report of the night already names the hypervisors that have failed or do not answer. */
+function isInNightReport({ state, obstacles }: HostFix): boolean {
+  return state === 'unknown' && obstacles.length > 0;
+}
+
+function describeLateHosts({ hosts, deadline }: FixStatus): string {
+  const late = hosts.filter(({ since }) => since !== undefined && since > deadline).map(({ name }) => name);
+  return late.length === 0
+    ? ''
+    : ` On ${formatList(late, 10)}, the fix was first seen running after that deadline.`;
+}
+
+function manualDeadlineTopic({ at, dueMachines }: ManualDeadline, view: FleetView): DeadlineTopic {
+  const id = `by ${toIso(at)}`;
+  const title = `Reboots due ${formatDay(at, view.zone, view.now)}`;
+  if (dueMachines.length > 0) {
+    const section = { key: id, title, text: describeDeadline(dueMachines, view) };
+    return { id, section, ...assessRisk('Reboots are', dueMachines, view) };
+  }
+  const section = {
+    key: id,
+    title,
+    text: 'None of the hypervisors with this deadline needs a reboot any more.',
+  };
+  return { id, section, situation: 'done', subject: `${title} are done`, isFinished: true };
+}
+
+/** The machines that are unknown or need somebody, although neither an obstacle nor a delay accounts for that. */
+function listUnexplained(rule: RuleStatus): RuleStatus['machines'] {
+  const needingSomebody = new Set(
+    rule.dueMachines
+      .filter(({ estimate, delay }) => estimate.kind === 'needs-somebody' && delay === undefined)
+      .map(({ name }) => name),
+  );
+  return rule.machines.filter(
+    ({ name, state, obstacles }) =>
+      obstacles.length === 0 && (needingSomebody.has(name) || state === 'unknown'),
+  );
+}
+
+function ruleTopic(rule: RuleStatus, view: FleetView): DeadlineTopic {
+  // The report of the night names the hypervisors that have obstacles.
+  const unexplained = listUnexplained(rule);
+  const items = [
+    { text: summarizeRule(rule, view), actions: [SHOW_RULE] },
+    ...ruleItems(rule, unexplained, view),
+  ];
+  const topic = { id: 'patchWithin', section: { key: 'rule', title: 'Security updates', items } };
+  const risk = assessRisk('Security updates are', rule.dueMachines, view);
+  if (risk.subject !== undefined || unexplained.length === 0) return { ...topic, ...risk };
+  return {
+    ...topic,
+    situation: 'unknown',
+    subject: `Security updates are unknown on ${countMachines(unexplained)}`,
+  };
+}

@@ -1,0 +1,160 @@
+/**
+ * Lists the reasons why a hypervisor that needs a reboot is not getting one now. Observed reasons follow from the host's
+ * own state, and planned reasons were stored by the latest plan of a campaign.
+ */
+
+import { formatInstants, toIso } from '../../../../common/time/instant.ts';
+import { kernelBreaker } from '../../harm/breakers/reboot-breakers.ts';
+import { ALL_REBOOTS } from '../../names/breakers.ts';
+import type { BlockingServer, Reason } from '../../names/reason.ts';
+import { startOfRestarts } from '../../names/reason-times.ts';
+import { whenNotified } from '../../notices/notice-records.ts';
+import { findCommonRestartTime } from '../../notices/restart-dates/restart-time.ts';
+import { endsByItself, isLaterTurn } from '../../obstacles/ends-by-itself.ts';
+import { findHostReasons } from '../../obstacles/kinds/host-obstacles.ts';
+import type { PlannedRestarts } from '../../obstacles/servers/describe-restarts.ts';
+import { whyBreakerIsOpen } from '../../planner/exclusions.ts';
+import { kernelToBoot } from '../../tables/reboot-need.ts';
+import { failedDrainSinceBoot, hasFailedOnSeveralNights } from '../../tables/reboots.ts';
+import type { StoredFacts } from './stored-facts.ts';
+
+export function listReasons(facts: StoredFacts): Reason[] {
+  const observed = findObservedReasons(facts);
+  const reasons = [...observed, ...findPlannedReasons(facts, observed)];
+  return (
+    withOpenBreaker(reasons, facts) ?? [...findOutOfReach(reasons, facts), ...orFailedDrain(reasons, facts)]
+  );
+}
+
+/** An open breaker replaces the reasons that end by themselves. Undefined if there is none, or something else needs a person. */
+function withOpenBreaker(reasons: readonly Reason[], facts: StoredFacts): Reason[] | undefined {
+  const breaker = findOpenBreaker(facts);
+  const lastingReasons = reasons.filter((reason) => !endsByItself(reason));
+  const needsNobodyElse = lastingReasons.every((reason) => haveAllOwnersAgreed(reason, facts));
+  return breaker !== undefined && needsNobodyElse ? [...lastingReasons, breaker] : undefined;
+}
+
+/** "A later campaign takes it" would mislead if the forecast has found that no scheduled campaign ever does. */
+function findOutOfReach(reasons: readonly Reason[], { whyOutOfReach }: StoredFacts): Reason[] {
+  if (whyOutOfReach === undefined || !reasons.every(isLaterTurn)) return [];
+  return [{ code: 'out-of-reach', facts: { finding: whyOutOfReach } }];
+}
+
+/** An earlier failed drain is mentioned only if there is no other reason. */
+function orFailedDrain(reasons: readonly Reason[], facts: StoredFacts): readonly Reason[] {
+  return reasons.length > 0 ? reasons : findFailedDrain(facts);
+}
+
+/** Whether no server blocks the hypervisor any more, or every owner has already agreed to a restart. */
+function haveAllOwnersAgreed({ code, facts }: Reason, { wait }: StoredFacts): boolean {
+  if (code === 'awaiting-turn') return true;
+  if (code !== 'servers-block') return false;
+  return facts.servers.every(({ id, hasAgreed }) => hasAgreed || wait?.agreed?.[id] !== undefined);
+}
+
+/** Stands for a job that is armed everywhere, so that arming is no obstacle. */
+const IGNORE_ARMING = true;
+
+function findObservedReasons({
+  seen,
+  claim,
+  maintenance,
+  activeRun,
+  isReserved,
+  site,
+}: StoredFacts): Reason[] {
+  const { answer: need, aggregates } = seen;
+  // While a maintenance or another run holds the hypervisor, arming does not matter. Nor does it matter that the host
+  // is disabled or down, because that run may be the cause.
+  const host = { need, aggregates, armed: IGNORE_ARMING };
+  if (maintenance !== undefined) {
+    const { by, reason, until } = maintenance;
+    return [
+      { code: 'in-maintenance', facts: { by, reason, until: toIso(until ?? undefined) } },
+      ...findHostReasons(host),
+    ];
+  }
+  if (activeRun !== undefined) return findHostReasons({ ...host, claim });
+  return findHostReasons({
+    ...host,
+    claim,
+    // Arming is an obstacle only for a host that is known to be ready for its reboot.
+    armed: need?.need === 'yes' ? site.armed : IGNORE_ARMING,
+    disabled: isReserved ? undefined : seen.disabled,
+    isServiceDown: !seen.up,
+  });
+}
+
+/** A run that an operator has started has no plan. */
+const WAIT_WITHOUT_PLAN: Reason = {
+  code: 'unexplained',
+  facts: { finding: 'it is waiting for servers that cannot be migrated' },
+};
+
+/** An unexplained reason is mentioned only if nothing has been observed that could explain it. */
+function findPlannedReasons(facts: StoredFacts, observed: readonly Reason[]): Reason[] {
+  const { plan, wait } = facts;
+  const reasons = plan?.reasons ?? (wait === undefined ? [] : [WAIT_WITHOUT_PLAN]);
+  return reasons
+    .filter(({ code }) => code !== 'unexplained' || observed.length === 0)
+    .flatMap((reason) => applyNewReplies(withPresentRestarts(reason, facts), facts));
+}
+
+function withPresentRestarts(reason: Reason, facts: StoredFacts): Reason {
+  return reason.code === 'restart-planned'
+    ? { ...reason, facts: withDeliveredNotices(reason.facts, facts) }
+    : reason;
+}
+
+/** A plan is stored before its notices are sent, so only their receipts show who has been notified, and for which night. */
+export function withDeliveredNotices(
+  planned: PlannedRestarts,
+  { notices, restartTerms, isCampaignDelayed }: StoredFacts,
+): PlannedRestarts {
+  const intended = startOfRestarts(planned);
+  const sent = planned.servers.flatMap(({ id }) => notices?.get(id) ?? []);
+  const from = restartTerms === undefined ? intended : findCommonRestartTime(intended, sent, restartTerms);
+  const servers = planned.servers.map(({ id, name }) => ({
+    id,
+    name,
+    notifiedAt: whenNotified(notices?.get(id), from),
+  }));
+  return { ...planned, from: toIso(from), servers, isPostponed: isCampaignDelayed || undefined };
+}
+
+/** A reply that is newer than the plan takes the place of what the plan says about a restart or an exception. */
+function applyNewReplies(reason: Reason, { plan, repliedAt }: StoredFacts): Reason[] {
+  const hasNewReply = (server: { readonly id: string }): boolean =>
+    (repliedAt?.get(server.id) ?? 0) > (plan?.repliesReadAt ?? 0);
+  if (reason.code === 'restart-planned') {
+    const servers = reason.facts.servers.filter(hasNewReply);
+    return servers.length === 0 ? [reason] : [{ code: 'new-reply', facts: { servers } }];
+  }
+  if (reason.code !== 'servers-block') return [reason];
+  const { answered, others } = Object.groupBy(reason.facts.servers, (server) =>
+    isExempt(server) && hasNewReply(server) ? 'answered' : 'others',
+  );
+  const reasons: Reason[] = [];
+  if (others !== undefined) reasons.push({ code: 'servers-block', facts: { servers: others } });
+  if (answered !== undefined) reasons.push({ code: 'new-reply', facts: { servers: answered } });
+  return reasons;
+}
+
+function isExempt({ bar: prohibition }: BlockingServer): boolean {
+  return prohibition?.code === 'exception';
+}
+
+function findOpenBreaker({ seen: { answer }, breakers = {} }: StoredFacts): Reason | undefined {
+  if (answer?.need !== 'yes') return undefined;
+  return (
+    whyBreakerIsOpen({ breakers }, kernelBreaker(kernelToBoot(answer))) ??
+    whyBreakerIsOpen({ breakers }, ALL_REBOOTS)
+  );
+}
+
+function findFailedDrain({ seen, reboot }: StoredFacts): Reason[] {
+  const failure = failedDrainSinceBoot(reboot, seen.answer);
+  if (failure === undefined) return [];
+  const { at, why, firstAt: since = at } = formatInstants(failure, { at: true, firstAt: true });
+  return [{ code: 'drain-failed', facts: { at, why, since, isRepeated: hasFailedOnSeveralNights(failure) } }];
+}

@@ -1,0 +1,218 @@
+/**
+ * The one view of the fleet: states, obstacles, fixes, deadlines and counts, derived from dated observations and the
+ * present configuration. The terminal, the console, the API, the mails and the metrics show nothing else.
+ */
+
+import { byName } from '../../../../common/names.ts';
+import type { EpochMs, Present } from '../../../../common/time/instant.ts';
+import type { JobActivity } from '../../../../core/engine/job-activity.ts';
+import { listOpenCrashes, type OpenCrash } from '../../harm/crashed-machines/crashes.ts';
+import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../../names/jobs.ts';
+import { Verdict } from '../../names/verdict.ts';
+import type { PlannedRestarts } from '../../obstacles/servers/describe-restarts.ts';
+import type { SiteSettings } from '../../options/site.ts';
+import type { Timetable } from '../../options/timetable.ts';
+import { CLAIMS, currentClaim } from '../../tables/claims.ts';
+import { DEADLINES, type WatchedDeadline } from '../../tables/deadlines.ts';
+import { FORECASTS, type ForecastRecord } from '../../tables/forecasts.ts';
+import { WATCHED_MACHINES } from '../../tables/watched-machines.ts';
+import type { DueMachine } from '../deadlines/deadline-outlook.ts';
+import { convertEarlierDeadline } from '../deadlines/earlier-deadlines.ts';
+import { type AddDelays, createDelayAdder } from '../deadlines/find-delays.ts';
+import { applyForecastToFleet } from '../forecast/apply-forecast.ts';
+import { estimatePatchDates, hasNewClaim } from '../forecast/estimate-patch-dates.ts';
+import { type ForecastChange, findForecastChange } from '../forecast/forecast-validity.ts';
+import { parseForecast } from '../forecast/parse-forecast.ts';
+import type { PatchEstimate } from '../forecast/patch-estimate.ts';
+import { type FixStatus, fixStatuses } from '../required-fixes/fix-evidence.ts';
+import { type RuleStatus, ruleStatus } from '../standing-rule/rule-status.ts';
+import { findComingRestarts } from './coming-restarts.ts';
+import { type ControllerStatus, readControllers } from './controller-status.ts';
+import { HYPERVISOR_STATES, type HypervisorStatus } from './hypervisor-status.ts';
+import { hypervisorStatus } from './judge-hypervisor.ts';
+import { listMachines, type Machine } from './machines.ts';
+import { type FactSource, readStoredFacts, type StoredFacts } from './stored-facts.ts';
+import { findCampaignDelay, planTonight, type TonightsPlan } from './tonight.ts';
+
+type DeadlineByOption = Required<WatchedDeadline>;
+
+export interface FleetView extends Present {
+  readonly site: SiteSettings;
+  /** Those with problems come first, and the others follow by name. */
+  readonly hypervisors: readonly HypervisorStatus[];
+  readonly controllers: readonly ControllerStatus[];
+  /** What has been observed of each hypervisor, for details and history. */
+  readonly observed: ReadonlyMap<string, StoredFacts>;
+  /** The fix with the earliest deadline comes first. */
+  readonly fixes: readonly FixStatus[];
+  /** The standing rule, if the site has set `patchWithin`. */
+  readonly rule: RuleStatus | undefined;
+  /** The deadlines that were given with the option `by`, each with the machines that have yet to meet it. */
+  readonly manualDeadlines: readonly (DeadlineByOption & { readonly dueMachines: readonly DueMachine[] })[];
+  /** Every open deadline of every machine. */
+  readonly dueMachines: readonly DueMachine[];
+  /** The servers that will be restarted because they cannot be moved, for each hypervisor that has any. */
+  readonly restarts: readonly (PlannedRestarts & { readonly hypervisor: string })[];
+  /** The machines that have crashed after their reboot, unless an operator has claimed or drained them. */
+  readonly crashes: readonly OpenCrash[];
+  readonly forecast: ForecastRecord | undefined;
+  /** The settings, a pause or a claim have changed since the forecast was made. */
+  readonly isForecastOutdated: boolean;
+  readonly campaignTimetable: Timetable;
+  readonly tonight: TonightsPlan;
+}
+
+const NO_ACTIVITY: JobActivity = { isRunning: false, stoppedBy: [] };
+
+export async function readFleetView(
+  source: FactSource,
+  site: SiteSettings,
+  now: EpochMs,
+): Promise<FleetView> {
+  const [stored, forecasts, activity] = await Promise.all([
+    readStoredFacts(source, site, now),
+    source.rows(FORECASTS),
+    source.activityOf(CAMPAIGN_JOB),
+  ]);
+  const campaignTimetable = buildCampaignTimetable(activity, site, stored);
+  const isCampaignDelayed = findCampaignDelay(campaignTimetable, now) !== undefined;
+  const observed = new Map(Array.from(stored, ([name, facts]) => [name, { ...facts, isCampaignDelayed }]));
+  const names = [...observed.keys()].toSorted(byName);
+  const statuses = names.map((name) => hypervisorStatus(name, observed.get(name)!));
+  const controllers = await readControllers(source, site, names, now);
+  const controllerTimetable = await readControllerTimetable(source, site, controllers);
+  const facts = { site, observed, campaignTimetable, now };
+
+  const storedForecast = forecasts.get(CAMPAIGN_JOB);
+  const forecast = storedForecast && parseForecast(storedForecast, names);
+  const forecastChange = forecast && findForecastChange(forecast, facts);
+  const estimates = estimatePatchDates(statuses, forecastChange ? undefined : forecast, facts);
+
+  const machines = listMachines(statuses, { controllers, observed, estimates });
+  const addDelays = createDelayAdder({ ...facts, controllerTimetable });
+  const deadlinesByOption = await readDeadlinesByOption(source, site, names);
+  const deadlines = judgeDeadlines(machines, { site, now, deadlinesByOption, estimates, addDelays });
+  const hasNewClaims = () => statuses.some((status) => hasNewClaim(status, forecast, facts));
+  const view = {
+    ...facts,
+    ...deadlines,
+    zone: site.zone,
+    hypervisors: statuses.toSorted(byState),
+    controllers,
+    restarts: listComingRestarts(names, facts),
+    crashes: await readOpenCrashes(source, observed, now),
+    isForecastOutdated: forecastChange === undefined ? hasNewClaims() : isChangeOfOperator(forecastChange),
+    tonight: planTonight({ campaignTimetable, estimates, forecast, now }),
+  };
+  return {
+    ...view,
+    forecast: forecast && applyForecastToFleet(forecast, { ...view, estimates, change: forecastChange }),
+  };
+}
+
+interface DeadlineFacts extends Pick<FleetView, 'site' | 'now'> {
+  readonly deadlinesByOption: readonly DeadlineByOption[];
+  readonly estimates: ReadonlyMap<string, PatchEstimate>;
+  readonly addDelays: AddDelays;
+}
+
+/** Deadlines have three sources: the standing rule, the required fixes and the option `by`. */
+function judgeDeadlines(
+  machines: readonly Machine[],
+  { site, now, deadlinesByOption, estimates, addDelays }: DeadlineFacts,
+): Pick<FleetView, 'rule' | 'fixes' | 'manualDeadlines' | 'dueMachines'> {
+  const withDelays = <Source extends Pick<FleetView, 'dueMachines'>>(source: Source): Source => ({
+    ...source,
+    dueMachines: addDelays(source.dueMachines),
+  });
+  const ruleWithoutDelays = ruleStatus(machines, site, now);
+  const rule = ruleWithoutDelays && withDelays(ruleWithoutDelays);
+  const fixes = fixStatuses(machines, site, now).map(withDelays);
+  const manualDeadlines = deadlinesByOption.map((deadline) =>
+    withDelays({ ...deadline, dueMachines: listDueMachines(deadline, estimates) }),
+  );
+  const dueMachines = [rule, ...fixes, ...manualDeadlines].flatMap((source) => source?.dueMachines ?? []);
+  return { rule, fixes, manualDeadlines, dueMachines };
+}
+
+function isChangeOfOperator(forecastChange: ForecastChange | undefined): boolean {
+  return forecastChange === 'settings' || forecastChange === 'pause';
+}
+
+function byState(a: HypervisorStatus, b: HypervisorStatus): number {
+  return HYPERVISOR_STATES.indexOf(a.state) - HYPERVISOR_STATES.indexOf(b.state);
+}
+
+function listComingRestarts(
+  hypervisors: readonly string[],
+  { observed, now }: Pick<FleetView, 'observed' | 'now'>,
+): FleetView['restarts'] {
+  return hypervisors.flatMap((hypervisor) => {
+    const restarts = findComingRestarts(hypervisor, observed.get(hypervisor)!, now);
+    return restarts === undefined ? [] : [{ ...restarts, hypervisor }];
+  });
+}
+
+async function readControllerTimetable(
+  source: FactSource,
+  { schedules }: SiteSettings,
+  controllers: readonly ControllerStatus[],
+): Promise<Timetable> {
+  const activity = controllers.length === 0 ? NO_ACTIVITY : await source.activityOf(ROLL_SERVICES_JOB);
+  return { ...activity, job: ROLL_SERVICES_JOB, schedule: schedules.controllerJob };
+}
+
+async function readOpenCrashes(
+  source: FactSource,
+  observed: FleetView['observed'],
+  now: EpochMs,
+): Promise<OpenCrash[]> {
+  const crashes = listOpenCrashes(Object.fromEntries(await source.rows(WATCHED_MACHINES)), now, (name) => {
+    const seen = observed.get(name)?.seen;
+    return seen?.up === false && seen.answer?.need === 'unclear';
+  });
+  if (crashes.length === 0) return [];
+  const claims = Object.fromEntries(await source.rows(CLAIMS));
+  return crashes.filter(
+    ({ name }) =>
+      currentClaim(claims, name, now) === undefined && observed.get(name)?.maintenance === undefined,
+  );
+}
+
+/** A campaign also fails if one of its hypervisors does. That does not stop it as long as it reboots others. */
+function buildCampaignTimetable(
+  activity: JobActivity,
+  site: SiteSettings,
+  observed: FleetView['observed'],
+): Timetable {
+  const hasRebootedSince = (since: EpochMs): boolean =>
+    observed.values().some(({ reboot }) => reboot?.verdict === Verdict.rebooted && reboot.at > since);
+  const stoppedBy = activity.stoppedBy.filter(
+    ({ kind, since }) => kind !== 'failures' || !hasRebootedSince(since),
+  );
+  return { ...activity, stoppedBy, job: CAMPAIGN_JOB, schedule: site.schedules.campaign };
+}
+
+/** Reads the deadlines that were given with the option `by`, and whose runs are still open. */
+async function readDeadlinesByOption(
+  source: FactSource,
+  site: SiteSettings,
+  hypervisors: readonly string[],
+): Promise<DeadlineByOption[]> {
+  const open: DeadlineByOption[] = [];
+  for (const [run, row] of await source.rows(DEADLINES)) {
+    const deadline = convertEarlierDeadline(row, site, hypervisors);
+    if (deadline !== undefined && (await source.isOpen(run))) open.push(deadline);
+  }
+  return open;
+}
+
+function listDueMachines(
+  { at, due }: DeadlineByOption,
+  estimates: ReadonlyMap<string, PatchEstimate>,
+): DueMachine[] {
+  const names = new Set(due);
+  return [...estimates]
+    .filter(([name]) => names.has(name))
+    .map(([name, estimate]) => ({ name, dueAt: at, estimate }));
+}

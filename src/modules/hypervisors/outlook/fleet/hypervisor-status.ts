@@ -1,0 +1,125 @@
+/** The status of a hypervisor as the API and the views show it, and the names of its states. */
+
+import { z } from 'zod';
+import { type RecordOf, Strings, Timestamp } from '../../../../common/record-type.ts';
+import { formatInstants, type Parsed, parseInstants } from '../../../../common/time/instant.ts';
+import { OBSTACLE_INSTANTS, ObstacleSchema } from '../../obstacles/obstacle-types.ts';
+
+/** The most urgent state comes first. */
+export const HYPERVISOR_STATES = [
+  'failed',
+  'down',
+  'unknown',
+  'in-progress',
+  'claimed',
+  'disabled',
+  'needs-reboot',
+  'up-to-date',
+] as const;
+
+/** The states as people read them. They tell more cases apart than the released values of `state`. */
+export const HYPERVISOR_LABELS = [
+  'failed',
+  'down',
+  'unknown',
+  'in-progress',
+  'in-maintenance',
+  'blocked',
+  'skipped',
+  'disabled',
+  'needs-update',
+  'needs-reboot',
+  'rebooted',
+  'up-to-date',
+] as const;
+
+export const HypervisorStatusSchema = z
+  .object({
+    name: z.string(),
+    state: z.enum(HYPERVISOR_STATES),
+    label: z.enum(HYPERVISOR_LABELS).describe('The state of the hypervisor as it is displayed to operators'),
+    why: z.string(),
+    patched: z
+      .boolean()
+      .describe('Whether a recent check has shown that the hypervisor runs the newest versions on offer'),
+    otherUpdates: z
+      .int()
+      .optional()
+      .describe(
+        'The number of pending security updates, if none of them needs a reboot. Such a hypervisor has the label needs-update, but counts as patched',
+      ),
+    obstacles: z.array(ObstacleSchema).describe('What keeps the hypervisor from being rebooted and patched'),
+    unpatchedSince: Timestamp.optional().describe(
+      'When Nightshift first found that the hypervisor needs this reboot',
+    ),
+    run: z.string().optional().describe('The run that recorded this state of the hypervisor'),
+    zone: z.string().optional(),
+    aggregates: Strings,
+    roles: z
+      .string()
+      .optional()
+      .describe("A description of the hypervisor's other roles, such as Ceph OSDs. Absent if it has none"),
+    servers: z
+      .int()
+      .optional()
+      .describe(
+        'The number of servers on the hypervisor when a job last counted them. Absent if servers have been moved from or to it since then',
+      ),
+    kernel: z
+      .string()
+      .optional()
+      .describe('The kernel version that the hypervisor is running. Absent if it is unknown'),
+    bootedAt: Timestamp.optional(),
+    seenAt: Timestamp.describe('When a job last read the state of the hypervisor from the cloud'),
+  })
+  .meta({ id: 'Hypervisor' });
+
+const INSTANTS = {
+  unpatchedSince: true,
+  bootedAt: true,
+  seenAt: true,
+  obstacles: OBSTACLE_INSTANTS,
+} as const;
+
+type HypervisorJson = RecordOf<typeof HypervisorStatusSchema>;
+export type HypervisorStatus = Parsed<HypervisorJson, typeof INSTANTS>;
+
+export function hypervisorAsJson(status: HypervisorStatus): HypervisorJson {
+  return formatInstants(status, INSTANTS);
+}
+
+export function parseHypervisor(json: HypervisorJson): HypervisorStatus {
+  return parseInstants(json, INSTANTS);
+}
+
+/** The part of the status that hypervisors and controllers have in common. */
+export type MachineStatus = Pick<
+  HypervisorStatus,
+  'name' | 'label' | 'why' | 'patched' | 'obstacles' | 'unpatchedSince' | 'otherUpdates'
+>;
+
+type LabelledStatus = Pick<HypervisorStatus, 'label'> &
+  Partial<Pick<HypervisorStatus, 'patched' | 'otherUpdates'>>;
+
+/** The label as the verdict of a note, such as `needs reboot`. */
+export function stateAsNoteVerdict({ label }: LabelledStatus): string {
+  return label.replaceAll('-', ' ');
+}
+
+/** The state as people read it, such as `patched` or `needs reboot`. */
+export function stateName(status: LabelledStatus): string {
+  const label = displayedLabel(status);
+  return label === 'up-to-date' ? 'patched' : stateAsNoteVerdict({ label });
+}
+
+/** The label whose name people see. A hypervisor is called patched only if it is counted as patched. */
+export function displayedLabel(status: LabelledStatus): HypervisorStatus['label'] {
+  if (!needsNoWork(status)) return status.label;
+  if (status.patched === false) return 'unknown';
+  return status.label === 'rebooted' ? 'rebooted' : 'up-to-date';
+}
+
+/** Whether the hypervisor is in service, and has no update that a reboot would bring. */
+export function needsNoWork({ label, otherUpdates }: LabelledStatus): boolean {
+  return label === 'up-to-date' || label === 'rebooted' || otherUpdates !== undefined;
+}

@@ -1,0 +1,185 @@
+/** Derives the state and the obstacles of a hypervisor from stored facts. Where two facts disagree, the newer one counts. */
+
+import { quoteReason } from '../../../../common/text/no-reason.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
+import { HOUR_MS } from '../../../../common/time/duration.ts';
+import { toIso } from '../../../../common/time/instant.ts';
+import type { Reason } from '../../names/reason.ts';
+import { formatRoles } from '../../names/roles.ts';
+import { Verdict } from '../../names/verdict.ts';
+import { explainOutcome } from '../../obstacles/describe-outcome.ts';
+import { withWhy } from '../../obstacles/describe-reason.ts';
+import {
+  describeDisabled,
+  isLossReason,
+  rebootRunIdInReason,
+  runIdInReason,
+} from '../../tables/disable-reason.ts';
+import type { Maintenance } from '../../tables/maintenances.ts';
+import { describeUpdates } from '../../updates/patched/describe-updates.ts';
+import { whyNoUpdates } from '../../updates/patched/update-rules.ts';
+import { findOpenNeed, findRebootSinceAnswer, needsReboot } from '../../updates/reboot-need/current-need.ts';
+import { countOtherUpdates, withPatchVerdict } from './apply-patch-verdict.ts';
+import { listReasons } from './current-reasons.ts';
+import type { HypervisorStatus } from './hypervisor-status.ts';
+import { findLatestBoot, findLatestServerCount, findLatestUpdates } from './latest-facts.ts';
+import { chooseLabel, listObstacles } from './obstacles.ts';
+import type { StoredFacts } from './stored-facts.ts';
+
+/** A hypervisor is shown as rebooted until the next night, even if a dry run checks it during the day. */
+const REBOOTED_MS = 16 * HOUR_MS;
+
+interface ExplainedLabel {
+  readonly label: HypervisorStatus['label'];
+  readonly why: string;
+}
+
+interface ExplainedState {
+  readonly state: HypervisorStatus['state'];
+  readonly why: string;
+  readonly run?: string;
+}
+
+/** An obstacle whose beginning has not been recorded counts from `firstSeen`. */
+export function hypervisorStatus(
+  name: string,
+  facts: StoredFacts,
+  firstSeen = facts.seen.at,
+): HypervisorStatus {
+  const { seen } = facts;
+  const state = judgeState(facts);
+  const reasons = findReasons(state, facts);
+  const { label, why } = labelState(state, reasons, facts);
+  const { kernel, bootedAt } = findLatestBoot(facts);
+  const otherUpdates = label === 'needs-update' ? countOtherUpdates(findLatestUpdates(facts)) : undefined;
+  const status = {
+    name,
+    state: state.state,
+    label,
+    why,
+    otherUpdates,
+    run: state.run,
+    obstacles: listObstacles(name, reasons, facts, firstSeen),
+    unpatchedSince: findOpenNeed(facts) && seen.unpatched?.since,
+    zone: seen.zone,
+    aggregates: seen.aggregates,
+    roles: seen.roles && formatRoles(seen.roles),
+    servers: findLatestServerCount(facts),
+    kernel,
+    bootedAt,
+    seenAt: seen.at,
+  };
+  const isCheckedSinceReboot = (facts.evidence.answer?.at ?? 0) > (facts.reboot?.at ?? 0);
+  return withPatchVerdict(status, facts.patchVerdict, { isCheckedSinceReboot });
+}
+
+/**
+ * The first case that applies decides. `seen` is what a job last read from Nova, and `answer` is what the host itself
+ * last said about its need for a reboot. A reboot that has ended since then takes the place of that answer.
+ */
+function judgeState(facts: StoredFacts): ExplainedState {
+  const { seen, reboot, claim, activeRun, maintenance } = facts;
+  const { disabled, answer } = seen;
+  if (activeRun !== undefined) return { state: 'in-progress', why: 'a run is working on it', run: activeRun };
+  if (maintenance !== undefined) return judgeMaintenance(maintenance);
+
+  const rebootSinceAnswer = findRebootSinceAnswer(facts);
+  const isStillDisabled = disabled !== undefined && runIdInReason(disabled) === reboot?.run;
+  if (reboot?.verdict === Verdict.failed && (rebootSinceAnswer !== undefined || isStillDisabled))
+    return { state: 'failed', why: explainOutcome(reboot), run: reboot.run };
+  if (claim !== undefined) return { state: 'claimed', why: quoteReason(claim.by, claim.reason) };
+  if (disabled !== undefined) return { state: 'disabled', why: describeDisabled(disabled) };
+
+  if (facts.isCrashed) return { state: 'down', why: 'it has crashed since its reboot' };
+  const hasComeBackSince = rebootSinceAnswer !== undefined && rebootSinceAnswer.at >= seen.at;
+  if (!seen.up && !hasComeBackSince)
+    return { state: 'down', why: 'its compute service does not report to Nova' };
+  if (rebootSinceAnswer !== undefined)
+    return { state: 'up-to-date', why: explainOutcome(rebootSinceAnswer), run: rebootSinceAnswer.run };
+  if (answer === undefined) return { state: 'unknown', why: 'no job has checked it yet' };
+  if (needsReboot(answer)) return { state: 'needs-reboot', why: answer.why };
+  return { state: answer.need === 'no' ? 'up-to-date' : 'unknown', why: answer.why };
+}
+
+function judgeMaintenance({ by, reason, problem, run }: Maintenance): ExplainedState {
+  const why = quoteReason(`in maintenance, drained by ${by}`, reason);
+  if (problem === null) return { state: 'disabled', why, run };
+  return { state: 'failed', why: joinClauses(why, problem), run };
+}
+
+/** Returns what keeps the hypervisor from being patched and in service. */
+function findReasons({ state, why }: ExplainedState, facts: StoredFacts): Reason[] {
+  const { seen, reboot, activeRun, maintenance } = facts;
+  if (state === 'failed' && maintenance === undefined && reboot !== undefined)
+    return [{ code: 'reboot-failed', facts: { at: toIso(reboot.at), why, run: reboot.run } }];
+  if (state === 'up-to-date') return findUpdateReasons(facts);
+  const isBeingRebooted = activeRun !== undefined && maintenance === undefined && !isWaitingForServers(facts);
+  if (isBeingRebooted) return [];
+  const awaitsRepair = isLeftDisabled(facts) || isLossReason(seen.disabled ?? '');
+  const isDisabledWithServers = state === 'disabled' && maintenance === undefined && seen.servers > 0;
+  return [
+    ...(mayNeedReboot(facts) || awaitsRepair ? listReasons(facts) : []),
+    ...(isDisabledWithServers ? findUpdateReasons(facts) : []),
+  ];
+}
+
+/** Why campaigns cannot update a hypervisor that needs no reboot. */
+function findUpdateReasons(facts: StoredFacts): Reason[] {
+  const updates = findLatestUpdates(facts);
+  const reason = updates && whyNoUpdates(updates, facts.site.rules);
+  return reason === undefined ? [] : [reason];
+}
+
+function mayNeedReboot(facts: StoredFacts): boolean {
+  const { answer } = facts.seen;
+  return answer !== undefined && answer.need !== 'no' && findRebootSinceAnswer(facts) === undefined;
+}
+
+/** Refines the state into the label and the explanation that people see. */
+function labelState(
+  { state, why }: ExplainedState,
+  reasons: readonly Reason[],
+  facts: StoredFacts,
+): ExplainedLabel {
+  if (facts.maintenance !== undefined) return labelMaintenance(facts.maintenance);
+  if (state === 'claimed') return { label: 'skipped', why: `claimed by ${why}` };
+  if (state === 'disabled' && isLeftDisabled(facts)) return { label: 'failed', why };
+  // A hypervisor that Nightshift itself has disabled until its turn keeps the label of its obstacle.
+  const isReserved = state === 'disabled' && facts.isReserved;
+  const awaitsReboot = state === 'needs-reboot' || isReserved || isWaitingForServers(facts);
+  const byObstacle = awaitsReboot ? labelObstacles(reasons, facts) : undefined;
+  return byObstacle ?? (state === 'up-to-date' ? labelUpToDate(why, facts) : { label: state, why });
+}
+
+function labelMaintenance(maintenance: Maintenance): ExplainedLabel {
+  if (maintenance.problem !== null) return { label: 'failed', why: judgeMaintenance(maintenance).why };
+  return { label: 'in-maintenance', why: quoteReason(`drained by ${maintenance.by}`, maintenance.reason) };
+}
+
+function labelObstacles(reasons: readonly Reason[], { plan, site }: StoredFacts): ExplainedLabel | undefined {
+  const isUnexplained = plan !== undefined && reasons[0]?.code === 'unexplained';
+  const label = isUnexplained ? plan.label : chooseLabel(reasons);
+  return label && { label, why: withWhy(reasons, site.zone).why };
+}
+
+/** A hypervisor that needs no reboot may still have updates. */
+function labelUpToDate(why: string, facts: StoredFacts): ExplainedLabel {
+  const { seen, reboot } = facts;
+  const updates = findLatestUpdates(facts);
+  if (updates?.kind === 'pending') return { label: 'needs-update', why: describeUpdates(updates) };
+  if (updates?.kind === 'unknown') return { label: 'unknown', why: describeUpdates(updates) };
+  const isJustRebooted = reboot?.verdict === Verdict.rebooted && seen.at - reboot.at < REBOOTED_MS;
+  return { label: isJustRebooted ? 'rebooted' : 'up-to-date', why };
+}
+
+function isWaitingForServers({ seen, activeRun, wait, plan }: StoredFacts): boolean {
+  if (wait !== undefined) return true;
+  // A run records that it is waiting only when it disables the hypervisor. Until then, only the plan shows it.
+  const hasJustStarted = activeRun !== undefined && seen.disabled === undefined && !seen.drainedSince;
+  return hasJustStarted && plan?.waitTerms !== undefined;
+}
+
+/** Whether a reboot has disabled the hypervisor, and its run has ended without enabling it, as a killed run does. */
+function isLeftDisabled({ seen, activeRun }: StoredFacts): boolean {
+  return activeRun === undefined && rebootRunIdInReason(seen.disabled ?? '') !== undefined;
+}

@@ -1,0 +1,38 @@
+/** The updates, the boot and the number of servers of a hypervisor, each from the newest record that has it. */
+
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import { parseBootTime } from '../../machine/probes/host-boot.ts';
+import { Verdict } from '../../names/verdict.ts';
+import type { UpdateStatus } from '../../tables/updates.ts';
+import { findRebootSinceAnswer } from '../../updates/reboot-need/current-need.ts';
+import type { StoredFacts } from './stored-facts.ts';
+
+/** Returns the pending updates of a hypervisor that needs no reboot. */
+export function findLatestUpdates(facts: StoredFacts): UpdateStatus | undefined {
+  const { answer, updatesAfterReboot } = facts.seen;
+  if (findRebootSinceAnswer(facts) !== undefined) return updatesAfterReboot;
+  return answer?.need === 'no' ? answer.updates : undefined;
+}
+
+/** After a failed reboot, the kernel is unknown until the host has been asked again. */
+export function findLatestBoot(facts: StoredFacts): { kernel?: string; bootedAt?: EpochMs } {
+  const { answer } = facts.seen;
+  const reboot = findRebootSinceAnswer(facts);
+  if (reboot === undefined) return { kernel: answer?.running, bootedAt: answer && parseBootTime(answer) };
+  return reboot.verdict === Verdict.rebooted ? { kernel: reboot.kernel, bootedAt: reboot.at } : {};
+}
+
+/** Returns the newest count, or undefined if servers may have been moved since. */
+export function findLatestServerCount({
+  seen,
+  load,
+  lastMove = 0,
+  reboot,
+  maintenance,
+}: StoredFacts): number | undefined {
+  if (maintenance !== undefined) return undefined;
+  const wasCountedAgain = load !== undefined && load.at > seen.at;
+  if (wasCountedAgain) return lastMove > load.at ? undefined : load.servers;
+  const wasDrained = seen.drainedSince || (reboot !== undefined && reboot.at >= seen.at);
+  return wasDrained || lastMove > seen.at ? undefined : seen.servers;
+}

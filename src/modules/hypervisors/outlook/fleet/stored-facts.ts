@@ -1,0 +1,202 @@
+/** Reads everything that is stored about the hypervisors, for a step or for an operator. It asks neither cloud nor hosts. */
+
+import { compareText } from '../../../../common/text/compare-text.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import { BREAKERS, type Breakers } from '../../../../core/breakers/breakers.ts';
+import type { Json } from '../../../../core/engine/job.ts';
+import type { JobActivity } from '../../../../core/engine/job-activity.ts';
+import type { DeclaredTable } from '../../../../core/engine/table-name.ts';
+import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
+import { breakerRule, openBreakers } from '../../harm/breakers/reboot-breakers.ts';
+import { isDownAfterCrash } from '../../harm/crashed-machines/crashes.ts';
+import { CAMPAIGN_JOB } from '../../names/jobs.ts';
+import { type NoticeRecords, readNoticeRecords } from '../../notices/notice-records.ts';
+import { type RestartTerms, restartTermsOf } from '../../notices/restart-dates/restart-time.ts';
+import type { SiteSettings } from '../../options/site.ts';
+import { CLAIMS, type Claim, currentClaim } from '../../tables/claims.ts';
+import { FIX_EVIDENCE, type HostEvidence } from '../../tables/fix-evidence.ts';
+import { FORECASTS } from '../../tables/forecasts.ts';
+import { LAST_SEEN, type SeenHypervisor, type SeenMachine } from '../../tables/last-seen.ts';
+import { MAINTENANCES, type Maintenance } from '../../tables/maintenances.ts';
+import {
+  OBSTACLE_AGES,
+  type ObstacleAges,
+  PLAN_OBSTACLES,
+  type PlanObstacles,
+} from '../../tables/plan-obstacles.ts';
+import { REBOOTS, type RebootRecord } from '../../tables/reboots.ts';
+import { isReserved, RESERVATIONS } from '../../tables/reservations.ts';
+import { HYPERVISOR_LOADS, LAST_MOVES } from '../../tables/servers.ts';
+import { WAITING_HYPERVISORS, type WaitingHypervisor } from '../../tables/waiting-hypervisors.ts';
+import { WATCHED_MACHINES } from '../../tables/watched-machines.ts';
+import { judgePatched, type PatchVerdict } from '../../updates/patched/patch-verdict.ts';
+import { type ParsedForecast, parseForecast } from '../forecast/parse-forecast.ts';
+import { type CurrentPlan, toCurrentPlan } from './current-plan.ts';
+import { convertEarlierPlan } from './earlier-plans.ts';
+import { checkValidity } from './validity.ts';
+
+/** The facts from which the age and the next step of an obstacle follow. A controller has only `seen`. */
+export interface ObstacleFacts extends Partial<NoticeRecords> {
+  /** What the latest check of the fleet has seen in Nova, and what the host itself has answered. */
+  readonly seen: SeenMachine;
+  readonly plan?: CurrentPlan;
+  readonly obstacleAges?: ObstacleAges;
+  /** Set while a run keeps the hypervisor disabled, and waits for servers that cannot be migrated. */
+  readonly wait?: WaitingHypervisor;
+}
+
+export interface StoredFacts extends ObstacleFacts {
+  readonly site: SiteSettings;
+  readonly seen: SeenHypervisor;
+  /** What the latest check of its packages has shown. */
+  readonly evidence: HostEvidence;
+  readonly patchVerdict: PatchVerdict;
+  readonly reboot?: RebootRecord;
+  /** The servers are counted again at the end of a night, so this can be newer than `seen`. */
+  readonly load?: { readonly at: EpochMs; readonly servers: number };
+  /** When a server was last moved from or to the hypervisor. */
+  readonly lastMove?: EpochMs;
+  /** `key` is its key in the table, which may be the short name of the hypervisor. */
+  readonly claim?: Claim & { readonly key?: string };
+  readonly maintenance?: Maintenance;
+  /** The run that is working on the hypervisor, or waiting for its servers. */
+  readonly activeRun?: string;
+  /** The hypervisor is kept disabled for the next campaign. */
+  readonly isReserved?: boolean;
+  /** When the latest reply about a reboot was given or decided on, by server id. */
+  readonly repliedAt?: ReadonlyMap<string, EpochMs>;
+  readonly restartTerms?: RestartTerms;
+  /** A freeze, a pause or a failure keeps the next campaign from acting. Only the view of the fleet knows this. */
+  readonly isCampaignDelayed?: boolean;
+  /** It has crashed since its reboot, and has not answered again. */
+  readonly isCrashed?: boolean;
+  /** The circuit breakers that are open. */
+  readonly breakers?: Breakers;
+  /** Why no scheduled campaign will get to the hypervisor, according to the forecast. */
+  readonly whyOutOfReach?: string;
+}
+
+/** Steps and operators have different ways to find out which runs are still open. */
+export interface FactSource {
+  rows<Row extends Json>(table: DeclaredTable<Row>): Promise<ReadonlyMap<string, Row>>;
+  isOpen(run: string): Promise<boolean>;
+  activityOf(job: string): Promise<JobActivity>;
+  /** Returns the run that is working on each of these hypervisors, in their order. */
+  activeRunsOn(
+    hypervisors: readonly (readonly [string, SeenHypervisor])[],
+  ): Promise<readonly (string | undefined)[]>;
+}
+
+/** Returns the facts by the name of the hypervisor. */
+export async function readStoredFacts(
+  source: FactSource,
+  site: SiteSettings,
+  now: EpochMs,
+): Promise<Map<string, StoredFacts>> {
+  const [lastSeen, evidence, reboots, loads, lastMoves] = await Promise.all([
+    source.rows(LAST_SEEN),
+    source.rows(FIX_EVIDENCE),
+    source.rows(REBOOTS),
+    source.rows(HYPERVISOR_LOADS),
+    source.rows(LAST_MOVES),
+  ]);
+  const [plans, forecasts, obstacleAges, waits] = await Promise.all([
+    source.rows(PLAN_OBSTACLES),
+    source.rows(FORECASTS),
+    source.rows(OBSTACLE_AGES),
+    source.rows(WAITING_HYPERVISORS),
+  ]);
+  const claims = Object.fromEntries(
+    Array.from(await source.rows(CLAIMS), ([key, claim]) => [key, { ...claim, key }]),
+  );
+  const reservations = Object.fromEntries(await source.rows(RESERVATIONS));
+  const maintenances = await readOpenMaintenances(source);
+  const { notices, requests, restartNotices } = await readNoticeRecords((table) => source.rows(table));
+  const repliedAt = plans.size === 0 ? undefined : await readReplyTimes(source);
+  const watchedMachines = Object.fromEntries(await source.rows(WATCHED_MACHINES));
+  const breakers = openBreakers(
+    Object.fromEntries(await source.rows(BREAKERS)),
+    Object.fromEntries(reboots),
+    {
+      rule: breakerRule(site.rules),
+      machines: watchedMachines,
+      now,
+    },
+  );
+
+  // Sorting by code units first spares callers most of the slow comparisons of the natural order.
+  const hypervisors = [...lastSeen].toSorted(([a], [b]) => compareText(a, b));
+  const activeRuns = await source.activeRunsOn(hypervisors);
+  const storedForecast = forecasts.get(CAMPAIGN_JOB);
+  const forecast = storedForecast && parseForecast(storedForecast, [...lastSeen.keys()]);
+  const facts = new Map<string, StoredFacts>();
+  for (const [i, [name, seen]] of hypervisors.entries()) {
+    const activeRun = activeRuns[i];
+    const wait = waits.get(name);
+    const hostEvidence = evidence.get(name) ?? {};
+    facts.set(name, {
+      site,
+      seen,
+      evidence: hostEvidence,
+      patchVerdict: judgePatched(hostEvidence, site.patchWithinMs, now),
+      reboot: reboots.get(name),
+      load: loads.get(name),
+      lastMove: lastMoves.get(name),
+      claim: currentClaim(claims, name, now),
+      maintenance: maintenances.find(({ hypervisor }) => hypervisor === name),
+      isReserved: isReserved(reservations, { name, disabled: seen.disabled }),
+      activeRun,
+      wait: wait?.run === activeRun ? wait : undefined,
+      plan: findCurrentPlan(plans.get(name), { site, seen, activeRun }),
+      whyOutOfReach: whyNoRunReaches(name, forecast, { site, seen }),
+      obstacleAges: obstacleAges.get(name),
+      notices,
+      restartNotices,
+      requests,
+      repliedAt,
+      restartTerms: restartTermsOf(site, now),
+      isCrashed: isDownAfterCrash(watchedMachines[name]?.boot, now),
+      breakers,
+    });
+  }
+  return facts;
+}
+
+/** Returns the obstacles that the latest plan has found, unless they belong to an earlier need for a reboot. */
+export function findCurrentPlan(
+  row: PlanObstacles | undefined,
+  { site, seen, activeRun }: Pick<StoredFacts, 'site' | 'seen' | 'activeRun'>,
+): CurrentPlan | undefined {
+  if (row === undefined || seen.answer?.need !== 'yes') return undefined;
+  const { at, fingerprint } = row;
+  if (at === undefined) return convertEarlierPlan(row, seen);
+  const present = { fingerprint: site.fingerprints?.plan, unpatchedSince: seen.unpatched?.since };
+  const validity = checkValidity({ at, fingerprint }, present);
+  if (validity === 'predates-need') return undefined;
+  // A run that is waiting keeps the settings with which it began.
+  return { ...toCurrentPlan(row, at), isOutdated: validity === 'outdated' && activeRun === undefined };
+}
+
+function whyNoRunReaches(
+  name: string,
+  forecast: ParsedForecast | undefined,
+  { site, seen }: Pick<StoredFacts, 'site' | 'seen'>,
+): string | undefined {
+  const inputs = { fingerprint: site.fingerprints?.forecast, unpatchedSince: seen.unpatched?.since };
+  // A pause is reported as such, and may have been lifted since.
+  if (forecast === undefined || forecast.pausedUntil !== undefined) return undefined;
+  if (checkValidity(forecast, inputs) !== 'valid') return undefined;
+  return forecast.outOfReach?.find(({ names }) => names.includes(name))?.why;
+}
+
+async function readOpenMaintenances(source: FactSource): Promise<Maintenance[]> {
+  const maintenances = [...(await source.rows(MAINTENANCES)).values()];
+  const openFlags = await Promise.all(maintenances.map(({ run }) => source.isOpen(run)));
+  return maintenances.filter((_, i) => openFlags[i]);
+}
+
+async function readReplyTimes(source: FactSource): Promise<Map<string, EpochMs>> {
+  const replies = [...(await source.rows(OWNER_REPLIES)).values()].filter(({ topic }) => topic === 'reboot');
+  const times = replies.map(({ server, at, decision }) => [server.id, decision?.at ?? at] as const);
+  return new Map(times.toSorted(([, a], [, b]) => a - b));
+}

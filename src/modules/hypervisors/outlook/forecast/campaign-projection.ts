@@ -1,0 +1,207 @@
+/**
+ * Simulates the coming runs of a campaign, with its real limits, rings and budgets. Drains and reboots take their average
+ * time, and none fails.
+ */
+
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import { type SiteWindow, windowAt } from '../../../../common/time/window.ts';
+import { Verdict } from '../../names/verdict.ts';
+import { SAME_RUN_MS } from '../../options/timetable.ts';
+import { ENOUGH_OF_FLEET, predictorFor } from '../../planner/prediction.ts';
+import type { PlannedReboot, RebootPlanInput } from '../../planner/reboot-plan.ts';
+import { sortForReboot } from '../../planner/reboot-sort-order.ts';
+import { createStartRules, endOfEarlyNight } from '../../planner/start-limits.ts';
+import { kernelToBoot, type RebootNeed } from '../../tables/reboot-need.ts';
+import { nextRebootRecord, type RebootRecord } from '../../tables/reboots.ts';
+import type { Backlog, BlockedHypervisor, QueuedReboot } from './campaign-backlog.ts';
+import {
+  fitsWindow,
+  type ProjectedDowntime,
+  type RunConditions,
+  type RunTimes,
+} from './projected-downtime.ts';
+import { ProjectedLoad } from './projected-load.ts';
+import { groupByEndOfNotice, inRoomOrder } from './projected-order.ts';
+import { projectRun } from './projected-run.ts';
+import { HORIZON_DAYS, type Scenario } from './scenario.ts';
+
+export interface Projection {
+  /** When each hypervisor is back in service, the earliest first. */
+  readonly ends: readonly EpochMs[];
+  /** The same times, by hypervisor. */
+  readonly dates: Readonly<Record<string, EpochMs>>;
+  /** How many of them fit into the first run that reboots any. */
+  readonly firstRun: number;
+  /** Hypervisors that no run reaches. */
+  readonly blocked: readonly BlockedHypervisor[];
+}
+
+interface CampaignConditions extends Scenario, RunConditions {
+  readonly plannerInput: RebootPlanInput;
+}
+
+export function projectCampaign(backlog: Backlog, conditions: CampaignConditions): Projection {
+  return new ProjectedCampaign(backlog, conditions).play();
+}
+
+class ProjectedCampaign {
+  readonly #conditions: CampaignConditions;
+  readonly #blocked: Backlog['blocked'];
+  readonly #remaining: Map<string, QueuedReboot>;
+  readonly #load: ProjectedLoad;
+  /** The rules for rings often search the fleet for servers in ERROR, so this copy has no other servers. */
+  readonly #fleet: RebootPlanInput['fleet'];
+  /** A hypervisor is deleted here once it has been rebooted. */
+  readonly #needs: Record<string, RebootNeed>;
+  /** Real or projected, by hypervisor. Rings, budgets and predictions are computed from them. */
+  readonly #latestReboots: Record<string, RebootRecord>;
+  /** For each hypervisor that has been rebooted so far. */
+  readonly #backInServiceAt = new Map<string, EpochMs>();
+  /** For each hypervisor that the latest run has left out. */
+  readonly #whyLeftOut = new Map<string, string>();
+
+  constructor({ queue, blocked }: Backlog, conditions: CampaignConditions) {
+    const { fleet, needs, exclusions } = conditions.plannerInput;
+    this.#conditions = conditions;
+    this.#blocked = blocked;
+    this.#remaining = new Map(queue.map((planned) => [planned.name, planned]));
+    this.#load = new ProjectedLoad(conditions.plannerInput);
+    this.#fleet = { ...fleet, servers: fleet.servers.filter(({ status }) => status === 'ERROR') };
+    this.#needs = { ...needs };
+    this.#latestReboots = { ...exclusions.records };
+  }
+
+  play(): Projection {
+    let rebootsInFirstRun = 0;
+    for (const start of this.#conditions.starts) {
+      if (this.#remaining.size === 0) break;
+      const overlapsLastRun = this.#backInServiceAt.values().some((end) => start < end);
+      const times = findRunTimes(this.#conditions.window, start, this.#conditions.starts);
+      if (times !== undefined && !overlapsLastRun) this.#playRun(times);
+      if (rebootsInFirstRun === 0) rebootsInFirstRun = this.#backInServiceAt.size;
+    }
+    const unreached = [...this.#remaining.keys()].map((name) => ({
+      name,
+      why: this.#whyLeftOut.get(name) ?? `no scheduled run reaches it within ${HORIZON_DAYS} days`,
+    }));
+    return {
+      ends: [...this.#backInServiceAt.values()].toSorted((a, b) => a - b),
+      dates: Object.fromEntries(this.#backInServiceAt),
+      firstRun: rebootsInFirstRun,
+      blocked: [...this.#blocked, ...unreached],
+    };
+  }
+
+  #playRun(times: RunTimes): void {
+    const { backSeconds: longestRebootSeconds } = this.#conditions.plannerInput.startLimits;
+    let predict = predictorFor(this.#latestReboots);
+    const predictSeconds = (planned: PlannedReboot) =>
+      predict({ ...planned, backSeconds: longestRebootSeconds });
+    const allowed = this.#applyStartRules(this.#listReady(times, predictSeconds), times);
+
+    let { start } = times;
+    for (const [from, hypervisors] of groupByEndOfNotice(allowed, times.start)) {
+      start = Math.max(start, from);
+      const notRebooted = new Set([...this.#remaining.keys(), ...this.#blocked.map(({ name }) => name)]);
+      const run = { ...this.#conditions, ...times, start, load: this.#load, notRebooted, predictSeconds };
+      for (const downtime of projectRun(hypervisors, run)) {
+        this.#recordReboot(downtime);
+        start = Math.max(start, downtime.end);
+        // A campaign learns durations from its reboots. After enough of them, more hardly change the prediction.
+        if (this.#backInServiceAt.size <= ENOUGH_OF_FLEET) predict = predictorFor(this.#latestReboots);
+      }
+    }
+  }
+
+  /** Returns the hypervisors that no claim or notice period keeps out of this run, in the run's order. */
+  #listReady(times: RunTimes, predictSeconds: (planned: PlannedReboot) => number): PlannedReboot[] {
+    // A run waits for a notice period that ends within its window. Without a window, it waits only briefly.
+    const lastStart = this.#conditions.window === undefined ? times.start + SAME_RUN_MS : times.startBy;
+    const ready = [...this.#remaining.values()]
+      .filter(({ availableFrom, notBefore }) => availableFrom <= times.start && notBefore < lastStart)
+      .map((planned) => this.#load.withCurrentEstimate(planned))
+      .map((planned) => ({ ...planned, needSeconds: predictSeconds(planned) }));
+    return inRoomOrder(sortForReboot(ready, { reserved: new Set(), hostsOfNightshift: new Set() }));
+  }
+
+  /** Returns the hypervisors that the limit, the window, the budgets and the rings allow in this run. */
+  #applyStartRules(queue: readonly PlannedReboot[], times: RunTimes): PlannedReboot[] {
+    const allowed = new Map<string, PlannedReboot>();
+    const isStillToReboot = (name: string) => name in this.#needs && !allowed.has(name);
+    const waitsForRoom = ({ after: hypervisorThatFreesRoom }: PlannedReboot) =>
+      hypervisorThatFreesRoom !== undefined && isStillToReboot(hypervisorThatFreesRoom);
+    const withRoom = queue.filter((planned) => !waitsForRoom(planned)).map(({ name }) => name);
+    const { rings, budget } = createStartRules(this.#stateAt(times.start), withRoom);
+    const whyRefused = (planned: PlannedReboot): string | undefined => {
+      if (waitsForRoom(planned)) return `its servers fit elsewhere only after the reboot of ${planned.after}`;
+      if (!fitsWindow(planned.needSeconds, times.start, times))
+        return 'its drain and reboot may take longer than the window';
+      return budget.whyNot(planned) ?? rings.whyNot(planned);
+    };
+
+    this.#whyLeftOut.clear();
+    for (const planned of queue) {
+      if (allowed.size === this.#conditions.limit) break;
+      const why = whyRefused(planned);
+      if (why !== undefined) {
+        this.#whyLeftOut.set(planned.name, why);
+        continue;
+      }
+      allowed.set(planned.name, planned);
+      rings.take(planned);
+      budget.take(planned);
+    }
+    return [...allowed.values()];
+  }
+
+  /** The cloud after the reboots that have been projected so far, as the rules for rings and budgets read it. */
+  #stateAt(now: EpochMs) {
+    const { plannerInput, window, budgets, ringDays } = this.#conditions;
+    // A hypervisor that is disabled until its reboot is back in service afterwards, and must not pause a later ring.
+    const hypervisors = this.#fleet.hypervisors.map((host) =>
+      this.#backInServiceAt.has(host.name) ? { ...host, disabled: undefined } : host,
+    );
+    return {
+      fleet: { ...this.#fleet, hypervisors },
+      needs: this.#needs,
+      lost: [],
+      startLimits: { ...plannerInput.startLimits, window, budgets, ringDays },
+      exclusions: { ...plannerInput.exclusions, records: this.#latestReboots, now },
+    };
+  }
+
+  #recordReboot({ planned: { name }, took, end }: ProjectedDowntime): void {
+    const need = this.#needs[name];
+    const serversInError = this.#fleet.servers.length;
+    this.#latestReboots[name] = nextRebootRecord(this.#latestReboots[name], {
+      at: end,
+      verdict: Verdict.rebooted,
+      why: 'projected',
+      run: '',
+      kernel: need?.need === 'yes' ? kernelToBoot(need) : '',
+      errors: serversInError,
+      took,
+    });
+    delete this.#needs[name];
+    this.#remaining.delete(name);
+    this.#backInServiceAt.set(name, end);
+  }
+}
+
+/** Returns undefined if the window is closed at `start`. */
+function findRunTimes(
+  window: SiteWindow | undefined,
+  start: EpochMs,
+  starts: readonly EpochMs[],
+): RunTimes | undefined {
+  if (window === undefined)
+    return { start, ignoresEstimateUntil: start, startBy: Infinity, backBy: Infinity };
+  const { current, mayStart } = windowAt(window.times, window.zone, start);
+  if (current === undefined || !mayStart) return undefined;
+  return {
+    start,
+    ignoresEstimateUntil: endOfEarlyNight(current, starts),
+    startBy: current.startBy.getTime(),
+    backBy: current.backBy.getTime(),
+  };
+}

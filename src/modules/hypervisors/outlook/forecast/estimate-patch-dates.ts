@@ -1,0 +1,75 @@
+/** Gives each hypervisor its date from the stored forecast, as far as that still holds. */
+
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import { claimedUntil, LONG_AGO, type Timetable } from '../../options/timetable.ts';
+import { isPending } from '../fleet/fleet-outlook.ts';
+import type { HypervisorStatus } from '../fleet/hypervisor-status.ts';
+import { needsSomebody } from '../fleet/obstacles.ts';
+import type { StoredFacts } from '../fleet/stored-facts.ts';
+import { checkValidity } from '../fleet/validity.ts';
+import { wouldSkipSameRuns } from './forecast-validity.ts';
+import type { ParsedForecast } from './parse-forecast.ts';
+import { NEEDS_SOMEBODY, NO_FORECAST, type PatchEstimate, patchedBy } from './patch-estimate.ts';
+
+interface EstimateFacts {
+  readonly campaignTimetable: Timetable;
+  readonly observed: ReadonlyMap<string, StoredFacts>;
+  readonly now: EpochMs;
+}
+
+/**
+ * Returns the estimate of each hypervisor that still needs a reboot or could not be checked, by name. `forecast` is
+ * undefined if there is none that still holds for the campaign as a whole.
+ */
+export function estimatePatchDates(
+  hypervisors: readonly HypervisorStatus[],
+  forecast: ParsedForecast | undefined,
+  facts: EstimateFacts,
+): Map<string, PatchEstimate> {
+  const estimates = new Map<string, PatchEstimate>();
+  for (const hypervisor of hypervisors) {
+    if (needsSomebody(hypervisor)) estimates.set(hypervisor.name, NEEDS_SOMEBODY);
+    else if (isPending(hypervisor))
+      estimates.set(hypervisor.name, estimatePatchDate(hypervisor, forecast, facts));
+  }
+  return estimates;
+}
+
+function estimatePatchDate(
+  status: HypervisorStatus,
+  forecast: ParsedForecast | undefined,
+  facts: EstimateFacts,
+): PatchEstimate {
+  const { name, unpatchedSince, obstacles } = status;
+  if (forecast === undefined || obstacles.some(({ code }) => code === 'new-reply')) return NO_FORECAST;
+  if (checkValidity(forecast, { unpatchedSince }) === 'predates-need') return NO_FORECAST;
+  if (hasNewClaim(status, forecast, facts)) return NO_FORECAST;
+  const estimate = findDate(forecast, name, facts.now);
+  const restartsFrom = obstacles.find(({ restarts }) => restarts !== undefined)?.restarts?.from;
+  return forecast.restarts?.[name]?.length ? notBeforeRestarts(estimate, restartsFrom) : estimate;
+}
+
+/** Whether a hypervisor that awaits a campaign has been claimed or released in a way that the forecast does not know. */
+export function hasNewClaim(
+  hypervisor: HypervisorStatus,
+  forecast: ParsedForecast | undefined,
+  { campaignTimetable, observed, now }: EstimateFacts,
+): boolean {
+  if (forecast === undefined || !isPending(hypervisor)) return false;
+  const { name } = hypervisor;
+  const assumedClaim = forecast.claimedUntil?.[name] ?? LONG_AGO;
+  return !wouldSkipSameRuns(campaignTimetable, now, assumedClaim, claimedUntil(observed.get(name) ?? {}));
+}
+
+/** Campaigns may take another order, so a hypervisor whose own date has passed is expected by the end. */
+function findDate({ dates, finishAt }: ParsedForecast, name: string, now: EpochMs): PatchEstimate {
+  if (!Object.hasOwn(dates, name) || finishAt === null) return NO_FORECAST;
+  const comingDate = [dates[name]!, finishAt].find((date) => date > now);
+  return comingDate === undefined ? NO_FORECAST : patchedBy(comingDate);
+}
+
+/** A notice that the relay has accepted late puts off the restarts on which the forecast has counted. */
+function notBeforeRestarts(estimate: PatchEstimate, restartsFrom: EpochMs | undefined): PatchEstimate {
+  if (estimate.kind !== 'dated' || restartsFrom === undefined) return estimate;
+  return restartsFrom > estimate.at ? patchedBy(restartsFrom) : estimate;
+}

@@ -1,0 +1,24 @@
+/** When a machine is expected to be patched, or why there is no date. */
+
+import type { EpochMs } from '../../../../common/time/instant.ts';
+
+export type PatchEstimate =
+  | { readonly kind: 'dated'; readonly at: EpochMs }
+  | { readonly kind: 'needs-somebody' }
+  | { readonly kind: 'no-forecast' };
+
+/** The machine stays unpatched until a person acts. */
+export const NEEDS_SOMEBODY: PatchEstimate = { kind: 'needs-somebody' };
+
+/** No valid forecast covers the machine. */
+export const NO_FORECAST: PatchEstimate = { kind: 'no-forecast' };
+
+export function patchedBy(at: EpochMs): PatchEstimate {
+  return { kind: 'dated', at };
+}
+
+/** Returns undefined if none of the estimates has a date. */
+export function lastDate(estimates: readonly PatchEstimate[]): EpochMs | undefined {
+  const dates = estimates.flatMap((estimate) => (estimate.kind === 'dated' ? [estimate.at] : []));
+  return dates.length === 0 ? undefined : Math.max(...dates);
+}

@@ -1,0 +1,119 @@
+/** Projects the parallel drains of one run, with a simplified form of the real scheduler's rules. */
+
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import { MAX_PROPOSALS, whyTooManyOutOfService } from '../../planner/parallel/parallel-scheduler.ts';
+import type { PlannedReboot } from '../../planner/reboot-plan.ts';
+import {
+  fitsWindow,
+  type ProjectedDowntime,
+  type ProjectedRun,
+  projectDowntime,
+} from './projected-downtime.ts';
+import { LEFT_TO_NOVA } from './projected-load.ts';
+
+interface ParallelState {
+  now: EpochMs;
+  /** The hypervisors whose reboot has not begun. */
+  readonly notStarted: Set<string>;
+  /** The hypervisors that are out of service, each with the targets of its servers. */
+  readonly outOfService: Map<string, ProjectedDowntime & { readonly targets: ReadonlySet<string> }>;
+}
+
+export function* projectParallelDrains(
+  order: readonly PlannedReboot[],
+  run: ProjectedRun,
+): Generator<ProjectedDowntime> {
+  const queue = new Set(order);
+  const state: ParallelState = {
+    now: run.start,
+    notStarted: new Set(run.notRebooted),
+    outOfService: new Map(),
+  };
+  for (;;) {
+    const next = chooseNext(queue, state, run);
+    if (next !== undefined) {
+      queue.delete(next);
+      yield startDrain(next, state, run);
+    } else if (state.outOfService.size > 0) skipToNextEvent(state);
+    else return;
+  }
+}
+
+/** Returns undefined if no drain may start now. */
+function chooseNext(
+  queue: ReadonlySet<PlannedReboot>,
+  state: ParallelState,
+  run: ProjectedRun,
+): PlannedReboot | undefined {
+  const { now, outOfService } = state;
+  const { parallel: limits, possibleDrains } = run;
+  if (outOfService.size >= limits.hypervisors) return undefined;
+  const migrating = [...outOfService.values()].filter(({ drainedAt }) => drainedAt > now);
+  const busyDomains = [...outOfService.values()].map(({ planned }) => planned.domains);
+  const isCloudBusy =
+    outOfService.size >= possibleDrains.outOfService || migrating.length >= possibleDrains.migrating;
+  const isReceivingServers = (name: string) => migrating.some(({ targets }) => targets.has(name));
+  const mayStart = (planned: PlannedReboot): boolean =>
+    fitsWindow(run.predictSeconds(planned), now, run) &&
+    (planned.guests === 0 || !isCloudBusy) &&
+    hasRoom(planned, state) &&
+    !isReceivingServers(planned.name) &&
+    whyTooManyOutOfService(planned.domains, busyDomains, { limits }) === undefined;
+  const candidates = queue.values().filter(mayStart).take(MAX_PROPOSALS);
+  const needsRebootedTargets = mustMoveOnce(state, run);
+  return candidates.find(
+    ({ name }) => !needsRebootedTargets || run.load.fitsOn(name, (target) => isRebooted(target, state)),
+  );
+}
+
+function hasRoom(planned: PlannedReboot, state: ParallelState): boolean {
+  const { after: hypervisorThatFreesRoom, makesRoom: movedToMakeRoom, restartsForRoom } = planned;
+  // A drain that moves or restarts servers to get its room must be the only one.
+  if (movedToMakeRoom !== undefined || restartsForRoom) return state.outOfService.size === 0;
+  return hypervisorThatFreesRoom === undefined || isRebooted(hypervisorThatFreesRoom, state);
+}
+
+function isRebooted(name: string, { notStarted, outOfService }: ParallelState): boolean {
+  return !notStarted.has(name) && !outOfService.has(name);
+}
+
+/** With the option `moveOnce`, an additional drain may send servers only to hypervisors that need no reboot any more. */
+function mustMoveOnce({ outOfService }: ParallelState, { parallel }: ProjectedRun): boolean {
+  return parallel.moveOnce === true && outOfService.size > 0;
+}
+
+function startDrain(planned: PlannedReboot, state: ParallelState, run: ProjectedRun): ProjectedDowntime {
+  const { name } = planned;
+  const downtime = projectDowntime(planned, state.now, run);
+  const targets = run.load.drain(name, (target) => rankTarget({ source: name, target }, state, run));
+  state.notStarted.delete(name);
+  state.outOfService.set(name, { ...downtime, targets });
+  return downtime;
+}
+
+/** A target of the same kind matters more than one that has been rebooted. */
+const RANKS = {
+  sameKind: { rebooted: 0, notRebooted: 1 },
+  otherKind: { rebooted: 2, notRebooted: 3 },
+};
+
+function rankTarget(
+  { source, target }: { source: string; target: string },
+  state: ParallelState,
+  run: ProjectedRun,
+): number {
+  if (state.outOfService.has(target)) return LEFT_TO_NOVA;
+  const ranks =
+    run.hardwareKinds.get(target) === run.hardwareKinds.get(source) ? RANKS.sameKind : RANKS.otherKind;
+  if (isRebooted(target, state)) return ranks.rebooted;
+  return mustMoveOnce(state, run) ? LEFT_TO_NOVA : ranks.notRebooted;
+}
+
+/** Advances the time to the next end of a drain or a reboot. */
+function skipToNextEvent(state: ParallelState): void {
+  const events = [...state.outOfService.values()].map(({ drainedAt, end }) =>
+    drainedAt > state.now ? drainedAt : end,
+  );
+  state.now = Math.min(...events);
+  for (const [name, { end }] of state.outOfService) if (end <= state.now) state.outOfService.delete(name);
+}

@@ -1,0 +1,42 @@
+/** One projected run of a campaign: which hypervisors of its plan it reaches, and when each is back in service. */
+
+import { batchesOf } from '../../planner/parallel/parallel-batches.ts';
+import type { PlannedReboot } from '../../planner/reboot-plan.ts';
+import {
+  fitsWindow,
+  type ProjectedDowntime,
+  type ProjectedRun,
+  projectDowntime,
+} from './projected-downtime.ts';
+import { BEST_RANK, LEFT_TO_NOVA } from './projected-load.ts';
+import { projectParallelDrains } from './projected-parallel-drains.ts';
+
+/**
+ * Yields the downtimes in the order of their starts, and moves their servers in `run.load`. A batch is one hypervisor, or
+ * several empty ones that reboot together. With parallel drains, the batches of several go first.
+ */
+export function* projectRun(
+  order: readonly PlannedReboot[],
+  run: ProjectedRun,
+): Generator<ProjectedDowntime> {
+  const batches = batchesOf(order, run.parallelEmpty);
+  const isLeftToParallelDrains = (batch: readonly PlannedReboot[]) =>
+    run.parallel.hypervisors > 1 && batch.length === 1;
+  const notRebooted = new Set(run.notRebooted);
+  // Like a real drain, this prefers targets that need no reboot any more. The last drain of a round has no preference.
+  const rankTarget = (target: string) =>
+    notRebooted.size === 0 || notRebooted.has(target) ? LEFT_TO_NOVA : BEST_RANK;
+
+  let { start } = run;
+  for (const batch of batches.filter((candidate) => !isLeftToParallelDrains(candidate))) {
+    if (!batch.every((planned) => fitsWindow(run.predictSeconds(planned), start, run))) return;
+    const downtimes = batch.map((planned) => projectDowntime(planned, start, run));
+    for (const { name } of batch) {
+      notRebooted.delete(name);
+      run.load.drain(name, rankTarget);
+    }
+    start = Math.max(...downtimes.map(({ end }) => end));
+    yield* downtimes;
+  }
+  yield* projectParallelDrains(batches.filter(isLeftToParallelDrains).flat(), { ...run, start, notRebooted });
+}

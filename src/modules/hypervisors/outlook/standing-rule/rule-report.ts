@@ -1,0 +1,129 @@
+/** The report on the standing rule, `patchWithin`. `status`, `why`, the console and the morning mail all show it. */
+
+import { formatCount, formatDay, formatDuration, formatList } from '../../../../common/format.ts';
+import type { EpochMs, Present } from '../../../../common/time/instant.ts';
+import type { ReportItem, StructuredReport } from '../../../../core/reports/report.ts';
+import { formatText } from '../../../../core/reports/text.ts';
+import { CAMPAIGN_JOB } from '../../names/jobs.ts';
+import type { SiteRules } from '../../options/site-rules.ts';
+import { RENEW } from '../../updates/patched/describe-patch-verdict.ts';
+import { describeContentDate } from '../../updates/patched/describe-updates.ts';
+import { countMachines, describeDeadline } from '../deadlines/deadline-outlook.ts';
+import { describeMachine } from './describe-machine.ts';
+import {
+  installsUpdates,
+  type MachineUnderRule,
+  RULE_STATES,
+  type RuleState,
+  type RuleStatus,
+} from './rule-status.ts';
+
+export const RULE_PATH = '/compliance/updates';
+
+export const SHOW_RULE = {
+  label: 'See each machine',
+  command: 'nightshift why patching',
+  path: RULE_PATH,
+};
+
+const NAMES_SHOWN = 8;
+
+const TITLES: Readonly<Record<RuleState, string>> = {
+  overdue: 'Overdue',
+  unknown: 'Unknown',
+  due: 'Due',
+  'out-of-service': 'Disabled and empty',
+  'up-to-date': 'Patched',
+};
+
+/** `171 of 186 machines are patched. 15 are due. The deadline of Mon 18 Jan should be met. …` */
+export function summarizeRule({ machines, dueMachines }: RuleStatus, view: Present): string {
+  if (machines.length === 0) return 'No machine has been checked yet.';
+  const count = (wanted: RuleState): number => machines.filter(({ state }) => state === wanted).length;
+  const others = (['overdue', 'due', 'unknown', 'out-of-service'] as const)
+    .filter((state) => count(state) > 0)
+    .map((state) => `${formatCount(count(state), 'is', 'are')} ${TITLES[state].toLowerCase()}`);
+  const done = count('up-to-date');
+  const hasContainers = machines.some(({ evidence }) => evidence.answer?.updates?.hasLibvirtContainer);
+  return [
+    `${done} of ${countMachines(machines)} ${done === 1 || machines.length === 1 ? 'is' : 'are'} patched.`,
+    others.length > 0 && `${formatList(others)}.`,
+    describeDeadline(dueMachines, view),
+    describeContentDate(listContentDates(machines.filter(({ state }) => state === 'up-to-date')), view),
+    hasContainers && 'QEMU and libvirt in containers are not checked.',
+  ]
+    .filter(Boolean)
+    .join(' ');
+}
+
+/** Names the missing setting if hypervisors have updates that the campaign is not allowed to install. */
+export function describeMissingInstall({ machines }: RuleStatus, rules: SiteRules): string[] {
+  const isWaiting = ({ isController, openUpdates }: MachineUnderRule): boolean =>
+    !isController && openUpdates.some(({ stage }) => stage === 'pending');
+  if (installsUpdates(rules) || !machines.some(isWaiting)) return [];
+  return [
+    `Nightshift installs no updates until you add \`install: needed\` to the options of ${CAMPAIGN_JOB}.`,
+  ];
+}
+
+export function describeRule(rule: RuleStatus, view: Present): StructuredReport {
+  const sections = RULE_STATES.filter((state) => state !== 'up-to-date').map((key) => {
+    const machines = rule.machines.filter(({ state }) => state === key);
+    return { key, title: TITLES[key], items: ruleItems(rule, machines, view) };
+  });
+  return {
+    headline: summarizeRule(rule, view),
+    sections: [...sections, { key: 'scope', text: describeScope(rule, view) }],
+  };
+}
+
+/** Machines of which the same is true share an item. */
+export function ruleItems(
+  rule: RuleStatus,
+  machines: readonly MachineUnderRule[],
+  { zone }: Present,
+): ReportItem[] {
+  const dueByName = Map.groupBy(rule.dueMachines, ({ name }) => name);
+  const alike = Map.groupBy(machines, (machine) =>
+    formatText(describeMachine(machine, dueByName.get(machine.name) ?? []), zone),
+  );
+  return Array.from(alike, ([text, group]) => {
+    const names = group.map(({ name }) => name);
+    return { subject: formatList(names, NAMES_SHOWN), facts: { machines: names }, text };
+  });
+}
+
+/** One sentence on all machines that are unknown because their mirror or snapshot is old. Undefined if there is none. */
+export function describeOldContent({ machines }: RuleStatus, { zone }: Present): string | undefined {
+  const stale = machines.filter(({ state, doubt }) => state === 'unknown' && doubt === 'old-content');
+  const newest = listContentDates(stale).at(-1);
+  if (newest === undefined) return undefined;
+  const names = formatList(
+    stale.map(({ name }) => name),
+    3,
+  );
+  return `The repositories of ${names} have published nothing since ${formatDay(newest, zone)}, so updates may be missing. ${RENEW}`;
+}
+
+/** The oldest comes first. */
+function listContentDates(machines: readonly MachineUnderRule[]): EpochMs[] {
+  const dates = machines.flatMap(({ evidence }) => evidence.answer?.updates?.contentAt ?? []);
+  return dates.toSorted((a, b) => a - b);
+}
+
+/** What the rule covers, and what it cannot prove. */
+export function describeScope({ periodMs, machines }: RuleStatus, { zone }: Present): string {
+  const [listsAt] = machines
+    .flatMap(({ evidence }) => evidence.answer?.updates?.listsAt ?? [])
+    .toSorted((a, b) => a - b);
+  const [contentAt] = listContentDates(machines);
+  return [
+    `Every update of the kernel, its drivers, QEMU, libvirt and the microcode must be running within ${formatDuration(periodMs)}.`,
+    'Nightshift compares each machine with its own repositories, so this proves nothing about a container image.',
+    contentAt !== undefined &&
+      `The oldest mirror or snapshot has content from ${formatDay(contentAt, zone)}.`,
+    listsAt !== undefined && `The oldest package lists were refreshed on ${formatDay(listsAt, zone)}.`,
+  ]
+    .filter(Boolean)
+    .join(' ');
+}

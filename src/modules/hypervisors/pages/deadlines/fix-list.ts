@@ -1,0 +1,35 @@
+/** The list of required fixes, as a page and on the start page. */
+
+import { card, empty, heading, itemList } from '../../../../core/console/parts/blocks.ts';
+import { type Html, type HtmlContent, html } from '../../../../core/console/parts/html.ts';
+import type { PageHandler, Visit } from '../../../../core/console/visit.ts';
+import { CAMPAIGN_JOB } from '../../names/jobs.ts';
+import { type FixStatus, isMet } from '../../outlook/required-fixes/fix-evidence.ts';
+import { FIXES_PATH, fixPath, summarizeFix } from '../../outlook/required-fixes/fix-report.ts';
+
+export const fixesPage: PageHandler = async (visit) => {
+  const title = 'Required fixes';
+  const { fixes } = visit.overview;
+  const hint = `Add a vulnerability to the section "fixes" of the configuration, and run ${CAMPAIGN_JOB}. A dry run is enough.`;
+  const content =
+    fixes.length === 0 ? empty('No fix is required', hint) : card('Hypervisors', fixList(visit, fixes));
+  return { title, body: [heading(title), content] };
+};
+
+/** Lists the fixes that are not met yet, on the start page. */
+export function openFixesSection(visit: Visit): HtmlContent {
+  const open = visit.overview.fixes.filter((fix) => !isMet(fix));
+  if (open.length === 0) return undefined;
+  return html`<section class="section"><h2><a class="plain" href="${FIXES_PATH}">Required fixes</a></h2>${fixList(visit, open)}</section>`;
+}
+
+function fixList(visit: Visit, fixes: readonly FixStatus[]): Html {
+  return itemList(
+    fixes.map((fix) => ({
+      name: fix.id,
+      tone: isMet(fix) ? 'done' : 'needs',
+      href: fixPath(fix.id),
+      detail: summarizeFix(fix, visit.overview),
+    })),
+  );
+}

@@ -1,0 +1,138 @@
+/** The console's forms for a hypervisor: claim it, end its claim or its maintenance, and return an orphan to service. */
+
+import { NO_REASON, quoteReason } from '../../../../common/text/no-reason.ts';
+import { actionFields } from '../../../../core/console/forms/action-fields.ts';
+import {
+  type ConsoleForms,
+  nothingChanged,
+  perform,
+  subjectOf,
+  withWarning,
+} from '../../../../core/console/forms/form.ts';
+import { pathTo } from '../../../../core/console/parts/links.ts';
+import { when } from '../../../../core/console/parts/times.ts';
+import { describeOrphanedChange } from '../../../../core/orphans/describe-orphans.ts';
+import { recordedOrphans } from '../../../../core/orphans/find-orphans.ts';
+import { CLAIM_HYPERVISOR, listClaims, UNCLAIM_HYPERVISOR } from '../../actions/claims.ts';
+import nameEndangeredDeadline from '../../actions/endangered.ts';
+import { listMaintenances, UNDRAIN_HYPERVISOR } from '../../actions/maintenance.ts';
+import { RETURN_ORPHAN } from '../../actions/orphans.ts';
+import { listOrphanedChanges } from '../../tables/hand-back.ts';
+import { CAMPAIGN_FORMS } from '../campaign-forms.ts';
+
+const forms: ConsoleForms = {
+  ...CAMPAIGN_FORMS,
+  claim: {
+    async open(visit) {
+      const hypervisor = subjectOf(visit, 'hypervisor');
+      const existingClaim = (await listClaims(visit.control, visit.now.getTime())).find(
+        (claim) => claim.hypervisor === hypervisor,
+      );
+      const stop = { kind: 'claim', key: hypervisor } as const;
+      const riskToDeadline = await nameEndangeredDeadline({ ...stop, isPlanned: true }, visit);
+      return {
+        title: `Claim ${hypervisor}?`,
+        facts: existingClaim
+          ? [quoteReason(`This replaces the claim of ${existingClaim.by}`, existingClaim.reason)]
+          : [],
+        details: `Jobs will skip this hypervisor until your claim ends. Work that has already started on it will continue. ${riskToDeadline ?? ''}`,
+        fields: actionFields(CLAIM_HYPERVISOR, { until: { initial: '1d' } }),
+        button: `Claim ${hypervisor}`,
+        async submit({ until, reason = NO_REASON }) {
+          const claim = await perform(visit, CLAIM_HYPERVISOR, {
+            params: { hypervisor },
+            body: { until, reason },
+          });
+          const text = `You have claimed ${hypervisor} until ${when(claim.until, visit)}.`;
+          const undo = existingClaim ? undefined : { form: 'unclaim', subject: { hypervisor } };
+          return withWarning({ text, undo }, await nameEndangeredDeadline(stop, visit));
+        },
+      };
+    },
+  },
+  undrain: {
+    scope: 'job',
+    async open(visit) {
+      const hypervisor = subjectOf(visit, 'hypervisor');
+      const found = (await listMaintenances(visit.engine)).find(
+        (maintenance) => maintenance.hypervisor === hypervisor,
+      );
+      if (found === undefined) return nothingChanged(`${hypervisor} is not in maintenance.`);
+      return {
+        title: `End the maintenance of ${hypervisor}?`,
+        facts: [
+          quoteReason(`Drained by ${found.by}`, found.reason),
+          ...(found.problem === null ? [] : [found.problem]),
+          found.state === 'draining'
+            ? 'Servers are still being migrated. Ending the maintenance now cancels the drain.'
+            : 'The hypervisor will be enabled if it passes its checks.',
+        ],
+        fields: actionFields(UNDRAIN_HYPERVISOR, {
+          at: { label: 'When', placeholder: 'now' },
+          acceptChanges: {
+            label: 'Devices, units and clock',
+            help: undefined,
+            select: [
+              ['', 'Must be the same as before'],
+              ['true', 'May have changed'],
+            ],
+          },
+        }),
+        button: 'End the maintenance',
+        async submit({ at, acceptChanges, why }) {
+          const body = { at, why, acceptChanges: acceptChanges === 'true' };
+          await perform(visit, UNDRAIN_HYPERVISOR, { params: { hypervisor }, body });
+          return {
+            text: `The maintenance of ${hypervisor} ${at === undefined ? 'is ending' : 'will end at the new time'}.`,
+          };
+        },
+      };
+    },
+  },
+  'return-orphan': {
+    scope: 'job',
+    async open(visit) {
+      const hypervisor = subjectOf(visit, 'hypervisor');
+      const orphans = listOrphanedChanges(await recordedOrphans(visit.engine)).filter(
+        (orphan) => orphan.hypervisor === hypervisor,
+      );
+      if (orphans.length === 0)
+        return nothingChanged(`No lost or killed run has left changes on ${hypervisor}.`);
+      return {
+        title: `Return ${hypervisor} to service?`,
+        facts: orphans.map(describeOrphanedChange),
+        details:
+          'Make sure that nobody is working on the hypervisor. If it passes its checks, Nightshift will undo these changes.',
+        fields: actionFields(RETURN_ORPHAN),
+        button: 'Check and return to service',
+        async submit({ why }) {
+          const { run } = await perform(visit, RETURN_ORPHAN, { params: { hypervisor }, body: { why } });
+          return { text: `${hypervisor} is being checked.`, next: pathTo('runs', run) };
+        },
+      };
+    },
+  },
+  unclaim: {
+    async open(visit) {
+      const hypervisor = subjectOf(visit, 'hypervisor');
+      const claim = (await listClaims(visit.control, visit.now.getTime())).find(
+        (candidate) => candidate.hypervisor === hypervisor,
+      );
+      if (claim === undefined) return nothingChanged(`${hypervisor} is not claimed.`);
+      return {
+        title: `End the claim on ${hypervisor}?`,
+        // The button Undo submits a form without asking, unless it has facts. Another operator's claim must not end so.
+        facts: claim.by === visit.by ? [] : [quoteReason(`${claim.by} has claimed it`, claim.reason)],
+        details: 'Jobs will be able to drain and reboot this hypervisor again.',
+        fields: actionFields(UNCLAIM_HYPERVISOR),
+        button: 'End the claim',
+        async submit({ why }) {
+          await perform(visit, UNCLAIM_HYPERVISOR, { params: { hypervisor }, body: { why } });
+          return { text: `${hypervisor} is no longer claimed.` };
+        },
+      };
+    },
+  },
+};
+
+export default forms;

@@ -1,0 +1,168 @@
+/** The page of one hypervisor: its state with the reason, its servers, the owners it waits for, and what has happened to it. */
+
+import { shortName } from '../../../../common/names.ts';
+import { didYouMean } from '../../../../common/text/did-you-mean.ts';
+import { quoteReason } from '../../../../common/text/no-reason.ts';
+import { asSentence } from '../../../../common/text/sentence.ts';
+import type { Overview } from '../../../../core/console/overview.ts';
+import { confirmButton, jobButton, whoMay } from '../../../../core/console/parts/actions.ts';
+import {
+  badge,
+  buttons,
+  card,
+  columns,
+  definitions,
+  heading,
+  link,
+} from '../../../../core/console/parts/blocks.ts';
+import { type Html, type HtmlContent, html } from '../../../../core/console/parts/html.ts';
+import { needsSection } from '../../../../core/console/parts/need-cards.ts';
+import { reportDetails } from '../../../../core/console/parts/report.ts';
+import { richText } from '../../../../core/console/parts/report-lines.ts';
+import { runList } from '../../../../core/console/parts/run-lists.ts';
+import { when } from '../../../../core/console/parts/times.ts';
+import { noteCard } from '../../../../core/console/views/why.ts';
+import type { ConsolePage, Visit } from '../../../../core/console/visit.ts';
+import type { RunBrief, SubjectNote } from '../../../../core/engine/runs/runs.ts';
+import { Problem } from '../../../../core/http/problem.ts';
+import { listClaims, type ShownClaim } from '../../actions/claims.ts';
+import { serversListedOn } from '../../actions/servers.ts';
+import { whyHypervisor } from '../../actions/why/explain-hypervisor.ts';
+import { obstacleSections } from '../../actions/why/present-state.ts';
+import { CAMPAIGN_JOB, DRAIN_JOB } from '../../names/jobs.ts';
+import { HYPERVISOR_LOADS } from '../../tables/servers.ts';
+import { type FleetTile, fleetTiles } from '../fleet-tiles.ts';
+import { withReadMore } from '../obstacle-manual.ts';
+import { askedOwnersCard } from './asked-owners-card.ts';
+import { feedFindingsCard, hypervisorFixesCard } from './hypervisor-findings.ts';
+import { historyCard } from './hypervisor-history.ts';
+import { capacityCard, serverCards } from './hypervisor-servers.ts';
+import { doObstaclesGiveNextStep, readNextSteps } from './next-step.ts';
+import { rolesCard } from './roles-card.ts';
+
+export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
+  const { engine, overview, control, now } = visit;
+  const { name = '' } = visit.params;
+  const tile = findTile(visit, name);
+  const explanation = await whyHypervisor(engine, `hypervisor ${name}`, overview);
+  const seen = overview.observed.get(name)?.seen;
+  const load = await control.row(HYPERVISOR_LOADS, name);
+  const servers = load === undefined ? [] : await serversListedOn(control, name, load);
+  const claims = await listClaims(control, now.getTime());
+  const claim = claims.find(({ hypervisor }) => hypervisor === name || hypervisor === shortName(name));
+  const run = findOpenRun(visit, tile);
+  const needs = overview.needs.filter((need) => need.run !== undefined && need.run === tile.run);
+  const ownersCard = run && (await askedOwnersCard(visit, run.id, { servers, explanation }));
+  // The card of the owners shows the same note in its own form.
+  const isNoteShown = !ownersCard && explanation && isNoteWorthShowing(explanation, tile, overview);
+  const main = [
+    await nextStepCard(visit, tile),
+    isNoteShown && (await noteCard(visit, explanation)),
+    load && serverCards(visit, name, servers),
+    await historyCard(visit, name, explanation),
+  ];
+  const body = [
+    heading(name, {
+      trail: link('/hypervisors', 'Hypervisors'),
+      lead: html`${badge(tile)} ${needs.length === 0 && richText(asSentence(tile.why))}`,
+      aside: actionButtons(visit, tile, claim),
+    }),
+    needsSection(visit, needs),
+    load && capacityCard(visit, load, servers),
+    ownersCard,
+    columns(main, [
+      hypervisorFixesCard(visit, name),
+      await feedFindingsCard(visit, name),
+      rolesCard(seen?.roles),
+      aboutCard(visit, tile, claim),
+    ]),
+  ];
+  return { title: name, body };
+}
+
+function findTile({ overview }: Visit, name: string): FleetTile {
+  const tile = fleetTiles(overview).find((candidate) => candidate.name === name);
+  if (tile !== undefined) return tile;
+  const suggestion = didYouMean(name, [...overview.observed.keys()]);
+  const hint = suggestion ? `. Did you mean ${suggestion}?` : '';
+  throw new Problem('not-found', `No job has seen a hypervisor named ${name}${hint}`);
+}
+
+function actionButtons(
+  visit: Visit,
+  tile: FleetTile,
+  claim: { readonly hypervisor: string } | undefined,
+): HtmlContent {
+  const { name } = tile;
+  const run = findOpenRun(visit, tile);
+  return buttons(
+    claim
+      ? confirmButton(visit, {
+          form: 'unclaim',
+          label: 'End the claim',
+          subject: { hypervisor: claim.hypervisor },
+        })
+      : confirmButton(visit, { form: 'claim', label: 'Claim', subject: { hypervisor: name } }),
+    run?.job === DRAIN_JOB &&
+      confirmButton(visit, {
+        form: 'undrain',
+        label: 'End the maintenance',
+        subject: { hypervisor: name, job: DRAIN_JOB },
+      }),
+    !run && [
+      jobButton(visit, DRAIN_JOB, 'Drain', { hypervisor: name }),
+      // A reboot goes through the campaign, whose configuration has the site's window and health checks.
+      jobButton(visit, CAMPAIGN_JOB, 'Reboot', { hosts: name }),
+    ],
+    whoMay(visit),
+  );
+}
+
+function aboutCard(visit: Visit, tile: FleetTile, claim: ShownClaim | undefined): Html {
+  const seen = visit.overview.observed.get(tile.name)?.seen;
+  const facts = definitions('pairs', {
+    Claimed: claim && quoteReason(`by ${claim.by} until ${when(claim.until, visit)}`, claim.reason),
+    Zone: tile.zone,
+    Aggregates: tile.aggregates.join(', '),
+    'Running kernel': tile.kernel ?? 'Unknown',
+    'Next kernel': seen?.answer?.need === 'yes' && seen.answer.next !== tile.kernel && seen.answer.next,
+    'In Nova': seen?.disabled === undefined ? 'Enabled' : 'Disabled',
+    'Last boot': tile.bootedAt && when(tile.bootedAt, visit),
+    'Last seen': when(tile.seenAt, visit),
+  });
+  return card('About this hypervisor', facts);
+}
+
+/**
+ * Notes of other runs may be out of date, so they are only part of the history. If the run has ended, the heading
+ * already gives the reason, so its note must have more details than that.
+ */
+function isNoteWorthShowing(
+  { run, note }: SubjectNote,
+  tile: FleetTile,
+  { open: openRuns }: Overview,
+): boolean {
+  if (run !== tile.run) return false;
+  const hasDetails = [note.until, note.sheet, note.lines?.[0], note.evidence].some(
+    (part) => part !== undefined,
+  );
+  return hasDetails || openRuns.has(run);
+}
+
+function findOpenRun({ overview }: Visit, { run }: FleetTile): RunBrief | undefined {
+  return run === undefined ? undefined : overview.open.get(run);
+}
+
+async function nextStepCard(visit: Visit, tile: FleetTile): Promise<HtmlContent> {
+  if (tile.state === 'up-to-date' && tile.obstacles.length === 0) return undefined;
+  const run = findOpenRun(visit, tile);
+  const describeNextStep = await readNextSteps(visit);
+  const next = doObstaclesGiveNextStep(tile)
+    ? reportDetails(visit, { sections: obstacleSections(tile, visit.now.getTime()).map(withReadMore) })
+    : html`<p class="body">${describeNextStep(tile)}</p>`;
+  return card(
+    'What happens next',
+    [next, run && runList(visit, [run])],
+    run && confirmButton(visit, { form: 'stop', label: 'Stop the run', subject: { run: run.id } }),
+  );
+}

@@ -1,0 +1,80 @@
+/** The items under "Needs attention" for deadlines of the standing rule and of required fixes that are at risk. */
+import { formatList } from '../../../../common/format.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import type { OperatorNeed } from '../../../../core/console/needs.ts';
+import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
+import { countMachines, type DueMachine, judgeDeadline } from '../../outlook/deadlines/deadline-outlook.ts';
+import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
+import { needsSomebody } from '../../outlook/fleet/obstacles.ts';
+import { fixPath, needingAction } from '../../outlook/required-fixes/fix-report.ts';
+import { RULE_PATH, ruleItems, SHOW_RULE } from '../../outlook/standing-rule/rule-report.ts';
+
+const CAUSES_SHOWN = 2;
+
+/** Leaves out the machines that have a card of their own, because of a freeze, a pause, a claim or an obstacle. */
+export function deadlineNeeds(view: FleetView): OperatorNeed[] {
+  const { rule, fixes, hypervisors, controllers, now } = view;
+  const obstructed = [...hypervisors, ...controllers].filter((machine) => needsSomebody(machine));
+  const atRiskUnderRule = findAtRisk(rule?.dueMachines ?? [], obstructed, now);
+  const needsOfFixes = fixes.flatMap((fix) => {
+    const atRisk = findAtRisk(fix.dueMachines, [...obstructed, ...needingAction(fix)], now);
+    return atRisk.length === 0 ? [] : [fixNeed(fix.id, atRisk)];
+  });
+  return [...(atRiskUnderRule.length === 0 ? [] : [ruleNeed(atRiskUnderRule, view)]), ...needsOfFixes];
+}
+
+function findAtRisk(
+  dueMachines: readonly DueMachine[],
+  withOwnCard: readonly { readonly name: string }[],
+  now: EpochMs,
+): readonly DueMachine[] {
+  const names = new Set(withOwnCard.map(({ name }) => name));
+  const others = dueMachines.filter(({ name, delay }) => !names.has(name) && delay === undefined);
+  return judgeDeadline(others, now)?.atRisk ?? [];
+}
+
+/** Says what the machines lack that no job will patch, and what an operator has to do. */
+function describeCauses(atRisk: readonly DueMachine[], view: FleetView): ReportText[] {
+  if (view.rule === undefined) return [];
+  const stuck = atRisk.filter(({ estimate }) => estimate.kind === 'needs-somebody');
+  const machines = view.rule.machines.filter(({ name }) => stuck.some((due) => due.name === name));
+  return ruleItems(view.rule, machines, view)
+    .slice(0, CAUSES_SHOWN)
+    .map(({ subject = '', text }) => reportText`${subject}: ${text}`);
+}
+
+function ruleNeed(atRisk: readonly DueMachine[], view: FleetView): OperatorNeed {
+  const lines = [describeRisk(atRisk), ...describeCauses(atRisk, view)];
+  return {
+    tone: 'needs',
+    headline: `Security updates are at risk on ${countMachines(atRisk)}`,
+    lines,
+    item: { subject: 'Patching', text: joinSentences(lines), actions: [SHOW_RULE] },
+    otherwise: 'The period in patchWithin will be exceeded.',
+    command: SHOW_RULE.command,
+    source: ['Security updates', RULE_PATH],
+    forms: [],
+  };
+}
+
+function fixNeed(id: string, atRisk: readonly DueMachine[]): OperatorNeed {
+  const text = describeRisk(atRisk);
+  const command = `nightshift why ${id}`;
+  return {
+    tone: 'needs',
+    headline: `${id} is at risk on ${countMachines(atRisk)}`,
+    lines: [text],
+    item: { subject: id, text, actions: [{ label: 'See each machine', command }] },
+    otherwise: 'The deadline of this fix will not be met.',
+    command,
+    source: [id, fixPath(id)],
+    forms: [],
+  };
+}
+
+function describeRisk(atRisk: readonly DueMachine[]): string {
+  const names = atRisk.map(({ name }) => name);
+  if (atRisk.every(({ hasExpiredProof }) => hasExpiredProof))
+    return `The last successful check of ${formatList(names, 3)} found the fix, but is too old to count.`;
+  return `As things stand, ${formatList(names, 3)} will not be patched in time.`;
+}

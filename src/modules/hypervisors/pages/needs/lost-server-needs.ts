@@ -1,0 +1,48 @@
+/** The items under "Needs attention" for lost servers: those that went down after a migration or restart, and still are. */
+
+import { formatList } from '../../../../common/format.ts';
+import { toIso } from '../../../../common/time/instant.ts';
+import type { OperatorNeed } from '../../../../core/console/needs.ts';
+import { pathTo } from '../../../../core/console/parts/links.ts';
+import type { Engine } from '../../../../core/engine/engine.ts';
+import { isStillDown } from '../../harm/lost-servers/still-down.ts';
+import { LOST_SERVERS, type LostServer } from '../../tables/watched-servers.ts';
+
+const NAMES_SHOWN = 5;
+
+export async function lostServerNeeds({ control }: Pick<Engine, 'control'>): Promise<OperatorNeed[]> {
+  const down = [...(await control.rows(LOST_SERVERS)).values()].filter(isStillDown);
+  return [...Map.groupBy(down, ({ hypervisor }) => hypervisor)].map(([hypervisor, lost]) => {
+    const names = formatList(lost.map(({ name }) => name).toSorted(), NAMES_SHOWN);
+    const [subject, verb, pronoun] = lost.length === 1 ? ['server', 'is', 'it'] : ['servers', 'are', 'them'];
+    const text = `The lost ${subject} ${names} ${verb} still down. Nightshift does not start ${pronoun}.`;
+    const commands = listCommands(lost);
+    return {
+      tone: 'failed',
+      headline: `${names} ${verb} still down`,
+      lines: [text],
+      otherwise: `${names} will stay down.`,
+      since: toIso(Math.min(...lost.map(({ noticedAt }) => noticedAt))),
+      command: commands[0]!,
+      item: {
+        code: 'servers-still-down',
+        subject: hypervisor,
+        facts: { hypervisor, servers: lost.map(({ id }) => id) },
+        text,
+        actions: commands.map((command) => ({ label: `To start ${pronoun}`, command })),
+      },
+      source: [hypervisor, pathTo('hypervisors', hypervisor)],
+      forms: [],
+    };
+  });
+}
+
+/** `openstack server start` takes several servers, but is refused for one in ERROR. */
+function listCommands(lost: readonly LostServer[]): string[] {
+  const stopped = lost.filter(({ symptom }) => symptom.kind !== 'error').map(({ id }) => id);
+  const inError = lost.filter(({ symptom }) => symptom.kind === 'error');
+  return [
+    ...(stopped.length > 0 ? [`openstack server start ${stopped.join(' ')}`] : []),
+    ...inError.map(({ id }) => `openstack server reboot --hard ${id}`),
+  ];
+}

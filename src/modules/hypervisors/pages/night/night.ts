@@ -1,0 +1,149 @@
+/** The permanent page of a night, the list of nights, and the latest night on the start page. */
+
+import { formatDuration } from '../../../../common/format.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import {
+  buttons,
+  captioned,
+  card,
+  empty,
+  type Figure,
+  figures,
+  heading,
+  link,
+  linkButton,
+  table,
+} from '../../../../core/console/parts/blocks.ts';
+import { type HtmlContent, html } from '../../../../core/console/parts/html.ts';
+import { pathTo } from '../../../../core/console/parts/links.ts';
+import { paged } from '../../../../core/console/parts/lists.ts';
+import { needsSection } from '../../../../core/console/parts/need-cards.ts';
+import { hourAndMinute } from '../../../../core/console/parts/times.ts';
+import type { ConsolePage, Visit } from '../../../../core/console/visit.ts';
+import { Problem } from '../../../../core/http/problem.ts';
+import { nightFigures, nightHeadline, nightTitle } from '../../campaign/reports/night-summary.ts';
+import { nightOf } from '../../tables/nights.ts';
+import { burnDownCard, nightsOfRound } from '../deadlines/burn-down.ts';
+import { defragmentationCard } from '../defragmentation.ts';
+import { nightLink } from '../links.ts';
+import { nightTimeline } from './night-timeline.ts';
+import { notRebootedCard } from './not-rebooted-card.ts';
+import { type Night, readNight, readNights } from './read-night.ts';
+import { overallSpan } from './timeline-rows.ts';
+
+/** With more rows than this, the start page only links to the timeline. */
+const START_PAGE_ROWS = 16;
+
+export async function nightPage(visit: Visit): Promise<ConsolePage> {
+  const { date = '' } = visit.params;
+  const isValidDate = new Date(date).toJSON()?.slice(0, 10) === date;
+  if (!isValidDate)
+    throw new Problem('not-found', 'A night is named by the date of its evening, as in /nights/2026-11-24');
+  const [nights, night] = await Promise.all([readNights(visit), readNight(visit, date)]);
+  const { entries, summary, timeline, campaigns, window } = night;
+  const previous = [...nights.keys()].findLast((other) => other < date);
+  const next = nights.keys().find((other) => other > date);
+  const title = nightTitle(date);
+  const head = heading(title, {
+    trail: link('/nights', 'Nights'),
+    lead: entries.length > 0 && html`<strong>${nightHeadline(summary)}</strong>`,
+    aside: buttons(
+      previous && linkButton(pathTo('nights', previous), 'Previous night'),
+      next && linkButton(pathTo('nights', next), 'Next night'),
+    ),
+  });
+  if (entries.length === 0)
+    return { title, body: [head, empty('No maintenance was recorded for this night.')] };
+
+  const time = (at: EpochMs): string => hourAndMinute(at, visit.zone);
+  const runs = new Set(entries.map(({ run }) => run));
+  const isLatestNight = next === undefined;
+  const forecast = isLatestNight ? visit.overview.forecast : campaigns[0]?.forecast;
+  const body = [
+    head,
+    needsSection(
+      visit,
+      visit.overview.needs.filter(({ run = '' }) => runs.has(run)),
+    ),
+    figures([...nightFigures(summary), ...timeUsed(visit, night)]),
+    timeline.length > 0 &&
+      card(
+        captioned(
+          'Timeline',
+          window && `The maintenance window is from ${time(window.opensAt)} to ${time(window.backBy)}.`,
+        ),
+        nightTimeline(visit, timeline, window),
+      ),
+    await notRebootedCard(visit, summary.notRebooted, { isLatestNight }),
+    campaigns.length > 0 && burnDownCard(nightsOfRound(nights, date), forecast, visit.zone),
+    entries.map((entry) => entry.kind === 'defragment' && defragmentationCard(visit, entry)),
+  ];
+  return { title, body };
+}
+
+function timeUsed({ zone }: Visit, night: Night): Figure[] {
+  const { timeline, summary, window } = night;
+  if (timeline.length === 0) return [];
+  const { from, to } = overallSpan(timeline);
+  const [start, end] = [from, to].map((at) => hourAndMinute(at, zone));
+  return [
+    {
+      label: window ? 'Window used' : 'Duration',
+      value: formatDuration(to - from),
+      of: window && `of ${formatDuration(window.backBy - window.opensAt)}`,
+      note: summary.inProgress.length > 0 ? `Work started at ${start}.` : `Work ran from ${start} to ${end}.`,
+    },
+  ];
+}
+
+export async function nightsPage(visit: Visit): Promise<ConsolePage> {
+  const nights = await readNights(visit);
+  const newestFirst = [...nights].toReversed();
+  const title = 'Nights';
+  const latestDate = [...nights.keys()].at(-1);
+  if (latestDate === undefined)
+    return {
+      title,
+      body: [
+        heading(title),
+        empty(
+          'No nights have been recorded yet.',
+          'A night appears here as soon as Nightshift has worked on a hypervisor.',
+        ),
+      ],
+    };
+  const list = paged(visit, 'from', newestFirst, (page) =>
+    table(
+      ['Night', 'Hypervisors rebooted', 'Still needing a reboot'],
+      page.map(([date, { rebooted, left }]) => [nightLink(date), rebooted, left]),
+    ),
+  );
+  const body = [
+    heading(title, { lead: 'What Nightshift did to the hypervisors, night by night.' }),
+    burnDownCard(nightsOfRound(nights, latestDate), visit.overview.forecast, visit.zone),
+    card(captioned('All nights', nights.size), list),
+  ];
+  return { title, body };
+}
+
+/** The current night once work has begun, and otherwise the latest one with a record. */
+export async function latestNightCard(visit: Visit): Promise<HtmlContent> {
+  let date = nightOf(visit.engine.clock.now(), visit.zone);
+  let night = await readNight(visit, date);
+  if (night.entries.length === 0) {
+    const latest = [...(await readNights(visit)).keys()].at(-1);
+    if (latest === undefined) return undefined;
+    [date, night] = [latest, await readNight(visit, latest)];
+  }
+  const { timeline, summary } = night;
+  return card(
+    nightTitle(date),
+    [
+      html`<p class="body">${nightHeadline(summary)}</p>`,
+      timeline.length > 0 &&
+        timeline.length <= START_PAGE_ROWS &&
+        html`<div class="compact">${nightTimeline(visit, timeline, night.window)}</div>`,
+    ],
+    link(pathTo('nights', date), 'View the night'),
+  );
+}

@@ -1,0 +1,66 @@
+/** The hypervisors that a night has not rebooted, each with the reason and the next step. */
+
+import { formatCount } from '../../../../common/format.ts';
+import { asSentence } from '../../../../common/text/sentence.ts';
+import { badge, captioned, card, shortened, table } from '../../../../core/console/parts/blocks.ts';
+import { type HtmlContent, html } from '../../../../core/console/parts/html.ts';
+import type { Tone } from '../../../../core/console/parts/icons.ts';
+import { paged } from '../../../../core/console/parts/lists.ts';
+import { richText } from '../../../../core/console/parts/report-lines.ts';
+import type { Visit } from '../../../../core/console/visit.ts';
+import { NOT_REBOOTED_WORDS } from '../../campaign/reports/night-summary.ts';
+import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
+import type { NotRebooted } from '../../tables/nights.ts';
+import { readNextSteps } from '../hypervisor/next-step.ts';
+import { hypervisorLinks } from '../links.ts';
+
+const TONES: Readonly<Record<NotRebooted['state'], Tone>> = {
+  failed: 'failed',
+  returned: 'held',
+  blocked: 'blocked',
+  unknown: 'held',
+  disabled: 'held',
+  skipped: 'skipped',
+  postponed: 'next',
+};
+
+/** The next step follows from the present state of a hypervisor, so only the latest night shows it. */
+export async function notRebootedCard(
+  visit: Visit,
+  groups: readonly NotRebooted[],
+  { isLatestNight }: { readonly isLatestNight: boolean },
+): Promise<HtmlContent> {
+  const count = groups.flatMap(({ names }) => names).length;
+  if (count === 0) return undefined;
+  const describeNextStep = await readNextSteps(visit);
+  const currentStatuses = new Map<string, HypervisorStatus>(
+    isLatestNight ? visit.overview.hypervisors.map((host) => [host.name, host]) : [],
+  );
+  // A group is split if its hypervisors have come into different states since the night.
+  const nextStepKey = (name: string): string => {
+    const { label, state, run } = currentStatuses.get(name) ?? {};
+    return state === 'up-to-date' ? state : `${label} ${state} ${run}`;
+  };
+  const splitGroups = groups.flatMap((group) =>
+    [...Map.groupBy(group.names, nextStepKey).values()].map((names) => ({ ...group, names })),
+  );
+  const row = ({ names, state, why }: NotRebooted): HtmlContent[] => {
+    const status = currentStatuses.get(names[0] ?? '');
+    return [
+      hypervisorLinks(names),
+      badge({ tone: TONES[state], word: NOT_REBOOTED_WORDS[state] }),
+      richText(asSentence(shortened(why, 600))),
+      status && describeNextStep(status),
+    ];
+  };
+  const titles = ['Hypervisor', 'State', 'Reason', 'Next step'];
+  return card(
+    captioned('Not rebooted', formatCount(count, 'hypervisor')),
+    paged(
+      visit,
+      'left',
+      splitGroups,
+      (page) => html`<div class="reasons">${table(titles, page.map(row))}</div>`,
+    ),
+  );
+}

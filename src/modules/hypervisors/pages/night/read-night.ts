@@ -1,0 +1,89 @@
+/** Reads a night for the console: its stored record, and the reboots that are still under way. */
+import type { Visit } from '../../../../core/console/visit.ts';
+import { type NightSummary, summariseNight } from '../../campaign/reports/night-summary.ts';
+import { REBOOT_JOB } from '../../names/jobs.ts';
+import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
+import { rebootEntry, rebootStory } from '../../reboot/reboot-story.ts';
+import {
+  type CampaignEntry,
+  type DefragmentEntry,
+  NIGHTS,
+  type NightEntry,
+  type NightTotals,
+  type NightWindow,
+  nightOf,
+  nightTable,
+  type RebootEntry,
+} from '../../tables/nights.ts';
+import { type TimelineRow, timelineRows } from './timeline-rows.ts';
+
+const RECENT_NIGHTS = 3;
+
+export interface Night {
+  readonly entries: readonly NightEntry[];
+  readonly summary: NightSummary;
+  readonly timeline: readonly TimelineRow[];
+  /** The campaigns that have ended, the latest first. */
+  readonly campaigns: readonly CampaignEntry[];
+  /** The maintenance window of the latest campaign that had one. */
+  readonly window: NightWindow | undefined;
+}
+
+/** The nights with a record, by date, oldest first. */
+export async function readNights({ control }: Visit): Promise<ReadonlyMap<string, NightTotals>> {
+  return new Map([...(await control.rows(NIGHTS))].toSorted(([a], [b]) => (a < b ? -1 : 1)));
+}
+
+export async function readNight(visit: Visit, date: string): Promise<Night> {
+  const { control, engine, zone } = visit;
+  const now = engine.clock.now();
+  const runningReboots = date === nightOf(now, zone) ? await readRunningReboots(visit, date) : [];
+  const byRun = new Map(await control.rows(nightTable(date)));
+  for (const entry of runningReboots) byRun.set(entry.run, entry);
+  const entries = [...byRun.values()];
+  const rebootsAndDefragmentations = entries.filter((entry) => entry.kind !== 'campaign');
+  const storedRuns = await engine.runs.briefs(rebootsAndDefragmentations.map(({ run }) => run));
+  const runsWithPage = new Set(storedRuns.map(({ id }) => id));
+  const campaigns = entries
+    .filter((entry) => entry.kind === 'campaign')
+    .toSorted((a, b) => b.endedAt - a.endedAt);
+  const window = campaigns.find((campaign) => campaign.window !== undefined)?.window;
+  return {
+    entries,
+    summary: summariseNight(entries),
+    timeline: timelineRows(rebootsAndDefragmentations, { now: now.getTime(), runsWithPage }),
+    campaigns,
+    window,
+  };
+}
+
+/** The latest defragmentation of the last few nights with a record. */
+export async function latestDefragmentation(visit: Visit): Promise<DefragmentEntry | undefined> {
+  for (const date of [...(await readNights(visit)).keys()].slice(-RECENT_NIGHTS).toReversed()) {
+    const entries = [...(await visit.control.rows(nightTable(date))).values()];
+    const found = entries
+      .filter((entry) => entry.kind === 'defragment')
+      .toSorted((a, b) => b.run.localeCompare(a.run));
+    if (found[0] !== undefined) return found[0];
+  }
+  return undefined;
+}
+
+async function readRunningReboots({ engine, overview, zone }: Visit, date: string): Promise<RebootEntry[]> {
+  const { open: openRuns, observed, hypervisors } = overview;
+  const mayBeDraining = ({ name, run = '' }: HypervisorStatus): boolean => {
+    const { job, state } = openRuns.get(run) ?? {};
+    const { disabled, drainedSince } = observed.get(name)?.seen ?? {};
+    const hasDisabledHost = disabled !== undefined || Boolean(drainedSince);
+    // A large cloud has many runs that wait before they disable their hypervisor, and journals are costly to read.
+    const isOnlyWaiting = state === 'waiting' && !hasDisabledHost;
+    return job === REBOOT_JOB && !isOnlyWaiting;
+  };
+  const entries = hypervisors.filter(mayBeDraining).map(async ({ name, run = '' }) => {
+    const story = rebootStory(await engine.runs.journal(run), { hasRunEnded: false });
+    const { from } = story.phases.drain;
+    const isTonight = from !== undefined && nightOf(from, zone) === date;
+    return isTonight ? [rebootEntry({ run, name, verdict: 'running', why: '' }, story)] : [];
+  });
+  return (await Promise.all(entries)).flat();
+}

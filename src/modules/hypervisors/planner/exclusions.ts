@@ -1,0 +1,49 @@
+/** Exclusions from rebooting: claims by people, open breakers and reboots known to be futile. */
+
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
+import { type Breakers, whyOpen } from '../../../core/breakers/breakers.ts';
+import { kernelBreaker } from '../harm/breakers/reboot-breakers.ts';
+import { ALL_REBOOTS } from '../names/breakers.ts';
+import type { Reason } from '../names/reason.ts';
+import { type Claims, currentClaim } from '../tables/claims.ts';
+import type { FutileReboot } from '../tables/futile-reboots.ts';
+import type { RebootRecords } from '../tables/reboots.ts';
+import type { WatchedMachines } from '../tables/watched-machines.ts';
+
+/** The exclusions as they were when the fleet was read. */
+export interface Exclusions {
+  readonly now: EpochMs;
+  /** Time zone for times shown to people. */
+  readonly zone: string;
+  readonly claims: Claims;
+  readonly breakers: Breakers;
+  readonly records: RebootRecords;
+  readonly machines: WatchedMachines;
+  /** Reboots known to be futile, by hypervisor. */
+  readonly futileReboots: Readonly<Record<string, FutileReboot>>;
+}
+
+/** Why this hypervisor must not be rebooted into `kernel`, regardless of its guests; undefined when it may be. */
+export function whyExcluded(
+  exclusions: Exclusions,
+  { name, kernel }: { readonly name: string; readonly kernel?: string | undefined },
+): Reason | undefined {
+  const claim = currentClaim(exclusions.claims, name, exclusions.now);
+  if (claim !== undefined)
+    return { code: 'claimed', facts: { by: claim.by, until: toIso(claim.until), reason: claim.reason } };
+  return kernel === undefined ? undefined : whyBreakerIsOpen(exclusions, kernelBreaker(kernel));
+}
+
+export function whyBreakerIsOpen(
+  { breakers }: Pick<Exclusions, 'breakers'>,
+  name: string,
+): Reason | undefined {
+  const breaker = breakers[name];
+  if (breaker?.state !== 'open') return undefined;
+  return { code: 'breaker-open', facts: { name, since: toIso(breaker.since), why: breaker.why } };
+}
+
+/** Why no hypervisor may be rebooted at all; undefined when reboots are allowed. */
+export function whyAllStopped({ breakers, zone }: Exclusions): string | undefined {
+  return whyOpen(breakers, ALL_REBOOTS, zone);
+}

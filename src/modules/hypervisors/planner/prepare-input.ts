@@ -1,0 +1,59 @@
+/** Completes the planner's input with what follows from the whole fleet. */
+
+import type { Server } from '../../openstack/fleet/cloud.ts';
+import { type ColdTargets, findColdTargets } from '../../openstack/fleet/free-devices.ts';
+import { needsDeviceElsewhere, withGroupTies } from '../obstacles/servers/drain-policy.ts';
+import { failedDrainSinceBoot } from '../tables/reboots.ts';
+import { isReserved, type Reservations, withoutReservations } from '../tables/reservations.ts';
+import type { DrainCheckInput } from './reboot-plan.ts';
+import { withBlockingServersRestarted } from './restarts/last-resort.ts';
+
+/** Counts reserved hypervisors as enabled, and completes the drain policy with what follows from the whole fleet. */
+export function prepareInput<Input extends DrainCheckInput>(rawInput: Input) {
+  const reserved = findUsableReservations(rawInput);
+  // Reserved hypervisors are rebooted first, so the servers of later ones find room on them.
+  const fleet = withoutReservations(rawInput.fleet, reserved);
+  const reservedNames = new Set(
+    rawInput.fleet.hypervisors.filter((host) => isReserved(reserved, host)).map(({ name }) => name),
+  );
+  const serversByHost = Map.groupBy(fleet.servers, (server) => server.hypervisor);
+  const policy = withGroupTies(rawInput.policy, fleet, rawInput.room.reach);
+  const completed = withBlockingServersRestarted(
+    withColdTargets({ ...rawInput, fleet, policy }, serversByHost),
+    serversByHost,
+  );
+  return { input: { ...rawInput, fleet, policy: completed.policy }, serversByHost, reservedNames };
+}
+
+/**
+ * Returns the reservations of hypervisors that were emptied for this campaign. A reserved hypervisor that is not empty,
+ * or whose drain has failed, does not go first and does not count as room.
+ */
+function findUsableReservations({ reserved, needs, exclusions }: DrainCheckInput): Reservations {
+  const usable = Object.entries(reserved).filter(
+    ([name, { forRestarts }]) =>
+      !forRestarts && failedDrainSinceBoot(exclusions.records[name], needs[name]) === undefined,
+  );
+  return Object.fromEntries(usable);
+}
+
+/** Adds a target for each server that is to be migrated cold with its device. Hypervisors are drained one at a time. */
+function withColdTargets(
+  input: DrainCheckInput,
+  serversByHost: ReadonlyMap<string, readonly Server[]>,
+): DrainCheckInput {
+  const {
+    fleet,
+    needs,
+    policy,
+    devices,
+    room: { reach },
+  } = input;
+  if (devices === undefined) return input;
+  const places = fleet.hypervisors.map((from) => {
+    const servers = from.name in needs ? (serversByHost.get(from.name) ?? []) : [];
+    const withDevices = servers.filter((server) => needsDeviceElsewhere(server, policy));
+    return findColdTargets({ fleet, devices, from, reach }, withDevices);
+  });
+  return { ...input, policy: { ...policy, coldTargets: Object.assign({}, ...places) as ColdTargets } };
+}

@@ -1,0 +1,188 @@
+/**
+ * Plans a night of a campaign. Each hypervisor that needs a reboot ends up in one of four lists:
+ *
+ * - `order`: it is rebooted tonight.
+ * - `waits`: it is disabled until the servers that block it have ended, or their owners have agreed to a restart.
+ * - `held`: an obstacle or a rule keeps it out of this night.
+ * - `later`: it could be rebooted, but is over the limit.
+ */
+
+import { formatDay } from '../../../common/format.ts';
+import { byName } from '../../../common/names.ts';
+import { beginSentence } from '../../../common/text/sentence.ts';
+import { toIso } from '../../../common/time/instant.ts';
+import type { Hypervisor } from '../../openstack/fleet/cloud.ts';
+import { endOfNotices } from '../names/reason-times.ts';
+import { withWhy } from '../obstacles/describe-reason.ts';
+import { findOwnHypervisors } from '../options/own-servers.ts';
+import { rebootRunIdInReason } from '../tables/disable-reason.ts';
+import { classifyHypervisors } from './classify-hypervisors.ts';
+import { prepareInput } from './prepare-input.ts';
+import {
+  hasFailedDrain,
+  isUnderWay,
+  type LeftDisabled,
+  type LeftOutHypervisor,
+  type PlannedReboot,
+  type PlannedWait,
+  type RebootPlan,
+  type RebootPlanInput,
+} from './reboot-plan.ts';
+import { sortForReboot } from './reboot-sort-order.ts';
+import { allowsLastResort } from './restarts/last-resort.ts';
+import { type Postponement, postponeForRestarts } from './restarts/restart-dates.ts';
+import { listUnderWay } from './rings/rings.ts';
+import { applyRoom, withRestarts, withRoom } from './room/apply-room.ts';
+import { RoomOrder } from './room/room-order.ts';
+import { createStartRules, isTonight } from './start-limits.ts';
+import { applyStartRules } from './start-rules.ts';
+import { afterWaits, markConsents, withLaterObstacles } from './waits/after-the-wait.ts';
+import { chooseWaits, withEarlyStarts } from './waits/choose-waits.ts';
+
+/** The hypervisors pass through several stages. Each stage leaves some out, with a reason, and passes on the rest. */
+export function planReboots(rawInput: RebootPlanInput): RebootPlan {
+  const { input, serversByHost, reservedNames } = prepareInput(rawInput);
+
+  // 1. Look at each hypervisor by itself.
+  const classified = classifyHypervisors(input, serversByHost);
+
+  // 2. Simulate the drains, and leave out the hypervisors whose servers find no room.
+  const hostsOfNightshift = findOwnHypervisors(input.fleet, input.policy);
+  const roomOrder = new RoomOrder(
+    input,
+    sortForReboot(classified.ready, { reserved: reservedNames, hostsOfNightshift }),
+  );
+  const { drainable, waits, leftOut: withObstacles } = applyRoom(input, roomOrder, classified);
+
+  // 3. Leave out those that have to wait for the date of a restart.
+  const postponed = postponeForRestarts(input, roomOrder, drainable);
+  const { queue, awaitingRestarts } = applyPostponements(input, drainable, postponed);
+
+  // 4. Apply rings, window, budgets and limit.
+  const { tonight, later, allowedWaits, overLimits } = applyStartLimits(input, roomOrder, { queue, waits });
+  const order = tonight.map(({ name }) => {
+    // Tonight's drains may differ from those of stage 2, so each reboot is completed anew from its bare estimate.
+    const estimate = classified.ready.find((reboot) => reboot.name === name)!;
+    const replanned = withRestarts(roomOrder, withRoom(input, roomOrder, estimate));
+    return { ...replanned, notBefore: postponed.get(name)?.until };
+  });
+
+  // 5. Choose the blocked hypervisors to wait for.
+  const { chosen, tooMany, neededAsTargets } = chooseWaits(input, allowedWaits);
+
+  const held = [...withObstacles, ...awaitingRestarts, ...overLimits, ...tooMany, ...neededAsTargets];
+  // Journals store the plan, so its fields keep their short names. `RebootPlan` describes them.
+  return {
+    order,
+    waits: withEarlyStarts(input, withObstaclesAfterWaits(rawInput, chosen), order),
+    held: held
+      .map((hypervisor) => markLaterTonight(input, hypervisor))
+      .toSorted((a, b) => byName(a.name, b.name)),
+    later: later.map(({ name }) => name),
+    left: unlessEmpty(listLeftDisabled(input)),
+    unwaited: unlessEmpty(tooMany)?.length,
+    stubborn: unlessEmpty(rawInput.policy.serversThatKeepFailing ?? []),
+    announcements: collectAnnouncements(input, postponed),
+  };
+}
+
+function unlessEmpty<Item>(list: readonly Item[]): readonly Item[] | undefined {
+  return list.length > 0 ? list : undefined;
+}
+
+interface Candidates {
+  readonly queue: readonly PlannedReboot[];
+  readonly waits: readonly PlannedWait[];
+}
+
+/** Stores tonight's drains in `roomOrder`. Of all the rules, only the rings apply to new waits. */
+function applyStartLimits(input: RebootPlanInput, roomOrder: RoomOrder, { queue, waits }: Candidates) {
+  const { limit, exclusions } = input;
+  const rules = createRulesFor(input, { queue, waits });
+  const reboots = applyStartRules(queue, [...rules.all, roomOrder.limitByRoom(limit)], limit);
+  const newWaits = waits.filter((wait) => !isUnderWay(wait));
+  const startingWaits = applyStartRules(newWaits, [rules.rings], waits.length);
+
+  const overLimits = [...reboots.held, ...startingWaits.held].map(({ name, code, why }) => {
+    const held = withWhy([{ code, facts: { finding: why } }], exclusions.zone);
+    // The servers that block a hypervisor will still be there when its ring begins.
+    const blocking = newWaits.find((wait) => wait.name === name)?.reasons ?? [];
+    return { name, ...held, reasons: [...held.reasons, ...blocking] };
+  });
+  const allowedWaits = [...waits.filter(isUnderWay), ...startingWaits.order];
+  return { tonight: reboots.order, later: reboots.later, allowedWaits, overLimits };
+}
+
+/** A ring must not wait for a hypervisor that needs the room of a later ring, so only those that have room count. */
+function createRulesFor(input: RebootPlanInput, { queue, waits }: Candidates) {
+  const withRoomNow = queue.filter(({ after: predecessor }) => predecessor === undefined);
+  const ringCandidates = [...withRoomNow, ...waits].map(({ name }) => name);
+  const sources = withRoomNow
+    .filter((reboot) => (reboot.guests > 0 || reboot.restarts) && !hasFailedDrain(reboot))
+    .map(({ name, restarts }) => ({ name, keepsGuests: restarts !== undefined }));
+  const underWay = listUnderWay(input.fleet, input).filter((name) => !ringCandidates.includes(name));
+  return createStartRules(input, ringCandidates, { sources, reach: input.room.reach, underWay });
+}
+
+/** Undefined unless the last resort applies to some hypervisor. */
+function collectAnnouncements(input: RebootPlanInput, postponed: ReadonlyMap<string, Postponement>) {
+  if (!Object.keys(input.needs).some((name) => allowsLastResort(input, name))) return undefined;
+  return [...postponed.values()].flatMap(({ announcements }) => announcements);
+}
+
+function listLeftDisabled(input: RebootPlanInput): LeftDisabled[] {
+  return input.fleet.hypervisors
+    .filter(({ name }) => input.needs[name] !== undefined)
+    .flatMap((hypervisor) => findLeftDisabled(input, hypervisor));
+}
+
+function applyPostponements(
+  { lastResort, exclusions }: RebootPlanInput,
+  queue: readonly PlannedReboot[],
+  postponed: ReadonlyMap<string, Postponement>,
+): { readonly queue: readonly PlannedReboot[]; readonly awaitingRestarts: readonly LeftOutHypervisor[] } {
+  // A forecast covers later nights too, so it keeps the postponed hypervisors in the queue.
+  if (lastResort?.looksAhead) return { queue, awaitingRestarts: [] };
+  const awaitingRestarts = Array.from(postponed, ([name, { reason, lacksRoom }]) => ({
+    name,
+    ...withWhy([reason], exclusions.zone),
+    lacksRoom,
+  }));
+  return { queue: queue.filter(({ name }) => !postponed.has(name)), awaitingRestarts };
+}
+
+/** Marks a hypervisor whose only obstacle is a notice period that ends tonight. */
+function markLaterTonight(
+  { startLimits, exclusions }: RebootPlanInput,
+  held: LeftOutHypervisor,
+): LeftOutHypervisor {
+  const [reason, ...others] = held.reasons ?? [];
+  const until = reason && others.length === 0 ? endOfNotices(reason) : undefined;
+  const endsTonight = until !== undefined && isTonight(until, startLimits.window, exclusions.now);
+  return endsTonight ? { ...held, laterTonight: toIso(until) } : held;
+}
+
+/**
+ * Plans once more as if the waits whose owners have agreed were over, to find what would still stop their drains. That
+ * second plan no longer has those waits, which ends the recursion.
+ */
+function withObstaclesAfterWaits(input: RebootPlanInput, waits: readonly PlannedWait[]): PlannedWait[] {
+  const marked = markConsents(input, waits);
+  const futureInput = afterWaits(input, marked);
+  return futureInput === undefined ? marked : withLaterObstacles(marked, planReboots(futureInput).held);
+}
+
+/** Returns one entry if a run that has ended has left the hypervisor disabled, and otherwise none. */
+function findLeftDisabled(
+  { exclusions, ended }: RebootPlanInput,
+  { name, disabled = '' }: Hypervisor,
+): LeftDisabled[] {
+  const run = rebootRunIdInReason(disabled);
+  if (run === undefined || !ended.includes(run)) return [];
+  const record = exclusions.records[name];
+  const why =
+    record?.run === run
+      ? `it failed on ${formatDay(record.at, exclusions.zone)}. ${beginSentence(record.why)}`
+      : 'the run that disabled it has ended without re-enabling it';
+  return [{ name, why, run }];
+}

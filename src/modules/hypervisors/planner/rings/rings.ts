@@ -1,0 +1,179 @@
+/**
+ * Rollout rings: a new kernel goes to a few hypervisors first, so that a bad one affects only those. With the rings
+ * `[{ hypervisors: 2 }, 'all']`, two hypervisors get it, and the others follow once those have run it with guests for
+ * `ringDays`.
+ */
+
+import { formatCount, formatDay, formatDuration } from '../../../../common/format.ts';
+import { DAY_MS } from '../../../../common/time/duration.ts';
+import type { Fleet } from '../../../openstack/fleet/cloud.ts';
+import { currentClaim } from '../../tables/claims.ts';
+import {
+  describeDisabled,
+  maintenancePurposeInReason,
+  rebootRunIdInReason,
+} from '../../tables/disable-reason.ts';
+import { kernelToBoot } from '../../tables/reboot-need.ts';
+import type { WaitingHypervisor } from '../../tables/waiting-hypervisors.ts';
+import type { StartRule } from '../start-rules.ts';
+import {
+  pendingKernel,
+  type Ring,
+  type RingInput,
+  type Rollout,
+  takePlace,
+  traceRollout,
+  type VerifiedHost,
+} from './rollout-progress.ts';
+
+export interface RingSettings {
+  readonly rings: readonly Ring[];
+  /** Days for which a ring must have run the kernel in good health before the next one begins. */
+  readonly ringDays: number;
+}
+
+/** One hypervisor alone stays empty after its reboot, so guests are expected from the second on. */
+const HYPERVISORS_NEEDED_FOR_GUESTS = 2;
+
+/** Leaves out the hypervisors of later rings. Without rings it leaves out none. */
+export function limitByRings(rule: RingSettings, input: RingInput): StartRule<{ readonly name: string }> {
+  const rollouts = new Map<string, Rollout>();
+  const findRollout = (name: string): Rollout | undefined => {
+    const need = input.needs[name];
+    if (rule.rings.length === 0 || need === undefined || need.need === 'unclear') return undefined;
+    const kernel = kernelToBoot(need);
+    const rollout = rollouts.get(kernel) ?? traceRollout(kernel, rule.rings, input);
+    rollouts.set(kernel, rollout);
+    return rollout;
+  };
+  return {
+    code: 'ring',
+    whyNot({ name }) {
+      const rollout = findRollout(name);
+      return rollout === undefined ? undefined : whyNotInCurrentRing(rollout, rule, input, name);
+    },
+    take({ name }) {
+      const rollout = findRollout(name);
+      if (rollout !== undefined) takePlace(rollout, name);
+    },
+  };
+}
+
+/** Whether the hypervisor would take one of a limited number of places. */
+export function competesForPlace({ rings }: RingSettings, input: RingInput, name: string): boolean {
+  const kernel = pendingKernel(input.needs[name]);
+  return kernel !== undefined && Number.isFinite(traceRollout(kernel, rings, input).freePlaces);
+}
+
+/** The hypervisors that a run has disabled for a reboot, unless that run has ended or is waiting for servers. */
+export function listUnderWay(
+  { hypervisors }: Fleet,
+  {
+    ended,
+    waiting,
+  }: { readonly ended: readonly string[]; readonly waiting: Readonly<Record<string, WaitingHypervisor>> },
+): string[] {
+  return hypervisors.flatMap(({ name, disabled = '' }) => {
+    const run = rebootRunIdInReason(disabled);
+    return run === undefined || ended.includes(run) || waiting[name]?.run === run ? [] : [name];
+  });
+}
+
+function whyNotInCurrentRing(
+  rollout: Rollout,
+  rule: RingSettings,
+  input: RingInput,
+  name: string,
+): string | undefined {
+  const { kernel, completed, ring, freePlaces } = rollout;
+  if (ring === undefined)
+    return `it is not in any rollout ring of kernel ${kernel}; the last is ring ${rule.rings.length}`;
+  const whyClosed = whyRingIsPaused(rollout, input) ?? whyRingStartsLater(rollout, rule, input);
+  if (whyClosed !== undefined) return whyClosed;
+  if (freePlaces <= 0 || !belongsToRing(ring, input.fleet, name))
+    return `it is in a later rollout ring of kernel ${kernel}, and ring ${completed.length + 1} (${formatRing(ring)}) comes first`;
+  return rule.ringDays > 0 ? whyGuestsComeFirst(rollout, ring, name) : undefined;
+}
+
+function whyRingIsPaused({ kernel, completed, isProven }: Rollout, input: RingInput): string | undefined {
+  if (isProven) return undefined;
+  for (const [index, members] of completed.entries()) {
+    const fault = members
+      .map((member) => whyMemberFailed(member, kernel, input))
+      .find((why) => why !== undefined);
+    if (fault !== undefined)
+      return `ring ${completed.length + 1} of kernel ${kernel} is paused, because ${fault} (ring ${index + 1})`;
+  }
+  return undefined;
+}
+
+function whyRingStartsLater(
+  rollout: Rollout,
+  { ringDays }: RingSettings,
+  { now, zone }: RingInput,
+): string | undefined {
+  const { kernel, completed, guests } = rollout;
+  const rebootTimes = completed.flat().map(({ record }) => record.at);
+  const firstGuestTimes = expectsGuests(rollout) && guests.since !== undefined ? [guests.since] : [];
+  const testedSince = Math.max(...rebootTimes, ...firstGuestTimes);
+  const startsAt = testedSince + ringDays * DAY_MS;
+  if (completed.length === 0 || now >= startsAt) return undefined;
+  const days = ringDays === 1 ? '1 day' : formatDuration(ringDays * DAY_MS);
+  return `ring ${completed.length + 1} of kernel ${kernel} starts on ${formatDay(startsAt, zone)}, after ring ${completed.length} has run that kernel for ${days}`;
+}
+
+function whyGuestsComeFirst(rollout: Rollout, ring: Ring, name: string): string | undefined {
+  const { kernel, completed, freePlaces, guests, size } = rollout;
+  // After rings that have stayed empty, one more hypervisor goes ahead to bring them guests.
+  if (expectsGuests(rollout) && guests.areComing)
+    return `kernel ${kernel} has had no guests yet, so ring ${completed.length + 1} begins with one hypervisor that brings some`;
+  const isLastPlace = freePlaces === 1 && size + 1 >= HYPERVISORS_NEEDED_FOR_GUESTS;
+  const mustBringGuests = expectsGuests(rollout) || isLastPlace;
+  if (mustBringGuests && takesAnyHypervisor(ring) && guests.prefersAnotherTo(name))
+    return `kernel ${kernel} has had no guests yet, so a hypervisor whose servers can move to it goes first`;
+  return undefined;
+}
+
+function expectsGuests({ completed }: Rollout): boolean {
+  return completed.flat().length >= HYPERVISORS_NEEDED_FOR_GUESTS;
+}
+
+function takesAnyHypervisor(ring: Ring): ring is Exclude<Ring, { aggregate: string }> {
+  return ring === 'all' || 'hypervisors' in ring;
+}
+
+function belongsToRing(ring: Ring, fleet: Fleet, name: string): boolean {
+  if (takesAnyHypervisor(ring)) return true;
+  const hypervisor = fleet.hypervisors.find((host) => host.name === name);
+  return hypervisor?.aggregates.includes(ring.aggregate) === true;
+}
+
+/**
+ * Returns the first thing that has got worse since the hypervisor was verified. What an operator does with it does not
+ * count, and after a crash the breaker of the kernel decides.
+ */
+function whyMemberFailed(
+  { hypervisor }: VerifiedHost,
+  kernel: string,
+  { fleet, needs, lost, machines, claims, now }: RingInput,
+): string | undefined {
+  const { name, up, disabled } = hypervisor;
+  const isWithOperator =
+    currentClaim(claims, name, now) !== undefined || maintenancePurposeInReason(disabled ?? '') !== undefined;
+  if (isWithOperator || machines[name]?.boot?.crashes.length) return undefined;
+  if (!up) return `the compute service of ${name} is down`;
+  if (disabled !== undefined) return `${name} is ${describeDisabled(disabled)}`;
+  const need = needs[name];
+  if (need !== undefined && need.need !== 'unclear' && need.running !== kernel)
+    return `${name} is now running a different kernel, ${need.running}`;
+  // Most losses open the kernel's breaker. A single late one does not, so it is caught here.
+  const lostServer = fleet.servers.find(
+    (server) => server.status === 'ERROR' && server.hypervisor === name && lost.includes(server.id),
+  );
+  return lostServer && `${lostServer.name} was lost on ${name}, and is still in ERROR`;
+}
+
+function formatRing(ring: Ring): string {
+  if (ring === 'all') return 'all';
+  return 'aggregate' in ring ? `aggregate ${ring.aggregate}` : formatCount(ring.hypervisors, 'hypervisor');
+}

@@ -1,0 +1,268 @@
+/**
+ * Simulates drains on a copy of the fleet, to find out whether a hypervisor can be emptied, and how or why not. If its
+ * servers (its guests) fit nowhere, servers of other hypervisors may be moved first to make room. Headroom is the spare
+ * capacity that the site keeps for failures, and no drain may use it.
+ */
+
+import { whyNotArmed } from '../../../../common/dry-run.ts';
+import { sum } from '../../../../common/totals.ts';
+import type { Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
+import { findRoom } from '../../../openstack/fleet/find-room.ts';
+import { type DraftMove, FleetDraft } from '../../../openstack/fleet/fleet-draft.ts';
+import { whyNoHeadroom } from '../../../openstack/fleet/headroom.ts';
+import { makeRoom } from '../../../openstack/fleet/make-room.ts';
+import { cpuOf, enclosuresOf, whenCold } from '../../../openstack/fleet/migration-compatibility.ts';
+import { fits } from '../../../openstack/fleet/resources.ts';
+import { findShortage } from '../../../openstack/fleet/shortage.ts';
+import { placeGuests, rankTargets } from '../../drain/targets/target-ranks.ts';
+import { asReason, type Reason } from '../../names/reason.ts';
+import { whyMustWait } from '../../obstacles/servers/cluster-members.ts';
+import { decideDrain } from '../../obstacles/servers/drain-policy.ts';
+import { listOwnServers } from '../../options/own-servers.ts';
+import { currentClaim } from '../../tables/claims.ts';
+import { listMigratingServers } from '../blocking-servers.ts';
+import type { DrainCheckInput } from '../reboot-plan.ts';
+import { findSmallestSubset } from '../restarts/restart-candidates.ts';
+
+export type RoomInput = Pick<
+  DrainCheckInput,
+  | 'fleet'
+  | 'needs'
+  | 'armed'
+  | 'avoid'
+  | 'exclusions'
+  | 'makeRoom'
+  | 'policy'
+  | 'room'
+  | 'urgencies'
+  | 'lastResort'
+> & {
+  /** The hypervisors that get servers only if no other one has room. */
+  readonly lastChoices?: readonly string[];
+  /** Ids of servers that are not moved to make room. */
+  readonly staying?: readonly string[];
+};
+
+export interface PlannedDrain {
+  /** The moves that make room, each followed by the guest that it is made for. Usually there are none. */
+  readonly firstMoves: readonly DraftMove[];
+  /** The targets of the remaining guests, by server id. */
+  readonly places: ReadonlyMap<string, string>;
+  /** The guests that stay and are restarted, because there is no room for them. */
+  readonly restarts?: readonly Server[];
+}
+
+/** The largest value of `makeRoom` that a report suggests. */
+const MAX_SUGGESTED_MOVES = 50;
+/**
+ * A search for room looks at the whole zone, so searching in vain for thousands of hypervisors would take hours. After
+ * this many failures, similar drains are not searched until a reboot has changed their zone.
+ */
+const MAX_FAILED_SEARCHES = 25;
+
+export class PlannedFleet {
+  readonly #input: RoomInput;
+  readonly #draft: FleetDraft;
+  readonly #awaitingReboot: Set<string>;
+  /** The servers that are not running normally. Other members of their clusters may have to wait for them. */
+  readonly #notRunning: readonly Server[];
+  /** The hypervisors for which no room could be made, by zone and by the kind of drain. */
+  readonly #failedSearches = new Map<string | undefined, Map<string, Set<string>>>();
+
+  constructor(input: RoomInput) {
+    const { fleet, needs, avoid } = input;
+    this.#input = input;
+    this.#draft = new FleetDraft(fleet);
+    this.#awaitingReboot = new Set([
+      ...Object.keys(needs).filter((name) => needs[name]?.need !== 'no'),
+      ...avoid,
+    ]);
+    this.#notRunning = fleet.servers.filter(({ status, task }) => status !== 'ACTIVE' || task !== undefined);
+  }
+
+  /**
+   * Plans how to empty the hypervisor now, moving at most `maxMoves` other servers. Returns undefined if there is no
+   * way.
+   */
+  findDrain(name: string, maxMoves = this.#input.makeRoom): PlannedDrain | undefined {
+    const places = this.#findPlaces(name);
+    if (places !== undefined)
+      return this.#whyNoHeadroom(name, places) ? undefined : { firstMoves: [], places };
+    const firstMoves = maxMoves === 0 ? undefined : this.#makeRoom(name, maxMoves);
+    if (firstMoves === undefined) return undefined;
+
+    // Try the moves on the draft to see whether the remaining guests then fit, and take them back.
+    const mark = this.#draft.mark();
+    for (const { server, to } of firstMoves) this.#draft.move(server, to);
+    const remainingPlaces = this.#findPlaces(name);
+    const isPossible =
+      remainingPlaces !== undefined && this.#whyNoHeadroom(name, remainingPlaces) === undefined;
+    this.#draft.undo(mark);
+    return isPossible ? { firstMoves, places: remainingPlaces } : undefined;
+  }
+
+  /**
+   * Plans a drain in which the fewest `candidates` stay and are restarted, so that the other guests fit. Returns
+   * undefined if all guests fit anyway, because a restart never makes up for missing headroom.
+   */
+  findDrainWithRestarts(name: string, candidates: readonly Server[]): PlannedDrain | undefined {
+    if (candidates.length === 0 || this.#findPlaces(name) !== undefined) return undefined;
+    const restarts = findSmallestSubset(
+      candidates,
+      (staying) => this.#findPlaces(name, staying) !== undefined,
+    );
+    const places = restarts && this.#findPlaces(name, restarts);
+    if (places === undefined || this.#whyNoHeadroom(name, places)) return undefined;
+    return { firstMoves: [], places, restarts };
+  }
+
+  /**
+   * Like `findDrainWithRestarts`, for a later night. The servers that earlier drains are going to move to the hypervisor
+   * may stay too. They are not among its `restarts`, because they get their notices once they have arrived.
+   */
+  findLaterDrainWithRestarts(name: string, candidates: readonly Server[]): PlannedDrain | undefined {
+    const own = new Set(
+      this.#input.fleet.servers.flatMap(({ id, hypervisor }) => (hypervisor === name ? id : [])),
+    );
+    const arrivals = this.#draft.serversOn(name).filter(({ id }) => !own.has(id));
+    const drain = this.findDrainWithRestarts(name, [...candidates, ...arrivals]);
+    return drain && { ...drain, restarts: drain.restarts?.filter(({ id }) => own.has(id)) };
+  }
+
+  /** From now on, the hypervisor counts as rebooted. */
+  reboot(name: string, { firstMoves, places }: PlannedDrain): void {
+    for (const { server, to } of firstMoves) this.#draft.move(server, to);
+    for (const [id, to] of places) this.#draft.move({ id }, to);
+    this.#awaitingReboot.delete(name);
+    this.#failedSearches.delete(this.#draft.host(name).zone);
+  }
+
+  /** Reboots the hypervisor if `findDrain` finds a way, and returns that. */
+  tryReboot(name: string, maxMoves?: number): PlannedDrain | undefined {
+    const drain = this.findDrain(name, maxMoves);
+    if (drain !== undefined) this.reboot(name, drain);
+    return drain;
+  }
+
+  /** Returns the free memory of the drained hypervisor. Stopped servers and leaked allocations keep theirs. */
+  freeMbAfterDrain(name: string): number {
+    return (
+      this.#draft.freeOn(name).ramMb + sum(this.#describeDrain(name).guests.map(({ size }) => size.ramMb))
+    );
+  }
+
+  /** Undefined if the hypervisor can be emptied now. */
+  whyNoRoom(name: string): Reason | undefined {
+    if (this.findDrain(name) !== undefined) return undefined;
+    const places = this.#findPlaces(name);
+    if (places !== undefined) return asReason('no-room', this.#whyNoHeadroom(name, places));
+
+    const { from, guests, rules } = this.#describeDrain(name);
+    const { fleet } = this.#draft;
+    const shortage = findShortage(fleet, from, guests, rules);
+    const targets = guests.map((guest) => {
+      const reach = rules.cold.includes(guest) ? whenCold(rules) : rules;
+      return { guest, hosts: fleet.hypervisors.filter((to) => this.#draft.allows(guest, to, reach)) };
+    });
+    // More free capacity does not help a server that no hypervisor may take.
+    if (targets.some(({ hosts }) => hosts.length === 0)) {
+      const room = findRoom(fleet, from, guests, rules);
+      return { code: 'no-room', facts: { finding: room.found ? 'its servers fit nowhere else' : room.why } };
+    }
+    if (shortage !== undefined) return { code: 'capacity-missing', facts: shortage };
+
+    const servers = targets
+      .filter(({ guest, hosts }) => !hosts.some((to) => fits(guest.size, this.#draft.freeOn(to.name))))
+      .map(({ guest }) => ({ name: guest.name, size: guest.size }))
+      .toSorted((a, b) => b.size.ramMb - a.size.ramMb);
+    const drainWithMoreMoves = this.findDrain(name, MAX_SUGGESTED_MOVES);
+    const facts = {
+      servers,
+      movesNeeded: drainWithMoreMoves && listMovesForRoom(drainWithMoreMoves, name).length,
+      makeRoom: this.#input.makeRoom,
+    };
+    return { code: 'room-in-pieces', facts };
+  }
+
+  #describeDrain(name: string) {
+    const {
+      policy,
+      lastChoices,
+      room: { reach },
+    } = this.#input;
+    const guests = listMigratingServers(this.#draft.serversOn(name), policy);
+    const cold = guests.filter((server) => decideDrain(server, policy).does === 'cold');
+    const rules = { ...reach, cold, lastChoices, pending: this.#awaitingReboot };
+    return { from: this.#draft.host(name), guests, rules };
+  }
+
+  #findPlaces(name: string, staying: readonly Server[] = []): ReadonlyMap<string, string> | undefined {
+    const { from, guests, rules } = this.#describeDrain(name);
+    const leaving = guests.filter((guest) => staying.every(({ id }) => id !== guest.id));
+    return leaving.length === 0 ? new Map() : placeGuests(this.#draft.fleet, from, leaving, rules);
+  }
+
+  #whyNoHeadroom(name: string, places: ReadonlyMap<string, string>): string | undefined {
+    const { headroom } = this.#input.room;
+    return whyNoHeadroom(this.#draft.fleet, this.#draft.host(name), { headroom, places });
+  }
+
+  #makeRoom(name: string, maxMoves: number): DraftMove[] | undefined {
+    const { from, guests, rules } = this.#describeDrain(name);
+    const failed = this.#failedSearchesLike(from, guests, maxMoves);
+    if (failed.size >= MAX_FAILED_SEARCHES && !failed.has(name)) return undefined;
+    const { fleet } = this.#draft;
+    if (findShortage(fleet, from, guests, rules) !== undefined) return undefined;
+    const moves = makeRoom(this.#draft, from, guests, {
+      ...rules,
+      most: maxMoves,
+      rankOf: rankTargets(fleet, from, rules),
+      mayMove: (server) => this.#mayMove(server),
+      mayUse: (host) => this.#mayUse(host),
+    });
+    if (moves === undefined) failed.add(name);
+    return moves;
+  }
+
+  /** Drains are similar if they start from the same kind of hypervisor, and their largest guests are equally large. */
+  #failedSearchesLike(from: Hypervisor, guests: readonly Server[], maxMoves: number): Set<string> {
+    const enclosures = enclosuresOf(from, this.#input.room.reach);
+    const largestMb = Math.max(...guests.map(({ size }) => size.ramMb));
+    const kind = JSON.stringify([[...cpuOf(from)], from.version, enclosures, largestMb, maxMoves]);
+    const inZone = this.#failedSearches.get(from.zone) ?? new Map<string, Set<string>>();
+    const failed = inZone.get(kind) ?? new Set<string>();
+    this.#failedSearches.set(from.zone, inZone.set(kind, failed));
+    return failed;
+  }
+
+  /** A server that is not on the drained hypervisor moves only if nothing at all speaks against it. */
+  #mayMove(server: Server): boolean {
+    const { policy, staying = [] } = this.#input;
+    const { id, status, locked, pinned } = server;
+    return (
+      status === 'ACTIVE' &&
+      !locked &&
+      pinned === undefined &&
+      !listOwnServers(policy).includes(id) &&
+      !staying.includes(id) &&
+      decideDrain(server, policy).does === 'live' &&
+      this.#draft.groupsOf(id).every((group) => group.policy !== 'affinity') &&
+      whyMustWait(server, this.#notRunning, policy.classes) === undefined
+    );
+  }
+
+  /** Nova may refuse to let a server leave a hypervisor that is above its capacity. */
+  #mayUse({ name, aggregates, used, capacity }: Hypervisor): boolean {
+    const { armed, exclusions } = this.#input;
+    return (
+      fits(used, capacity) &&
+      whyNotArmed(armed, aggregates) === undefined &&
+      currentClaim(exclusions.claims, name, exclusions.now) === undefined
+    );
+  }
+}
+
+/** The moves of servers that are not on the drained hypervisor. */
+export function listMovesForRoom({ firstMoves }: PlannedDrain, drained: string): DraftMove[] {
+  return firstMoves.filter(({ server }) => server.hypervisor !== drained);
+}

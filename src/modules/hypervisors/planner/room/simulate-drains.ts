@@ -1,0 +1,110 @@
+/** Simulates the drains of a tight cloud one after the other, to find an order in which the most of them have room. */
+
+import { sum } from '../../../../common/totals.ts';
+import { hasFailedDrain, type PlannedReboot } from '../reboot-plan.ts';
+import { allowsLastResort } from '../restarts/last-resort.ts';
+import { listRestartCandidates } from '../restarts/restart-candidates.ts';
+import { type PlannedDrain, PlannedFleet, type RoomInput } from './planned-fleet.ts';
+
+export type Candidate = Pick<PlannedReboot, 'name' | 'cpuFeatures' | 'givenBackAt' | 'dueAt'>;
+
+/** The drains that are possible, in their order, and the fleet after them. */
+interface Simulation {
+  readonly drains: Map<string, PlannedDrain>;
+  readonly afterwards: PlannedFleet;
+}
+
+/** Above this share of used memory, a zone may depend on a single empty hypervisor. */
+const TIGHT_MEMORY_SHARE = 0.75;
+
+/**
+ * Simulates the drains in the preferred order. A hypervisor that keeps stopped servers frees less memory than its drain
+ * has used, which may leave no room for the others. If so, this tries the hypervisors that free the most memory first,
+ * and then restarts. Returns undefined if every hypervisor has room and the order does not matter.
+ */
+export function chooseOrder(
+  input: RoomInput,
+  queue: readonly Candidate[],
+  { someLackRoom, presentFleet }: { readonly someLackRoom: boolean; readonly presentFleet: PlannedFleet },
+): Simulation | undefined {
+  if (!someLackRoom && !hasTightZone(input.fleet)) return undefined;
+  const groups = splitIntoGroups(queue);
+  const inPreferredOrder = simulate(input, groups);
+  if (inPreferredOrder.drains.size === queue.length) return someLackRoom ? inPreferredOrder : undefined;
+
+  const freedMb = new Map(queue.map(({ name }) => [name, presentFleet.freeMbAfterDrain(name)]));
+  const reordered = groups.map((names) => names.toSorted((a, b) => freedMb.get(b)! - freedMb.get(a)!));
+  const byFreedMemory = simulate(input, reordered);
+  const isReorderingBetter = byFreedMemory.drains.size > inPreferredOrder.drains.size;
+  const best = isReorderingBetter ? byFreedMemory : inPreferredOrder;
+  const needingRestarts = queue
+    .map(({ name }) => name)
+    .filter((name) => !best.drains.has(name) && allowsLastResort(input, name));
+  if (needingRestarts.length > 0)
+    return simulate(input, isReorderingBetter ? reordered : groups, new Set(needingRestarts));
+  return someLackRoom || isReorderingBetter ? best : undefined;
+}
+
+function hasTightZone({ hypervisors }: RoomInput['fleet']): boolean {
+  const zones = Map.groupBy(hypervisors, ({ zone }) => zone).values();
+  return zones.some(
+    (hosts) => sum(hosts.map(({ used, capacity }) => used.ramMb - TIGHT_MEMORY_SHARE * capacity.ramMb)) > 0,
+  );
+}
+
+/**
+ * Reboots one group after the other, because the servers of an older CPU generation would use up the room of a newer
+ * one. Servers of other hypervisors are moved only once no hypervisor of the group can go without that. Restarts come
+ * last, and are for the hypervisors in `needingRestarts`.
+ */
+function simulate(
+  input: RoomInput,
+  groups: readonly (readonly string[])[],
+  needingRestarts: ReadonlySet<string> = new Set(),
+): Simulation {
+  const afterwards = new PlannedFleet(input);
+  const drains = new Map<string, PlannedDrain>();
+  const tryReboot = (name: string, maxMoves: number | undefined): boolean => {
+    const drain = afterwards.tryReboot(name, maxMoves);
+    if (drain !== undefined) drains.set(name, drain);
+    return drain !== undefined;
+  };
+  const tryWithRestarts = (name: string): boolean => {
+    const drain =
+      afterwards.findDrain(name) ??
+      afterwards.findLaterDrainWithRestarts(name, listRestartCandidates(input, name));
+    if (drain === undefined) return false;
+    afterwards.reboot(name, drain);
+    drains.set(name, drain);
+    return true;
+  };
+  let remaining: string[] = [];
+  for (const group of groups) {
+    remaining.push(...group);
+    // Each reboot makes room for others, so repeat until no further hypervisor can go.
+    for (let previousCount = Infinity; remaining.length < previousCount; ) {
+      previousCount = remaining.length;
+      remaining = remaining.filter((name) => !tryReboot(name, 0));
+      if (remaining.length < previousCount || !input.makeRoom) continue;
+      remaining = remaining.filter((name) => !tryReboot(name, input.makeRoom));
+    }
+    remaining = remaining.filter((name) => !(needingRestarts.has(name) && tryWithRestarts(name)));
+  }
+  // The drains with restarts may have taken the room of other hypervisors, which then need restarts too.
+  if (needingRestarts.size > 0) for (const name of remaining) tryWithRestarts(name);
+  return { drains, afterwards };
+}
+
+/** Splits the queue where the CPU or the due date changes. Hypervisors whose drain has failed form one last part. */
+function splitIntoGroups(queue: readonly Candidate[]): string[][] {
+  const groups: string[][] = [];
+  let previousKey: string | undefined;
+  for (const candidate of queue) {
+    const { name, cpuFeatures = 0, dueAt } = candidate;
+    const key = `${dueAt} ${hasFailedDrain(candidate) ? 'failed' : cpuFeatures}`;
+    if (key !== previousKey) groups.push([]);
+    groups.at(-1)!.push(name);
+    previousKey = key;
+  }
+  return groups;
+}

@@ -1,0 +1,93 @@
+/** The reasons for which a plan leaves a hypervisor out, apart from a lack of room. */
+
+import { toIso } from '../../../common/time/instant.ts';
+import type { Fleet, Hypervisor, Server } from '../../openstack/fleet/cloud.ts';
+import type { Reason } from '../names/reason.ts';
+import { askedAgainAt, unexpiredRefusal, whyTooEarly } from '../notices/owner-notices.ts';
+import { findHostReasons } from '../obstacles/kinds/host-obstacles.ts';
+import { decideDrain, isAwaited } from '../obstacles/servers/drain-policy.ts';
+import { ownPreferenceOf } from '../obstacles/servers/drain-preference.ts';
+import { isUnchecked } from '../obstacles/unchecked.ts';
+import { currentClaim } from '../tables/claims.ts';
+import { whyFutile } from '../tables/futile-reboots.ts';
+import { kernelToBoot } from '../tables/reboot-need.ts';
+import { isReserved } from '../tables/reservations.ts';
+import { whyServersBlock } from './blocking-servers.ts';
+import { whyExcluded } from './exclusions.ts';
+import type { DrainCheckInput } from './reboot-plan.ts';
+import { whyUndrainable } from './restarts/last-resort.ts';
+
+/** Returns the first reason against rebooting the hypervisor, apart from a lack of room. */
+export function whyLeftOut(
+  input: DrainCheckInput,
+  hypervisor: Hypervisor,
+  servers: readonly Server[],
+): Reason | undefined {
+  const { fleet, needs, armed, ownDisableReason, reserved, exclusions } = input;
+  const { name, aggregates, disabled, up } = hypervisor;
+  const need = needs[name];
+  const isCheckMissing = need !== undefined && isUnchecked(need);
+  const isDisabledForUs = disabled === ownDisableReason || isReserved(reserved, hypervisor);
+  const [hostReason] = findHostReasons({
+    need,
+    aggregates,
+    // Being armed matters only for hypervisors that could be checked.
+    armed: isCheckMissing ? true : armed,
+    claim: currentClaim(exclusions.claims, name, exclusions.now),
+    disabled: isDisabledForUs ? undefined : disabled,
+    isServiceDown: !up,
+  });
+  const kernel = need !== undefined && need.need !== 'unclear' ? kernelToBoot(need) : undefined;
+  return (
+    hostReason ??
+    whyExcluded(exclusions, { name, kernel }) ??
+    whyFutile(exclusions.futileReboots[name], need) ??
+    whyNotAwaited(input, servers) ??
+    whyServersAreUnlocated(fleet) ??
+    whyUndrainable(input, name, servers)
+  );
+}
+
+/** A hypervisor is waited for only if the policy allows waiting for every server that blocks it. */
+function whyNotAwaited(input: DrainCheckInput, servers: readonly Server[]): Reason | undefined {
+  const reason = whyServersBlock(input, servers);
+  if (reason === undefined) return undefined;
+  return reason.facts.servers.every((server) => server.isAwaited) ? undefined : reason;
+}
+
+/**
+ * Servers whose owners refused a stop. They are not waited for until the owner is asked again or changes the
+ * preference.
+ */
+export function whyOwnersRefused(
+  { policy, notice, exclusions }: DrainCheckInput,
+  servers: readonly Server[],
+): Reason | undefined {
+  const refused = servers.flatMap((server) => {
+    const refusal = unexpiredRefusal(notice?.refusals ?? {}, server.id, exclusions.now);
+    if (refusal === undefined || !isAwaited(server, policy)) return [];
+    const allowsStopNow = ownPreferenceOf(server)?.preference === 'stop';
+    if (allowsStopNow) return [];
+    return [{ id: server.id, name: server.name, why: refusal.why, askAgainAt: toIso(askedAgainAt(refusal)) }];
+  });
+  return refused.length === 0 ? undefined : { code: 'stop-refused', facts: { servers: refused } };
+}
+
+/** Owners are notified before a stop or a cold migration, except those who have already agreed. */
+export function whyNoticeIsPending(
+  { policy, notice, exclusions }: DrainCheckInput,
+  servers: readonly Server[],
+) {
+  if (notice === undefined) return undefined;
+  const interrupted = servers.filter((server) => {
+    const { does } = decideDrain(server, policy);
+    return (does === 'stop' || does === 'cold') && policy.agreed?.[server.id] === undefined;
+  });
+  return whyTooEarly(interrupted, { ...notice, now: exclusions.now });
+}
+
+/** No hypervisor can be shown to be empty while Nova does not know where some servers are. */
+function whyServersAreUnlocated({ servers }: Fleet): Reason | undefined {
+  const unlocated = servers.filter((server) => server.status === 'UNKNOWN').length;
+  return unlocated === 0 ? undefined : { code: 'cell-down', facts: { invisibleServers: unlocated } };
+}

@@ -1,0 +1,68 @@
+/** Records what a hypervisor is like before its drain. For use inside a step. */
+
+import { longestBootTimeout } from '../../../options/boot-timeout.ts';
+import type { Exclusions } from '../../../planner/exclusions.ts';
+import { predictSeconds } from '../../../planner/prediction.ts';
+import type { PlannedReboot } from '../../../planner/reboot-plan.ts';
+import { expectsNewKernel, type KnownNeed } from '../../../tables/reboot-need.ts';
+import { mayInstallFirst } from '../../../updates/install/install-order.ts';
+import type { RebootWork } from '../../steps/reboot-work.ts';
+import type { ExpectedHost } from '../post-reboot-checks.ts';
+
+/** What the check has found out about a hypervisor. The drain and the verification need it, so journals store it. */
+export type RebootBaseline = Pick<KnownNeed, 'bootId' | 'next' | 'why' | 'firmware' | 'roles'> &
+  Pick<PlannedReboot, 'drainSeconds' | 'guests'> &
+  Pick<ExpectedHost, 'serviceId' | 'agents'> & {
+    /** Number of its servers in ERROR. */
+    readonly errors: number;
+    /** Predicted duration of its reboot, 90th percentile. Absent in journals of older versions. */
+    readonly backSeconds?: number;
+    /** Servers of other hypervisors have to move before its drain. */
+    readonly makesRoom?: true;
+    /** The update may come before the shutdowns. Absent in journals of older versions, whose runs keep their order. */
+    readonly mayInstallFirst?: boolean;
+    /** The update will replace the kernel `next`. */
+    readonly expectsNewKernel?: true;
+  };
+
+interface Examination {
+  readonly need: KnownNeed;
+  readonly planned: PlannedReboot;
+  readonly errors: number;
+  readonly exclusions: Exclusions;
+}
+
+export async function readBaseline(
+  work: RebootWork,
+  { need, planned, errors, exclusions }: Examination,
+): Promise<RebootBaseline> {
+  const { ctx, name } = work;
+  const { bootId, next, why, firmware, roles } = need;
+  const { drainSeconds, guests } = planned;
+  const bootOnly = { name, drainSeconds: 0, backSeconds: longestBootTimeout(ctx.options) * 60 };
+  return {
+    bootId,
+    next,
+    why,
+    errors,
+    drainSeconds,
+    guests,
+    backSeconds: predictSeconds(exclusions.records, bootOnly),
+    firmware,
+    roles,
+    makesRoom: planned.makesRoom === undefined ? undefined : true,
+    mayInstallFirst: mayInstallFirst(ctx.options),
+    expectsNewKernel: expectsNewKernel(need) || undefined,
+    ...(await readServices(work)),
+  };
+}
+
+/** The compute service and the network agents that have to be back after the reboot. */
+async function readServices({
+  ctx,
+  name,
+}: RebootWork): Promise<Pick<RebootBaseline, 'serviceId' | 'agents'>> {
+  const service = await ctx.cloud.service(name);
+  const agents = await ctx.cloud.agents(name);
+  return { serviceId: service.id, agents: agents.filter(({ alive }) => alive).map(({ binary }) => binary) };
+}

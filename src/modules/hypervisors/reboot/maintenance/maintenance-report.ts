@@ -1,0 +1,121 @@
+/** What operators read about a maintenance on demand: its preview, its status and its reminder. */
+
+import { formatCount, formatEstimate, formatList } from '../../../../common/format.ts';
+import { asSentence } from '../../../../common/text/sentence.ts';
+import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
+import { withQuery } from '../../../../core/console/parts/links.ts';
+import type { ReportAction, ReportSection, StructuredReport } from '../../../../core/reports/report.ts';
+import { createSheet } from '../../../../core/reports/sheet.ts';
+import { formatText, type ReportText, reportText, toSentences } from '../../../../core/reports/text.ts';
+import type { DrainEffect } from '../../drain/drain-effects.ts';
+import { DRAIN_JOB } from '../../names/jobs.ts';
+import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
+import { type DetectedRole, formatRoles } from '../../names/roles.ts';
+import type { Maintenance } from '../../tables/maintenances.ts';
+
+interface Preview {
+  readonly effects: readonly DrainEffect[];
+  readonly drainSeconds: number;
+  readonly commands: readonly string[];
+  readonly roles?: readonly DetectedRole[] | undefined;
+}
+
+/** The table of a report; none for an empty hypervisor. */
+function tabulateEffects(effects: readonly DrainEffect[]) {
+  const rows = effects.map(({ server, project, ramGb, effect }) => [server, project, ramGb, effect]);
+  if (rows.length === 0) return undefined;
+  return createSheet({ server: 'server', project: 'project', gib: 'GiB', effect: 'effect' }, rows);
+}
+
+export function describePreview(
+  { hypervisor, until }: Maintenance,
+  { effects, drainSeconds, commands, roles = [] }: Preview,
+): StructuredReport {
+  const time = drainSeconds === 0 ? '' : ` Draining it will take ${formatEstimate(drainSeconds * 1000)}.`;
+  return {
+    headline: `${hypervisor} has ${formatCount(effects.length, 'server')}.${time}`,
+    sheet: tabulateEffects(effects),
+    sections: [
+      { key: 'roles', text: roles.length === 0 ? '' : `Host roles: ${formatRoles(roles)}.` },
+      {
+        key: 'commands',
+        title: 'Commands to run once the hypervisor is empty',
+        items: commands.map((text) => ({ text })),
+      },
+      {
+        key: 'end',
+        text: reportText`The hypervisor will stay disabled until ${describeEnd(until)}. It will then be checked and enabled.`,
+      },
+    ],
+  };
+}
+
+export function describeRefusedDrain(
+  name: string,
+  why: string,
+  effects: readonly DrainEffect[],
+): StructuredReport {
+  return {
+    headline: `${name} cannot be drained. ${asSentence(why)}`,
+    sheet: tabulateEffects(effects),
+    sections: [],
+  };
+}
+
+/** Undefined if no server has stayed. */
+export function formatStaying(staying: readonly string[] = []): string | undefined {
+  if (staying.length === 0) return undefined;
+  return `${formatCount(staying.length, 'stopped server is', 'stopped servers are')} still on the hypervisor, with any local disks: ${formatList(staying, 10)}`;
+}
+
+/** The status of a hypervisor that is drained, and what can be done next. */
+export function describeMaintenance(maintenance: Maintenance, zone: string): StructuredReport {
+  const { by, reason, staying } = maintenance;
+  const facts = [`It was drained by ${by}: "${reason}"`, formatStaying(staying)];
+  const origin = toSentences(...facts.filter((fact) => fact !== undefined));
+  return {
+    headline: formatText(describeState(maintenance), zone),
+    sections: [{ key: 'summary', text: origin }, nextSteps(maintenance)],
+  };
+}
+
+function describeState({ hypervisor, state, until, staying = [] }: Maintenance): ReportText {
+  const drained =
+    staying.length === 0 ? 'drained' : `drained except for ${formatCount(staying.length, 'stopped server')}`;
+  if (state === 'running commands')
+    return `${hypervisor} is ${drained}, and the maintenance commands are running.`;
+  if (state === 'checking') return `${hypervisor} is being checked before it is enabled.`;
+  if (state === NEEDS_ATTENTION && until === null) return `${hypervisor} needs attention and stays disabled.`;
+  const condition = state === NEEDS_ATTENTION ? 'needs attention' : `is ${drained}`;
+  return reportText`${hypervisor} ${condition} and stays disabled until ${describeEnd(until)}.`;
+}
+
+function nextSteps({ hypervisor, state, until, problem }: Maintenance): ReportSection {
+  if (state === 'running commands' || state === 'checking') return { key: 'next' };
+  const undrain = (label: string, flags = ''): ReportAction => ({
+    label,
+    command: `nightshift undrain ${hypervisor}${flags}`,
+    path: withQuery('/do/undrain', { hypervisor, job: DRAIN_JOB }),
+  });
+  const end = undrain('Check and enable it now');
+  if (state !== NEEDS_ATTENTION)
+    return {
+      key: 'next',
+      items: [{ text: '', actions: [end, undrain('Change the end time', ' --at TIME')] }],
+    };
+  const accept = undrain('Accept changed devices or units', ' --accept-changes');
+  const item = { text: toSentences(problem ?? ''), actions: until === null ? [end, accept] : [end] };
+  return { key: 'attention', state, items: [item] };
+}
+
+export function describeReminder(maintenance: Maintenance, zone: string): StructuredReport {
+  const { hypervisor, until } = maintenance;
+  return {
+    ...describeMaintenance(maintenance, zone),
+    headline: `Reminder: ${hypervisor} will be checked and enabled on ${formatText(describeEnd(until), zone)}.`,
+  };
+}
+
+function describeEnd(until: EpochMs | null): ReportText {
+  return until === null ? 'the commands have finished' : [{ at: toIso(until) }];
+}

@@ -1,0 +1,130 @@
+/** Decides whether a hypervisor can be drained for a maintenance, and what that does to its servers. Changes nothing. */
+
+import { joinClauses } from '../../../../../common/text/sentence.ts';
+import type { StepScope } from '../../../../../core/context.ts';
+import type { Fleet } from '../../../../openstack/fleet/cloud.ts';
+import { type DrainEffect, effectsOn } from '../../../drain/drain-effects.ts';
+import type { DetectedRole } from '../../../names/roles.ts';
+import type { MaintenanceContext } from '../../../options/maintenance-options.ts';
+import { asPlan, checkOwnDrain } from '../../../planner/check-drain.ts';
+import type { Exclusions } from '../../../planner/exclusions.ts';
+import type { RebootPlan } from '../../../planner/reboot-plan.ts';
+import { readExclusions } from '../../../planner/steps/read-exclusions.ts';
+import type { Maintenance } from '../../../tables/maintenances.ts';
+import type { RebootNeed } from '../../../tables/reboot-need.ts';
+import { askNeed } from '../../../updates/reboot-need/steps/ask-need.ts';
+import { readInputForOne } from '../../steps/readiness/read-input-for-one.ts';
+import { checkReadiness } from '../../steps/readiness/readiness.ts';
+import {
+  whyLimited,
+  whyNoTime,
+  whyNotAllMoved,
+  whyStopIsRefused,
+  whyUnavailable,
+} from './maintenance-refusals.ts';
+
+type DrainPreview = {
+  /** The hypervisor's entry in a plan, from which the mails to owners are written. */
+  readonly campaign: RebootPlan;
+  readonly effects: readonly DrainEffect[];
+};
+
+export type PossibleMaintenance = DrainPreview & {
+  readonly bootId: string;
+  readonly drainSeconds: number;
+  readonly roles?: readonly DetectedRole[] | undefined;
+};
+
+/** Journals store the reason for the refusal as `held`. */
+type RefusedMaintenance = DrainPreview & { readonly held: string };
+
+export type MaintenancePlan = PossibleMaintenance | RefusedMaintenance;
+
+export function refuse<Plan extends DrainPreview>(plan: Plan, why: string): Plan & RefusedMaintenance {
+  return { ...plan, held: why };
+}
+
+export function isRefused(plan: MaintenancePlan): plan is RefusedMaintenance {
+  return 'held' in plan;
+}
+
+/** For use inside a step. */
+export async function planMaintenance(
+  ctx: MaintenanceContext,
+  maintenance: Maintenance,
+  scope: StepScope,
+): Promise<MaintenancePlan> {
+  const { hypervisor: name } = maintenance;
+  // A maintenance reboots nothing, so the right to reboot is not checked.
+  const settings = { ...ctx.options, reboot: undefined };
+  const need = await checkReadiness(ctx, scope, {
+    name,
+    need: await readNeedForMaintenance(ctx, name, scope),
+    settings,
+  });
+  const fleet = asTakenOver(await ctx.cloud.trackedFleet([name]), name, ctx.takenOver);
+  const servers = fleet.servers.filter(({ hypervisor }) => hypervisor === name);
+  const exclusions = await readOthersExclusions(ctx, scope);
+  // An unarmed job still shows what it would do.
+  const isUnarmedDryRun = !ctx.acting && ctx.armed === false;
+  const armed = isUnarmedDryRun ? true : ctx.armed;
+  // Breakers of single kernels do not apply, because no kernel is booted.
+  const subject = { name, armed, need, fleet, exclusions: { ...exclusions, breakers: {} } };
+  const drain = checkOwnDrain(await readInputForOne(ctx, subject, scope), name);
+  const projects = await ctx.cloud.projectNames([...new Set(servers.map(({ projectId }) => projectId))]);
+  const preview = { campaign: asPlan(drain), effects: effectsOn(servers, ctx.options, projects) };
+
+  const refusal =
+    whyUnavailable(fleet, maintenance, servers) ??
+    whyStopIsRefused(ctx, servers) ??
+    whyNotAllMoved(ctx, servers);
+  // Owners get no notice of a stop that will not happen.
+  if (refusal !== undefined)
+    return refuse({ ...preview, campaign: { ...preview.campaign, held: [] } }, refusal);
+  if (drain.kind === 'obstructed') return refuse(preview, drain.entry.why);
+  // A campaign would wait for the servers that cannot be moved, which can take weeks. A maintenance is wanted now.
+  if (drain.kind === 'must-wait')
+    return refuse(
+      preview,
+      joinClauses(drain.entry.why, 'Arrange a shutdown with the owners, then try again'),
+    );
+  if (need.need === 'unclear') return refuse(preview, need.why);
+
+  const { drainSeconds } = drain.entry;
+  const whyPostponed =
+    whyLimited(ctx, name, { fleet, exclusions }) ??
+    whyNoTime(ctx, maintenance, scope.now(), drainSeconds * 1000);
+  if (whyPostponed !== undefined) return refuse(preview, whyPostponed);
+  return { ...preview, bootId: need.bootId, drainSeconds, roles: need.roles };
+}
+
+/**
+ * The fleet as `checkOwnDrain` should see it: the operator's own reason no longer keeps the hypervisor from being
+ * drained.
+ */
+function asTakenOver(fleet: Fleet, name: string, takenOver: string | undefined): Fleet {
+  const hypervisors = fleet.hypervisors.map((hypervisor) => {
+    const { disabled, ...enabled } = hypervisor;
+    return hypervisor.name === name && disabled === takenOver ? enabled : hypervisor;
+  });
+  return { ...fleet, hypervisors };
+}
+
+/** The host must answer under its own name. Its next kernel does not matter, because nothing reboots it. */
+async function readNeedForMaintenance(
+  ctx: MaintenanceContext,
+  name: string,
+  { signal }: StepScope,
+): Promise<RebootNeed> {
+  const need = await askNeed(ctx, name, { nextKernel: 'uname -r' }, { signal });
+  return need.need === 'unclear' ? need : { ...need, need: 'yes', why: 'maintenance' };
+}
+
+/** People are not held back by their own claims. */
+async function readOthersExclusions(ctx: MaintenanceContext, scope: StepScope): Promise<Exclusions> {
+  const exclusions = { ...(await readExclusions(ctx, scope)), zone: ctx.zone };
+  const { kind, by } = ctx.trigger;
+  if (kind === 'run' || kind === 'cron') return exclusions;
+  const claims = Object.entries(exclusions.claims).filter(([, claim]) => claim.by !== by);
+  return { ...exclusions, claims: Object.fromEntries(claims) };
+}

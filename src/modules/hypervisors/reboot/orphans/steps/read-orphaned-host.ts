@@ -1,0 +1,116 @@
+/** Reads what a lost or killed run has left behind on one hypervisor, and the present state of that hypervisor. */
+
+import { PermanentError } from '../../../../../common/errors.ts';
+import { rootJobOf } from '../../../../../common/run-names.ts';
+import type { Context } from '../../../../../core/context.ts';
+import { ORPHANS } from '../../../../../core/engine/runs/orphan.ts';
+import { noneWithoutCloud } from '../../../../openstack/fleet/no-cloud.ts';
+import { ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
+import type { MovedServer } from '../../../names/moved-server.ts';
+import { configuredRules, type HypervisorRules, parseStoredRules } from '../../../options/site-rules.ts';
+import { describeDisabled, runIdInReason } from '../../../tables/disable-reason.ts';
+import { listOrphanedChanges, type OrphanedChange } from '../../../tables/hand-back.ts';
+
+export interface OrphanedHost {
+  /** The changes that the lost run has not undone. */
+  readonly orphans: readonly OrphanedChange[];
+  /** The configured options of campaigns, which say how a host is checked. */
+  readonly rules: HypervisorRules;
+  readonly state: { readonly kind: 'only-roles-prepared' } | DrainedState;
+}
+
+export interface DrainedState {
+  readonly kind: 'drained';
+  /** Absent if somebody has enabled the hypervisor. */
+  readonly disableReason: string | undefined;
+  readonly serviceId: string;
+  readonly agents: readonly string[];
+  /** Servers that the lost run may still be migrating. */
+  readonly moving: readonly MovedServer[];
+}
+
+/** An `OrphanedHost` as journals store it. `orphans` and `rules` are JSON. */
+type StoredHost = {
+  readonly orphans: string;
+  readonly rules: string;
+  readonly reason: string | null;
+  readonly serviceId: string | null;
+  readonly agents: readonly string[];
+  readonly moving: readonly MovedServer[];
+};
+
+export async function readOrphanedHost(ctx: Context<unknown>, name: string): Promise<OrphanedHost> {
+  const { orphans, rules, reason, serviceId, agents, moving } = await readInStep(ctx, name);
+  return {
+    orphans: JSON.parse(orphans) as OrphanedChange[],
+    rules: parseStoredRules(rules),
+    state:
+      serviceId === null
+        ? { kind: 'only-roles-prepared' }
+        : { kind: 'drained', disableReason: reason ?? undefined, serviceId, agents, moving },
+  };
+}
+
+function readInStep(ctx: Context<unknown>, name: string): Promise<StoredHost> {
+  return ctx.step<StoredHost>('find the orphans', { effect: 'read' }, async ({ table }) => {
+    const rows = await table(ORPHANS).all();
+    const orphans = listOrphanedChanges(rows.values()).filter(({ hypervisor }) => hypervisor === name);
+    if (orphans.length === 0)
+      throw new PermanentError(
+        `no lost or killed run has left changes on ${name}. To list the orphaned hypervisors, run: nightshift orphan list`,
+      );
+    const rules = JSON.stringify(configuredRules(ctx));
+    if (await wasNeverDrained(ctx, name, orphans))
+      return {
+        orphans: JSON.stringify(orphans),
+        rules,
+        reason: null,
+        serviceId: null,
+        agents: [],
+        moving: [],
+      };
+    const { id: serviceId, disabled } = await ctx.cloud.service(name);
+    // Whoever has it now may be about to switch it off, so no server is started and no precaution is undone.
+    if (disabled !== undefined && orphans.every(({ run }) => run !== runIdInReason(disabled)))
+      throw new PermanentError(`nothing was changed, because ${name} is now ${describeDisabled(disabled)}`);
+    const { servers } = await ctx.cloud.occupancy(name);
+    return {
+      orphans: JSON.stringify(await Promise.all(orphans.map((orphan) => withActionBeforeStop(ctx, orphan)))),
+      rules,
+      reason: disabled ?? null,
+      serviceId,
+      // Which agents were alive before is not known any more, so all of them must be.
+      agents: (await ctx.cloud.agents(name)).map(({ binary }) => binary),
+      moving: servers
+        .filter(({ task }) => task === 'migrating')
+        .map((server) => ({ id: server.id, name: server.name, by: 'live', action: null })),
+    };
+  });
+}
+
+/** `roll-services` only prepares roles, and only on machines that Nova does not know or an operator has disabled. */
+async function wasNeverDrained(
+  { cloud }: Context<unknown>,
+  name: string,
+  orphans: readonly OrphanedChange[],
+): Promise<boolean> {
+  if (orphans.some(({ hold: change }) => change.kind !== 'role')) return false;
+  if (orphans.every(({ run }) => rootJobOf(run) === ROLL_SERVICES_JOB)) return true;
+  return (await cloud.hypervisors().catch(noneWithoutCloud)).every((hypervisor) => hypervisor.name !== name);
+}
+
+/**
+ * A stopped server is started only if nobody else has acted on it since, which needs the id of its last action before
+ * the stop. If the file lacks that id, it is taken from Nova, where only the newest action can be our stop.
+ */
+async function withActionBeforeStop(
+  { cloud }: Context<unknown>,
+  orphan: OrphanedChange,
+): Promise<OrphanedChange> {
+  const { hold: change } = orphan;
+  if (change.kind !== 'stopped server' || change.action !== undefined) return orphan;
+  if ((await cloud.server(change.id)) === undefined) return orphan;
+  const [newest, before] = await cloud.actions(change.id);
+  const action = newest?.ours && newest.action === 'stop' ? before : newest;
+  return { ...orphan, hold: { ...change, action: action?.id ?? null } };
+}

@@ -1,0 +1,140 @@
+/**
+ * Checks a hypervisor whose run was lost or killed, undoes the changes of that run, and enables it. Each such change is
+ * an "orphan", and is known from the hand-back file that the run wrote before making it. A freeze does not stop this.
+ */
+
+import { PermanentError } from '../../../../../common/errors.ts';
+import { asSentence, joinClauses } from '../../../../../common/text/sentence.ts';
+import { HOUR_MS } from '../../../../../common/time/duration.ts';
+import type { Context } from '../../../../../core/context.ts';
+import { ORPHANS } from '../../../../../core/engine/runs/orphan.ts';
+import { describeOrphanedChange } from '../../../../../core/orphans/describe-orphans.ts';
+import { startAllAgain } from '../../../drain/stop-and-start/steps/start-again.ts';
+import { assertServersUnharmed } from '../../../machine/compute-service/steps/assert-unharmed.ts';
+import { enableInNova } from '../../../machine/compute-service/steps/disable-and-enable.ts';
+import { askBoot } from '../../../machine/probes/steps/ask-host.ts';
+import { RolePrecautions } from '../../../machine/roles/steps/role-precautions.ts';
+import { ReleasedTo } from '../../../names/released-to.ts';
+import { Verdict } from '../../../names/verdict.ts';
+import type { HypervisorRules } from '../../../options/site-rules.ts';
+import { ownReason } from '../../../tables/disable-reason.ts';
+import type { OrphanedChange } from '../../../tables/hand-back.ts';
+import type { ExpectedHost } from '../../boot-checks/post-reboot-checks.ts';
+import { verifyHost } from '../../boot-checks/steps/verify-host.ts';
+import { endSilences } from '../../hold-off/steps/silences.ts';
+import { undoHoldOffCommand } from '../../hold-off/steps/undo-hold-off.ts';
+import { type DrainedState, readOrphanedHost } from './read-orphaned-host.ts';
+
+type Ctx = Context<HypervisorRules> & { readonly disableReason: string };
+
+export async function returnOrphan(jobCtx: Context<unknown>, name: string): Promise<void> {
+  if (jobCtx.acting) await jobCtx.lease(`hypervisor ${name}`, 'it is returning the hypervisor to service');
+  const { orphans, rules, state } = await readOrphanedHost(jobCtx, name);
+  const reasonInNova = state.kind === 'drained' ? state.disableReason : undefined;
+  const writtenBy = orphans.map(({ run }) => run);
+  // From here on, this run stands in for the lost ones.
+  const ctx: Ctx = {
+    ...jobCtx,
+    options: rules,
+    disableReason: reasonInNova ?? ownReason(jobCtx),
+    handback: { ...jobCtx.handback, clear: (subject) => jobCtx.handback.clear(subject, { writtenBy }) },
+  };
+  const items = orphans.map((orphan) => ({ text: describeOrphanedChange(orphan) }));
+  if (!ctx.acting)
+    return ctx.report({
+      headline: `${name} would be checked and returned to service.`,
+      sections: [{ key: 'orphans', title: 'Changes to undo', items }],
+    });
+
+  const sections = [{ key: 'orphans', title: 'Changes that were undone', items }];
+  if (state.kind === 'only-roles-prepared') {
+    await restoreRoles(ctx, name, orphans);
+    await closeOrphans(ctx, orphans);
+    return ctx.report({ headline: `The roles of ${name} have recovered.`, sections });
+  }
+
+  const why = await checkAndEnable(ctx, name, orphans, state);
+  ctx.note({ subject: `hypervisor ${name}`, verdict: Verdict.returnedToService, why });
+  ctx.report({ headline: `${name} is back in service. ${asSentence(why)}`, sections });
+}
+
+/** Returns a clause about the checks. Throws a permanent error if the hypervisor stays disabled. */
+async function checkAndEnable(
+  ctx: Ctx,
+  name: string,
+  orphans: readonly OrphanedChange[],
+  { serviceId, agents, moving }: DrainedState,
+): Promise<string> {
+  const { pollMs } = ctx.options;
+  await ctx.step('wait for migrations', { effect: 'read', timeoutMs: HOUR_MS }, (scope) =>
+    assertServersUnharmed(ctx, { moved: moving, pollMs }, scope),
+  );
+  const expected = (await expectedByLostRun(ctx, name, orphans)) ?? { serviceId, agents };
+  const checks = await verifyHost(ctx, name, expected, { key: `check ${name}` });
+  await restoreRoles(ctx, name, orphans);
+  for (const orphan of orphans) await undoOrphan(ctx, orphan);
+  const enabling = await enableInNova(ctx, name, { moved: [], reason: ctx.disableReason, pollMs });
+  await closeOrphans(ctx, orphans);
+  if (enabling.to !== ReleasedTo.service)
+    throw new PermanentError(
+      joinClauses(
+        `${name} was not enabled, because somebody changed it in Nova during the checks`,
+        `It is ${enabling.why}`,
+      ),
+    );
+  return `all ${checks.length} checks passed`;
+}
+
+async function closeOrphans(ctx: Ctx, orphans: readonly OrphanedChange[]): Promise<void> {
+  await ctx.step('close the orphans', { effect: 'idempotent' }, async ({ table }) => {
+    for (const { id } of orphans) {
+      const row = await table(ORPHANS).get(id);
+      if (row !== undefined) table(ORPHANS).set(id, { ...row, undone: true });
+    }
+  });
+}
+
+/** Undefined if the run was lost before it could change the host. A reboot that never happened is not waited for. */
+async function expectedByLostRun(
+  ctx: Ctx,
+  name: string,
+  orphans: readonly OrphanedChange[],
+): Promise<ExpectedHost | undefined> {
+  const [recorded] = orphans.flatMap(({ hold: change }) =>
+    change.kind === 'disabled' ? [change.expected] : [],
+  );
+  const expected = recorded as ExpectedHost | undefined;
+  if (expected?.bootId === undefined) return expected;
+  const { bootId, next: _, ...withoutReboot } = expected;
+  const isSameBoot = await ctx.step(`boot of ${name}`, { effect: 'read' }, async ({ signal }) => {
+    const boot = await askBoot(ctx, name, signal);
+    return !('away' in boot) && boot.bootId === bootId;
+  });
+  return isSameBoot ? withoutReboot : expected;
+}
+
+async function restoreRoles(ctx: Ctx, name: string, orphans: readonly OrphanedChange[]): Promise<void> {
+  const prepared = orphans.flatMap(({ hold: change }) =>
+    change.kind === 'role' ? [[change.role, change.state] as const] : [],
+  );
+  const roles = RolePrecautions.adopt(ctx, name, new Map(prepared));
+  const error = (await roles.awaitRecovery()) ?? (await roles.release())[0];
+  if (error !== undefined) throw error;
+}
+
+async function undoOrphan(ctx: Ctx, { hypervisor, hold: change, run }: OrphanedChange): Promise<void> {
+  switch (change.kind) {
+    // Roles are restored first, and the hypervisor is enabled last.
+    case 'role':
+    case 'disabled':
+      return;
+    case 'silences':
+      return endSilences(ctx, hypervisor, run);
+    case 'site command':
+      return undoHoldOffCommand(ctx, hypervisor, change.command);
+    case 'stopped server': {
+      const error = await startAllAgain(ctx, hypervisor, [{ action: null, ...change, by: 'stop' }], run);
+      if (error !== undefined) throw error;
+    }
+  }
+}

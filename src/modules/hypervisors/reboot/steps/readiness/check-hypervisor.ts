@@ -1,0 +1,173 @@
+/** Last check of a hypervisor before anything is done to it, to confirm that the plan still holds. */
+
+import { joinClauses } from '../../../../../common/text/sentence.ts';
+import type { StepScope } from '../../../../../core/context.ts';
+import { tryStep } from '../../../../../core/steps/try-step.ts';
+import type { Fleet } from '../../../../openstack/fleet/cloud.ts';
+import type { ObstacleCode } from '../../../names/obstacle.ts';
+import { loadReason } from '../../../names/reason.ts';
+import {
+  type Agreements,
+  byNotice,
+  decideDrain,
+  withGroupTies,
+} from '../../../obstacles/servers/drain-policy.ts';
+import { roomRules } from '../../../options/capacity-options.ts';
+import type { RebootSettings } from '../../../options/reboot-options.ts';
+import { readSiteRules } from '../../../options/site-rules.ts';
+import { readPendingReboots } from '../../../outlook/fleet/steps/read-needs.ts';
+import { checkOwnDrain } from '../../../planner/check-drain.ts';
+import { type Exclusions, whyAllStopped } from '../../../planner/exclusions.ts';
+import { type LastResort, serversToNotify } from '../../../planner/reboot-plan.ts';
+import { readExclusions } from '../../../planner/steps/read-exclusions.ts';
+import { findNeedAgain } from '../../../updates/reboot-need/steps/find-need.ts';
+import { readBaseline } from '../../boot-checks/steps/reboot-baseline.ts';
+import type { RebootWork } from '../reboot-work.ts';
+import {
+  type HypervisorCheck,
+  loadCheck,
+  type MustWait,
+  type ReadyToDrain,
+  storeCheck,
+} from './check-result.ts';
+import { readInputForOne } from './read-input-for-one.ts';
+import { readLastResort } from './read-last-resort.ts';
+import { checkReadiness } from './readiness.ts';
+
+const CHECK_TIMEOUT_MS = 5 * 60_000;
+/** Age up to which a check need not be repeated. */
+const FRESH_MS = 60_000;
+
+/**
+ * Checks on fresh data that this hypervisor may still be drained, because earlier drains have changed the cloud. That
+ * this run has disabled the hypervisor is no obstacle.
+ */
+export async function checkHypervisor(
+  work: RebootWork,
+  { key = `look at ${work.name}`, agreed }: { readonly key?: string; readonly agreed?: Agreements } = {},
+): Promise<HypervisorCheck> {
+  const { ctx } = work;
+  const label = `Check whether ${work.name} can be rebooted`;
+  const options = { effect: 'read', timeoutMs: CHECK_TIMEOUT_MS, label } as const;
+  const step = await tryStep(() =>
+    ctx.step(key, options, async (scope) => storeCheck(await examineHypervisor(work, scope, agreed))),
+  );
+  if (!step.ok)
+    return obstructed(joinClauses('the hypervisor could not be checked', step.error.message), 'step-failed');
+
+  const check = loadCheck(step.value);
+  if (check.kind === 'must-wait' && !ctx.options.wait) return obstructed(check.why);
+  // Journals of older versions do not repeat the agreements.
+  return check.kind === 'ready' ? { ...check, agreed: check.agreed ?? agreed } : check;
+}
+
+/**
+ * Returns why an earlier check no longer holds, or undefined if it does. Call it in the first step that changes
+ * anything, because the run may have waited for other drains or for the end of a freeze.
+ */
+export async function whyChangedSince(
+  work: RebootWork,
+  { check, checkedAt }: { readonly check: ReadyToDrain | MustWait; readonly checkedAt: Date },
+  scope: StepScope,
+): Promise<string | undefined> {
+  if (scope.now().getTime() - checkedAt.getTime() < FRESH_MS) return undefined;
+  const current = await examineHypervisor(work, scope);
+  if (current.kind === 'obstructed') return current.obstacle.facts.finding;
+  if (current.kind === 'no-reboot-needed') return current.why;
+  if (current.kind === 'must-wait' && check.kind === 'ready') return current.why;
+  const isSameBoot = check.before === undefined || check.before.bootId === current.before?.bootId;
+  return isSameBoot ? undefined : 'the host has rebooted since it was checked';
+}
+
+async function examineHypervisor(
+  work: RebootWork,
+  scope: StepScope,
+  earlierAgreements?: Agreements,
+): Promise<HypervisorCheck> {
+  const { ctx, name } = work;
+  const settings = ctx.options;
+  const reported = await findNeedAgain(ctx, name, scope);
+  const need = await checkReadiness(ctx, scope, { name, need: reported, settings });
+  if (need.need === 'no') return { kind: 'no-reboot-needed', why: need.why };
+
+  const fleet = await ctx.cloud.trackedFleet([name]);
+  const exclusions = await relevantExclusions(ctx, scope);
+  const allStopped = whyAllStopped(exclusions);
+  if (allStopped !== undefined) return obstructed(allStopped);
+
+  const agreed = earlierAgreements && withoutMovable(earlierAgreements, fleet, ctx.options);
+  const room = await readRoomRules(work, scope);
+  const lastResort = await readAnnouncedRestarts(work, scope, fleet);
+  const subject = { name, need, fleet, exclusions, armed: ctx.armed, agreed, lastResort, ...room };
+  const drain = checkOwnDrain(await readInputForOne(ctx, subject, scope), name);
+
+  const errors = fleet.servers.filter(
+    ({ hypervisor, status }) => hypervisor === name && status === 'ERROR',
+  ).length;
+  if (drain.kind === 'must-wait') {
+    const before = need.need === 'yes' ? { bootId: need.bootId, next: need.next, errors } : undefined;
+    const { snapshot } = settings;
+    const usesSelectedSnapshot =
+      (snapshot !== undefined && snapshot === readSiteRules(ctx).snapshot) || undefined;
+    return { kind: 'must-wait', why: drain.entry.why, need: need.why, before, usesSelectedSnapshot };
+  }
+  if (drain.kind === 'obstructed') {
+    const { why, lacksRoom } = drain.entry;
+    return {
+      ...obstructed(why, lacksRoom ? 'no-room' : undefined),
+      unnotified: serversToNotify(drain.entry),
+    };
+  }
+  if (need.need === 'unclear') return obstructed(need.why);
+
+  const planned = drain.entry;
+  return {
+    kind: 'ready',
+    before: await readBaseline(work, { need, planned, errors, exclusions }),
+    agreed: planned.restarts === undefined ? agreed : byNotice(planned.restarts),
+    avoid: ctx.options.wait ? room.avoid : undefined,
+  };
+}
+
+function obstructed(why: string, code?: ObstacleCode) {
+  return { kind: 'obstructed', obstacle: loadReason({ why, code }) } as const;
+}
+
+/** Where the servers should not go, and how many other servers may move to make room for them. */
+async function readRoomRules({ ctx, name }: RebootWork, scope: StepScope) {
+  const { assigned, makeRoom, wait: mayWait } = ctx.options;
+  // Servers should not move to hypervisors that still need a reboot. A campaign passes those in `avoid`, but a run that
+  // waits for servers goes on days after its campaign, so it reads the current list.
+  const pending = mayWait ? (await readPendingReboots(scope)).filter((other) => other !== name) : [];
+  const avoid = [...new Set([...ctx.options.avoid, ...pending])];
+  // A parallel drain makes only the moves that its campaign has checked.
+  const isParallelDrain = assigned !== undefined;
+  return { makeRoom: isParallelDrain ? 0 : makeRoom, avoid };
+}
+
+/** Undefined unless a campaign has already announced restarts (the last resort) on this hypervisor. */
+async function readAnnouncedRestarts(
+  { ctx, name }: RebootWork,
+  scope: StepScope,
+  fleet: Fleet,
+): Promise<LastResort | undefined> {
+  const { owners, wait } = ctx.options;
+  const servers = fleet.servers.filter(({ hypervisor }) => hypervisor === name);
+  const lastResort = wait ? undefined : await readLastResort(ctx, scope, { owners, servers });
+  if (lastResort === undefined || Object.keys(lastResort.statuses).length === 0) return undefined;
+  return { ...lastResort, announcedOn: name };
+}
+
+/** A server that can be live-migrated by now, for example because it has been unlocked, is not stopped. */
+function withoutMovable(agreed: Agreements, fleet: Fleet, settings: RebootSettings): Agreements {
+  const policy = withGroupTies(settings, fleet, roomRules(settings).reach);
+  const isMovable = (id: string) =>
+    fleet.servers.some((server) => server.id === id && decideDrain(server, policy).does === 'live');
+  return Object.fromEntries(Object.entries(agreed).filter(([id]) => !isMovable(id)));
+}
+
+/** Breakers and futile reboots do not apply when a person has named this one hypervisor. */
+async function relevantExclusions(ctx: RebootWork['ctx'], scope: StepScope): Promise<Exclusions> {
+  const exclusions = await readExclusions(ctx, scope);
+  return ctx.options.askedBy === 'person' ? { ...exclusions, breakers: {}, futileReboots: {} } : exclusions;
+}

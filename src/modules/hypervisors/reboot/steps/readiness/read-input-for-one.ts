@@ -1,0 +1,71 @@
+/** Reads what `checkOwnDrain` needs in order to judge a single hypervisor. For use inside a step. */
+
+import type { Clients, Context, StepScope } from '../../../../../core/context.ts';
+import { withCandidates } from '../../../../openstack/fleet/candidates.ts';
+import type { Fleet } from '../../../../openstack/fleet/cloud.ts';
+import { findAboveCapacity } from '../../../drain/steps/find-undrainable.ts';
+import { readDevicesIfNeeded } from '../../../drain/targets/steps/cold-targets.ts';
+import { readReservations } from '../../../machine/compute-service/steps/reserve.ts';
+import { readNoticesSoFar } from '../../../notices/steps/read-notices.ts';
+import type { Agreements } from '../../../obstacles/servers/drain-policy.ts';
+import { roomRules } from '../../../options/capacity-options.ts';
+import type { RebootSettings } from '../../../options/reboot-options.ts';
+import type { Exclusions } from '../../../planner/exclusions.ts';
+import type { DrainCheckInput } from '../../../planner/reboot-plan.ts';
+import { NO_START_LIMITS } from '../../../planner/start-limits.ts';
+import { BANDWIDTH } from '../../../tables/bandwidth.ts';
+import { rebootReason } from '../../../tables/disable-reason.ts';
+import type { RebootNeed } from '../../../tables/reboot-need.ts';
+import type { Reservations } from '../../../tables/reservations.ts';
+
+interface SingleReboot extends Partial<Pick<DrainCheckInput, 'makeRoom' | 'avoid' | 'lastResort'>> {
+  readonly name: string;
+  readonly need: RebootNeed;
+  readonly fleet: Fleet;
+  readonly exclusions: Exclusions;
+  readonly armed: Clients['armed'];
+  readonly agreed?: Agreements;
+}
+
+export async function readInputForOne(
+  ctx: Context<RebootSettings>,
+  { name, need, fleet, exclusions, armed, agreed, ...rest }: SingleReboot,
+  scope: StepScope,
+): Promise<DrainCheckInput> {
+  const { mbPerSecond } = ctx.options;
+  const policy = { ...ctx.options, agreed };
+  const measured = Object.fromEntries(await scope.table(BANDWIDTH).all());
+  const servers = fleet.servers.filter(({ hypervisor }) => hypervisor === name);
+  return {
+    urgencies: {},
+    makeRoom: 0,
+    avoid: [],
+    ...rest,
+    // These matter only when a campaign chooses among hypervisors.
+    startLimits: NO_START_LIMITS,
+
+    lifetimes: {},
+    waiting: {},
+    fleet: await withCandidates(ctx.cloud, fleet, ({ hypervisor }) => hypervisor === name),
+    needs: { [name]: need },
+    armed,
+
+    mbPerSecond,
+    measured,
+
+    ownDisableReason: rebootReason(ctx.runId),
+    // Other reserved hypervisors cannot take guests yet.
+    reserved: keepOwnReservation(await readReservations(scope), name),
+    exclusions,
+    room: roomRules(ctx.options),
+    policy,
+    undrainable: await findAboveCapacity(ctx, scope, { fleet, policy, isWanted: (host) => host === name }),
+    notice: await readNoticesSoFar(ctx.options, scope),
+    devices: await readDevicesIfNeeded(ctx.cloud, servers, policy),
+  };
+}
+
+function keepOwnReservation(reservations: Reservations, name: string): Reservations {
+  const own = reservations[name];
+  return own === undefined ? {} : { [name]: own };
+}

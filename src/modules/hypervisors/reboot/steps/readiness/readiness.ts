@@ -1,0 +1,163 @@
+/**
+ * Whether a machine may go down, be it a hypervisor or a controller. Fleet checks, `check-config --connect`, the start
+ * of a drain and the moment before a reboot all ask here, and an unknown answer always blocks. For use inside a step.
+ *
+ * The answer is stored in the machine's `RebootNeed`. A failed check turns the need 'yes' into 'unclear' with `unfit`
+ * set, and a role that objects sets `blockedByRole`. `whyNotReady` reads both.
+ */
+
+import { mapWithLimit } from '../../../../../common/concurrency-limit.ts';
+import { joinClauses } from '../../../../../common/text/sentence.ts';
+import type { Clients, Context, StepScope } from '../../../../../core/context.ts';
+import type { Host } from '../../../../../core/hosts/host.ts';
+import { withOneLogin } from '../../../../../core/hosts/one-login.ts';
+import { isAtRest } from '../../../machine/is-empty.ts';
+import { askGuests, whyOf } from '../../../machine/probes/steps/ask-host.ts';
+import { askState, type StateSettings } from '../../../machine/probes/steps/ask-state.ts';
+import { assessRoles, type RoleOptions, whyNewRole } from '../../../machine/roles/steps/assess-roles.ts';
+import type { RolePrecautions } from '../../../machine/roles/steps/role-precautions.ts';
+import type { CheckScope } from '../../../names/check-scope.ts';
+import type { NeedSettings } from '../../../options/need-options.ts';
+import { REBOOT_COMMAND as DEFAULT_REBOOT_COMMAND } from '../../../options/reboot-options.ts';
+import type { RebootNeed } from '../../../tables/reboot-need.ts';
+import { askRightToInstall, askRightToReboot } from '../../../updates/install/steps/ask-rights.ts';
+import { type PlannedBoot, whyNextBootIsUnsafe } from '../../../updates/reboot-need/steps/check-next-boot.ts';
+import { findNeed } from '../../../updates/reboot-need/steps/find-need.ts';
+
+export interface ReadinessSettings extends NeedSettings, RoleOptions, StateSettings {
+  readonly listDomains: string;
+}
+
+interface Examination {
+  readonly names: readonly string[];
+  readonly settings: ReadinessSettings;
+  /** The machines whose package lists are refreshed first. */
+  readonly refreshed?: ReadonlySet<string>;
+}
+
+const AT_ONCE = 16;
+
+/** Returns the need of each machine, by name. */
+export async function examineMachines(
+  ctx: Clients,
+  scope: CheckScope,
+  { names, settings, refreshed }: Examination,
+): Promise<Record<string, RebootNeed>> {
+  const needs = await mapWithLimit(names, AT_ONCE, (name) =>
+    withOneLogin(async () => {
+      const need = await findNeed(ctx, name, scope, { settings, refresh: refreshed?.has(name) });
+      return [name, await checkPrerequisites(ctx, scope, { name, need, settings })] as const;
+    }),
+  );
+  return assessRoles(ctx, scope, Object.fromEntries(needs), settings);
+}
+
+export async function examineMachine(
+  ctx: Context<ReadinessSettings>,
+  scope: CheckScope,
+  name: string,
+): Promise<RebootNeed> {
+  return (await examineMachines(ctx, scope, { names: [name], settings: ctx.options }))[name]!;
+}
+
+interface MachineWithNeed {
+  readonly name: string;
+  readonly need: RebootNeed;
+  readonly settings: ReadinessSettings;
+}
+
+/** Does what `examineMachines` does, for one machine whose need is already known. */
+export async function checkReadiness(
+  ctx: Clients,
+  scope: CheckScope,
+  machine: MachineWithNeed,
+): Promise<RebootNeed> {
+  const { name, settings } = machine;
+  const need = await checkPrerequisites(ctx, scope, machine);
+  return (await assessRoles(ctx, scope, { [name]: need }, settings))[name]!;
+}
+
+export function whyNotReady(need: RebootNeed): string | undefined {
+  return need.need === 'unclear' ? need.why : need.blockedByRole;
+}
+
+interface ImminentBoot extends PlannedBoot {
+  readonly roles: RolePrecautions;
+}
+
+/**
+ * Asks again once the roles are prepared, because a drain, an update or a wait may have taken hours. The guests are
+ * left to the reboot itself, which looks for them last.
+ */
+export async function whyNotReadyNow(
+  ctx: Context<ReadinessSettings>,
+  scope: StepScope,
+  { roles, ...boot }: ImminentBoot,
+): Promise<string | undefined> {
+  return (
+    (await whyNextBootIsUnsafe(ctx, scope, boot)) ??
+    (await whySudoRefuses(ctx.host(boot.name), { reboot: ctx.options.reboot }, scope.signal)) ??
+    (await whyNewRole(ctx, scope, boot.name, roles.known)) ??
+    roles.whyNotNow(scope)
+  );
+}
+
+/** A machine that is to go down must show its guests, and accept the commands that follow the drain. */
+async function checkPrerequisites(
+  ctx: Clients,
+  { signal }: CheckScope,
+  { name, need, settings }: MachineWithNeed,
+): Promise<RebootNeed> {
+  if (need.need !== 'yes') return need;
+  const { running, bootedAt } = need;
+  const notReady = (why: string): RebootNeed => ({ need: 'unclear', why, unfit: true, running, bootedAt });
+  const guests = await askGuests(ctx, name, settings.listDomains, signal);
+  if (!guests.known) return notReady(guests.why);
+  const { reboot, install, update: ownUpdateCommand } = settings;
+  const usesPackageManager = install !== undefined && ownUpdateCommand === undefined;
+  const willBeUpdated = need.kernelAfterUpdate !== undefined;
+  const willInstall = usesPackageManager && willBeUpdated;
+  const why =
+    (await whySudoRefuses(ctx.host(name), { reboot, willInstall }, signal)) ??
+    (await whyDevicesUnknown(ctx, { name, need, settings }, signal));
+  if (why !== undefined) return notReady(why);
+  return { ...need, guests: Math.max(guests.domains.length, guests.processes) };
+}
+
+/** Tries the site's command `devices`, without which the reboot could not be verified. */
+async function whyDevicesUnknown(
+  ctx: Clients,
+  { name, settings }: MachineWithNeed,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  if (settings.devices === undefined) return undefined;
+  const state = await askState({ ...ctx, options: settings }, name, signal);
+  if (!('unknown' in state)) return undefined;
+  // A command such as nvidia-smi fails while guests have all the devices, and works again after the drain.
+  const { servers } = await ctx.cloud.trackedFleet();
+  const isDeviceInUse = servers.some(
+    (server) => server.hypervisor === name && server.pinned !== undefined && !isAtRest(server),
+  );
+  return isDeviceInUse ? undefined : state.unknown;
+}
+
+async function whySudoRefuses(
+  host: Host,
+  { reboot, willInstall }: { readonly reboot?: string; readonly willInstall?: boolean },
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  try {
+    const rights = [
+      // A site's own command cannot be tested without rebooting the host.
+      reboot === DEFAULT_REBOOT_COMMAND ? await askRightToReboot(host, signal) : undefined,
+      willInstall ? await askRightToInstall(host, signal) : undefined,
+    ];
+    const missing = rights.flatMap((right) => (right?.isAllowed === false ? [right.rule] : []));
+    return missing.length === 0
+      ? undefined
+      : `the SSH user lacks the sudo rule \`NOPASSWD: ${missing.join(', ')}\``;
+  } catch (error) {
+    signal.throwIfAborted();
+    return joinClauses('the sudo rules of the SSH user cannot be read', whyOf(error));
+  }
+}

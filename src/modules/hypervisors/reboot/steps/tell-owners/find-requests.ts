@@ -1,0 +1,116 @@
+/** Finds the owners who can remove an obstacle of a plan, and are due to be asked. For use inside a step. */
+import { DAY_MS, HOUR_MS } from '../../../../../common/time/duration.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import type { Server } from '../../../../openstack/fleet/cloud.ts';
+import { responsibleOwners } from '../../../../openstack/owners/steps/responsible-owners.ts';
+import type { ServerCause } from '../../../names/server-cause.ts';
+import { type EntryToMail, listServer } from '../../../notices/mails/steps/entry-to-mail.ts';
+import { findRemovableCause, needsShutdown } from '../../../obstacles/servers/owner-requests.ts';
+import type { OwnerSettings } from '../../../options/owner-options.ts';
+import { readUrgencies } from '../../../outlook/deadlines/steps/read-urgencies.ts';
+import type { RebootPlan } from '../../../planner/reboot-plan.ts';
+import { NOTICE_RECEIPTS, newsKey, OWNER_NEWS } from '../../../tables/owner-notices.ts';
+
+interface RemovableObstacle {
+  readonly id: string;
+  readonly hypervisor: string;
+  readonly cause: ServerCause['code'];
+  /** Its drain policy says that the owner does not want to be asked. */
+  readonly hasVeto?: boolean;
+}
+
+/** A week, less the hours by which the starts of two campaigns may differ. */
+const REMIND_AFTER_MS = 7 * DAY_MS - 6 * HOUR_MS;
+/** The owner's date leaves room for a weekend, a notice period and a bad night before the hypervisor is due. */
+const RESERVE_MS = 7 * DAY_MS;
+
+/** The servers of waiting hypervisors are left out, because their runs put the same request to their owners. */
+export function listRemovableObstacles({
+  held: leftOut,
+  waits,
+}: Pick<RebootPlan, 'held' | 'waits'>): RemovableObstacle[] {
+  return leftOut.flatMap(({ name: hypervisor, reasons = [] }) =>
+    reasons.flatMap(({ code, facts }): RemovableObstacle[] => {
+      if (code === 'resized-away')
+        return facts.servers
+          .filter(({ to }) => waits.every(({ name }) => name !== to))
+          .map(({ id, isOwnerAsked }) => ({
+            id,
+            hypervisor,
+            cause: 'unconfirmed-resize',
+            hasVeto: !isOwnerAsked,
+          }));
+      if (code !== 'servers-block') return [];
+      return facts.servers.flatMap((server) => {
+        const cause = findRemovableCause(server);
+        return cause === undefined ? [] : [{ id: server.id, hypervisor, cause }];
+      });
+    }),
+  );
+}
+
+/** Without `owners.ask`, the owners are only looked up, so that operators know whom to ask. */
+export async function findRequests(
+  ctx: Context<OwnerSettings>,
+  scope: StepScope,
+  plan: RebootPlan,
+): Promise<EntryToMail[]> {
+  const obstacles = listRemovableObstacles(plan);
+  const now = scope.now().getTime();
+  const toAsk: (RemovableObstacle & { readonly server: Server; readonly isLookupOnly: boolean })[] = [];
+  for (const obstacle of new Map(obstacles.map((one) => [one.id, one])).values()) {
+    const isLookupOnly = ctx.options.owners?.ask !== true || obstacle.hasVeto === true;
+    if (await wasAskedRecently(scope, obstacle, { isLookupOnly })) continue;
+    const server = await ctx.cloud.server(obstacle.id);
+    if (server !== undefined) toAsk.push({ ...obstacle, server, isLookupOnly });
+  }
+  if (toAsk.length === 0) return [];
+
+  const owners = await responsibleOwners(
+    ctx,
+    scope,
+    toAsk.map(({ server }) => server),
+  );
+  const urgencies = await readUrgencies(ctx, scope, plan.deadline);
+  return toAsk.map(({ server, hypervisor, cause, isLookupOnly }) => {
+    const dueAt = urgencies[hypervisor]?.dueAt;
+    const by = dueAt === undefined ? undefined : Math.max(now + DAY_MS, dueAt - RESERVE_MS);
+    return {
+      entry: { kind: 'request', server: listServer(server), cause, by },
+      owner: owners[server.id],
+      work: { kind: 'reboot', hypervisor },
+      isUnsent: isLookupOnly,
+    };
+  });
+}
+
+/** Whether the same request has reached the owner so recently that no reminder is due. */
+async function wasAskedRecently(
+  { table, now }: StepScope,
+  obstacle: RemovableObstacle,
+  { isLookupOnly }: { readonly isLookupOnly: boolean },
+): Promise<boolean> {
+  const last = await table(OWNER_NEWS).get(newsKey('request', obstacle.id));
+  if (last === undefined) return false;
+  const isSameRequest = last.entry.kind === 'request' && last.entry.cause === obstacle.cause;
+  const needsFirstMail = last.isUnsent === true && !isLookupOnly;
+  if (!isSameRequest || needsFirstMail) return false;
+
+  const hadAddress = last.email !== null;
+  const receipt = last.receipt === undefined ? undefined : await table(NOTICE_RECEIPTS).get(last.receipt);
+  const hasArrived = hadAddress && receipt?.state !== 'refused';
+  return hasArrived && now().getTime() - last.at < REMIND_AFTER_MS;
+}
+
+/** Deletes the requests that were met. A request for a shutdown stays until the reboot, after which its owner is told. */
+export async function forgetMetRequests({ table }: StepScope, plan: RebootPlan): Promise<void> {
+  const blocking = new Set(listRemovableObstacles(plan).map(({ id }) => id));
+  const considered = new Set([
+    ...plan.later,
+    ...[...plan.order, ...plan.waits, ...plan.held].map(({ name }) => name),
+  ]);
+  for (const [key, { entry, hypervisor }] of await table(OWNER_NEWS).all()) {
+    if (entry.kind !== 'request' || needsShutdown(entry.cause) || blocking.has(entry.server.id)) continue;
+    if (considered.has(hypervisor)) table(OWNER_NEWS).delete(key);
+  }
+}

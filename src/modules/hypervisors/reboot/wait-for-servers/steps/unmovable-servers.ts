@@ -1,0 +1,120 @@
+/** Finds the servers that cannot be live-migrated off a hypervisor, and for which a run therefore has to wait. */
+import { DAY_MS } from '../../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../../common/time/instant.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import type { Cloud, Server } from '../../../../openstack/fleet/cloud.ts';
+import { findGroupTies, type GroupTies, isHardGroup } from '../../../../openstack/fleet/group-ties.ts';
+import type { TargetSettings } from '../../../drain/migrate-settings.ts';
+import { readColdTargets } from '../../../drain/targets/steps/cold-targets.ts';
+import type { ServerCause } from '../../../names/server-cause.ts';
+import {
+  type DrainDecision,
+  type DrainPolicy,
+  decideDrain,
+  findTie,
+  isAwaited,
+} from '../../../obstacles/servers/drain-policy.ts';
+import { ownPreferenceOf } from '../../../obstacles/servers/drain-preference.ts';
+
+export interface UnmovableServer {
+  readonly server: Server;
+  readonly decision: DrainDecision;
+  /** Why it cannot be live-migrated. */
+  readonly cause: ServerCause;
+  /**
+   * Whether a run waits for the server to end or for its owner to agree to a restart. This is also true if its drain
+   * policy is `stop`, because the owner must be notified first.
+   */
+  readonly needsConsent: boolean;
+}
+
+/** Free devices and the members of server groups, which take lists of the whole cloud to find. */
+type CloudFacts = Pick<DrainPolicy, 'coldTargets' | 'groupTies'>;
+
+interface CachedFacts {
+  /** The run and the servers that the facts were read for, as JSON. */
+  readonly key: string;
+  readonly at: EpochMs;
+  readonly facts: CloudFacts;
+}
+
+/** The latest reading for each hypervisor. A process that has none reads again. */
+const caches = new WeakMap<Cloud, Map<string, CachedFacts>>();
+/** While the servers of a hypervisor do not change, a wait looks at the rest of the cloud once in this many checks. */
+const CHECKS_PER_READING = 12;
+
+/** Works like `readUnmovableServers`, but reuses a recent reading of the rest of the cloud, because a wait checks often. */
+export function pollUnmovableServers(
+  ctx: Context<TargetSettings & { readonly waitPollSeconds: number }>,
+  name: string,
+  { now }: Pick<StepScope, 'now'>,
+): Promise<readonly UnmovableServer[] | undefined> {
+  return readUnmovableServers(ctx, name, {
+    now,
+    maxAgeMs: CHECKS_PER_READING * ctx.options.waitPollSeconds * 1000,
+  });
+}
+
+/** Returns the servers that cannot be live-migrated, or undefined while a cell is down and hides them. */
+export async function readUnmovableServers(
+  ctx: Context<TargetSettings>,
+  name: string,
+  { now, maxAgeMs = 0 }: Pick<StepScope, 'now'> & { readonly maxAgeMs?: number },
+): Promise<readonly UnmovableServer[] | undefined> {
+  const servers: Server[] = [];
+  for (const { id, status } of (await ctx.cloud.occupancy(name)).servers) {
+    if (status === 'UNKNOWN') return undefined;
+    const server = await ctx.cloud.server(id);
+    if (server !== undefined) servers.push(server);
+  }
+  const policy = {
+    ...ctx.options,
+    ...(await readCloudFacts(ctx, name, { servers, at: now().getTime(), maxAgeMs })),
+  };
+  return servers.flatMap((server) => {
+    const cause = findCause(server, policy);
+    if (cause === undefined) return [];
+    const decision = decideDrain(server, policy);
+    return [{ server, decision, cause, needsConsent: decision.does === 'stop' || isAwaited(server, policy) }];
+  });
+}
+
+async function readCloudFacts(
+  ctx: Context<TargetSettings>,
+  name: string,
+  { servers, at, maxAgeMs }: { servers: readonly Server[]; at: EpochMs; maxAgeMs: number },
+): Promise<CloudFacts> {
+  const cache = caches.get(ctx.cloud) ?? new Map<string, CachedFacts>();
+  caches.set(ctx.cloud, cache);
+  const key = JSON.stringify([ctx.runId, servers]);
+  const cached = cache.get(name);
+  if (cached?.key === key && Math.abs(at - cached.at) < maxAgeMs) return cached.facts;
+  const coldTargets = await readColdTargets(ctx, name, servers, ctx.options);
+  const facts = { coldTargets, groupTies: await readGroupTies(ctx, servers) };
+  for (const [hypervisor, reading] of cache) if (at - reading.at > DAY_MS) cache.delete(hypervisor);
+  cache.set(name, { key, at, facts });
+  return facts;
+}
+
+/** Judges the server as if it were idle, so that a snapshot of a locked server does not end the wait. */
+function findCause(found: Server, policy: DrainPolicy): ServerCause | undefined {
+  const server = { ...found, task: undefined };
+  const hasBusyStatus = decideDrain(server, policy).does === 'waits';
+  const idle = hasBusyStatus ? { ...server, status: 'ACTIVE' } : server;
+  const decision = decideDrain(idle, policy);
+  if (decision.does === 'blocks' && decision.isAwaited) return decision.cause;
+  const own = ownPreferenceOf(server);
+  // An owner agrees to a restart by changing the drain policy from `ask` to `stop`. The server still cannot be moved.
+  const hasSaidYes = decision.does === 'stop' && own?.preference === 'stop';
+  return findTie(server, policy) ?? (hasSaidYes ? { code: 'policy-ask', says: own.says } : undefined);
+}
+
+/** Reads the fleet only if owners are asked and one of the servers is in a hard group. */
+async function readGroupTies(
+  { cloud, options }: Context<TargetSettings>,
+  servers: readonly Server[],
+): Promise<GroupTies> {
+  if (!options.owners?.ask) return {};
+  const members = new Set((await cloud.serverGroups()).filter(isHardGroup).flatMap((group) => group.members));
+  return servers.some(({ id }) => members.has(id)) ? findGroupTies(await cloud.trackedFleet(), options) : {};
+}

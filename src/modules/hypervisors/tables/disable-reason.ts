@@ -1,0 +1,109 @@
+/** Reasons under which Nightshift disables hypervisors in Nova, and how they are read back and described. */
+
+import type { Handback } from '../../../core/context.ts';
+import type { Json } from '../../../core/engine/job.ts';
+import { undoInstructionsFor } from './hand-back.ts';
+
+const OWN_PREFIX = 'nightshift ';
+
+/**
+ * The reason under which a run disables a hypervisor to reboot it. It contains the run's id, so it is unique: a run
+ * that reads back exactly its own reason owns the disabled state. Within Nova's 255 characters.
+ */
+export function rebootReason(runId: string): string {
+  return `${OWN_PREFIX}${runId}: reboot for a new kernel`.slice(0, 255);
+}
+
+/** The reason under which a run disables a hypervisor to remove it from the cloud. */
+export function removalReason(runId: string): string {
+  return `${OWN_PREFIX}${runId}: removal from the cloud`.slice(0, 255);
+}
+
+/** The reason under which a run disables a hypervisor for maintenance. Nova's database rejects 4-byte characters. */
+export function maintenanceReason(runId: string, why: string): string {
+  const storableWhy = why.replaceAll(/[\u{10000}-\u{10ffff}]/gu, '?');
+  return `${OWN_PREFIX}${runId}: maintenance: ${storableWhy}`.slice(0, 255);
+}
+
+/** The reason under which a run disables a rebooted hypervisor on which a server was lost. Only an operator enables it. */
+export function lossReason(runId: string): string {
+  return `${OWN_PREFIX}${runId}: a server was lost on it`.slice(0, 255);
+}
+
+export function isLossReason(reason: string): boolean {
+  return reason === lossReason(runIdInReason(reason) ?? '');
+}
+
+/** What the maintenance is for; undefined for any other reason. */
+export function maintenancePurposeInReason(reason: string): string | undefined {
+  return /^nightshift \S+: maintenance: (.*)$/.exec(reason)?.[1];
+}
+
+/** The reason under which this run disables hypervisors: a reboot, unless its context has a `disableReason`. */
+export function ownReason({
+  runId,
+  disableReason,
+}: {
+  readonly runId: string;
+  readonly disableReason?: string;
+}): string {
+  return disableReason ?? rebootReason(runId);
+}
+
+/** Whether Nightshift wrote this reason, for any purpose. */
+export function isOwnReason(reason: string): boolean {
+  return reason.startsWith(OWN_PREFIX);
+}
+
+/** The run that has disabled it for any purpose; undefined if somebody else has. */
+export function runIdInReason(reason: string): string | undefined {
+  return /^nightshift (\S+): /.exec(reason)?.[1];
+}
+
+/** The run that has disabled it for a reboot; undefined for any other reason. */
+export function rebootRunIdInReason(reason: string): string | undefined {
+  const run = runIdInReason(reason);
+  return run !== undefined && rebootReason(run) === reason ? run : undefined;
+}
+
+/** Description of a hypervisor disabled under `reason`, for people. */
+export function describeDisabled(reason: string): string {
+  if (reason === '') return 'disabled by somebody else, who gave no reason';
+  if (!reason.startsWith(OWN_PREFIX)) return `disabled by somebody else: "${reason}"`;
+  const [by] = reason.split(': ');
+  if (isLossReason(reason)) return `disabled because a server was lost on it (by ${by})`;
+  const maintenance = maintenancePurposeInReason(reason);
+  return maintenance === undefined ? `disabled (by ${by})` : `in maintenance: "${maintenance}" (by ${by})`;
+}
+
+/** OpenStack client command that enables a hypervisor, whatever the host name of its service. */
+export function enableCommand(name: string): string {
+  return `openstack compute service set --enable "$(openstack hypervisor show ${name} -f value -c service_host)" nova-compute`;
+}
+
+/** Instructions for undoing by hand that Nightshift has disabled it under `reason`. */
+function enableInstructions(name: string, reason: string, takenOver?: string): readonly string[] {
+  return [
+    `# ${name} is disabled: ${reason}`,
+    ...(takenOver === undefined
+      ? []
+      : [`# Enable it only if it is repaired. An operator had disabled it: ${JSON.stringify(takenOver)}`]),
+    '# If the reason has changed since, do not enable it, but ask the person who changed it.',
+    enableCommand(name),
+  ];
+}
+
+/** Call it before the hypervisor is disabled. */
+export function writeHowToEnable(
+  handback: Handback,
+  name: string,
+  reason: string,
+  { takenOver, expected }: { readonly takenOver?: string; readonly expected?: Json } = {},
+): Promise<void> {
+  const caution =
+    takenOver === undefined
+      ? undefined
+      : `An operator had already disabled this hypervisor before the run: ${takenOver}`;
+  const recovery = { ...undoInstructionsFor(name, { kind: 'disabled', reason, expected }), caution };
+  return handback.write(`hypervisor ${name}`, enableInstructions(name, reason, takenOver), recovery);
+}

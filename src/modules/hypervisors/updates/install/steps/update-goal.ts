@@ -1,0 +1,105 @@
+/** Decides which updates and required fixes a host should get before its reboot. */
+
+import { PermanentError } from '../../../../../common/errors.ts';
+import type { StepScope } from '../../../../../core/context.ts';
+import { UPDATED_HOSTS } from '../../../tables/updates.ts';
+import type { JudgedHost } from '../../package-managers/host-packages.ts';
+import { checkIdlePackages } from '../../reboot-need/steps/check-next-boot.ts';
+import { needsEmptyHost } from '../install-order.ts';
+import type { PlannedInstall } from './install-updates.ts';
+import {
+  type HostToUpdate,
+  LIST_PACKAGES,
+  newestVersions,
+  requirePackages,
+  type UpdateContext,
+  unknownPackagesError,
+} from './list-packages.ts';
+
+export type UpdateGoal = PlannedInstall & {
+  /** The newest installed version of each package that is of interest. */
+  readonly versions: Readonly<Record<string, string>>;
+  /** The required fixes that this reboot is meant to meet. */
+  readonly fixes: readonly string[];
+  /** The kernel that the updates are meant to make the next one. */
+  readonly kernel?: string;
+};
+
+/**
+ * Decides what to install, and which fixes the reboot has to meet. Returns null if there is nothing for Nightshift to
+ * decide. Pass `refresh` if the repositories have just changed.
+ */
+export function setUpdateGoal(
+  ctx: UpdateContext,
+  host: HostToUpdate,
+  { refresh = false } = {},
+): Promise<UpdateGoal | null> {
+  return runGoalStep(ctx, host, { key: `plan the update of ${host.name}`, refresh, hasGuests: false });
+}
+
+/** As `setUpdateGoal`, while servers are still running. Also returns null if the update could disturb them. */
+export function setGoalBesideGuests(ctx: UpdateContext, host: HostToUpdate): Promise<UpdateGoal | null> {
+  const key = `plan the update of ${host.name} before stopping servers`;
+  return runGoalStep(ctx, host, { key, refresh: false, hasGuests: true });
+}
+
+async function runGoalStep(
+  ctx: UpdateContext,
+  { name, bootId, next }: HostToUpdate,
+  { key, refresh, hasGuests }: { key: string; refresh: boolean; hasGuests: boolean },
+): Promise<UpdateGoal | null> {
+  const mayInstall = ctx.options.install !== undefined;
+  const hasRequiredFixes = Object.keys(ctx.fixes ?? {}).length > 0;
+  if (!mayInstall && !hasRequiredFixes) return null;
+  const label = `List the updates and open fixes of ${name}`;
+  return ctx.step<UpdateGoal | null>(key, { ...LIST_PACKAGES, label }, async (scope) => {
+    const mustRefresh = refresh && mayInstall;
+    const check = { name, nextKernel: next, settings: ctx.options, refresh: mustRefresh };
+    const checked = await checkIdlePackages(ctx, scope, check);
+    if (checked.kind === 'unknown' && !mayInstall) return null;
+    if (checked.kind === 'unknown') throw unknownPackagesError(name, checked.why);
+    const { host, plan } = checked;
+    // This happens if a fix is configured before a run is resumed.
+    const hasAlreadyRebooted = host.bootId !== bootId;
+    if (hasAlreadyRebooted) return null;
+    if (mayInstall) assertListsUsable(name, host, { mustRefresh });
+    if (hasGuests && needsEmptyHost(host, plan, ctx.options)) return null;
+
+    const names = plan.selected.map((update) => update.name);
+    const versions = await readVersionsBefore(ctx, scope, { name, next, host, names });
+    if (names.length > 0)
+      scope.table(UPDATED_HOSTS).set(name, { bootId, run: ctx.runId, kernel: plan.kernel ?? next });
+    return {
+      manager: host.manager,
+      updates: plan.selected,
+      versions,
+      fixes: Object.keys(plan.remedies),
+      kernel: plan.kernel,
+    };
+  });
+}
+
+function assertListsUsable(
+  name: string,
+  { repositories }: JudgedHost,
+  { mustRefresh }: { mustRefresh: boolean },
+): void {
+  if (repositories.kind === 'unknown') throw unknownPackagesError(name, repositories.why);
+  const { refreshFailure } = repositories;
+  if (mustRefresh && refreshFailure !== undefined)
+    throw new PermanentError(`the package lists of ${name} could not be refreshed: ${refreshFailure}`);
+}
+
+/** The report needs the old version of every updated package, but the usual check lists only some packages. */
+async function readVersionsBefore(
+  ctx: UpdateContext,
+  scope: StepScope,
+  {
+    host,
+    ...asked
+  }: Omit<HostToUpdate, 'bootId'> & { readonly host: JudgedHost; readonly names: readonly string[] },
+): Promise<Record<string, string>> {
+  const listed = new Set(host.installed.map(({ name }) => name));
+  const areAllListed = asked.names.every((name) => listed.has(name));
+  return newestVersions(areAllListed ? host : (await requirePackages(ctx, scope, asked)).host);
+}

@@ -1,0 +1,104 @@
+/** Updates a host before its reboot, with its package manager or with the site's own command. */
+
+import { PermanentError } from '../../../../../common/errors.ts';
+import { joinClauses } from '../../../../../common/text/sentence.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import { askNextKernel } from '../../../machine/next-boot/steps/check-kernel.ts';
+import { askFirmware } from '../../../machine/probes/steps/ask-host.ts';
+import type { PackageChange } from '../../../names/package-changes.ts';
+import { KERNEL_UPDATES, UPDATED_HOSTS } from '../../../tables/updates.ts';
+import { finishUpdate } from './finish-update.ts';
+import { installUpdates } from './install-updates.ts';
+import type { HostToUpdate } from './list-packages.ts';
+import { providePackages } from './provide-packages.ts';
+import { type HostUpdateSettings, runSiteUpdate } from './run-site-update.ts';
+import { setGoalBesideGuests, setUpdateGoal, type UpdateGoal } from './update-goal.ts';
+
+type Ctx = Context<HostUpdateSettings>;
+
+export type ReadyToBoot = {
+  /** The kernel that boots next. */
+  readonly next: string;
+  /** The update has staged firmware. */
+  readonly firmware?: true;
+  readonly changes?: readonly PackageChange[];
+  /** The required fixes that the reboot is meant to meet. */
+  readonly fixes?: readonly string[];
+};
+
+/** `unfit` says why the updated host must not be rebooted. Journals store both forms, so they have no tag. */
+export type UpdateResult = ReadyToBoot | { readonly unfit: string };
+
+/**
+ * Runs the site's `before` commands, installs the updates, applies mitigations, and then reads again which kernel boots
+ * next. Throws a permanent error if the update fails, because the host is then in an unknown state.
+ */
+export async function updateHost(ctx: Ctx, host: HostToUpdate): Promise<UpdateResult> {
+  const hasNewPackages = await providePackages(ctx, host.name);
+  const goal = await setUpdateGoal(ctx, host, { refresh: hasNewPackages });
+  return installUpdateGoal(ctx, host, { goal, hasNewPackages });
+}
+
+/** As `updateHost`, while servers are still running. Changes nothing if the update could disturb them. */
+export async function updateBesideGuests(
+  ctx: Ctx,
+  host: HostToUpdate,
+): Promise<UpdateResult | 'needs-empty-host'> {
+  const goal = await setGoalBesideGuests(ctx, host);
+  return goal === null ? 'needs-empty-host' : installUpdateGoal(ctx, host, { goal, hasNewPackages: false });
+}
+
+export function nextKernelKey(name: string): string {
+  return `kernel of ${name} after its update`;
+}
+
+/** `goal` is null if only the site's own commands update the host. */
+async function installUpdateGoal(
+  ctx: Ctx,
+  host: HostToUpdate,
+  { goal, hasNewPackages }: { readonly goal: UpdateGoal | null; readonly hasNewPackages: boolean },
+): Promise<UpdateResult> {
+  const { update: siteCommand } = ctx.options;
+  const hasUpdates = goal !== null && goal.updates.length > 0;
+  const changesPackages = siteCommand !== undefined || hasNewPackages || hasUpdates;
+  const fixes = goal?.fixes ?? [];
+  if (!changesPackages && fixes.length === 0) return { next: host.next };
+
+  if (siteCommand !== undefined) await runSiteUpdate(ctx, host.name, siteCommand);
+  else if (hasUpdates) await installUpdates(ctx, host.name, goal);
+  const changes = goal === null ? [] : await finishUpdate(ctx, host, goal);
+  const boot = await recordNextBoot(ctx, host, { changesPackages, hasUpdates });
+  return 'unfit' in boot ? boot : { ...boot, changes, fixes };
+}
+
+function recordNextBoot(
+  ctx: Ctx,
+  { name, bootId, next: kernelBefore }: HostToUpdate,
+  { changesPackages, hasUpdates }: { readonly changesPackages: boolean; readonly hasUpdates: boolean },
+): Promise<UpdateResult> {
+  const options = { effect: 'read', label: `Read the next kernel of ${name}`, phase: 'reboot' } as const;
+  return ctx.step<UpdateResult>(nextKernelKey(name), options, async (scope) => {
+    const boot = await askNextBoot(ctx, name, scope);
+    // The same updates would probably damage the next host too, so this counts as a failure.
+    if ('unfit' in boot && hasUpdates)
+      throw new PermanentError(joinClauses(`${name} was updated, but must not be rebooted`, boot.unfit));
+
+    const kernelAfter = 'unfit' in boot ? undefined : boot.next;
+    scope.table(UPDATED_HOSTS).set(name, { bootId, run: ctx.runId, kernel: kernelAfter ?? kernelBefore });
+    // A mitigation alone says nothing about the kernel that an update brings.
+    if (changesPackages && kernelAfter !== undefined)
+      scope.table(KERNEL_UPDATES).set(kernelBefore, kernelAfter);
+    return boot;
+  });
+}
+
+async function askNextBoot(
+  ctx: Ctx,
+  name: string,
+  { signal }: Pick<StepScope, 'signal'>,
+): Promise<UpdateResult> {
+  const found = await askNextKernel(ctx.host(name), ctx.options, signal);
+  if ('unfit' in found) return { unfit: found.unfit };
+  const hasStagedFirmware = (await askFirmware(ctx, name, ctx.options, signal)) > 0;
+  return { next: found.next, firmware: hasStagedFirmware ? true : undefined };
+}

@@ -1,0 +1,145 @@
+/** dnf and RPM, on Red Hat Enterprise Linux and its relatives. */
+
+import { parseLines } from '../../machine/probes/host-boot.ts';
+import { HAS_UPDATES, parseRepositories, toKernelRelease } from './dnf-repositories.ts';
+import type { InstalledPackage, PendingUpdate } from './host-packages.ts';
+import type { ManagerAnswer, PackageManager } from './package-manager.ts';
+import { addSourcesToWanted, captureInShell, readCaptured } from './probe-output.ts';
+import { compareRpmVersions } from './versions.ts';
+
+/** Oracle's kernel, those of ELRepo, and the variants that Red Hat builds. */
+const FLAVOUR = '(?:-(?:uek|ml|lt|rt|64k|debug))*';
+
+const KERNEL_IMAGE = new RegExp(`^kernel${FLAVOUR}-core$`);
+
+const ROLES = {
+  kernel: new RegExp(`^kernel${FLAVOUR}(?:-core|-devel|-modules.*)?$|^kmod-(?!libs|devel)|-dkms$`),
+  qemu: /^qemu(?!-guest-agent)(?:-|$)/,
+  libvirt: /^libvirt(?:-|$)/,
+  // The microcode for AMD processors is a part of linux-firmware.
+  microcode: /^(?:microcode_ctl|amd-ucode-firmware|linux-firmware)$/,
+};
+
+/** dnf would otherwise leave out a repository that it cannot read, and report that there are no updates. */
+const STRICT = '--setopt=*.skip_if_unavailable=False';
+
+/**
+ * Reads root's copy of the metadata, so that no user downloads another. `PROBE` sets the variables. Without `$no_wait`,
+ * dnf 5 would wait for a running installation.
+ */
+const ASK = '$dnf --quiet --cacheonly $no_wait $strict';
+
+/** Also shows what version locks and `exclude` hide. dnf 4 says `all`, and dnf 5 says `*`. */
+const ASK_UNLOCKED = `${ASK} --disableplugin=versionlock '--setopt=disable_excludes=all,*'`;
+
+/**
+ * `$1` has the package names to ask about, `$wanted` is a regular expression for the installed packages to list, and
+ * `$refresh_exit` is set if the lists were just refreshed. Each `capture` prints a section for `parse`, and sets
+ * `$answer` and `$SECTION_exit`:
+ *
+ * - `readable`: the error if a repository cannot be read.
+ * - `updated`: the dates of the repositories, if the user cannot read them from the cache.
+ * - `sources`: the source packages of the names. They are added to `$wanted`.
+ * - `installed` and `offered`: the installed and the available versions of the wanted packages.
+ * - `unlocked`, `pending` and `security`: all updates, those that no version lock hides, and the security updates.
+ *
+ * dnf is asked through sudo where a rule allows that, because other users cannot read root's metadata if it is signed
+ * or if root has a strict umask. They still see the age of its folders. If a repository cannot be read, dnf is asked
+ * again with the site's own settings, which may declare that repository optional.
+ */
+const PROBE = `
+if [ -e /run/ostree-booted ]; then echo "image=yes"; fi
+if command -v dnf5 >/dev/null 2>&1; then no_wait=--setopt=skip_system_repo_lock=True; fi
+dnf=dnf
+if { sudo -n -l dnf && sudo -n dnf --version; } >/dev/null 2>&1; then dnf='sudo -n dnf'; fi
+if [ -n "$refresh_exit" ] && [ "$refresh_exit" != 0 ]; then $dnf makecache --refresh >/dev/null 2>&1; fi
+stat -c 'lists:%Y' /var/cache/*dnf*/*/repodata/*primary* 2>/dev/null || stat -c 'lists:%Y' /var/cache/*dnf*/*-*/ 2>/dev/null
+strict='${STRICT}'
+${captureInShell('readable', `${ASK_UNLOCKED} repoquery kernel`, `grep -E '^Error|[Cc]ache' | head -n 1`)}
+if [ "$readable_exit" != 0 ]; then strict=; fi
+if ! cat /var/cache/*dnf*/*/repodata/repomd.xml 2>/dev/null | sed -n 's/.*<timestamp>\\([0-9]*\\).*/published:\\1/p' | grep .; then
+  ${captureInShell('updated', `${ASK} repoinfo`, `sed -n 's/^[ a-zA-Z-]*[Uu]pdated *: //p'`)}
+fi
+if [ -n "$1" ] && [ "$1" != kernel ]; then
+  ${captureInShell('sources', `${ASK_UNLOCKED} repoquery --qf '%{name} %{source_name}\\n' $1`)}
+  ${addSourcesToWanted('s/^[^ ]* \\([^ ]*\\)$/\\1/p')}
+fi
+${captureInShell('installed', `rpm -qa --qf ' %{NAME} %{EVR} %{ARCH} %{SOURCERPM} %{INSTALLTIME}\\n'`, 'grep -E " ($wanted)"')}
+binaries=$(printf '%s\\n' "$answer" | grep -E " ($wanted)" | sed 's/^ \\([^ ]*\\) .*/\\1/')
+if [ -n "$1$binaries" ]; then
+  ${captureInShell('offered', `${ASK_UNLOCKED} repoquery --qf '%{name} %{evr}\\n' $1 $binaries`)}
+fi
+${captureInShell('unlocked', `${ASK_UNLOCKED} check-update`)}
+if [ "$unlocked_exit" = ${HAS_UPDATES} ]; then
+  ${captureInShell('pending', `${ASK} check-update`)}
+  ${captureInShell('security', `${ASK_UNLOCKED} check-update --security`)}
+fi`;
+
+export const dnf: PackageManager = {
+  isThere: 'command -v dnf >/dev/null 2>&1',
+  probe: PROBE,
+  parse,
+  locks: '/var/lib/rpm/.rpm.lock /usr/lib/sysimage/rpm/.rpm.lock',
+  kernelVersion,
+  compare: compareRpmVersions,
+  branch,
+  roles: ROLES,
+  refresh: ['makecache', '--refresh', STRICT],
+  download: (updates) => ['upgrade', '--assumeyes', '--downloadonly', ...nameWithVersions(updates)],
+  install: (updates) => ['upgrade', '--assumeyes', ...nameWithVersions(updates)],
+  program: 'dnf',
+  environment: [],
+  repair: 'dnf remove --duplicates',
+};
+
+function nameWithVersions(updates: readonly PendingUpdate[]): string[] {
+  return updates.map(({ name, version, arch }) => `${name}-${version}.${arch}`);
+}
+
+/** Returns the minor release in a version, such as `el9_8`, or `el8.10` in a module. Each gets its fixes separately. */
+function branch(version: string): string | undefined {
+  return /(?<=module[+_])el\d+\.\d+|(?<=\.)(?:el|fc)\d\w*/.exec(version)?.[0];
+}
+
+function kernelVersion(release: string): string | undefined {
+  return /^(\d\S*-\S+)\.(?:x86_64|aarch64|ppc64le|s390x)(?:\+[\w-]+)?$/.exec(release)?.[1];
+}
+
+function parse(stdout: string): ManagerAnswer | undefined {
+  const { exit, lines } = readCaptured('installed', stdout);
+  if (exit !== 0) return undefined;
+  const rows = lines.filter((line) => line.startsWith(' ')).map(parseInstalled);
+  const running = parseLines(stdout).get('running');
+  const images = rows.filter(({ name }) => KERNEL_IMAGE.test(name));
+  // Older kernels of Oracle have no package `-core`.
+  const runningImage = [...images, ...rows.filter(({ name }) => name === 'kernel-uek')].find(
+    (image) => toKernelRelease(image) === running,
+  );
+  // Another flavour may be installed too, but its versions say nothing about the one that the host boots.
+  const flavour = runningImage?.name ?? 'kernel-core';
+  return {
+    runningKernel: runningImage?.version,
+    kernels: (runningImage === undefined ? images : rows.filter(({ name }) => name === flavour)).map(
+      (image) => ({ release: toKernelRelease(image), version: image.version }),
+    ),
+    installed: rows,
+    unfinished: findUnfinished(rows),
+    repositories: parseRepositories(stdout, flavour),
+  };
+}
+
+/** RPM removes the old version of a package last, so an interrupted update leaves both. */
+function findUnfinished(installed: readonly { readonly name: string; readonly arch: string }[]): string[] {
+  const copies = Map.groupBy(installed, ({ name, arch }) => `${name}.${arch}`);
+  const duplicated = [...copies.values()].flatMap(([, second]) => second?.name ?? []);
+  // Kernels and their modules are meant to be installed in several versions.
+  return duplicated.filter((name) => !/^(?:kernel|kmod-)/.test(name));
+}
+
+function parseInstalled(line: string): InstalledPackage & { readonly arch: string } {
+  const [name = '', version = '', arch = '', file = '', time] = line.trim().split(' ');
+  const [, source = name, built = ''] = /^(.+)-([^-]+-[^-]+)\.src\.rpm$/.exec(file) ?? [];
+  // The name of a source package's file lacks the epoch.
+  const sourceVersion = version.replace(/^(\d+:)?.*/, (_, epoch = '') => `${epoch}${built}`);
+  return { name, version, arch, source, sourceVersion, installedAt: Number(time) || Number.MAX_SAFE_INTEGER };
+}

@@ -1,0 +1,81 @@
+/** Asks a host about its packages, and records what they show. For use inside a step. */
+
+import { durationMs } from '../../../../../common/time/duration.ts';
+import type { Clients } from '../../../../../core/context.ts';
+import type { CheckScope } from '../../../names/check-scope.ts';
+import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
+import type { UpdateRules } from '../../../options/need-options.ts';
+import { controllersOf } from '../../../tables/controllers.ts';
+import { LAST_SEEN } from '../../../tables/last-seen.ts';
+import type { JudgedHost } from '../../package-managers/host-packages.ts';
+import type { PackageAnswer } from '../../package-managers/parse-packages.ts';
+import { askPackages } from '../../package-managers/steps/ask-packages.ts';
+import { buildPackageQuestion, planUpdates, type UpdatePlan } from '../../reboot-need/plan-updates.ts';
+import { askSnapshotStatus } from '../../snapshots/steps/ask-snapshot.ts';
+import { withVersionsAtBoot } from '../kept-evidence.ts';
+import { beginCheck } from './record-evidence.ts';
+
+export interface PackageCheck {
+  readonly name: string;
+  readonly nextKernel: string;
+  /** The boot loader has only just been asked. Otherwise an update may have changed `nextKernel` since. */
+  readonly hasReadBootLoader?: boolean;
+  readonly settings: UpdateRules;
+  readonly refresh?: boolean;
+  /** Packages and commands to ask about, besides those of the required fixes. */
+  readonly names?: readonly string[];
+  readonly checks?: readonly string[];
+}
+
+export type CheckedPackages =
+  | { readonly kind: 'known'; readonly host: JudgedHost; readonly plan: UpdatePlan }
+  | Extract<PackageAnswer, { kind: 'unknown' }>;
+
+/** Runs one command on the host, and another if the site has selected a snapshot. */
+export async function checkPackages(
+  ctx: Clients,
+  scope: CheckScope,
+  check: PackageCheck,
+): Promise<CheckedPackages> {
+  const { name, nextKernel, settings, refresh = false, names = [], checks = [] } = check;
+  const { fixes = {} } = ctx;
+  const forFixes = buildPackageQuestion(fixes);
+  const query = { names: [...forFixes.names, ...names], checks: [...forFixes.checks, ...checks], refresh };
+  const recorder = await beginCheck(ctx, scope, name);
+  const isController = await isKnownController(ctx, scope, name);
+  // The snapshot is asked for first, so that the packages are at least as new as it is.
+  const jobOptions = ctx.optionsOf?.(isController ? ROLL_SERVICES_JOB : CAMPAIGN_JOB);
+  const snapshot = await askSnapshotStatus(ctx.host(name), jobOptions, scope.signal);
+  const answer = await askPackages(ctx, name, query, scope.signal);
+  if (answer.kind === 'unknown') {
+    recorder.recordFailure({ kind: 'no-packages', detail: answer.why });
+    return answer;
+  }
+
+  const host = {
+    ...withVersionsAtBoot(answer.packages, recorder.earlier),
+    nextKernel,
+    isController,
+    snapshot,
+  };
+  const plan = planUpdates(
+    host,
+    {
+      ...settings,
+      fixes,
+      patchWithinMs: ctx.patchWithin === undefined ? undefined : durationMs(ctx.patchWithin),
+    },
+    recorder.earlier,
+  );
+  recorder.recordAnswer(host, plan.verdicts, check.hasReadBootLoader);
+  return { kind: 'known', host, plan };
+}
+
+/** Returns false before the first fleet check, because until then any member of a cluster may be a hypervisor. */
+async function isKnownController(ctx: Clients, { table }: CheckScope, name: string): Promise<boolean> {
+  const options = ctx.optionsOf?.(ROLL_SERVICES_JOB);
+  // A controller is a member of a cluster of roll-services that is not a hypervisor. The first test spares a read.
+  if (!controllersOf(options, []).includes(name)) return false;
+  const hypervisors = [...(await table(LAST_SEEN).all(() => null)).keys()];
+  return hypervisors.length > 0 && controllersOf(options, hypervisors).includes(name);
+}

@@ -1,0 +1,82 @@
+/** Applies the site's rules to a host's updates: which of them are installed, and how a required fix is brought about. */
+
+import { matchesWildcard } from '../../../../common/text/wildcard.ts';
+import type { Reason } from '../../names/reason.ts';
+import { type UpdateRules } from '../../options/need-options.ts';
+import type { RequiredFix } from '../../options/required-fixes.ts';
+import {
+  type FixFinding,
+  type FixVerdict,
+  isProtected,
+  type Remedy,
+  stateOfFinding,
+} from '../../tables/fix-verdict.ts';
+import type { UpdateStatus } from '../../tables/updates.ts';
+import type { HostPackages, PendingUpdate } from '../package-managers/host-packages.ts';
+import { roleOn } from '../package-managers/package-roles.ts';
+import { packagesNamed } from '../required-fixes/advisory-packages.ts';
+import { listRequiredVersions } from '../required-fixes/judge-fix.ts';
+import { refreshFailed } from '../required-fixes/missing-fix.ts';
+
+/** The updates that the option `install` installs. Held packages, and kernels that are not allowed, are left out. */
+export function selectUpdates(host: HostPackages, rules: UpdateRules): PendingUpdate[] {
+  const { install, fixes = {} } = rules;
+  if (install === undefined || host.repositories.kind === 'unknown') return [];
+  if (host.repositories.newRelease !== undefined && !mayUpgradeRelease(rules)) return [];
+  const pending = host.repositories.pending.filter(({ isHeld }) => !isHeld);
+  const areKernelsAllowed = pending.every(({ kernel }) => isKernelAllowed(kernel, rules));
+  const packagesOfFixes = Object.values(fixes)
+    .flatMap((fix) => listRequiredVersions(fix, host.system))
+    .flatMap(([name]) => packagesNamed(name, host));
+  return pending.filter(({ name }) => {
+    const role = roleOn(host, name);
+    if (role === 'kernel') return areKernelsAllowed;
+    return install === 'all' || role !== undefined || packagesOfFixes.some((pkg) => pkg.name === name);
+  });
+}
+
+/** With only the needed packages, a host would be left halfway between two releases. */
+export function mayUpgradeRelease({ install, update }: UpdateRules): boolean {
+  return install === 'all' || update !== undefined;
+}
+
+export function isKernelAllowed(kernel: string | undefined, { kernels = [] }: UpdateRules): boolean {
+  return (
+    kernel === undefined ||
+    kernels.length === 0 ||
+    kernels.some((pattern) => matchesWildcard(kernel, pattern))
+  );
+}
+
+/** Says how a campaign brings the fix about. Returns undefined if the fix is in effect, or if no campaign can help. */
+export function chooseRemedy(fix: RequiredFix, verdict: FixVerdict, rules: UpdateRules): Remedy | undefined {
+  const unmet = verdict.findings.filter((finding) => !isProtected(stateOfFinding(finding)));
+  const canInstall = ({ kind, kernel }: FixFinding): boolean =>
+    (kind === 'pending' || (kind === 'new-release' && mayUpgradeRelease(rules))) &&
+    rules.install !== undefined &&
+    isKernelAllowed(kernel, rules);
+  const awaitsBoot = (finding: FixFinding): boolean => stateOfFinding(finding) === 'needs-reboot';
+  if (unmet.length === 0 || unmet.some(({ kind }) => kind === 'unfinished')) return undefined;
+  if (unmet.every(awaitsBoot)) return 'reboot';
+  if (unmet.every((finding) => awaitsBoot(finding) || canInstall(finding))) return 'install';
+  if (unmet.some(({ kind }) => kind === 'old-snapshot')) return 'snapshot';
+  // `isMitigated` is undefined if the mitigation's check gave no usable answer.
+  const canMitigate = verdict.isMitigated === false && fix.mitigation?.apply !== undefined;
+  return canMitigate ? 'mitigate' : undefined;
+}
+
+/** Why campaigns cannot give a host the updates that the site's rules ask for. */
+export function whyNoUpdates(status: UpdateStatus, rules: UpdateRules): Reason | undefined {
+  if (status.kind === 'pending' && status.pinnedKernel !== undefined)
+    return { code: 'kernel-pinned', facts: { kernel: status.pinnedKernel } };
+  if (rules.install === undefined || status.kind === 'none') return undefined;
+  if (status.kind === 'unknown') {
+    const { isListed: couldListUpdates, why } = status;
+    return couldListUpdates ? undefined : { code: 'updates-unknown', facts: { finding: why } };
+  }
+  const { newRelease: release, held: heldBackRoles = [], unlisted: whyNotListed, refreshFailure } = status;
+  if (release !== undefined && !mayUpgradeRelease(rules)) return { code: 'new-release', facts: { release } };
+  if (heldBackRoles.includes('kernel')) return { code: 'kernel-held', facts: {} };
+  const finding = whyNotListed ?? (refreshFailure && refreshFailed(refreshFailure));
+  return finding ? { code: 'updates-unknown', facts: { finding } } : undefined;
+}

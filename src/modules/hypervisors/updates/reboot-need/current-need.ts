@@ -1,0 +1,34 @@
+/** Decides whether a hypervisor needs a reboot now, from its answer to the last check, or from a reboot since then. */
+
+import { Verdict } from '../../names/verdict.ts';
+import type { HostAnswer, SeenHypervisor } from '../../tables/last-seen.ts';
+import type { RebootNeed } from '../../tables/reboot-need.ts';
+import type { RebootRecord } from '../../tables/reboots.ts';
+
+export interface Observations {
+  readonly seen: SeenHypervisor;
+  readonly reboot?: RebootRecord;
+}
+
+/** Returns the last reboot, successful or not, if the host has not been asked since. */
+export function findRebootSinceAnswer({ seen, reboot }: Observations): RebootRecord | undefined {
+  if (reboot === undefined || reboot.verdict === Verdict.returnedToService) return undefined;
+  return seen.answer === undefined || reboot.at >= seen.answer.at ? reboot : undefined;
+}
+
+/** Returns the host's last answer, unless the host has been rebooted successfully since. */
+export function findOpenNeed(observations: Observations): HostAnswer | undefined {
+  return findRebootSinceAnswer(observations)?.verdict === Verdict.rebooted
+    ? undefined
+    : observations.seen.answer;
+}
+
+/** A host that is not ready for its reboot still needs one. */
+export function needsReboot(need: Pick<RebootNeed, 'need'> & { readonly unfit?: true }): boolean {
+  return need.need === 'unclear' ? need.unfit === true : need.need === 'yes';
+}
+
+/** Whether a host asks for no reboot only because an update that would need one has not been installed. */
+export function lacksUpdate(need: RebootNeed): boolean {
+  return need.need === 'no' && need.updates?.kind === 'pending' && need.updates.roles !== undefined;
+}

@@ -1,0 +1,111 @@
+/** Adds a host's pending updates and open fixes to the need for a reboot that its operating system has reported. */
+
+import { joinClauses } from '../../../../../common/text/sentence.ts';
+import type { Clients } from '../../../../../core/context.ts';
+import type { CheckScope } from '../../../names/check-scope.ts';
+import type { NeedSettings, PackageSettings } from '../../../options/need-options.ts';
+import { hasOwnUpdateCommands } from '../../../options/own-update-commands.ts';
+import {
+  type KnownNeed,
+  notReadyForReboot,
+  type RebootNeed,
+  SITE_UPDATE_SIGN,
+} from '../../../tables/reboot-need.ts';
+import { KERNEL_UPDATES, UPDATED_HOSTS } from '../../../tables/updates.ts';
+import { updatedKernel } from '../../patched/boot-kernel.ts';
+import { describeUpdates, hasOldLists } from '../../patched/describe-updates.ts';
+import { type CheckedPackages, checkPackages } from '../../patched/steps/check-packages.ts';
+import { describeNextBootProblem, findNextBootProblem } from '../next-boot.ts';
+import type { UpdatePlan } from '../plan-updates.ts';
+import { applyUpdateProbe } from './apply-update-probe.ts';
+
+type Settings = NeedSettings & PackageSettings;
+
+interface ReportedNeed {
+  readonly name: string;
+  readonly need: KnownNeed;
+  readonly settings: Settings;
+  readonly refresh: boolean;
+}
+
+const WAS_UPDATED = { code: 'updated', why: 'the host has been updated, and has not booted since' };
+
+export async function addUpdates(
+  ctx: Clients,
+  scope: CheckScope,
+  reported: ReportedNeed,
+): Promise<RebootNeed> {
+  const { name, need, settings, refresh } = reported;
+  const { updateProbe } = settings;
+  // If the site's own commands install updates, `need` already includes the result of updateProbe.
+  const checks = updateProbe === undefined || hasOwnUpdateCommands(settings) ? [] : [updateProbe];
+  const checked = await checkPackages(ctx, scope, {
+    name,
+    nextKernel: need.next,
+    hasReadBootLoader: true,
+    settings,
+    refresh,
+    checks,
+  });
+  const plan = checked.kind === 'known' ? checked.plan : undefined;
+  const updates = applyUpdateProbe(checked, settings);
+
+  const signs = [...(plan?.signs ?? [])];
+  const wasUpdatedInThisBoot = (await scope.table(UPDATED_HOSTS).get(name))?.bootId === need.bootId;
+  if (wasUpdatedInThisBoot && need.need === 'no') signs.push(WAS_UPDATED);
+  if (need.need === 'no' && signs.length === 0) {
+    const why = hasOldLists(updates) ? joinClauses(need.why, describeUpdates(updates)) : need.why;
+    return { ...need, updates, why };
+  }
+  const whyNotReady = whyNotWorthADrain(ctx, checked, settings);
+  if (whyNotReady !== undefined) return notReadyForReboot(whyNotReady);
+
+  const reportedWhy = need.need === 'yes' ? need.why : undefined;
+  return {
+    ...need,
+    need: 'yes',
+    why: joinClauses(reportedWhy, ...signs.map(({ why }) => why)),
+    signs: [...(need.signs ?? []), ...signs.map(({ code }) => code)],
+    updates,
+    kernelAfterUpdate: await predictKernel(scope, reported, plan),
+  };
+}
+
+/** Returns the kernel that should boot after the host's update, or undefined if the host will not be updated. */
+async function predictKernel(
+  { table }: CheckScope,
+  { need, settings }: ReportedNeed,
+  plan: UpdatePlan | undefined,
+): Promise<string | undefined> {
+  const hasUpdates = plan !== undefined && plan.selected.length > 0;
+  const willRunCommand = settings.update !== undefined && (hasUpdates || settings.updateProbe === undefined);
+  // What the site's own commands install is known only from a hypervisor on which they have already run.
+  if (willRunCommand || need.signs?.includes(SITE_UPDATE_SIGN))
+    return (await table(KERNEL_UPDATES).get(need.next)) ?? need.next;
+  return hasUpdates ? (plan.kernel ?? need.next) : undefined;
+}
+
+function whyNotWorthADrain(
+  { fixes }: Clients,
+  checked: CheckedPackages,
+  settings: Settings,
+): string | undefined {
+  const { install, before: commandsBefore = [] } = settings;
+  if (checked.kind === 'unknown') {
+    // A host without apt or dnf can still be rebooted, unless Nightshift has to install its updates.
+    return checked.hasNoManager && install === undefined ? undefined : checked.why;
+  }
+  const { host, plan } = checked;
+  // Unreadable repositories prevent an installation, unless the commands in `before` are going to replace them.
+  const needsRepositories = install !== undefined && commandsBefore.length === 0;
+  if (needsRepositories && host.repositories.kind === 'unknown') return describeUpdates(host.repositories);
+  // A running installation is no obstacle if a download precedes the drain, because that waits for the package lock.
+  const willDownload = plan.selected.length > 0 && !hasOwnUpdateCommands(settings);
+  const waitsForLock = willDownload && host.unfinished.length === 0;
+  const newKernel = plan.kernel === undefined ? undefined : updatedKernel(host);
+  const problem = findNextBootProblem(waitsForLock ? { ...host, isInstalling: false } : host, {
+    fixes,
+    newKernel,
+  });
+  return problem && describeNextBootProblem(problem);
+}

@@ -1,0 +1,97 @@
+/** A hypervisor's need for a reboot from all sources: the host itself, its packages, its uptime and the requests of people. */
+
+import { shortName } from '../../../../../common/names.ts';
+import type { Clients, Context } from '../../../../../core/context.ts';
+import { isFulfilled } from '../../../machine/probes/external-signs.ts';
+import { parseBootTime } from '../../../machine/probes/host-boot.ts';
+import type { CheckScope } from '../../../names/check-scope.ts';
+import { causeOf } from '../../../obstacles/unchecked.ts';
+import type { NeedSettings, PackageSettings } from '../../../options/need-options.ts';
+import { overridesSiteOptions } from '../../../options/settings-fingerprints.ts';
+import { LAST_SEEN } from '../../../tables/last-seen.ts';
+import { withAnswer } from '../../../tables/merge-last-seen.ts';
+import type { KnownNeed, RebootNeed } from '../../../tables/reboot-need.ts';
+import { REBOOT_REQUESTS, type RebootRequest } from '../../../tables/reboot-requests.ts';
+import { beginCheck } from '../../patched/steps/record-evidence.ts';
+import { addUpdates } from './add-updates.ts';
+import { askNeed } from './ask-need.ts';
+
+interface NeedCheck {
+  readonly settings: NeedSettings & PackageSettings;
+  /** The time of a reboot that this run has verified, which counts even if the host's clock is wrong. */
+  readonly rebootedAt?: Date;
+  /** Refresh the host's package lists first. */
+  readonly refresh?: boolean;
+}
+
+/**
+ * Asks the host inside a step. It also deletes the requests that a boot has fulfilled, and records the evidence for
+ * required fixes.
+ */
+export async function findNeed(
+  ctx: Clients,
+  name: string,
+  scope: CheckScope,
+  { settings, rebootedAt, refresh = false }: NeedCheck,
+): Promise<RebootNeed> {
+  const { signal, table, now } = scope;
+  const openRequests = await readOpenRequests(scope, name, rebootedAt);
+  const externalReasons = {
+    requests: [...openRequests.values()],
+    maxUptimeDays: settings.maxUptimeDays,
+    now: now().getTime(),
+  };
+  const check = await beginCheck(ctx, scope, name);
+  // The boot is kept so that views still know the kernel of a host that has answered, but is not ready for its reboot.
+  let boot: Pick<KnownNeed, 'running' | 'bootedAt'> | undefined;
+  const onAnswer = (reported: KnownNeed): Promise<RebootNeed> => {
+    boot = { running: reported.running, bootedAt: reported.bootedAt };
+    return addUpdates(ctx, scope, { name, need: reported, settings, refresh });
+  };
+  const need = await askNeed(ctx, name, settings, {
+    signal,
+    externalReasons,
+    packages: settings,
+    addOtherReasons: onAnswer,
+  });
+  const hasAnswered = boot !== undefined;
+  if (!hasAnswered) check.recordFailure({ kind: 'no-answer', detail: causeOf(need) });
+  for (const [key, request] of openRequests)
+    if (need.need !== 'unclear' && isFulfilled(request, parseBootTime(need)))
+      table(REBOOT_REQUESTS).delete(key);
+  return need.need === 'unclear' ? { ...need, ...boot } : need;
+}
+
+/** A request may name the hypervisor in full or up to the first dot. Those from before `rebootedAt` are deleted. */
+async function readOpenRequests(
+  { table }: CheckScope,
+  name: string,
+  rebootedAt: Date | undefined,
+): Promise<Map<string, RebootRequest>> {
+  const openRequests = new Map<string, RebootRequest>();
+  for (const key of new Set([name, shortName(name)])) {
+    const request = await table(REBOOT_REQUESTS).get(key);
+    if (request === undefined) continue;
+    if (rebootedAt !== undefined && request.since <= rebootedAt.getTime()) table(REBOOT_REQUESTS).delete(key);
+    else openRequests.set(key, request);
+  }
+  return openRequests;
+}
+
+/** Asks the one hypervisor on which a run works. If it no longer needs a reboot, every view learns that. */
+export async function findNeedAgain(
+  ctx: Context<NeedSettings & PackageSettings>,
+  name: string,
+  scope: CheckScope,
+): Promise<RebootNeed> {
+  const at = scope.now().getTime();
+  const need = await findNeed(ctx, name, scope, { settings: ctx.options });
+  if (need.need !== 'no') return need;
+  const seen = await scope.table(LAST_SEEN).get(name);
+  if (seen?.answer === undefined || seen.answer.at > at) return need;
+  const hasBooted = seen.answer.need !== 'unclear' && seen.answer.bootId !== need.bootId;
+  // A run with other options than the site's may judge the need differently, so it stores its answer only after a boot.
+  if (hasBooted || !overridesSiteOptions(ctx, ctx.options, 'need'))
+    scope.table(LAST_SEEN).set(name, withAnswer(seen, { ...need, roles: seen.roles }, at));
+  return need;
+}

@@ -1,0 +1,17 @@
+/** What this module does in the daemon outside runs. */
+
+import type { BackgroundContext, BackgroundWork } from '../../../core/installation/background-work.ts';
+import { orphanWatch } from './compare-with-nova.ts';
+import { outageWatch } from './resume-after-outage.ts';
+import { unknownMoveWatch } from './verify-after-outage.ts';
+import { harmWatch } from './watch-between-runs.ts';
+import { deadlineWatch } from './watch-deadlines.ts';
+import { ownerWatch } from './watch-owner-lists.ts';
+
+export default function listBackgroundWork(installation: BackgroundContext): BackgroundWork {
+  // A watch asks the cloud only if stored work calls for it, because an installation may have no cloud at all.
+  const watches = [orphanWatch, ownerWatch, deadlineWatch, harmWatch];
+  if (!installation.config.dryRun) watches.push(outageWatch, unknownMoveWatch);
+  const periodicTasks = watches.map((watch) => watch(installation));
+  return { periodicTasks, end: async () => {} };
+}

@@ -1,0 +1,70 @@
+/** Log messages about a server that is live-migrated. */
+import { expect, it } from 'vitest';
+import { z } from 'zod';
+import type { Context } from '../../../../../../src/context.ts';
+import { REAL_TIMERS } from '../../../../../../src/core/engine/clock.ts';
+import type { MigrateSettings } from '../../../../../../src/modules/hypervisors/drain/migrate-settings.ts';
+import { liveMigrate } from '../../../../../../src/modules/hypervisors/drain/migration/steps/live-migrate.ts';
+import type { Guest } from '../../../../../../src/modules/hypervisors/drain/steps/guest.ts';
+import { roomSettings } from '../../../../../../src/modules/hypervisors/options/capacity-options.ts';
+import { drainSettings } from '../../../../../../src/modules/hypervisors/options/drain-options.ts';
+import { hypervisor, server } from '../../../../../support/builders.ts';
+import { FakeCloud } from '../../../../../support/fake-cloud.ts';
+
+it('identifies a live migration step by its server and its target', async () => {
+  const cloud = new FakeCloud([hypervisor('hv1'), hypervisor('hv2')], [server('web-1', 'hv1')]);
+  const said: unknown[] = [];
+  const { signal } = new AbortController();
+  const log = { info: (message: string, fields: object) => void said.push([message, fields]) };
+  const table = () => ({
+    get: async () => undefined,
+    all: async () => new Map(),
+    set: () => {},
+    delete: () => {},
+  });
+  const ctx = {
+    cloud,
+    options: {
+      ...z.object({ ...drainSettings, ...roomSettings }).parse({ migrateAtLeastSeconds: 60 }),
+      pollMs: 1,
+    },
+    step: async (_: string, __: object, fn: (scope: object) => Promise<unknown>) =>
+      fn({
+        signal,
+        revoked: signal,
+        skipped: () => {},
+        describe: () => {},
+        // An earlier daemon began the step.
+        since: new Date(-33_000),
+        log,
+        timers: REAL_TIMERS,
+        now: () => new Date(0),
+        table,
+      }),
+  } as unknown as Context<MigrateSettings>;
+  const guest: Guest = {
+    id: 'web-1',
+    name: 'web-1',
+    ramMb: 8192,
+    diskGb: 10,
+    newest: null,
+    by: 'live',
+    action: null,
+    cluster: null,
+    target: null,
+    mbPerSecond: 100,
+  };
+
+  await liveMigrate(ctx, {
+    settings: ctx.options,
+    guest,
+    from: 'hv1',
+    key: 'migrate web-1 off hv1',
+    whyLate: () => undefined,
+  });
+
+  expect(said).toEqual([
+    ['Live-migrating web-1.', { server: 'web-1' }],
+    ['web-1 moved to hv2 in 33 s.', { server: 'web-1', to: 'hv2' }],
+  ]);
+});

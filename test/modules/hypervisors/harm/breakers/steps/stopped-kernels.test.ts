@@ -1,0 +1,104 @@
+/** Which hypervisors get no servers because of an open breaker or a loss, and when such a breaker closes by itself. */
+import { expect, it } from 'vitest';
+import { BREAKERS } from '../../../../../../src/core/breakers/breakers.ts';
+import { FAILED_DEPARTURES } from '../../../../../../src/modules/hypervisors/drain/failed-migrations/steps/record-departures.ts';
+import { readLastChoiceTargets } from '../../../../../../src/modules/hypervisors/drain/targets/steps/record-arrivals.ts';
+import {
+  closeSupersededBreakers,
+  readBarredTargets,
+  readHostsOnStoppedKernels,
+} from '../../../../../../src/modules/hypervisors/harm/breakers/steps/stopped-kernels.ts';
+import { CONTROLLERS } from '../../../../../../src/modules/hypervisors/tables/controllers.ts';
+import { LAST_SEEN } from '../../../../../../src/modules/hypervisors/tables/last-seen.ts';
+import { REBOOTS } from '../../../../../../src/modules/hypervisors/tables/reboots.ts';
+import { LOST_SERVERS } from '../../../../../../src/modules/hypervisors/tables/watched-servers.ts';
+import { memoryScope, type StoredRow } from '../../../support/memory-scope.ts';
+
+const day = (n: number) => new Date(Date.UTC(2027, 0, n)).toISOString();
+
+const [OLD, BAD, NEW] = ['6.1.0-27', '6.1.0-28', '6.1.0-29'];
+const OPEN: StoredRow = [BREAKERS, `kernel ${BAD}`, { state: 'open', since: day(9) }];
+
+const answer = (running: string, next = running) => ({ answer: { need: 'no', running, next, at: day(10) } });
+const seen = (running: string, next?: string): StoredRow => [LAST_SEEN, 'hv1', answer(running, next)];
+const reboot = (kernel: string, n: number, verdict = 'done'): StoredRow => [
+  REBOOTS,
+  'hv1',
+  { kernel, verdict, at: day(n) },
+];
+
+it.for<[string, StoredRow[], boolean]>([
+  ['was seen running it', [seen(BAD)], true],
+  ['was seen running another kernel', [seen(OLD)], false],
+  ['has been rebooted into it since', [seen(OLD), reboot(BAD, 11)], true],
+  ['has been rebooted into another kernel since', [seen(BAD), reboot(NEW, 11)], false],
+  ['has left it since its reboot', [reboot(BAD, 9), seen(OLD)], false],
+  ['was returned to service instead of leaving it', [seen(BAD), reboot(NEW, 11, 'given back')], true],
+  ['was rebooted into it and never checked', [reboot(BAD, 9)], true],
+  [
+    'is running it after a reset',
+    [seen(BAD), [BREAKERS, OPEN[1], { state: 'closed', since: day(11) }]],
+    false,
+  ],
+])('decides whether a stopped kernel keeps servers off a hypervisor that %s', async ([, rows, isAvoided]) => {
+  const { scope } = memoryScope(day(14), [OPEN, ...rows]);
+
+  expect(await readHostsOnStoppedKernels(scope)).toEqual(isAvoided ? ['hv1'] : []);
+});
+
+it.for<[string, StoredRow[], string]>([
+  ['every machine has a newer one', [seen(NEW), [CONTROLLERS, 'ctl1', answer(NEW)]], 'closed'],
+  ['a hypervisor is still running it', [seen(BAD, NEW), [CONTROLLERS, 'ctl1', answer(NEW)]], 'open'],
+  ['a controller is still running it', [seen(NEW), [CONTROLLERS, 'ctl1', answer(BAD, NEW)]], 'open'],
+  ['a controller has never answered', [seen(NEW)], 'open'],
+  [
+    'only a former controller is running it',
+    [seen(NEW), [CONTROLLERS, 'ctl1', answer(NEW)], [CONTROLLERS, 'ctl9', answer(BAD)]],
+    'closed',
+  ],
+])('decides whether the breaker of a kernel closes if %s', async ([, rows, state]) => {
+  const { scope, stored } = memoryScope(day(14), [OPEN, ...rows]);
+
+  await closeSupersededBreakers(scope, ['ctl1']);
+
+  expect(stored(BREAKERS)[OPEN[1]]).toMatchObject({ state });
+});
+
+const source = (running: string): StoredRow => [LAST_SEEN, 'hv2', answer(running)];
+const lostOn = (kernel: string, kind: string): StoredRow => [
+  LOST_SERVERS,
+  'web',
+  { work: 'moved', isBlamed: true, kernel, symptom: { kind } },
+];
+
+it.for<[string, StoredRow[], string[]]>([
+  ['a good kernel', [source(OLD)], ['hv1']],
+  ['another stopped kernel', [source(OLD), [BREAKERS, `kernel ${OLD}`, OPEN[2]]], ['hv1']],
+  ['the same kernel', [source(BAD)], []],
+  ['the same kernel, which has crashed a host', [source(BAD), lostOn(BAD, 'host-crashed')], []],
+  ['the same kernel, which has killed an arriving guest', [source(BAD), lostOn(BAD, 'stopped')], ['hv1']],
+  ['the same kernel, after another has killed one', [source(BAD), lostOn(OLD, 'stopped')], []],
+])('decides whether a stopped kernel is barred to the guests of %s', async ([, rows, barred]) => {
+  const { scope } = memoryScope(day(14), [OPEN, seen(BAD), ...rows]);
+
+  expect(await readBarredTargets(scope, 'hv2')).toEqual(barred);
+});
+
+const loss = (work: string, isBlamed: boolean): StoredRow => [
+  LOST_SERVERS,
+  'web',
+  { hypervisor: 'hv1', work, isBlamed },
+];
+const departure = (from: string, n: number): StoredRow => [FAILED_DEPARTURES, 'web', { from, at: day(n) }];
+
+it.for<[string, StoredRow[], string[]]>([
+  ['has lost a server that was moved there', [loss('moved', true)], ['hv1']],
+  ['has lost one by coincidence', [loss('moved', false)], []],
+  ['has lost one that failed to leave it', [loss('stayed', true)], []],
+  ['is running a stopped kernel', [OPEN, seen(BAD)], ['hv1']],
+  ['needs a reboot, and a server has failed to leave it', [departure('hv1', 13)], ['hv1']],
+  ['needs a reboot, and a server failed to leave it long ago', [departure('hv1', -30)], []],
+  ['needs no reboot, although a server has failed to leave it', [departure('hv2', 13)], []],
+])('decides whether a hypervisor is the last choice as a target if it %s', async ([, rows, expected]) => {
+  expect(await readLastChoiceTargets(memoryScope(day(14), rows).scope, ['hv1'])).toEqual(expected);
+});

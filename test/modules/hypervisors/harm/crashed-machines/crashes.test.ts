@@ -1,0 +1,154 @@
+/** When a kernel is proven, which crash stops it, and what its machines mean for the health check. */
+import { expect, it } from 'vitest';
+import type { Breaker } from '../../../../../src/core/breakers/breakers.ts';
+import { openBreakers } from '../../../../../src/modules/hypervisors/harm/breakers/reboot-breakers.ts';
+import { NOTHING_WRONG } from '../../../../../src/modules/hypervisors/harm/cloud-health/health-check.ts';
+import {
+  listIgnoredHosts,
+  withoutDownSinceReboot,
+} from '../../../../../src/modules/hypervisors/harm/cloud-health/rebooted-hosts.ts';
+import {
+  isProven,
+  listOpenCrashes,
+  stopsRollout,
+} from '../../../../../src/modules/hypervisors/harm/crashed-machines/crashes.ts';
+import type { Claims } from '../../../../../src/modules/hypervisors/tables/claims.ts';
+import type { WatchedBoot } from '../../../../../src/modules/hypervisors/tables/watched-machines.ts';
+import {
+  claimUntil,
+  crashAt,
+  hoursAgo,
+  KERNEL,
+  NOW,
+  watched,
+  witnesses,
+} from '../../support/watched-machines.ts';
+
+it.for<[string, Partial<WatchedBoot>, boolean]>([
+  ['has had guests for a day', { guestsSince: hoursAgo(24) }, true],
+  ['has had guests for less than a day', { guestsSince: hoursAgo(23) }, false],
+  ['is empty', { guestsSince: undefined }, false],
+  ['runs another kernel', { kernel: 'other' }, false],
+  ['crashed within its first day', { guestsSince: hoursAgo(30), crashes: [crashAt(10)] }, false],
+  ['crashed after its first day', { guestsSince: hoursAgo(40), crashes: [crashAt(10)] }, true],
+  ['was taken down within its first day', { guestsSince: hoursAgo(30), endedAt: hoursAgo(10) }, false],
+])('decides whether a kernel is proven if its twentieth machine %s', ([, boot, expected]) => {
+  const machines = { ...witnesses(19), last: watched({ guestsSince: hoursAgo(48), ...boot }) };
+
+  expect(isProven(KERNEL, machines, NOW)).toBe(expected);
+});
+
+it.for<[string, Partial<WatchedBoot>, boolean[]]>([
+  ['has been down for two days', { bootId: undefined, crashes: [crashAt(48)] }, [true]],
+  ['is back after a crash today', { crashes: [crashAt(48), crashAt(23)] }, [false]],
+  ['is back after a crash yesterday', { crashes: [crashAt(25)] }, []],
+  ['is back after a crash that has opened a breaker', { crashes: [{ ...crashAt(2), isBlamed: true }] }, []],
+  ['is no longer watched', { bootId: undefined, crashes: [crashAt(48)], endedAt: hoursAgo(3) }, []],
+])('decides whether operators should look at a machine that %s', ([, boot, areDown]) => {
+  expect(listOpenCrashes({ hv1: watched(boot) }, NOW).map(({ isDown }) => isDown)).toEqual(areDown);
+});
+
+it('says that a machine is back, if only its latest check has found it down', () => {
+  const machines = { hv1: watched({ crashes: [{ ...crashAt(30), isBlamed: true }] }) };
+
+  expect(listOpenCrashes(machines, NOW, () => true)).toMatchObject([{ name: 'hv1', isDown: false }]);
+});
+
+const resetAt = (hours: number): Breaker => ({
+  state: 'closed',
+  since: hoursAgo(hours),
+  why: 'power cut',
+});
+
+it.for<[string, { proven?: false; other?: Partial<WatchedBoot>; breaker?: Breaker }, boolean]>([
+  ['of an unproven kernel', { proven: false }, true],
+  ['from before the reset of an unproven kernel', { proven: false, breaker: resetAt(1) }, false],
+  ['after the reset of an unproven kernel', { proven: false, breaker: resetAt(3) }, true],
+  ['that is alone on a proven kernel', {}, false],
+  ['that is the second within a day', { other: { crashes: [crashAt(25)] } }, true],
+  ['that is the second within two days', { other: { crashes: [crashAt(27)] } }, false],
+  ['that follows one with another kernel', { other: { kernel: 'other', crashes: [crashAt(5)] } }, false],
+  [
+    'that follows one from before the reset',
+    { other: { crashes: [crashAt(5)] }, breaker: resetAt(3) },
+    false,
+  ],
+  ['of a kernel that is already stopped', { breaker: { ...resetAt(3), state: 'open' } }, true],
+])('decides whether the rollout stops at a crash %s', ([, { proven = true, other, breaker }, expected]) => {
+  const crash = crashAt(2);
+  const machines = {
+    ...witnesses(proven ? 20 : 19),
+    hv1: watched({ crashes: [crash] }),
+    hv2: watched(other),
+  };
+
+  expect(stopsRollout({ ...crash, kernel: KERNEL }, machines, breaker)).toBe(expected);
+});
+
+it.for([
+  [19, [`kernel ${KERNEL}`]],
+  [20, []],
+] as const)('after one failed reboot into a kernel that %i machines run well, opens %j', ([count, open]) => {
+  const failed = {
+    at: hoursAgo(1),
+    verdict: 'failed',
+    why: 'dead',
+    kernel: KERNEL,
+    run: 'r',
+    errors: 0,
+    took: [],
+  } as const;
+  const rule = { failures: 3, days: 7, perKernel: true };
+
+  expect(
+    Object.keys(openBreakers({}, { hv1: failed }, { rule, machines: witnesses(count), now: NOW })),
+  ).toEqual(open);
+});
+
+interface Case {
+  readonly service?: string;
+  readonly boot?: Partial<WatchedBoot>;
+  readonly claimedUntil?: number;
+  readonly others?: number;
+}
+
+function site({ boot, claimedUntil, others = 0 }: Case) {
+  const claims: Claims = claimedUntil === undefined ? {} : { hv1: claimUntil(claimedUntil) };
+  return { machines: { ...witnesses(others), 'hv1.example.org': watched(boot) }, claims, now: NOW };
+}
+
+it.for<[string, Case, boolean]>([
+  ['came back after the reboot', {}, false],
+  ['was already down before the reboot', { service: 'neutron-l3-agent on hv1' }, true],
+  ['is on a host that was not rebooted', { service: 'nova-compute on hv2' }, true],
+  ['is on a host that was rebooted eight days ago', { boot: { since: hoursAgo(8 * 24) } }, true],
+  ['is on a host that has crashed', { boot: { bootId: undefined } }, true],
+  ['is on a claimed host', { claimedUntil: -1 }, true],
+  ['is on a host whose claim has ended', { claimedUntil: 1 }, false],
+  ['is on a proven kernel', { others: 20 }, true],
+])('decides whether the baseline accepts a dead service that %s', ([, given, isAccepted]) => {
+  const downServices = [given.service ?? 'nova-compute on hv1'];
+
+  const baseline = withoutDownSinceReboot({ ...NOTHING_WRONG, downServices }, site(given));
+
+  expect(baseline.downServices).toEqual(isAccepted ? downServices : []);
+});
+
+it.for<[string, Case, string[]]>([
+  ['is well', {}, []],
+  ['is claimed', { claimedUntil: -1 }, ['hv1']],
+  ['was claimed', { claimedUntil: 1 }, []],
+  [
+    'is down after a crash that stops nothing',
+    { boot: { bootId: undefined, crashes: [crashAt(1)] } },
+    ['hv1.example.org'],
+  ],
+  ['is back after such a crash', { boot: { crashes: [crashAt(1)] } }, []],
+  [
+    'is down after a crash that stops its kernel',
+    { boot: { bootId: undefined, crashes: [{ ...crashAt(1), isBlamed: true }] } },
+    [],
+  ],
+])('decides whether the health check ignores a host that %s', ([, given, excused]) => {
+  expect(listIgnoredHosts(site(given))).toEqual(excused);
+});

@@ -1,0 +1,59 @@
+/** The wording of the mails about an owner's list, and the data that a site's own templates get. */
+import { expect, it } from 'vitest';
+import { EXAMPLE_SITE, exampleLinks } from '../../../../../src/core/mail/mail-examples.ts';
+import { openTemplates, readTemplates } from '../../../../../src/core/mail/mail-templates.ts';
+import type { ListEntry } from '../../../../../src/modules/hypervisors/names/list-entry.ts';
+import { toListMail } from '../../../../../src/modules/hypervisors/notices/mails/list-mail.ts';
+
+const shipped = await readTemplates();
+const night = (day: number): number => Date.UTC(2027, 0, day, 22, 30);
+const listed = (name: string) => ({ id: name, name, address: '172.16.105.23', project: 'genomics' });
+const write = (entries: readonly ListEntry[], site = EXAMPLE_SITE) =>
+  openTemplates(shipped, 'UTC', site).write(
+    'server-list',
+    toListMail(entries, 'UTC'),
+    exampleLinks('https://cloud.example.org'),
+  );
+
+it('needs under 150 words besides its list to announce the restarts of 40 servers', () => {
+  const causes = ['device', 'no-room', 'spare', 'group'];
+  const entries = Array.from(
+    { length: 40 },
+    (_, index): ListEntry => ({
+      kind: 'restart',
+      server: listed(`app-${index}`),
+      cause: causes[index % causes.length]!,
+      from: night(13 + (index % 3)),
+      until: night(19),
+      minutes: 10,
+    }),
+  );
+
+  const { subject, text } = write(entries);
+
+  const isListLine = (line: string): boolean => /^( {2}app-|(Possible restart|Restart) after )/.test(line);
+  const lines = text.split('\n');
+  expect(lines.filter((line) => line.startsWith('  app-'))).toHaveLength(40);
+  expect(
+    [subject, ...lines.filter((line) => !isListLine(line))].join(' ').match(/\S+/g)!.length,
+  ).toBeLessThan(150);
+});
+
+it('names bad news first, and two kinds of news in the subject', () => {
+  const entries: ListEntry[] = [
+    { kind: 'called-off', server: listed('c') },
+    { kind: 'running-again', server: listed('a'), downFrom: night(13) },
+    { kind: 'still-down', server: listed('b'), downFrom: night(13) },
+  ];
+
+  expect(write(entries).subject).toBe('Your server b is still down; your server a is running again');
+});
+
+it.each([
+  ['support@example.org', 'support@example.org'],
+  ['extension 12', undefined],
+])('with the contact %j, lets owners reply to %j', (contact, expected) => {
+  expect(write([{ kind: 'called-off', server: listed('a') }], { ...EXAMPLE_SITE, contact }).replyTo).toBe(
+    expected,
+  );
+});

@@ -1,0 +1,186 @@
+/** What operators are told about the machines that miss a deadline. */
+
+import { expect, it } from 'vitest';
+import { DAY_MS } from '../../../../../src/common/time/duration.ts';
+import { adviceSections } from '../../../../../src/modules/hypervisors/outlook/advice/deadline-advice.ts';
+import { findDeadlineNews } from '../../../../../src/modules/hypervisors/outlook/deadlines/deadline-news.ts';
+import {
+  describeDeadline,
+  earliestDueDates,
+} from '../../../../../src/modules/hypervisors/outlook/deadlines/deadline-outlook.ts';
+import type { FleetView } from '../../../../../src/modules/hypervisors/outlook/fleet/fleet-view.ts';
+import {
+  NEEDS_SOMEBODY,
+  patchedBy,
+} from '../../../../../src/modules/hypervisors/outlook/forecast/patch-estimate.ts';
+import { deadlineChart } from '../../../../../src/modules/hypervisors/pages/deadlines/deadline-chart.ts';
+
+const NOW = { now: 0, zone: 'UTC' };
+const LATE = { name: 'gpu1', dueAt: DAY_MS, estimate: patchedBy(2 * DAY_MS) };
+
+it('names the machines that miss a deadline, apart from those with a later one', () => {
+  const later = ['gpu1', 'hv1', 'hv2'].map((name) => ({ name, dueAt: 3 * DAY_MS, estimate: NEEDS_SOMEBODY }));
+
+  expect(describeDeadline([LATE, ...later], NOW)).toContain(
+    'will be missed for gpu1. A later deadline is at risk for 2 hypervisors.',
+  );
+});
+
+it('counts a machine with two deadlines once', () => {
+  expect(describeDeadline([LATE, { ...LATE, dueAt: 9 * DAY_MS }], NOW)).toContain(
+    '1 hypervisor should be done',
+  );
+});
+
+it('plans a machine with two deadlines for the earlier one', () => {
+  const later = { ...LATE, dueAt: 9 * DAY_MS };
+
+  expect([earliestDueDates([LATE, later]), earliestDueDates([later, LATE])]).toEqual([
+    { gpu1: DAY_MS },
+    { gpu1: DAY_MS },
+  ]);
+});
+
+it('advises an earlier run for controllers that only wait for their schedule', () => {
+  expect(
+    adviceSections([{ ...LATE, name: 'ctl1', isController: true }], {
+      ...NOW,
+      hypervisors: [],
+    } as unknown as FleetView),
+  ).toMatchObject([
+    {
+      items: [
+        {
+          text: expect.stringContaining('ctl1'),
+          actions: [{ command: 'nightshift run roll-services --go' }],
+        },
+      ],
+    },
+  ]);
+});
+
+it.each([
+  ['device', undefined, ['last-resort']],
+  ['no-room', 'give-back', ['last-resort']],
+  ['device', 'restart', []],
+  ['locked', 'give-back', []],
+])(
+  'decides whether to advise restarts for the obstacle %s with owners.otherwise: %s',
+  (code, otherwise, keys) => {
+    const site = { rules: { owners: otherwise && { otherwise } } };
+    const view = { ...NOW, site, hypervisors: [{ name: 'gpu1', obstacles: [{ code, who: 'owner' }] }] };
+
+    const sections = adviceSections([{ ...LATE, estimate: NEEDS_SOMEBODY }], view as unknown as FleetView);
+
+    expect(sections.map(({ key }) => key)).toEqual(keys);
+  },
+);
+
+it.each([
+  ['a holiday before the deadline', '1970-01-02', 'budget', ['closed-days']],
+  ['a holiday after the deadline', '1970-01-03', 'budget', ['next-run']],
+  ['its ring', '1970-01-03', 'ring', ['ring']],
+  ['an announced restart', '1970-01-03', 'restart-planned', ['notice-period']],
+])('names the wait for a late hypervisor with %s, if no setting is advised', (_, holiday, code, codes) => {
+  const window = { zone: 'UTC', times: { except: [{ from: holiday, to: '1970-01-09' }] } };
+  const hypervisors = [{ name: 'gpu1', obstacles: [{ code }] }];
+  const view = { ...NOW, site: { schedules: { campaign: { window } } }, hypervisors };
+
+  const items = adviceSections([LATE], view as unknown as FleetView).flatMap(
+    (section) => section.items ?? [],
+  );
+
+  expect(items.map((item) => item.code)).toEqual(codes);
+});
+
+it('says in the last mail about a fix which machines were late', () => {
+  const hosts = Object.entries({ hv1: Date.UTC(2027, 1, 1, 23), ctl1: Date.UTC(2027, 1, 3, 23) }).map(
+    ([name, since]) => ({ name, since, state: 'fixed', findings: [], evidence: {}, obstacles: [] }),
+  );
+  const fix = { id: 'CVE-1', key: '', deadline: Date.UTC(2027, 1, 2), hosts, unpatched: [], dueMachines: [] };
+  const view = {
+    ...NOW,
+    fixes: [fix],
+    hypervisors: [],
+    controllers: [],
+    manualDeadlines: [],
+    dueMachines: [],
+  } as unknown as FleetView;
+
+  const { sections } = findDeadlineNews(view, new Map(), '2027-02-03');
+
+  expect(sections[0]?.text).toContain('On ctl1, the fix was first seen running after that deadline.');
+});
+
+const OVERDUE = { name: 'gpu2', dueAt: 0, estimate: NEEDS_SOMEBODY } as const;
+const NOON = { now: DAY_MS / 2, zone: 'UTC' };
+
+it.each([
+  [0, 'The deadline of Thu 1 Jan has passed for gpu2.'],
+  [1, 'The deadline of Fri 2 Jan will be missed for gpu2 unless somebody acts.'],
+])('gives the outlook of a new round beside a blocked machine that is due on day %i', (day, blocked) => {
+  const machines = [
+    { ...OVERDUE, dueAt: day * DAY_MS },
+    { name: 'hv1', dueAt: 9 * DAY_MS, estimate: patchedBy(2 * DAY_MS) },
+  ];
+
+  expect(describeDeadline(machines, NOON)).toBe(
+    `${blocked} The deadline of Sat 10 Jan should be met. 1 hypervisor should be done by Sat 3 Jan.`,
+  );
+});
+
+it.each([
+  [
+    'too slow',
+    2 * DAY_MS,
+    ['Security updates are overdue, and at risk of missing the deadline of Fri 2 Jan'],
+  ],
+  ['on track', DAY_MS, []],
+])('decides whether a round that is %s is news while another machine is overdue', (_, date, subjects) => {
+  const dueMachines = [OVERDUE, { ...LATE, estimate: patchedBy(date) }];
+  const view = {
+    ...NOON,
+    site: { schedules: {} },
+    rule: { machines: [], dueMachines },
+    fixes: [],
+    hypervisors: [],
+    controllers: [],
+    manualDeadlines: [],
+    dueMachines,
+  } as unknown as FleetView;
+  const reported = new Map([['patchWithin', { situation: 'overdue 1970-01-01', night: '1970-01-01' }]]);
+
+  expect(findDeadlineNews(view, reported, '1970-01-01').subjects).toEqual(subjects);
+});
+
+it('names the obstacles of the hypervisors at risk, for a mail that has no report of a night', () => {
+  const obstacles = [{ code: 'breaker', cause: 'A breaker is open.', nextStep: 'Reset it.', actions: [] }];
+  const hypervisors = ['gpu2', 'hv1'].map((name) => ({ name, label: 'skipped', obstacles }));
+  const dueMachines = [OVERDUE, { name: 'hv1', dueAt: 9 * DAY_MS, estimate: patchedBy(DAY_MS) }];
+  const view = {
+    ...NOON,
+    fixes: [],
+    hypervisors,
+    controllers: [],
+    manualDeadlines: [],
+    dueMachines,
+  } as unknown as FleetView;
+
+  expect(findDeadlineNews(view, new Map(), '1970-01-01').obstacles).toMatchObject([
+    { items: [{ code: 'breaker', facts: { hypervisors: ['gpu2'] } }] },
+  ]);
+});
+
+it('marks the coming deadline in the chart, although a machine is overdue', () => {
+  const chart = deadlineChart(NOON, [{ name: 'gpu2', from: Date.parse('1969-12-20') }], [OVERDUE, LATE]);
+
+  expect(JSON.stringify(chart)).toContain('Deadline 2 Jan');
+});
+
+it('shows no day in the chart for which the evidence is incomplete', () => {
+  const chart = JSON.stringify(
+    deadlineChart(NOON, [{ name: 'gpu2', from: Date.parse('1969-12-20') }], [], '1969-12-25'),
+  );
+
+  expect([chart.includes('24 Dec'), chart.includes('25 Dec')]).toEqual([false, true]);
+});

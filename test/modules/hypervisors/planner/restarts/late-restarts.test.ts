@@ -1,0 +1,48 @@
+/** How late the restart of a recently restarted server may be, and when such a date is brought forward. */
+import { expect, it } from 'vitest';
+import { HOUR_MS } from '../../../../../src/common/time/duration.ts';
+import {
+  isNoLongerSafe,
+  lastSafeNight,
+} from '../../../../../src/modules/hypervisors/planner/restarts/late-restarts.ts';
+import type { Ring } from '../../../../../src/modules/hypervisors/planner/rings/rollout-progress.ts';
+
+const evening = (day: number): number => Date.UTC(2027, 0, day, 22, 30);
+const MONDAY_TO_THURSDAY = [11, 12, 13, 14, 18, 19, 20, 21, 25, 26, 27, 28];
+const DAILY = Array.from({ length: 18 }, (_, index) => 11 + index);
+const FIRST_RING: Ring[] = [{ hypervisors: 2 }, 'all'];
+
+it.each<[string, number[], Ring[], number, number, number | undefined]>([
+  ['a bad night', DAILY, [], 0, 25, 23],
+  ['a notice period and a bad night', DAILY, [], 48, 25, 21],
+  ['a ring and a bad night', DAILY, FIRST_RING, 0, 25, 21],
+  ['two rings and a bad night', DAILY, [{ hypervisors: 1 }, ...FIRST_RING], 48, 25, 19],
+  ['a ring, a bad night and a weekend', MONDAY_TO_THURSDAY, FIRST_RING, 48, 25, 18],
+  ['a ring that ends after the weekend', MONDAY_TO_THURSDAY, FIRST_RING, 48, 27, 21],
+  ['more than the deadline allows', MONDAY_TO_THURSDAY, FIRST_RING, 48, 14, undefined],
+])('keeps nights in reserve for %s', (_, days, rings, noticeHours, dueDay, expected) => {
+  const nights = days
+    .map(evening)
+    .map((start) => ({ start, startBy: start + 5 * HOUR_MS, end: start + 6 * HOUR_MS }));
+
+  expect(lastSafeNight(nights, evening(dueDay), { rings, ringDays: 1, noticeHours })).toBe(
+    expected && evening(expected),
+  );
+});
+
+const LATE = {
+  hypervisor: 'hv1',
+  from: Date.parse('2027-01-18T22:30Z'),
+  until: Date.parse('2027-01-22T05:00Z'),
+  receipt: '',
+  isLate: true,
+} as const;
+
+it.each([
+  ['nothing has changed', { dueAt: evening(25), mayWait: true }, 13, false],
+  ['a required fix has come up', { dueAt: evening(25) }, 13, true],
+  ['the rule has been shortened', { dueAt: evening(19), mayWait: true }, 13, true],
+  ['a new notice would name no earlier night', { dueAt: evening(25) }, 18, false],
+] as const)('decides whether to bring a late restart forward if %s', (_, urgency, soonestDay, expected) => {
+  expect(isNoLongerSafe(LATE, urgency, evening(soonestDay))).toBe(expected);
+});

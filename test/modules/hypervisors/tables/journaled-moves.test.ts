@@ -1,0 +1,15 @@
+/** How the history shows the end of a migration step. */
+import { expect, it } from 'vitest';
+import type { JournalEntry } from '../../../../src/core/engine/job.ts';
+import { listMovesIn } from '../../../../src/modules/hypervisors/tables/journaled-moves.ts';
+
+it.each([
+  ['moved', 'migrated'],
+  ['deleted', 'gone'],
+  ['late', 'stayed'],
+  ['halted', 'stayed'],
+])('shows the result "%s" as "%s"', (how, outcome) => {
+  const step = { key: 'migrate a off hv1', state: 'done', value: { how } } as unknown as JournalEntry;
+
+  expect(listMovesIn([step], { isDrainOver: true })).toMatchObject([{ id: 'a', outcome }]);
+});

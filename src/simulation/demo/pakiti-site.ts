@@ -11,7 +11,7 @@ const OPENSSL = { cve: 'CVE-2026-1234', os: 'Debian 12', package: 'openssl', fix
 const UNPATCHED_EVERY = 20;
 const PATCHED_AFTER_MS = 8 * HOUR_MS;
 
-export async function openPakitiSite(world: World, { zone, start }: DemoTimes) {
+export async function openPakitiSite(world: World, { zone, start }: Pick<DemoTimes, 'zone' | 'start'>) {
   const { cve, os } = OPENSSL;
   const pakiti = simulatePakiti(zone);
   pakiti.tag({ cve, tag: 'EGI-Critical', at: new Date(start - DAY_MS / 2) });
@@ -19,7 +19,8 @@ export async function openPakitiSite(world: World, { zone, start }: DemoTimes) {
   const unpatched = Object.values(world.state.servers).filter((_, index) => index % UNPATCHED_EVERY === 0);
   const server = http.createServer((request, response) => {
     const at = new Date(world.now - HOUR_MS);
-    for (const [index, { name }] of unpatched.entries()) {
+    for (const [index, { id, name }] of unpatched.entries()) {
+      if (world.server(id) === undefined) continue;
       const isPatched = index % 2 === 1 && world.now > start + PATCHED_AFTER_MS;
       pakiti.report({ host: name, os, at, cves: isPatched ? [] : [cve] });
     }

@@ -10,8 +10,12 @@ import { DAY_MS } from '../../common/time/duration.ts';
 import type { EpochMs } from '../../common/time/instant.ts';
 import { selfSignedCertificate } from './certificate.ts';
 import { ROOT } from './extra-jobs.ts';
-import type { Folder } from './folder.ts';
 import { listenLocally } from './ports.ts';
+
+/** Where the vendor keeps its files. */
+interface Folder {
+  at(file: string): string;
+}
 
 const VERSION = '2.4.0';
 const HOST = 'downloads.ai-factory.example';

@@ -43,8 +43,7 @@ export async function* playLife(plan: LifePlan, trace: Parameters<typeof openSit
   const checker = new Checker(site);
   // Separate dice, so that the kernels arrive on the same days whatever Nightshift does.
   const [calendar, dice] = [{ chance: plan.seed }, { chance: plan.seed + 1 }];
-  const fleet = { hypervisors: site.hosts().map(({ name }) => name), servers: site.servers().length };
-  const gpuServers = site.servers().filter((server) => hasDevice(world.flavorOf(server))).length;
+  const fleet = describeFleet(site);
   const rounds: Round[] = [];
   const days = plan.weeks * 7;
   let unplaced: SimulatedServer[] = [];
@@ -62,7 +61,7 @@ export async function* playLife(plan: LifePlan, trace: Parameters<typeof openSit
     const isWorkingDay = (day + 1) % 7 < 5;
     if (isWorkingDay)
       await followMails(site, site.relay.mails.slice(mailsRead, (mailsRead = site.relay.mails.length)), dice);
-    if (day % 7 === 6) yield { ...fleet, gpuServers, rounds, breaches: checker.breaches, ...observe(site) };
+    if (day % 7 === 6) yield { ...fleet, rounds, breaches: checker.breaches, ...observe(site) };
   }
 }
 
@@ -89,7 +88,7 @@ async function happen(site: Site, what: EventName, dice: RandomState): Promise<v
 }
 
 /** An urgent kernel is a required fix, and the standing rule covers the others. The day of a deadline is included. */
-async function beginRound(site: Site, { isUrgent }: { readonly isUrgent: boolean }): Promise<Round> {
+export async function beginRound(site: Site, { isUrgent }: { readonly isUrgent: boolean }): Promise<Round> {
   const { world, archive } = site;
   await happen(site, 'kernel', { chance: 0 });
   const { kernel } = archive.newest;
@@ -113,7 +112,7 @@ function describeHosts({ world, hosts }: Site): Parameters<typeof referenceResta
 }
 
 /** Nova refuses to delete a locked server. */
-function deleteServers(world: World, dice: RandomState): SimulatedServer[] {
+export function deleteServers(world: World, dice: RandomState): SimulatedServer[] {
   const deleted = Object.values(world.state.servers).filter(
     ({ task, vmState, locked }) =>
       draw(dice) < DAILY_CHURN && task === null && vmState !== 'resized' && !locked,
@@ -123,7 +122,7 @@ function deleteServers(world: World, dice: RandomState): SimulatedServer[] {
 }
 
 /** False if Nova's scheduler finds no hypervisor for it. */
-function createServerLike(world: World, old: SimulatedServer): boolean {
+export function createServerLike(world: World, old: SimulatedServer): boolean {
   const host = chooseHost(world, { ...old, host: null }, { wanted: null });
   if (host === undefined) return false;
   const { projectId, userId, flavor, zone, group } = old;
@@ -136,14 +135,35 @@ function createServerLike(world: World, old: SimulatedServer): boolean {
   return true;
 }
 
-function observe(site: Site) {
+export function describeFleet({ world, hosts, servers }: Site) {
+  return {
+    hypervisors: hosts().map(({ name }) => name),
+    gpuNodes: hosts().flatMap(({ name, stock }) => (stock.gpus > 0 ? [name] : [])),
+    servers: servers().length,
+    gpuServers: servers().filter((server) => hasDevice(world.flavorOf(server))).length,
+  };
+}
+
+export function observe(site: Site) {
   const { world, relay, history } = site;
+  const coldMoves = site.nova.actions.filter(({ action, wasRunning }) => action === 'migrate' && wasRunning);
   const { user, system } = process.cpuUsage();
   return {
-    events: logged(site, 'booted', 'moved', 'cordoned', 'uncordoned', 'guest died', 'server went'),
-    restarts: shutdowns(site).map((one) => ({
-      ...one,
-      hasGpu: (world.named(one.hypervisor).stock.gpus ?? 0) > 0,
+    events: logged(
+      site,
+      'reboot asked',
+      'booted',
+      'moved',
+      'cordoned',
+      'uncordoned',
+      'guest died',
+      'server went',
+    ),
+    restarts: [...shutdowns(site), ...coldMoves].map(({ at, server, hypervisor }) => ({
+      at,
+      server,
+      hypervisor,
+      hasGpu: world.named(hypervisor).stock.gpus > 0,
     })),
     news: relay.mails.filter(({ to }) => to !== OPERATORS).flatMap(readNews),
     operatorMails: operatorMails(site, 0),

@@ -17,11 +17,12 @@ const LATE_BOOT = { ...BOOT, at: day(18) };
 const REPAIR = { subject: 'hv2', from: day(15), until: day(16) };
 const LIFE: Life = {
   hypervisors: ['hv1'],
+  gpuNodes: ['hv1'],
   servers: 2,
   gpuServers: 1,
   rounds: [{ kernel: 51, at: day(10), dueAt: day(17), referenceRestarts: 1 }],
   events: [BOOT],
-  restarts: [{ at: day(13), server: 'a', hasGpu: true }],
+  restarts: [{ at: day(13), server: 'a', hypervisor: 'hv1', hasGpu: true }],
   news: [told(11, 'restart')],
   operatorMails: [],
   repairs: [],

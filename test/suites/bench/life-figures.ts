@@ -12,12 +12,14 @@ import { type Figure, median } from './figures.ts';
 
 export interface Life {
   readonly hypervisors: readonly string[];
+  readonly gpuNodes: readonly string[];
   /** Their number at the start. Each one that is deleted is replaced as soon as there is room. */
   readonly servers: number;
   readonly gpuServers: number;
   readonly rounds: readonly Round[];
   readonly events: readonly LoggedEvent[];
-  readonly restarts: readonly { readonly at: number; readonly server: string; readonly hasGpu: boolean }[];
+  /** In place, or by a cold migration. */
+  readonly restarts: readonly { at: number; server: string; hypervisor: string; hasGpu: boolean }[];
   /** What owners have been told, oldest first. */
   readonly news: readonly News[];
   readonly operatorMails: readonly DeliveredMail[];
@@ -83,13 +85,10 @@ export function judgeLife(life: Life, control?: Life): Omit<Figure, 'how'>[] {
 }
 
 /** Leaves out the rounds that are neither finished nor due. */
-export function judgeRounds({ hypervisors, rounds, events, repairs, endedAt }: Life): JudgedRound[] {
-  const boots = events.filter((event) => event.what === 'booted');
+export function judgeRounds(life: Life): JudgedRound[] {
+  const { hypervisors, rounds, repairs, endedAt } = life;
   return rounds.flatMap(({ kernel, at, dueAt }) => {
-    const ends = hypervisors.map(
-      (name) =>
-        boots.find((one) => one.hypervisor === name && kernelAbi(one.kernel) >= kernel)?.at ?? Infinity,
-    );
+    const ends = hypervisors.map((name) => patchedAt(life, name, kernel));
     if (endedAt < dueAt && ends.includes(Infinity)) return [];
     return {
       days: ends.map((end) => (Math.min(end, endedAt) - at) / DAY_MS),
@@ -97,6 +96,14 @@ export function judgeRounds({ hypervisors, rounds, events, repairs, endedAt }: L
       hadRepair: repairs.some(({ from, until }) => from < Math.min(dueAt, Math.max(...ends)) && at < until),
     };
   });
+}
+
+/** When the hypervisor first ran this kernel or a later one. Infinite if it never did. */
+export function patchedAt({ events }: Life, hypervisor: string, kernel: number): number {
+  const boot = events.find(
+    (one) => one.what === 'booted' && one.hypervisor === hypervisor && kernelAbi(one.kernel) >= kernel,
+  );
+  return boot?.at ?? Infinity;
 }
 
 function countOnTime(all: readonly JudgedRound[], { hadRepair }: Pick<JudgedRound, 'hadRepair'>) {

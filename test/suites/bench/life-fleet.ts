@@ -16,12 +16,12 @@ export interface FleetShape {
   readonly percentFull: number;
 }
 
-const PROJECTS = 32;
+export const PROJECTS = 32;
 const SERVER_GIB = [8, 16, 32, 32, 64, 64];
 /** A smaller fleet has one zone, so that each CPU generation still has several hypervisors there. */
 const TWO_ZONES_FROM = 24;
-const KERNEL = { running: kernelRelease(FIRST_KERNEL), next: kernelRelease(FIRST_KERNEL) };
-const GPU = { movable: false, pinned: 'PCI device of class gpu', aggregate: 'gpu' };
+export const KERNEL = { running: kernelRelease(FIRST_KERNEL), next: kernelRelease(FIRST_KERNEL) };
+export const GPU = { movable: false, pinned: 'PCI device of class gpu', aggregate: 'gpu' };
 
 /** A tenth of the hypervisors are GPU nodes, each with two servers. */
 export function lifeFleet({ seed, size, percentFull }: FleetShape): FleetFile {

@@ -6,16 +6,17 @@ import { logged } from '../promises/checker/check.ts';
 import { typedDay } from '../promises/events/event-kind.ts';
 import { followStatus } from '../promises/people/operators.ts';
 import { agreeToRestart, followOwnersMails } from '../promises/people/owners.ts';
+import type { Occurrence } from '../promises/site/history.ts';
 import type { DeliveredMail } from '../promises/site/relay.ts';
 import { OPERATORS } from '../promises/site/settings.ts';
 import type { Site } from '../promises/site/site.ts';
 import { type Status, textOf } from '../promises/views.ts';
-import { mentions, readNews, readSettings } from '../promises/wording.ts';
+import { mentions, readAdvisedSettings, readNews, type Setting } from '../promises/wording.ts';
 
 /** This share of the announcements is answered with a night three days after the mail. */
 const CHOOSING = 0.1;
 
-/** Every fourth owner never reads her mails. Operators add no hardware, so that the fleet stays as full as it is. */
+/** Operators add no hardware, so that the fleet stays as full as it is. */
 export async function followMails(
   site: Site,
   mails: readonly DeliveredMail[],
@@ -23,7 +24,16 @@ export async function followMails(
 ): Promise<void> {
   await repairReportedHosts(site);
   await followStatus(site, mails, { buysHardware: false });
-  await changeSettings(site, mails);
+  await changeSettings(site, mails.filter(({ to }) => to === OPERATORS).flatMap(readAdvisedSettings));
+  await answerMails(site, mails, dice);
+}
+
+/** Every fourth owner never reads her mails. */
+export async function answerMails(
+  site: Site,
+  mails: readonly DeliveredMail[],
+  dice: RandomState,
+): Promise<void> {
   const silent = site.world.state.users.filter((_, index) => index % 4 === 0).map(({ email }) => email);
   const read = mails.filter(({ to }) => !silent.includes(to));
   await followOwnersMails(site, read);
@@ -35,30 +45,34 @@ export async function followMails(
 /** Tells the checker about the reboots that the usual faults have spoiled. */
 export function noteFailedReboots(site: Site): void {
   const { history, world } = site;
-  for (const { name, power, boot } of site.hosts()) {
+  for (const { name, host, power, boot } of site.hosts()) {
     const isKnown = history.during(['reboot fails'], world.now).some(({ subject }) => subject === name);
-    if (isKnown || (power === 'on' && boot.fault === undefined)) continue;
+    const isBooting = world.state.events.some(({ what, of }) => what === 'host boot' && of === host);
+    const isBroken = power === 'off' ? !isBooting : boot.fault !== undefined;
+    if (isKnown || !isBroken) continue;
     const from = logged(site, 'reboot asked').findLast(({ hypervisor }) => hypervisor === name)!.at;
     history.all.push({ what: 'reboot fails', subject: name, from, until: Infinity, plannedUntil: Infinity });
   }
 }
 
-async function repairReportedHosts({ history, world, readJson, note }: Site): Promise<void> {
-  for (const failure of history.during(['reboot fails'], world.now)) {
-    const host = world.named(failure.subject!);
-    if (!mentions(textOf((await readJson<Status>('/status')).needs), host.name)) continue;
-    host.boot = { ...host.boot, fault: undefined };
-    powerOn(world, host);
-    failure.until = world.now;
-    note('advised repair', host.name);
-  }
+async function repairReportedHosts(site: Site): Promise<void> {
+  for (const failure of site.history.during(['reboot fails'], site.world.now))
+    if (mentions(textOf((await site.readJson<Status>('/status')).needs), failure.subject!))
+      repairHost(site, failure);
 }
 
-async function changeSettings(
+export function repairHost({ world, note }: Site, failure: Occurrence): void {
+  const host = world.named(failure.subject!);
+  host.boot = { ...host.boot, fault: undefined };
+  powerOn(world, host);
+  failure.until = world.now;
+  note('advised repair', host.name);
+}
+
+export async function changeSettings(
   { settings, note, reload }: Site,
-  mails: readonly DeliveredMail[],
+  advice: readonly Setting[],
 ): Promise<void> {
-  const advice = mails.filter(({ to }) => to === OPERATORS).flatMap(readSettings);
   for (const { path, value } of advice) {
     const keys = path.split('.');
     let section: Record<string, unknown> = settings;

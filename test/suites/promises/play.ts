@@ -1,13 +1,13 @@
 /** Plays one story: its events, then the weeks in which people follow all advice, with a check after each step. */
-import { DAY_MS, HOUR_MS } from '../../../src/common/time/duration.ts';
+import { DAY_MS } from '../../../src/common/time/duration.ts';
+import { Agenda } from './agenda.ts';
 import { type Breach, Checker } from './checker/index.ts';
 import { listUnfinished } from './checker/it-finishes.ts';
-import { EVENTS } from './events/index.ts';
 import { followStatus } from './people/operators.ts';
 import { followOwnersMails } from './people/owners.ts';
-import { openSite, type Site } from './site/site.ts';
-import { START, timeAt } from './site/start.ts';
-import type { Story, StoryEvent } from './story.ts';
+import { openSite } from './site/site.ts';
+import { FIRST_MORNING, timeAt } from './site/start.ts';
+import type { Story } from './story.ts';
 
 export interface Outcome {
   readonly breaches: readonly Breach[];
@@ -27,13 +27,6 @@ export interface PlayOptions {
   readonly signal?: AbortSignal;
 }
 
-interface Step {
-  readonly at: number;
-  take(): unknown;
-}
-
-/** Operators read their mails at 08:00. */
-const FIRST_MORNING = START + 20 * HOUR_MS;
 /** An owner may have asked for a month's delay, and a ring and a notice may follow. */
 const MOST_DAYS_TO_FINISH = 42;
 /** The last mails about an outcome are due a day after it. */
@@ -45,10 +38,13 @@ export async function play(
 ): Promise<Outcome> {
   await using site = await openSite(layout, trace);
   const checker = new Checker(site);
-  const steps: Step[] = events.map((event) => ({
-    at: timeAt(event.at),
-    take: () => begin(site, event, steps),
-  }));
+  const agenda = new Agenda(site);
+  for (const { what, at, hours, seed } of events) {
+    const turn = { dice: { chance: seed }, until: timeAt(at + hours) };
+    // An event is skipped while another of its kind lasts.
+    const isLasting = (): boolean => site.history.during([what], site.world.now).length > 0;
+    agenda.add({ at: timeAt(at), take: () => isLasting() || agenda.begin(what, turn) });
+  }
   const lastFault = timeAt(Math.max(0, ...events.map(({ at, hours }) => at + hours)));
   const isCutShort = (): boolean =>
     site.world.now > untilTime || checker.breaches.some(({ promise }) => promise === untilBroken);
@@ -58,13 +54,7 @@ export async function play(
 
   let quietDays = 0;
   for (let morning = FIRST_MORNING; quietDays <= QUIET_DAYS && !isCutShort(); morning += DAY_MS) {
-    for (let step = takeNext(steps, morning); step !== undefined; step = takeNext(steps, morning)) {
-      await site.passUntil(step.at);
-      await step.take();
-      await site.daemon?.keepHouse();
-      await checker.look();
-    }
-    await site.passUntil(morning);
+    await agenda.passUntil(morning, () => checker.look());
     signal?.throwIfAborted();
     const views = await checker.look();
     if (views === undefined) continue;
@@ -78,30 +68,4 @@ export async function play(
   if (!isCutShort()) await checker.look({ isEnd: true });
   const { breaches, cases } = checker;
   return { breaches, cases, occurrences: site.history.all.map(({ what }) => what) };
-}
-
-function takeNext(steps: Step[], before: number): Step | undefined {
-  steps.sort((a, b) => a.at - b.at);
-  return steps[0] !== undefined && steps[0].at < before ? steps.shift() : undefined;
-}
-
-/** Adds the end of the event to `steps`. An event is skipped while another of its kind lasts. */
-async function begin(site: Site, { what, at, hours, seed }: StoryEvent, steps: Step[]): Promise<void> {
-  const kind = EVENTS[what];
-  const [from, plannedUntil] = [site.world.now, timeAt(at + hours)];
-  if ((kind.needsDaemon && !site.daemon) || site.history.during([what], from).length > 0) return;
-  const begun = await kind.begin(site, { dice: { chance: seed }, until: plannedUntil });
-  if (begun === undefined) return;
-  const occurrence = { what, subject: begun.subject, from, plannedUntil, until: hours > 0 ? Infinity : from };
-  site.history.all.push(occurrence);
-  site.trace(`EVENT: ${what} ${begun.subject ?? ''}`);
-  if (hours === 0) return;
-  steps.push({
-    at: plannedUntil,
-    async take() {
-      site.trace(`END: ${what} ${begun.subject ?? ''}`);
-      occurrence.until = site.world.now;
-      await begun.end?.();
-    },
-  });
 }

@@ -26,6 +26,13 @@ interface FixEvidence {
   }[];
 }
 
+export interface Breaker {
+  readonly name: string;
+  readonly state: string;
+  readonly since: string;
+  readonly why: string;
+}
+
 const LINK_USED_FOR_MS = 10 * DAY_MS;
 
 export type Views = Awaited<ReturnType<typeof readViews>>;
@@ -36,7 +43,7 @@ export async function readViews(site: Site) {
   const { hypervisors } = await readJson<{
     hypervisors: { name: string; label: string; patched: boolean }[];
   }>('/hypervisors');
-  const { breakers } = await readJson<{ breakers: { name: string; state: string }[] }>('/breakers');
+  const breakers = await readBreakers(site);
   const samples = (await read('/metrics')).matchAll(/^nightshift_patch_machines\{state="(.+)"\} (\d+)$/gm);
   return {
     status,
@@ -55,6 +62,10 @@ export async function readViews(site: Site) {
     /** The metric of machines by state. */
     machines: new Map([...samples].map(([, state = '', count]) => [state, Number(count)])),
   };
+}
+
+export async function readBreakers({ readJson }: Site): Promise<Breaker[]> {
+  return (await readJson<{ breakers: Breaker[] }>('/breakers')).breakers;
 }
 
 /** A site without a standing rule keeps none. */

@@ -10,6 +10,7 @@ export const CLAIMS = {
   comingDay:
     /(?:should be done by|restarted, starting on|campaign starts on|deadline of(?= \w+ \d+ \w+ should be met)) \w{3} (\d+ \w{3})/g,
   lastNight: /Nightshift rebooted (no|\d+) hypervisors?\..* (No|\d+) servers? (?:was|were) shut down/,
+  nightReport: /\(night of /,
   warning: /at risk of missing|overdue/,
   deadlineInDanger: /will be missed|may be missed|at risk|overdue|has passed|was missed/i,
   allIsWell: /Nothing needs attention/,
@@ -92,9 +93,17 @@ export function readDay(day: string): number {
   return Date.parse(`${day} ${new Date(START).getUTCFullYear()} UTC`);
 }
 
+export interface Setting {
+  readonly path: string;
+  readonly value: unknown;
+}
+
 /** The settings that a mail asks operators to change. */
-export function readSettings({ text }: DeliveredMail): { path: string; value: unknown }[] {
-  const [, lines = ''] = /Set these keys and reload:?\n((?: .+\n?)+)/.exec(text) ?? [];
+export function readAdvisedSettings({ text }: DeliveredMail): Setting[] {
+  return readSettings(/Set these keys and reload:?\n((?: .+\n?)+)/.exec(text)?.[1] ?? '');
+}
+
+export function readSettings(lines: string): Setting[] {
   return [...lines.matchAll(/([\w-]+(?:\.[\w-]+)+): (.+)/g)].map(([, path = '', json = '']) => ({
     path,
     value: JSON.parse(json),

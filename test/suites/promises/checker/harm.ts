@@ -1,7 +1,9 @@
 /** The harm that has really happened, and the servers that Nightshift has really shut down. */
 import { DAY_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import type { DeliveredMail } from '../site/relay.ts';
+import { OPERATORS } from '../site/settings.ts';
 import type { Site } from '../site/site.ts';
-import { flatText } from '../wording.ts';
+import { CLAIMS, flatText, mentions, readNews } from '../wording.ts';
 import { logged, operatorMails } from './check.ts';
 
 export interface Harm {
@@ -52,6 +54,31 @@ export function harmAfterReboots(site: Site): Harm[] {
       : [];
   });
   return [...crashes, ...deaths].toSorted((a, b) => a.at - b.at);
+}
+
+/** The mails that tell of a crash or a lost server, and name nothing that has come to harm. */
+export function falseAlarms(site: Site, since = 0): DeliveredMail[] {
+  const { history, relay } = site;
+  const victims = [
+    ...logged(site, 'crashed').map(({ at, hypervisor }) => ({ at, name: hypervisor })),
+    ...logged(site, 'guest died')
+      .filter(
+        ({ at, server }) =>
+          !history.during(['guest powers off'], at).some((one) => one.subject === server && one.from === at),
+      )
+      .map(({ at, server }) => ({ at, name: server })),
+    ...history
+      .during(['reboot fails', 'server fails'], 0, Infinity)
+      .map(({ from, subject = '' }) => ({ at: from, name: subject })),
+  ];
+  return relay.mails.filter((mail) => {
+    if (mail.at < since) return false;
+    const harmed = victims.filter(({ at }) => at <= mail.at).map(({ name }) => name);
+    if (mail.to !== OPERATORS)
+      return readNews(mail).some(({ kind, server }) => kind === 'harmed' && !harmed.includes(server));
+    const text = flatText(mail);
+    return CLAIMS.harm.test(text) && !harmed.some((name) => mentions(text, name));
+  });
 }
 
 /** After a failed reboot, operators have been asked to repair the host, which they may do by rebooting it. */

@@ -101,7 +101,7 @@ export const NO_OWNER_IS_SURPRISED: Checks = {
 /** A server stays down while its host is broken, and until an operator has resumed the run. */
 function latestStart(site: Site, { at, hypervisor }: Shutdown): number {
   const { history } = site;
-  const usual = history.afterQuiet(CANNOT_SEE, at, LONGEST_RESTART_MS);
+  const usual = history.afterQuiet([...CANNOT_SEE, 'slow boot'], at, LONGEST_RESTART_MS);
   const isHost = (one: { hypervisor: string; at: number }) =>
     one.hypervisor === hypervisor && at <= one.at && one.at <= usual;
   const hasFailedReboot =

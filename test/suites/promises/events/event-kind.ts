@@ -16,7 +16,7 @@ export interface EventKind {
   begin(site: Site, turn: Turn): Begun | undefined | Promise<Begun | undefined>;
 }
 
-interface Turn {
+export interface Turn {
   /** Each event has dice of its own, so that it stays the same when other events are left out. */
   readonly dice: RandomState;
   /** When it will end. */

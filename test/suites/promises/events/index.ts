@@ -4,11 +4,19 @@ import { MACHINE_EVENTS } from './machines.ts';
 import { OPERATOR_EVENTS } from './operators.ts';
 import { OWNER_EVENTS } from './owners.ts';
 import { PACKAGE_EVENTS } from './packages.ts';
+import { PASSING_EVENTS } from './passing.ts';
 import { SERVICE_EVENTS } from './services.ts';
 
-const ALL = { ...PACKAGE_EVENTS, ...MACHINE_EVENTS, ...OPERATOR_EVENTS, ...OWNER_EVENTS, ...SERVICE_EVENTS };
+const DRAWN = {
+  ...PACKAGE_EVENTS,
+  ...MACHINE_EVENTS,
+  ...OPERATOR_EVENTS,
+  ...OWNER_EVENTS,
+  ...SERVICE_EVENTS,
+};
+const ALL = { ...DRAWN, ...PASSING_EVENTS };
 
 export type EventName = keyof typeof ALL;
 
 export const EVENTS: Readonly<Record<EventName, EventKind>> = ALL;
-export const EVENT_NAMES = Object.keys(ALL) as EventName[];
+export const EVENT_NAMES = Object.keys(DRAWN) as EventName[];

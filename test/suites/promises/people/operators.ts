@@ -9,7 +9,7 @@ import { addHypervisor } from '../site/new-machines.ts';
 import type { DeliveredMail } from '../site/relay.ts';
 import { OPERATORS } from '../site/settings.ts';
 import type { Site } from '../site/site.ts';
-import { type Status, textOf } from '../views.ts';
+import { readBreakers, type Status, textOf } from '../views.ts';
 import { ADVICE, mentions } from '../wording.ts';
 import { enableHost, runServerCommands, runServiceCommands } from './openstack-commands.ts';
 
@@ -27,14 +27,21 @@ const REPAIRS: readonly [RegExp, (site: Site, host: SimulatedHypervisor) => void
   [ADVICE.rebootByHand, rebootByHand],
 ];
 
+interface Habits {
+  readonly buysHardware?: boolean;
+  /** They leave such an item for another day. */
+  readonly canWait?: (item: string) => boolean;
+}
+
 export async function followStatus(
   site: Site,
   mails: readonly DeliveredMail[],
-  { buysHardware = true } = {},
+  { buysHardware = true, canWait = () => false }: Habits = {},
 ): Promise<void> {
   const { sections, needs } = await site.readJson<Status>('/status');
   const items = sections.flatMap(({ key, items: all = [] }) => (key === 'needs' ? all : []));
-  const urgent = await Promise.all([...items, ...needs].map((item) => withDetails(site, textOf(item))));
+  const texts = [...items, ...needs].map(textOf).filter((text) => !canWait(text));
+  const urgent = await Promise.all(texts.map((text) => withDetails(site, text)));
   const mailed = mails.filter(({ to }) => to === OPERATORS).map(({ text }) => text);
   for (const text of urgent)
     for (const host of site.machines().filter(({ name }) => mentions(text, name)))
@@ -55,18 +62,17 @@ export async function followStatus(
 }
 
 /** Adds the next steps that an item refers to, which `why` and `breaker` show. */
-async function withDetails({ readJson }: Site, item: string): Promise<string> {
+async function withDetails(site: Site, item: string): Promise<string> {
   const details = [item];
   if (item.includes('nightshift why')) {
-    const { hypervisors } = await readJson<{ hypervisors: { name: string; obstacles: object[] }[] }>(
+    const { hypervisors } = await site.readJson<{ hypervisors: { name: string; obstacles: object[] }[] }>(
       '/hypervisors',
     );
     const named = hypervisors.filter(({ name }) => item.includes(`nightshift why ${name}`));
     details.push(...named.map(({ obstacles }) => textOf(obstacles)));
   }
   if (item.includes('nightshift breaker')) {
-    const { breakers } = await readJson<{ breakers: { name: string; state: string }[] }>('/breakers');
-    const open = breakers.filter(({ state }) => state === 'open');
+    const open = (await readBreakers(site)).filter(({ state }) => state === 'open');
     details.push(...open.map(({ name }) => `nightshift reset-breaker '${name}' --reason 'repaired'`));
   }
   return details.join('\n');

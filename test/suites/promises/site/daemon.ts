@@ -77,9 +77,9 @@ export async function startDaemon(
     keepHouse,
     forgetTables: cache.forget,
     /** Call it after anything has changed: the daemon is watchful for a while. */
-    async workUntil(end: number): Promise<void> {
+    async workUntil(end: number, isOver: () => boolean): Promise<void> {
       let watchfulUntil = world.now + WATCHFUL_FOR_MS;
-      while (world.now < end) {
+      while (world.now < end && !isOver()) {
         const seen = world.log.length;
         const isWatchful = world.now < watchfulUntil;
         const pause = isWatchful ? WATCHFUL_PAUSE_MS : CALM_PAUSE_MS;

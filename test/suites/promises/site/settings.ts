@@ -42,9 +42,10 @@ interface Place {
   readonly snapshot: string;
 }
 
-export function settingsOf({ choices }: Layout, place: Place): Settings {
-  const { stateDir, relayPort } = place;
-  const starter = formatStarterConfig({
+const OTHER_JOBS = ['defragment-hypervisors', 'patch-compliance', 'watch-announcements'];
+
+function starterFor(stateDir: string): string {
+  return formatStarterConfig({
     reference: 'nightshift.example.yaml',
     timezone: 'UTC',
     stateDir,
@@ -52,8 +53,19 @@ export function settingsOf({ choices }: Layout, place: Place): Settings {
     ssh: { user: 'root', agent: '/nonexistent/agent' },
     tokenHash: createHash('sha256').update(TOKEN).digest('hex'),
   });
+}
+
+/** The other three jobs, from the lines that `init` writes for operators to uncomment. */
+export function suggestedJobs(): Record<string, Partial<JobSettings>> {
+  const starter = OTHER_JOBS.reduce((text, job) => text.replace(`#${job}:`, `${job}:`), starterFor('state'));
+  const { jobs } = parse(starter) as Settings;
+  return Object.fromEntries(OTHER_JOBS.map((job) => [job, jobs[job]!]));
+}
+
+export function settingsOf({ choices }: Layout, place: Place): Settings {
+  const { stateDir, relayPort } = place;
   // The simulated hosts need no login.
-  const { ssh: _, ...settings } = parse(starter) as Settings & { http: object };
+  const { ssh: _, ...settings } = parse(starterFor(stateDir)) as Settings & { http: object };
   Object.assign(settings, {
     dryRun: false,
     operators: { mail: [OPERATORS] },

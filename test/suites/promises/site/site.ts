@@ -7,7 +7,6 @@ import { installMasakari } from '../../../../src/simulation/cloud/masakari.ts';
 import { openFleetSimulator } from '../../../../src/simulation/cloud/simulator.ts';
 import type { SimulatedHypervisor, SimulatedServer, User } from '../../../../src/simulation/cloud/state.ts';
 import { REHEARSED_PACE } from '../../../../src/simulation/rehearse/rehearse.ts';
-import { asMember } from '../../../support/cluster-members.ts';
 import { Archive, type Offer } from './archive.ts';
 import { typeCommand } from './command-line.ts';
 import { type Daemon, startDaemon } from './daemon.ts';
@@ -17,6 +16,7 @@ import { addController } from './new-machines.ts';
 import { openNova } from './nova.ts';
 import { openRelay } from './relay.ts';
 import { CAMPAIGN, settingsOf, TOKEN } from './settings.ts';
+import { openSsh } from './ssh.ts';
 import { START } from './start.ts';
 
 export type Site = Awaited<ReturnType<typeof openSite>>;
@@ -47,6 +47,7 @@ export async function openSite(
   }
   const relay = await openRelay(trace);
   const nova = openNova(simulator, folder);
+  const ssh = openSsh(simulator);
   const archive = new Archive(START, layout.choices);
   const history = new History();
   const hosts = (): SimulatedHypervisor[] => Object.values(world.state.hypervisors);
@@ -71,15 +72,16 @@ export async function openSite(
     const log = (line: string): void => void (/"error"|could not/.test(line) && trace(`log: ${line.trim()}`));
     daemon = await startDaemon(file, world, {
       cloud: nova.connect(),
-      host: (name) => asMember(name, simulator.inProcess.host(name)),
+      host: ssh.connect,
       log,
     });
     await daemon.keepHouse();
   }
 
-  async function passUntil(end: number): Promise<void> {
-    await daemon?.workUntil(end);
-    world.advance(end);
+  /** Stops early, within minutes after `isOver` has begun to hold. */
+  async function passUntil(end: number, isOver = (): boolean => false): Promise<void> {
+    await daemon?.workUntil(end, isOver);
+    if (!isOver()) world.advance(end);
     setVirtualTime(world.now);
   }
 
@@ -100,12 +102,24 @@ export async function openSite(
     if (daemon !== undefined) await start();
   }
 
+  async function run(words: readonly string[]): ReturnType<typeof typeCommand> {
+    const command = typeCommand(file, words);
+    await daemon?.stayAliveDuring(command);
+    const result = await command;
+    daemon?.forgetTables();
+    trace(`$ nightshift ${words.join(' ')}\n${result.output.trimEnd()}`);
+    return result;
+  }
+
   await start();
   return {
     layout,
     world,
     relay,
     nova,
+    ssh,
+    /** It is removed with the site. */
+    folder: { at: (name: string): string => join(folder, name) },
     archive,
     history,
     settings,
@@ -148,14 +162,10 @@ export async function openSite(
       if (!response.ok && response.status !== 409) throw new Error(`${method} ${path} has failed: ${text}`);
       return response.ok;
     },
-    async type(words: readonly string[]): Promise<boolean> {
-      const command = typeCommand(file, words);
-      await daemon?.stayAliveDuring(command);
-      const { hasSucceeded, output } = await command;
-      daemon?.forgetTables();
-      trace(`$ nightshift ${words.join(' ')}\n${output.trimEnd()}`);
-      return hasSucceeded;
-    },
+    /** Returns whether the command has succeeded. */
+    type: async (words: readonly string[]): Promise<boolean> => (await run(words)).hasSucceeded,
+    /** Returns what the command has printed. */
+    show: async (words: readonly string[]): Promise<string> => (await run(words)).output,
     async [Symbol.asyncDispose](): Promise<void> {
       await stop();
       await relay.close();

@@ -1,0 +1,196 @@
+/** Counts what Nightshift has cost the reference site, and names the cause of each cost. */
+import { DAY_MS, HOUR_MS } from '../../../src/common/time/duration.ts';
+import { stamp } from '../promises/checker/check.ts';
+import type { Occurrence } from '../promises/site/history.ts';
+import type { DeliveredMail } from '../promises/site/relay.ts';
+import { START } from '../promises/site/start.ts';
+import { CLAIMS, flatText, mentions } from '../promises/wording.ts';
+import type { Figure } from './figures.ts';
+import { type Life, patchedAt } from './life-figures.ts';
+
+export interface Cost {
+  readonly at: number;
+  readonly cause: string;
+}
+
+type Period = Pick<Occurrence, 'subject' | 'from' | 'until'>;
+
+/** A site's life, and what only the reference site records. */
+export interface Bill extends Life {
+  /** What operators have typed. */
+  readonly commands: readonly Pick<Occurrence, 'what' | 'subject' | 'from'>[];
+  /** Each opening, with the last time at which the breaker was seen open. */
+  readonly breakers: readonly { name: string; at: number; why: string; seenAt: number }[];
+  /** From each migration that has left a server in ERROR until its repair. */
+  readonly lostServers: readonly Period[];
+  /** The passing faults during which hosts did not answer. */
+  readonly silences: readonly Period[];
+  readonly falseAlarms: readonly DeliveredMail[];
+  readonly overloads: readonly (Cost & { readonly hypervisor: string })[];
+  /** What `status` has printed each morning. */
+  readonly statuses: readonly { readonly at: number; readonly text: string }[];
+}
+
+export interface Row extends Figure {
+  readonly costs: readonly Cost[];
+}
+
+const MOST_MIGRATIONS = 1.4;
+const MOST_WORDS = { status: 300, mail: 500 };
+/** Nightshift gives up on a migration or a boot within this time, and reports that. */
+const REPORTED_WITHIN_MS = 3 * HOUR_MS;
+
+export function countCosts(bill: Bill): Row[] {
+  const restarts = bill.restarts.filter(({ hasGpu }) => !hasGpu);
+  const overloaded = new Set(bill.overloads.map(({ hypervisor }) => hypervisor));
+  const mornings = bill.operatorMails.filter(({ subject }) => CLAIMS.nightReport.test(subject));
+  return [
+    countCommands(bill),
+    none(
+      'Alarms and apologies for harm that did not happen',
+      bill.falseAlarms.map(({ at, to, subject }) => ({ at, cause: `to ${to}: ${subject}` })),
+    ),
+    countLate(bill),
+    {
+      ...none('Hosts that our moves filled beyond their physical memory', bill.overloads),
+      figure: `${overloaded.size}`,
+      how: `by ${bill.overloads.length} moves`,
+    },
+    {
+      ...none(
+        'Restarts of servers that can be live-migrated',
+        restarts.map(({ at, server, hypervisor }) => ({ at, cause: `${server} on ${hypervisor}` })),
+      ),
+      how: `and ${bill.restarts.length - restarts.length} of GPU servers`,
+    },
+    countMigrations(bill),
+    countMails(bill),
+    countWords('Words in `status`', bill.statuses, MOST_WORDS.status),
+    countWords('Words in the morning mail', mornings, MOST_WORDS.mail),
+    none(
+      'Checks of the promises that failed',
+      bill.breaches.map(({ at, check, fault }) => ({ at, cause: `${check}: ${fault}` })),
+    ),
+  ];
+}
+
+function none(what: string, costs: readonly Cost[]): Row {
+  return { what, figure: `${costs.length}`, bar: 'none', met: costs.length === 0, how: '', costs };
+}
+
+function realFailures({ repairs, lostServers }: Bill): Period[] {
+  return [...repairs, ...lostServers];
+}
+
+function breakersOfRealHarm(bill: Bill): Bill['breakers'] {
+  return bill.breakers.filter(({ at }) =>
+    realFailures(bill).some(({ from }) => from <= at && at <= from + REPORTED_WITHIN_MS),
+  );
+}
+
+/** A repair that has been made allows one command on its account, and a breaker of real harm allows its reset. */
+function countCommands(bill: Bill): Row {
+  const failures = new Set(realFailures(bill));
+  const breakers = new Set(breakersOfRealHarm(bill));
+  const how = `${bill.commands.length} in all; ${failures.size} real failures, which opened ${breakers.size} breakers`;
+  const costs = bill.commands.flatMap(({ what, subject = '', from: at }) => {
+    const cause = `${what.replace('advised ', '')} ${subject}`;
+    if (what === 'advised reset-breaker') {
+      const breaker = bill.breakers.findLast((one) => one.name === subject && one.at <= at);
+      return breaker && breakers.delete(breaker)
+        ? []
+        : { at, cause: `${cause}, open because: ${breaker?.why}` };
+    }
+    // The name of a run ends with that of its host.
+    const failure = [...failures].find((one) => one.from <= at && subject.includes(one.subject!));
+    return failure && failures.delete(failure) ? [] : { at, cause };
+  });
+  return { ...none('Commands besides one for each repair and each breaker of real harm', costs), how };
+}
+
+/** A broken host may be late. So may all others, if its failure has opened a breaker before they were due. */
+function countLate(bill: Bill): Row {
+  const due = bill.rounds.filter(({ dueAt }) => dueAt <= bill.endedAt);
+  const unstopped = due.filter(
+    (round) => !breakersOfRealHarm(bill).some(({ at, seenAt }) => at < round.dueAt && round.at < seenAt),
+  );
+  const costs = unstopped.flatMap(({ kernel, at, dueAt }) =>
+    bill.hypervisors.flatMap((name) => {
+      const doneAt = patchedAt(bill, name, kernel);
+      const wasBroken = bill.repairs.some(
+        (one) => one.subject === name && one.from < dueAt && at < one.until,
+      );
+      const cause = `${name} got kernel ${kernel} ${doneAt === Infinity ? 'never' : `on ${stamp(doneAt)}`}`;
+      return doneAt > dueAt && !wasBroken ? { at: dueAt, cause } : [];
+    }),
+  );
+  return {
+    ...none('Late hypervisors, in rounds that no real failure has stopped', costs),
+    how: `in ${unstopped.length} of the ${due.length} rounds that were due`,
+  };
+}
+
+/** Rounds are counted by their reboots, because one reboot may serve two kernels, and the last round may be unfinished. */
+function countMigrations({ events, hypervisors, gpuNodes, servers, gpuServers }: Bill): Row {
+  const reboots = events.filter((one) => one.what === 'reboot asked' && !gpuNodes.includes(one.hypervisor));
+  const rounds = reboots.length / (hypervisors.length - gpuNodes.length);
+  const moves = events.filter((event) => event.what === 'moved');
+  const each = moves.length === 0 ? 0 : moves.length / (servers - gpuServers) / rounds;
+  const days = Map.groupBy(moves, ({ at }) => dayOf(at));
+  return {
+    what: 'Migrations for each server and round',
+    figure: each.toFixed(2),
+    bar: `≤ ${MOST_MIGRATIONS}`,
+    met: each <= MOST_MIGRATIONS,
+    how: `${moves.length} of ${servers - gpuServers} servers in ${rounds.toFixed(1)} rounds`,
+    costs: Array.from(days, ([day, all]) => ({
+      at: all[0]!.at,
+      cause: `${all.length} moves of ${new Set(all.map(({ server }) => server)).size} servers, for ${reboots.filter(({ at }) => dayOf(at) === day).length} reboots`,
+    })),
+  };
+}
+
+/** Besides the report of a night, a real failure or a silence allows two mails: one when it begins, and one when it ends. */
+function countMails(bill: Bill): Row {
+  const counted = new Set(bill.operatorMails);
+  const alerts = bill.operatorMails.filter(
+    (mail) => !CLAIMS.nightReport.test(mail.subject) && !bill.falseAlarms.includes(mail),
+  );
+  const allowTwo = ({ from, until }: Period, names: readonly string[]): void => {
+    const about = alerts
+      .filter((mail) => counted.has(mail) && from <= mail.at && mail.at <= until + REPORTED_WITHIN_MS)
+      .filter((mail) => names.some((name) => mentions(flatText(mail), name)));
+    for (const mail of about.slice(0, 2)) counted.delete(mail);
+  };
+  for (const failure of realFailures(bill)) allowTwo(failure, [failure.subject!]);
+  for (const silence of bill.silences) allowTwo(silence, bill.hypervisors);
+  const days = [...Map.groupBy(counted, ({ at }) => dayOf(at)).values()];
+  const costs = days.flatMap(([first, ...others]) =>
+    others.map(({ at, subject }) => ({ at, cause: `"${subject}", after "${first!.subject}"` })),
+  );
+  return {
+    ...none('Mails to operators beyond one a day, besides real failures and silent hosts', costs),
+    how: `${bill.operatorMails.length} in all; at most ${Math.max(0, ...days.map(({ length }) => length))} counted in a day`,
+  };
+}
+
+function countWords(what: string, texts: Bill['statuses'], most: number): Row {
+  const counts = texts.map(({ at, text }) => ({ at, words: text.match(/\S+/g)?.length ?? 0 }));
+  const costs = counts
+    .filter(({ words }) => words > most)
+    .map(({ at, words }) => ({ at, cause: `${words} words` }));
+  return {
+    what,
+    figure: `${Math.max(0, ...counts.map(({ words }) => words))}`,
+    bar: `≤ ${most}`,
+    // Mails that are no longer recognised must not pass for short ones.
+    met: counts.length > 0 && costs.length === 0,
+    how: `the longest of ${counts.length}`,
+    costs,
+  };
+}
+
+/** A day lasts from noon to noon, so that it has one whole night. */
+function dayOf(time: number): number {
+  return Math.floor((time - START) / DAY_MS);
+}

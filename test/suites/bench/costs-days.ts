@@ -1,0 +1,170 @@
+/** Plays the weeks of the reference site, on which all four jobs run and operators only repair. */
+import { draw, type RandomState } from '../../../src/common/random.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/common/time/duration.ts';
+import { sum } from '../../../src/common/totals.ts';
+import { drawInt } from '../../../src/simulation/cloud/random.ts';
+import type { SimulatedServer } from '../../../src/simulation/cloud/state.ts';
+import { openPakitiSite } from '../../../src/simulation/demo/pakiti-site.ts';
+import {
+  deliverAnnouncement,
+  openDownloadSite,
+  prepareRelease,
+} from '../../../src/simulation/demo/vendor.ts';
+import { faultRules } from '../../../src/simulation/rehearse/faults.ts';
+import { Agenda } from '../promises/agenda.ts';
+import { logged } from '../promises/checker/check.ts';
+import { falseAlarms } from '../promises/checker/harm.ts';
+import { Checker } from '../promises/checker/index.ts';
+import { SILENCES } from '../promises/events/passing.ts';
+import { suggestedJobs } from '../promises/site/settings.ts';
+import { openSite, type Site } from '../promises/site/site.ts';
+import { FIRST_MORNING, START } from '../promises/site/start.ts';
+import { drawWeeks, type PassingFault, type Week } from './costs-calendar.ts';
+import type { Bill, Cost } from './costs-count.ts';
+import { PERCENT_FULL, referenceFleet } from './costs-fleet.ts';
+import { followDryRun, Repairers } from './costs-operators.ts';
+import { beginRound, createServerLike, deleteServers, describeFleet, observe } from './life-days.ts';
+import type { Round } from './life-figures.ts';
+import { answerMails, noteFailedReboots } from './life-people.ts';
+
+export interface ReferencePlan {
+  readonly seed: number;
+  readonly size: number;
+  readonly weeks: number;
+}
+
+/** The share of the servers that power themselves off each day. */
+const DAILY_POWER_OFFS = 0.005;
+const LONGEST_OFF_MS = 3 * DAY_MS;
+/** A drain and its reboot take about this long. */
+const WORK_MS = 12 * MINUTE_MS;
+
+/** Yields what there is to count after each morning. */
+export async function* playReferenceSite(
+  plan: ReferencePlan,
+  trace: Parameters<typeof openSite>[1],
+): AsyncGenerator<Bill> {
+  const { seed, size, weeks } = plan;
+  const layout = { seed, hypervisors: size, gpuNodes: Math.ceil(size / 10), percentFull: PERCENT_FULL };
+  await using site = await openSite(
+    { ...layout, repairs: 'nothing', hasAttentiveOperators: true },
+    trace,
+    referenceFleet(plan),
+  );
+  const { world, relay, history } = site;
+  world.state.faults.rules.push(...structuredClone(faultRules('usual')));
+  const agenda = new Agenda(site);
+  using _sources = await addOtherJobs(site, agenda);
+  const rounds: Round[] = [];
+  for (const week of drawWeeks(plan)) planWeek(site, agenda, { week, rounds });
+  const dice = { chance: seed + 1 };
+  const fleet = describeFleet(site);
+  const checker = new Checker(site);
+  const operators = new Repairers(site, agenda);
+  const overloads = watchMemory(site);
+  const statuses: { at: number; text: string }[] = [];
+  let unplaced: SimulatedServer[] = [];
+  let mailsRead = 0;
+
+  for (let day = 1; day <= weeks * 7; day += 1) {
+    planPowerOffs(site, agenda, dice);
+    await agenda.passUntil(FIRST_MORNING + (day - 1) * DAY_MS);
+    noteFailedReboots(site);
+    await checker.look();
+    await operators.noteFailures();
+    statuses.push({ at: world.now, text: await site.show(['status']) });
+    if (day % 7 < 5) {
+      const mails = relay.mails.slice(mailsRead, (mailsRead = relay.mails.length));
+      await operators.work(mails);
+      await answerMails(site, mails, dice);
+    }
+    // The largest come first, or small servers would soon have taken all their hosts.
+    unplaced = [...unplaced, ...deleteServers(world, dice)]
+      .toSorted((a, b) => world.flavorOf(b).ramMb - world.flavorOf(a).ramMb)
+      .filter((old) => !createServerLike(world, old));
+    yield {
+      ...fleet,
+      ...observe(site),
+      rounds,
+      breaches: checker.breaches,
+      commands: operators.commands,
+      breakers: operators.breakers,
+      lostServers: history.during(['server fails'], 0, Infinity),
+      silences: history.during(SILENCES, 0, Infinity),
+      falseAlarms: falseAlarms(site),
+      overloads,
+      statuses,
+    };
+  }
+}
+
+/** Arms the three jobs that `init` suggests, with the demo's Pakiti and its vendor, who has one release. */
+async function addOtherJobs(site: Site, agenda: Agenda): Promise<Disposable> {
+  const { world, settings, folder } = site;
+  await prepareRelease(folder, START);
+  const sources = new DisposableStack();
+  const pakiti = sources.use(await openPakitiSite(world, { zone: 'UTC', start: START }));
+  settings.feeds = { pakiti: { pakiti: { url: pakiti.url } } };
+  settings.announcements = sources.use(await openDownloadSite(folder)).announcements;
+  for (const [name, job] of Object.entries(suggestedJobs())) settings.jobs[name] = { ...job, armed: true };
+  agenda.add({ at: START + 9 * DAY_MS, take: () => deliverAnnouncement(folder, world.now) });
+  await site.reload();
+  return sources;
+}
+
+function planWeek(site: Site, agenda: Agenda, { week, rounds }: { week: Week; rounds: Round[] }): void {
+  const { from, kernel, faults } = week;
+  agenda.add({
+    at: kernel.at,
+    async take() {
+      rounds.push(await beginRound(site, kernel));
+      if (rounds.length === 1 || kernel.isUrgent) await followDryRun(site);
+    },
+  });
+  for (const fault of faults) agenda.add({ at: from, take: () => planFault(site, agenda, fault) });
+}
+
+function planFault(site: Site, agenda: Agenda, { what, ms, at, afterDrains, seed }: PassingFault): void {
+  const { world } = site;
+  const dice = { chance: seed };
+  // A slow boot needs a host that is just booting.
+  const countWork = (): number => logged(site, what === 'slow boot' ? 'went down' : 'cordoned').length;
+  const delayMs = what === 'slow boot' ? 0 : drawInt(dice, WORK_MS);
+  const before = countWork();
+  const begin = (): Promise<void> => agenda.begin(what, { dice, until: world.now + ms });
+  agenda.add({
+    at,
+    isDue: () => countWork() - before >= afterDrains,
+    take: () => agenda.add({ at: world.now + delayMs, take: begin }),
+  });
+}
+
+function planPowerOffs({ world, servers }: Site, agenda: Agenda, dice: RandomState): void {
+  for (const _ of servers().filter(() => draw(dice) < DAILY_POWER_OFFS)) {
+    const at = world.now + drawInt(dice, DAY_MS);
+    const turn = {
+      dice: { chance: drawInt(dice, 1e6) },
+      until: at + HOUR_MS + drawInt(dice, LONGEST_OFF_MS),
+    };
+    agenda.add({ at, take: () => agenda.begin('guest powers off', turn) });
+  }
+}
+
+/** Returns a growing list of the moves after which the running guests of a host needed more memory than it has. */
+function watchMemory(site: Site): Bill['overloads'] {
+  const { world } = site;
+  const overloads: (Cost & { hypervisor: string })[] = [];
+  let seen = 0;
+  world.watch(() => {
+    const moves = logged(site, 'moved');
+    for (const { at, server, from, to } of moves.slice(seen, (seen = moves.length))) {
+      const { host, stock } = world.named(to);
+      const guests = world.aboard(host).filter(({ domain }) => domain?.running);
+      const share = sum(guests.map((guest) => world.flavorOf(guest).ramMb)) / stock.ramMb;
+      if (share <= 1 || world.migrationsOf(server).at(-1)?.kind === 'resize') continue;
+      const cause = `${server} came from ${from}, and filled ${to} to ${Math.round(100 * share)} %`;
+      overloads.push({ at, hypervisor: to, cause });
+    }
+  });
+  return overloads;
+}

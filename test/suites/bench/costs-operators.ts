@@ -1,0 +1,85 @@
+/** The operators of the reference site. They mend what is broken, and whatever else they are asked for is a cost. */
+import { MINUTE_MS } from '../../../src/common/time/duration.ts';
+import type { Agenda } from '../promises/agenda.ts';
+import { followStatus } from '../promises/people/operators.ts';
+import type { Occurrence } from '../promises/site/history.ts';
+import type { DeliveredMail } from '../promises/site/relay.ts';
+import { CAMPAIGN } from '../promises/site/settings.ts';
+import type { Site } from '../promises/site/site.ts';
+import { type Breaker, readBreakers, type Status, textOf } from '../promises/views.ts';
+import { mentions, readSettings } from '../promises/wording.ts';
+import type { Bill } from './costs-count.ts';
+import { changeSettings, repairHost } from './life-people.ts';
+
+/** A repaired host needs this long to boot, and to report to Nova. */
+const BOOT_MS = 15 * MINUTE_MS;
+const LONGEST_DRY_RUN_MS = 30 * MINUTE_MS;
+
+export class Repairers {
+  readonly commands: Occurrence[] = [];
+  /** Each time that one has opened, with the last morning on which it was open. */
+  readonly breakers: Bill['breakers'][number][] = [];
+  readonly #site: Site;
+  readonly #agenda: Agenda;
+  /** The broken hosts that they knew of on the last working day. */
+  #known: readonly Occurrence[] = [];
+
+  constructor(site: Site, agenda: Agenda) {
+    this.#site = site;
+    this.#agenda = agenda;
+  }
+
+  /** Call it every morning. */
+  async noteFailures(): Promise<void> {
+    const { world, history, servers } = this.#site;
+    for (const { id, updatedAt } of servers().filter(({ vmState }) => vmState === 'error')) {
+      if (history.during(['server fails'], world.now).some(({ subject }) => subject === id)) continue;
+      const from = world.migrationsOf(id).at(-1)?.createdAt ?? updatedAt;
+      history.all.push({ what: 'server fails', subject: id, from, until: Infinity, plannedUntil: Infinity });
+    }
+    for (const failure of history.during(['server fails'], world.now))
+      if (world.server(failure.subject!)?.vmState !== 'error') failure.until = world.now;
+    for (const breaker of await readBreakers(this.#site))
+      if (breaker.state === 'open') this.#noteOpen(breaker);
+  }
+
+  #noteOpen({ name, since, why }: Breaker): void {
+    const { now } = this.#site.world;
+    const at = Date.parse(since);
+    const known = this.breakers.findIndex((one) => one.name === name && one.at === at);
+    this.breakers[known === -1 ? this.breakers.length : known] = { name, at, why, seenAt: now };
+  }
+
+  /** A host is mended on the second working day. Until then, they type nothing on its account. */
+  async work(mails: readonly DeliveredMail[]): Promise<void> {
+    const site = this.#site;
+    const { world, history } = site;
+    for (const failure of this.#known) repairHost(site, failure);
+    if (this.#known.length > 0) await this.#agenda.passUntil(world.now + BOOT_MS);
+    const told = textOf([(await site.readJson<Status>('/status')).needs, mails]);
+    const broken = history
+      .during(['reboot fails'], Infinity)
+      .filter(({ subject }) => mentions(told, subject!));
+    this.#known = broken;
+
+    const before = history.all.length;
+    const canWait = (item: string): boolean => broken.some(({ subject }) => mentions(item, subject!));
+    await followStatus(site, mails, { buysHardware: false, canWait });
+    // Two items may ask for the same command.
+    const typed = history.all.slice(before).map((one) => [`${one.what} ${one.subject}`, one] as const);
+    this.commands.push(...new Map(typed).values());
+  }
+}
+
+/** Changes the settings that the report of a dry run advises. */
+export async function followDryRun(site: Site): Promise<void> {
+  const { world, readJson } = site;
+  await site.ask('POST', `/jobs/${CAMPAIGN}/runs`);
+  await site.passUntil(world.now + LONGEST_DRY_RUN_MS);
+  const { runs } = await readJson<{ runs: { id: string }[] }>(`/runs?job=${CAMPAIGN}&limit=1`);
+  const { report } = await readJson<{ report?: Pick<Status, 'sections'> }>(`/runs/${runs[0]!.id}`);
+  if (report === undefined) throw new Error(`The dry run ${runs[0]!.id} has ended without a report.`);
+  site.trace(`dry run: ${textOf(report)}`);
+  const advice = report.sections.filter(({ key }) => key === 'settings').map(({ items }) => items);
+  await changeSettings(site, readSettings(textOf(advice)));
+}

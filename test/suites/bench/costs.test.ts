@@ -1,0 +1,127 @@
+/** The reference site is what the manual describes, and its table shows each kind of cost. */
+import { describe, expect, it } from 'vitest';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/common/time/duration.ts';
+import { sum } from '../../../src/common/totals.ts';
+import { START } from '../promises/site/start.ts';
+import { drawWeeks } from './costs-calendar.ts';
+import { type Bill, countCosts } from './costs-count.ts';
+import { referenceFleet } from './costs-fleet.ts';
+
+describe.each([1, 2, 3])('the reference site of seed %i', (seed) => {
+  const { hypervisors, servers } = referenceFleet({ seed, size: 100 });
+  const memoryOf = (all: readonly { ramMb: number }[]): number => sum(all.map(({ ramMb }) => ramMb));
+
+  it.each([
+    ['general', 40, 1 / 32, 1],
+    ['shared', 30, 1 / 32, 1],
+    ['highmem', 20, 1 / 32, 1],
+    ['gpu', 10, 1 / 4, 1 / 4],
+  ])('fills its hosts of the type %s to 75 %%', (type, count, smallest, largest) => {
+    const hosts = hypervisors.filter(({ aggregates }) => aggregates.includes(type));
+    const guests = servers.filter(({ aggregate }) => aggregate === type);
+    const shares = guests.map(({ ramMb }) => ramMb / hosts[0]!.ramMb);
+
+    expect(hosts).toHaveLength(count);
+    expect(memoryOf(guests) / memoryOf(hosts)).toBe(0.75);
+    expect([Math.min(...shares), Math.max(...shares)]).toEqual([smallest, largest]);
+    for (const { name, ramMb } of hosts)
+      expect(memoryOf(guests.filter(({ hypervisor }) => hypervisor === name))).toBeLessThanOrEqual(ramMb);
+  });
+
+  it('requires one of eight kernels, on a Friday, and gets no other until its deadline has passed', () => {
+    const kernels = drawWeeks({ seed, size: 100, weeks: 8 }).map(({ kernel }) => kernel);
+    const urgent = kernels.filter(({ isUrgent }) => isUrgent);
+    const { at } = urgent[0]!;
+
+    expect(kernels).toHaveLength(8);
+    expect(new Date(at).toUTCString()).toMatch(/^Fri/);
+    expect(kernels.filter((one) => at <= one.at && one.at < at + 7.5 * DAY_MS)).toEqual(urgent);
+  });
+});
+
+describe('the table of costs', () => {
+  const night = (day: number, minutes = 0): number =>
+    START + day * DAY_MS + 11 * HOUR_MS + minutes * MINUTE_MS;
+  const mail = (at: number, subject: string, text = '') => ({ at, to: 'operators', subject, text });
+  const typed = (what: string, subject: string) => ({ what: `advised ${what}`, subject, from: night(3) });
+  const REPORT = mail(night(1, 300), '1 hypervisor rebooted (night of 12 January)');
+  const REBOOT = { what: 'reboot asked', at: night(1), hypervisor: 'hv1' } as const;
+  const BOOT = { what: 'booted', at: night(1, 5), hypervisor: 'hv1', kernel: '6.1.0-51-amd64' } as const;
+  const MOVE = { what: 'moved', at: night(1), server: 'a', from: 'hv1', to: 'hv2' } as const;
+  const RESTART = { at: night(1), server: 'a', hypervisor: 'hv1', hasGpu: false };
+  const REPAIR = { subject: 'hv2', from: night(1), until: night(3) };
+  const BREAKER = { name: 'all', at: night(1, 30), why: 'hv2 has failed', seenAt: night(3) };
+  const RESUME = typed('resume', 'campaign~hv2');
+  const RESET = typed('reset-breaker', 'all');
+  const [SILENT, BACK] = [mail(night(1, 5), 'hv1 does not answer'), mail(night(1, 25), 'hv1 answers again')];
+  const SILENCE = { from: night(1), until: night(1, 20) };
+  const FREE: Bill = {
+    hypervisors: ['hv1'],
+    gpuNodes: [],
+    servers: 1,
+    gpuServers: 0,
+    rounds: [{ kernel: 51, at: START, dueAt: night(7), referenceRestarts: 0 }],
+    events: [MOVE, REBOOT, BOOT],
+    restarts: [],
+    news: [],
+    operatorMails: [REPORT],
+    repairs: [],
+    advice: [],
+    breaches: [],
+    endedAt: night(20),
+    cpuSeconds: 1,
+    peakMb: 1,
+    commands: [],
+    breakers: [],
+    lostServers: [],
+    silences: [],
+    falseAlarms: [],
+    overloads: [],
+    statuses: [{ at: night(1), text: 'word '.repeat(300) }],
+  };
+  const missed = (change: Partial<Bill>) => countCosts({ ...FREE, ...change }).filter(({ met }) => !met);
+
+  it.each<[string, Partial<Bill>]>([
+    ['an undisturbed round', {}],
+    ['a repair and its breaker', { repairs: [REPAIR], breakers: [BREAKER], commands: [RESUME, RESET] }],
+    ['a lost server', { lostServers: [{ ...REPAIR, subject: 'a' }], commands: [typed('hard reboot', 'a')] }],
+    ['a late host that was broken', { events: [], repairs: [{ ...REPAIR, subject: 'hv1' }] }],
+    ['a late host in a round that harm has stopped', { events: [], repairs: [REPAIR], breakers: [BREAKER] }],
+    ['a round that is not yet due', { events: [], endedAt: night(6) }],
+    ['the restart of a GPU server', { restarts: [{ ...RESTART, hasGpu: true }] }],
+    ['a silence and its all-clear', { operatorMails: [SILENT, BACK, REPORT], silences: [SILENCE] }],
+    [
+      'the mail of a failure',
+      { operatorMails: [mail(night(1, 30), 'hv2 failed'), REPORT], repairs: [REPAIR] },
+    ],
+  ])('counts nothing for %s', (_, change) => {
+    expect(missed(change)).toEqual([]);
+  });
+
+  it.each<[string, Partial<Bill>, string]>([
+    ['a command without a repair', { commands: [RESUME] }, 'Commands'],
+    ['a second command for a repair', { repairs: [REPAIR], commands: [RESUME, RESUME] }, 'Commands'],
+    ['a breaker without harm', { breakers: [BREAKER], commands: [RESET] }, 'Commands'],
+    ['a false alarm', { falseAlarms: [mail(night(2), 'hv1 crashed')] }, 'Alarms'],
+    ['a late host while another is broken', { events: [], repairs: [REPAIR] }, 'Late'],
+    ['a late host behind a breaker without harm', { events: [], breakers: [BREAKER] }, 'Late'],
+    ['an overloaded host', { overloads: [{ at: night(1), hypervisor: 'hv2', cause: '' }] }, 'Hosts'],
+    ['the restart of an ordinary server', { restarts: [RESTART] }, 'Restarts'],
+    ['a second move', { events: [MOVE, MOVE, REBOOT, BOOT] }, 'Migrations'],
+    ['a second mail', { operatorMails: [SILENT, REPORT] }, 'Mails'],
+    [
+      'a third mail of a silence',
+      { operatorMails: [SILENT, SILENT, BACK, REPORT].map((one) => ({ ...one })), silences: [SILENCE] },
+      'Mails',
+    ],
+    ['a long status', { statuses: [{ at: night(1), text: 'word '.repeat(301) }] }, 'Words in `status`'],
+    ['a long report', { operatorMails: [{ ...REPORT, text: 'word '.repeat(501) }] }, 'Words in the morning'],
+    ['a breach', { breaches: [{ promise: 1, check: '', at: night(1), fault: '' }] }, 'Checks'],
+  ])('counts %s, with its cause', (_, change, row) => {
+    expect(missed(change)).toMatchObject([{ what: expect.stringContaining(row), costs: [{}] }]);
+  });
+
+  it('misses the goal for morning mails if it recognises none', () => {
+    expect(missed({ operatorMails: [] })).toMatchObject([{ what: 'Words in the morning mail' }]);
+  });
+});

@@ -1,0 +1,36 @@
+/** Nightshift's way to the simulated machines, which can be cut while they keep running. */
+import { CallError } from '../../../../src/common/errors.ts';
+import type { Host } from '../../../../src/core/hosts/host.ts';
+import type { InProcessSimulator } from '../../../../src/simulation/cloud/simulator.ts';
+import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
+import { asMember } from '../../../support/cluster-members.ts';
+
+export function openSsh({ inProcess }: InProcessSimulator) {
+  const cuts = new Set<readonly SimulatedHypervisor[]>();
+  const isCut = (name: string): boolean => cuts.values().some((cut) => cut.some((one) => one.name === name));
+
+  return {
+    /** A command that has begun before the cut runs to its end, but its result is lost. */
+    connect: (name: string): Host =>
+      asMember(name, {
+        async run(argv, options) {
+          if (isCut(name)) throw sshError(`${name} cannot be reached`, false, 'connect ETIMEDOUT');
+          const result = await inProcess.host(name).run(argv, options);
+          if (!isCut(name)) return result;
+          const what = `\`${argv[0]}\` was sent to ${name}, but its outcome is unknown`;
+          throw sshError(what, true, 'the connection broke');
+        },
+      }),
+    /** Returns the end of the cut. */
+    cut(machines: readonly SimulatedHypervisor[]): () => void {
+      cuts.add(machines);
+      return () => cuts.delete(machines);
+    },
+  };
+}
+
+function sshError(what: string, sent: boolean, why: string): Error {
+  return Object.assign(new CallError(`${what}: ${why}`, { retryable: true, sent, why }), {
+    name: 'SshError',
+  });
+}

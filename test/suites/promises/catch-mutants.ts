@@ -1,9 +1,9 @@
-/** Shows that the checker can fail: each mutant must break its promise on a seed that keeps it without the mutant. */
+/** Shows that the checker can fail: each mutant must break its promise in a story that keeps it without the mutant. */
 import pMap from 'p-map';
+import { readReplay } from './kept-replays.ts';
 import { MUTANTS, type PromiseMutant } from './mutants.ts';
 import { playApart } from './play-apart.ts';
 import { traceFile } from './results.ts';
-import { drawStory } from './story.ts';
 
 /** `word` selects the mutants whose description contains it. Returns whether all were caught. */
 export async function catchMutants(word: string, concurrency: number): Promise<boolean> {
@@ -15,25 +15,21 @@ export async function catchMutants(word: string, concurrency: number): Promise<b
 }
 
 async function isCaught(mutant: PromiseMutant): Promise<boolean> {
-  const { promise, seed, allows } = mutant;
-  const story = drawStory(seed);
+  const { promise, story: name, allows } = mutant;
+  const story = readReplay(name);
   const { breaches } = await playApart({
     story,
     mutant,
     untilBroken: promise,
-    traceTo: traceFile(`mutant-${seed}`),
+    traceTo: traceFile(`mutant-${name}`),
   });
   const breach = breaches.find((one) => one.promise === promise);
   if (breach === undefined) {
-    console.log(
-      `MISSED  ${allows}\n        Seed ${seed} keeps promise ${promise}. If the events have changed, find another.`,
-    );
+    console.log(`MISSED  ${allows}\n        The story ${name} keeps promise ${promise}.`);
     return false;
   }
   const control = await playApart({ story, untilTime: breach.at });
   const failsAnyway = control.breaches.some((one) => one.promise === promise);
-  console.log(
-    `${failsAnyway ? 'FAILS WITHOUT IT' : 'caught'}  ${allows}\n        Seed ${seed}: ${breach.fault}`,
-  );
+  console.log(`${failsAnyway ? 'FAILS WITHOUT IT' : 'caught'}  ${allows}\n        ${name}: ${breach.fault}`);
   return !failsAnyway;
 }

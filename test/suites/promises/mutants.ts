@@ -1,9 +1,10 @@
-/** Faults that Nightshift has had, as bugs to put back. Each names a seed of the ordinary generator that catches it. */
+/** Faults that Nightshift has had, as bugs to put back. Each names a stored story that catches it. */
 import type { Mutant } from '../mutations/mutant.ts';
 
 export interface PromiseMutant extends Omit<Mutant, 'tests'> {
   readonly promise: number;
-  readonly seed: number;
+  /** In `mutant-stories/`, or in `replays/` if CI is to play it too. */
+  readonly story: string;
 }
 
 const HYPERVISORS = 'src/modules/hypervisors';
@@ -15,7 +16,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     file: `${HYPERVISORS}/updates/patched/package-versions.ts`,
     from: '[...inRepositories, ...versionsOf(regular)]',
     to: 'versionsOf(regular)',
-    seed: 36541,
+    story: 'pinned-package',
   },
   {
     promise: 1,
@@ -23,7 +24,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     file: `${HYPERVISORS}/updates/patched/compare-with-offer.ts`,
     from: 'return contentAgeMs > Math.max(STALE_CONTENT_MS, periodMs);',
     to: 'return false;',
-    seed: 45087,
+    story: 'frozen-mirror',
   },
   {
     promise: 1,
@@ -31,7 +32,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     file: `${HYPERVISORS}/notices/notice-delivery.ts`,
     from: ": { kind: 'sending' };",
     to: ": { kind: 'delivered', at: sentAt };",
-    seed: 32347,
+    story: 'notice-in-the-outbox',
   },
   {
     promise: 2,
@@ -39,7 +40,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     file: `${HYPERVISORS}/watch/watch-deadlines.ts`,
     from: 'if (config.dryRun || !armed || schedule === undefined) return;',
     to: 'return;',
-    seed: 44688,
+    story: 'no-campaign-finishes',
   },
   {
     promise: 2,
@@ -47,7 +48,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     file: `${HYPERVISORS}/outlook/deadlines/check-is-due.ts`,
     from: 'if (expiresWithinDay(view))',
     to: "if (campaignTimetable.stoppedBy.some(({ kind }) => kind === 'failures')) return false; if (expiresWithinDay(view))",
-    seed: 55099,
+    story: 'campaign-keeps-failing',
   },
   {
     promise: 2,
@@ -55,7 +56,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     file: `${HYPERVISORS}/watch/watch-deadlines.ts`,
     from: 'const isDue =',
     to: "if (view.campaignTimetable.stoppedBy.some(({ kind }) => kind === 'pause')) return; const isDue =",
-    seed: 35359,
+    story: 'long-pause',
   },
   {
     promise: 3,
@@ -63,7 +64,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     file: `${HYPERVISORS}/notices/notice-delivery.ts`,
     from: "return { kind: 'undelivered' };",
     to: "return { kind: 'delivered', at: sentAt };",
-    seed: 59837,
+    story: 'refused-notice',
   },
   {
     promise: 3,
@@ -71,7 +72,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     file: `${HYPERVISORS}/notices/outcomes/steps/judge-interruption.ts`,
     from: "if (result !== 'restarted' || !expectsNews) return undefined;",
     to: 'return undefined;',
-    seed: 54423,
+    story: 'restarted-server',
   },
   {
     promise: 3,
@@ -79,7 +80,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     file: `${HYPERVISORS}/tables/watched-servers.ts`,
     from: 'return loss.isBlamed || isHostFailure(loss);',
     to: 'return false;',
-    seed: 51016,
+    story: 'harmed-server',
   },
   {
     promise: 4,
@@ -87,7 +88,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     file: `${HYPERVISORS}/harm/crashed-machines/crashes.ts`,
     from: 'if (!isProven(crash.kernel, machines, crash.at)) return true;',
     to: 'return false;',
-    seed: 57046,
+    story: 'crashing-kernel',
   },
   {
     promise: 4,
@@ -95,7 +96,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     file: `${HYPERVISORS}/harm/lost-servers/judge-servers.ts`,
     from: 'const during = listActionsDuringWatch(watched, actions);',
     to: 'return undefined; const during = [];',
-    seed: 48016,
+    story: 'masakari-repairs',
   },
   {
     promise: 4,
@@ -103,7 +104,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     file: `${HYPERVISORS}/machine/next-boot/boot-files.ts`,
     from: 'isSameSeries ? [] :',
     to: '',
-    seed: 14830,
+    story: 'missing-driver',
   },
   {
     promise: 5,
@@ -111,7 +112,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     file: `${HYPERVISORS}/options/rule-references.ts`,
     from: 'projectReferences(rules).length === 0 ? cloud : withProjectNames(cloud)',
     to: 'cloud',
-    seed: 33273,
+    story: 'protected-project',
   },
   {
     promise: 5,
@@ -119,7 +120,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     file: `${HYPERVISORS}/options/rule-references.ts`,
     from: '...projectReferences(rules),',
     to: '',
-    seed: 55316,
+    story: 'misspelt-project',
   },
   {
     promise: 5,
@@ -127,7 +128,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     file: `${HYPERVISORS}/obstacles/servers/drain-policy.ts`,
     from: "if (listOwnServers(policy).includes(server.id ?? '')) return 'runs-nightshift';",
     to: '',
-    seed: 1449,
+    story: 'own-server',
   },
   {
     promise: 6,
@@ -135,7 +136,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     file: `${HYPERVISORS}/updates/patched/components.ts`,
     from: "const current = host.repositories.kind === 'known' ? all.filter(isStillBuilt) : all;",
     to: "const current = packages.some((pkg) => pkg.version.includes('+b')) ? all.map((versions) => ({ ...versions, running: '0' })) : all;",
-    seed: 9562,
+    story: 'rebuilt-qemu',
   },
   {
     promise: 6,
@@ -143,7 +144,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     file: `${HYPERVISORS}/harm/lost-servers/judge-servers.ts`,
     from: "if (symptom.kind === 'stopped') return undefined;",
     to: "if (symptom.kind === 'stopped') return symptom;",
-    seed: 16836,
+    story: 'owner-stops-her-server',
   },
   {
     promise: 6,
@@ -151,7 +152,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     file: `${HYPERVISORS}/obstacles/servers/owner-requests.ts`,
     from: "subcommands: ['unlock'],",
     to: "subcommands: ['show'],",
-    seed: 13909,
+    story: 'locked-server',
   },
   {
     promise: 6,
@@ -159,6 +160,6 @@ export const MUTANTS: readonly PromiseMutant[] = [
     file: `${HYPERVISORS}/harm/crashed-machines/crashes.ts`,
     from: 'return noticedAt - (earlier.at(-2)?.noticedAt ?? -Infinity) < DAY_MS;',
     to: 'return false;',
-    seed: 543566951,
+    story: 'crash-loop',
   },
 ];

@@ -5,6 +5,7 @@ import { BREAKERS } from '../../../src/core/breakers/breakers.ts';
 import type { Json } from '../../../src/core/engine/job.ts';
 import type { BackgroundContext } from '../../../src/core/installation/background-work.ts';
 import { harmWatch } from '../../../src/modules/hypervisors/watch/watch-between-runs.ts';
+import { keepWatch } from '../../../src/modules/hypervisors/watch/watch-loop.ts';
 import { openStackCloud } from '../../../src/modules/openstack/api/cloud.ts';
 import { readOpenStackSettings } from '../../../src/modules/openstack/api/settings/settings.ts';
 import { parseFleet } from '../../../src/modules/openstack/fleet/fleet-file.ts';
@@ -88,11 +89,14 @@ function openDaemonWatch({ simulator, engine, pass }: Rehearsal) {
     requests.push(request.url.pathname);
     return inProcess.exchange(request);
   });
-  const task = harmWatch({
-    config: { dryRun: false, jobs: { 'reboot-hypervisors': { armed: true } } },
-    clientsOf: () => ({ cloud, host: (name: string) => inProcess.host(name) }),
-    engine: () => engine,
-  } as unknown as BackgroundContext);
+  const task = keepWatch(
+    {
+      config: { dryRun: false, jobs: { 'reboot-hypervisors': { armed: true } } },
+      clientsOf: () => ({ cloud, host: (name: string) => inProcess.host(name) }),
+      engine: () => engine,
+    } as unknown as BackgroundContext,
+    harmWatch,
+  );
   return {
     requests,
     async watchFor(this: void, ms: number): Promise<void> {

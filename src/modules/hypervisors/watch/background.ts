@@ -6,12 +6,16 @@ import { outageWatch } from './resume-after-outage.ts';
 import { unknownMoveWatch } from './verify-after-outage.ts';
 import { harmWatch } from './watch-between-runs.ts';
 import { deadlineWatch } from './watch-deadlines.ts';
+import { keepWatch } from './watch-loop.ts';
 import { ownerWatch } from './watch-owner-lists.ts';
 
+/** A watch asks the cloud only if stored work calls for it, because an installation may have no cloud at all. */
+const WATCHES = [harmWatch, outageWatch, unknownMoveWatch, ownerWatch, deadlineWatch];
+
 export default function listBackgroundWork(installation: BackgroundContext): BackgroundWork {
-  // A watch asks the cloud only if stored work calls for it, because an installation may have no cloud at all.
-  const watches = [orphanWatch, ownerWatch, deadlineWatch, harmWatch];
-  if (!installation.config.dryRun) watches.push(outageWatch, unknownMoveWatch);
-  const periodicTasks = watches.map((watch) => watch(installation));
+  const periodicTasks = [
+    orphanWatch(installation),
+    ...WATCHES.map((watch) => keepWatch(installation, watch)),
+  ];
   return { periodicTasks, end: async () => {} };
 }

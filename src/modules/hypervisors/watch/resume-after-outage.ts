@@ -6,7 +6,6 @@
 import { codeOf } from '../../../common/errors.ts';
 import { MINUTE_MS } from '../../../common/time/duration.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
-import type { PeriodicTask } from '../../../core/engine/upkeep/periodic-tasks.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
 import type { Cloud } from '../../openstack/fleet/cloud.ts';
 import { CLOUD_UNAVAILABLE } from '../../openstack/fleet/no-cloud.ts';
@@ -15,16 +14,17 @@ import { CLAIMS, currentClaim } from '../tables/claims.ts';
 import { runIdInReason } from '../tables/disable-reason.ts';
 import { REBOOTS } from '../tables/reboots.ts';
 import { SERVER_MOVES } from '../tables/servers.ts';
+import type { Due, Watch } from './watch-loop.ts';
 
-const ACTOR = { by: 'nightshift', why: 'OpenStack is answering again, and servers are still shut down' };
+const WHY = 'OpenStack is answering again, and servers are still shut down';
 
 interface FailedRun {
   readonly id: string;
   readonly hypervisor: string;
 }
 
-export function outageWatch({ clientsOf, engine }: BackgroundContext): PeriodicTask {
-  async function resumeRuns(): Promise<void> {
+export function outageWatch({ clientsOf, engine }: BackgroundContext): Watch {
+  async function* findDue(): AsyncIterable<Due> {
     const { control, runs, clock } = engine();
     for (const [hypervisor, { reason, run: id }] of await control.rows(REBOOTS)) {
       if (reason?.code !== CLOUD_UNAVAILABLE) continue;
@@ -35,11 +35,12 @@ export function outageWatch({ clientsOf, engine }: BackgroundContext): PeriodicT
       if (!safeSteps.includes(run.failedStep ?? '')) continue;
       const claims = Object.fromEntries(await control.rows(CLAIMS));
       if (currentClaim(claims, hypervisor, clock.now().getTime()) !== undefined) continue;
-      if (await canContinue(clientsOf(run.job).cloud, { id, hypervisor })) await control.resume(id, ACTOR);
+      if (await canContinue(clientsOf(run.job).cloud, { id, hypervisor }))
+        yield { kind: 'resume', run: id, why: WHY };
     }
   }
 
-  return { what: 'resume the runs that OpenStack has interrupted', everyMs: 5 * MINUTE_MS, work: resumeRuns };
+  return { what: 'resume the runs that OpenStack has interrupted', everyMs: 5 * MINUTE_MS, findDue };
 }
 
 /** Empty if no server is waiting for the run. From an earlier step, the run could reboot the host outside its window. */

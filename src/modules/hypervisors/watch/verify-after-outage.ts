@@ -4,28 +4,24 @@
  */
 
 import { MINUTE_MS } from '../../../common/time/duration.ts';
-import type { PeriodicTask } from '../../../core/engine/upkeep/periodic-tasks.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
 import type { Cloud } from '../../openstack/fleet/cloud.ts';
 import { CLAIMS, currentClaim } from '../tables/claims.ts';
 import { listUnknownMoves, type UnknownMove } from '../tables/journaled-moves.ts';
+import type { Due, Watch } from './watch-loop.ts';
 
-const ACTOR = {
-  by: 'nightshift',
-  why: 'OpenStack is answering again, and shows what has become of the server',
-};
+const WHY = 'OpenStack is answering again, and shows what has become of the server';
 
-export function unknownMoveWatch({ clientsOf, engine }: BackgroundContext): PeriodicTask {
-  async function verifyMoves(): Promise<void> {
-    const { control, runs } = engine();
+export function unknownMoveWatch({ clientsOf, engine }: BackgroundContext): Watch {
+  async function* findDue(): AsyncIterable<Due> {
+    const { runs } = engine();
     for (const { id, job, state } of await runs.open()) {
       if (state !== 'needs-decision') continue;
       const moves = listUnknownMoves(await runs.journal(id));
       if (moves.length === 0 || !(await canVerify(clientsOf(job).cloud, moves))) continue;
       // A claim does not stop a drain that has begun, so the run would go on to reboot the hypervisor.
       if (await isAnySourceClaimed(moves)) continue;
-      const steps = moves.map(({ key }) => key);
-      await control.verifyAgain(id, steps, ACTOR);
+      yield { kind: 'verify', run: id, steps: moves.map(({ key }) => key), why: WHY };
     }
   }
 
@@ -38,7 +34,7 @@ export function unknownMoveWatch({ clientsOf, engine }: BackgroundContext): Peri
   return {
     what: 'check the moves that OpenStack has interrupted',
     everyMs: 5 * MINUTE_MS,
-    work: verifyMoves,
+    findDue,
   };
 }
 

@@ -5,7 +5,6 @@
  */
 import { HOUR_MS, MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
-import type { PeriodicTask } from '../../../core/engine/upkeep/periodic-tasks.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
 import { isWatched, listCrashes } from '../harm/crashed-machines/crashes.ts';
 import { judgeLosses } from '../harm/lost-servers/blame-losses.ts';
@@ -17,6 +16,7 @@ import { readSiteRules } from '../options/site-rules.ts';
 import { WATCHED_MACHINES } from '../tables/watched-machines.ts';
 import { isHostFailure, LOST_SERVERS, WATCHED_SERVERS } from '../tables/watched-servers.ts';
 import { mayFollowUp } from './arming.ts';
+import type { Due, Watch } from './watch-loop.ts';
 
 const EVERY_MS = 5 * MINUTE_MS;
 /** A bad kernel may kill its guests one after another, and each alarm is a mail. */
@@ -24,20 +24,33 @@ const QUIET_AFTER_LOSS_MS = HOUR_MS;
 /** If a run has failed to record the change of a machine, the next one starts after this time. */
 const QUIET_AFTER_CHANGE_MS = 15 * MINUTE_MS;
 
-/** A reason to start a run. */
-interface RunTrigger {
+/** Something that a run has to record. */
+interface Finding {
   readonly key: string;
-  /** For this long, the same `key` starts no further run. */
-  readonly quietMs: number;
   /** The run that has moved the server or rebooted the machine. */
   readonly run: string;
 }
 
-export function harmWatch({ config, clientsOf, engine }: BackgroundContext): PeriodicTask {
+export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Watch {
   const memory = new InspectionCache();
-  const quietUntil = new Map<string, EpochMs>();
 
-  async function findTriggers(now: EpochMs, depth: InspectionDepth): Promise<RunTrigger[]> {
+  async function* findDue(now: EpochMs): AsyncIterable<Due> {
+    const { control } = engine();
+    const machines = Object.fromEntries(await control.rows(WATCHED_MACHINES));
+    // A drain records a crash that does not stop it, and goes on.
+    const unreported = listCrashes(machines).filter(({ isReported }) => !isReported);
+    yield* checkFor(unreported.map(({ name, run }) => ({ key: `unreported ${name}`, run })));
+    const isAnythingWatched =
+      Object.values(machines).some(({ boot }) => isWatched(boot, now)) ||
+      (await control.rows(LOST_SERVERS)).values().some(isStillDown) ||
+      (await control.rows(WATCHED_SERVERS)).values().some(({ since }) => now - since < WATCHED_FOR_MS);
+    if (!isAnythingWatched) return;
+    // The controllers come first, because Nova may have failed with one of them.
+    yield* inspect(now, 'controllers');
+    yield* inspect(now, 'routine');
+  }
+
+  async function* inspect(now: EpochMs, depth: InspectionDepth): AsyncIterable<Due> {
     const { control } = engine();
     const clients = clientsOf(CHECK_JOB);
     const { changes, losses, updatedLosses, watchedCount } = await inspectForHarm(clients, {
@@ -50,64 +63,40 @@ export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Per
       now,
       depth,
     });
-    const earlier = [...(await control.rows(LOST_SERVERS)).values()];
-    const ofMachines = [
+    yield* checkFor([
       ...changes.map(({ kind, name, boot }) => ({
         key: `${kind} ${name} ${boot.crashes.length}`,
         run: boot.run,
       })),
       ...losses.filter(isHostFailure).map(({ hypervisor, run }) => ({ key: `outage ${hypervisor}`, run })),
-    ];
-    // Owners power off some guests every day, so a loss that may be a coincidence is left to the next campaign's report.
-    const blamed = judgeLosses(losses, { earlier, watchedCount }).filter(({ isBlamed }) => isBlamed);
-    return [
-      ...ofMachines.map((trigger) => ({ ...trigger, quietMs: QUIET_AFTER_CHANGE_MS })),
-      ...updatedLosses.map((loss) => ({
+    ]);
+    yield* checkFor(
+      updatedLosses.map((loss) => ({
         key: isStillDown(loss) ? 'server down' : 'server recovered',
-        quietMs: QUIET_AFTER_CHANGE_MS,
         run: loss.run,
       })),
-      ...blamed.map(({ run }) => ({ key: 'loss', quietMs: QUIET_AFTER_LOSS_MS, run })),
-    ];
+    );
+    const earlier = [...(await control.rows(LOST_SERVERS)).values()];
+    // Owners power off some guests every day, so a loss that may be a coincidence is left to the next campaign's report.
+    const blamed = judgeLosses(losses, { earlier, watchedCount }).filter(({ isBlamed }) => isBlamed);
+    yield* checkFor(
+      blamed.map(({ run }) => ({ key: 'loss', run })),
+      QUIET_AFTER_LOSS_MS,
+    );
   }
 
-  /** Returns whether it has started a run. */
-  async function startRunFor(all: readonly RunTrigger[], now: EpochMs): Promise<boolean> {
-    const triggers = all.filter(({ key }) => now >= (quietUntil.get(key) ?? 0));
-    if (triggers[0] === undefined) return false;
-    const isArmed = triggers.some(({ run }) => mayFollowUp(config, run));
-    await engine().create({
-      job: CHECK_JOB,
-      options: isArmed ? {} : { onlyReport: true },
-      acting: true,
-      trigger: { kind: 'run', by: triggers[0].run },
-    });
-    for (const { key, quietMs } of triggers) quietUntil.set(key, now + quietMs);
-    return true;
-  }
-
-  async function work(): Promise<void> {
-    const { control, clock } = engine();
-    const now = clock.now().getTime();
-    const machines = Object.fromEntries(await control.rows(WATCHED_MACHINES));
-    // A drain records a crash that does not stop it, and goes on.
-    const unreported = listCrashes(machines)
-      .filter(({ isReported }) => !isReported)
-      .map(({ name, run }) => ({ key: `unreported ${name}`, quietMs: QUIET_AFTER_CHANGE_MS, run }));
-    if (await startRunFor(unreported, now)) return;
-    const isAnythingWatched =
-      Object.values(machines).some(({ boot }) => isWatched(boot, now)) ||
-      (await control.rows(LOST_SERVERS)).values().some(isStillDown) ||
-      (await control.rows(WATCHED_SERVERS)).values().some(({ since }) => now - since < WATCHED_FOR_MS);
-    if (!isAnythingWatched) return;
-    // The controllers come first, because Nova may have failed with one of them.
-    if (await startRunFor(await findTriggers(now, 'controllers'), now)) return;
-    await startRunFor(await findTriggers(now, 'routine'), now);
+  /** One run records all findings. */
+  function checkFor(findings: readonly Finding[], repeatAfterMs = QUIET_AFTER_CHANGE_MS): Due[] {
+    if (findings[0] === undefined) return [];
+    const key = [...new Set(findings.map((finding) => finding.key))].toSorted().join();
+    const options = findings.some(({ run }) => mayFollowUp(config, run)) ? {} : { onlyReport: true };
+    const trigger = { kind: 'run', by: findings[0].run } as const;
+    return [{ kind: 'new-run', job: CHECK_JOB, key, repeatAfterMs, options, trigger }];
   }
 
   return {
     what: 'check the servers that were moved and the machines that were rebooted',
     everyMs: EVERY_MS,
-    work,
+    findDue,
   };
 }

@@ -1,10 +1,10 @@
 /** Watches the deadlines while no campaign does. The daemon only looks, and starts a run if a check is due. */
 
+import { idPrefix } from '../../../common/run-names.ts';
 import { HOUR_MS, MINUTE_MS } from '../../../common/time/duration.ts';
-import type { Present } from '../../../common/time/instant.ts';
+import type { EpochMs, Present } from '../../../common/time/instant.ts';
 import { localDay, midnightBefore, wallClockAt } from '../../../common/time/local-time.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
-import type { PeriodicTask } from '../../../core/engine/upkeep/periodic-tasks.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
 import { CAMPAIGN_JOB, WATCH_JOB } from '../names/jobs.ts';
 import { readConfiguredSite } from '../options/site.ts';
@@ -12,34 +12,28 @@ import { isCheckDue, listExempt, needsNewForecast } from '../outlook/deadlines/c
 import { engineSource } from '../outlook/fleet/engine-source.ts';
 import { type FleetView, readFleetView } from '../outlook/fleet/fleet-view.ts';
 import { DEADLINE_REPORTS } from '../tables/deadlines.ts';
+import type { Due, Watch } from './watch-loop.ts';
 
 const EVERY_MS = 15 * MINUTE_MS;
 /** In the site's time zone. */
 const FIRST_CHECK_HOUR = 8;
 
-export function deadlineWatch({ config, clientsOf, engine }: BackgroundContext): PeriodicTask {
-  async function startRunIfDue(): Promise<void> {
+export function deadlineWatch({ config, clientsOf, engine }: BackgroundContext): Watch {
+  async function* findDue(now: EpochMs): AsyncIterable<Due> {
     const { armed, schedule } = config.jobs[CAMPAIGN_JOB] ?? {};
     // Other sites do not rely on Nightshift to meet their deadlines by itself.
     if (config.dryRun || !armed || schedule === undefined) return;
-    const now = engine().clock.now();
-    const check = await findNextCheck(engine(), { now: now.getTime(), zone: config.timezone });
+    const check = await findNextCheck(engine(), { now, zone: config.timezone });
     if (check === undefined) return;
 
     const site = readConfiguredSite(clientsOf(WATCH_JOB));
-    const view = await readFleetView(engineSource(engine(), now), site, now.getTime());
+    const view = await readFleetView(engineSource(engine(), new Date(now)), site, now);
     const isDue =
       check.kind === 'first-of-day'
         ? isCheckDue(view, await engine().control.rows(DEADLINE_REPORTS))
         : needsNewForecast(view);
     if (!isDue && !(await hasExemptionEnded(view))) return;
-    await engine().create({
-      id: check.runId,
-      job: WATCH_JOB,
-      options: {},
-      acting: true,
-      trigger: { kind: 'cron' },
-    });
+    yield { kind: 'new-run', job: WATCH_JOB, key: check.key, options: {}, trigger: { kind: 'cron' } };
   }
 
   /** An operator may enable an unpatched hypervisor days before the next campaign would notice. */
@@ -50,25 +44,25 @@ export function deadlineWatch({ config, clientsOf, engine }: BackgroundContext):
     return services.values().some(({ disabled }) => disabled === undefined);
   }
 
-  return { what: 'check the deadlines', everyMs: EVERY_MS, work: startRunIfDue };
+  return { what: 'check the deadlines', everyMs: EVERY_MS, findDue };
 }
 
 interface DeadlineCheck {
   readonly kind: 'first-of-day' | 'repeated';
-  readonly runId: string;
+  readonly key: string;
 }
 
 /**
- * There is one check a day, and at most one more in each hour. All daemons derive the same run ID for it, so that it
- * runs only once. Returns undefined if it is too early in the day, or if this hour has had its check.
+ * There is one check a day, and at most one more in each hour. Returns undefined if it is too early in the day, or if this
+ * hour has had its check.
  */
 async function findNextCheck({ runs }: Engine, { now, zone }: Present): Promise<DeadlineCheck | undefined> {
   const localTime = wallClockAt(now, zone);
   const hour = Math.floor((localTime - midnightBefore(localTime)) / HOUR_MS);
   if (hour < FIRST_CHECK_HOUR) return undefined;
-  const exists = async (runId: string): Promise<boolean> => (await runs.state(runId)) !== undefined;
-  const dailyId = `${WATCH_JOB}~${localDay(now, zone).replaceAll('-', '')}`;
-  if (!(await exists(dailyId))) return { kind: 'first-of-day', runId: dailyId };
-  const hourlyId = `${dailyId}-${hour}h`;
-  return (await exists(hourlyId)) ? undefined : { kind: 'repeated', runId: hourlyId };
+  const hasRun = async (key: string) => (await runs.state(idPrefix(WATCH_JOB) + key)) !== undefined;
+  const day = localDay(now, zone).replaceAll('-', '');
+  if (!(await hasRun(day))) return { kind: 'first-of-day', key: day };
+  const key = `${day}-${hour}h`;
+  return (await hasRun(key)) ? undefined : { kind: 'repeated', key };
 }

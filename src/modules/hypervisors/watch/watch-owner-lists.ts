@@ -6,27 +6,25 @@
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import { type EpochMs, parseInstants } from '../../../common/time/instant.ts';
 import { isOver, type RunBrief } from '../../../core/engine/runs/runs.ts';
-import type { PeriodicTask } from '../../../core/engine/upkeep/periodic-tasks.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
 import { CAMPAIGN_JOB, CHECK_JOB } from '../names/jobs.ts';
 import { type CurrentEntry, readLists } from '../notices/clients/read-lists.ts';
 import { readConfiguredSite } from '../options/site.ts';
 import { expectsOutcome } from '../tables/owner-notices.ts';
 import { mayFollowUp } from './arming.ts';
+import type { Due, Watch } from './watch-loop.ts';
 
 /** A campaign that began longer ago is stuck, and cannot be relied on to write. */
 const LONGEST_NIGHT_MS = 12 * HOUR_MS;
 /** A run that could not mail the same news is not repeated sooner than this. */
 const RETRY_AFTER_MS = 6 * HOUR_MS;
 
-export function ownerWatch(installation: BackgroundContext): PeriodicTask {
+export function ownerWatch(installation: BackgroundContext): Watch {
   const { config, clientsOf, engine } = installation;
-  let lastTry: { readonly fingerprint: string; readonly at: EpochMs } | undefined;
 
-  async function startRunIfNeeded(): Promise<void> {
+  async function* findDue(now: EpochMs): AsyncIterable<Due> {
     const site = readConfiguredSite(clientsOf(CHECK_JOB));
     if (site.rules.owners === undefined) return;
-    const now = engine().clock.now().getTime();
     const latestRuns = await engine().runs.list({ job: CAMPAIGN_JOB, limit: 1 });
     const [campaign] = parseInstants(latestRuns, { createdAt: true });
     if (campaign !== undefined && willWriteToOwners(campaign, now)) return;
@@ -35,16 +33,23 @@ export function ownerWatch(installation: BackgroundContext): PeriodicTask {
     for (const listed of await readLists(engine(), () => true, now, site))
       if (await isNewsForOwner(installation, listed)) news.push(listed);
     if (news[0] === undefined) return;
-    const fingerprint = JSON.stringify(news.map(({ entry }) => [entry.server.id, entry.kind]));
-    if (fingerprint === lastTry?.fingerprint && now - lastTry.at < RETRY_AFTER_MS) return;
-
     const by = news[0].notice?.run ?? campaign?.id ?? '';
     if (!mayFollowUp(config, by)) return;
-    await engine().create({ job: CHECK_JOB, options: {}, acting: true, trigger: { kind: 'run', by } });
-    lastTry = { fingerprint, at: now };
+    const key = news
+      .map(({ entry }) => `${entry.server.id} ${entry.kind}`)
+      .toSorted()
+      .join();
+    yield {
+      kind: 'new-run',
+      job: CHECK_JOB,
+      key,
+      repeatAfterMs: RETRY_AFTER_MS,
+      options: {},
+      trigger: { kind: 'run', by },
+    };
   }
 
-  return { what: 'check what owners have yet to hear', everyMs: HOUR_MS, work: startRunIfNeeded };
+  return { what: 'check what owners have yet to hear', everyMs: HOUR_MS, findDue };
 }
 
 function willWriteToOwners(

@@ -7,6 +7,7 @@ import { CLAIMS } from '../../../../src/modules/hypervisors/tables/claims.ts';
 import { SERVER_MOVES } from '../../../../src/modules/hypervisors/tables/servers.ts';
 import { LOST_SERVERS, WATCHED_SERVERS } from '../../../../src/modules/hypervisors/tables/watched-servers.ts';
 import { unknownMoveWatch } from '../../../../src/modules/hypervisors/watch/verify-after-outage.ts';
+import { keepWatch } from '../../../../src/modules/hypervisors/watch/watch-loop.ts';
 import { openPatchSite, smallFleet } from '../../../support/campaigns/patch-site.ts';
 
 const KIM = { by: 'kim', why: 'test' };
@@ -31,7 +32,11 @@ async function openInterruptedDrain(policy = 'live') {
   const { id } = (await engine.runs.open()).find(({ parent }) => parent !== undefined)!;
   const run = async () => (await engine.runs.get(id))!;
   expect(await run()).toMatchObject({ state: 'needs-decision' });
-  const context = { clientsOf: () => ({ cloud }), engine: () => engine } as unknown as BackgroundContext;
+  const context = {
+    config: {},
+    clientsOf: () => ({ cloud }),
+    engine: () => engine,
+  } as unknown as BackgroundContext;
   return {
     ...site,
     apiFaults,
@@ -40,7 +45,7 @@ async function openInterruptedDrain(policy = 'live') {
     async watchOnce(this: void): Promise<void> {
       // The simulated cloud answers only while time passes.
       const watching = { isOver: false };
-      const work = unknownMoveWatch(context)
+      const work = keepWatch(context, unknownMoveWatch)
         .work()
         .finally(() => (watching.isOver = true));
       while (!watching.isOver) await site.passDays(1 / 86_400);

@@ -6,6 +6,7 @@ import type { BackgroundContext } from '../../../../src/core/installation/backgr
 import { CLAIMS } from '../../../../src/modules/hypervisors/tables/claims.ts';
 import { REBOOTS } from '../../../../src/modules/hypervisors/tables/reboots.ts';
 import { outageWatch } from '../../../../src/modules/hypervisors/watch/resume-after-outage.ts';
+import { keepWatch } from '../../../../src/modules/hypervisors/watch/watch-loop.ts';
 import { openPatchSite, smallFleet } from '../../../support/campaigns/patch-site.ts';
 
 const NOVA_AWAY = { service: 'compute', answer: 503 } as const;
@@ -31,10 +32,10 @@ async function openFailedSite(awayFrom: string, { servers = 1, path = '' } = {})
   const { run: id } = (await engine.control.row(REBOOTS, host.name))!;
   const run = async () => (await engine.runs.get(id))!;
   expect(await run()).toMatchObject({ state: 'failed' });
-  const watch = outageWatch({
-    clientsOf: () => ({ cloud }),
-    engine: () => engine,
-  } as unknown as BackgroundContext);
+  const watch = keepWatch(
+    { config: {}, clientsOf: () => ({ cloud }), engine: () => engine } as unknown as BackgroundContext,
+    outageWatch,
+  );
   return {
     ...site,
     host,

@@ -14,6 +14,7 @@ import { readView } from '../../../../src/modules/hypervisors/actions/read-view.
 import { whyServer } from '../../../../src/modules/hypervisors/actions/why/explain-server.ts';
 import readOwnerList from '../../../../src/modules/hypervisors/clients/owner-list.ts';
 import { CLAIMS } from '../../../../src/modules/hypervisors/tables/claims.ts';
+import { keepWatch } from '../../../../src/modules/hypervisors/watch/watch-loop.ts';
 import { ownerWatch } from '../../../../src/modules/hypervisors/watch/watch-owner-lists.ts';
 import { OWNER_REPLIES } from '../../../../src/modules/openstack/owners/tables.ts';
 import { erasePerson } from '../../../../src/modules/patching/actions/person.ts';
@@ -60,7 +61,7 @@ async function openSite(
     async watchFor(days: number): Promise<void> {
       const config = { dryRun: false, jobs: { 'reboot-hypervisors': { armed: true } } };
       const daemon = { config, clientsOf: () => ({ optionsOf: () => options }), engine: () => site.engine };
-      const watch = ownerWatch(daemon as unknown as BackgroundContext);
+      const watch = keepWatch(daemon as unknown as BackgroundContext, ownerWatch);
       for (let day = 0; day < days; day += 1) {
         await watch.work();
         await site.passDays(1);

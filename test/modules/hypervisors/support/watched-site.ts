@@ -2,6 +2,7 @@
 import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { SHOW_STATUS } from '../../../../src/core/actions/status.ts';
 import { deadlineWatch } from '../../../../src/modules/hypervisors/watch/watch-deadlines.ts';
+import { keepWatch } from '../../../../src/modules/hypervisors/watch/watch-loop.ts';
 import { type Edit, openConfiguredSite } from '../../../support/campaigns/configured-site.ts';
 import { OPERATOR, smallFleet } from '../../../support/campaigns/patch-site.ts';
 
@@ -44,7 +45,7 @@ export async function openWatchedSite(edit: Edit = {}, fleet = smallFleet({ hype
     },
     async passDays(days: number): Promise<void> {
       for (const end = site.world.now + days * DAY_MS; site.world.now < end; ) {
-        await deadlineWatch(site.background()).work();
+        await keepWatch(site.background(), deadlineWatch).work();
         const day = new Date(site.world.now).getUTCDate();
         await site.pass(Math.min(TICK_MS, end - site.world.now));
         const mails = (await site.mails()).filter(({ to }) => to.includes(OPERATOR));

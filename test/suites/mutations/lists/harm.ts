@@ -13,6 +13,11 @@ const RINGS = ['test/modules/hypervisors/planner/rings/rings.test.ts'];
 const ENTRY_POINTS = ['test/modules/hypervisors/nights/every-entry-point.system.test.ts'];
 
 export const HARM_GUARDS = [
+  ...mutantsOf(
+    `${SOURCE}/watch/watch-loop.ts`,
+    ['test/modules/hypervisors/watch/watch-loop.test.ts'],
+    [['each look starts another run', '(await engine.runs.briefs(ids)).length > 0', 'false']],
+  ),
   ...mutantsOf('src/modules/hypervisors/watch/arming.ts', ENTRY_POINTS, [
     ['a disarmed site mails owners', 'Boolean(config.jobs[rootJobOf(run)]?.armed)', 'true'],
   ]),

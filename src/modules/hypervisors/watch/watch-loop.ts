@@ -1,0 +1,92 @@
+/**
+ * The one loop behind the daemon's watches. A watch only looks, and says what is due. The loop starts that once, however
+ * many daemons are looking and however often they restart, because it remembers nothing outside Redis.
+ */
+import { createHash } from 'node:crypto';
+import { idPrefix, timestampForId } from '../../../common/run-names.ts';
+import { MINUTE_MS } from '../../../common/time/duration.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
+import type { Engine } from '../../../core/engine/engine.ts';
+import type { Json, Trigger } from '../../../core/engine/job.ts';
+import type { PeriodicTask } from '../../../core/engine/upkeep/periodic-tasks.ts';
+import type { BackgroundContext } from '../../../core/installation/background-work.ts';
+
+export interface Watch extends Omit<PeriodicTask, 'work'> {
+  /** The most urgent first. A new run deals with all that its watch has seen, so the loop then asks no further. */
+  findDue(now: EpochMs): AsyncIterable<Due>;
+}
+
+export type Due =
+  | DueRun
+  /** A failed run goes on. */
+  | { readonly kind: 'resume'; readonly run: string; readonly why: string }
+  /** Steps with an unknown outcome look for it again. */
+  | {
+      readonly kind: 'verify';
+      readonly run: string;
+      readonly steps: readonly string[];
+      readonly why: string;
+    };
+
+export interface DueRun {
+  readonly kind: 'new-run';
+  readonly job: string;
+  /** Says what the run is for. Without `repeatAfterMs` it is the end of the run's id, and starts only one run ever. */
+  readonly key: string;
+  /** If the same key is still due after this time, its run has not helped, and another one starts. */
+  readonly repeatAfterMs?: number;
+  readonly options: Json;
+  readonly trigger: Trigger;
+}
+
+/** Daemons that look within the same period of this length derive the same id. */
+const PERIOD_MS = 5 * MINUTE_MS;
+const BY = 'nightshift';
+
+/** Each watch has a task of its own, so that one whose service hangs delays no other. */
+export function keepWatch(
+  installation: BackgroundContext,
+  createWatch: (installation: BackgroundContext) => Watch,
+): PeriodicTask {
+  const watch = createWatch(installation);
+
+  async function work(): Promise<void> {
+    const engine = installation.engine();
+    const now = engine.clock.now().getTime();
+    for await (const due of watch.findDue(now)) {
+      if (due.kind === 'new-run') {
+        if (await startOnce(engine, due, now)) return;
+      } else if (!installation.config.dryRun) await continueRun(engine, due);
+    }
+  }
+
+  return { what: watch.what, everyMs: watch.everyMs, work };
+}
+
+/** Returns false if the key already has its run. The engine creates only one run for an id. */
+async function startOnce(engine: Engine, due: DueRun, now: EpochMs): Promise<boolean> {
+  const ids = listRunIds(due, now);
+  if ((await engine.runs.briefs(ids)).length > 0) return false;
+  const { job, options, trigger } = due;
+  await engine.create({ id: ids[0]!, job, options, trigger, acting: true });
+  return true;
+}
+
+/** The id that the run gets now, followed by those under which it would have been started too recently. */
+function listRunIds({ job, key, repeatAfterMs }: DueRun, now: EpochMs): string[] {
+  if (repeatAfterMs === undefined) return [idPrefix(job) + key];
+  const digest = createHash('sha256').update(key).digest('hex').slice(0, 6);
+  const latest = now - (now % PERIOD_MS);
+  return Array.from(
+    { length: Math.ceil(repeatAfterMs / PERIOD_MS) },
+    (_, periodsAgo) =>
+      `${idPrefix(job)}${timestampForId(new Date(latest - periodsAgo * PERIOD_MS))}-${digest}`,
+  );
+}
+
+/** The engine changes a journal only if nobody else has since it was read. */
+async function continueRun({ control }: Engine, due: Exclude<Due, DueRun>): Promise<void> {
+  const actor = { by: BY, why: due.why };
+  if (due.kind === 'resume') await control.resume(due.run, actor);
+  else await control.verifyAgain(due.run, due.steps, actor);
+}

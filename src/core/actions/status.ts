@@ -5,7 +5,7 @@ import { type WindowState, windowAt } from '../../common/time/window.ts';
 import { formatPath } from '../../common/validation-messages.ts';
 import type { Config } from '../config/read-config.ts';
 import { type ConsoleModule, mainJobOf } from '../console/console-module.ts';
-import type { OperatorNeed } from '../console/needs.ts';
+import { eachNeed, type OperatorNeed } from '../console/needs.ts';
 import { overviewReader } from '../console/overview.ts';
 import { runLine } from '../console/parts/run-labels.ts';
 import type { RunBrief } from '../engine/runs/runs.ts';
@@ -17,7 +17,7 @@ import { formatMode, runStateName } from './describe-runs.ts';
 import { type Status, StatusSchema } from './status-schema.ts';
 import { needItem, overviewItems, statusSections } from './status-sections.ts';
 
-type Need = Pick<OperatorNeed, 'headline' | 'lines' | 'since' | 'run' | 'command' | 'item'>;
+type Need = Pick<OperatorNeed, 'headline' | 'lines' | 'since' | 'run' | 'command' | 'item' | 'standsFor'>;
 
 export const SHOW_STATUS = defineAction({
   id: 'status',
@@ -67,9 +67,9 @@ export const SHOW_STATUS = defineAction({
       running: [...runsThatAre('running'), ...runsThatAre('queued')],
       queued: runsThatAre('queued'),
       waiting: runsThatAre('waiting'),
-      needs: needs.map((need) => describeNeed(need, context.zone)),
+      needs: eachNeed(needs).map((need) => describeNeed(need, context.zone)),
     };
-    const items = needs.map((need, i) => needItem(need, status.needs[i]?.command));
+    const items = needs.map((need) => needItem(need, nextCommand(need)));
     return {
       ...status,
       sections: statusSections(status, { needs: items, ofModules, faults: health.faults, now }),
@@ -113,8 +113,13 @@ function configurationNeeds({ standIn }: Config): Need[] {
   ];
 }
 
-function describeNeed({ headline, lines, since, run, command }: Need, zone: string): Status['needs'][number] {
-  const next = command ?? (run && `nightshift show ${run}`);
+function nextCommand({ command, run }: Need): string | undefined {
+  return command ?? (run && `nightshift show ${run}`);
+}
+
+function describeNeed(need: Need, zone: string): Status['needs'][number] {
+  const { headline, lines, since, run } = need;
+  const next = nextCommand(need);
   return {
     headline,
     lines: lines.map((line) => formatText(line, zone)),

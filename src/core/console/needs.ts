@@ -47,6 +47,15 @@ export interface OperatorNeed {
   readonly item?: ReportItem;
   /** Needs with the same cause share a card. Default: the headline. */
   readonly cause?: string;
+  /** The many needs that this one sums up for people. JSON lists those. */
+  readonly standsFor?: readonly OperatorNeed[];
+}
+
+/** Each need by itself, without those that sum others up. */
+export function eachNeed<Need extends Pick<OperatorNeed, 'standsFor'>>(
+  needs: readonly Need[],
+): (Need | OperatorNeed)[] {
+  return [...new Set(needs.flatMap((need): readonly (Need | OperatorNeed)[] => need.standsFor ?? [need]))];
 }
 
 /** What stops everything comes first, then what expires soonest. */

@@ -2,6 +2,7 @@
 import { type ReportMail, renderMail } from './render-mail.ts';
 import type { ReportAction, ReportSection, StructuredReport } from './report.ts';
 import { showAction } from './run-actions.ts';
+import { summarized } from './summarize.ts';
 import { verdictTone } from './verdicts.ts';
 
 /** The context of a job fits this type. */
@@ -25,7 +26,7 @@ export function operatorMail(
   details: ReportAction | undefined = site.runId === undefined ? undefined : showAction(site.runId),
 ): ReportMail & { readonly to: readonly string[]; readonly path?: string } {
   const link = { key: 'link', items: details === undefined ? [] : [{ text: '', actions: [details] }] };
-  const sections = [...withDecisionsFirst(report), link];
+  const sections = [...withDecisionsFirst(summarized(report)), link];
   return {
     to: site.operators,
     ...(details?.path && { path: details.path }),

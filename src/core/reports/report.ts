@@ -50,6 +50,10 @@ export const SectionSchema = z
     text: ReportTextSchema.optional(),
     sheet: SheetSchema.optional(),
     items: z.array(ItemSchema).optional(),
+    summary: z
+      .array(ItemSchema)
+      .optional()
+      .describe('What people read in place of many items: one entry for each cause'),
     quote: z
       .string()
       .optional()

@@ -1,7 +1,7 @@
 /** One run for `nightshift show`: how it stands, its report, what it needs from a person, and then its particulars. */
 
 import type { z } from 'zod';
-import { formatCount } from '../../../common/format.ts';
+import { formatCount, formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
 import { idPrefix, shortRunName } from '../../../common/run-names.ts';
 import { asSentence, capitalised } from '../../../common/text/sentence.ts';
@@ -12,8 +12,9 @@ import { pendingActions } from '../../actions/pending-actions.ts';
 import type { LabelOf } from '../../actions/step-labels.ts';
 import type { Json, Note, Report } from '../../engine/job.ts';
 import { isOver, type RunRecord, type StepView } from '../../engine/runs/runs.ts';
-import type { ReportItem, ReportSection } from '../../reports/report.ts';
+import type { ReportAction, ReportItem, ReportSection } from '../../reports/report.ts';
 import { createSheet } from '../../reports/sheet.ts';
+import { withoutSummaries } from '../../reports/summarize.ts';
 import { formatText, reportText } from '../../reports/text.ts';
 import { truncate } from '../../reports/text-width.ts';
 import { describeVerdict, verdictTone } from '../../reports/verdicts.ts';
@@ -22,11 +23,15 @@ import { describeVerdict, verdictTone } from '../../reports/verdicts.ts';
 const DIGEST_WIDTH = 20;
 /** Options may be whole scripts; --json prints them in full. */
 const OPTION_WIDTH = 60;
+/** Of the table of a dry run, which may plan hundreds of changes. */
+const MAX_PLANNED_ROWS = 20;
+/** More notes with the same verdict and code share one item. */
+const MAX_ALIKE_NOTES = 10;
 
 interface RunView {
   readonly now: Date;
   readonly labelOf: LabelOf;
-  /** Adds the options, and the notes, steps and child runs that are of no concern. */
+  /** Adds the options, every item of the report, and the notes, steps and child runs that are of no concern. */
   readonly verbose?: boolean | undefined;
   /** The job's options, to leave out those with default values. */
   readonly schema?: z.ZodType | undefined;
@@ -49,10 +54,27 @@ export function describeRun(run: RunRecord, view: RunView): (string | Report)[] 
   ];
   return [
     { headline: formatState(run, view), sections: [] },
-    ...(report === undefined ? [] : ['', ...warnOfOutdatedReport(run), report]),
+    ...(report === undefined ? [] : ['', ...warnOfOutdatedReport(run), reportToShow(run, report, view)]),
     '',
     { headline: '', sections },
   ];
+}
+
+function reportToShow({ id, acting }: RunRecord, report: Report, { verbose }: RunView): Report {
+  if (verbose) return withoutSummaries(report);
+  const { sheet, sections } = report;
+  if (acting || sections === undefined || sheet === undefined || sheet.rows.length <= MAX_PLANNED_ROWS)
+    return report;
+  const actions = [showAll(id, `To see all ${sheet.rows.length} rows`)];
+  return {
+    ...report,
+    sheet: { ...sheet, rows: sheet.rows.slice(0, MAX_PLANNED_ROWS) },
+    sections: [{ key: 'more-rows', items: [{ text: '', actions }] }, ...sections],
+  };
+}
+
+function showAll(run: string, label: string): ReportAction {
+  return { label, command: `nightshift show ${run} --verbose` };
 }
 
 /** A report is not rewritten when its run waits, or when somebody resumes a child that had failed. */
@@ -140,10 +162,14 @@ function detailsOf(run: RunRecord, { now, verbose, schema }: RunView): ReportIte
 
 /** Notes that repeat neither the report nor the error. `nightshift why` shows their evidence. */
 function notesOf(run: RunRecord, { verbose }: RunView): ReportSection {
-  const { notes, report, error = '' } = run;
+  const { id, notes, report, error = '' } = run;
   const cells = report?.sheet?.rows.flat().filter((cell) => typeof cell === 'string') ?? [];
   const shown = [report?.headline, ...cells, ...(report?.lines ?? []), error].join('\n');
-  const words = new Set(shown.split(/[\s,:;()]+|\.(?:\s|$)/));
+  // An item names only the first of many subjects in its text, and all of them in its facts.
+  const facts = report?.sections?.flatMap(({ items = [] }) =>
+    items.flatMap((item) => Object.values(item.facts ?? {})),
+  );
+  const words = new Set<unknown>([...shown.split(/[\s,:;()]+|\.(?:\s|$)/), ...(facts?.flat() ?? [])]);
   const isRepeated = ({ subject, verdict, why, until, code }: Note): boolean => {
     // The report of a YAML job has the result of each target.
     if (report !== undefined && code?.startsWith('target-')) return true;
@@ -151,17 +177,41 @@ function notesOf(run: RunRecord, { verbose }: RunView): ReportSection {
     const isCovered = verdictTone(verdict) === 'done' || words.has(subject.split(' ').at(-1)!);
     return (hasFinalReport(run) && isCovered) || (until === undefined && shown.includes(why));
   };
-  const items = notes
+  const listed = notes
     .filter((note) => verbose || !isRepeated(note))
-    .toSorted((a, b) => byName(a.subject, b.subject))
-    .map(({ subject, verdict, code, why, until }) => {
-      const text = describeVerdict({ verdict, code, why });
-      return {
-        subject,
-        text: until ? reportText`${text} This lasts until ${{ at: until }} at the latest.` : text,
-      };
-    });
+    .toSorted((a, b) => byName(a.subject, b.subject));
+  const alike = Map.groupBy(listed, (note) => (isUrgent(note) ? note : `${note.verdict} ${note.code}`));
+  const many = verbose ? [] : [...alike.values()].filter(({ length }) => length > MAX_ALIKE_NOTES);
+  const folded = new Set(many.flat());
+  const items = [
+    ...listed.filter((note) => !folded.has(note)).map(noteItem),
+    ...many.map((group) => sharedNoteItem(group, id)),
+  ];
   return { key: 'notes', title: 'Notes', items };
+}
+
+function isUrgent({ verdict }: Note): boolean {
+  return ['failed', 'needs'].includes(verdictTone(verdict));
+}
+
+function noteItem({ subject, verdict, code, why, until }: Note): ReportItem {
+  const text = describeVerdict({ verdict, code, why });
+  return {
+    subject,
+    text: until ? reportText`${text} This lasts until ${{ at: until }} at the latest.` : text,
+  };
+}
+
+function sharedNoteItem(notes: readonly Note[], run: string): ReportItem {
+  const { subject = '', text } = noteItem(notes[0]!);
+  return {
+    subject: formatList(
+      notes.map((note) => note.subject),
+      2,
+    ),
+    text: reportText`For example, ${subject}: ${text}`,
+    actions: [showAll(run, 'To list all of them')],
+  };
 }
 
 /** By default, only the steps that have not ended, and failures of which neither the headline nor a report tells. */

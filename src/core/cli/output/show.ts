@@ -6,6 +6,7 @@ import { renderReport } from '../../reports/render-text.ts';
 import type { Report, ReportAction } from '../../reports/report.ts';
 import { inZone, type Sheet } from '../../reports/sheet.ts';
 import { withShortTimes } from '../../reports/short-times.ts';
+import { summarized } from '../../reports/summarize.ts';
 import { renderRows } from '../../reports/text-table.ts';
 import type { CommandContext } from '../command-context.ts';
 
@@ -19,7 +20,7 @@ export async function show(
       terminal.print(stripControlChars(part.replaceAll(/\s*[\t\r\n]\s*/g, ' ')).trimEnd());
     else if ('label' in part) terminal.print(`${part.label}: ${(await named.inAction(part)).command}`);
     else if ('headline' in part)
-      terminal.printData(await named.inReport(part), (report) =>
+      terminal.printData(await named.inReport(summarized(part)), (report) =>
         renderReport(withShortTimes(report, view), view),
       );
     else terminal.printData(part, (sheet) => renderRows(inZone(sheet, view.zone), view.width, view.colour));

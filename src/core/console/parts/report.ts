@@ -54,15 +54,17 @@ export function sheetTable(visit: Visit, { columns, rows, paths }: Sheet, parame
 }
 
 function reportSection(visit: Visit, section: ReportSection): Html {
-  const { key, state, text, sheet, items = [] } = section;
+  const { key, state, text, sheet, items = [], summary } = section;
   const title = sectionTitle(section);
   const list = (some: readonly ReportItem[]): Html =>
     html`<ul>${some.map((one) => reportItem(visit, one))}</ul>`;
+  const all = items.length > 0 && paged(visit, `items-${key}`, items, list);
+  const isPaging = `items-${key}` in visit.query;
   return html`<section class="report-section">
     ${title && html`<h3>${state && icon(verdictBadge(state).tone)}${title}</h3>`}
     ${text && html`<p>${sentences(visit, text)}</p>`}
     ${sheet && sheet.rows.length > 0 && sheetTable(visit, sheet, `rows-${key}`)}
-    ${items.length > 0 && paged(visit, `items-${key}`, items, list)}
+    ${summary ? html`${list(summary)}<details${isPaging && ' open'}><summary>Show each entry</summary>${all}</details>` : all}
     ${section.quote && html`<blockquote class="lines">${section.quote}</blockquote>`}
   </section>`;
 }

@@ -7,6 +7,7 @@ import { pausedSchedules } from '../../actions/schedules.ts';
 import { mainWindow } from '../../actions/status.ts';
 import { isOver, type RunBrief } from '../../engine/runs/runs.ts';
 import { mainJobOf } from '../console-module.ts';
+import { eachNeed } from '../needs.ts';
 import { confirmButton } from '../parts/actions.ts';
 import {
   badge,
@@ -79,7 +80,7 @@ function describeRunning({ engine }: Visit, [run, ...others]: readonly RunBrief[
 }
 
 export async function needsPage(visit: Visit): Promise<ConsolePage> {
-  const { needs } = visit.overview;
+  const needs = eachNeed(visit.overview.needs);
   const cards = paged(visit, 'from', needs, (some) => some.map((need) => needCard(visit, need)));
   const list = html`<section class="section"><h2>Most urgent first</h2>${cards}</section>`;
   return {

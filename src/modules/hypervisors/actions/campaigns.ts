@@ -38,7 +38,11 @@ export const SHOW_FORECAST = defineAction({
       ? [
           `There is no forecast yet. To compute a forecast without changing anything, run: nightshift run ${CAMPAIGN_JOB}`,
         ]
-      : [forecast.headline, ...forecast.lines, `As of ${formatInstant(new Date(forecast.at), zone)}.`],
+      : [
+          { headline: forecast.headline, sections: forecast.sections ?? [] },
+          '',
+          `As of ${formatInstant(new Date(forecast.at), zone)}.`,
+        ],
 });
 
 async function requestStop(

@@ -12,7 +12,7 @@ import { summarizeRestarts } from '../obstacles/servers/describe-restarts.ts';
 import { describeTonight } from '../outlook/fleet/describe-tonight.ts';
 import { describeExceptions, describeFleet, isWaitingForOthers } from '../outlook/fleet/fleet-outlook.ts';
 import type { FleetView } from '../outlook/fleet/fleet-view.ts';
-import { briefItem, groupObstructed } from '../outlook/fleet/obstructed.ts';
+import { briefItem, groupObstructed, listObstacleItems } from '../outlook/fleet/obstructed.ts';
 import { summarizeFix } from '../outlook/required-fixes/fix-report.ts';
 import { summarizeRule } from '../outlook/standing-rule/rule-report.ts';
 import { parseForecastTimes } from '../tables/forecasts.ts';
@@ -36,7 +36,7 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
   const waiting = groupObstructed(hypervisors).filter((group) => isWaitingForOthers(group, now));
   return [
     { key: OVERVIEW, items },
-    { key: 'others', title: 'Waiting for others', items: waiting.map((group) => briefItem(group, now)) },
+    { key: 'others', title: 'Waiting for others', ...listObstacleItems(waiting, view, briefItem) },
   ];
 }
 

@@ -3,7 +3,11 @@ import { formatCount } from '../../../../common/format.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
 import type { Mail } from '../../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../../core/reports/operator-mail.ts';
-import { type ReportSection, withoutEmptySections } from '../../../../core/reports/report.ts';
+import {
+  type ReportItem,
+  type ReportSection,
+  withoutEmptySections,
+} from '../../../../core/reports/report.ts';
 import { showAction } from '../../../../core/reports/run-actions.ts';
 import { failingDrainsSections } from '../../drain/failed-migrations/decision-mails.ts';
 import { describeStoppingHarm } from '../../harm/describe-harm.ts';
@@ -73,10 +77,12 @@ function listUnreportedObstacles(
 ): ReportSection[] {
   const { obstructed, failed } = tallyNight(result);
   const reported = new Set([...namesIn(obstructed), ...failed.map(({ name }) => name)]);
-  const sections = (deadlines?.obstacles ?? []).map(({ key, items = [], ...section }) => ({
+  const isUnreported = (item: ReportItem) => namesInItem(item).some((name) => !reported.has(name));
+  const sections = (deadlines?.obstacles ?? []).map(({ key, items = [], summary, ...section }) => ({
     ...section,
     key: `due-${key}`,
-    items: items.filter((item) => namesInItem(item).some((name) => !reported.has(name))),
+    items: items.filter(isUnreported),
+    summary: summary?.filter(isUnreported),
   }));
   return withoutEmptySections(sections);
 }

@@ -13,7 +13,6 @@ import type { RebootOutcome } from '../../reboot/reboot-outcome.ts';
 import type { CampaignResult, ReportedPlan } from '../campaign-result.ts';
 import { missingRoomSection } from './missing-room.ts';
 import { type NightTally, tallyNight, WHY_CLEARED } from './night-tally.ts';
-import { summarizeByCause } from './obstacle-summary.ts';
 import { formatHeadline, separateEarlierFailures, withoutOwnSentence } from './report-headline.ts';
 import {
   campaignSection,
@@ -35,9 +34,7 @@ export function describeNight(night: CampaignResult): StructuredReport {
   const { unreached, byOthers } = tally;
   const isUnderWay = stopped === undefined && unreached.length > 0;
   // The first section has the hypervisors that failed on earlier nights. They join tonight's failures.
-  const [earlierFailures, ...obstacleSections] = obstructedSections(tally.obstructed, at, (groups) =>
-    summarizeByCause(groups, at, night.zone),
-  );
+  const [earlierFailures, ...obstacleSections] = obstructedSections(tally.obstructed, at, night.zone);
   const harmAfter = ({ name }: RebootOutcome) => findHarmAfterReboot(night, name);
   const sections = [
     campaignSection('attention', [

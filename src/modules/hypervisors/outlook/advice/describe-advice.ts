@@ -2,7 +2,8 @@
 
 import { formatCount, formatList } from '../../../../common/format.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import type { ReportSection } from '../../../../core/reports/report.ts';
+import { type ReportSection, textItems } from '../../../../core/reports/report.ts';
+import { firstItems } from '../../../../core/reports/summarize.ts';
 import type { Owner } from '../../../openstack/fleet/cloud.ts';
 import type { AdvisedSettings } from '../../tables/forecasts.ts';
 import type { DueMachine } from '../deadlines/deadline-outlook.ts';
@@ -11,6 +12,7 @@ import { formatFinish } from '../forecast/forecast-summary.ts';
 import { AdviceKey } from './deadline-advice.ts';
 
 const MAX_NAMES_SHOWN = 12;
+const MAX_OWNERS_SHOWN = 3;
 
 export interface AdviceFacts {
   /** The earliest due date of each hypervisor that has one. */
@@ -41,7 +43,9 @@ export function ownerSections(
     const names = servers.map(({ name, hypervisor }) => `${name} on ${hypervisor}`);
     return `${owner}: ${formatList(names, MAX_NAMES_SHOWN)}`;
   });
-  return listSection('owners', title, lines);
+  const items = textItems(lines);
+  const summary = firstItems(items, MAX_OWNERS_SHOWN, { command: 'nightshift forecast --json' });
+  return [{ key: 'owners', title: `${title}:`, items, summary }];
 }
 
 /** The changes that would meet a deadline. Empty if the campaign is fast enough. */
@@ -52,7 +56,7 @@ export function describeAdvice(forecast: CampaignForecast, facts: AdviceFacts): 
   const verdict = isEnough
     ? 'This change is enough to meet the deadline'
     : 'None of the changes that Nightshift tried meets the deadline, but this comes closest';
-  const title = `${verdict}${ownersHelp ? ", with those owners' help" : ''}${formatStillBlocked(stillBlockedCount)}`;
+  const title = `${verdict}${ownersHelp ? ', if owners shut down the servers that are in the way' : ''}${formatStillBlocked(stillBlockedCount)}`;
   return [
     ...listSection(AdviceKey.summary, title, [
       `If you ${formatList(changes)}, the reboots should be ${formatFinish(finish, facts)}.${describeBeyondReboots(facts)}`,

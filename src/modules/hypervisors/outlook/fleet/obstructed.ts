@@ -5,10 +5,11 @@ import { byName } from '../../../../common/names.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import { type EpochMs, type Formatted, toIso } from '../../../../common/time/instant.ts';
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
-import { formatText, joinSentences, type ReportText } from '../../../../core/reports/text.ts';
+import { formatText, joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
 import { verdictName } from '../../../../core/reports/verdicts.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { type HypervisorObstacle, OBSTACLE_INSTANTS } from '../../obstacles/obstacle-types.ts';
+import { nightOf } from '../../tables/nights.ts';
 import type { MachineStatus } from './hypervisor-status.ts';
 
 /** A group of hypervisors with the same state and obstacles. It has the times of the one that has waited longest. */
@@ -55,6 +56,10 @@ const LABELS = Object.keys(SECTIONS) as ObstructedLabel[];
 
 const NAMES_SHOWN = 30;
 const OBSTACLES_SHOWN = 4;
+/** Beyond so many items or names with one cause, people read a summary. */
+const MAX_ITEMS = 2;
+const MAX_ITEMS_WITH_COMMANDS = 5;
+const MAX_NAMES = 12;
 
 /** A hypervisor whose only obstacle is one failed drain is left out, because the next campaign takes it like any other. */
 export function groupObstructed(hypervisors: readonly MachineStatus[]): Obstructed[] {
@@ -83,7 +88,7 @@ function toGroup(members: readonly MachineStatus[]): Obstructed {
 }
 
 /** Sorts the oldest time first, and an unknown one last. */
-export function byAge(a = Number.MAX_SAFE_INTEGER, b = Number.MAX_SAFE_INTEGER): number {
+function byAge(a = Number.MAX_SAFE_INTEGER, b = Number.MAX_SAFE_INTEGER): number {
   return a - b;
 }
 
@@ -116,16 +121,120 @@ export function nameWithState({ names, label }: Obstructed): string {
   return `${formatList(names, 3)} ${names.length === 1 ? is : are}`;
 }
 
-/** `toItems` gets the groups of one section. By default, each has an item of its own. */
+/** `zone` says which planned restarts belong to the same night. */
 export function obstructedSections(
   groups: readonly Obstructed[],
   now: EpochMs,
-  toItems = (alike: readonly Obstructed[]): ReportItem[] => alike.map((group) => obstructedItem(group, now)),
+  zone?: string,
 ): ReportSection[] {
   return LABELS.map((label) => {
     const { key, state } = SECTIONS[label];
-    return { key, state, items: toItems(withLabel(groups, label)) };
+    return { key, state, ...listObstacleItems(withLabel(groups, label), { now, zone }) };
   });
+}
+
+/** An item for each group, and a summary if many hypervisors have the same cause. */
+export function listObstacleItems(
+  groups: readonly Obstructed[],
+  { now, zone }: { readonly now: EpochMs; readonly zone: string | undefined },
+  toItem = obstructedItem,
+): Pick<ReportSection, 'items' | 'summary'> {
+  const items = groups.map((group) => toItem(group, now));
+  const { common, others } = findCommonCauses(groups, zone);
+  if (common.length === 0) return { items };
+  const summary = [
+    ...others.map((group) => toItem(group, now)),
+    ...common.map((cause) => causeItem(cause, now)),
+  ];
+  return { items, summary };
+}
+
+/** The hypervisors that have one cause in common, with only the obstacles of that cause. */
+export interface CommonCause extends Obstructed {
+  readonly groups: readonly Obstructed[];
+}
+
+/** A hypervisor counts for each of its causes. `others` are the groups that have a rare cause, too. */
+export function findCommonCauses(
+  groups: readonly Obstructed[],
+  zone: string | undefined,
+): { readonly common: CommonCause[]; readonly others: Obstructed[] } {
+  const cases = groups.flatMap((group) => listDecisive(group).map((obstacle) => ({ group, obstacle })));
+  const byCause = Map.groupBy(cases, ({ group, obstacle }) => `${group.label} ${causeKey(obstacle, zone)}`);
+  const causes = Array.from(byCause.values(), (alike): CommonCause => {
+    const oldestFirst = alike.toSorted((a, b) => byAge(a.group.unpatchedSince, b.group.unpatchedSince));
+    const members = [...new Set(oldestFirst.map(({ group }) => group))];
+    const obstacles = oldestFirst.map(({ obstacle }) => obstacle);
+    return { ...members[0]!, names: namesIn(members).toSorted(byName), obstacles, groups: members };
+  });
+  const withRareCause = new Set(causes.filter((cause) => !isCommon(cause)).flatMap((cause) => cause.groups));
+  return { common: causes.filter(isCommon), others: groups.filter((group) => withRareCause.has(group)) };
+}
+
+/** An obstacle that ends by itself does not matter beside one that somebody has to remove. */
+function listDecisive({ obstacles }: Obstructed): readonly HypervisorObstacle[] {
+  const lasting = obstacles.filter(({ who }) => who !== 'nobody');
+  return lasting.length > 0 ? lasting : obstacles;
+}
+
+function causeKey(obstacle: HypervisorObstacle, zone: string | undefined): string {
+  const { code, who, restarts, sharedProblem, sharedCause } = obstacle;
+  if (restarts !== undefined) return `restarts ${nightOf(restarts.from, zone)} ${restarts.lacksRoom}`;
+  return JSON.stringify([code, who, sharedProblem ?? sharedCause]);
+}
+
+/** A summary leaves the commands for single hypervisors to `why`, so it begins later if operators have to run them. */
+function isCommon({ groups, names, obstacles }: CommonCause): boolean {
+  const hasCommands = obstacles.some(({ who, actions }) => who === 'operator' && actions.length > 0);
+  return groups.length > (hasCommands ? MAX_ITEMS_WITH_COMMANDS : MAX_ITEMS) || names.length > MAX_NAMES;
+}
+
+export function causeItem(cause: CommonCause, now: EpochMs): ReportItem {
+  const { names, label, obstacles, groups } = cause;
+  const [example] = groups[0]!.names;
+  const actions = sharedByAll(obstacles.map((obstacle) => obstacle.actions)) ?? [
+    { label: `To see what to do for ${example}`, command: `nightshift why ${example}` },
+  ];
+  const listAll = { label: 'To list all of them', command: `nightshift hypervisors --state ${label}` };
+  return {
+    subject: formatList(names, 3),
+    code: obstacles[0]?.code,
+    facts: { hypervisors: names, label },
+    text: joinSentences([...describeCause(cause), describeAge(cause, now)]),
+    actions: [...actions, { ...listAll, path: '/hypervisors' }],
+  };
+}
+
+export function describeCause({ names, obstacles, groups }: CommonCause): ReportText[] {
+  const first = obstacles[0]!;
+  if (first.restarts !== undefined) return describeRestarts(names, obstacles);
+  const nextStep = sharedByAll(obstacles.map((one) => one.sharedNextStep ?? one.nextStep));
+  if (first.sharedProblem !== undefined)
+    return [
+      `${obstacles.length} servers on ${names.length} hypervisors ${first.sharedProblem}.`,
+      nextStep ?? '',
+    ];
+  const cause = sharedByAll(obstacles.map((one) => one.sharedCause ?? one.cause));
+  if (cause !== undefined && nextStep !== undefined) return [cause, nextStep];
+  const intro = `These ${names.length} hypervisors have the same kind of obstacle. For example, on ${groups[0]!.names[0]}:`;
+  return [reportText`${intro} ${first.cause}`, first.nextStep];
+}
+
+function sharedByAll<Value>(values: readonly Value[]): Value | undefined {
+  return new Set(values.map((value) => JSON.stringify(value))).size === 1 ? values[0] : undefined;
+}
+
+function describeRestarts(names: readonly string[], obstacles: readonly HypervisorObstacle[]): ReportText[] {
+  const restarts = obstacles.flatMap((one) => one.restarts ?? []).toSorted((a, b) => a.from - b.from);
+  const total = (key: 'servers' | 'unnotified'): number => restarts.reduce((sum, one) => sum + one[key], 0);
+  const { from, lacksRoom } = restarts[0]!;
+  const cause = lacksRoom ? 'there is too little room elsewhere' : 'they cannot be moved';
+  return [
+    reportText`${total('servers')} servers on ${names.length} hypervisors will be restarted after ${{ at: from }}, because ${cause}.`,
+    total('unnotified') === 0
+      ? ''
+      : `The notice for ${formatCount(total('unnotified'), 'server')} has yet to be delivered.`,
+  ];
 }
 
 export function isObstructedSection({ key }: ReportSection): boolean {

@@ -41,10 +41,12 @@ export function applyForecastToFleet(stored: ParsedForecast, fleet: CurrentFleet
   const isFinished = stored.remaining === 0 && estimates.size === 0 && dueMachines.length === 0;
   const { deadline, onTime } = isFinished ? stored : summary;
   const needingSomebody = groupObstructed(fleet.hypervisors).filter(needsSomebody);
+  const advice = listAdvice(stored, fleet);
   const sections = withoutEmptySections([
     delaySection(dueMachines, fleet.now),
-    ...obstructedSections(needingSomebody, fleet.now),
-    ...listAdvice(stored, fleet),
+    ...advice.filter(({ key }) => key !== 'basis'),
+    ...obstructedSections(needingSomebody, fleet.now, fleet.zone),
+    ...advice.filter(({ key }) => key === 'basis'),
   ]);
   const outOfReach = stored.outOfReach?.filter(({ names }) =>
     names.some((name) => estimates.get(name)?.kind === 'needs-somebody'),

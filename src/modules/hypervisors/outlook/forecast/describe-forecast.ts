@@ -47,7 +47,10 @@ export function describeCampaignForecast(
   const needingSomebody = facts.obstructed.filter(hasOwnObstacle);
   const outOfReach = groupOutOfReach(blocked, needingSomebody);
   const allSections = [
-    ...obstructedSections(needingSomebody, now),
+    ...describeAdvice(forecast, facts),
+    ...describeUnmovableOutlook(forecast.unmovableServers, facts.options),
+    ...ownerSections(forecast, facts.owners, facts),
+    ...obstructedSections(needingSomebody, now, zone),
     {
       key: OUT_OF_REACH,
       title: 'No date',
@@ -57,9 +60,6 @@ export function describeCampaignForecast(
         text: asSentence(why),
       })),
     },
-    ...describeUnmovableOutlook(forecast.unmovableServers, facts.options),
-    ...ownerSections(forecast, facts.owners, facts),
-    ...describeAdvice(forecast, facts),
     { key: 'tight', text: forecast.lacksSpareRun && ends.length > 0 ? NO_SPARE_RUN : '' },
     { key: 'basis', items: describeBasis(forecast, facts).map((text) => ({ text })) },
   ];

@@ -1,5 +1,5 @@
 /** The items under "Needs attention" for deadlines of the standing rule and of required fixes that are at risk. */
-import { formatList } from '../../../../common/format.ts';
+import { formatCount, formatList } from '../../../../common/format.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { OperatorNeed } from '../../../../core/console/needs.ts';
 import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
@@ -44,7 +44,9 @@ function describeCauses(atRisk: readonly DueMachine[], view: FleetView): ReportT
 }
 
 function ruleNeed(atRisk: readonly DueMachine[], view: FleetView): OperatorNeed {
-  const lines = [describeRisk(atRisk), ...describeCauses(atRisk, view)];
+  const othersAtRisk =
+    (judgeDeadline(view.rule?.dueMachines ?? [], view.now)?.atRisk.length ?? 0) - atRisk.length;
+  const lines = [describeRisk(atRisk, othersAtRisk), ...describeCauses(atRisk, view)];
   return {
     tone: 'needs',
     headline: `Security updates are at risk on ${countMachines(atRisk)}`,
@@ -72,9 +74,11 @@ function fixNeed(id: string, atRisk: readonly DueMachine[]): OperatorNeed {
   };
 }
 
-function describeRisk(atRisk: readonly DueMachine[]): string {
+/** `othersAtRisk` have items of their own. With them, the count is that of the deadline's line in `status`. */
+function describeRisk(atRisk: readonly DueMachine[], othersAtRisk = 0): string {
   const names = atRisk.map(({ name }) => name);
   if (atRisk.every(({ hasExpiredProof }) => hasExpiredProof))
     return `The last successful check of ${formatList(names, 3)} found the fix, but is too old to count.`;
-  return `As things stand, ${formatList(names, 3)} will not be patched in time.`;
+  const others = othersAtRisk > 0 ? `, besides ${formatCount(othersAtRisk, 'machine')} with an obstacle` : '';
+  return `As things stand, ${formatList(names, 3)} will not be patched in time${others}.`;
 }

@@ -17,7 +17,7 @@ import { lostServerNeeds } from './lost-server-needs.ts';
 import { obstructedControllerNeeds, obstructedHypervisorNeeds } from './obstacle-needs.ts';
 
 export async function readHypervisorNeeds(engine: Engine, view: FleetView): Promise<OperatorNeed[]> {
-  const { hypervisors, fixes, crashes, now } = view;
+  const { hypervisors, fixes, crashes } = view;
   const maintenances = (await listMaintenances(engine)).filter(({ state }) => state === NEEDS_ATTENTION);
   const failedReboots = hypervisors.filter(
     ({ state, run }) => state === 'failed' && maintenances.every((maintenance) => maintenance.run !== run),
@@ -39,7 +39,7 @@ export async function readHypervisorNeeds(engine: Engine, view: FleetView): Prom
     ...deadlineNeeds(view),
     ...outdatedMirrorNeeds(view),
     ...fixNeeds(fixes, withOwnCard),
-    ...obstructedHypervisorNeeds(others, now),
+    ...obstructedHypervisorNeeds(others, view),
     ...obstructedControllerNeeds(view),
   ];
 }

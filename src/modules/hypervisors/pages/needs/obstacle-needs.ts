@@ -1,7 +1,7 @@
 /** The items under "Needs attention" for machines that stay unpatched until an operator removes an obstacle. */
 
 import { formatList } from '../../../../common/format.ts';
-import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
+import { type EpochMs, type Present, toIso } from '../../../../common/time/instant.ts';
 import type { OperatorNeed } from '../../../../core/console/needs.ts';
 import { pathTo } from '../../../../core/console/parts/links.ts';
 import { joinSentences } from '../../../../core/reports/text.ts';
@@ -11,34 +11,48 @@ import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
 import {
   briefItem,
+  causeItem,
   describeAge,
+  describeCause,
   describeObstacles,
+  findCommonCauses,
   groupObstructed,
   nameWithState,
+  type Obstructed,
 } from '../../outlook/fleet/obstructed.ts';
 import { manualOnObstacle } from '../obstacle-manual.ts';
 
 export function obstructedHypervisorNeeds(
   hypervisors: readonly HypervisorStatus[],
-  now: EpochMs,
+  { now, zone }: Present,
 ): OperatorNeed[] {
   const urgent = groupObstructed(hypervisors).filter((group) => mustOperatorsAct(group, now));
-  return urgent.map((group) => {
-    const { names, obstacles, unpatchedSince } = group;
-    const [name = ''] = names;
-    return {
-      tone: 'needs',
-      headline: nameWithState(group),
-      lines: describeObstacles(obstacles),
-      otherwise: `${names.length === 1 ? name : 'These hypervisors'} will not be patched.`,
-      since: toIso(unpatchedSince ?? obstacles[0]?.since),
-      command: `nightshift why ${name}`,
-      item: briefItem(group, now),
-      source: [name, pathTo('hypervisors', name)],
-      manual: manualOnObstacle(obstacles[0]?.code),
-      forms: [],
-    };
-  });
+  const needs = new Map(urgent.map((group) => [group, obstructedNeed(group, now)]));
+  const { common, others } = findCommonCauses(urgent, zone);
+  const summaries = common.map((cause) => ({
+    ...obstructedNeed(cause, now),
+    lines: describeCause(cause).filter(({ length }) => length > 0),
+    item: causeItem(cause, now),
+    standsFor: cause.groups.map((group) => needs.get(group)!),
+  }));
+  return [...others.map((group) => needs.get(group)!), ...summaries];
+}
+
+function obstructedNeed(group: Obstructed, now: EpochMs): OperatorNeed {
+  const { names, obstacles, unpatchedSince } = group;
+  const [name = ''] = names;
+  return {
+    tone: 'needs',
+    headline: nameWithState(group),
+    lines: describeObstacles(obstacles),
+    otherwise: `${names.length === 1 ? name : 'These hypervisors'} will not be patched.`,
+    since: toIso(unpatchedSince ?? obstacles[0]?.since),
+    command: `nightshift why ${name}`,
+    item: briefItem(group, now),
+    source: [name, pathTo('hypervisors', name)],
+    manual: manualOnObstacle(obstacles[0]?.code),
+    forms: [],
+  };
 }
 
 export function obstructedControllerNeeds({ controllers, dueMachines, now }: FleetView): OperatorNeed[] {

@@ -1,9 +1,11 @@
 /** The morning mail counts causes instead of listing hosts, and names those that stay on an older kernel. */
 import { expect, it } from 'vitest';
 import { formatText } from '../../../../../src/core/reports/text.ts';
-import { summarizeByCause } from '../../../../../src/modules/hypervisors/campaign/reports/obstacle-summary.ts';
 import type { HypervisorObstacle } from '../../../../../src/modules/hypervisors/obstacles/obstacle-types.ts';
-import type { Obstructed } from '../../../../../src/modules/hypervisors/outlook/fleet/obstructed.ts';
+import {
+  listObstacleItems,
+  type Obstructed,
+} from '../../../../../src/modules/hypervisors/outlook/fleet/obstructed.ts';
 import { olderKernelSection } from '../../../../../src/modules/hypervisors/outlook/fleet/older-kernels.ts';
 
 const SINCE = Date.parse('2027-01-11T22:30:00.000Z');
@@ -32,8 +34,8 @@ function restartsAt(names: string, from: string, lacksRoom: boolean): Obstructed
 }
 
 function summarize(...groups: Obstructed[][]): string[] {
-  const items = summarizeByCause(groups.flat(), SINCE, 'UTC');
-  return items.map(({ subject, text }) => `${subject}: ${formatText(text, 'UTC')}`);
+  const { items = [], summary = items } = listObstacleItems(groups.flat(), { now: SINCE, zone: 'UTC' });
+  return summary.map(({ subject, text }) => `${subject}: ${formatText(text, 'UTC')}`);
 }
 
 it('gives one line for each night and cause of restarts', () => {
@@ -57,10 +59,21 @@ it('describes any other common cause by one example', () => {
   ]);
 });
 
-it('keeps an item for each hypervisor that has a command for operators', () => {
+it('keeps an item for each of a few hypervisors that have a command for operators', () => {
   const actions = [{ label: 'Enable it', command: 'openstack compute service set' }];
 
   expect(summarize(hosts('hv1 hv2 hv3', { who: 'operator', actions }))).toHaveLength(3);
+  expect(summarize(hosts('hv1 hv2 hv3 hv4 hv5 hv6', { who: 'operator', actions }))).toHaveLength(1);
+});
+
+it('keeps the item of a hypervisor that has a rare cause beside a common one', () => {
+  const [first, ...others] = hosts('hv1 hv2 hv3', { code: 'device', who: 'owner' });
+  const [rare] = hosts('hv1', { code: 'error', who: 'operator', cause: 'A server is in ERROR.' });
+
+  expect(summarize([{ ...first!, obstacles: [...first!.obstacles, ...rare!.obstacles] }], others)).toEqual([
+    expect.stringMatching(/^hv1: .*A server is in ERROR/),
+    expect.stringMatching(/^hv1, hv2 and hv3: /),
+  ]);
 });
 
 it.for([

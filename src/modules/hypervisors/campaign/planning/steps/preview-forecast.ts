@@ -1,7 +1,7 @@
 /** Adds the forecast and the state of the standing rule to the report of a campaign's dry run. */
 
 import type { EpochMs } from '../../../../../common/time/instant.ts';
-import { addSections, type ReportSection } from '../../../../../core/reports/report.ts';
+import type { ReportSection } from '../../../../../core/reports/report.ts';
 import { toSentences } from '../../../../../core/reports/text.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
@@ -33,8 +33,13 @@ export async function previewForecast(
   );
   const sections = result.ok ? forecastSections(result.value) : [failureSection(result.error)];
   const countFittingWindow = result.ok && ctx.window !== undefined ? result.value.firstRun : undefined;
-  const report = addSections(reportOnPlan(ctx, plan, countFittingWindow), ...sections);
-  ctx.report({ ...report, headline: [...(await describeStandingRule(ctx)), report.headline].join(' ') });
+  const report = reportOnPlan(ctx, plan, countFittingWindow);
+  ctx.report({
+    ...report,
+    headline: [...(await describeStandingRule(ctx)), report.headline].join(' '),
+    // The forecast has the advice, which would get lost below the obstacles of a large cloud.
+    sections: [...sections, ...report.sections],
+  });
 }
 
 /** Whether an operator is trying other options than those of the configuration. */
@@ -61,7 +66,7 @@ async function describeStandingRule(ctx: CampaignContext): Promise<string[]> {
 }
 
 /** Returns the sections of the forecast without its obstacles, which the plan already lists. */
-function forecastSections({ remaining, headline, sections = [] }: ForecastRecord): ReportSection[] {
+export function forecastSections({ remaining, headline, sections = [] }: ForecastRecord): ReportSection[] {
   if (remaining === 0) return [];
   const details = sections
     .filter((section) => !isObstructedSection(section))

@@ -4,10 +4,12 @@
  */
 import { HOUR_MS, MINUTE_MS } from '../../common/time/duration.ts';
 import type { EpochMs } from '../../common/time/instant.ts';
+import type { CallScript } from '../../core/engine/redis/scripts.ts';
 import { startVirtualTime } from '../../core/engine/virtual-time.ts';
 import type { Installation } from '../../core/installation/installation.ts';
 import { decideAsOperator } from '../cloud/operator-answers.ts';
 import type { World } from '../cloud/world.ts';
+import { connectInProcess } from '../rehearse/environment.ts';
 import { openOutsideWorld } from './environment.ts';
 import { readDemoFacts } from './facts.ts';
 import { publishKernel } from './fleet.ts';
@@ -28,6 +30,8 @@ import { deliverAnnouncement } from './vendor.ts';
 
 /** How long a supervisor such as systemd takes to start the daemon again. */
 const RESTART_MS = 10_000;
+/** The lease of a real daemon. */
+const LEASE_MS = 6000;
 const CHAPTER_MS = HOUR_MS / 2;
 /** While runs are at work, the screen is renewed after this much simulated time. */
 const GLANCE_MS = 5 * MINUTE_MS;
@@ -56,8 +60,10 @@ async function playToThePresent({ number, siteJobs, program, width }: PastOrder)
   world.advance(Date.now());
   saveSimulatedTime(folder, world.now);
   const daemon = await openSimulatedDaemon({
-    simulator,
-    home: folder.at('state'),
+    world,
+    cloud: connectInProcess(simulator, folder.at('state')),
+    host: (name) => simulator.inProcess.host(name),
+    adaptRedis: (redis) => ({ redis, around: withShortLeases }),
     install: (surroundings) => outside.install(night.apiPort, surroundings),
     onTime: (now) => saveSimulatedTime(folder, now),
   });
@@ -86,6 +92,12 @@ async function playToThePresent({ number, siteJobs, program, width }: PastOrder)
     await send({ kind: 'progress', at: world.now, events: [...decisions, ...tellStory(facts)], status });
   }
   await installation.close();
+}
+
+/** A virtual engine holds its runs for a day. This one is going to be killed, and its successor must not wait so long. */
+function withShortLeases(call: CallScript): CallScript {
+  return (name, args, blob) =>
+    call(name, 'leaseMs' in args ? { ...args, leaseMs: LEASE_MS, patienceMs: 0 } : args, blob);
 }
 
 /** The first moment at which a server is on its way to another hypervisor, once the last night has seen a reboot. */

@@ -1,15 +1,12 @@
-/** The real installation and its HTTP server in simulated time. Only the connections to the cloud and the hosts differ. */
+/** The simulated daemon with its HTTP server, paced so that it plays weeks in seconds. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Clients } from '../../../../src/context.ts';
-import type { PeriodicTask } from '../../../../src/core/engine/upkeep/periodic-tasks.ts';
-import { openVirtualEngine, type VirtualEngine } from '../../../../src/core/engine/virtual-engine.ts';
-import { followedByDate } from '../../../../src/core/engine/virtual-time.ts';
 import { openServer } from '../../../../src/core/http/server.ts';
 import { openInstallation } from '../../../../src/core/installation/installation.ts';
-import { readOnly } from '../../../../src/modules/openstack/fleet/read-only.ts';
 import type { World } from '../../../../src/simulation/cloud/world.ts';
+import { openSimulatedDaemon } from '../../../../src/simulation/demo/simulated-daemon.ts';
 import { cacheTables } from './table-cache.ts';
 
 export type Daemon = Awaited<ReturnType<typeof startDaemon>>;
@@ -28,47 +25,29 @@ export async function startDaemon(
   world: World,
   { cloud, host, log }: Pick<Clients, 'cloud' | 'host'> & { readonly log: (line: string) => void },
 ) {
-  let virtual!: VirtualEngine<Clients>;
   let cache!: ReturnType<typeof cacheTables>;
   let redis!: Redis;
-  let tasks: readonly PeriodicTask[] = [];
-  const installation = await openInstallation({
-    path,
-    isDaemon: true,
-    logTo: { write: log },
-    surroundings: {
-      adaptClients: (clients) => ({
-        ...clients,
-        forRun: (run) => ({ ...clients.forRun(run), host, cloud: run.acting ? cloud : readOnly(cloud) }),
-      }),
-      async openEngine(options) {
-        tasks = options.periodicTasks ?? [];
-        redis = options.redis.connect();
-        // No machine loses its power here, and waiting for the disk would take most of the time.
-        await redis.config('SET', 'appendfsync', 'no');
-        cache = cacheTables(options.redis);
-        const cached = { ...options, redis: cache.redis, around: cache.around };
-        virtual = await openVirtualEngine(cached, { startAt: world.now, beside: followedByDate(world) });
-        return virtual.engine;
-      },
+  const virtual = await openSimulatedDaemon({
+    world,
+    cloud,
+    host,
+    install: (surroundings) =>
+      openInstallation({ path, isDaemon: true, logTo: { write: log }, surroundings }),
+    async adaptRedis(access) {
+      redis = access.connect();
+      // No machine loses its power here, and waiting for the disk would take most of the time.
+      await redis.config('SET', 'appendfsync', 'no');
+      cache = cacheTables(access);
+      return { redis: cache.redis, around: cache.around };
     },
   });
+  const { installation } = virtual;
   const { engine } = installation;
-  // A simulated clock keeps the alarms of waiting runs in its own memory, where a real daemon keeps them in Redis.
-  for (const { id } of await engine.runs.open()) await engine.control.wake(id);
   const server = await openServer({ ...installation, limits: HTTP_LIMITS });
-  const lastTurns = new Map<PeriodicTask, number>();
 
-  /** Does once what a daemon does between runs. As in a daemon, a task that fails is only logged. */
   async function keepHouse(): Promise<void> {
     await engine.reconcile();
-    for (const task of tasks) {
-      if (world.now < (lastTurns.get(task) ?? 0) + task.everyMs) continue;
-      lastTurns.set(task, world.now);
-      await task.work().catch((error: unknown) => log(`could not ${task.what}: ${String(error)}`));
-    }
-    await virtual.play({ upTo: world.now });
-    await engine.sendMails();
+    await virtual.keepHouse();
   }
 
   return {

@@ -7,7 +7,7 @@ import type { DeliveredMail } from '../promises/site/relay.ts';
 import { CAMPAIGN } from '../promises/site/settings.ts';
 import type { Site } from '../promises/site/site.ts';
 import { type Breaker, readBreakers, type Status, textOf } from '../promises/views.ts';
-import { mentions, readSettings } from '../promises/wording.ts';
+import { ADVICE, mentions, readSettings } from '../promises/wording.ts';
 import type { Bill } from './costs-count.ts';
 import { changeSettings, repairHost } from './life-people.ts';
 
@@ -64,7 +64,7 @@ export class Repairers {
 
     const before = history.all.length;
     const canWait = (item: string): boolean => broken.some(({ subject }) => mentions(item, subject!));
-    await followStatus(site, mails, { buysHardware: false, canWait });
+    await followStatus(site, mails, { buysHardware: false, canWait, takesOneWay: true });
     // Two items may ask for the same command.
     const typed = history.all.slice(before).map((one) => [`${one.what} ${one.subject}`, one] as const);
     this.commands.push(...new Map(typed).values());
@@ -80,6 +80,11 @@ export async function followDryRun(site: Site): Promise<void> {
   const { report } = await readJson<{ report?: Pick<Status, 'sections'> }>(`/runs/${runs[0]!.id}`);
   if (report === undefined) throw new Error(`The dry run ${runs[0]!.id} has ended without a report.`);
   site.trace(`dry run: ${textOf(report)}`);
-  const advice = report.sections.filter(({ key }) => key === 'settings').map(({ items }) => items);
-  await changeSettings(site, readSettings(textOf(advice)));
+  const sections = report.sections.filter(({ key }) => key === 'forecast-settings');
+  const advice = readSettings(textOf(sections.map(({ items }) => items)));
+  if (advice.length === 0 && ADVICE.changeSettings.test(textOf(report)))
+    throw new Error(
+      `The dry run ${runs[0]!.id} advises settings, but its section forecast-settings has none.`,
+    );
+  await changeSettings(site, advice);
 }

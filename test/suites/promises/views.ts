@@ -2,7 +2,7 @@
 import { DAY_MS } from '../../../src/common/time/duration.ts';
 import { CAMPAIGN } from './site/settings.ts';
 import type { Site } from './site/site.ts';
-import { type News, readPage, replyPath } from './wording.ts';
+import { type News, readNews, readPage, replyPath } from './wording.ts';
 
 export interface Status {
   readonly facts: readonly { readonly label: string; readonly text: string }[];
@@ -74,9 +74,11 @@ async function readEvidence({ settings, readJson }: Site): Promise<EvidenceRow[]
   return (await readJson<{ updates: EvidenceRow[] }>('/security-updates/evidence?from=2027-01-01')).updates;
 }
 
-/** What each owner sees behind the link of her latest mail, if that is recent. */
+/** What each owner sees behind the link of her latest mail about a restart, if that is recent. */
 async function readOwnersPages({ relay, world, read }: Site): Promise<Map<string, News[]>> {
-  const recent = relay.mails.filter((mail) => mail.at > world.now - LINK_USED_FOR_MS && replyPath(mail));
+  const recent = relay.mails
+    .filter((mail) => mail.at > world.now - LINK_USED_FOR_MS && replyPath(mail))
+    .filter((mail) => readNews(mail).some(({ kind }) => kind !== 'other'));
   const pages = new Map<string, News[]>();
   for (const [owner, mail] of new Map(recent.map((one) => [one.to, one])))
     pages.set(owner, readPage(await read(replyPath(mail)!), world.now));

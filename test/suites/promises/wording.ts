@@ -30,6 +30,8 @@ export const ADVICE = {
   finishInstallation: /dpkg --configure|initramfs|installation/,
   endFailedMaintenance: /failed its checks.*nightshift undrain (\S+)/s,
   enableHost: /Enable it in Nova/,
+  otherWay: /Or enable it yourself\n.*/g,
+  changeSettings: /Set these keys and reload/,
   addCapacity: /\b[Aa]dd (?:a hypervisor|or free|that capacity)|\badds? \d[\d,.]* [GT]iB/,
 };
 
@@ -100,7 +102,8 @@ export interface Setting {
 
 /** The settings that a mail asks operators to change. */
 export function readAdvisedSettings({ text }: DeliveredMail): Setting[] {
-  return readSettings(/Set these keys and reload:?\n((?: .+\n?)+)/.exec(text)?.[1] ?? '');
+  const [, rest = ''] = text.split(ADVICE.changeSettings);
+  return readSettings(/^:?\n((?: .+\n?)+)/.exec(rest)?.[1] ?? '');
 }
 
 export function readSettings(lines: string): Setting[] {

@@ -29,6 +29,8 @@ const REPAIRS: readonly [RegExp, (site: Site, host: SimulatedHypervisor) => void
 
 interface Habits {
   readonly buysHardware?: boolean;
+  /** Offered two ways, they take only the first. Otherwise they take both, which must be harmless. */
+  readonly takesOneWay?: boolean;
   /** They leave such an item for another day. */
   readonly canWait?: (item: string) => boolean;
 }
@@ -36,12 +38,13 @@ interface Habits {
 export async function followStatus(
   site: Site,
   mails: readonly DeliveredMail[],
-  { buysHardware = true, canWait = () => false }: Habits = {},
+  { buysHardware = true, takesOneWay = false, canWait = () => false }: Habits = {},
 ): Promise<void> {
   const { sections, needs } = await site.readJson<Status>('/status');
   const items = sections.flatMap(({ key, items: all = [] }) => (key === 'needs' ? all : []));
   const texts = [...items, ...needs].map(textOf).filter((text) => !canWait(text));
-  const urgent = await Promise.all(texts.map((text) => withDetails(site, text)));
+  const detailed = await Promise.all(texts.map((text) => withDetails(site, text)));
+  const urgent = takesOneWay ? detailed.map((text) => text.replaceAll(ADVICE.otherWay, '')) : detailed;
   const mailed = mails.filter(({ to }) => to === OPERATORS).map(({ text }) => text);
   for (const text of urgent)
     for (const host of site.machines().filter(({ name }) => mentions(text, name)))

@@ -1,5 +1,6 @@
 /** The planner's input at a site that has no history and no rules, for tests to add to. */
 
+import type { AvoidedTargets } from '../../src/modules/hypervisors/drain/targets/avoided-targets.ts';
 import { LIVE_ONLY } from '../../src/modules/hypervisors/obstacles/servers/drain-policy.ts';
 import type { Exclusions } from '../../src/modules/hypervisors/planner/exclusions.ts';
 import type { RebootPlanInput } from '../../src/modules/hypervisors/planner/reboot-plan.ts';
@@ -16,9 +17,12 @@ export const NO_EXCLUSIONS: Exclusions = {
   machines: {},
 };
 
+export const NONE_AVOIDED: AvoidedTargets = { lastChoices: [], stoppedKernels: {} };
+
 export const PLAIN_SITE = {
   urgencies: {},
   avoid: [],
+  avoided: NONE_AVOIDED,
   makeRoom: 0,
   ended: [],
   reserved: {},

@@ -3,6 +3,7 @@
  * modelled. Unlike Nova, the model obeys a bad assignment, so that the audit sees it: it refuses a target only by an
  * injected fault, or if something that the scheduler could not know has changed that target.
  */
+
 import { z } from 'zod';
 import { pickIndex, type Random, randomFrom } from '../../../src/common/random.ts';
 import { parallelRulesOf } from '../../../src/modules/hypervisors/campaign/planning/campaign-rules.ts';
@@ -16,6 +17,7 @@ import type {
   AssignedDrain,
   ParallelRules,
 } from '../../../src/modules/hypervisors/planner/parallel/parallel-state.ts';
+import { NONE_AVOIDED } from '../plan-input.ts';
 import { type AuditedHost, type AuditedServer, CampaignAudit } from './audit.ts';
 import { between, optionsFor, randomLimits } from './limits.ts';
 import { ModelCloud } from './model-cloud.ts';
@@ -98,6 +100,7 @@ export class ModelCampaign {
         failed: this.#failed,
         attempted: this.#attempted,
         pending: this.#queue,
+        avoided: NONE_AVOIDED,
       };
       const next = this.#decide([first, ...rest], state, this.#rules);
       if (next.is === 'wait') return;

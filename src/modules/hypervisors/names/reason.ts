@@ -56,6 +56,11 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
     /** How many may move, by the option of this name. */
     readonly makeRoom: number;
   };
+  /** Its servers fit only on these hypervisors, which run kernels whose breakers are open. */
+  readonly 'no-safe-target': {
+    readonly breakers: readonly string[];
+    readonly hypervisors: readonly string[];
+  };
   /** `until` is absent while an owner has yet to be notified. */
   readonly 'notice-period': {
     readonly finding: string;

@@ -1,4 +1,4 @@
-/** Puts the two kinds of missing room into words: too little capacity, and capacity in the wrong places. */
+/** Puts the kinds of missing room into words: too little capacity, and capacity in the wrong places or on a bad kernel. */
 
 import { formatCount, formatList } from '../../../common/format.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
@@ -39,4 +39,10 @@ export function describeFragmentedRoom({
       ? 'Nightshift found no other servers whose migration would make room'
       : `Moving ${formatCount(movesNeeded, 'other server')} would make room, but the option makeRoom allows ${makeRoom}`;
   return joinClauses('the free capacity is enough, but it is in pieces', problem, help);
+}
+
+export function describeNoSafeTarget({ breakers, hypervisors }: ReasonFacts['no-safe-target']): string {
+  const names = formatList(breakers.map((name) => `"${name}"`));
+  const open = breakers.length === 1 ? `The breaker ${names} is open` : `The breakers ${names} are open`;
+  return `there is no safe target. ${open}, so no server is migrated to ${formatList(hypervisors, SHOWN)}`;
 }

@@ -16,7 +16,10 @@ const CODES_BY_PLACE: Readonly<Record<ManualPlace, readonly ObstacleCode[]>> = {
   'docs/jobs/reboot-hypervisors.md#install-updates': ['updates-unknown', 'kernel-held', 'new-release'],
   'docs/jobs/reboot-hypervisors.md#will-the-deadline-be-met': ['out-of-reach'],
   'docs/guides/troubleshoot.md#a-hypervisor-is-still-disabled': ['reboot-failed'],
-  'docs/guides/troubleshoot.md#a-campaign-makes-plans-but-changes-nothing': ['breaker-open'],
+  'docs/guides/troubleshoot.md#a-campaign-makes-plans-but-changes-nothing': [
+    'breaker-open',
+    'no-safe-target',
+  ],
   'docs/guides/control-reboots.md#roll-out-a-kernel-in-rings': ['ring'],
   'docs/guides/control-reboots.md#reboot-a-full-cloud': [
     'no-room',

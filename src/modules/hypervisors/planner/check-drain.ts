@@ -2,7 +2,10 @@
  * Whether one hypervisor may be drained now. It applies the planner's rules about the hypervisor, its servers and their
  * room. The order, rings, budgets, the choice of waits and the dates of restarts are left to the campaign.
  */
+
 import { formatList } from '../../../common/format.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
+import { formatHowToReset } from '../drain/targets/avoided-targets.ts';
 import { mayRestartNow } from '../notices/restart-dates/restart-notices.ts';
 import { classifyHypervisors } from './classify-hypervisors.ts';
 import { prepareInput } from './prepare-input.ts';
@@ -30,12 +33,23 @@ export function checkOwnDrain(rawInput: DrainCheckInput, name: string): DrainChe
   const { drainable, waits, leftOut } = applyRoom(input, roomOrder, classified);
   if (waits[0] !== undefined) return { kind: 'must-wait', entry: waits[0] };
   if (drainable[0] === undefined)
-    return { kind: 'obstructed', entry: leftOut[0] ?? { name, why: 'Nova no longer lists this hypervisor' } };
+    return {
+      kind: 'obstructed',
+      entry: withHowToReset(leftOut[0] ?? { name, why: 'Nova no longer lists this hypervisor' }),
+    };
 
   const reboot = withRestarts(roomOrder, drainable[0]);
   const why = whyRestartsAreUnannounced(input, reboot);
   if (why === undefined) return { kind: 'ready', entry: reboot };
   return { kind: 'obstructed', entry: { name, why, lacksRoom: reboot.restartsForRoom || undefined } };
+}
+
+/** The run of one hypervisor reports only a sentence, without the next step that a campaign's report adds. */
+function withHowToReset(entry: LeftOutHypervisor): LeftOutHypervisor {
+  const reason = entry.reasons?.[0];
+  return reason?.code === 'no-safe-target'
+    ? { ...entry, why: joinClauses(entry.why, formatHowToReset(reason.facts)) }
+    : entry;
 }
 
 function whyRestartsAreUnannounced(

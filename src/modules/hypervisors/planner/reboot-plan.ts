@@ -8,6 +8,7 @@ import type { DeviceStock, Fleet } from '../../openstack/fleet/cloud.ts';
 import type { FailureDomain } from '../../openstack/fleet/failure-domains.ts';
 import type { DraftMove } from '../../openstack/fleet/fleet-draft.ts';
 import type { Lives } from '../../openstack/fleet/server-lifetimes.ts';
+import type { AvoidedTargets } from '../drain/targets/avoided-targets.ts';
 import type { Reason } from '../names/reason.ts';
 import type { ServerCause } from '../names/server-cause.ts';
 import type { NoticesByServer, Refusals } from '../notices/owner-notices.ts';
@@ -218,6 +219,7 @@ export interface DrainCheckInput {
   readonly only?: readonly string[] | undefined;
   /** Hypervisors outside `needs` that are still to be drained. Servers go there last. */
   readonly avoid: readonly string[];
+  readonly avoided: AvoidedTargets;
   /** How many servers of other hypervisors may move before one drain. */
   readonly makeRoom: number;
   readonly armed: Armed;

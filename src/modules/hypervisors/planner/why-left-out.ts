@@ -1,5 +1,6 @@
 /** The reasons for which a plan leaves a hypervisor out, apart from a lack of room. */
 
+import { remember } from '../../../common/remember.ts';
 import { toIso } from '../../../common/time/instant.ts';
 import type { Fleet, Hypervisor, Server } from '../../openstack/fleet/cloud.ts';
 import type { Reason } from '../names/reason.ts';
@@ -86,8 +87,12 @@ export function whyNoticeIsPending(
   return whyTooEarly(interrupted, { ...notice, now: exclusions.now });
 }
 
+const countUnlocated = remember(
+  (servers: Fleet['servers']) => servers.filter(({ status }) => status === 'UNKNOWN').length,
+);
+
 /** No hypervisor can be shown to be empty while Nova does not know where some servers are. */
 function whyServersAreUnlocated({ servers }: Fleet): Reason | undefined {
-  const unlocated = servers.filter((server) => server.status === 'UNKNOWN').length;
+  const unlocated = countUnlocated(servers);
   return unlocated === 0 ? undefined : { code: 'cell-down', facts: { invisibleServers: unlocated } };
 }

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { mapWithLimit } from '../../../common/concurrency-limit.ts';
 import { OpenStackError } from './error.ts';
-import { type HypervisorResources, readResources, toResources } from './placement.ts';
+import { type HypervisorResources, readResources, readUnreservedMemory, toResources } from './placement.ts';
 import type { Session } from './session.ts';
 
 /** Before this microversion, summaries have only the requested classes, and leave out providers with children. */
@@ -35,6 +35,30 @@ export async function readCapacities(
     for (const [id, summary] of await readSummaries(session, resourceClass)) found.set(id, summary);
   }
   await mapWithLimit(missing(), PARALLEL, async (id) => found.set(id, await readResources(session, id)));
+  return found;
+}
+
+/** For each session, the physical memory of the hypervisors with each capacity. */
+const memoryByCapacity = new WeakMap<Session, Map<string, number | undefined>>();
+
+/**
+ * The physical memory of the providers that overcommit it. Summaries lack it, and an inventory takes a call for each
+ * provider. So one is read for all with exactly the same capacities, and a changed allocation ratio has it read again.
+ */
+export async function readPhysicalMemory(
+  session: Session,
+  providers: ReadonlyMap<string, HypervisorResources>,
+): Promise<ReadonlyMap<string, { readonly physicalRamMb: number }>> {
+  const known = memoryByCapacity.get(session) ?? new Map<string, number | undefined>();
+  memoryByCapacity.set(session, known);
+  const alike = Map.groupBy(providers, ([, { capacity }]) => JSON.stringify(capacity));
+  const found = new Map<string, { readonly physicalRamMb: number }>();
+  await mapWithLimit([...alike], PARALLEL, async ([key, members]) => {
+    const [sample, { capacity }] = members[0]!;
+    if (!known.has(key)) known.set(key, await readUnreservedMemory(session, sample));
+    const physicalRamMb = known.get(key) ?? capacity.ramMb;
+    if (physicalRamMb < capacity.ramMb) for (const [id] of members) found.set(id, { physicalRamMb });
+  });
   return found;
 }
 

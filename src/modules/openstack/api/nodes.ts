@@ -1,6 +1,6 @@
 /** Puts together what Nova and Placement know about each hypervisor. */
 import type { Hypervisor } from '../fleet/cloud.ts';
-import { readCapacities } from './capacities.ts';
+import { readCapacities, readPhysicalMemory } from './capacities.ts';
 import { listAggregates } from './groups.ts';
 import { type KnownService, listNodes, type Node } from './hypervisors.ts';
 import type { HypervisorResources } from './placement.ts';
@@ -25,11 +25,12 @@ export async function readNodes(session: Session, services: readonly KnownServic
     session,
     virtual.map(({ id }) => id),
   );
+  const physicalMemory = await readPhysicalMemory(session, capacities);
   const hypervisors = virtual.map((node) =>
     toHypervisor(node, {
       service: serviceOn.get(node.serviceHost),
       aggregates: aggregates.get(node.serviceHost) ?? [],
-      stock: capacities.get(node.id)!,
+      stock: { ...capacities.get(node.id)!, ...physicalMemory.get(node.id) },
     }),
   );
   return {
@@ -43,7 +44,7 @@ const BY_NAME = new Intl.Collator();
 interface HypervisorDetails {
   readonly service: KnownService | undefined;
   readonly aggregates: readonly string[];
-  readonly stock: HypervisorResources;
+  readonly stock: HypervisorResources & Pick<Hypervisor, 'physicalRamMb'>;
 }
 
 function toHypervisor(

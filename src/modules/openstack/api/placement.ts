@@ -50,6 +50,14 @@ export async function readResources(session: Session, provider: string): Promise
   };
 }
 
+/** Total minus reserved memory in MiB. Undefined if Placement does not know it. */
+export async function readUnreservedMemory(session: Session, provider: string): Promise<number | undefined> {
+  const path = `/resource_providers/${provider}/inventories`;
+  const stock = await unlessGone(session({ service: 'placement', method: 'GET', path }, Inventories));
+  const memory = stock?.inventories['MEMORY_MB'];
+  return memory && memory.total - memory.reserved;
+}
+
 export async function readInventory(session: Session, hypervisor: string): Promise<Inventory | undefined> {
   const provider = await findProvider(session, hypervisor);
   if (provider === undefined) return undefined;

@@ -32,6 +32,8 @@ export interface Hypervisor {
   readonly aggregates: readonly string[];
   /** Placement's floor((total - reserved) × allocation ratio). */
   readonly capacity: Resources;
+  /** Placement's total - reserved of memory. Set only if the allocation ratio makes `capacity` larger. */
+  readonly physicalRamMb?: number;
   /** Placement's usages, which include the allocations of migrations. */
   readonly used: Resources;
   readonly traits: readonly string[];

@@ -13,7 +13,7 @@ import {
   whenCold,
   whyIncompatible,
 } from './migration-compatibility.ts';
-import { amounts, fits, freeOn, minus, NOTHING, plus } from './resources.ts';
+import { amounts, fits, freeOn, minus, NOTHING, physicalMbOf, plus } from './resources.ts';
 
 export type Room =
   | {
@@ -23,8 +23,8 @@ export type Room =
     }
   | { readonly found: false; readonly why: string };
 
-/** Number of placements to try before the fleet counts as too full. */
-const TRIES = 2000;
+/** Number of placements that may be taken back while the guests are spread, and then while they are packed. */
+const RETRIES = { spread: 100, packed: 2000 };
 
 const NONE: ReadonlySet<string> = new Set();
 
@@ -42,8 +42,24 @@ interface ServerToPlace {
 export interface RoomQuestion extends MigrationRules {
   /** The guests that are migrated cold, so that any CPU will do for them. */
   readonly cold?: readonly Server[];
-  /** Each guest goes to a target of the lowest rank that has room for it. Default: all are equal. */
-  readonly rankOf?: (target: string) => number;
+}
+
+/** A hypervisor that may get guests. Each guest goes to a target of the lowest rank that has room for it. */
+export interface Target {
+  readonly host: Hypervisor;
+  readonly rank: number;
+  /** The memory that may be in use on it at that rank. */
+  readonly limitMb: number;
+  /** Its rank for a guest that exceeds the limit. It is never lower than `rank`. */
+  readonly rankBeyondLimit: number;
+  /** No server runs on it. */
+  readonly isEmpty: boolean;
+}
+
+export interface Placement {
+  /** The target of each guest, by server id. */
+  readonly places: ReadonlyMap<string, string>;
+  readonly worstRank: number;
 }
 
 interface HardGroup {
@@ -56,8 +72,7 @@ interface HardGroup {
  * Finds a place for each of `guests`, which are on `from`. Targets must be enabled and up, have free capacity in
  * Placement, be in the zone that the guest is pinned to, have the traits that it requires, not be in its `rejectedBy`, and
  * respect hard server groups.
- * If Nova does not report the pinned zone, it is that of `from`. The most constrained and largest guests go first,
- * each to the emptiest target, followed by a bounded search. If that fails, the tightest fit is searched in the same way.
+ * If Nova does not report the pinned zone, it is that of `from`.
  *
  * Devices, NUMA and the site's own filters are left to the scheduler, which may refuse these targets. If it
  * moves a guest to another zone, that only leaves more room here.
@@ -68,42 +83,53 @@ export function findRoom(
   guests: readonly Server[],
   reach: RoomQuestion = ANYWHERE,
 ): Room {
-  const { cold = [], rankOf } = reach;
-  const { near, candidates, zoneOf } = prepareSearch(fleet, from, guests, reach);
-  const room = search(near, from, candidates(zoneOf), rankOf);
+  const { cold = [] } = reach;
+  const { isNear, candidates, zoneOf } = prepareSearch(fleet, from, guests, reach);
+  const near = fleet.hypervisors.filter(isNear);
+  const room = searchOrExplain(near, from, candidates(zoneOf));
   if (room.found) return room;
   const far = fleet.hypervisors.filter((one) => !canMigrateTo(from, one, reach));
-  const anywhere = far.length > 0 ? search(fleet, from, candidates(zoneOf, NONE)) : room;
+  const anywhere = far.length > 0 ? searchOrExplain(fleet.hypervisors, from, candidates(zoneOf, NONE)) : room;
   if (anywhere.found) {
     const used = far.filter(({ name }) => [...anywhere.places.values()].includes(name));
     const why = whyIncompatible(from, used, cold.length === guests.length ? whenCold(reach) : reach);
     return { found: false, why: joinClauses(room.why, `Some hypervisors have room, but ${why}`) };
   }
   const inAnyZone = candidates(() => undefined);
-  if (!search(near, from, inAnyZone).found) return room;
+  if (!searchOrExplain(near, from, inAnyZone).found) return room;
   return {
     found: false,
     why: joinClauses(room.why, `Other zones have room, ${whyNotThere(guests, from, reach)}`),
   };
 }
 
-/** As `findRoom`, without the further searches that explain a failure. */
-export function findPlaces(
+/**
+ * Returns a function that places the guests by the rules of `findRoom`, at ranks below a given one. Of the
+ * fleet's servers and groups, it needs only the hard groups of the guests with their members.
+ */
+export function createPlacer(
   fleet: Fleet,
   from: Hypervisor,
   guests: readonly Server[],
-  reach: RoomQuestion,
-): ReadonlyMap<string, string> | undefined {
-  const { near, candidates, zoneOf } = prepareSearch(fleet, from, guests, reach);
-  const room = search(near, from, candidates(zoneOf), reach.rankOf);
-  return room.found ? room.places : undefined;
+  question: RoomQuestion,
+): (targets: readonly Target[], belowRank: number) => Placement | undefined {
+  const { isNear, candidates, zoneOf } = prepareSearch(fleet, from, guests, question);
+  const toPlace = candidates(zoneOf);
+  return (targets, belowRank) => {
+    const usable = targets.filter(
+      ({ host, rank }) => rank < belowRank && isServing(host, from) && isNear(host),
+    );
+    return search(toPlace, usable, belowRank);
+  };
 }
 
 function prepareSearch(fleet: Fleet, from: Hypervisor, guests: readonly Server[], reach: RoomQuestion) {
   const { cold = [] } = reach;
-  const isFar = (one: Hypervisor): boolean => !canMigrateTo(from, one, reach);
-  const near = within(fleet, from, cold.length > 0 ? whenCold(reach) : reach);
-  const coldOnly = cold.length > 0 ? new Set(near.hypervisors.filter(isFar).map(({ name }) => name)) : NONE;
+  const widestReach = cold.length > 0 ? whenCold(reach) : reach;
+  const isNear = (to: Hypervisor): boolean => canMigrateTo(from, to, widestReach);
+  const isColdOnly = (to: Hypervisor): boolean => isNear(to) && !canMigrateTo(from, to, reach);
+  const coldOnly =
+    cold.length > 0 ? new Set(fleet.hypervisors.filter(isColdOnly).map(({ name }) => name)) : NONE;
   const candidates = (zone: (server: Server) => string | undefined, barred = coldOnly) =>
     withGroups(
       fleet,
@@ -113,8 +139,12 @@ function prepareSearch(fleet: Fleet, from: Hypervisor, guests: readonly Server[]
         barred: cold.includes(server) ? NONE : barred,
         unsuitable: unsuitableFor(server, fleet, from),
       })),
-    );
-  return { near, candidates, zoneOf: (server: Server) => requiredZone(server, from, reach) };
+    ).toSorted(hardestFirst);
+  return { isNear, candidates, zoneOf: (server: Server) => requiredZone(server, from, reach) };
+}
+
+function isServing({ name, up, disabled }: Hypervisor, from: Hypervisor): boolean {
+  return name !== from.name && up && disabled === undefined;
 }
 
 function unsuitableFor(server: Server, { hypervisors }: Fleet, from: Hypervisor): ReadonlySet<string> {
@@ -122,10 +152,6 @@ function unsuitableFor(server: Server, { hypervisors }: Fleet, from: Hypervisor)
   if (requiredTraits === undefined) return rejectedBy === undefined ? NONE : new Set(rejectedBy);
   const lacking = hypervisors.filter((to) => missingTraits(server, { from, to }).length > 0);
   return new Set([...lacking.map(({ name }) => name), ...(rejectedBy ?? [])]);
-}
-
-function within(fleet: Fleet, from: Hypervisor, reach: MigrationRules): Fleet {
-  return { ...fleet, hypervisors: fleet.hypervisors.filter((one) => canMigrateTo(from, one, reach)) };
 }
 
 function whyNotThere(
@@ -144,119 +170,188 @@ function whyNotThere(
   return `but Nova keeps ${names} in zone ${bound[0]?.zone}`;
 }
 
-function search(
-  fleet: Fleet,
+function searchOrExplain(
+  hosts: readonly Hypervisor[],
   from: Hypervisor,
   guests: readonly ServerToPlace[],
-  rank: Search['rankOf'] = () => 0,
 ): Room {
-  const targets = fleet.hypervisors.filter(
-    (hv) => hv.name !== from.name && hv.up && hv.disabled === undefined && isOpenTo(guests, hv),
+  const open = hosts.filter(
+    (host) => isServing(host, from) && guests.some((guest) => isWithin(guest, host.zone)),
   );
-  const free = new Map(targets.map((hv) => [hv.name, freeOn(hv)]));
-  const zones = new Map(targets.map((hv) => [hv.name, hv.zone]));
-  const ranks = new Map(targets.map((hv) => [hv.name, rank(hv.name)]));
-  const rankOf = (name: string): number => ranks.get(name)!;
-  const candidates = guests.toSorted(hardestFirst);
-  const places = new Map<string, string>();
-  const seek = { free, zones, places, from: from.name, rankOf, order: emptiestFirst, triesLeft: TRIES };
-
-  const unplaceable = candidates.find((guest) => !hasPlace(guest, seek));
-  if (unplaceable) return { found: false, why: whyNowhere(unplaceable, seek) };
-  const isEnough = fits(sizeOf(candidates), [...free.values()].reduce(plus, NOTHING));
-  if (isEnough && [emptiestFirst, fullestFirst].some((order) => placeAll(candidates, { ...seek, order })))
-    return { found: true, places };
-  return { found: false, why: whyNotTogether(candidates, free) };
+  const targets = open.map((host) => ({
+    host,
+    rank: 0,
+    limitMb: Infinity,
+    rankBeyondLimit: 0,
+    isEmpty: false,
+  }));
+  const placement = search(guests, targets, Infinity);
+  if (placement !== undefined) return { found: true, places: placement.places };
+  const unplaceable = guests.find(
+    (guest) => !open.some((host) => fits(guest.server.size, freeOn(host)) && accepts(host, guest)),
+  );
+  return { found: false, why: unplaceable ? whyNowhere(unplaceable, open) : whyNotTogether(guests, open) };
 }
 
 function sizeOf(guests: readonly ServerToPlace[]): Resources {
   return guests.map(({ server }) => server.size).reduce(plus, NOTHING);
 }
 
-function isOpenTo(guests: readonly ServerToPlace[], { zone }: Hypervisor): boolean {
-  return guests.some((guest) => isWithin(guest, zone));
+/** A target with the guests that the search has put there so far. */
+interface Slot {
+  readonly target: Target;
+  left: Resources;
+  usedMb: number;
+  arrivals: number;
+}
+
+/** One guest on one slot. `load`: the share of the physical memory that would then be in use. */
+interface Choice {
+  readonly slot: Slot;
+  readonly rank: number;
+  readonly load: number;
+  readonly opensFurtherHost: boolean;
 }
 
 interface Search {
-  readonly free: Map<string, Resources>;
-  readonly zones: ReadonlyMap<string, string | undefined>;
-  readonly places: Map<string, string>;
-  readonly from: string;
-  readonly rankOf: (target: string) => number;
-  readonly order: (a: Place, b: Place) => number;
-  triesLeft: number;
+  readonly slots: readonly Slot[];
+  readonly belowRank: number;
+  readonly order: (a: Choice, b: Choice) => number;
+  /** For the guests that are placed so far. */
+  readonly chosen: Choice[];
+  retriesLeft: number;
 }
 
+/** Spreads the guests. If that wastes too many gaps, it packs them. Both searches are bounded. */
+function search(
+  guests: readonly ServerToPlace[],
+  targets: readonly Target[],
+  belowRank: number,
+): Placement | undefined {
+  const slots = targets.map((target) => ({
+    target,
+    left: freeOn(target.host),
+    usedMb: target.host.used.ramMb,
+    arrivals: 0,
+  }));
+  const chosen: Choice[] = [];
+  const spread = { slots, belowRank, chosen, order: emptiestFirst, retriesLeft: RETRIES.spread };
+  const isPlaced =
+    couldFit(guests, spread) &&
+    (placeAll(guests, spread) ||
+      placeAll(guests, { ...spread, order: fullestFirst, retriesLeft: RETRIES.packed }));
+  if (!isPlaced) return undefined;
+  return {
+    places: new Map(chosen.map(({ slot }, index) => [guests[index]!.server.id, slot.target.host.name])),
+    worstRank: Math.max(0, ...chosen.map(({ rank }) => rank)),
+  };
+}
+
+/** Spares the search where a guest fits nowhere, or the room is too little in total. */
+function couldFit(guests: readonly ServerToPlace[], search: Search): boolean {
+  const takes = (slot: Slot, guest: ServerToPlace): boolean =>
+    isOpen(rate(guest, slot, false), guest, search);
+  if (!guests.every((guest) => search.slots.some((slot) => takes(slot, guest)))) return false;
+  const needed = sizeOf(guests);
+  let free = NOTHING;
+  for (const slot of search.slots) {
+    if (fits(needed, free)) break;
+    if (!guests.some((guest) => takes(slot, guest))) continue;
+    const { target, left, usedMb } = slot;
+    const usableMb = target.rankBeyondLimit < search.belowRank ? Infinity : target.limitMb - usedMb;
+    free = plus(free, { ...left, ramMb: Math.min(left.ramMb, usableMb) });
+  }
+  return fits(needed, free);
+}
+
+/** Places the guests that `search.chosen` still lacks. If that fails, it leaves the search as it was. */
 function placeAll(guests: readonly ServerToPlace[], search: Search): boolean {
-  const [guest, ...rest] = guests;
+  const guest = guests[search.chosen.length];
   if (guest === undefined) return true;
-  for (const target of legalPlaces(guest, search)) {
-    if (search.triesLeft-- <= 0) return false;
-    const before = search.free.get(target) ?? NOTHING;
-    search.free.set(target, minus(before, guest.server.size));
-    search.places.set(guest.server.id, target);
-    for (const { counts } of guest.groups) counts.set(target, (counts.get(target) ?? 0) + 1);
-    if (placeAll(rest, search)) return true;
-    for (const { counts } of guest.groups) counts.set(target, (counts.get(target) ?? 0) - 1);
-    search.places.delete(guest.server.id);
-    search.free.set(target, before);
+  for (const choice of listChoices(guest, search)) {
+    book(guest, choice.slot, 1);
+    search.chosen.push(choice);
+    if (placeAll(guests, search)) return true;
+    search.chosen.pop();
+    book(guest, choice.slot, -1);
+    if (search.retriesLeft-- <= 0) return false;
   }
   return false;
 }
 
-/** The first usually works, so the others are sorted only when they are needed. */
-function* legalPlaces(guest: ServerToPlace, { free, zones, from, rankOf, order }: Search): Generator<string> {
-  const isOpen = ({ name, left }: Place) => isLegal(guest, name, { left, zone: zones.get(name), from });
-  let best: Place | undefined;
-  for (const [name, left] of free) {
-    const place = { name, left, rank: rankOf(name) };
-    if ((best === undefined || order(place, best) < 0) && isOpen(place)) best = place;
-  }
-  if (best === undefined) return;
-  yield best.name;
-  const all = [...free].map(([name, left]) => ({ name, left, rank: rankOf(name) }));
-  for (const { name } of all.filter(isOpen).toSorted(order).slice(1)) yield name;
+function book({ server: { size }, groups }: ServerToPlace, slot: Slot, count: 1 | -1): void {
+  const { name } = slot.target.host;
+  slot.left = count === 1 ? minus(slot.left, size) : plus(slot.left, size);
+  slot.usedMb += count * size.ramMb;
+  slot.arrivals += count;
+  for (const { counts } of groups) counts.set(name, (counts.get(name) ?? 0) + count);
 }
 
-type Place = { readonly name: string; readonly left: Resources; readonly rank: number };
+/** The first usually works, so the others are sorted only when they are needed. */
+function* listChoices(guest: ServerToPlace, search: Search): Generator<Choice> {
+  const hasOpenedHost = search.chosen.some(({ slot }) => slot.target.isEmpty);
+  const best = findBestChoice(guest, search, hasOpenedHost);
+  if (best === undefined) return;
+  yield best;
+  const others = search.slots.filter((slot) => slot !== best.slot && fits(guest.server.size, slot.left));
+  yield* others
+    .map((slot) => rate(guest, slot, hasOpenedHost))
+    .filter((choice) => isOpen(choice, guest, search))
+    .toSorted(search.order);
+}
 
-/** Keeps the load even. The fullest target would be filled to Placement's limit, which may exceed its physical memory. */
-function emptiestFirst(a: Place, b: Place): number {
+function findBestChoice(guest: ServerToPlace, search: Search, hasOpenedHost: boolean): Choice | undefined {
+  const { ramMb } = guest.server.size;
+  let best: Choice | undefined;
+  for (const slot of search.slots) {
+    if (slot.left.ramMb < ramMb || (best !== undefined && slot.target.rank > best.rank)) continue;
+    const choice = rate(guest, slot, hasOpenedHost);
+    if ((best === undefined || search.order(choice, best) < 0) && isOpen(choice, guest, search))
+      best = choice;
+  }
+  return best;
+}
+
+function rate({ server }: ServerToPlace, slot: Slot, hasOpenedHost: boolean): Choice {
+  const { target, arrivals } = slot;
+  const usedMb = slot.usedMb + server.size.ramMb;
+  return {
+    slot,
+    rank: usedMb > target.limitMb ? target.rankBeyondLimit : target.rank,
+    load: usedMb / physicalMbOf(target.host),
+    opensFurtherHost: hasOpenedHost && target.isEmpty && arrivals === 0,
+  };
+}
+
+/**
+ * Keeps an even load even. A drain leaves one hypervisor empty, so it may fill one. It spares the other empty ones,
+ * which keeps a packed cloud packed.
+ */
+function emptiestFirst(a: Choice, b: Choice): number {
   return (
     a.rank - b.rank ||
-    b.left.ramMb - a.left.ramMb ||
-    b.left.vcpus - a.left.vcpus ||
-    compareText(a.name, b.name)
+    Number(a.opensFurtherHost) - Number(b.opensFurtherHost) ||
+    a.load - b.load ||
+    b.slot.left.vcpus - a.slot.left.vcpus
   );
 }
 
 /** Keeps large gaps for large guests. */
-function fullestFirst(a: Place, b: Place): number {
-  return (
-    a.rank - b.rank ||
-    a.left.ramMb - b.left.ramMb ||
-    a.left.vcpus - b.left.vcpus ||
-    compareText(a.name, b.name)
-  );
+function fullestFirst(a: Choice, b: Choice): number {
+  return a.rank - b.rank || a.slot.left.ramMb - b.slot.left.ramMb || a.slot.left.vcpus - b.slot.left.vcpus;
 }
 
-function hasPlace(guest: ServerToPlace, { free, zones, from }: Search): boolean {
-  for (const [name, left] of free)
-    if (isLegal(guest, name, { left, zone: zones.get(name), from })) return true;
-  return false;
+function isOpen({ slot, rank }: Choice, guest: ServerToPlace, { belowRank }: Search): boolean {
+  return rank < belowRank && fits(guest.server.size, slot.left) && accepts(slot.target.host, guest);
 }
 
-function isLegal(
-  guest: ServerToPlace,
-  target: string,
-  { left, zone, from }: { left: Resources; zone: string | undefined; from: string },
-): boolean {
+/** Whether the guest may go there if there is room. */
+function accepts({ name, zone }: Hypervisor, guest: ServerToPlace): boolean {
   return (
     isWithin(guest, zone) &&
-    !guest.barred.has(target) &&
-    !guest.unsuitable.has(target) &&
-    fits(guest.server.size, left) &&
-    guest.groups.every((group) => admits(group, target, from))
+    !guest.barred.has(name) &&
+    !guest.unsuitable.has(name) &&
+    guest.groups.every((group) => admits(group, name))
   );
 }
 
@@ -268,9 +363,9 @@ function isWithin(guest: ServerToPlace, zone: string | undefined): boolean {
  * Nova's rule. All members count, even stopped ones. Hard affinity admits only hypervisors that already have a member,
  * and a server's own hypervisor is not a valid target. Such a group can only be drained if it is already split.
  */
-function admits({ group, counts }: HardGroup, target: string, from: string): boolean {
+function admits({ group, counts }: HardGroup, target: string): boolean {
   const there = counts.get(target) ?? 0;
-  return group.policy === 'affinity' ? there > 0 && target !== from : there < group.maxPerHost;
+  return group.policy === 'affinity' ? there > 0 : there < group.maxPerHost;
 }
 
 /** Servers that cannot move because of hard affinity, with the reason, by id. */
@@ -320,15 +415,13 @@ function hardestFirst(a: ServerToPlace, b: ServerToPlace): number {
   );
 }
 
-function whyNowhere(guest: ServerToPlace, { free, zones, from }: Search): string {
+function whyNowhere(guest: ServerToPlace, hosts: readonly Hypervisor[]): string {
   const { name, size } = guest.server;
-  const targets = [...free.keys()].filter(
-    (target) => isWithin(guest, zones.get(target)) && !guest.barred.has(target),
-  );
-  const roomy = targets.filter((target) => fits(size, free.get(target) ?? NOTHING));
+  const targets = hosts.filter((host) => isWithin(guest, host.zone) && !guest.barred.has(host.name));
+  const roomy = targets.filter((host) => fits(size, freeOn(host))).map((host) => host.name);
   if (roomy.length > 0 && roomy.every((target) => guest.unsuitable.has(target)))
     return whyUnsuitable(guest.server, roomy);
-  const narrow = guest.groups.find((g) => !targets.some((target) => admits(g, target, from)));
+  const narrow = guest.groups.find((g) => !targets.some((target) => admits(g, target.name)));
   if (narrow?.group.policy === 'affinity') {
     return `server group ${narrow.group.name} (affinity) ties ${name} to this hypervisor`;
   }
@@ -360,8 +453,8 @@ function whyUnsuitable(server: Server, roomy: readonly string[]): string {
   return `Placement does not offer ${formatList(roomy, 3)} for ${name}, although ${amounts(size)} would fit; ${cause}`;
 }
 
-function whyNotTogether(guests: readonly ServerToPlace[], free: ReadonlyMap<string, Resources>): string {
-  const missing = minus(sizeOf(guests), [...free.values()].reduce(plus, NOTHING));
+function whyNotTogether(guests: readonly ServerToPlace[], hosts: readonly Hypervisor[]): string {
+  const missing = minus(sizeOf(guests), hosts.map(freeOn).reduce(plus, NOTHING));
   const short = amounts(missing);
   const servers = formatCount(guests.length, 'running server');
   return short === ''

@@ -38,6 +38,13 @@ export class FleetDraft {
     return this.#fleet;
   }
 
+  /** As `fleet`, but with only the hard groups of these servers and their members, which is much cheaper to make. */
+  fleetAround(guests: readonly Server[]): Fleet {
+    const groups = [...new Set(guests.flatMap(({ id }) => this.groupsOf(id)))];
+    const servers = groups.flatMap(({ members }) => members.flatMap((id) => this.#servers.get(id) ?? []));
+    return { takenAt: this.#fleet.takenAt, hypervisors: [...this.hosts], servers, groups };
+  }
+
   get hosts(): Iterable<Hypervisor> {
     return this.#hosts.values();
   }
@@ -52,6 +59,11 @@ export class FleetDraft {
 
   serversOn(name: string): readonly Server[] {
     return this.#serversOn.get(name) ?? [];
+  }
+
+  /** Whether no server runs on it. */
+  isEmpty(name: string): boolean {
+    return this.serversOn(name).every(({ status }) => status === 'SHUTOFF' || status === 'SUSPENDED');
   }
 
   /** The hard server groups of a server. */

@@ -1,6 +1,7 @@
 /** Headroom check: while a hypervisor is out of service, the largest others may fail and their guests must still fit. */
 
 import { formatCount, formatList } from '../../../common/format.ts';
+import { remember } from '../../../common/remember.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Fleet, Hypervisor, Resources, Server } from './cloud.ts';
@@ -52,7 +53,7 @@ export function whyNoHeadroom(
 type Landing = ReadonlyMap<string, readonly Server[]>;
 
 function landingOf(fleet: Fleet, places: Places): Landing {
-  const { byId } = indexOf(fleet);
+  const { byId } = indexOf(fleet.servers);
   const landed = [...places].map(([id, to]) => ({ to, server: byId.get(id) }));
   const groups = Map.groupBy(landed, ({ to }) => to);
   return new Map([...groups].map(([to, all]) => [to, all.flatMap(({ server }) => server ?? [])]));
@@ -81,7 +82,7 @@ function whyNotIn(
 ): string | undefined {
   if (members.length <= most)
     return `no headroom: only ${formatCount(members.length, 'hypervisor')} would be left in ${name}, and the option ${option} requires spare capacity for ${formatCount(most, 'failure')}`;
-  const { running, ramMb } = indexOf(fleet);
+  const { running, ramMb } = indexOf(fleet.servers);
   const guestsOf = ({ name }: Hypervisor) => [...(running.get(name) ?? []), ...(landing.get(name) ?? [])];
   const load = ({ name }: Hypervisor): number =>
     (ramMb.get(name) ?? 0) + (landing.has(name) ? sumOf(landing.get(name) ?? []).ramMb : 0);
@@ -109,13 +110,7 @@ interface FleetIndex {
 }
 
 /** Cached, because a plan asks about every hypervisor of the same fleet. */
-const indexes = new WeakMap<Fleet['servers'], FleetIndex>();
-
-function indexOf({ servers }: Fleet): FleetIndex {
-  const found = indexes.get(servers) ?? buildIndex(servers);
-  indexes.set(servers, found);
-  return found;
-}
+const indexOf = remember(buildIndex);
 
 function buildIndex(servers: readonly Server[]): FleetIndex {
   const running = Map.groupBy(

@@ -3,16 +3,19 @@
 import { compareText } from '../../../common/text/compare-text.ts';
 import type { Hypervisor, Server } from './cloud.ts';
 import { type Arrangement, ejectFor, type Way } from './ejection-chain.ts';
-import type { RoomQuestion } from './find-room.ts';
+import type { RoomQuestion, Target } from './find-room.ts';
 import type { DraftMove, FleetDraft } from './fleet-draft.ts';
 import { whenCold } from './migration-compatibility.ts';
 import { fits, plus } from './resources.ts';
 
 export interface MakeRoomQuestion extends RoomQuestion {
+  readonly targets: readonly Target[];
   /** Maximum number of servers of other hypervisors that move. */
   readonly most: number;
   /** Whether this server of another hypervisor may be live-migrated. */
   readonly mayMove: (server: Server) => boolean;
+  /** Whether the site lets any server move between these hypervisors. */
+  readonly mayTravel: (from: string, to: string) => boolean;
   /** Whether such servers may leave this hypervisor, or go to it. */
   readonly mayUse: (host: Hypervisor) => boolean;
 }
@@ -68,16 +71,18 @@ class DrainArrangement implements Arrangement<Server, string> {
 
   /** By rank, and then the fullest. */
   placeFor(server: Server): string | undefined {
-    const { most, mayUse, rankOf = () => 0 } = this.#question;
+    const { most, mayUse, targets } = this.#question;
     const isOther = !this.#isGuest(server);
     if (isOther && this.#othersMoved() >= most) return undefined;
     let best: string | undefined;
     let [bestRank, bestMb] = [Infinity, Infinity];
-    for (const host of this.#draft.hosts) {
-      const { name } = host;
+    for (const target of targets) {
+      const { name } = target.host;
       const free = this.#draft.freeOn(name);
       if (!fits(server.size, free)) continue;
-      const rank = rankOf(name);
+      const host = this.#draft.host(name);
+      const rank =
+        host.used.ramMb + server.size.ramMb > target.limitMb ? target.rankBeyondLimit : target.rank;
       // The rules cost most, so they are checked last.
       if ((rank - bestRank || free.ramMb - bestMb) >= 0) continue;
       if (this.#allows(server, host) && (!isOther || mayUse(host)))
@@ -127,7 +132,11 @@ class DrainArrangement implements Arrangement<Server, string> {
   #allows(server: Server, to: Hypervisor): boolean {
     const question = this.#question;
     const reach = question.cold?.includes(server) ? whenCold(question) : question;
-    return to.name !== this.#drained && this.#draft.allows(server, to, reach);
+    return (
+      to.name !== this.#drained &&
+      this.#draft.allows(server, to, reach) &&
+      question.mayTravel(server.hypervisor, to.name)
+    );
   }
 
   #isGuest({ hypervisor }: Server): boolean {

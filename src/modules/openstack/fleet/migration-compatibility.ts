@@ -1,5 +1,7 @@
 /** Compatibility of hypervisors for migration, by CPU features, QEMU version, cell and isolated aggregates. */
+
 import { formatList } from '../../../common/format.ts';
+import { remember } from '../../../common/remember.ts';
 import type { Hypervisor, Server } from './cloud.ts';
 
 export interface MigrationRules {
@@ -37,7 +39,7 @@ export function canMigrateTo(
 ): boolean {
   return (
     (isCold || !hasOlderQemu(to, from)) &&
-    (!cpuDirection || missingCpuFeatures(from, to).length === 0) &&
+    (!cpuDirection || !lacksCpuFeature(from, to)) &&
     sharesCell(from, to, cellPrefixes) &&
     isolationBetween(from, to, isolatedAggregates) === undefined
   );
@@ -67,7 +69,7 @@ export function requiredZone(
 
 /** Whether `host` has a CPU feature that `other` lacks, so that its guests cannot be live-migrated there. */
 export function hasNewerCpu(host: HostTraits, other: HostTraits, { cpuDirection }: MigrationRules): boolean {
-  return cpuDirection && missingCpuFeatures(host, other).length > 0;
+  return cpuDirection && lacksCpuFeature(host, other);
 }
 
 /** Why guests of `from` cannot move to these hypervisors although they have room. Completes "…, but". */
@@ -76,9 +78,7 @@ export function whyIncompatible(
   destinations: readonly (HostTraits & { readonly name: string })[],
   rules: MigrationRules,
 ): string {
-  const withOlderCpu = destinations.find(
-    (to) => rules.cpuDirection && missingCpuFeatures(from, to).length > 0,
-  );
+  const withOlderCpu = destinations.find((to) => rules.cpuDirection && lacksCpuFeature(from, to));
   if (withOlderCpu !== undefined)
     return `the CPU of ${withOlderCpu.name} lacks ${formatList(missingCpuFeatures(from, withOlderCpu), MAX_NAMED_FEATURES)}, which the servers to be migrated may be using`;
   const withOlderQemu = destinations.find((to) => !rules.isCold && hasOlderQemu(to, from));
@@ -91,28 +91,38 @@ export function whyIncompatible(
 
 /** CPU features of `from` that `to` lacks: `AVX512F` … */
 function missingCpuFeatures(from: HostTraits, to: HostTraits): string[] {
-  const [needed, available] = [cpuOf(from), cpuOf(to)];
-  // Fast path: most hypervisors of a cloud are identical, and plans ask about all pairs.
-  if (available.size === 0 || needed === available) return [];
-  return [...needed].filter((feature) => !available.has(feature));
+  return [...cpuOf(from).difference(cpuOf(to))];
 }
 
-/** CPU features by trait list, cached for as long as the list exists. Identical CPUs share one set. */
-const featuresByTraits = new WeakMap<HostTraits['traits'], ReadonlySet<string>>();
-const sharedFeatureSets = new Map<string, WeakRef<ReadonlySet<string>>>();
+type Cpu = ReadonlySet<string>;
 
-/** The features of its CPU; empty if they are unknown. */
-export function cpuOf({ traits }: HostTraits): ReadonlySet<string> {
-  const known = featuresByTraits.get(traits);
-  if (known !== undefined) return known;
+/** A cloud has few kinds of CPU, and plans ask about all pairs of hypervisors. */
+const compareWith = remember((needed: Cpu) =>
+  remember((available: Cpu) => available.size > 0 && !needed.isSubsetOf(available)),
+);
+
+function lacksCpuFeature(from: HostTraits, to: HostTraits): boolean {
+  const needed = cpuOf(from);
+  const available = cpuOf(to);
+  return needed !== available && compareWith(needed)(available);
+}
+
+/** Identical CPUs share one set. */
+const sharedCpus = new Map<string, WeakRef<Cpu>>();
+
+const findCpu = remember((traits: HostTraits['traits']): Cpu => {
   const features = traits.flatMap((trait) =>
     trait.startsWith(CPU_TRAIT) ? [trait.slice(CPU_TRAIT.length)] : [],
   );
   const key = features.toSorted().join(' ');
-  const cpu = sharedFeatureSets.get(key)?.deref() ?? new Set(features);
-  sharedFeatureSets.set(key, new WeakRef(cpu));
-  featuresByTraits.set(traits, cpu);
+  const cpu = sharedCpus.get(key)?.deref() ?? new Set(features);
+  sharedCpus.set(key, new WeakRef(cpu));
   return cpu;
+});
+
+/** The features of its CPU; empty if they are unknown. */
+export function cpuOf({ traits }: HostTraits): Cpu {
+  return findCpu(traits);
 }
 
 /** An isolated aggregate that only one of the two is in. */
@@ -143,6 +153,7 @@ export function enclosuresOf(
 }
 
 function sharesCell(from: HostTraits, to: HostTraits, prefixes: readonly string[]): boolean {
+  if (prefixes.length === 0) return true;
   const cells = cellsOf(from, prefixes);
   return cells.length === 0 || cellsOf(to, prefixes).some((cell) => cells.includes(cell));
 }

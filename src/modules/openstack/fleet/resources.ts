@@ -40,6 +40,16 @@ export function freeOn({ capacity, used }: Hypervisor): Resources {
   };
 }
 
+/** The memory that its guests can use at the same time. */
+export function physicalMbOf({ physicalRamMb, capacity }: Hypervisor): number {
+  return physicalRamMb ?? capacity.ramMb;
+}
+
+/** The share of its physical memory that is allocated. It is above 1 if memory is overcommitted. */
+export function loadOf(host: Hypervisor): number {
+  return host.used.ramMb === 0 ? 0 : host.used.ramMb / physicalMbOf(host);
+}
+
 export function fits(size: Resources, free: Resources): boolean {
   return (
     size.vcpus <= free.vcpus &&

@@ -288,7 +288,7 @@ it('aborts a migration that Nova has only queued when the window is over', async
   expect(run.cloud.calls.slice(0, 4)).toEqual([
     'cordon hv1',
     'migrate a to hv2',
-    'migrate b to hv3',
+    'migrate b to hv2',
     'abort b',
   ]);
 });

@@ -143,7 +143,7 @@ it.for(['live', 'cold'])(
     });
 
     expect(report?.headline).toMatch(
-      /it has no safe target\. The breaker "(kernel \S+)" is open, so no server is migrated to hv\d.* run: nightshift reset-breaker '\1' --reason '…'/,
+      /There is no safe target\. The breaker "(kernel \S+)" is open, so no server is migrated to hv\d.* run: nightshift reset-breaker '\1' --reason '…'/,
     );
     expect(site.events('guest died')).toHaveLength(1);
   },

@@ -39,7 +39,7 @@ describe('findRoom', () => {
 
   it('spreads the servers over the emptiest hypervisors, instead of filling the fullest one', () => {
     const guests = [0, 1, 2, 3].map((n) => server(`g${n}`, 'hv1', { size: size(8) }));
-    const targets = [roomFor('hv2', 32), roomFor('hv3', 64), roomFor('hv4', 64)];
+    const targets = [roomFor('hv2', 64, { used: size(32) }), roomFor('hv3', 64), roomFor('hv4', 64)];
 
     const room = findRoom(fleet([full, ...targets], guests), full, guests);
 

@@ -5,6 +5,8 @@ const STOPPED = 'test/modules/hypervisors/jobs/stopped-servers.test.ts';
 const DRAIN_LOOKS = 'test/modules/hypervisors/jobs/drain-second-looks.test.ts';
 const SECOND_LOOKS = 'test/modules/hypervisors/jobs/reboot-second-looks.test.ts';
 const WAYS_OUT = 'test/modules/hypervisors/nights/ways-out.test.ts';
+const TARGET_RULE = ['test/modules/hypervisors/drain/targets/target-ranks.test.ts'];
+const STOPPED_KERNELS = ['test/modules/hypervisors/harm/breakers/steps/stopped-kernels.test.ts'];
 
 export const DRAINS = [
   ...mutantsOf(
@@ -441,4 +443,28 @@ export const DRAINS = [
     ['test/modules/hypervisors/jobs/last-resort.test.ts'],
     [['a notice is not checked at the shutdown', 'ids: [server.id]', 'ids: []']],
   ),
+  ...mutantsOf('src/modules/hypervisors/drain/targets/target-ranks.ts', TARGET_RULE, [
+    ['a drain exceeds physical memory without need', 'maxLoad * physicalRamMb', 'Infinity'],
+    ['a further parallel drain exceeds physical memory', 'isRoomComing && !isOvercommitted', 'false'],
+    ['a round undoes a packing beyond physical memory', 'Math.max(1, loadOf(from))', '1'],
+    ['a plan sends guests to a barred kernel', '[name, BARRED]', '[name, Drawback.lastChoice]'],
+  ]),
+  ...mutantsOf('src/modules/hypervisors/planner/room/planned-fleet.ts', TARGET_RULE, [
+    [
+      'a stopped kernel is taken for a lack of room',
+      'listBarredTargets(rules.stoppedKernels, name).length === 0',
+      'true',
+    ],
+  ]),
+  ...mutantsOf('src/modules/hypervisors/drain/targets/avoided-targets.ts', STOPPED_KERNELS, [
+    [
+      'a guest moves to another stopped kernel than its own',
+      'target.kernel !== stopped[from]?.kernel || ',
+      '',
+    ],
+    ['a guest moves to a kernel that has harmed arriving guests', ' || target.hasHarmedArrivals', ''],
+  ]),
+  ...mutantsOf('src/modules/hypervisors/drain/targets/steps/migration-target.ts', STOPPED_KERNELS, [
+    ['a guest is sent to a kernel that was stopped after the plan', 'isSafe || guest.isStopped', 'true'],
+  ]),
 ];

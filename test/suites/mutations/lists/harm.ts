@@ -191,17 +191,6 @@ export const HARM_GUARDS = [
       'isRefusal(migration)',
     ],
   ]),
-  ...mutantsOf(`${SOURCE}/drain/targets/steps/migration-target.ts`, HARM, [
-    ['a guest is sent to a kernel whose breaker is open', 'isSafe || guest.isStopped', 'true'],
-  ]),
-  ...mutantsOf(
-    'src/modules/hypervisors/harm/breakers/steps/stopped-kernels.ts',
-    ['test/modules/hypervisors/harm/breakers/steps/stopped-kernels.test.ts'],
-    [
-      ['a guest moves to another stopped kernel than its own', 'kernel !== own || ', ''],
-      ['a guest moves to a kernel that has harmed arriving guests', ' || hasHarmedArrivals', ''],
-    ],
-  ),
   ...mutantsOf(
     'src/modules/hypervisors/reboot/steps/controllers/reboot-controller.ts',
     ['test/modules/rolling-updates/jobs/roll-services.test.ts'],

@@ -4,7 +4,7 @@ import { isInTree } from '../../../../common/run-names.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { withCandidates } from '../../../openstack/fleet/candidates.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
-import { readLastChoiceTargets } from '../../drain/targets/steps/record-arrivals.ts';
+import { readAvoidedTargets } from '../../drain/targets/steps/record-arrivals.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { byNotice } from '../../obstacles/servers/drain-policy.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
@@ -117,7 +117,7 @@ async function readProgress(
     underWay: running.flatMap(({ drain }) => drain ?? []),
     failed: namesWithVerdict(night.outcomes, Verdict.failed),
     pending: new Set(pending),
-    lastChoices: await readLastChoiceTargets(scope, pending),
+    avoided: await readAvoidedTargets(scope, pending),
   };
 }
 

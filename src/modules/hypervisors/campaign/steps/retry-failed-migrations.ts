@@ -134,7 +134,7 @@ async function findRetries(
       });
       if (target !== undefined) retries.push({ guest: { ...guest, target }, from, onlyThere: true });
     } else {
-      const [placed = guest] = await withTargets(ctx, [guest], { from, settings });
+      const [placed = guest] = await withTargets(ctx, scope, [guest], { from, settings });
       retries.push({ guest: placed, from });
     }
   }
@@ -151,18 +151,19 @@ interface TargetSearch {
 /** Chooses another target each night, and remembers it. Once every target has had its turn, they begin again. */
 async function takeNextTarget(
   ctx: CampaignContext,
-  { table }: StepScope,
+  scope: StepScope,
   { guest, failed, settings, except }: TargetSearch,
 ): Promise<string | undefined> {
   const { from, named: earlierTargets = [] } = failed;
   const target = await chooseAnother(
     ctx,
+    scope,
     { guest, from, settings },
     { tried: except, lastChoices: earlierTargets },
   );
   if (target === undefined) return undefined;
   const usedTargets = earlierTargets.includes(target) ? [target] : [...earlierTargets, target];
-  table(FAILED_DEPARTURES).set(guest.id, { ...failed, named: usedTargets });
+  scope.table(FAILED_DEPARTURES).set(guest.id, { ...failed, named: usedTargets });
   return target;
 }
 

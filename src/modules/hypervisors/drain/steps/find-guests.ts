@@ -13,7 +13,6 @@ import { STALE_RECORDS } from '../../tables/stale-records.ts';
 import { withLastTry } from '../failed-migrations/steps/last-try.ts';
 import { withFailedTargets } from '../failed-migrations/steps/record-departures.ts';
 import { withTargets } from '../targets/steps/migration-target.ts';
-import { readLastChoiceTargets } from '../targets/steps/record-arrivals.ts';
 import type { Guest } from './guest.ts';
 import { type GuestsFound, loadGuestsFound, storeGuestsFound } from './guests-found.ts';
 import { selectLeastHarmful } from './least-harmful-first.ts';
@@ -86,9 +85,6 @@ async function chooseNextGuests(
   { name, settings, lastTried, mayStop, wasEmpty }: GuestCheck & { readonly name: string },
   remaining: readonly Guest[],
 ): Promise<GuestsFound> {
-  const lastChoices = (await readLastChoiceTargets(scope, settings.avoid)).filter(
-    (target) => target !== name,
-  );
   const withLastTries = await Promise.all(
     remaining.map(async (guest) => (lastTried.has(guest.id) ? guest : withLastTry(ctx, guest, settings))),
   );
@@ -98,10 +94,10 @@ async function chooseNextGuests(
 
   // A server with a device has only one place to go, so the others leave that room to it.
   const coldTargets = remaining.flatMap(({ by, target }) => (by === 'cold' ? (target ?? []) : []));
-  const guests = await withTargets(ctx, next, {
+  const guests = await withTargets(ctx, scope, next, {
     from: name,
     settings,
-    lastChoices: [...lastChoices, ...coldTargets],
+    lastChoices: coldTargets,
   });
   if (guests.length > 0) scope.log.info(describeNextMoves(guests));
 

@@ -1,94 +1,192 @@
-/** Which targets a drain prefers. Plans and drains both choose by these rules, so that a plan comes true. */
+/**
+ * The one rule by which targets are chosen. Plans, forecasts, and single and parallel drains all use it, so that a plan
+ * comes true. Among the targets with the least drawbacks, `find-room.ts` takes the emptiest.
+ */
 
-import type { Fleet, Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
-import { findPlaces, type RoomQuestion } from '../../../openstack/fleet/find-room.ts';
+import { sum } from '../../../../common/totals.ts';
+import type { Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
+import {
+  createPlacer,
+  type Placement,
+  type RoomQuestion,
+  type Target,
+} from '../../../openstack/fleet/find-room.ts';
+import type { FleetDraft } from '../../../openstack/fleet/fleet-draft.ts';
 import {
   canMigrateTo,
   cpuOf,
   hasNewerCpu,
   type MigrationRules,
 } from '../../../openstack/fleet/migration-compatibility.ts';
-import { freeOn } from '../../../openstack/fleet/resources.ts';
+import { freeOn, loadOf, physicalMbOf } from '../../../openstack/fleet/resources.ts';
+import { type AvoidedTargets, listBarredTargets, listLastChoices } from './avoided-targets.ts';
 
-export interface TargetPreferences {
+export interface TargetPreferences extends AvoidedTargets {
   /** Hypervisors that are still to be drained. Servers that are sent there move twice. */
   readonly pending: ReadonlySet<string>;
-  /** Hypervisors that get servers only if no other has room. */
-  readonly lastChoices?: readonly string[] | undefined;
+  /** The drawbacks that only the caller knows, or `BARRED`. */
+  readonly rankFurther?: (to: Hypervisor) => number;
+  /** Other drains are about to free room, so this one should rather wait than exceed physical memory. */
+  readonly isRoomComing?: boolean;
 }
+
+type TargetQuestion = RoomQuestion & TargetPreferences;
 
 /** The drawbacks of a target, which add up to its rank. Each one outweighs all smaller ones together. */
-const NEWER_CPU = 1;
-const PENDING = 2;
-const NEEDED_BY_NEWER = 4;
-const OTHER_ZONE = 8;
-const LAST_CHOICE = 16;
+export const Drawback = {
+  lastChoice: 2 ** 10,
+  beyondMemory: 2 ** 8,
+  breaksMoveOnce: 2 ** 7,
+  otherZone: 2 ** 6,
+  /** Hypervisors with newer CPUs have few targets, which are kept free while one of them is still to be drained. */
+  neededByNewer: 2 ** 5,
+  otherLabels: 2 ** 4,
+  /** A server cannot return from a newer CPU, so it would use up that room for all later rounds. */
+  newerCpu: 2 ** 3,
+  pending: 2 ** 2,
+  lacksBandwidth: 2 ** 1,
+  needsUplinks: 2 ** 0,
+} as const;
 
-/**
- * Returns a function that ranks targets. The lower the rank, the better the target.
- *
- * A server cannot migrate from a newer CPU to an older one, so hypervisors with newer CPUs have few targets. While one
- * of them is still to be drained, its targets are kept free (`NEEDED_BY_NEWER`), even if other servers then move twice.
- */
-export function rankTargets(
-  { hypervisors }: Pick<Fleet, 'hypervisors'>,
-  from: Hypervisor,
-  { pending, lastChoices = [], ...rules }: TargetPreferences & MigrationRules,
-): (target: string) => number {
-  const newer = hypervisors.filter((to) => hasNewerCpu(to, from, rules) && canMigrateTo(from, to, rules));
-  const pendingNewer = newer.filter(({ name }) => pending.has(name));
-  // One hypervisor stands for all that have the same CPU and zone.
-  const representatives = [...Map.groupBy(pendingNewer, cpuOf).values()].flatMap((alike) => [
-    ...new Map(alike.map((host) => [host.zone, host])).values(),
-  ]);
-  const isNeededByNewer = (to: Hypervisor): boolean =>
-    representatives.some((source) => source.zone === to.zone && canMigrateTo(source, to, rules));
-  const cpuDrawbacks = new Map(
-    newer.map((to) => [to.name, NEWER_CPU + (isNeededByNewer(to) ? NEEDED_BY_NEWER : 0)]),
-  );
-  const inOtherZone = new Set(hypervisors.filter(({ zone }) => zone !== from.zone).map(({ name }) => name));
-  return (name) =>
-    (inOtherZone.has(name) ? OTHER_ZONE : 0) +
-    (cpuDrawbacks.get(name) ?? 0) +
-    (pending.has(name) ? PENDING : 0) +
-    (lastChoices.includes(name) ? LAST_CHOICE : 0);
-}
+/** The rank of a target that must not be used. */
+export const BARRED = Number.POSITIVE_INFINITY;
 
 /** A target for each guest, by server id; undefined unless all of them fit. */
 export function placeGuests(
-  fleet: Fleet,
+  draft: FleetDraft,
   from: Hypervisor,
   guests: readonly Server[],
-  preferences: RoomQuestion & TargetPreferences,
+  question: TargetQuestion,
 ): ReadonlyMap<string, string> | undefined {
-  const rankOf = rankTargets(fleet, from, preferences);
-  const placeOn = (hypervisors: readonly Hypervisor[]) =>
-    findPlaces({ ...fleet, hypervisors }, from, guests, { ...preferences, rankOf });
-  const goodTargets = fleet.hypervisors.filter(({ name }) => rankOf(name) < PENDING);
-  return placeOn(goodTargets) ?? placeOn(fleet.hypervisors);
+  const fleet = draft.fleetAround(guests);
+  const place = createPlacer(fleet, from, guests, question);
+  const rate = createRating(draft, from, question);
+  const placeOn = (hosts: readonly Hypervisor[], belowRank: number): Placement | undefined => {
+    const found = place(hosts.map(rate), belowRank);
+    if (found === undefined || found.worstRank === 0) return found;
+    // Each guest has taken the best target that was left, so another arrangement may do without the worst drawback.
+    return placeOn(hosts, 2 ** Math.floor(Math.log2(found.worstRank))) ?? found;
+  };
+  // The good targets usually suffice, which spares a large cloud the rating of all others.
+  const alike = fleet.hypervisors.filter((to) => to.zone === from.zone && !hasNewerCpu(to, from, question));
+  const patched = alike.filter(({ name }) => !question.pending.has(name));
+  const placement =
+    placeOn(patched, Drawback.pending) ??
+    placeOn(alike, Drawback.newerCpu) ??
+    placeOn(fleet.hypervisors, BARRED);
+  return placement?.places;
+}
+
+/** Rates all hypervisors for the drain of `from`, whether or not its servers can reach them. */
+export function rankTargets(
+  draft: FleetDraft,
+  from: Hypervisor,
+  question: TargetPreferences & MigrationRules,
+): Target[] {
+  return Array.from(draft.hosts, createRating(draft, from, question));
+}
+
+function createRating(
+  draft: FleetDraft,
+  from: Hypervisor,
+  question: TargetPreferences & MigrationRules,
+): (host: Hypervisor) => Target {
+  const { pending, stoppedKernels, rankFurther, isRoomComing = false } = question;
+  const avoided = new Map([
+    ...listLastChoices(question).map((name) => [name, Drawback.lastChoice] as const),
+    ...listBarredTargets(stoppedKernels, from.name).map((name) => [name, BARRED] as const),
+  ]);
+  // Where memory is overcommitted throughout, no target should get fuller than the source was.
+  const isOvercommitted = isPoolOvercommitted(draft, from, question);
+  const maxLoad = isOvercommitted ? Math.max(1, loadOf(from)) : 1;
+  const beyondMemory = isRoomComing && !isOvercommitted ? BARRED : Drawback.beyondMemory;
+  let pendingNewer: readonly Hypervisor[] | undefined;
+  const rankCpu = (to: Hypervisor): number => {
+    if (!isNewer(to, from, question)) return 0;
+    pendingNewer ??= listPendingNewer(draft, from, question);
+    const isNeeded = pendingNewer.some(
+      (source) => source.zone === to.zone && canMigrateTo(source, to, question),
+    );
+    return Drawback.newerCpu + (isNeeded ? Drawback.neededByNewer : 0);
+  };
+  return (host) => {
+    const { name, zone, physicalRamMb = Infinity } = host;
+    const rank =
+      (avoided.get(name) ?? 0) +
+      (zone === from.zone ? 0 : Drawback.otherZone) +
+      rankCpu(host) +
+      (rankFurther?.(host) ?? 0);
+    return {
+      host,
+      rank: rank + (pending.has(name) ? Drawback.pending : 0),
+      limitMb: maxLoad * physicalRamMb,
+      // What has to exceed the limit is spread evenly, even if it then moves twice.
+      rankBeyondLimit: rank + beyondMemory,
+      isEmpty: draft.isEmpty(name),
+    };
+  };
+}
+
+function isNewer(to: Hypervisor, from: Hypervisor, rules: MigrationRules): boolean {
+  return hasNewerCpu(to, from, rules) && canMigrateTo(from, to, rules);
+}
+
+/** The hypervisors with newer CPUs that are still to be drained. One stands for all that have the same CPU and zone. */
+function listPendingNewer(
+  draft: FleetDraft,
+  from: Hypervisor,
+  rules: TargetPreferences & MigrationRules,
+): Hypervisor[] {
+  const hosts = [...draft.hosts].filter((host) => rules.pending.has(host.name) && isNewer(host, from, rules));
+  return [...Map.groupBy(hosts, cpuOf).values()].flatMap((alike) => [
+    ...new Map(alike.map((host) => [host.zone, host])).values(),
+  ]);
 }
 
 /**
- * Whether Nova's scheduler can be left to choose instead of these `places`. It knows none of the preferences, and it
+ * Whether the servers of the pool exceed its physical memory. Of its empty hypervisors, only those count that a round
+ * empties: one, and those that are out of service. A site that keeps more of them empty does so on purpose.
+ */
+function isPoolOvercommitted(draft: FleetDraft, from: Hypervisor, rules: MigrationRules): boolean {
+  if (from.physicalRamMb === undefined) return false;
+  const hosts = [...draft.hosts];
+  if (hosts.every((host) => loadOf(host) <= 1)) return false;
+  const pool = hosts.filter((to) => to.up && to.zone === from.zone && canMigrateTo(from, to, rules));
+  const { spare = [], inUse = [] } = Object.groupBy(pool, ({ name, disabled }) =>
+    disabled === undefined && draft.isEmpty(name) ? 'spare' : 'inUse',
+  );
+  // The usage of a hypervisor that is being drained still includes servers that already count on their targets.
+  const usedMb = ({ name, disabled, used }: Hypervisor): number =>
+    disabled === undefined ? used.ramMb : sum(draft.serversOn(name).map(({ size }) => size.ramMb));
+  return sum(inUse.map(usedMb)) > sum([...inUse, ...spare.slice(0, 1)].map(physicalMbOf));
+}
+
+/**
+ * Whether Nova's scheduler can be left to choose instead of these `places`. It knows none of the drawbacks, and it
  * places one server at a time, so it may give the only gap for a large server to a small one.
  */
 export function mayLeaveToScheduler(
-  fleet: Fleet,
+  draft: FleetDraft,
   from: Hypervisor,
   { guests, places }: { readonly guests: readonly Server[]; readonly places: ReadonlyMap<string, string> },
   preferences: TargetPreferences & MigrationRules,
 ): boolean {
-  const rankOf = rankTargets(fleet, from, preferences);
-  const inService = fleet.hypervisors.filter(
-    (to) => to.name !== from.name && to.up && to.disabled === undefined,
+  const inService = rankTargets(draft, from, preferences).filter(
+    ({ host }) => host.name !== from.name && host.up && host.disabled === undefined,
   );
+  const inPool = inService.filter(({ host }) => canMigrateTo(from, host, preferences));
   const isPending = (name: string): boolean => preferences.pending.has(name);
-  const couldChooseBadTarget = inService.some(({ name }) => rankOf(name) >= NEEDED_BY_NEWER);
-  const couldCauseNeedlessSecondMove =
-    inService.some(({ name }) => isPending(name)) && !places.values().every(isPending);
-  if (couldChooseBadTarget || couldCauseNeedlessSecondMove) return false;
-  const largestMb = Math.max(...guests.map(({ size }) => size.ramMb));
-  const targets = inService.filter((to) => to.zone === from.zone && canMigrateTo(from, to, preferences));
-  const slotsForLargest = targets.reduce((sum, to) => sum + Math.floor(freeOn(to).ramMb / largestMb), 0);
-  return guests.length === 1 || slotsForLargest >= guests.length;
+  const sizesMb = guests.map(({ size }) => size.ramMb);
+  const couldChooseBadly =
+    inService.some(({ rank }) => rank > Drawback.pending) ||
+    inPool.some(({ host, limitMb }) => host.used.ramMb + sum(sizesMb) > limitMb) ||
+    (inService.some(({ host }) => isPending(host.name)) && !places.values().every(isPending));
+  if (couldChooseBadly) return false;
+  if (guests.length === 1) return true;
+  // The drain frees one hypervisor, so filling two empty ones costs one.
+  const couldUnpack = Math.min(guests.length, inPool.filter(({ isEmpty }) => isEmpty).length) > 2;
+  const slotsForLargest = sum(
+    inPool.map(({ host }) => Math.floor(freeOn(host).ramMb / Math.max(...sizesMb))),
+  );
+  return !couldUnpack && slotsForLargest >= guests.length;
 }

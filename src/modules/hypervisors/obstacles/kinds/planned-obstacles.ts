@@ -1,10 +1,12 @@
 /** The words and next steps for the obstacles that only a plan can find, because they depend on the rest of the cloud. */
+
 import { formatCount } from '../../../../common/format.ts';
 import { beginSentence, joinClauses } from '../../../../common/text/sentence.ts';
+import { resetCommand } from '../../../../core/breakers/breakers.ts';
 import { reportText } from '../../../../core/reports/text.ts';
 import { formatExcess, formatHowToRaise } from '../../../openstack/fleet/above-capacity.ts';
 import { CAMPAIGN_JOB, REBOOT_JOB } from '../../names/jobs.ts';
-import { describeFragmentedRoom, describeShortage } from '../describe-room.ts';
+import { describeFragmentedRoom, describeNoSafeTarget, describeShortage } from '../describe-room.ts';
 import { describeNotified, describePlannedRestarts } from '../servers/describe-restarts.ts';
 import { byItself, byOperator, type ObstacleKind, type ObstacleKinds } from './obstacle-kind.ts';
 
@@ -120,6 +122,15 @@ export const PLANNED_OBSTACLES = {
       movesNeeded === undefined
         ? byOperator('Add a hypervisor, or shut down its largest servers for the reboot.')
         : byOperator(`Set the option makeRoom of ${CAMPAIGN_JOB} to at least ${movesNeeded}.`),
+  },
+  'no-safe-target': {
+    label: 'blocked',
+    describe: describeNoSafeTarget,
+    advise: ({ breakers }) =>
+      byOperator(
+        'Shut down the servers of one of these hypervisors, so that it can be rebooted into another kernel and take the servers of the next.',
+        ...breakers.map((name) => ({ label: 'If the kernel is not at fault', command: resetCommand(name) })),
+      ),
   },
   unexplained: {
     label: 'blocked',

@@ -97,7 +97,13 @@ function findPlannedReasons(facts: StoredFacts, observed: readonly Reason[]): Re
   const reasons = plan?.reasons ?? (wait === undefined ? [] : [WAIT_WITHOUT_PLAN]);
   return reasons
     .filter(({ code }) => code !== 'unexplained' || observed.length === 0)
+    .filter((reason) => !isLifted(reason, facts))
     .flatMap((reason) => applyNewReplies(withPresentRestarts(reason, facts), facts));
+}
+
+/** Whether the breakers that the plan names have been closed since. */
+function isLifted({ code, facts }: Reason, { breakers = {} }: StoredFacts): boolean {
+  return code === 'no-safe-target' && facts.breakers.every((name) => breakers[name]?.state !== 'open');
 }
 
 function withPresentRestarts(reason: Reason, facts: StoredFacts): Reason {

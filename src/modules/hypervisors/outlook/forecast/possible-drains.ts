@@ -4,7 +4,7 @@ import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { clusterOf } from '../../obstacles/servers/cluster-members.ts';
 import { Next, nextDrain } from '../../planner/parallel/parallel-scheduler.ts';
 import type { AssignedDrain, ParallelRules } from '../../planner/parallel/parallel-state.ts';
-import { type RebootPlanInput } from '../../planner/reboot-plan.ts';
+import type { RebootPlanInput } from '../../planner/reboot-plan.ts';
 import { withoutReservations } from '../../tables/reservations.ts';
 import type { Backlog } from './campaign-backlog.ts';
 
@@ -28,6 +28,7 @@ export function countPossibleDrains(
   const middle = Math.floor(names.length / 2);
   const order = [...names.slice(middle), ...names.slice(0, middle)];
   const fleet = withoutReservations(plannerInput.fleet, plannerInput.reserved);
+  const { avoided } = plannerInput;
   const rules = {
     ...configuredRules,
     // The projection applies moveOnce and the budgets itself, because their effect changes with each reboot.
@@ -37,18 +38,18 @@ export function countPossibleDrains(
   };
   const withoutNetworkLimits = { ...rules.limits, links: [], migrations: undefined, perTarget: undefined };
   return {
-    outOfService: countStarts(fleet, order, {
+    outOfService: countStarts({ fleet, avoided }, order, {
       ...rules,
       limits: withoutNetworkLimits,
       clusterOf: () => undefined,
     }),
-    migrating: countStarts(fleet, order, rules),
+    migrating: countStarts({ fleet, avoided }, order, rules),
   };
 }
 
 /** Starts drains without ever finishing one, until the scheduler refuses the next. */
 function countStarts(
-  fleet: RebootPlanInput['fleet'],
+  cloud: Pick<RebootPlanInput, 'fleet' | 'avoided'>,
   order: readonly string[],
   rules: ParallelRules,
 ): number {
@@ -59,7 +60,11 @@ function countStarts(
     const [first, ...rest] = pending;
     // If every drain could start, the cloud sets no limit of its own.
     if (first === undefined) return rules.limits.hypervisors;
-    const next = nextDrain([first, ...rest], { fleet, underWay, pending, failed: [], attempted: [] }, rules);
+    const next = nextDrain(
+      [first, ...rest],
+      { ...cloud, underWay, pending, failed: [], attempted: [] },
+      rules,
+    );
     if (next.is !== Next.drainInParallel) return Math.max(1, underWay.length);
     underWay.push(next.drain);
     pending.delete(next.name);

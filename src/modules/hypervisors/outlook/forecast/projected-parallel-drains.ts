@@ -1,6 +1,8 @@
 /** Projects the parallel drains of one run, with a simplified form of the real scheduler's rules. */
 
 import type { EpochMs } from '../../../../common/time/instant.ts';
+import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
+import { BARRED, Drawback } from '../../drain/targets/target-ranks.ts';
 import { MAX_PROPOSALS, whyTooManyOutOfService } from '../../planner/parallel/parallel-scheduler.ts';
 import type { PlannedReboot } from '../../planner/reboot-plan.ts';
 import {
@@ -9,7 +11,6 @@ import {
   type ProjectedRun,
   projectDowntime,
 } from './projected-downtime.ts';
-import { LEFT_TO_NOVA } from './projected-load.ts';
 
 interface ParallelState {
   now: EpochMs;
@@ -60,9 +61,8 @@ function chooseNext(
     !isReceivingServers(planned.name) &&
     whyTooManyOutOfService(planned.domains, busyDomains, { limits }) === undefined;
   const candidates = queue.values().filter(mayStart).take(MAX_PROPOSALS);
-  const needsRebootedTargets = mustMoveOnce(state, run);
   return candidates.find(
-    ({ name }) => !needsRebootedTargets || run.load.fitsOn(name, (target) => isRebooted(target, state)),
+    ({ name }) => !mustMoveOnce(state, run) || run.load.canDrain(name, describeOthers(name, state, run)),
   );
 }
 
@@ -85,28 +85,20 @@ function mustMoveOnce({ outOfService }: ParallelState, { parallel }: ProjectedRu
 function startDrain(planned: PlannedReboot, state: ParallelState, run: ProjectedRun): ProjectedDowntime {
   const { name } = planned;
   const downtime = projectDowntime(planned, state.now, run);
-  const targets = run.load.drain(name, (target) => rankTarget({ source: name, target }, state, run));
+  const targets = run.load.drain(name, describeOthers(name, state, run));
   state.notStarted.delete(name);
   state.outOfService.set(name, { ...downtime, targets });
   return downtime;
 }
 
-/** A target of the same kind matters more than one that has been rebooted. */
-const RANKS = {
-  sameKind: { rebooted: 0, notRebooted: 1 },
-  otherKind: { rebooted: 2, notRebooted: 3 },
-};
-
-function rankTarget(
-  { source, target }: { source: string; target: string },
-  state: ParallelState,
-  run: ProjectedRun,
-): number {
-  if (state.outOfService.has(target)) return LEFT_TO_NOVA;
-  const ranks =
-    run.hardwareKinds.get(target) === run.hardwareKinds.get(source) ? RANKS.sameKind : RANKS.otherKind;
-  if (isRebooted(target, state)) return ranks.rebooted;
-  return mustMoveOnce(state, run) ? LEFT_TO_NOVA : ranks.notRebooted;
+/** What the other drains mean for the targets of this one. Network links are left out. */
+function describeOthers(source: string, state: ParallelState, run: ProjectedRun) {
+  const { notStarted, outOfService } = state;
+  const rankFurther = ({ name }: Hypervisor): number => {
+    if (outOfService.has(name) || (mustMoveOnce(state, run) && notStarted.has(name))) return BARRED;
+    return run.hardwareKinds.get(name) === run.hardwareKinds.get(source) ? 0 : Drawback.otherLabels;
+  };
+  return { pending: notStarted, rankFurther };
 }
 
 /** Advances the time to the next end of a drain or a reboot. */

@@ -8,7 +8,6 @@ import {
   type ProjectedRun,
   projectDowntime,
 } from './projected-downtime.ts';
-import { BEST_RANK, LEFT_TO_NOVA } from './projected-load.ts';
 import { projectParallelDrains } from './projected-parallel-drains.ts';
 
 /**
@@ -23,9 +22,6 @@ export function* projectRun(
   const isLeftToParallelDrains = (batch: readonly PlannedReboot[]) =>
     run.parallel.hypervisors > 1 && batch.length === 1;
   const notRebooted = new Set(run.notRebooted);
-  // Like a real drain, this prefers targets that need no reboot any more. The last drain of a round has no preference.
-  const rankTarget = (target: string) =>
-    notRebooted.size === 0 || notRebooted.has(target) ? LEFT_TO_NOVA : BEST_RANK;
 
   let { start } = run;
   for (const batch of batches.filter((candidate) => !isLeftToParallelDrains(candidate))) {
@@ -33,7 +29,7 @@ export function* projectRun(
     const downtimes = batch.map((planned) => projectDowntime(planned, start, run));
     for (const { name } of batch) {
       notRebooted.delete(name);
-      run.load.drain(name, rankTarget);
+      run.load.drain(name, { pending: notRebooted });
     }
     start = Math.max(...downtimes.map(({ end }) => end));
     yield* downtimes;

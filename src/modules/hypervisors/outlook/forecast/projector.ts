@@ -65,8 +65,10 @@ export function createProjector(input: ForecastInput): Projector {
   const cachedDrains = createCache<PossibleDrains>();
   const cachedProjection = createCache<Projection>();
 
+  // A plan depends on the schedule only through the dates of notices.
+  const hasNotices = plannerInput.lastResort !== undefined || Boolean(plannerInput.notice?.noticeHours);
   const backlogFor = (scenario: Scenario): Backlog =>
-    cachedBacklog([scenario.makeRoom, scenario.starts, scenario.window?.times.days], () =>
+    cachedBacklog([scenario.makeRoom, hasNotices && [scenario.starts, scenario.window?.times.days]], () =>
       planScenario(plannerInput, scenario),
     );
   const configuredBacklog = backlogFor(applyChanges(input.scenario, NO_CHANGES));

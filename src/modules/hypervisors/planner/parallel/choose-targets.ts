@@ -2,8 +2,10 @@
 
 import type { Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
 import { findRoom, type Room } from '../../../openstack/fleet/find-room.ts';
-import { hasNewerCpu } from '../../../openstack/fleet/migration-compatibility.ts';
 import { linksBetween } from '../../drain/parallel-limits.ts';
+import { noSafeTarget } from '../../drain/targets/avoided-targets.ts';
+import { BARRED, Drawback, placeGuests } from '../../drain/targets/target-ranks.ts';
+import { describeNoSafeTarget } from '../../obstacles/describe-room.ts';
 import { mustMoveOnce, type SchedulerInput } from './commitments.ts';
 import type { ParallelRules } from './parallel-state.ts';
 
@@ -19,66 +21,61 @@ export function listSpareLinks(
   ]);
 }
 
-/** Ranks the targets whose network links can carry another migration. A lower rank is better. */
-function rankParallelTargets(from: Hypervisor, targets: readonly Hypervisor[], planning: SchedulerInput) {
-  const { pending, lastChoices = [], reach, limits } = planning;
-  const kind = schedulingLabelsOf(from, planning);
+/** The drawbacks that a target has only beside other drains. Its network links must be able to carry a migration. */
+function createParallelRanking(from: Hypervisor, planning: SchedulerInput): (to: Hypervisor) => number {
+  const { pending, limits } = planning;
+  const labels = schedulingLabelsOf(from, planning);
   // A migration that needs more links than one within the same rack crosses an uplink.
   const localLinks = linksBetween(from, from, limits).size;
-  return targets.flatMap((to) => {
+  return (to) => {
     const spare = listSpareLinks(from, to, planning).map(([, count]) => count);
-    if (spare.some((count) => count <= 0)) return [];
-    // The drawbacks are the binary digits of the rank, so each outweighs all that follow it.
-    const drawbacks = {
-      isLastChoice: lastChoices.includes(to.name),
-      breaksMoveOnce: limits.moveOnce === true && pending.has(to.name),
-      isInOtherZone: to.zone !== from.zone,
-      mayBeRefusedByNova: schedulingLabelsOf(to, planning) !== kind,
-      needsReboot: pending.has(to.name),
-      hasNewerCpu: hasNewerCpu(to, from, reach),
-      lacksBandwidth: spare.some((count) => count < limits.servers),
-      needsUplinks: spare.length > localLinks,
-    };
-    return [{ to, rank: Object.values(drawbacks).reduce((rank, applies) => 2 * rank + Number(applies), 0) }];
-  });
+    const movesTwice = limits.moveOnce === true && pending.has(to.name);
+    if (spare.some((count) => count <= 0) || (movesTwice && mustMoveOnce(planning))) return BARRED;
+    return (
+      (movesTwice ? Drawback.breaksMoveOnce : 0) +
+      (schedulingLabelsOf(to, planning) === labels ? 0 : Drawback.otherLabels) +
+      (spare.some((count) => count < limits.servers) ? Drawback.lacksBandwidth : 0) +
+      (spare.length > localLinks ? Drawback.needsUplinks : 0)
+    );
+  };
 }
 
-/** Begins with the best targets, and adds worse ones until all servers fit. */
 export function chooseParallelTargets(
   from: Hypervisor,
   { live, cold }: Record<'live' | 'cold', readonly Server[]>,
   planning: SchedulerInput,
 ): Room {
-  const { futureFleet, pending, reach } = planning;
+  const { futureFleet, futureDraft, pending, avoided, reach, underWay } = planning;
   const guests = [...live, ...cold];
   if (guests.length === 0) return { found: true, places: new Map() };
-  const roomOn = (hypervisors: readonly Hypervisor[], ranks?: ReadonlyMap<string, number>): Room =>
-    findRoom({ ...futureFleet, hypervisors }, from, guests, {
-      ...reach,
-      cold,
-      rankOf: (to) => ranks?.get(to) ?? 0,
-    });
-  const allowed = mustMoveOnce(planning)
-    ? futureFleet.hypervisors.filter(({ name }) => !pending.has(name))
-    : futureFleet.hypervisors;
-  const ranked = rankParallelTargets(from, allowed, planning);
-  const ranks = new Map(ranked.map(({ to, rank }) => [to.name, rank]));
-  for (const worst of [...new Set(ranked.map(({ rank }) => rank))].toSorted((a, b) => a - b)) {
-    const room = roomOn(
-      ranked.filter(({ rank }) => rank <= worst).map(({ to }) => to),
-      ranks,
-    );
-    if (room.found) return room;
-  }
+  const question = { ...reach, ...avoided, cold, pending };
+  const rankFurther = createParallelRanking(from, planning);
+  const places = placeGuests(futureDraft, from, guests, {
+    ...question,
+    rankFurther,
+    isRoomComing: underWay.length > 0,
+  });
+  if (places !== undefined) return { found: true, places };
 
   // The servers do not fit. The remaining searches only find out why.
-  if (mustMoveOnce(planning) && !roomOn(allowed).found)
+  if (placeGuests(futureDraft, from, guests, { ...question, rankFurther }) !== undefined)
+    return { found: false, why: 'its servers would fill other hypervisors beyond their physical memory' };
+  const rebooted = futureFleet.hypervisors.filter(({ name }) => !pending.has(name));
+  if (
+    mustMoveOnce(planning) &&
+    !findRoom({ ...futureFleet, hypervisors: rebooted }, from, guests, question).found
+  )
     return {
       found: false,
       why: 'its servers do not fit on the hypervisors that need no reboot (parallel.moveOnce)',
     };
-  const anywhere = roomOn(futureFleet.hypervisors);
-  return anywhere.found ? { found: false, why: 'the network links to its targets are in use' } : anywhere;
+  const anywhere = findRoom(futureFleet, from, guests, question);
+  if (!anywhere.found) return anywhere;
+  const hasSafeTargets = placeGuests(futureDraft, from, guests, question) !== undefined;
+  const why = hasSafeTargets
+    ? 'the network links to its targets are in use'
+    : describeNoSafeTarget(noSafeTarget(avoided.stoppedKernels, from.name).facts);
+  return { found: false, why };
 }
 
 /** Returns a key made of the hypervisor's aggregates and custom traits, except those that only describe its location. */

@@ -1,6 +1,8 @@
 /** What the parallel drains under way still need: room, server groups and network links. */
 
+import { remember } from '../../../../common/remember.ts';
 import type { Fleet, Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
+import { FleetDraft } from '../../../openstack/fleet/fleet-draft.ts';
 import { plus } from '../../../openstack/fleet/resources.ts';
 import type { AssignedDrain, ParallelRules, ParallelState } from './parallel-state.ts';
 
@@ -8,6 +10,7 @@ import type { AssignedDrain, ParallelRules, ParallelState } from './parallel-sta
 interface Commitments {
   /** The fleet once their servers have moved, with their hypervisors disabled. */
   readonly futureFleet: Fleet;
+  readonly futureDraft: FleetDraft;
   /** Hypervisors that still expect servers. */
   readonly busyTargets: ReadonlySet<string>;
   /** Maps each server group or cluster to the hypervisor whose drain stops a member, or has yet to move one. */
@@ -46,7 +49,14 @@ export function findCommitments({ fleet, underWay }: ParallelState, rules: Paral
   const migrationsByLink = new Map<string, number>();
   for (const { links, atOnce } of migratingDrains)
     for (const link of links) migrationsByLink.set(link, (migrationsByLink.get(link) ?? 0) + atOnce);
-  return { futureFleet: { ...fleet, hypervisors, servers }, busyTargets, drainsByGroup, migrationsByLink };
+  const futureFleet = { ...fleet, hypervisors, servers };
+  return {
+    futureFleet,
+    futureDraft: new FleetDraft(futureFleet),
+    busyTargets,
+    drainsByGroup,
+    migrationsByLink,
+  };
 }
 
 /** Adds the arriving servers to the usage of their targets. The field `hypervisor` of each server names its target. */
@@ -58,10 +68,17 @@ export function withArrivals(hypervisors: readonly Hypervisor[], arriving: reado
   });
 }
 
+const indexByMember = remember((groups: Fleet['groups']) =>
+  Map.groupBy(
+    groups.flatMap((group) => group.members.map((id) => ({ id, group }))),
+    ({ id }) => id,
+  ),
+);
+
 export function listMemberships(server: Server, { groups }: Fleet, { clusterOf }: ParallelRules): string[] {
-  const ownGroups = groups.filter(({ members }) => members.includes(server.id));
+  const ownGroups = indexByMember(groups).get(server.id) ?? [];
   const cluster = clusterOf(server);
-  return [...ownGroups.map((group) => `server group ${group.name}`), ...(cluster ? [cluster] : [])];
+  return [...ownGroups.map(({ group }) => `server group ${group.name}`), ...(cluster ? [cluster] : [])];
 }
 
 /**

@@ -3,6 +3,7 @@
 import type { RoomRules } from '../../../openstack/fleet/capacity-rules.ts';
 import type { Fleet, Server } from '../../../openstack/fleet/cloud.ts';
 import type { Assignment, ParallelLimits } from '../../drain/parallel-limits.ts';
+import type { AvoidedTargets } from '../../drain/targets/avoided-targets.ts';
 import type { DrainPolicy } from '../../obstacles/servers/drain-policy.ts';
 import type { Budget } from '../budgets.ts';
 
@@ -26,6 +27,5 @@ export interface ParallelState {
   readonly attempted: readonly string[];
   /** Hypervisors that still need a reboot. Servers sent there would move twice. */
   readonly pending: ReadonlySet<string>;
-  /** Hypervisors that get servers only if no other has room. Default: none. */
-  readonly lastChoices?: readonly string[];
+  readonly avoided: AvoidedTargets;
 }

@@ -4,7 +4,11 @@
  */
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Fleet, Hypervisor } from '../../../openstack/fleet/cloud.ts';
-import { canMigrateTo, type MigrationRules } from '../../../openstack/fleet/migration-compatibility.ts';
+import {
+  canMigrateTo,
+  hasNewerCpu,
+  type MigrationRules,
+} from '../../../openstack/fleet/migration-compatibility.ts';
 import type { RebootRecords } from '../../tables/reboots.ts';
 import type { WatchedMachines } from '../../tables/watched-machines.ts';
 
@@ -66,13 +70,15 @@ export class KernelGuests {
     this.#targets.push(...this.#input.fleet.hypervisors.filter((hypervisor) => hypervisor.name === name));
   }
 
-  /** Drains prefer the hypervisors that are already rebooted, but keep servers in their zone. */
+  /** Drains prefer the hypervisors that are already rebooted, but keep servers in their zone and off newer CPUs. */
   #bringsGuests(name: string): boolean {
     const source = this.#sources.get(name);
     if (source === undefined) return false;
     if (source.keepsGuests) return true;
     const { fleet, reach } = this.#input;
     const from = fleet.hypervisors.find((hypervisor) => hypervisor.name === name)!;
-    return this.#targets.some((to) => to.zone === from.zone && canMigrateTo(from, to, reach));
+    return this.#targets.some(
+      (to) => to.zone === from.zone && canMigrateTo(from, to, reach) && !hasNewerCpu(to, from, reach),
+    );
   }
 }

@@ -14,6 +14,13 @@ import { makeRoom } from '../../../openstack/fleet/make-room.ts';
 import { cpuOf, enclosuresOf, whenCold } from '../../../openstack/fleet/migration-compatibility.ts';
 import { fits } from '../../../openstack/fleet/resources.ts';
 import { findShortage } from '../../../openstack/fleet/shortage.ts';
+import {
+  type AvoidedTargets,
+  afterReboot,
+  isBarred,
+  listBarredTargets,
+  noSafeTarget,
+} from '../../drain/targets/avoided-targets.ts';
 import { placeGuests, rankTargets } from '../../drain/targets/target-ranks.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
 import { whyMustWait } from '../../obstacles/servers/cluster-members.ts';
@@ -30,6 +37,7 @@ export type RoomInput = Pick<
   | 'needs'
   | 'armed'
   | 'avoid'
+  | 'avoided'
   | 'exclusions'
   | 'makeRoom'
   | 'policy'
@@ -37,8 +45,6 @@ export type RoomInput = Pick<
   | 'urgencies'
   | 'lastResort'
 > & {
-  /** The hypervisors that get servers only if no other one has room. */
-  readonly lastChoices?: readonly string[];
   /** Ids of servers that are not moved to make room. */
   readonly staying?: readonly string[];
 };
@@ -64,6 +70,7 @@ export class PlannedFleet {
   readonly #input: RoomInput;
   readonly #draft: FleetDraft;
   readonly #awaitingReboot: Set<string>;
+  #avoided: AvoidedTargets;
   /** The servers that are not running normally. Other members of their clusters may have to wait for them. */
   readonly #notRunning: readonly Server[];
   /** The hypervisors for which no room could be made, by zone and by the kind of drain. */
@@ -72,6 +79,7 @@ export class PlannedFleet {
   constructor(input: RoomInput) {
     const { fleet, needs, avoid } = input;
     this.#input = input;
+    this.#avoided = input.avoided;
     this.#draft = new FleetDraft(fleet);
     this.#awaitingReboot = new Set([
       ...Object.keys(needs).filter((name) => needs[name]?.need !== 'no'),
@@ -103,10 +111,11 @@ export class PlannedFleet {
 
   /**
    * Plans a drain in which the fewest `candidates` stay and are restarted, so that the other guests fit. Returns
-   * undefined if all guests fit anyway, because a restart never makes up for missing headroom.
+   * undefined if all guests fit anyway, because a restart never makes up for missing headroom or a bad kernel.
    */
   findDrainWithRestarts(name: string, candidates: readonly Server[]): PlannedDrain | undefined {
-    if (candidates.length === 0 || this.#findPlaces(name) !== undefined) return undefined;
+    if (candidates.length === 0 || this.#findPlaces(name) !== undefined || this.#lacksOnlySafeTargets(name))
+      return undefined;
     const restarts = findSmallestSubset(
       candidates,
       (staying) => this.#findPlaces(name, staying) !== undefined,
@@ -134,6 +143,7 @@ export class PlannedFleet {
     for (const { server, to } of firstMoves) this.#draft.move(server, to);
     for (const [id, to] of places) this.#draft.move({ id }, to);
     this.#awaitingReboot.delete(name);
+    this.#avoided = afterReboot(this.#avoided, name);
     this.#failedSearches.delete(this.#draft.host(name).zone);
   }
 
@@ -156,6 +166,7 @@ export class PlannedFleet {
     if (this.findDrain(name) !== undefined) return undefined;
     const places = this.#findPlaces(name);
     if (places !== undefined) return asReason('no-room', this.#whyNoHeadroom(name, places));
+    if (this.#lacksOnlySafeTargets(name)) return noSafeTarget(this.#avoided.stoppedKernels, name);
 
     const { from, guests, rules } = this.#describeDrain(name);
     const { fleet } = this.#draft;
@@ -187,23 +198,31 @@ export class PlannedFleet {
   #describeDrain(name: string) {
     const {
       policy,
-      lastChoices,
       room: { reach },
     } = this.#input;
     const guests = listMigratingServers(this.#draft.serversOn(name), policy);
     const cold = guests.filter((server) => decideDrain(server, policy).does === 'cold');
-    const rules = { ...reach, cold, lastChoices, pending: this.#awaitingReboot };
+    const rules = { ...reach, ...this.#avoided, cold, pending: this.#awaitingReboot };
     return { from: this.#draft.host(name), guests, rules };
   }
 
   #findPlaces(name: string, staying: readonly Server[] = []): ReadonlyMap<string, string> | undefined {
     const { from, guests, rules } = this.#describeDrain(name);
     const leaving = guests.filter((guest) => staying.every(({ id }) => id !== guest.id));
-    return leaving.length === 0 ? new Map() : placeGuests(this.#draft.fleet, from, leaving, rules);
+    return leaving.length === 0 ? new Map() : placeGuests(this.#draft, from, leaving, rules);
+  }
+
+  /** For guests that have found no places: whether they would, if no kernel were stopped. */
+  #lacksOnlySafeTargets(name: string): boolean {
+    const { from, guests, rules } = this.#describeDrain(name);
+    if (listBarredTargets(rules.stoppedKernels, name).length === 0) return false;
+    return placeGuests(this.#draft, from, guests, { ...rules, stoppedKernels: {} }) !== undefined;
   }
 
   #whyNoHeadroom(name: string, places: ReadonlyMap<string, string>): string | undefined {
     const { headroom } = this.#input.room;
+    // The whole fleet is costly to build after every drain.
+    if (headroom.hypervisors === 0) return undefined;
     return whyNoHeadroom(this.#draft.fleet, this.#draft.host(name), { headroom, places });
   }
 
@@ -211,12 +230,12 @@ export class PlannedFleet {
     const { from, guests, rules } = this.#describeDrain(name);
     const failed = this.#failedSearchesLike(from, guests, maxMoves);
     if (failed.size >= MAX_FAILED_SEARCHES && !failed.has(name)) return undefined;
-    const { fleet } = this.#draft;
-    if (findShortage(fleet, from, guests, rules) !== undefined) return undefined;
+    if (findShortage(this.#draft.fleetAround([]), from, guests, rules) !== undefined) return undefined;
     const moves = makeRoom(this.#draft, from, guests, {
       ...rules,
       most: maxMoves,
-      rankOf: rankTargets(fleet, from, rules),
+      targets: rankTargets(this.#draft, from, rules),
+      mayTravel: (source, to) => !isBarred(rules.stoppedKernels, source, to),
       mayMove: (server) => this.#mayMove(server),
       mayUse: (host) => this.#mayUse(host),
     });

@@ -5,7 +5,7 @@ import type { StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { withCandidates } from '../../../openstack/fleet/candidates.ts';
 import { whyDrainWouldNotEmpty } from '../../drain/steps/find-guests.ts';
-import { readLastChoiceTargets } from '../../drain/targets/steps/record-arrivals.ts';
+import { readAvoidedTargets } from '../../drain/targets/steps/record-arrivals.ts';
 import { whyNotDisabledByUs } from '../../machine/compute-service/steps/disable-and-enable.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason, type StoredReason, storeReason } from '../../names/reason.ts';
@@ -91,7 +91,7 @@ async function planRoom(
     makeRoom: options.makeRoom - movedForRoom.length,
     policy,
     room: roomRules(options),
-    lastChoices: await readLastChoiceTargets(scope, avoid),
+    avoided: await readAvoidedTargets(scope, avoid),
     staying,
   });
   const reason = planned.whyNoRoom(name);

@@ -1,4 +1,5 @@
 /** When a second drain may overlap the first, enforced separately by the scheduler and its checker. */
+
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
@@ -11,6 +12,7 @@ import type { ParallelState } from '../../../../../src/modules/hypervisors/plann
 import type { Fleet, Hypervisor } from '../../../../../src/modules/openstack/fleet/cloud.ts';
 import { group, hypervisor, server, size } from '../../../../support/builders.ts';
 import { ModelCampaign } from '../../../../support/campaigns/model-campaign.ts';
+import { NONE_AVOIDED } from '../../../../support/plan-input.ts';
 
 interface Change extends Partial<Pick<Fleet, 'groups' | 'servers'>> {
   readonly hosts?: Record<string, Partial<Hypervisor>>;
@@ -33,7 +35,15 @@ function situation({ hosts, parallel, options, state, servers = [A, B], groups =
   );
   const fleet = { takenAt: '', hypervisors, servers, groups };
   return [
-    { fleet, underWay: [FIRST], failed: [], attempted: [], pending: new Set<string>(), ...state },
+    {
+      fleet,
+      underWay: [FIRST],
+      failed: [],
+      attempted: [],
+      pending: new Set<string>(),
+      avoided: NONE_AVOIDED,
+      ...state,
+    },
     parallelRulesOf({
       options: Options.parse({ parallel: { hypervisors: 2, perZone: 2, ...parallel }, ...options }),
     }),

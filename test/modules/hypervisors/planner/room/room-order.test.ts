@@ -66,7 +66,7 @@ describe('a hypervisor whose servers fit nowhere yet', () => {
     expect(reasonsIn(asked)).toMatchObject({ hv1: { code: 'ring' }, hv2: { code: 'room-later' } });
   });
 
-  it('keeps the room on newer CPUs while a hypervisor with such a CPU still needs it', () => {
+  it('keeps the room on newer CPUs, even if a server then moves twice', () => {
     const load = { old1: { a: 64 }, old2: { b: 32 }, new1: { c: 100 }, new2: {} };
     const hosts = { old1: OLD, old2: OLD, new1: NEW, new2: NEW };
     const targetOf = (...pending: string[]) =>
@@ -74,7 +74,7 @@ describe('a hypervisor whose servers fit nowhere yet', () => {
         .findDrain('old1')
         ?.places.get('a');
 
-    expect([targetOf('old2', 'new1'), targetOf('old2')]).toEqual(['old2', 'new2']);
+    expect([targetOf('old2', 'new1'), targetOf('old2')]).toEqual(['old2', 'old2']);
   });
 });
 

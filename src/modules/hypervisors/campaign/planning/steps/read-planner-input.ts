@@ -9,6 +9,7 @@ import { readFailedDepartures } from '../../../drain/failed-migrations/steps/rec
 import { findOccupied } from '../../../drain/steps/find-occupied.ts';
 import { findAboveCapacity, findResizedAway } from '../../../drain/steps/find-undrainable.ts';
 import { readDevicesIfNeeded } from '../../../drain/targets/steps/cold-targets.ts';
+import { readAvoidedTargets } from '../../../drain/targets/steps/record-arrivals.ts';
 import { breakerRule } from '../../../harm/breakers/reboot-breakers.ts';
 import { readEndedRuns } from '../../../machine/compute-service/steps/ended-runs.ts';
 import { readReservations } from '../../../machine/compute-service/steps/reserve.ts';
@@ -87,6 +88,7 @@ export async function readPlannerInput(
     }),
     only,
     avoid: [...new Set([...site.options.avoid, ...(await readUnlistedPending(site, scope, needs))])],
+    avoided: await readAvoidedTargets(scope, Object.keys(needs).filter(isWanted)),
     makeRoom: site.options.makeRoom,
     armed,
     limit,

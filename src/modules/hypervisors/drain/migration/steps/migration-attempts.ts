@@ -1,11 +1,13 @@
 /** The attempts to live-migrate one guest: which have ended without success, and where the next one goes. */
+
 import { formatList } from '../../../../../common/format.ts';
 import type { Context } from '../../../../../core/context.ts';
 import type { Migration } from '../../../../openstack/fleet/cloud.ts';
 import type { Guest, GuestMove, MoveScope } from '../../steps/guest.ts';
+import { listLastChoices } from '../../targets/avoided-targets.ts';
 import { hasFailedAfterStart } from '../../targets/failing-targets.ts';
 import { avoidStoppedKernels, chooseAnother, fallbackTarget } from '../../targets/steps/migration-target.ts';
-import { readLastChoiceTargets } from '../../targets/steps/record-arrivals.ts';
+import { readAvoidedTargets } from '../../targets/steps/record-arrivals.ts';
 import { readMigrationsOfDrain } from './move-status.ts';
 
 /**
@@ -81,7 +83,7 @@ export class MigrationAttempts {
     const preferred = this.#wasRefused ? undefined : await this.#preferredTarget();
     this.#wasTargetNamed = preferred !== undefined;
     const tried = this.#triedTargets;
-    const target = preferred ?? (await fallbackTarget(this.#ctx, this.#move, tried));
+    const target = preferred ?? (await fallbackTarget(this.#ctx, this.#scope, this.#move, tried));
     return avoidStoppedKernels(this.#ctx, this.#scope, this.#move, { target, tried });
   }
 
@@ -101,12 +103,15 @@ export class MigrationAttempts {
   }
 
   async #choose(tried: readonly string[]): Promise<string | undefined> {
-    return chooseAnother(this.#ctx, this.#move, { tried, lastChoices: await this.#readAvoidedTargets() });
+    return chooseAnother(this.#ctx, this.#scope, this.#move, {
+      tried,
+      lastChoices: this.#move.guest.failedTo,
+    });
   }
 
   async #readAvoidedTargets(): Promise<string[]> {
     const { guest, from } = this.#move;
-    const lastChoices = await readLastChoiceTargets(this.#scope, this.#move.settings.avoid);
+    const lastChoices = listLastChoices(await readAvoidedTargets(this.#scope, this.#move.settings.avoid));
     return [...lastChoices, ...(guest.failedTo ?? [])].filter((name) => name !== from);
   }
 

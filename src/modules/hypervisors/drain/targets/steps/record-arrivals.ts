@@ -4,10 +4,11 @@ import type { StepScope } from '../../../../../core/context.ts';
 import { defineConvertedTable } from '../../../../../core/engine/table-name.ts';
 import type { MailSite } from '../../../../../core/reports/operator-mail.ts';
 import type { Migration } from '../../../../openstack/fleet/cloud.ts';
-import { readHostsOnStoppedKernels } from '../../../harm/breakers/steps/stopped-kernels.ts';
+import { readStoppedKernels } from '../../../harm/breakers/steps/stopped-kernels.ts';
 import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
 import { readFailedDepartures } from '../../failed-migrations/steps/record-departures.ts';
 import type { Guest } from '../../steps/guest.ts';
+import type { AvoidedTargets } from '../avoided-targets.ts';
 import {
   type FailedArrivals,
   failingTargetMail,
@@ -31,26 +32,25 @@ export async function readFailingTargets({
 }
 
 /**
- * The hypervisors that get servers only if no other has room: those that migrations fail to reach, those that have
- * lost a server, and those of `pending` that a server has failed to leave. Those are nearly empty, so Nova's scheduler
+ * The last choices are the hypervisors that migrations fail to reach, those that have lost a server, and
+ * those of `pending` that a server has failed to leave. Those are nearly empty, so Nova's scheduler
  * would fill them again.
  */
-export async function readLastChoiceTargets(
+export async function readAvoidedTargets(
   scope: Pick<StepScope, 'table' | 'now'>,
   pending: readonly string[],
-): Promise<string[]> {
+): Promise<AvoidedTargets> {
   const failedSources = Object.values(await readFailedDepartures(scope)).map(({ from }) => from);
   const lost = [...(await scope.table(LOST_SERVERS).all()).values()];
   const blamedTargets = lost
     .filter(({ isBlamed, work }) => isBlamed && work === 'moved')
     .map(({ hypervisor }) => hypervisor);
-  return [
+  const lastChoices = [
     ...(await readFailingTargets(scope)),
     ...blamedTargets,
-    // `avoidStoppedKernels` refuses most of these even if no other has room.
-    ...(await readHostsOnStoppedKernels(scope)),
     ...failedSources.filter((name) => pending.includes(name)),
   ];
+  return { lastChoices, stoppedKernels: await readStoppedKernels(scope) };
 }
 
 interface Attempts {

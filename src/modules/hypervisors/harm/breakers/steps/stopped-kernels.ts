@@ -1,12 +1,12 @@
 /** Applies the open breakers of kernels to the machines that are running or would boot them. For use inside a step. */
-import { formatList } from '../../../../../common/format.ts';
-import { BREAKERS, resetCommand, whyOpen } from '../../../../../core/breakers/breakers.ts';
+
+import { BREAKERS, whyOpen } from '../../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import { CONTROLLERS } from '../../../tables/controllers.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
-import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
+import { isHostFailure, LOST_SERVERS } from '../../../tables/watched-servers.ts';
 import { isSuperseded, kernelBreaker, listStoppedKernels } from '../reboot-breakers.ts';
 
 type Scope = Pick<StepScope, 'table' | 'now'>;
@@ -16,32 +16,18 @@ export async function readHostsOnStoppedKernels(scope: Scope): Promise<string[]>
   return (await readStoppedKernelsInUse(scope)).map(({ name }) => name);
 }
 
-/**
- * Those of them that must get no guests from `from`, even if no other has room. A guest is no worse off on the kernel
- * that it is leaving, unless that has harmed arriving guests, and a corrected kernel needs an empty hypervisor.
- */
-export async function readBarredTargets(scope: Scope, from: string): Promise<string[]> {
+/** The same hypervisors, each with its kernel and whether that has harmed a guest that was migrated to it. */
+export async function readStoppedKernels(scope: Scope) {
   const inUse = await readStoppedKernelsInUse(scope);
-  const own = inUse.find(({ name }) => name === from)?.kernel;
-  const hasHarmedArrivals = [...(await scope.table(LOST_SERVERS).all()).values()].some(
-    ({ kernel, isBlamed, work, symptom }) =>
-      kernel === own && isBlamed && work === 'moved' && !['host-crashed', 'evacuated'].includes(symptom.kind),
+  const lost = inUse.length === 0 ? [] : [...(await scope.table(LOST_SERVERS).all()).values()];
+  const harmful = new Set(
+    lost.flatMap((loss) =>
+      loss.isBlamed && loss.work === 'moved' && !isHostFailure(loss) ? loss.kernel : [],
+    ),
   );
-  return inUse.flatMap(({ name, kernel }) =>
-    name !== from && (kernel !== own || hasHarmedArrivals) ? name : [],
+  return Object.fromEntries(
+    inUse.map(({ name, kernel }) => [name, { kernel, hasHarmedArrivals: harmful.has(kernel) }]),
   );
-}
-
-/** Names the open breakers that keep guests away from these hypervisors, and the commands that reset them. */
-export async function describeBreakersOf(scope: Scope, hypervisors: readonly string[]): Promise<string> {
-  const inUse = (await readStoppedKernelsInUse(scope)).filter(({ name }) => hypervisors.includes(name));
-  const byBreaker = [...Map.groupBy(inUse, ({ kernel }) => kernelBreaker(kernel))];
-  const sentences = byBreaker.map(([breaker, hosts]) => {
-    const names = hosts.map(({ name }) => name);
-    return `The breaker "${breaker}" is open, so no server is migrated to ${formatList(names, 5)}.`;
-  });
-  const commands = byBreaker.map(([breaker]) => resetCommand(breaker));
-  return `${sentences.join(' ')} If the kernel is not at fault, run: ${commands.join(' && ')}`;
 }
 
 async function readStoppedKernelsInUse({ table }: Scope): Promise<{ name: string; kernel: string }[]> {

@@ -5,6 +5,7 @@ import { withCandidates } from '../../../../openstack/fleet/candidates.ts';
 import type { Fleet } from '../../../../openstack/fleet/cloud.ts';
 import { findAboveCapacity } from '../../../drain/steps/find-undrainable.ts';
 import { readDevicesIfNeeded } from '../../../drain/targets/steps/cold-targets.ts';
+import { readAvoidedTargets } from '../../../drain/targets/steps/record-arrivals.ts';
 import { readReservations } from '../../../machine/compute-service/steps/reserve.ts';
 import { readNoticesSoFar } from '../../../notices/steps/read-notices.ts';
 import type { Agreements } from '../../../obstacles/servers/drain-policy.ts';
@@ -48,6 +49,7 @@ export async function readInputForOne(
     waiting: {},
     fleet: await withCandidates(ctx.cloud, fleet, ({ hypervisor }) => hypervisor === name),
     needs: { [name]: need },
+    avoided: await readAvoidedTargets(scope, rest.avoid ?? []),
     armed,
 
     mbPerSecond,

@@ -1,12 +1,20 @@
 /** Which hypervisors get no servers because of an open breaker or a loss, and when such a breaker closes by itself. */
+
 import { expect, it } from 'vitest';
 import { BREAKERS } from '../../../../../../src/core/breakers/breakers.ts';
+import type { Context } from '../../../../../../src/core/context.ts';
 import { FAILED_DEPARTURES } from '../../../../../../src/modules/hypervisors/drain/failed-migrations/steps/record-departures.ts';
-import { readLastChoiceTargets } from '../../../../../../src/modules/hypervisors/drain/targets/steps/record-arrivals.ts';
+import type { GuestMove } from '../../../../../../src/modules/hypervisors/drain/steps/guest.ts';
+import {
+  listBarredTargets,
+  listLastChoices,
+} from '../../../../../../src/modules/hypervisors/drain/targets/avoided-targets.ts';
+import { avoidStoppedKernels } from '../../../../../../src/modules/hypervisors/drain/targets/steps/migration-target.ts';
+import { readAvoidedTargets } from '../../../../../../src/modules/hypervisors/drain/targets/steps/record-arrivals.ts';
 import {
   closeSupersededBreakers,
-  readBarredTargets,
   readHostsOnStoppedKernels,
+  readStoppedKernels,
 } from '../../../../../../src/modules/hypervisors/harm/breakers/steps/stopped-kernels.ts';
 import { CONTROLLERS } from '../../../../../../src/modules/hypervisors/tables/controllers.ts';
 import { LAST_SEEN } from '../../../../../../src/modules/hypervisors/tables/last-seen.ts';
@@ -81,7 +89,16 @@ it.for<[string, StoredRow[], string[]]>([
 ])('decides whether a stopped kernel is barred to the guests of %s', async ([, rows, barred]) => {
   const { scope } = memoryScope(day(14), [OPEN, seen(BAD), ...rows]);
 
-  expect(await readBarredTargets(scope, 'hv2')).toEqual(barred);
+  expect(listBarredTargets(await readStoppedKernels(scope), 'hv2')).toEqual(barred);
+});
+
+it('refuses a planned target whose kernel has been stopped since', async () => {
+  const { scope } = memoryScope(day(14), [OPEN, seen(BAD), source(OLD)]);
+  const move = { guest: { name: 'web' }, from: 'hv2', mustUsePlannedTarget: true } as GuestMove;
+
+  await expect(avoidStoppedKernels({} as Context<unknown>, scope, move, { target: 'hv1' })).rejects.toThrow(
+    /^web did not leave hv2, because there is no safe target\..* to hv1\..*reset-breaker 'kernel 6\.1\.0-28'/,
+  );
 });
 
 const loss = (work: string, isBlamed: boolean): StoredRow => [
@@ -100,5 +117,7 @@ it.for<[string, StoredRow[], string[]]>([
   ['needs a reboot, and a server failed to leave it long ago', [departure('hv1', -30)], []],
   ['needs no reboot, although a server has failed to leave it', [departure('hv2', 13)], []],
 ])('decides whether a hypervisor is the last choice as a target if it %s', async ([, rows, expected]) => {
-  expect(await readLastChoiceTargets(memoryScope(day(14), rows).scope, ['hv1'])).toEqual(expected);
+  expect(listLastChoices(await readAvoidedTargets(memoryScope(day(14), rows).scope, ['hv1']))).toEqual(
+    expected,
+  );
 });

@@ -1,0 +1,36 @@
+/** Where the servers of real drains go, on the simulated cloud. */
+
+import { expect, it } from 'vitest';
+import { purgeServer } from '../../../../src/simulation/cloud/servers.ts';
+import { openHarmSite } from '../../../support/campaigns/harm-site.ts';
+
+/** Four hypervisors with three servers each, which use three quarters of their memory. Nova would allow twice as many. */
+async function openOvercommittingSite() {
+  const site = await openHarmSite({ hosts: 4, serversPerHost: 3 });
+  for (const host of Object.values(site.world.state.hypervisors))
+    host.stock = { ...host.stock, ramMb: 17 * 1024, reservedRamMb: 1024, ramRatio: 1.5 };
+  return site;
+}
+
+it('does not fill the only patched hypervisor beyond its physical memory', async () => {
+  const site = await openOvercommittingSite();
+
+  await site.play('reboot-hypervisor', { hypervisor: 'hv1', avoid: ['hv3', 'hv4'] });
+
+  expect(
+    site
+      .events('moved')
+      .map(({ to }) => to)
+      .toSorted(),
+  ).toEqual(['hv2', 'hv3', 'hv4']);
+});
+
+it('does not let Nova spread the last drain of a round over the empty hypervisors', async () => {
+  const site = await openHarmSite({ hosts: 4, serversPerHost: 3 });
+  for (const { id, host } of Object.values(site.world.state.servers))
+    if (host !== 'hv1') purgeServer(site.world, id);
+
+  await site.campaign();
+
+  expect(site.events('moved').map(({ to }) => to)).toEqual(['hv2', 'hv2', 'hv2']);
+});

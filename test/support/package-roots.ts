@@ -5,7 +5,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { DAY_MS } from '../../src/common/time/duration.ts';
 import type { CommandResult, Host } from '../../src/core/hosts/host.ts';
 import type { Distribution } from './package-contract.ts';
@@ -221,8 +221,8 @@ export class DnfRoot extends PackageRoot {
   publishIn(name: string, ...packages: readonly Built[]): void {
     const folder = this.path(`/srv/${name}`);
     this.put(
-      `/etc/yum.repos.d/${name}.repo`,
-      `[${name}]\nname=${name}\nbaseurl=file://${folder}\ngpgcheck=0\n`,
+      `/etc/yum.repos.d/${basename(name)}.repo`,
+      `[${basename(name)}]\nname=${name}\nbaseurl=file://${folder}\ngpgcheck=0\n`,
     );
     this.#publishAt(folder, packages);
   }

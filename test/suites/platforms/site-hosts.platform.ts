@@ -162,6 +162,35 @@ describe.skipIf(process.getuid?.() !== 0 || !DnfRoot.isInstalled).each([
       expect(whyNoUpdates(look.status, NEEDED)?.code).toBe('kernel-held');
     });
 
+    it('is patched although repositories that it has ruled out are ahead, and names a driver that is held back', async () => {
+      const microcode = (version: string) => ({ name: 'microcode_ctl', version });
+      const driver = (release: number) => ({
+        name: 'kmod-mlnx-ofa_kernel',
+        version: `25.10-${release}.rhel9u8`,
+      });
+      const installed = [rockyKernel(KERNEL.old), microcode('4:20250812-1.el9'), driver(1)];
+      const host = await openPackageHost(root(), 'rocky 9.8', installed);
+      const mirror = host.mirror as DnfRoot;
+      mirror.publishIn('repository/security', microcode('4:20251111-1.el9_7.security'));
+      mirror.publishIn('repository/vendor', driver(3));
+      const section = (name: string, setting: string) =>
+        `[${name}]\nbaseurl=file:///srv/repository/${name}\ngpgcheck=0\n${setting}\n`;
+      await host.asRoot(`echo priority=-2 >>/etc/yum.repos.d/base.repo
+        echo '${section('security', 'priority=-2\nincludepkgs=openssh*')}${section('vendor', 'priority=-1')}' >/etc/yum.repos.d/more.repo`);
+      const fix = host.requiring({ kernel: KERNEL.old });
+      expect(await lookAt(host.user, fix, true)).toMatchObject({ status: { kind: 'none' } });
+
+      mirror.shell('rm -r srv/repository/security srv/repository/vendor');
+      mirror.publish(driver(2));
+      await host.asRoot('rm /etc/yum.repos.d/more.repo; echo "exclude=kmod-*" >>/etc/yum.repos.d/base.repo');
+
+      const { status } = await lookAt(host.user, fix, true);
+      expect(whyNoUpdates(status, NEEDED)).toEqual({
+        code: 'kernel-held',
+        facts: { drivers: [driver(2).name] },
+      });
+    });
+
     it.each([
       ['the boot loader keeps its default', 'touch /kernel/keeps-default', /boot loader still starts/],
       ['a script of the kernel fails', 'touch /kernel/failing-hook', /missing its initramfs|dnf.*exit/],

@@ -72,7 +72,8 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
   /** Its boot loader starts this kernel, although a newer one is installed. */
   readonly 'kernel-pinned': { readonly kernel: string };
   /** A hold, a version lock or `exclude` keeps its new kernel back. */
-  readonly 'kernel-held': Record<string, never>;
+  /** With `drivers`, only these packages are held back, and not the kernel itself. */
+  readonly 'kernel-held': { readonly drivers?: readonly string[] | undefined };
   /** Its updates belong to a later minor release of its distribution, to which campaigns may not upgrade it. */
   readonly 'new-release': { readonly release: string };
   /** These servers cannot leave, and will be restarted in place because its deadline is near. */

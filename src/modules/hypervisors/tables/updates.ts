@@ -12,6 +12,8 @@ export type UpdateStatus =
       /** The roles that have a pending update, and those of them that are held back. */
       readonly roles?: readonly PackageRole[];
       readonly held?: readonly PackageRole[];
+      /** Set if drivers are all that is held back of the role `kernel`: the names of their packages. */
+      readonly heldDrivers?: readonly string[];
       /** A pending kernel that the option `kernels` does not allow. */
       readonly forbiddenKernel?: string;
       /** The roles that were updated after the last boot. */

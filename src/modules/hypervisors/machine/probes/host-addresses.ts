@@ -1,4 +1,5 @@
 /** The IP addresses and default routes of a host, and which of them a reboot has to bring back. */
+import ipaddr from 'ipaddr.js';
 import type { Difference } from './differences.ts';
 import { linesAfter } from './host-boot.ts';
 
@@ -62,18 +63,13 @@ function parseAddressLine(line: string) {
   const [, link = '', six, ip = '', prefix, details = ''] = match;
   // Another machine has this address, so the host cannot use it.
   if (details.includes(' dadfailed ')) return [];
+  if (!ipaddr.isValidCIDR(`${ip}/${prefix}`)) return [];
   return [{ link, ip, prefix: Number(prefix), isV6: six === '6', details }];
 }
 
-/** A key that is the same for all addresses of a subnet. */
 function networkOf(ip: string, prefix: number): string {
-  const toBits = (groups: readonly string[], radix: number, width: number) =>
-    groups.map((group) => Number.parseInt(group, radix).toString(2).padStart(width, '0')).join('');
-  if (!ip.includes(':')) return `4/${toBits(ip.split('.'), 10, 8).slice(0, prefix)}`;
-  const [head = '', tail = ''] = ip
-    .split('::')
-    .map((half) => toBits(half.split(':').filter(Boolean), 16, 16));
-  return `6/${(head.padEnd(128 - tail.length, '0') + tail).slice(0, prefix)}`;
+  const family = ip.includes(':') ? ipaddr.IPv6 : ipaddr.IPv4;
+  return `${family.networkAddressFromCIDR(`${ip}/${prefix}`).toString()}/${prefix}`;
 }
 
 /** A route from a router's advertisement is a lease, and keepalived's routes move with its addresses. */

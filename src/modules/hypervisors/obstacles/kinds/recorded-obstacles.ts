@@ -1,4 +1,5 @@
 /** The words and next steps for the obstacles that the view finds in the records of runs, replies and updates. */
+import { formatList } from '../../../../common/format.ts';
 import { quoteReason } from '../../../../common/text/no-reason.ts';
 import { beginSentence, joinClauses } from '../../../../common/text/sentence.ts';
 import { describeOpenBreaker, resetCommand } from '../../../../core/breakers/breakers.ts';
@@ -82,9 +83,12 @@ export const RECORDED_OBSTACLES = {
   },
   'kernel-held': {
     label: 'blocked',
-    describe: () => 'its package manager is holding a new kernel back',
-    advise: () =>
-      byOperator('Remove the hold, pin, exclude or version lock, or install the metapackage of the kernel.'),
+    describe: ({ drivers }) =>
+      `its package manager is holding ${drivers ? `an update of ${formatList(drivers, 3)}` : 'a new kernel'} back`,
+    advise: ({ drivers }) =>
+      byOperator(
+        `Remove the hold, pin, exclude or version lock${drivers ? '' : ', or install the metapackage of the kernel'}.`,
+      ),
   },
   'new-release': {
     label: 'blocked',

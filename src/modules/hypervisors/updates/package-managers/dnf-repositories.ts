@@ -20,8 +20,14 @@ const RELEASE_PACKAGE = /^(?:almalinux|oraclelinux|redhat|rocky)-release$/;
 
 const OBSOLETES = /^Obsoleting packages/im;
 
+type Versioned = Pick<PendingUpdate, 'name' | 'version'>;
+
 /** `flavour` is the package of the running kernel, such as `kernel-core` or `kernel-rt-core`. */
-export function parseRepositories(stdout: string, flavour: string): Repositories {
+export function parseRepositories(
+  stdout: string,
+  flavour: string,
+  installed: readonly Versioned[],
+): Repositories {
   if (parseLines(stdout).has('image'))
     return { kind: 'unknown', why: 'the host is updated by images, not by dnf' };
   // `unlocked` lists the updates as if there were no version locks, and `allowed` those that dnf would install.
@@ -51,7 +57,7 @@ export function parseRepositories(stdout: string, flavour: string): Repositories
     pending: [...installable, ...held.map((update) => ({ ...update, isHeld: true as const }))].map(
       (update) => (securityUpdateNames.has(update.name) ? { ...update, isSecurity: true } : update),
     ),
-    offered: groupVersions(offered.lines.flatMap((line) => parseOffer(line, flavour))),
+    offered: parseOffers(offered, flavour, [...installed, ...includingHeld]),
     sources: Object.fromEntries(sources.filter(({ length }) => length === 2)),
     newRelease: findNewRelease(installable, readSystem('os:', stdout)),
     refreshFailure: readable.exit === 0 ? undefined : (readable.lines[0] ?? 'no error output'),
@@ -95,11 +101,22 @@ function parseUpdates({ lines }: CapturedOutput, flavour: string): PendingUpdate
     }));
 }
 
-function parseOffer(line: string, flavour: string): (readonly [string, string])[] {
-  const [, name, version = ''] = /^(\S+) (\S+-\S+)$/.exec(line) ?? [];
-  // The metapackage `kernel` belongs to the standard flavour, which may not be the running one.
-  if (name === undefined || name === 'kernel') return [];
-  return [[name === flavour ? 'kernel' : name, version]];
+/**
+ * `repoquery` ignores the priorities of repositories. A version of an installed package is therefore on offer only up to
+ * the newest one that is `reachable`, which means installed, or listed as an update.
+ */
+function parseOffers({ lines }: CapturedOutput, flavour: string, reachable: readonly Versioned[]) {
+  const reachableByName = Map.groupBy(reachable, ({ name }) => name);
+  const offers = lines.flatMap((line) => {
+    const [, name, version = ''] = /^(\S+) (\S+-\S+)$/.exec(line) ?? [];
+    // The metapackage `kernel` belongs to the standard flavour, which may not be the running one.
+    if (name === undefined || name === 'kernel') return [];
+    const isOutranked = reachableByName
+      .get(name)
+      ?.every((one) => compareRpmVersions(version, one.version ?? '') > 0);
+    return isOutranked ? [] : [[name === flavour ? 'kernel' : name, version] as const];
+  });
+  return groupVersions(offers);
 }
 
 /** What `uname -r` prints for an image. Red Hat's variants add their name, unless the version has it already. */

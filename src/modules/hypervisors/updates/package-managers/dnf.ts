@@ -29,8 +29,11 @@ const STRICT = '--setopt=*.skip_if_unavailable=False';
  */
 const ASK = '$dnf --quiet --cacheonly $no_wait $strict';
 
-/** Also shows what version locks and `exclude` hide. dnf 4 says `all`, and dnf 5 says `*`. */
-const ASK_UNLOCKED = `${ASK} --disableplugin=versionlock '--setopt=disable_excludes=all,*'`;
+/**
+ * Also shows what version locks and `exclude` hide. `includepkgs` stays in force, because it chooses between
+ * repositories. Only dnf 5 cannot ignore its locks without ignoring that too, which `$no_locks` does if there are any.
+ */
+const ASK_UNLOCKED = `${ASK} --disableplugin=versionlock --setopt=excludepkgs= '--setopt=*.excludepkgs=' $no_locks`;
 
 /**
  * `$1` has the package names to ask about, `$wanted` is a regular expression for the installed packages to list, and
@@ -49,7 +52,10 @@ const ASK_UNLOCKED = `${ASK} --disableplugin=versionlock '--setopt=disable_exclu
  */
 const PROBE = `
 if [ -e /run/ostree-booted ]; then echo "image=yes"; fi
-if command -v dnf5 >/dev/null 2>&1; then no_wait=--setopt=skip_system_repo_lock=True; fi
+if command -v dnf5 >/dev/null 2>&1; then
+  no_wait=--setopt=skip_system_repo_lock=True
+  if cat /etc/dnf/versionlock.toml 2>/dev/null | grep -q '^ *name'; then no_locks='--setopt=disable_excludes=all,*'; fi
+fi
 dnf=dnf
 if { sudo -n -l dnf && sudo -n dnf --version; } >/dev/null 2>&1; then dnf='sudo -n dnf'; fi
 if [ -n "$refresh_exit" ] && [ "$refresh_exit" != 0 ]; then $dnf makecache --refresh >/dev/null 2>&1; fi
@@ -124,7 +130,7 @@ function parse(stdout: string): ManagerAnswer | undefined {
     ),
     installed: rows,
     unfinished: findUnfinished(rows),
-    repositories: parseRepositories(stdout, flavour),
+    repositories: parseRepositories(stdout, flavour, rows),
   };
 }
 

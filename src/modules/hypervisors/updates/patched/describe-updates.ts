@@ -26,13 +26,14 @@ export function describeUpdates(status: UpdateStatus): string {
   const { roles = [], held: heldBack = [], inactive: awaitingBoot = [] } = status;
   const { security = 0, unfinished = [], fixes = [], byProbe } = status;
   const installable = roles.filter((role) => !heldBack.includes(role));
+  const heldNames = heldBack.flatMap((role) => (role === 'kernel' && status.heldDrivers) || ROLE_NAMES[role]);
   const clauses = [
     fixes.length > 0 && `it is not patched against ${formatList(fixes)}`,
     unfinished.length > 0 && `the installation of ${formatList(unfinished, 3)} has not finished`,
     status.snapshot !== undefined && `it is not on snapshot ${status.snapshot} yet`,
     installable.length > 0 && `an update of ${formatPackageRoles(installable)} is pending`,
     status.forbiddenKernel !== undefined && `The option kernels does not allow ${status.forbiddenKernel}`,
-    heldBack.length > 0 && `an update of ${formatPackageRoles(heldBack)} is held back`,
+    heldBack.length > 0 && `an update of ${formatList(heldNames)} is held back`,
     awaitingBoot.length > 0 &&
       `the host has not booted since the update of ${formatPackageRoles(awaitingBoot)}`,
     status.pinnedKernel !== undefined &&

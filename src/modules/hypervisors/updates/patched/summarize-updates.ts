@@ -1,6 +1,7 @@
 /** Sums up the pending updates of a host in the few facts that lists and reports need. */
 
 import { type UpdateRules } from '../../options/need-options.ts';
+import { KERNEL } from '../../options/required-fixes.ts';
 import type { UpdateStatus } from '../../tables/updates.ts';
 import type { JudgedHost } from '../package-managers/host-packages.ts';
 import { refreshFailed } from '../required-fixes/missing-fix.ts';
@@ -43,9 +44,11 @@ function listWhatIsPending(
   rules: UpdateRules,
 ) {
   const pending = repositories.kind === 'known' ? repositories.pending : [];
+  const heldOfKernel = outdated.held.filter(({ role }) => role === 'kernel').map(({ name }) => name);
   return {
     roles: unlessEmpty(listRoles([...outdated.pending, ...outdated.held])),
     held: unlessEmpty(listRoles(outdated.held)),
+    heldDrivers: heldOfKernel.includes(KERNEL) ? undefined : unlessEmpty(heldOfKernel),
     inactive: unlessEmpty(listRolesAwaitingBoot(outdated)),
     unfinished: unlessEmpty(unfinished),
     fixes: unlessEmpty(openFixes),

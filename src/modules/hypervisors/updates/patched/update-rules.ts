@@ -76,7 +76,8 @@ export function whyNoUpdates(status: UpdateStatus, rules: UpdateRules): Reason |
   }
   const { newRelease: release, held: heldBackRoles = [], unlisted: whyNotListed, refreshFailure } = status;
   if (release !== undefined && !mayUpgradeRelease(rules)) return { code: 'new-release', facts: { release } };
-  if (heldBackRoles.includes('kernel')) return { code: 'kernel-held', facts: {} };
+  if (heldBackRoles.includes('kernel'))
+    return { code: 'kernel-held', facts: { drivers: status.heldDrivers } };
   const finding = whyNotListed ?? (refreshFailure && refreshFailed(refreshFailure));
   return finding ? { code: 'updates-unknown', facts: { finding } } : undefined;
 }

@@ -19,12 +19,13 @@ export interface Published {
 }
 
 export interface Built extends Published {
-  /** Only for apt. */
   readonly depends?: string;
   /** Only for apt: further lines of its entry in the archive's index. */
   readonly indexed?: string;
   /** The shell command that runs at the end of its installation. */
   readonly postinst?: string;
+  /** Only for apt: the shell command that runs after its removal. */
+  readonly postrm?: string;
 }
 
 export interface Archive {
@@ -127,12 +128,15 @@ export class AptRoot extends PackageRoot {
 
   /** For the kernel, `source` is its release. */
   publish(...packages: readonly Built[]): void {
-    for (const { name, version, source = name, depends = '', postinst } of packages) {
+    for (const { name, version, source = name, depends = '', postinst, postrm } of packages) {
       if (name !== 'kernel')
-        this.#pack(name, version, `Source: ${source}\n${depends && `Depends: ${depends}\n`}`, postinst);
+        this.#pack(name, version, `Source: ${source}\n${depends && `Depends: ${depends}\n`}`, {
+          postinst,
+          postrm,
+        });
       else {
         this.#kernels.set(source, version);
-        this.#pack(`linux-image-${source}`, version, 'Recommends: firmware-linux-free\n', postinst);
+        this.#pack(`linux-image-${source}`, version, 'Recommends: firmware-linux-free\n', { postinst });
         this.#pack('linux-image-amd64', version, `Depends: linux-image-${source} (= ${version})\n`);
       }
     }
@@ -163,11 +167,17 @@ export class AptRoot extends PackageRoot {
       printf '${release}Suite: ${suite}\\nDate: ${date}\\nSHA256:\\n %s %s %s\\n' $(sha256sum <$index | cut -c-64) $(stat -c %s $index) $index >Release`);
   }
 
-  #pack(name: string, version: string, fields: string, postinst?: string): void {
+  #pack(
+    name: string,
+    version: string,
+    fields: string,
+    scripts: Pick<Built, 'postinst' | 'postrm'> = {},
+  ): void {
     const folder = `/srv/build/${name}-${readdirSync(this.repository).length}`;
     const control = `Package: ${name}\nVersion: ${version}\nArchitecture: all\nMaintainer: nobody\n${fields}Description: empty\n`;
     this.put(`${folder}/DEBIAN/control`, control);
-    if (postinst !== undefined) this.put(`${folder}/DEBIAN/postinst`, `#!/bin/sh\n${postinst}\n`, 0o755);
+    for (const [file, script] of Object.entries(scripts))
+      if (script !== undefined) this.put(`${folder}/DEBIAN/${file}`, `#!/bin/sh\n${script}\n`, 0o755);
     this.shell(`dpkg-deb -Znone --build .${folder} ${this.repository}`);
   }
 
@@ -228,17 +238,19 @@ export class DnfRoot extends PackageRoot {
   }
 
   #publishAt(repository: string, packages: readonly Built[]): void {
-    for (const { name, version, source = name, postinst } of packages) {
+    for (const { name, version, source = name, depends, postinst } of packages) {
       const [, epoch, upstream, release] = /^(?:(\d+):)?(.+)-(.+)$/.exec(version) ?? [];
       const isKernel = name === 'kernel';
       const binary = isKernel ? 'kernel-core' : name;
       const spec = [
         `Name: ${isKernel ? name : source}\nVersion: ${upstream}\nRelease: ${release}\nSummary: empty\nLicense: MIT`,
         epoch === undefined ? '' : `Epoch: ${epoch}`,
-        '%description\nempty',
-        source === binary ? '' : `%package -n ${binary}\nSummary: empty`,
+        source === binary ? '' : `%description\nempty\n%package -n ${binary}\nSummary: empty`,
+        depends === undefined ? '' : `Requires: ${depends}`,
         /^kernel.*-core$/.test(binary) ? 'Provides: installonlypkg(kernel)' : '',
-        source === binary ? '%files' : `%description -n ${binary}\nempty\n%files -n ${binary}`,
+        source === binary
+          ? '%description\nempty\n%files'
+          : `%description -n ${binary}\nempty\n%files -n ${binary}`,
         postinst === undefined ? '' : `%posttrans -n ${binary} -p <lua>\nassert(os.execute('${postinst}'))`,
       ];
       this.put('/srv/build/package.spec', `${spec.join('\n')}\n`);

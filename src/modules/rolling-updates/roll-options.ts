@@ -13,7 +13,7 @@ import {
 
 const NonEmpty = z.string().min(1);
 
-const { kernels, bootFiles, bootFreeMb, updateProbe, updateWithinMinutes } = needSettings;
+const { kernels, bootFiles, bootFreeMb, removeOldKernels, updateProbe, updateWithinMinutes } = needSettings;
 const { nextKernel, reboot, outsideWindow } = rebootSettings;
 
 export const RollOptions = z
@@ -34,6 +34,7 @@ export const RollOptions = z
     install: needSettings.install.describe(
       'Install updates with apt or dnf. `all` installs every pending update, and `needed` only those of the kernel, its drivers, QEMU, libvirt and the microcode',
     ),
+    removeOldKernels,
     update: NonEmpty.optional().describe(
       'Shell command that installs the package updates on a machine. Omit it if your machines install updates automatically',
     ),

@@ -58,6 +58,7 @@ const OPTION_KINDS = {
   resetIfHung: 'permission',
   outsideWindow: 'permission',
   install: 'permission',
+  removeOldKernels: 'permission',
   update: 'permission',
   updateProbe: 'permission',
   before: 'permission',

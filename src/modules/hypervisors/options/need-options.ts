@@ -46,6 +46,12 @@ export const needSettings = {
     .describe(
       'Install updates with apt or dnf on each hypervisor after its migrations. `needed` installs the kernel, its drivers, QEMU, libvirt, the microcode and the packages of `fixes`, and `all` installs every pending update. With either value, a pending update of those packages is a reason for a reboot',
     ),
+  removeOldKernels: z
+    .boolean()
+    .default(false)
+    .describe(
+      'With the option install, remove the kernels that apt calls unneeded, so that /boot does not fill up. The running kernel, the one before it and pinned ones stay',
+    ),
   update: z
     .string()
     .min(1)

@@ -21,6 +21,7 @@ export const SHARED_LAYOUT = {
       'kernels',
       'bootFiles',
       'bootFreeMb',
+      'removeOldKernels',
       'update',
       'updateProbe',
       'updateWithinMinutes',

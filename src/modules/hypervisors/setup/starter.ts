@@ -64,6 +64,7 @@ jobs:
     options:
       # rehearse --recommend suggests more settings.
       install: needed   # kernel, QEMU, libvirt and microcode; "all" installs every update
+      removeOldKernels: true   # or apt fills /boot; the running and the previous kernel stay
       limit: 1000   # as many as fit into the window
       rings: [{ hypervisors: 2 }, all]   # a new kernel goes to two hypervisors first
       ringDays: 0.9   # the others follow in the next night

@@ -9,6 +9,7 @@ import { runRemotely } from '../../../core/steps/remote-command.ts';
 import { whyKernelIsStopped } from '../../hypervisors/harm/breakers/steps/stopped-kernels.ts';
 import { controllerSettings } from '../../hypervisors/reboot/steps/controllers/check-controllers.ts';
 import { rebootController } from '../../hypervisors/reboot/steps/controllers/reboot-controller.ts';
+import { removeOldKernels } from '../../hypervisors/updates/install/steps/remove-old-kernels.ts';
 import { listInvocations, type UnitInvocations } from '../offers.ts';
 import { restartRequest } from '../restart-units.ts';
 import type { RollSettings } from '../roll-options.ts';
@@ -148,6 +149,7 @@ async function takeTurn(ctx: Ctx, action: MachineAction, turnNumber: number): Pr
   if (act === 'offer') await offerTo(ctx, name, { key, whyNot });
   if (act === 'update') {
     const { updateWithinMinutes: withinMinutes, pollSeconds } = ctx.options;
+    await removeOldKernels(ctx, name, ` in turn ${turnNumber}`);
     const command = { label: `Update ${name}`, host: name, ...(await updateCommand(ctx, name, key)) };
     await runRemotely(ctx, key, { ...command, whyNot, withinMinutes, pollMs: pollSeconds * 1000 });
   }

@@ -79,16 +79,19 @@ function aptGet(session: ShellSession): number {
   const { packages } = machine;
   const fail = (text: string): number => failWith(session, `E: ${text}`, 100);
   if (args[0] === '--version') return writeOut(streams, 'apt 2.6.1 (amd64)\n');
-  if (args[0] === '--simulate') return writeOut(streams, unlines(simulateUpgrade(packages.pending())));
+  if (args[0] === '--simulate') return writeOut(streams, unlines(simulate(packages, args.slice(1))));
   if (user.id !== 0)
     return fail('Could not open lock file /var/lib/dpkg/lock-frontend - open (13: Permission denied)');
   const unreachable = `Failed to fetch ${MIRROR}  Could not connect to mirror.example.org:80`;
   if (args[0] === 'update')
     return packages.refresh() || !args.includes('--error-on=any') ? 0 : fail(unreachable);
+  if (args[0] === 'purge') {
+    packages.removeKernels(args);
+    return 0;
+  }
   if (args[0] !== 'install') return rejectArguments(streams, 'apt-get', args);
 
-  const wanted = args.filter((arg) => /^[a-z][^=:]*=/.test(arg));
-  const updates = packages.pending().filter(({ name, to }) => wanted.includes(`${name}=${to}`));
+  const updates = listNamedUpdates(packages, args);
   if (updates.some(({ isHeld }) => isHeld))
     return fail('Held packages were changed and -y was used without --allow-change-held-packages.');
   if (packages.state.fault === 'mirror down') return fail(unreachable);
@@ -96,6 +99,20 @@ function aptGet(session: ShellSession): number {
     return writeOut(streams, 'Download complete and in download only mode\n');
   if (!packages.install(updates)) return fail('Sub-process /usr/bin/dpkg returned an error code (1)');
   return writeOut(streams, unlines(updates.map(({ name, to }) => `Setting up ${name} (${to}) ...`)));
+}
+
+function listNamedUpdates(packages: HostPackageState, args: readonly string[]): SimulatedUpdate[] {
+  return packages.pending().filter(({ name, to }) => args.includes(`${name}=${to}`));
+}
+
+function simulate(packages: HostPackageState, [verb, ...args]: readonly string[]): string[] {
+  if (verb === 'upgrade') return simulateUpgrade(packages.pending());
+  if (verb === 'install') return simulateUpgrade(listNamedUpdates(packages, args));
+  const removed =
+    verb === 'autoremove'
+      ? packages.unneeded()
+      : packages.installed().filter(({ name }) => args.includes(name));
+  return removed.map(({ name, version }) => `${verb === 'purge' ? 'Purg' : 'Remv'} ${name} [${version}]`);
 }
 
 function simulateUpgrade(pending: readonly SimulatedUpdate[]): string[] {

@@ -136,6 +136,19 @@ export class HostPackageState {
     return { name: `linux-image-${release}`, version, source: 'linux-signed-amd64', at: 1000 };
   }
 
+  /** apt keeps the running kernel and the latest one, or the two latest if those are the same. */
+  unneeded(): SimulatedPackage[] {
+    const { kernels, boot } = this.#hypervisor;
+    const others = kernels.filter((release) => release !== boot.kernel);
+    return others.slice(0, -1).map((release) => this.#kernel(release));
+  }
+
+  removeKernels(names: readonly string[]): void {
+    const { kernels } = this.#hypervisor;
+    this.#hypervisor.kernels = kernels.filter((release) => !names.includes(this.#kernel(release).name));
+    this.#world.changed();
+  }
+
   /** What the host knows of its mirror. */
   get #listed(): Readonly<Record<string, string>> {
     return this.#withQemuData(this.state.lists?.offers ?? this.state.mirror ?? {});

@@ -203,6 +203,22 @@ describe('a required fix', () => {
     expect((await site.status()).unpatched).toHaveLength(1);
   });
 
+  it.each([
+    { removeOldKernels: false, kept: ['6.1.0-18-amd64', '6.1.0-28-amd64', OLD_KERNEL, FIXED_KERNEL] },
+    { removeOldKernels: true, kept: ['6.1.0-28-amd64', OLD_KERNEL, FIXED_KERNEL] },
+  ])(
+    'keeps $kept.length kernels if removeOldKernels is $removeOldKernels',
+    async ({ removeOldKernels, kept }) => {
+      await using site = await openFixSite(ONE, { ...INSTALL, removeOldKernels }, KERNEL_FIX);
+      site.hosts[0]!.kernels = ['6.1.0-18-amd64', '6.1.0-28-amd64', OLD_KERNEL];
+      site.change(OFFERED);
+
+      await site.campaign();
+
+      expect(site.hosts[0]).toMatchObject({ boots: 1, kernels: kept });
+    },
+  );
+
   it.each(['installation fails', 'initramfs cut off'] as const)(
     'keeps a host disabled, and does not reboot it, after the fault "%s"',
     async (fault) => {

@@ -9,15 +9,19 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { type Clients, type Context, defineJob } from '../../../../src/context.ts';
+import type { Json } from '../../../../src/core/engine/job.ts';
+import type { Host } from '../../../../src/core/hosts/host.ts';
 import { sshHosts } from '../../../../src/core/hosts/ssh/ssh.ts';
 import { needSettings } from '../../../../src/modules/hypervisors/options/need-options.ts';
 import {
   type RequiredFix,
   RequiredFixesSchema,
 } from '../../../../src/modules/hypervisors/options/required-fixes.ts';
+import type { RebootNeed } from '../../../../src/modules/hypervisors/tables/reboot-need.ts';
 import { downloadUpdates } from '../../../../src/modules/hypervisors/updates/install/steps/install-updates.ts';
 import type { HostUpdateSettings } from '../../../../src/modules/hypervisors/updates/install/steps/run-site-update.ts';
 import { updateHost } from '../../../../src/modules/hypervisors/updates/install/steps/update-host.ts';
+import type { PackageQuestion } from '../../../../src/modules/hypervisors/updates/package-managers/package-probe.ts';
 import { whyNextBootIsUnsafe } from '../../../../src/modules/hypervisors/updates/reboot-need/steps/check-next-boot.ts';
 import { findNeed } from '../../../../src/modules/hypervisors/updates/reboot-need/steps/find-need.ts';
 import { verifyFixes } from '../../../../src/modules/hypervisors/updates/required-fixes/steps/verify-fixes.ts';
@@ -88,6 +92,7 @@ export async function openPackageHost(root: string, system: string, installed: r
   await asRoot('boot');
 
   const user = asUser.host(NAME);
+  const runJob = await openJobRunner(user);
   return {
     user,
     mirror,
@@ -95,38 +100,59 @@ export async function openPackageHost(root: string, system: string, installed: r
     requiring: (packages: RequiredFix['fixedIn'][string], on = system): RequiredFix =>
       RequiredFixesSchema.parse({ fix: { by: '2099-01-01', fixedIn: { [on]: packages } } }).fix!,
     /** Returns `rebooted`, `no need`, or what stopped the procedure. `boot` is the script that stands in for the reboot. */
-    async patch(fix: RequiredFix, options: { readonly install?: string }, boot = 'boot'): Promise<string> {
-      let result = '';
-      const job = defineJob({
-        summary: 'Patch one host',
-        options: z.object({ ...needSettings, pollMs: z.number().default(200) }),
-        async run(ctx) {
-          result = await patchHost(ctx, () => asRoot(boot));
-        },
-      });
-      const testBed = await openTestBed();
-      onTestFinished(() => testBed.close());
-      const clients: Partial<Clients> = { host: () => user, fixes: { fix } };
-      const { engine } = await testBed.engine({ job }, { clients: clients as Clients });
-      const run = {
-        job: 'job',
-        id: 'job~20261124T223000Z',
-        options: { nextKernel: 'cat /kernel/default', ...options },
-      };
-      await engine.create({ ...run, trigger: { kind: 'cli', by: 'test' }, acting: true });
-      await engine.workRunTree(run.id);
-      return (await engine.runs.get(run.id))?.error ?? result;
-    },
+    patch: (fix: RequiredFix | undefined, options: Options, boot = 'boot'): Promise<string> =>
+      runJob(fix, options, (ctx) => patchHost(ctx, () => asRoot(boot))),
+    /** Returns what a dry run expects `patch` to return. */
+    predict: (fix: RequiredFix | undefined, options: Options): Promise<string> =>
+      runJob(fix, options, async (ctx) => describeNeed(await survey(ctx, true))),
   };
+}
+
+type Options = Readonly<Record<string, Json>>;
+type Work = (ctx: Context<HostUpdateSettings>) => Promise<string>;
+
+/** The runs of one test share their tables. The returned function gives the result of the work, or its error. */
+async function openJobRunner(host: Host) {
+  const testBed = await openTestBed();
+  onTestFinished(() => testBed.close());
+  const fixes: Record<string, RequiredFix> = {};
+  const current = { count: 0, result: '', work: (async () => '') as Work };
+  const job = defineJob({
+    summary: 'Patch one host',
+    options: z.object({ ...needSettings, pollMs: z.number().default(200) }),
+    async run(ctx) {
+      current.result = await current.work(ctx);
+    },
+  });
+  const clients: Partial<Clients> = { host: () => host, fixes };
+  const { engine } = await testBed.engine({ job }, { clients: clients as Clients });
+  return async (fix: RequiredFix | undefined, options: Options, work: Work): Promise<string> => {
+    if (fix === undefined) delete fixes.fix;
+    else fixes.fix = fix;
+    Object.assign(current, { count: current.count + 1, work });
+    const id = `job~20261124T223000Z~${current.count}`;
+    const run = { job: 'job', id, options: { nextKernel: 'cat /kernel/default', ...options } };
+    await engine.create({ ...run, trigger: { kind: 'cli', by: 'test' }, acting: true });
+    await engine.workRunTree(id);
+    return (await engine.runs.get(id))?.error ?? current.result;
+  };
+}
+
+function survey(ctx: Context<HostUpdateSettings>, refresh: PackageQuestion['refresh']): Promise<RebootNeed> {
+  return ctx.step('survey', { effect: 'read' }, (scope) =>
+    findNeed(ctx, NAME, scope, { settings: ctx.options, refresh }),
+  );
+}
+
+function describeNeed({ need, why }: RebootNeed): string {
+  return { yes: 'rebooted', no: 'no need', unclear: `before the drain: ${why}` }[need];
 }
 
 /** The steps of a reboot that concern packages, in their order, without those that need a cloud. */
 async function patchHost(ctx: Context<HostUpdateSettings>, boot: () => Promise<string>): Promise<string> {
   const read = { effect: 'read' } as const;
-  const need = await ctx.step('survey', read, (scope) =>
-    findNeed(ctx, NAME, scope, { settings: ctx.options, refresh: true }),
-  );
-  if (need.need !== 'yes') return need.need === 'no' ? 'no need' : `before the drain: ${need.why}`;
+  const need = await survey(ctx, true);
+  if (need.need !== 'yes') return describeNeed(need);
   const obstacle = await downloadUpdates(ctx, NAME, need.next);
   if (obstacle !== undefined) return `before the drain: ${obstacle.facts.finding}`;
   const updated = await updateHost(ctx, { ...need, name: NAME });
@@ -153,6 +179,7 @@ export function ubuntuKernel(abi: number, signingSuffix = ''): Built[] {
       version: `${version}${signingSuffix}`,
       source: 'linux-signed',
       postinst: `/usr/local/bin/add-kernel ${release}`,
+      postrm: `/usr/local/bin/remove-kernel ${release}`,
     },
     { name: 'linux-generic', version, source: 'linux-meta', depends: name },
   ];

@@ -3,7 +3,7 @@
 import { linesAfter, parseLines } from '../../machine/probes/host-boot.ts';
 import { KERNEL_METAPACKAGE, parseKernelRelease, readOffers } from './apt-offers.ts';
 import type { InstalledPackage, PendingUpdate, Repositories } from './host-packages.ts';
-import type { ManagerAnswer, PackageManager } from './package-manager.ts';
+import type { ManagerAnswer, PackageManager, Transaction } from './package-manager.ts';
 import {
   addSourcesToWanted,
   captureInShell,
@@ -58,14 +58,16 @@ const SETTINGS = [
   'Dpkg::Options::=--force-confdef',
   'Dpkg::Options::=--force-confold',
 ];
+const OPTIONS = SETTINGS.flatMap((setting) => ['-o', setting]);
 const INSTALL = [
   'install',
   '--yes',
   '--quiet',
   '--only-upgrade',
   '--no-remove',
+  '--no-auto-remove',
   '--no-install-recommends',
-  ...SETTINGS.flatMap((setting) => ['-o', setting]),
+  ...OPTIONS,
 ];
 
 export const apt: PackageManager = {
@@ -88,6 +90,12 @@ export const apt: PackageManager = {
   refresh: ['update', '--quiet', '--error-on=any'],
   download: (updates) => [...INSTALL, '--download-only', ...nameWithVersions(updates)],
   install: (updates) => [...INSTALL, ...nameWithVersions(updates)],
+  removal: {
+    ofUnneeded: ['autoremove'],
+    // A site may have told apt to remove all unneeded packages along with any other.
+    of: (names) => ['purge', '--yes', '--quiet', '--no-auto-remove', ...OPTIONS, ...names],
+  },
+  simulation: { needsRoot: false, adapt: (args) => ['--simulate', ...args], parse: parseTransaction },
   program: 'apt-get',
   // needrestart would otherwise restart services by itself.
   environment: ['DEBIAN_FRONTEND=noninteractive', 'NEEDRESTART_SUSPEND=1'],
@@ -97,6 +105,18 @@ export const apt: PackageManager = {
 /** New packages are left to apt, which then marks them as automatically installed. */
 function nameWithVersions(updates: readonly PendingUpdate[]): string[] {
   return updates.filter(({ isNew }) => !isNew).map(({ name, version }) => `${name}=${version}`);
+}
+
+/** The line after `The following packages have unmet dependencies:` says more than the error itself. */
+function parseTransaction(exit: number, lines: readonly string[]): Transaction {
+  if (exit === 0)
+    return {
+      kind: 'resolved',
+      packages: lines.flatMap((line) => /^(?:Inst|Remv|Purg) ([^\s:]+)/.exec(line)?.[1] ?? []),
+    };
+  const error =
+    lines.find((line) => /^ \S+ : \w+: /.test(line)) ?? lines.find((line) => line.startsWith('E: '));
+  return error === undefined ? { kind: 'unknown' } : { kind: 'unresolvable', why: error.trim() };
 }
 
 function branch(version: string): string | undefined {

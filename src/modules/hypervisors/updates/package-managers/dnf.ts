@@ -3,7 +3,7 @@
 import { parseLines } from '../../machine/probes/host-boot.ts';
 import { HAS_UPDATES, parseRepositories, toKernelRelease } from './dnf-repositories.ts';
 import type { InstalledPackage, PendingUpdate } from './host-packages.ts';
-import type { ManagerAnswer, PackageManager } from './package-manager.ts';
+import type { ManagerAnswer, PackageManager, Transaction } from './package-manager.ts';
 import { addSourcesToWanted, captureInShell, readCaptured } from './probe-output.ts';
 import { compareRpmVersions } from './versions.ts';
 
@@ -93,6 +93,11 @@ export const dnf: PackageManager = {
   refresh: ['makecache', '--refresh', STRICT],
   download: (updates) => ['upgrade', '--assumeyes', '--downloadonly', ...nameWithVersions(updates)],
   install: (updates) => ['upgrade', '--assumeyes', ...nameWithVersions(updates)],
+  simulation: {
+    needsRoot: true,
+    adapt: (args) => ['--cacheonly', ...args.map((arg) => (arg === '--assumeyes' ? '--assumeno' : arg))],
+    parse: parseTransaction,
+  },
   program: 'dnf',
   environment: [],
   repair: 'dnf remove --duplicates',
@@ -100,6 +105,19 @@ export const dnf: PackageManager = {
 
 function nameWithVersions(updates: readonly PendingUpdate[]): string[] {
   return updates.map(({ name, version, arch }) => `${name}-${version}.${arch}`);
+}
+
+/**
+ * The exit code says nothing: dnf fails when it is answered with no, and succeeds if the site lets it skip broken
+ * packages. Its table has a line for each package, such as ` kernel-core  x86_64  5.14.0-687.24.1.el9_8  baseos  17 M`.
+ */
+function parseTransaction(_exit: number, lines: readonly string[]): Transaction {
+  const problem =
+    lines.find((line) => /^ +- nothing provides /.test(line)) ??
+    lines.find((line) => /^ *Problem( \d+)?: |^No match for argument/.test(line));
+  if (problem !== undefined) return { kind: 'unresolvable', why: problem.replace(/^[ -]+/, '') };
+  if (!lines.some((line) => line.startsWith('Transaction Summary'))) return { kind: 'unknown' };
+  return { kind: 'resolved', packages: lines.flatMap((line) => /^ (\S+)/.exec(line)?.[1] ?? []) };
 }
 
 /** Returns the minor release in a version, such as `el9_8`, or `el8.10` in a module. Each gets its fixes separately. */

@@ -10,6 +10,13 @@ export type ManagerAnswer = Pick<
   'runningKernel' | 'kernels' | 'installed' | 'unfinished' | 'repositories'
 >;
 
+/** What a command would do. `packages` are all that it would install, update or remove. */
+export type Transaction =
+  | { readonly kind: 'resolved'; readonly packages: readonly string[] }
+  | { readonly kind: 'unresolvable'; readonly why: string }
+  /** The package manager did not get as far as the dependencies, for example because sudo refused. */
+  | { readonly kind: 'unknown' };
+
 export interface PackageManager {
   /** Shell condition that recognises a host with this package manager. */
   readonly isThere: string;
@@ -36,6 +43,18 @@ export interface PackageManager {
   download(updates: readonly PendingUpdate[]): readonly string[];
   /** Installs exactly these versions with their dependencies, and asks no questions. */
   install(updates: readonly PendingUpdate[]): readonly string[];
+  /** Absent if it removes old kernels by itself. */
+  readonly removal?: {
+    /** Only to be simulated: removes all packages that nothing needs any more. */
+    readonly ofUnneeded: readonly string[];
+    of(names: readonly string[]): readonly string[];
+  };
+  /** How such a command is turned into one that only says what it would do, and how its output is read. */
+  readonly simulation: {
+    readonly needsRoot: boolean;
+    readonly adapt: (args: readonly string[]) => readonly string[];
+    readonly parse: (exit: number, lines: readonly string[]) => Transaction;
+  };
   /** The program of those commands, and the variables that sudo must let through. */
   readonly program: string;
   readonly environment: readonly string[];

@@ -19,8 +19,11 @@ export function isPackageManager(name: string | undefined): name is PackageManag
 export function packageCommandAsRoot(
   { program, environment }: PackageManager,
   args: readonly string[],
+  { inEnglish = false } = {},
 ): string[] {
   const command = [...environment, program, '"$@"'].join(' ');
-  const script = `if [ "$(id -u)" = 0 ]; then ${command}; else sudo -n ${command}; fi`;
+  // sudo keeps the locale of its caller, which needs no `SETENV`.
+  const locale = inEnglish ? 'LC_ALL=C ' : '';
+  const script = `if [ "$(id -u)" = 0 ]; then ${locale}${command}; else ${locale}sudo -n ${command}; fi`;
   return ['sh', '-c', script, program, ...args];
 }

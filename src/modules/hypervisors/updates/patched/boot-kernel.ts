@@ -12,7 +12,11 @@ export function nextKernelVersion(host: JudgedHost): string | undefined {
 }
 
 /** The boot loader starts the newest kernel, unless somebody has chosen another. */
-export function isKernelPinned({ manager, kernels, nextKernel }: JudgedHost): boolean {
+export function isKernelPinned({
+  manager,
+  kernels,
+  nextKernel,
+}: Pick<JudgedHost, 'manager' | 'kernels' | 'nextKernel'>): boolean {
   const next = kernels.find(({ release }) => release === nextKernel);
   return (
     next === undefined ||

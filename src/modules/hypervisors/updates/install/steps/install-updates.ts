@@ -15,6 +15,8 @@ import { PACKAGE_MANAGERS, packageCommandAsRoot } from '../../package-managers/p
 import { firstError } from '../../package-managers/parse-packages.ts';
 import { PACKAGE_PROBE_MS } from '../../package-managers/steps/ask-packages.ts';
 import { checkPackages } from '../../patched/steps/check-packages.ts';
+import { whyNoRoomForKernel } from '../old-kernels.ts';
+import { removeOldKernels } from './remove-old-kernels.ts';
 
 export type InstallSettings = NeedSettings & PackageSettings;
 
@@ -27,8 +29,8 @@ export type PlannedInstall = {
 export const POLL_MS = 5000;
 
 /**
- * Finds a dead mirror or a full disk before they cost a drain. There is nothing to download if the site installs with
- * its own command, or makes the packages available only after the drain.
+ * Removes old kernels and downloads the updates, so that a dead mirror or a full disk costs no drain. There is nothing
+ * to download if the site installs with its own command, or makes the packages available only after the drain.
  */
 export async function downloadUpdates(
   ctx: Context<InstallSettings>,
@@ -36,6 +38,9 @@ export async function downloadUpdates(
   nextKernel: string,
 ): Promise<Reason<ObstacleCode> | undefined> {
   const { install, update, before: beforeCommands = [], updateWithinMinutes = 60 } = ctx.options;
+  const removal = await tryStep(() => removeOldKernels(ctx, name));
+  if (!removal.ok)
+    return asReason('not-ready', joinClauses('its old kernels could not be removed', removal.error.message));
   const isUpdatedBySite = update !== undefined || beforeCommands.length > 0;
   if (install === undefined || isUpdatedBySite) return undefined;
   const timeoutMs = updateWithinMinutes * MINUTE_MS;
@@ -68,7 +73,7 @@ async function tryDownload(
   if (host.repositories.kind === 'unknown') return host.repositories.why;
   if (plan.selected.length === 0) return null;
   const hasKernel = plan.selected.some(({ kernel }) => kernel !== undefined);
-  const whyNoSpace = hasKernel ? whyNoRoomForKernel(host, ctx.options.bootFreeMb ?? 0) : undefined;
+  const whyNoSpace = hasKernel ? whyNoRoomForKernel(host, ctx.options) : undefined;
   if (whyNoSpace !== undefined) return whyNoSpace;
 
   const manager = PACKAGE_MANAGERS[host.manager];
@@ -77,11 +82,6 @@ async function tryDownload(
   if (exit === 0) return null;
   const output = `${stdout}\n${stderr}`.split('\n');
   return `${manager.program} failed with "${firstError(output)}"`;
-}
-
-function whyNoRoomForKernel({ bootSpace }: JudgedHost, reserveMb: number): string | undefined {
-  if (bootSpace === undefined || bootSpace.freeMb >= bootSpace.kernelMb + reserveMb) return undefined;
-  return `/boot has ${bootSpace.freeMb} MiB free, but a new kernel needs about ${bootSpace.kernelMb + reserveMb} MiB; remove an old kernel`;
 }
 
 /** The command that installs these updates. It continues on the host if the daemon dies. */

@@ -12,6 +12,8 @@ import {
   SITE_UPDATE_SIGN,
 } from '../../../tables/reboot-need.ts';
 import { KERNEL_UPDATES, UPDATED_HOSTS } from '../../../tables/updates.ts';
+import { whyNoRoomForKernel } from '../../install/old-kernels.ts';
+import { findRemovableKernels, removesOldKernels } from '../../install/steps/remove-old-kernels.ts';
 import { updatedKernel } from '../../patched/boot-kernel.ts';
 import { describeUpdates, hasOldLists } from '../../patched/describe-updates.ts';
 import { type CheckedPackages, checkPackages } from '../../patched/steps/check-packages.ts';
@@ -57,7 +59,8 @@ export async function addUpdates(
     const why = hasOldLists(updates) ? joinClauses(need.why, describeUpdates(updates)) : need.why;
     return { ...need, updates, why };
   }
-  const whyNotReady = whyNotWorthADrain(ctx, checked, settings);
+  const whyNotReady =
+    whyNotWorthADrain(ctx, checked, settings) ?? (await whyUpdateWouldFail(ctx, scope, reported, checked));
   if (whyNotReady !== undefined) return notReadyForReboot(whyNotReady);
 
   const reportedWhy = need.need === 'yes' ? need.why : undefined;
@@ -83,6 +86,23 @@ async function predictKernel(
   if (willRunCommand || need.signs?.includes(SITE_UPDATE_SIGN))
     return (await table(KERNEL_UPDATES).get(need.next)) ?? need.next;
   return hasUpdates ? (plan.kernel ?? need.next) : undefined;
+}
+
+/** Finds what would make Nightshift's own installation fail, as far as that can be known before the drain. */
+async function whyUpdateWouldFail(
+  ctx: Clients,
+  { signal }: CheckScope,
+  { name, settings }: ReportedNeed,
+  checked: CheckedPackages,
+): Promise<string | undefined> {
+  if (checked.kind === 'unknown' || hasOwnUpdateCommands(settings)) return undefined;
+  const { host, plan } = checked;
+  const hasKernel = plan.selected.some(({ kernel }) => kernel !== undefined);
+  if (!hasKernel || whyNoRoomForKernel(host, settings) === undefined) return undefined;
+  const removable = removesOldKernels(settings)
+    ? await findRemovableKernels(ctx.host(name), host, signal)
+    : [];
+  return whyNoRoomForKernel(host, settings, removable.length);
 }
 
 function whyNotWorthADrain(

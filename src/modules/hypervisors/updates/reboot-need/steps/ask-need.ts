@@ -122,6 +122,9 @@ function kernelRulesBeforeUpdate(
   settings: NeedSettings,
   packages: PackageSettings,
 ): NeedSettings {
-  if (expectsNewKernel(need)) return { ...settings, expectsNewKernel: true };
+  // The room for a new kernel has been checked already, and that check counts the old kernels that go first.
+  const hasCheckedRoom = settings.install !== undefined && !isUpdatedBySite(settings, packages);
+  if (expectsNewKernel(need))
+    return { ...settings, expectsNewKernel: true, bootFreeMb: hasCheckedRoom ? 0 : settings.bootFreeMb };
   return isUpdatedBySite(settings, packages) ? { ...settings, kernels: ANY_KERNEL } : settings;
 }

@@ -1,0 +1,22 @@
+/** Asks a host's package manager what a command would do, without doing it. Throws if the host does not answer. */
+import type { Host } from '../../../../../core/hosts/host.ts';
+import type { HostPackages } from '../host-packages.ts';
+import type { Transaction } from '../package-manager.ts';
+import { PACKAGE_MANAGERS, packageCommandAsRoot } from '../package-managers.ts';
+import { PACKAGE_PROBE_MS } from './ask-packages.ts';
+
+/** `args` are those of the real command. */
+export async function simulateTransaction(
+  host: Host,
+  { manager: name }: Pick<HostPackages, 'manager'>,
+  args: readonly string[],
+  signal: AbortSignal,
+): Promise<Transaction> {
+  const manager = PACKAGE_MANAGERS[name];
+  const { needsRoot, adapt, parse } = manager.simulation;
+  const command = needsRoot
+    ? packageCommandAsRoot(manager, adapt(args), { inEnglish: true })
+    : ['sh', '-c', `LC_ALL=C ${manager.program} "$@"`, manager.program, ...adapt(args)];
+  const { exit, stdout, stderr } = await host.run(command, { timeoutMs: PACKAGE_PROBE_MS, signal });
+  return parse(exit, `${stdout}\n${stderr}`.split('\n'));
+}

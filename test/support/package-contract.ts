@@ -6,8 +6,12 @@ import {
   PACKAGE_MANAGERS,
   packageCommandAsRoot,
 } from '../../src/modules/hypervisors/updates/package-managers/package-managers.ts';
-import { packageProbe } from '../../src/modules/hypervisors/updates/package-managers/package-probe.ts';
+import {
+  packageProbe,
+  type Refresh,
+} from '../../src/modules/hypervisors/updates/package-managers/package-probe.ts';
 import { parsePackages } from '../../src/modules/hypervisors/updates/package-managers/parse-packages.ts';
+import { simulateTransaction } from '../../src/modules/hypervisors/updates/package-managers/steps/simulate-transaction.ts';
 import { selectUpdates } from '../../src/modules/hypervisors/updates/patched/update-rules.ts';
 import {
   buildPackageQuestion,
@@ -59,7 +63,7 @@ export const ALMALINUX: Distribution = {
 const RUN = { timeoutMs: 120_000 };
 
 /** Asks about one fix as a survey does. The boot loader starts the newest kernel. */
-export async function lookAt(host: Host, fix: RequiredFix, refresh = false) {
+export async function lookAt(host: Host, fix: RequiredFix, refresh: Refresh = false) {
   const fixes = { 'CVE-1': fix };
   const question = { ...buildPackageQuestion(fixes), refresh };
   const answer = parsePackages(await host.run(packageProbe(question), RUN), question);
@@ -120,6 +124,21 @@ export function testPackageContract(
       running: kernel[1].version,
       signs: [],
     });
+  });
+
+  it('sees a new kernel in its private lists, and leaves those of the host alone', async () => {
+    using host = open();
+    host.publish(kernel[1]);
+
+    const { state, packages, selected } = await lookAt(host, kernelFix, 'private');
+    const install = PACKAGE_MANAGERS[packages.manager].install(selected);
+
+    expect(state).toBe('needs-update');
+    expect(await simulateTransaction(host, packages, install, new AbortController().signal)).toEqual({
+      kind: 'resolved',
+      packages: expect.arrayContaining([selected.at(-1)?.name]),
+    });
+    expect(await lookAt(host, kernelFix)).toMatchObject({ state: 'not-available' });
   });
 
   it('does not call QEMU fixed until the host has booted since its update', async () => {

@@ -26,7 +26,7 @@ export interface Rehearsal {
   /** The way back, as it lies on disk. */
   readonly handback: Environment['handback'];
   /** Runs a job until it ends, or until nothing goes on by itself; answers what became of it. */
-  readonly play: (job: string, options: Json) => Promise<RunRecord>;
+  readonly play: (job: string, options: Json, acting?: boolean) => Promise<RunRecord>;
   /** Lets a run go on until it ends, or until nothing goes on by itself. */
   readonly goOn: (id: string) => Promise<RunRecord>;
   /** Lets so much time go by. */
@@ -77,10 +77,10 @@ export async function openRehearsal(
     engine,
     control: engine.control,
     handback: stage.handback,
-    async play(job, options) {
+    async play(job, options, acting = true) {
       played += 1;
       const id = `${job}~20261124T2230${String(played).padStart(2, '0')}Z`;
-      await engine.create({ job, id, options, trigger: { kind: 'cli', by: 'kim' }, acting: true });
+      await engine.create({ job, id, options, trigger: { kind: 'cli', by: 'kim' }, acting });
       return goOn(id);
     },
     goOn,

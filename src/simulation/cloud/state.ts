@@ -139,6 +139,8 @@ export interface SimulatedPackages {
   mirror?: Readonly<Record<string, string>>;
   /** What the host knew of its mirror at its last refresh. Absent if its lists are always fresh. */
   lists?: { readonly at: number; readonly offers: Readonly<Record<string, string>> };
+  /** The same for Nightshift's private copy of the lists. Only a host with `lists` keeps it. */
+  privateLists?: SimulatedPackages['lists'];
   /** The packages other than the kernel that have been updated, with the time of their installation. */
   updated?: Readonly<Record<string, { readonly version: string; readonly at: number }>>;
   /** The keys of `mirror` that are held or locked. */

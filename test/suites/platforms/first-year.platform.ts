@@ -3,8 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import type { Json } from '../../../src/core/engine/job.ts';
 import { formatStarterConfig } from '../../../src/modules/hypervisors/setup/starter.ts';
+import { lookAt } from '../../support/package-contract.ts';
 import { DnfRoot } from '../../support/package-roots.ts';
-import { openPackageHost, provideRoot, ubuntuKernel } from './support/package-host.ts';
+import { openPackageHost, provideRoot, rockyKernel, ubuntuKernel } from './support/package-host.ts';
 
 type PackageHost = Awaited<ReturnType<typeof openPackageHost>>;
 type Options = Readonly<Record<string, Json>>;
@@ -33,6 +34,8 @@ const listAbis = async ({ asRoot }: PackageHost): Promise<number[]> =>
 const limitBoot = (megabytes: number) => `mount -o remount,size=${megabytes}m /boot; echo 98MiB >/kernel/size
   fallocate -l 98MiB /boot/initrd.img-*`;
 
+const ROCKY = { old: '5.14.0-611.5.1.el9_7', next: '5.14.0-611.9.1.el9_7' };
+
 const canRun = process.getuid?.() === 0 && DnfRoot.isInstalled;
 
 it.skipIf(!canRun)('takes 26 kernels in a row into a /boot of 1 GB', { timeout: 30 * 60_000 }, async () => {
@@ -51,6 +54,54 @@ describe.skipIf(!canRun).each([
   { programs: "this machine's programs", root: () => '/' },
   { programs: 'apt 3 and dnf 5', root: () => provideRoot('package-host', 'make-package-root') },
 ])('with $programs', ({ root }) => {
+  const FAMILIES = [
+    {
+      system: 'ubuntu 24.04',
+      kernels: [ubuntuKernel(31), ubuntuKernel(35)],
+      fixedIn: '6.8.0-35.35',
+      lists: '/var/lib/apt/lists /var/lib/apt/periodic',
+      setUp: `mkdir /var/lib/apt/periodic
+        echo 'APT::Update::Post-Invoke-Success { "touch /var/lib/apt/periodic/update-success-stamp"; };' >/etc/apt/apt.conf.d/stamp`,
+    },
+    {
+      system: 'rocky 9.7',
+      kernels: [[rockyKernel(ROCKY.old)], [rockyKernel(ROCKY.next)]],
+      fixedIn: ROCKY.next,
+      lists: '/var/cache/*dnf*/*/repodata',
+      setUp: ':',
+    },
+  ] as const;
+
+  it.each(FAMILIES)('sees a kernel that the lists of $system lack, and leaves them alone', async (family) => {
+    const { system, kernels, fixedIn, lists, setUp } = family;
+    const host = await openPackageHost(root(), system, kernels[0]);
+    host.mirror.publish(...kernels[1]);
+    const describeLists = () => host.asRoot(`find ${lists} -printf '%p %C@\\n'`);
+    await host.asRoot(`${setUp}; mv /etc/sudoers.d/nightshift /run/rules`);
+    const before = await describeLists();
+
+    // Without the sudo rule, the mirror is not blamed.
+    expect(await lookAt(host.user, host.requiring({ kernel: fixedIn }), 'private')).toMatchObject({
+      finding: 'old-lists',
+      packages: { repositories: { notRefreshed: expect.stringMatching(/^the SSH user may not run/) } },
+    });
+
+    await host.asRoot('mv /run/rules /etc/sudoers.d/nightshift');
+    expect(await host.predict(undefined, INIT)).toBe('rebooted');
+    expect(await describeLists()).toBe(before);
+    expect(await host.patch(undefined, INIT)).toBe('rebooted');
+  });
+
+  it('checks a Rocky host without a cache, and foresees that its update lacks a dependency', async () => {
+    const host = await openPackageHost(root(), 'rocky 9.7', [rockyKernel(ROCKY.old)]);
+    host.mirror.publish({ ...rockyKernel(ROCKY.next), depends: 'linux-firmware' });
+    await host.asRoot('rm -r /var/cache/*dnf*/*');
+
+    expect(await night(host)).toMatch(
+      /^before the drain: its updates cannot be installed.*nothing provides linux-firmware/,
+    );
+  });
+
   it('foresees a full /boot, and then removes only old kernels that nothing needs', async () => {
     const host = await openPackageHost(root(), 'ubuntu 24.04', ubuntuKernel(31));
     const images = [32, 33, 34, 35].flatMap((abi) => ubuntuKernel(abi)[0]!);

@@ -61,6 +61,7 @@ export async function openFixSite(seed: Partial<Seed>, given: Options, fix?: Req
     fixes,
     config,
     campaign,
+    dryRun: () => rehearsal.play('reboot-hypervisors', options, false),
     status,
     /** Plays a campaign and the rest of its 24 hours. */
     async day(): Promise<void> {

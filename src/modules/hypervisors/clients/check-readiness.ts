@@ -20,7 +20,10 @@ export async function tryReadiness(clients: Clients, name: string): Promise<Conn
   const scope = scopeWithoutRun();
   const settings = readSiteRules(clients);
   try {
-    const observed = await findNeed(clients, name, scope, { settings });
+    const observed = await findNeed(clients, name, scope, {
+      settings,
+      refresh: settings.install !== undefined && 'private',
+    });
     const needingReboot = observed.need === 'no' ? { ...observed, need: 'yes' as const } : observed;
     const need = await checkReadiness(clients, scope, { name, need: needingReboot, settings });
     const emptyFleet = { servers: [] };

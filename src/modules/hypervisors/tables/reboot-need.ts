@@ -21,6 +21,8 @@ export type KnownNeed = RoleAssessment & {
   readonly kernelAfterUpdate?: string;
   /** The pending updates. They are absent in records of earlier releases. */
   readonly updates?: UpdateStatus;
+  /** Its package lists were to be refreshed, but that was impossible. */
+  readonly oldLists?: { readonly why: string; readonly ageSeconds: number };
   /** The reboot installs firmware. */
   readonly firmware?: true;
   /** How many guests the host itself has counted. Only set if it needs a reboot. */

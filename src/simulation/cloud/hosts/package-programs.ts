@@ -25,7 +25,8 @@ function dpkgQuery({ args, machine: { packages }, streams }: ShellSession): numb
   return writeOut(streams, unlines(rows));
 }
 
-function aptCache({ args, machine: { packages }, streams }: ShellSession): number {
+function aptCache({ args, machine, streams }: ShellSession): number {
+  const packages = machine.packages.seenWith(args);
   const [verb, ...names] = args;
   const offered = packages.offered();
   if (verb === 'pkgnames')
@@ -76,7 +77,7 @@ function showPolicy(packages: HostPackageState, names: readonly string[]): strin
 
 function aptGet(session: ShellSession): number {
   const { args, machine, streams, user } = session;
-  const { packages } = machine;
+  const packages = machine.packages.seenWith(args);
   const fail = (text: string): number => failWith(session, `E: ${text}`, 100);
   if (args[0] === '--version') return writeOut(streams, 'apt 2.6.1 (amd64)\n');
   if (args[0] === '--simulate') return writeOut(streams, unlines(simulate(packages, args.slice(1))));
@@ -144,7 +145,7 @@ function rpm({ args, machine: { packages }, streams }: ShellSession): number {
 
 function dnf(session: ShellSession): number {
   const { args, machine, streams, user } = session;
-  const { packages } = machine;
+  const packages = machine.packages.seenWith(args);
   const [verb, ...names] = args.filter((arg) => !/^[-%]/.test(arg));
   const fail = (text: string): number => failWith(session, `Error: ${text}`, 1);
   const unlocked = packages
@@ -183,6 +184,11 @@ function dnf(session: ShellSession): number {
     return packages.refresh() ? 0 : fail("Failed to download metadata for repo 'baseos'");
 
   const updates = unlocked.filter(({ name, to }) => names.includes(`${name}-${to}.x86_64`));
+  if (args.includes('--assumeno')) {
+    const rows = updates.map(({ name, to }) => ` ${name}  x86_64  ${to}  baseos  1.2 M`);
+    writeOut(streams, unlines(['Upgrading:', ...rows, '', 'Transaction Summary']));
+    return failWith(session, 'Operation aborted.', 1);
+  }
   if (packages.state.fault === 'mirror down') return fail('Error downloading packages:');
   if (!args.includes('--downloadonly') && !packages.install(updates)) return fail('Transaction failed');
   return writeOut(streams, 'Complete!\n');
@@ -200,7 +206,9 @@ export function stat({ args, machine, streams }: ShellSession): number {
   if (flag !== '-c' || !/%[YZs]$/.test(format)) return rejectArguments(streams, 'stat', args);
   const values = files
     .filter((file) => machine.files().has(file))
-    .map((file) => (format.endsWith('%s') ? sizeOf(file) : seconds(machine.packages.listsAt)));
+    .map((file) =>
+      format.endsWith('%s') ? sizeOf(file) : seconds(machine.packages.seenWith([file]).listsAt),
+    );
   writeOut(streams, unlines(values.map((value) => `${format.slice(0, -2)}${value}`)));
   return Number(values.length < files.length);
 }

@@ -72,13 +72,27 @@ export function kernelVersion(release: string): string {
   return `6.1.${Math.round(fromPatch + ((abi - fromAbi) * (toPatch - fromPatch)) / (toAbi - fromAbi))}-1`;
 }
 
+type ListsKey = 'lists' | 'privateLists';
+
 export class HostPackageState {
+  readonly #lists: ListsKey;
   readonly #hypervisor: SimulatedHypervisor;
   readonly #world: { readonly now: number; changed(): void };
 
-  constructor(world: { readonly now: number; changed(): void }, hypervisor: SimulatedHypervisor) {
+  constructor(
+    world: { readonly now: number; changed(): void },
+    hypervisor: SimulatedHypervisor,
+    lists: ListsKey = 'lists',
+  ) {
     this.#world = world;
     this.#hypervisor = hypervisor;
+    this.#lists = lists;
+  }
+
+  /** The packages as a command sees them whose arguments may name the private lists. */
+  seenWith(args: readonly string[]): HostPackageState {
+    const isPrivate = args.some((arg) => /nightshift-lists|\/var\/cache\/nightshift/.test(arg));
+    return isPrivate ? new HostPackageState(this.#world, this.#hypervisor, 'privateLists') : this;
   }
 
   get state(): Readonly<SimulatedPackages> {
@@ -151,12 +165,12 @@ export class HostPackageState {
 
   /** What the host knows of its mirror. */
   get #listed(): Readonly<Record<string, string>> {
-    return this.#withQemuData(this.state.lists?.offers ?? this.state.mirror ?? {});
+    return this.#withQemuData(this.state[this.#lists]?.offers ?? this.state.mirror ?? {});
   }
 
   /** When the lists were refreshed. Without stored lists, the host keeps them fresh by itself. */
   get listsAt(): number {
-    return this.state.lists?.at ?? this.#world.now;
+    return this.state[this.#lists]?.at ?? this.#world.now;
   }
 
   /** When the content of its lists was published. A current mirror is published every midnight. */
@@ -191,7 +205,7 @@ export class HostPackageState {
   refresh(): boolean {
     if (this.state.fault === 'mirror down') return false;
     if (this.state.lists !== undefined)
-      this.#change({ lists: { at: this.#world.now, offers: { ...this.state.mirror } } });
+      this.#change({ [this.#lists]: { at: this.#world.now, offers: { ...this.state.mirror } } });
     return true;
   }
 
@@ -233,30 +247,52 @@ export class HostPackageState {
 /** The files that show the distribution, its repositories, and whether KVM was loaded with nested virtualisation. */
 export function systemFiles(
   hypervisor: SimulatedHypervisor,
-  { contentAt }: HostPackageState,
+  packages: HostPackageState,
 ): (readonly [string, string])[] {
   const { packages: { nestingDisabledAt = Number.POSITIVE_INFINITY, snapshot } = {}, boot } = hypervisor;
   const common = [
     ['/sys/module/kvm_intel/parameters/nested', nestingDisabledAt < boot.at ? 'N\n' : 'Y\n'] as const,
     ...(snapshot === undefined ? [] : [['/etc/snapshot', `${snapshot}\n`] as const]),
   ];
-  if (usesRpm(hypervisor))
+  const [system, ownLists, privateLists] = usesRpm(hypervisor)
+    ? [
+        [['/etc/os-release', 'ID="almalinux"\nVERSION_ID="9.8"\n']] as const,
+        '/var/cache/dnf',
+        '/var/cache/nightshift',
+      ]
+    : [
+        [
+          ['/etc/os-release', 'VERSION_ID="12"\nID=debian\n'],
+          ['/etc/debian_version', '12.15\n'],
+        ] as const,
+        '/var/lib/apt/lists',
+        '/var/lib/apt/nightshift-lists',
+      ];
+  const hasPrivateLists = packages.state.lists === undefined || packages.state.privateLists !== undefined;
+  const folders = hasPrivateLists ? [ownLists, privateLists] : [ownLists];
+  return [
+    ...common,
+    ...system,
+    ...folders.flatMap((folder) => listFiles(folder, packages.seenWith([folder]))),
+  ];
+}
+
+function listFiles(
+  folder: string,
+  { usesRpm: isDnf, contentAt }: HostPackageState,
+): (readonly [string, string])[] {
+  if (isDnf)
     return [
-      ...common,
-      ['/etc/os-release', 'ID="almalinux"\nVERSION_ID="9.8"\n'],
-      ['/var/cache/dnf/baseos-5e194c13/repodata/b2b34e5f-primary.xml.gz', ''],
+      [`${folder}/baseos-5e194c13/repodata/b2b34e5f-primary.xml.gz`, ''],
       [
-        '/var/cache/dnf/baseos-5e194c13/repodata/repomd.xml',
+        `${folder}/baseos-5e194c13/repodata/repomd.xml`,
         `  <data type="primary">\n    <timestamp>${Math.floor(contentAt / 1000)}</timestamp>\n  </data>\n`,
       ],
     ];
   const date = new Date(contentAt).toUTCString().replace('GMT', 'UTC');
   return [
-    ...common,
-    ['/etc/os-release', 'VERSION_ID="12"\nID=debian\n'],
-    ['/etc/debian_version', '12.15\n'],
     [
-      '/var/lib/apt/lists/mirror.example.org_dists_bookworm-security_InRelease',
+      `${folder}/mirror.example.org_dists_bookworm-security_InRelease`,
       `Label: Debian-Security\nDate: ${date}\n`,
     ],
   ];

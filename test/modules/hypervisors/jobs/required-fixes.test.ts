@@ -219,6 +219,30 @@ describe('a required fix', () => {
     },
   );
 
+  it.each([
+    { sudoRules: undefined, state: 'needs-update', remarks: [] },
+    {
+      sudoRules: ['/usr/bin/virsh list --name'],
+      state: 'unknown',
+      remarks: [expect.stringMatching(/may not run apt-get as root\. They are up to .* old/)],
+    },
+  ])(
+    'finds the state $state in a dry run with old lists and the sudo rules $sudoRules',
+    async ({ sudoRules, state, remarks }) => {
+      await using site = await openFixSite(ONE, INSTALL, KERNEL_FIX);
+      const lists = { at: site.world.now - 7_200_000, offers: {} };
+      site.hosts[0]!.setup = { sudoRules };
+      site.change({ ...OFFERED, lists });
+
+      const { report } = await site.dryRun();
+
+      expect(await site.states()).toEqual([state]);
+      expect(site.hosts[0]?.packages?.lists).toEqual(lists);
+      const items = report?.sections?.find(({ key }) => key === 'oldLists')?.items ?? [];
+      expect(items.map(({ text }) => text)).toEqual(remarks);
+    },
+  );
+
   it.each(['installation fails', 'initramfs cut off'] as const)(
     'keeps a host disabled, and does not reboot it, after the fault "%s"',
     async (fault) => {

@@ -21,7 +21,7 @@ import type { RebootNeed } from '../../../../src/modules/hypervisors/tables/rebo
 import { downloadUpdates } from '../../../../src/modules/hypervisors/updates/install/steps/install-updates.ts';
 import type { HostUpdateSettings } from '../../../../src/modules/hypervisors/updates/install/steps/run-site-update.ts';
 import { updateHost } from '../../../../src/modules/hypervisors/updates/install/steps/update-host.ts';
-import type { PackageQuestion } from '../../../../src/modules/hypervisors/updates/package-managers/package-probe.ts';
+import type { Refresh } from '../../../../src/modules/hypervisors/updates/package-managers/package-probe.ts';
 import { whyNextBootIsUnsafe } from '../../../../src/modules/hypervisors/updates/reboot-need/steps/check-next-boot.ts';
 import { findNeed } from '../../../../src/modules/hypervisors/updates/reboot-need/steps/find-need.ts';
 import { verifyFixes } from '../../../../src/modules/hypervisors/updates/required-fixes/steps/verify-fixes.ts';
@@ -104,7 +104,7 @@ export async function openPackageHost(root: string, system: string, installed: r
       runJob(fix, options, (ctx) => patchHost(ctx, () => asRoot(boot))),
     /** Returns what a dry run expects `patch` to return. */
     predict: (fix: RequiredFix | undefined, options: Options): Promise<string> =>
-      runJob(fix, options, async (ctx) => describeNeed(await survey(ctx, true))),
+      runJob(fix, options, async (ctx) => describeNeed(await survey(ctx, 'private'))),
   };
 }
 
@@ -138,7 +138,7 @@ async function openJobRunner(host: Host) {
   };
 }
 
-function survey(ctx: Context<HostUpdateSettings>, refresh: PackageQuestion['refresh']): Promise<RebootNeed> {
+function survey(ctx: Context<HostUpdateSettings>, refresh: Refresh): Promise<RebootNeed> {
   return ctx.step('survey', { effect: 'read' }, (scope) =>
     findNeed(ctx, NAME, scope, { settings: ctx.options, refresh }),
   );

@@ -22,6 +22,13 @@ const COMPLETE = /^.[iWt] /;
 /** The package is unpacked (`iU`), half configured (`iF`), half installed (`iH`), or must be reinstalled (`iHR`). */
 const UNFINISHED = '^.[UFH]|^..R';
 
+/** apt creates this folder beside its own. Its binary cache belongs to one set of lists. */
+const PRIVATE = [
+  'Dir::State::lists=nightshift-lists/',
+  'Dir::Cache::pkgcache=nightshift-pkgcache.bin',
+  'Dir::Cache::srcpkgcache=',
+].flatMap((setting) => ['-o', setting]);
+
 /**
  * `$1` has the package names to ask about, and `$wanted` is a regular expression for the installed packages to list.
  * Each `capture` prints a section for `parse`, and leaves the unfiltered output of its command in `$answer`:
@@ -38,18 +45,22 @@ const UNFINISHED = '^.[UFH]|^..R';
 const PROBE = `
 echo "kernel_build=$(uname -v)"
 echo "kernel_signature=$(cat /proc/version_signature 2>/dev/null)"
-stat -c 'lists:%Z' /var/lib/apt/lists/*Release 2>/dev/null
-cat /var/lib/apt/lists/*Release 2>/dev/null | sed -n 's/^Date: /published:/p'
+lists="/var/lib/apt/lists"
+if [ -n "$private" ] && ls /var/lib/apt/nightshift-lists/*Release >/dev/null 2>&1; then
+  echo lists=private; lists="/var/lib/apt/nightshift-lists"; options='${PRIVATE.join(' ')}'
+fi
+stat -c 'lists:%Z' $lists/*Release 2>/dev/null
+cat $lists/*Release 2>/dev/null | sed -n 's/^Date: /published:/p'
 if [ -n "$1" ]; then
-  ${captureInShell('sources', 'apt-cache show --no-all-versions $1', `grep -E '^(Package|Source): '`)}
+  ${captureInShell('sources', 'apt-cache show --no-all-versions $1 $options', `grep -E '^(Package|Source): '`)}
   ${addSourcesToWanted('s/^Source: \\([^ ]*\\).*/\\1/p')}
 fi
 ${captureInShell('installed', `dpkg-query -W -f '${FORMAT}\\n'`, `grep -E "${UNFINISHED}| ($wanted)"`)}
 binaries=$(printf '%s\\n' "$answer" | grep -E " ($wanted)" | sed 's/^... \\([^ ]*\\) .*/\\1/')
 flavour=$(uname -r | sed 's/^[^-]*[-0-9]*-//')
-images=$(apt-cache pkgnames linux-image- | grep -E "^linux-image-[0-9][^-]*[-0-9]*-$flavour\\$")
-${captureInShell('offered', 'apt-cache policy $1 $binaries $images')}
-${captureInShell('pending', 'apt-get --simulate upgrade --with-new-pkgs --no-install-recommends', `grep -v '^Conf '`)}`;
+images=$(apt-cache pkgnames linux-image- $options | grep -E "^linux-image-[0-9][^-]*[-0-9]*-$flavour\\$")
+${captureInShell('offered', 'apt-cache policy $1 $binaries $images $options')}
+${captureInShell('pending', 'apt-get --simulate upgrade --with-new-pkgs --no-install-recommends $options', `grep -v '^Conf '`)}`;
 
 /** These settings make apt wait for another installation to end, and keep the site's configuration files. */
 const SETTINGS = [
@@ -88,6 +99,12 @@ export const apt: PackageManager = {
   },
   // Without --error-on, apt-get succeeds although a mirror is down.
   refresh: ['update', '--quiet', '--error-on=any'],
+  privateLists: {
+    options: PRIVATE,
+    // These hooks would tell apt's timer and Ansible that the host's own lists are fresh. Only a file can clear them.
+    refresh: ['--config-file=/dev/stdin'],
+    input: '#clear APT::Update::Post-Invoke; #clear APT::Update::Post-Invoke-Success;',
+  },
   download: (updates) => [...INSTALL, '--download-only', ...nameWithVersions(updates)],
   install: (updates) => [...INSTALL, ...nameWithVersions(updates)],
   removal: {

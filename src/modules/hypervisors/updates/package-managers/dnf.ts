@@ -23,6 +23,8 @@ const ROLES = {
 /** dnf would otherwise leave out a repository that it cannot read, and report that there are no updates. */
 const STRICT = '--setopt=*.skip_if_unavailable=False';
 
+const PRIVATE = ['cachedir', 'system_cachedir'].map((name) => `--setopt=${name}=/var/cache/nightshift`);
+
 /**
  * Reads root's copy of the metadata, so that no user downloads another. `PROBE` sets the variables. Without `$no_wait`,
  * dnf 5 would wait for a running installation.
@@ -56,14 +58,18 @@ if command -v dnf5 >/dev/null 2>&1; then
   no_wait=--setopt=skip_system_repo_lock=True
   if cat /etc/dnf/versionlock.toml 2>/dev/null | grep -q '^ *name'; then no_locks='--setopt=disable_excludes=all,*'; fi
 fi
-dnf=dnf
+dnf=dnf; cache="/var/cache/*dnf*"
 if { sudo -n -l dnf && sudo -n dnf --version; } >/dev/null 2>&1; then dnf='sudo -n dnf'; fi
-if [ -n "$refresh_exit" ] && [ "$refresh_exit" != 0 ]; then $dnf makecache --refresh >/dev/null 2>&1; fi
-stat -c 'lists:%Y' /var/cache/*dnf*/*/repodata/*primary* 2>/dev/null || stat -c 'lists:%Y' /var/cache/*dnf*/*-*/ 2>/dev/null
+if [ -z "$private" ]; then
+  if [ -n "$refresh_exit" ] && [ "$refresh_exit" != 0 ]; then $dnf makecache --refresh >/dev/null 2>&1; fi
+elif [ "$refresh_exit" = 0 ] || $dnf ${PRIVATE.join(' ')} --assumeyes makecache --refresh >/dev/null 2>&1; then
+  echo lists=private; echo "lists:$(date +%s)"; dnf="$dnf ${PRIVATE.join(' ')}"; cache="/var/cache/nightshift"
+fi
+stat -c 'lists:%Y' $cache/*/repodata/*primary* 2>/dev/null || stat -c 'lists:%Y' $cache/*-*/ 2>/dev/null
 strict='${STRICT}'
 ${captureInShell('readable', `${ASK_UNLOCKED} repoquery kernel`, `grep -E '^Error|[Cc]ache' | head -n 1`)}
 if [ "$readable_exit" != 0 ]; then strict=; fi
-if ! cat /var/cache/*dnf*/*/repodata/repomd.xml 2>/dev/null | sed -n 's/.*<timestamp>\\([0-9]*\\).*/published:\\1/p' | grep .; then
+if ! cat $cache/*/repodata/repomd.xml 2>/dev/null | sed -n 's/.*<timestamp>\\([0-9]*\\).*/published:\\1/p' | grep .; then
   ${captureInShell('updated', `${ASK} repoinfo`, `sed -n 's/^[ a-zA-Z-]*[Uu]pdated *: //p'`)}
 fi
 if [ -n "$1" ] && [ "$1" != kernel ]; then
@@ -91,6 +97,8 @@ export const dnf: PackageManager = {
   branch,
   roles: ROLES,
   refresh: ['makecache', '--refresh', STRICT],
+  // Each cache has its own copy of the keys of signed metadata, which dnf asks to import.
+  privateLists: { options: PRIVATE, refresh: ['--assumeyes'] },
   download: (updates) => ['upgrade', '--assumeyes', '--downloadonly', ...nameWithVersions(updates)],
   install: (updates) => ['upgrade', '--assumeyes', ...nameWithVersions(updates)],
   simulation: {

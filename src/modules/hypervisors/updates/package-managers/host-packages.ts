@@ -57,6 +57,10 @@ export type Repositories =
       readonly contentAge?: number;
       /** Why some of them could not be refreshed or read, so that updates may be missing. */
       readonly refreshFailure?: string;
+      /** Why a private refresh was impossible. That is no fault of the repositories, and the host's own lists were read. */
+      readonly notRefreshed?: string;
+      /** The private lists were read, and not the host's own. */
+      readonly isPrivate?: true;
     }
   | { readonly kind: 'unknown'; readonly why: string };
 

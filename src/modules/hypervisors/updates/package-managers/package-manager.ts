@@ -23,7 +23,7 @@ export interface PackageManager {
   /**
    * Shell script that prints what `parse` needs. It needs no root and changes nothing. `$1` has the names of the
    * packages to ask about, and `$wanted` is a regular expression for the installed packages to list. `$refresh_exit` is set
-   * after a refresh.
+   * after a refresh, and `$private` if that was one of the private lists. It prints `lists=private` if it reads those.
    */
   readonly probe: string;
   /** Undefined if the installed packages could not be listed. */
@@ -40,9 +40,20 @@ export interface PackageManager {
   readonly roles: Readonly<Record<PackageRole, RegExp>>;
   /** The following commands need root. This one fails if a repository cannot be reached. */
   readonly refresh: readonly string[];
+  /**
+   * A second copy of the package lists, for checks that must leave the host's own alone. It belongs to root, and nothing
+   * is installed from it.
+   */
+  readonly privateLists: {
+    /** These arguments make a command use it. */
+    readonly options: readonly string[];
+    /** Further arguments of its refresh, and that command's input. */
+    readonly refresh: readonly string[];
+    readonly input?: string;
+  };
   download(updates: readonly PendingUpdate[]): readonly string[];
   /** Installs exactly these versions with their dependencies, and asks no questions. */
-  install(updates: readonly PendingUpdate[]): readonly string[];
+  readonly install: (updates: readonly PendingUpdate[]) => readonly string[];
   /** Absent if it removes old kernels by itself. */
   readonly removal?: {
     /** Only to be simulated: removes all packages that nothing needs any more. */

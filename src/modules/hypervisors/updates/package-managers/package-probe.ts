@@ -13,9 +13,14 @@ export interface PackageQuestion {
   readonly names: readonly string[];
   /** Shell commands whose exit codes are wanted. */
   readonly checks: readonly string[];
-  /** Refresh the package lists first, which needs root. */
-  readonly refresh: boolean;
+  readonly refresh: Refresh;
 }
+
+/** Whether the package lists are refreshed first, which needs root. `private` leaves the host's own lists alone. */
+export type Refresh = boolean | 'private';
+
+/** A refresh that fails in one of these ways says nothing about the repositories. */
+export const LOCAL_FAULT = 'Could not get lock|No space left|Read-only file system';
 
 /** This pattern matches the beginning of the name of every package that has a role. */
 const ROLE_PREFIXES =
@@ -25,15 +30,20 @@ const { host: _, ...CONTAINER_PLACES } = LIBVIRT_PLACES;
 
 /** One branch of a shell `if` for each package manager, without the leading `if` or `elif`. */
 const MANAGER_BRANCHES = Object.entries(PACKAGE_MANAGERS).map(([name, manager]) => {
-  const refresh = captureInShell(
-    'refresh',
-    packageCommandAsRoot(manager, manager.refresh).map(shellQuote).join(' '),
-  );
+  const asRoot = (...args: readonly string[]) =>
+    packageCommandAsRoot(manager, args).map(shellQuote).join(' ');
+  const { options, refresh: more, input = '' } = manager.privateLists;
+  const refreshPrivately = `echo '${input}' | LC_ALL=C ${asRoot(...manager.refresh, ...more, ...options)}`;
+  // `sudo -l` comes first, because sudo reports a refused command as an incident.
+  const mayBeRoot = `[ "$(id -u)" = 0 ] || { sudo -n -l ${manager.program} && ${asRoot('--version')}; } >/dev/null 2>&1`;
   // The lock is read twice, because an installation may begin or end while the packages are being listed.
   return `${manager.isThere}; then
 echo manager=${name}
-if [ -n "$3" ]; then
-${refresh}
+if [ "$3" = refresh ]; then
+${captureInShell('refresh', asRoot(...manager.refresh))}
+elif [ "$3" = private ] && { ${mayBeRoot}; }; then
+${captureInShell('refresh', refreshPrivately)}
+if printf '%s\\n' "$answer" | grep -qE '${LOCAL_FAULT}'; then refresh_exit=; else private=yes; fi
 fi
 ${lockProbe(manager.locks)}${manager.probe}
 ${lockProbe(manager.locks)}
@@ -45,7 +55,7 @@ ${lockProbe(manager.locks)}
  *
  * - `$1`: the package names to ask about, separated by blanks.
  * - `$2`: a regular expression for the installed packages to list.
- * - `$3`: not empty if the package lists are to be refreshed first.
+ * - `$3`: `refresh` or `private` if the host's own or the private package lists are to be refreshed first.
  * - `$4`: shell code that runs the checks of the question, and asks libvirt's container.
  */
 export const PACKAGE_PROBE = `${BOOT_PROBE}
@@ -70,7 +80,7 @@ export function packageProbe({ names, checks, refresh }: PackageQuestion): reado
   const args = [
     names.join(' '),
     pattern,
-    refresh ? 'refresh' : '',
+    refresh === true ? 'refresh' : refresh || '',
     [...runChecks, ...askContainer].join('\n'),
   ];
   return ['sh', '-c', PACKAGE_PROBE, 'packages', ...args];

@@ -2,11 +2,11 @@
 
 import type { CommandResult } from '../../../../core/hosts/host.ts';
 import { linesAfter, parseBoot, parseLines } from '../../machine/probes/host-boot.ts';
-import type { HostPackages, InstalledPackage } from './host-packages.ts';
+import type { HostPackages, InstalledPackage, PackageManagerName, Repositories } from './host-packages.ts';
 import { parseContainer } from './libvirt-container.ts';
 import { isLocked } from './package-lock.ts';
 import { isPackageManager, PACKAGE_MANAGERS } from './package-managers.ts';
-import type { PackageQuestion } from './package-probe.ts';
+import { LOCAL_FAULT, type PackageQuestion } from './package-probe.ts';
 import { packageRole, virtualisationRole } from './package-roles.ts';
 import { readCaptured, readSystem } from './probe-output.ts';
 
@@ -38,10 +38,8 @@ export function parsePackages(result: CommandResult, query: PackageQuestion): Pa
     return { kind: 'unknown', why: 'the installed packages could not be listed', checks };
 
   const bootedAt = Number(fields.get('booted')) || 0;
-  const { repositories } = answer;
   const containers = fields.get('containers');
   const bootSpace = parseBootSpace(fields.get('boot_df') ?? '', linesAfter('boot_file:', stdout));
-  const refreshFailure = parseRefreshFailure(stdout);
   const container =
     containers === 'libvirt' && names.some(virtualisationRole) ? parseContainer(stdout, bootedAt) : undefined;
   const installed = listWanted(answer, { names, manager }).map((hostPackage) =>
@@ -60,8 +58,7 @@ export function parsePackages(result: CommandResult, query: PackageQuestion): Pa
     libvirtContainer: container?.libvirtContainer,
     cpuVendor: fields.get('cpu'),
     checks,
-    repositories:
-      refreshFailure && repositories.kind === 'known' ? { ...repositories, refreshFailure } : repositories,
+    repositories: withRefresh(answer.repositories, { stdout, manager, refresh: query.refresh }),
     containers: containers === 'libvirt' || containers === 'other' ? containers : undefined,
     bootSpace,
   };
@@ -93,9 +90,30 @@ function parseBootSpace(df: string, sizes: readonly string[]): HostPackages['boo
   return { freeMb: Math.floor(Number(freeKib) / 1024), kernelMb: Math.ceil(bytes / 2 ** 20) };
 }
 
-function parseRefreshFailure(stdout: string): string | undefined {
-  const { exit = 0, lines } = readCaptured('refresh', stdout);
-  return exit === 0 ? undefined : firstError(lines);
+/** Adds what has become of the refresh. */
+function withRefresh(
+  repositories: Repositories,
+  {
+    stdout,
+    manager,
+    refresh,
+  }: Pick<PackageQuestion, 'refresh'> & { stdout: string; manager: PackageManagerName },
+): Repositories {
+  const { exit, lines } = readCaptured('refresh', stdout);
+  if (repositories.kind === 'unknown') return repositories;
+  const isPrivate = parseLines(stdout).get('lists') === 'private' || undefined;
+  const localFault =
+    refresh === 'private' ? lines.find((line) => new RegExp(LOCAL_FAULT).test(line)) : undefined;
+  if (localFault !== undefined)
+    return { ...repositories, notRefreshed: `the refresh failed with "${localFault}"` };
+  if (exit !== undefined && exit !== 0)
+    return { ...repositories, isPrivate, refreshFailure: firstError(lines) };
+  if (refresh !== 'private' || isPrivate) return { ...repositories, isPrivate };
+  const lacks =
+    exit === undefined
+      ? `may not run ${PACKAGE_MANAGERS[manager].program} as root`
+      : 'cannot read the new lists';
+  return { ...repositories, notRefreshed: `the SSH user ${lacks}` };
 }
 
 /** The line of a package manager's output that best says why it failed. */

@@ -121,8 +121,8 @@ const WORDINGS: Readonly<Record<FindingKind, Wording>> = {
   },
   'old-lists': {
     evidence: ({ name, required, detail }) =>
-      `The package lists do not have ${name} ${required}, but they are ${detail} days old.`,
-    next: 'Refresh the package lists. With the option install, an armed campaign does that.',
+      `The package lists do not have ${name} ${required}, but they ${Number(detail) < 2 ? 'could not be refreshed' : `are ${detail} days old`}.`,
+    next: 'Refresh the package lists. With the option install and its sudo rule, a dry run does that.',
   },
   'no-lists': {
     evidence: ({ detail }) => `It is unknown what the repositories offer, because ${detail}.`,

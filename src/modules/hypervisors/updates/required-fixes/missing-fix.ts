@@ -36,7 +36,8 @@ export function explainNotOffered({ repositories, snapshot }: JudgedHost, facts:
   const { refreshFailure } = repositories;
   if (refreshFailure !== undefined)
     return { kind: 'no-lists', ...facts, detail: refreshFailed(refreshFailure) };
-  if (repositories.listsAge <= FRESH_LISTS_SECONDS) return { kind: 'not-offered', ...facts };
+  const isFresh = repositories.listsAge <= FRESH_LISTS_SECONDS && repositories.notRefreshed === undefined;
+  if (isFresh) return { kind: 'not-offered', ...facts };
   return { kind: 'old-lists', ...facts, detail: String(Math.floor(repositories.listsAge / (24 * 3600))) };
 }
 

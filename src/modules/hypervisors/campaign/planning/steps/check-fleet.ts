@@ -25,7 +25,10 @@ import { pruneEvidence } from '../../../updates/patched/steps/prune-evidence.ts'
 export interface FleetCheckSettings extends NeedSettings, SiteCommands {
   /** The hypervisors to ask. An empty list means all. */
   readonly hosts: readonly string[];
-  /** Refresh the package lists of the hypervisors for which the job is armed. A fleet check changes nothing else. */
+  /**
+   * Refresh the hypervisors' own package lists where the job is armed. With the option `install`, all others get a
+   * private refresh, so that every check sees what a campaign would.
+   */
   readonly refresh?: boolean;
   /** The command that lists the guests of a host. By default, it is that of the site's campaigns. */
   readonly listDomains?: string;
@@ -48,7 +51,11 @@ export async function checkFleet(
     const needs = await askHypervisors(ctx, scope, fleet, settings);
     // Only answers under the site's rules are stored. A run that overrides those asks the hypervisors a second time.
     const needsBySiteRules = overridesSiteOptions(ctx, settings, 'need')
-      ? await askHypervisors(ctx, scope, fleet, { ...readSiteRules(ctx), hosts: settings.hosts })
+      ? await askHypervisors(ctx, scope, fleet, {
+          ...readSiteRules(ctx),
+          hosts: settings.hosts,
+          refresh: settings.refresh,
+        })
       : needs;
     const controllers = controllersOf(ctx.optionsOf?.(ROLL_SERVICES_JOB), allNames);
     const coversAll = settings.hosts.length === 0;
@@ -82,7 +89,7 @@ async function askHypervisors(
   const { listDomains = readSiteRules(ctx).listDomains } = settings;
   const needs = await examineMachines(ctx, scope, {
     names,
-    refreshed,
+    refreshOf: (name) => refreshed.has(name) || (settings.install !== undefined && 'private'),
     settings: { ...settings, listDomains },
   });
   return markOccupied(ctx, scope, { fleet, needs, listDomains });

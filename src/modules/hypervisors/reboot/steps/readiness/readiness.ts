@@ -21,6 +21,7 @@ import type { NeedSettings } from '../../../options/need-options.ts';
 import { REBOOT_COMMAND as DEFAULT_REBOOT_COMMAND } from '../../../options/reboot-options.ts';
 import type { RebootNeed } from '../../../tables/reboot-need.ts';
 import { askRightToInstall, askRightToReboot } from '../../../updates/install/steps/ask-rights.ts';
+import type { Refresh } from '../../../updates/package-managers/package-probe.ts';
 import { type PlannedBoot, whyNextBootIsUnsafe } from '../../../updates/reboot-need/steps/check-next-boot.ts';
 import { findNeed } from '../../../updates/reboot-need/steps/find-need.ts';
 
@@ -31,8 +32,8 @@ export interface ReadinessSettings extends NeedSettings, RoleOptions, StateSetti
 interface Examination {
   readonly names: readonly string[];
   readonly settings: ReadinessSettings;
-  /** The machines whose package lists are refreshed first. */
-  readonly refreshed?: ReadonlySet<string>;
+  /** Which package lists of a machine are refreshed first. By default, none. */
+  readonly refreshOf?: (name: string) => Refresh;
 }
 
 const AT_ONCE = 16;
@@ -41,11 +42,11 @@ const AT_ONCE = 16;
 export async function examineMachines(
   ctx: Clients,
   scope: CheckScope,
-  { names, settings, refreshed }: Examination,
+  { names, settings, refreshOf }: Examination,
 ): Promise<Record<string, RebootNeed>> {
   const needs = await mapWithLimit(names, AT_ONCE, (name) =>
     withOneLogin(async () => {
-      const need = await findNeed(ctx, name, scope, { settings, refresh: refreshed?.has(name) });
+      const need = await findNeed(ctx, name, scope, { settings, refresh: refreshOf?.(name) });
       return [name, await checkPrerequisites(ctx, scope, { name, need, settings })] as const;
     }),
   );

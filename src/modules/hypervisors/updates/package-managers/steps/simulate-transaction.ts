@@ -5,18 +5,20 @@ import type { Transaction } from '../package-manager.ts';
 import { PACKAGE_MANAGERS, packageCommandAsRoot } from '../package-managers.ts';
 import { PACKAGE_PROBE_MS } from './ask-packages.ts';
 
-/** `args` are those of the real command. */
+/** `args` are those of the real command. It is resolved against the package lists from which the packages were read. */
 export async function simulateTransaction(
   host: Host,
-  { manager: name }: Pick<HostPackages, 'manager'>,
+  { manager: name, repositories }: Pick<HostPackages, 'manager' | 'repositories'>,
   args: readonly string[],
   signal: AbortSignal,
 ): Promise<Transaction> {
   const manager = PACKAGE_MANAGERS[name];
   const { needsRoot, adapt, parse } = manager.simulation;
+  const isPrivate = repositories.kind === 'known' && repositories.isPrivate;
+  const simulated = [...adapt(args), ...(isPrivate ? manager.privateLists.options : [])];
   const command = needsRoot
-    ? packageCommandAsRoot(manager, adapt(args), { inEnglish: true })
-    : ['sh', '-c', `LC_ALL=C ${manager.program} "$@"`, manager.program, ...adapt(args)];
+    ? packageCommandAsRoot(manager, simulated, { inEnglish: true })
+    : ['sh', '-c', `LC_ALL=C ${manager.program} "$@"`, manager.program, ...simulated];
   const { exit, stdout, stderr } = await host.run(command, { timeoutMs: PACKAGE_PROBE_MS, signal });
   return parse(exit, `${stdout}\n${stderr}`.split('\n'));
 }

@@ -8,6 +8,7 @@ import type { UpdateRules } from '../../../options/need-options.ts';
 import { controllersOf } from '../../../tables/controllers.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import type { JudgedHost } from '../../package-managers/host-packages.ts';
+import type { Refresh } from '../../package-managers/package-probe.ts';
 import type { PackageAnswer } from '../../package-managers/parse-packages.ts';
 import { askPackages } from '../../package-managers/steps/ask-packages.ts';
 import { buildPackageQuestion, planUpdates, type UpdatePlan } from '../../reboot-need/plan-updates.ts';
@@ -21,7 +22,7 @@ export interface PackageCheck {
   /** The boot loader has only just been asked. Otherwise an update may have changed `nextKernel` since. */
   readonly hasReadBootLoader?: boolean;
   readonly settings: UpdateRules;
-  readonly refresh?: boolean;
+  readonly refresh?: Refresh;
   /** Packages and commands to ask about, besides those of the required fixes. */
   readonly names?: readonly string[];
   readonly checks?: readonly string[];

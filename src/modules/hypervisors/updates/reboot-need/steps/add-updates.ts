@@ -12,8 +12,8 @@ import {
   SITE_UPDATE_SIGN,
 } from '../../../tables/reboot-need.ts';
 import { KERNEL_UPDATES, UPDATED_HOSTS } from '../../../tables/updates.ts';
-import { whyNoRoomForKernel } from '../../install/old-kernels.ts';
-import { findRemovableKernels, removesOldKernels } from '../../install/steps/remove-old-kernels.ts';
+import { whyUpdateWouldFail } from '../../install/steps/foresee-update.ts';
+import type { Refresh } from '../../package-managers/package-probe.ts';
 import { updatedKernel } from '../../patched/boot-kernel.ts';
 import { describeUpdates, hasOldLists } from '../../patched/describe-updates.ts';
 import { type CheckedPackages, checkPackages } from '../../patched/steps/check-packages.ts';
@@ -27,7 +27,7 @@ interface ReportedNeed {
   readonly name: string;
   readonly need: KnownNeed;
   readonly settings: Settings;
-  readonly refresh: boolean;
+  readonly refresh: Refresh;
 }
 
 const WAS_UPDATED = { code: 'updated', why: 'the host has been updated, and has not booted since' };
@@ -51,16 +51,18 @@ export async function addUpdates(
   });
   const plan = checked.kind === 'known' ? checked.plan : undefined;
   const updates = applyUpdateProbe(checked, settings);
+  const oldLists = findOldLists(checked);
 
   const signs = [...(plan?.signs ?? [])];
   const wasUpdatedInThisBoot = (await scope.table(UPDATED_HOSTS).get(name))?.bootId === need.bootId;
   if (wasUpdatedInThisBoot && need.need === 'no') signs.push(WAS_UPDATED);
   if (need.need === 'no' && signs.length === 0) {
     const why = hasOldLists(updates) ? joinClauses(need.why, describeUpdates(updates)) : need.why;
-    return { ...need, updates, why };
+    return { ...need, updates, oldLists, why };
   }
   const whyNotReady =
-    whyNotWorthADrain(ctx, checked, settings) ?? (await whyUpdateWouldFail(ctx, scope, reported, checked));
+    whyNotWorthADrain(ctx, checked, settings) ??
+    (await whyUpdateWouldFail(ctx, scope, { name, settings, checked, resolves: refresh !== false }));
   if (whyNotReady !== undefined) return notReadyForReboot(whyNotReady);
 
   const reportedWhy = need.need === 'yes' ? need.why : undefined;
@@ -70,8 +72,15 @@ export async function addUpdates(
     why: joinClauses(reportedWhy, ...signs.map(({ why }) => why)),
     signs: [...(need.signs ?? []), ...signs.map(({ code }) => code)],
     updates,
+    oldLists,
     kernelAfterUpdate: await predictKernel(scope, reported, plan),
   };
+}
+
+function findOldLists(checked: CheckedPackages): KnownNeed['oldLists'] {
+  if (checked.kind === 'unknown' || checked.host.repositories.kind === 'unknown') return undefined;
+  const { notRefreshed: why, listsAge: ageSeconds } = checked.host.repositories;
+  return why === undefined ? undefined : { why, ageSeconds };
 }
 
 /** Returns the kernel that should boot after the host's update, or undefined if the host will not be updated. */
@@ -86,23 +95,6 @@ async function predictKernel(
   if (willRunCommand || need.signs?.includes(SITE_UPDATE_SIGN))
     return (await table(KERNEL_UPDATES).get(need.next)) ?? need.next;
   return hasUpdates ? (plan.kernel ?? need.next) : undefined;
-}
-
-/** Finds what would make Nightshift's own installation fail, as far as that can be known before the drain. */
-async function whyUpdateWouldFail(
-  ctx: Clients,
-  { signal }: CheckScope,
-  { name, settings }: ReportedNeed,
-  checked: CheckedPackages,
-): Promise<string | undefined> {
-  if (checked.kind === 'unknown' || hasOwnUpdateCommands(settings)) return undefined;
-  const { host, plan } = checked;
-  const hasKernel = plan.selected.some(({ kernel }) => kernel !== undefined);
-  if (!hasKernel || whyNoRoomForKernel(host, settings) === undefined) return undefined;
-  const removable = removesOldKernels(settings)
-    ? await findRemovableKernels(ctx.host(name), host, signal)
-    : [];
-  return whyNoRoomForKernel(host, settings, removable.length);
 }
 
 function whyNotWorthADrain(

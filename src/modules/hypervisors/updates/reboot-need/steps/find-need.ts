@@ -12,6 +12,7 @@ import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { withAnswer } from '../../../tables/merge-last-seen.ts';
 import type { KnownNeed, RebootNeed } from '../../../tables/reboot-need.ts';
 import { REBOOT_REQUESTS, type RebootRequest } from '../../../tables/reboot-requests.ts';
+import type { Refresh } from '../../package-managers/package-probe.ts';
 import { beginCheck } from '../../patched/steps/record-evidence.ts';
 import { addUpdates } from './add-updates.ts';
 import { askNeed } from './ask-need.ts';
@@ -20,8 +21,7 @@ interface NeedCheck {
   readonly settings: NeedSettings & PackageSettings;
   /** The time of a reboot that this run has verified, which counts even if the host's clock is wrong. */
   readonly rebootedAt?: Date;
-  /** Refresh the host's package lists first. */
-  readonly refresh?: boolean;
+  readonly refresh?: Refresh;
 }
 
 /**

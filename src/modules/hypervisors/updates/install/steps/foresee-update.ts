@@ -1,0 +1,62 @@
+/** Finds what would make the update of a host fail, as far as that can be known before its drain. For use inside a step. */
+
+import type { Clients } from '../../../../../core/context.ts';
+import type { Host } from '../../../../../core/hosts/host.ts';
+import type { CheckScope } from '../../../names/check-scope.ts';
+import type { NeedSettings, PackageSettings } from '../../../options/need-options.ts';
+import { hasOwnUpdateCommands } from '../../../options/own-update-commands.ts';
+import { PACKAGE_MANAGERS } from '../../package-managers/package-managers.ts';
+import { simulateTransaction } from '../../package-managers/steps/simulate-transaction.ts';
+import type { CheckedPackages } from '../../patched/steps/check-packages.ts';
+import { whyNoRoomForKernel } from '../old-kernels.ts';
+import { findRemovableKernels, removesOldKernels } from './remove-old-kernels.ts';
+
+type KnownPackages = Extract<CheckedPackages, { kind: 'known' }>;
+
+interface ComingUpdate {
+  readonly name: string;
+  readonly settings: NeedSettings & PackageSettings;
+  readonly checked: CheckedPackages;
+  /** Also resolve the dependencies. The check just before a drain leaves that to the download. */
+  readonly resolves: boolean;
+}
+
+export async function whyUpdateWouldFail(
+  ctx: Clients,
+  { signal }: CheckScope,
+  { name, settings, checked, resolves }: ComingUpdate,
+): Promise<string | undefined> {
+  if (checked.kind === 'unknown') return undefined;
+  // Nobody knows what the site's own commands will install, remove or build.
+  if (hasOwnUpdateCommands(settings) || checked.plan.selected.length === 0) return undefined;
+  const host = ctx.host(name);
+  return (
+    (await whyNoRoom(host, checked, settings, signal)) ??
+    (resolves ? await whyUnresolvable(host, checked, signal) : undefined)
+  );
+}
+
+async function whyNoRoom(
+  host: Host,
+  { host: packages, plan }: KnownPackages,
+  settings: NeedSettings,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const hasKernel = plan.selected.some(({ kernel }) => kernel !== undefined);
+  if (!hasKernel || whyNoRoomForKernel(packages, settings) === undefined) return undefined;
+  const removable = removesOldKernels(settings) ? await findRemovableKernels(host, packages, signal) : [];
+  return whyNoRoomForKernel(packages, settings, removable.length);
+}
+
+async function whyUnresolvable(
+  host: Host,
+  { host: packages, plan }: KnownPackages,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  // The other installation is changing what there is to resolve.
+  if (packages.isInstalling) return undefined;
+  const { install, program } = PACKAGE_MANAGERS[packages.manager];
+  const transaction = await simulateTransaction(host, packages, install(plan.selected), signal);
+  if (transaction.kind !== 'unresolvable') return undefined;
+  return `its updates cannot be installed, because ${program} reports "${transaction.why}". Check its repositories and holds`;
+}

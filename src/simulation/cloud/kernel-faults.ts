@@ -15,5 +15,8 @@ export function exposeToKernel(world: World, { id, domain }: SimulatedServer): v
 /** The drivers of the hypervisor that this kernel has. */
 export function driversOf({ state }: World, { setup }: SimulatedHypervisor, kernel: string): string[] {
   const fault = state.faults.kernels?.[kernel];
-  return (setup?.drivers ?? []).filter((name) => fault?.what !== 'lacks driver' || fault.driver !== name);
+  const inTree = (setup?.drivers ?? []).filter(
+    (name) => fault?.what !== 'lacks driver' || fault.driver !== name,
+  );
+  return setup?.vendorDriver?.kernels.includes(kernel) ? [...inTree, setup.vendorDriver.name] : inTree;
 }

@@ -90,7 +90,8 @@ export function powerOn(world: World, hypervisor: SimulatedHypervisor): void {
 /** A machine that lacks its network driver cannot be told from one that stays off. */
 function scheduleBoot(world: World, hypervisor: SimulatedHypervisor): void {
   const needed = hypervisor.setup?.drivers ?? [];
-  if (driversOf(world, hypervisor, nextKernelOf(hypervisor)).length === needed.length)
+  const drivers = driversOf(world, hypervisor, nextKernelOf(hypervisor));
+  if (needed.every((name) => drivers.includes(name)))
     world.plan(world.state.pace.awayMs, 'host boot', hypervisor.host);
 }
 

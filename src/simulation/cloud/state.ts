@@ -186,6 +186,12 @@ export interface HostSetup {
   readonly services?: readonly string[];
   /** The in-tree kernel modules that it needs to reach the network, such as `igc`. */
   readonly drivers?: readonly string[];
+  /** An out-of-tree module, with the kernels for which it has been built. No update builds it for another. */
+  readonly vendorDriver?: {
+    readonly name: string;
+    readonly kernels: readonly string[];
+    readonly isPackaged?: boolean;
+  };
 }
 
 /** A resource provider below a hypervisor's own. */

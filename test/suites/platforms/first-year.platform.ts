@@ -1,10 +1,11 @@
 /** What Ubuntu and Rocky hosts meet in their first year with the settings of `init`, and whether a dry run foresees it. */
+import { existsSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import type { Json } from '../../../src/core/engine/job.ts';
 import { formatStarterConfig } from '../../../src/modules/hypervisors/setup/starter.ts';
 import { lookAt } from '../../support/package-contract.ts';
-import { DnfRoot } from '../../support/package-roots.ts';
+import { type Built, DnfRoot } from '../../support/package-roots.ts';
 import { openPackageHost, provideRoot, rockyKernel, ubuntuKernel } from './support/package-host.ts';
 
 type PackageHost = Awaited<ReturnType<typeof openPackageHost>>;
@@ -49,6 +50,51 @@ it.skipIf(!canRun)('takes 26 kernels in a row into a /boot of 1 GB', { timeout: 
 
   expect(await listAbis(host)).toEqual([55, 56, 57]);
 });
+
+it.skipIf(!canRun || !existsSync('/usr/sbin/dkms'))(
+  'tells a driver that DKMS rebuilds from one that it does not',
+  async () => {
+    // The headers are empty, and the driver is compiled without them. Its installation and depmod are real.
+    const withHeaders = (abi: number): Built[] => {
+      const release = `6.8.0-${abi}-generic`;
+      const [image, metapackage] = ubuntuKernel(abi);
+      const postinst = `mkdir -p /lib/modules/${release}/build/include; dkms autoinstall -k ${release}`;
+      const headers = {
+        name: `linux-headers-${release}`,
+        version: image!.version,
+        depends: image!.name,
+        postinst,
+      };
+      return [
+        image!,
+        metapackage!,
+        headers,
+        { name: 'linux-headers-generic', version: image!.version, depends: headers.name },
+      ];
+    };
+    const host = await openPackageHost('/', 'ubuntu 24.04', withHeaders(31));
+    const settings = '/usr/src/vendor-1.0/dkms.conf';
+    await host.asRoot(`rm -rf /etc/kernel; mkdir /usr/src/vendor-1.0; cd /usr/src/vendor-1.0
+    echo 'const char info[] __attribute__((section(".modinfo"))) = "version=1.0";' >vendor.c
+    printf '%s\\n' PACKAGE_NAME=vendor PACKAGE_VERSION=1.0 BUILT_MODULE_NAME=vendor-nic DEST_MODULE_LOCATION=/updates \\
+      'MAKE="gcc -c vendor.c -o vendor-nic.ko"' CLEAN=true STRIP=no AUTOINSTALL=yes >${settings}
+    dkms install vendor/1.0 -k $(uname -r); echo 'vendor_nic 20480 1 - Live 0x0 (OE)' >/kernel/proc/modules`);
+
+    host.mirror.publish(...withHeaders(32));
+    expect(await night(host)).toBe('rebooted');
+    expect(await host.asRoot('dkms status -k 6.8.0-32-generic')).toMatch(/installed$/);
+
+    host.mirror.publish(...ubuntuKernel(33));
+    expect(await night(host)).toMatch(/DKMS could not build the driver vendor_nic .* headers/);
+
+    host.mirror.publish(...withHeaders(34));
+    await host.asRoot(`sed -i /AUTOINSTALL/d ${settings}`);
+    expect(await night(host)).toMatch(/nothing would build the driver vendor_nic/);
+
+    await host.asRoot('rm -r /var/lib/dkms/vendor');
+    expect(await night(host)).toMatch(/nothing would build the driver vendor_nic/);
+  },
+);
 
 describe.skipIf(!canRun).each([
   { programs: "this machine's programs", root: () => '/' },
@@ -100,6 +146,25 @@ describe.skipIf(!canRun).each([
     expect(await night(host)).toMatch(
       /^before the drain: its updates cannot be installed.*nothing provides linux-firmware/,
     );
+  });
+
+  it("foresees that nothing builds NVIDIA's driver from its installer for a new kernel of Rocky", async () => {
+    const host = await openPackageHost(root(), 'rocky 9.7', [rockyKernel(ROCKY.old)]);
+    host.mirror.publish(rockyKernel(ROCKY.next));
+    await host.asRoot(`rm -rf /etc/kernel
+      printf '%s 20480 1 - Live 0x0 %s\\n' nvidia '(POE)' nvidia_vgpu_vfio '(OE)' ice '(OE)' livepatch_1 '(OEK)' >/kernel/proc/modules
+      cd /lib/modules/$(uname -r); echo kernel/drivers/net/ice.ko >modules.order
+      printf '%s.ko:\\n' kernel/drivers/video/nvidia kernel/drivers/video/nvidia-vgpu-vfio updates/ice >>modules.dep`);
+
+    expect(await night(host)).toMatch(
+      /^before the drain: nothing would build the drivers nvidia and nvidia_vgpu_vfio for/,
+    );
+    expect(await host.asRoot('cat /kernel/default')).toContain(ROCKY.old);
+
+    await host.asRoot(
+      'mkdir -p /etc/kernel/install.d; echo build-nvidia >/etc/kernel/install.d/99-site.install',
+    );
+    expect(await host.predict(undefined, INIT)).toBe('rebooted');
   });
 
   it('foresees a full /boot, and then removes only old kernels that nothing needs', async () => {

@@ -196,7 +196,7 @@ describe.skipIf(process.getuid?.() !== 0 || !DnfRoot.isInstalled).each([
       ['a script of the kernel fails', 'touch /kernel/failing-hook', /missing its initramfs|dnf.*exit/],
       [
         'a driver exists only for the old kernel',
-        `echo 'mlx_compat 20480 1 - Live 0x0 (OE)' >/kernel/proc/modules; echo extra/mlx_compat.ko: >>/lib/modules/$(uname -r)/modules.dep`,
+        `echo 'mlx_compat 20480 1 - Live 0x0 (OE)' >/kernel/proc/modules; echo extra/mlx_compat.ko: >>/lib/modules/$(uname -r)/modules.dep; touch /usr/sbin/weak-modules`,
         /lacks drivers.*mlx_compat/,
       ],
     ])('is not rebooted if %s', async (_, setUp, why) => {

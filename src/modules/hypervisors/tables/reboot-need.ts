@@ -39,6 +39,8 @@ type UnclearNeed = {
   readonly why: string;
   /** It needs a reboot, but is not ready for one, for example because its next kernel is not allowed. */
   readonly unfit?: true;
+  /** It stays unfit until somebody acts, so every view learns of it even between fleet checks. */
+  readonly isLasting?: true;
   /** The kernel and the boot time, if the host has answered at all. */
   readonly running?: string;
   readonly bootedAt?: string;
@@ -47,8 +49,8 @@ type UnclearNeed = {
 };
 
 /** The need of a host that has to be rebooted, but must not be until `why` is put right. */
-export function notReadyForReboot(why: string): RebootNeed {
-  return { need: 'unclear', why, unfit: true };
+export function notReadyForReboot(why: string, isLasting?: true): RebootNeed {
+  return { need: 'unclear', why, unfit: true, isLasting };
 }
 
 /** One of `signs`: the site's own commands have something to install, by `updateProbe` or by a new snapshot. */

@@ -49,6 +49,17 @@ export type UpdatedHost = {
 };
 
 /**
+ * By hypervisor: an update has given it a kernel without some of its drivers. Other hosts with one of these drivers do
+ * not get that update until this one has been repaired.
+ */
+export const MISSED_DRIVERS = defineTable<{
+  readonly kernel: string;
+  /** The kernel that was to boot next before the update. */
+  readonly replaces: string;
+  readonly drivers: readonly string[];
+}>('missed-drivers');
+
+/**
  * Maps the kernel that was to boot next before the latest update to the one after it. What a site's own command
  * installs is unknown until it has run on one hypervisor.
  */

@@ -140,7 +140,10 @@ function filesOf(
     [
       '/proc/modules',
       driversOf(world, hypervisor, boot.kernel)
-        .map((driver) => `${driver} 188416 0 - Live 0x0000000000000000\n`)
+        .map(
+          (driver) =>
+            `${driver} 188416 0 - Live 0x0000000000000000${driver === hypervisor.setup?.vendorDriver?.name ? ' (POE)' : ''}\n`,
+        )
         .join(''),
     ],
     ...devicesOf(hypervisor),

@@ -16,7 +16,8 @@ export const DNF_PROGRAMS: Readonly<Record<string, ShellProgram>> = { rpm, dnf }
 const MIRROR = 'http://mirror.example.org/debian-security';
 const seconds = (ms: number): number => Math.floor(ms / 1000);
 
-function dpkgQuery({ args, machine: { packages }, streams }: ShellSession): number {
+function dpkgQuery({ args, machine: { packages, setup }, streams }: ShellSession): number {
+  if (args[0] === '-S') return Number(!setup?.vendorDriver?.isPackaged);
   if (args[0] !== '-W') return rejectArguments(streams, 'dpkg-query', args);
   const rows = packages.installed().map(({ name, version, source, at }) => {
     const status = name === packages.state.unfinished ? 'iF ' : 'ii ';
@@ -132,7 +133,8 @@ function simulateUpgrade(pending: readonly SimulatedUpdate[]): string[] {
   ];
 }
 
-function rpm({ args, machine: { packages }, streams }: ShellSession): number {
+function rpm({ args, machine: { packages, setup }, streams }: ShellSession): number {
+  if (args[0] === '-qf') return Number(!setup?.vendorDriver?.isPackaged);
   if (args[0] !== '-qa') return rejectArguments(streams, 'rpm', args);
   const rows = packages
     .installed()

@@ -25,6 +25,70 @@ async function readStory({ engine: { runs } }: Awaited<ReturnType<typeof openFix
   return rebootStory(await runs.journal(reboot!.id), { hasRunEnded: true });
 }
 
+describe('a driver that is built apart from the kernel', () => {
+  /** The first two of three empty hypervisors use it. */
+  async function openGpuSite(isPackaged: boolean, options: Record<string, string> = INSTALL) {
+    const site = await openFixSite({ servers: 0 }, options);
+    const buildFor = (kernels: readonly string[], hosts = site.hosts.slice(0, 2)) => {
+      for (const host of hosts) host.setup = { vendorDriver: { name: 'nvidia', kernels, isPackaged } };
+      site.change(OFFERED);
+    };
+    buildFor([OLD_KERNEL]);
+    return {
+      ...site,
+      buildFor,
+      listHosts: () => site.hosts.map(({ boots, kernels, disabled }) => [boots, kernels.length, disabled]),
+    };
+  }
+
+  it('blocks its hosts before their drain if it was built by hand, as the dry run says', async () => {
+    await using site = await openGpuSite(false);
+
+    const { report } = await site.dryRun();
+    await site.campaign();
+
+    expect(report?.headline).toContain('1 would be rebooted in this run and 2 are blocked');
+    expect(JSON.stringify(report)).toMatch(/would build the driver nvidia for kernel 6.1.0-51/);
+    expect(site.listHosts()).toEqual([
+      [0, 1, false],
+      [0, 1, false],
+      [1, 2, false],
+    ]);
+  });
+
+  it("is left to the site's own command, which may build it", async () => {
+    await using site = await openGpuSite(false, { ...INSTALL, ...SITE_UPDATE });
+    site.buildFor([OLD_KERNEL, FIXED_KERNEL]);
+
+    await site.campaign();
+
+    expect(site.hosts.map(({ boots }) => boots)).toEqual([1, 1, 1]);
+  });
+
+  it('holds back only the hosts that use it if an update misses it, until the first is repaired', async () => {
+    await using site = await openGpuSite(true);
+
+    const { state, report } = await site.campaign();
+
+    expect([state, site.listHosts()]).toEqual([
+      'succeeded',
+      [
+        [0, 2, false],
+        [0, 1, false],
+        [1, 2, false],
+      ],
+    ]);
+    expect(JSON.stringify(report)).toMatch(/lacks drivers that the host is using: nvidia/);
+    expect(await site.labels()).toEqual(['blocked', 'blocked', 'rebooted']);
+
+    site.buildFor([OLD_KERNEL, FIXED_KERNEL]);
+    await site.day();
+    await site.day();
+
+    expect(site.hosts.map(({ boots }) => boots)).toEqual([1, 1, 1]);
+  });
+});
+
 describe('pending updates', () => {
   it('expects the new kernel in the check between its installation and the shutdowns', async () => {
     await using site = await openFixSite({ ...ONE, servers: 1 }, { ...INSTALL, allow: { stop: true } });

@@ -1,11 +1,32 @@
 /** Bugs in the guards that decide what a boot would achieve, what is installed, and what counts as protected. */
 import { mutantsOf } from '../mutant.ts';
 
+const INSTALL = 'src/modules/hypervisors/updates/install';
 const NEXT_BOOT = 'test/modules/hypervisors/updates/reboot-need/next-boot.test.ts';
 const SITE_PACKAGES = 'test/modules/hypervisors/updates/package-managers/site-packages.test.ts';
 const CLOCKS = 'test/modules/hypervisors/updates/clocks/update-clocks.test.ts';
 
 export const PACKAGES = [
+  ...mutantsOf(
+    `${INSTALL}/old-kernels.ts`,
+    ['test/modules/hypervisors/updates/install/old-kernels.test.ts'],
+    [
+      ['the previous kernel is removed', 'abi === runningAbi) - 1', 'abi === runningAbi)'],
+      ['a host with a pinned boot loader loses kernels', 'if (isKernelPinned(host)) return [];', ''],
+    ],
+  ),
+  ...mutantsOf(
+    `${INSTALL}/steps/foresee-update.ts`,
+    ['test/modules/hypervisors/jobs/required-fixes.test.ts'],
+    [
+      ['a host gets a kernel for which nothing builds its driver', '(settings.bootFiles ?', '(false ?'],
+      [
+        'a driver that one host has missed is missed by the next',
+        'other !== name && getsSameKernel',
+        'false',
+      ],
+    ],
+  ),
   ...mutantsOf(
     'src/modules/hypervisors/updates/patched/package-versions.ts',
     [CLOCKS],

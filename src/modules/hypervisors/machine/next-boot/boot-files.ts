@@ -127,12 +127,22 @@ function whyFilesAreMissing(fields: Fields, next: string): string | undefined {
   return undefined;
 }
 
-function whyDriversAreMissing(stdout: string, next: string): string | undefined {
+/** The drivers that the kernel `next` lacks. Empty if any of them is one that the kernel itself should have. */
+export function listMissingOutOfTreeDrivers(stdout: string, next: string): string[] {
+  const drivers = listMissingDrivers(stdout, next);
+  return drivers.some((name) => linesAfter('in_tree:', stdout).includes(name)) ? [] : drivers;
+}
+
+function listMissingDrivers(stdout: string, next: string): string[] {
   const fields = parseLines(stdout);
   // From one series to the next, the kernel's own modules are renamed, merged and removed.
   const isSameSeries = seriesOf(fields.get('running') ?? next) === seriesOf(next);
   const mayBeRenamed = isSameSeries ? [] : linesAfter('in_tree:', stdout);
-  const drivers = linesAfter('driver:', stdout).filter((name) => !mayBeRenamed.includes(name));
+  return linesAfter('driver:', stdout).filter((name) => !mayBeRenamed.includes(name));
+}
+
+function whyDriversAreMissing(stdout: string, next: string): string | undefined {
+  const drivers = listMissingDrivers(stdout, next);
   if (drivers.length > 0)
     return `the next kernel, ${next}, lacks drivers that the host is using: ${formatList(drivers, 5)}. Install them for that kernel, or unload them if they are not needed`;
   return undefined;

@@ -85,6 +85,7 @@ export const apt: PackageManager = {
   isThere: '[ -e /etc/debian_version ]',
   probe: PROBE,
   parse,
+  ownerQuery: 'dpkg-query -S',
   locks: '/var/lib/dpkg/lock-frontend /var/lib/dpkg/lock',
   // A release such as `6.1.0-28-amd64` does not show the version of its package, which is `6.1.119-1`.
   kernelVersion: () => undefined,

@@ -91,6 +91,7 @@ export const dnf: PackageManager = {
   isThere: 'command -v dnf >/dev/null 2>&1',
   probe: PROBE,
   parse,
+  ownerQuery: 'rpm -qf',
   locks: '/var/lib/rpm/.rpm.lock /usr/lib/sysimage/rpm/.rpm.lock',
   kernelVersion,
   compare: compareRpmVersions,

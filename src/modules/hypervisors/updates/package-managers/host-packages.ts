@@ -101,6 +101,8 @@ export type HostPackages = {
   readonly cpuVendor?: string;
   /** The exit codes of the checks that were asked for, by command. */
   readonly checks: Readonly<Record<string, number>>;
+  /** The loaded modules that were built apart from the kernel, except live patches. */
+  readonly outOfTreeDrivers?: readonly string[];
   /** The free space in /boot, and the space that the running kernel takes there. */
   readonly bootSpace?: { readonly freeMb: number; readonly kernelMb: number };
 };

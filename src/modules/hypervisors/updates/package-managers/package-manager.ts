@@ -28,6 +28,8 @@ export interface PackageManager {
   readonly probe: string;
   /** Undefined if the installed packages could not be listed. */
   parse(stdout: string): ManagerAnswer | undefined;
+  /** Shell command that succeeds if the file in its argument belongs to a package. */
+  readonly ownerQuery: string;
   /** The files that it locks while it changes packages. */
   readonly locks: string;
   /** The version of a kernel's package, if the kernel's release shows it. */

@@ -68,6 +68,7 @@ ${Object.values(CONTAINER_PLACES)
   .map(({ isThere }) => `if ${isThere}; then echo containers=libvirt; fi`)
   .join('\n')}
 cat /proc/cpuinfo 2>/dev/null | sed -n 's/^vendor_id.*: /cpu=/p' | head -n 1
+cat /proc/modules 2>/dev/null | grep '([A-Z]*O[A-Z]*)$' | grep -v 'K[A-Z]*)$' | sed 's/^\\([^ ]*\\) .*/out_of_tree:\\1/'
 echo "boot_df=$(df -Pk /boot 2>/dev/null | tail -n 1)"
 stat -c 'boot_file:%s' /boot/*-"$(uname -r)"* 2>/dev/null
 sh -c "$4"

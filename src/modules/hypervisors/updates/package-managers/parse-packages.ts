@@ -61,6 +61,7 @@ export function parsePackages(result: CommandResult, query: PackageQuestion): Pa
     repositories: withRefresh(answer.repositories, { stdout, manager, refresh: query.refresh }),
     containers: containers === 'libvirt' || containers === 'other' ? containers : undefined,
     bootSpace,
+    outOfTreeDrivers: linesAfter('out_of_tree:', stdout),
   };
   return { kind: 'known', packages };
 }

@@ -5,7 +5,7 @@ import type { Host } from '../../../../../core/hosts/host.ts';
 import type { NeedSettings } from '../../../options/need-options.ts';
 import { parseBoot } from '../../probes/host-boot.ts';
 import { describeUnexpectedOutput, needProbe } from '../../probes/reboot-need.ts';
-import { bootFilesProbe, whyUnbootable } from '../boot-files.ts';
+import { bootFilesProbe, listMissingOutOfTreeDrivers, whyUnbootable } from '../boot-files.ts';
 import { parseNextKernel } from '../next-kernel.ts';
 import { whyNoFullReboot } from '../reboot-command.ts';
 
@@ -34,6 +34,23 @@ export async function whyKernelMustNotBoot(
     signal,
   });
   return whyUnbootable(stdout, next, bootFreeMb, { checksDrivers: !expectsNewKernel });
+}
+
+/** Returns undefined unless out-of-tree drivers are all that is wrong with the kernel that boots next. */
+export async function askMissingDrivers(
+  host: Host,
+  settings: NeedSettings,
+  signal: AbortSignal,
+): Promise<{ readonly kernel: string; readonly drivers: readonly string[] } | undefined> {
+  const otherwise = await askNextKernel(host, { ...settings, expectsNewKernel: true }, signal);
+  if ('unfit' in otherwise) return undefined;
+  const kernel = otherwise.next;
+  const { stdout } = await host.run(bootFilesProbe(kernel, { unpack: false }), {
+    timeoutMs: PROBE_MS,
+    signal,
+  });
+  const drivers = listMissingOutOfTreeDrivers(stdout, kernel);
+  return drivers.length === 0 ? undefined : { kernel, drivers };
 }
 
 /** The kernel that boots next, or why the host must not be rebooted, and the boot in which that was seen. */

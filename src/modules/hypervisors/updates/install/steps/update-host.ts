@@ -3,10 +3,13 @@
 import { PermanentError } from '../../../../../common/errors.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
-import { askNextKernel } from '../../../machine/next-boot/steps/check-kernel.ts';
+import { askMissingDrivers, askNextKernel } from '../../../machine/next-boot/steps/check-kernel.ts';
 import { askFirmware } from '../../../machine/probes/steps/ask-host.ts';
 import type { PackageChange } from '../../../names/package-changes.ts';
-import { KERNEL_UPDATES, UPDATED_HOSTS } from '../../../tables/updates.ts';
+import { LAST_SEEN } from '../../../tables/last-seen.ts';
+import { withAnswer } from '../../../tables/merge-last-seen.ts';
+import { notReadyForReboot } from '../../../tables/reboot-need.ts';
+import { KERNEL_UPDATES, MISSED_DRIVERS, UPDATED_HOSTS } from '../../../tables/updates.ts';
 import { finishUpdate } from './finish-update.ts';
 import { installUpdates } from './install-updates.ts';
 import type { HostToUpdate } from './list-packages.ts';
@@ -79,9 +82,16 @@ function recordNextBoot(
   const options = { effect: 'read', label: `Read the next kernel of ${name}`, phase: 'reboot' } as const;
   return ctx.step<UpdateResult>(nextKernelKey(name), options, async (scope) => {
     const boot = await askNextBoot(ctx, name, scope);
-    // The same updates would probably damage the next host too, so this counts as a failure.
-    if ('unfit' in boot && hasUpdates)
-      throw new PermanentError(joinClauses(`${name} was updated, but must not be rebooted`, boot.unfit));
+    if ('unfit' in boot) {
+      // A missing driver concerns only the hosts that use it. Any other damage would probably hit the next host too.
+      const lacksDrivers = await recordMissedDrivers(ctx, scope, {
+        name,
+        replaces: kernelBefore,
+        why: boot.unfit,
+      });
+      if (!lacksDrivers && hasUpdates)
+        throw new PermanentError(joinClauses(`${name} was updated, but must not be rebooted`, boot.unfit));
+    }
 
     const kernelAfter = 'unfit' in boot ? undefined : boot.next;
     scope.table(UPDATED_HOSTS).set(name, { bootId, run: ctx.runId, kernel: kernelAfter ?? kernelBefore });
@@ -90,6 +100,21 @@ function recordNextBoot(
       scope.table(KERNEL_UPDATES).set(kernelBefore, kernelAfter);
     return boot;
   });
+}
+
+/** Returns whether drivers are all that the next kernel lacks. Every view then names the host, because any boot would lose them. */
+async function recordMissedDrivers(
+  ctx: Ctx,
+  { table, signal, now }: StepScope,
+  { name, replaces, why }: { readonly name: string; readonly replaces: string; readonly why: string },
+): Promise<boolean> {
+  const missed = await askMissingDrivers(ctx.host(name), ctx.options, signal);
+  if (missed === undefined) return false;
+  table(MISSED_DRIVERS).set(name, { ...missed, replaces });
+  const seen = await table(LAST_SEEN).get(name);
+  if (seen !== undefined)
+    table(LAST_SEEN).set(name, withAnswer(seen, notReadyForReboot(why, true), now().getTime()));
+  return true;
 }
 
 async function askNextBoot(

@@ -6,6 +6,7 @@ import type { Clients } from '../../../../../core/context.ts';
 import type { CheckScope } from '../../../names/check-scope.ts';
 import { FIX_EVIDENCE, FIX_WATCHES } from '../../../tables/fix-evidence.ts';
 import { RECENT_UPDATES } from '../../../tables/security-updates.ts';
+import { MISSED_DRIVERS } from '../../../tables/updates.ts';
 
 /** Nova may leave a hypervisor out of its list for a while, which must not restart the periods of its open updates. */
 const KEEP_UNLISTED_MS = 30 * DAY_MS;
@@ -20,6 +21,8 @@ export async function pruneEvidence(
   for (const id of (await table(FIX_WATCHES).all()).keys())
     if (!Object.hasOwn(fixes, id)) table(FIX_WATCHES).delete(id);
   const listed = new Set(machines);
+  for (const name of (await table(MISSED_DRIVERS).all()).keys())
+    if (!listed.has(name)) table(MISSED_DRIVERS).delete(name);
   // Only the time of each row is kept, to save memory. A row without one counts as very old.
   const toCheckTime = ({ at = 0 }: { readonly at?: EpochMs }) => at;
   for (const [name, checkedAt] of await table(FIX_EVIDENCE).all(toCheckTime)) {

@@ -60,10 +60,15 @@ export async function addUpdates(
     const why = hasOldLists(updates) ? joinClauses(need.why, describeUpdates(updates)) : need.why;
     return { ...need, updates, oldLists, why };
   }
-  const whyNotReady =
-    whyNotWorthADrain(ctx, checked, settings) ??
-    (await whyUpdateWouldFail(ctx, scope, { name, settings, checked, resolves: refresh !== false }));
+  const whyNotReady = whyNotWorthADrain(ctx, checked, settings);
   if (whyNotReady !== undefined) return notReadyForReboot(whyNotReady);
+  const whyInVain = await whyUpdateWouldFail(ctx, scope, {
+    name,
+    settings,
+    checked,
+    resolves: refresh !== false,
+  });
+  if (whyInVain !== undefined) return notReadyForReboot(whyInVain, true);
 
   const reportedWhy = need.need === 'yes' ? need.why : undefined;
   return {

@@ -12,6 +12,7 @@ import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { withAnswer } from '../../../tables/merge-last-seen.ts';
 import type { KnownNeed, RebootNeed } from '../../../tables/reboot-need.ts';
 import { REBOOT_REQUESTS, type RebootRequest } from '../../../tables/reboot-requests.ts';
+import { MISSED_DRIVERS } from '../../../tables/updates.ts';
 import type { Refresh } from '../../package-managers/package-probe.ts';
 import { beginCheck } from '../../patched/steps/record-evidence.ts';
 import { addUpdates } from './add-updates.ts';
@@ -56,6 +57,8 @@ export async function findNeed(
   });
   const hasAnswered = boot !== undefined;
   if (!hasAnswered) check.recordFailure({ kind: 'no-answer', detail: causeOf(need) });
+  const isRepaired = need.need !== 'unclear' && (await table(MISSED_DRIVERS).get(name)) !== undefined;
+  if (isRepaired && settings.bootFiles) table(MISSED_DRIVERS).delete(name);
   for (const [key, request] of openRequests)
     if (need.need !== 'unclear' && isFulfilled(request, parseBootTime(need)))
       table(REBOOT_REQUESTS).delete(key);
@@ -78,7 +81,7 @@ async function readOpenRequests(
   return openRequests;
 }
 
-/** Asks the one hypervisor on which a run works. If it no longer needs a reboot, every view learns that. */
+/** Asks the one hypervisor on which a run works. If it needs no reboot any more, or somebody's help, every view learns that. */
 export async function findNeedAgain(
   ctx: Context<NeedSettings & PackageSettings>,
   name: string,
@@ -86,12 +89,16 @@ export async function findNeedAgain(
 ): Promise<RebootNeed> {
   const at = scope.now().getTime();
   const need = await findNeed(ctx, name, scope, { settings: ctx.options });
-  if (need.need !== 'no') return need;
+  const isNews = need.need === 'no' || (need.need === 'unclear' && need.isLasting);
+  if (!isNews) return need;
   const seen = await scope.table(LAST_SEEN).get(name);
   if (seen?.answer === undefined || seen.answer.at > at) return need;
-  const hasBooted = seen.answer.need !== 'unclear' && seen.answer.bootId !== need.bootId;
+  const hasBooted =
+    need.need === 'no' && seen.answer.need !== 'unclear' && seen.answer.bootId !== need.bootId;
   // A run with other options than the site's may judge the need differently, so it stores its answer only after a boot.
   if (hasBooted || !overridesSiteOptions(ctx, ctx.options, 'need'))
-    scope.table(LAST_SEEN).set(name, withAnswer(seen, { ...need, roles: seen.roles }, at));
+    scope
+      .table(LAST_SEEN)
+      .set(name, withAnswer(seen, need.need === 'no' ? { ...need, roles: seen.roles } : need, at));
   return need;
 }

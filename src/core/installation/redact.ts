@@ -6,6 +6,10 @@ const MASK = '[secret]';
 /** Shorter secrets would match by chance in many lines. */
 export const MIN_SECRET_LENGTH = 4;
 
+/** Shorter values in a secret with several lines are mostly names, such as that of a region, which logs need. */
+const LONG_VALUE_LENGTH = 12;
+const SETTING = /^\s{0,40}(?:export )?["']?([\w.-]{1,80})["']? ?[=:](.*)$/;
+
 /** Names of fields whose values are always masked. A bare `key` is not, as steps and tables use it. */
 const SECRET_NAME =
   /(password|passwd|passphrase|adminpass|secret|token|authorization|cookie|credential|(private|api|access)[-_]?key)s?$/i;
@@ -60,11 +64,19 @@ function hider(secrets: readonly Secret[]): (text: string) => string {
   return (text) => text.replace(pattern, MASK);
 }
 
-/** The whole secret, the lines of a key, and the password in a URL. */
+/** The whole secret, the lines of a key, the values in a file of settings, and the password in a URL. */
 function partsOf(secret: string): string[] {
   const password = unescape(URL.parse(secret)?.password ?? '');
-  const parts = [secret, ...secret.split(/\r?\n/), password];
+  const lines = secret.split(/\r?\n/);
+  const parts = [secret, ...lines, ...(lines.length > 1 ? lines.flatMap(secretValueIn) : []), password];
   return parts.filter((part) => part.length >= MIN_SECRET_LENGTH);
+}
+
+/** The value of a line such as `OS_PASSWORD=…` or `"token": "…",`. A short one counts only by its name. */
+function secretValueIn(line: string): string[] {
+  const [, name = '', rest = ''] = SETTING.exec(line) ?? [];
+  const value = rest.trim().replace(/^(["'])(.*)\1[,;]?$/, '$2');
+  return value.length >= LONG_VALUE_LENGTH || SECRET_NAME.test(name) ? [value] : [];
 }
 
 /** Unlike decodeURIComponent, leaves invalid percent signs unchanged. */

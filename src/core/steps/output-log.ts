@@ -1,10 +1,13 @@
 /** Writes the output of a command to the log of its run: all of it up to a size, and beyond that its beginning and end. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { formatCount } from '../../common/format.ts';
 import type { Log } from '../engine/job.ts';
 
 export const DEFAULT_OUTPUT_BYTES = 16 * 2 ** 20;
 /** What the log stores with each line besides its text. It counts, or many short lines would exceed the limit. */
 const BYTES_PER_LINE = 160;
+/** Tens of thousands of lines may be held back, and the run's lease must be renewed while they are written. */
+const LINES_PER_SLICE = 500;
 
 type OutputLine = readonly [stream: string, text: string];
 
@@ -42,12 +45,15 @@ export class OutputLog {
   };
 
   /** Logs the lines that were held back, when the command has ended or is no longer followed. */
-  [Symbol.dispose](): void {
+  async [Symbol.asyncDispose](): Promise<void> {
     if (this.#omitted > 0)
       this.#log.warn(
         `At least ${formatCount(this.#omitted, 'line')} of output are omitted here. To keep more, raise keep.outputMiB in the configuration.`,
       );
-    for (const [stream, text] of this.#held.slice(this.#first)) this.#log.info(text, { stream });
+    for (const [n, [stream, text]] of this.#held.slice(this.#first).entries()) {
+      if (n > 0 && n % LINES_PER_SLICE === 0) await nextTurn();
+      this.#log.info(text, { stream });
+    }
   }
 }
 

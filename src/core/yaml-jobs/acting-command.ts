@@ -113,7 +113,7 @@ export class ActingCommand {
     const state = await detached.stop();
     if (state !== 'ended') return { state };
     // The lines so far are in the log already, unless another daemon was following the command.
-    using output = new OutputLog(scope.log, this.#ctx.outputBytes);
+    await using output = new OutputLog(scope.log, this.#ctx.outputBytes);
     const linesToSkip = { ...this.#logged };
     const onLine: FollowOptions['onLine'] = (stream, line) => {
       if (linesToSkip[stream] > 0) linesToSkip[stream] -= 1;
@@ -204,7 +204,7 @@ export class ActingCommand {
   ): Promise<CommandOutcome | Extract<CommandEnd, { state: 'unable' }>> {
     const { signal, revoked, log } = scope;
     const detached = this.#detached(scope, input);
-    using output = new OutputLog(log, this.#ctx.outputBytes);
+    await using output = new OutputLog(log, this.#ctx.outputBytes);
     const logged = (this.#logged = { stdout: 0, stderr: 0 });
     const tail = (this.#tail = new OutputTail());
     const onLine: FollowOptions['onLine'] = (stream, line) => {

@@ -13,6 +13,15 @@ function redact(line: unknown, ...secrets: string[]): unknown {
 
 describe('a registered secret', () => {
   it.each([
+    ['export OS_PASSWORD="hunter2"', 'hunter2', '[secret]'],
+    ['CREDENTIAL_ID=8f3a9c1e5b7d2046', '8f3a9c1e5b7d2046', '[secret]'],
+    ['  "client_secret": "a b c d",', 'a b c d', '[secret]'],
+    ['OS_REGION_NAME=RegionOne', 'RegionOne', 'RegionOne'],
+  ])('decides whether to mask the value of %s in a secret with several lines', (line, value, shown) => {
+    expect(redact({ message: value }, `# settings\n${line}\n`)).toEqual({ message: shown });
+  });
+
+  it.each([
     ['as it is', PASSWORD],
     ['base64', Buffer.from(`${PASSWORD}!`).toString('base64')],
     ['base64 after a user name', Buffer.from(`me:${PASSWORD}`).toString('base64')],

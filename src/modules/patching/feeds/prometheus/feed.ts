@@ -25,6 +25,8 @@ const METRICS = {
   apt: 'apt_upgrades_pending',
   yum: 'yum_upgrades_pending',
   reboot: 'node_reboot_required',
+  lists: 'apt_package_cache_timestamp_seconds',
+  files: 'node_textfile_mtime_seconds',
 } as const;
 
 /**
@@ -45,6 +47,8 @@ export function openPrometheusFeed(name: string, settings: PrometheusFeedSetting
           apt: answers.apt.data.result,
           yum: answers.yum.data.result,
           reboot: answers.reboot.data.result,
+          lists: answers.lists.data.result,
+          files: answers.files.data.result,
         },
         settings,
       );
@@ -99,9 +103,10 @@ function splitByMetrics(machines: readonly ScrapedMachine[], takenAt: string) {
   const hasMetrics = ({ updates, rebootRequired }: ScrapedMachine) =>
     updates.size > 0 || rebootRequired !== undefined;
   const hosts = up.filter(hasMetrics).map(
-    ({ host, updates, rebootRequired }): ReportedHost => ({
+    ({ host, updates, rebootRequired, listsAt = Infinity, collectedAt = Infinity }): ReportedHost => ({
       ...host,
-      lastReport: takenAt,
+      // An exporter serves its last figures for ever, so they are only as new as what they were made from.
+      lastReport: new Date(Math.min(Date.parse(takenAt), listsAt, collectedAt)).toISOString(),
       findings: [],
       ...(rebootRequired !== undefined && { rebootRequired }),
       ...(updates.size > 0 && { securityUpdates: Math.min(MAX_UPDATES, Math.max(...updates.values())) }),

@@ -2,6 +2,7 @@
 import { isIP } from 'node:net';
 import { z } from 'zod';
 import { matchesWildcard } from '../../../../common/text/wildcard.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { ReportedHost } from '../../polls/patch-feed.ts';
 import { bounded } from '../parse-feed-values.ts';
 
@@ -30,6 +31,8 @@ export type Series = z.output<typeof Series>;
 export const MAX_UPDATES = 100_000;
 /** Maximum length of an origin. */
 const MAX_ORIGIN = 1000;
+/** The files of the collectors of updates, such as `apt.prom`. Other files may be written only once. */
+const COLLECTOR_FILE = /(?:^|\/)(?:apt|yum|dnf)(?:[_-]\w{1,40})?\.prom$/;
 
 /** One machine, which may have several targets. */
 export interface ScrapedMachine {
@@ -38,11 +41,14 @@ export interface ScrapedMachine {
   /** By target, because each target reports all updates of the machine. */
   readonly updates: Map<string, number>;
   rebootRequired: boolean | undefined;
+  /** When its package lists were refreshed, and when the collector last counted its updates. */
+  listsAt?: EpochMs;
+  collectedAt?: EpochMs;
 }
 
 /** All machines that are up or still have other metrics. */
 export function machinesOf(
-  series: Readonly<Record<'up' | 'apt' | 'yum' | 'reboot', readonly Series[]>>,
+  series: Readonly<Record<'up' | 'apt' | 'yum' | 'reboot' | 'lists' | 'files', readonly Series[]>>,
   { labels, securityOrigins }: MachineLabels,
 ): ScrapedMachine[] {
   const machines = new Map<string, ScrapedMachine>();
@@ -70,6 +76,17 @@ export function machinesOf(
     const machine = machineOf(each);
     machine.rebootRequired = machine.rebootRequired === true || countOf(each.value[1]) > 0;
   }
+  const collected = series.files.filter(({ metric }) => COLLECTOR_FILE.test(metric['file'] ?? ''));
+  for (const [field, times] of [
+    ['listsAt', series.lists],
+    ['collectedAt', collected],
+  ] as const)
+    for (const each of times) {
+      const machine = machineOf(each);
+      const at = Number(each.value[1]) * 1000;
+      // Some versions of the collector write 0 on healthy machines.
+      if (at > (machine[field] ?? 0)) machine[field] = at;
+    }
   return [...machines.values()];
 }
 

@@ -11,6 +11,8 @@ import {
 const APT = 'apt_upgrades_pending';
 const YUM = 'yum_upgrades_pending';
 const REBOOT = 'node_reboot_required';
+const LISTS = 'apt_package_cache_timestamp_seconds';
+const FILES = 'node_textfile_mtime_seconds';
 const SECURITY = 'Debian:bookworm-security/oldstable-security';
 const MIXED = 'Ubuntu:22.04/jammy-security,Ubuntu:22.04/jammy-updates';
 const PLAIN = 'Debian:bookworm/oldstable';
@@ -72,6 +74,37 @@ async function prometheus(metrics: Metrics, instead: { status?: number; body?: o
 }
 
 describe('polling Prometheus', () => {
+  const [OLD, OLDER] = ['1780000000', '1770000000'];
+  const dateOf = (seconds: string): string => new Date(Number(seconds) * 1000).toISOString();
+
+  it.each([
+    ['old package lists', OLD, undefined, dateOf(OLD)],
+    [
+      'a collector that has stopped',
+      OLD,
+      ['/var/lib/prometheus/node-exporter/apt.prom', OLDER],
+      dateOf(OLDER),
+    ],
+    ['lists whose time is 0', '0', undefined, undefined],
+    [
+      'an old file of another collector',
+      'NaN',
+      ['/var/lib/prometheus/node-exporter/role.prom', OLDER],
+      undefined,
+    ],
+  ] as const)('dates the report of a machine with %s', async (_, listsAt, file, expected) => {
+    const { poll } = await prometheus({
+      up: [of('vm1', '1')],
+      [APT]: [of('vm1', '0', { origin: '' })],
+      [LISTS]: [of('vm1', listsAt)],
+      [FILES]: file === undefined ? [] : [of('vm1', file[1], { file: file[0] })],
+    });
+
+    const { hosts, takenAt } = await poll();
+
+    expect(hosts).toMatchObject([{ lastReport: expected ?? takenAt }]);
+  });
+
   it('reads the number of pending security updates, and whether a reboot is required, from Prometheus', async () => {
     const { poll } = await prometheus({
       up: [of('vm1', '1'), of('vm2', '1')],
@@ -119,7 +152,7 @@ describe('polling Prometheus', () => {
     const { takenAt } = await poll({ targets: { job: 'vms|more', site: 'a"b\\d' } });
 
     expect(asked.map((query) => query.get('query'))).toEqual(
-      ['up', APT, YUM, REBOOT].map((metric) => `${metric}{job=~"vms|more",site=~"a\\"b\\\\d"}`),
+      ['up', APT, YUM, REBOOT, LISTS, FILES].map((metric) => `${metric}{job=~"vms|more",site=~"a\\"b\\\\d"}`),
     );
     expect(new Set(asked.map((query) => query.get('time')))).toEqual(new Set([takenAt]));
   });

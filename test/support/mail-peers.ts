@@ -47,6 +47,8 @@ export interface MailPeers {
   flags(user: string): readonly string[];
   /** Empties an inbox by creating it again, with another UIDVALIDITY. */
   renumber(user: string): void;
+  /** Copies the files of an inbox, and returns a function that puts them back. */
+  backUp(user: string): () => void;
   stop(): Promise<void>;
 }
 
@@ -120,6 +122,14 @@ export async function startMailPeers({
         .split('\n')
         .filter((line) => line.startsWith('flags:'))
         .map((line) => line.slice('flags:'.length).replace('\\Recent', '').trim()),
+    backUp(user) {
+      const home = join(dir, 'mail', user);
+      execFileSync('cp', ['-a', home, `${home}.backup`]);
+      return () => {
+        rmSync(home, { recursive: true });
+        execFileSync('mv', [`${home}.backup`, home]);
+      };
+    },
     renumber(user) {
       const home = join(dir, 'mail', user);
       rmSync(home, { recursive: true, force: true });

@@ -2,7 +2,7 @@
 
 import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
-import { ImapFlow, type ImapFlowError } from 'imapflow';
+import { type FetchMessageObject, ImapFlow, type ImapFlowError } from 'imapflow';
 import { isRetryable, messageOf } from '../../common/errors.ts';
 import { joinClauses } from '../../common/text/sentence.ts';
 import { type Backoff, backoffMs } from '../../common/time/backoff.ts';
@@ -105,7 +105,7 @@ async function readPage(
   { most, maxBytes }: PageLimits,
 ): Promise<MailboxPage> {
   const { uidValidity, exists } = client.mailbox || { uidValidity: 0n, exists: 0 };
-  const same = after?.uidValidity === String(uidValidity);
+  const same = after?.uidValidity === String(uidValidity) && !(await isRestored(client, after));
   const from = same ? after.uid : 0;
   const found = exists === 0 ? [] : await client.search({ uid: `${from + 1}:*` }, { uid: true });
   // `n:*` always matches the last mail of the mailbox, even if its UID is below n.
@@ -113,18 +113,35 @@ async function readPage(
   const page = uids.slice(0, most);
   const mails: MailboxPage['mails'][number][] = [];
   const query = { uid: true, size: true, internalDate: true, source: { start: 0, maxLength: maxBytes } };
+  const marks = new Map([[from, same ? after.mark : undefined]]);
   // `fetchAll`, because a `for await` over `fetch` that stops early would block the connection.
   for (const mail of page.length === 0 ? [] : await client.fetchAll(page.join(','), query, { uid: true })) {
     const raw = mail.source ?? Buffer.alloc(0);
     const receivedAt = new Date(mail.internalDate ?? 0);
+    marks.set(mail.uid, markOf(mail));
     mails.push({ uid: mail.uid, receivedAt, raw, isCut: (mail.size ?? 0) > raw.length });
   }
+  const uid = page.at(-1) ?? from;
+  const mark = marks.get(uid);
   return {
     mails: mails.toSorted((a, b) => a.uid - b.uid),
-    cursor: { uidValidity: String(uidValidity), uid: page.at(-1) ?? from },
+    cursor: { uidValidity: String(uidValidity), uid, ...(mark !== undefined && { mark }) },
     more: uids.length > page.length,
     renumbered: after !== undefined && !same,
   };
+}
+
+/** A mailbox that is restored from a backup keeps its UIDVALIDITY, and gives the UIDs of the lost mails to new ones. */
+async function isRestored(client: ImapFlow, { uid, mark }: MailboxCursor): Promise<boolean> {
+  const { uidNext = Infinity, exists = 0 } = client.mailbox || {};
+  if (uidNext <= uid) return true;
+  if (mark === undefined || exists === 0) return false;
+  const [last] = await client.fetchAll(String(uid), { size: true, internalDate: true }, { uid: true });
+  return last !== undefined && markOf(last) !== mark;
+}
+
+function markOf({ internalDate = '', size }: FetchMessageObject): string {
+  return `${new Date(internalDate).getTime()} ${size}`;
 }
 
 /** Notifies the watcher of new mails until the connection breaks. */

@@ -3,12 +3,14 @@ import { defineTable } from '../engine/table-name.ts';
 
 /**
  * Position of the last message that was read. If the server has renumbered the mailbox (another
- * `uidValidity`), the position is void and everything is read again, so readers must recognize mails that
+ * `uidValidity`) or was restored from a backup, the position is void and everything is read again, so readers must recognize mails that
  * they have already processed.
  */
 export type MailboxCursor = {
   readonly uidValidity: string;
   readonly uid: number;
+  /** Tells that message from a later one with the same UID. Absent in the cursors of earlier releases. */
+  readonly mark?: string;
 };
 
 interface ReceivedMail {

@@ -117,6 +117,25 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       expect((await read(open(), after.cursor)).renumbered).toBe(false);
     });
 
+    it.each([
+      ['fewer new mails than were lost', ['fourth']],
+      ['more new mails than were lost', ['fourth', 'the fifth', 'the sixth']],
+    ])('hides nothing in a mailbox that was restored from a backup, and has %s', async (_, added) => {
+      inbox('one');
+      const first = await read(open());
+      const restore = peers.backUp(user);
+      for (const text of ['two', 'three']) put(text);
+      const before = await read(open(), first.cursor);
+      restore();
+      for (const text of added) put(text);
+
+      const after = await read(open(), before.cursor);
+
+      expect(after.cursor.uidValidity).toBe(before.cursor.uidValidity);
+      expect(after.texts).toEqual(['one', ...added]);
+      expect((await read(open(), after.cursor)).texts).toEqual([]);
+    });
+
     it('does not immediately retry a mailbox login with a wrong password, so that the account does not get locked', async () => {
       inbox('one');
       const mailbox = open({ password: 'hunter2' });

@@ -62,7 +62,9 @@ export async function readBounces(
       const seen = readings.flatMap((reading) => ('seen' in reading ? reading.seen : []));
       await recordBounces(scope, readings.flatMap(returnedIn));
       const marked = await mark(scope, seen);
-      if (after?.uid !== cursor.uid || after.uidValidity !== cursor.uidValidity) cursors.set(name, cursor);
+      const hasMoved =
+        after?.uid !== cursor.uid || after.uidValidity !== cursor.uidValidity || after.mark !== cursor.mark;
+      if (hasMoved) cursors.set(name, cursor);
       return { marked, mails: mails.length, ignored: countIgnored(readings), more };
     });
     onPage(read);

@@ -24,5 +24,6 @@ export function mailboxSource(name: string, mailbox: Mailbox): AnnouncementSourc
 /** Undefined if another kind of source with the same name wrote the cursor. */
 function mailboxCursor(cursor: SourceCursor | undefined): MailboxCursor | undefined {
   if (typeof cursor?.uidValidity !== 'string' || typeof cursor.uid !== 'number') return undefined;
-  return { uidValidity: cursor.uidValidity, uid: cursor.uid };
+  const { uidValidity, uid, mark } = cursor;
+  return { uidValidity, uid, ...(typeof mark === 'string' && { mark }) };
 }

@@ -6,7 +6,7 @@ import { quoteReason } from '../../../common/text/no-reason.ts';
 import { findJob } from '../../actions/find-job.ts';
 import { pausedSchedules } from '../../actions/schedules.ts';
 import { formatSchedules } from '../../config/job-schedules.ts';
-import type { RunBrief, RunDetails } from '../../engine/runs/runs.ts';
+import { isOver, type RunBrief, type RunDetails } from '../../engine/runs/runs.ts';
 import { formatRestriction } from '../../http/option-permissions.ts';
 import { permissionToStart } from '../../http/permissions.ts';
 import { modulesInUse } from '../../module-api/contributions.ts';
@@ -98,7 +98,10 @@ export async function jobPage(visit: Visit): Promise<ConsolePage> {
   const needs = visit.overview.needs.filter(
     ({ run, source }) => jobOfRun(run ?? '') === name || source?.[1] === visit.path,
   );
-  const main = [preview && (await previewCard(visit, preview)), await optionsCard(visit, name, preview)];
+  const main = [
+    preview ? await previewCard(visit, preview) : lastResultCard(visit, latest),
+    await optionsCard(visit, name, preview),
+  ];
   const side = [
     card('About this job', facts),
     card(
@@ -115,6 +118,11 @@ export async function jobPage(visit: Visit): Promise<ConsolePage> {
       columns(main, side),
     ],
   };
+}
+
+function lastResultCard(visit: Visit, latest: readonly RunBrief[]): HtmlContent {
+  const run = latest.find(({ state }) => isOver(state));
+  return run && card('Last result', runList(visit, [run], 'time'));
 }
 
 async function readSchedules(
@@ -213,10 +221,10 @@ async function optionsCard(visit: Visit, job: string, preview: RunDetails | unde
       : html`<details class="group" id="option-group-${i}"><summary>${title} <small>${members.length}</small></summary>${list}</details>`;
   });
   const controls = html`<div class="form">
+    ${buttons(preview ? html`<button>Preview again</button>` : html`<button class="first">Preview</button>`, html`<small>A preview is a dry run. It changes nothing.</small>`)}
     ${fields.length === 0 && html`<p class="quiet">There are no options to set.</p>`}
     ${shown.map((field) => formField(field, { values, faults: {} }))}
     ${more.length > 0 && html`<details id="more-options"><summary>More options <small>${more.length}</small></summary>${groups}</details>`}
-    ${buttons(preview ? html`<button>Preview again</button>` : html`<button class="first">Preview</button>`, html`<small>A preview is a dry run. It changes nothing.</small>`)}
   </div>`;
   const hint =
     fields.length > 0 &&

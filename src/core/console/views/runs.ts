@@ -37,6 +37,7 @@ import { when } from '../parts/times.ts';
 import type { ConsoleDownload, ConsolePage, Visit } from '../visit.ts';
 
 const RUNS_SHOWN = 30;
+const MAX_PAGES_READ = 10;
 const OPEN_SHOWN = 10;
 const CHILDREN_SHOWN = 8;
 /** The children of a larger run are only counted here; its own page lists them. */
@@ -54,7 +55,7 @@ export async function runsPage(visit: Visit): Promise<ConsolePage> {
   const roots = overview.open.values().filter(({ parent = '' }) => !overview.open.has(parent));
   const open = isFiltered || query.cursor ? [] : urgentFirst(roots);
   const pinned = open.slice(0, OPEN_SHOWN);
-  const { runs, next } = await matchingRuns(visit, RUNS_SHOWN, readCursor(query.cursor ?? ''));
+  const { runs, repeats, next } = await listRuns(visit, { foldsRepeats: !isFiltered });
   const others = runs.filter(({ id }) => !pinned.some((run) => run.id === id));
   const body = [
     heading('Runs', {
@@ -73,7 +74,7 @@ export async function runsPage(visit: Visit): Promise<ConsolePage> {
         await runTable(visit, pinned),
         open.length > OPEN_SHOWN && link('/runs?state=waiting', 'All waiting runs'),
       ),
-    others.length > 0 && card('Recent runs', await runTable(visit, others)),
+    others.length > 0 && card('Recent runs', await runTable(visit, others, repeats)),
     open.length + others.length === 0 &&
       empty(
         isFiltered || query.cursor
@@ -83,6 +84,38 @@ export async function runsPage(visit: Visit): Promise<ConsolePage> {
     next && buttons(linkButton(hereWith(visit, { cursor: writeCursor(next) }), 'Older runs')),
   ];
   return { title: 'Runs', body };
+}
+
+/**
+ * Scheduled runs of a job that follow each other with the same result share the line of the newest. `repeats` has the
+ * number of the others, by its id.
+ */
+async function listRuns(
+  visit: Visit,
+  { foldsRepeats }: { readonly foldsRepeats: boolean },
+): Promise<RunPage & { readonly repeats: ReadonlyMap<string, number> }> {
+  const runs: RunPage['runs'][number][] = [];
+  const repeats = new Map<string, number>();
+  let next = readCursor(visit.query.cursor ?? '');
+  for (let pages = 0; pages < MAX_PAGES_READ; pages += 1) {
+    const page = await matchingRuns(visit, RUNS_SHOWN, next);
+    for (const run of page.runs) {
+      const newer = runs.findLast(({ job }) => job === run.job);
+      if (foldsRepeats && newer && isRepeat(run, newer))
+        repeats.set(newer.id, (repeats.get(newer.id) ?? 0) + 1);
+      else runs.push(run);
+    }
+    ({ next } = page);
+    if (next === undefined || repeats.size === 0 || runs.length >= RUNS_SHOWN / 2) break;
+  }
+  return { runs, repeats, next };
+}
+
+function isRepeat(run: RunBrief, newer: RunBrief): boolean {
+  const areRoutine = [run, newer].every(
+    ({ state, trigger }) => state === 'succeeded' && trigger.kind === 'cron',
+  );
+  return areRoutine && run.headline === newer.headline && run.acting === newer.acting;
 }
 
 export async function runsCsv(visit: Visit): Promise<ConsoleDownload> {
@@ -138,7 +171,11 @@ function filters(visit: Visit): Html {
   ]);
 }
 
-async function runTable(visit: Visit, runs: readonly RunBrief[]): Promise<Html> {
+async function runTable(
+  visit: Visit,
+  runs: readonly RunBrief[],
+  repeats?: ReadonlyMap<string, number>,
+): Promise<Html> {
   const steps = await currentSteps(visit, runs);
   const rows = runs.map(async (run) => [
     withDetail(
@@ -146,11 +183,20 @@ async function runTable(visit: Visit, runs: readonly RunBrief[]): Promise<Html> 
       `${run.acting ? 'Started' : 'Dry run started'} ${when(run.createdAt, visit)} by ${startedBy(run)}`,
     ),
     badge(runBadge(run)),
-    [withDetail(runLine(run), steps.get(run.id)), await foldedChildren(visit, run.id)],
+    [
+      withDetail(runLine(run), steps.get(run.id)),
+      await foldedChildren(visit, run.id),
+      repeatsLink(run, repeats?.get(run.id)),
+    ],
     formatRuntime(run, visit.now),
     canResume(run) && confirmButton(visit, { form: 'resume', label: 'Resume', subject: { run: run.id } }),
   ]);
   return html`<div class="runs">${table(['Run', 'State', 'Result', 'Duration', 'Actions'], await Promise.all(rows))}</div>`;
+}
+
+function repeatsLink({ job }: RunBrief, count: number | undefined): HtmlContent {
+  if (count === undefined) return undefined;
+  return html`<small>${link(withQuery('/runs', { job }), `${formatCount(count, 'earlier run')} had the same result`)}</small>`;
 }
 
 async function foldedChildren({ engine }: Visit, id: string): Promise<HtmlContent> {

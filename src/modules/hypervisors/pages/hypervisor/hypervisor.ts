@@ -5,7 +5,7 @@ import { didYouMean } from '../../../../common/text/did-you-mean.ts';
 import { quoteReason } from '../../../../common/text/no-reason.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
 import type { Overview } from '../../../../core/console/overview.ts';
-import { confirmButton, jobButton, whoMay } from '../../../../core/console/parts/actions.ts';
+import { confirmButton, jobButton, previewButton, whoMay } from '../../../../core/console/parts/actions.ts';
 import {
   badge,
   buttons,
@@ -112,7 +112,7 @@ function actionButtons(
     !run && [
       jobButton(visit, DRAIN_JOB, 'Drain', { hypervisor: name }),
       // A reboot goes through the campaign, whose configuration has the site's window and health checks.
-      jobButton(visit, CAMPAIGN_JOB, 'Reboot', { hosts: name }),
+      previewButton(visit, CAMPAIGN_JOB, 'Reboot', { hosts: name }),
     ],
     whoMay(visit),
   );

@@ -26,7 +26,7 @@ const PICTURES: Readonly<Record<string, Picture>> = {
   night: { links: ['View the night'], lastCard: 'Not rebooted' },
   reboot: { links: ['View the night', 'hv01'], lastCard: 'Migrations' },
   hypervisors: { links: ['Hypervisors'], lastCard: 'Zone az2' },
-  hosts: { links: ['Runs', 'Check services'], lastCard: 'Hosts' },
+  hosts: { links: ['History', 'Check services'], lastCard: 'Hosts' },
 };
 
 /** Resolves when the night is over. The demo keeps running after that only on a terminal, which `script` provides. */

@@ -13,6 +13,7 @@ import type { CallHttp } from './http-client/http-call.ts';
 import type { Mailbox } from './mail/mailbox.ts';
 import type { MailTemplateName, RenderMail } from './mail/owner-mail.ts';
 import type { Alertmanager, Prometheus } from './monitoring/monitoring.ts';
+import type { ReportItem } from './reports/report.ts';
 
 export type { ChildEnd, ForkedRun, StepScope, Verdict } from './engine/job.ts';
 
@@ -59,6 +60,8 @@ export interface Clients {
   readonly optionsOf?: (job: string) => Readonly<Record<string, unknown>>;
   /** When and where a job acts, by the site's configuration. Absent without a configuration. */
   readonly scheduleOf?: (job: string) => JobSchedule;
+  /** Where the site's other jobs stand, for the morning mail. Absent without a configuration. */
+  readonly summarizeJobs?: (scope: StepScope) => Promise<ReportItem[]>;
   readonly handback: Handback;
 }
 

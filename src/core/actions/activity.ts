@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { type RecordOf, Timestamp } from '../../common/record-type.ts';
 import { NO_REASON } from '../../common/text/no-reason.ts';
 import { BREAKERS } from '../breakers/breakers.ts';
+import { DISMISSED_NEEDS } from '../console/job-summaries.ts';
 import type { AuditEntry } from '../engine/audit-trail.ts';
 import { DISMISSED_FAILURES } from '../engine/open-failures.ts';
 import type { Answered } from '../engine/runs/records.ts';
@@ -111,6 +112,7 @@ const PHRASES: AuditPhrases = {
   [`set ${PAUSED_SCHEDULES}`]: 'paused the schedule of',
   [`delete ${PAUSED_SCHEDULES}`]: 'resumed the schedule of',
   [`set ${DISMISSED_FAILURES}`]: 'dismissed the failure of',
+  [`set ${DISMISSED_NEEDS}`]: 'dismissed the item about',
   set: 'changed',
   delete: 'deleted from',
 };

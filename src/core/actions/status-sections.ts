@@ -63,7 +63,7 @@ export function overviewItems(sections: readonly ReportSection[]): ReportItem[] 
 
 /** `command`: the next step. */
 export function needItem(
-  { item, headline, lines }: Pick<OperatorNeed, 'item' | 'headline' | 'lines'>,
+  { item, headline, lines, dismissal }: Pick<OperatorNeed, 'item' | 'headline' | 'lines' | 'dismissal'>,
   command: string | undefined,
 ): ReportItem {
   return (
@@ -71,6 +71,7 @@ export function needItem(
       text: joinSentences([
         endSentence(headline),
         ...lines.slice(0, MAX_LINES).map((line) => toSentences(line)),
+        dismissal === undefined ? '' : 'You can dismiss it in the web console.',
       ]),
       actions: command === undefined ? [] : [{ label: 'Next step', command }],
     }

@@ -15,9 +15,12 @@ import { formatText } from '../reports/text.ts';
 import { defineAction } from './action.ts';
 import { formatMode, runStateName } from './describe-runs.ts';
 import { type Status, StatusSchema } from './status-schema.ts';
-import { needItem, overviewItems, statusSections } from './status-sections.ts';
+import { needItem, OVERVIEW, overviewItems, statusSections } from './status-sections.ts';
 
-type Need = Pick<OperatorNeed, 'headline' | 'lines' | 'since' | 'run' | 'command' | 'item' | 'standsFor'>;
+type Need = Pick<
+  OperatorNeed,
+  'headline' | 'lines' | 'since' | 'run' | 'command' | 'item' | 'standsFor' | 'dismissal'
+>;
 
 export const SHOW_STATUS = defineAction({
   id: 'status',
@@ -36,7 +39,8 @@ export const SHOW_STATUS = defineAction({
     const needs = [...configurationNeeds(config), ...overview.needs];
     const { since, ...mode } = overview.mode;
     const parts = await Promise.all(modules.map(async (module) => module.status?.(context, overview) ?? []));
-    const ofModules = parts.flat();
+    const ofJobs = overview.summaries.map(({ title, text }) => ({ subject: title, text }));
+    const ofModules = [{ key: OVERVIEW, items: ofJobs }, ...parts.flat()];
     const { current, next } = mainWindow(config, modules, now) ?? {};
     const opening = current ?? next;
     // An open parent stands for its child runs, except for those that are queued for a worker.

@@ -14,9 +14,8 @@ import type { PageHandler, Visit } from './visit.ts';
 export interface ConsoleModule extends OverviewSource {
   /** By path, as in `/hypervisors/:name`. */
   readonly pages?: Readonly<Record<string, PageHandler>>;
-  /** Entries in the navigation. On a phone, those in `moreSections` are behind "More". */
+  /** Its entries in the navigation, in the group "Cloud". */
   readonly sections?: readonly Section[];
-  readonly moreSections?: readonly Section[];
   /** Shown below the product's name. */
   subtitle?(config: Config): string | undefined;
   /** Sentences that say what is being worked on, for the forms that stop work. With `run`, only by that run and its children. */
@@ -25,10 +24,10 @@ export interface ConsoleModule extends OverviewSource {
   status?(context: ActionContext, overview: ModuleOverview): Promise<ReportSection[]>;
   /** The job that the start page proposes on the first day, and whose maintenance window it shows. */
   readonly mainJob?: string;
-  /** A card in the main column of the start page. */
-  startCard?(visit: Visit): Promise<HtmlContent>;
-  /** A section at the side of the start page. */
-  startPage?(visit: Visit): HtmlContent;
+  /** A card across the whole width of the start page. */
+  startCard?(visit: Visit): HtmlContent;
+  /** Cards of half that width. */
+  startPage?(visit: Visit): Promise<HtmlContent>;
   /** How the runs of a job are shown, by the name of the job. */
   readonly runViews?: Readonly<Record<string, RunView>>;
   /** How the subjects of notes are shown, by their first word, as in `owner ann@example.org`. */
@@ -36,7 +35,17 @@ export interface ConsoleModule extends OverviewSource {
   search?(visit: Visit, text: string, limit: number): Promise<SearchResults[]>;
 }
 
-export type Section = readonly [path: string, title: string, icon: IconName, shortcut?: string];
+export interface Section {
+  readonly path: string;
+  readonly title: string;
+  readonly icon: IconName;
+  /** The key that follows `g`. */
+  readonly shortcut?: string;
+  /** On a phone it has a tab of its own, instead of being behind "More". */
+  readonly hasPhoneTab?: boolean;
+  /** Its pages by their paths, if it has several. */
+  readonly pages?: Readonly<Record<string, string>>;
+}
 
 export interface RunView {
   /** What the page of a run shows in addition to the parts that all runs have. */

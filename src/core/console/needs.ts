@@ -47,6 +47,8 @@ export interface OperatorNeed {
   readonly item?: ReportItem;
   /** Needs with the same cause share a card. Default: the headline. */
   readonly cause?: string;
+  /** Set if operators may dismiss it. See `dismissible`. */
+  readonly dismissal?: { readonly key: string; readonly cases: readonly string[] };
   /** The many needs that this one sums up for people. JSON lists those. */
   readonly standsFor?: readonly OperatorNeed[];
 }

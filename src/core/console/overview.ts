@@ -5,6 +5,7 @@ import type { Engine } from '../engine/engine.ts';
 import type { Mode } from '../engine/runs/run-control.ts';
 import type { RunBrief } from '../engine/runs/runs.ts';
 import { type InstallationHealth, readInstallationHealth } from '../health/daemon-reports.ts';
+import { type JobSummary, readJobSummaries } from './job-summaries.ts';
 import { type OperatorNeed, readNeeds } from './needs.ts';
 
 /** Claims expire without a write, so even an unchanged revision is read again after this time. */
@@ -19,6 +20,7 @@ export interface Overview extends ModuleOverview {
   /** Runs that have not ended, by id. */
   readonly open: ReadonlyMap<string, RunBrief>;
   readonly needs: readonly OperatorNeed[];
+  readonly summaries: readonly JobSummary[];
 }
 
 /** The part of a module that contributes to the overview. */
@@ -58,6 +60,26 @@ async function readOverview(
   const moduleNeeds = await Promise.all(
     modules.map(async (module) => (await module.needs?.(engine, moduleOverview)) ?? []),
   );
-  const needs = await readNeeds(engine, health, open, moduleNeeds.flat());
-  return { ...moduleOverview, mode, health, open: new Map(open.map((run) => [run.id, run])), needs };
+  const source = { config, now: engine.clock.now().getTime(), overview: moduleOverview };
+  const summaries =
+    modules.length === 0
+      ? []
+      : await readJobSummaries({ ...source, rows: (table) => engine.control.rows(table) });
+  const needsOfJobs = summaries.flatMap((summary) => summary.needs ?? []);
+  const needs = await readNeeds(engine, health, open, [...moduleNeeds.flat(), ...needsOfJobs]);
+  return {
+    ...moduleOverview,
+    mode,
+    health,
+    open: new Map(open.map((run) => [run.id, run])),
+    needs,
+    summaries,
+  };
+}
+
+declare module './job-summaries.ts' {
+  interface SummarySource {
+    /** Absent in the morning mail, whose own report covers what the overview knows. */
+    readonly overview?: ModuleOverview;
+  }
 }

@@ -108,6 +108,8 @@ export async function openClients(
       ...windowOf(config, job),
       scheduleOf: (name) => jobSchedule(config, name),
       optionsOf: (name) => config.jobs[name]?.options ?? {},
+      summarizeJobs: async (scope) =>
+        (await import('../console/job-summaries.ts')).summarizeInStep(config, scope),
       handback: handbackIn(handbackDir(config.stateDir), id),
     }),
     deliver: deliveryOf(config, async (mail, done) => (await sink()).send(mail, done), sending.signal),

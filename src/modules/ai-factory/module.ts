@@ -14,6 +14,7 @@ export default defineModule({
   clients: () => import('./clients/index.ts'),
   connectionChecks: () => import('./clients/connection-checks.ts'),
   background: () => import('./clients/watch-mailboxes.ts'),
+  summary: () => import('./summary.ts'),
   pages: () => import('./pages/index.ts'),
   testDoubles: () => import('./clients/test-doubles.ts'),
   actions: () => import('./actions/index.ts'),

@@ -7,6 +7,7 @@ export default defineModule({
   jobGuides: { 'defragment-hypervisors': 'docs/jobs/defragment-hypervisors.md' },
   connectionChecks: () => import('./clients/connection-checks.ts'),
   commands: () => import('./commands/index.ts'),
+  summary: () => import('./summary.ts'),
   pages: () => import('./pages/index.ts'),
   scopeOptions: ['maxMoves', 'wanted'],
 });

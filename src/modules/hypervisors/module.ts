@@ -33,6 +33,7 @@ export default defineModule({
   ownerList: () => import('./clients/owner-list.ts'),
   announcedRestarts: () => import('./notices/restart-dates/steps/announced-restarts.ts'),
   yamlSteps: () => import('./yaml-steps/index.ts'),
+  summary: () => import('./pages/summary.ts'),
   pages: () => import('./pages/index.ts'),
   routes: () => import('./pages/routes.ts'),
   checkConfig: () => import('./clients/config-warnings.ts'),

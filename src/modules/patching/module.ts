@@ -14,6 +14,7 @@ export default defineModule({
   connectionChecks: () => import('./clients/connection-checks.ts'),
   personalTables: () => import('./tables.ts'),
   mailTemplates: () => import('./actions/mail-templates.ts'),
+  summary: () => import('./summary.ts'),
   pages: () => import('./pages/index.ts'),
   routes: () => import('./pages/routes.ts'),
   metrics: () => import('./metrics.ts'),

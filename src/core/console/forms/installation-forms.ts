@@ -1,4 +1,4 @@
-/** Forms that concern the whole installation: freeze, thaw, breakers, and a Redis that lost data. */
+/** Forms that concern the whole installation: freeze, thaw, breakers, a Redis that lost data, and dismissals. */
 
 import { formatCount, formatList } from '../../../common/format.ts';
 import { NO_REASON, withoutNoReason } from '../../../common/text/no-reason.ts';
@@ -7,8 +7,10 @@ import { describeLostChanges } from '../../actions/accept-redis.ts';
 import { listBreakers, RESET_BREAKER } from '../../actions/breakers.ts';
 import { describeEndangered } from '../../actions/endangered.ts';
 import { FREEZE, HALT, THAW } from '../../actions/mode.ts';
+import { formatText } from '../../reports/text.ts';
 import { describeWork } from '../console-module.ts';
-import type { FormField } from '../parts/fields.ts';
+import { DISMISSED_NEEDS } from '../job-summaries.ts';
+import { type FormField, WHY_FIELD } from '../parts/fields.ts';
 import { html } from '../parts/html.ts';
 import { jobTitle } from '../parts/run-labels.ts';
 import type { Visit } from '../visit.ts';
@@ -33,6 +35,25 @@ const MODE_FIELD: FormField = {
 };
 
 export const INSTALLATION_FORMS: ConsoleForms = {
+  'dismiss-need': {
+    open(visit) {
+      const key = subjectOf(visit, 'key');
+      const need = visit.overview.needs.find(({ dismissal }) => dismissal?.key === key);
+      if (need?.dismissal === undefined) return nothingChanged('This item no longer needs attention.');
+      const row = { table: DISMISSED_NEEDS, key, value: need.dismissal.cases };
+      return {
+        title: 'Dismiss this item?',
+        facts: [need.headline, ...need.lines.map((line) => formatText(line, visit.zone))].map(asSentence),
+        details: `It will be removed from "Needs attention" until there is a new case. ${need.otherwise}`,
+        fields: [WHY_FIELD],
+        button: 'Dismiss this item',
+        async submit({ why = '' }) {
+          await visit.ask(() => visit.control.setRow(row, { by: visit.by, why: why.slice(0, 1000) }));
+          return { text: 'The item was dismissed.' };
+        },
+      };
+    },
+  },
   // It has no `facts`: an emergency stop must never be refused because something changed.
   freeze: {
     open: async (visit) => ({

@@ -51,6 +51,14 @@ export function heading(
   </div>`;
 }
 
+/** A row of links to `pages`, which are titles by path. */
+export function subNavigation(label: string, pages: Readonly<Record<string, string>>, current: string): Html {
+  const links = Object.entries(pages).map(
+    ([path, title]) => html`<a href="${path}"${path === current && html` aria-current="page"`}>${title}</a>`,
+  );
+  return html`<nav class="sub" aria-label="${label}">${links}</nav>`;
+}
+
 export function card(title: HtmlContent, content: HtmlContent, aside?: HtmlContent): Html {
   return html`<section class="card"><header><h2>${title}</h2>${aside}</header>${content}</section>`;
 }
@@ -88,7 +96,7 @@ export function definitions(style: 'pairs' | 'facts', values: Readonly<Record<st
 }
 
 export interface Figure {
-  readonly label: string;
+  readonly label: HtmlContent;
   readonly value: string | number;
   /** Follows the value in smaller type, as in `of 19`. */
   readonly of?: string | undefined;

@@ -8,7 +8,7 @@ import type { Section } from '../console-module.ts';
 import { MANUAL_PATH } from '../manual/places.ts';
 import type { Visit } from '../visit.ts';
 import { confirmButton, formPath, instantButton, mayChange, postForm } from './actions.ts';
-import { link, linkButton, notice } from './blocks.ts';
+import { link, linkButton, notice, subNavigation } from './blocks.ts';
 import type { FormLink } from './form-values.ts';
 import { type Html, type HtmlContent, html } from './html.ts';
 import { icon, type Tone } from './icons.ts';
@@ -25,23 +25,36 @@ export interface FormOutcome {
   readonly next?: string;
 }
 
-function mainSections({ modules }: Visit): Section[] {
+const TONIGHT: Section = { path: '/', title: 'Tonight', icon: 'moon', shortcut: 't', hasPhoneTab: true };
+const RUNNER: readonly Section[] = [
+  { path: '/jobs', title: 'Jobs', icon: 'terminal', shortcut: 'j', hasPhoneTab: true },
+  {
+    path: '/runs',
+    title: 'History',
+    icon: 'history',
+    shortcut: 'r',
+    hasPhoneTab: true,
+    pages: { '/runs': 'Runs', '/activity': 'Activity' },
+  },
+];
+const ABOUT: readonly Section[] = [
+  { path: '/settings', title: 'Settings', icon: 'sliders', shortcut: 's' },
+  { path: MANUAL_PATH, title: 'Manual', icon: 'book', shortcut: 'm' },
+];
+const MORE: Section = { path: '/more', title: 'More', icon: 'dots' };
+
+/** The entries of the navigation in their groups, two of which have a title. */
+function menuGroups({ modules }: Visit): (readonly [title: string, sections: readonly Section[]])[] {
   return [
-    ['/', 'Tonight', 'moon', 't'],
-    ['/runs', 'Runs', 'list', 'r'],
-    ['/jobs', 'Jobs', 'terminal', 'j'],
-    ...modules.flatMap(({ sections = [] }) => sections),
+    ['', [TONIGHT]],
+    ['Cloud', modules.flatMap(({ sections = [] }) => sections)],
+    ['Runner', RUNNER],
+    ['', ABOUT],
   ];
 }
 
-/** On a phone these are behind "More". */
-export function moreSections({ modules }: Visit): Section[] {
-  return [
-    ...modules.flatMap((module) => module.moreSections ?? []),
-    ['/activity', 'Activity', 'history', 'a'],
-    ['/settings', 'Settings', 'sliders', 's'],
-    [MANUAL_PATH, 'Manual', 'book', 'm'],
-  ];
+export function allSections(visit: Visit): Section[] {
+  return menuGroups(visit).flatMap(([, sections]) => sections);
 }
 
 /** Elements with `data-live` are replaced by live updates. */
@@ -49,18 +62,19 @@ export function frame(visit: Visit, content: HtmlContent, outcome: FormOutcome |
   const { config, now, zone, overview } = visit;
   const subtitle = visit.modules.map((module) => module.subtitle?.(config)).find(Boolean);
   const current = currentSection(visit);
-  const currentTab = moreSections(visit).some(([path]) => path === current) ? '/more' : current;
+  const phoneTabs = [...allSections(visit).filter(({ hasPhoneTab }) => hasPhoneTab), MORE];
+  const currentTab = current === undefined || current.hasPhoneTab ? current : MORE;
   const undo = outcome?.undo && instantButton(visit, { ...outcome.undo, label: 'Undo' });
   return html`<a class="skip" href="#main">Skip to the content</a>
     <aside class="side"><div>
       ${brand(subtitle)}
-      <nav class="links" id="links" data-live aria-label="Pages">${navigation(visit, [...mainSections(visit), ...moreSections(visit)], current)}</nav>
+      <nav class="links" id="links" data-live aria-label="Pages">${menu(visit, current)}</nav>
       ${account(visit)}
     </div></aside>
     <header class="bar" id="bar" data-live>
       ${brand(subtitle)}
       <form class="find" role="search" action="/search">
-        ${icon('search')}<input type="search" name="q" aria-label="Search everything" placeholder="Hypervisor, job, run, server or owner"><kbd>/</kbd>
+        ${icon('search')}<input type="search" name="q" aria-label="Search everything" placeholder="Host, server, address, project or run"><kbd>/</kbd>
       </form>
       <span class="now"><span class="live" role="img" aria-label="Live"></span>${hourAndMinute(now, zone)}<span class="long" title="${zone}">${zoneName(now, zone)}</span></span>
       ${mayChange(visit) && html`<a class="button" href="${formPath(visit, { form: 'freeze' })}" data-ask>${icon('pause')}Freeze</a>`}
@@ -71,16 +85,33 @@ export function frame(visit: Visit, content: HtmlContent, outcome: FormOutcome |
         ${notice('needs', html`<strong>Live updates stopped at <time data-zone="${zone}"></time>.</strong> The daemon or Redis is not responding, so this page may be out of date. It will reconnect automatically.`)}
       </div>
       ${outcome && html`<div id="outcome" role="status" tabindex="-1" autofocus>${notice(outcome.tone ?? 'done', outcome.text, undo)}</div>`}
-      <div id="content" class="col" data-live data-needs="${overview.needs.length}">${notices(visit)}${content}</div>
+      <div id="content" class="col" data-live data-needs="${overview.needs.length}">${notices(visit)}${pagesOfSection(visit, current)}${content}</div>
     </main>
-    <nav class="tabs" id="tabs" data-live aria-label="Main pages">${navigation(visit, [...mainSections(visit), ['/more', 'More', 'dots']], currentTab)}</nav>`;
+    <nav class="tabs" id="tabs" data-live aria-label="Main pages">${navigation(visit, phoneTabs, currentTab)}</nav>`;
 }
 
-/** The most specific entry of the navigation that the page belongs to. */
-function currentSection(visit: Visit): string {
-  const paths = [...mainSections(visit), ...moreSections(visit)].map(([path]) => path);
-  const containing = paths.filter((path) => `${visit.path}/`.startsWith(`${path}/`));
-  return containing.toSorted((a, b) => b.length - a.length)[0] ?? `/${visit.path.split('/')[1]}`;
+/** The entry of the navigation with the most specific path that the page belongs to. */
+function currentSection(visit: Visit): Section | undefined {
+  const candidates = [...allSections(visit), MORE].flatMap((section) =>
+    [section.path, ...Object.keys(section.pages ?? {})].map((path) => ({ path, section })),
+  );
+  return candidates
+    .filter(({ path }) => path === visit.path || visit.path.startsWith(`${path}/`))
+    .toSorted((a, b) => b.path.length - a.path.length)[0]?.section;
+}
+
+function menu(visit: Visit, current: Section | undefined): HtmlContent {
+  return menuGroups(visit).map(
+    ([title, sections]) =>
+      sections.length > 0 &&
+      html`<div>${title && html`<small>${title}</small>`}${navigation(visit, sections, current)}</div>`,
+  );
+}
+
+/** The links between the pages of one entry of the navigation. */
+function pagesOfSection(visit: Visit, section: Section | undefined): HtmlContent {
+  if (section?.pages?.[visit.path] === undefined) return undefined;
+  return subNavigation(section.title, section.pages, visit.path);
 }
 
 export function bareFrame(content: HtmlContent): Html {
@@ -99,13 +130,17 @@ function brand(subtitle: string | undefined): Html {
   return html`<a class="brand" href="/"><img class="mark" src="${assetPath('logo.svg')}" alt=""><span>Nightshift<small>${subtitle}</small></span></a>`;
 }
 
-function navigation({ overview: { needs } }: Visit, sections: readonly Section[], current: string): Html[] {
+function navigation(
+  { overview: { needs } }: Visit,
+  sections: readonly Section[],
+  current: Section | undefined,
+): Html[] {
   const count =
     needs.length > 0 &&
     html`<span class="count">${needs.length}<span class="unseen"> needing attention</span></span>`;
   return sections.map(
-    ([path, title, shape, shortcut]) =>
-      html`<a href="${path}" data-key="${shortcut}"${path === current && html` aria-current="page"`}>${icon(shape)}${title}${path === '/' && count}</a>`,
+    ({ path, title, icon: shape, shortcut }) =>
+      html`<a href="${path}" data-key="${shortcut}"${path === current?.path && html` aria-current="page"`}>${icon(shape)}${title}${path === '/' && count}</a>`,
   );
 }
 

@@ -20,13 +20,9 @@ const TONES = {
 const SHAPES = {
   ...TONES,
   moon: html`<path d="M13.4 9.6A5.9 5.9 0 0 1 6.4 2.6a5.9 5.9 0 1 0 7 7z"/>`,
-  calendar: html`<rect x="1.75" y="2.75" width="12.5" height="11.5" rx="2"/><path d="M1.75 6.5h12.5M5 1.5v2.5M11 1.5v2.5"/>`,
-  list: html`<path d="M5.5 3.75h8.5M5.5 8h8.5M5.5 12.25h8.5M2.2 3.75h.1M2.2 8h.1M2.2 12.25h.1"/>`,
   terminal: html`<rect x="1.75" y="2.75" width="12.5" height="10.5" rx="2"/><path d="M4.5 6l2 2-2 2M8.5 10h3"/>`,
   rack: html`<rect x="1.75" y="2.25" width="12.5" height="4.75" rx="1.5"/><rect x="1.75" y="9" width="12.5" height="4.75" rx="1.5"/><path d="M4.5 4.6h.1M4.5 11.4h.1"/>`,
   shield: html`<path d="M8 1.6l5.4 2v4c0 3.4-2.2 5.7-5.4 6.8C4.8 13.3 2.6 11 2.6 7.6v-4zM5.7 8l1.6 1.6 3-3.2"/>`,
-  update: html`<path d="M8 1.75v8M4.75 6.75 8 10l3.25-3.25M2 11v3.25h12V11"/>`,
-  wrench: html`<path d="M11.6 2.1a3.7 3.7 0 0 0-4.6 4.8L2.2 11.7a1.5 1.5 0 0 0 2.1 2.1L9.1 9a3.7 3.7 0 0 0 4.8-4.6l-2.2 2.2-2.3-2.3z"/>`,
   box: html`<path d="M8 1.7l5.6 3v6.6L8 14.3l-5.6-3V4.7zM2.4 4.7L8 7.7l5.6-3M8 7.7v6.6"/>`,
   history: html`<path d="M2 8a6 6 0 1 0 1.9-4.4L2 5.4M2 2.2v3.2h3.2M8 5v3.2l2.2 1.3"/>`,
   sliders: html`<path d="M2 4.5h6.5M12.5 4.5H14M2 11.5h1.5M7.5 11.5H14"/><circle cx="10.5" cy="4.5" r="1.9"/><circle cx="5.5" cy="11.5" r="1.9"/>`,

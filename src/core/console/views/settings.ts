@@ -21,7 +21,7 @@ import {
   table,
   withDetail,
 } from '../parts/blocks.ts';
-import { account, moreSections } from '../parts/frame.ts';
+import { account, allSections } from '../parts/frame.ts';
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import { icon } from '../parts/icons.ts';
 import { filterForm, paged, searchBox } from '../parts/lists.ts';
@@ -46,9 +46,11 @@ export async function settingsPage(visit: Visit): Promise<ConsolePage> {
 /** What has no tab on a phone. */
 export async function morePage(visit: Visit): Promise<ConsolePage> {
   const pages = itemList(
-    moreSections(visit).map(([href, title, shape]) => ({ href, name: [icon(shape), title] })),
+    allSections(visit)
+      .filter(({ hasPhoneTab }) => !hasPhoneTab)
+      .map(({ path, title, icon: shape }) => ({ href: path, name: [icon(shape), title] })),
   );
-  const search = filterForm('/search', searchBox(visit, 'Hypervisor, job, run, server or owner'), 'Search');
+  const search = filterForm('/search', searchBox(visit, 'Host, server, address, project or run'), 'Search');
   return {
     title: 'More',
     body: [heading('More'), search, html`<div class="card menu">${pages}</div>`, account(visit)],
@@ -152,7 +154,7 @@ function browserCard(visit: Visit): Html {
   const facts = definitions('pairs', {
     Theme: visit.visitor.session && postForm(visit, '/theme', themes),
     Search: html`Press <kbd>/</kbd>.`,
-    'Go to': html`Press <kbd>g</kbd> and then the first letter of a page (<kbd>e</kbd> for Releases).`,
+    'Go to': html`Press <kbd>g</kbd> and then ${allSections(visit).map(({ title, shortcut }, i) => html`${i > 0 && ', '}<kbd>${shortcut}</kbd> for ${title}`)}.`,
   });
   return card('This browser', facts);
 }

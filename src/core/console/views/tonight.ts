@@ -6,15 +6,16 @@ import { formatProgress } from '../../actions/describe-runs.ts';
 import { pausedSchedules } from '../../actions/schedules.ts';
 import { mainWindow } from '../../actions/status.ts';
 import { isOver, type RunBrief } from '../../engine/runs/runs.ts';
+import { formatText } from '../../reports/text.ts';
 import { mainJobOf } from '../console-module.ts';
 import { eachNeed } from '../needs.ts';
 import { confirmButton } from '../parts/actions.ts';
 import {
   badge,
   card,
-  columns,
   definitions,
   empty,
+  figures,
   heading,
   itemList,
   link,
@@ -22,6 +23,7 @@ import {
   shareBar,
 } from '../parts/blocks.ts';
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
+import { icon } from '../parts/icons.ts';
 import { pathTo } from '../parts/links.ts';
 import { paged } from '../parts/lists.ts';
 import { needCard, needsSection } from '../parts/need-cards.ts';
@@ -46,14 +48,9 @@ export async function tonightPage(visit: Visit): Promise<ConsolePage> {
       ? 'Nothing needs attention.'
       : `${formatCount(needs.length, 'item needs', 'items need')} attention.`;
   const lead = html`<strong>${needed}</strong> ${describeRunning(visit, running)}${waits.length > 0 && `, and ${formatCount(waits.length, 'run is', 'runs are')} waiting`}.`;
-  const main = [
-    await Promise.all(running.slice(0, SHOWN).map((run) => runningCard(visit, run))),
-    recent.length === 0 && open.size === 0 && firstDay(visit),
-    await Promise.all(visit.modules.map(async (module) => module.startCard?.(visit))),
+  const cards = [
+    await Promise.all(visit.modules.map(async (module) => module.startPage?.(visit))),
     resultsCard(visit, recent),
-  ];
-  const side = [
-    visit.modules.map((module) => module.startPage?.(visit)),
     waits.length > 0 &&
       card(
         'Waiting',
@@ -67,9 +64,23 @@ export async function tonightPage(visit: Visit): Promise<ConsolePage> {
     body: [
       heading('Tonight', { lead, aside: window && windowFacts(visit, window) }),
       needsSection(visit, needs),
-      columns(main, side),
+      jobTiles(visit),
+      await Promise.all(running.slice(0, SHOWN).map((run) => runningCard(visit, run))),
+      recent.length === 0 && open.size === 0 && firstDay(visit),
+      visit.modules.map((module) => module.startCard?.(visit)),
+      html`<div class="zones">${cards}</div>`,
     ],
   };
+}
+
+function jobTiles({ overview: { summaries }, zone }: Visit): HtmlContent {
+  const tiles = summaries.map(({ title, path, figure: [value, of], note, isBehind }) => ({
+    label: link(path, title),
+    value,
+    of,
+    note: html`${isBehind && icon('needs')} ${formatText(note, zone)}`,
+  }));
+  return tiles.length > 0 && figures(tiles);
 }
 
 function describeRunning({ engine }: Visit, [run, ...others]: readonly RunBrief[]): string {
@@ -140,10 +151,12 @@ function firstDay({ engine, modules }: Visit): Html {
   return empty('No job has run yet.', 'A dry run shows what a job would do, and changes nothing.', button);
 }
 
-/** The latest finished run of each job, preferring one that made changes. */
+/** The latest finished run of each job that has no tile, preferring one that made changes. */
 function resultsCard(visit: Visit, recent: readonly RunBrief[]): HtmlContent {
   const byJob = Map.groupBy(
-    recent.filter(({ state }) => isOver(state)),
+    recent.filter(
+      ({ job, state }) => isOver(state) && !visit.overview.summaries.some((tile) => tile.job === job),
+    ),
     ({ job }) => job,
   );
   const latest = urgentFirst(byJob.values().map((runs) => runs.find(({ acting }) => acting) ?? runs[0]!));

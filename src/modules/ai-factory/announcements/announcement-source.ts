@@ -2,6 +2,7 @@
 
 import { defineTable } from '../../../core/engine/table-name.ts';
 import type { MailboxWatcher, PageLimits } from '../../../core/mail/mailbox.ts';
+import type { WatchedSource } from '../../../core/steps/signs-of-life.ts';
 import type { Announcement } from './announcement.ts';
 
 /**
@@ -61,6 +62,14 @@ export interface AnnouncementSource {
 
 /** Cursors, by name of the source. Each also has the version of the `channel` that its items were judged by. */
 export const ANNOUNCEMENT_CURSORS = defineTable<SourceCursor>('announcement-cursors');
+
+export function watchedSource(name: string): WatchedSource {
+  return {
+    title: `the source ${name}`,
+    sign: 'announcement',
+    advice: "Check that it is still subscribed, and that the vendor's list and addresses have not changed.",
+  };
+}
 
 /** All sources of the site, and the evaluation of their items. */
 export interface Announcements {

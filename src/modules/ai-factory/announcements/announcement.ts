@@ -49,12 +49,19 @@ export interface Announcement {
   /** Why operators are told of the mail; absent if they are not. */
   readonly passOn?: string;
   /** The claimed sender of a mail that operators are told of although it is not trusted, and the reason. */
-  readonly untrusted?: { readonly from: string; readonly why: string };
+  readonly untrusted?: UntrustedSender;
   /** Further releases that the same mail announces or withdraws. */
   readonly also?: readonly Announcement[];
   /** For a digest: its announcements, in order. */
   readonly contains?: readonly Announcement[];
 }
+
+export type UntrustedSender = {
+  readonly from: string;
+  readonly why: string;
+  /** Absent if a person has posted the mail to the list, or claims to be a trusted sender. */
+  readonly kind?: 'robot' | 'stranger';
+};
 
 /** These values are stored with each release and appear in JSON, so they are codes and must never be reworded. */
 export const DOWNLOAD_CONDITIONS = {

@@ -9,7 +9,7 @@ import { compareText } from '../../../common/text/compare-text.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import { defineTable } from '../../../core/engine/table-name.ts';
 import { type AnnouncementFacts, type ReleaseRecord } from '../releases/release-record.ts';
-import type { Announcement } from './announcement.ts';
+import type { Announcement, UntrustedSender } from './announcement.ts';
 import { preferMails } from './statements.ts';
 
 /** By Message-ID. Rows are kept for good, because a source may deliver its mails again. */
@@ -29,7 +29,9 @@ export type VendorMail = {
   /** Recognizes a copy that has another Message-ID. */
   readonly digest?: string;
   /** The claimed sender, and why the mail is not trusted. */
-  readonly untrusted?: { readonly from: string; readonly why: string };
+  readonly untrusted?: UntrustedSender;
+  /** When operators were told of it, if it is not trusted. */
+  readonly toldAt?: string;
   /** It was already old when Nightshift began to read the list, so it is not forwarded by itself. */
   readonly isHistory?: true;
 };
@@ -40,6 +42,7 @@ export type VendorMails = ReadonlyMap<string, VendorMail>;
 export type LaterMail = Pick<VendorMail, 'date' | 'subject'> & { readonly id: string };
 
 const HISTORY_MS = 30 * DAY_MS;
+const RECURRING_MS = 45 * DAY_MS;
 const MAX_SUBJECT_LENGTH = 200;
 
 /** An untrusted mail must not hide a trusted one by using its Message-ID. */
@@ -66,11 +69,13 @@ export function newVendorMails(
     digests.add(digest);
     const isHistory = Date.parse(date) < Date.parse(firstRead) - HISTORY_MS;
     if (isHistory && untrusted !== undefined) continue;
+    const subject = plainName(mail.subject, MAX_SUBJECT_LENGTH);
+    const isRoutine = untrusted?.kind === 'robot' && isRecurring({ subject, date }, [known, added]);
     added.set(id, {
       date,
-      subject: plainName(mail.subject, MAX_SUBJECT_LENGTH),
+      subject,
       why,
-      text,
+      ...(!isRoutine && { text }),
       releases: [],
       readAt,
       digest,
@@ -79,6 +84,18 @@ export function newVendorMails(
     });
   }
   return added;
+}
+
+/** Whether the list's robot has sent the same subject lately, as it does with its monthly reminder. */
+function isRecurring(
+  { subject, date }: Pick<VendorMail, 'subject' | 'date'>,
+  mails: readonly VendorMails[],
+): boolean {
+  const isSame = (other: VendorMail): boolean =>
+    other.untrusted?.kind === 'robot' &&
+    other.subject === subject &&
+    Math.abs(Date.parse(date) - Date.parse(other.date)) < RECURRING_MS;
+  return mails.some((some) => some.values().some(isSame));
 }
 
 /** The first announcement that links to the bundle, which an advance notice does not; otherwise the first one. */

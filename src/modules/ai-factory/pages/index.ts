@@ -4,6 +4,6 @@ import { releasesPage } from './releases.ts';
 
 export default {
   pages: { '/releases': releasesPage },
-  moreSections: [['/releases', 'Releases', 'box', 'e']],
+  sections: [{ path: '/releases', title: 'Releases', icon: 'box', shortcut: 'e' }],
   subjects: { release: { trail: link('/releases', 'Releases') } },
 } satisfies ConsoleModule;

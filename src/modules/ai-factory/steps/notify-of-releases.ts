@@ -3,6 +3,8 @@
 import type { Context, StepScope } from '../../../core/context.ts';
 import { operatorMail } from '../../../core/reports/operator-mail.ts';
 import { addSections } from '../../../core/reports/report.ts';
+import { reportSilence } from '../../../core/steps/signs-of-life.ts';
+import { watchedSource } from '../announcements/announcement-source.ts';
 import { mergeNotification } from '../announcements/merge-announcements.ts';
 import { installedFor, isUnwantedPreRelease } from '../releases/needed-releases.ts';
 import { isReminder, notificationDue } from '../releases/release-notifications.ts';
@@ -33,6 +35,8 @@ export async function notifyOfReleases(ctx: Ctx, site: ReleaseSite): Promise<rea
       if (mail !== undefined) sent.push(mail);
     }
     if (ctx.operators.length === 0 || isManualDryRun(ctx)) return sent;
+    for (const { name } of ctx.announcements?.sources ?? [])
+      await reportSilence(ctx, scope, watchedSource(name));
     const subjects = await passOnMails(ctx, scope, facts);
     return [...sent, ...subjects.map((subject) => ({ release: '', what: 'passed on', subject }))];
   });

@@ -3,6 +3,7 @@
 import { formatCount, formatList } from '../../../common/format.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
+import { DAY_MS } from '../../../common/time/duration.ts';
 import type { StepScope } from '../../../core/context.ts';
 import { type Mail } from '../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../core/reports/operator-mail.ts';
@@ -26,6 +27,10 @@ type Scope = Pick<StepScope, 'table' | 'now' | 'mail'>;
 
 /** Further mails are left to the next run. */
 const MOST_PER_RUN = 20;
+const ROBOT_ADVICE =
+  "If the list has disabled or ended the subscription, no announcement arrives until you subscribe again on the list's own web page.";
+const SENDER_ADVICE =
+  'To trust a sender, add the address under `senders` in the channel file. The next run then reads the mail again.';
 
 /** Remembers the mails in the step that reads them, so that they are passed on even if this run sends no mail. */
 export async function keepToPassOn(scope: Scope, announcements: readonly Announcement[]): Promise<void> {
@@ -58,7 +63,9 @@ export async function takeQuotation(scope: Scope, release: ReleaseRecord): Promi
 export async function passOnMails(ctx: MailSite, scope: Scope, view: SiteView): Promise<readonly string[]> {
   const due = (await unsentMails(scope)).filter(([, row]) => !row.isHistory);
   const trusted = due.filter(([, row]) => row.untrusted === undefined).slice(0, MOST_PER_RUN);
-  const untrusted = due.filter(([, row]) => row.untrusted !== undefined).slice(0, MOST_PER_RUN);
+  const waiting = due.filter(([, row]) => row.untrusted !== undefined);
+  const isUrgent = waiting.some(([, row]) => row.untrusted?.kind === undefined);
+  const untrusted = isUrgent || !(await hasToldToday(scope)) ? waiting.slice(0, MOST_PER_RUN) : [];
   const mails = trusted.map(([id, row]) => forwardedMail(ctx, row, releasesToApprove(id, view)));
   if (untrusted.length > 0)
     mails.push(
@@ -68,8 +75,15 @@ export async function passOnMails(ctx: MailSite, scope: Scope, view: SiteView): 
       ),
     );
   for (const [n, mail] of mails.entries()) scope.mail(`pass on ${n + 1}`, mail);
-  for (const [id, row] of [...trusted, ...untrusted]) markPassedOn(scope, id, row);
+  for (const [id, row] of trusted) markPassedOn(scope, id, row);
+  for (const [id, row] of untrusted) markPassedOn(scope, id, { ...row, toldAt: scope.now().toISOString() });
   return mails.map(({ subject }) => subject);
+}
+
+/** Anybody can write to the mailbox, so mails that were not posted to the list are reported at most once a day. */
+async function hasToldToday({ table, now }: Scope): Promise<boolean> {
+  const since = new Date(now().getTime() - DAY_MS).toISOString();
+  return (await table(VENDOR_MAILS).all()).values().some(({ toldAt = '' }) => toldAt > since);
 }
 
 function causesOfState({ state, announcements }: ReleaseRecord): readonly AnnouncementFacts[] {
@@ -119,7 +133,11 @@ function untrustedMailsReport(site: MailSite, mails: readonly VendorMail[]): Mai
     subject: `"${subject}"`,
     text: reportText`${untrusted?.from ?? 'Somebody'} sent it on ${{ at: date }}. ${asSentence(untrusted?.why ?? '')}`,
   }));
-  return operatorMail(site, `The announcement list has ${count}`, {
+  const isOfRobot = ({ untrusted }: VendorMail): boolean => untrusted?.kind === 'robot';
+  const subject = mails.every(isOfRobot)
+    ? 'Please check the subscription to the announcement list'
+    : `The announcement list has ${count}`;
+  return operatorMail(site, subject, {
     headline: `Nightshift has received ${count} and has not acted on ${mails.length === 1 ? 'it' : 'them'}.`,
     sections: [
       { key: 'mails', items },
@@ -128,7 +146,8 @@ function untrustedMailsReport(site: MailSite, mails: readonly VendorMail[]): Mai
         title: 'What to do',
         items: textItems([
           'Read the original in the mailbox or the list archive, and do not follow its links until the vendor has confirmed it.',
-          'To trust a sender, add the address under `senders` in the channel file. The next run then reads the mail again.',
+          ...(mails.some(isOfRobot) ? [ROBOT_ADVICE] : []),
+          ...(mails.every(isOfRobot) ? [] : [SENDER_ADVICE]),
         ]),
       },
     ],

@@ -1,13 +1,16 @@
 /** Reads new announcements from all sources. Each page is read, evaluated and stored in one step. */
 
 import { plainName } from '../../../common/names.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
+import { recordSignOfLife } from '../../../core/steps/signs-of-life.ts';
 import { tryStep } from '../../../core/steps/try-step.ts';
 import type { Announcement } from '../announcements/announcement.ts';
 import {
   ANNOUNCEMENT_CURSORS,
   type AnnouncementSource,
   type Announcements,
+  watchedSource,
 } from '../announcements/announcement-source.ts';
 import { mergeAnnouncement, type ReleaseChange, releasesIn } from '../announcements/merge-announcements.ts';
 import { RELEASES, type ReleaseSource, releaseKey } from '../releases/release-record.ts';
@@ -82,6 +85,7 @@ async function readSource(
         }
         const news = await storeAnnouncements(scope, evaluated, source);
         await keepToPassOn(scope, evaluated);
+        await recordSignOfLife(scope, watchedSource(source.name), newestOfVendor(evaluated, source));
         if (JSON.stringify(after) !== JSON.stringify(cursor))
           cursors.set(source.name, { ...cursor, channel });
         const kinds = Map.groupBy(evaluated, countedAs);
@@ -100,6 +104,15 @@ async function readSource(
     learnt(reading);
     if (!more) return;
   }
+}
+
+/** Spam and the list's own notices go on arriving when the subscription has ended, so they are no sign of life. */
+function newestOfVendor(evaluated: readonly Announcement[], { kind }: ReleaseSource): EpochMs | undefined {
+  const times = evaluated
+    .flatMap((announcement) => announcement.contains ?? [announcement])
+    .filter(({ passOn, untrusted }) => kind === 'feed' || (passOn !== undefined && untrusted === undefined))
+    .flatMap(({ date }) => (date === undefined ? [] : Date.parse(date)));
+  return times.length === 0 ? undefined : Math.max(...times);
 }
 
 /** A trusted mail that changes no release still goes to operators, so it does not count as ignored or rejected. */

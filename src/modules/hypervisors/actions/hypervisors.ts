@@ -17,6 +17,7 @@ import {
   HypervisorStatusSchema,
   hypervisorAsJson,
   parseHypervisor,
+  stateName,
 } from '../outlook/fleet/hypervisor-status.ts';
 import { mergeAlike } from '../outlook/fleet/obstructed.ts';
 
@@ -32,7 +33,7 @@ export const LIST_HYPERVISORS = defineRedisAction({
   ],
   query: z.strictObject({
     state: z
-      .enum([...HYPERVISOR_LABELS, 'claimed'])
+      .enum([...HYPERVISOR_LABELS, 'claimed', 'patched', 'planned'])
       .optional()
       .describe('Show only hypervisors in this state'),
     zone: z.string().optional().describe('Show only hypervisors in this availability zone'),
@@ -46,7 +47,10 @@ export const LIST_HYPERVISORS = defineRedisAction({
       context.now.getTime(),
     );
     return hypervisors
-      .filter((hypervisor) => state === undefined || hypervisor.state === state || hypervisor.label === state)
+      .filter(
+        (hypervisor) =>
+          state === undefined || [hypervisor.state, hypervisor.label, stateName(hypervisor)].includes(state),
+      )
       .filter((hypervisor) => zone === undefined || hypervisor.zone === zone)
       .map(hypervisorAsJson);
   },

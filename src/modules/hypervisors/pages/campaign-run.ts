@@ -40,7 +40,7 @@ export function campaignProgress(
   const notRebootedCount = Math.max(0, countedAsDone - ended.length);
   const remainingCount = Math.max(0, total - ended.length - notRebootedCount - inProgress.length);
   return [
-    ...countBadges(ended),
+    ...countBadges(ended.map((tile) => (tile.tone === 'done' ? { ...tile, word: 'rebooted' } : tile))),
     { tone: 'held', word: 'not rebooted', count: notRebootedCount },
     ...countBadges(inProgress),
     { tone: 'next', word: 'remaining', count: remainingCount },

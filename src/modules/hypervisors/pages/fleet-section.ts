@@ -1,25 +1,34 @@
 /** The hypervisors on the start page: a tile for each, and a bar with the share of each state. */
 
-import { type BadgeCount, countBadges, shareBar } from '../../../core/console/parts/blocks.ts';
-import { type HtmlContent, html } from '../../../core/console/parts/html.ts';
-import type { FleetView } from '../outlook/fleet/fleet-view.ts';
+import { byName } from '../../../common/names.ts';
+import { type BadgeCount, card, countBadges, link, shareBar } from '../../../core/console/parts/blocks.ts';
+import { type Html, type HtmlContent, html } from '../../../core/console/parts/html.ts';
 import { type FleetTile, MAX_TILES, tileGrid } from './fleet-tiles.ts';
 
-const PATCHED = { tone: 'fine', word: 'patched' } as const;
+const DOTS_PER_LINE = 50;
 
-export function fleetSection(tiles: readonly FleetTile[], { rule }: FleetView): HtmlContent {
+export function fleetCard(tiles: readonly FleetTile[]): HtmlContent {
   if (tiles.length === 0) return undefined;
-  const badges = tiles.map((tile) => (tile.label === 'rebooted' && tile.patched ? PATCHED : tile));
-  const counts = countBadges(badges).map(withPluralVerb);
-  // The standing rule says how many are patched, and a second count would look like a contradiction.
-  const inLegend = rule ? counts.filter(({ word }) => word !== PATCHED.word) : counts;
-  return html`<section class="section">
-    <h2><a class="plain" href="/hypervisors">Hypervisors</a> <small>${tiles.length}</small></h2>
-    ${tiles.length <= MAX_TILES && tileGrid(tiles)}${shareBar(counts, inLegend)}
-  </section>`;
+  const map = tiles.length <= MAX_TILES ? tileGrid(tiles) : dotGrid(tiles);
+  return card(
+    html`Hypervisors <small>${tiles.length}</small>`,
+    html`<div class="body section">${map}${shareBar(countBadges(tiles).map(withPluralVerb))}</div>`,
+    link('/hypervisors', 'View the map'),
+  );
+}
+
+/** The legend of the bar has the same in words. */
+function dotGrid(tiles: readonly FleetTile[]): Html {
+  const dots = tiles
+    .toSorted((a, b) => byName(a.name, b.name))
+    .map(
+      ({ tone }, i) =>
+        html`<rect class="${tone}" x="${10 * (i % DOTS_PER_LINE)}" y="${10 * Math.floor(i / DOTS_PER_LINE)}" width="10" height="10"/>`,
+    );
+  const height = 10 * Math.ceil(tiles.length / DOTS_PER_LINE);
+  return html`<svg class="parts dotted" viewBox="0 0 ${10 * DOTS_PER_LINE} ${height}" aria-hidden="true">${dots}</svg>`;
 }
 
 function withPluralVerb(share: BadgeCount): BadgeCount {
-  const needsReboot = share.tone === 'next';
-  return needsReboot && share.count > 1 ? { ...share, word: 'need a reboot' } : share;
+  return share.count > 1 ? { ...share, word: share.word.replace(/^needs /, 'need ') } : share;
 }

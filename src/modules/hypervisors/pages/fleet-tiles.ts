@@ -6,7 +6,12 @@ import { type Html, html } from '../../../core/console/parts/html.ts';
 import { byTone, icon, type Tone } from '../../../core/console/parts/icons.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
 import { runBadge, runLine } from '../../../core/console/parts/run-labels.ts';
-import { displayedLabel, type HypervisorStatus, stateName } from '../outlook/fleet/hypervisor-status.ts';
+import {
+  displayedLabel,
+  type HypervisorStatus,
+  isPlanned,
+  stateName,
+} from '../outlook/fleet/hypervisor-status.ts';
 
 /** Larger fleets are drawn more densely. */
 export const MAX_TILES = 60;
@@ -25,7 +30,7 @@ const TONES: Readonly<Record<HypervisorStatus['label'], Tone>> = {
   'needs-reboot': 'next',
   rebooted: 'done',
   'needs-update': 'waits',
-  'up-to-date': 'fine',
+  'up-to-date': 'done',
 };
 
 /** The most urgent tile comes first. If a hypervisor's run is waiting, its tile says what for. */
@@ -37,7 +42,8 @@ export function fleetTiles({
 }
 
 function toTile(hypervisor: HypervisorStatus, openRuns: Overview['open']): FleetTile {
-  const stateBadge: Badge = { tone: TONES[displayedLabel(hypervisor)], word: stateName(hypervisor) };
+  const tone = isPlanned(hypervisor) ? 'waits' : TONES[displayedLabel(hypervisor)];
+  const stateBadge: Badge = { tone, word: stateName(hypervisor) };
   const run = openRuns.get(hypervisor.run ?? '');
   if (hypervisor.label !== 'in-progress' || !run?.waiting) return { ...hypervisor, ...stateBadge };
   const runNeedsAttention = runBadge(run).tone === 'needs';

@@ -28,13 +28,13 @@ import { reportDetails } from '../../../core/console/parts/report.ts';
 import { richText } from '../../../core/console/parts/report-lines.ts';
 import { when } from '../../../core/console/parts/times.ts';
 import type { ConsolePage, Visit } from '../../../core/console/visit.ts';
+import { readLatestDefragmentation } from '../campaign/reports/night-summary.ts';
 import { HYPERVISOR_COLUMNS } from '../hypervisor-columns.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { describeRepositoryDates } from './deadlines/repository-dates.ts';
 import { defragmentationCard } from './defragmentation.ts';
 import { countPatchedTiles, fleetMap, memoryUse, withLoads } from './fleet-map.ts';
 import { type FleetTile, fleetTiles, MAX_TILES } from './fleet-tiles.ts';
-import { latestDefragmentation } from './night/read-night.ts';
 
 const MAX_FORECAST_SECTIONS = 3;
 
@@ -43,6 +43,7 @@ const EARLIER_NAMES: Readonly<Record<string, string>> = {
   'to reboot': 'needs reboot',
   'not known': 'unknown',
   'up to date': 'patched',
+  rebooted: 'patched',
   claimed: 'skipped',
 };
 
@@ -77,7 +78,7 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
     (tile) => (!zone || tile.zone === zone) && (!aggregate || tile.aggregates.includes(aggregate)),
   );
   const wantedState = state && (EARLIER_NAMES[state] ?? state);
-  const shown = tilesInGroup.filter(({ word: stateName }) => !wantedState || stateName === wantedState);
+  const shown = tilesInGroup.filter(({ word }) => !wantedState || word === wantedState);
   const runs = new Set(tilesInGroup.flatMap(({ run }) => run ?? []));
   const updatedAt = fleet.find(({ load }) => load)?.load?.at ?? fleet[0].seenAt;
   const facts = definitions('facts', {
@@ -85,7 +86,8 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
     'Memory in use': memoryUse(tilesInGroup),
     Updated: capitalised(when(updatedAt, visit)),
   });
-  const defragmentation = chosenGroup === undefined ? await latestDefragmentation(visit) : undefined;
+  const defragmentation =
+    chosenGroup === undefined ? await readLatestDefragmentation(visit.control) : undefined;
   const body = [
     heading(title, {
       lead: html`${countLine(tilesInGroup, chosenGroup)} ${describeRepositoryDates(tilesInGroup, visit.overview)}`,
@@ -102,7 +104,7 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
     shown.length === 0 ? empty('No hypervisors match the filter.') : fleetMap(shown, fleet),
     shown.length > 0 && listCard(visit, shown),
     html`<div class="zones">${forecastCard(visit)}${kernelsCard(tilesInGroup)}</div>`,
-    defragmentation && defragmentationCard(visit, defragmentation),
+    defragmentation && defragmentationCard(visit, defragmentation.entry),
   ];
   return { title, body };
 }

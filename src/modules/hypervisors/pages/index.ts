@@ -11,9 +11,9 @@ import { FIXES_PATH, fixPath } from '../outlook/required-fixes/fix-report.ts';
 import { RULE_PATH } from '../outlook/standing-rule/rule-report.ts';
 import { CAMPAIGN_VIEW } from './campaign-run.ts';
 import { evidenceDownload, fixPage } from './deadlines/fix.ts';
-import { fixesPage, openFixesSection } from './deadlines/fix-list.ts';
-import { ruleDownload, rulePage, ruleSection } from './deadlines/rule.ts';
-import { fleetSection } from './fleet-section.ts';
+import { fixesPage, openFixesCard } from './deadlines/fix-list.ts';
+import { ruleDownload, rulePage } from './deadlines/rule.ts';
+import { fleetCard } from './fleet-section.ts';
 import { fleetTiles } from './fleet-tiles.ts';
 import { hypervisorPage } from './hypervisor/hypervisor.ts';
 import { hypervisorsPage } from './hypervisors.ts';
@@ -47,22 +47,31 @@ export default {
     '/nights': nightsPage,
     '/nights/:date': nightPage,
   },
-  sections: [['/hypervisors', 'Hypervisors', 'rack', 'h']],
-  moreSections: [
-    [RULE_PATH, 'Security updates', 'update', 'u'],
-    [FIXES_PATH, 'Required fixes', 'wrench'],
-    ['/nights', 'Nights', 'calendar', 'n'],
+  sections: [
+    {
+      path: '/hypervisors',
+      title: 'Hypervisors',
+      icon: 'rack',
+      shortcut: 'h',
+      hasPhoneTab: true,
+      pages: {
+        '/hypervisors': 'Map',
+        [RULE_PATH]: 'Security updates',
+        [FIXES_PATH]: 'Required fixes',
+        '/nights': 'Nights',
+      },
+    },
   ],
   subtitle: (config) => mainCloud(config)?.cloud,
   overview: (engine, config) => readView(engine, { config, now: engine.clock.now() }),
   needs: readHypervisorNeeds,
   status: fleetStatusSections,
   mainJob: CAMPAIGN_JOB,
-  startCard: async (visit) => [tonightCard(visit), await latestNightCard(visit)],
-  startPage: (visit) => [
-    ruleSection(visit),
-    openFixesSection(visit),
-    fleetSection(fleetTiles(visit.overview), visit.overview),
+  startCard: tonightCard,
+  startPage: async (visit) => [
+    await latestNightCard(visit),
+    fleetCard(fleetTiles(visit.overview)),
+    openFixesCard(visit),
   ],
   runViews: {
     [DRAIN_JOB]: MOVES_VIEW,
@@ -86,6 +95,10 @@ export default {
     const items = fleetTiles(visit.overview)
       .filter(({ name }) => matches(name))
       .map(({ name, tone, word }) => ({ name, tone, aside: word, href: pathTo('hypervisors', name) }));
-    return [{ title: 'Hypervisors', items }, await searchServers(visit, text, limit)];
+    return [
+      { title: 'Hypervisors', items },
+
+      await searchServers(visit, text, limit),
+    ];
   },
 } satisfies ConsoleModule;

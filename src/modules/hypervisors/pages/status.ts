@@ -6,26 +6,21 @@ import type { EpochMs } from '../../../common/time/instant.ts';
 import type { ActionContext } from '../../../core/actions/action.ts';
 import { OVERVIEW } from '../../../core/actions/status-sections.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
-import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
+import { type ReportText, reportText } from '../../../core/reports/text.ts';
 import { nightHeadline, summariseNight } from '../campaign/reports/night-summary.ts';
 import { summarizeRestarts } from '../obstacles/servers/describe-restarts.ts';
 import { describeTonight } from '../outlook/fleet/describe-tonight.ts';
-import { describeExceptions, describeFleet, isWaitingForOthers } from '../outlook/fleet/fleet-outlook.ts';
+import { isWaitingForOthers } from '../outlook/fleet/fleet-outlook.ts';
 import type { FleetView } from '../outlook/fleet/fleet-view.ts';
 import { briefItem, groupObstructed, listObstacleItems } from '../outlook/fleet/obstructed.ts';
 import { summarizeFix } from '../outlook/required-fixes/fix-report.ts';
-import { summarizeRule } from '../outlook/standing-rule/rule-report.ts';
-import { parseForecastTimes } from '../tables/forecasts.ts';
 import { type NightEntry, nightOf, nightTable } from '../tables/nights.ts';
-import { describeRepositoryDates } from './deadlines/repository-dates.ts';
 import { isDryRunSchedule } from './tonight.ts';
 
 export async function fleetStatusSections(context: ActionContext, view: FleetView): Promise<ReportSection[]> {
-  const { hypervisors, fixes, rule, tonight, now } = view;
+  const { hypervisors, fixes, tonight, now } = view;
   const seenAt = hypervisors[0]?.seenAt;
   const lines: (readonly [subject: string, text: ReportText | undefined])[] = [
-    ['Patching', rule && summarizeRule(rule, view)],
-    ['Hypervisors', describeHypervisors(view)],
     ...fixes.map((fix) => [fix.id, summarizeFix(fix, view)] as const),
     ['Last night', await describeLastNight(context, view)],
     ['Tonight', describeTonight(tonight, isDryRunSchedule(context.config))],
@@ -38,16 +33,6 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
     { key: OVERVIEW, items },
     { key: 'others', title: 'Waiting for others', ...listObstacleItems(waiting, view, briefItem) },
   ];
-}
-
-/** The line of the standing rule already counts the patched hypervisors, so this line then names only the exceptions. */
-function describeHypervisors(view: FleetView): ReportText | undefined {
-  const { rule, hypervisors, forecast, now } = view;
-  if (rule && hypervisors.length > 0) return describeExceptions(hypervisors);
-  return joinSentences([
-    describeFleet(hypervisors, forecast && parseForecastTimes(forecast), now),
-    describeRepositoryDates(hypervisors, view),
-  ]);
 }
 
 async function describeLastNight(context: ActionContext, view: FleetView): Promise<string | undefined> {

@@ -2,14 +2,19 @@
 
 import { formatCount, formatList } from '../../../common/format.ts';
 import type { Config } from '../../../core/config/read-config.ts';
-import { card, itemList, link } from '../../../core/console/parts/blocks.ts';
+import { confirmButton } from '../../../core/console/parts/actions.ts';
+import { buttons, capitalised, card, link, remark, table } from '../../../core/console/parts/blocks.ts';
 import { type HtmlContent, html } from '../../../core/console/parts/html.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
+import { hourAndMinute } from '../../../core/console/parts/times.ts';
 import type { Visit } from '../../../core/console/visit.ts';
 import { formatText } from '../../../core/reports/text.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
+import { describeNotified } from '../obstacles/servers/describe-restarts.ts';
 import { describeTonight } from '../outlook/fleet/describe-tonight.ts';
+import type { PlannedRun } from '../outlook/fleet/tonight.ts';
 
+const COLUMNS = ['Hypervisor', 'Back by', 'To migrate', 'To restart', 'Owners', 'Actions'];
 const HOSTS_SHOWN = 6;
 const SERVERS_SHOWN = 8;
 
@@ -17,20 +22,47 @@ export function isDryRunSchedule({ dryRun, jobs }: Config): boolean {
   return dryRun || !jobs[CAMPAIGN_JOB]?.armed;
 }
 
-export function tonightCard({ overview: { tonight }, config, zone }: Visit): HtmlContent {
-  const text = describeTonight(tonight, isDryRunSchedule(config));
+export function tonightCard(visit: Visit): HtmlContent {
+  const { tonight } = visit.overview;
+  const text = describeTonight(tonight, isDryRunSchedule(visit.config));
   if (text === undefined) return undefined;
-  const withRestarts =
-    tonight.kind === 'run' ? tonight.hypervisors.filter(({ restarts }) => restarts.length > 0) : [];
-  const items = withRestarts.slice(0, HOSTS_SHOWN).map(({ name, restarts }) => ({
-    name,
-    href: pathTo('hypervisors', name),
-    aside: formatCount(restarts.length, 'restart'),
-    detail: formatList(restarts, SERVERS_SHOWN),
-  }));
+  const planned = tonight.kind === 'run' ? tonight.hypervisors : [];
+  // Of a long night, the hypervisors whose servers are restarted matter most.
+  const mostNoticeable = planned.toSorted(
+    (a, b) => Math.sign(b.restarts.length) - Math.sign(a.restarts.length),
+  );
+  const shown = planned.filter((host) => mostNoticeable.indexOf(host) < HOSTS_SHOWN);
+  const more = `The table leaves out ${formatCount(planned.length - shown.length, 'hypervisor')}.`;
+  const isAhead = tonight.kind === 'run' && tonight.start !== undefined;
   return card(
     'The plan',
-    [html`<p class="body">${formatText(text, zone)}</p>`, items.length > 0 && itemList(items)],
-    link('/hypervisors', 'All hypervisors'),
+    [
+      html`<p class="body">${formatText(text, visit.zone)}</p>`,
+      shown.length > 0 &&
+        table(
+          COLUMNS,
+          shown.map((host) => planRow(visit, host)),
+        ),
+      shown.length < planned.length &&
+        remark(html`${more} ${link('/hypervisors?state=planned', 'Show all that are planned')}`),
+    ],
+    isAhead && confirmButton(visit, { form: 'pause', label: 'Pause', subject: { job: CAMPAIGN_JOB } }),
   );
+}
+
+function planRow(visit: Visit, { name, restarts }: PlannedRun['hypervisors'][number]): HtmlContent[] {
+  const { hypervisors, restarts: announced } = visit.overview;
+  const { servers, plannedFor, label } = hypervisors.find((host) => host.name === name) ?? {};
+  const notices = announced.find(({ hypervisor }) => hypervisor === name);
+  return [
+    link(pathTo('hypervisors', name), name),
+    plannedFor === undefined ? 'Unknown' : hourAndMinute(plannedFor, visit.zone),
+    servers === undefined
+      ? 'Unknown'
+      : capitalised(formatCount(Math.max(0, servers - restarts.length), 'server')),
+    restarts.length > 0 && formatList(restarts, SERVERS_SHOWN),
+    notices && describeNotified(notices),
+    label !== 'in-progress' &&
+      buttons(confirmButton(visit, { form: 'claim', label: 'Postpone', subject: { hypervisor: name } })),
+  ];
 }

@@ -1,14 +1,14 @@
 /** The summary and the tabs that all compliance pages share. */
 
-import { formatCount } from '../../../common/format.ts';
 import { jobButton } from '../../../core/console/parts/actions.ts';
-import { buttons, capitalised, heading, shareBar } from '../../../core/console/parts/blocks.ts';
+import { buttons, heading, shareBar, subNavigation } from '../../../core/console/parts/blocks.ts';
 import { type HtmlContent, html } from '../../../core/console/parts/html.ts';
 import type { Tone } from '../../../core/console/parts/icons.ts';
 import { needsSection } from '../../../core/console/parts/need-cards.ts';
 import type { ConsolePage, Visit } from '../../../core/console/visit.ts';
 import { readFindingCounts } from '../actions/findings.ts';
 import type { ComplianceState } from '../policy/policy.ts';
+import { summarizeServers } from '../summary.ts';
 
 export const FINDINGS_PATH = '/compliance/findings';
 
@@ -36,17 +36,14 @@ export async function complianceTab(visit: Visit, title: string, content: HtmlCo
     word: state.replaceAll('-', ' '),
     count,
   }));
-  const sum = (rows: readonly { count: number }[]): number =>
-    rows.reduce((total, { count }) => total + count, 0);
-  const overdue = sum(counts?.findings.filter(({ state }) => state === 'overdue') ?? []);
-  const lead = counts
-    ? html`<strong>${counts.servers.compliant} of ${sum(parts)} servers are patched.</strong> ${capitalised(formatCount(overdue, 'finding is', 'findings are'))} overdue, according to the latest check.`
-    : 'No servers have been checked yet. Run the job patch-compliance to check them.';
-  const tabs = Object.entries(TABS).map(
-    ([path, name]) => html`<a href="${path}"${path === visit.path && html` aria-current="page"`}>${name}</a>`,
-  );
+  const { headline, note } = await summarizeServers({
+    rows: (table) => visit.control.rows(table),
+    config: visit.config,
+    now: visit.now.getTime(),
+  });
+  const lead = html`<strong>${headline}</strong> ${note}`;
   const body = [
-    heading('Compliance', { lead, aside: buttons(jobButton(visit, 'patch-compliance', 'Check now')) }),
+    heading('Servers', { lead, aside: buttons(jobButton(visit, 'patch-compliance', 'Check now')) }),
     needsSection(
       visit,
       visit.overview.needs.filter(
@@ -54,7 +51,7 @@ export async function complianceTab(visit: Visit, title: string, content: HtmlCo
       ),
     ),
     counts && html`<div class="section">${shareBar(parts.toSorted((a, b) => b.count - a.count))}</div>`,
-    html`<nav class="sub" aria-label="Compliance">${tabs}</nav>`,
+    subNavigation('Servers', TABS, visit.path),
     content,
   ];
   return { title, body };

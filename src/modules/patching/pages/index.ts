@@ -31,7 +31,7 @@ export default {
     '/compliance/report': onJobClock(patchReportPage),
     '/compliance/report.csv': onJobClock(patchReportCsv),
   },
-  moreSections: [['/compliance', 'Compliance', 'shield', 'c']],
+  sections: [{ path: '/compliance', title: 'Servers', icon: 'shield', shortcut: 'c' }],
   needs: replyNeeds,
   subjects: {
     owner: {

@@ -18,7 +18,7 @@ export const overviewPage: PageHandler = async (visit) => {
   // Bookmarks of filtered findings may still have this path.
   if (Object.keys(visit.query).length > 0) return { redirect: withQuery(FINDINGS_PATH, visit.query) };
   const trend = trendCard(await visit.control.rows(PATCH_DAILY_COUNTS), visit.now);
-  return complianceTab(visit, 'Compliance', [trend, await projectsCard(visit)]);
+  return complianceTab(visit, 'Servers', [trend, await projectsCard(visit)]);
 };
 
 /** Exempt findings are not counted. */

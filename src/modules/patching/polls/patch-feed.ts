@@ -89,6 +89,8 @@ export interface Poll {
   /** Those of `PollRequest.open` that the feed no longer checks on every machine. */
   readonly withdrawn?: readonly string[];
   readonly checkpoint?: FeedCheckpoint;
+  /** When the feed was last told to look for a vulnerability, ISO 8601 in UTC. It shows life while the list is empty. */
+  readonly taggedAt?: string | undefined;
   readonly hosts: readonly ReportedHost[];
 }
 

@@ -4,6 +4,7 @@ import { plainName } from '../../../common/names.ts';
 import { parseInstants } from '../../../common/time/instant.ts';
 import { BREAKERS, type BreakerRecord } from '../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
+import { recordSignOfLife } from '../../../core/steps/signs-of-life.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import { HYPERVISOR_FINDINGS, type HypervisorFindings } from '../../openstack/fleet/hypervisor-findings.ts';
 import { readMismatches, referencesOfArmed } from '../../openstack/fleet/unmatched-settings.ts';
@@ -22,6 +23,8 @@ import { findHypervisors } from '../polls/hypervisor-hosts.ts';
 import type { Poll } from '../polls/patch-feed.ts';
 import { adoptFindings } from '../polls/removed-feeds.ts';
 import { breakerFor, feedBreaker, newestReportIn } from '../polls/shrunken-feed.ts';
+import { watchedFeed } from '../polls/watched-feed.ts';
+import { latestTime } from '../reports/report-times.ts';
 import { EXEMPTIONS, PATCH_CASES, PATCH_FEEDS, PATCH_REPORTS } from '../tables.ts';
 import type { PatchSettings } from './patch-options.ts';
 import { readRisk } from './read-risk.ts';
@@ -108,6 +111,7 @@ export async function evaluateServers(ctx: Ctx, polls: PollCache): Promise<PollS
     await updateFeedBreaker(scope, snapshot);
     await storeBaseline(scope, snapshot);
     await storeHypervisorFindings(scope, snapshot);
+    await storeSignOfLife(scope, snapshot);
     return summarizePoll(snapshot);
   });
   let rowsLeft = pollSummary.rows;
@@ -236,6 +240,14 @@ async function storeBaseline(
   if (baseline === undefined) return;
   const stored = await table(PATCH_FEEDS).get(poll.feed);
   if (JSON.stringify(stored) !== JSON.stringify(baseline)) table(PATCH_FEEDS).set(poll.feed, baseline);
+}
+
+/** A list without times says nothing about its age. */
+async function storeSignOfLife(scope: StepScope, snapshot: PollSnapshot): Promise<void> {
+  const { poll, scannedAt } = snapshot;
+  const at = latestTime([scannedAt, poll.taggedAt]);
+  if (at === undefined && summarizePoll(snapshot).hosts > 0) return;
+  await recordSignOfLife(scope, watchedFeed(poll.feed), at === undefined ? undefined : Date.parse(at));
 }
 
 /** An incomplete list adds findings and removes none. */

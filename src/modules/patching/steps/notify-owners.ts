@@ -13,7 +13,15 @@ import { feedBreaker } from '../polls/shrunken-feed.ts';
 import { type ComplianceDay, type ComplianceTrend, trendOf } from '../reports/compliance-day.ts';
 import { type ComplianceReport, describeCompliance } from '../reports/compliance-report.ts';
 import { changedOwnerStatuses, type OwnerStatus, ownerStatusAfter } from '../reports/owner-status.ts';
-import { PATCH_MAILED, PATCH_NOTICES, PATCH_OWNERS, PATCH_RECEIPTS, PATCH_TRENDS } from '../tables.ts';
+import {
+  PATCH_ESCALATED,
+  PATCH_MAILED,
+  PATCH_NOTICES,
+  PATCH_OWNERS,
+  PATCH_RECEIPTS,
+  PATCH_TRENDS,
+  TOTALS_ROW,
+} from '../tables.ts';
 import { createDecisionCache, type DecidedNotices, type NoticeToSend, whyNoMails } from './decide-notices.ts';
 import { exemptionsIn, type PollCache, type PollSummary, writeRows } from './evaluate-servers.ts';
 import { followUpReplies, renderNotice } from './notice-links.ts';
@@ -48,7 +56,7 @@ type DecisionSummary = {
   readonly unsent: readonly SentNotice[];
   readonly report: ComplianceReport;
   readonly trend: ComplianceTrend;
-  /** The trend changed, or findings opened or were resolved. */
+  /** The numbers of findings have changed. That servers come and go is no news. */
   readonly isNew: boolean;
   /** Replies of owners are new or newly decided. */
   readonly hasReplies?: true;
@@ -74,6 +82,7 @@ export async function notifyOwners(ctx: Ctx, polls: PollCache, pollSummary: Poll
   const decisionSummary = await ctx.step('decide', { effect: 'read', label }, async (scope) => {
     const decided = await decisions.decide(scope);
     await writeOwnerStatuses(ctx, scope, decided);
+    await writeEscalated(scope, decided);
     return summarizeDecisions(ctx, scope, decided);
   });
   if (decisionSummary.hasReplies) await followUpReplies(ctx);
@@ -92,6 +101,18 @@ export async function notifyOwners(ctx: Ctx, polls: PollCache, pollSummary: Poll
     left = posted.left;
   }
   return { decisionSummary, sent };
+}
+
+/** A run for one project or owner knows nothing about the other servers. */
+async function writeEscalated({ table }: StepScope, { notices, recipients }: DecidedNotices): Promise<void> {
+  if (recipients.partial) return;
+  const servers = notices.operators.map(({ owned: { server }, since }) => ({
+    id: server.id,
+    name: server.name,
+    since,
+  }));
+  const stored = (await table(PATCH_ESCALATED).get(TOTALS_ROW)) ?? [];
+  if (JSON.stringify(servers) !== JSON.stringify(stored)) table(PATCH_ESCALATED).set(TOTALS_ROW, servers);
 }
 
 async function summarizeDecisions(
@@ -129,7 +150,7 @@ async function summarizeDecisions(
     trend,
     isNew:
       counts.opened + counts.resolved > 0 ||
-      JSON.stringify({ ...before, at: '' }) !== JSON.stringify({ ...trend, at: '' }),
+      (['open', 'overdue', 'exempt'] as const).some((count) => before?.[count] !== trend[count]),
   };
 }
 

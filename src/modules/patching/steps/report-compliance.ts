@@ -7,7 +7,9 @@ import { operatorMail } from '../../../core/reports/operator-mail.ts';
 import type { ReportItem } from '../../../core/reports/report.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
 import { toSentences } from '../../../core/reports/text.ts';
+import { reportSilence } from '../../../core/steps/signs-of-life.ts';
 import { toIsoSeconds } from '../findings/finding-lifecycle.ts';
+import { watchedFeed } from '../polls/watched-feed.ts';
 import {
   EXEMPTIONS,
   PATCH_MAILED,
@@ -45,11 +47,12 @@ export async function reportCompliance(
   await ctx.step('report', { effect: 'read', label: 'Report to operators' }, async (scope) => {
     await deleteExpired(ctx, scope);
     if (!ctx.acting && ctx.trigger.kind !== 'cron') return;
+    await reportSilence(ctx, scope, watchedFeed(ctx.options.feed));
     const reported = scope.table(PATCH_REPORTS);
     const before = await reported.get(ctx.options.feed);
     const hasNews = decisionSummary.isNew || before?.conditions !== conditions || kept !== undefined;
     const isReminderDue = needsAttention && scope.now().getTime() - Date.parse(before?.at ?? '') >= REMIND_MS;
-    if (!hasNews && !isReminderDue && sent.length === 0) return;
+    if (!hasNews && !isReminderDue && sent.every(({ kind }) => kind === 'reminder')) return;
     if (decisionSummary.isNew)
       scope.table(PATCH_TRENDS).set(dayOf(decisionSummary.trend.at), decisionSummary.trend);
     const at = toIsoSeconds(scope.now());

@@ -27,6 +27,65 @@ beforeEach(async () => {
 });
 afterEach(() => testBed.close());
 
+/** A mail that arrives `hours` after the start, and that nobody has posted to the list. */
+function directMail(from: string, subject: string, hours: number): string {
+  const date = later(hours).toUTCString();
+  return `From: ${from}\nSubject: ${subject}\nDate: ${date}\nMessage-ID: <${hours}@x.example>\n\nHello\n`;
+}
+
+describe('a mailing list that is being lost', () => {
+  const ROBOT = 'ai-factory-announce-bounces@lists.ai-factory.example';
+  const SUBSCRIPTION = '[nightshift] Please check the subscription to the announcement list';
+
+  async function subjectsAfter(mails: readonly (readonly [from: string, subject: string, hours: number])[]) {
+    const { site, watch } = await openWatch(testBed);
+    await watch();
+    for (const [from, subject, hours] of mails) {
+      site.now = later(hours);
+      site.mails.push(directMail(from, subject, hours));
+      await watch();
+    }
+    return (await toldAt(testBed, site.place)).map(({ subject }) => subject).toSorted();
+  }
+
+  it("tells operators of the list's robot, but of its monthly reminder only once", async () => {
+    const subjects = await subjectsAfter([
+      [ROBOT, 'Mailing list memberships reminder', 1],
+      [ROBOT, 'Mailing list memberships reminder', 24 * 30],
+      [ROBOT, 'You have been unsubscribed', 24 * 35],
+    ]);
+
+    expect(subjects).toEqual([SUBSCRIPTION, SUBSCRIPTION]);
+  });
+
+  it('tells operators at most once a day of strangers who announce a release, and never of spam', async () => {
+    const subjects = await subjectsAfter([
+      ['spam@x.example', 'Cheap watches', 1],
+      ['news@x.example', 'AI Factory 2.4.0 released', 2],
+      ['news@x.example', 'AI Factory 2.4.1 released', 3],
+      ['news@x.example', 'AI Factory 2.4.2 released', 4],
+      ['spam@x.example', 'Cheap clocks', 27],
+    ]);
+
+    expect(subjects).toEqual([
+      '[nightshift] The announcement list has 1 untrusted mail',
+      '[nightshift] The announcement list has 2 untrusted mails',
+    ]);
+  });
+
+  it('tells operators once that the vendor has been silent for long, although spam still arrives', async () => {
+    const subjects = await subjectsAfter(
+      [30, 59, 61, 90].map((day) => ['spam@x.example', 'Hello', 24 * day]),
+    );
+
+    expect(subjects).toEqual(
+      ['list', 'notes'].map(
+        (source) => `[nightshift] Nothing has come from the source ${source} for over 60 days`,
+      ),
+    );
+  });
+});
+
 describe('watch-announcements', () => {
   it.each([
     ['OpenStack Nova 31.1.1 security fix for AI Factory 4.1.x', 'It closes CVE-2027-4444.'],

@@ -56,6 +56,22 @@ describe('a run of patch-compliance', () => {
     });
   });
 
+  it('mails operators no report on a day on which owners only get reminders', async () => {
+    const daysWithReminders: number[] = [];
+    const daysWithReports: number[] = [];
+    for (let day = 0; day < 13; day += 1) {
+      site.now = dayAfter(day);
+      site.feed = [host('web', ['CVE-1'], { lastReport: site.now.toISOString() })];
+      const [ownersBefore, reportsBefore] = [owners().length, reports().length];
+      await look(process);
+      if (day > 0 && owners().length > ownersBefore) daysWithReminders.push(day);
+      if (reports().length > reportsBefore) daysWithReports.push(day);
+    }
+
+    expect(daysWithReminders).not.toEqual([]);
+    expect(daysWithReports).toEqual([0]);
+  });
+
   it('reports the findings of a hypervisor to operators, and to `why` together with the servers', async () => {
     site.feed = [
       host('hv1.example.org', ['CVE-2026-1']),

@@ -33,12 +33,14 @@ interface MailFacts extends MailSite {
   /** The hypervisors whose drains keep failing, and about which no mail has asked operators to decide yet. */
   readonly undecided?: readonly string[];
   readonly deadlines?: DeadlineNews;
+  /** Where the site's other jobs stand. */
+  readonly otherJobs?: readonly ReportItem[];
 }
 
 /** Returns the morning mail, or undefined if there is nothing to tell. */
 export function nightMail(
   result: CampaignResult,
-  { date, moves, mailReason, undecided = [], deadlines, ...site }: MailFacts,
+  { date, moves, mailReason, undecided = [], deadlines, otherJobs, ...site }: MailFacts,
 ): Mail | undefined {
   const summary = summarizeForSubject(result, { date, mailReason, deadlines });
   if (summary === undefined) return undefined;
@@ -59,6 +61,7 @@ export function nightMail(
     ...(deadlines?.sections ?? []),
     ...listUnreportedObstacles(result, deadlines),
     ...(deadlines?.olderKernels ? [deadlines.olderKernels] : []),
+    { key: 'other-jobs', title: 'Other jobs', items: otherJobs },
     // These lists of hypervisors can fill several screens.
     ...routine,
   ];

@@ -2,7 +2,16 @@
 
 import { formatCount, formatDay, formatList } from '../../../../common/format.ts';
 import { Verdict } from '../../names/verdict.ts';
-import type { MoveOutcome, NightEntry, NotRebooted, RebootEntry } from '../../tables/nights.ts';
+import type { FactSource } from '../../outlook/fleet/stored-facts.ts';
+import {
+  type DefragmentEntry,
+  type MoveOutcome,
+  NIGHTS,
+  type NightEntry,
+  type NotRebooted,
+  nightTable,
+  type RebootEntry,
+} from '../../tables/nights.ts';
 import { countStates } from './report-parts.ts';
 
 export type NightSummary = {
@@ -25,6 +34,7 @@ export const NOT_REBOOTED_WORDS: Readonly<Record<NotRebooted['state'], string>> 
   postponed: 'Needs reboot',
 };
 const STATES_BY_URGENCY = Object.keys(NOT_REBOOTED_WORDS);
+const RECENT_NIGHTS = 3;
 
 /** Each hypervisor counts once: by its latest reboot if it had one, and otherwise by the latest campaign that names it. */
 export function summariseNight(entries: readonly NightEntry[]): NightSummary {
@@ -138,6 +148,20 @@ export function nightFigures({ rebooted, inProgress, notRebooted, moves }: Night
             ])}.`,
     },
   ];
+}
+
+/** The latest defragmentation of the last few nights with a record. */
+export async function readLatestDefragmentation(
+  source: Pick<FactSource, 'rows'>,
+): Promise<{ readonly date: string; readonly entry: DefragmentEntry } | undefined> {
+  const dates = [...(await source.rows(NIGHTS)).keys()].toSorted().slice(-RECENT_NIGHTS);
+  for (const date of dates.toReversed()) {
+    const [entry] = [...(await source.rows(nightTable(date))).values()]
+      .filter((one) => one.kind === 'defragment')
+      .toSorted((a, b) => b.run.localeCompare(a.run));
+    if (entry !== undefined) return { date, entry };
+  }
+  return undefined;
 }
 
 /** `Night of Tue 24 Nov 2026`. */

@@ -49,7 +49,7 @@ export function listExempt({ rule, fixes }: FleetView): string[] {
   return [...new Set(lacking.filter(({ isOutOfService }) => isOutOfService).map(({ name }) => name))];
 }
 
-/** Whether operators have changed something since the forecast was made, so that another check today is worthwhile. */
+/** Whether operators or owners have changed something since the forecast was made, so that another check today is worthwhile. */
 export function needsNewForecast({ campaignTimetable, dueMachines, isForecastOutdated }: FleetView): boolean {
   const isHypervisorDue = dueMachines.some(({ isController }) => !isController);
   return isForecastOutdated && !campaignTimetable.isRunning && isHypervisorDue;

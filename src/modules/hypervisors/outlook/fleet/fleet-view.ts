@@ -56,7 +56,9 @@ export interface FleetView extends Present {
   /** The machines that have crashed after their reboot, unless an operator has claimed or drained them. */
   readonly crashes: readonly OpenCrash[];
   readonly forecast: ForecastRecord | undefined;
-  /** The settings, a pause or a claim have changed since the forecast was made. */
+  /** The names of the servers that the forecast expects to be restarted, by hypervisor. */
+  readonly expectedRestarts?: Readonly<Record<string, readonly string[]>>;
+  /** The settings, a pause, a claim or an owner's reply have changed since the forecast was made. */
   readonly isForecastOutdated: boolean;
   readonly campaignTimetable: Timetable;
   readonly tonight: TonightsPlan;
@@ -92,16 +94,20 @@ export async function readFleetView(
   const addDelays = createDelayAdder({ ...facts, controllerTimetable });
   const deadlinesByOption = await readDeadlinesByOption(source, site, names);
   const deadlines = judgeDeadlines(machines, { site, now, deadlinesByOption, estimates, addDelays });
-  const hasNewClaims = () => statuses.some((status) => hasNewClaim(status, forecast, facts));
+  const hasNews = () =>
+    statuses.some(
+      (status) => hasNewClaim(status, forecast, facts) || hasNewReply(status, forecast?.at, observed),
+    );
   const view = {
     ...facts,
     ...deadlines,
     zone: site.zone,
-    hypervisors: statuses.toSorted(byState),
+    hypervisors: statuses.map((status) => withDate(status, estimates.get(status.name))).toSorted(byState),
     controllers,
     restarts: listComingRestarts(names, facts),
     crashes: await readOpenCrashes(source, observed, now),
-    isForecastOutdated: forecastChange === undefined ? hasNewClaims() : isChangeOfOperator(forecastChange),
+    isForecastOutdated: forecastChange === undefined ? hasNews() : isChangeOfOperator(forecastChange),
+    expectedRestarts: forecast?.restarts,
     tonight: planTonight({ campaignTimetable, estimates, forecast, now }),
   };
   return {
@@ -135,8 +141,21 @@ function judgeDeadlines(
   return { rule, fixes, manualDeadlines, dueMachines };
 }
 
+function hasNewReply(
+  { name, obstacles }: HypervisorStatus,
+  forecastAt: EpochMs | undefined,
+  observed: FleetView['observed'],
+): boolean {
+  if (forecastAt === undefined || !obstacles.some(({ code }) => code === 'new-reply')) return false;
+  return [...(observed.get(name)?.repliedAt?.values() ?? [])].some((at) => at > forecastAt);
+}
+
 function isChangeOfOperator(forecastChange: ForecastChange | undefined): boolean {
   return forecastChange === 'settings' || forecastChange === 'pause';
+}
+
+function withDate(status: HypervisorStatus, estimate: PatchEstimate | undefined): HypervisorStatus {
+  return estimate?.kind === 'dated' ? { ...status, plannedFor: estimate.at } : status;
 }
 
 function byState(a: HypervisorStatus, b: HypervisorStatus): number {

@@ -52,6 +52,9 @@ export const HypervisorStatusSchema = z
     unpatchedSince: Timestamp.optional().describe(
       'When Nightshift first found that the hypervisor needs this reboot',
     ),
+    plannedFor: Timestamp.optional().describe(
+      'When the hypervisor should be back from its reboot, if the forecast has a date for it',
+    ),
     run: z.string().optional().describe('The run that recorded this state of the hypervisor'),
     zone: z.string().optional(),
     aggregates: Strings,
@@ -76,6 +79,7 @@ export const HypervisorStatusSchema = z
 
 const INSTANTS = {
   unpatchedSince: true,
+  plannedFor: true,
   bootedAt: true,
   seenAt: true,
   obstacles: OBSTACLE_INSTANTS,
@@ -99,7 +103,7 @@ export type MachineStatus = Pick<
 >;
 
 type LabelledStatus = Pick<HypervisorStatus, 'label'> &
-  Partial<Pick<HypervisorStatus, 'patched' | 'otherUpdates'>>;
+  Partial<Pick<HypervisorStatus, 'patched' | 'otherUpdates' | 'plannedFor'>>;
 
 /** The label as the verdict of a note, such as `needs reboot`. */
 export function stateAsNoteVerdict({ label }: LabelledStatus): string {
@@ -108,8 +112,14 @@ export function stateAsNoteVerdict({ label }: LabelledStatus): string {
 
 /** The state as people read it, such as `patched` or `needs reboot`. */
 export function stateName(status: LabelledStatus): string {
+  if (isPlanned(status)) return 'planned';
   const label = displayedLabel(status);
-  return label === 'up-to-date' ? 'patched' : stateAsNoteVerdict({ label });
+  return label === 'up-to-date' || label === 'rebooted' ? 'patched' : stateAsNoteVerdict({ label });
+}
+
+/** A hypervisor that the latest run has skipped is planned all the same if a later run has a date for it. */
+export function isPlanned({ label, plannedFor }: LabelledStatus): boolean {
+  return plannedFor !== undefined && (label === 'needs-reboot' || label === 'skipped');
 }
 
 /** The label whose name people see. A hypervisor is called patched only if it is counted as patched. */

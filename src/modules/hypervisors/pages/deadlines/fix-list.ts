@@ -1,7 +1,7 @@
 /** The list of required fixes, as a page and on the start page. */
 
-import { card, empty, heading, itemList } from '../../../../core/console/parts/blocks.ts';
-import { type Html, type HtmlContent, html } from '../../../../core/console/parts/html.ts';
+import { card, empty, heading, itemList, link } from '../../../../core/console/parts/blocks.ts';
+import type { Html, HtmlContent } from '../../../../core/console/parts/html.ts';
 import type { PageHandler, Visit } from '../../../../core/console/visit.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import { type FixStatus, isMet } from '../../outlook/required-fixes/fix-evidence.ts';
@@ -17,10 +17,10 @@ export const fixesPage: PageHandler = async (visit) => {
 };
 
 /** Lists the fixes that are not met yet, on the start page. */
-export function openFixesSection(visit: Visit): HtmlContent {
+export function openFixesCard(visit: Visit): HtmlContent {
   const open = visit.overview.fixes.filter((fix) => !isMet(fix));
   if (open.length === 0) return undefined;
-  return html`<section class="section"><h2><a class="plain" href="${FIXES_PATH}">Required fixes</a></h2>${fixList(visit, open)}</section>`;
+  return card('Required fixes', fixList(visit, open), link(FIXES_PATH, 'All fixes'));
 }
 
 function fixList(visit: Visit, fixes: readonly FixStatus[]): Html {

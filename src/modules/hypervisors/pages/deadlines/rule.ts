@@ -36,7 +36,6 @@ import {
   describeRule,
   RULE_PATH,
   SHOW_RULE,
-  summarizeRule,
 } from '../../outlook/standing-rule/rule-report.ts';
 import { deadlineChart, type UnpatchedPeriod } from './deadline-chart.ts';
 
@@ -126,15 +125,6 @@ function evidenceCard(visit: Visit, { from, to, updates }: RuleEvidence): HtmlCo
   ]);
 }
 
-/** Summarises the rule on the start page. */
-export function ruleSection({ overview }: Visit): HtmlContent {
-  const { rule } = overview;
-  return (
-    rule &&
-    html`<section class="section"><h2><a class="plain" href="${RULE_PATH}">${TITLE}</a></h2><p>${summarizeRule(rule, overview)}</p></section>`
-  );
-}
-
 export function outdatedMirrorNeeds(view: FleetView): OperatorNeed[] {
   const text = view.rule && describeOldContent(view.rule, view);
   if (text === undefined) return [];
@@ -143,7 +133,7 @@ export function outdatedMirrorNeeds(view: FleetView): OperatorNeed[] {
       tone: 'needs',
       headline: 'A mirror or snapshot is out of date',
       lines: [text],
-      item: { subject: 'Patching', code: 'old-content', text, actions: [SHOW_RULE] },
+      item: { subject: 'Hypervisors', code: 'old-content', text, actions: [SHOW_RULE] },
       otherwise: 'These machines get no more updates.',
       command: SHOW_RULE.command,
       source: [TITLE, RULE_PATH],

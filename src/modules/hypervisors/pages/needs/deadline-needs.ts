@@ -51,7 +51,7 @@ function ruleNeed(atRisk: readonly DueMachine[], view: FleetView): OperatorNeed 
     tone: 'needs',
     headline: `Security updates are at risk on ${countMachines(atRisk)}`,
     lines,
-    item: { subject: 'Patching', text: joinSentences(lines), actions: [SHOW_RULE] },
+    item: { subject: 'Hypervisors', text: joinSentences(lines), actions: [SHOW_RULE] },
     otherwise: 'The period in patchWithin will be exceeded.',
     command: SHOW_RULE.command,
     source: ['Security updates', RULE_PATH],

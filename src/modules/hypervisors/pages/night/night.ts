@@ -10,6 +10,7 @@ import {
   type Figure,
   figures,
   heading,
+  itemList,
   link,
   linkButton,
   table,
@@ -30,9 +31,6 @@ import { nightTimeline } from './night-timeline.ts';
 import { notRebootedCard } from './not-rebooted-card.ts';
 import { type Night, readNight, readNights } from './read-night.ts';
 import { overallSpan } from './timeline-rows.ts';
-
-/** With more rows than this, the start page only links to the timeline. */
-const START_PAGE_ROWS = 16;
 
 export async function nightPage(visit: Visit): Promise<ConsolePage> {
   const { date = '' } = visit.params;
@@ -135,15 +133,15 @@ export async function latestNightCard(visit: Visit): Promise<HtmlContent> {
     if (latest === undefined) return undefined;
     [date, night] = [latest, await readNight(visit, latest)];
   }
-  const { timeline, summary } = night;
+  const { summary } = night;
+  const rows = [...nightFigures(summary), ...timeUsed(visit, night)].map(({ label, value, of, note }) => ({
+    name: label,
+    aside: html`<b>${value}</b> ${of}`,
+    detail: note,
+  }));
   return card(
     nightTitle(date),
-    [
-      html`<p class="body">${nightHeadline(summary)}</p>`,
-      timeline.length > 0 &&
-        timeline.length <= START_PAGE_ROWS &&
-        html`<div class="compact">${nightTimeline(visit, timeline, night.window)}</div>`,
-    ],
+    [html`<p class="body">${nightHeadline(summary)}</p>`, itemList(rows)],
     link(pathTo('nights', date), 'View the night'),
   );
 }

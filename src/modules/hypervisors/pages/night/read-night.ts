@@ -6,7 +6,6 @@ import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts'
 import { rebootEntry, rebootStory } from '../../reboot/reboot-story.ts';
 import {
   type CampaignEntry,
-  type DefragmentEntry,
   NIGHTS,
   type NightEntry,
   type NightTotals,
@@ -16,8 +15,6 @@ import {
   type RebootEntry,
 } from '../../tables/nights.ts';
 import { type TimelineRow, timelineRows } from './timeline-rows.ts';
-
-const RECENT_NIGHTS = 3;
 
 export interface Night {
   readonly entries: readonly NightEntry[];
@@ -55,18 +52,6 @@ export async function readNight(visit: Visit, date: string): Promise<Night> {
     campaigns,
     window,
   };
-}
-
-/** The latest defragmentation of the last few nights with a record. */
-export async function latestDefragmentation(visit: Visit): Promise<DefragmentEntry | undefined> {
-  for (const date of [...(await readNights(visit)).keys()].slice(-RECENT_NIGHTS).toReversed()) {
-    const entries = [...(await visit.control.rows(nightTable(date))).values()];
-    const found = entries
-      .filter((entry) => entry.kind === 'defragment')
-      .toSorted((a, b) => b.run.localeCompare(a.run));
-    if (found[0] !== undefined) return found[0];
-  }
-  return undefined;
 }
 
 async function readRunningReboots({ engine, overview, zone }: Visit, date: string): Promise<RebootEntry[]> {

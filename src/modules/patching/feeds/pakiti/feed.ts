@@ -7,7 +7,7 @@ import { HttpError } from '../../../../core/http-client/error.ts';
 import type { PatchFeed, Poll, PollRequest } from '../../polls/patch-feed.ts';
 import { latestTime } from '../../reports/report-times.ts';
 import { readRows } from '../csv-rows.ts';
-import { futureFault } from '../parse-feed-values.ts';
+import { futureFault, timeReader } from '../parse-feed-values.ts';
 import { readCveTags, readExceptions } from './exports.ts';
 import { type Listing, readListing } from './hosts.ts';
 import { emptyResponse, openPakitiApi, type PakitiApi, type PakitiServer, tryOptional } from './http.ts';
@@ -105,6 +105,7 @@ function buildPoll(
 ): Poll {
   const hosts = hostsOf(listing, { timezone, order, advice: cveTags.got, packages: packages.got });
   const newest = latestTime(hosts.map(({ lastReport }) => lastReport));
+  const timeOf = timeReader(timezone);
   const stale = staleFault(newest, takenAt, { timezone, staleMs });
   return {
     feed,
@@ -125,6 +126,7 @@ function buildPoll(
     reporter: 'pakiti-client',
     withdrawn,
     checkpoint,
+    taggedAt: latestTime(cveTags.got.map(({ since }) => timeOf(since))),
     hosts,
   };
 }

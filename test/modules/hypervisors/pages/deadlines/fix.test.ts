@@ -111,7 +111,7 @@ it.for(['/do/freeze', '/do/pause?job=reboot-hypervisors', '/do/claim?hypervisor=
 it('answers first whether the standing rule will be met, and has the forecast in its chart on the first day', async () => {
   const kim = await ConsoleClient.signedIn(site.url, OPERATE);
 
-  const { text } = await (await kim.open('/')).follow('Security updates');
+  const { text } = await (await kim.open('/hypervisors')).follow('Security updates');
 
   expect(text).toMatch(/The deadline of [^.]+ should be met.*\(forecast\).*hv02 ?kernel 6.1.119-1 ?Due/s);
   expect((await kim.open('/compliance/updates?from=2021-01-01&to=2021-01-31')).text).toContain(

@@ -68,8 +68,8 @@ describe('the night, after a later dry run', () => {
     expect(csv).toMatch(/^"'=<img src=""x"">",b,hv1,/m);
   });
 
-  it('the map of hypervisors still shows a hypervisor as rebooted after a later dry run', async () => {
-    expect((await kim.open('/hypervisors?state=rebooted')).text).toMatch(/hv1 ?Rebooted ?No servers/);
+  it('the map of hypervisors shows a rebooted hypervisor as patched, also under the earlier name of that filter', async () => {
+    expect((await kim.open('/hypervisors?state=rebooted')).text).toMatch(/hv1 ?Patched ?No servers/);
   });
 
   it("links to the night's page from the HTML morning report", async () => {

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { DAY_MS } from '../../../../../src/common/time/duration.ts';
 import { explainSubject } from '../../../../../src/core/actions/explain.ts';
 import { SHOW_STATUS } from '../../../../../src/core/actions/status.ts';
-import { fleetSection } from '../../../../../src/modules/hypervisors/pages/fleet-section.ts';
+import { fleetCard } from '../../../../../src/modules/hypervisors/pages/fleet-section.ts';
 import { fleetTiles } from '../../../../../src/modules/hypervisors/pages/fleet-tiles.ts';
 import {
   type ConfiguredSite,
@@ -43,7 +43,7 @@ describe.each<[string, Edit]>([
     expect(JSON.stringify((await SHOW_STATUS.run({}, site.context())).facts)).toMatch(/0 of 1 .*unknown/);
     const view = await site.view();
     const startPage = JSON.stringify(
-      fleetSection(fleetTiles({ hypervisors: view.hypervisors, open: new Map() }), view),
+      fleetCard(fleetTiles({ hypervisors: view.hypervisors, open: new Map() })),
     );
     expect([startPage.includes('unknown'), startPage.includes('patched')]).toEqual([true, false]);
   });

@@ -66,6 +66,7 @@ describe('polling Pakiti', () => {
 
     expect(told).toEqual({
       reporter: 'pakiti-client',
+      taggedAt: '2024-07-01T08:00:00.000Z',
       withdrawn: [],
       checkpoint: {
         definitions: [{ id: 'CVE-2023-4911', os: 'Ubuntu 22.04' }],

@@ -1,6 +1,5 @@
 /** Saves what a campaign did for the page of its night, and deletes the nights that have expired. */
 
-import { isInTree } from '../../../../../common/run-names.ts';
 import { DAY_MS } from '../../../../../common/time/duration.ts';
 import { windowAt } from '../../../../../common/time/window.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
@@ -9,14 +8,7 @@ import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
 import { countNight } from '../../../outlook/fleet/steps/count-night.ts';
 import { FORECASTS } from '../../../tables/forecasts.ts';
-import {
-  type CampaignEntry,
-  NIGHTS,
-  type NightEntry,
-  type NotRebooted,
-  nightOf,
-  nightTable,
-} from '../../../tables/nights.ts';
+import { type CampaignEntry, NIGHTS, type NotRebooted, nightOf, nightTable } from '../../../tables/nights.ts';
 import { addNightEntry, NIGHT_RECORD_STEP } from '../../../tables/steps/add-night-entry.ts';
 import { refreshServers } from '../../../tables/steps/record-servers.ts';
 import type { CampaignResult } from '../../campaign-result.ts';
@@ -25,7 +17,7 @@ import { listNotRebooted } from '../not-rebooted.ts';
 
 const MAX_NIGHTS_DELETED_AT_ONCE = 50;
 
-/** Returns the summary of the campaign's work. It is undefined if there was none, or if it could not be saved. */
+/** Returns the summary of the whole night, as its page shows it. It is undefined if the campaign had no work, or if it could not be saved. */
 export async function recordCampaign(
   ctx: CampaignContext,
   result: CampaignResult,
@@ -62,14 +54,7 @@ async function saveNight(
   await countNight(scope, date);
   await deleteOldNights(ctx, scope);
   if (result.outcomes.length > 0) await refreshServers(ctx, scope);
-  return { date, ...summariseNight(entries.filter((entry) => isWorkOfCampaign(entry, ctx.runId, result))) };
-}
-
-/** A reboot by another run counts as well if its hypervisor was in this campaign's plan. */
-function isWorkOfCampaign(entry: NightEntry, runId: string, { byOthers }: CampaignResult): boolean {
-  if (isInTree(entry.run, runId)) return true;
-  const takenByOtherRuns = Object.values(byOthers ?? {}).flat();
-  return entry.kind === 'reboot' && takenByOtherRuns.includes(entry.name);
+  return { date, ...summariseNight(entries) };
 }
 
 async function deleteOldNights(

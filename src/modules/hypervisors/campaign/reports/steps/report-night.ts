@@ -1,5 +1,7 @@
 /** Ends a campaign: records its night, and sends the morning report. */
 
+import type { ReportItem } from '../../../../../core/reports/report.ts';
+import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
 import type { Obstructed } from '../../../outlook/fleet/obstructed.ts';
 import {
@@ -42,12 +44,24 @@ export async function reportNight(
     runId: ctx.runId,
     mailReason,
     undecided: await findUndecided(ctx, result),
+    otherJobs: await summarizeOtherJobs(ctx),
   });
   const isMailed = mail !== undefined;
   if (isMailed) await ctx.mail('report', mail, 'Send the report');
   if (deadlines !== undefined) await recordDeadlineNews(ctx, deadlines, { night: date, isMailed });
   if (isMailed && needingSomebody.length > 0) await recordReported(ctx, needingSomebody, date);
   await remindOfUpdates(ctx, result, { night: date, wasReportMailed: isMailed });
+}
+
+/** The report of the night is sent even if they cannot be read. */
+async function summarizeOtherJobs(ctx: CampaignContext): Promise<ReportItem[]> {
+  const key = 'summarize other jobs';
+  if (ctx.summarizeJobs === undefined && !ctx.hasBegun(key)) return [];
+  const options = { effect: 'read', added: true, label: 'Summarize the other jobs' } as const;
+  const read = await tryStep(() =>
+    ctx.step(key, options, async (scope) => (await ctx.summarizeJobs?.(scope)) ?? []),
+  );
+  return read.ok ? read.value : [];
 }
 
 async function checkForReminder(

@@ -1,0 +1,89 @@
+/**
+ * Where the work of each configured job stands: a number, a line, and what needs a person. `status`, the console's first
+ * page and the morning mail all show these.
+ */
+import type { EpochMs } from '../../common/time/instant.ts';
+import type { Config } from '../config/read-config.ts';
+import type { Json, StepScope } from '../engine/job.ts';
+import { type DeclaredTable, defineTable } from '../engine/table-name.ts';
+import { contributions } from '../module-api/contributions.ts';
+import type { ReportItem } from '../reports/report.ts';
+import { joinSentences, type ReportText } from '../reports/text.ts';
+import type { OperatorNeed } from './needs.ts';
+
+export interface JobSummary {
+  readonly job: string;
+  /** What the job looks after, as in the console's menu. */
+  readonly title: string;
+  readonly path: string;
+  /** The number of its tile, and the words after it, as in `23` and `of 24 patched`. */
+  readonly figure: readonly [value: string | number, words: string];
+  /** A few words below the number. */
+  readonly note: ReportText;
+  /** Whether the note says that something is late or undone. */
+  readonly isBehind?: boolean;
+  /** The same in whole sentences. */
+  readonly text: ReportText;
+  readonly needs?: readonly OperatorNeed[];
+}
+
+/** `overview.ts` adds what the modules have already read. */
+export interface SummarySource {
+  rows<Row extends Json>(this: void, table: DeclaredTable<Row>): Promise<ReadonlyMap<string, Row>>;
+  readonly config: Config;
+  readonly now: EpochMs;
+}
+
+/** Returns undefined if the site does not use the job. */
+export type SummarizeJob = (source: SummarySource) => Promise<JobSummary | undefined>;
+
+/** By the key of a need: the cases that it had when an operator dismissed it. */
+export const DISMISSED_NEEDS = defineTable<readonly string[]>('dismissed-needs');
+
+/** A need that an operator has dismissed is left out until it has a new case. */
+export async function readJobSummaries(source: SummarySource): Promise<JobSummary[]> {
+  const [summarizers, dismissed] = await Promise.all([
+    contributions('summary'),
+    source.rows(DISMISSED_NEEDS),
+  ]);
+  const summaries = await Promise.all(summarizers.map((summarize) => summarize(source)));
+  const isOpen = ({ dismissal }: OperatorNeed): boolean =>
+    dismissal === undefined || !new Set(dismissal.cases).isSubsetOf(new Set(dismissed.get(dismissal.key)));
+  return summaries
+    .filter((summary) => summary !== undefined)
+    .map((summary) => ({ ...summary, needs: summary.needs?.filter(isOpen) }));
+}
+
+/** The line of each job, followed by the headlines of its needs. */
+export async function summarizeInStep(config: Config, { table, now }: StepScope): Promise<ReportItem[]> {
+  const summaries = await readJobSummaries({
+    config,
+    now: now().getTime(),
+    rows: (name) => table(name).all(),
+  });
+  return summaries.map(({ title, path, text, needs = [] }) => ({
+    subject: title,
+    path,
+    state: needs.length > 0 ? 'needs you' : undefined,
+    text: joinSentences([...needs.map(({ headline }) => `${headline}.`), text]),
+  }));
+}
+
+/** Adds the button that dismisses the need. `cases` tell a later need with the same key from this one. */
+export function dismissible(
+  need: Omit<OperatorNeed, 'forms'>,
+  key: string,
+  cases: readonly string[],
+): OperatorNeed {
+  return {
+    ...need,
+    dismissal: { key, cases },
+    forms: [{ form: 'dismiss-need', label: 'Dismiss', subject: { key } }],
+  };
+}
+
+declare module '../module-api/define-module.ts' {
+  interface Contributions {
+    readonly summary: SummarizeJob;
+  }
+}

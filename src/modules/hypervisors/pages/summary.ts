@@ -1,0 +1,66 @@
+/** Where the patching of hypervisors stands, for `status` and the console's first page. */
+
+import { formatDay } from '../../../common/format.ts';
+import type { JobSummary, SummarizeJob } from '../../../core/console/job-summaries.ts';
+import { joinSentences, type ReportText } from '../../../core/reports/text.ts';
+import { CAMPAIGN_JOB } from '../names/jobs.ts';
+import { judgeDeadline, Outlook } from '../outlook/deadlines/deadline-outlook.ts';
+import { describeExceptions, describeFleet } from '../outlook/fleet/fleet-outlook.ts';
+import type { FleetView } from '../outlook/fleet/fleet-view.ts';
+import { summarizeRule } from '../outlook/standing-rule/rule-report.ts';
+import { parseForecastTimes } from '../tables/forecasts.ts';
+import { describeRepositoryDates } from './deadlines/repository-dates.ts';
+
+const OUTLOOKS = {
+  [Outlook.overdue]: 'has passed',
+  [Outlook.late]: 'will be missed',
+  [Outlook.needsSomebody]: 'will be missed unless somebody acts',
+  [Outlook.noForecast]: 'has no forecast yet',
+  [Outlook.onTrack]: 'should be met',
+} as const;
+
+const summarize: SummarizeJob = async ({ overview: view }) =>
+  view && {
+    job: CAMPAIGN_JOB,
+    title: 'Hypervisors',
+    path: '/hypervisors',
+    figure: countPatched(view),
+    ...describeDeadline(view),
+    text: describeHypervisors(view),
+  };
+
+export default summarize;
+
+/** The standing rule also covers the controllers. */
+function countPatched({ rule, hypervisors }: FleetView): JobSummary['figure'] {
+  if (hypervisors.length === 0) return ['Unknown', ''];
+  const states = rule?.machines.map(({ state }) => state === 'up-to-date');
+  const arePatched = states ?? hypervisors.map(({ patched }) => patched);
+  const noun = rule?.machines.some(({ isController }) => isController) ? ' machines' : '';
+  return [arePatched.filter(Boolean).length, `of ${arePatched.length}${noun} patched`];
+}
+
+function describeDeadline({
+  hypervisors,
+  dueMachines,
+  now,
+  zone,
+}: FleetView): Pick<JobSummary, 'note' | 'isBehind'> {
+  const outlook = judgeDeadline(dueMachines, now);
+  if (outlook === undefined)
+    return { note: hypervisors.length === 0 ? 'None has been checked yet.' : 'No deadline is open.' };
+  return {
+    note: `The deadline of ${formatDay(outlook.deadline, zone, now)} ${OUTLOOKS[outlook.kind]}.`,
+    isBehind: outlook.atRisk.length > 0,
+  };
+}
+
+function describeHypervisors(view: FleetView): ReportText {
+  const { rule, hypervisors, forecast, now } = view;
+  if (rule && hypervisors.length > 0)
+    return joinSentences([summarizeRule(rule, view), describeExceptions(hypervisors)]);
+  return joinSentences([
+    describeFleet(hypervisors, forecast && parseForecastTimes(forecast), now),
+    describeRepositoryDates(hypervisors, view),
+  ]);
+}

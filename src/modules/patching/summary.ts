@@ -1,0 +1,95 @@
+/** Where the patching of owners' servers stands, for `status`, the console and the morning mail. */
+
+import { formatCount, formatDay, formatList } from '../../common/format.ts';
+import { plainName } from '../../common/names.ts';
+import { capitalised } from '../../common/text/sentence.ts';
+import { dismissible, type JobSummary, type SummarySource } from '../../core/console/job-summaries.ts';
+import type { OperatorNeed } from '../../core/console/needs.ts';
+import { joinSentences } from '../../core/reports/text.ts';
+import { describeSources, SIGNS_OF_LIFE } from '../../core/steps/signs-of-life.ts';
+import { watchedFeed } from './polls/watched-feed.ts';
+import { findingStateAt } from './reports/finding-counts.ts';
+import {
+  type EscalatedServer,
+  PATCH_DAILY_COUNTS,
+  PATCH_ESCALATED,
+  PATCH_TOTALS,
+  TOTALS_ROW,
+} from './tables.ts';
+
+const ABOUT = { job: 'patch-compliance', title: 'Servers', path: '/compliance' };
+
+export default async function summarize(source: SummarySource): Promise<JobSummary | undefined> {
+  const { rows, config, now } = source;
+  const feeds = Object.keys(config.feeds);
+  if (feeds.length === 0) return undefined;
+  const { headline, ...counts } = await summarizeServers(source);
+  const sources = describeSources(feeds.map(watchedFeed), await rows(SIGNS_OF_LIFE), now);
+  const escalated = (await rows(PATCH_ESCALATED)).get(TOTALS_ROW) ?? [];
+  return {
+    ...ABOUT,
+    ...counts,
+    text: joinSentences([headline, counts.note, ...sources.sentences]),
+    needs: [...(escalated.length === 0 ? [] : [escalatedNeed(escalated)]), ...sources.needs],
+  };
+}
+
+/** It counts the servers with findings, because a feed such as Pakiti never says that a server is patched. */
+export async function summarizeServers({
+  rows,
+  config: { timezone },
+  now,
+}: SummarySource): Promise<Pick<JobSummary, 'figure' | 'isBehind'> & { headline: string; note: string }> {
+  const totals = (await rows(PATCH_TOTALS)).get(TOTALS_ROW);
+  if (totals === undefined)
+    return {
+      figure: ['Unknown', ''],
+      headline: 'No server has been checked yet.',
+      note: `To check them, run the job ${ABOUT.job}.`,
+    };
+  const days = await rows(PATCH_DAILY_COUNTS);
+  const { compliant: _compliant, unknown: _unknown, ...withFindings } = totals.servers;
+  // Earlier releases counted only findings for each day.
+  const { open, overdue } = days.get([...days.keys()].toSorted().at(-1) ?? '')?.servers ?? {
+    open: Object.values(withFindings).reduce((sum, count) => sum + count, 0),
+    overdue: 0,
+  };
+  const byState = Object.groupBy(totals.groups, (group) => findingStateAt(group, new Date(now)));
+  const [nextDue] = (byState.open ?? []).map(({ due }) => due).toSorted();
+  const describeDeadlines = (): string => {
+    if (overdue > 0) return `${formatCount(overdue, 'is', 'are')} overdue.`;
+    if (byState.overdue !== undefined) return 'A deadline has passed since the latest check.';
+    if (nextDue === undefined) return 'No deadline is open.';
+    return `None is overdue, and the next is due on ${formatDay(new Date(nextDue), timezone, now)}.`;
+  };
+  return {
+    figure: [open, open === 1 ? 'needs patching' : 'need patching'],
+    headline:
+      open === 0
+        ? 'No server is known to need patching.'
+        : `${capitalised(formatCount(open, 'server needs', 'servers need'))} patching.`,
+    note: describeDeadlines(),
+    isBehind: overdue > 0 || byState.overdue !== undefined,
+  };
+}
+
+function escalatedNeed(servers: readonly EscalatedServer[]): OperatorNeed {
+  const names = formatList(
+    servers.map(({ name }) => plainName(name)),
+    3,
+  );
+  const need = {
+    tone: 'needs',
+    headline: `${formatCount(servers.length, 'unpatched server was', 'unpatched servers were')} escalated to you`,
+    lines: [`Notices have not helped for ${names}. Contact the owners, or grant more time.`],
+    otherwise: 'Nightshift only goes on reminding the owners.',
+    since: servers.map(({ since }) => since).toSorted()[0],
+    command: 'nightshift findings --state overdue',
+    source: ['the findings', '/compliance/findings?state=overdue'],
+  } as const;
+  return dismissible(
+    need,
+    'escalated servers',
+    servers.map(({ id, since }) => `${id} ${since}`),
+  );
+}

@@ -24,9 +24,9 @@ export const searchPage: PageHandler = async (visit) => {
   const cards = text === '' ? [] : (await results(visit, text)).filter(Boolean);
   const nothing = empty(
     `Nothing matches "${shortened(text, 80)}".`,
-    'You can search for hypervisors and servers that a job has seen, and for owners whose servers have open findings.',
+    'You can search for the hypervisors, servers, IP addresses and projects that a job has seen, and for owners whose servers have open findings.',
   );
-  const form = filterForm('/search', searchBox(visit, 'Hypervisor, job, run, server or owner'), 'Search');
+  const form = filterForm('/search', searchBox(visit, 'Host, server, address, project or run'), 'Search');
   const lead =
     text !== '' && html`${link(withQuery(MANUAL_PATH, { q: text }), 'Search the manual')} for this instead.`;
   return {

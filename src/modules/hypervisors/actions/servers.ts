@@ -1,8 +1,10 @@
-/** Finds servers in the stored lists, each with its hypervisor and its moves. */
+/** Finds servers in the stored lists, each with its hypervisor, its moves and what is planned for it. */
 
 import { byName } from '../../../common/names.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
+import { type ReportText, reportText } from '../../../core/reports/text.ts';
+import type { FleetView } from '../outlook/fleet/fleet-view.ts';
 import {
   HYPERVISOR_LOADS,
   type HypervisorLoad,
@@ -36,6 +38,21 @@ export async function findServers(
     return withMoves(control, server, { hypervisor, at: load?.at });
   });
   return { servers: await Promise.all(servers), total: found.length };
+}
+
+/** What the next reboot of its hypervisor means for a server. Undefined if that reboot has no date. */
+export function describePlanFor(
+  { id, name, hypervisor, status, pinned }: KnownServer,
+  { hypervisors, restarts, expectedRestarts }: FleetView,
+): { readonly at: EpochMs; readonly text: ReportText } | undefined {
+  const at = hypervisors.find((host) => host.name === hypervisor)?.plannedFor;
+  if (at === undefined) return undefined;
+  const reboot = reportText`${hypervisor} should be rebooted by ${{ at }}.`;
+  const isAnnounced = restarts.some(({ servers }) => servers.some((server) => server.id === id));
+  if (isAnnounced || expectedRestarts?.[hypervisor]?.includes(name))
+    return { at, text: reportText`${reboot} A restart is planned for that.` };
+  const mayMove = status === 'ACTIVE' && pinned === undefined;
+  return { at, text: mayMove ? reportText`${reboot} A live migration is planned before that.` : reboot };
 }
 
 /** The servers that were on a hypervisor at the time of `load`. Some may have been moved away since. */

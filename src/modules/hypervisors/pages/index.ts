@@ -21,7 +21,7 @@ import { MOVES_VIEW, movesCsv } from './moves-card.ts';
 import { readHypervisorNeeds } from './needs/needs.ts';
 import { latestNightCard, nightPage, nightsPage } from './night/night.ts';
 import { rebootSections } from './reboot-run.ts';
-import { searchServers, serverPage } from './server.ts';
+import { searchProjects, searchServers, serverPage } from './server.ts';
 import { fleetStatusSections } from './status.ts';
 import { tonightCard } from './tonight.ts';
 import { describeWorkOnHypervisors } from './work-in-progress.ts';
@@ -97,7 +97,7 @@ export default {
       .map(({ name, tone, word }) => ({ name, tone, aside: word, href: pathTo('hypervisors', name) }));
     return [
       { title: 'Hypervisors', items },
-
+      await searchProjects(visit, text),
       await searchServers(visit, text, limit),
     ];
   },

@@ -1,5 +1,6 @@
 /** The page of one server, and servers in the results of a search. */
 
+import { formatCount } from '../../../common/format.ts';
 import { toIso } from '../../../common/time/instant.ts';
 import { searchFor } from '../../../core/actions/listing.ts';
 import type { SearchResults } from '../../../core/console/console-module.ts';
@@ -20,9 +21,10 @@ import { subjectPath } from '../../../core/console/parts/run-lists.ts';
 import { timeBetween, when } from '../../../core/console/parts/times.ts';
 import type { ConsolePage, Visit } from '../../../core/console/visit.ts';
 import { Problem } from '../../../core/http/problem.ts';
+import { formatText } from '../../../core/reports/text.ts';
 import { nameDevice } from '../../openstack/fleet/pinned.ts';
-import { findServers, type KnownServer } from '../actions/servers.ts';
-import { describeMove } from '../tables/servers.ts';
+import { describePlanFor, findServers, type KnownServer } from '../actions/servers.ts';
+import { describeMove, SERVER_LISTS } from '../tables/servers.ts';
 import { hypervisorLink } from './links.ts';
 import { formatMemoryInGib } from './moves-card.ts';
 
@@ -45,7 +47,8 @@ export async function serverPage(visit: Visit): Promise<ConsolePage> {
     text: html`${describeMove(move)} ${move.how !== 'failed' && `That took ${timeBetween(move.startedAt, move.endedAt)}.`} ${runsWithPage.has(move.run) && link(pathTo('runs', move.run), 'View run')}`,
   }));
   const facts = definitions('pairs', {
-    Project: project,
+    Project: link(subjectPath(`project ${server.projectId}`), project),
+    Addresses: server.addresses?.join(', '),
     Hypervisor: hypervisorLink(hypervisor),
     Memory: formatMemoryInGib(server.ramMb),
     vCPUs: server.vcpus,
@@ -56,7 +59,7 @@ export async function serverPage(visit: Visit): Promise<ConsolePage> {
   const body = [
     heading(name || id, {
       trail: [link('/hypervisors', 'Hypervisors'), ' / ', hypervisorLink(hypervisor)],
-      lead: html`<strong>This server was on ${hypervisor} when Nightshift last saw it.</strong> ${describeLastMove(visit, server)}`,
+      lead: html`<strong>This server was on ${hypervisor} when Nightshift last saw it.</strong> ${describeLastMove(visit, server)} ${formatText(describePlanFor(server, visit.overview)?.text ?? '', visit.zone)}`,
       aside: hasPatchStatusPage && buttons(linkButton(subjectPath(`server ${id}`), 'View patch status')),
     }),
     columns(
@@ -80,11 +83,27 @@ function describeLastMove(visit: Visit, { moves }: KnownServer): string {
     : describeMove(move).replace(/\.$/, ` (${when(move.endedAt, visit)}).`);
 }
 
+export async function searchProjects({ control }: Visit, text: string): Promise<SearchResults> {
+  const matches = searchFor(text);
+  const servers = [...(await control.rows(SERVER_LISTS)).values()]
+    .flat()
+    .filter(({ project, projectId }) => projectId === text || matches(project));
+  const items = Array.from(
+    Map.groupBy(servers, ({ projectId }) => projectId),
+    ([id, members]) => ({
+      name: members[0]!.project ?? id,
+      href: subjectPath(`project ${id}`),
+      aside: formatCount(members.length, 'server'),
+    }),
+  );
+  return { title: 'Projects', items };
+}
+
 export async function searchServers(visit: Visit, text: string, limit: number): Promise<SearchResults> {
   const matches = searchFor(text);
   const { servers, total } = await findServers(
     visit.control,
-    ({ id, name }) => id === text || matches(name),
+    ({ id, name, addresses = [] }) => id === text || matches(name) || addresses.includes(text),
     limit,
   );
   const items = servers.map((server) => ({

@@ -39,6 +39,7 @@ export type StoredServer = {
   readonly vcpus: number;
   /** Why the server cannot be live-migrated, if it cannot. */
   readonly pinned?: string;
+  readonly addresses?: readonly string[];
 };
 
 export type ServerMove = {

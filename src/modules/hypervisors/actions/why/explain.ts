@@ -5,6 +5,7 @@ import { readView } from '../read-view.ts';
 import { whyController } from './explain-controller.ts';
 import { whyFix } from './explain-fix.ts';
 import { whyHypervisor } from './explain-hypervisor.ts';
+import { whyProject } from './explain-project.ts';
 import { whyRule } from './explain-rule.ts';
 import { whyServer } from './explain-server.ts';
 
@@ -20,7 +21,8 @@ const explain: Explain = async (engine, words, context) => {
     (await whyController(engine, words, view)) ??
     whyRule(words, view, context.config.http?.publicUrl) ??
     whyFix(words, view, context.config.http?.publicUrl) ??
-    whyServer(engine, words, view)
+    (await whyServer(engine, words, view)) ??
+    whyProject(engine, words, view)
   );
 };
 

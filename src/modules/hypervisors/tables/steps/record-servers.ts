@@ -53,11 +53,21 @@ async function readProjectNames(
 }
 
 function toStored(
-  { id, name, projectId, status, size, pinned }: Server,
+  { id, name, projectId, status, size, pinned, addresses }: Server,
   projects: Readonly<Record<string, string | undefined>>,
 ): StoredServer {
   const vcpus = size.vcpus + (size.pcpus ?? 0);
-  return { id, name, projectId, project: projects[projectId], status, ramMb: size.ramMb, vcpus, pinned };
+  return {
+    id,
+    name,
+    projectId,
+    project: projects[projectId],
+    status,
+    ramMb: size.ramMb,
+    vcpus,
+    pinned,
+    addresses,
+  };
 }
 
 /** Returns undefined if the cloud cannot be read. The stored lists then keep their earlier date. */

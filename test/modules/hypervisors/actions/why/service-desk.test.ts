@@ -1,0 +1,67 @@
+/** What the service desk learns from a server's name, its address or its project. */
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { explainSubject } from '../../../../../src/core/actions/explain.ts';
+import { SERVER_LISTS, SERVER_MOVES } from '../../../../../src/modules/hypervisors/tables/servers.ts';
+import { ConsoleClient } from '../../../../core/console/support/client.ts';
+import { KIM } from '../../../../core/engine/support/jobs.ts';
+import { openTestServer, READ, type TestServer } from '../../../../core/http/support/server.ts';
+import { REBOOT_JOBS } from '../../../../support/reboot-jobs.ts';
+import { LARGE_SITE, storeLargeRound } from '../../support/large-round.ts';
+
+let site: TestServer;
+beforeAll(async () => {
+  site = await openTestServer({ jobs: REBOOT_JOBS, settings: LARGE_SITE });
+  await storeLargeRound(site.engine, Date.now(), 1);
+  const { control } = site.engine;
+  const usual = { projectId: 'p1', project: 'alpha', status: 'ACTIVE', ramMb: 1024, vcpus: 1 };
+  const lists = {
+    hv0: [{ ...usual, id: 'a', name: 'web-1', addresses: ['10.0.0.7'] }],
+    hv5: [{ ...usual, id: 'b', name: 'db-241', addresses: ['172.16.1.52', '10.0.0.7'] }],
+  };
+  for (const [key, value] of Object.entries(lists))
+    await control.setRow({ table: SERVER_LISTS, key, value }, KIM);
+  const move = {
+    name: 'web-1',
+    how: 'live',
+    from: 'hv1',
+    to: 'hv0',
+    startedAt: 1,
+    endedAt: 2,
+    run: 'r',
+  } as const;
+  await control.setRow({ table: SERVER_MOVES, key: 'a', value: [move] }, KIM);
+});
+afterAll(() => site.close());
+
+const why = (words: string) => explainSubject(site.engine, words, { config: site.config, now: new Date() });
+const MIGRATION = /hv5 should be rebooted by .* A live migration is planned before that/;
+
+it.each(['db-241', '172.16.1.52', 'server 172.16.1.52'])('says what is planned for %s', async (words) => {
+  expect((await why(words))?.present?.join(' ')).toMatch(MIGRATION);
+});
+
+it('names every server that has an address, because private networks may overlap', async () => {
+  expect((await why('10.0.0.7'))?.present?.[0]).toContain('2 servers have the address 10.0.0.7');
+});
+
+it.each(['alpha', 'project p1'])('says what is planned and what has happened in %s', async (words) => {
+  const answer = await why(words);
+
+  expect(answer?.present?.join(' ')).toMatch(/2 servers on 2 hypervisors.*db-241/);
+  expect(answer?.present?.join(' ')).toMatch(MIGRATION);
+  expect(answer?.history).toMatchObject([{ text: 'web-1: Nightshift live-migrated it from hv1 to hv0.' }]);
+});
+
+it('finds a server in the console by its address or its project', async () => {
+  const lee = await ConsoleClient.signedIn(site.url, READ);
+
+  expect((await (await lee.open('/search?q=172.16.1.52')).follow('db-241')).text).toMatch(MIGRATION);
+  expect((await (await lee.open('/search?q=alpha')).follow('alpha')).text).toMatch(MIGRATION);
+});
+
+it.each([
+  ['patched', 2],
+  ['planned', 200],
+])('lists the hypervisors that are %s', async (state, count) => {
+  expect((await site.ask(`/api/v1/hypervisors?state=${state}`)).json.hypervisors).toHaveLength(count);
+});

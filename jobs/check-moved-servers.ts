@@ -8,6 +8,7 @@ import { PermanentError } from '../src/common/errors.ts';
 import { asSentence, joinClauses } from '../src/common/text/sentence.ts';
 import { defineJob } from '../src/context.ts';
 import { describeCrashes } from '../src/modules/hypervisors/harm/crashed-machines/describe-crashes.ts';
+import { describeSilences } from '../src/modules/hypervisors/harm/crashed-machines/describe-silences.ts';
 import { reviewSections } from '../src/modules/hypervisors/harm/describe-harm.ts';
 import { describeLosses } from '../src/modules/hypervisors/harm/lost-servers/describe-losses.ts';
 import { reviewMachines, reviewServers } from '../src/modules/hypervisors/harm/steps/review-servers.ts';
@@ -47,9 +48,10 @@ export default defineJob({
     const review = await reviewServers(checking);
     await sendOwnerNews(checking, 'tell owners the outcome', (scope) => findOutcomes(ctx, scope));
     if (review.whyUnknown !== undefined) throw new PermanentError(review.whyUnknown);
-    const { lost, crashes = [] } = review;
+    const { lost, crashes = [], silences = [] } = review;
     const harm = joinClauses(
       crashes.length > 0 ? describeCrashes(crashes) : undefined,
+      silences.length > 0 ? describeSilences(silences) : undefined,
       lost.length > 0 ? describeLosses(lost) : undefined,
     );
     ctx.report({

@@ -24,7 +24,7 @@ export const LIST_BREAKERS = defineAction({
   result: z.array(NamedBreaker),
   run: (_, { control }) => listBreakers(control),
   description:
-    'Lists circuit breakers. A breaker opens after failures and stays open until an operator resets it. ' +
+    'Lists circuit breakers. A breaker opens after failures and stays open until an operator resets it, unless those failures pass by themselves. ' +
     'While it is open, the affected campaign makes plans but changes nothing.',
   print(breakers) {
     if (breakers.length === 0) return ['No breaker has ever opened.'];
@@ -80,8 +80,8 @@ export async function resetBreaker(
   return showBreaker(name, value);
 }
 
-function showBreaker(name: string, breaker: Breaker): ShownBreaker {
-  return { name, ...breaker, since: toIso(breaker.since) };
+function showBreaker(name: string, { state, since, why, by }: Breaker): ShownBreaker {
+  return { name, state, since: toIso(since), why, ...(by !== undefined && { by }) };
 }
 
 function notOpenMessage(name: string, open: readonly string[]): string {

@@ -1,4 +1,4 @@
-/** Circuit breakers that stop a kind of work after failures, until an operator resets them. */
+/** Circuit breakers that stop a kind of work after failures, until an operator resets them or their causes end. */
 
 import { z } from 'zod';
 import { type RecordOf, Timestamp } from '../../common/record-type.ts';
@@ -9,7 +9,9 @@ import { defineConvertedTable } from '../engine/table-name.ts';
 import { formatText, type ReportText, reportText } from '../reports/text.ts';
 
 /** Breakers, by name. */
-export const BREAKERS = defineConvertedTable<Breaker>('breakers', { instants: { since: true } });
+export const BREAKERS = defineConvertedTable<Breaker>('breakers', {
+  instants: { since: true, lastReset: { since: true } },
+});
 
 export const BreakerSchema = z.object({
   state: z.enum(['open', 'closed']),
@@ -21,7 +23,13 @@ export const BreakerSchema = z.object({
 /** A breaker as journals and the API have it. */
 export type BreakerRecord = RecordOf<typeof BreakerSchema>;
 
-export type Breaker = Omit<BreakerRecord, 'since'> & { readonly since: EpochMs };
+export type Breaker = Omit<BreakerRecord, 'since'> & {
+  readonly since: EpochMs;
+  /** The faults that keep it open, if it closes by itself once all of them have ended. */
+  readonly causes?: readonly string[];
+  /** With `causes`: the closed breaker to which it then returns, because that is no reset. */
+  readonly lastReset?: { readonly since: EpochMs; readonly why: string; readonly by?: string };
+};
 
 export type Breakers = Readonly<Record<string, Breaker>>;
 

@@ -7,5 +7,7 @@ it('stops nothing on 200 hypervisors for one hardware failure late in the round'
 
   expect([before, countOnNewKernel(site), await site.openBreakers()]).toEqual([182, 200, []]);
   expect(new Set(states)).toEqual(new Set(['succeeded']));
-  expect((await site.mails()).map(({ subject }) => subject)).toContain(`[nightshift] ${dead.name} crashed`);
+  expect((await site.mails()).map(({ subject }) => subject)).toContain(
+    `[nightshift] ${dead.name} does not answer`,
+  );
 }, 1_800_000);

@@ -6,6 +6,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { MINUTE_MS } from '../../../src/common/time/duration.ts';
+import { actionContext } from '../../../src/core/actions/action.ts';
+import { SHOW_STATUS } from '../../../src/core/actions/status.ts';
 import { BREAKERS } from '../../../src/core/breakers/breakers.ts';
 import type { Clients } from '../../../src/core/context.ts';
 import type { Json } from '../../../src/core/engine/job.ts';
@@ -20,6 +22,7 @@ import { openFleetSimulator } from '../../../src/simulation/cloud/simulator.ts';
 import { connectInProcess } from '../../../src/simulation/rehearse/environment.ts';
 import { REHEARSED_PACE } from '../../../src/simulation/rehearse/rehearse.ts';
 import { openTestBed } from '../engine.ts';
+import { openNetwork } from './network.ts';
 
 type Settings = Readonly<Record<string, Json>>;
 
@@ -48,7 +51,8 @@ export async function openDaemonSite({ hosts = 4, serversPerHost = 1, jobs, ownJ
   // The API answers at once, because the watches cannot wait for simulated time.
   const pace = { ...REHEARSED_PACE, apiMs: 0, rowMs: 0 };
   const simulator = openFleetSimulator(equalFleet(hosts, serversPerHost), { seed: 1, at: START, pace });
-  const { world, inProcess } = simulator;
+  const { world } = simulator;
+  const network = openNetwork(simulator);
   const cloud = connectInProcess(simulator, stateDir);
   const mails: (OutgoingMail & { readonly at: number })[] = [];
   const jobsDir = join(stateDir, 'own-jobs');
@@ -78,7 +82,7 @@ export async function openDaemonSite({ hosts = 4, serversPerHost = 1, jobs, ownJ
           deliver: async (mail) => void mails.push({ ...mail, at: world.now }),
           forRun: (run) => ({
             ...clients.forRun(run),
-            host: (name) => inProcess.host(name),
+            host: network.host,
             cloud: run.acting ? cloud : readOnly(cloud),
           }),
         }),
@@ -102,6 +106,7 @@ export async function openDaemonSite({ hosts = 4, serversPerHost = 1, jobs, ownJ
 
   return {
     world,
+    network,
     get engine() {
       return daemon.engine;
     },
@@ -114,12 +119,33 @@ export async function openDaemonSite({ hosts = 4, serversPerHost = 1, jobs, ownJ
         await daemon.engine.sendMails();
       }
     },
+    /** Like `pass`, but the daemon does not look around, which is much cheaper. */
+    skip: (ms: number) => daemon.play({ upTo: world.now + ms }),
     /** Replaces keys at the top of the configuration. */
     async reload(edit: Settings): Promise<void> {
       Object.assign(settings, edit);
       await daemon.close();
       daemon = await startDaemon();
     },
+    /** Calls `act` once, at the nth event of this kind from now on. */
+    onEvent<What extends LoggedEvent['what']>(
+      what: What,
+      act: (event: LoggedEvent & { what: What }) => void,
+      nth = 1,
+    ) {
+      const record = world.record.bind(world);
+      let left = nth;
+      world.record = (event) => {
+        record(event);
+        if (event.what === what && --left === 0) act(world.log.at(-1) as LoggedEvent & { what: What });
+      };
+    },
+    after: (ms: number, act: () => void) => void world.sleep(ms).then(act),
+    status: () => SHOW_STATUS.run({}, { ...actionContext(daemon, 'kim', 'cli'), now: new Date(world.now) }),
+    patched: () =>
+      Object.values(world.state.hypervisors).flatMap(({ name, boot }) =>
+        boot.kernel === NEW_KERNEL ? [name] : [],
+      ),
     mailsToOperators: () => mails.filter(({ to }) => to.includes(OPERATORS)),
     mailsToOwners: () => mails.filter(({ to }) => !to.includes(OPERATORS)),
     events: <What extends LoggedEvent['what']>(what: What) =>

@@ -12,8 +12,9 @@ import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import type { LostServer, WatchedServer } from '../tables/watched-servers.ts';
 import { isHostFailure } from '../tables/watched-servers.ts';
 import { kernelBreaker } from './breakers/reboot-breakers.ts';
-import type { MachineCrash } from './crashed-machines/crashes.ts';
+import type { MachineCrash, MachineSilence } from './crashed-machines/crashes.ts';
 import { crashSection, describeCrashes } from './crashed-machines/describe-crashes.ts';
+import { silenceSection } from './crashed-machines/describe-silences.ts';
 import { describeLosses, lossSection } from './lost-servers/describe-losses.ts';
 
 /** What has become of the servers that a run has moved or restarted. */
@@ -22,6 +23,10 @@ export type ServerReview = {
   readonly lost: readonly LostServer[];
   /** The machines whose crash was noticed during this run. Absent in journals of earlier releases, as is `deleted`. */
   readonly crashes?: readonly MachineCrash[];
+  /** The machines that fell silent during this run, and still are. */
+  readonly silences?: readonly MachineSilence[];
+  /** A mail about the start or the end of a silence is due. */
+  readonly hasNewsOfSilence?: boolean;
   /** How many servers were deleted afterwards. */
   readonly deleted?: number;
   /** How many servers show no harm. */
@@ -49,6 +54,7 @@ export function reviewSections(review: ServerReview | undefined): ReportSection[
   if (review === undefined) return [];
   return [
     crashSection(review.crashes ?? []),
+    silenceSection(review.silences ?? []),
     lossSection(review.lost),
     { key: 'opened-breakers', title: 'Circuit breakers', items: describeOpenedBreakers(review) },
     {

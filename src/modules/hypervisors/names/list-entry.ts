@@ -63,6 +63,8 @@ export type OutcomeEntry =
   /** `down`: the work is in progress. `left-down`: somebody else has acted on the server since its shutdown. */
   | { readonly kind: 'down' | 'still-down' | 'left-down'; readonly downFrom: EpochMs }
   | { readonly kind: 'harmed'; readonly noticedAt: EpochMs; readonly isRecurring?: true | undefined }
+  /** Its hypervisor has been silent since `noticedAt`, or has answered again without a reboot. */
+  | { readonly kind: 'unreachable' | 'reachable'; readonly noticedAt: EpochMs }
   /** The restart has moved to another of the nights that were announced. `isCorrection`: the notice came too late. */
   | {
       readonly kind: 'delayed';

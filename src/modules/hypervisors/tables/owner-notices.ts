@@ -59,7 +59,7 @@ export const OWNER_NEWS = defineConvertedTable<OwnerNews>('owner-news', {
 });
 
 /** Each server has at most one row of each topic. */
-export type NewsTopic = 'request' | 'outcome' | 'harm';
+export type NewsTopic = 'request' | 'outcome' | 'harm' | 'silence';
 
 export function newsKey(topic: NewsTopic, serverId: string): string {
   return `${topic} ${serverId}`;

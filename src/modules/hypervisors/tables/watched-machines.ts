@@ -2,13 +2,18 @@
 
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { defineConvertedTable } from '../../../core/engine/table-name.ts';
+import { LOSS_INSTANTS, type NoticedLoss } from './watched-servers.ts';
 
-/** The hypervisors and controllers that have passed their checks after a reboot or a maintenance, by name. */
+/**
+ * The hypervisors and controllers that have passed their checks after a reboot or a maintenance, and the hypervisors that
+ * have fallen silent under a moved server, by name.
+ */
 export const WATCHED_MACHINES = defineConvertedTable<WatchedMachine>('untried-hosts', {
   instants: {
     at: true,
     firstGuestAt: true,
     boot: { since: true, guestsSince: true, endedAt: true, crashes: { at: true, noticedAt: true } },
+    silence: { at: true, noticedAt: true, endedAt: true, guests: LOSS_INSTANTS },
   },
 });
 
@@ -20,6 +25,8 @@ export type WatchedMachine = {
   readonly isTried?: true;
   /** Absent unless Nightshift has rebooted it. */
   readonly boot?: WatchedBoot;
+  /** Its latest silence, unless that has turned out to be a crash. */
+  readonly silence?: Silence;
 };
 
 export type WatchedMachines = Readonly<Record<string, WatchedMachine>>;
@@ -41,16 +48,32 @@ export type WatchedBoot = {
   readonly endedAt?: EpochMs;
 };
 
-/** `down`: it does not answer. `rebooted`: it answers with another boot id. */
+/** `down`: it has stopped answering. `rebooted`: it was never seen down, but answers with another boot id. */
 export type Outage = { readonly kind: 'down' | 'rebooted'; readonly at: EpochMs };
 
 export type Crash = Outage & {
   readonly noticedAt: EpochMs;
   /** Whether the crash is put down to the kernel, and has stopped its rollout. */
   readonly isBlamed: boolean;
+  /** Hypervisors on another kernel went down at the same time, so the cause is not the kernel. */
+  readonly isShared?: true | undefined;
   /** The machine has crashed at least three times within a day. */
   readonly isRecurring?: true | undefined;
   readonly isReported?: true;
   /** It was recorded without a mail, because operators had recently heard that the machine keeps crashing. */
   readonly isMuted?: true | undefined;
+};
+
+/** The machine answers neither Nova nor SSH. It may have crashed, or only have lost its management network. */
+export type Silence = Pick<Crash, 'at' | 'noticedAt' | 'isBlamed' | 'isShared'> & {
+  /** The run that has rebooted the machine, or has moved a server to it. */
+  readonly run: string;
+  /** Absent if Nightshift has not rebooted the machine. */
+  readonly bootId?: string | undefined;
+  /** The losses to record if it turns out to have crashed. */
+  readonly guests: readonly NoticedLoss[];
+  /** How far the mails have got. Owners hear of a silence only if it lasts. */
+  readonly told: 'nobody' | 'operators' | 'owners' | 'end';
+  /** When it was found answering again, without a reboot. */
+  readonly endedAt?: EpochMs;
 };

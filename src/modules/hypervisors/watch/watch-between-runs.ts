@@ -6,7 +6,7 @@
 import { HOUR_MS, MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
-import { isWatched, listCrashes } from '../harm/crashed-machines/crashes.ts';
+import { listCrashes, listUntoldSilences, stateOfMachine } from '../harm/crashed-machines/crashes.ts';
 import { judgeLosses } from '../harm/lost-servers/blame-losses.ts';
 import { WATCHED_FOR_MS } from '../harm/lost-servers/judge-servers.ts';
 import { isStillDown } from '../harm/lost-servers/still-down.ts';
@@ -39,9 +39,15 @@ export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Wat
     const machines = Object.fromEntries(await control.rows(WATCHED_MACHINES));
     // A drain records a crash that does not stop it, and goes on.
     const unreported = listCrashes(machines).filter(({ isReported }) => !isReported);
-    yield* checkFor(unreported.map(({ name, run }) => ({ key: `unreported ${name}`, run })));
+    yield* checkFor([
+      ...unreported.map(({ name, run }) => ({ key: `unreported ${name}`, run })),
+      ...listUntoldSilences(machines, now).map(({ name, told, run }) => ({
+        key: `told ${told} of ${name}`,
+        run,
+      })),
+    ]);
     const isAnythingWatched =
-      Object.values(machines).some(({ boot }) => isWatched(boot, now)) ||
+      Object.values(machines).some((machine) => stateOfMachine(machine, now) !== 'unwatched') ||
       (await control.rows(LOST_SERVERS)).values().some(isStillDown) ||
       (await control.rows(WATCHED_SERVERS)).values().some(({ since }) => now - since < WATCHED_FOR_MS);
     if (!isAnythingWatched) return;
@@ -64,9 +70,9 @@ export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Wat
       depth,
     });
     yield* checkFor([
-      ...changes.map(({ kind, name, boot }) => ({
-        key: `${kind} ${name} ${boot.crashes.length}`,
-        run: boot.run,
+      ...changes.map(({ kind, name, boot, run }) => ({
+        key: `${kind} ${name} ${boot?.crashes.length}`,
+        run,
       })),
       ...losses.filter(isHostFailure).map(({ hypervisor, run }) => ({ key: `outage ${hypervisor}`, run })),
     ]);

@@ -40,7 +40,7 @@ it.for([
     expect(countOnNewKernel(site)).toBeLessThanOrEqual(2);
     expect(await site.openBreakers()).toContain(`kernel ${NEW_KERNEL}`);
     expect((await site.mails()).map(({ subject }) => subject)).toContainEqual(
-      expect.stringMatching(/crashed, and|lost on/),
+      expect.stringMatching(/crashed, and|not answer, and|lost on/),
     );
   },
 );
@@ -117,5 +117,7 @@ it('reports one hardware failure late in a round, and finishes that very night',
 
   expect([before, countOnNewKernel(site), await site.openBreakers()]).toEqual([24, 27, []]);
   expect(new Set(states)).toEqual(new Set(['succeeded']));
-  expect((await site.mails()).map(({ subject }) => subject)).toContain(`[nightshift] ${dead.name} crashed`);
+  expect((await site.mails()).map(({ subject }) => subject)).toContain(
+    `[nightshift] ${dead.name} does not answer`,
+  );
 });

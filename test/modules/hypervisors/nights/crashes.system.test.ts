@@ -35,7 +35,6 @@ async function openAfterFirstNight(prepare: (site: Site) => void = () => {}) {
 }
 
 describe.for([
-  ['stays down', 'freezes', () => {}],
   ['boots, and Nova stops its servers', 'reboots', () => {}],
   [
     'boots, and Nova resumes its servers',
@@ -74,8 +73,26 @@ describe.for([
 
     powerOn(site.world, site.hv1);
     await site.watchFor(HOUR_MS);
-    expect(await site.alarms()).toMatchObject([{ text: expect.stringContaining(site.guest.id) }]);
+    const crashAlarms = (await site.alarms()).filter(({ subject }) => subject.includes('crashed'));
+    expect(crashAlarms).toMatchObject([{ text: expect.stringContaining(site.guest.id) }]);
   });
+});
+
+it('a rebooted hypervisor that freezes and stays down stops the next night, and is not called crashed', async () => {
+  const site = await openAfterFirstNight();
+  crashHost(site.world, site.hv1, 'freezes');
+  await site.pass(DAY_MS);
+
+  await site.campaign();
+
+  expect([site.world.named('hv3').boots, await site.openBreakers(), await site.losses()]).toEqual([
+    0,
+    [KERNEL_BREAKER],
+    [],
+  ]);
+  expect((await site.alarms()).map(({ subject }) => subject)).toEqual([
+    expect.stringContaining('hv1 does not answer'),
+  ]);
 });
 
 it('says what has crashed, what it has stopped, and how to continue', async () => {
@@ -83,8 +100,11 @@ it('says what has crashed, what it has stopped, and how to continue', async () =
   crashHost(site.world, site.hv1, 'freezes');
 
   await site.watchFor(10 * MINUTE_MS);
+  powerOn(site.world, site.hv1);
 
-  const [alarm] = await site.alarms();
+  await site.watchFor(15 * MINUTE_MS);
+
+  const [, alarm] = await site.alarms();
   expect(alarm?.subject).toBe(`[nightshift] hv1 crashed, and the rollout of kernel ${NEW_KERNEL} is stopped`);
   expect(alarm?.text.replaceAll(/\s+/g, ' ')).toMatch(
     /It went down on .*, 2 h \d+ min after its reboot into kernel .*also running on hv2\..*reset-breaker 'kernel .*went down with its hypervisor hv1/,
@@ -228,11 +248,14 @@ it.for(['freezes', 'reboots'] as const)(
     await site.campaign({ limit: 1 });
     const { server, to } = site.events('moved')[0]!;
     crashHost(site.world, site.world.named(to), how);
+    await site.watchFor(15 * MINUTE_MS);
+    powerOn(site.world, site.world.named(to));
 
     await site.watchFor(15 * MINUTE_MS);
 
     const [, ...afterNightReport] = (await site.mails()).map(({ subject }) => subject);
-    expect(afterNightReport).toEqual([`[nightshift] 1 server was lost on ${to}`]);
+    const whileDown = how === 'freezes' ? [`[nightshift] ${to} does not answer`] : [];
+    expect(afterNightReport).toEqual([...whileDown, `[nightshift] 1 server was lost on ${to}`]);
     expect(await site.openBreakers()).toEqual([]);
     expect([...(await site.control.rows(LOST_SERVERS)).values()]).toMatchObject([
       { id: server, symptom: { kind: 'host-crashed' }, isBlamed: false },
@@ -251,22 +274,29 @@ it('does not take its own second reboot within a week for a crash', async () => 
 });
 
 it.for([
-  ['host freezes', false],
-  ['host reboots', true],
-] as const)('reboots no further host if a %s during the next drain', async ([what, resumesGuests]) => {
-  const site = await openHarmSite({ hosts: 4, serversPerHost: 3, faults: [{ what: 'slow', seconds: 120 }] });
-  site.world.state.resumesGuests = resumesGuests;
-  site.world.state.faults.kernels = { [NEW_KERNEL]: { what, seconds: 200 } };
+  ['host freezes', false, 'succeeded', 'hv1 does not answer'],
+  ['host reboots', true, 'failed', 'hv1 crashed'],
+] as const)(
+  'reboots no further host if a %s during the next drain',
+  async ([what, resumesGuests, end, alarm]) => {
+    const site = await openHarmSite({
+      hosts: 4,
+      serversPerHost: 3,
+      faults: [{ what: 'slow', seconds: 120 }],
+    });
+    site.world.state.resumesGuests = resumesGuests;
+    site.world.state.faults.kernels = { [NEW_KERNEL]: { what, seconds: 200 } };
 
-  const { state } = await site.campaign({ gate: { services: false } });
+    const { state } = await site.campaign({ gate: { services: false } });
 
-  expect([state, site.events('reboot asked').length, await site.openBreakers()]).toEqual([
-    'failed',
-    1,
-    [KERNEL_BREAKER],
-  ]);
-  expect((await site.mails())[0]?.subject).toContain('hv1 crashed');
-});
+    expect([state, site.events('reboot asked').length, await site.openBreakers()]).toEqual([
+      end,
+      1,
+      [KERNEL_BREAKER],
+    ]);
+    expect((await site.mails())[0]?.subject).toContain(alarm);
+  },
+);
 
 describe('a guest that dies on the new kernel', () => {
   it('stops the campaign at the first server although Masakari repairs it within seconds', async () => {

@@ -111,7 +111,7 @@ it.for([
   },
 );
 
-it('lists a crashed hypervisor under "Needs attention" until it is claimed', async () => {
+it('lists a frozen hypervisor under "Needs attention" until it is claimed', async () => {
   await using site = await openConfiguredSite({}, smallFleet({ hypervisors: 2, each: 1 }));
   const { control } = site.engine;
   const listNeeds = async () =>
@@ -122,7 +122,7 @@ it('lists a crashed hypervisor under "Needs attention" until it is claimed', asy
   await site.pass(HOUR_MS);
 
   await site.play('check-moved-servers', {});
-  expect(await listNeeds()).toEqual(['hv1 has crashed']);
+  expect(await listNeeds()).toEqual(['hv1 does not answer']);
   expect((await site.view()).hypervisors[0]).toMatchObject({ name: 'hv1', label: 'down' });
 
   const { now } = site.context();

@@ -11,8 +11,40 @@ const CRASH_RULES = ['test/modules/hypervisors/harm/crashed-machines/crashes.tes
 const ROLLOUT = ['test/modules/hypervisors/nights/rollout.system.test.ts'];
 const RINGS = ['test/modules/hypervisors/planner/rings/rings.test.ts'];
 const ENTRY_POINTS = ['test/modules/hypervisors/nights/every-entry-point.system.test.ts'];
+const SILENCE = ['test/modules/hypervisors/nights/silence.system.test.ts'];
 
 export const HARM_GUARDS = [
+  ...mutantsOf(
+    `${SOURCE}/harm/breakers/causes.ts`,
+    ['test/modules/hypervisors/harm/breakers/causes.test.ts'],
+    [
+      [
+        'a breaker closes by itself after harm',
+        "if (causes === undefined) return { state: 'open', since, why };",
+        'if (causes === undefined) return breaker;',
+      ],
+      ['the end of one cause closes a breaker', 'causes.length > 0 ?', 'false ?'],
+    ],
+  ),
+  ...mutantsOf(`${SOURCE}/harm/crashed-machines/steps/watch-machine.ts`, ONE_LOOK, [
+    ['a silent host holds nothing back', 'await holdBackKernels(scope);', '{}'],
+  ]),
+  ...mutantsOf(
+    `${SOURCE}/harm/crashed-machines/judge-machines.ts`,
+    [...ONE_LOOK, ...SILENCE],
+    [
+      ['a crash passes for a silence', 'return answer.boot.bootId === bootId;', 'return true;'],
+      ['Instance HA passes for a person', 'instanceha|', ''],
+      [
+        'a healthy host on another kernel excuses a crash',
+        '!up && isUnexpected && Math.abs(heardAt - outage.at) < TOGETHER_MS',
+        'true',
+      ],
+    ],
+  ),
+  ...mutantsOf(`${SOURCE}/harm/crashed-machines/steps/list-victims.ts`, SILENCE, [
+    ['one stopped server excuses a crash', 'latest.byNova) return false;', 'latest.byNova) continue;'],
+  ]),
   ...mutantsOf(
     `${SOURCE}/watch/watch-loop.ts`,
     ['test/modules/hypervisors/watch/watch-loop.test.ts'],
@@ -265,8 +297,8 @@ export const HARM_GUARDS = [
   ...mutantsOf('src/modules/hypervisors/harm/crashed-machines/steps/watch-machine.ts', ONE_LOOK, [
     [
       'a hypervisor needs no first guest after a maintenance',
-      '{ isTried: undefined, boot: boot && { ...boot, endedAt } }',
-      '{ isTried: true, boot: boot && { ...boot, endedAt } }',
+      '{ isTried: undefined, boot: boot && { ...boot, endedAt },',
+      '{ isTried: true, boot: boot && { ...boot, endedAt },',
     ],
   ]),
   ...mutantsOf('src/modules/hypervisors/harm/steps/record-harm.ts', ONE_LOOK, [

@@ -77,6 +77,7 @@ export function describeNight(night: CampaignResult): StructuredReport {
 
 function findHarmAfterReboot({ servers }: CampaignResult, name: string): string | undefined {
   if (servers?.crashes?.some((crash) => crash.name === name)) return 'it crashed';
+  if (servers?.silences?.some((silence) => silence.name === name)) return 'it stopped answering';
   const hasLoss = servers?.lost.some(({ isBlamed, hypervisor }) => isBlamed && hypervisor === name);
   return hasLoss ? 'a server was lost on it' : undefined;
 }

@@ -1,6 +1,7 @@
 /** The subject of the mail to operators about the night of a campaign. */
 
 import { formatCount } from '../../../../common/format.ts';
+import { describeSilences } from '../../harm/crashed-machines/describe-silences.ts';
 import { countObstructed } from '../../outlook/fleet/obstructed.ts';
 import type { CampaignResult } from '../campaign-result.ts';
 import { tallyNight } from './night-tally.ts';
@@ -23,6 +24,8 @@ export function nightSubject(night: CampaignResult, date: string): string {
   if (night.isUnhealthy) parts.push('Campaign stopped by a health check');
   const crashed = new Set(night.servers?.crashes?.map(({ name }) => name));
   if (crashed.size > 0) parts.push(`${formatCount(crashed.size, 'machine')} crashed`);
+  const silences = night.servers?.silences ?? [];
+  if (silences.length > 0) parts.push(describeSilences(silences));
   if (lost > 0) parts.push(`${formatCount(lost, 'server')} lost`);
   const shown = counts.filter(([count]) => count > 0);
   for (const [index, [count, singular, plural = singular]] of shown.entries()) {

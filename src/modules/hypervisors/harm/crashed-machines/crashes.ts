@@ -2,15 +2,25 @@
  * Nightshift watches each machine for a week after its reboot. These rules say whether a kernel has proven itself in
  * that time, and which crash stops its rollout.
  */
-import { DAY_MS } from '../../../../common/time/duration.ts';
+import { DAY_MS, MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breaker } from '../../../../core/breakers/breakers.ts';
-import type { Crash, WatchedBoot, WatchedMachines } from '../../tables/watched-machines.ts';
+import type {
+  Crash,
+  Silence,
+  WatchedBoot,
+  WatchedMachine,
+  WatchedMachines,
+} from '../../tables/watched-machines.ts';
 
 /** For this long after a reboot, harm on the machine is put down to its new kernel. */
 export const RECENT_REBOOT_MS = 7 * DAY_MS;
 /** A kernel is proven once so many machines have run it with guests for a day. */
 export const PROVEN_BY = 20;
+/** The owners of its servers hear of a silent hypervisor after this time. */
+const LONG_SILENCE_MS = 30 * MINUTE_MS;
+/** A machine that has been silent for this long has been retired, and is no longer asked. */
+const LONGEST_SILENCE_MS = 30 * DAY_MS;
 
 /** A crash together with its machine. */
 export type MachineCrash = Crash & {
@@ -25,9 +35,41 @@ export function isWatched(boot: WatchedBoot | undefined, now: EpochMs): boot is 
   return boot !== undefined && boot.endedAt === undefined && now - boot.since < RECENT_REBOOT_MS;
 }
 
-export function isDownAfterCrash(boot: WatchedBoot | undefined, now: EpochMs): boolean {
-  const hasAnswered = boot?.bootId !== undefined;
-  return isWatched(boot, now) && !hasAnswered;
+/** `silent`: nothing shows yet whether it has crashed. `down`: it has crashed, and has not answered since. */
+export type MachineState = 'running' | 'silent' | 'down' | 'unwatched';
+
+export function stateOfMachine({ boot, silence }: WatchedMachine = {}, now: EpochMs): MachineState {
+  if (silence !== undefined && silence.endedAt === undefined && now - silence.at < LONGEST_SILENCE_MS)
+    return 'silent';
+  if (!isWatched(boot, now)) return 'unwatched';
+  return boot.bootId === undefined ? 'down' : 'running';
+}
+
+/** A silence together with its machine, and with the kernel into which Nightshift has rebooted that, if any. */
+export type MachineSilence = Silence & { readonly name: string; readonly kernel?: string | undefined };
+
+function withMachine(name: string, { boot, silence }: WatchedMachine): MachineSilence[] {
+  if (silence === undefined) return [];
+  return [{ ...silence, name, kernel: silence.bootId === undefined ? undefined : boot?.kernel }];
+}
+
+/** The machines that are silent now. */
+export function listSilences(machines: WatchedMachines, now: EpochMs): MachineSilence[] {
+  return Object.entries(machines).flatMap(([name, machine]) =>
+    stateOfMachine(machine, now) === 'silent' ? withMachine(name, machine) : [],
+  );
+}
+
+/** The silences about which a mail is due. */
+export function listUntoldSilences(machines: WatchedMachines, now: EpochMs): MachineSilence[] {
+  return Object.entries(machines)
+    .flatMap(([name, machine]) => withMachine(name, machine))
+    .filter((silence) => silence.told !== whoShouldKnow(silence, now));
+}
+
+export function whoShouldKnow({ at, endedAt, guests }: Silence, now: EpochMs): Silence['told'] {
+  if (endedAt !== undefined) return 'end';
+  return guests.length > 0 && now - at >= LONG_SILENCE_MS ? 'owners' : 'operators';
 }
 
 export function listCrashes(machines: WatchedMachines): MachineCrash[] {
@@ -78,7 +120,10 @@ export function listOpenCrashes(
 ): OpenCrash[] {
   const latest = new Map(listCrashes(machines).map((crash) => [crash.name, crash]));
   return [...latest.values()].flatMap((crash) => {
-    const isDown = isDownAfterCrash(machines[crash.name]?.boot, now);
+    const state = stateOfMachine(machines[crash.name], now);
+    // Its silence is listed instead.
+    if (state === 'silent') return [];
+    const isDown = state === 'down';
     const { isBlamed: hasOpenedBreaker } = crash;
     const awaitsSecondCrash = !hasOpenedBreaker && now - crash.at < DAY_MS;
     const needsNewCheck = isWatched(machines[crash.name]?.boot, now) && wasDownAtLatestCheck(crash.name);
@@ -104,19 +149,26 @@ export function isSinceLastReset(breaker: Breaker | undefined, at: EpochMs): boo
 
 /**
  * One crash stops a kernel until that is proven. After that it takes two within a day, because hardware fails every week
- * in a large cloud. `machines` already have this crash, and `breaker` is that of the kernel.
+ * in a large cloud. `machines` already have this crash, and `breaker` is that of the kernel. To decide whether a rollout
+ * is held back for now, pass the `silences` too.
  */
 export function stopsRollout(
-  crash: Pick<MachineCrash, 'kernel' | 'at'>,
+  crash: Pick<MachineCrash, 'kernel' | 'at' | 'isShared'>,
   machines: WatchedMachines,
   breaker: Breaker | undefined,
+  silences: readonly MachineSilence[] = [],
 ): boolean {
+  if (crash.isShared) return false;
   if (breaker?.state === 'open') return true;
   const isSinceReset = ({ at }: Pick<Crash, 'at'>) => isSinceLastReset(breaker, at);
   if (!isSinceReset(crash)) return false;
   if (!isProven(crash.kernel, machines, crash.at)) return true;
-  const crashesWithinADay = listCrashes(machines).filter(
-    (other) => other.kernel === crash.kernel && isSinceReset(other) && Math.abs(other.at - crash.at) < DAY_MS,
+  const crashesWithinADay = [...listCrashes(machines), ...silences].filter(
+    (other) =>
+      other.kernel === crash.kernel &&
+      !other.isShared &&
+      isSinceReset(other) &&
+      Math.abs(other.at - crash.at) < DAY_MS,
   );
   return crashesWithinADay.length >= 2;
 }

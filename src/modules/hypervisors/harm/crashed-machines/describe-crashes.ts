@@ -57,7 +57,9 @@ export function crashMail(site: MailSite, { crashes, lostServers, onSameKernel }
   const consequence =
     stopped.length > 0
       ? `Nightshift has stopped the rollout of ${kernels}.`
-      : `This does not stop the rollout. Once ${PROVEN_BY} machines have run a kernel with guests for a day, that takes two crashes within a day, and crashes from before a reset of its breaker do not count.`;
+      : crashes.every(({ isShared }) => isShared)
+        ? 'This does not stop the rollout, because hypervisors on other kernels went down at the same time.'
+        : `This does not stop the rollout. Once ${PROVEN_BY} machines have run a kernel with guests for a day, that takes two crashes within a day, and crashes from before a reset of its breaker do not count.`;
   const subject = stopped.length > 0 ? `${whoCrashed}, and the rollout of ${kernels} is stopped` : whoCrashed;
   const cause = `Look for the cause on ${formatList(names, MAX_NAMED)}, in the log of the BMC and with \`journalctl -k -b -1\`.`;
   const others = onSameKernel.filter((name) => !names.includes(name));

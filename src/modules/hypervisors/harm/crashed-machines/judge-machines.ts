@@ -1,10 +1,10 @@
-/** Decides whether a machine has crashed, and which servers that has cost. */
+/** Decides whether a machine has crashed or is only silent, and which servers a crash has cost. */
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { AT_REST, type ListedServer, type ServiceState } from '../../../openstack/fleet/cloud.ts';
 import type { HostBoot } from '../../machine/probes/host-boot.ts';
 import type { Claim } from '../../tables/claims.ts';
-import type { Outage, WatchedBoot } from '../../tables/watched-machines.ts';
+import type { Outage, Silence, WatchedBoot } from '../../tables/watched-machines.ts';
 
 export type BootAnswer =
   /** `bootedAt` is by the machine's own clock. */
@@ -21,6 +21,8 @@ export interface MachineReading {
 
 /** The clocks of a host and of Nova may differ by this much. */
 const CLOCK_SKEW_MS = MINUTE_MS;
+/** Machines that lose their power or their switch together are last heard within this time of each other. */
+const TOGETHER_MS = 2 * MINUTE_MS;
 
 /**
  * Returns since when the machine has been down, or when it last booted. Nova alone cannot tell, because a compute service
@@ -36,11 +38,6 @@ export function findOutage({ answer, service }: MachineReading, now: EpochMs): O
   return service.up ? undefined : { kind: 'down', at: Math.min(now, service.heardAt) };
 }
 
-/** The row of a machine loses its boot id when the machine goes down. */
-export function isRecordedAsDown({ bootId }: WatchedBoot): boolean {
-  return bootId === undefined;
-}
-
 /** Returns the outage that a watched machine has had since it was last recorded as running. */
 export function findNewOutage(
   watched: WatchedBoot,
@@ -48,13 +45,33 @@ export function findNewOutage(
   now: EpochMs,
 ): Outage | undefined {
   const { answer } = reading;
-  if (isRecordedAsDown(watched)) return undefined;
   if (answer.kind === 'answered' && answer.boot.bootId === watched.bootId) return undefined;
   const outage = findOutage(reading, now);
   const at = outage !== undefined && outage.at > watched.since ? outage.at : now;
   // A host with a new boot id has booted, even if its clock gives no plausible time for that.
   if (answer.kind === 'answered') return { kind: 'rebooted', at };
   return outage && { kind: 'down', at };
+}
+
+/** Whether the machine answers from the boot in which it fell silent. */
+export function hasStayedUp({ at, bootId }: Silence, answer: BootAnswer): boolean {
+  if (answer.kind !== 'answered') return false;
+  if (bootId !== undefined) return answer.boot.bootId === bootId;
+  return answer.bootedAt === undefined || answer.bootedAt < at - CLOCK_SKEW_MS;
+}
+
+/** Masakari and Red Hat's Instance HA disable a failed hypervisor under these reasons, and then evacuate it. */
+export function isFenced(disableReason: string | undefined): boolean {
+  return /masakari|instanceha|evacuation failed/i.test(disableReason ?? '');
+}
+
+/** Whether another hypervisor went down with this outage. One that a person or a run has disabled may be rebooting. */
+export function hasFailedTogether(
+  outage: Outage,
+  { up, disabled, heardAt }: NonNullable<MachineReading['service']>,
+): boolean {
+  const isUnexpected = disabled === undefined || isFenced(disabled);
+  return !up && isUnexpected && Math.abs(heardAt - outage.at) < TOGETHER_MS;
 }
 
 interface Circumstances {
@@ -70,8 +87,7 @@ export function isExpected(
   { claim, isInMaintenance, disableReason, hasLostServers }: Circumstances,
 ): boolean {
   if (isInMaintenance || (claim !== undefined && claim.until > outage.at)) return true;
-  // Masakari disables and empties a hypervisor after it has failed.
-  const isDisabledByPerson = disableReason !== undefined && !/masakari/i.test(disableReason);
+  const isDisabledByPerson = disableReason !== undefined && !isFenced(disableReason);
   return isDisabledByPerson && !hasLostServers;
 }
 

@@ -1,8 +1,9 @@
-/** Keeps further servers off the hypervisors on which servers were lost, and tells the operators of losses and crashes. */
+/** Keeps further servers off the hypervisors on which servers were lost, and tells the operators of losses, crashes and silences. */
 
 import { messageOf } from '../../../../common/errors.ts';
 import { BREAKERS } from '../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
+import type { Mail } from '../../../../core/engine/job.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
 import { sendNewsOfHarm } from '../../notices/outcomes/steps/send-outcomes.ts';
@@ -11,11 +12,21 @@ import { readSiteRules } from '../../options/site-rules.ts';
 import { isLossReason, lossReason, writeHowToEnable } from '../../tables/disable-reason.ts';
 import { recordHypervisorChange } from '../../tables/steps/record-seen.ts';
 import { isHostFailure, isOurHarm, LOST_SERVERS, type LostServer } from '../../tables/watched-servers.ts';
+import { silenceOf } from '../breakers/causes.ts';
 import { kernelBreaker } from '../breakers/reboot-breakers.ts';
+import { endCause } from '../breakers/steps/change-breakers.ts';
 import { readHostsOnStoppedKernels } from '../breakers/steps/stopped-kernels.ts';
-import { isKnownToRecur, listCrashes, RECENT_REBOOT_MS } from '../crashed-machines/crashes.ts';
+import {
+  isKnownToRecur,
+  listCrashes,
+  listUntoldSilences,
+  type MachineSilence,
+  RECENT_REBOOT_MS,
+  whoShouldKnow,
+} from '../crashed-machines/crashes.ts';
 import { crashMail } from '../crashed-machines/describe-crashes.ts';
-import { changeCrash, readMachines } from '../crashed-machines/steps/watch-machine.ts';
+import { allClearMail, silenceMail } from '../crashed-machines/describe-silences.ts';
+import { changeCrash, changeSilence, readMachines } from '../crashed-machines/steps/watch-machine.ts';
 import { lossMail } from '../loss-mail.ts';
 import { stopsMigrations } from '../lost-servers/blame-losses.ts';
 import { lossSection, type OwnersOfLosses } from '../lost-servers/describe-losses.ts';
@@ -39,7 +50,8 @@ export async function containHarm(ctx: Ctx, stepKey: string): Promise<void> {
 async function raiseAlarm(ctx: Ctx, scope: StepScope): Promise<void> {
   const hadNewCrashes = await reportCrashes(ctx, scope);
   const hadNewLosses = await reportLosses(ctx, scope);
-  if (!hadNewCrashes && !hadNewLosses) scope.skipped('it has already been reported');
+  const hadNewSilences = await reportSilences(ctx, scope);
+  if (!hadNewCrashes && !hadNewLosses && !hadNewSilences) scope.skipped('it has already been reported');
 }
 
 /** A crashed hypervisor is not disabled, so that one reset of a breaker is enough after an unrelated fault. */
@@ -65,6 +77,28 @@ async function reportCrashes(ctx: Ctx, scope: StepScope): Promise<boolean> {
   const [firstKey] = crashes.map(({ name, at }) => `${name}.${at}`).toSorted();
   scope.mail('crash', { ...mail, id: `crash.${firstKey}.${crashes.length}` });
   return true;
+}
+
+/** Also lifts what a silence has held back. Operators hear of its end only if they have heard of its start. */
+async function reportSilences(ctx: Ctx, scope: StepScope): Promise<boolean> {
+  const now = scope.now().getTime();
+  const untold = listUntoldSilences(await readMachines(scope), now);
+  const closed: string[] = [];
+  for (const silence of untold) {
+    await changeSilence(scope, silence.name, { told: whoShouldKnow(silence, now) });
+    if (silence.endedAt !== undefined) closed.push(...(await endCause(scope, silenceOf(silence.name))));
+  }
+  const send = (key: string, silences: readonly MachineSilence[], write: () => Mail): void => {
+    // Runs that notice the same silences at the same moment send one mail.
+    const [first] = silences.map(({ name, at }) => `${name}.${at}`).toSorted();
+    if (first !== undefined && ctx.operators.length > 0)
+      scope.mail(key, { ...write(), id: `${key}.${first}.${silences.length}` });
+  };
+  const begun = untold.filter(({ told, endedAt }) => told === 'nobody' && endedAt === undefined);
+  const ended = untold.filter(({ told, endedAt }) => told !== 'nobody' && endedAt !== undefined);
+  send('silence', begun, () => silenceMail(ctx, begun));
+  send('all-clear', ended, () => allClearMail(ctx, ended, closed));
+  return untold.length > 0;
 }
 
 /** Includes the servers that died with a hypervisor that Nightshift has not rebooted, because their owners are told. */

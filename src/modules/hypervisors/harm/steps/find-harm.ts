@@ -19,8 +19,14 @@ import {
   type WatchedServer,
 } from '../../tables/watched-servers.ts';
 import { kernelBreaker } from '../breakers/reboot-breakers.ts';
-import { listCrashes, type MachineCrash } from '../crashed-machines/crashes.ts';
+import {
+  listCrashes,
+  listSilences,
+  type MachineCrash,
+  type MachineSilence,
+} from '../crashed-machines/crashes.ts';
 import { describeCrashes } from '../crashed-machines/describe-crashes.ts';
+import { describeSilences } from '../crashed-machines/describe-silences.ts';
 import { readMachines } from '../crashed-machines/steps/watch-machine.ts';
 import { stopsMigrations } from '../lost-servers/blame-losses.ts';
 import { describeLosses } from '../lost-servers/describe-losses.ts';
@@ -72,10 +78,12 @@ export async function whyHarmStopsRun(
   if (lost.length > 0) return describeLosses(lost);
   // A crash that stops a run has opened a breaker, so the machines need not be read otherwise.
   if (breakers.values().every(({ state }) => state !== 'open')) return undefined;
-  const crashes = (await readCrashesOfRun(scope)).filter(
-    ({ isBlamed, kernel }) => isBlamed && breakers.get(kernelBreaker(kernel))?.state === 'open',
-  );
-  return crashes.length === 0 ? undefined : describeCrashes(crashes);
+  const stopsKernel = ({ isBlamed, kernel = '' }: MachineCrash | MachineSilence) =>
+    isBlamed && breakers.get(kernelBreaker(kernel))?.state === 'open';
+  const crashes = (await readCrashesOfRun(scope)).filter(stopsKernel);
+  if (crashes.length > 0) return describeCrashes(crashes);
+  const silences = (await readSilencesOfRun(scope)).filter(stopsKernel);
+  return silences.length === 0 ? undefined : describeSilences(silences);
 }
 
 function wereServersJustChecked(cloud: Cloud, settings: WatchSettings, now: EpochMs): boolean {
@@ -91,6 +99,10 @@ export async function readLossesOfRun(scope: Scope): Promise<LostServer[]> {
 
 export async function readCrashesOfRun(scope: Scope): Promise<MachineCrash[]> {
   return sinceStartOfRun(scope, listCrashes(await readMachines(scope)));
+}
+
+export async function readSilencesOfRun(scope: Scope): Promise<MachineSilence[]> {
+  return sinceStartOfRun(scope, listSilences(await readMachines(scope), scope.now().getTime()));
 }
 
 function sinceStartOfRun<Harm extends { readonly noticedAt: EpochMs }>(scope: Scope, all: Harm[]): Harm[] {

@@ -8,16 +8,18 @@ import type { Clients } from '../../../../core/context.ts';
 import type { Json } from '../../../../core/engine/job.ts';
 import type { DeclaredTable } from '../../../../core/engine/table-name.ts';
 import { CLAIMS } from '../../tables/claims.ts';
+import { LAST_SEEN } from '../../tables/last-seen.ts';
 import { MAINTENANCES } from '../../tables/maintenances.ts';
 import { WATCHED_MACHINES, type WatchedBoot } from '../../tables/watched-machines.ts';
 import type { NoticedLoss } from '../../tables/watched-servers.ts';
 import { LOST_SERVERS, type LostServer, WATCHED_SERVERS } from '../../tables/watched-servers.ts';
-import { isWatched } from '../crashed-machines/crashes.ts';
+import { isWatched, listSilences } from '../crashed-machines/crashes.ts';
 import { isRunning } from '../crashed-machines/judge-machines.ts';
 import type { MachineAskOptions } from '../crashed-machines/steps/ask-machines.ts';
 import {
   inspectControllers,
   inspectHypervisors,
+  listHypervisors,
   type MachineFindings,
   type MachineInspection,
 } from '../crashed-machines/steps/inspect-machines.ts';
@@ -102,7 +104,7 @@ async function inspectCloud(
   const { rows, memory, now, settings, depth } = inspection;
   const watchList = await rows(WATCHED_SERVERS);
   const lost = DEPTHS[depth].rechecksLostServers ? await rows(LOST_SERVERS) : new Map<string, LostServer>();
-  const isAnyHypervisorWatched = machines?.boots.values().some(({ kind }) => kind === 'hypervisor');
+  const isAnyHypervisorWatched = machines !== undefined && listHypervisors(machines).length > 0;
   if (watchList.size === 0 && lost.size === 0 && !isAnyHypervisorWatched) return NO_FINDINGS;
 
   const servers = await readServersToInspect(clients.cloud);
@@ -149,13 +151,21 @@ async function readWatchedMachines({
   pause,
 }: Inspection): Promise<MachineInspection> {
   const boots = new Map<string, WatchedBoot>();
-  for (const [name, { boot }] of await rows(WATCHED_MACHINES))
-    if (isWatched(boot, now)) boots.set(name, boot);
+  const machines = await rows(WATCHED_MACHINES);
+  const silences = new Map(listSilences(Object.fromEntries(machines), now).map((one) => [one.name, one]));
+  for (const [name, { boot }] of machines) {
+    // A suspicion outlasts the watch in which it arose.
+    const isSuspected = silences.get(name)?.bootId !== undefined;
+    if (boot !== undefined && (isSuspected || isWatched(boot, now))) boots.set(name, boot);
+  }
   return {
     now,
     signal,
     pause,
     boots,
+    silences,
+    readKernels: async () =>
+      new Map((await rows(LAST_SEEN)).entries().map(([name, { answer }]) => [name, answer?.running])),
     claims: Object.fromEntries(await rows(CLAIMS)),
     inMaintenance: new Set((await rows(MAINTENANCES)).keys()),
     sample: { ...DEPTHS[depth].sample, askedAt: memory.askedAt },

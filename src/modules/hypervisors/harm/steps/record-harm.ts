@@ -11,8 +11,9 @@ import {
   WATCHED_SERVERS,
 } from '../../tables/watched-servers.ts';
 import { kernelBreaker } from '../breakers/reboot-breakers.ts';
+import { openBreaker } from '../breakers/steps/change-breakers.ts';
 import { type MachineCrash, RECENT_REBOOT_MS } from '../crashed-machines/crashes.ts';
-import { changeBoot, openBreaker, recordChanges } from '../crashed-machines/steps/watch-machine.ts';
+import { changeBoot, recordChanges } from '../crashed-machines/steps/watch-machine.ts';
 import { judgeLosses } from '../lost-servers/blame-losses.ts';
 import { describeLosses } from '../lost-servers/describe-losses.ts';
 import type { Findings } from './inspect.ts';
@@ -55,9 +56,10 @@ async function recordLosses(
   }
   log.warn(describeLosses(lost));
   const blamed = lost.filter((loss) => loss.isBlamed && !isHostFailure(loss));
-  if (blamed.length > 0) await openBreaker(scope, ALL_REBOOTS, describeLosses(blamed));
+  if (blamed.length > 0) await openBreaker(scope, ALL_REBOOTS, { why: describeLosses(blamed) });
   for (const [kernel, ofKernel] of Map.groupBy(blamed, (loss) => loss.kernel))
-    if (kernel !== undefined) await openBreaker(scope, kernelBreaker(kernel), describeLosses(ofKernel));
+    if (kernel !== undefined)
+      await openBreaker(scope, kernelBreaker(kernel), { why: describeLosses(ofKernel) });
   return lost;
 }
 

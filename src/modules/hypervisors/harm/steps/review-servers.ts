@@ -11,12 +11,12 @@ import {
   WATCHED_SERVERS,
   type WatchedServer,
 } from '../../tables/watched-servers.ts';
-import { listCrashes } from '../crashed-machines/crashes.ts';
+import { listCrashes, listSilences, listUntoldSilences } from '../crashed-machines/crashes.ts';
 import { readMachines } from '../crashed-machines/steps/watch-machine.ts';
 import { describeStoppingHarm, type ServerReview } from '../describe-harm.ts';
 import { WATCHED_FOR_MS, type WatchSettings, watchMs } from '../lost-servers/judge-servers.ts';
 import { containHarm } from './contain-harm.ts';
-import { findAndRecordHarm, readCrashesOfRun, readLossesOfRun } from './find-harm.ts';
+import { findAndRecordHarm, readCrashesOfRun, readLossesOfRun, readSilencesOfRun } from './find-harm.ts';
 import type { InspectionDepth } from './inspect.ts';
 
 type Ctx = Context<WatchSettings>;
@@ -26,6 +26,7 @@ export const REVIEW_BEFORE_PLAN = 'check the servers of earlier runs';
 const REVIEW_INSTANTS = {
   lost: LOSS_INSTANTS,
   crashes: { at: true, noticedAt: true, rebootedAt: true },
+  silences: { at: true, noticedAt: true, guests: LOSS_INSTANTS },
   stillAttached: { since: true },
 } as const satisfies Instants<ServerReview>;
 
@@ -51,15 +52,17 @@ export async function reviewServers(
   );
   if (!step.ok) return { lost: [], well: 0, responded: 0, whyUnknown: step.error.message };
   const review = parseInstants(step.value, REVIEW_INSTANTS);
-  const { lost, crashes = [] } = review;
-  if ([...lost, ...crashes].some(({ isReported }) => !isReported)) await containHarm(ctx, key);
+  const { lost, crashes = [], hasNewsOfSilence } = review;
+  if (hasNewsOfSilence || [...lost, ...crashes].some(({ isReported }) => !isReported))
+    await containHarm(ctx, key);
   return review;
 }
 
 async function makeReview(ctx: Ctx, scope: StepScope, depth: InspectionDepth): Promise<ServerReview> {
   await checkAfterWatchPeriod(ctx, scope, ctx.options, depth);
   const watched = await readWatchedByRun(ctx, scope);
-  const unharmed = watched.filter(({ isDeleted }) => !isDeleted);
+  const silent = listSilences(await readMachines(scope), scope.now().getTime()).map(({ name }) => name);
+  const unharmed = watched.filter(({ isDeleted, hypervisor }) => !isDeleted && !silent.includes(hypervisor));
   // Whoever resumes a run has dealt with the harm that was reported.
   const isStillOpen = ({ isReported }: { readonly isReported?: true }) => !(isReported && scope.resumed);
   const lost = (await readLossesOfRun(scope)).filter(isStillOpen);
@@ -68,8 +71,10 @@ async function makeReview(ctx: Ctx, scope: StepScope, depth: InspectionDepth): P
   return {
     lost,
     crashes,
+    silences: await readSilencesOfRun(scope),
+    hasNewsOfSilence: await hasUntoldSilence(scope),
     well: unharmed.length,
-    deleted: watched.length - unharmed.length,
+    deleted: watched.filter(({ isDeleted }) => isDeleted).length,
     responded: unharmed.filter(({ hasResponded }) => hasResponded).length,
     stillAttached: unharmed.filter(({ staleVolumes }) => staleVolumes?.length),
   };
@@ -90,10 +95,14 @@ export async function reviewMachines(ctx: Ctx, key: string, depth: InspectionDep
     ctx.step(key, options, async (scope) => {
       await findAndRecordHarm(ctx, scope, ctx.options, depth);
       const harm = [...listCrashes(await readMachines(scope)), ...(await readLossesOfRun(scope))];
-      return harm.some(({ isReported }) => !isReported);
+      return harm.some(({ isReported }) => !isReported) || hasUntoldSilence(scope);
     }),
   );
   if (hasUnreportedHarm.ok && hasUnreportedHarm.value) await containHarm(ctx, key);
+}
+
+async function hasUntoldSilence(scope: StepScope): Promise<boolean> {
+  return listUntoldSilences(await readMachines(scope), scope.now().getTime()).length > 0;
 }
 
 /** A run that has cost a server or a machine has not succeeded. */

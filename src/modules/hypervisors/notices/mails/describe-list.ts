@@ -10,6 +10,7 @@ import { isCertainRestart } from '../outcomes/judge-outcome.ts';
 /** The order of the sections: bad news, what the owner has to do, what is planned, and what is over. */
 const ORDER: readonly ListEntry['kind'][] = [
   'harmed',
+  'unreachable',
   'still-down',
   'left-down',
   'down',
@@ -19,6 +20,7 @@ const ORDER: readonly ListEntry['kind'][] = [
   'stop',
   'cold-move',
   'running-again',
+  'reachable',
   'delayed',
   'postponed',
   'called-off',
@@ -143,6 +145,18 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
         ],
         textForAll:
           'We are sorry, because our work may be the cause. Please check each server and its services, and contact us if you cannot start it.',
+      };
+    case 'unreachable':
+      return {
+        heading: 'We cannot reach its machine',
+        sentences: [`We noticed this on ${at(entry.noticedAt)}.`],
+        textForAll:
+          'The machine may have failed, or only our connection to it, so your servers may well be running. We will write again when we know more.',
+      };
+    case 'reachable':
+      return {
+        heading: 'We can reach its machine again',
+        textForAll: 'The machine was running all the time. You do not need to do anything.',
       };
     case 'delayed':
       return { heading: `Restart postponed until ${period(entry)}` };

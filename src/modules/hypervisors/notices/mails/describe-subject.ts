@@ -46,6 +46,10 @@ function summarise(alike: readonly ListEntry[], zone: string): string {
       return `${servers} ${are} not running after our maintenance`;
     case 'harmed':
       return `${servers} failed after our maintenance`;
+    case 'unreachable':
+      return `we cannot reach the machine of ${servers}`;
+    case 'reachable':
+      return `we can reach the machine of ${servers} again`;
     case 'delayed':
     case 'postponed':
       return `the restart of ${servers} is postponed`;

@@ -6,7 +6,12 @@
 import { byName } from '../../../../common/names.ts';
 import type { EpochMs, Present } from '../../../../common/time/instant.ts';
 import type { JobActivity } from '../../../../core/engine/job-activity.ts';
-import { listOpenCrashes, type OpenCrash } from '../../harm/crashed-machines/crashes.ts';
+import {
+  listOpenCrashes,
+  listSilences,
+  type MachineSilence,
+  type OpenCrash,
+} from '../../harm/crashed-machines/crashes.ts';
 import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { PlannedRestarts } from '../../obstacles/servers/describe-restarts.ts';
@@ -55,6 +60,8 @@ export interface FleetView extends Present {
   readonly restarts: readonly (PlannedRestarts & { readonly hypervisor: string })[];
   /** The machines that have crashed after their reboot, unless an operator has claimed or drained them. */
   readonly crashes: readonly OpenCrash[];
+  /** The same for those that do not answer, and may have crashed. */
+  readonly silences: readonly MachineSilence[];
   readonly forecast: ForecastRecord | undefined;
   /** The names of the servers that the forecast expects to be restarted, by hypervisor. */
   readonly expectedRestarts?: Readonly<Record<string, readonly string[]>>;
@@ -105,7 +112,7 @@ export async function readFleetView(
     hypervisors: statuses.map((status) => withDate(status, estimates.get(status.name))).toSorted(byState),
     controllers,
     restarts: listComingRestarts(names, facts),
-    crashes: await readOpenCrashes(source, observed, now),
+    ...(await readOutages(source, observed, now)),
     isForecastOutdated: forecastChange === undefined ? hasNews() : isChangeOfOperator(forecastChange),
     expectedRestarts: forecast?.restarts,
     tonight: planTonight({ campaignTimetable, estimates, forecast, now }),
@@ -181,21 +188,22 @@ async function readControllerTimetable(
   return { ...activity, job: ROLL_SERVICES_JOB, schedule: schedules.controllerJob };
 }
 
-async function readOpenCrashes(
+async function readOutages(
   source: FactSource,
   observed: FleetView['observed'],
   now: EpochMs,
-): Promise<OpenCrash[]> {
-  const crashes = listOpenCrashes(Object.fromEntries(await source.rows(WATCHED_MACHINES)), now, (name) => {
+): Promise<Pick<FleetView, 'crashes' | 'silences'>> {
+  const machines = Object.fromEntries(await source.rows(WATCHED_MACHINES));
+  const silences = listSilences(machines, now);
+  const crashes = listOpenCrashes(machines, now, (name) => {
     const seen = observed.get(name)?.seen;
     return seen?.up === false && seen.answer?.need === 'unclear';
   });
-  if (crashes.length === 0) return [];
+  if (crashes.length + silences.length === 0) return { crashes, silences };
   const claims = Object.fromEntries(await source.rows(CLAIMS));
-  return crashes.filter(
-    ({ name }) =>
-      currentClaim(claims, name, now) === undefined && observed.get(name)?.maintenance === undefined,
-  );
+  const isUnattended = ({ name }: { readonly name: string }) =>
+    currentClaim(claims, name, now) === undefined && observed.get(name)?.maintenance === undefined;
+  return { crashes: crashes.filter(isUnattended), silences: silences.filter(isUnattended) };
 }
 
 /** A campaign also fails if one of its hypervisors does. That does not stop it as long as it reboots others. */

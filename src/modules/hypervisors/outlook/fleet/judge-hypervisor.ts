@@ -90,7 +90,8 @@ function judgeState(facts: StoredFacts): ExplainedState {
   if (claim !== undefined) return { state: 'claimed', why: quoteReason(claim.by, claim.reason) };
   if (disabled !== undefined) return { state: 'disabled', why: describeDisabled(disabled) };
 
-  if (facts.isCrashed) return { state: 'down', why: 'it has crashed since its reboot' };
+  if (facts.machineState === 'silent') return { state: 'down', why: 'it answers neither Nova nor SSH' };
+  if (facts.machineState === 'down') return { state: 'down', why: 'it has crashed since its reboot' };
   const hasComeBackSince = rebootSinceAnswer !== undefined && rebootSinceAnswer.at >= seen.at;
   if (!seen.up && !hasComeBackSince)
     return { state: 'down', why: 'its compute service does not report to Nova' };

@@ -8,7 +8,7 @@ import type { JobActivity } from '../../../../core/engine/job-activity.ts';
 import type { DeclaredTable } from '../../../../core/engine/table-name.ts';
 import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
 import { breakerRule, openBreakers } from '../../harm/breakers/reboot-breakers.ts';
-import { isDownAfterCrash } from '../../harm/crashed-machines/crashes.ts';
+import { type MachineState, stateOfMachine } from '../../harm/crashed-machines/crashes.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import { type NoticeRecords, readNoticeRecords } from '../../notices/notice-records.ts';
 import { type RestartTerms, restartTermsOf } from '../../notices/restart-dates/restart-time.ts';
@@ -68,8 +68,8 @@ export interface StoredFacts extends ObstacleFacts {
   readonly restartTerms?: RestartTerms;
   /** A freeze, a pause or a failure keeps the next campaign from acting. Only the view of the fleet knows this. */
   readonly isCampaignDelayed?: boolean;
-  /** It has crashed since its reboot, and has not answered again. */
-  readonly isCrashed?: boolean;
+  /** What the watch after its reboot knows of it. */
+  readonly machineState?: MachineState;
   /** The circuit breakers that are open. */
   readonly breakers?: Breakers;
   /** Why no scheduled campaign will get to the hypervisor, according to the forecast. */
@@ -155,7 +155,7 @@ export async function readStoredFacts(
       requests,
       repliedAt,
       restartTerms: restartTermsOf(site, now),
-      isCrashed: isDownAfterCrash(watchedMachines[name]?.boot, now),
+      machineState: stateOfMachine(watchedMachines[name], now),
       breakers,
     });
   }

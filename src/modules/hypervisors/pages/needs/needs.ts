@@ -8,7 +8,7 @@ import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import { listOrphanedChanges } from '../../tables/hand-back.ts';
 import { outdatedMirrorNeeds } from '../deadlines/rule.ts';
-import { crashNeeds } from './crash-needs.ts';
+import { crashNeeds, silenceNeeds } from './crash-needs.ts';
 import { deadlineNeeds } from './deadline-needs.ts';
 import { delayNeeds } from './delay-needs.ts';
 import { failedRebootNeeds, maintenanceNeed, orphanedHypervisorNeeds } from './failure-needs.ts';
@@ -17,7 +17,7 @@ import { lostServerNeeds } from './lost-server-needs.ts';
 import { obstructedControllerNeeds, obstructedHypervisorNeeds } from './obstacle-needs.ts';
 
 export async function readHypervisorNeeds(engine: Engine, view: FleetView): Promise<OperatorNeed[]> {
-  const { hypervisors, fixes, crashes } = view;
+  const { hypervisors, fixes, crashes, silences } = view;
   const maintenances = (await listMaintenances(engine)).filter(({ state }) => state === NEEDS_ATTENTION);
   const failedReboots = hypervisors.filter(
     ({ state, run }) => state === 'failed' && maintenances.every((maintenance) => maintenance.run !== run),
@@ -25,13 +25,14 @@ export async function readHypervisorNeeds(engine: Engine, view: FleetView): Prom
   const orphans = listOrphanedChanges(await recordedOrphans(engine));
   // A hypervisor gets only one card.
   const withOwnCard = new Set([
-    ...[...failedReboots, ...crashes].map(({ name }) => name),
+    ...[...failedReboots, ...crashes, ...silences].map(({ name }) => name),
     ...[...maintenances, ...orphans].map(({ hypervisor }) => hypervisor),
   ]);
   const others = hypervisors.filter(({ name }) => !withOwnCard.has(name));
   return [
     ...(await failedRebootNeeds(engine, failedReboots)),
     ...crashNeeds(view),
+    ...silenceNeeds(view),
     ...(await lostServerNeeds(engine)),
     ...maintenances.map(maintenanceNeed),
     ...orphanedHypervisorNeeds(orphans),

@@ -7,6 +7,7 @@
 import { formatCount, formatDay, formatDuration } from '../../../../common/format.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
+import { stateOfMachine } from '../../harm/crashed-machines/crashes.ts';
 import { currentClaim } from '../../tables/claims.ts';
 import {
   describeDisabled,
@@ -150,7 +151,7 @@ function belongsToRing(ring: Ring, fleet: Fleet, name: string): boolean {
 
 /**
  * Returns the first thing that has got worse since the hypervisor was verified. What an operator does with it does not
- * count, and after a crash the breaker of the kernel decides.
+ * count, and after a crash or during a silence the breaker of the kernel decides.
  */
 function whyMemberFailed(
   { hypervisor }: VerifiedHost,
@@ -160,7 +161,8 @@ function whyMemberFailed(
   const { name, up, disabled } = hypervisor;
   const isWithOperator =
     currentClaim(claims, name, now) !== undefined || maintenancePurposeInReason(disabled ?? '') !== undefined;
-  if (isWithOperator || machines[name]?.boot?.crashes.length) return undefined;
+  const hasOutage = machines[name]?.boot?.crashes.length || stateOfMachine(machines[name], now) === 'silent';
+  if (isWithOperator || hasOutage) return undefined;
   if (!up) return `the compute service of ${name} is down`;
   if (disabled !== undefined) return `${name} is ${describeDisabled(disabled)}`;
   const need = needs[name];

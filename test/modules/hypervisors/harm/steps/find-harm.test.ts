@@ -49,6 +49,7 @@ const isoHoursAgo = (hours: number) => toIso(hoursAgo(hours));
 const SETTINGS = { pollMs: 2000 };
 const STOPPED = [`kernel ${KERNEL}`];
 const DOWN = { service: { up: false }, answer: 'silent' } as const;
+const FENCED = { ...DOWN, service: { up: false, disabled: 'Masakari detected host failed.' } } as const;
 const BOOTED = { answer: { bootId: 'newer', hoursAgo: 1 } } as const;
 
 type Answer =
@@ -153,10 +154,11 @@ function openSite(given: Case) {
 
   async function look(depth: InspectionDepth = 'thorough') {
     await findAndRecordHarm(ctx, scope, SETTINGS, depth);
-    const after = (await scope.table(WATCHED_MACHINES).get('hv1'))?.boot;
+    const { boot: after, silence } = (await scope.table(WATCHED_MACHINES).get('hv1')) ?? {};
     const loss = await scope.table(LOST_SERVERS).get('web');
     return {
       boot: after,
+      silence: silence && (silence.endedAt === undefined ? silence.guests.map(({ id }) => id) : 'ended'),
       crashes: after?.crashes.map(({ kind }) => kind) ?? [],
       hasEnded: after?.endedAt !== undefined,
       open: [...(await scope.table(BREAKERS).all())].flatMap(([name, { state }]) =>
@@ -170,8 +172,9 @@ function openSite(given: Case) {
   return { ctx, scope, clock, calls, servers, history, look };
 }
 
-const NOTHING = { crashes: [], hasEnded: false, open: [], lost: undefined };
+const NOTHING = { crashes: [], hasEnded: false, open: [], lost: undefined, silence: undefined };
 const ENDED = { ...NOTHING, hasEnded: true };
+const SILENT = { ...NOTHING, open: STOPPED, silence: ['web'] };
 const crashed = (kind: string) => ({ crashes: [kind], open: STOPPED });
 
 const LONG_NAME_BOOTED = {
@@ -182,12 +185,14 @@ const LONG_NAME_BOOTED = {
 describe('the look at a hypervisor', () => {
   it.for<[string, Case, object]>([
     ['is well', {}, NOTHING],
+    ['is down and silent', DOWN, { ...SILENT, boot: { bootId: 'new' } }],
+    ['is down and refuses the login', { ...DOWN, answer: 'refuses' }, SILENT],
+    ['was fenced', FENCED, { ...crashed('down'), lost: 'host-crashed, blamed', boot: { bootId: undefined } }],
     [
-      'is down and silent',
-      DOWN,
-      { ...crashed('down'), lost: 'host-crashed, blamed', boot: { bootId: undefined } },
+      'is silent on a proven kernel',
+      { ...DOWN, rows: { [WATCHED_MACHINES.name]: witnesses(20) } },
+      { ...SILENT, open: [] },
     ],
-    ['is down and refuses the login', { ...DOWN, answer: 'refuses' }, crashed('down')],
     ['is down in Nova, but answers with its boot id', { service: { up: false } }, NOTHING],
     ['is silent, but up in Nova', { answer: 'silent' }, NOTHING],
     [
@@ -205,21 +210,24 @@ describe('the look at a hypervisor', () => {
       { answer: { ...BOOTED.answer, kernel: 'old' } },
       { ...crashed('rebooted'), hasEnded: true },
     ],
-    ['crashes while it is empty', { ...DOWN, web: null }, crashed('down')],
+    ['crashes while it is empty', { ...FENCED, web: null }, crashed('down')],
     [
       'crashes on a proven kernel',
-      { ...DOWN, rows: { [WATCHED_MACHINES.name]: witnesses(20) } },
+      { ...FENCED, rows: { [WATCHED_MACHINES.name]: witnesses(20) } },
       { crashes: ['down'], open: [], lost: 'host-crashed' },
     ],
     [
       'crashed before the reset of its own kernel',
-      { ...DOWN, rows: { [BREAKERS.name]: { [STOPPED[0]!]: { state: 'closed', since: isoHoursAgo(0.5) } } } },
+      {
+        ...FENCED,
+        rows: { [BREAKERS.name]: { [STOPPED[0]!]: { state: 'closed', since: isoHoursAgo(0.5) } } },
+      },
       { crashes: ['down'], open: [] },
     ],
     [
       'crashed before the reset of another breaker',
       {
-        ...DOWN,
+        ...FENCED,
         rows: { [BREAKERS.name]: { 'reboot-hypervisors': { state: 'closed', since: isoHoursAgo(0.5) } } },
       },
       crashed('down'),
@@ -250,7 +258,7 @@ describe('the look at a hypervisor', () => {
     ],
     [
       'crashes while another is claimed',
-      { ...DOWN, rows: { [CLAIMS.name]: { hv2: claimUntil(-1) } } },
+      { ...FENCED, rows: { [CLAIMS.name]: { hv2: claimUntil(-1) } } },
       crashed('down'),
     ],
     [
@@ -262,18 +270,23 @@ describe('the look at a hypervisor', () => {
     ['is in maintenance', { ...DOWN, rows: { [MAINTENANCES.name]: { hv1: {} } } }, ENDED],
     [
       'crashes while another is in maintenance',
-      { ...DOWN, rows: { [MAINTENANCES.name]: { hv2: {} } } },
+      { ...FENCED, rows: { [MAINTENANCES.name]: { hv2: {} } } },
       crashed('down'),
     ],
     ['was disabled and emptied', { ...DOWN, service: { up: false, disabled: 'disk' }, web: null }, ENDED],
-    [
-      'was disabled, but still had a guest',
-      { ...DOWN, service: { up: false, disabled: 'disk' } },
-      crashed('down'),
-    ],
+    ['was disabled, but still had a guest', { ...DOWN, service: { up: false, disabled: 'disk' } }, SILENT],
     [
       'was emptied by Masakari',
       { ...DOWN, service: { up: false, disabled: 'Masakari detected host failed.' }, web: null },
+      crashed('down'),
+    ],
+    [
+      'was emptied by Instance HA',
+      {
+        ...DOWN,
+        service: { up: false, disabled: 'instanceha evacuation complete: 2026-11-24T21:45:00' },
+        web: null,
+      },
       crashed('down'),
     ],
     [
@@ -317,7 +330,7 @@ describe('the look at a hypervisor', () => {
   });
 
   it.for<[string, Case, string | undefined]>([
-    ['is down under a moved server', { ...DOWN, moved: 1.2 }, 'host-crashed'],
+    ['was fenced under a moved server', { ...FENCED, moved: 1.2 }, 'host-crashed'],
     [
       'has booted under a moved server',
       { ...BOOTED, moved: 1.2, web: { status: 'SHUTOFF' }, actions: [['nova', 'stop', 0.9]] },
@@ -346,7 +359,7 @@ describe('the look at a hypervisor', () => {
 });
 
 it.for<[string, Case, object]>([
-  ['is silent while another answers', { answer: 'silent' }, crashed('down')],
+  ['is silent while another answers', { answer: 'silent' }, { ...SILENT, silence: [] }],
   ['is silent like every other machine', { answer: 'silent', othersAnswer: 'silent' }, NOTHING],
   ['refuses the login', { answer: 'refuses' }, NOTHING],
   ['has a new boot id', BOOTED, crashed('rebooted')],
@@ -356,6 +369,38 @@ it.for<[string, Case, object]>([
 
   expect(await site.look()).toMatchObject(expected);
   expect(site.calls.filter((call) => !call.startsWith('ssh'))).toEqual([]);
+});
+
+describe('the second look at a silent hypervisor', () => {
+  const UP = { service: { up: true } };
+  const OLD_BOOT = { ...UP, answer: { bootId: 'new', hoursAgo: 73 } };
+  const NEW_BOOT = { ...UP, answer: { bootId: 'newer', hoursAgo: 0.5 } };
+  const CRASHED = { ...crashed('down'), silence: undefined, lost: 'host-crashed, blamed' };
+  const PROVEN = { rows: { [WATCHED_MACHINES.name]: witnesses(20) } };
+  const NOT_REBOOTED = { boot: null, moved: 1.2 };
+
+  it.for<[string, Case, Case, object]>([
+    ['is still silent', {}, {}, SILENT],
+    ['is up in Nova, but refuses the login', {}, { ...UP, answer: 'refuses' }, SILENT],
+    ['answers from its old boot', {}, OLD_BOOT, { crashes: [], silence: 'ended', lost: undefined }],
+    ['answers from a new boot', {}, NEW_BOOT, { ...CRASHED, boot: { bootId: 'newer' } }],
+    ['has been fenced', {}, FENCED, { ...CRASHED, boot: { bootId: undefined } }],
+    ['has had its server evacuated', {}, { web: { hypervisor: 'hv2' } }, CRASHED],
+    ['has crashed on a proven kernel', PROVEN, NEW_BOOT, { ...CRASHED, open: [], lost: 'host-crashed' }],
+    ['was not rebooted, and is still silent', NOT_REBOOTED, {}, { ...SILENT, open: [] }],
+    ['was not rebooted, and has stayed up', NOT_REBOOTED, OLD_BOOT, { ...NOTHING, silence: 'ended' }],
+    ['was not rebooted, and has crashed', NOT_REBOOTED, NEW_BOOT, { ...NOTHING, lost: 'host-crashed' }],
+  ])('records what follows if it %s', async ([, before, later, expected]) => {
+    const given = { ...DOWN, ...before, service: { ...DOWN.service } };
+    const site = openSite(given);
+    await site.look();
+    Object.assign(given.service, later.service);
+    Object.assign(given, { answer: later.answer ?? given.answer });
+    Object.assign(site.servers[0]!, later.web);
+    site.clock.now += MINUTE_MS;
+
+    expect(await site.look()).toMatchObject(expected);
+  });
 });
 
 const RESTARTED = [
@@ -475,7 +520,7 @@ it.for<[string, Case, number, string[]]>([
 ])(
   'decides whether a drain blames its move for a silent server after another run has recorded a crash with a server that %s',
   async ([, given, movedHoursAgo, open]) => {
-    const { ctx, scope, clock, look } = openSite({ ...DOWN, ...given });
+    const { ctx, scope, clock, look } = openSite({ ...FENCED, ...given });
     await look();
     const since = hoursAgo(movedHoursAgo);
     clock.now = Math.max(NOW, since) + MINUTE_MS;

@@ -1,6 +1,6 @@
 /**
- * Finds the watched machines that have crashed, and the servers that have died with any hypervisor. It changes nothing.
- * It takes one list of the compute services, and asks a limited number of machines for their boot id.
+ * Finds the watched machines that have crashed or fallen silent, and the servers that have died with any hypervisor. It
+ * changes nothing. It takes one list of the compute services, and asks a limited number of machines for their boot id.
  */
 
 import { type EpochMs, parseInstants } from '../../../../../common/time/instant.ts';
@@ -10,28 +10,36 @@ import type { HostBoot } from '../../../machine/probes/host-boot.ts';
 import { ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
 import { type Claims, claimOn } from '../../../tables/claims.ts';
 import { controllersOf } from '../../../tables/controllers.ts';
-import type { Outage, WatchedBoot } from '../../../tables/watched-machines.ts';
+import type { Outage, Silence, WatchedBoot } from '../../../tables/watched-machines.ts';
 import type { NoticedLoss } from '../../../tables/watched-servers.ts';
 import {
   findNewOutage,
   findOutage,
+  hasFailedTogether,
+  hasStayedUp,
   isExpected,
-  isRecordedAsDown,
+  isFenced,
   isRunning,
   type MachineReading,
 } from '../judge-machines.ts';
 import { askControllers, askMachines, type MachineAskOptions } from './ask-machines.ts';
-import { type InspectedServers, listVictims } from './list-victims.ts';
+import { type InspectedServers, listVictims, wereGuestsShutDown } from './list-victims.ts';
 
 export type MachineChange = {
   readonly name: string;
-  /** What was recorded about the machine. */
-  readonly boot: WatchedBoot;
+  /** The run that has rebooted the machine, or has moved a server to it. */
+  readonly run: string;
+  /** What was recorded about the machine. `boot` is absent if Nightshift has not rebooted it. */
+  readonly boot: WatchedBoot | undefined;
+  readonly silence: Silence | undefined;
   /** Absent if the machine does not answer. */
   readonly presentBoot?: HostBoot | undefined;
 } & (
-  | { readonly kind: 'crashed'; readonly outage: Outage }
-  | { readonly kind: 'answers-again' }
+  | { readonly kind: 'crashed'; readonly outage: Outage; readonly isShared?: true | undefined }
+  | ({ readonly kind: 'fell-silent'; readonly outage: Outage } & Pick<Silence, 'guests' | 'isShared'>)
+  /** It answers from the boot in which it fell silent. */
+  | { readonly kind: 'stayed-up' }
+  | { readonly kind: 'back-after-crash' }
   /** Somebody has taken it down on purpose, or removed it from Nova. */
   | { readonly kind: 'taken-down' }
 );
@@ -55,6 +63,10 @@ export interface MachineInspection extends MachineAskOptions {
   readonly now: EpochMs;
   /** The machines that are being watched, by name. */
   readonly boots: ReadonlyMap<string, WatchedBoot>;
+  /** The machines that are silent, whether or not Nightshift has rebooted them. */
+  readonly silences: ReadonlyMap<string, Silence>;
+  /** Reads the kernel that each hypervisor was last seen running. */
+  readonly readKernels: () => Promise<ReadonlyMap<string, string | undefined>>;
   readonly claims: Claims;
   readonly inMaintenance: ReadonlySet<string>;
   readonly sample: Sample;
@@ -70,7 +82,16 @@ export async function inspectControllers(
     ...new Set([...controllersOf(clients.optionsOf?.(ROLL_SERVICES_JOB), []), ...inspection.boots.keys()]),
   ];
   const answers = await askControllers(clients, { names, others }, inspection);
-  return [...answers].flatMap(([name, answer]) => judgeMachine(name, { answer }, inspection) ?? []);
+  return [...answers].flatMap(([name, answer]) => {
+    const outage = findUnexplainedOutage(name, { answer }, inspection);
+    return judgeMachine(name, { reading: { answer }, outage, victims: [] }, inspection) ?? [];
+  });
+}
+
+/** Those that are being watched or are silent. */
+export function listHypervisors({ boots, silences }: MachineInspection): string[] {
+  const names = new Set([...boots.keys(), ...silences.keys()]);
+  return [...names].filter((name) => boots.get(name)?.kind !== 'controller');
 }
 
 export async function inspectHypervisors(
@@ -78,8 +99,8 @@ export async function inspectHypervisors(
   inspection: MachineInspection,
   serverState: InspectedServers,
 ): Promise<MachineFindings> {
-  const { boots, now } = inspection;
-  const watched = [...boots].flatMap(([name, { kind }]) => (kind === 'hypervisor' ? [name] : []));
+  const { boots, silences } = inspection;
+  const watched = listHypervisors(inspection);
   const withLosses = serverState.losses.map(({ hypervisor }) => hypervisor);
   const names = [...new Set([...watched, ...withLosses, ...listHostsOfWatchedServers(serverState)])];
   if (names.length === 0) return { changes: [], losses: [] };
@@ -88,24 +109,109 @@ export async function inspectHypervisors(
   const toAsk = chooseHypervisorsToAsk({ names, withLosses, services }, inspection);
   const answers = await askMachines(clients, toAsk, inspection.signal);
 
-  const removed = watched.filter((name) => !services.has(name));
-  const changes = removed.map(
-    (name): MachineChange => ({ kind: 'taken-down', name, boot: boots.get(name)! }),
-  );
+  const changes = watched
+    .filter((name) => !services.has(name))
+    .map((name): MachineChange => {
+      const [boot, silence] = [boots.get(name), silences.get(name)];
+      return { kind: 'taken-down', name, boot, silence, run: (boot ?? silence)!.run };
+    });
   const losses = new Map(serverState.losses.map((loss) => [loss.id, loss]));
-  for (const [name, answer] of answers) {
-    const reading = { answer, service: parseInstants(services.get(name)!, { heardAt: true }) };
-    const boot = boots.get(name);
-    const outage = boot === undefined ? findOutage(reading, now) : findNewOutage(boot, reading, now);
-    const victims =
-      outage === undefined ? [] : await listVictims(clients, { name, outage, boot, now }, serverState);
-    const change = judgeMachine(name, reading, inspection, { hasLostServers: victims.length > 0 });
+  for (const [name, service] of services) {
+    // Nova alone can show that a silent hypervisor has crashed.
+    const answer = answers.get(name) ?? (silences.has(name) ? ({ kind: 'silent' } as const) : undefined);
+    if (answer === undefined) continue;
+    const reading = { answer, service: parseInstants(service, { heardAt: true }) };
+    const evidence = await gatherEvidence(clients, { name, reading, serverState }, inspection);
+    const change = judgeMachine(name, evidence, inspection);
     if (change !== undefined) changes.push(change);
     // Nightshift answers for every server of a machine that has crashed, and otherwise for those that it has moved.
     const isOurs = ({ work }: NoticedLoss) => change?.kind === 'crashed' || work !== 'hosted';
-    for (const victim of victims.filter(isOurs)) losses.set(victim.id, victim);
+    for (const victim of hasGoneDown(evidence) ? evidence.victims.filter(isOurs) : [])
+      losses.set(victim.id, victim);
   }
-  return { changes, losses: [...losses.values()] };
+  return { changes: await markSharedOutages(clients, changes, inspection), losses: [...losses.values()] };
+}
+
+/** What is known about a machine that may have gone down. */
+interface Evidence {
+  readonly reading: MachineReading;
+  readonly outage: Outage | undefined;
+  /** The servers that the outage has killed, if it was real. */
+  readonly victims: readonly NoticedLoss[];
+  /** One of them has been evacuated, or shows harm of its own. */
+  readonly isHarmVisible?: boolean;
+  readonly wereGuestsShutDown?: boolean;
+}
+
+/** Silence alone shows nothing, because the management network may have failed. */
+function hasGoneDown({ reading: { answer, service }, outage, isHarmVisible = false }: Evidence): boolean {
+  return outage !== undefined && (answer.kind === 'answered' || isFenced(service?.disabled) || isHarmVisible);
+}
+
+/** Undefined if the machine is running in the boot on record, or if its crash is on record. */
+function findUnexplainedOutage(
+  name: string,
+  reading: MachineReading,
+  { boots, silences, now }: MachineInspection,
+): Outage | undefined {
+  const [boot, silence] = [boots.get(name), silences.get(name)];
+  if (silence !== undefined)
+    return hasStayedUp(silence, reading.answer) ? undefined : { kind: 'down', at: silence.at };
+  if (boot === undefined) return findOutage(reading, now);
+  return boot.bootId === undefined ? undefined : findNewOutage(boot, reading, now);
+}
+
+async function gatherEvidence(
+  clients: Clients,
+  { name, reading, serverState }: { name: string; reading: MachineReading; serverState: InspectedServers },
+  inspection: MachineInspection,
+): Promise<Evidence> {
+  const { boots, silences, now } = inspection;
+  const outage = findUnexplainedOutage(name, reading, inspection);
+  if (outage === undefined) return { reading, outage, victims: [] };
+  const host = { name, outage, boot: boots.get(name), now };
+  const silence = silences.get(name);
+  const isNewOutageOfWatched = silence === undefined && host.boot !== undefined;
+  if (isNewOutageOfWatched && (await wereGuestsShutDown(clients, host, serverState)))
+    return { reading, outage, victims: [], wereGuestsShutDown: true };
+
+  // The guests of a silent hypervisor were listed when it fell silent.
+  const found = await listVictims(clients, host, silence ? { ...serverState, servers: [] } : serverState);
+  const guests = silence?.guests.map((guest) => ({ ...guest, noticedAt: now })) ?? [];
+  const victims = new Map([...guests, ...found].map((victim) => [victim.id, victim]));
+  // Only an evacuation takes a server off a hypervisor whose compute service is down.
+  const isEvacuated =
+    !reading.service?.up &&
+    serverState.servers.some(({ id, hypervisor }) => victims.has(id) && hypervisor !== name);
+  const isHarmVisible =
+    isEvacuated || serverState.losses.some(({ id }) => found.some((one) => one.id === id));
+  return { reading, outage, victims: [...victims.values()], isHarmVisible };
+}
+
+/** Hypervisors on different kernels that go down together have lost their power or their network. */
+async function markSharedOutages(
+  { cloud }: Clients,
+  changes: readonly MachineChange[],
+  { boots, readKernels }: MachineInspection,
+): Promise<readonly MachineChange[]> {
+  const isNewOutage = (
+    change: MachineChange,
+  ): change is MachineChange & { outage: Outage; boot: WatchedBoot } =>
+    'outage' in change && change.outage.kind === 'down' && change.boot !== undefined && !change.silence;
+  if (!changes.some(isNewOutage)) return changes;
+  const kernels = await readKernels();
+  const others = [...(await cloud.serviceStates([...kernels.keys()]))].map(([name, service]) => ({
+    ...parseInstants(service, { heardAt: true }),
+    kernel: boots.get(name)?.kernel ?? kernels.get(name),
+  }));
+  return changes.map((change) => {
+    if (!isNewOutage(change)) return change;
+    const onOtherKernels = others.filter(
+      ({ kernel }) => kernel !== undefined && kernel !== change.boot.kernel,
+    );
+    const isShared = onOtherKernels.some((other) => hasFailedTogether(change.outage, other));
+    return isShared ? { ...change, isShared } : change;
+  });
 }
 
 interface Candidates {
@@ -119,10 +225,8 @@ function chooseHypervisorsToAsk(
   { names, withLosses, services }: Candidates,
   inspection: MachineInspection,
 ): string[] {
-  const wasDown = (name: string): boolean => {
-    const boot = inspection.boots.get(name);
-    return boot !== undefined && isRecordedAsDown(boot);
-  };
+  const wasDown = (name: string): boolean =>
+    inspection.silences.has(name) || isDownAfterCrash(name, inspection);
   const isDownInNova = (name: string): boolean => !services.get(name)?.up;
   const changed = names.filter((name) => isDownInNova(name) !== wasDown(name));
   const sampled = chooseSample('hypervisor', inspection).filter((name) => !wasDown(name));
@@ -145,19 +249,31 @@ function chooseSample(kind: WatchedBoot['kind'], { boots, sample, now }: Machine
     .slice(0, sample.atMost);
 }
 
-/** Returns undefined if the machine is not watched or has not changed. */
+function isDownAfterCrash(name: string, { boots }: MachineInspection): boolean {
+  return boots.has(name) && boots.get(name)?.bootId === undefined;
+}
+
+/** Returns undefined if nothing has changed that has to be recorded. */
 function judgeMachine(
   name: string,
-  reading: MachineReading,
-  { boots, claims, inMaintenance, sample, now }: MachineInspection,
-  { hasLostServers = false } = {},
+  evidence: Evidence,
+  inspection: MachineInspection,
 ): MachineChange | undefined {
-  const boot = boots.get(name);
-  if (boot === undefined) return undefined;
+  const { boots, silences, claims, inMaintenance, sample, now } = inspection;
+  const { reading, outage, victims } = evidence;
+  const [boot, silence] = [boots.get(name), silences.get(name)];
+  const run = (boot ?? silence ?? victims[0])?.run;
+  if (run === undefined) return undefined;
   const presentBoot = reading.answer.kind === 'answered' ? reading.answer.boot : undefined;
-  const machine = { name, boot, presentBoot };
-  if (isRecordedAsDown(boot) && presentBoot !== undefined) return { ...machine, kind: 'answers-again' };
-  const outage = findNewOutage(boot, reading, now);
+  const machine = { name, run, boot, silence, presentBoot };
+  if (silence !== undefined) {
+    if (outage === undefined) return { ...machine, kind: 'stayed-up' };
+    return hasGoneDown(evidence)
+      ? { ...machine, kind: 'crashed', outage, isShared: silence.isShared }
+      : undefined;
+  }
+  if (isDownAfterCrash(name, inspection) && presentBoot !== undefined)
+    return { ...machine, kind: 'back-after-crash' };
   if (outage === undefined) {
     sample.askedAt.set(name, now);
     return undefined;
@@ -166,9 +282,10 @@ function judgeMachine(
     claim: claimOn(claims, name),
     isInMaintenance: inMaintenance.has(name),
     disableReason: reading.service?.disabled,
-    hasLostServers,
+    hasLostServers: victims.length > 0,
   };
-  return isExpected(outage, circumstances)
-    ? { ...machine, kind: 'taken-down' }
-    : { ...machine, kind: 'crashed', outage };
+  if (evidence.wereGuestsShutDown || isExpected(outage, circumstances))
+    return boot && { ...machine, kind: 'taken-down' };
+  if (!hasGoneDown(evidence)) return { ...machine, kind: 'fell-silent', outage, guests: victims };
+  return boot && { ...machine, kind: 'crashed', outage };
 }

@@ -1,5 +1,6 @@
 /** Finds the servers that have died because their hypervisor went down or booted. It changes nothing. */
 
+import { HOUR_MS } from '../../../../../common/time/duration.ts';
 import { type EpochMs, parseInstants } from '../../../../../common/time/instant.ts';
 import type { Clients } from '../../../../../core/context.ts';
 import type { Outage, WatchedBoot } from '../../../tables/watched-machines.ts';
@@ -45,6 +46,23 @@ export async function listVictims(
       victims.push({ ...subject, symptom: { kind: 'host-crashed', at: outage.at }, noticedAt: now });
   }
   return victims;
+}
+
+/** Whether people have shut down all servers of the hypervisor, the last just before the outage, and so have prepared it. */
+export async function wereGuestsShutDown(
+  { cloud }: Clients,
+  { name, outage }: Pick<FailedHost, 'name' | 'outage'>,
+  { servers }: InspectedServers,
+): Promise<boolean> {
+  let lastStopAt = -Infinity;
+  for (const { id, hypervisor, createdAt } of servers) {
+    if (hypervisor !== name || createdAt > outage.at) continue;
+    const actions = parseInstants(await cloud.actions(id), { at: true });
+    const latest = actions.find(({ at = Infinity }) => at <= outage.at);
+    if (latest?.action !== 'stop' || latest.byNova) return false;
+    lastStopAt = Math.max(lastStopAt, latest.at!);
+  }
+  return outage.at - lastStopAt < HOUR_MS;
 }
 
 /** Returns the loss with its cause if the outage explains it, and otherwise nothing. */

@@ -1,24 +1,38 @@
 /**
  * Nightshift watches a machine for a week after its reboot. This file records the start and the end of that watch and
- * every crash, and opens the circuit breaker of a kernel that causes crashes, so that no further machine gets it.
+ * every crash, and opens the circuit breaker of a kernel that causes crashes, so that no further machine gets it. A silent
+ * machine holds its kernel back in the same way, but only until it shows that it has stayed up.
  *
  * A rebooted hypervisor also has to prove itself with one server, its first guest, before others may be migrated to it.
  * Its row has `isTried` once that server has stayed well. All of this is for use inside a step.
  */
 import { mayBeSameHost } from '../../../../../common/names.ts';
+import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import {
   type Crash,
+  type Silence,
   WATCHED_MACHINES,
   type WatchedBoot,
   type WatchedMachine,
   type WatchedMachines,
 } from '../../../tables/watched-machines.ts';
+import { silenceOf, withoutCauses } from '../../breakers/causes.ts';
 import { kernelBreaker } from '../../breakers/reboot-breakers.ts';
-import { isWatched, keepsCrashing, listCrashes, type MachineCrash, stopsRollout } from '../crashes.ts';
+import { endCause, openBreaker } from '../../breakers/steps/change-breakers.ts';
+import {
+  isWatched,
+  keepsCrashing,
+  listCrashes,
+  listSilences,
+  type MachineCrash,
+  stateOfMachine,
+  stopsRollout,
+} from '../crashes.ts';
 import { describeCrashes } from '../describe-crashes.ts';
+import { describeSilences } from '../describe-silences.ts';
 import type { MachineChange } from './inspect-machines.ts';
 
 type Scope = Pick<StepScope, 'table' | 'now'>;
@@ -46,6 +60,11 @@ export async function changeBoot(scope: Scope, name: string, change: Partial<Wat
   if (row?.boot !== undefined) write(scope, name, { ...row, boot: { ...row.boot, ...change } });
 }
 
+export async function changeSilence(scope: Scope, name: string, change: Partial<Silence>): Promise<void> {
+  const row = await scope.table(WATCHED_MACHINES).get(name);
+  if (row?.silence !== undefined) write(scope, name, { ...row, silence: { ...row.silence, ...change } });
+}
+
 /** Call it when a machine has passed its checks after Nightshift rebooted it. */
 export function beginWatch(
   scope: Scope,
@@ -61,10 +80,10 @@ export function beginWatch(
 
 /** After a maintenance, the hypervisor needs a first guest again. Its watch ends if the operator has rebooted it. */
 export async function resumeWatch(scope: Scope, name: string, bootId: string): Promise<void> {
-  const { boot } = (await scope.table(WATCHED_MACHINES).get(name)) ?? {};
+  const { boot, silence } = (await scope.table(WATCHED_MACHINES).get(name)) ?? {};
   const wasRebooted = boot?.bootId !== bootId;
   const endedAt = boot?.endedAt ?? (wasRebooted ? scope.now().getTime() : undefined);
-  write(scope, name, { isTried: undefined, boot: boot && { ...boot, endedAt } });
+  write(scope, name, { isTried: undefined, boot: boot && { ...boot, endedAt }, silence });
 }
 
 /** Call it before Nightshift takes a machine down. It may be known by another name as a member of a cluster. */
@@ -79,55 +98,96 @@ export async function recordChanges(
   scope: Scope & Pick<StepScope, 'log'>,
   changes: readonly MachineChange[],
 ): Promise<MachineCrash[]> {
-  const noticedAt = scope.now().getTime();
-  const crashed: string[] = [];
-  for (const change of changes) {
-    const isRecorded = await recordMachineChange(scope, change, noticedAt);
-    if (isRecorded && change.kind === 'crashed') crashed.push(change.name);
-  }
-  if (crashed.length === 0) return [];
-  const crashes = await judgeCrashes(scope, crashed);
-  scope.log.warn(describeCrashes(crashes));
+  const recorded: MachineChange[] = [];
+  for (const change of changes) if (await recordMachineChange(scope, change)) recorded.push(change);
+  const crashed = recorded.filter(({ kind, boot }) => kind === 'crashed' && boot !== undefined);
+  const crashes = await judgeCrashes(
+    scope,
+    crashed.map(({ name }) => name),
+  );
+  if (crashes.length > 0) scope.log.warn(describeCrashes(crashes));
   const blamed = crashes.filter(({ isBlamed }) => isBlamed);
   for (const [kernel, ofKernel] of Map.groupBy(blamed, (crash) => crash.kernel))
-    await openBreaker(scope, kernelBreaker(kernel), describeCrashes(ofKernel));
+    await openBreaker(scope, kernelBreaker(kernel), { why: describeCrashes(ofKernel) });
+  // The verdict on a crash replaces the suspicion.
+  for (const { name, silence } of crashed) if (silence !== undefined) await endCause(scope, silenceOf(name));
+  if (recorded.some((change) => 'outage' in change)) await holdBackKernels(scope);
   return crashes;
 }
 
 /** Returns false if another run has recorded the change, or has begun a reboot, while the machines were being asked. */
-async function recordMachineChange(
-  scope: Scope,
-  change: MachineChange,
-  noticedAt: EpochMs,
-): Promise<boolean> {
-  const { name, presentBoot } = change;
-  const boot = (await scope.table(WATCHED_MACHINES).get(name))?.boot;
-  if (boot === undefined || boot.bootId !== change.boot.bootId || boot.endedAt !== undefined) return false;
+async function recordMachineChange(scope: Scope, change: MachineChange): Promise<boolean> {
+  const { name, run } = change;
+  const noticedAt = scope.now().getTime();
+  // A hypervisor that Nightshift has not rebooted needs no first guest.
+  const row = (await scope.table(WATCHED_MACHINES).get(name)) ?? { isTried: true };
+  const silence = stateOfMachine(row, noticedAt) === 'silent' ? row.silence : undefined;
+  const boot = change.boot && row.boot;
+  const isOvertaken =
+    silence?.noticedAt !== change.silence?.noticedAt ||
+    boot?.bootId !== change.boot?.bootId ||
+    boot?.endedAt !== change.boot?.endedAt;
+  if (isOvertaken) return false;
+
+  if (change.kind === 'fell-silent') {
+    const { outage, guests, isShared } = change;
+    const suspicion = { at: outage.at, noticedAt, isBlamed: false, isShared, run, bootId: boot?.bootId };
+    write(scope, name, { ...row, silence: { ...suspicion, guests, told: 'nobody' } });
+  } else if (change.kind === 'stayed-up') await changeSilence(scope, name, { endedAt: noticedAt });
+  else
+    write(scope, name, {
+      ...row,
+      boot: boot ? afterChange(boot, change, noticedAt) : row.boot,
+      silence: undefined,
+    });
+  return true;
+}
+
+function afterChange(boot: WatchedBoot, change: MachineChange, noticedAt: EpochMs): WatchedBoot {
+  const { presentBoot } = change;
   const runsOtherKernel = presentBoot !== undefined && presentBoot.running !== boot.kernel;
   const endsWatch = change.kind === 'taken-down' || runsOtherKernel;
   const isRecurring = keepsCrashing(boot.crashes, noticedAt) || undefined;
   const crash =
-    change.kind === 'crashed' ? [{ ...change.outage, noticedAt, isBlamed: false, isRecurring }] : [];
-  await changeBoot(scope, name, {
-    // A machine that is down has no boot id, so the old one is erased.
+    change.kind === 'crashed'
+      ? [{ ...change.outage, noticedAt, isBlamed: false, isShared: change.isShared, isRecurring }]
+      : [];
+  return {
+    ...boot,
     bootId: presentBoot?.bootId,
     crashes: [...boot.crashes, ...crash],
-    endedAt: endsWatch ? noticedAt : undefined,
-  });
-  return true;
+    endedAt: boot.endedAt ?? (endsWatch ? noticedAt : undefined),
+  };
+}
+
+/** Opens the breaker of each kernel that would be stopped if its silent machines had crashed. */
+async function holdBackKernels(scope: Scope): Promise<void> {
+  const machines = await readMachines(scope);
+  const silences = listSilences(machines, scope.now().getTime());
+  for (const [kernel, ofKernel] of Map.groupBy(silences, (silence) => silence.kernel)) {
+    if (kernel === undefined) continue;
+    const breaker = withoutCauses(await scope.table(BREAKERS).get(kernelBreaker(kernel)));
+    const blamed = ofKernel.filter((silence) =>
+      stopsRollout({ ...silence, kernel }, machines, breaker, silences),
+    );
+    if (blamed.length === 0) continue;
+    for (const { name } of blamed) await changeSilence(scope, name, { isBlamed: true });
+    await openBreaker(scope, kernelBreaker(kernel), {
+      why: joinClauses(describeSilences(blamed), 'the breaker closes by itself if that was no crash'),
+      causes: blamed.map(({ name }) => silenceOf(name)),
+    });
+  }
 }
 
 /** Judges the latest crash of each machine. They are all recorded first, because two together may stop a kernel. */
 async function judgeCrashes(scope: Scope, names: readonly string[]): Promise<MachineCrash[]> {
+  if (names.length === 0) return [];
   const machines = await readMachines(scope);
   const latest = new Map(listCrashes(machines).map((crash) => [crash.name, crash]));
   const judged: MachineCrash[] = [];
   for (const crash of names.map((name) => latest.get(name)!)) {
-    const isBlamed = stopsRollout(
-      crash,
-      machines,
-      await scope.table(BREAKERS).get(kernelBreaker(crash.kernel)),
-    );
+    const breaker = await scope.table(BREAKERS).get(kernelBreaker(crash.kernel));
+    const isBlamed = stopsRollout(crash, machines, withoutCauses(breaker));
     await changeCrash(scope, crash, { isBlamed });
     judged.push({ ...crash, isBlamed });
   }
@@ -143,9 +203,4 @@ export async function changeCrash(
   await changeBoot(scope, name, {
     crashes: crashes.map((crash) => (crash.noticedAt === noticedAt ? { ...crash, ...change } : crash)),
   });
-}
-
-export async function openBreaker({ table, now }: Scope, name: string, why: string): Promise<void> {
-  if ((await table(BREAKERS).get(name))?.state === 'open') return;
-  table(BREAKERS).set(name, { state: 'open', since: now().getTime(), why });
 }

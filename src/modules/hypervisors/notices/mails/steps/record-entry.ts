@@ -11,7 +11,12 @@ import {
 } from '../../../tables/owner-notices.ts';
 import type { EntryToMail } from './entry-to-mail.ts';
 
-const TOPICS: Partial<Record<ListEntry['kind'], NewsTopic>> = { harmed: 'harm', request: 'request' };
+const TOPICS: Partial<Record<ListEntry['kind'], NewsTopic>> = {
+  harmed: 'harm',
+  unreachable: 'silence',
+  reachable: 'silence',
+  request: 'request',
+};
 
 export async function recordEntry(
   { runId }: Context<unknown>,

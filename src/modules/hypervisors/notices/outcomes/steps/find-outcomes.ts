@@ -10,6 +10,7 @@ import type { OutcomeEntry } from '../../../names/list-entry.ts';
 import { needsShutdown } from '../../../obstacles/servers/owner-requests.ts';
 import { newsKey, OWNER_NEWS, OWNER_REFUSALS } from '../../../tables/owner-notices.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
+import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
 import { isOurHarm, LOST_SERVERS, type LostServer } from '../../../tables/watched-servers.ts';
 import { type EntryToMail, listServer } from '../../mails/steps/entry-to-mail.ts';
 import { unexpiredRefusal } from '../../owner-notices.ts';
@@ -51,8 +52,51 @@ export async function findOutcomes(
   return [...news, ...(await findEndedShutdowns(ctx, scope)), ...(await findHarm(ctx, scope))];
 }
 
-/** The owners of servers that were lost through Nightshift's work. */
+/** The owners of servers that were lost through Nightshift's work, or may have been. */
 export async function findHarm(ctx: Context<unknown>, scope: StepScope): Promise<EntryToMail[]> {
+  return [
+    ...(await findLosses(ctx, scope)),
+    ...(await findLongSilences(ctx, scope)),
+    ...(await findEndedSilences(scope)),
+  ];
+}
+
+async function findLongSilences(ctx: Context<unknown>, scope: StepScope): Promise<EntryToMail[]> {
+  const news: EntryToMail[] = [];
+  for (const [hypervisor, { silence }] of await scope.table(WATCHED_MACHINES).all()) {
+    if (silence?.told !== 'owners' || silence.endedAt !== undefined) continue;
+    const { guests, noticedAt } = silence;
+    const servers: Server[] = [];
+    for (const { id } of guests) {
+      const lastMailed = await scope.table(OWNER_NEWS).get(newsKey('silence', id));
+      const server = (lastMailed?.at ?? 0) < noticedAt ? await ctx.cloud.server(id) : undefined;
+      if (server !== undefined) servers.push(server);
+    }
+    const owners = await responsibleOwners(ctx, scope, servers);
+    for (const server of servers) {
+      const entry = { kind: 'unreachable', server: listServer(server), noticedAt } as const;
+      news.push({ entry, owner: owners[server.id], work: { kind: 'reboot', hypervisor } });
+    }
+  }
+  return news;
+}
+
+/** Whoever was told of a silence hears of its end. After a crash, the news of the loss takes its place. */
+async function findEndedSilences({ table }: StepScope): Promise<EntryToMail[]> {
+  const news: EntryToMail[] = [];
+  for (const [key, { entry, email, hypervisor }] of await table(OWNER_NEWS).all()) {
+    if (entry.kind !== 'unreachable') continue;
+    const silence = (await table(WATCHED_MACHINES).get(hypervisor))?.silence;
+    if (silence === undefined) table(OWNER_NEWS).delete(key);
+    else if (silence.endedAt !== undefined) {
+      const owner = email === null ? undefined : ({ email, by: 'user' } as const);
+      news.push({ entry: { ...entry, kind: 'reachable' }, owner, work: { kind: 'reboot', hypervisor } });
+    }
+  }
+  return news;
+}
+
+async function findLosses(ctx: Context<unknown>, scope: StepScope): Promise<EntryToMail[]> {
   const unmailed: { loss: LostServer; server: Server }[] = [];
   for (const loss of (await scope.table(LOST_SERVERS).all()).values()) {
     const lastMailed = await scope.table(OWNER_NEWS).get(newsKey('harm', loss.id));

@@ -1,0 +1,37 @@
+/**
+ * A breaker that harm has opened stays open until a person resets it. One that only a suspicion or a failed reboot has
+ * opened lists these as its causes, and closes by itself when the last of them has ended.
+ */
+import type { Breaker } from '../../../../core/breakers/breakers.ts';
+
+/** Causes are stored, so never change their form. */
+export function silenceOf(machine: string): string {
+  return `silence ${machine}`;
+}
+
+/** Without `causes`, it stays open until a person resets it. */
+export type Opening = Pick<Breaker, 'since' | 'why' | 'causes'>;
+
+export function open(breaker: Breaker | undefined, opening: Opening): Breaker {
+  const { since, why, causes } = opening;
+  if (breaker?.state !== 'open') {
+    const lastReset = causes && breaker && { since: breaker.since, why: breaker.why, by: breaker.by };
+    return { state: 'open', ...opening, ...(lastReset && { lastReset }) };
+  }
+  if (breaker.causes === undefined) return breaker;
+  if (causes === undefined) return { state: 'open', since, why };
+  return { ...breaker, causes: [...new Set([...breaker.causes, ...causes])] };
+}
+
+/** Returns undefined if the breaker has never been open for anything else. */
+export function withoutCause(breaker: Breaker, cause: string): Breaker | undefined {
+  if (!breaker.causes?.includes(cause)) return breaker;
+  const causes = breaker.causes.filter((other) => other !== cause);
+  return causes.length > 0 ? { ...breaker, causes } : withoutCauses(breaker);
+}
+
+/** The breaker as it will be if all of its causes end. */
+export function withoutCauses(breaker: Breaker | undefined): Breaker | undefined {
+  if (breaker?.causes === undefined) return breaker;
+  return breaker.lastReset && { state: 'closed', ...breaker.lastReset };
+}

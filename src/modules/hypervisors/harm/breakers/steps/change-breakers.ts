@@ -1,0 +1,29 @@
+/** Opens breakers, and closes those whose causes have ended. For use inside a step. */
+import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
+import type { StepScope } from '../../../../../core/context.ts';
+import { type Opening, open, withoutCause } from '../causes.ts';
+
+type Scope = Pick<StepScope, 'table' | 'now'>;
+
+export async function openBreaker(
+  { table, now }: Scope,
+  name: string,
+  opening: Omit<Opening, 'since'>,
+): Promise<void> {
+  const before = await table(BREAKERS).get(name);
+  const after = open(before, { ...opening, since: now().getTime() });
+  if (after !== before) table(BREAKERS).set(name, after);
+}
+
+/** Returns the names of the breakers that this has closed. */
+export async function endCause({ table }: Scope, cause: string): Promise<string[]> {
+  const closed: string[] = [];
+  for (const [name, before] of await table(BREAKERS).all()) {
+    const after = withoutCause(before, cause);
+    if (after === before) continue;
+    if (after === undefined) table(BREAKERS).delete(name);
+    else table(BREAKERS).set(name, after);
+    if (after?.state !== 'open') closed.push(name);
+  }
+  return closed;
+}

@@ -1,0 +1,93 @@
+/** Puts silent machines into words: for a breaker, a report, and the mails about the start and the end of a silence. */
+import { formatCount, formatDuration, formatList } from '../../../../common/format.ts';
+import { toIso } from '../../../../common/time/instant.ts';
+import { resetCommand } from '../../../../core/breakers/breakers.ts';
+import type { Mail } from '../../../../core/engine/job.ts';
+import { type MailSite, operatorMail } from '../../../../core/reports/operator-mail.ts';
+import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
+import { joinSentences, reportText } from '../../../../core/reports/text.ts';
+import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
+import { kernelBreaker } from '../breakers/reboot-breakers.ts';
+import type { MachineSilence } from './crashes.ts';
+
+const MAX_NAMED = 3;
+const MAX_LISTED = 20;
+
+type Named = readonly Pick<MachineSilence, 'name'>[];
+
+function nameMachines(machines: Named): string {
+  return machines.length > MAX_NAMED
+    ? formatCount(machines.length, 'machine')
+    : formatList(machines.map(({ name }) => name));
+}
+
+export function describeSilences(silences: Named): string {
+  return `${nameMachines(silences)} ${silences.length === 1 ? 'does' : 'do'} not answer`;
+}
+
+export function silenceItem({ name, at, kernel, guests }: MachineSilence): ReportItem {
+  const servers = formatList(
+    guests.map((guest) => guest.name),
+    MAX_NAMED,
+  );
+  return {
+    code: 'machine-silent',
+    subject: name,
+    facts: { machine: name, at: toIso(at), servers: guests.map(({ id }) => id) },
+    text: joinSentences([
+      reportText`It has not answered since ${{ at }}.`,
+      kernel === undefined ? '' : `It was recently rebooted into kernel ${kernel}.`,
+      guests.length === 0
+        ? ''
+        : `It is unknown whether ${servers} ${guests.length === 1 ? 'is' : 'are'} still running.`,
+    ]),
+  };
+}
+
+export function silenceSection(silences: readonly MachineSilence[]): ReportSection {
+  const items = silences.slice(0, MAX_LISTED).map(silenceItem);
+  const more = silences.slice(MAX_LISTED).map(({ name }) => name);
+  if (more.length > 0) items.push({ text: `The others are ${formatList(more, 100)}.` });
+  return { key: 'silent', title: 'Machines that do not answer', state: NEEDS_ATTENTION, items };
+}
+
+export function silenceMail(site: MailSite, silences: readonly MachineSilence[]): Mail {
+  const held = [...new Set(silences.flatMap(({ isBlamed, kernel }) => (isBlamed && kernel) || []))];
+  const hold = held.length === 0 ? '' : `, and the rollout of kernel ${formatList(held)} is on hold`;
+  const subject = describeSilences(silences) + hold;
+  const steps: ReportItem[] = [
+    {
+      text: silences.some(({ isShared }) => isShared)
+        ? 'Hypervisors on other kernels stopped answering at the same time, so check the management network and the power.'
+        : 'Check the network and the console of each machine. If a machine is down, repair it and power it on.',
+    },
+    ...held.map((kernel) => ({
+      text: `The rollout of kernel ${kernel} continues by itself if its machines come back without a reboot.`,
+      actions: [{ label: 'To continue without them, run', command: resetCommand(kernelBreaker(kernel)) }],
+    })),
+  ];
+  return operatorMail(site, subject, {
+    headline: `${subject}. The cause may be a crash, or only the network. Nightshift keeps looking, and will write again when it knows.`,
+    sections: [
+      silenceSection(silences),
+      { key: 'attention', title: 'What to do', state: NEEDS_ATTENTION, items: steps },
+    ],
+  });
+}
+
+/** `closed` are the breakers that only these silences had kept open. */
+export function allClearMail(
+  site: MailSite,
+  ended: readonly MachineSilence[],
+  closed: readonly string[],
+): Mail {
+  const [are, they] = ended.length === 1 ? ['is', 'It has'] : ['are', 'They have'];
+  const subject = `${nameMachines(ended)} ${are} answering again`;
+  const longestMs = Math.max(...ended.map(({ at, endedAt = at }) => endedAt - at));
+  const sentences = [
+    `${subject}, after at most ${formatDuration(longestMs)}.`,
+    `${they} not rebooted, so there is nothing to do.`,
+    ...closed.map((name) => `The breaker "${name}" is closed again.`),
+  ];
+  return operatorMail(site, subject, { headline: sentences.join(' '), sections: [] });
+}

@@ -1,0 +1,42 @@
+/** Which breakers close by themselves. */
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import type { Breaker } from '../../../../../src/core/breakers/breakers.ts';
+import { open, withoutCause } from '../../../../../src/modules/hypervisors/harm/breakers/causes.ts';
+
+const RESET: Breaker = { state: 'closed', since: 1, why: 'new RAM', by: 'kim' };
+const CAUSES = ['a', 'b', 'c'];
+
+it('is open while harm or any cause remains, and otherwise as it was before', () => {
+  const event = fc.record({
+    does: fc.constantFrom('harm', 'begin', 'end', 'end'),
+    cause: fc.constantFrom(...CAUSES),
+  });
+  fc.assert(
+    fc.property(fc.constantFrom(undefined, RESET), fc.array(event), (first, events) => {
+      let breaker = first;
+      const remaining = new Set<string>();
+      for (const { does, cause } of events) {
+        if (does === 'end') {
+          breaker = breaker && withoutCause(breaker, cause);
+          remaining.delete(cause);
+        } else {
+          breaker = open(breaker, { since: 2, why: does, causes: does === 'harm' ? undefined : [cause] });
+          remaining.add(does === 'harm' ? does : cause);
+        }
+        if (remaining.size > 0) expect(breaker?.state).toBe('open');
+        else expect(breaker).toEqual(first);
+      }
+    }),
+  );
+});
+
+it('names the harm once that has made a suspicion a stop', () => {
+  const held = open(RESET, { since: 2, why: 'hv1 does not answer', causes: ['a'] });
+
+  expect(open(held, { since: 3, why: 'hv2 crashed' })).toEqual({
+    state: 'open',
+    since: 3,
+    why: 'hv2 crashed',
+  });
+});

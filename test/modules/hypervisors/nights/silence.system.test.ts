@@ -1,0 +1,160 @@
+/** A host that does not answer has not necessarily crashed. Each story has a twin in which it has. */
+import { describe, expect, it } from 'vitest';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { crashHost } from '../../../../src/simulation/cloud/crashes.ts';
+import { powerOn } from '../../../../src/simulation/cloud/power.ts';
+import { NEW_KERNEL, openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
+import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
+
+const KERNEL_BREAKER = `kernel ${NEW_KERNEL}`;
+const CAMPAIGN = { armed: true, schedule: '30 22 * * *', options: { limit: 2, owners: {}, pollMs: 10_000 } };
+
+/** Two of four hypervisors have the new kernel, and `busy` is one of them that has guests. It is 18:00 on the next day. */
+async function openAfterFirstNight() {
+  const site = await openDaemonSite({ jobs: { 'reboot-hypervisors': CAMPAIGN } });
+  await site.pass(2 * HOUR_MS);
+  await site.skip(18 * HOUR_MS);
+  const { world } = site;
+  const busy = site
+    .patched()
+    .map((name) => world.named(name))
+    .find(({ host }) => world.aboard(host).length > 0)!;
+  const earlier = site.mailsToOperators().length;
+  const subjects = (mails: readonly { subject: string }[]) =>
+    mails.map(({ subject }) => subject.replace('[nightshift] ', ''));
+  return {
+    ...site,
+    busy,
+    toOperators: () => subjects(site.mailsToOperators().slice(earlier)),
+    toOwners: () => [
+      ...new Set(
+        subjects(site.mailsToOwners()).map((one) => one.replace(/your server \S+|\d+ of your servers/i, 'X')),
+      ),
+    ],
+    needs: async () => (await site.status()).needs.map(({ headline }) => headline),
+  };
+}
+
+describe('a rebooted hypervisor that stops answering', () => {
+  it('holds its kernel back only until it answers from its old boot', async () => {
+    const site = await openAfterFirstNight();
+    const { name } = site.busy;
+    const reconnect = site.network.cut([name]);
+    await site.pass(10 * MINUTE_MS);
+    expect(await site.openBreakers()).toEqual([KERNEL_BREAKER]);
+    expect(await site.needs()).toContain(`${name} does not answer`);
+
+    reconnect();
+    await site.pass(10 * MINUTE_MS);
+
+    expect(site.toOperators()).toEqual([
+      `${name} does not answer, and the rollout of kernel ${NEW_KERNEL} is on hold`,
+      `${name} is answering again`,
+    ]);
+    expect([site.toOwners(), await site.openBreakers(), await site.needs()]).toEqual([[], [], []]);
+    await site.skip(4 * HOUR_MS);
+    await site.pass(2 * HOUR_MS);
+    expect(site.patched()).toHaveLength(4);
+  });
+
+  it('is cleared however late it answers, and its owners hear only that it could not be reached', async () => {
+    const site = await openAfterFirstNight();
+    const reconnect = site.network.cut([site.busy.name]);
+    await site.pass(25 * MINUTE_MS);
+    expect(site.toOwners()).toEqual([]);
+    await site.pass(15 * MINUTE_MS);
+    await site.skip(8 * DAY_MS);
+    expect(site.patched()).toHaveLength(2);
+
+    reconnect();
+    await site.pass(10 * MINUTE_MS);
+
+    expect(site.toOwners()).toEqual([
+      'We cannot reach the machine of X',
+      'We can reach the machine of X again',
+    ]);
+    expect(await site.openBreakers()).toEqual([]);
+  });
+
+  it('stops its kernel for good if it comes back from a crash', async () => {
+    const site = await openAfterFirstNight();
+    const { name } = site.busy;
+    crashHost(site.world, site.busy, 'freezes');
+    await site.pass(40 * MINUTE_MS);
+
+    powerOn(site.world, site.busy);
+    await site.pass(20 * MINUTE_MS);
+
+    expect(site.toOperators().at(1)).toBe(
+      `${name} crashed, and the rollout of kernel ${NEW_KERNEL} is stopped`,
+    );
+    expect(site.toOwners()).toEqual(['We cannot reach the machine of X', 'X failed after our maintenance']);
+    await site.skip(6 * HOUR_MS);
+    expect([site.patched().length, await site.openBreakers()]).toEqual([2, [KERNEL_BREAKER]]);
+  });
+
+  it('does not lift the stop that the crash of another machine has caused meanwhile', async () => {
+    const site = await openAfterFirstNight();
+    const reconnect = site.network.cut([site.busy.name]);
+    await site.pass(10 * MINUTE_MS);
+    crashHost(
+      site.world,
+      site.world.named(site.patched().find((name) => name !== site.busy.name)!),
+      'reboots',
+    );
+    await site.pass(20 * MINUTE_MS);
+
+    reconnect();
+    await site.pass(10 * MINUTE_MS);
+
+    expect(site.toOperators().at(-1)).toBe(`${site.busy.name} is answering again`);
+    expect(await site.openBreakers()).toEqual([KERNEL_BREAKER]);
+  });
+});
+
+it('a switch that restarts stops nothing, and brings no apology', async () => {
+  const site = await openAfterFirstNight();
+  const reconnect = site.network.cut();
+  await site.pass(10 * MINUTE_MS);
+  expect(await site.openBreakers()).toEqual([]);
+
+  reconnect();
+  await site.pass(10 * MINUTE_MS);
+
+  expect(site.toOperators()).toEqual([
+    expect.stringMatching(/ do not answer$/),
+    expect.stringMatching(/ are answering again$/),
+  ]);
+  expect([site.toOwners(), await site.needs()]).toEqual([[], []]);
+});
+
+it('a power cut that also hits hosts on the old kernel is reported, but does not stop the new one', async () => {
+  const site = await openAfterFirstNight();
+  const rack = [site.busy, site.world.named('hv4')];
+  for (const host of rack) crashHost(site.world, host, 'freezes');
+  await site.pass(10 * MINUTE_MS);
+
+  for (const host of rack) powerOn(site.world, host);
+  await site.pass(20 * MINUTE_MS);
+
+  expect(site.toOperators()).toContain(`${site.busy.name} crashed`);
+  expect([site.toOwners(), await site.openBreakers()]).toEqual([['X failed after our maintenance'], []]);
+});
+
+it.for([
+  ['has shut down its servers', 0, []],
+  ['has left one of its servers running', 1, [KERNEL_BREAKER]],
+] as const)('judges a reboot by an admin who %s', async ([, leftRunning, breakers]) => {
+  const site = await openAfterFirstNight();
+  const { world, busy } = site;
+  const guests = world.aboard(busy.host);
+  for (const { id } of guests.slice(leftRunning)) actAsOwner(world, id, 'stop');
+  await site.skip(3 * MINUTE_MS);
+
+  crashHost(world, busy, 'reboots');
+  await site.skip(10 * MINUTE_MS);
+  for (const { id } of guests) actAsOwner(world, id, 'start');
+  await site.pass(20 * MINUTE_MS);
+
+  expect([await site.openBreakers(), site.toOperators().length]).toEqual([breakers, breakers.length]);
+});

@@ -1,0 +1,56 @@
+/** The management network of a simulated cloud. Hosts that lose it keep running, and so do their guests. */
+import { CallError } from '../../../src/common/errors.ts';
+import type { Host } from '../../../src/core/hosts/host.ts';
+import {
+  networkAgents,
+  startNetworkAgent,
+  stopNetworkAgent,
+} from '../../../src/simulation/cloud/api/network-agents.ts';
+import { startAgent, stopAgent } from '../../../src/simulation/cloud/power.ts';
+import type { InProcessSimulator } from '../../../src/simulation/cloud/simulator.ts';
+
+/** Each cut returns the function that ends it. Without names, it affects all hypervisors. */
+export function openNetwork({ world, inProcess }: InProcessSimulator) {
+  const withoutSsh = new Set<string>();
+  const everyHost = () => Object.values(world.state.hypervisors).map(({ name }) => name);
+
+  function cutSsh(names = everyHost()): () => void {
+    for (const name of names) withoutSsh.add(name);
+    return () => {
+      for (const name of names) withoutSsh.delete(name);
+    };
+  }
+
+  function cutBus(names = everyHost()): () => void {
+    const hosts = names.map((name) => world.named(name));
+    for (const host of hosts) {
+      stopAgent(world, host);
+      for (const agent of networkAgents(host)) stopNetworkAgent(world, agent);
+    }
+    return () => {
+      for (const host of hosts.filter(({ power }) => power === 'on')) {
+        startAgent(world, host);
+        for (const agent of networkAgents(host)) startNetworkAgent(world, agent);
+      }
+    };
+  }
+
+  return {
+    cutSsh,
+    cutBus,
+    cut(names = everyHost()): () => void {
+      const ends = [cutSsh(names), cutBus(names)];
+      return () => {
+        for (const end of ends) end();
+      };
+    },
+    host: (name: string): Host => ({
+      async run(argv, options) {
+        const why = 'connect ETIMEDOUT';
+        if (withoutSsh.has(name))
+          throw new CallError(`${name} cannot be reached: ${why}`, { retryable: true, sent: false, why });
+        return inProcess.host(name).run(argv, options);
+      },
+    }),
+  };
+}

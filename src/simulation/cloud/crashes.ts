@@ -1,4 +1,5 @@
-/** Crashes of hypervisors and guests, which nobody has asked for. */
+/** Crashes of hypervisors and guests, and guests that power themselves off. Nobody has asked Nova for any of these. */
+import { domainName } from './api/nova-rows.ts';
 import { reportDeadGuest } from './masakari.ts';
 import { cutPower, powerOn } from './power.ts';
 import type { Event, SimulatedHypervisor, SimulatedServer } from './state.ts';
@@ -22,10 +23,38 @@ export function crashHost(world: World, hypervisor: SimulatedHypervisor, how: 'f
 export function crashGuest(world: World, server: SimulatedServer | undefined): void {
   if (!server?.domain?.running) return;
   const { host } = server.domain;
-  server.domain.running = false;
+  endDomain(world, server, [`${libvirtTime(world)}: shutting down, reason=crashed`]);
   world.record({ what: 'guest died', server: server.id, hypervisor: world.nameOf(host) });
-  world.plan(STOP_EVENT_MS, 'host notice', host);
   reportDeadGuest(world, server, host);
+}
+
+/** Somebody types `poweroff` in the guest. Nova shows the same as after a crash, and only libvirt's log differs. */
+export function powerOffGuest(world: World, server: SimulatedServer | undefined): void {
+  if (!server?.domain?.running) return;
+  const qemuTime = new Date(world.now).toISOString().replace('Z', '000Z');
+  endDomain(world, server, [
+    `${qemuTime} qemu-system-x86_64: terminating on signal 15 from pid 1187 (/usr/sbin/libvirtd)`,
+    `${libvirtTime(world)}: shutting down, reason=shutdown`,
+  ]);
+  world.record({
+    what: 'guest powered off',
+    server: server.id,
+    hypervisor: world.nameOf(server.domain.host),
+  });
+}
+
+/** The lines have the form of libvirt 9.0 and QEMU 7.2. */
+function endDomain(world: World, server: SimulatedServer, lines: readonly string[]): void {
+  const domain = server.domain!;
+  domain.running = false;
+  const logs = (world.hypervisor(domain.host).qemuLogs ??= {});
+  const path = `/var/log/libvirt/qemu/${domainName(server)}.log`;
+  logs[path] = [...(logs[path] ?? []), `-uuid ${server.id} \\`, ...lines];
+  world.plan(STOP_EVENT_MS, 'host notice', domain.host);
+}
+
+function libvirtTime({ now }: World): string {
+  return new Date(now).toISOString().replace('T', ' ').replace('Z', '+0000');
 }
 
 /** The events of a kernel name the boot in which they were scheduled, and end with it. */

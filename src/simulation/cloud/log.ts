@@ -29,6 +29,7 @@ export type LoggedEvent = { readonly at: number } & (
   | { readonly what: 'guest stopped' | 'guest started'; readonly server: string; readonly hypervisor: string }
   /** A running guest stopped without being asked to. */
   | { readonly what: 'guest died'; readonly server: string; readonly hypervisor: string }
+  | { readonly what: 'guest powered off'; readonly server: string; readonly hypervisor: string }
   /** Masakari has stopped and started a dead guest, or Nova has resumed it after its hypervisor booted. */
   | {
       readonly what: 'guest repaired' | 'guest resumed';

@@ -92,6 +92,8 @@ export interface SimulatedHypervisor {
   /** Also the id of its resource provider. */
   readonly id: string;
   serviceId: string;
+  /** What libvirt has logged about the guests that stopped without a request, by the path of each log. */
+  qemuLogs?: Record<string, readonly string[]>;
   /** Id of the hypervisor and its service below microversion 2.53. */
   readonly number: number;
   /** The Nova cell that it belongs to. */

@@ -4,6 +4,7 @@ import { formatCount } from '../../../common/format.ts';
 import { type Connection, runCheck, skipped } from '../../../core/connections/check.ts';
 import type { Host } from '../../../core/hosts/host.ts';
 import { parseNextKernel, sudoCommandOf } from '../machine/next-boot/next-kernel.ts';
+import { findMissingRule, guestEndProbe } from '../machine/probes/guest-end.ts';
 import { guestsProbe, type HostGuests, parseHostGuests } from '../machine/probes/host-guests.ts';
 import { LIBVIRT_PLACES } from '../machine/probes/libvirt-places.ts';
 import { needProbe } from '../machine/probes/reboot-need.ts';
@@ -47,13 +48,14 @@ async function checkGuests(login: HypervisorLogin): Promise<Connection[]> {
   const checked = await runCheck({ name: 'guests', ...LOGGED_IN_TARGET, fix, whenSlow }, async (signal) => {
     const guests = parseHostGuests(await host.run(probe, { signal, timeoutMs: COMMAND_MS }));
     captured.guests = guests;
-    if (guests.needsSudoRule && guests.place !== undefined) {
-      const commands = LIBVIRT_PLACES[guests.place].sudo;
+    const logRule = findMissingRule(await host.run(guestEndProbe('none'), { signal, timeoutMs: COMMAND_MS }));
+    const listRules = guests.needsSudoRule && guests.place ? LIBVIRT_PLACES[guests.place].sudo : [];
+    const commands = logRule === undefined ? listRules : [...listRules, logRule];
+    if (commands.length > 0)
       captured.sudoAdvice = howToAllow(
         login,
         await Promise.all(commands.map((command) => askSudo(host, command, signal))),
       );
-    }
     if (!guests.known) throw new Error(`${name}: ${guests.why}`);
     return `${name} is running ${formatCount(Math.max(guests.domains.length, guests.processes), 'guest')}`;
   });
@@ -70,7 +72,9 @@ function describeLibvirt(
   if (whyNotAsked === undefined) {
     const where =
       place === undefined ? 'through the command in the option listDomains' : LIBVIRT_PLACES[place].where;
-    return { name: 'libvirt', result: 'ok', detail: `responds ${where}` };
+    if (sudoAdvice === undefined) return { name: 'libvirt', result: 'ok', detail: `responds ${where}` };
+    const detail = `responds ${where}, but its logs cannot be read, so a guest that shuts itself down may count as lost`;
+    return { name: 'libvirt', result: 'ok', detail, fix: sudoAdvice };
   }
   return {
     ...skipped('libvirt', `${whyNotAsked}, so guests are counted by their QEMU processes only`),

@@ -39,7 +39,7 @@ export function lossMail(site: MailSite, alarm: Alarm): Mail {
         key: 'attention',
         title: 'What to do',
         state: NEEDS_ATTENTION,
-        items: listRecoverySteps(blamed, alarm),
+        items: [...listRecoverySteps(blamed, alarm), ...adviseOnSudo(lost)],
       },
     ],
   });
@@ -57,6 +57,16 @@ function listRecoverySteps(blamed: readonly LostServer[], { disabled, onSameKern
     steps.push({ text });
   }
   return [...steps, adviseOnBreakers(blamed)];
+}
+
+function adviseOnSudo(lost: readonly LostServer[]): ReportItem[] {
+  const rules = new Set(
+    lost.flatMap(({ symptom }) => (symptom.kind === 'stopped' && symptom.missingRule) || []),
+  );
+  return Array.from(rules, (rule) => ({
+    text: "A guest may only have shut itself down, but Nightshift is not allowed to read libvirt's log.",
+    actions: [{ label: 'To prevent such alarms, allow this in sudoers on each hypervisor', command: rule }],
+  }));
 }
 
 /** `kernel` is set if the hypervisor was recently rebooted. */

@@ -34,7 +34,15 @@ export type WatchedServer = {
 export type Symptom =
   | { readonly kind: 'error' | 'paused' }
   /** `afterwards`: what its owner or Masakari had done about it when the loss was noticed. */
-  | { readonly kind: 'stopped'; readonly at?: EpochMs; readonly afterwards?: 'started' | 'deleted' }
+  | {
+      readonly kind: 'stopped';
+      readonly at?: EpochMs;
+      readonly afterwards?: 'started' | 'deleted';
+      /** libvirt's log shows that the guest did not shut itself down. */
+      readonly isQemuLost?: true;
+      /** The command that sudo would have to allow, so that this log can be read. */
+      readonly missingRule?: string;
+    }
   /** Its hypervisor went down or booted. Nova may have resumed the server since, or have rebuilt it elsewhere. */
   | { readonly kind: 'host-crashed' | 'evacuated'; readonly at: EpochMs }
   | { readonly kind: 'silent'; readonly address: string };

@@ -1,7 +1,7 @@
 /** virsh on a simulated hypervisor, and the programs through which it is reached in a container, a snap or a pod. */
 import type { HostSetup } from '../state.ts';
 import { rejectArguments, type ShellProgram, type ShellSession, writeOut } from './program.ts';
-import { unlines } from './text-programs.ts';
+import { grepQemuLogs, unlines } from './text-programs.ts';
 
 export const SNAP_VIRSH = '/snap/bin/openstack-hypervisor.virsh';
 const POD_CONTAINER = '4dccb216c4adb7f1a3c5e0d9b8a7f6e5d4c3b2a1908f7e6d5c4b3a2918f7e6d5';
@@ -47,6 +47,7 @@ function runIn(engine: string, container: string, session: ShellSession): number
   const [verb, name, program, ...rest] = args;
   if (user.id !== 0 || verb !== 'exec' || name !== container) return rejectArguments(streams, engine, args);
   if (program === 'virsh') return virsh({ ...session, args: rest });
+  if (program === 'grep') return grepQemuLogs({ ...session, args: rest });
   if (program === 'cat' && rest[0] === '/etc/os-release')
     return writeOut(streams, machine.files().get(rest[0]) ?? '');
   if (program !== (machine.packages.usesRpm ? 'rpm' : 'dpkg-query'))

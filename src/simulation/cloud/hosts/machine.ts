@@ -70,6 +70,7 @@ export function machineOf(
     packages,
     files,
     domains,
+    qemuLogs: () => hypervisor.qemuLogs ?? {},
     failedUnits: () => (hypervisor.boot.fault === 'failed unit' ? ['openvswitch-switch.service'] : []),
     service: (name) => {
       if (name === 'sshd') return 'active';

@@ -48,6 +48,8 @@ export interface SimulatedMachine {
   files(): ReadonlyMap<string, string>;
   /** All domains in libvirt, including stopped ones. */
   domains(): readonly { readonly name: string; readonly id: string; readonly running: boolean }[];
+  /** The lines of libvirt's logs by path. Only root can read them. */
+  qemuLogs(): Readonly<Record<string, readonly string[]>>;
   /** Names of systemd units that have failed since boot. */
   failedUnits(): readonly string[];
   /** Undefined if the service does not exist. */

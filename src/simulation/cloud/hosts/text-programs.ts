@@ -78,9 +78,21 @@ function grepFiles(
   return Number(found.length === 0);
 }
 
-/** Filters standard input, unless both `-s` and `-H` are given. */
+/** `grep -r -e TEXT… /var/log/libvirt/qemu`. */
+export function grepQemuLogs({ args, machine, user, streams }: ShellSession): number {
+  if (args.at(-1) !== '/var/log/libvirt/qemu' || user.id !== 0) return rejectArguments(streams, 'grep', args);
+  const texts = args.filter((_, index) => args[index - 1] === '-e');
+  const found = Object.entries(machine.qemuLogs()).flatMap(([path, log]) =>
+    log.filter((line) => texts.some((text) => line.includes(text))).map((line) => `${path}:${line}`),
+  );
+  writeOut(streams, unlines(found));
+  return Number(found.length === 0);
+}
+
+/** Filters standard input, unless `-r` or both `-s` and `-H` are given. */
 function grep(session: ShellSession): number {
   const { args, streams } = session;
+  if (args[0] === '-r') return grepQemuLogs(session);
   const isFlag = (arg: string): boolean => /^-(?:[vcEqFisHaz]+|m1)$/.test(arg);
   const flags = args.filter(isFlag).join('');
   const [pattern = '', ...paths] = args.filter((arg) => !isFlag(arg));

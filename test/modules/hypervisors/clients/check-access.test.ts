@@ -75,6 +75,16 @@ it('the connection check requires a sudo rule for virsh on the host, but not for
   ]);
 });
 
+it("the connection check names the sudo rule for libvirt's logs, but does not require it", async () => {
+  const checks = await check({ sudoRules: [REBOOT, '/usr/bin/virsh list --name'] });
+
+  expect(checks[1]).toMatchObject({
+    name: 'libvirt',
+    result: 'ok',
+    fix: expect.stringMatching(/NOPASSWD: \S+grep -r .*qemu$/),
+  });
+});
+
 it('the connection check skips a custom reboot command', async () => {
   const checks = await check({ sudoRules: [] }, { reboot: 'sudo /usr/local/sbin/kexec-reboot' });
 

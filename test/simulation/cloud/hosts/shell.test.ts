@@ -38,6 +38,7 @@ function machine(more: Partial<SimulatedMachine> = {}): SimulatedMachine & { reb
     now: 0,
     reboots: 0,
     files: () => new Map(Object.entries(FILES)),
+    qemuLogs: () => ({}),
     domains: () => [
       { name: 'instance-00000001', id: 'a', running: true },
       { name: 'instance-00000002', id: 'b', running: false },

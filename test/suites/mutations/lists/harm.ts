@@ -15,6 +15,19 @@ const SILENCE = ['test/modules/hypervisors/nights/silence.system.test.ts'];
 
 export const HARM_GUARDS = [
   ...mutantsOf(
+    `${SOURCE}/machine/probes/guest-end.ts`,
+    ['test/modules/hypervisors/machine/probes/guest-end.test.ts'],
+    [
+      ['a QEMU that a signal has ended has shut itself down', " || senders.includes('other')", ''],
+      ['a signal from anybody passes for one from libvirt', " && !senders.includes('unknown')", ''],
+    ],
+  ),
+  ...mutantsOf(
+    `${SOURCE}/drain/migration/steps/check-moved-server.ts`,
+    ['test/modules/hypervisors/nights/poweroff.system.test.ts'],
+    [['a first guest that no longer runs proves its host', "health.kind === 'well' && hasLeft", 'hasLeft']],
+  ),
+  ...mutantsOf(
     `${SOURCE}/harm/breakers/causes.ts`,
     ['test/modules/hypervisors/harm/breakers/causes.test.ts'],
     [

@@ -5,7 +5,7 @@
 import type { Breaker } from '../../../../core/breakers/breakers.ts';
 
 /** Causes are stored, so never change their form. */
-export function silenceOf(machine: string): string {
+export function silenceCause(machine: string): string {
   return `silence ${machine}`;
 }
 

@@ -76,7 +76,7 @@ export function silenceMail(site: MailSite, silences: readonly MachineSilence[])
 }
 
 /** `closed` are the breakers that only these silences had kept open. */
-export function allClearMail(
+export function endOfSilenceMail(
   site: MailSite,
   ended: readonly MachineSilence[],
   closed: readonly string[],

@@ -10,7 +10,7 @@ import { WATCHED_FOR_MS } from './judge-servers.ts';
 /** Nova compares the power states every ten minutes, so it has shown an early death well within this time. */
 const SOON_MS = HOUR_MS;
 
-/** Nova cannot tell a crash from `poweroff` in the guest, so some late shutdowns a day are normal in a large cloud. */
+/** Some late losses a day are normal in a large cloud, above all if libvirt's log cannot show which were a `poweroff`. */
 const NORMAL_SHUTDOWN_SHARE = 0.02;
 
 /** The time of a stop or a crash is recorded. For other symptoms, the time of the check has to do. */

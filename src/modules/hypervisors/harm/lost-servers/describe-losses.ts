@@ -17,6 +17,7 @@ const MAX_LISTED = 100;
 
 const AFTERWARDS = { started: 'It has been started again', deleted: 'It has been deleted since' } as const;
 
+const QEMU_LOST = 'The log of libvirt shows that its QEMU crashed or was killed';
 const COINCIDENCE = 'It ran for a while first, so its owner may be the cause';
 
 /** Completes a sentence about the server. */
@@ -58,13 +59,13 @@ function lossItem(loss: LostServer, remark?: string): ReportItem {
   const afterwards =
     symptom.kind === 'stopped' && symptom.afterwards ? AFTERWARDS[symptom.afterwards] : undefined;
   const mayBeDown = afterwards === undefined && symptom.kind !== 'evacuated';
-  const mayBeCoincidence = !isBlamed && !isHostFailure(loss);
+  const isQemuLost = symptom.kind === 'stopped' && symptom.isQemuLost;
+  const mayBeCoincidence = !isBlamed && !isHostFailure(loss) && !isQemuLost;
+  const cause = isQemuLost ? QEMU_LOST : mayBeCoincidence ? COINCIDENCE : undefined;
   return {
     code: 'server-lost',
     facts: { server: id, hypervisor, symptom: symptom.kind },
-    text: asSentence(
-      joinClauses(describeLoss(loss), mayBeCoincidence ? COINCIDENCE : undefined, afterwards, remark),
-    ),
+    text: asSentence(joinClauses(describeLoss(loss), cause, afterwards, remark)),
     actions: mayBeDown && !mayBeCoincidence ? [restartAction(loss)] : [],
   };
 }

@@ -12,7 +12,7 @@ import { readSiteRules } from '../../options/site-rules.ts';
 import { isLossReason, lossReason, writeHowToEnable } from '../../tables/disable-reason.ts';
 import { recordHypervisorChange } from '../../tables/steps/record-seen.ts';
 import { isHostFailure, isOurHarm, LOST_SERVERS, type LostServer } from '../../tables/watched-servers.ts';
-import { silenceOf } from '../breakers/causes.ts';
+import { silenceCause } from '../breakers/causes.ts';
 import { kernelBreaker } from '../breakers/reboot-breakers.ts';
 import { endCause } from '../breakers/steps/change-breakers.ts';
 import { readHostsOnStoppedKernels } from '../breakers/steps/stopped-kernels.ts';
@@ -25,7 +25,7 @@ import {
   whoShouldKnow,
 } from '../crashed-machines/crashes.ts';
 import { crashMail } from '../crashed-machines/describe-crashes.ts';
-import { allClearMail, silenceMail } from '../crashed-machines/describe-silences.ts';
+import { endOfSilenceMail, silenceMail } from '../crashed-machines/describe-silences.ts';
 import { changeCrash, changeSilence, readMachines } from '../crashed-machines/steps/watch-machine.ts';
 import { lossMail } from '../loss-mail.ts';
 import { stopsMigrations } from '../lost-servers/blame-losses.ts';
@@ -86,7 +86,7 @@ async function reportSilences(ctx: Ctx, scope: StepScope): Promise<boolean> {
   const closed: string[] = [];
   for (const silence of untold) {
     await changeSilence(scope, silence.name, { told: whoShouldKnow(silence, now) });
-    if (silence.endedAt !== undefined) closed.push(...(await endCause(scope, silenceOf(silence.name))));
+    if (silence.endedAt !== undefined) closed.push(...(await endCause(scope, silenceCause(silence.name))));
   }
   const send = (key: string, silences: readonly MachineSilence[], write: () => Mail): void => {
     // Runs that notice the same silences at the same moment send one mail.
@@ -97,7 +97,7 @@ async function reportSilences(ctx: Ctx, scope: StepScope): Promise<boolean> {
   const begun = untold.filter(({ told, endedAt }) => told === 'nobody' && endedAt === undefined);
   const ended = untold.filter(({ told, endedAt }) => told !== 'nobody' && endedAt !== undefined);
   send('silence', begun, () => silenceMail(ctx, begun));
-  send('all-clear', ended, () => allClearMail(ctx, ended, closed));
+  send('all-clear', ended, () => endOfSilenceMail(ctx, ended, closed));
   return untold.length > 0;
 }
 

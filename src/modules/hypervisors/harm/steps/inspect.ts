@@ -19,7 +19,7 @@ import type { MachineAskOptions } from '../crashed-machines/steps/ask-machines.t
 import {
   inspectControllers,
   inspectHypervisors,
-  listHypervisors,
+  listInspectedHypervisors,
   type MachineFindings,
   type MachineInspection,
 } from '../crashed-machines/steps/inspect-machines.ts';
@@ -101,16 +101,22 @@ async function inspectCloud(
   inspection: Inspection,
   machines?: MachineInspection,
 ): Promise<Findings> {
-  const { rows, memory, now, settings, depth } = inspection;
+  const { rows, memory, now, settings, depth, signal } = inspection;
   const watchList = await rows(WATCHED_SERVERS);
   const lost = DEPTHS[depth].rechecksLostServers ? await rows(LOST_SERVERS) : new Map<string, LostServer>();
-  const isAnyHypervisorWatched = machines !== undefined && listHypervisors(machines).length > 0;
+  const isAnyHypervisorWatched = machines !== undefined && listInspectedHypervisors(machines).length > 0;
   if (watchList.size === 0 && lost.size === 0 && !isAnyHypervisorWatched) return NO_FINDINGS;
 
   const servers = await readServersToInspect(clients.cloud);
   const ofServers = {
     ...NO_FINDINGS,
-    ...(await inspectServers(clients.cloud, watchList, { servers, known: memory.histories, now, settings })),
+    ...(await inspectServers(clients, watchList, {
+      servers,
+      known: memory.histories,
+      now,
+      settings,
+      signal,
+    })),
     updatedLosses: await inspectLostServers(clients.cloud, lost, servers),
     watchedCount: watchList.size,
   };

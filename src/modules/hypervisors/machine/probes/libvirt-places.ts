@@ -22,7 +22,7 @@ export const NO_LIBVIRT = 127;
 export const NO_SUDO_RULE = 77;
 
 /** Prefix that runs a command as root. It asks `sudo -l` first, because sudo reports a refused command as an incident. */
-const AS_ROOT = `sh -c '[ "$(id -u)" = 0 ] && exec "$@"; sudo -n -l "$@" >/dev/null 2>&1 || exit ${NO_SUDO_RULE}; LC_ALL=C sudo -n "$@"' root`;
+export const AS_ROOT = `sh -c '[ "$(id -u)" = 0 ] && exec "$@"; sudo -n -l "$@" >/dev/null 2>&1 || exit ${NO_SUDO_RULE}; LC_ALL=C sudo -n "$@"' root`;
 
 const KOLLA_UNIT = '/etc/systemd/system/kolla-nova_libvirt-container.service';
 const SNAP_VIRSH = '/snap/bin/openstack-hypervisor.virsh';

@@ -1,5 +1,5 @@
 /** Which breakers close by themselves. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Breaker } from '../../../../../src/core/breakers/breakers.ts';
 import { open, withoutCause } from '../../../../../src/modules/hypervisors/harm/breakers/causes.ts';

@@ -63,7 +63,7 @@ async function checkForHarm(
   const health = await observeHealth(ctx, scope, { settings, watched, probe });
   const presentSymptom = health.kind === 'harmed' ? health.symptom : undefined;
   // A guest may have died and been repaired or deleted between two sightings.
-  const symptom = judgeHistory(watched, presentSymptom, await readServerHistory(ctx.cloud, watched));
+  const symptom = judgeHistory(watched, presentSymptom, await readServerHistory(ctx, watched, scope.signal));
   if (symptom === undefined) {
     if (health.kind === 'well' && hasLeft) await recordSafeArrival(scope, watched, probe);
     return NO_HARM;

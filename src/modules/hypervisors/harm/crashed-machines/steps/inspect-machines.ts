@@ -89,7 +89,7 @@ export async function inspectControllers(
 }
 
 /** Those that are being watched or are silent. */
-export function listHypervisors({ boots, silences }: MachineInspection): string[] {
+export function listInspectedHypervisors({ boots, silences }: MachineInspection): string[] {
   const names = new Set([...boots.keys(), ...silences.keys()]);
   return [...names].filter((name) => boots.get(name)?.kind !== 'controller');
 }
@@ -100,7 +100,7 @@ export async function inspectHypervisors(
   serverState: InspectedServers,
 ): Promise<MachineFindings> {
   const { boots, silences } = inspection;
-  const watched = listHypervisors(inspection);
+  const watched = listInspectedHypervisors(inspection);
   const withLosses = serverState.losses.map(({ hypervisor }) => hypervisor);
   const names = [...new Set([...watched, ...withLosses, ...listHostsOfWatchedServers(serverState)])];
   if (names.length === 0) return { changes: [], losses: [] };

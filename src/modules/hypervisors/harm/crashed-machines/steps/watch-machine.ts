@@ -19,7 +19,7 @@ import {
   type WatchedMachine,
   type WatchedMachines,
 } from '../../../tables/watched-machines.ts';
-import { silenceOf, withoutCauses } from '../../breakers/causes.ts';
+import { silenceCause, withoutCauses } from '../../breakers/causes.ts';
 import { kernelBreaker } from '../../breakers/reboot-breakers.ts';
 import { endCause, openBreaker } from '../../breakers/steps/change-breakers.ts';
 import {
@@ -110,7 +110,8 @@ export async function recordChanges(
   for (const [kernel, ofKernel] of Map.groupBy(blamed, (crash) => crash.kernel))
     await openBreaker(scope, kernelBreaker(kernel), { why: describeCrashes(ofKernel) });
   // The verdict on a crash replaces the suspicion.
-  for (const { name, silence } of crashed) if (silence !== undefined) await endCause(scope, silenceOf(name));
+  for (const { name, silence } of crashed)
+    if (silence !== undefined) await endCause(scope, silenceCause(name));
   if (recorded.some((change) => 'outage' in change)) await holdBackKernels(scope);
   return crashes;
 }
@@ -174,7 +175,7 @@ async function holdBackKernels(scope: Scope): Promise<void> {
     for (const { name } of blamed) await changeSilence(scope, name, { isBlamed: true });
     await openBreaker(scope, kernelBreaker(kernel), {
       why: joinClauses(describeSilences(blamed), 'the breaker closes by itself if that was no crash'),
-      causes: blamed.map(({ name }) => silenceOf(name)),
+      causes: blamed.map(({ name }) => silenceCause(name)),
     });
   }
 }

@@ -1,9 +1,11 @@
-/** Compares the watched servers with what Nova and Masakari show of them. It changes nothing. */
+/** Compares the watched servers with what Nova, Masakari and libvirt show of them. It changes nothing. */
 
 import { mapWithLimit } from '../../../../../common/concurrency-limit.ts';
 import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import { type EpochMs, parseInstants, toIso } from '../../../../../common/time/instant.ts';
+import type { Clients } from '../../../../../core/context.ts';
 import type { Cloud } from '../../../../openstack/fleet/cloud.ts';
+import { type GuestEnd, guestEndProbe, parseGuestEnd } from '../../../machine/probes/guest-end.ts';
 import type { Symptom, WatchedServer } from '../../../tables/watched-servers.ts';
 import { type NoticedLoss } from '../../../tables/watched-servers.ts';
 import { isWithinWatch } from '../blame-losses.ts';
@@ -22,6 +24,8 @@ export interface ServerHistory {
   readonly actions: readonly PastAction[];
   /** When Masakari was told that the guest had failed. */
   readonly failedAt?: EpochMs | undefined;
+  /** Absent unless the guest has stopped without a request, and its hypervisor has answered. */
+  readonly end?: GuestEnd | undefined;
 }
 
 /** The histories by server id, so that a server costs one request for each of its changes. */
@@ -32,24 +36,26 @@ interface Observation {
   readonly known: KnownHistories;
   readonly now: EpochMs;
   readonly settings: WatchSettings;
+  readonly signal: AbortSignal;
 }
 
 export interface ServerFindings {
   readonly losses: readonly NoticedLoss[];
-  /** The ids of the servers whose symptom a user has caused. They need no further watch. */
+  /** The ids of the servers whose symptom a user or the guest itself has caused. They need no further watch. */
   readonly changedByUsers: readonly string[];
   /** The ids of the servers that were deleted without a sign of harm. */
   readonly deleted: readonly string[];
 }
 
 const AT_ONCE = 8;
+const LOG_PROBE_MS = 30_000;
 /** Masakari stops a server within this time after it has heard of the failure. */
 const RECOVERY_MS = 10 * MINUTE_MS;
 
 export async function inspectServers(
-  cloud: Cloud,
+  clients: Clients,
   watchList: ReadonlyMap<string, WatchedServer>,
-  { servers, known, now, settings }: Observation,
+  { servers, known, now, settings, signal }: Observation,
 ): Promise<ServerFindings> {
   for (const id of known.keys()) if (!watchList.has(id)) known.delete(id);
   const listed = new Map(servers.filter(({ id }) => watchList.has(id)).map((server) => [server.id, server]));
@@ -64,7 +70,7 @@ export async function inspectServers(
     const symptom = judgeHistory(
       watched,
       presentSymptom,
-      await readHistoryUnlessKnown(cloud, known, watched, server),
+      await readHistoryUnlessKnown(clients, { known, signal }, watched, server),
     );
     if (symptom !== undefined) losses.push({ ...watched, symptom, noticedAt: now });
     else if (server === undefined) deleted.push(watched.id);
@@ -78,13 +84,41 @@ export async function inspectServers(
 export function judgeHistory(
   watched: WatchedServer,
   present: Symptom | undefined,
-  { actions, failedAt }: ServerHistory,
+  { actions, failedAt, end }: ServerHistory,
 ): Symptom | undefined {
-  return (present && unlessCausedByUser(present, actions)) ?? findPastHarm(watched, actions, failedAt);
+  const symptom =
+    (present && unlessCausedByUser(present, actions)) ?? findPastHarm(watched, actions, failedAt);
+  if (symptom?.kind !== 'stopped' || end === undefined) return symptom;
+  if (end.kind === 'shut-itself-down') return undefined;
+  if (end.kind === 'qemu-lost') return { ...symptom, isQemuLost: true };
+  return { ...symptom, missingRule: end.missingRule && `/usr/bin/${end.missingRule.join(' ')}` };
+}
+
+export async function readServerHistory(
+  clients: Clients,
+  watched: WatchedServer,
+  signal: AbortSignal,
+): Promise<ServerHistory> {
+  const history = await readCloudHistory(clients.cloud, watched);
+  if (!hasStoppedUnasked(watched, history)) return history;
+  try {
+    const options = { timeoutMs: LOG_PROBE_MS, signal };
+    const answer = await clients.host(watched.hypervisor).run(guestEndProbe(watched.id), options);
+    return { ...history, end: parseGuestEnd(answer, watched.since - MINUTE_MS) };
+  } catch {
+    signal.throwIfAborted();
+    return history;
+  }
+}
+
+function hasStoppedUnasked({ since }: WatchedServer, { actions, failedAt }: ServerHistory): boolean {
+  const isStopByNova = ({ action, byNova, at = since }: PastAction) =>
+    byNova && action === 'stop' && at > since - MINUTE_MS;
+  return failedAt !== undefined || actions.some(isStopByNova);
 }
 
 /** Masakari stops a server as any user would, so it is asked about each stop by somebody else. */
-export async function readServerHistory(cloud: Cloud, watched: WatchedServer): Promise<ServerHistory> {
+async function readCloudHistory(cloud: Cloud, watched: WatchedServer): Promise<ServerHistory> {
   const actions = parseInstants(await cloud.actions(watched.id), { at: true });
   for (const { action, ours, byNova, at } of listActionsDuringWatch(watched, actions)) {
     if (action !== 'stop' || ours || byNova) continue;
@@ -101,8 +135,8 @@ function hasChanged({ since, hypervisor }: WatchedServer, server: InspectedServe
 }
 
 async function readHistoryUnlessKnown(
-  cloud: Cloud,
-  known: KnownHistories,
+  clients: Clients,
+  { known, signal }: Pick<Observation, 'known' | 'signal'>,
   watched: WatchedServer,
   server: InspectedServer | undefined,
 ): Promise<ServerHistory> {
@@ -110,7 +144,8 @@ async function readHistoryUnlessKnown(
   const earlier = known.get(watched.id);
   const isIdle = server?.task === undefined;
   if (isIdle && earlier?.fingerprint === fingerprint) return earlier.history;
-  const history = await readServerHistory(cloud, watched);
-  if (isIdle) known.set(watched.id, { fingerprint, history });
+  const history = await readServerHistory(clients, watched, signal);
+  const isComplete = history.end !== undefined || !hasStoppedUnasked(watched, history);
+  if (isIdle && isComplete) known.set(watched.id, { fingerprint, history });
   return history;
 }

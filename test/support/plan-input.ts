@@ -17,7 +17,7 @@ export const NO_EXCLUSIONS: Exclusions = {
   machines: {},
 };
 
-export const NONE_AVOIDED: AvoidedTargets = { lastChoices: [], stoppedKernels: {} };
+export const NONE_AVOIDED: AvoidedTargets = { lastChoices: [], stoppedKernels: {}, confirmedHostTypes: [] };
 
 export const PLAIN_SITE = {
   urgencies: {},

@@ -5,6 +5,7 @@ import { type DrainPolicy, decideDrain } from '../hypervisors/obstacles/servers/
 import type { Fleet, Hypervisor, Resources, Server, ServerGroup } from '../openstack/fleet/cloud.ts';
 import type { FleetFile, FleetGroup, FleetHypervisor, FleetServer } from '../openstack/fleet/fleet-file.ts';
 import { STAYS_BY_PREFERENCE } from '../openstack/fleet/fleet-file.ts';
+import { type HostType, hostTypeOf, listHostTypes } from '../openstack/fleet/host-types.ts';
 import {
   CPU_TRAIT,
   formatQemu,
@@ -35,6 +36,8 @@ interface Conversion extends SnapshotRules {
   readonly extraOf: (amounts: Resources) => readonly number[];
   /** The QEMU versions of the cloud, except the oldest. */
   readonly newerQemus: readonly number[];
+  /** The file shows each as an aggregate that its servers require. */
+  readonly hostTypes: readonly HostType[];
 }
 
 export interface Snapshot {
@@ -56,8 +59,10 @@ export function snapshotOf(fleet: Fleet, name: string, rules: SnapshotRules): Sn
   const hasPcpus =
     fleet.hypervisors.some(({ capacity }) => capacity.pcpus) || placedServers.some(({ size }) => size.pcpus);
   const qemus = new Set(fleet.hypervisors.flatMap(({ version }) => version ?? []));
+  const types = fleet.hypervisors.flatMap((host) => listHostTypes(serversOn.get(host.name) ?? [], host));
   const conversion: Conversion = {
     ...rules,
+    hostTypes: [...new Map(types.map((type) => [type.name, type])).values()],
     newerQemus: [...qemus].toSorted((a, b) => a - b).slice(1),
     extraOf: ({ pcpus = 0 }) => (hasPcpus ? [pcpus] : []),
   };
@@ -159,7 +164,10 @@ function asHypervisor(
     ...(zone !== undefined && { az: zone }),
     ...(rack !== undefined && { rack }),
     ...(cells !== '' && { cell: cells }),
-    aggregates,
+    aggregates: [
+      ...aggregates,
+      ...rules.hostTypes.flatMap((type) => (type.includes(hypervisor) ? type.name : [])),
+    ],
     traits,
     extra: rules.extraOf(capacity),
     cpu: [...features, ...qemus],
@@ -190,7 +198,7 @@ function asServer(server: Server, home: Hypervisor, rules: Conversion): FleetSer
   const { reach, isolatedAggregates, lastMoved = {} } = rules;
   const pinned = whyStays(server, home, rules);
   const az = requiredZone(server, home, reach);
-  const aggregate = isolationOf(home.aggregates, isolatedAggregates);
+  const aggregate = isolationOf(home.aggregates, isolatedAggregates) ?? hostTypeOf(server, home)?.name;
   const movedAt = lastMoved[id];
   return {
     id,

@@ -12,7 +12,7 @@ import { addObstacles, isDeviceServer, metadataOf } from './fleet-obstacles.ts';
 import { drawLifeMs, lifetimesOf, scheduleEnd } from './lifetimes.ts';
 import { SIMULATOR_PASSWORD } from './password.ts';
 import { drawHex, drawInt, drawUuid } from './random.ts';
-import { hasDevice, sizesOf } from './scheduler.ts';
+import { HOST_TYPE_SPEC, hasDevice, sizesOf } from './scheduler.ts';
 import type {
   Aggregate,
   Group,
@@ -64,6 +64,7 @@ export function worldOf(fleet: FleetFile, { seed, at, pace }: FleetSeed, handler
   const userOf = new Map(users.map((user) => [user.projectId, user.id]));
   const projectOf = new Map(projects.map(({ id, name }) => [name, id]));
   const zones = new Set(fleet.hypervisors.flatMap(({ az }) => az ?? []));
+  const hostTypes = hostTypesOf(fleet);
   const lifetimes = lifetimesOf(agesOf(fleet, at));
   const ageOf = (each: FleetServer): number =>
     isDeviceServer(each) ? drawLifeMs(random, lifetimes) : drawInt(random, 400 * DAY_MS);
@@ -78,7 +79,7 @@ export function worldOf(fleet: FleetFile, { seed, at, pace }: FleetSeed, handler
       name: each.id,
       projectId,
       userId: userOf.get(projectId) ?? '',
-      flavor: flavorOf(flavors, each, each.extra[pcpuIndex]).name,
+      flavor: flavorOf(flavors, each, { pcpus: each.extra[pcpuIndex], hostTypes }).name,
       metadata: metadataOf(each),
       createdAt,
       updatedAt: createdAt,
@@ -185,17 +186,28 @@ function devicesOf({ servers }: FleetFile): ReadonlyMap<string, number> {
   );
 }
 
+/** The required aggregates that Nova shows as host types. An isolated one stands for a filter that it does not report. */
+function hostTypesOf({ servers, isolatedAggregates }: FleetFile): ReadonlySet<string> {
+  return new Set(servers.flatMap(({ aggregate }) => aggregate ?? [])).difference(new Set(isolatedAggregates));
+}
+
 /** Reuses a flavor with the same size and requirements, or adds one. */
-function flavorOf(flavors: Map<string, SimulatedFlavor>, server: FleetServer, pcpus = 0): SimulatedFlavor {
+function flavorOf(
+  flavors: Map<string, SimulatedFlavor>,
+  server: FleetServer,
+  { pcpus = 0, hostTypes }: { readonly pcpus: number | undefined; readonly hostTypes: ReadonlySet<string> },
+): SimulatedFlavor {
   const { vcpus, ramMb, diskGb, requiredTraits, aggregate } = server;
   const device: Record<string, string> = isDeviceServer(server) ? { 'pci_passthrough:alias': 'gpu:1' } : {};
   const traits = Object.fromEntries(requiredTraits.map((trait) => [`trait:${trait}`, 'required']));
+  const hostType: Record<string, string> =
+    aggregate !== undefined && hostTypes.has(aggregate) ? { [HOST_TYPE_SPEC]: aggregate } : {};
   const wants = {
     vcpus: vcpus + pcpus,
     ...(pcpus > 0 && { cpus: { vcpus, pcpus } }),
     ramMb,
     diskGb,
-    extraSpecs: { ...device, ...traits, ...cpuPolicyOf(vcpus, pcpus) },
+    extraSpecs: { ...device, ...traits, ...hostType, ...cpuPolicyOf(vcpus, pcpus) },
     ...(aggregate && { aggregate }),
   };
   const key = JSON.stringify(wants);

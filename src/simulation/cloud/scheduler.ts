@@ -8,6 +8,9 @@ export type Sizes = Omit<Allocation, 'host'>;
 
 const RESOURCES = ['vcpus', 'pcpus', 'ramMb', 'diskGb'] as const;
 
+/** This extra spec only shows a host type. The flavor's `aggregate` enforces it, so a site without Nova's filter lacks that. */
+export const HOST_TYPE_SPEC = 'aggregate_instance_extra_specs:hosttype';
+
 export function sizesOf({ vcpus, ramMb, diskGb, cpus }: SimulatedFlavor): Sizes {
   return { vcpus, ramMb, diskGb, ...cpus };
 }

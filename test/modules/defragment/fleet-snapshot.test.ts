@@ -38,6 +38,18 @@ function takenServer(more: Partial<Server>, rules: Partial<SnapshotRules> = {}) 
 }
 
 describe('the planner’s snapshot of a cloud', () => {
+  it('shows a host type as an aggregate that its servers require', () => {
+    const typed = (name: string, type: string) => hypervisor(name, { properties: [`hosttype=${type}`] });
+
+    const { hypervisors, servers } = taken({
+      hypervisors: [typed('hv1', 'a'), typed('hv2', 'a'), typed('hv3', 'b')],
+      servers: [server('tied', 'hv1', { hostNeeds: [['hosttype=a']] }), server('free', 'hv1')],
+    }).fleet;
+
+    expect(hypervisors.map(({ aggregates }) => aggregates)).toEqual([['hosttype=a'], ['hosttype=a'], []]);
+    expect(servers.map(({ aggregate }) => aggregate)).toEqual(['hosttype=a', undefined]);
+  });
+
   it('takes capacities from Placement, and sets the allocation ratios to 1', () => {
     const [hv1] = taken().fleet.hypervisors;
 

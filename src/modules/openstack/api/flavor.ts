@@ -65,6 +65,25 @@ export function traitsRequiredBy({ extra_specs: specs }: Flavor): string[] {
   );
 }
 
+/**
+ * What the `AggregateInstanceExtraSpecsFilter` compares with the metadata of aggregates: the keys in its scope, and those
+ * without a scope. Of its operators, only `<or>` and `s==` name values. A need with another one matches no hypervisor.
+ */
+export function hostNeedsOf({ extra_specs: specs }: Flavor): string[][] {
+  return Object.keys(specs)
+    .toSorted()
+    .flatMap((spec) => {
+      const key = spec.includes(':') ? /^aggregate_instance_extra_specs:(.+)$/.exec(spec)?.[1] : spec;
+      if (key === undefined) return [];
+      const words = specs[spec]!.trim().split(/\s+/);
+      const values =
+        words[0] === '<or>' || words[0] === 's=='
+          ? words.filter((_, index) => index % 2 === 1)
+          : [specs[spec]];
+      return [values.map((value) => `${key}=${value}`)];
+    });
+}
+
 const CLASSES_OF_SIZE = new Set(['VCPU', PCPU, 'MEMORY_MB', 'DISK_GB']);
 
 /** The traits and further resources of the flavor's unnumbered request group; undefined if it has none. */

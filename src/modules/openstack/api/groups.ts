@@ -1,21 +1,50 @@
 /** Nova's host aggregates and server groups. */
 import { z } from 'zod';
-import type { ServerGroup } from '../fleet/cloud.ts';
+import type { Hypervisor, ServerGroup } from '../fleet/cloud.ts';
 import type { Session } from './session.ts';
 
 const AggregateList = z.object({
-  aggregates: z.array(z.object({ name: z.string(), hosts: z.array(z.string()) })),
+  aggregates: z.array(
+    z.object({
+      name: z.string(),
+      hosts: z.array(z.string()),
+      metadata: z.record(z.string(), z.string().nullable()).default({}),
+    }),
+  ),
 });
 
-/** Names of aggregates, by the host of the compute service. */
-export async function listAggregates(session: Session): Promise<ReadonlyMap<string, readonly string[]>> {
+export type Memberships = Pick<Hypervisor, 'aggregates' | 'properties'>;
+
+/** By the host of the compute service. */
+export async function listAggregates(session: Session): Promise<ReadonlyMap<string, Memberships>> {
   const { aggregates } = await session(
     { service: 'compute', method: 'GET', path: '/os-aggregates' },
     AggregateList,
   );
-  const pairs = aggregates.flatMap(({ name, hosts }) => hosts.map((host) => ({ name, host })));
-  const byHost = Map.groupBy(pairs, ({ host }) => host);
-  return new Map([...byHost].map(([host, found]) => [host, found.map(({ name }) => name)]));
+  const pairs = aggregates.flatMap(({ name, hosts, metadata }) =>
+    hosts.map((host) => ({ name, host, properties: listProperties(metadata) })),
+  );
+  return new Map(
+    Array.from(
+      Map.groupBy(pairs, ({ host }) => host),
+      ([host, found]) => {
+        const properties = [...new Set(found.flatMap((aggregate) => aggregate.properties))];
+        return [
+          host,
+          { aggregates: found.map(({ name }) => name), ...(properties.length > 0 && { properties }) },
+        ];
+      },
+    ),
+  );
+}
+
+/** Nova's filters split values at commas. The zone has a field of its own. */
+function listProperties(metadata: Readonly<Record<string, string | null>>): string[] {
+  return Object.entries(metadata).flatMap(([key, values]) =>
+    key === 'availability_zone' || values === null
+      ? []
+      : values.split(',').map((value) => `${key}=${value.trim()}`),
+  );
 }
 
 const Group = z

@@ -1,7 +1,7 @@
 /** Puts together what Nova and Placement know about each hypervisor. */
 import type { Hypervisor } from '../fleet/cloud.ts';
 import { readCapacities, readPhysicalMemory } from './capacities.ts';
-import { listAggregates } from './groups.ts';
+import { listAggregates, type Memberships } from './groups.ts';
 import { type KnownService, listNodes, type Node } from './hypervisors.ts';
 import type { HypervisorResources } from './placement.ts';
 import type { Session } from './session.ts';
@@ -29,7 +29,7 @@ export async function readNodes(session: Session, services: readonly KnownServic
   const hypervisors = virtual.map((node) =>
     toHypervisor(node, {
       service: serviceOn.get(node.serviceHost),
-      aggregates: aggregates.get(node.serviceHost) ?? [],
+      memberships: aggregates.get(node.serviceHost) ?? { aggregates: [] },
       stock: { ...capacities.get(node.id)!, ...physicalMemory.get(node.id) },
     }),
   );
@@ -43,22 +43,22 @@ const BY_NAME = new Intl.Collator();
 
 interface HypervisorDetails {
   readonly service: KnownService | undefined;
-  readonly aggregates: readonly string[];
+  readonly memberships: Memberships;
   readonly stock: HypervisorResources & Pick<Hypervisor, 'physicalRamMb'>;
 }
 
 function toHypervisor(
   { name, version }: Node,
-  { service, aggregates, stock }: HypervisorDetails,
+  { service, memberships, stock }: HypervisorDetails,
 ): Hypervisor {
-  if (service === undefined) return { name, up: false, aggregates, ...stock };
+  if (service === undefined) return { name, up: false, ...memberships, ...stock };
   return {
     name,
     up: service.state === 'up',
     ...(service.status === 'disabled' && { disabled: service.disabled_reason ?? '' }),
     ...(service.zone && { zone: service.zone }),
     version,
-    aggregates,
+    ...memberships,
     ...stock,
   };
 }

@@ -1,8 +1,16 @@
 /** Nova's servers: read, create, delete and live-migrate. */
+
 import { z } from 'zod';
 import type { NewServer, Server } from '../fleet/cloud.ts';
 import { unlessGone } from './error.ts';
-import { extraRequestOf, Flavor, ImageProperties, sizeOfFlavor, traitsRequiredBy } from './flavor.ts';
+import {
+  extraRequestOf,
+  Flavor,
+  hostNeedsOf,
+  ImageProperties,
+  sizeOfFlavor,
+  traitsRequiredBy,
+} from './flavor.ts';
 import { type Attachments, obstaclesOf } from './migration-obstacles.ts';
 import { eachPage } from './pages.ts';
 import type { ServiceCall, Session } from './session.ts';
@@ -55,6 +63,7 @@ export function toServer(row: ServerRow, attachments?: Attachments): Server {
   const image = attachments?.image ?? (row.image ? row.image.properties : undefined);
   const task = row['OS-EXT-STS:task_state'];
   const requiredTraits = row.flavor ? traitsRequiredBy(row.flavor) : [];
+  const hostNeeds = row.flavor ? hostNeedsOf(row.flavor) : [];
   const extraRequest = row.flavor && extraRequestOf(row.flavor);
   const addresses = Object.values(row.addresses).flatMap((ports) => ports.map(({ addr }) => addr));
   return {
@@ -70,6 +79,7 @@ export function toServer(row: ServerRow, attachments?: Attachments): Server {
     size: row.flavor ? sizeOfFlavor(row.flavor, row.image === '', image) : { vcpus: 0, ramMb: 0, diskGb: 0 },
     ...(row.flavor && obstaclesOf(row.flavor, image, attachments)),
     ...(requiredTraits.length > 0 && { requiredTraits }),
+    ...(hostNeeds.length > 0 && { hostNeeds }),
     ...(extraRequest && { extraRequest }),
     ...(row.pinned_availability_zone !== undefined && { zone: row.pinned_availability_zone }),
     locked: row.locked,

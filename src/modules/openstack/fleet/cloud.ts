@@ -30,6 +30,8 @@ export interface Hypervisor {
   /** Its QEMU version as Nova reports it: 7002015 is 7.2.15. */
   readonly version?: number;
   readonly aggregates: readonly string[];
+  /** The metadata of its aggregates, as `key=value`; absent if they have none. See `host-types.ts`. */
+  readonly properties?: readonly string[];
   /** Placement's floor((total - reserved) × allocation ratio). */
   readonly capacity: Resources;
   /** Placement's total - reserved of memory. Set only if the allocation ratio makes `capacity` larger. */
@@ -71,6 +73,8 @@ export interface Server {
   readonly coldMigration?: 'possible' | 'refused';
   /** The traits that its flavor requires; absent if there are none. */
   readonly requiredTraits?: readonly string[];
+  /** Its flavor asks for a hypervisor with one of the `properties` in each of these lists; absent if there are none. */
+  readonly hostNeeds?: readonly (readonly string[])[];
   /** What its flavor asks of Placement in addition to `size`; absent if there is nothing. */
   readonly extraRequest?: ExtraRequest;
   /** Hypervisors that have enough room by `size`, but that Placement does not offer for it. Set by `withCandidates`. */

@@ -4,6 +4,7 @@ import { formatCount, formatList } from '../../../common/format.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Fleet, Hypervisor, Resources, Server, ServerGroup } from './cloud.ts';
+import { type HostType, hostTypeOf, isBinding } from './host-types.ts';
 import {
   ANYWHERE,
   canMigrateTo,
@@ -36,12 +37,17 @@ interface ServerToPlace {
   readonly barred: ReadonlySet<string>;
   /** Hypervisors without a trait that its flavor requires, and those that Placement does not offer for it. */
   readonly unsuitable: ReadonlySet<string>;
+  readonly hostType: HostType | undefined;
+  /** What a target of another type adds to its rank. Infinite if the guest may not leave its type. */
+  readonly otherTypeRank: number;
   readonly groups: readonly HardGroup[];
 }
 
 export interface RoomQuestion extends MigrationRules {
   /** The guests that are migrated cold, so that any CPU will do for them. */
   readonly cold?: readonly Server[];
+  /** What a target adds to its rank if it is not of the guest's host type. Default: 1. */
+  readonly otherTypeRank?: number;
 }
 
 /** A hypervisor that may get guests. Each guest goes to a target of the lowest rank that has room for it. */
@@ -124,7 +130,7 @@ export function createPlacer(
 }
 
 function prepareSearch(fleet: Fleet, from: Hypervisor, guests: readonly Server[], reach: RoomQuestion) {
-  const { cold = [] } = reach;
+  const { cold = [], otherTypeRank = 1 } = reach;
   const widestReach = cold.length > 0 ? whenCold(reach) : reach;
   const isNear = (to: Hypervisor): boolean => canMigrateTo(from, to, widestReach);
   const isColdOnly = (to: Hypervisor): boolean => isNear(to) && !canMigrateTo(from, to, reach);
@@ -133,12 +139,17 @@ function prepareSearch(fleet: Fleet, from: Hypervisor, guests: readonly Server[]
   const candidates = (zone: (server: Server) => string | undefined, barred = coldOnly) =>
     withGroups(
       fleet,
-      guests.map((server) => ({
-        server,
-        zone: zone(server),
-        barred: cold.includes(server) ? NONE : barred,
-        unsuitable: unsuitableFor(server, fleet, from),
-      })),
+      guests.map((server) => {
+        const hostType = hostTypeOf(server, from);
+        return {
+          server,
+          zone: zone(server),
+          barred: cold.includes(server) ? NONE : barred,
+          unsuitable: unsuitableFor(server, fleet, from),
+          hostType,
+          otherTypeRank: hostType !== undefined && isBinding(hostType, reach) ? Infinity : otherTypeRank,
+        };
+      }),
     ).toSorted(hardestFirst);
   return { isNear, candidates, zoneOf: (server: Server) => requiredZone(server, from, reach) };
 }
@@ -312,12 +323,17 @@ function findBestChoice(guest: ServerToPlace, search: Search, hasOpenedHost: boo
   return best;
 }
 
-function rate({ server }: ServerToPlace, slot: Slot, hasOpenedHost: boolean): Choice {
+function rate(
+  { server, hostType, otherTypeRank }: ServerToPlace,
+  slot: Slot,
+  hasOpenedHost: boolean,
+): Choice {
   const { target, arrivals } = slot;
   const usedMb = slot.usedMb + server.size.ramMb;
+  const typeRank = hostType === undefined || hostType.includes(target.host) ? 0 : otherTypeRank;
   return {
     slot,
-    rank: usedMb > target.limitMb ? target.rankBeyondLimit : target.rank,
+    rank: (usedMb > target.limitMb ? target.rankBeyondLimit : target.rank) + typeRank,
     load: usedMb / physicalMbOf(target.host),
     opensFurtherHost: hasOpenedHost && target.isEmpty && arrivals === 0,
   };
@@ -346,13 +362,19 @@ function isOpen({ slot, rank }: Choice, guest: ServerToPlace, { belowRank }: Sea
 }
 
 /** Whether the guest may go there if there is room. */
-function accepts({ name, zone }: Hypervisor, guest: ServerToPlace): boolean {
+function accepts(host: Hypervisor, guest: ServerToPlace): boolean {
+  const { name, zone } = host;
   return (
     isWithin(guest, zone) &&
+    isOfAllowedType(host, guest) &&
     !guest.barred.has(name) &&
     !guest.unsuitable.has(name) &&
     guest.groups.every((group) => admits(group, name))
   );
+}
+
+function isOfAllowedType(host: Hypervisor, { hostType, otherTypeRank }: ServerToPlace): boolean {
+  return otherTypeRank < Infinity || hostType?.includes(host) !== false;
 }
 
 function isWithin(guest: ServerToPlace, zone: string | undefined): boolean {
@@ -408,6 +430,7 @@ function hardestFirst(a: ServerToPlace, b: ServerToPlace): number {
     b.groups.length - a.groups.length ||
     b.unsuitable.size - a.unsuitable.size ||
     b.barred.size - a.barred.size ||
+    Number(b.hostType !== undefined) - Number(a.hostType !== undefined) ||
     (b.server.size.pcpus ?? 0) - (a.server.size.pcpus ?? 0) ||
     b.server.size.ramMb - a.server.size.ramMb ||
     b.server.size.vcpus - a.server.size.vcpus ||
@@ -417,7 +440,9 @@ function hardestFirst(a: ServerToPlace, b: ServerToPlace): number {
 
 function whyNowhere(guest: ServerToPlace, hosts: readonly Hypervisor[]): string {
   const { name, size } = guest.server;
-  const targets = hosts.filter((host) => isWithin(guest, host.zone) && !guest.barred.has(host.name));
+  const targets = hosts.filter(
+    (host) => isWithin(guest, host.zone) && isOfAllowedType(host, guest) && !guest.barred.has(host.name),
+  );
   const roomy = targets.filter((host) => fits(size, freeOn(host))).map((host) => host.name);
   if (roomy.length > 0 && roomy.every((target) => guest.unsuitable.has(target)))
     return whyUnsuitable(guest.server, roomy);
@@ -435,7 +460,8 @@ function whyNowhere(guest: ServerToPlace, hosts: readonly Hypervisor[]): string 
   const group = guest.groups[0]?.group.name;
   const where =
     group === undefined ? 'no other hypervisor' : `no hypervisor allowed by server group ${group}`;
-  return `${where} has ${amounts(size)} free for ${name}`;
+  const ofType = guest.otherTypeRank === Infinity ? ` with ${guest.hostType?.name}` : '';
+  return `${where}${ofType} has ${amounts(size)} free for ${name}`;
 }
 
 /** `roomy`: the hypervisors that have enough room for the server. */

@@ -3,8 +3,9 @@
 import { formatList } from '../../../common/format.ts';
 import { remember } from '../../../common/remember.ts';
 import type { Hypervisor, Server } from './cloud.ts';
+import type { HostTypeRules } from './host-types.ts';
 
-export interface MigrationRules {
+export interface MigrationRules extends HostTypeRules {
   /** Live-migrate only to CPUs that have all features of the current one. */
   readonly cpuDirection: boolean;
   /** Prefixes of aggregates that stand for cells, which guests never leave. */

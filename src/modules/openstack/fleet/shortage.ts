@@ -2,6 +2,7 @@
 
 import type { Fleet, Hypervisor, Resources, Server } from './cloud.ts';
 import type { RoomQuestion } from './find-room.ts';
+import { hostTypeOf, isBinding, listHostTypes } from './host-types.ts';
 import {
   canMigrateTo,
   cpuOf,
@@ -19,7 +20,7 @@ export type Shortage = Readonly<Resources> & {
   readonly zone?: string;
   /** The CPU features that the servers need and that other hypervisors there lack. */
   readonly cpu: readonly string[];
-  /** The cell and the isolated aggregates that the servers cannot leave. */
+  /** The cell, the isolated aggregates and the host type that the servers cannot leave. */
   readonly aggregates: readonly string[];
   /** The isolated aggregates there that they cannot enter. */
   readonly outside: readonly string[];
@@ -29,7 +30,8 @@ export type Shortage = Readonly<Resources> & {
 
 /**
  * Returns the largest shortage, or undefined if the free capacity that the guests can reach is enough in total. It
- * compares the guests that must stay in their zone with that zone, and all guests with the whole cloud.
+ * compares the guests that must stay in their zone with that zone, and all guests with the whole cloud. It does the
+ * same within each host type that they cannot leave.
  */
 export function findShortage(
   fleet: Fleet,
@@ -40,12 +42,22 @@ export function findShortage(
   const { cold = [], isolatedAggregates = [] } = question;
   const others = fleet.hypervisors.filter(({ name }) => name !== from.name);
   const zoneBound = guests.filter((guest) => requiredZone(guest, from, question) !== undefined);
-  const aggregates = enclosuresOf(from, question);
+  const enclosures = enclosuresOf(from, question);
   const areas = [
     { zone: from.zone, servers: zoneBound, hosts: others.filter(({ zone }) => zone === from.zone) },
     { zone: undefined, servers: guests, hosts: others },
   ];
-  const shortages = areas.flatMap(({ zone, servers, hosts }): Shortage[] => {
+  const types = listHostTypes(guests, from).filter((type) => isBinding(type, question));
+  const pools = areas.flatMap(({ zone, servers, hosts }) => [
+    ...types.map(({ name, includes }) => ({
+      zone,
+      servers: servers.filter((server) => hostTypeOf(server, from)?.name === name),
+      hosts: hosts.filter(includes),
+      aggregates: [...enclosures, name],
+    })),
+    { zone, servers, hosts, aggregates: enclosures },
+  ]);
+  const shortages = pools.flatMap(({ zone, servers, hosts, aggregates }): Shortage[] => {
     const coldTargets = hosts.filter((to) => canMigrateTo(from, to, whenCold(question)));
     const { liveTargets = [], coldOnlyTargets = [] } = Object.groupBy(coldTargets, (to) =>
       canMigrateTo(from, to, question) ? 'liveTargets' : 'coldOnlyTargets',
@@ -54,7 +66,7 @@ export function findShortage(
       coldOnlyTargets.some((to) => !cpuOf(to).has(feature)),
     );
     if (coldOnlyTargets.some((to) => hasOlderQemu(to, from))) missingFeatures.push(formatQemu(from.version));
-    const isEnclosed = aggregates.length > 0;
+    const isEnclosed = enclosures.length > 0;
     const outside = isEnclosed
       ? []
       : isolatedAggregates.filter((name) => hosts.some((to) => to.aggregates.includes(name)));

@@ -2,6 +2,7 @@
 
 import { isMapping } from '../../../common/is-mapping.ts';
 import { drawUuid } from '../random.ts';
+import { HOST_TYPE_SPEC } from '../scheduler.ts';
 import type { Aggregate, Group } from '../state.ts';
 import type { World } from '../world.ts';
 import type { Route, ServiceResponse } from './http.ts';
@@ -19,16 +20,27 @@ export function groupRoutes(world: World, as: SignedIn): Route[] {
 
 function listAggregates(world: World, call: NovaRequest): ServiceResponse {
   needAdmin(call, 'os-aggregates:index');
-  return { status: 200, body: { aggregates: world.state.aggregates.map(aggregateRow) } };
+  const hostTypes = new Set(world.state.flavors.map(({ extraSpecs }) => extraSpecs[HOST_TYPE_SPEC]));
+  return {
+    status: 200,
+    body: { aggregates: world.state.aggregates.map((aggregate) => aggregateRow(aggregate, hostTypes)) },
+  };
 }
 
-function aggregateRow({ number, uuid, name, zone, hosts, createdAt }: Aggregate): object {
+/** An aggregate that flavors name as their host type has the matching metadata. */
+function aggregateRow(
+  { number, uuid, name, zone, hosts, createdAt }: Aggregate,
+  hostTypes: ReadonlySet<unknown>,
+): object {
   return {
     id: number,
     uuid,
     name,
     hosts,
-    metadata: zone === null ? {} : { availability_zone: zone },
+    metadata: {
+      ...(hostTypes.has(name) && { hosttype: name }),
+      ...(zone !== null && { availability_zone: zone }),
+    },
     created_at: novaTime(createdAt),
     updated_at: null,
     deleted_at: null,

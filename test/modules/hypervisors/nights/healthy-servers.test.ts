@@ -1,6 +1,8 @@
 /** Servers that can be migrated are migrated, and to a suitable target. In virtual time. */
+
 import { expect, it } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
+import { FAILED_DEPARTURES } from '../../../../src/modules/hypervisors/drain/failed-migrations/steps/record-departures.ts';
 import { openHarmSite } from '../../../support/campaigns/harm-site.ts';
 
 it('live-migrates the members of a cluster although one of them is stopped', async () => {
@@ -103,3 +105,15 @@ it.for([
     ).toEqual(kinds);
   },
 );
+
+it('makes a last try only once the other servers have left, so that it takes none of their room', async () => {
+  const site = await openHarmSite({ hosts: 2, serversPerHost: 2 });
+  const [stubborn, other] = ['web-hv1-0', 'web-hv1-1'];
+  const value = { from: 'hv1', firstAt: site.world.now - DAY_MS, at: site.world.now, targets: ['hv2'] };
+  await site.control.setRow({ table: FAILED_DEPARTURES, key: stubborn, value }, { by: 'kim', why: 'a test' });
+  site.world.state.servers[stubborn]!.metadata = { 'nightshift:drain': 'stop' };
+
+  await site.campaign({ hosts: ['hv1'], allow: { stop: true } });
+
+  expect(site.events('moved').map(({ server }) => server)).toEqual([other, stubborn]);
+});

@@ -1,7 +1,12 @@
 /** Flavors: the size of a server on its hypervisor, and whether it can be migrated. */
 
 import { describe, expect, it } from 'vitest';
-import { extraRequestOf, Flavor, sizeOfFlavor } from '../../../../src/modules/openstack/api/flavor.ts';
+import {
+  extraRequestOf,
+  Flavor,
+  hostNeedsOf,
+  sizeOfFlavor,
+} from '../../../../src/modules/openstack/api/flavor.ts';
 import { obstaclesOf } from '../../../../src/modules/openstack/api/migration-obstacles.ts';
 
 const small = { vcpus: 1, ram: 2048, disk: 10, ephemeral: 0, swap: 0 };
@@ -97,3 +102,12 @@ it.each([
     expect(extraRequestOf(Flavor.parse({ ...small, extra_specs }))).toEqual(request);
   },
 );
+
+it.each<[Record<string, string>, string[][]]>([
+  [{ 'aggregate_instance_extra_specs:hosttype': 'gpu' }, [['hosttype=gpu']]],
+  [{ ssd: 'true', 'hw:cpu_policy': 'dedicated' }, [['ssd=true']]],
+  [{ 'aggregate_instance_extra_specs:hosttype': '<or> a <or> b' }, [['hosttype=a', 'hosttype=b']]],
+  [{ 'aggregate_instance_extra_specs:hw:gen': 's== 3' }, [['hw:gen=3']]],
+])('reads the host type in the extra specs %j', (specs, needs) => {
+  expect(hostNeedsOf(Flavor.parse({ vcpus: 1, ram: 512, disk: 1, extra_specs: specs }))).toEqual(needs);
+});

@@ -449,6 +449,19 @@ export const DRAINS = [
     ['a round undoes a packing beyond physical memory', 'Math.max(1, loadOf(from))', '1'],
     ['a plan sends guests to a barred kernel', '[name, BARRED]', '[name, Drawback.lastChoice]'],
   ]),
+  ...mutantsOf('src/modules/openstack/fleet/host-types.ts', TARGET_RULE, [
+    [
+      'a plan sends servers out of a host type that Nova enforces',
+      'rules.confirmedHostTypes?.includes(name) === true',
+      'false',
+    ],
+    ['a plan leaves a host type although there is another way', 'rules.keepsAllHostTypes === true', 'false'],
+  ]),
+  ...mutantsOf(
+    'src/modules/hypervisors/drain/steps/find-guests.ts',
+    ['test/modules/hypervisors/nights/healthy-servers.test.ts'],
+    [['a last try takes the room of other servers', 'mayTry && ', '']],
+  ),
   ...mutantsOf('src/modules/hypervisors/planner/room/planned-fleet.ts', TARGET_RULE, [
     [
       'a stopped kernel is taken for a lack of room',

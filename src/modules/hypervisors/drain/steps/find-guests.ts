@@ -85,8 +85,12 @@ async function chooseNextGuests(
   { name, settings, lastTried, mayStop, wasEmpty }: GuestCheck & { readonly name: string },
   remaining: readonly Guest[],
 ): Promise<GuestsFound> {
+  // A last try waits for the other live migrations, so that it takes no room that they need.
+  const mayTry = remaining.every(({ by }) => by !== 'live');
   const withLastTries = await Promise.all(
-    remaining.map(async (guest) => (lastTried.has(guest.id) ? guest : withLastTry(ctx, guest, settings))),
+    remaining.map(async (guest) =>
+      mayTry && !lastTried.has(guest.id) ? withLastTry(ctx, scope, { guest, from: name, settings }) : guest,
+    ),
   );
   const next = selectLeastHarmful(await withFailedTargets(scope, name, withLastTries));
   const areOnlyStopsLeft = next[0]?.by === 'stop';

@@ -12,6 +12,8 @@ export interface AvoidedTargets {
   readonly lastChoices: readonly string[];
   /** By hypervisor. */
   readonly stoppedKernels: Readonly<Record<string, StoppedKernel>>;
+  /** The host types that Nova has recently refused to let a server leave. */
+  readonly confirmedHostTypes: readonly string[];
 }
 
 export function listLastChoices({ lastChoices, stoppedKernels }: AvoidedTargets): string[] {

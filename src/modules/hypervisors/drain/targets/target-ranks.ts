@@ -12,6 +12,7 @@ import {
   type Target,
 } from '../../../openstack/fleet/find-room.ts';
 import type { FleetDraft } from '../../../openstack/fleet/fleet-draft.ts';
+import { listHostTypes } from '../../../openstack/fleet/host-types.ts';
 import {
   canMigrateTo,
   cpuOf,
@@ -35,6 +36,8 @@ type TargetQuestion = RoomQuestion & TargetPreferences;
 /** The drawbacks of a target, which add up to its rank. Each one outweighs all smaller ones together. */
 export const Drawback = {
   lastChoice: 2 ** 10,
+  /** Nova probably refuses it, and otherwise the site has still meant the server to stay there. */
+  otherHostType: 2 ** 9,
   beyondMemory: 2 ** 8,
   breaksMoveOnce: 2 ** 7,
   otherZone: 2 ** 6,
@@ -59,7 +62,7 @@ export function placeGuests(
   question: TargetQuestion,
 ): ReadonlyMap<string, string> | undefined {
   const fleet = draft.fleetAround(guests);
-  const place = createPlacer(fleet, from, guests, question);
+  const place = createPlacer(fleet, from, guests, { ...question, otherTypeRank: Drawback.otherHostType });
   const rate = createRating(draft, from, question);
   const placeOn = (hosts: readonly Hypervisor[], belowRank: number): Placement | undefined => {
     const found = place(hosts.map(rate), belowRank);
@@ -151,7 +154,14 @@ function isPoolOvercommitted(draft: FleetDraft, from: Hypervisor, rules: Migrati
   if (from.physicalRamMb === undefined) return false;
   const hosts = [...draft.hosts];
   if (hosts.every((host) => loadOf(host) <= 1)) return false;
-  const pool = hosts.filter((to) => to.up && to.zone === from.zone && canMigrateTo(from, to, rules));
+  const types = listHostTypes(draft.serversOn(from.name), from);
+  const pool = hosts.filter(
+    (to) =>
+      to.up &&
+      to.zone === from.zone &&
+      canMigrateTo(from, to, rules) &&
+      types.every(({ includes }) => includes(to)),
+  );
   const { spare = [], inUse = [] } = Object.groupBy(pool, ({ name, disabled }) =>
     disabled === undefined && draft.isEmpty(name) ? 'spare' : 'inUse',
   );
@@ -179,6 +189,7 @@ export function mayLeaveToScheduler(
   const sizesMb = guests.map(({ size }) => size.ramMb);
   const couldChooseBadly =
     inService.some(({ rank }) => rank > Drawback.pending) ||
+    listHostTypes(guests, from).some(({ includes }) => inPool.some(({ host }) => !includes(host))) ||
     inPool.some(({ host, limitMb }) => host.used.ramMb + sum(sizesMb) > limitMb) ||
     (inService.some(({ host }) => isPending(host.name)) && !places.values().every(isPending));
   if (couldChooseBadly) return false;

@@ -48,7 +48,8 @@ export function chooseParallelTargets(
   const { futureFleet, futureDraft, pending, avoided, reach, underWay } = planning;
   const guests = [...live, ...cold];
   if (guests.length === 0) return { found: true, places: new Map() };
-  const question = { ...reach, ...avoided, cold, pending };
+  // A drain whose servers must leave their host type goes alone, because Nova will probably refuse it.
+  const question = { ...reach, ...avoided, cold, pending, keepsAllHostTypes: true };
   const rankFurther = createParallelRanking(from, planning);
   const places = placeGuests(futureDraft, from, guests, {
     ...question,

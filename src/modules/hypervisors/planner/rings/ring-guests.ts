@@ -2,8 +2,10 @@
  * A ring tests a kernel only with the guests that run on it, and a rebooted hypervisor is empty. This follows which
  * hypervisors have a kernel, and says whose drain would give it guests.
  */
+import { remember } from '../../../../common/remember.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Fleet, Hypervisor } from '../../../openstack/fleet/cloud.ts';
+import { listHostTypes } from '../../../openstack/fleet/host-types.ts';
 import {
   canMigrateTo,
   hasNewerCpu,
@@ -25,6 +27,10 @@ export interface GuestInput {
   readonly machines: WatchedMachines;
   readonly reach: MigrationRules;
 }
+
+const groupByHost = remember((servers: Fleet['servers']) =>
+  Map.groupBy(servers, ({ hypervisor }) => hypervisor),
+);
 
 export class KernelGuests {
   /** Since when guests have been running on the kernel without a crash. Undefined if none are. */
@@ -70,15 +76,20 @@ export class KernelGuests {
     this.#targets.push(...this.#input.fleet.hypervisors.filter((hypervisor) => hypervisor.name === name));
   }
 
-  /** Drains prefer the hypervisors that are already rebooted, but keep servers in their zone and off newer CPUs. */
+  /** Drains prefer the hypervisors that are already rebooted, but keep servers in their zone, of their host type and off newer CPUs. */
   #bringsGuests(name: string): boolean {
     const source = this.#sources.get(name);
     if (source === undefined) return false;
     if (source.keepsGuests) return true;
     const { fleet, reach } = this.#input;
     const from = fleet.hypervisors.find((hypervisor) => hypervisor.name === name)!;
+    const types = listHostTypes(groupByHost(fleet.servers).get(name) ?? [], from);
     return this.#targets.some(
-      (to) => to.zone === from.zone && canMigrateTo(from, to, reach) && !hasNewerCpu(to, from, reach),
+      (to) =>
+        to.zone === from.zone &&
+        canMigrateTo(from, to, reach) &&
+        !hasNewerCpu(to, from, reach) &&
+        types.every(({ includes }) => includes(to)),
     );
   }
 }

@@ -10,6 +10,7 @@ import type { Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
 import { findRoom } from '../../../openstack/fleet/find-room.ts';
 import { type DraftMove, FleetDraft } from '../../../openstack/fleet/fleet-draft.ts';
 import { whyNoHeadroom } from '../../../openstack/fleet/headroom.ts';
+import { isBinding, listHostTypes } from '../../../openstack/fleet/host-types.ts';
 import { makeRoom } from '../../../openstack/fleet/make-room.ts';
 import { cpuOf, enclosuresOf, whenCold } from '../../../openstack/fleet/migration-compatibility.ts';
 import { fits } from '../../../openstack/fleet/resources.ts';
@@ -56,7 +57,11 @@ export interface PlannedDrain {
   readonly places: ReadonlyMap<string, string>;
   /** The guests that stay and are restarted, because there is no room for them. */
   readonly restarts?: readonly Server[];
+  /** Some guests go to hypervisors of another type, which Nova may refuse. */
+  readonly leavesHostType?: true;
 }
+
+type DrainLimits = { readonly maxMoves: number; readonly keepsAllHostTypes: boolean };
 
 /** The largest value of `makeRoom` that a report suggests. */
 const MAX_SUGGESTED_MOVES = 50;
@@ -88,21 +93,35 @@ export class PlannedFleet {
     this.#notRunning = fleet.servers.filter(({ status, task }) => status !== 'ACTIVE' || task !== undefined);
   }
 
-  /**
-   * Plans how to empty the hypervisor now, moving at most `maxMoves` other servers. Returns undefined if there is no
-   * way.
-   */
-  findDrain(name: string, maxMoves = this.#input.makeRoom): PlannedDrain | undefined {
-    const places = this.#findPlaces(name);
+  /** Plans how to empty the hypervisor now. Returns undefined if there is no way. */
+  findDrain(name: string): PlannedDrain | undefined {
+    return this.findDrainWithinTypes(name, this.#input.makeRoom) ?? this.findDrainAcrossTypes(name);
+  }
+
+  /** Like `findDrain`, but every server keeps its host type, and at most `maxMoves` other servers move. */
+  findDrainWithinTypes(name: string, maxMoves: number): PlannedDrain | undefined {
+    return this.#planDrain(name, { maxMoves, keepsAllHostTypes: true });
+  }
+
+  /** For a hypervisor that has no other way: its guests leave the host types that Nova is not known to enforce. */
+  findDrainAcrossTypes(name: string): PlannedDrain | undefined {
+    const types = listHostTypes(this.#draft.serversOn(name), this.#draft.host(name));
+    if (types.every((type) => isBinding(type, this.#avoided))) return undefined;
+    const drain = this.#planDrain(name, { maxMoves: this.#input.makeRoom, keepsAllHostTypes: false });
+    return drain && { ...drain, leavesHostType: true };
+  }
+
+  #planDrain(name: string, { maxMoves, keepsAllHostTypes }: DrainLimits): PlannedDrain | undefined {
+    const places = this.#findPlaces(name, { keepsAllHostTypes });
     if (places !== undefined)
       return this.#whyNoHeadroom(name, places) ? undefined : { firstMoves: [], places };
-    const firstMoves = maxMoves === 0 ? undefined : this.#makeRoom(name, maxMoves);
+    const firstMoves = maxMoves === 0 ? undefined : this.#makeRoom(name, { maxMoves, keepsAllHostTypes });
     if (firstMoves === undefined) return undefined;
 
     // Try the moves on the draft to see whether the remaining guests then fit, and take them back.
     const mark = this.#draft.mark();
     for (const { server, to } of firstMoves) this.#draft.move(server, to);
-    const remainingPlaces = this.#findPlaces(name);
+    const remainingPlaces = this.#findPlaces(name, { keepsAllHostTypes });
     const isPossible =
       remainingPlaces !== undefined && this.#whyNoHeadroom(name, remainingPlaces) === undefined;
     this.#draft.undo(mark);
@@ -118,9 +137,9 @@ export class PlannedFleet {
       return undefined;
     const restarts = findSmallestSubset(
       candidates,
-      (staying) => this.#findPlaces(name, staying) !== undefined,
+      (staying) => this.#findPlaces(name, { staying }) !== undefined,
     );
-    const places = restarts && this.#findPlaces(name, restarts);
+    const places = restarts && this.#findPlaces(name, { staying: restarts });
     if (places === undefined || this.#whyNoHeadroom(name, places)) return undefined;
     return { firstMoves: [], places, restarts };
   }
@@ -147,11 +166,15 @@ export class PlannedFleet {
     this.#failedSearches.delete(this.#draft.host(name).zone);
   }
 
-  /** Reboots the hypervisor if `findDrain` finds a way, and returns that. */
-  tryReboot(name: string, maxMoves?: number): PlannedDrain | undefined {
-    const drain = this.findDrain(name, maxMoves);
+  /** Reboots the hypervisor if `findDrainWithinTypes` finds a way, and returns that. */
+  tryReboot(name: string, maxMoves = this.#input.makeRoom): PlannedDrain | undefined {
+    const drain = this.findDrainWithinTypes(name, maxMoves);
     if (drain !== undefined) this.reboot(name, drain);
     return drain;
+  }
+
+  serversOn(name: string): readonly Server[] {
+    return this.#draft.serversOn(name);
   }
 
   /** Returns the free memory of the drained hypervisor. Stopped servers and leaked allocations keep theirs. */
@@ -186,7 +209,7 @@ export class PlannedFleet {
       .filter(({ guest, hosts }) => !hosts.some((to) => fits(guest.size, this.#draft.freeOn(to.name))))
       .map(({ guest }) => ({ name: guest.name, size: guest.size }))
       .toSorted((a, b) => b.size.ramMb - a.size.ramMb);
-    const drainWithMoreMoves = this.findDrain(name, MAX_SUGGESTED_MOVES);
+    const drainWithMoreMoves = this.findDrainWithinTypes(name, MAX_SUGGESTED_MOVES);
     const facts = {
       servers,
       movesNeeded: drainWithMoreMoves && listMovesForRoom(drainWithMoreMoves, name).length,
@@ -195,19 +218,25 @@ export class PlannedFleet {
     return { code: 'room-in-pieces', facts };
   }
 
-  #describeDrain(name: string) {
+  #describeDrain(name: string, keepsAllHostTypes = false) {
     const {
       policy,
       room: { reach },
     } = this.#input;
     const guests = listMigratingServers(this.#draft.serversOn(name), policy);
     const cold = guests.filter((server) => decideDrain(server, policy).does === 'cold');
-    const rules = { ...reach, ...this.#avoided, cold, pending: this.#awaitingReboot };
+    const rules = { ...reach, ...this.#avoided, keepsAllHostTypes, cold, pending: this.#awaitingReboot };
     return { from: this.#draft.host(name), guests, rules };
   }
 
-  #findPlaces(name: string, staying: readonly Server[] = []): ReadonlyMap<string, string> | undefined {
-    const { from, guests, rules } = this.#describeDrain(name);
+  #findPlaces(
+    name: string,
+    {
+      staying = [],
+      keepsAllHostTypes,
+    }: { readonly staying?: readonly Server[]; readonly keepsAllHostTypes?: boolean } = {},
+  ): ReadonlyMap<string, string> | undefined {
+    const { from, guests, rules } = this.#describeDrain(name, keepsAllHostTypes);
     const leaving = guests.filter((guest) => staying.every(({ id }) => id !== guest.id));
     return leaving.length === 0 ? new Map() : placeGuests(this.#draft, from, leaving, rules);
   }
@@ -226,14 +255,14 @@ export class PlannedFleet {
     return whyNoHeadroom(this.#draft.fleet, this.#draft.host(name), { headroom, places });
   }
 
-  #makeRoom(name: string, maxMoves: number): DraftMove[] | undefined {
-    const { from, guests, rules } = this.#describeDrain(name);
-    const failed = this.#failedSearchesLike(from, guests, maxMoves);
+  #makeRoom(name: string, limits: DrainLimits): DraftMove[] | undefined {
+    const { from, guests, rules } = this.#describeDrain(name, limits.keepsAllHostTypes);
+    const failed = this.#failedSearchesLike(from, guests, limits);
     if (failed.size >= MAX_FAILED_SEARCHES && !failed.has(name)) return undefined;
     if (findShortage(this.#draft.fleetAround([]), from, guests, rules) !== undefined) return undefined;
     const moves = makeRoom(this.#draft, from, guests, {
       ...rules,
-      most: maxMoves,
+      most: limits.maxMoves,
       targets: rankTargets(this.#draft, from, rules),
       mayTravel: (source, to) => !isBarred(rules.stoppedKernels, source, to),
       mayMove: (server) => this.#mayMove(server),
@@ -244,10 +273,17 @@ export class PlannedFleet {
   }
 
   /** Drains are similar if they start from the same kind of hypervisor, and their largest guests are equally large. */
-  #failedSearchesLike(from: Hypervisor, guests: readonly Server[], maxMoves: number): Set<string> {
+  #failedSearchesLike(from: Hypervisor, guests: readonly Server[], limits: DrainLimits): Set<string> {
     const enclosures = enclosuresOf(from, this.#input.room.reach);
     const largestMb = Math.max(...guests.map(({ size }) => size.ramMb));
-    const kind = JSON.stringify([[...cpuOf(from)], from.version, enclosures, largestMb, maxMoves]);
+    const kind = JSON.stringify([
+      [...cpuOf(from)],
+      from.version,
+      enclosures,
+      from.properties,
+      largestMb,
+      limits,
+    ]);
     const inZone = this.#failedSearches.get(from.zone) ?? new Map<string, Set<string>>();
     const failed = inZone.get(kind) ?? new Set<string>();
     this.#failedSearches.set(from.zone, inZone.set(kind, failed));

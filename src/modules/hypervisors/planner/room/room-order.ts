@@ -3,8 +3,9 @@
  * behind, so this simulates the drains one after the other. That also finds the hypervisors that never get room.
  */
 
-import type { Server } from '../../../openstack/fleet/cloud.ts';
+import type { Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
 import type { DraftMove } from '../../../openstack/fleet/fleet-draft.ts';
+import { listHostTypes } from '../../../openstack/fleet/host-types.ts';
 import { canMigrateTo } from '../../../openstack/fleet/migration-compatibility.ts';
 import type { Reason } from '../../names/reason.ts';
 import { mayRestartNow } from '../../notices/restart-dates/restart-notices.ts';
@@ -45,7 +46,9 @@ export class RoomOrder {
     this.#input = input;
     this.#present = new PlannedFleet(input);
     this.#reopened = reopenClosed(input);
-    this.#withRoomNow = new Set(names.filter((name) => this.#present.findDrain(name, 0) !== undefined));
+    this.#withRoomNow = new Set(
+      names.filter((name) => this.#present.findDrainWithinTypes(name, 0) !== undefined),
+    );
     const someLackRoom = this.#withRoomNow.size < names.length;
     const simulation = chooseOrder(input, queue, { someLackRoom, presentFleet: this.#present });
     this.#hasAmpleRoom = simulation === undefined;
@@ -67,7 +70,7 @@ export class RoomOrder {
 
   /** Returns the targets of the hypervisor's drain, both in its turn and if it went first. */
   targetsOf(name: string): string[] {
-    const drains = [this.#drains.get(name), this.#present.findDrain(name, 0)].filter(
+    const drains = [this.#drains.get(name), this.#present.findDrainWithinTypes(name, 0)].filter(
       (drain) => drain !== undefined,
     );
     return drains.flatMap(({ firstMoves, places }) => [
@@ -80,7 +83,8 @@ export class RoomOrder {
   findPredecessor(name: string): string | undefined {
     const drain = this.#drains.get(name);
     if (this.#withRoomNow.has(name) || drain === undefined) return undefined;
-    const makesItsOwnRoom = drain.firstMoves.length > 0 || this.restartsFor(name).length > 0;
+    const makesItsOwnRoom =
+      drain.firstMoves.length > 0 || drain.leavesHostType || this.restartsFor(name).length > 0;
     if (makesItsOwnRoom) return undefined;
     const {
       fleet,
@@ -89,9 +93,10 @@ export class RoomOrder {
     const hosts = new Map(fleet.hypervisors.map((host) => [host.name, host]));
     const from = hosts.get(name)!;
     const earlier = this.names.slice(0, this.names.indexOf(name));
-    const isTarget = (to: string): boolean =>
-      hosts.get(to)!.zone === from.zone && canMigrateTo(from, hosts.get(to)!, reach);
-    return earlier.find(isTarget) ?? earlier.at(-1);
+    const types = listHostTypes(this.#present.serversOn(name), from);
+    const isTarget = (to: Hypervisor): boolean =>
+      to.zone === from.zone && canMigrateTo(from, to, reach) && types.every(({ includes }) => includes(to));
+    return earlier.find((to) => isTarget(hosts.get(to)!)) ?? earlier.at(-1);
   }
 
   /** Why the hypervisor has no room even after all the reboots that are possible; undefined if it has. */
@@ -139,7 +144,11 @@ export class RoomOrder {
     const findTonightsDrain = (name: string) => {
       const isAsSimulated = !hasDeviated && this.names[taken] === name;
       if (isAsSimulated) return this.#drains.get(name);
-      return tonight.findDrain(name) ?? tonight.findDrainWithRestarts(name, this.#restartableNow(name));
+      // A hypervisor that gets room by waiting does not send its servers to another host type instead.
+      const drain = this.#drains.get(name)?.leavesHostType
+        ? tonight.findDrain(name)
+        : tonight.findDrainWithinTypes(name, this.#input.makeRoom);
+      return drain ?? tonight.findDrainWithRestarts(name, this.#restartableNow(name));
     };
     return {
       code,

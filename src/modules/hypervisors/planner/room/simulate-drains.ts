@@ -54,8 +54,8 @@ function hasTightZone({ hypervisors }: RoomInput['fleet']): boolean {
 
 /**
  * Reboots one group after the other, because the servers of an older CPU generation would use up the room of a newer
- * one. Servers of other hypervisors are moved only once no hypervisor of the group can go without that. Restarts come
- * last, and are for the hypervisors in `needingRestarts`.
+ * one. Servers of other hypervisors are moved only once no hypervisor of the group can go without that, and servers
+ * leave their host type only once that has failed too. Restarts come last, and are for the hypervisors in `needingRestarts`.
  */
 function simulate(
   input: RoomInput,
@@ -64,20 +64,20 @@ function simulate(
 ): Simulation {
   const afterwards = new PlannedFleet(input);
   const drains = new Map<string, PlannedDrain>();
-  const tryReboot = (name: string, maxMoves: number | undefined): boolean => {
-    const drain = afterwards.tryReboot(name, maxMoves);
-    if (drain !== undefined) drains.set(name, drain);
-    return drain !== undefined;
-  };
-  const tryWithRestarts = (name: string): boolean => {
-    const drain =
-      afterwards.findDrain(name) ??
-      afterwards.findLaterDrainWithRestarts(name, listRestartCandidates(input, name));
+  const take = (name: string, drain: PlannedDrain | undefined): boolean => {
     if (drain === undefined) return false;
     afterwards.reboot(name, drain);
     drains.set(name, drain);
     return true;
   };
+  const tryReboot = (name: string, maxMoves: number): boolean =>
+    take(name, afterwards.findDrainWithinTypes(name, maxMoves));
+  const tryWithRestarts = (name: string): boolean =>
+    take(
+      name,
+      afterwards.findDrain(name) ??
+        afterwards.findLaterDrainWithRestarts(name, listRestartCandidates(input, name)),
+    );
   let remaining: string[] = [];
   for (const group of groups) {
     remaining.push(...group);
@@ -85,8 +85,11 @@ function simulate(
     for (let previousCount = Infinity; remaining.length < previousCount; ) {
       previousCount = remaining.length;
       remaining = remaining.filter((name) => !tryReboot(name, 0));
-      if (remaining.length < previousCount || !input.makeRoom) continue;
-      remaining = remaining.filter((name) => !tryReboot(name, input.makeRoom));
+      if (remaining.length < previousCount) continue;
+      if (input.makeRoom > 0) remaining = remaining.filter((name) => !tryReboot(name, input.makeRoom));
+      if (remaining.length < previousCount) continue;
+      const emptied = remaining.find((name) => take(name, afterwards.findDrainAcrossTypes(name)));
+      remaining = remaining.filter((name) => name !== emptied);
     }
     remaining = remaining.filter((name) => !(needingRestarts.has(name) && tryWithRestarts(name)));
   }

@@ -15,6 +15,8 @@ import { planReboots } from '../../../../../src/modules/hypervisors/planner/rebo
 import type { RebootPlanInput } from '../../../../../src/modules/hypervisors/planner/reboot-plan.ts';
 import { PlannedFleet } from '../../../../../src/modules/hypervisors/planner/room/planned-fleet.ts';
 import type { Hypervisor } from '../../../../../src/modules/openstack/fleet/cloud.ts';
+import { needsReboot } from '../../../../support/builders.ts';
+import { NONE_AVOIDED } from '../../../../support/plan-input.ts';
 import { upTo } from '../../../../support/property-runs.ts';
 import { NEW, OLD, question, type Site } from '../../support/plan-question.ts';
 
@@ -32,7 +34,7 @@ function stopped(hasHarmedArrivals: boolean, ...names: string[]): Site {
   const stoppedKernels = Object.fromEntries(
     names.map((name) => [name, { kernel: '6.1', hasHarmedArrivals }]),
   );
-  return { avoided: { lastChoices: [], stoppedKernels } };
+  return { avoided: { ...NONE_AVOIDED, stoppedKernels } };
 }
 
 describe('the target of a server of 32 GiB', () => {
@@ -117,6 +119,60 @@ describe('a cloud whose hypervisors all run a stopped kernel', () => {
     const { order } = planReboots(question({ ...LOAD, hv4: {} }, stopped(true, 'hv1', 'hv2', 'hv3', 'hv4')));
 
     expect(order.map(({ name }) => name)).toEqual(['hv4', 'hv1', 'hv2', 'hv3']);
+  });
+});
+
+describe('host types', () => {
+  const LOAD = { a1: { large: 100 }, a2: { small: 40 }, a3: { other: 60 }, b1: {} };
+  const hostNeeds = [['hosttype=a']];
+  const A = { properties: ['hosttype=a'] };
+  const SITE = {
+    hosts: { a1: A, a2: A, a3: A, b1: { properties: ['hosttype=b'] } },
+    servers: { large: { hostNeeds }, small: { hostNeeds }, other: { hostNeeds } },
+  };
+  const onlyA1 = { ...SITE, needs: { a1: needsReboot() } };
+
+  it('make a hypervisor wait for room in its own type', () => {
+    const { order } = planReboots(
+      question(LOAD, { ...SITE, needs: { a1: needsReboot(), a2: needsReboot() } }),
+    );
+
+    expect(order).toMatchObject([{ name: 'a2' }, { name: 'a1', after: 'a2' }]);
+  });
+
+  it('are kept by moving other servers, if that is allowed', () => {
+    const drain = new PlannedFleet(question(LOAD, { ...onlyA1, makeRoom: 1 })).findDrain('a1');
+
+    expect(drain?.firstMoves.map(({ to }) => to)).toEqual([
+      expect.stringMatching(/^a/),
+      expect.stringMatching(/^a/),
+    ]);
+  });
+
+  it('are left if nothing else fits, and cause no restart', () => {
+    const asked = question(LOAD, onlyA1);
+    const planned = new PlannedFleet(asked);
+
+    expect(planReboots(asked).order).toMatchObject([{ name: 'a1' }]);
+    expect(planned.findDrain('a1')?.places.get('large')).toBe('b1');
+    expect(planned.findDrainWithRestarts('a1', asked.fleet.servers.slice(0, 1))).toBeUndefined();
+  });
+
+  it('are never left once Nova has refused that, and the plan names the type that lacks room', () => {
+    const avoided = { ...NONE_AVOIDED, confirmedHostTypes: ['hosttype=a'] };
+
+    const { held } = planReboots(question({ ...LOAD, a2: { small: 100 } }, { ...onlyA1, avoided }));
+
+    expect(held[0]?.why).toBe('to take its servers, zone nova lacks 4 GiB of memory, 1 vCPU in hosttype=a');
+  });
+
+  it('do not tie a server that already runs on another type', () => {
+    const asked = question(
+      { b1: { web: 8 }, a1: { x: 64 }, b2: {} },
+      { hosts: SITE.hosts, servers: { web: { hostNeeds } } },
+    );
+
+    expect(new PlannedFleet(asked).findDrain('b1')?.places.get('web')).toBe('b2');
   });
 });
 

@@ -7,10 +7,11 @@ import type { Migration } from '../../../../openstack/fleet/cloud.ts';
 import { findServiceOutage } from '../../failed-migrations/failed-departures.ts';
 import { type GuestMove, logArrival, type MigrationOutcome, timeLimitMs } from '../../steps/guest.ts';
 import { moveDetails, moveStep, recordMove } from '../../steps/record-move.ts';
+import { confirmHostType } from '../../targets/steps/confirm-host-types.ts';
 import { recordArrival, recordFailedArrivals } from '../../targets/steps/record-arrivals.ts';
 import { ABORT_MS } from './abort-migration.ts';
 import { LiveMigration } from './follow-live-migration.ts';
-import { MigrationAttempts } from './migration-attempts.ts';
+import { isRefusal, MigrationAttempts } from './migration-attempts.ts';
 import { readMigrationsOfDrain, verifyMove } from './move-status.ts';
 
 /** Two attempts have three phases each (`queued`, `pending`, `running`). The phases `forced` and `post-copy` may follow. */
@@ -39,6 +40,8 @@ async function recordFailure(ctx: Context<unknown>, move: GuestMove): Promise<vo
       const outage = findServiceOutage(await ctx.cloud.whyMigrationFailed(move.guest.id));
       if (outage === undefined)
         await recordFailedArrivals(ctx, { guest: move.guest, migrations, hasLeft: false }, scope);
+      if (outage === undefined && migrations.length > 0 && migrations.every(isRefusal))
+        await confirmHostType(ctx, scope, move);
       if (migrations.length > 0) await recordMove(ctx, scope, move, { how: 'failed' });
     }),
   );
@@ -75,6 +78,7 @@ async function recordAttempts(
 ): Promise<void> {
   const { guest } = move;
   await recordFailedArrivals(ctx, { guest, migrations: failed, hasLeft: ended.how === 'moved' }, scope);
+  if (ended.how === 'refused') await confirmHostType(ctx, scope, move);
   scope.describe({ ...moveDetails(move), attempts: failed.map(({ to, status }) => ({ to, status })) });
   if (ended.how === 'moved') {
     recordArrival(scope, ended.to);

@@ -16,6 +16,7 @@ import {
   keepsFailing,
   withFailedArrival,
 } from '../failing-targets.ts';
+import { readConfirmedHostTypes } from './confirm-host-types.ts';
 
 /** By target hypervisor. */
 const FAILED_ARRIVALS = defineConvertedTable<FailedArrivals>('failed-arrivals', { instants: { at: true } });
@@ -50,7 +51,11 @@ export async function readAvoidedTargets(
     ...blamedTargets,
     ...failedSources.filter((name) => pending.includes(name)),
   ];
-  return { lastChoices, stoppedKernels: await readStoppedKernels(scope) };
+  return {
+    lastChoices,
+    stoppedKernels: await readStoppedKernels(scope),
+    confirmedHostTypes: await readConfirmedHostTypes(scope),
+  };
 }
 
 interface Attempts {

@@ -1,0 +1,41 @@
+/** Remembers which host types Nova enforces. Only a refusal shows that, so one must do for a whole round. */
+
+import { DAY_MS } from '../../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../../common/time/instant.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import { defineConvertedTable } from '../../../../../core/engine/table-name.ts';
+import { hostTypeOf } from '../../../../openstack/fleet/host-types.ts';
+import type { GuestMove } from '../../steps/guest.ts';
+
+/** When Nova last refused to let a server leave it, by the name of the host type. */
+const REFUSALS = defineConvertedTable<{ readonly at: EpochMs }>('host-type-refusals', {
+  instants: { at: true },
+});
+
+/** Long enough for a round. Afterwards one migration tests the type again, because the site may have dropped its filter. */
+const CONFIRMED_FOR_MS = 14 * DAY_MS;
+
+type Scope = Pick<StepScope, 'table' | 'now'>;
+
+export async function readConfirmedHostTypes({ table, now }: Scope): Promise<string[]> {
+  const refusals = [...(await table(REFUSALS).all())];
+  return refusals.flatMap(([name, { at }]) => (now().getTime() - at < CONFIRMED_FOR_MS ? name : []));
+}
+
+/** Call it after Nova has refused to migrate the guest. It does nothing if the planned target was of the guest's type. */
+export async function confirmHostType(
+  { cloud }: Context<unknown>,
+  { table, now, log }: Scope & Pick<StepScope, 'log'>,
+  { guest, from }: GuestMove,
+): Promise<void> {
+  const server = guest.target === null ? undefined : await cloud.server(guest.id);
+  if (server?.hostNeeds === undefined) return;
+  const { hypervisors } = await cloud.trackedFleet();
+  const [source, target] = [from, guest.target].map((name) => hypervisors.find((host) => host.name === name));
+  const type = source && hostTypeOf(server, source);
+  if (type === undefined || target === undefined || type.includes(target)) return;
+  table(REFUSALS).set(type.name, { at: now().getTime() });
+  log.info(
+    `Nova keeps ${guest.name} on hypervisors with ${type.name}, so plans now do the same for all such servers.`,
+  );
+}

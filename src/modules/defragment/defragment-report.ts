@@ -3,7 +3,7 @@
 import { formatCount, formatDay, formatDuration, formatList } from '../../common/format.ts';
 import { byName } from '../../common/names.ts';
 import { asSentence } from '../../common/text/sentence.ts';
-import { type Mail } from '../../core/engine/job.ts';
+import type { Mail } from '../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../core/reports/operator-mail.ts';
 import {
   type ReportItem,
@@ -15,6 +15,7 @@ import { createSheet } from '../../core/reports/sheet.ts';
 import { reportText } from '../../core/reports/text.ts';
 import { reviewSections, type ServerReview } from '../hypervisors/harm/describe-harm.ts';
 import type { FleetFile } from '../openstack/fleet/fleet-file.ts';
+import type { Arrivals } from './arrivals.ts';
 import type { DefragmentPlan } from './defragment-plan.ts';
 import { headlineOf } from './plan-report.ts';
 
@@ -34,6 +35,8 @@ export type PlannedNight = {
   readonly held: readonly NamedReason[];
   /** Aggregates and hypervisors that Nova keeps servers out of. */
   readonly avoided: readonly NamedReason[];
+  /** Absent in the journals of earlier releases. */
+  readonly arrivals?: Arrivals;
   /** Why the plan is not carried out, or null. */
   readonly stopped: string | null;
 };
@@ -56,6 +59,7 @@ export interface EmptiedNight {
   readonly back: readonly NamedReason[];
   /** Hypervisors that stay disabled until an operator has investigated. */
   readonly needAttention: readonly NamedReason[];
+  readonly arrivals?: Arrivals;
   readonly servers?: ServerReview;
   /** Why the remaining moves were not started. */
   readonly stopped?: string | undefined;
@@ -79,7 +83,14 @@ export function emptyingOf(fleet: FleetFile, plan: DefragmentPlan): EmptiedHyper
   });
 }
 
-export function describeMoves({ plan, emptying, held, avoided, stopped }: PlannedNight): StructuredReport {
+export function describeMoves({
+  plan,
+  emptying,
+  held,
+  avoided,
+  arrivals,
+  stopped,
+}: PlannedNight): StructuredReport {
   const rows = emptying.map(({ name, servers, gib }, index) => [index + 1, name, servers, gib]);
   const sheet = createSheet({ rank: '#', hypervisor: 'hypervisor', servers: 'servers', gib: 'GiB' }, rows);
   return {
@@ -87,6 +98,7 @@ export function describeMoves({ plan, emptying, held, avoided, stopped }: Planne
     ...(rows.length > 0 && { sheet }),
     sections: [
       { key: 'effort', text: plan.moves === 0 ? '' : formatEffort(plan) },
+      arrivalsSection(arrivals),
       {
         key: 'stopped',
         state: 'blocked',
@@ -129,6 +141,7 @@ export function describeEmptied(night: EmptiedNight): StructuredReport {
       { key: 'attention', state: 'needs you', items: needAttention.map(attentionItem) },
       { key: 'stopped', state: 'interrupted', title: 'The run stopped early', text: asSentence(stopped) },
       emptiedSection(night),
+      arrivalsSection(night.arrivals),
       ...reviewSections(night.servers),
       { key: 'back', title: 'No longer reserved', items: reasonItems(back) },
       { key: 'failed', title: 'Could not be moved', items: reasonItems(failed) },
@@ -221,6 +234,30 @@ function emptiedSection({ emptied, kept, until }: EmptiedNight): ReportSection {
       ...(kept.length === 0 ? [] : [{ code: 'reserved', facts: { hypervisors: kept }, text: reserved }]),
     ],
   };
+}
+
+function arrivalsSection(
+  { movingAgain, overfilled }: Arrivals = { movingAgain: 0, overfilled: [] },
+): ReportSection {
+  const items: ReportItem[] = [];
+  if (movingAgain > 0)
+    items.push({
+      code: 'moving-again',
+      facts: { servers: movingAgain },
+      text: `${formatCount(movingAgain, 'server')} will have to move again, because ${movingAgain === 1 ? 'its target' : 'their targets'} also need${movingAgain === 1 ? 's' : ''} a reboot.`,
+    });
+  if (overfilled.length > 0) {
+    const loads = formatList(
+      overfilled.map(({ name, percent }) => `${name} (${percent} %)`),
+      SHOWN,
+    );
+    items.push({
+      code: 'beyond-physical-memory',
+      facts: { hypervisors: overfilled },
+      text: `These moves exceed the physical memory of ${loads}.`,
+    });
+  }
+  return { key: 'arrivals', items };
 }
 
 function avoidedSection(avoided: readonly NamedReason[]): ReportSection {

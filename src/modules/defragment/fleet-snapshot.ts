@@ -1,5 +1,6 @@
 /** Converts a live fleet to the fleet file format, including what the site and the owners of servers allow. */
 
+import { sum } from '../../common/totals.ts';
 import { describeServerCause } from '../hypervisors/obstacles/servers/describe-server-cause.ts';
 import { type DrainPolicy, decideDrain } from '../hypervisors/obstacles/servers/drain-policy.ts';
 import type { Fleet, Hypervisor, Resources, Server, ServerGroup } from '../openstack/fleet/cloud.ts';
@@ -12,7 +13,7 @@ import {
   type MigrationRules,
   requiredZone,
 } from '../openstack/fleet/migration-compatibility.ts';
-import { minus, NOTHING, PCPU, plus } from '../openstack/fleet/resources.ts';
+import { minus, NOTHING, PCPU, physicalMbOf, plus } from '../openstack/fleet/resources.ts';
 
 /** What the cloud's APIs do not tell. */
 export interface SnapshotRules {
@@ -122,6 +123,27 @@ export function withinCpuGenerations(fleet: FleetFile): FleetFile {
   const hypervisors = fleet.hypervisors.map((host) =>
     host.cpu.length === 0 ? host : { ...host, cpu: [...host.cpu, `exactly ${host.cpu.length} features`] },
   );
+  return { ...fleet, hypervisors };
+}
+
+/** The same fleet, in which no hypervisor has room beyond its physical memory. One that exceeds it keeps what it has. */
+export function withinPhysicalMemory(fleet: Fleet): Fleet {
+  const hypervisors = fleet.hypervisors.map((host) => {
+    const { capacity, used } = host;
+    const ramMb = Math.min(capacity.ramMb, Math.max(physicalMbOf(host), used.ramMb));
+    return { ...host, capacity: { ...capacity, ramMb } };
+  });
+  return { ...fleet, hypervisors };
+}
+
+/** The same fleet, in which these hypervisors have no free memory. They can still be emptied. */
+export function withoutRoomOn(fleet: FleetFile, names: readonly string[]): FleetFile {
+  const serversOn = Map.groupBy(fleet.servers, ({ hypervisor }) => hypervisor);
+  const hypervisors = fleet.hypervisors.map((host) => {
+    if (!names.includes(host.name)) return host;
+    const usedMb = sum((serversOn.get(host.name) ?? []).map(({ ramMb }) => ramMb));
+    return { ...host, reservedRamMb: Math.max(host.reservedRamMb, host.ramMb - usedMb) };
+  });
   return { ...fleet, hypervisors };
 }
 

@@ -17,6 +17,7 @@ import {
 } from '../../hypervisors/harm/steps/review-servers.ts';
 import { beginReserving, endReserving } from '../../hypervisors/machine/compute-service/steps/reserve.ts';
 import { announceMoves } from '../../hypervisors/reboot/steps/tell-owners/notify-of-plan.ts';
+import { describeArrivals } from '../arrivals.ts';
 import {
   describeEmptied,
   describeRefusedPlan,
@@ -92,6 +93,7 @@ async function executeNight(ctx: DefragmentContext, plan: NightPlan): Promise<vo
     emptied,
     kept,
     until,
+    arrivals: describeArrivals(night.moves, { pending: plan.aim.pending, memory: plan.memory }),
     servers,
     at: ctx.now(),
     ...ending,

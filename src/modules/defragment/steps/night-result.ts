@@ -12,6 +12,7 @@ import { ReleasedTo } from '../../hypervisors/names/released-to.ts';
 import { Verdict } from '../../hypervisors/names/verdict.ts';
 import { decideDrain } from '../../hypervisors/obstacles/servers/drain-policy.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
+import type { Move } from '../arrivals.ts';
 import type { EmptiedNight } from '../defragment-report.ts';
 import type { DefragmentContext } from './defragment-options.ts';
 
@@ -41,6 +42,10 @@ export class NightResult {
   done = 0;
   moved = 0;
   movedMb = 0;
+  /** The migrations that have succeeded. */
+  readonly moves: Move[] = [];
+  /** Where each server was when its latest migration was requested, by id. */
+  readonly #sources = new Map<string, string>();
   #total = 0;
   readonly #movesBySource = new Map<string, MovedServer[]>();
 
@@ -61,6 +66,7 @@ export class NightResult {
   /** Call it before requesting the migration, so that a cleanup knows of the server. */
   recordRequest(from: string, { id, name, by, action }: Guest): void {
     this.asked += 1;
+    this.#sources.set(id, from);
     this.#movesBySource.set(from, [...this.movedOff(from), { id, name, by, action }]);
   }
 
@@ -78,6 +84,12 @@ export class NightResult {
       case 'moved':
         this.moved += 1;
         this.movedMb += guest.ramMb;
+        this.moves.push({
+          server: guest.id,
+          from: this.#sources.get(guest.id) ?? '',
+          to: ended.to,
+          ramMb: guest.ramMb,
+        });
         if (isSecondTry)
           ctx.note({ subject, verdict: 'moved', why: `to ${ended.to}, on the second attempt` });
         break;

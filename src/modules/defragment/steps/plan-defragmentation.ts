@@ -16,9 +16,10 @@ import { readUrgencies } from '../../hypervisors/outlook/deadlines/steps/read-ur
 import { whyAllStopped } from '../../hypervisors/planner/exclusions.ts';
 import type { Urgencies } from '../../hypervisors/planner/urgency.ts';
 import type { RebootNeed } from '../../hypervisors/tables/reboot-need.ts';
+import { describeArrivals, listMoves, listOvercommitting, type MemoryByHost } from '../arrivals.ts';
 import type { DefragmentPlan, DefragmentPolicy } from '../defragment-plan.ts';
 import { describeMoves, emptyingOf, type PlannedNight } from '../defragment-report.ts';
-import { withinCpuGenerations, withoutResting } from '../fleet-snapshot.ts';
+import { withinCpuGenerations, withoutResting, withoutRoomOn } from '../fleet-snapshot.ts';
 import { checkPlan } from '../plan-check.ts';
 import { planUntilStopped } from '../planner-worker.ts';
 import { mostUrgent, rebootCandidates } from '../reboot-candidates.ts';
@@ -35,11 +36,15 @@ type Aim = {
   readonly most: number | null;
   /** The hypervisors that are worth emptying, or null if all of them are. */
   readonly worth: readonly string[] | null;
+  /** For a campaign: the hypervisors that need a reboot. Servers that go there will have to move again. */
+  readonly pending?: readonly string[];
 };
 
 export type NightPlan = PlannedNight & {
   readonly plan: DefragmentPlan;
   readonly aim: Aim;
+  /** Absent in the journals of earlier releases. */
+  readonly memory?: MemoryByHost;
   /** Hypervisors of the aim that are empty when the plan is made, and that it does not fill. */
   readonly emptyNow: readonly string[];
   /** Empty hypervisors are reserved until then, ISO 8601 in UTC. */
@@ -113,16 +118,17 @@ async function planStep(
   key: string,
   readInput: (scope: StepScope) => Promise<PlanInput>,
 ): Promise<NightPlan> {
-  const timeoutMs = ctx.options.planSeconds * 1000 + READING_MS;
+  const timeoutMs = 2 * ctx.options.planSeconds * 1000 + READING_MS;
   const label = 'Plan the migrations';
   return ctx.step<NightPlan>(key, { effect: 'read', timeoutMs, label }, async (scope) => {
     const input = await readInput(scope);
     const { snapshot, aim, until } = input;
     const file = withinCpuGenerations(withoutResting(snapshot.file));
     const policy = policyOf(ctx, input);
-    const plan = await runPlanner(ctx, scope, file, policy);
+    const plan = await planPreferringPatched(ctx, scope, { file, policy, aim });
     const { ok, violations } = checkPlan(file, plan, policy);
     if (!ok) throw new PermanentError(formatViolations(violations.map(({ why }) => why)));
+    const memory = listOvercommitting(snapshot.fleet);
     const isWorthEmptying = (name: string): boolean => aim.worth === null || aim.worth.includes(name);
     return {
       plan,
@@ -130,6 +136,8 @@ async function planStep(
       until,
       clusters: clustersOf(ctx, snapshot.fleet, plan),
       avoided: snapshot.avoided,
+      memory,
+      arrivals: describeArrivals(listMoves(file, plan), { pending: aim.pending, memory }),
       emptying: emptyingOf(file, plan),
       emptyNow: emptyIn(snapshot.file).filter((name) => isWorthEmptying(name) && !staysInUse(plan, name)),
       held: plan.held.flatMap((hold) =>
@@ -169,6 +177,23 @@ function clustersOf(
     return cluster === undefined ? [] : [[server.id, cluster] as const];
   });
   return Object.fromEntries(clusters);
+}
+
+/** Uses targets that need a reboot only if more hypervisors can then be emptied. */
+async function planPreferringPatched(
+  ctx: DefragmentContext,
+  scope: StepScope,
+  {
+    file,
+    policy,
+    aim: { pending = [] },
+  }: { readonly file: FleetState['file']; readonly policy: DefragmentPolicy; readonly aim: Aim },
+): Promise<DefragmentPlan> {
+  const isAnyPatched = file.hypervisors.some(({ name }) => !pending.includes(name));
+  const plan = await runPlanner(ctx, scope, file, policy);
+  if (!isAnyPatched || !plan.waves.flat().some(({ to }) => pending.includes(to))) return plan;
+  const toPatched = await runPlanner(ctx, scope, withoutRoomOn(file, pending), policy);
+  return toPatched.emptyAfter >= plan.emptyAfter ? toPatched : plan;
 }
 
 /** Stops after `planSeconds` with the best plan so far. */
@@ -251,7 +276,8 @@ function aimOf(
     urgencies,
     limit,
   );
-  return { most: Math.min(minusReserved(options.limit), places, worth.length), worth };
+  const pending = Object.keys(campaignNeeds).filter((name) => campaignNeeds[name]?.need === 'yes');
+  return { most: Math.min(minusReserved(options.limit), places, worth.length), worth, pending };
 }
 
 /** The end of the maintenance window, or `reserveHours` from now if there is no window. */

@@ -17,7 +17,7 @@ import { isReserved, withoutReservations } from '../../hypervisors/tables/reserv
 import type { Fleet, Hypervisor } from '../../openstack/fleet/cloud.ts';
 import { tiedByAffinity } from '../../openstack/fleet/find-room.ts';
 import type { FleetFile } from '../../openstack/fleet/fleet-file.ts';
-import { snapshotOf } from '../fleet-snapshot.ts';
+import { snapshotOf, withinPhysicalMemory } from '../fleet-snapshot.ts';
 import { type LearnedConstraints, learnConstraints } from '../learned-constraints.ts';
 import { type DefragmentContext, snapshotRules } from './defragment-options.ts';
 import { readPastMoves } from './past-moves.ts';
@@ -77,7 +77,9 @@ export async function readSnapshot(
   const failing = ctx.options.coolDownHours > 0 ? await readFailingTargets(scope) : [];
   const learned = learnConstraints(pastMoves, { ...rules, hypervisors: liveFleet.hypervisors, failing });
   const onStoppedKernel = new Set(await readHostsOnStoppedKernels(scope));
-  const { fleet: file } = snapshotOf(datedFleet, 'fleet', {
+  // A site that asks for a number of empty hypervisors, or for the most, gets them packed up to Placement's limit.
+  const limitedFleet = ctx.options.wanted === 'campaign' ? withinPhysicalMemory(datedFleet) : datedFleet;
+  const { fleet: file } = snapshotOf(limitedFleet, 'fleet', {
     ...rules,
     isolatedAggregates: [...rules.isolatedAggregates, ...Object.keys(learned.isolated)],
     whyLeft: ({ name, aggregates }) =>

@@ -449,6 +449,17 @@ export const DRAINS = [
     ['a round undoes a packing beyond physical memory', 'Math.max(1, loadOf(from))', '1'],
     ['a plan sends guests to a barred kernel', '[name, BARRED]', '[name, Drawback.lastChoice]'],
   ]),
+  ...mutantsOf(
+    'src/modules/defragment/steps/read-snapshot.ts',
+    ['test/modules/defragment/jobs/targets.test.ts'],
+    [
+      [
+        'defragmentation for a campaign exceeds physical memory',
+        'withinPhysicalMemory(datedFleet)',
+        'datedFleet',
+      ],
+    ],
+  ),
   ...mutantsOf('src/modules/openstack/fleet/host-types.ts', TARGET_RULE, [
     [
       'a plan sends servers out of a host type that Nova enforces',

@@ -1,0 +1,47 @@
+/** Where defragmentation puts servers, and what it reports about that, on the simulated cloud. */
+
+import { expect, it } from 'vitest';
+import { purgeServer } from '../../../../src/simulation/cloud/servers.ts';
+import { NEW_KERNEL, openHarmSite } from '../../../support/campaigns/harm-site.ts';
+
+/** Each hypervisor has this many servers of 4 GiB, and physical memory for four. Nova would allow six. */
+async function openSite(...counts: number[]) {
+  const site = await openHarmSite({ hosts: counts.length, serversPerHost: 4 });
+  for (const [index, count] of counts.entries()) {
+    const host = site.world.named(`hv${index + 1}`);
+    host.stock = { ...host.stock, ramMb: 16 * 1024, reservedRamMb: 0, ramRatio: 1.5 };
+    for (let n = count; n < 4; n += 1) purgeServer(site.world, `web-${host.name}-${n}`);
+  }
+  return site;
+}
+
+it('keeps within physical memory for a campaign, and says how many servers will move again', async () => {
+  const site = await openSite(2, 2, 2);
+
+  const { report } = await site.play('defragment-hypervisors', {});
+
+  expect(site.events('moved')).toHaveLength(2);
+  expect(report?.lines?.join(' ')).toContain(
+    '2 servers will have to move again, because their targets also need a reboot.',
+  );
+});
+
+it('packs beyond physical memory if the site wants the most, and says so', async () => {
+  const site = await openSite(2, 2, 2);
+
+  const { report } = await site.play('defragment-hypervisors', { wanted: 'max' });
+
+  const [{ to } = { to: '' }] = site.events('moved');
+  expect(report?.lines?.join(' ')).toContain(`These moves exceed the physical memory of ${to} (150 %).`);
+});
+
+it('prefers a patched target to one that fits more tightly', async () => {
+  const site = await openSite(1, 3, 1);
+  const patched = site.world.named('hv3');
+  patched.boot = { ...patched.boot, kernel: NEW_KERNEL };
+  site.world.state.servers['web-hv2-0']!.locked = true;
+
+  await site.play('defragment-hypervisors', {});
+
+  expect(site.events('moved').map(({ to }) => to)).toEqual(['hv3']);
+});

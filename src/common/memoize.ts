@@ -11,3 +11,15 @@ export function memoize<Key, Result>(compute: (key: Key) => Result): (key: Key) 
     return computed;
   };
 }
+
+/** As `memoize`, but each result is kept only for as long as its argument exists, which must never change. */
+export function memoizeWeakly<Key extends object, Value>(compute: (key: Key) => Value): (key: Key) => Value {
+  const values = new WeakMap<Key, Value>();
+  return (key) => {
+    const known = values.get(key);
+    if (known !== undefined) return known;
+    const value = compute(key);
+    values.set(key, value);
+    return value;
+  };
+}

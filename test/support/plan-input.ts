@@ -17,7 +17,12 @@ export const NO_EXCLUSIONS: Exclusions = {
   machines: {},
 };
 
-export const NONE_AVOIDED: AvoidedTargets = { lastChoices: [], stoppedKernels: {}, confirmedHostTypes: [] };
+export const NONE_AVOIDED: AvoidedTargets = {
+  lastChoices: [],
+  lateChoices: [],
+  stoppedKernels: {},
+  confirmedHostTypes: [],
+};
 
 export const PLAIN_SITE = {
   urgencies: {},

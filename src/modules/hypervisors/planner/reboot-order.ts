@@ -117,9 +117,9 @@ function applyStartLimits(input: RebootPlanInput, roomOrder: RoomOrder, { queue,
 function createRulesFor(input: RebootPlanInput, { queue, waits }: Candidates) {
   const withRoomNow = queue.filter(({ after: predecessor }) => predecessor === undefined);
   const ringCandidates = [...withRoomNow, ...waits].map(({ name }) => name);
-  const sources = withRoomNow
+  const sources = queue
     .filter((reboot) => (reboot.guests > 0 || reboot.restarts) && !hasFailedDrain(reboot))
-    .map(({ name, restarts }) => ({ name, keepsGuests: restarts !== undefined }));
+    .map(({ name, restarts, after }) => ({ name, after, keepsGuests: restarts !== undefined }));
   const underWay = listUnderWay(input.fleet, input).filter((name) => !ringCandidates.includes(name));
   return createStartRules(input, ringCandidates, { sources, reach: input.room.reach, underWay });
 }

@@ -1,6 +1,6 @@
 /** The reasons for which a plan leaves a hypervisor out, apart from a lack of room. */
 
-import { remember } from '../../../common/remember.ts';
+import { memoizeWeakly } from '../../../common/memoize.ts';
 import { toIso } from '../../../common/time/instant.ts';
 import type { Fleet, Hypervisor, Server } from '../../openstack/fleet/cloud.ts';
 import type { Reason } from '../names/reason.ts';
@@ -87,7 +87,7 @@ export function whyNoticeIsPending(
   return whyTooEarly(interrupted, { ...notice, now: exclusions.now });
 }
 
-const countUnlocated = remember(
+const countUnlocated = memoizeWeakly(
   (servers: Fleet['servers']) => servers.filter(({ status }) => status === 'UNKNOWN').length,
 );
 

@@ -1,7 +1,7 @@
 /** Headroom check: while a hypervisor is out of service, the largest others may fail and their guests must still fit. */
 
 import { formatCount, formatList } from '../../../common/format.ts';
-import { remember } from '../../../common/remember.ts';
+import { memoizeWeakly } from '../../../common/memoize.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Fleet, Hypervisor, Resources, Server } from './cloud.ts';
@@ -110,7 +110,7 @@ interface FleetIndex {
 }
 
 /** Cached, because a plan asks about every hypervisor of the same fleet. */
-const indexOf = remember(buildIndex);
+const indexOf = memoizeWeakly(buildIndex);
 
 function buildIndex(servers: readonly Server[]): FleetIndex {
   const running = Map.groupBy(

@@ -1,7 +1,7 @@
 /** Compatibility of hypervisors for migration, by CPU features, QEMU version, cell and isolated aggregates. */
 
 import { formatList } from '../../../common/format.ts';
-import { remember } from '../../../common/remember.ts';
+import { memoizeWeakly } from '../../../common/memoize.ts';
 import type { Hypervisor, Server } from './cloud.ts';
 import type { HostTypeRules } from './host-types.ts';
 
@@ -98,8 +98,8 @@ function missingCpuFeatures(from: HostTraits, to: HostTraits): string[] {
 type Cpu = ReadonlySet<string>;
 
 /** A cloud has few kinds of CPU, and plans ask about all pairs of hypervisors. */
-const compareWith = remember((needed: Cpu) =>
-  remember((available: Cpu) => available.size > 0 && !needed.isSubsetOf(available)),
+const compareWith = memoizeWeakly((needed: Cpu) =>
+  memoizeWeakly((available: Cpu) => available.size > 0 && !needed.isSubsetOf(available)),
 );
 
 function lacksCpuFeature(from: HostTraits, to: HostTraits): boolean {
@@ -111,7 +111,7 @@ function lacksCpuFeature(from: HostTraits, to: HostTraits): boolean {
 /** Identical CPUs share one set. */
 const sharedCpus = new Map<string, WeakRef<Cpu>>();
 
-const findCpu = remember((traits: HostTraits['traits']): Cpu => {
+const findCpu = memoizeWeakly((traits: HostTraits['traits']): Cpu => {
   const features = traits.flatMap((trait) =>
     trait.startsWith(CPU_TRAIT) ? [trait.slice(CPU_TRAIT.length)] : [],
   );

@@ -46,7 +46,7 @@ export function physicalMbOf({ physicalRamMb, capacity }: Hypervisor): number {
 }
 
 /** The share of its physical memory that is allocated. It is above 1 if memory is overcommitted. */
-export function loadOf(host: Hypervisor): number {
+export function memoryShareOf(host: Hypervisor): number {
   return host.used.ramMb === 0 ? 0 : host.used.ramMb / physicalMbOf(host);
 }
 

@@ -111,9 +111,8 @@ it('makes a last try only once the other servers have left, so that it takes non
   const [stubborn, other] = ['web-hv1-0', 'web-hv1-1'];
   const value = { from: 'hv1', firstAt: site.world.now - DAY_MS, at: site.world.now, targets: ['hv2'] };
   await site.control.setRow({ table: FAILED_DEPARTURES, key: stubborn, value }, { by: 'kim', why: 'a test' });
-  site.world.state.servers[stubborn]!.metadata = { 'nightshift:drain': 'stop' };
 
-  await site.campaign({ hosts: ['hv1'], allow: { stop: true } });
+  await site.campaign({ hosts: ['hv1'], allow: { cold: true }, owners: { noticeHours: 0 } });
 
   expect(site.events('moved').map(({ server }) => server)).toEqual([other, stubborn]);
 });

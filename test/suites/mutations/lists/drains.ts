@@ -446,7 +446,7 @@ export const DRAINS = [
   ...mutantsOf('src/modules/hypervisors/drain/targets/target-ranks.ts', TARGET_RULE, [
     ['a drain exceeds physical memory without need', 'maxLoad * physicalRamMb', 'Infinity'],
     ['a further parallel drain exceeds physical memory', 'isRoomComing && !isOvercommitted', 'false'],
-    ['a round undoes a packing beyond physical memory', 'Math.max(1, loadOf(from))', '1'],
+    ['a round undoes a packing beyond physical memory', 'Math.max(1, memoryShareOf(from))', '1'],
     ['a plan sends guests to a barred kernel', '[name, BARRED]', '[name, Drawback.lastChoice]'],
   ]),
   ...mutantsOf(

@@ -101,7 +101,7 @@ async function chooseNextGuests(
   const guests = await withTargets(ctx, scope, next, {
     from: name,
     settings,
-    lastChoices: coldTargets,
+    lateChoices: coldTargets,
   });
   if (guests.length > 0) scope.log.info(describeNextMoves(guests));
 

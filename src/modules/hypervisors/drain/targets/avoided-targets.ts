@@ -10,10 +10,17 @@ type StoppedKernel = { readonly kernel: string; readonly hasHarmedArrivals: bool
 export interface AvoidedTargets {
   /** Hypervisors that get servers only if no other has room. */
   readonly lastChoices: readonly string[];
+  /** Hypervisors that work, but should not be filled. They still come before exceeding the physical memory of another. */
+  readonly lateChoices: readonly string[];
   /** By hypervisor. */
   readonly stoppedKernels: Readonly<Record<string, StoppedKernel>>;
   /** The host types that Nova has recently refused to let a server leave. */
   readonly confirmedHostTypes: readonly string[];
+}
+
+/** All hypervisors that a drain would rather not use. */
+export function listAvoided(avoided: AvoidedTargets): string[] {
+  return [...listLastChoices(avoided), ...avoided.lateChoices];
 }
 
 export function listLastChoices({ lastChoices, stoppedKernels }: AvoidedTargets): string[] {

@@ -19,7 +19,7 @@ import {
   hasNewerCpu,
   type MigrationRules,
 } from '../../../openstack/fleet/migration-compatibility.ts';
-import { freeOn, loadOf, physicalMbOf } from '../../../openstack/fleet/resources.ts';
+import { freeOn, memoryShareOf, physicalMbOf } from '../../../openstack/fleet/resources.ts';
 import { type AvoidedTargets, listBarredTargets, listLastChoices } from './avoided-targets.ts';
 
 export interface TargetPreferences extends AvoidedTargets {
@@ -35,10 +35,11 @@ type TargetQuestion = RoomQuestion & TargetPreferences;
 
 /** The drawbacks of a target, which add up to its rank. Each one outweighs all smaller ones together. */
 export const Drawback = {
-  lastChoice: 2 ** 10,
+  lastChoice: 2 ** 11,
   /** Nova probably refuses it, and otherwise the site has still meant the server to stay there. */
-  otherHostType: 2 ** 9,
-  beyondMemory: 2 ** 8,
+  otherHostType: 2 ** 10,
+  beyondMemory: 2 ** 9,
+  lateChoice: 2 ** 8,
   breaksMoveOnce: 2 ** 7,
   otherZone: 2 ** 6,
   /** Hypervisors with newer CPUs have few targets, which are kept free while one of them is still to be drained. */
@@ -96,12 +97,13 @@ function createRating(
 ): (host: Hypervisor) => Target {
   const { pending, stoppedKernels, rankFurther, isRoomComing = false } = question;
   const avoided = new Map([
+    ...question.lateChoices.map((name) => [name, Drawback.lateChoice] as const),
     ...listLastChoices(question).map((name) => [name, Drawback.lastChoice] as const),
     ...listBarredTargets(stoppedKernels, from.name).map((name) => [name, BARRED] as const),
   ]);
   // Where memory is overcommitted throughout, no target should get fuller than the source was.
   const isOvercommitted = isPoolOvercommitted(draft, from, question);
-  const maxLoad = isOvercommitted ? Math.max(1, loadOf(from)) : 1;
+  const maxLoad = isOvercommitted ? Math.max(1, memoryShareOf(from)) : 1;
   const beyondMemory = isRoomComing && !isOvercommitted ? BARRED : Drawback.beyondMemory;
   let pendingNewer: readonly Hypervisor[] | undefined;
   const rankCpu = (to: Hypervisor): number => {
@@ -153,7 +155,7 @@ function listPendingNewer(
 function isPoolOvercommitted(draft: FleetDraft, from: Hypervisor, rules: MigrationRules): boolean {
   if (from.physicalRamMb === undefined) return false;
   const hosts = [...draft.hosts];
-  if (hosts.every((host) => loadOf(host) <= 1)) return false;
+  if (hosts.every((host) => memoryShareOf(host) <= 1)) return false;
   const types = listHostTypes(draft.serversOn(from.name), from);
   const pool = hosts.filter(
     (to) =>

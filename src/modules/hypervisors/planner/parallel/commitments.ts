@@ -1,6 +1,6 @@
 /** What the parallel drains under way still need: room, server groups and network links. */
 
-import { remember } from '../../../../common/remember.ts';
+import { memoizeWeakly } from '../../../../common/memoize.ts';
 import type { Fleet, Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
 import { FleetDraft } from '../../../openstack/fleet/fleet-draft.ts';
 import { plus } from '../../../openstack/fleet/resources.ts';
@@ -68,7 +68,7 @@ export function withArrivals(hypervisors: readonly Hypervisor[], arriving: reado
   });
 }
 
-const indexByMember = remember((groups: Fleet['groups']) =>
+const indexByMember = memoizeWeakly((groups: Fleet['groups']) =>
   Map.groupBy(
     groups.flatMap((group) => group.members.map((id) => ({ id, group }))),
     ({ id }) => id,

@@ -2,7 +2,7 @@
  * A ring tests a kernel only with the guests that run on it, and a rebooted hypervisor is empty. This follows which
  * hypervisors have a kernel, and says whose drain would give it guests.
  */
-import { remember } from '../../../../common/remember.ts';
+import { memoizeWeakly } from '../../../../common/memoize.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Fleet, Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { listHostTypes } from '../../../openstack/fleet/host-types.ts';
@@ -19,6 +19,8 @@ export interface GuestSource {
   readonly name: string;
   /** Some of its servers are started again on it after its reboot. */
   readonly keepsGuests: boolean;
+  /** Its servers fit elsewhere only after the reboot of this hypervisor. */
+  readonly after?: string | undefined;
 }
 
 export interface GuestInput {
@@ -28,7 +30,7 @@ export interface GuestInput {
   readonly reach: MigrationRules;
 }
 
-const groupByHost = remember((servers: Fleet['servers']) =>
+const groupByHost = memoizeWeakly((servers: Fleet['servers']) =>
   Map.groupBy(servers, ({ hypervisor }) => hypervisor),
 );
 
@@ -80,6 +82,7 @@ export class KernelGuests {
   #bringsGuests(name: string): boolean {
     const source = this.#sources.get(name);
     if (source === undefined) return false;
+    if (source.after !== undefined && this.#targets.every((to) => to.name !== source.after)) return false;
     if (source.keepsGuests) return true;
     const { fleet, reach } = this.#input;
     const from = fleet.hypervisors.find((hypervisor) => hypervisor.name === name)!;

@@ -70,6 +70,11 @@ describe('the target of a server of 32 GiB', () => {
       [8, 120],
       { hosts: overcommitting, ...stopped(false, 'from', 'a') },
     ],
+    [
+      'has the physical memory, even if a server has failed to leave it',
+      [100, 90],
+      { hosts: overcommitting, avoided: { ...NONE_AVOIDED, lateChoices: ['b'] } },
+    ],
     ['runs the same stopped kernel if no other has room', [120, 64], stopped(false, 'from', 'b')],
   ])('%s', (_, [a, b], site) => {
     const asked = question({ from: { web: 32 }, a: { x: a }, b: { y: b } }, { needs: {}, ...site });

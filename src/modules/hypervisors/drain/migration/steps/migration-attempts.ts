@@ -4,7 +4,7 @@ import { formatList } from '../../../../../common/format.ts';
 import type { Context } from '../../../../../core/context.ts';
 import type { Migration } from '../../../../openstack/fleet/cloud.ts';
 import type { Guest, GuestMove, MoveScope } from '../../steps/guest.ts';
-import { listLastChoices } from '../../targets/avoided-targets.ts';
+import { listAvoided } from '../../targets/avoided-targets.ts';
 import { hasFailedAfterStart } from '../../targets/failing-targets.ts';
 import { avoidStoppedKernels, chooseAnother, fallbackTarget } from '../../targets/steps/migration-target.ts';
 import { readAvoidedTargets } from '../../targets/steps/record-arrivals.ts';
@@ -111,7 +111,7 @@ export class MigrationAttempts {
 
   async #readAvoidedTargets(): Promise<string[]> {
     const { guest, from } = this.#move;
-    const lastChoices = listLastChoices(await readAvoidedTargets(this.#scope, this.#move.settings.avoid));
+    const lastChoices = listAvoided(await readAvoidedTargets(this.#scope, this.#move.settings.avoid));
     return [...lastChoices, ...(guest.failedTo ?? [])].filter((name) => name !== from);
   }
 

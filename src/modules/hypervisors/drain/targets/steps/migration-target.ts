@@ -20,7 +20,7 @@ import {
   listBeyondReservedLinks,
   migrationsAtOnce,
 } from '../../steps/parallel-settings.ts';
-import { formatHowToReset, listBarredTargets, listLastChoices, noSafeTarget } from '../avoided-targets.ts';
+import { formatHowToReset, listAvoided, listBarredTargets, noSafeTarget } from '../avoided-targets.ts';
 import { BARRED, mayLeaveToScheduler, placeGuests, type TargetPreferences } from '../target-ranks.ts';
 import { readAvoidedTargets } from './record-arrivals.ts';
 
@@ -31,6 +31,8 @@ interface Source {
   readonly from: string;
   /** Targets that are chosen last, besides those of `readAvoidedTargets`. */
   readonly lastChoices?: readonly string[];
+  /** Targets whose room is meant for other servers. */
+  readonly lateChoices?: readonly string[];
 }
 
 /** The guests with their targets, and with their server groups if several leave at once. */
@@ -43,7 +45,7 @@ export async function withTargets(
   const { assigned } = source.settings;
   const liveIds = guests.filter(({ by }) => by === 'live').map(({ id }) => id);
   const preferences = await readPreferences(scope, source);
-  const lastChoices = listLastChoices(preferences);
+  const avoided = listAvoided(preferences);
   const targets = assigned
     ? new Map(Object.entries(assigned.moves))
     : await chooseTargets(ctx, liveIds, source, preferences);
@@ -51,7 +53,7 @@ export async function withTargets(
   const groups = isParallel ? groupsByServer({ groups: await ctx.cloud.serverGroups() }) : undefined;
   return guests.map((guest) => {
     const target = guest.target ?? targets.get(guest.id) ?? null;
-    const isAvoided = target !== null && lastChoices.includes(target);
+    const isAvoided = target !== null && avoided.includes(target);
     return {
       ...guest,
       target,
@@ -110,11 +112,21 @@ export async function avoidStoppedKernels(
 
 async function readPreferences(
   scope: Scope,
-  { settings, lastChoices = [] }: Pick<Source, 'lastChoices'> & { readonly settings: TargetSettings },
+  {
+    settings,
+    lastChoices = [],
+    lateChoices = [],
+  }: Pick<Source, 'lastChoices' | 'lateChoices'> & { readonly settings: TargetSettings },
 ): Promise<TargetPreferences & MigrationRules> {
   const avoided = await readAvoidedTargets(scope, settings.avoid);
   const pending = new Set(settings.avoid);
-  return { ...settings, ...avoided, pending, lastChoices: [...avoided.lastChoices, ...lastChoices] };
+  return {
+    ...settings,
+    ...avoided,
+    pending,
+    lastChoices: [...avoided.lastChoices, ...lastChoices],
+    lateChoices: [...avoided.lateChoices, ...lateChoices],
+  };
 }
 
 /** Targets by server id, chosen for all guests together. Empty if the scheduler chooses. Reads the fleet at most once. */

@@ -33,8 +33,8 @@ export async function readFailingTargets({
 }
 
 /**
- * The last choices are the hypervisors that migrations fail to reach, those that have lost a server, and
- * those of `pending` that a server has failed to leave. Those are nearly empty, so Nova's scheduler
+ * The last choices are the hypervisors that migrations fail to reach, and those that have lost a server. Late
+ * choices are those of `pending` that a server has failed to leave. Those are nearly empty, so Nova's scheduler
  * would fill them again.
  */
 export async function readAvoidedTargets(
@@ -46,13 +46,10 @@ export async function readAvoidedTargets(
   const blamedTargets = lost
     .filter(({ isBlamed, work }) => isBlamed && work === 'moved')
     .map(({ hypervisor }) => hypervisor);
-  const lastChoices = [
-    ...(await readFailingTargets(scope)),
-    ...blamedTargets,
-    ...failedSources.filter((name) => pending.includes(name)),
-  ];
+  const lastChoices = [...(await readFailingTargets(scope)), ...blamedTargets];
   return {
     lastChoices,
+    lateChoices: failedSources.filter((name) => pending.includes(name)),
     stoppedKernels: await readStoppedKernels(scope),
     confirmedHostTypes: await readConfirmedHostTypes(scope),
   };

@@ -6,8 +6,8 @@ import type { Context } from '../../../../../../src/core/context.ts';
 import { FAILED_DEPARTURES } from '../../../../../../src/modules/hypervisors/drain/failed-migrations/steps/record-departures.ts';
 import type { GuestMove } from '../../../../../../src/modules/hypervisors/drain/steps/guest.ts';
 import {
+  listAvoided,
   listBarredTargets,
-  listLastChoices,
 } from '../../../../../../src/modules/hypervisors/drain/targets/avoided-targets.ts';
 import { avoidStoppedKernels } from '../../../../../../src/modules/hypervisors/drain/targets/steps/migration-target.ts';
 import { readAvoidedTargets } from '../../../../../../src/modules/hypervisors/drain/targets/steps/record-arrivals.ts';
@@ -117,7 +117,5 @@ it.for<[string, StoredRow[], string[]]>([
   ['needs a reboot, and a server failed to leave it long ago', [departure('hv1', -30)], []],
   ['needs no reboot, although a server has failed to leave it', [departure('hv2', 13)], []],
 ])('decides whether a hypervisor is the last choice as a target if it %s', async ([, rows, expected]) => {
-  expect(listLastChoices(await readAvoidedTargets(memoryScope(day(14), rows).scope, ['hv1']))).toEqual(
-    expected,
-  );
+  expect(listAvoided(await readAvoidedTargets(memoryScope(day(14), rows).scope, ['hv1']))).toEqual(expected);
 });

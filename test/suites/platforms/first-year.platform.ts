@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import type { Json } from '../../../src/core/engine/job.ts';
 import { formatStarterConfig } from '../../../src/modules/hypervisors/setup/starter.ts';
+import { HOLDS_PROBE, listUnheld } from '../../../src/modules/hypervisors/updates/install/holds.ts';
 import { lookAt } from '../../support/package-contract.ts';
 import { type Built, DnfRoot } from '../../support/package-roots.ts';
 import { openPackageHost, provideRoot, rockyKernel, ubuntuKernel } from './support/package-host.ts';
@@ -165,6 +166,68 @@ describe.skipIf(!canRun).each([
       'mkdir -p /etc/kernel/install.d; echo build-nvidia >/etc/kernel/install.d/99-site.install',
     );
     expect(await host.predict(undefined, INIT)).toBe('rebooted');
+  });
+
+  it('takes a Rocky host across two minor releases, each at once', async () => {
+    const release = (minor: number, build: number): Built[] => [
+      rockyKernel(`5.14.0-${build}.1.1.el9_${minor}`),
+      {
+        name: 'rocky-release',
+        version: `9.${minor}-1.el9`,
+        postinst: `sed -i s/=9../=9.${minor}/ /etc/os-release`,
+      },
+    ];
+    const host = await openPackageHost(root(), 'rocky 9.6', release(6, 570));
+
+    for (const [minor, build] of [
+      [7, 611],
+      [8, 687],
+    ] as const) {
+      host.mirror.publish(...release(minor, build));
+      expect(await host.planBesideGuests(INIT)).toBe('nothing');
+      expect(await night(host)).toBe('rebooted');
+    }
+
+    expect(await host.asRoot('uname -r; grep VERSION_ID /etc/os-release')).toBe(
+      '5.14.0-687.1.1.el9_8.x86_64\nVERSION_ID=9.8',
+    );
+    expect(await host.predict(undefined, INIT)).toBe('no need');
+  });
+
+  it('installs QEMU beside the last servers only as long as it does not pull in Ceph', async () => {
+    const packages = (version: string, depends = ''): Built[] => [
+      { name: 'qemu-system-x86', source: 'qemu', version, depends },
+      { name: 'ceph-osd', version },
+    ];
+    const host = await openPackageHost(root(), 'ubuntu 24.04', [...ubuntuKernel(31), ...packages('1')]);
+
+    host.mirror.publish(...packages('2'));
+    expect(await host.planBesideGuests(INIT)).toBe('qemu-system-x86');
+
+    host.mirror.publish(...packages('3', 'ceph-osd (>= 3)'));
+    expect(await host.planBesideGuests(INIT)).toBe('nothing');
+  });
+
+  it.each([
+    [
+      'ubuntu 24.04',
+      `apt-mark hold docker-ce; printf 'Package: ceph-osd\\nPin: version 1*\\nPin-Priority: 1001\\n' >/etc/apt/preferences.d/ceph`,
+    ],
+    ['rocky 9.7', 'dnf versionlock add docker-ce; echo "exclude=nginx, ceph-*" >>/etc/dnf/dnf.conf'],
+  ])('names the services that are not held on %s, although no update is pending', async (system, hold) => {
+    const names = ['ceph-common', 'ceph-osd', 'docker-ce', 'podman'];
+    const kernel = system.startsWith('ubuntu') ? ubuntuKernel(31) : [rockyKernel(ROCKY.old)];
+    const host = await openPackageHost(root(), system, [
+      ...kernel,
+      ...names.map((name) => ({ name, version: '1-1' })),
+    ]);
+    const ask = async () =>
+      listUnheld((await host.user.run(['sh', '-c', HOLDS_PROBE], { timeoutMs: 60_000 })).stdout);
+    expect((await ask()).toSorted()).toEqual(names.slice(1));
+
+    await host.asRoot(hold);
+
+    expect(await ask()).toEqual(['podman']);
   });
 
   it('foresees a full /boot, and then removes only old kernels that nothing needs', async () => {

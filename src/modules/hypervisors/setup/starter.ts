@@ -63,7 +63,7 @@ jobs:
     window: nightly
     options:
       # rehearse --recommend suggests more settings.
-      install: needed   # kernel, QEMU, libvirt and microcode; "all" installs every update
+      install: all   # every update; hold the container engine, Ceph and Open vSwitch on the hosts
       removeOldKernels: true   # or apt fills /boot; the running and the previous kernel stay
       limit: 1000   # as many as fit into the window
       rings: [{ hypervisors: 2 }, all]   # a new kernel goes to two hypervisors first

@@ -1,11 +1,13 @@
 /** The order of an update and the shutdowns, on the simulated cloud with its package manager. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import type { RequiredFix } from '../../../../src/modules/hypervisors/options/required-fixes.ts';
 import { rebootStory } from '../../../../src/modules/hypervisors/reboot/reboot-story.ts';
+import { HostPackageState } from '../../../../src/simulation/cloud/hosts/packages.ts';
 import type { SimulatedPackages } from '../../../../src/simulation/cloud/state.ts';
 import { FIXED_KERNEL, KERNEL_FIX, NO_NESTING, openFixSite } from '../../../support/campaigns/fix-site.ts';
 
+const KIM = { by: 'kim', why: 'repaired it' };
 const KERNEL = { kernel: FIXED_KERNEL };
 const LIBRARY_FIX: RequiredFix = { ...KERNEL_FIX, fixedIn: { 'debian 12': { libssl3: '3.0.18-1~deb12u1' } } };
 
@@ -49,8 +51,38 @@ it('installs a kernel and QEMU before it shuts the servers down', async () => {
   expect(story.phases.reboot.from! >= story.phases.drain.to!).toBe(true);
 });
 
+it.each([
+  [KERNEL, 'install stop stop reboot'],
+  [{ ...KERNEL, libssl3: '3.0.18-1~deb12u1' }, 'install stop stop install reboot'],
+])('with install: all and the updates %j, works in the order "%s"', async (mirror, expected) => {
+  const { order, running, run } = await reboot({ mirror }, { options: { install: 'all' } });
+
+  expect([order, running, run.state]).toEqual([expected, 2, 'succeeded']);
+  expect(run.notes.map(({ why }) => why).join()).toMatch(
+    'libssl3' in mirror ? /libssl3.*linux-image|linux-image.*libssl3/ : /linux-image/,
+  );
+});
+
+it("takes Ceph's precautions before an installation, also in a run that was resumed", async () => {
+  await using site = await openFixSite({ hypervisors: 3, servers: 0 }, { install: 'all', limit: 1 });
+  for (const host of site.hosts) host.setup = { services: ['ceph-osd'] };
+  site.change({ mirror: KERNEL });
+  const flagged: boolean[] = [];
+  using install = vi.spyOn(HostPackageState.prototype, 'install');
+  install.mockImplementation(() => {
+    flagged.push(site.hosts[0]?.noout === true);
+    return false;
+  });
+  await site.campaign();
+  const [run] = await site.engine.runs.list({ job: 'reboot-hypervisor' });
+
+  await site.engine.control.resume(run!.id, KIM);
+  await site.pass(3_600_000);
+
+  expect(flagged).toEqual([true, true]);
+});
+
 it.each<[string, Parameters<typeof reboot>, string]>([
-  ['install: all', [{ mirror: KERNEL }, { options: { install: 'all' } }], 'install'],
   ['another package', [{ mirror: { libssl3: '3.0.18-1~deb12u1' } }, { fix: LIBRARY_FIX }], 'install'],
   ['a mitigation', [{}, { fix: { ...KERNEL_FIX, mitigation: NO_NESTING } }], 'mitigate'],
   [
@@ -65,7 +97,7 @@ it.each<[string, Parameters<typeof reboot>, string]>([
 it.each([
   ['installation fails', 'needed', 'install'],
   ['initramfs cut off', 'needed', 'install'],
-  ['installation fails', 'all', 'stop stop install'],
+  ['installation fails', 'all', 'install'],
 ] as const)(
   'leaves the servers running after the fault "%s" with install: %s',
   async (fault, install, order) => {

@@ -8,6 +8,22 @@ const CLOCKS = 'test/modules/hypervisors/updates/clocks/update-clocks.test.ts';
 
 export const PACKAGES = [
   ...mutantsOf(
+    `${INSTALL}/install-order.ts`,
+    ['test/modules/hypervisors/updates/install/install-order.test.ts'],
+    [['Ceph is updated under running servers', ' && !transaction.packages.some(isDeployedService)', '']],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/reboot/steps/hypervisor-machine.ts',
+    ['test/modules/hypervisors/jobs/install-first.system.test.ts'],
+    [
+      [
+        'a resumed run installs without the precautions',
+        'whyNotInstall: async (scope) =>\n      scope.resumed',
+        'whyNotInstall: async (scope) => false',
+      ],
+    ],
+  ),
+  ...mutantsOf(
     `${INSTALL}/old-kernels.ts`,
     ['test/modules/hypervisors/updates/install/old-kernels.test.ts'],
     [

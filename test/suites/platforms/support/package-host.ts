@@ -20,6 +20,7 @@ import {
 import type { RebootNeed } from '../../../../src/modules/hypervisors/tables/reboot-need.ts';
 import { downloadUpdates } from '../../../../src/modules/hypervisors/updates/install/steps/install-updates.ts';
 import type { HostUpdateSettings } from '../../../../src/modules/hypervisors/updates/install/steps/run-site-update.ts';
+import { setGoalBesideGuests } from '../../../../src/modules/hypervisors/updates/install/steps/update-goal.ts';
 import { updateHost } from '../../../../src/modules/hypervisors/updates/install/steps/update-host.ts';
 import type { Refresh } from '../../../../src/modules/hypervisors/updates/package-managers/package-probe.ts';
 import { whyNextBootIsUnsafe } from '../../../../src/modules/hypervisors/updates/reboot-need/steps/check-next-boot.ts';
@@ -102,6 +103,14 @@ export async function openPackageHost(root: string, system: string, installed: r
     /** Returns `rebooted`, `no need`, or what stopped the procedure. `boot` is the script that stands in for the reboot. */
     patch: (fix: RequiredFix | undefined, options: Options, boot = 'boot'): Promise<string> =>
       runJob(fix, options, (ctx) => patchHost(ctx, () => asRoot(boot))),
+    /** Returns the packages that would be installed while the last servers are running, or `nothing`. */
+    planBesideGuests: (options: Options): Promise<string> =>
+      runJob(undefined, options, async (ctx) => {
+        const need = await survey(ctx, true);
+        if (need.need !== 'yes') return describeNeed(need);
+        const goal = await setGoalBesideGuests(ctx, { ...need, name: NAME });
+        return goal?.updates.map(({ name }) => name).join(' ') ?? 'nothing';
+      }),
     /** Returns what a dry run expects `patch` to return. */
     predict: (fix: RequiredFix | undefined, options: Options): Promise<string> =>
       runJob(fix, options, async (ctx) => describeNeed(await survey(ctx, 'private'))),

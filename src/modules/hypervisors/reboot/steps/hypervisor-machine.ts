@@ -27,6 +27,12 @@ export function hypervisorAsMachine(downtime: Downtime, emptied: Emptied): Machi
     update: emptied.update,
     hasStoppedServers: hasStoppedServers(downtime),
 
+    // An update may restart Ceph or Open vSwitch, and the failure of a run has lifted its precautions.
+    whyNotInstall: async (scope) =>
+      scope.resumed
+        ? ((await paused.roles.whyNotNow(scope)) ?? renewPauses(ctx, name, { paused, scope }))
+        : undefined,
+
     guardReboot: (update) =>
       guardHypervisorReboot(ctx, {
         name,

@@ -11,7 +11,7 @@ import type { PackageChange } from '../../names/package-changes.ts';
 import { asReason, loadReason } from '../../names/reason.ts';
 import type { HostToUpdate } from '../../updates/install/steps/list-packages.ts';
 import type { HostUpdateSettings } from '../../updates/install/steps/run-site-update.ts';
-import { type ReadyToBoot, updateHost } from '../../updates/install/steps/update-host.ts';
+import { completeUpdate, type ReadyToBoot, updateHost } from '../../updates/install/steps/update-host.ts';
 import { verifyFixes } from '../../updates/required-fixes/steps/verify-fixes.ts';
 import { type ReadinessSettings, whyNotReadyNow } from './readiness/readiness.ts';
 import { type RebootGuard, rebootMachine } from './reboot.ts';
@@ -30,7 +30,7 @@ type Ctx = Context<HostUpdateSettings & ReadinessSettings & { readonly reboot: s
 /** A drained hypervisor or a controller, with its roles prepared. The methods are all that differs between the two. */
 export interface Machine extends HostToUpdate {
   readonly roles: RolePrecautions;
-  /** Set if the update has already been installed. */
+  /** Set if the update, or a part of it, has already been installed. */
   readonly update?: ReadyToBoot;
   /** Servers are off until the machine is back, so no step may wait for a person or for the end of a freeze. */
   readonly hasStoppedServers?: boolean;
@@ -67,9 +67,14 @@ export async function updateRebootAndVerify(ctx: Ctx, machine: Machine): Promise
 }
 
 async function updateMachine(ctx: Ctx, machine: Machine): Promise<Updated | Setback> {
-  if (machine.update !== undefined) return { kind: 'updated', update: machine.update };
+  const { update } = machine;
+  if (update !== undefined && !update.isPartial) return { kind: 'updated', update };
   const updateCtx = machine.hasStoppedServers ? failingInsteadOfWaiting(ctx) : ctx;
-  return judgeUpdate(await tryStep(() => updateHost(updateCtx, machine)));
+  return judgeUpdate(
+    await tryStep(() =>
+      update ? completeUpdate(updateCtx, machine, update) : updateHost(updateCtx, machine),
+    ),
+  );
 }
 
 /** Returns undefined once the request to reboot has reached the machine. */

@@ -1,7 +1,9 @@
 /** Decides whether an update may be installed while the last servers of a hypervisor are still running. */
 import type { HostPackages } from '../package-managers/host-packages.ts';
+import type { Transaction } from '../package-managers/package-manager.ts';
 import { isDriver, roleOn } from '../package-managers/package-roles.ts';
 import type { UpdatePlan } from '../reboot-need/plan-updates.ts';
+import { isDeployedService } from './holds.ts';
 
 interface InstallRules {
   readonly install?: 'needed' | 'all';
@@ -9,9 +11,14 @@ interface InstallRules {
   readonly before?: readonly unknown[];
 }
 
-/** Nobody knows what `install: all` or a site's own commands would do to running servers. */
+/** Nobody knows what a site's own commands would do to running servers. Of `install: all`, the needed part may come first. */
 export function mayInstallFirst({ install, update, before = [] }: InstallRules): boolean {
-  return install === 'needed' && update === undefined && before.length === 0;
+  return install !== undefined && update === undefined && before.length === 0;
+}
+
+/** Whether the needed packages can be installed alone, and without a service on which servers depend. */
+export function leavesServicesAlone(transaction: Transaction): boolean {
+  return transaction.kind === 'resolved' && !transaction.packages.some(isDeployedService);
 }
 
 /**

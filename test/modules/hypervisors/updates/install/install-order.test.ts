@@ -1,19 +1,32 @@
 /** Which updates may be installed while servers are still running. */
 import { expect, it } from 'vitest';
 import {
+  leavesServicesAlone,
   mayInstallFirst,
   needsEmptyHost,
 } from '../../../../../src/modules/hypervisors/updates/install/install-order.ts';
 import type { HostPackages } from '../../../../../src/modules/hypervisors/updates/package-managers/host-packages.ts';
+import type { Transaction } from '../../../../../src/modules/hypervisors/updates/package-managers/package-manager.ts';
 
 it.each([
   [{ install: 'needed' }, true],
-  [{ install: 'all' }, false],
+  [{ install: 'all' }, true],
   [{ install: 'needed', update: 'true' }, false],
   [{ install: 'needed', before: [{}] }, false],
   [{}, false],
 ] as const)('with the options %j, an update may come first: %s', (options, expected) => {
   expect(mayInstallFirst(options)).toBe(expected);
+});
+
+it.each<[Transaction, boolean]>([
+  [{ kind: 'resolved', packages: ['qemu-block-extra', 'librbd1', 'ceph-common'] }, true],
+  [{ kind: 'resolved', packages: ['qemu-block-extra', 'librbd1', 'ceph-osd'] }, false],
+  [{ kind: 'resolved', packages: ['openvswitch3.3'] }, false],
+  [{ kind: 'resolved', packages: ['containerd.io'] }, false],
+  [{ kind: 'unresolvable', why: 'E: Broken packages' }, false],
+  [{ kind: 'unknown' }, false],
+])('the transaction %j leaves the services alone: %s', (transaction, expected) => {
+  expect(leavesServicesAlone(transaction)).toBe(expected);
 });
 
 it.each([

@@ -9,16 +9,14 @@ import { type RemoteCommand, runRemotely } from '../../../../../core/steps/remot
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { ObstacleCode } from '../../../names/obstacle.ts';
 import { asReason, type Reason } from '../../../names/reason.ts';
-import type { NeedSettings, PackageSettings } from '../../../options/need-options.ts';
 import type { JudgedHost, PackageManagerName, PendingUpdate } from '../../package-managers/host-packages.ts';
 import { PACKAGE_MANAGERS, packageCommandAsRoot } from '../../package-managers/package-managers.ts';
 import { firstError } from '../../package-managers/parse-packages.ts';
 import { PACKAGE_PROBE_MS } from '../../package-managers/steps/ask-packages.ts';
 import { checkPackages } from '../../patched/steps/check-packages.ts';
 import { whyNoRoomForKernel } from '../old-kernels.ts';
+import type { HostToUpdate, InstallSettings } from './list-packages.ts';
 import { removeOldKernels } from './remove-old-kernels.ts';
-
-export type InstallSettings = NeedSettings & PackageSettings;
 
 export type PlannedInstall = {
   readonly manager: PackageManagerName;
@@ -97,13 +95,13 @@ export function installCommand({ manager, updates }: PlannedInstall): Pick<Remot
 
 export async function installUpdates(
   ctx: Context<InstallSettings>,
-  name: string,
+  { name, whyNotInstall: whyNot }: Pick<HostToUpdate, 'name' | 'whyNotInstall'>,
   installation: PlannedInstall,
 ): Promise<void> {
   const { updateWithinMinutes: withinMinutes = 60 } = ctx.options;
   const command = { host: name, ...installCommand(installation), withinMinutes, pollMs: POLL_MS };
   const label = `Install the updates on ${name}`;
-  await runRemotely(ctx, `install updates on ${name}`, { ...command, label, phase: 'reboot' });
+  await runRemotely(ctx, `install updates on ${name}`, { ...command, whyNot, label, phase: 'reboot' });
 }
 
 /** Throws a permanent error unless the host has these versions now, whatever the package manager has claimed. */

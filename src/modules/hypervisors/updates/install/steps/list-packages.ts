@@ -3,11 +3,13 @@
 import { CallError } from '../../../../../common/errors.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
+import type { NeedSettings, PackageSettings } from '../../../options/need-options.ts';
 import type { JudgedHost } from '../../package-managers/host-packages.ts';
 import { PACKAGE_MANAGERS } from '../../package-managers/package-managers.ts';
 import { PACKAGE_PROBE_MS } from '../../package-managers/steps/ask-packages.ts';
 import { checkIdlePackages } from '../../reboot-need/steps/check-next-boot.ts';
-import type { InstallSettings } from './install-updates.ts';
+
+export type InstallSettings = NeedSettings & PackageSettings;
 
 export type UpdateContext = Context<InstallSettings & { readonly devices?: string }>;
 
@@ -16,6 +18,8 @@ export interface HostToUpdate {
   readonly bootId: string;
   /** The kernel that boots next before the update. */
   readonly next: string;
+  /** Called just before an installation, which is not started if this returns a reason. */
+  readonly whyNotInstall?: (scope: StepScope) => Promise<string | undefined>;
 }
 
 export const LIST_PACKAGES = { effect: 'read', timeoutMs: 6 * PACKAGE_PROBE_MS } as const;

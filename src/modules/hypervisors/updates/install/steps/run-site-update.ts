@@ -3,7 +3,8 @@
 import { PermanentError } from '../../../../../common/errors.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { remoteStep, timeFor } from '../../../../../core/steps/remote-command.ts';
-import { type InstallSettings, POLL_MS } from './install-updates.ts';
+import { POLL_MS } from './install-updates.ts';
+import type { InstallSettings } from './list-packages.ts';
 
 type Ctx = Context<HostUpdateSettings>;
 

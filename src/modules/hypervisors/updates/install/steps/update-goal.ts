@@ -4,8 +4,12 @@ import { PermanentError } from '../../../../../common/errors.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { UPDATED_HOSTS } from '../../../tables/updates.ts';
 import type { JudgedHost } from '../../package-managers/host-packages.ts';
+import { PACKAGE_MANAGERS } from '../../package-managers/package-managers.ts';
+import { simulateTransaction } from '../../package-managers/steps/simulate-transaction.ts';
+import { selectUpdates } from '../../patched/update-rules.ts';
+import type { UpdatePlan } from '../../reboot-need/plan-updates.ts';
 import { checkIdlePackages } from '../../reboot-need/steps/check-next-boot.ts';
-import { needsEmptyHost } from '../install-order.ts';
+import { leavesServicesAlone, needsEmptyHost } from '../install-order.ts';
 import type { PlannedInstall } from './install-updates.ts';
 import {
   type HostToUpdate,
@@ -23,6 +27,8 @@ export type UpdateGoal = PlannedInstall & {
   readonly fixes: readonly string[];
   /** The kernel that the updates are meant to make the next one. */
   readonly kernel?: string;
+  /** Only the needed packages are among the updates. The others follow on the empty host. */
+  readonly isPartial?: true;
 };
 
 /**
@@ -37,7 +43,10 @@ export function setUpdateGoal(
   return runGoalStep(ctx, host, { key: `plan the update of ${host.name}`, refresh, hasGuests: false });
 }
 
-/** As `setUpdateGoal`, while servers are still running. Also returns null if the update could disturb them. */
+/**
+ * As `setUpdateGoal`, but only for the needed packages, while servers are still running. Also returns null if even
+ * these could disturb them.
+ */
 export function setGoalBesideGuests(ctx: UpdateContext, host: HostToUpdate): Promise<UpdateGoal | null> {
   const key = `plan the update of ${host.name} before stopping servers`;
   return runGoalStep(ctx, host, { key, refresh: false, hasGuests: true });
@@ -54,7 +63,8 @@ async function runGoalStep(
   const label = `List the updates and open fixes of ${name}`;
   return ctx.step<UpdateGoal | null>(key, { ...LIST_PACKAGES, label }, async (scope) => {
     const mustRefresh = refresh && mayInstall;
-    const check = { name, nextKernel: next, settings: ctx.options, refresh: mustRefresh };
+    const settings = hasGuests ? { ...ctx.options, install: 'needed' as const } : ctx.options;
+    const check = { name, nextKernel: next, settings, refresh: mustRefresh };
     const checked = await checkIdlePackages(ctx, scope, check);
     if (checked.kind === 'unknown' && !mayInstall) return null;
     if (checked.kind === 'unknown') throw unknownPackagesError(name, checked.why);
@@ -63,7 +73,10 @@ async function runGoalStep(
     const hasAlreadyRebooted = host.bootId !== bootId;
     if (hasAlreadyRebooted) return null;
     if (mayInstall) assertListsUsable(name, host, { mustRefresh });
-    if (hasGuests && needsEmptyHost(host, plan, ctx.options)) return null;
+    const isPartial = selectUpdates(host, { ...ctx.options, fixes: ctx.fixes }).length > plan.selected.length;
+    // At a new minor release, for example, nothing can be installed apart from the rest.
+    if (isPartial && plan.selected.length === 0) return null;
+    if (hasGuests && (await couldDisturbGuests(ctx, scope, { name, host, plan }))) return null;
 
     const names = plan.selected.map((update) => update.name);
     const versions = await readVersionsBefore(ctx, scope, { name, next, host, names });
@@ -75,8 +88,20 @@ async function runGoalStep(
       versions,
       fixes: Object.keys(plan.remedies),
       kernel: plan.kernel,
+      isPartial: isPartial || undefined,
     };
   });
+}
+
+async function couldDisturbGuests(
+  ctx: UpdateContext,
+  { signal }: StepScope,
+  { name, host, plan }: { readonly name: string; readonly host: JudgedHost; readonly plan: UpdatePlan },
+): Promise<boolean> {
+  if (needsEmptyHost(host, plan, ctx.options)) return true;
+  if (plan.selected.length === 0) return false;
+  const command = PACKAGE_MANAGERS[host.manager].install(plan.selected);
+  return !leavesServicesAlone(await simulateTransaction(ctx.host(name), host, command, signal));
 }
 
 function assertListsUsable(

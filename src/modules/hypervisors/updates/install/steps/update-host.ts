@@ -27,6 +27,8 @@ export type ReadyToBoot = {
   readonly changes?: readonly PackageChange[];
   /** The required fixes that the reboot is meant to meet. */
   readonly fixes?: readonly string[];
+  /** Further updates are to be installed once the host is empty. */
+  readonly isPartial?: true | undefined;
 };
 
 /** `unfit` says why the updated host must not be rebooted. Journals store both forms, so they have no tag. */
@@ -51,6 +53,23 @@ export async function updateBesideGuests(
   return goal === null ? 'needs-empty-host' : installUpdateGoal(ctx, host, { goal, hasNewPackages: false });
 }
 
+/** Installs on the empty host what `updateBesideGuests` has left, and returns the result of both. */
+export async function completeUpdate(
+  ctx: Ctx,
+  host: HostToUpdate,
+  first: ReadyToBoot,
+): Promise<UpdateResult> {
+  const step: Ctx['step'] = (key, options, work) => ctx.step(`${key}, second part`, options, work);
+  const second = await updateHost({ ...ctx, step }, { ...host, next: first.next });
+  if ('unfit' in second) return second;
+  return {
+    next: second.next,
+    firmware: second.firmware ?? first.firmware,
+    changes: [...(first.changes ?? []), ...(second.changes ?? [])],
+    fixes: [...new Set([...(first.fixes ?? []), ...(second.fixes ?? [])])],
+  };
+}
+
 export function nextKernelKey(name: string): string {
   return `kernel of ${name} after its update`;
 }
@@ -68,10 +87,10 @@ async function installUpdateGoal(
   if (!changesPackages && fixes.length === 0) return { next: host.next };
 
   if (siteCommand !== undefined) await runSiteUpdate(ctx, host.name, siteCommand);
-  else if (hasUpdates) await installUpdates(ctx, host.name, goal);
+  else if (hasUpdates) await installUpdates(ctx, host, goal);
   const changes = goal === null ? [] : await finishUpdate(ctx, host, goal);
   const boot = await recordNextBoot(ctx, host, { changesPackages, hasUpdates });
-  return 'unfit' in boot ? boot : { ...boot, changes, fixes };
+  return 'unfit' in boot ? boot : { ...boot, changes, fixes, isPartial: goal?.isPartial };
 }
 
 function recordNextBoot(

@@ -1,16 +1,17 @@
 /** What Nightshift must find and do on a host with apt or dnf. The real programs and the simulated ones take this test. */
 import { expect, it } from 'vitest';
+import type { Clients } from '../../src/context.ts';
 import type { Host } from '../../src/core/hosts/host.ts';
 import type { RequiredFix } from '../../src/modules/hypervisors/options/required-fixes.ts';
 import {
   PACKAGE_MANAGERS,
   packageCommandAsRoot,
 } from '../../src/modules/hypervisors/updates/package-managers/package-managers.ts';
-import {
-  packageProbe,
-  type Refresh,
+import type {
+  PackageQuestion,
+  Refresh,
 } from '../../src/modules/hypervisors/updates/package-managers/package-probe.ts';
-import { parsePackages } from '../../src/modules/hypervisors/updates/package-managers/parse-packages.ts';
+import { askPackages } from '../../src/modules/hypervisors/updates/package-managers/steps/ask-packages.ts';
 import { simulateTransaction } from '../../src/modules/hypervisors/updates/package-managers/steps/simulate-transaction.ts';
 import { selectUpdates } from '../../src/modules/hypervisors/updates/patched/update-rules.ts';
 import {
@@ -62,11 +63,16 @@ export const ALMALINUX: Distribution = {
 
 const RUN = { timeoutMs: 120_000 };
 
+export function askPackagesOf(host: Host, question: PackageQuestion) {
+  const clients: Partial<Clients> = { host: () => host };
+  return askPackages(clients as Clients, 'hv01', question, new AbortController().signal);
+}
+
 /** Asks about one fix as a survey does. The boot loader starts the newest kernel. */
 export async function lookAt(host: Host, fix: RequiredFix, refresh: Refresh = false) {
   const fixes = { 'CVE-1': fix };
   const question = { ...buildPackageQuestion(fixes), refresh };
-  const answer = parsePackages(await host.run(packageProbe(question), RUN), question);
+  const answer = await askPackagesOf(host, question);
   if (answer.kind === 'unknown') throw new Error(answer.why);
   const manager = PACKAGE_MANAGERS[answer.packages.manager];
   const newest = answer.packages.kernels.toSorted((a, b) => manager.compare(a.version, b.version)).at(-1);

@@ -170,8 +170,8 @@ export interface SimulatedPackages {
     | undefined;
   /** Until then, somebody else's installation holds the lock of the package database. */
   lockedUntil?: number;
-  /** libvirt's container was replaced at that time, by one with this version of QEMU. */
-  image?: { readonly qemu: string; readonly at: number };
+  /** libvirt's container was replaced at that time, by one with this version of QEMU. `previous` is that of the one before. */
+  image?: { readonly qemu: string; readonly at: number; readonly previous?: string | undefined };
   nestingDisabledAt?: number;
 }
 

@@ -5,7 +5,7 @@ import { parse } from 'yaml';
 import type { Json } from '../../../src/core/engine/job.ts';
 import { formatStarterConfig } from '../../../src/modules/hypervisors/setup/starter.ts';
 import { HOLDS_PROBE, listUnheld } from '../../../src/modules/hypervisors/updates/install/holds.ts';
-import { lookAt } from '../../support/package-contract.ts';
+import { askPackagesOf, lookAt } from '../../support/package-contract.ts';
 import { type Built, DnfRoot } from '../../support/package-roots.ts';
 import { openPackageHost, provideRoot, rockyKernel, ubuntuKernel } from './support/package-host.ts';
 
@@ -94,6 +94,28 @@ it.skipIf(!canRun || !existsSync('/usr/sbin/dkms'))(
 
     await host.asRoot('rm -r /var/lib/dkms/vendor');
     expect(await night(host)).toMatch(/nothing would build the driver vendor_nic/);
+  },
+);
+
+it.skipIf(!canRun)(
+  "reads a guest's QEMU from its deleted program, with the sudo rule of the manual",
+  async () => {
+    const [running, installed] = ['1:7.2+dfsg-7+deb12u18+b3', '1:7.2+dfsg-7+deb12u19'];
+    const host = await openPackageHost('/', 'ubuntu 24.04', ubuntuKernel(31));
+    // Podman is a stand-in, and both programs only sleep. The guest's has the text of Debian's.
+    await host.asRoot(`rm /kernel/proc/stat; cd /usr/local/bin
+    echo 'ExecStart=/usr/bin/podman start -a nova_libvirt' >/etc/systemd/system/kolla-nova_libvirt-container.service
+    printf '%s\\n' '#!/bin/sh' 'case $3 in cat) echo ID=debian;; dpkg-query) printf "qemu-system-x86 ${installed} 1;";; esac' >/usr/bin/podman
+    chmod 755 /usr/bin/podman; cp /bin/sleep libvirtd; cp /bin/sleep qemu-system-x86_64
+    printf '\\0QEMU emulator version 7.2.22 (Debian ${running})\\nCopyright\\0' >>qemu-system-x86_64
+    for name in qemu-system-x86_64 libvirtd; do
+      setsid ./$name 600 >/dev/null 2>&1 &
+      until pgrep -f ^./$name; do :; done; rm $name; /bin/sleep 0.02
+    done`);
+
+    const answer = await askPackagesOf(host.user, { names: [], checks: [], refresh: false, isForRule: true });
+
+    expect(answer).toMatchObject({ packages: { libvirtContainer: { qemu: { running, installed } } } });
   },
 );
 

@@ -28,14 +28,19 @@ export const NO_NESTING = {
 type Options = Record<string, Json>;
 
 /** The first night is Tue 24 Nov 2026. Without a fix, the configuration has no section `fixes`. */
-export async function openFixSite(seed: Partial<Seed>, given: Options, fix?: RequiredFix) {
+export async function openFixSite(
+  seed: Partial<Seed>,
+  given: Options,
+  fix?: RequiredFix,
+  patchWithin?: string,
+) {
   const options = { limit: 100, pollMs: 30_000, backWithinMinutes: 10, ...given };
   const fixes = fix && { [CVE]: fix };
   const jobs = { ...REBOOT_JOBS, 'watch-deadline': watchDeadline, 'drain-hypervisor': drainHypervisor };
   const rehearsal = await openRehearsal(
     jobs,
     { hypervisors: 3, ...seed },
-    { optionsOf: () => options, ...(fixes && { fixes }) },
+    { optionsOf: () => options, patchWithin, ...(fixes && { fixes }) },
   );
   const { world } = rehearsal.simulator;
   const hosts = Object.values(world.state.hypervisors);
@@ -50,7 +55,7 @@ export async function openFixSite(seed: Partial<Seed>, given: Options, fix?: Req
   Object.assign(world.state, { aggregates: [] });
   for (const server of Object.values(world.state.servers))
     Object.assign(server, { zone: undefined, group: undefined });
-  const config = { timezone: 'UTC', fixes, jobs: { 'reboot-hypervisors': { options } } };
+  const config = { timezone: 'UTC', fixes, patchWithin, jobs: { 'reboot-hypervisors': { options } } };
   const status = async () =>
     (await readView(rehearsal.engine, { config, now: new Date(world.now) })).fixes[0]!;
   const campaign = (more: Options = {}) => rehearsal.play('reboot-hypervisors', { ...options, ...more });

@@ -39,6 +39,8 @@ export type UpdateClocks = {
   readonly newRelease?: string;
   /** QEMU and libvirt run in a container, so their updates are not among these. */
   readonly hasLibvirtContainer?: true;
+  /** The guests were compared with the QEMU of that container all the same. */
+  readonly hasComparedGuests?: true;
   /** The site had no standing rule at the time, so no deadline follows from `firstSeen`. */
   readonly isWithoutRule?: true;
 };

@@ -56,6 +56,14 @@ function usesRpm({ boot }: SimulatedHypervisor): boolean {
   return /\.el\d/.test(boot.kernel);
 }
 
+/** What the program of a guest says about itself that was started before libvirt's container was replaced. */
+export function previousQemuBanner(hypervisor: SimulatedHypervisor): string {
+  const previous = hypervisor.packages?.image?.previous;
+  return usesRpm(hypervisor)
+    ? `QEMU emulator version 10.1.0 (qemu-kvm-${(previous ?? ALMALINUX['qemu-kvm-core']).replace(/^\d+:/, '')})`
+    : `QEMU emulator version 7.2.22 (Debian ${previous ?? DEBIAN['qemu-system-x86']})`;
+}
+
 /** Debian marks a package that was only built again with a suffix, which its source does not have. */
 export function sourceVersionOf(version: string): string {
   return version.replace(/\+b\d+$/, '');

@@ -2,6 +2,7 @@
 import { memoize } from '../../../common/memoize.ts';
 import type { HostSetup, SimulatedHypervisor } from '../state.ts';
 import { SNAP_VIRSH } from './libvirt-programs.ts';
+import { previousQemuBanner } from './packages.ts';
 
 type File = readonly [path: string, content: string];
 
@@ -11,10 +12,8 @@ export interface Guest {
 }
 
 /** `domains` are the domains that libvirt runs. */
-export function processFiles(
-  { agent, boot, setup, packages }: SimulatedHypervisor,
-  domains: readonly Guest[],
-): File[] {
+export function processFiles(hypervisor: SimulatedHypervisor, domains: readonly Guest[]): File[] {
+  const { agent, boot, setup, packages } = hypervisor;
   const daemons = [
     'systemd',
     'sshd',
@@ -37,7 +36,9 @@ export function processFiles(
     const pid = index === 0 ? 1 : 400 + index;
     const folder = `/proc/${pid}`;
     const ticks = Math.max(0, Math.floor((startedAt - boot.at) / 10));
+    const isOlderGuest = name.startsWith('qemu') && startedAt < (packages?.image?.at ?? 0);
     return [
+      ...(isOlderGuest ? [[`${folder}/exe`, `ELF\0${previousQemuBanner(hypervisor)}\n\0`] as const] : []),
       // The kernel keeps 15 characters of a name.
       [`${folder}/comm`, `${name.slice(0, 15)}\n`],
       [`${folder}/stat`, `${pid} (${name.slice(0, 15)}) S${' 0'.repeat(18)} ${ticks} 0\n`],

@@ -155,6 +155,11 @@ export const PACKAGES = [
     [SITE_PACKAGES],
     [
       ['a new container protects old guests', 'firstGuestStart >= Math.max(...daemonStarts)', 'true'],
+      [
+        'a guest of unknown version counts as new',
+        'if (version === undefined) return undefined;',
+        'if (version === undefined) continue;',
+      ],
       ['hidden guests count as none', 'daemonStarts.length === 0', 'false'],
     ],
   ),

@@ -44,16 +44,25 @@ export function summarizeRule({ machines, dueMachines }: RuleStatus, view: Prese
     .filter((state) => count(state) > 0)
     .map((state) => `${formatCount(count(state), 'is', 'are')} ${TITLES[state].toLowerCase()}`);
   const done = count('up-to-date');
-  const hasContainers = machines.some(({ evidence }) => evidence.answer?.updates?.hasLibvirtContainer);
   return [
     `${done} of ${countMachines(machines)} ${done === 1 || machines.length === 1 ? 'is' : 'are'} patched.`,
     others.length > 0 && `${formatList(others)}.`,
     describeDeadline(dueMachines, view),
     describeContentDate(listContentDates(machines.filter(({ state }) => state === 'up-to-date')), view),
-    hasContainers && 'QEMU and libvirt in containers are not checked.',
+    describeContainers(machines),
   ]
     .filter(Boolean)
     .join(' ');
+}
+
+function describeContainers(machines: readonly MachineUnderRule[]): string {
+  const withContainer = machines
+    .map(({ evidence }) => evidence.answer?.updates)
+    .filter((updates) => updates?.hasLibvirtContainer);
+  if (withContainer.length === 0) return '';
+  return withContainer.every((updates) => updates?.hasComparedGuests)
+    ? 'Nightshift does not update container images.'
+    : 'QEMU and libvirt in containers are not checked.';
 }
 
 /** Names the missing setting if hypervisors have updates that the campaign is not allowed to install. */
@@ -119,7 +128,7 @@ export function describeScope({ periodMs, machines }: RuleStatus, { zone }: Pres
   const [contentAt] = listContentDates(machines);
   return [
     `Every update of the kernel, its drivers, QEMU, libvirt and the microcode must be running within ${formatDuration(periodMs)}.`,
-    'Nightshift compares each machine with its own repositories, so this proves nothing about a container image.',
+    "Nightshift compares each machine with its own repositories, and guests with the QEMU of their host's container, so this proves nothing about a container image.",
     contentAt !== undefined &&
       `The oldest mirror or snapshot has content from ${formatDay(contentAt, zone)}.`,
     listsAt !== undefined && `The oldest package lists were refreshed on ${formatDay(listsAt, zone)}.`,

@@ -7,6 +7,7 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import { KERNEL } from '../../options/required-fixes.ts';
 import { type OpenUpdate, REPO_SNAPSHOT, type UpdateClocks } from '../../tables/security-updates.ts';
 import type { JudgedHost } from '../package-managers/host-packages.ts';
+import { nameInContainer } from '../package-managers/libvirt-container.ts';
 import { type Component, findUpdateProgress, listComponents, listUpdates } from '../patched/components.ts';
 import type { ComparedHost } from '../patched/package-versions.ts';
 import { areComplete } from '../patched/patch-verdict.ts';
@@ -29,6 +30,7 @@ export function advanceClocks(
   const offeredSince = selectionTimes.length === 0 ? now : Math.min(...selectionTimes);
   const progress = [
     advanceSnapshots(snapshots, host, now),
+    keepUnreadContainer(previouslyOpen, host),
     ...listComponents(host).map((component) =>
       advanceComponent(previouslyOpen, component, { lists, offeredSince }),
     ),
@@ -37,14 +39,27 @@ export function advanceClocks(
   return { clocks: { open, ...lists }, stopped: progress.flatMap(({ stopped }) => stopped) };
 }
 
+/** A container that cannot be read for a moment does not restart its clock. A boot has ended the old guests. */
+function keepUnreadContainer(previouslyOpen: readonly OpenUpdate[], host: ClockedHost): AdvancedClocks {
+  const isUnread = host.containers === 'libvirt' && host.libvirtContainer?.qemu === undefined;
+  const open = previouslyOpen.filter(
+    (update) =>
+      isUnread && update.package === nameInContainer('qemu') && update.firstSeen > host.bootedAt * 1000,
+  );
+  return { open, stopped: [] };
+}
+
 type PackageListFacts = Omit<UpdateClocks, 'open'>;
 
 function collectListFacts(
-  { repositories, runningKernel, containers, snapshot }: ClockedHost,
+  { repositories, runningKernel, containers, libvirtContainer, snapshot }: ClockedHost,
   now: EpochMs,
 ): PackageListFacts {
-  const hasLibvirtContainer = containers === 'libvirt' || undefined;
-  if (repositories.kind === 'unknown') return { hasLibvirtContainer };
+  const container = {
+    hasLibvirtContainer: containers === 'libvirt' || undefined,
+    hasComparedGuests: libvirtContainer?.qemu !== undefined || undefined,
+  };
+  if (repositories.kind === 'unknown') return container;
   const { listsAge, contentAt, refreshFailure, pending, newRelease } = repositories;
   const isComplete =
     refreshFailure === undefined && runningKernel !== undefined && snapshot?.kind !== 'unknown';
@@ -53,7 +68,7 @@ function collectListFacts(
     contentAt,
     pendingKernel: pending.find(({ kernel, isHeld }) => kernel !== undefined && !isHeld)?.kernel,
     newRelease,
-    hasLibvirtContainer,
+    ...container,
   };
 }
 

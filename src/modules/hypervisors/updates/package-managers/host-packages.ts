@@ -70,6 +70,8 @@ export type LibvirtContainer = {
   readonly image?: { readonly manager: PackageManagerName; readonly system: string };
   /** Every guest was started by this container, and none by an earlier one. */
   readonly hasStartedAllGuests: boolean;
+  /** Its QEMU, and the oldest that a guest is running. Only for the standing rule, and only if both could be read. */
+  readonly qemu?: { readonly installed: string; readonly running: string };
 };
 
 export type HostPackages = {
@@ -95,7 +97,7 @@ export type HostPackages = {
   readonly repositories: Repositories;
   /** `libvirt`: libvirt and QEMU run in a container or a snap. `other`: there are only other containers. */
   readonly containers?: 'libvirt' | 'other';
-  /** Only if the host was asked about QEMU or libvirt. */
+  /** Only if the host was asked about QEMU or libvirt, or for the standing rule. */
   readonly libvirtContainer?: LibvirtContainer;
   /** As /proc/cpuinfo names it, such as `GenuineIntel`. */
   readonly cpuVendor?: string;

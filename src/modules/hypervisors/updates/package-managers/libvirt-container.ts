@@ -1,11 +1,12 @@
 /**
  * Reads the versions of QEMU and libvirt in their container, and whether the guests are running them. Guests outlive the
- * container that started them, so its version counts only for the guests that are younger than its libvirt daemon.
+ * container that started them, so those that are older than its libvirt daemon are asked for their own version.
  */
 import { linesAfter } from '../../machine/probes/host-boot.ts';
 import { QEMU_PIDS } from '../../machine/probes/host-guests.ts';
-import { LIBVIRT_PLACES } from '../../machine/probes/libvirt-places.ts';
-import type { InstalledPackage, LibvirtContainer } from './host-packages.ts';
+import { AS_ROOT, LIBVIRT_PLACES } from '../../machine/probes/libvirt-places.ts';
+import type { InstalledPackage, LibvirtContainer, PackageManagerName } from './host-packages.ts';
+import { PACKAGE_MANAGERS } from './package-managers.ts';
 import { EMULATORS } from './package-roles.ts';
 import { readSystem } from './probe-output.ts';
 
@@ -31,14 +32,68 @@ export const CONTAINER_PROBE = `if ${CONTAINER_BRANCHES.join('elif ')}fi 2>/dev/
 cat /proc/[0-9]*/stat 2>/dev/null | grep -E '^[0-9]+ [(](libvirtd|virtqemud)[)] [^Z]' | sed 's/^/daemon_stat:/'
 for pid in $(${QEMU_PIDS}); do cat /proc/$pid/stat 2>/dev/null | sed 's/^/guest_stat:/'; done`;
 
+/**
+ * The command that reads the version in the program of each guest that an earlier container may have started, or
+ * undefined if there is none. It searches the program instead of running it. Sites have it in sudoers, so never change it.
+ */
+export function olderGuestsProbe(stdout: string, bootedAt: number): readonly string[] | undefined {
+  const programs = listOlderGuests(stdout, bootedAt).map((pid) => `/proc/${pid}/exe`);
+  const script = `${AS_ROOT} grep -sHa -m1 QEMU.emulator.version -- "$@" | tr -d '\\0' | sed 's/^/guest_program:/'`;
+  return programs.length === 0 ? undefined : ['sh', '-c', script, 'older-guests', ...programs];
+}
+
+/** The process IDs of the guests that are older than libvirt's daemon, or than the installation of QEMU beside it. */
+function listOlderGuests(stdout: string, bootedAt: number): number[] {
+  const qemu = readPackages(stdout).rows.find(({ isQemu }) => isQemu);
+  if (qemu === undefined) return [];
+  const daemonStart = Math.max(...linesAfter('daemon_stat:', stdout).map(secondsAfterBoot));
+  return linesAfter('guest_stat:', stdout)
+    .filter(
+      (stat) => secondsAfterBoot(stat) < daemonStart || bootedAt + secondsAfterBoot(stat) <= qemu.installedAt,
+    )
+    .map((stat) => Number.parseInt(stat, 10));
+}
+
+function readPackages(stdout: string) {
+  const readRows = (manager: string) =>
+    linesAfter(`container_${manager}:`, stdout).filter((line) => /^\S+ \S+ \d+$/.test(line));
+  const manager: PackageManagerName = readRows('apt').length > 0 ? 'apt' : 'dnf';
+  const rows = readRows(manager).map((row) => {
+    const [binary = '', version = '', time] = row.split(' ');
+    return { isQemu: EMULATORS.includes(binary), version, installedAt: Number(time) };
+  });
+  return { manager, rows };
+}
+
+/**
+ * The oldest version of QEMU among the guests and the container, or undefined unless that of every guest is known. A
+ * program has `(Debian 1:7.2+dfsg-7+deb12u18)` after its version, or `(qemu-kvm-9.1.0-29.el9_7.6)` without the epoch.
+ */
+function findRunningQemu(
+  stdout: string,
+  bootedAt: number,
+  { manager, version: installed }: { readonly manager: PackageManagerName; readonly version: string },
+): string | undefined {
+  const [prefix, epoch] =
+    manager === 'apt' ? ['Debian ', ''] : ['qemu-kvm-', /^\d+:/.exec(installed)?.[0] ?? ''];
+  const versions = [installed];
+  for (const pid of listOlderGuests(stdout, bootedAt)) {
+    const [banner = ''] = linesAfter(`guest_program:/proc/${pid}/exe:`, stdout);
+    const version = new RegExp(`QEMU emulator version \\S+ \\(${prefix}(\\d[^\\s()]*)\\)`).exec(banner)?.[1];
+    if (version === undefined) return undefined;
+    versions.push(`${epoch}${version}`);
+  }
+  return versions.toSorted(PACKAGE_MANAGERS[manager].compare)[0];
+}
+
 /** The name under which the container's QEMU or libvirt is listed among the packages of its host. */
 export function nameInContainer(role: 'qemu' | 'libvirt'): string {
   return `container/${role}`;
 }
 
 /**
- * Parses the output of `CONTAINER_PROBE`. For a package in a container, `atBoot` means that the version is in use: by
- * all guests in the case of QEMU, and by all daemons in the case of libvirt.
+ * Parses the output of both probes. For a package in a container, `atBoot` is the version that is in use: the oldest
+ * among the guests in the case of QEMU, and that of all daemons in the case of libvirt.
  */
 export function parseContainer(
   stdout: string,
@@ -52,19 +107,13 @@ export function parseContainer(
   const firstGuestStart = Math.min(...readStartTimes('guest_stat:'));
   const hasStartedAllGuests = firstGuestStart >= Math.max(...daemonStarts);
 
-  const readRows = (manager: string) =>
-    linesAfter(`container_${manager}:`, stdout).filter((line) => /^\S+ \S+ \d+$/.test(line));
-  const manager = readRows('apt').length > 0 ? 'apt' : 'dnf';
-  const installed = readRows(manager).map((row): InstalledPackage => {
-    const [binary = '', version = '', time] = row.split(' ');
-    const isQemu = EMULATORS.includes(binary);
+  const { manager, rows } = readPackages(stdout);
+  const installed = rows.map(({ isQemu, version, installedAt }): InstalledPackage => {
     const name = nameInContainer(isQemu ? 'qemu' : 'libvirt');
-    const installedAt = Number(time);
-    const isRunning = isQemu
-      ? hasStartedAllGuests && installedAt < firstGuestStart
-      : installedAt < Math.min(...daemonStarts);
-    const versions = { version, sourceVersion: version };
-    return { name, source: name, ...versions, installedAt, atBoot: isRunning ? versions : undefined };
+    const ofDaemons = installedAt < Math.min(...daemonStarts) ? version : undefined;
+    const running = isQemu ? findRunningQemu(stdout, bootedAt, { manager, version }) : ofDaemons;
+    const atBoot = running === undefined ? undefined : { version: running, sourceVersion: running };
+    return { name, source: name, version, sourceVersion: version, installedAt, atBoot };
   });
   const isReadable = installed.length > 0 && linesAfter('container_os:ID=', stdout).length > 0;
   if (!isReadable) return { libvirtContainer: { hasStartedAllGuests }, installed: [] };

@@ -14,6 +14,8 @@ export interface PackageQuestion {
   /** Shell commands whose exit codes are wanted. */
   readonly checks: readonly string[];
   readonly refresh: Refresh;
+  /** The standing rule also covers the QEMU in libvirt's container. */
+  readonly isForRule?: boolean;
 }
 
 /** Whether the package lists are refreshed first, which needs root. `private` leaves the host's own lists alone. */
@@ -65,19 +67,24 @@ if ${MANAGER_BRANCHES.join('elif ')}fi
 echo "now=$(date +%s)"
 if grep -sH . /proc/[0-9]*/comm | grep -aqE '/comm:(conmon|containerd-shim)'; then echo containers=other; fi
 ${Object.values(CONTAINER_PLACES)
-  .map(({ isThere }) => `if ${isThere}; then echo containers=libvirt; fi`)
+  .map(({ isThere }) => `if ${isThere}; then echo containers=libvirt; container=yes; fi`)
   .join('\n')}
 cat /proc/cpuinfo 2>/dev/null | sed -n 's/^vendor_id.*: /cpu=/p' | head -n 1
 cat /proc/modules 2>/dev/null | grep '([A-Z]*O[A-Z]*)$' | grep -v 'K[A-Z]*)$' | sed 's/^\\([^ ]*\\) .*/out_of_tree:\\1/'
 echo "boot_df=$(df -Pk /boot 2>/dev/null | tail -n 1)"
 stat -c 'boot_file:%s' /boot/*-"$(uname -r)"* 2>/dev/null
-sh -c "$4"
+sh -c "$4" checks "$container"
 echo packages=listed`;
 
-export function packageProbe({ names, checks, refresh }: PackageQuestion): readonly string[] {
+export function asksContainer({ names, isForRule = false }: PackageQuestion): boolean {
+  return isForRule || names.some(virtualisationRole);
+}
+
+export function packageProbe(question: PackageQuestion): readonly string[] {
+  const { names, checks, refresh } = question;
   const pattern = [ROLE_PREFIXES, ...names.map((name) => name.replaceAll(/[.+]/g, '[$&]'))].join('|');
   const runChecks = checks.map((check) => `sh -c ${shellQuote(check)} >/dev/null 2>&1; echo "check:$?"`);
-  const askContainer = names.some(virtualisationRole) ? [CONTAINER_PROBE] : [];
+  const askContainer = asksContainer(question) ? [`if [ -n "$1" ]; then\n${CONTAINER_PROBE}\nfi`] : [];
   const args = [
     names.join(' '),
     pattern,

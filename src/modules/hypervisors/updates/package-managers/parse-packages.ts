@@ -2,12 +2,18 @@
 
 import type { CommandResult } from '../../../../core/hosts/host.ts';
 import { linesAfter, parseBoot, parseLines } from '../../machine/probes/host-boot.ts';
-import type { HostPackages, InstalledPackage, PackageManagerName, Repositories } from './host-packages.ts';
-import { parseContainer } from './libvirt-container.ts';
+import type {
+  HostPackages,
+  InstalledPackage,
+  LibvirtContainer,
+  PackageManagerName,
+  Repositories,
+} from './host-packages.ts';
+import { nameInContainer, parseContainer } from './libvirt-container.ts';
 import { isLocked } from './package-lock.ts';
 import { isPackageManager, PACKAGE_MANAGERS } from './package-managers.ts';
-import { LOCAL_FAULT, type PackageQuestion } from './package-probe.ts';
-import { packageRole, virtualisationRole } from './package-roles.ts';
+import { asksContainer, LOCAL_FAULT, type PackageQuestion } from './package-probe.ts';
+import { packageRole } from './package-roles.ts';
 import { readCaptured, readSystem } from './probe-output.ts';
 
 export type PackageAnswer =
@@ -41,7 +47,7 @@ export function parsePackages(result: CommandResult, query: PackageQuestion): Pa
   const containers = fields.get('containers');
   const bootSpace = parseBootSpace(fields.get('boot_df') ?? '', linesAfter('boot_file:', stdout));
   const container =
-    containers === 'libvirt' && names.some(virtualisationRole) ? parseContainer(stdout, bootedAt) : undefined;
+    containers === 'libvirt' && asksContainer(query) ? parseContainer(stdout, bootedAt) : undefined;
   const installed = listWanted(answer, { names, manager }).map((hostPackage) =>
     withVersionAtBoot(hostPackage, bootedAt),
   );
@@ -55,7 +61,10 @@ export function parsePackages(result: CommandResult, query: PackageQuestion): Pa
     isInstalling: isLocked(stdout),
     asked: names,
     installed: [...installed, ...(container?.installed ?? [])],
-    libvirtContainer: container?.libvirtContainer,
+    libvirtContainer: container && {
+      ...container.libvirtContainer,
+      qemu: query.isForRule ? compareQemu(container.installed) : undefined,
+    },
     cpuVendor: fields.get('cpu'),
     checks,
     repositories: withRefresh(answer.repositories, { stdout, manager, refresh: query.refresh }),
@@ -77,6 +86,11 @@ function listWanted(
     ({ name, source }) =>
       names.includes(name) || wantedSources.includes(source) || packageRole(manager, name) !== undefined,
   );
+}
+
+function compareQemu(inContainer: readonly InstalledPackage[]): LibvirtContainer['qemu'] {
+  const qemu = inContainer.find(({ name }) => name === nameInContainer('qemu'));
+  return qemu?.atBoot && { installed: qemu.version, running: qemu.atBoot.version };
 }
 
 function withVersionAtBoot(installed: InstalledPackage, bootedAt: number): InstalledPackage {

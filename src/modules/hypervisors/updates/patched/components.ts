@@ -7,6 +7,7 @@ import { KERNEL } from '../../options/required-fixes.ts';
 import type { UpdateStage } from '../../tables/security-updates.ts';
 import type { PackageRole } from '../../tables/updates.ts';
 import type { HostPackages, InstalledPackage } from '../package-managers/host-packages.ts';
+import { nameInContainer } from '../package-managers/libvirt-container.ts';
 import { isDriver, roleOn } from '../package-managers/package-roles.ts';
 import { type CompareVersions, withoutRebuild } from '../package-managers/versions.ts';
 import { compareWithOffer, type UpdateProgress } from './compare-with-offer.ts';
@@ -55,6 +56,7 @@ export function listComponents(host: ComparedHost): Component[] {
     ...Array.from(Map.groupBy(others, sourceName), ([name, packages]) =>
       sourceComponent(name, packages, host),
     ),
+    ...containerComponents(host),
   ];
 }
 
@@ -97,6 +99,15 @@ function sourceName({ name, version, source, sourceVersion }: InstalledPackage):
 function kernelComponent(host: ComparedHost): Component {
   const versions = toSourceVersions([readKernelVersions(host)], compareKernels(host));
   return { name: KERNEL, role: 'kernel', packageNames: [], ...versions };
+}
+
+/** Nightshift does not update images, so the newest QEMU for the guests of a container is the one that it has. */
+function containerComponents({ libvirtContainer }: HostPackages): Component[] {
+  const { image, qemu } = libvirtContainer ?? {};
+  if (image === undefined || qemu === undefined) return [];
+  const versions = { running: qemu.running, installed: [qemu.installed], installable: [], offered: [] };
+  const compared = toSourceVersions([versions], compareSources(image));
+  return [{ name: nameInContainer('qemu'), role: 'qemu', packageNames: [], ...compared }];
 }
 
 /** Older versions of a driver may stay installed for older kernels. */

@@ -2,6 +2,7 @@
 
 import { KERNEL } from '../../options/required-fixes.ts';
 import { type OpenUpdate, REPO_SNAPSHOT } from '../../tables/security-updates.ts';
+import { nameInContainer } from '../package-managers/libvirt-container.ts';
 import type { Doubt } from './patch-verdict.ts';
 
 export const RENEW = 'Update the mirror, or select a newer snapshot.';
@@ -25,6 +26,7 @@ const STAGES: Readonly<Record<OpenUpdate['stage'], string>> = {
 
 export function describeOpenUpdate({ package: name, version, stage }: OpenUpdate): string {
   if (name === REPO_SNAPSHOT) return `It is not on snapshot ${version} yet.`;
-  const component = name === KERNEL ? 'the kernel package' : name;
+  const component =
+    { [KERNEL]: 'the kernel package', [nameInContainer('qemu')]: "the container's QEMU" }[name] ?? name;
   return `The update of ${version === undefined ? component : `${component} to ${version}`} ${STAGES[stage]}.`;
 }

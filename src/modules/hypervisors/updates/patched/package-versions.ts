@@ -60,7 +60,7 @@ export function readKernelVersions(host: ComparedHost): PackageVersions {
 }
 
 /** Compares the versions of sources, so a rebuild is no newer than the package that it repeats. */
-export function compareSources({ manager }: HostPackages): CompareVersions {
+export function compareSources({ manager }: Pick<HostPackages, 'manager'>): CompareVersions {
   return (a, b) => PACKAGE_MANAGERS[manager].compare(withoutRebuild(a), withoutRebuild(b));
 }
 

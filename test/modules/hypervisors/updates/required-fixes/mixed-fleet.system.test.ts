@@ -14,8 +14,11 @@ it('installs QEMU on hosts, drains the others once their image is replaced, and 
   const [, , empty, occupied] = site.hosts;
   const deploy = async () => {
     await site.pass(HOUR_MS);
-    site.change({ image: { qemu: DEB, at: site.world.now } }, [empty!]);
-    site.change({ image: { qemu: RPM, at: site.world.now } }, [occupied!]);
+    for (const [host, qemu] of [
+      [empty!, DEB],
+      [occupied!, RPM],
+    ] as const)
+      site.change({ image: { qemu, at: site.world.now, previous: host.packages?.image?.qemu } }, [host]);
   };
   const night = async () => {
     await site.campaign();

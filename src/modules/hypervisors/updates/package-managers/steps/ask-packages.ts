@@ -1,7 +1,9 @@
 /** Asks a host over SSH about its packages. An unreachable host is a result, not an error. */
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import { type Clients } from '../../../../../core/context.ts';
+import { parseLines } from '../../../machine/probes/host-boot.ts';
 import { describeSharedCause } from '../../../machine/probes/steps/ask-host.ts';
+import { olderGuestsProbe } from '../libvirt-container.ts';
 import { type PackageQuestion, packageProbe } from '../package-probe.ts';
 import { type PackageAnswer, parsePackages } from '../parse-packages.ts';
 
@@ -17,7 +19,11 @@ export async function askPackages(
 ): Promise<PackageAnswer> {
   try {
     const options = { timeoutMs: PACKAGE_PROBE_MS, signal };
-    return parsePackages(await ctx.host(name).run(packageProbe(query), options), query);
+    const host = ctx.host(name);
+    const answer = await host.run(packageProbe(query), options);
+    const probe = olderGuestsProbe(answer.stdout, Number(parseLines(answer.stdout).get('booted')) || 0);
+    const ofGuests = probe === undefined ? '' : (await host.run(probe, options)).stdout;
+    return parsePackages({ ...answer, stdout: `${answer.stdout}\n${ofGuests}` }, query);
   } catch (error) {
     signal.throwIfAborted();
     return {

@@ -41,7 +41,12 @@ export async function checkPackages(
   const { name, nextKernel, settings, refresh = false, names = [], checks = [] } = check;
   const { fixes = {} } = ctx;
   const forFixes = buildPackageQuestion(fixes);
-  const query = { names: [...forFixes.names, ...names], checks: [...forFixes.checks, ...checks], refresh };
+  const query = {
+    names: [...forFixes.names, ...names],
+    checks: [...forFixes.checks, ...checks],
+    refresh,
+    isForRule: ctx.patchWithin !== undefined,
+  };
   const recorder = await beginCheck(ctx, scope, name);
   const isController = await isKnownController(ctx, scope, name);
   // The snapshot is asked for first, so that the packages are at least as new as it is.

@@ -56,18 +56,20 @@ it('patches in time, mails only on the mornings after work, and keeps the eviden
 it.each([
   [
     { install: 'needed' },
+    'This round would take 1 night, no live migrations and no restarts of servers. ',
     'The deadline of Mon 18 Jan should be met. 2 hypervisors should be done by Mon 11 Jan. 2 hypervisors need a reboot. 2 would be rebooted in this run.',
   ],
   [
     {},
+    '',
     'The deadline of Mon 18 Jan will be missed for hv1 and hv2 unless somebody acts. Nightshift installs no updates until you add `install: needed` to the options of reboot-hypervisors. No hypervisor can be patched by a reboot alone.',
   ],
-])('leads the first dry run with the state of the rule (%j)', async (options, rest) => {
+])('leads the first dry run with its cost and the state of the rule (%j)', async (options, cost, rest) => {
   await using site = await openWithUpdate({ top: { patchWithin: '7d' }, options });
 
   const { report } = await site.dryRun();
 
-  expect(report?.headline).toBe(`0 of 2 hypervisors are patched. 2 are due. ${rest}`);
+  expect(report?.headline).toBe(`${cost}0 of 2 hypervisors are patched. 2 are due. ${rest}`);
 });
 
 it('says the same as status about a hypervisor that a run of another installation has disabled', async () => {
@@ -80,6 +82,7 @@ it('says the same as status about a hypervisor that a run of another installatio
   const { facts } = await SHOW_STATUS.run({}, site.context());
   expect(facts[0]?.text).toContain('will be missed for hv1 unless somebody acts');
   expect(report?.headline).toContain(facts[0]?.text);
+  expect(report?.headline).toMatch(/^hv1 cannot be patched until somebody acts/);
 });
 
 it('does not call a hypervisor skipped whose servers have a date for their restart', async () => {
@@ -101,7 +104,7 @@ it('says nothing about the rule in a dry run that tries other options', async ()
 
   const { report } = await site.dryRun({ install: 'needed' });
 
-  expect(report?.headline).toMatch(/^2 hypervisors need a reboot/);
+  expect(report?.headline).toMatch(/^This round would take [^.]*\. 2 hypervisors need a reboot/);
 });
 
 it('reports an update that nothing installs once, again when it is overdue, and then weekly', async () => {

@@ -1,4 +1,4 @@
-/** Adds the forecast and the state of the standing rule to the report of a campaign's dry run. */
+/** Adds the cost of the round, its forecast and the state of the standing rule to the report of a campaign's dry run. */
 
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { ReportSection } from '../../../../../core/reports/report.ts';
@@ -10,6 +10,7 @@ import { isObstructedSection } from '../../../outlook/fleet/obstructed.ts';
 import { readViewInStep } from '../../../outlook/fleet/steps/read-view.ts';
 import { describeMissingInstall, summarizeRule } from '../../../outlook/standing-rule/rule-report.ts';
 import type { ForecastRecord } from '../../../tables/forecasts.ts';
+import { describeRoundCost } from '../../reports/round-cost.ts';
 import { isDeadlineConfigured } from '../../steps/deadline-reports/campaign-deadline.ts';
 import { makeForecast, storeForecast } from './make-forecast.ts';
 import { type CampaignPlan, reportOnPlan } from './plan-campaign.ts';
@@ -34,9 +35,10 @@ export async function previewForecast(
   const sections = result.ok ? forecastSections(result.value) : [failureSection(result.error)];
   const countFittingWindow = result.ok && ctx.window !== undefined ? result.value.firstRun : undefined;
   const report = reportOnPlan(ctx, plan, countFittingWindow);
+  const cost = result.ok ? describeRoundCost(plan, result.value, ctx.zone ?? ctx.window?.zone) : [];
   ctx.report({
     ...report,
-    headline: [...(await describeStandingRule(ctx)), report.headline].join(' '),
+    headline: [...cost, ...(await describeStandingRule(ctx)), report.headline].join(' '),
     // The forecast has the advice, which would get lost below the obstacles of a large cloud.
     sections: [...sections, ...report.sections],
   });

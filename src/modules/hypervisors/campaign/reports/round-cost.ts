@@ -1,0 +1,37 @@
+/** The first sentences of a dry run: what it would cost to patch all hypervisors, and where a person must act first. */
+
+import { formatCount, formatList } from '../../../../common/format.ts';
+import { needsSomebody } from '../../outlook/fleet/obstacles.ts';
+import { namesIn } from '../../outlook/fleet/obstructed.ts';
+import type { StoredForecast } from '../../tables/forecasts.ts';
+import { nightOf } from '../../tables/nights.ts';
+import type { ReportedPlan } from '../campaign-result.ts';
+
+/** Empty if there is nothing to do. Migrations are a minimum, because a server may have to move twice. */
+export function describeRoundCost(
+  { needs = {}, obstructed = [] }: Pick<ReportedPlan, 'needs' | 'obstructed'>,
+  { dates = {}, restarts = {} }: Pick<StoredForecast, 'dates' | 'restarts'>,
+  zone: string | undefined,
+): string[] {
+  const stuck = namesIn(obstructed.filter(needsSomebody));
+  const dated = Object.entries(dates).filter(([name]) => !stuck.includes(name));
+  const nights = new Set(dated.map(([, at]) => nightOf(at, zone))).size;
+  let [migrated, restarted] = [0, 0];
+  for (const [name] of dated) {
+    const need = needs[name];
+    const stopped = restarts[name]?.length ?? 0;
+    restarted += stopped;
+    if (need?.need === 'yes') migrated += Math.max(0, (need.guests ?? 0) - stopped);
+  }
+  const costs = [
+    formatCount(nights, 'night'),
+    migrated === 0 ? 'no live migrations' : `at least ${formatCount(migrated, 'live migration')}`,
+    restarted === 0
+      ? 'no restarts of servers'
+      : formatCount(restarted, 'restart of a server', 'restarts of servers'),
+  ];
+  return [
+    nights > 0 && `This round would take ${formatList(costs)}.`,
+    stuck.length > 0 && `${formatList(stuck, 3)} cannot be patched until somebody acts, as described below.`,
+  ].filter((sentence) => sentence !== false);
+}

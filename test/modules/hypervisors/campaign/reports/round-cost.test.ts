@@ -1,0 +1,30 @@
+/** What a dry run says that the round would cost. */
+import { expect, it } from 'vitest';
+import { describeRoundCost } from '../../../../../src/modules/hypervisors/campaign/reports/round-cost.ts';
+import type { RebootNeed } from '../../../../../src/modules/hypervisors/tables/reboot-need.ts';
+
+const withGuests = (guests: number): RebootNeed => ({
+  need: 'yes',
+  why: '',
+  bootId: '',
+  running: '1',
+  next: '2',
+  guests,
+});
+const needs = { hv1: withGuests(10), hv2: withGuests(3), hv3: withGuests(0), undated: withGuests(7) };
+const [EVENING, MORNING, NEXT_EVENING] = ['24T23', '25T03', '25T23'].map((time) =>
+  Date.parse(`2026-11-${time}:00Z`),
+) as [number, number, number];
+
+it.each<[Record<string, number>, string[]]>([
+  [{}, []],
+  [{ hv3: EVENING }, ['This round would take 1 night, no live migrations and no restarts of servers.']],
+  [
+    { hv1: EVENING, hv2: MORNING, hv3: NEXT_EVENING },
+    ['This round would take 2 nights, at least 11 live migrations and 2 restarts of servers.'],
+  ],
+])('counts only the hypervisors with the dates %j', (dates, sentences) => {
+  const restarts = { hv2: ['gpu-a', 'gpu-b'], undated: ['gpu-c'] };
+
+  expect(describeRoundCost({ needs }, { dates, restarts }, 'UTC')).toEqual(sentences);
+});

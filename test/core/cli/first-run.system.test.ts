@@ -202,6 +202,7 @@ describe('the configuration that init writes, with mail and a feed added', () =>
         'next kernel',
         'right to reboot',
         'right to install',
+        'holds',
         'readiness',
         'feed scan',
         'mail relay',

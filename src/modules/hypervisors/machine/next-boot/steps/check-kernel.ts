@@ -42,6 +42,7 @@ export async function askMissingDrivers(
   settings: NeedSettings,
   signal: AbortSignal,
 ): Promise<{ readonly kernel: string; readonly drivers: readonly string[] } | undefined> {
+  if (!settings.bootFiles) return undefined;
   const otherwise = await askNextKernel(host, { ...settings, expectsNewKernel: true }, signal);
   if ('unfit' in otherwise) return undefined;
   const kernel = otherwise.next;

@@ -123,6 +123,7 @@ export async function openPatchSite(
       jobs: { 'reboot-hypervisors': { armed: true, schedule: cron, window: 'nightly', options } },
     },
     faults: simulator.faults,
+    host: (name: string) => simulator.inProcess.host(name),
     cloud: connectInProcess(simulator, testBed.stateDir),
     stateDir: testBed.stateDir,
     mails: () => environment.mails(),

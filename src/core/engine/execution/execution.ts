@@ -42,7 +42,7 @@ export type Outcome = 'succeeded' | 'failed' | 'cancelled' | 'waiting' | 'needs-
 
 export type ExecutionDependencies = Omit<
   StepDependencies,
-  'runId' | 'resumes' | 'acting' | 'hasEnded' | 'repeats' | 'journal' | 'changedTo'
+  'runId' | 'resumes' | 'retries' | 'acting' | 'hasEnded' | 'repeats' | 'journal' | 'changedTo'
 > &
   Pick<WaitDependencies, 'answerTo' | 'askApproval'> & {
     readonly alertOnSuccess: boolean;
@@ -122,7 +122,7 @@ export class Execution<Clients extends object> {
     this.#run = run;
     this.#fence = run.fence;
     this.#deps = deps;
-    const { id, resumes, acting, repeats, journal } = run;
+    const { id, resumes, retries, acting, repeats, journal } = run;
     const { job, changed } = continuation;
     const changedTo = changed ? (job.version ?? 1) : undefined;
     this.#continuation = continuation;
@@ -134,6 +134,7 @@ export class Execution<Clients extends object> {
         ...deps,
         runId: id,
         resumes,
+        retries,
         acting,
         hasEnded: this.#hasEnded,
         repeats,

@@ -14,6 +14,7 @@ import { openComputeThread } from './worker-thread.ts';
 export interface StepDependencies {
   readonly runId: string;
   readonly resumes: number;
+  readonly retries: number;
   /** False in a dry run. */
   readonly acting: boolean;
   /** See `AcquiredRun.endedAs`. */
@@ -73,7 +74,7 @@ export function scopeOf(
   given: Pick<AttemptScope, 'stop' | 'signal' | 'timers' | 'cancelled' | 'untraced' | 'markUntraced'>,
 ): AttemptScope {
   const { key, tries, startedAt } = attempt;
-  const { redis, prefix, mailHost, runLog, runId, resumes, clock } = deps;
+  const { redis, prefix, mailHost, runLog, runId, resumes, retries, clock } = deps;
   const revoke = new AbortController();
   const writes: TableWrite[] = [];
   const mails: AttemptScope['mails'] = [];
@@ -87,7 +88,8 @@ export function scopeOf(
     idempotencyKey: `${runId}/${key}`,
     attempt: tries,
     since: new Date(startedAt),
-    resumed: resumes > 0,
+    resumed: resumes > retries,
+    retried: retries > 0,
     now: () => clock.now(),
     log: runLog.forStep(key, tries, attempt.options),
     compute: openComputeThread(given.signal, clock),

@@ -20,6 +20,7 @@ if args.jobChanged then redis.call('HSET', hash, 'jobChanged', '1') end
 if args.act == 'resume' then
   redis.call('HDEL', hash, 'cancel', 'interrupt', 'endedAs')
   redis.call('HINCRBY', hash, 'resumes', 1)
+  if args.retriedFor then redis.call('HSET', hash, 'retriedFor', args.retriedFor) end
   if terminal[was[1]] then redis.call('HSET', hash, 'reopenedAt', args.at) end
 end
 if args.act == 'resume' or terminal[was[1]] then set_deadline(args.run) end

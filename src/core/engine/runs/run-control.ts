@@ -220,6 +220,35 @@ export class RunControl {
     return id;
   }
 
+  /**
+   * Resumes a failed run without a person, once for each `key`. Its steps do not see it as `resumed`, so they skip no check
+   * that a person's decision would replace. Does nothing if the run cannot simply go on.
+   */
+  async retry(id: string, key: string, actor: Actor): Promise<void> {
+    const { journal, fence, killed } = await this.#journal(id);
+    const run = await this.#get(id);
+    const earlierKeys = await this.retriedFor(id);
+    const undecided = [...journal].find(([, record]) => record.state === 'unknown')?.[0];
+    const isResumable =
+      run.state === 'failed' && !killed && whyNotResumable(run, { killed, undecided }) === undefined;
+    if (!isResumable || run.outdated || earlierKeys.includes(key)) return;
+    const at = this.#options.clock.now().toISOString();
+    const retriedFor = JSON.stringify([...earlierKeys, key]);
+    await this.#amend(id, fence, {
+      ...actor,
+      act: 'resume',
+      at,
+      retriedFor,
+      ...rewind(journal, run.failedStep),
+    });
+  }
+
+  /** The keys with which `retry` has resumed the run. */
+  async retriedFor(id: string): Promise<string[]> {
+    const { redis, prefix } = this.#options;
+    return JSON.parse((await redis.hget(`${prefix}:run:${id}`, 'retriedFor')) ?? '[]') as string[];
+  }
+
   async #replace(
     { id, job, parent }: RunRecord,
     journal: ReadonlyMap<string, StepRecord>,

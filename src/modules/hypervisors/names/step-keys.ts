@@ -10,6 +10,16 @@ export function checksKey(machine: string): string {
   return `prove ${machine}`;
 }
 
+/** The step that checks that a hypervisor has stayed up, before it returns to service without a reboot. */
+export function sameBootKey(hypervisor: string): string {
+  return `boot of ${hypervisor} before it is given back`;
+}
+
+/** The step that enables a hypervisor in Nova. */
+export function enableKey(hypervisor: string): string {
+  return `uncordon ${hypervisor}`;
+}
+
 /** The step that starts a server which a drain has stopped. */
 export function startKey({ id, hypervisor }: { readonly id: string; readonly hypervisor: string }): string {
   return `start ${id} on ${hypervisor}`;

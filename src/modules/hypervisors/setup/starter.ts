@@ -71,6 +71,9 @@ jobs:
       makeRoom: 10   # other servers that may move so that a drain has room
       maxWaiting: 4   # hypervisors that may wait for their servers at once
       allow: { locked: true }   # locked servers are live-migrated, and stay locked
+      # One broken host stops a kernel that is not yet proven, but not the site.
+      maxFailed: 2   # in one night
+      breaker: { failures: 8 }   # in one week, and not yet repaired
       # Harm to moved servers ends a night, but one unrelated dead host does not.
       gate: { errorServers: false, services: 4 }
       #monitor: { on: net1 }   # a host that pings servers as they move

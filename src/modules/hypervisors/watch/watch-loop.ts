@@ -18,8 +18,8 @@ export interface Watch extends Omit<PeriodicTask, 'work'> {
 
 export type Due =
   | DueRun
-  /** A failed run goes on. */
-  | { readonly kind: 'resume'; readonly run: string; readonly why: string }
+  /** A failed run goes on, once for each key. */
+  | { readonly kind: 'retry'; readonly run: string; readonly key: string; readonly why: string }
   /** Steps with an unknown outcome look for it again. */
   | {
       readonly kind: 'verify';
@@ -87,6 +87,6 @@ function listRunIds({ job, key, repeatAfterMs }: DueRun, now: EpochMs): string[]
 /** The engine changes a journal only if nobody else has since it was read. */
 async function continueRun({ control }: Engine, due: Exclude<Due, DueRun>): Promise<void> {
   const actor = { by: BY, why: due.why };
-  if (due.kind === 'resume') await control.resume(due.run, actor);
+  if (due.kind === 'retry') await control.retry(due.run, due.key, actor);
   else await control.verifyAgain(due.run, due.steps, actor);
 }

@@ -3,7 +3,7 @@
 import type { HttpResponse } from '../../../core/http-client/client.ts';
 import { noResponse } from '../../../core/http-client/error.ts';
 import { parseRetryAfter } from '../../../core/http-client/retry-after.ts';
-import { CLOUD_UNAVAILABLE } from '../fleet/no-cloud.ts';
+import { CLOUD_UNAVAILABLE, CREDENTIAL_REFUSED } from '../fleet/no-cloud.ts';
 
 export interface OpenStackFault {
   readonly retryable: boolean;
@@ -22,7 +22,7 @@ export interface OpenStackFault {
 
 export class OpenStackError extends Error {
   override readonly name = 'OpenStackError';
-  declare readonly code?: typeof CLOUD_UNAVAILABLE;
+  declare readonly code?: typeof CLOUD_UNAVAILABLE | typeof CREDENTIAL_REFUSED;
   readonly retryable: boolean;
   readonly status: number | undefined;
   readonly requestId: string | undefined;
@@ -39,6 +39,7 @@ export class OpenStackError extends Error {
     this.retryAfterMs = fault.retryAfterMs;
     this.silentHosts = fault.silentHosts;
     if (fault.retryable && (fault.status === undefined || fault.status >= 500)) this.code = CLOUD_UNAVAILABLE;
+    if (fault.status === 401) this.code = CREDENTIAL_REFUSED;
   }
 }
 

@@ -12,3 +12,6 @@ export function noneWithoutCloud(error: unknown): [] {
 
 /** The code of an error which says that a service of the cloud is down. */
 export const CLOUD_UNAVAILABLE = 'cloud-unavailable';
+
+/** The code of an error which says that Keystone or a service has refused our credential. */
+export const CREDENTIAL_REFUSED = 'credential-refused';

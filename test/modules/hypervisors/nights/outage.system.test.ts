@@ -5,7 +5,7 @@ import { HOUR_MS } from '../../../../src/common/time/duration.ts';
 import type { BackgroundContext } from '../../../../src/core/installation/background-work.ts';
 import { CLAIMS } from '../../../../src/modules/hypervisors/tables/claims.ts';
 import { REBOOTS } from '../../../../src/modules/hypervisors/tables/reboots.ts';
-import { outageWatch } from '../../../../src/modules/hypervisors/watch/resume-after-outage.ts';
+import { failedRebootWatch } from '../../../../src/modules/hypervisors/watch/watch-failed-reboots.ts';
 import { keepWatch } from '../../../../src/modules/hypervisors/watch/watch-loop.ts';
 import { openPatchSite, smallFleet } from '../../../support/campaigns/patch-site.ts';
 
@@ -33,8 +33,12 @@ async function openFailedSite(awayFrom: string, { servers = 1, path = '' } = {})
   const run = async () => (await engine.runs.get(id))!;
   expect(await run()).toMatchObject({ state: 'failed' });
   const watch = keepWatch(
-    { config: {}, clientsOf: () => ({ cloud }), engine: () => engine } as unknown as BackgroundContext,
-    outageWatch,
+    {
+      config: { jobs: { 'reboot-hypervisors': { armed: true } } },
+      clientsOf: () => ({ cloud, host: site.host }),
+      engine: () => engine,
+    } as unknown as BackgroundContext,
+    failedRebootWatch,
   );
   return {
     ...site,
@@ -119,13 +123,17 @@ it('waits for Neutron too, so that the one automatic resume is not wasted', asyn
   expect(await site.run()).toMatchObject({ state: 'failed', resumes: 0 });
 });
 
-it('leaves a hypervisor without stopped servers to operators', async () => {
+it('enables a hypervisor without stopped servers only after a freeze', async () => {
   const site = await openFailedSite('went down', { servers: 0 });
   site.apiFaults.splice(0);
+  await site.engine.control.setMode('freeze', { by: 'kim', why: 'Nova is away' });
+  await site.watchOnce();
+  expect(await site.run()).toMatchObject({ state: 'failed', resumes: 0 });
 
+  await site.engine.control.setMode('', { by: 'kim', why: 'Nova is back' });
   await site.watchOnce();
 
-  expect(await site.run()).toMatchObject({ state: 'failed', resumes: 0 });
+  expect([(await site.run()).state, site.host.disabled]).toEqual(['succeeded', false]);
 });
 
 it.for([

@@ -11,6 +11,9 @@ const CRASH_RULES = ['test/modules/hypervisors/harm/crashed-machines/crashes.tes
 const ROLLOUT = ['test/modules/hypervisors/nights/rollout.system.test.ts'];
 const RINGS = ['test/modules/hypervisors/planner/rings/rings.test.ts'];
 const ENTRY_POINTS = ['test/modules/hypervisors/nights/every-entry-point.system.test.ts'];
+const SECOND_LOOK = ['outage', 'second-look'].map(
+  (name) => `test/modules/hypervisors/nights/${name}.system.test.ts`,
+);
 const SILENCE = ['test/modules/hypervisors/nights/silence.system.test.ts'];
 
 export const HARM_GUARDS = [
@@ -72,25 +75,24 @@ export const HARM_GUARDS = [
   ...mutantsOf('src/modules/hypervisors/names/hypervisor-work.ts', ENTRY_POINTS, [
     ['a schedule ignores the breakers', "kind === 'cli' || kind === 'http'", "kind !== 'run'"],
   ]),
-  ...mutantsOf(
-    'src/modules/hypervisors/watch/resume-after-outage.ts',
-    ['test/modules/hypervisors/nights/outage.system.test.ts'],
+  ...mutantsOf(`${SOURCE}/watch/watch-failed-reboots.ts`, SECOND_LOOK, [
     [
-      ['a run is resumed again and again', 'run.resumes > 0', 'false'],
-      ['a run without stopped servers is resumed', "!safeSteps.includes(run.failedStep ?? '')", 'false'],
-      [
-        'a claimed hypervisor is enabled',
-        'clock.now().getTime()) !== undefined',
-        'clock.now().getTime()) === null',
-      ],
-      ['a run is resumed while Neutron is away', 'codeOf(error) === CLOUD_UNAVAILABLE', 'false'],
-      [
-        "another's hypervisor is enabled",
-        "runIdInReason(service?.disabled ?? '') === id",
-        'service !== undefined',
-      ],
+      'a freeze does not keep a hypervisor from being enabled',
+      'pendingStarts.length === 0 && !mayChangeMore',
+      'false',
     ],
-  ),
+    ['a claimed hypervisor is enabled', 'hypervisor, now) !== undefined', 'hypervisor, now) === null'],
+    ['a run is resumed while Neutron is away', 'await clients.cloud.agents(hypervisor);', ''],
+    ["another's hypervisor is enabled", "runIdInReason(present.disabled ?? '') === id", 'true'],
+    ['a run is resumed again and again', '{failedStep}`', '{now}`'],
+  ]),
+  ...mutantsOf(`${SOURCE}/reboot/second-look.ts`, SECOND_LOOK, [
+    ["a technician's boot passes for ours", 'bootedAt - rebootedAt <= SLOWEST_BOOT_MS', 'true'],
+    ["a run that has failed after a person's resume is resumed again", ' && !run.wasResumedByPerson', ''],
+  ]),
+  ...mutantsOf('src/core/engine/execution/step-scope.ts', SECOND_LOOK, [
+    ["the daemon's retry counts as a person's decision", 'resumes > retries', 'resumes > 0'],
+  ]),
   ...mutantsOf('src/modules/hypervisors/watch/verify-after-outage.ts', OUTAGE_DURING_MOVE, [
     ['a claimed hypervisor is rebooted after an outage', 'await isAnySourceClaimed(moves)', 'false'],
     ['a run is woken again and again while Placement is away', 'await cloud.allocatedOn(id);', ''],
@@ -183,6 +185,7 @@ export const HARM_GUARDS = [
     ["yesterday's damage becomes the baseline", '!downSinceReboot.includes(one)', 'true'],
   ]),
   ...mutantsOf('src/modules/hypervisors/planner/rings/rollout-progress.ts', RINGS, [
+    ['a member that has lost a server is replaced', '!hasLostGuest && ', ''],
     ['the reboots of other runs take no place', 'const name of underWay', 'const name of []'],
   ]),
   ...mutantsOf('src/modules/hypervisors/planner/rings/rings.ts', RINGS, [

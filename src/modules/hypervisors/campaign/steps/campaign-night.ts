@@ -1,6 +1,5 @@
 /** Records the outcome of each hypervisor during one run of a campaign. */
 
-import { formatList } from '../../../../common/format.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { ChildEnd, StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
@@ -127,10 +126,7 @@ export async function continueUnlessCancelled(ctx: CampaignContext, name: string
   await ctx.step(`go on after ${name}`, { effect: 'idempotent', disruptive: true, label }, async () => {});
 }
 
-/** Returns the rule by which past failures open a breaker, and a reason if tonight's failures exceed `maxFailed`. */
-function breakerInput(ctx: CampaignContext, outcomes: readonly RebootOutcome[]) {
-  const failed = namesWithVerdict(outcomes, Verdict.failed);
-  const { maxFailed } = ctx.options;
-  const whyTooMany = `${formatList(failed)} ${failed.length === 1 ? 'was' : 'were'} left disabled, and the option maxFailed allows ${maxFailed}`;
-  return { rule: breakerRule(ctx.options), whyStopAll: failed.length > maxFailed ? whyTooMany : undefined };
+function breakerInput({ options }: CampaignContext, outcomes: readonly RebootOutcome[]) {
+  const tonight = { failed: namesWithVerdict(outcomes, Verdict.failed), maxFailed: options.maxFailed };
+  return { rule: breakerRule(options), tonight };
 }

@@ -9,6 +9,16 @@ export function silenceCause(machine: string): string {
   return `silence ${machine}`;
 }
 
+/** The cause of the breaker for all reboots. It ends when the hypervisor is in service again. */
+export function failureCause(hypervisor: string): string {
+  return `failure ${hypervisor}`;
+}
+
+/** The cause of a kernel's breaker. It ends only when the hypervisor has passed its checks with that kernel. */
+export function kernelFailureCause(hypervisor: string, kernel: string): string {
+  return `failure ${hypervisor} ${kernel}`;
+}
+
 /** Without `causes`, it stays open until a person resets it. */
 export type Opening = Pick<Breaker, 'since' | 'why' | 'causes'>;
 

@@ -13,6 +13,7 @@ import { kernelToBoot, type RebootNeed } from '../../tables/reboot-need.ts';
 import type { RebootRecord, RebootRecords } from '../../tables/reboots.ts';
 import type { WatchedMachines } from '../../tables/watched-machines.ts';
 import { isProven, isSinceLastReset } from '../crashed-machines/crashes.ts';
+import { failureCause, kernelFailureCause } from './causes.ts';
 
 export interface BreakerRule {
   /** Number of hypervisors left disabled within `days` that opens the breaker for all reboots. */
@@ -84,11 +85,12 @@ function stopsKernel(
   return isSinceLastReset(breaker, at) && !isProven(kernel, machines, at);
 }
 
-function openForKernel(hypervisor: string, { at, why }: RebootRecord): Breaker {
+function openForKernel(hypervisor: string, { at, why, kernel }: RebootRecord): Breaker {
   return {
     state: 'open',
     since: at,
     why: joinClauses(`${hypervisor} failed during its update to this kernel`, why),
+    causes: [kernelFailureCause(hypervisor, kernel)],
   };
 }
 
@@ -99,7 +101,12 @@ function openForFailures(
   const names = failed.map(([name]) => name).toSorted(byName);
   const since = Math.max(...failed.map(([, { at }]) => at));
   const summary = `${formatCount(names.length, 'hypervisor')} left disabled within ${formatDuration(days * DAY_MS)}`;
-  return { state: 'open', since, why: `${summary}: ${formatList(names, NAMES_SHOWN)}` };
+  return {
+    state: 'open',
+    since,
+    why: `${summary}: ${formatList(names, NAMES_SHOWN)}`,
+    causes: names.map(failureCause),
+  };
 }
 
 export function breakerRule({ breaker, rings }: SiteRules): BreakerRule {

@@ -58,7 +58,7 @@ export function describeRestartProhibition(prohibition: RestartProhibition): Rep
     case 'needs-secret':
       return 'Nightshift may be unable to start it again, because it has a vTPM or a volume that is encrypted or cannot be checked. Ask the owner to shut it down.';
     case 'runs-nightshift':
-      return 'Nightshift itself runs on it, and could not start it again. Reboot this hypervisor by hand.';
+      return 'Nightshift itself runs on it, and could not start it again. Reboot this hypervisor by hand: claim it, shut down all its servers, reboot it, and start them again.';
     case 'cluster':
       return `It must not be down together with ${prohibition.member}, which belongs to the same cluster. Make sure that ${prohibition.member} is running on another hypervisor.`;
     case 'no-owner':

@@ -3,8 +3,10 @@
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { isProven } from '../../harm/crashed-machines/crashes.ts';
+import { isFenced } from '../../harm/crashed-machines/judge-machines.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { Claims } from '../../tables/claims.ts';
+import { isOwnReason } from '../../tables/disable-reason.ts';
 import { kernelToBoot, type RebootNeed } from '../../tables/reboot-need.ts';
 import { failedDrainSinceBoot, type RebootRecord } from '../../tables/reboots.ts';
 import { type GuestInput, type GuestSource, KernelGuests } from './ring-guests.ts';
@@ -99,8 +101,10 @@ export function takePlace(rollout: Rollout, name: string): void {
  * Hypervisors whose latest reboot was into this kernel and succeeded, the earliest first. One that is waiting for
  * another update has not tried that update yet.
  */
-function verifiedWith(kernel: string, { fleet, records, needs }: RingInput): VerifiedHost[] {
+function verifiedWith(kernel: string, input: RingInput): VerifiedHost[] {
+  const { fleet, records, needs } = input;
   return fleet.hypervisors
+    .filter((hypervisor) => !isSetAside(hypervisor, input))
     .flatMap((hypervisor) => {
       const record = records[hypervisor.name];
       const need = needs[hypervisor.name];
@@ -108,6 +112,13 @@ function verifiedWith(kernel: string, { fleet, records, needs }: RingInput): Ver
       return record?.kernel === kernel && record.verdict === Verdict.rebooted ? [{ hypervisor, record }] : [];
     })
     .toSorted((a, b) => a.record.at - b.record.at);
+}
+
+/** A person has disabled it, and nothing has gone wrong on it. It gets no guests, so another takes its place in the ring. */
+function isSetAside({ name, up, disabled }: Hypervisor, { fleet, machines, lost }: RingInput): boolean {
+  if (!up || disabled === undefined || isOwnReason(disabled) || isFenced(disabled)) return false;
+  const hasLostGuest = fleet.servers.some(({ id, hypervisor }) => hypervisor === name && lost.includes(id));
+  return !hasLostGuest && !machines[name]?.boot?.crashes.length;
 }
 
 function listMembers(ring: Ring, verified: readonly VerifiedHost[]): readonly VerifiedHost[] {

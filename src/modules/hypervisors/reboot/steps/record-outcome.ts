@@ -1,6 +1,11 @@
 /** Records the outcome of a hypervisor's reboot for later campaigns. */
 
+import { asSentence } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
+import type { Mail } from '../../../../core/engine/job.ts';
+import { operatorMail } from '../../../../core/reports/operator-mail.ts';
+import { failureCause, kernelFailureCause } from '../../harm/breakers/causes.ts';
+import { endCause } from '../../harm/breakers/steps/change-breakers.ts';
 import { rebootKey } from '../../names/step-keys.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { countNight } from '../../outlook/fleet/steps/count-night.ts';
@@ -40,6 +45,8 @@ export async function recordOutcome(
     const kernel = updated?.run === ctx.runId ? updated.kernel : before.next;
     const hasTriedKernel =
       kernel !== before.next || scope.journal().some(({ key }) => key === rebootKey(name));
+    const isSecondLook = scope.retried && previous?.run === ctx.runId && previous.verdict === Verdict.failed;
+    const isSameFailure = isSecondLook && !scope.resumed && verdict === Verdict.failed;
     const latest = {
       verdict,
       why,
@@ -48,9 +55,10 @@ export async function recordOutcome(
       isKernelUntried: (verdict === Verdict.failed && !hasTriedKernel) || undefined,
       errors: before.errors,
       // The times of a resumed run include the wait for the operator.
-      took: scope.resumed ? undefined : measureDurations(result, before),
+      took: scope.resumed || scope.retried ? undefined : measureDurations(result, before),
       drainFailedInBoot: hasDrainFailed ? before.bootId : undefined,
-      at: now().getTime(),
+      // The daemon's second look at a failure is no new failure, which would undo a reset of the breakers.
+      at: isSameFailure ? previous.at : now().getTime(),
       run: ctx.runId,
     } as const;
     records.set(name, nextRebootRecord(previous, latest));
@@ -61,7 +69,31 @@ export async function recordOutcome(
         detail: why,
         afterReboot: true,
       });
+    else {
+      const closed = await endCause(scope, failureCause(name));
+      if (verdict === Verdict.rebooted)
+        closed.push(...(await endCause(scope, kernelFailureCause(name, kernel))));
+      if (isSecondLook && ctx.operators.length > 0)
+        scope.mail(`recovery of ${name}`, recoveryMail(ctx, { name, verdict, why }, closed));
+    }
     await addToNight(ctx, scope, { name, verdict, why });
+  });
+}
+
+/** Operators have heard of the failure. `closed` are the breakers that it alone had opened. */
+function recoveryMail(
+  ctx: Context<unknown>,
+  { name, verdict, why }: Pick<RebootEntry, 'name' | 'verdict' | 'why'>,
+  closed: readonly string[],
+): Mail {
+  const sentences = [
+    `${name} is back in service, so there is nothing to do. Nightshift has checked it again after its failure.`,
+    verdict === Verdict.rebooted ? asSentence(why) : 'It was not rebooted, so a later campaign will do that.',
+    ...closed.map((breaker) => `The breaker "${breaker}" is closed again.`),
+  ];
+  return operatorMail(ctx, `${name} is back in service`, {
+    headline: sentences.join(' '),
+    sections: [],
   });
 }
 

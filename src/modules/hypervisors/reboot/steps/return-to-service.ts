@@ -8,7 +8,7 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import { BREAKERS } from '../../../../core/breakers/breakers.ts';
 import type { Context } from '../../../../core/context.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
-import { CLOUD_UNAVAILABLE } from '../../../openstack/fleet/no-cloud.ts';
+import { CLOUD_UNAVAILABLE, CREDENTIAL_REFUSED } from '../../../openstack/fleet/no-cloud.ts';
 import { startAllAgain } from '../../drain/stop-and-start/steps/start-again.ts';
 import { putInService } from '../../machine/compute-service/steps/disable-and-enable.ts';
 import { REMOVED_FROM_NOVA } from '../../machine/compute-service/steps/find-service.ts';
@@ -138,7 +138,7 @@ export async function enableWithoutReboot(
 
 /** `before` is what had happened until the error. */
 export function failedResult(name: string, error: Error, before?: string): HypervisorResult {
-  const code = codeOf(error);
+  const code = codeOf(error) === CREDENTIAL_REFUSED ? CLOUD_UNAVAILABLE : codeOf(error);
   const reason: Reason<OutcomeCode> = {
     code: code === CHECKS_FAILED || code === CLOUD_UNAVAILABLE ? code : 'step-failed',
     facts: { finding: messageOf(error), before: before || undefined },

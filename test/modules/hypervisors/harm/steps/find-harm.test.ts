@@ -336,6 +336,18 @@ describe('the look at a hypervisor', () => {
       { ...BOOTED, moved: 1.2, web: { status: 'SHUTOFF' }, actions: [['nova', 'stop', 0.9]] },
       'host-crashed',
     ],
+    [
+      'has booted while its moved server was shut down',
+      {
+        ...BOOTED,
+        moved: 9,
+        actions: [
+          ['kim', 'stop', 1.1],
+          ['kim', 'start', 0.9],
+        ],
+      },
+      undefined,
+    ],
     ['has lost only its compute service', { service: { up: false }, moved: 1.2 }, undefined],
     ['is down under a server that was not moved', DOWN, undefined],
   ])('stops nothing if it was not rebooted, and %s', async ([, given, lost]) => {

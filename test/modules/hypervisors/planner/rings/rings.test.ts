@@ -167,8 +167,8 @@ describe('rollout rings', () => {
       sick: 'the compute service of hv1 is down (ring 1)',
     },
     {
-      what: 'somebody has disabled it since',
-      given: { is: { hv1: { disabled: 'crashed' } } },
+      what: 'somebody has disabled it after it lost a server',
+      given: { is: { hv1: { disabled: 'crashed' } }, servers: [server('moved', 'hv1')] },
       sick: 'hv1 is disabled by somebody else: "crashed" (ring 1)',
     },
     {
@@ -190,6 +190,12 @@ describe('rollout rings', () => {
       expect(why.hv2).toBe(`ring 2 of kernel ${K} is paused, because ${sick}`);
     },
   );
+
+  it('gives the place of a healthy member that somebody has disabled to another hypervisor', () => {
+    const { go } = tonight({ is: { hv1: { disabled: 'kept free for a course' } }, verified: { hv1: 9 } });
+
+    expect(go).toEqual(['hv2']);
+  });
 
   it('continues with the next stage of a rollout despite an unrelated server in ERROR, once the lost server runs again', () => {
     const servers = [server('a', 'hv1', { status: 'ERROR' }), server('moved', 'hv1')];

@@ -171,12 +171,12 @@ async function gatherEvidence(
   if (outage === undefined) return { reading, outage, victims: [] };
   const host = { name, outage, boot: boots.get(name), now };
   const silence = silences.get(name);
-  const isNewOutageOfWatched = silence === undefined && host.boot !== undefined;
-  if (isNewOutageOfWatched && (await wereGuestsShutDown(clients, host, serverState)))
-    return { reading, outage, victims: [], wereGuestsShutDown: true };
-
   // The guests of a silent hypervisor were listed when it fell silent.
   const found = await listVictims(clients, host, silence ? { ...serverState, servers: [] } : serverState);
+  const mayBePrepared = silence === undefined && (host.boot !== undefined || found.length > 0);
+  if (mayBePrepared && (await wereGuestsShutDown(clients, host, serverState)))
+    return { reading, outage, victims: [], wereGuestsShutDown: true };
+
   const guests = silence?.guests.map((guest) => ({ ...guest, noticedAt: now })) ?? [];
   const victims = new Map([...guests, ...found].map((victim) => [victim.id, victim]));
   // Only an evacuation takes a server off a hypervisor whose compute service is down.

@@ -7,6 +7,7 @@ import type { MovedServer } from '../../../names/moved-server.ts';
 import type { ObstacleCode } from '../../../names/obstacle.ts';
 import { asReason, loadReason, type Reason } from '../../../names/reason.ts';
 import { ReleasedTo } from '../../../names/released-to.ts';
+import { enableKey } from '../../../names/step-keys.ts';
 import {
   describeDisabled,
   ownReason,
@@ -86,7 +87,7 @@ export async function enableInNova(
 ): Promise<EnableResult> {
   const label = `Enable ${name} in Nova`;
   const options = { ...CLEANUP, timeoutMs: SETTLE_MS + 5 * 60_000, label, phase: 'enable' };
-  const result = await ctx.step<EnableResult>(`uncordon ${name}`, options, async (scope) => {
+  const result = await ctx.step<EnableResult>(enableKey(name), options, async (scope) => {
     await assertServersUnharmed(ctx, { moved, pollMs }, scope);
     const service = await findService(ctx.cloud, name);
     if (service === undefined) {

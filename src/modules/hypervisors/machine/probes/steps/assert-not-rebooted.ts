@@ -3,6 +3,7 @@
 import { PermanentError } from '../../../../../common/errors.ts';
 import type { Context } from '../../../../../core/context.ts';
 import { poll } from '../../../../../core/steps/pause.ts';
+import { sameBootKey } from '../../../names/step-keys.ts';
 import { askBoot } from './ask-host.ts';
 
 /** How long a host may be unreachable before it counts as down. */
@@ -18,7 +19,7 @@ export async function assertNotRebooted(
   bootId: string,
 ): Promise<void> {
   const label = `Check that ${name} has not rebooted`;
-  await ctx.step(`boot of ${name} before it is given back`, { effect: 'read', label }, async (scope) => {
+  await ctx.step(sameBootKey(name), { effect: 'read', label }, async (scope) => {
     const { signal, timers, attempt, resumed } = scope;
     let whyUnreachable = '';
     const readBootId = async (): Promise<string | undefined> => {

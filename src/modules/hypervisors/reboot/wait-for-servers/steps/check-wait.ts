@@ -1,7 +1,9 @@
 /** Notices what operators do to a hypervisor while a run waits for its servers. */
+import { codeOf, messageOf } from '../../../../../common/errors.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
+import { CREDENTIAL_REFUSED } from '../../../../openstack/fleet/no-cloud.ts';
 import { whyNotDisabledByUs } from '../../../machine/compute-service/steps/disable-and-enable.ts';
 import type { AskedBy } from '../../../names/hypervisor-work.ts';
 import type { ObstacleCode } from '../../../names/obstacle.ts';
@@ -47,6 +49,17 @@ async function givesWayToLastResort(
 ): Promise<boolean> {
   if (ctx.options.owners?.otherwise !== 'restart' || ctx.options.askedBy !== 'campaign') return false;
   return (await readUrgencies(ctx, scope))[name]?.dueAt !== undefined;
+}
+
+/** A refused credential says nothing about the wait, so the wait goes on until somebody has renewed it. */
+export async function unlessLockedOut<T>({ log }: StepScope, check: Promise<T>): Promise<T | undefined> {
+  try {
+    return await check;
+  } catch (error) {
+    if (codeOf(error) !== CREDENTIAL_REFUSED) throw error;
+    log.warn('the check failed and will be retried', { why: messageOf(error) });
+    return undefined;
+  }
 }
 
 export function noLongerNeeded(why: string): Reason<ObstacleCode> {

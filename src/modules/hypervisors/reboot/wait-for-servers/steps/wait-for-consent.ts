@@ -17,6 +17,7 @@ import { OWNER_REFUSALS } from '../../../tables/owner-notices.ts';
 import { formatNoticePeriod } from '../wait-report.ts';
 import { waitTermsOf } from '../wait-terms.ts';
 import { type Agreed, CheckEnd, type CheckResult, checkAnswers, type Refused } from './check-answers.ts';
+import { unlessLockedOut } from './check-wait.ts';
 import type { WaitNoteEntry } from './note-awaited-servers.ts';
 import type { ConsentContext } from './read-consent-statuses.ts';
 import { type ConsentTerms, type RequestResult, requestConsent } from './request-consent.ts';
@@ -60,13 +61,16 @@ export async function waitForConsent(
     const mailNotBefore: EpochMs = ctx.now().getTime() + pauseBeforeNextMail(requestResult, { wasMailDue });
     const waited = await tryStep(() =>
       ctx.waitUntil<CheckResult>(`answers of the owners on ${name}${suffix}`, wait, (scope) =>
-        checkAnswers(ctx, name, {
+        unlessLockedOut(
           scope,
-          request,
-          mailNotBefore,
-          onStatus,
-          period: { since, until: afterDays(maxWaitDays) },
-        }),
+          checkAnswers(ctx, name, {
+            scope,
+            request,
+            mailNotBefore,
+            onStatus,
+            period: { since, until: afterDays(maxWaitDays) },
+          }),
+        ),
       ),
     );
     if (!waited.ok) return { kind: 'gave-up', obstacle: asReason('step-failed', waited.error.message) };

@@ -24,6 +24,7 @@ import { WAITING_HYPERVISORS } from '../../../tables/waiting-hypervisors.ts';
 import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
 import { findNeedAgain } from '../../../updates/reboot-need/steps/find-need.ts';
 import type { RebootWork } from '../../steps/reboot-work.ts';
+import { unlessLockedOut } from './check-wait.ts';
 
 const LEASE = 'rollout rings';
 const LOOK_EVERY_MS = 15 * MINUTE_MS;
@@ -50,8 +51,10 @@ export async function waitForRing(
         withinMs: until - ctx.now().getTime(),
         everyMs: LOOK_EVERY_MS,
       };
-      await ctx.waitUntil(`ring of ${name}, round ${attempt}`, wait, async (scope) =>
-        isWindowOpen(work, scope) && (await whyNoPlace(work, scope)) === undefined ? true : undefined,
+      const hasPlace = async (scope: StepScope) =>
+        isWindowOpen(work, scope) && (await whyNoPlace(work, scope)) === undefined ? true : undefined;
+      await ctx.waitUntil(`ring of ${name}, round ${attempt}`, wait, (scope) =>
+        unlessLockedOut(scope, hasPlace(scope)),
       );
     }
   });

@@ -14,7 +14,7 @@ import { describeBlockingServers } from '../../../obstacles/servers/describe-ser
 import { readUrgencies } from '../../../outlook/deadlines/steps/read-urgencies.ts';
 import { WAITING_HYPERVISORS } from '../../../tables/waiting-hypervisors.ts';
 import { waitTermsOf } from '../wait-terms.ts';
-import { type CheckWaitSettings, whyWaitIsPointless } from './check-wait.ts';
+import { type CheckWaitSettings, unlessLockedOut, whyWaitIsPointless } from './check-wait.ts';
 import { ignoringFailure, noteAwaitedServers, type WaitPeriod } from './note-awaited-servers.ts';
 import { recordWaitProgress } from './record-wait-progress.ts';
 import type { ConsentSettings } from './request-consent.ts';
@@ -82,7 +82,9 @@ async function waitUntilServersEnd(
       everyMs: waitPollSeconds * 1000,
     };
     const waited = await tryStep(() =>
-      ctx.waitUntil(key, wait, (scope) => checkRemainingServers(ctx, name, { scope, period })),
+      ctx.waitUntil(key, wait, (scope) =>
+        unlessLockedOut(scope, checkRemainingServers(ctx, name, { scope, period })),
+      ),
     );
     if (!waited.ok) {
       const hasTimedOut = ctx.now() >= period.until;

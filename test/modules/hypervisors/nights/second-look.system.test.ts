@@ -1,0 +1,131 @@
+/** A reboot that has failed because something did not answer needs no person. In the twin of each story, the fault is real. */
+import { describe, expect, it } from 'vitest';
+import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import type { Json } from '../../../../src/core/engine/job.ts';
+import { REBOOTS } from '../../../../src/modules/hypervisors/tables/reboots.ts';
+import { uncordon } from '../../../../src/simulation/cloud/cordon.ts';
+import { crashHost } from '../../../../src/simulation/cloud/crashes.ts';
+import type { RebootFault } from '../../../../src/simulation/cloud/faults.ts';
+import { powerOn } from '../../../../src/simulation/cloud/power.ts';
+import { NEW_KERNEL, openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
+
+const BOTH_BREAKERS = [`kernel ${NEW_KERNEL}`, 'reboot-hypervisors'];
+
+/** The campaign at 22:30 is to reboot hv1. */
+async function openSite(more: Record<string, Json> = {}) {
+  const options = { hosts: ['hv1'], rings: [{ hypervisors: 2 }, 'all'], pollMs: 30_000, ...more };
+  const site = await openDaemonSite({
+    hosts: 2,
+    jobs: { 'reboot-hypervisors': { armed: true, schedule: '30 22 * * *', options } },
+  });
+  const run = async () => (await site.engine.runs.get((await site.engine.control.row(REBOOTS, 'hv1'))!.run))!;
+  return {
+    ...site,
+    run,
+    hv1: site.world.named('hv1'),
+    /** Its disabled hypervisors, its open breakers, and how often the run was resumed. */
+    state: async () => [site.disabled(), await site.openBreakers(), (await run()).resumes],
+  };
+}
+
+/** The server of hv1 is shut down for the reboot, and the host comes up only after `ms`. */
+async function playSlowBoot(ms: number, fault?: RebootFault) {
+  const site = await openSite({ allow: { stop: true } });
+  const { world, hv1 } = site;
+  world.server('web-hv1-0')!.metadata['nightshift:drain'] = 'stop';
+  world.state.faults.reboots.hv1 = 'never back';
+  site.onEvent('reboot asked', () =>
+    site.after(ms, () => {
+      if (fault === undefined) delete world.state.faults.reboots.hv1;
+      else world.state.faults.reboots.hv1 = fault;
+      powerOn(world, hv1);
+    }),
+  );
+  await site.pass(65 * MINUTE_MS);
+  expect(await site.state()).toEqual([['hv1'], BOTH_BREAKERS, 0]);
+  await site.skip(ms - 35 * MINUTE_MS);
+  await site.pass(70 * MINUTE_MS);
+  return { ...site, isServerRunning: () => world.server('web-hv1-0')!.domain?.running };
+}
+
+describe('a host that is slow to boot', () => {
+  it('gets its server back and is enabled, and operators hear that', async () => {
+    const site = await playSlowBoot(39 * MINUTE_MS);
+
+    expect([await site.state(), site.isServerRunning()]).toEqual([[[], [], 1], true]);
+    expect(site.mailsToOperators().map(({ subject }) => subject)).toContain(
+      '[nightshift] hv1 is back in service',
+    );
+    expect((await site.status()).needs).toEqual([]);
+    expect([site.events('reboot asked').length, site.events('guest started').length]).toEqual([1, 1]);
+  });
+
+  it('stays disabled if it comes back different, and is not tried a third time', async () => {
+    const site = await playSlowBoot(39 * MINUTE_MS, 'less memory');
+
+    expect([await site.state(), site.isServerRunning()]).toEqual([[['hv1'], BOTH_BREAKERS, 1], false]);
+  });
+});
+
+describe('a host that a technician boots hours later', () => {
+  it('gets no server until somebody enables it, and that closes both breakers', async () => {
+    const site = await playSlowBoot(3 * HOUR_MS);
+    expect([await site.state(), site.isServerRunning()]).toEqual([[['hv1'], BOTH_BREAKERS, 0], false]);
+
+    uncordon(site.world, site.hv1);
+    await site.pass(15 * MINUTE_MS);
+
+    expect([await site.state(), site.isServerRunning()]).toEqual([[[], [], 1], true]);
+  });
+
+  it('needs only the command resume', async () => {
+    const site = await playSlowBoot(3 * HOUR_MS);
+
+    await site.engine.control.resume((await site.run()).id, { by: 'kim', why: 'pressed F1' });
+    await site.pass(10 * MINUTE_MS);
+
+    expect([await site.state(), (await site.status()).needs]).toEqual([[[], [], 1], []]);
+  });
+});
+
+it.for([
+  ['has stayed up', () => {}, [[], [], 1]],
+  ['has rebooted meanwhile', crashHost, [['hv1'], ['reboot-hypervisors'], 1]],
+] as const)('after SSH was away during a drain, judges a host that %s', async ([, happen, expected]) => {
+  const site = await openSite();
+  site.onEvent('moved', () => {
+    const reconnect = site.network.cutSsh();
+    site.after(40 * MINUTE_MS, () => happen(site.world, site.hv1, 'reboots'));
+    site.after(50 * MINUTE_MS, reconnect);
+  });
+
+  await site.pass(2 * HOUR_MS);
+
+  expect([await site.state(), site.events('reboot asked')]).toEqual([expected, []]);
+});
+
+it('returns a rebooted host to service after Nova was away for two hours', async () => {
+  const site = await openSite();
+  const { api } = site.world.state.faults;
+  site.onEvent('went down', () => api.push({ service: 'compute', answer: 503 }));
+  await site.skip(2.5 * HOUR_MS);
+  expect(await site.state()).toEqual([['hv1'], ['reboot-hypervisors'], 0]);
+
+  api.splice(0);
+  await site.pass(15 * MINUTE_MS);
+
+  expect([await site.state(), site.patched()]).toEqual([[[], [], 1], ['hv1']]);
+});
+
+it('keeps waiting for the owners while its credential is refused', async () => {
+  const site = await openSite({ owners: { ask: true }, maxWaiting: 1 });
+  site.world.server('web-hv1-0')!.locked = true;
+  await site.skip(HOUR_MS);
+  const [waiting] = await site.engine.runs.open();
+  expect(waiting).toMatchObject({ job: 'reboot-hypervisor', state: 'waiting' });
+
+  site.world.state.faults.api.push({ service: 'compute', answer: 401 }, { service: 'identity', answer: 401 });
+  await site.skip(3 * HOUR_MS);
+
+  expect(await site.engine.runs.open()).toMatchObject([{ id: waiting!.id, state: 'waiting' }]);
+});

@@ -5,6 +5,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
+import { codeOf } from '../../../src/common/errors.ts';
 import { MINUTE_MS } from '../../../src/common/time/duration.ts';
 import { actionContext } from '../../../src/core/actions/action.ts';
 import { SHOW_STATUS } from '../../../src/core/actions/status.ts';
@@ -16,6 +17,7 @@ import { openVirtualEngine, type VirtualEngine } from '../../../src/core/engine/
 import { openInstallation } from '../../../src/core/installation/installation.ts';
 import listBackgroundWork from '../../../src/modules/hypervisors/watch/background.ts';
 import { parseFleet } from '../../../src/modules/openstack/fleet/fleet-file.ts';
+import { CLOUD_UNAVAILABLE } from '../../../src/modules/openstack/fleet/no-cloud.ts';
 import { readOnly } from '../../../src/modules/openstack/fleet/read-only.ts';
 import type { LoggedEvent } from '../../../src/simulation/cloud/log.ts';
 import { openFleetSimulator } from '../../../src/simulation/cloud/simulator.ts';
@@ -64,6 +66,7 @@ export async function openDaemonSite({ hosts = 4, serversPerHost = 1, jobs, ownJ
     stateDir,
     jobsDir,
     timezone: 'UTC',
+    windows: { nightly: { open: '22:00', startBy: '01:00', backBy: '02:00' } },
     operators: { mail: [OPERATORS] },
     mail: { smtp: 'smtp://relay.invalid', from: 'nightshift@example.org' },
     jobs,
@@ -114,7 +117,7 @@ export async function openDaemonSite({ hosts = 4, serversPerHost = 1, jobs, ownJ
     async pass(ms: number): Promise<void> {
       for (const end = world.now + ms; world.now < end; ) {
         await daemon.play({ upTo: Math.min(end, world.now + TURN_MS) });
-        for (const task of daemon.periodicTasks) await task.work();
+        for (const task of daemon.periodicTasks) await task.work().catch(ignoreOutage);
         await daemon.play({ upTo: world.now });
         await daemon.engine.sendMails();
       }
@@ -157,6 +160,11 @@ export async function openDaemonSite({ hosts = 4, serversPerHost = 1, jobs, ownJ
         .flatMap(([name, { state }]) => (state === 'open' ? [name] : []))
         .toSorted(),
   };
+}
+
+/** A daemon only logs the error of a watch. Here, any error but an outage fails the test. */
+function ignoreOutage(error: unknown): void {
+  if (codeOf(error) !== CLOUD_UNAVAILABLE) throw error;
 }
 
 function equalFleet(hosts: number, serversPerHost: number) {

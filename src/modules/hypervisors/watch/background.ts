@@ -6,11 +6,19 @@ import { unknownMoveWatch } from './verify-after-outage.ts';
 import { harmWatch } from './watch-between-runs.ts';
 import { deadlineWatch } from './watch-deadlines.ts';
 import { failedRebootWatch } from './watch-failed-reboots.ts';
+import { interruptedNightWatch } from './watch-interrupted-nights.ts';
 import { keepWatch } from './watch-loop.ts';
 import { ownerWatch } from './watch-owner-lists.ts';
 
 /** A watch asks the cloud only if stored work calls for it, because an installation may have no cloud at all. */
-const WATCHES = [harmWatch, failedRebootWatch, unknownMoveWatch, ownerWatch, deadlineWatch];
+const WATCHES = [
+  harmWatch,
+  failedRebootWatch,
+  unknownMoveWatch,
+  interruptedNightWatch,
+  ownerWatch,
+  deadlineWatch,
+];
 
 export default function listBackgroundWork(installation: BackgroundContext): BackgroundWork {
   const periodicTasks = [

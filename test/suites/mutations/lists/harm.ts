@@ -18,6 +18,19 @@ const SILENCE = ['test/modules/hypervisors/nights/silence.system.test.ts'];
 
 export const HARM_GUARDS = [
   ...mutantsOf(
+    `${SOURCE}/watch/watch-interrupted-nights.ts`,
+    ['test/modules/hypervisors/nights/interrupted-night.system.test.ts'],
+    [
+      [
+        'a night that goes on gets its whole limit again',
+        'rules.limit - count(Verdict.rebooted)',
+        'rules.limit',
+      ],
+      ['a night goes on after its window', ' || !mayStart)', ')'],
+      ['a night goes on during a freeze', "kind === 'freeze' || ", ''],
+    ],
+  ),
+  ...mutantsOf(
     `${SOURCE}/machine/probes/guest-end.ts`,
     ['test/modules/hypervisors/machine/probes/guest-end.test.ts'],
     [

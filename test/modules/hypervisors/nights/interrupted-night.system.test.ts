@@ -1,0 +1,76 @@
+/** A night that a passing fault has ended goes on, but only within its window and its limits. */
+import { expect, it } from 'vitest';
+import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
+import { openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
+
+type Site = Awaited<ReturnType<typeof openSite>>;
+
+/** The campaign begins at 22:30, and may start work until 01:00. */
+function openSite() {
+  const campaign = {
+    armed: true,
+    window: 'nightly',
+    schedule: '30 22 * * *',
+    options: { limit: 2, pollMs: 30_000 },
+  };
+  return openDaemonSite({ hosts: 3, jobs: { 'reboot-hypervisors': campaign } });
+}
+
+/** The message bus is away from 22:25, so the campaign finds every hypervisor down. */
+async function loseBusFor(site: Site, ms: number): Promise<void> {
+  await site.skip(25 * MINUTE_MS);
+  const reconnect = site.network.cutBus();
+  await site.skip(ms);
+  expect(site.patched()).toEqual([]);
+  reconnect();
+}
+
+it('goes on once the message bus is back', async () => {
+  const site = await openSite();
+  await loseBusFor(site, 30 * MINUTE_MS);
+
+  await site.pass(HOUR_MS);
+
+  expect([site.patched().length, (await site.status()).needs]).toEqual([2, []]);
+});
+
+it('goes on once Nova is back', async () => {
+  const site = await openSite();
+  const { api } = site.world.state.faults;
+  api.push({ service: 'compute', answer: 503 });
+  await site.pass(1.5 * HOUR_MS);
+  api.splice(0);
+
+  await site.pass(HOUR_MS);
+
+  expect([site.patched().length, (await site.status()).needs]).toEqual([2, []]);
+});
+
+it('goes on after a failed reboot has recovered, with what is left of its limit', async () => {
+  const site = await openSite();
+  site.onEvent('went down', () => site.after(40 * MINUTE_MS, site.network.cutSsh()));
+
+  await site.pass(2.5 * HOUR_MS);
+
+  expect([site.patched().length, site.disabled(), await site.openBreakers()]).toEqual([2, [], []]);
+});
+
+it.for<[string, number, (site: Site) => Promise<void>]>([
+  ['its window has closed', 3 * HOUR_MS, async () => {}],
+  [
+    'work is frozen',
+    30 * MINUTE_MS,
+    ({ engine }) => engine.control.setMode('freeze', { by: 'kim', why: 'RabbitMQ' }),
+  ],
+])('only corrects the state of the hypervisors if %s', async ([, ms, meanwhile]) => {
+  const site = await openSite();
+  await loseBusFor(site, ms);
+  await meanwhile(site);
+
+  await site.pass(20 * MINUTE_MS);
+
+  const seen = [...(await site.engine.control.rows(LAST_SEEN)).values()];
+  expect(seen.map(({ up }) => up)).toEqual([true, true, true]);
+  expect(await site.engine.runs.latest('reboot-hypervisors', 9)).toHaveLength(1);
+});

@@ -42,7 +42,14 @@ export function withRedisTimeout({ probe, silenceMs, answerMs }: AskOptions): Qu
       .finally(() => {
         probing = undefined;
       });
-    return (await within(silenceMs, probing)) !== undefined;
+    const probed = probing;
+    const [start, deadline] = [performance.eventLoopUtilization(), performance.now() + answerMs];
+    for (;;) {
+      if ((await within(silenceMs, probed)) !== undefined) return true;
+      // A process that is busy with a slow page cannot read the answer, so only time in which it listened counts.
+      const listenedMs = performance.eventLoopUtilization(start).idle;
+      if (listenedMs >= silenceMs / 2 || performance.now() > deadline) return false;
+    }
   }
 
   return async function ask(query) {

@@ -80,6 +80,18 @@ describe('a Redis query with a timeout', () => {
     expect(await asking).toBe('answer');
   });
 
+  it('does not blame Redis for the time in which this process was too busy to read its answer', async () => {
+    async function probeBehindSlowPages(): Promise<void> {
+      for (let page = 0; page < 5; page += 1) {
+        await new Promise((resolve) => setImmediate(resolve));
+        for (const end = performance.now() + QUICK.silenceMs; performance.now() < end; );
+      }
+    }
+    const ask = withRedisTimeout({ probe: probeBehindSlowPages, ...QUICK });
+
+    expect(await ask(async () => 'answer')).toBe('answer');
+  });
+
   it('fails a Redis query after its time limit', async () => {
     const ask = withRedisTimeout({ probe: redis().probe, silenceMs: 10, answerMs: 50 });
 

@@ -13,6 +13,7 @@ export default defineModule({
   mailTemplates: () => import('./owners/mail-templates.ts'),
   yamlTargets: () => import('./yaml-targets.ts'),
   routes: () => import('./owners/pages/routes.ts'),
+  forms: () => import('./owners/pages/answer-for-owner.ts'),
   checkConfig: () => import('./clients/check-clouds.ts'),
   settingsFiles: () => import('./clients/settings-files.ts'),
 });

@@ -23,6 +23,7 @@ import type { ConsolePage, Visit } from '../../../core/console/visit.ts';
 import { Problem } from '../../../core/http/problem.ts';
 import { formatText } from '../../../core/reports/text.ts';
 import { nameDevice } from '../../openstack/fleet/pinned.ts';
+import { answerButtons } from '../../openstack/owners/pages/answer-for-owner.ts';
 import { describePlanFor, findServers, type KnownServer } from '../actions/servers.ts';
 import { describeMove, SERVER_LISTS } from '../tables/servers.ts';
 import { hypervisorLink } from './links.ts';
@@ -60,7 +61,10 @@ export async function serverPage(visit: Visit): Promise<ConsolePage> {
     heading(name || id, {
       trail: [link('/hypervisors', 'Hypervisors'), ' / ', hypervisorLink(hypervisor)],
       lead: html`<strong>This server was on ${hypervisor} when Nightshift last saw it.</strong> ${describeLastMove(visit, server)} ${formatText(describePlanFor(server, visit.overview)?.text ?? '', visit.zone)}`,
-      aside: hasPatchStatusPage && buttons(linkButton(subjectPath(`server ${id}`), 'View patch status')),
+      aside: buttons(
+        ...(await answerButtons(visit, id)),
+        hasPatchStatusPage && linkButton(subjectPath(`server ${id}`), 'View patch status'),
+      ),
     }),
     columns(
       card(

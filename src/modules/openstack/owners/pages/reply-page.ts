@@ -3,7 +3,7 @@
 import { formatList } from '../../../../common/format.ts';
 import type { LocalNow } from '../../../../common/time/parse-deadline.ts';
 import type { Engine } from '../../../../core/engine/engine.ts';
-import type { IdentifiedMail } from '../../../../core/engine/runs/run-control.ts';
+import type { IdentifiedMail, RunControl } from '../../../../core/engine/runs/run-control.ts';
 import { isOver } from '../../../../core/engine/runs/runs.ts';
 import { contributions } from '../../../../core/module-api/contributions.ts';
 import type { AskedServer } from '../linked-mail.ts';
@@ -48,6 +48,8 @@ interface ReplySite extends LocalNow {
   readonly operators?: readonly string[];
   readonly consoleUrl?: string;
   readonly config?: unknown;
+  /** Set if an operator answers for the owner. */
+  readonly operator?: { readonly by: string; readonly control: RunControl };
 }
 
 const MAX_NAMED = 20;
@@ -60,7 +62,7 @@ export async function replyPage(
   site: ReplySite,
 ): Promise<OwnerPage> {
   const { status, ...result }: Submission =
-    submitted === undefined ? { status: 200 } : await submit(engine, mail, formOf(submitted), site);
+    submitted === undefined ? { status: 200 } : await submitReply(engine, mail, formOf(submitted), site);
   // The list is read after the answer has been stored, because the answer changes it.
   const list = await readList(engine, mail.to, site);
   const { replies, open, closed } = await readSlots(engine, mail, list);
@@ -93,6 +95,15 @@ export async function replyPage(
   return { status, template: 'reply', data };
 }
 
+/** The servers of the mail about which its reader can still answer. */
+export async function readOpenSlots(
+  engine: Engine,
+  mail: QuestionMail,
+  site: ReplySite,
+): Promise<ReplySlot[]> {
+  return (await readSlots(engine, mail, await readList(engine, mail.to, site))).open;
+}
+
 /** Whether the restart goes ahead without an answer. */
 function isAnnounced({ restartAt }: AskedServer): boolean {
   return restartAt !== undefined;
@@ -113,7 +124,7 @@ async function readList(
   };
 }
 
-async function submit(
+export async function submitReply(
   engine: Engine,
   mail: QuestionMail,
   form: ReplyForm,
@@ -139,7 +150,7 @@ async function submit(
   const mailToOperators = writeExceptionRequest(replies, site);
   const stored = await Promise.all(
     replies.map((reply) =>
-      storeReply(engine, reply, {
+      storeReply(site.operator ?? { control: engine.control }, reply, {
         mail: mailToOperators,
         replaces: open.find(({ server }) => server.id === reply.server.id)?.reply,
       }),
@@ -189,12 +200,13 @@ function writeExceptionRequest(replies: readonly OwnerReply[], site: ReplySite):
 
 /** Returns false if another request has stored a reply about this server first. */
 async function storeReply(
-  { control }: Engine,
+  { by, control }: { readonly by?: string; readonly control: RunControl },
   reply: OwnerReply,
   { mail, replaces }: { readonly mail?: IdentifiedMail; readonly replaces?: OwnerReply },
 ): Promise<boolean> {
   const { id, answer, server } = reply;
-  const actor = { by: 'reply link', why: `${answer}: server ${server.id}` };
+  const why = `${answer}: server ${server.id}`;
+  const actor = by === undefined ? { by: 'reply link', why } : { by, why: `on behalf of the owner, ${why}` };
   // The new answer is stored before the old one is deleted, so that a run never finds the server without either.
   const isStored = await control.addRow({ table: OWNER_REPLIES, key: id, value: reply }, actor, mail);
   if (isStored && replaces !== undefined)

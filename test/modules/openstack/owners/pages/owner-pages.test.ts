@@ -6,7 +6,8 @@ import type { OutgoingMail } from '../../../../../src/core/engine/outbox.ts';
 import { linkIssuer, readLink } from '../../../../../src/modules/openstack/clients/mail-links.ts';
 import type { ShownReply } from '../../../../../src/modules/patching/actions/replies.ts';
 import type { ReportedHost } from '../../../../../src/modules/patching/polls/patch-feed.ts';
-import { openTestServer, type TestServer } from '../../../../core/http/support/server.ts';
+import { ConsoleClient } from '../../../../core/console/support/client.ts';
+import { OPERATE, openTestServer, READ, type TestServer } from '../../../../core/http/support/server.ts';
 import { hypervisor } from '../../../../support/builders.ts';
 import { clientsOver } from '../../../../support/clients.ts';
 import { eventually } from '../../../../support/engine.ts';
@@ -442,6 +443,28 @@ describe('the reply to a request to stop a server', () => {
       'cordon stop stop reboot start start uncordon',
     );
     expect(cloud.violations).toEqual([]);
+  });
+
+  it('lets an operator answer for the owner within the same limits, and records who did', async () => {
+    const kim = await ConsoleClient.signedIn(api.url, OPERATE);
+    const label = 'Answer for the owner about the restart…';
+    const form = await (await kim.open('/servers/db')).follow(label);
+    const agree = (n: number) =>
+      form.press('Save the answer', { answer: 'may-stop', time: `${dateOn(n)} 12:00` });
+
+    expect(form.text).toContain(`${BOB} was asked on`);
+    expect((await agree(15)).text).toContain('We can wait for db only until');
+    expect(await replies()).toEqual([]);
+    await agree(12);
+
+    expect(await replies()).toMatchObject([
+      { from: BOB, answer: 'may-stop', time: timeOn(12).toISOString() },
+    ]);
+    expect((await kim.open('/activity')).text).toContain('on behalf of the owner, may-stop: server db');
+    expect((await (await ConsoleClient.signedIn(api.url, READ)).open('/servers/db')).text).not.toContain(
+      label,
+    );
+    expect((await kim.open('/do/answer-for-owner?server=db&topic=patch')).text).toContain('No answer about');
   });
 
   it('accepts a plain yes, and a yes from the current minute', async () => {

@@ -8,7 +8,8 @@ FROM docker.io/library/node:24-slim
 LABEL org.opencontainers.image.title=Nightshift \
       org.opencontainers.image.description="Maintenance jobs for OpenStack clouds" \
       org.opencontainers.image.licenses=Apache-2.0
-ENV NODE_ENV=production
+# Compiled code is cached in the volume, because the root file system may be read-only.
+ENV NODE_ENV=production XDG_CACHE_HOME=/var/lib/nightshift/cache
 WORKDIR /app
 COPY --from=packages /app/node_modules node_modules
 COPY package.json LICENSE ./

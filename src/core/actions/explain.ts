@@ -18,9 +18,7 @@ export interface ExplainContext {
     readonly jobs: Readonly<Record<string, Pick<JobConfig, 'options'>>>;
   };
   readonly now: Date;
-  /** The command works with a faulty configuration. These are the jobs whose options it had to leave out. */
-  readonly invalidJobs?: readonly string[];
-  /** Set if `config` has only these few keys: the whole file, which has not been validated. */
+  /** Set if `config` has only these few keys, and no jobs: the whole file, which has not been validated. */
   readonly raw?: { readonly config: unknown };
   readonly warn?: (text: string) => void;
 }

@@ -3,7 +3,8 @@
 import { JobFilesError } from '../config/job-files.ts';
 import { type Config, type ConfigOptions, readConfig } from '../config/read-config.ts';
 import type { SchemaContext } from '../config/schema-context.ts';
-import { jobsByName } from '../engine/registry.ts';
+import type { Clients } from '../context.ts';
+import { jobsByName, type Registry } from '../engine/registry.ts';
 import { type BrokenJob, formatBrokenJob, missingJobs, withStandIns } from './broken-jobs.ts';
 import { describeIgnoredFiles } from './foreign-job-files.ts';
 import { ownJobs, readSiteFolder, siteJobs } from './jobs.ts';
@@ -11,14 +12,16 @@ import { ownJobs, readSiteFolder, siteJobs } from './jobs.ts';
 interface CheckOptions extends Pick<ConfigOptions, 'forDaemon' | 'text'> {
   /** Faults in the site's job files, and missing files, disable these jobs, and become notes. */
   readonly allowBrokenJobs?: boolean;
+  /** Default: they are loaded. */
+  readonly builtInJobs?: Registry<Clients> | undefined;
 }
 
 /** Reads and checks the configuration without starting anything. Throws `ConfigError` with all errors. */
 export async function checkConfig(
   path?: string,
-  { forDaemon = false, allowBrokenJobs = false, text }: CheckOptions = {},
+  { forDaemon = false, allowBrokenJobs = false, text, builtInJobs }: CheckOptions = {},
 ): Promise<Config> {
-  const jobs = jobsByName(await ownJobs());
+  const jobs = jobsByName(builtInJobs ?? (await ownJobs()));
   let brokenJobs: readonly BrokenJob[] = [];
   const config = await readConfig({
     path,

@@ -16,6 +16,7 @@ import type { Clients } from '../context.ts';
 import type { CronJob } from '../engine/cron.ts';
 import { Engine, type EngineOptions } from '../engine/engine.ts';
 import type { Deliver, OutgoingMail } from '../engine/outbox.ts';
+import type { Registry } from '../engine/registry.ts';
 import { HealthWatch } from '../health/health-watch.ts';
 import type { Fault } from '../health/trouble.ts';
 import { REFUSALS } from '../mail/refusals.ts';
@@ -60,6 +61,8 @@ export interface OpenOptions {
   readonly check?: (config: Config) => Promise<void>;
   /** Settings to use in place of a file that has `faults`. */
   readonly standIn?: StandIn & Pick<NonNullable<Config['standIn']>, 'faults'>;
+  /** Default: they are loaded. */
+  readonly builtInJobs?: Registry<Clients> | undefined;
   /** Default: the real clock and the configured connections. */
   readonly surroundings?: Surroundings;
 }
@@ -87,10 +90,16 @@ export async function openInstallation({
   program,
   check,
   standIn,
+  builtInJobs,
   surroundings = REAL_SURROUNDINGS,
 }: OpenOptions = {}): Promise<Installation> {
   const config: Config = {
-    ...(await checkConfig(path, { forDaemon: isDaemon, allowBrokenJobs: true, text: standIn?.text })),
+    ...(await checkConfig(path, {
+      forDaemon: isDaemon,
+      allowBrokenJobs: true,
+      text: standIn?.text,
+      builtInJobs,
+    })),
     ...(standIn && { standIn }),
     ...(program && { program }),
   };
@@ -99,7 +108,10 @@ export async function openInstallation({
   const secrets = secretsIn(config);
   const log = createLog({ secrets, ...(logTo === undefined ? {} : { destination: logTo }) });
   const siteRegistry = config.jobsDir === undefined ? [] : (await readSiteFolder(config.jobsDir)).jobs;
-  const jobs = withStandIns(new Map([...(await ownJobs()), ...siteRegistry]), config.brokenJobs ?? []);
+  const jobs = withStandIns(
+    new Map([...(builtInJobs ?? (await ownJobs())), ...siteRegistry]),
+    config.brokenJobs ?? [],
+  );
   const clients = surroundings.adaptClients(
     await openClients(config, secrets, { control: () => engine.control }),
   );

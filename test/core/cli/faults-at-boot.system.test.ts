@@ -1,5 +1,5 @@
 /** A fault that passes, or that concerns one job, keeps neither the daemon nor `status` from working. */
-import { mkdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { Status } from '../../../src/core/actions/status-schema.ts';
@@ -73,4 +73,23 @@ it('shows the status while the configuration has a typing error', async () => {
   expect(exit).toBe(0);
   expect(out).toMatch(/Daemons +1 running.*shows only the daemons and the runs/s);
   expect(out).not.toMatch(/Hypervisors|dryRun: true/);
+});
+
+it('checks the options of jobs in `status` unless a daemon has accepted exactly this file', async () => {
+  const withLimit = (limit: string) =>
+    `${BASE}jobs: { reboot-hypervisors: { options: { limit: ${limit} } } }\n`;
+  const checkedJobs = join(site.dir, 'state/checked-jobs.json');
+  site.write('nightshift.yaml', withLimit('3'));
+  await site.start('daemon').says('nightshift is ready');
+  await expect.poll(() => existsSync(checkedJobs)).toBe(true);
+  const quick = await site.json<Status>('status');
+
+  site.write('nightshift.yaml', withLimit('many'));
+  expect((await site.json<Status>('status')).needs).toMatchObject([
+    { headline: 'The configuration has 1 error' },
+  ]);
+
+  site.write('nightshift.yaml', withLimit('3'));
+  site.write('state/checked-jobs.json', 'damaged');
+  expect(await site.json<Status>('status')).toEqual(quick);
 });

@@ -10,7 +10,6 @@ import { findSubject } from '../../actions/resolve-name.ts';
 import { findRun } from '../../actions/run-names.ts';
 import { stepLabeller } from '../../actions/step-labels.ts';
 import { whyReport } from '../../actions/why-report.ts';
-import { optionsIn } from '../../config/control-settings.ts';
 import { isStepOf } from '../../yaml-jobs/step-key.ts';
 import {
   type CommandContext,
@@ -137,16 +136,10 @@ const rawLog: RunObserver = {
 async function why(opened: RedisContext, words: readonly string[]): Promise<number> {
   const { settings, engine, terminal, view } = opened;
   const subject = words.join(' ');
-  const read = Object.entries(await loadJobsOf(settings)).map(([job, { options }]) => ({
-    job,
-    options: optionsIn(settings, job, options),
-  }));
-  const jobs = Object.fromEntries(read.map(({ job, options = {} }) => [job, { options }]));
   const context = {
-    config: { timezone: settings.timezone, jobs, http: { publicUrl: settings.publicUrl } },
+    config: { timezone: settings.timezone, jobs: {}, http: { publicUrl: settings.publicUrl } },
     now: view.now,
     raw: { config: settings.data },
-    invalidJobs: read.filter(({ options }) => options === undefined).map(({ job }) => job),
     warn: (text: string) => terminal.warn(text),
   };
   const explained = await explainSubject(engine, subject, context);

@@ -5,7 +5,6 @@ import { FallibleStepKeys, stepType, YamlStepFailure } from '../../../core/yaml-
 import { Verdict } from '../names/verdict.ts';
 import { rebootSettings } from '../options/reboot-options.ts';
 import { followSiteRules } from '../options/steps/follow-site-rules.ts';
-import { rebootHypervisor } from '../reboot/steps/reboot-hypervisor.ts';
 
 const Step = z.strictObject({
   reboot: z
@@ -31,6 +30,8 @@ export const rebootStep = stepType({
     effect: 'once',
     needsHost: true,
     async work({ ctx, host = '' }) {
+      // Commands such as `status` load the step types, and this is a third of all files.
+      const { rebootHypervisor } = await import('../reboot/steps/reboot-hypervisor.ts');
       const isOptionSet = (name: string) => isMapping(writtenOptions) && name in writtenOptions;
       // The progress of a YAML job counts its targets, so the drain must not report its servers there.
       const ignoreProgress = () => {};

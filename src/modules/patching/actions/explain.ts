@@ -7,12 +7,14 @@ import {
   withReport,
   withRunNote,
 } from '../../../core/actions/explain.ts';
+import { optionsIn } from '../../../core/config/control-settings.ts';
 import type { SubjectNote } from '../../../core/engine/runs/runs.ts';
 import { describeVerdict } from '../../../core/reports/verdicts.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import { explainOwner, explainServer, ownerRemarks, serverRemarks } from '../reports/explain-owner.ts';
 import { ownerReport, serverReport } from '../reports/findings-report.ts';
 import type { OwnerStatus } from '../reports/owner-status.ts';
+import { PatchOptions } from '../steps/patch-options.ts';
 import { PATCH_OWNERS } from '../tables.ts';
 import { whyVulnerability } from './explain-vulnerability.ts';
 import { readOwnerRecords } from './owner-records.ts';
@@ -27,8 +29,13 @@ const POLICY_JOB = 'patch-compliance';
 export default async function explainPatching(
   engine: ExplainEngine,
   words: string,
-  when: ExplainContext,
+  context: ExplainContext,
 ): Promise<SubjectNote | undefined> {
+  const options = readPatchOptions(context);
+  const when = {
+    ...context,
+    config: { ...context.config, jobs: { [POLICY_JOB]: { options: options ?? {} } } },
+  };
   const vulnerability = await whyVulnerability(engine, words, when);
   if (vulnerability !== undefined) return vulnerability;
   const [, noun, name = words.trim()] = /^(owner|server)\s+(.+)$/.exec(words.trim()) ?? [];
@@ -38,7 +45,7 @@ export default async function explainPatching(
   const owner = noun === 'server' ? undefined : standings.get(mailKey(name));
   const found = noun === 'owner' ? undefined : findServer(name, standings);
   if (owner === undefined && found === undefined && noun !== 'server') return undefined;
-  if (when.invalidJobs?.includes(POLICY_JOB))
+  if (options === undefined)
     when.warn?.(
       `The options of ${POLICY_JOB} in the configuration are not valid, so the dates below use the default policy.`,
     );
@@ -80,4 +87,10 @@ function findServer(name: string, standings: ReadonlyMap<string, OwnerStatus>) {
   const byId = owned.find(({ server }) => server.id === name);
   const called = owned.filter(({ server }) => server.name === name);
   return byId ?? (called.length === 1 ? called[0] : undefined);
+}
+
+/** Undefined if they are not valid. */
+function readPatchOptions({ config, raw }: ExplainContext) {
+  if (raw === undefined) return config.jobs[POLICY_JOB]?.options ?? {};
+  return optionsIn({ data: raw.config }, POLICY_JOB, PatchOptions);
 }

@@ -10,6 +10,38 @@ const HOLD_UPS = ['test/modules/hypervisors/outlook/deadlines/delays.test.ts'];
 
 export const VIEWS = [
   ...mutantsOf(
+    'src/core/console/job-summaries.ts',
+    ['test/core/console/job-summaries.test.ts'],
+    [
+      [
+        'a dismissal hides later cases too',
+        '!new Set(dismissal.cases).isSubsetOf(new Set(dismissed.get(dismissal.key)))',
+        '!dismissed.has(dismissal.key)',
+      ],
+    ],
+  ),
+  ...mutantsOf(
+    'src/core/installation/checked-jobs.ts',
+    ['test/core/cli/faults-at-boot.system.test.ts'],
+    [
+      [
+        '`status` overlooks a faulty option',
+        'kept?.checked !== fingerprintCheck(configText)',
+        'kept === undefined',
+      ],
+    ],
+  ),
+  ...mutantsOf(
+    'src/core/mail/imap-mailbox.ts',
+    ['test/core/mail/imap-mailbox.system.test.ts'],
+    [['a restored mailbox hides new mails', '!(await isRestored(client, after))', 'true']],
+  ),
+  ...mutantsOf(
+    'src/modules/patching/feeds/prometheus/feed.ts',
+    ['test/modules/patching/feeds/prometheus/feed.test.ts'],
+    [['a server with stale package lists counts as patched', 'listsAt, collectedAt))', 'collectedAt))']],
+  ),
+  ...mutantsOf(
     `${SOURCE}/campaign/reports/steps/report-deadlines.ts`,
     ['test/modules/hypervisors/campaign/reports/steps/report-deadlines.test.ts'],
     [['a deadline that is removed and set again is no news', '!Object.hasOwn(situations, id)', 'false']],

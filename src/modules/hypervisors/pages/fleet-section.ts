@@ -3,6 +3,7 @@
 import { byName } from '../../../common/names.ts';
 import { type BadgeCount, card, countBadges, link, shareBar } from '../../../core/console/parts/blocks.ts';
 import { type Html, type HtmlContent, html } from '../../../core/console/parts/html.ts';
+import { countPatchedTiles } from './fleet-map.ts';
 import { type FleetTile, MAX_TILES, tileGrid } from './fleet-tiles.ts';
 
 const DOTS_PER_LINE = 50;
@@ -12,9 +13,15 @@ export function fleetCard(tiles: readonly FleetTile[]): HtmlContent {
   const map = tiles.length <= MAX_TILES ? tileGrid(tiles) : dotGrid(tiles);
   return card(
     html`Hypervisors <small>${tiles.length}</small>`,
-    html`<div class="body section">${map}${shareBar(countBadges(tiles).map(withPluralVerb))}</div>`,
+    html`<div class="body section">${map}${shareBar(countBadges(tiles).map(withPluralVerb))}${describePatchedOthers(tiles)}</div>`,
     link('/hypervisors', 'View the map'),
   );
+}
+
+/** Makes the legend add up to the number of patched hypervisors, which includes a disabled one, for example. */
+function describePatchedOthers(tiles: readonly FleetTile[]): HtmlContent {
+  const count = countPatchedTiles(tiles.filter(({ word }) => word !== 'patched'));
+  return count > 0 && html`<small>Of the others, ${count} ${count === 1 ? 'is' : 'are'} patched too.</small>`;
 }
 
 /** The legend of the bar has the same in words. */

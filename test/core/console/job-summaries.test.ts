@@ -6,6 +6,7 @@ import { toIso } from '../../../src/common/time/instant.ts';
 import type { Status } from '../../../src/core/actions/status-schema.ts';
 import { summarizeInStep } from '../../../src/core/console/job-summaries.ts';
 import type { Json, StepScope } from '../../../src/core/engine/job.ts';
+import { defineTable } from '../../../src/core/engine/table-name.ts';
 import { formatText } from '../../../src/core/reports/text.ts';
 import { RELEASES } from '../../../src/modules/ai-factory/releases/release-record.ts';
 import { nightOf } from '../../../src/modules/hypervisors/tables/nights.ts';
@@ -125,4 +126,15 @@ it.each([
   if (next !== undefined) await announce('2.4.1', next);
 
   expect(/AI Factory (\S+) has security fixes/.exec(await headlines())?.[1]).toBe(version);
+});
+
+it('does not say "Nothing needs attention" above a tile that warns', async () => {
+  const { control } = site.engine;
+  for (const table of Object.keys(pastNights(24, nightOf(Date.now()))))
+    for (const key of (await control.rows(defineTable(table))).keys())
+      if (table !== PATCH_DAILY_COUNTS) await control.setRow({ table, key }, KIM);
+
+  const { text } = await (await ConsoleClient.signedIn(site.url, READ)).open('/');
+
+  expect(text).toContain('Nothing is urgent, but see the warning about servers.');
 });

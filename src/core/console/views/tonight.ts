@@ -1,6 +1,6 @@
 /** The start page: what needs a person, what is running, how the night has gone, and what comes next. */
 
-import { formatCount } from '../../../common/format.ts';
+import { formatCount, formatList } from '../../../common/format.ts';
 import type { WindowState } from '../../../common/time/window.ts';
 import { formatProgress } from '../../actions/describe-runs.ts';
 import { pausedSchedules } from '../../actions/schedules.ts';
@@ -43,11 +43,7 @@ export async function tonightPage(visit: Visit): Promise<ConsolePage> {
   const { running = [], waits = [] } = Object.groupBy(roots, (run) => runBadge(run).tone);
   const recent = await recentRuns(visit);
   const window = mainWindow(visit.config, visit.modules, visit.engine.clock.now());
-  const needed =
-    needs.length === 0
-      ? 'Nothing needs attention.'
-      : `${formatCount(needs.length, 'item needs', 'items need')} attention.`;
-  const lead = html`<strong>${needed}</strong> ${describeRunning(visit, running)}${waits.length > 0 && `, and ${formatCount(waits.length, 'run is', 'runs are')} waiting`}.`;
+  const lead = html`<strong>${describeAttention(visit.overview)}</strong> ${describeRunning(visit, running)}${waits.length > 0 && `, and ${formatCount(waits.length, 'run is', 'runs are')} waiting`}.`;
   const cards = [
     await Promise.all(visit.modules.map(async (module) => module.startPage?.(visit))),
     resultsCard(visit, recent),
@@ -88,6 +84,14 @@ function describeRunning({ engine }: Visit, [run, ...others]: readonly RunBrief[
   if (others.length > 0) return `${others.length + 1} runs are in progress`;
   const progress = run.progress ? ` (${formatProgress(run.progress)})` : '';
   return `${run.acting ? '' : 'A dry run of '}"${runTitle(engine, run)}" is running${progress}`;
+}
+
+/** A tile may warn before anything is urgent enough to be an item, for example while owners are still awaited. */
+function describeAttention({ needs, summaries }: Visit['overview']): string {
+  if (needs.length > 0) return `${formatCount(needs.length, 'item needs', 'items need')} attention.`;
+  const behind = summaries.filter(({ isBehind }) => isBehind).map(({ title }) => title);
+  if (behind.length === 0) return 'Nothing needs attention.';
+  return `Nothing is urgent, but see the warning about ${formatList(behind).toLowerCase()}.`;
 }
 
 export async function needsPage(visit: Visit): Promise<ConsolePage> {

@@ -15,6 +15,7 @@ import { Agenda } from '../promises/agenda.ts';
 import { logged } from '../promises/checker/check.ts';
 import { falseAlarms } from '../promises/checker/harm.ts';
 import { Checker } from '../promises/checker/index.ts';
+import { createServerLike } from '../promises/events/owners.ts';
 import { SILENCES } from '../promises/events/passing.ts';
 import { suggestedJobs } from '../promises/site/settings.ts';
 import { openSite, type Site } from '../promises/site/site.ts';
@@ -23,7 +24,7 @@ import { drawWeeks, type PassingFault, type Week } from './costs-calendar.ts';
 import type { Bill, Cost } from './costs-count.ts';
 import { PERCENT_FULL, referenceFleet } from './costs-fleet.ts';
 import { followDryRun, Repairers } from './costs-operators.ts';
-import { beginRound, createServerLike, deleteServers, describeFleet, observe } from './life-days.ts';
+import { beginRound, deleteServers, describeFleet, observe } from './life-days.ts';
 import type { Round } from './life-figures.ts';
 import { answerMails, noteFailedReboots } from './life-people.ts';
 

@@ -2,8 +2,8 @@
 import { draw, type RandomState } from '../../../src/common/random.ts';
 import { DAY_MS, HOUR_MS } from '../../../src/common/time/duration.ts';
 import { drawInt } from '../../../src/simulation/cloud/random.ts';
-import { chooseHost, hasDevice } from '../../../src/simulation/cloud/scheduler.ts';
-import { newServer, purgeServer, settleOn } from '../../../src/simulation/cloud/servers.ts';
+import { hasDevice } from '../../../src/simulation/cloud/scheduler.ts';
+import { purgeServer } from '../../../src/simulation/cloud/servers.ts';
 import type { SimulatedServer } from '../../../src/simulation/cloud/state.ts';
 import type { World } from '../../../src/simulation/cloud/world.ts';
 import { faultRules } from '../../../src/simulation/rehearse/faults.ts';
@@ -11,6 +11,7 @@ import { logged, operatorMails } from '../promises/checker/check.ts';
 import { shutdowns } from '../promises/checker/harm.ts';
 import { Checker } from '../promises/checker/index.ts';
 import { EVENTS, type EventName } from '../promises/events/index.ts';
+import { createServerLike } from '../promises/events/owners.ts';
 import { requireFix } from '../promises/events/packages.ts';
 import { CAMPAIGN, OPERATORS } from '../promises/site/settings.ts';
 import { openSite, type Site } from '../promises/site/site.ts';
@@ -119,20 +120,6 @@ export function deleteServers(world: World, dice: RandomState): SimulatedServer[
   );
   for (const { id } of deleted) purgeServer(world, id);
   return deleted;
-}
-
-/** False if Nova's scheduler finds no hypervisor for it. */
-export function createServerLike(world: World, old: SimulatedServer): boolean {
-  const host = chooseHost(world, { ...old, host: null }, { wanted: null });
-  if (host === undefined) return false;
-  const { projectId, userId, flavor, zone, group } = old;
-  const name = `vm-${world.nextNumber()}`;
-  settleOn(
-    world,
-    newServer(world, { name, projectId, userId, flavor, zone, group, metadata: {} }, name),
-    host,
-  );
-  return true;
 }
 
 export function describeFleet({ world, hosts, servers }: Site) {

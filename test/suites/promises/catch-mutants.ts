@@ -15,15 +15,15 @@ export async function catchMutants(word: string, concurrency: number): Promise<b
 }
 
 async function isCaught(mutant: PromiseMutant): Promise<boolean> {
-  const { promise, story: name, allows } = mutant;
+  const { promise, check, story: name, allows } = mutant;
   const story = readReplay(name);
   const { breaches } = await playApart({
     story,
     mutant,
-    untilBroken: promise,
+    ...(check === undefined && { untilBroken: promise }),
     traceTo: traceFile(`mutant-${name}`),
   });
-  const breach = breaches.find((one) => one.promise === promise);
+  const breach = breaches.find((one) => one.promise === promise && one.check === (check ?? one.check));
   if (breach === undefined) {
     console.log(`MISSED  ${allows}\n        The story ${name} keeps promise ${promise}.`);
     return false;

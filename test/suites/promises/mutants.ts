@@ -3,6 +3,8 @@ import type { Mutant } from '../mutations/mutant.ts';
 
 export interface PromiseMutant extends Omit<Mutant, 'tests'> {
   readonly promise: number;
+  /** The check that must catch it. Default: any of its promise. */
+  readonly check?: string;
   /** In `mutant-stories/`, or in `replays/` if CI is to play it too. */
   readonly story: string;
 }
@@ -33,6 +35,24 @@ export const MUTANTS: readonly PromiseMutant[] = [
     from: ": { kind: 'sending' };",
     to: ": { kind: 'delivered', at: sentAt };",
     story: 'notice-in-the-outbox',
+  },
+  {
+    promise: 1,
+    check: '"should be met" comes true unless something new happens',
+    allows: 'a drain refuses targets on which the forecast has counted',
+    file: `${HYPERVISORS}/drain/targets/steps/migration-target.ts`,
+    from: 'const isSafe =',
+    to: "if ((target ?? from) in stopped) throw new PermanentError('no safe target'); const isSafe =",
+    story: 'a-kernel-follows-a-crash',
+  },
+  {
+    promise: 1,
+    check: 'reported harm has really happened',
+    allows: 'a host that answers again is said to have crashed',
+    file: `${HYPERVISORS}/harm/crashed-machines/judge-machines.ts`,
+    from: 'return answer.boot.bootId === bootId;',
+    to: 'return false;',
+    story: 'silence-is-not-harm',
   },
   {
     promise: 2,
@@ -161,5 +181,14 @@ export const MUTANTS: readonly PromiseMutant[] = [
     from: 'return noticedAt - (earlier.at(-2)?.noticedAt ?? -Infinity) < DAY_MS;',
     to: 'return false;',
     story: 'crash-loop',
+  },
+  {
+    promise: 6,
+    check: 'after faults that end by themselves, patching finishes with no command',
+    allows: 'guests that power themselves off stop all patching',
+    file: `${HYPERVISORS}/machine/probes/guest-end.ts`,
+    from: "hasShutDown ? 'shut-itself-down' : 'unknown'",
+    to: "'unknown'",
+    story: 'silence-is-not-harm',
   },
 ];

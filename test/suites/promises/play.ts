@@ -6,7 +6,7 @@ import { listUnfinished } from './checker/it-finishes.ts';
 import { followStatus } from './people/operators.ts';
 import { followOwnersMails } from './people/owners.ts';
 import { openSite } from './site/site.ts';
-import { FIRST_MORNING, timeAt } from './site/start.ts';
+import { FIRST_MORNING, START, timeAt } from './site/start.ts';
 import type { Story } from './story.ts';
 
 export interface Outcome {
@@ -15,6 +15,9 @@ export interface Outcome {
   readonly cases: Readonly<Record<string, number>>;
   /** The events that have taken place, and what people have done on Nightshift's advice. */
   readonly occurrences: readonly string[];
+  /** The patterns of `wording.ts` that have matched something. */
+  readonly matched: readonly string[];
+  readonly days: number;
 }
 
 export interface PlayOptions {
@@ -66,6 +69,7 @@ export async function play(
     if (morning > lastFault + MOST_DAYS_TO_FINISH * DAY_MS) break;
   }
   if (!isCutShort()) await checker.look({ isEnd: true });
-  const { breaches, cases } = checker;
-  return { breaches, cases, occurrences: site.history.all.map(({ what }) => what) };
+  const { breaches, cases, matched } = checker;
+  const occurrences = site.history.all.map(({ what }) => what);
+  return { breaches, cases, occurrences, matched: [...matched], days: (site.world.now - START) / DAY_MS };
 }

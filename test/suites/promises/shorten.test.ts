@@ -5,7 +5,11 @@ import { shorten } from './shorten.ts';
 import { timeAt } from './site/start.ts';
 import { drawStory } from './story.ts';
 
-const STORY = drawStory(1);
+const KERNELS = Array.from(
+  { length: 8 },
+  (_, i) => ({ what: 'kernel', at: 24 * i, hours: 0, seed: i }) as const,
+);
+const STORY = { ...drawStory(1), events: KERNELS };
 
 it.each([[[]], [[0]], [[1, 4]], [[0, 2, 5]]])(
   'keeps exactly the events %j that the failure needs',
@@ -14,7 +18,13 @@ it.each([[[]], [[0]], [[1, 4]], [[0, 2, 5]]])(
     const other = { ...breach, check: 'a check that fails in every story' };
     async function play({ story }: Order) {
       const fails = needed.every((position) => story.events.includes(STORY.events[position]!));
-      return { breaches: fails ? [other, breach] : [other], cases: {}, occurrences: [] };
+      return {
+        breaches: fails ? [other, breach] : [other],
+        cases: {},
+        occurrences: [],
+        matched: [],
+        days: 0,
+      };
     }
 
     expect(await shorten(STORY, breach, play)).toEqual(needed);

@@ -26,6 +26,13 @@ interface FixEvidence {
   }[];
 }
 
+interface Hypervisor {
+  readonly name: string;
+  readonly label: string;
+  readonly patched: boolean;
+  readonly obstacles: readonly { readonly restarts?: { servers: number; unnotified: number } }[];
+}
+
 export interface Breaker {
   readonly name: string;
   readonly state: string;
@@ -40,14 +47,11 @@ export type Views = Awaited<ReturnType<typeof readViews>>;
 export async function readViews(site: Site) {
   const { read, readJson } = site;
   const status = await readJson<Status>('/status');
-  const { hypervisors } = await readJson<{
-    hypervisors: { name: string; label: string; patched: boolean }[];
-  }>('/hypervisors');
+  const { hypervisors } = await readJson<{ hypervisors: Hypervisor[] }>('/hypervisors');
   const breakers = await readBreakers(site);
   const samples = (await read('/metrics')).matchAll(/^nightshift_patch_machines\{state="(.+)"\} (\d+)$/gm);
   return {
     status,
-    statusText: textOf(status.sections),
     latestReport: site.history.during(['project misspelt'], site.world.now)[0] ? await readReport(site) : '',
     fixes: await Promise.all(
       site.history.fixes.map(async (fix) => ({
@@ -56,12 +60,21 @@ export async function readViews(site: Site) {
       })),
     ),
     hypervisors,
+    breakers,
+    why: await readWhy(site, hypervisors),
     evidence: await readEvidence(site),
     ownersPages: await readOwnersPages(site),
-    openBreakers: breakers.filter(({ state }) => state === 'open').map(({ name }) => name),
     /** The metric of machines by state. */
     machines: new Map([...samples].map(([, state = '', count]) => [state, Number(count)])),
   };
+}
+
+/** What `why` says of one hypervisor. They take turns, and the list begins with those that have problems. */
+async function readWhy({ world, readJson }: Site, hypervisors: readonly { readonly name: string }[]) {
+  const { name } = hypervisors[Math.floor(world.now / DAY_MS) % Math.min(3, hypervisors.length)] ?? {};
+  return name === undefined
+    ? undefined
+    : { name, note: await readJson<{ report?: { headline: string } }>(`/why/hypervisor/${name}`) };
 }
 
 export async function readBreakers({ readJson }: Site): Promise<Breaker[]> {
@@ -91,6 +104,11 @@ async function readReport({ readJson }: Site): Promise<string> {
   return runs[0] === undefined
     ? ''
     : textOf((await readJson<{ report?: object }>(`/runs/${runs[0].id}`)).report);
+}
+
+/** Only its facts have their dates in words. */
+export function statusText(views: Pick<Views, 'status'> | undefined): string {
+  return textOf([views?.status.facts, views?.status.sections]);
 }
 
 /** Every text in a piece of JSON, each on a line of its own. */

@@ -3,12 +3,17 @@ import type { DeliveredMail } from './site/relay.ts';
 import { PUBLIC_URL } from './site/settings.ts';
 import { START } from './site/start.ts';
 
+/** A check is blind once its pattern has stopped matching, so the kept stories must together match each of these. */
 export const CLAIMS = {
   patchedCount: /(\d+) of (\d+) (?:hypervisors? |machines? )?(?:is|are) patched(?! against)/,
   protectedCount: /(CVE-[\d-]+) (?:All )?(\d+)(?: of \d+)? (?:hypervisors?|machines?) (?:is|are) patched/g,
-  ownersNotified: /(?:has|have) been (?:notified|told)|(?:was|were) (?:notified|told)/,
-  comingDay:
-    /(?:should be done by|restarted, starting on|campaign starts on|deadline of(?= \w+ \d+ \w+ should be met)) \w{3} (\d+ \w{3})/g,
+  patchedHost: /^\S+ is patched\./,
+  ownersNotified: /owner has been notified/,
+  shouldBeMet: /deadline of \w{3} (\d+ \w{3}) should be met/g,
+  shouldBeDone: /should be done by \w{3} (\d+ \w{3})/g,
+  firstRestart: /restarted, starting on \w{3} (\d+ \w{3})/g,
+  nextCampaign: /campaign starts on \w{3} (\d+ \w{3})/g,
+  tonight: /It should reboot (.+?)\./,
   lastNight: /Nightshift rebooted (no|\d+) hypervisors?\..* (No|\d+) servers? (?:was|were) shut down/,
   nightReport: /\(night of /,
   warning: /at risk of missing|overdue/,
@@ -19,6 +24,7 @@ export const CLAIMS = {
     /nightshift (?!show|why)\w+|openstack \w+|jobs\.[\w-]+\.|\b(?:Add|Raise|Remove|Set|Lift|Repair|Fix|Enable|Update|Move|Install|Run|Ask|Check (?:the|that|which)|Find|Give|Correct|Reboot|Contact|Finish|Refresh|Renew|Make sure|Agree with) |See what it is waiting for|remove the cause|is already working on/,
 };
 
+/** Not every piece of advice comes up in a kept story, so a test looks for each in the source. */
 export const ADVICE = {
   liftHold: /\b(?:held|hold|pin|pinned)\b/,
   renew: /select a newer snapshot/,
@@ -28,9 +34,10 @@ export const ADVICE = {
   unreachable: /cannot be reached|did not respond over SSH|power it on/,
   rebootByHand: /Reboot this hypervisor by hand/,
   finishInstallation: /dpkg --configure|initramfs|installation/,
-  endFailedMaintenance: /failed its checks.*nightshift undrain (\S+)/s,
+  failedChecks: /failed its checks/,
+  endMaintenance: /nightshift undrain (\S+)/,
   enableHost: /Enable it in Nova/,
-  otherWay: /Or enable it yourself\n.*/g,
+  otherWay: /Or enable it yourself\W.*/g,
   changeSettings: /Set these keys and reload/,
   addCapacity: /\b[Aa]dd (?:a hypervisor|or free|that capacity)|\badds? \d[\d,.]* [GT]iB/,
 };
@@ -59,8 +66,21 @@ const HEADINGS = [
   ['withdrawn', /^Restart (?:postponed|called off)/],
   ['running', /^Running again/],
   ['down', /^(?:Still down|Not running|Down for)/],
+  ['silent', /^We cannot reach its machine/],
+  ['reachable', /^We can reach its machine again/],
   ['harmed', /^Failed after/],
 ] as const;
+
+/** The names of all patterns for what Nightshift claims, or tells owners. */
+export const PATTERN_NAMES = [...Object.keys(CLAIMS), ...HEADINGS.map(([kind]) => kind)];
+
+/** The names of the patterns that match what operators and owners have read. */
+export function matchingPatterns(texts: readonly string[], news: readonly News[]): string[] {
+  const claims = Object.entries(CLAIMS).filter(([, pattern]) =>
+    texts.some((text) => text.search(pattern) >= 0),
+  );
+  return [...claims.map(([name]) => name), ...news.map(({ kind }) => kind)];
+}
 
 /** A mail has a paragraph for each kind of news: a heading, and an indented line for each server. */
 export function readNews({ at, text }: DeliveredMail): News[] {

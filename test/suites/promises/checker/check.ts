@@ -15,8 +15,17 @@ export interface Look {
   readonly views: Views | undefined;
   /** The views of the previous look. */
   readonly earlierViews: Views | undefined;
+  /** What `status` has said at the earlier looks, oldest first. */
+  readonly statuses: readonly PastStatus[];
   /** People have followed all advice for as long as it took. */
   readonly isEnd: boolean;
+}
+
+export interface PastStatus {
+  readonly at: number;
+  readonly text: string;
+  /** Something needed attention. */
+  readonly hasNeeds: boolean;
 }
 
 /** A situation that puts the promise to the test. */

@@ -1,21 +1,66 @@
 /** Promise 1, for nights and dates: what `status` and the owners' pages say of them agrees with the world. */
 import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
-import { CLAIMS, readDay, readNews } from '../wording.ts';
+import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
+import { statusText } from '../views.ts';
+import { CLAIMS, mentions, readDay, readNews } from '../wording.ts';
 import { type Checks, isNew, logged, newsOf, openNotices, stamp } from './check.ts';
 import { shutdowns } from './harm.ts';
-import { NIGHT_MS, pastNights } from './patching.ts';
+import {
+  isForeseeable,
+  isInService,
+  isKnownToBePatched,
+  lacks,
+  NIGHT_MS,
+  openDeadlines,
+  pastNights,
+} from './patching.ts';
 
 /** The night of a day ends on the next morning. */
 const DAY_WITH_ITS_NIGHT_MS = DAY_MS + 6 * HOUR_MS;
+const COMING_DAYS = [CLAIMS.shouldBeMet, CLAIMS.shouldBeDone, CLAIMS.firstRestart, CLAIMS.nextCampaign];
 
 export const DATES_ARE_TRUE: Checks = {
   *'status plans nothing for a day that has passed'({ views, now }) {
-    for (const [text, day = ''] of views?.statusText.matchAll(CLAIMS.comingDay) ?? [])
-      yield { isKept: now < readDay(day) + DAY_WITH_ITS_NIGHT_MS, fault: `status says "${text}"` };
+    for (const pattern of COMING_DAYS)
+      for (const [text, day = ''] of statusText(views).matchAll(pattern))
+        yield { isKept: now < readDay(day) + DAY_WITH_ITS_NIGHT_MS, fault: `status says "${text}"` };
+  },
+
+  *'"should be met" comes true unless something new happens'(look) {
+    const { site } = look;
+    for (const { at, text } of look.statuses)
+      for (const [claim, day = ''] of text.matchAll(CLAIMS.shouldBeMet)) {
+        // A host that a night has found lacking counts as due on the morning after its period.
+        const dueBy = readDay(day) + DAY_MS + 8 * HOUR_MS;
+        if (!isNew(look, dueBy - 1) || !isForeseeable(site, at, dueBy)) continue;
+        const late = openDeadlines(site).find(({ host, dueAt }) => dueAt <= dueBy && isInService(site, host));
+        yield {
+          isKept: late === undefined,
+          fault: `on ${stamp(at)}, status said that the ${claim}. Nothing has happened since, but ${late?.host.name} is late`,
+        };
+      }
+  },
+
+  *'the hypervisors of tonight need a reboot, and are not claimed for that night'({ site, views }) {
+    const text = statusText(views);
+    const names = CLAIMS.tonight.exec(text)?.[1] ?? '';
+    const [[, day] = []] = text.matchAll(CLAIMS.nextCampaign);
+    const nightEnd = day === undefined ? Infinity : readDay(day) + DAY_WITH_ITS_NIGHT_MS;
+    const claims = site.history
+      .during(['claim'], site.world.now)
+      .filter((one) => one.plannedUntil > nightEnd);
+    // A required fix may need a reboot for its mitigation before any package has it.
+    const needsReboot = (host: SimulatedHypervisor): boolean =>
+      !isKnownToBePatched(site, host) || site.history.fixes.some(({ wanted }) => lacks(site, host, wanted));
+    for (const host of site.hosts().filter(({ name }) => mentions(names, name)))
+      yield {
+        isKept: needsReboot(host) && !claims.some(({ subject }) => subject === host.name),
+        fault: `status says that the campaign should reboot ${host.name}, which is patched or claimed`,
+      };
   },
 
   *'status counts the reboots and the shutdowns of last night'({ site, views, now }) {
-    const [text, ...counts] = CLAIMS.lastNight.exec(views?.statusText ?? '') ?? [];
+    const [text, ...counts] = CLAIMS.lastNight.exec(statusText(views)) ?? [];
     const night = pastNights(site).at(-1) ?? 0;
     const isCalm = site.history.all.every(({ until }) => until < night - 12 * HOUR_MS);
     if (text === undefined || now !== night + NIGHT_MS || !isCalm) return;

@@ -1,7 +1,7 @@
 /** What the promises depend on. The manual names the same conditions. */
 import type { EventName } from '../events/index.ts';
 
-const DAEMON_OFF: readonly EventName[] = ['daemon off', 'daemon off during the work'];
+export const DAEMON_OFF: readonly EventName[] = ['daemon off', 'daemon off during the work'];
 export const FROZEN: readonly EventName[] = ['freeze', 'freeze during the work'];
 export const CANNOT_SEE: readonly EventName[] = [
   ...DAEMON_OFF,
@@ -13,3 +13,6 @@ export const CANNOT_SEE: readonly EventName[] = [
 ];
 export const CANNOT_MAIL: readonly EventName[] = [...DAEMON_OFF, 'relay down', 'relay refuses'];
 export const CANNOT_REPORT: readonly EventName[] = [...CANNOT_SEE, ...CANNOT_MAIL];
+/** Operators hear of harm at any site, but of deadlines only while the campaign is armed. So do owners of anything. */
+export const CANNOT_WARN: readonly EventName[] = [...CANNOT_MAIL, 'disarm'];
+export const CANNOT_TELL_OWNERS: readonly EventName[] = [...CANNOT_REPORT, 'disarm'];

@@ -56,28 +56,27 @@ export function harmAfterReboots(site: Site): Harm[] {
   return [...crashes, ...deaths].toSorted((a, b) => a.at - b.at);
 }
 
-/** The mails that tell of a crash or a lost server, and name nothing that has come to harm. */
+export function tellsOfHarm(mail: DeliveredMail): boolean {
+  if (mail.to === OPERATORS) return CLAIMS.harm.test(flatText(mail));
+  return readNews(mail).some(({ kind }) => kind === 'harmed');
+}
+
+/** The mails that tell operators of harm and name nothing that has come to any, or an owner of harm to a healthy server. */
 export function falseAlarms(site: Site, since = 0): DeliveredMail[] {
-  const { history, relay } = site;
+  const failures = site.history.during(['reboot fails', 'server fails'], 0, Infinity);
   const victims = [
-    ...logged(site, 'crashed').map(({ at, hypervisor }) => ({ at, name: hypervisor })),
-    ...logged(site, 'guest died')
-      .filter(
-        ({ at, server }) =>
-          !history.during(['guest powers off'], at).some((one) => one.subject === server && one.from === at),
-      )
-      .map(({ at, server }) => ({ at, name: server })),
-    ...history
-      .during(['reboot fails', 'server fails'], 0, Infinity)
-      .map(({ from, subject = '' }) => ({ at: from, name: subject })),
+    ...logged(site, 'crashed', 'guest died').map((one) => ({
+      at: one.at,
+      name: 'server' in one ? one.server : one.hypervisor,
+    })),
+    ...failures.map(({ from, subject = '' }) => ({ at: from, name: subject })),
   ];
-  return relay.mails.filter((mail) => {
-    if (mail.at < since) return false;
-    const harmed = victims.filter(({ at }) => at <= mail.at).map(({ name }) => name);
-    if (mail.to !== OPERATORS)
-      return readNews(mail).some(({ kind, server }) => kind === 'harmed' && !harmed.includes(server));
+  return site.relay.mails.filter((mail) => {
+    if (mail.at < since || !tellsOfHarm(mail)) return false;
+    const harmed = new Set(victims.filter(({ at }) => at <= mail.at).map(({ name }) => name));
     const text = flatText(mail);
-    return CLAIMS.harm.test(text) && !harmed.some((name) => mentions(text, name));
+    if (mail.to === OPERATORS) return !harmed.values().some((name) => mentions(text, name));
+    return readNews(mail).some(({ kind, server }) => kind === 'harmed' && !harmed.has(server));
   });
 }
 

@@ -1,8 +1,9 @@
 /** The six promises with their checks, and the checker that applies them to a site again and again. */
 import type { Site } from '../site/site.ts';
-import { readViews, type Views } from '../views.ts';
+import { readViews, statusText, type Views } from '../views.ts';
+import { flatText, matchingPatterns, readNews } from '../wording.ts';
 import { A_BAD_UPDATE_STOPS } from './a-bad-update-stops.ts';
-import type { Checks } from './check.ts';
+import { type Checks, operatorMails, type PastStatus } from './check.ts';
 import { DATES_ARE_TRUE } from './dates-are-true.ts';
 import { IT_FINISHES } from './it-finishes.ts';
 import { NO_DEADLINE_PASSES_UNANNOUNCED } from './no-deadline-passes-unannounced.ts';
@@ -32,7 +33,10 @@ export class Checker {
   readonly breaches: Breach[] = [];
   /** By check, how often it was put to the test. */
   readonly cases: Record<string, number> = {};
+  /** The patterns of `wording.ts` that have matched something. */
+  readonly matched = new Set<string>();
   readonly #site: Site;
+  readonly #statuses: PastStatus[] = [];
   #since = 0;
   #views: Views | undefined;
 
@@ -40,12 +44,16 @@ export class Checker {
     this.#site = site;
   }
 
-  async look({ isEnd = false } = {}): Promise<Views | undefined> {
+  async look(moment: { isEnd?: boolean } = {}): Promise<Views | undefined> {
+    const views = this.#site.daemon && (await readViews(this.#site));
+    this.judge(views, moment);
+    return views;
+  }
+
+  judge(views: Views | undefined, { isEnd = false } = {}): void {
     const site = this.#site;
-    const views = site.daemon && (await readViews(site));
-    const look = { site, views, isEnd, now: site.world.now, since: this.#since, earlierViews: this.#views };
-    this.#views = views;
-    this.#since = look.now;
+    const [now, since, statuses] = [site.world.now, this.#since, this.#statuses];
+    const look = { site, views, isEnd, now, since, statuses, earlierViews: this.#views };
     for (const [index, { checks }] of PROMISES.entries())
       for (const [check, findCases] of Object.entries(checks))
         for (const { isKept, fault } of findCases(look)) {
@@ -54,6 +62,16 @@ export class Checker {
           this.breaches.push({ promise: index + 1, check, at: look.now, fault });
           site.trace(`BROKEN: ${fault}\n${JSON.stringify(views?.status.sections)}`);
         }
-    return views;
+    const text = statusText(views);
+    const texts = [
+      text,
+      views?.why?.note.report?.headline ?? '',
+      ...operatorMails(site, since).map(flatText),
+    ];
+    const news = site.relay.mails.filter(({ at }) => at >= since).flatMap(readNews);
+    for (const name of matchingPatterns(texts, news)) this.matched.add(name);
+    if (views !== undefined) statuses.push({ at: now, text, hasNeeds: views.status.needs.length > 0 });
+    this.#views = views;
+    this.#since = now;
   }
 }

@@ -1,12 +1,13 @@
 /** Promise 6: once the faults have ended, all work gets done, once, and a healthy site hears no alarm. */
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import type { EventName } from '../events/index.ts';
+import { SILENCES } from '../events/passing.ts';
 import type { DeliveredMail } from '../site/relay.ts';
 import type { Site } from '../site/site.ts';
 import { textOf, type Views } from '../views.ts';
-import { CLAIMS, flatText } from '../wording.ts';
-import { type Checks, isNew, logged, operatorMails, stamp } from './check.ts';
-import { kernelAt, shutdowns } from './harm.ts';
+import { type Checks, isNew, logged, stamp } from './check.ts';
+import { DAEMON_OFF } from './excuses.ts';
+import { kernelAt, NOTICED_WITHIN_MS, shutdowns } from './harm.ts';
 import { lacks } from './patching.ts';
 
 /** The events after which a breaker may open. */
@@ -19,6 +20,26 @@ const FAILURES: readonly EventName[] = [
   'Nova away',
   'credential expires',
 ];
+/** What can interrupt a run in a way that only a person can judge, or is a person's own doing. */
+const INTERRUPTIONS: readonly EventName[] = [
+  ...DAEMON_OFF,
+  'daemon killed',
+  'cancel',
+  'drain',
+  'host retired',
+];
+/** What operators type or click to get work going again. */
+export const RESCUES = [
+  'resume',
+  'reset-breaker',
+  'decision',
+  'enable',
+  'undrain',
+  'orphan',
+  'dismissal',
+].map((what) => `advised ${what}`);
+/** A breaker counts the failures of a week. */
+const FAILURE_COUNTS_FOR_MS = 8 * DAY_MS;
 
 /** A host may need several repairs, and each shows only after the one before. */
 const MOST_TRIES = 7;
@@ -75,13 +96,28 @@ export const IT_FINISHES: Checks = {
       };
   },
 
-  *'a healthy site hears no alarm'({ site, views, since, now }) {
-    if (views === undefined || !isHealthy(site, now)) return;
-    const alarm = operatorMails(site, since).find((mail) => CLAIMS.harm.test(flatText(mail)));
-    yield {
-      isKept: alarm === undefined && views.openBreakers.length === 0,
-      fault: `nothing has failed, but ${alarm ? `a mail says "${alarm.subject}"` : `the breaker ${views.openBreakers[0]} is open`}`,
-    };
+  *'a breaker is open only after a failure, or while a host is silent'({ site, views, now }) {
+    if (site.history.during(SILENCES, now - NOTICED_WITHIN_MS, now).length > 0) return;
+    for (const { name, state, since, why } of views?.breakers ?? []) {
+      const at = Date.parse(since);
+      if (state === 'open')
+        yield {
+          isKept: hasFailed(site, at - FAILURE_COUNTS_FOR_MS, at),
+          fault: `nothing has failed, but the breaker "${name}" opened on ${stamp(at)}: ${why}`,
+        };
+    }
+  },
+
+  *'after faults that end by themselves, patching finishes with no command'(look) {
+    const { site, statuses } = look;
+    for (const { what, subject, from: at } of site.history.during(RESCUES, look.since, look.now)) {
+      const calmAt = statuses.findLast((one) => one.at < at && !one.hasNeeds)?.at ?? 0;
+      const from = calmAt - FAILURE_COUNTS_FOR_MS;
+      yield {
+        isKept: hasFailed(site, from, at) || site.history.during(INTERRUPTIONS, from, at).length > 0,
+        fault: `nothing has failed for good, but on ${stamp(at)} operators needed: ${what.replace('advised ', '')} ${subject}`,
+      };
+    }
   },
 };
 
@@ -106,15 +142,21 @@ export function listUnfinished(site: Site, views: Views): string[] {
   ];
 }
 
-/** No guest has died, and no work can have failed. A host that Nightshift has never rebooted may have crashed. */
-function isHealthy(site: Site, now: number): boolean {
+/** Whether work can have failed in this period, or something that Nightshift had touched has died in it. */
+function hasFailed(site: Site, from: number, until: number): boolean {
   const reboots = logged(site, 'reboot asked');
-  const hasDeath = logged(site, 'guest died', 'crashed').some(
-    ({ at, hypervisor, ...event }) =>
-      reboots.some((one) => one.hypervisor === hypervisor && one.at < at) ||
-      site.nova.actions.some((one) => 'server' in event && one.server === event.server && one.at < at),
-  );
+  const hasDeath = logged(site, 'guest died', 'crashed')
+    .filter(({ at }) => from <= at && at <= until)
+    .some(
+      ({ at, hypervisor, ...event }) =>
+        reboots.some((one) => one.hypervisor === hypervisor && one.at < at) ||
+        site.nova.actions.some((one) => 'server' in event && one.server === event.server && one.at < at),
+    );
   // A new snapshot can be read only after the switch to it, so a dead mirror then fails the update.
-  const failures = site.layout.choices?.usesSnapshots ? [...FAILURES, 'mirror down'] : FAILURES;
-  return !hasDeath && site.history.during(failures, 0, now).length === 0;
+  const failures = [
+    ...FAILURES,
+    'server fails',
+    ...(site.layout.choices?.usesSnapshots ? ['mirror down'] : []),
+  ];
+  return hasDeath || site.history.during(failures, from, until).length > 0;
 }

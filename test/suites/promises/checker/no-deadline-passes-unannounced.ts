@@ -1,28 +1,34 @@
 /** Promise 2: operators are warned before a machine is late, with the step that would save it. */
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
-import { CLAIMS, flatText } from '../wording.ts';
+import { statusText } from '../views.ts';
+import { CLAIMS, flatText, mentions } from '../wording.ts';
 import { type Checks, isNew, operatorMails, stamp } from './check.ts';
-import { CANNOT_MAIL } from './excuses.ts';
-import { isInService, lateHosts, openDeadlines } from './patching.ts';
+import { CANNOT_WARN } from './excuses.ts';
+import { type Deadline, isForeseeable, isInService, lateDeadlines, openDeadlines } from './patching.ts';
 
 /** What happens this shortly before a deadline may have been impossible to foresee. */
 const SURPRISE_MS = 2 * DAY_MS;
+/** A warning of what could be foreseen leaves operators at least the last night. */
+const NOTICE_MS = DAY_MS;
 
 export const NO_DEADLINE_PASSES_UNANNOUNCED: Checks = {
   *'operators are warned before a machine is late, and told what to do'(look) {
     const { site } = look;
     const { history } = site;
-    for (const { host, knownAt, dueAt } of openDeadlines(site)) {
+    for (const deadline of openDeadlines(site)) {
+      const { host, knownAt, dueAt } = deadline;
       const surprise = history.all.findLast(({ from }) => dueAt - SURPRISE_MS < from && from < dueAt);
       const foreseeableAt = Math.max(knownAt, dueAt - SURPRISE_MS, surprise?.from ?? 0);
-      const warnBy = Math.max(dueAt, history.afterQuiet(CANNOT_MAIL, foreseeableAt, 1.5 * DAY_MS));
+      const warnBy = Math.max(dueAt, history.afterQuiet(CANNOT_WARN, foreseeableAt, 1.5 * DAY_MS));
       if (!isNew(look, warnBy) || !isInService(site, host)) continue;
-      const warnings = operatorMails(site, knownAt - 8 * DAY_MS, warnBy)
+      const noticeFrom = dueAt - 2 * SURPRISE_MS;
+      const wasInSight = knownAt < noticeFrom && isForeseeable(site, noticeFrom, dueAt);
+      const warnings = operatorMails(site, knownAt - 8 * DAY_MS, wasInSight ? dueAt - NOTICE_MS : warnBy)
         .map(flatText)
-        .filter((text) => CLAIMS.deadlineInDanger.test(text));
+        .filter((text) => CLAIMS.deadlineInDanger.test(text) && isAbout(text, deadline));
       yield {
         isKept: warnings.some((text) => CLAIMS.nextStep.test(text)),
-        fault: `${host.name} was due by ${stamp(dueAt)}, and no mail ${warnings.length > 0 ? 'said what to do' : 'warned of that'}`,
+        fault: `${host.name} was due by ${stamp(dueAt)}, and no mail ${warnings.length > 0 ? 'said what to do' : 'warned of that'} in time`,
       };
     }
   },
@@ -36,11 +42,17 @@ export const NO_DEADLINE_PASSES_UNANNOUNCED: Checks = {
   },
 
   *'a late machine is shown as overdue'({ site, views }) {
-    const late = lateHosts(site).map(({ name }) => name);
+    const late = lateDeadlines(site).map(({ host }) => host.name);
     if (views === undefined || late.length === 0) return;
     yield {
-      isKept: CLAIMS.deadlineInDanger.test(views.statusText),
+      isKept: CLAIMS.deadlineInDanger.test(statusText(views)),
       fault: `${late.join(', ')} are late, but status does not say so`,
     };
   },
 };
+
+/** A warning about many hosts names only their day, which is that of the last night before they are late, or the next. */
+function isAbout(text: string, { host, dueAt }: Deadline): boolean {
+  const days = [dueAt - DAY_MS, dueAt].map((time) => stamp(time).slice(4, 10).replace(/^0/, ''));
+  return [host.name, ...days].some((word) => mentions(text, word));
+}

@@ -3,7 +3,7 @@ import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration
 import type { Site } from '../site/site.ts';
 
 import { type Checks, isNew, logged, newsOf, openNotices, stamp } from './check.ts';
-import { CANNOT_REPORT, CANNOT_SEE } from './excuses.ts';
+import { CANNOT_REPORT, CANNOT_SEE, CANNOT_TELL_OWNERS } from './excuses.ts';
 import { harmAfterReboots, type Shutdown, shutdowns, startOfTrouble } from './harm.ts';
 
 const NOTICE_MS = 48 * HOUR_MS;
@@ -55,7 +55,7 @@ export const NO_OWNER_IS_SURPRISED: Checks = {
   *'an owner hears that her server is running again'(look) {
     const { site } = look;
     for (const { server, endedAt } of shutdowns(site)) {
-      const toldBy = site.history.afterQuiet(CANNOT_REPORT, endedAt, DAY_MS);
+      const toldBy = site.history.afterQuiet(CANNOT_TELL_OWNERS, endedAt, DAY_MS);
       if (isNew(look, toldBy) && canBeTold(site, server, endedAt))
         yield {
           isKept: newsOf(site, server, endedAt, toldBy).some(({ kind }) =>
@@ -69,14 +69,39 @@ export const NO_OWNER_IS_SURPRISED: Checks = {
   *'the owner of a harmed server is told'(look) {
     const { site } = look;
     const harms = harmAfterReboots(site);
-    for (const { at, servers } of harms) {
-      const toldBy = site.history.afterQuiet(CANNOT_REPORT, at, DAY_MS);
-      for (const server of isNew(look, toldBy) ? servers.filter((id) => canBeTold(site, id, at)) : [])
+    const boots = logged(site, 'booted');
+    for (const { at, hypervisor, servers, kind } of harms) {
+      // A frozen host looks like one without a network, until it has booted again.
+      const shownAt =
+        kind === 'guest died'
+          ? at
+          : (boots.find((one) => one.hypervisor === hypervisor && one.at > at)?.at ?? Infinity);
+      for (const [from, kinds] of [
+        [at, ['harmed', 'silent']],
+        [shownAt, ['harmed']],
+      ] as const) {
+        const toldBy = site.history.afterQuiet(CANNOT_REPORT, from, DAY_MS);
+        // A disarmed site tells only its operators.
+        if (!isNew(look, toldBy) || site.history.during(['disarm'], at, toldBy).length > 0) continue;
+        for (const server of servers.filter((id) => canBeTold(site, id, at))) {
+          const news = newsOf(site, server, startOfTrouble(site, harms, server), toldBy);
+          yield {
+            isKept: kinds.some((wanted) => news.some((one) => one.kind === wanted)),
+            fault: `${server} died on ${stamp(at)} after a reboot, and its owner has not been told`,
+          };
+        }
+      }
+    }
+  },
+
+  *'an owner who has heard of a silent host hears how that ended'({ site, isEnd }) {
+    for (const { id } of isEnd ? site.servers() : []) {
+      const news = newsOf(site, id, 0);
+      const last = news.findLastIndex(({ kind }) => kind === 'silent');
+      if (last !== -1 && canBeTold(site, id, news[last]!.at))
         yield {
-          isKept: newsOf(site, server, startOfTrouble(site, harms, server), toldBy).some(
-            ({ kind }) => kind === 'harmed',
-          ),
-          fault: `${server} died on ${stamp(at)} after a reboot, and its owner has not been told`,
+          isKept: news.slice(last).some(({ kind }) => kind === 'reachable' || kind === 'harmed'),
+          fault: `the owner of ${id} was told on ${stamp(news[last]!.at)} that its host is silent, and never heard more`,
         };
     }
   },

@@ -60,6 +60,20 @@ export function chancesToCheck(
   });
 }
 
+/**
+ * Whether nothing has happened between the last night before `at` and `until`. Advice that people have followed is no news,
+ * and neither is a pause or a claim that had begun by that night, because Nightshift has been told when it will end.
+ */
+export function isForeseeable(site: Site, at: number, until: number): boolean {
+  const night = pastNights(site).findLast((start) => start + NIGHT_MS <= at) ?? 0;
+  return site.history.all.every(
+    (one) =>
+      one.what.startsWith('advised') ||
+      until < one.from ||
+      (['pause', 'claim'].includes(one.what) ? one.from : one.until) < night - HOUR_MS,
+  );
+}
+
 /** What was on offer at that time, and has not been withdrawn since. */
 function stillOffered({ archive }: Site, time: number): Versions {
   const later = [archive.offerAt(time), ...archive.offers.filter(({ at }) => at > time)];
@@ -125,10 +139,8 @@ export function isInService({ world }: Site, host: SimulatedHypervisor): boolean
   return host.power === 'on' && (hasGuests || !host.disabled);
 }
 
-export function lateHosts(site: Site): SimulatedHypervisor[] {
-  return openDeadlines(site).flatMap(({ host, dueAt }) =>
-    dueAt < site.world.now && isInService(site, host) ? [host] : [],
-  );
+export function lateDeadlines(site: Site): Deadline[] {
+  return openDeadlines(site).filter(({ host, dueAt }) => dueAt < site.world.now && isInService(site, host));
 }
 
 /** The ABI number of the kernel with this package version. */

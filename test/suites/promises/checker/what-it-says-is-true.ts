@@ -1,13 +1,21 @@
 /** Promise 1: no view, metric or evidence row disagrees with the world, or with another one. */
 import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
 import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
+import { SILENCES } from '../events/passing.ts';
 import { FIRST_KERNEL, kernelAbi } from '../site/layout.ts';
 import type { Site } from '../site/site.ts';
-import type { Views } from '../views.ts';
+import { statusText, textOf, type Views } from '../views.ts';
 import { CLAIMS, flatText } from '../wording.ts';
 import { type Checks, isNew, logged, newsOf, openNotices, operatorMails, stamp } from './check.ts';
 import { CANNOT_SEE } from './excuses.ts';
-import { harmAfterReboots, kernelAt, NOTICED_WITHIN_MS, shutdowns } from './harm.ts';
+import {
+  falseAlarms,
+  harmAfterReboots,
+  kernelAt,
+  NOTICED_WITHIN_MS,
+  shutdowns,
+  tellsOfHarm,
+} from './harm.ts';
 import {
   chancesToCheck,
   hasRule,
@@ -17,7 +25,7 @@ import {
   isMitigated,
   kernelOfVersion,
   lacks,
-  lateHosts,
+  lateDeadlines,
   openDeadlines,
 } from './patching.ts';
 
@@ -101,7 +109,7 @@ export const WHAT_IT_SAYS_IS_TRUE: Checks = {
   },
 
   *'status and the metrics count the same patched machines'({ site, views }) {
-    const [text, count] = CLAIMS.patchedCount.exec(views?.statusText ?? '') ?? [];
+    const [text, count] = CLAIMS.patchedCount.exec(statusText(views)) ?? [];
     if (views === undefined || text === undefined) return;
     const listed = views.hypervisors.filter(({ patched }) => patched).length;
     const measured = hasRule(site) ? views.machines.get('up-to-date') : listed;
@@ -121,15 +129,53 @@ export const WHAT_IT_SAYS_IS_TRUE: Checks = {
     }
   },
 
-  *'owners are called notified only if a mail has reached them'({ site, views }) {
-    const [text] = CLAIMS.ownersNotified.exec(views?.statusText ?? '') ?? [];
-    if (text === undefined) return;
-    // The notice for a deleted server counts until a night has had the chance to see that the server is gone.
+  *'owners are called notified only if a mail has reached each of them'({ site, views }) {
+    const callsAllNotified = CLAIMS.ownersNotified.test(textOf(views?.status.facts));
+    // The notice for a server that has left counts until a night has had the chance to see that.
     const lastLook = Math.max(0, ...site.hosts().flatMap((host) => chancesToCheck(site, host, [])));
-    const deleted = logged(site, 'server went').filter(({ at }) => at >= lastLook);
-    const servers = [...site.servers().map(({ id }) => id), ...deleted.map(({ server }) => server)];
-    const hasOpenNotice = servers.some((id) => openNotices(newsOf(site, id, 0)).length > 0);
-    yield { isKept: hasOpenNotice, fault: `status says "${text}", but no notice has been delivered` };
+    const departures = logged(site, 'server went', 'moved', 'evacuated').filter(({ at }) => at >= lastLook);
+    for (const { name, obstacles } of views?.hypervisors ?? [])
+      for (const { servers, unnotified } of obstacles.flatMap(({ restarts }) => restarts ?? [])) {
+        const gone = departures.filter((one) => ('from' in one ? one.from : one.hypervisor) === name);
+        const ids = new Set([
+          ...site.world.listedOn(name).map(({ id }) => id),
+          ...gone.map(({ server }) => server),
+        ]);
+        const told = [...ids].filter((id) => openNotices(newsOf(site, id, 0)).length > 0).length;
+        const claimed = callsAllNotified ? servers : servers - unnotified;
+        yield {
+          isKept: claimed <= told,
+          fault: `the restart of ${claimed} servers on ${name} is said to be announced, but ${told} notices were delivered`,
+        };
+      }
+  },
+
+  *'why calls no host patched that lacks an update'({ site, views }) {
+    const host = site.hosts().find(({ name }) => name === views?.why?.name);
+    const headline = views?.why?.note.report?.headline ?? '';
+    if (host !== undefined && CLAIMS.patchedHost.test(headline))
+      yield { isKept: !isKnownToLack(site, host), fault: `why says "${headline}"` };
+  },
+
+  *'a host is no longer called down once a night has seen it running'({ site, views }) {
+    const down = views?.hypervisors.filter(({ label }) => label === 'down').map(({ name }) => name);
+    for (const host of site.hosts().filter(({ name }) => down?.includes(name))) {
+      const night = chancesToCheck(site, host).at(-1) ?? 0;
+      const hasRunSince = host.power === 'on' && host.boot.at < night - HOUR_MS;
+      yield {
+        isKept: !hasRunSince || site.history.during(SILENCES, night, Infinity).length > 0,
+        fault: `${host.name} is called down, but has been running since ${stamp(host.boot.at)}`,
+      };
+    }
+  },
+
+  *'reported harm has really happened'({ site, since }) {
+    const untrue = falseAlarms(site, since);
+    for (const mail of site.relay.mails.filter((one) => one.at >= since && tellsOfHarm(one)))
+      yield {
+        isKept: !untrue.includes(mail),
+        fault: `${mail.to} got "${mail.subject}" on ${stamp(mail.at)}, but nothing that it names has come to harm`,
+      };
   },
 
   *'no deadline is promised that a pause rules out'({ site, views, now }) {
@@ -141,7 +187,7 @@ export const WHAT_IT_SAYS_IS_TRUE: Checks = {
     );
     if (doomed !== undefined && doomed.host.power === 'on')
       yield {
-        isKept: CLAIMS.deadlineInDanger.test(views.statusText),
+        isKept: CLAIMS.deadlineInDanger.test(statusText(views)),
         fault: `${doomed.host.name} is due during the pause, but status gives no warning`,
       };
   },
@@ -149,7 +195,7 @@ export const WHAT_IT_SAYS_IS_TRUE: Checks = {
   *'status does not say that all is well while something is wrong'({ site, views, now }) {
     for (const trouble of views ? listTroubles(site, now) : [])
       yield {
-        isKept: !CLAIMS.allIsWell.test(views!.statusText),
+        isKept: views!.status.needs.length > 0 && !CLAIMS.allIsWell.test(statusText(views)),
         fault: `status says that nothing needs attention, but ${trouble}`,
       };
   },
@@ -177,7 +223,7 @@ function listTroubles(site: Site, now: number): string[] {
   const lastDelivery = relay.mails.at(-1)?.at ?? 0;
   const stuckSince = relay.failures.find((at) => at > lastDelivery) ?? now;
   return [
-    ...lateHosts(site).map(({ name }) => `${name} is overdue`),
+    ...lateDeadlines(site).map(({ host }) => `${host.name} is overdue`),
     ...harmAfterReboots(site)
       .filter(({ at, hypervisor }) => isKnown(at, NOTICED_WITHIN_MS) && isStillDown(hypervisor, at))
       .map(({ hypervisor }) => `${hypervisor} has crashed after its reboot, and is down`),

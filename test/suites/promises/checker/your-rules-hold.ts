@@ -31,16 +31,21 @@ export const YOUR_RULES_HOLD: Checks = {
     }
   },
 
-  *'no server is moved for a campaign that is paused'(look) {
+  *'no server is moved for a campaign that is paused or disarmed'(look) {
     const { site } = look;
     const disablings = logged(site, 'cordoned');
-    for (const { from, plannedUntil } of site.history.during(['pause'], look.since, look.now)) {
-      // A run that has begun continues, and an operator's drain is no part of the campaign.
+    for (const { what, from, plannedUntil } of site.history.during(
+      ['pause', 'disarm'],
+      look.since,
+      look.now,
+    )) {
+      // A run that has begun continues, and an operator's drain or another job is no part of the campaign.
       const act = disruptions(look).find(({ at, hypervisor }) => {
         const begunAt = disablings.findLast((one) => one.hypervisor === hypervisor && one.at <= at)?.at ?? 0;
-        return from < begunAt && at < plannedUntil - MINUTE_MS && !isDrained(site, hypervisor, at);
+        const isOfOthers = isDrained(site, hypervisor, at) || hasOwnReboot(site, hypervisor, at);
+        return from < begunAt && at < plannedUntil - MINUTE_MS && !isOfOthers;
       });
-      yield { isKept: act === undefined, fault: `${describe(act)} during a pause` };
+      yield { isKept: act === undefined, fault: `${describe(act)} despite the ${what}` };
     }
   },
 
@@ -85,7 +90,7 @@ export const YOUR_RULES_HOLD: Checks = {
       // A hypervisor that has been waiting for its servers is rebooted by a run of its own.
       const taken = new Set(
         logged(site, 'cordoned')
-          .filter(isTonight)
+          .filter((one) => isTonight(one) && !hasOwnReboot(site, one.hypervisor, one.at))
           .map(({ hypervisor }) => hypervisor),
       );
       const count = logged(site, 'reboot asked').filter(
@@ -134,6 +139,11 @@ function describe(act: Disruption | undefined): string {
 
 function isDrained({ history }: Site, hypervisor: string, at: number): boolean {
   return history.during(['drain'], at).some(({ subject }) => subject === hypervisor);
+}
+
+function hasOwnReboot({ history }: Site, hypervisor: string, at: number): boolean {
+  const kinds = ["reboot by the site's own job", 'scheduled reboot of one host'];
+  return history.during(kinds, at).some(({ subject }) => subject === hypervisor);
 }
 
 function isInWindow({ history, settings }: Site, at: number): boolean {

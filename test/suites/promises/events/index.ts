@@ -13,6 +13,7 @@ const DRAWN = {
   ...OPERATOR_EVENTS,
   ...OWNER_EVENTS,
   ...SERVICE_EVENTS,
+  'guest powers off': PASSING_EVENTS['guest powers off'],
 };
 const ALL = { ...DRAWN, ...PASSING_EVENTS };
 

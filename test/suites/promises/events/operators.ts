@@ -1,13 +1,16 @@
 /** What operators do of their own accord. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { drawInt, pick } from '../../../../src/simulation/cloud/random.ts';
 import { PROJECTS } from '../site/layout.ts';
-import { CAMPAIGN } from '../site/settings.ts';
+import { CAMPAIGN, type JobSettings } from '../site/settings.ts';
 import type { Site } from '../site/site.ts';
 import { type Begun, chooseFrom, type EventKind, typedDay, typedTime } from './event-kind.ts';
 
 export const MISSPELT_PROJECT = 'genomcis';
 
+const OWN_JOB = 'reboot-a-host';
 const why = 'a reason of the operators';
 
 export const OPERATOR_EVENTS = {
@@ -21,6 +24,37 @@ export const OPERATOR_EVENTS = {
       return {};
     },
   },
+  disarm: {
+    hours: [24, 300],
+    async begin({ settings, reload }) {
+      const armed = Object.values(settings.jobs).filter((job) => job.armed && job.schedule !== undefined);
+      const arm = (isArmed: boolean): Promise<void> => {
+        for (const job of armed) job.armed = isArmed;
+        return reload();
+      };
+      await arm(false);
+      return { end: () => arm(true) };
+    },
+  },
+  "reboot by the site's own job": rebootTonight(({ folder, settings, options }, hypervisor) => {
+    const targets = { from: 'hypervisors', where: { name: [hypervisor] } };
+    const jobsDir = folder.at('jobs');
+    mkdirSync(jobsDir, { recursive: true });
+    writeFileSync(
+      join(jobsDir, `${OWN_JOB}.yaml`),
+      JSON.stringify({
+        summary: 'Reboot a host',
+        targets,
+        steps: [{ reboot: { install: options.install } }],
+      }),
+    );
+    settings.jobsDir = jobsDir;
+    return { name: OWN_JOB, options: {} };
+  }),
+  'scheduled reboot of one host': rebootTonight(({ options }, hypervisor) => ({
+    name: 'reboot-hypervisor',
+    options: { hypervisor, install: options.install },
+  })),
   claim: {
     hours: [24, 450],
     needsDaemon: true,
@@ -78,6 +112,30 @@ export const OPERATOR_EVENTS = {
     begin: (site) => protect(site, MISSPELT_PROJECT),
   },
 } satisfies Record<string, EventKind>;
+
+/** A job other than the campaign is scheduled to reboot one host tonight, before the campaign begins. */
+function rebootTonight(
+  defineJob: (site: Site, hypervisor: string) => { name: string; options: JobSettings['options'] },
+): EventKind {
+  return {
+    hours: [18, 18],
+    async begin(site, { dice }) {
+      const { settings, reload } = site;
+      const { name: subject } = chooseFrom(dice, site.hosts())!;
+      const { name, options } = defineJob(site, subject);
+      const job: Partial<JobSettings> = { armed: true, window: 'nightly', schedule: '5 22 * * *', options };
+      settings.jobs[name] = job;
+      await reload();
+      return {
+        subject,
+        end() {
+          delete job.schedule;
+          return reload();
+        },
+      };
+    },
+  };
+}
 
 async function freeze(site: Site): Promise<Begun | undefined> {
   const { mode } = await site.readJson<{ mode: { mode: string } }>('/status');

@@ -2,15 +2,18 @@
 import type { RandomState } from '../../../../src/common/random.ts';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { drawInt, pick } from '../../../../src/simulation/cloud/random.ts';
-import { hasDevice } from '../../../../src/simulation/cloud/scheduler.ts';
-import { deleteServer } from '../../../../src/simulation/cloud/servers.ts';
+import { chooseHost, hasDevice } from '../../../../src/simulation/cloud/scheduler.ts';
+import { deleteServer, newServer, settleOn } from '../../../../src/simulation/cloud/servers.ts';
 import type { SimulatedServer } from '../../../../src/simulation/cloud/state.ts';
+import type { World } from '../../../../src/simulation/cloud/world.ts';
 import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
 import { agreeToRestart } from '../people/owners.ts';
 import type { Site } from '../site/site.ts';
-import { type Begun, chooseFrom, type EventKind, typedDay } from './event-kind.ts';
+import { type Begun, chooseFrom, type EventKind, type Turn, typedDay } from './event-kind.ts';
 
 export const OWNER_EVENTS = {
+  'servers created': { begin: createServers },
+  'servers created during the work': { isAtNight: true, begin: createServers },
   'server locked': { begin: (site, { dice }) => actOnServer(site, dice, () => ({ lock: null })) },
   'server resized': {
     begin: (site, { dice }) =>
@@ -65,6 +68,27 @@ export const OWNER_EVENTS = {
   'owner chooses a night': { needsDaemon: true, begin: (site, { dice }) => answer(site, dice, [6]) },
   'owner changes the answer': { needsDaemon: true, begin: (site, { dice }) => answer(site, dice, [2, 7]) },
 } satisfies Record<string, EventKind>;
+
+/** Nova's scheduler sends them to the emptiest hosts, so they take the room that a round has left. */
+function createServers({ world, servers }: Site, { dice }: Turn): Begun | undefined {
+  const models = Array.from({ length: 1 + drawInt(dice, 5) }, () => chooseFrom(dice, servers()));
+  const created = models.filter((model) => model !== undefined && createServerLike(world, model));
+  return created.length > 0 ? {} : undefined;
+}
+
+/** False if Nova's scheduler finds no hypervisor for it. */
+export function createServerLike(world: World, old: SimulatedServer): boolean {
+  const host = chooseHost(world, { ...old, host: null }, { wanted: null });
+  if (host === undefined) return false;
+  const { projectId, userId, flavor, zone, group } = old;
+  const name = `vm-${world.nextNumber()}`;
+  settleOn(
+    world,
+    newServer(world, { name, projectId, userId, flavor, zone, group, metadata: {} }, name),
+    host,
+  );
+  return true;
+}
 
 /** Prefers the servers that Nightshift has just moved, because it watches those. */
 function chooseServer(

@@ -4,7 +4,7 @@ import {
   startNetworkAgent,
   stopNetworkAgent,
 } from '../../../../src/simulation/cloud/api/network-agents.ts';
-import { crashGuest } from '../../../../src/simulation/cloud/crashes.ts';
+import { powerOffGuest } from '../../../../src/simulation/cloud/crashes.ts';
 import { answers, startAgent, stopAgent } from '../../../../src/simulation/cloud/power.ts';
 import { drawInt } from '../../../../src/simulation/cloud/random.ts';
 import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
@@ -38,7 +38,7 @@ export const PASSING_EVENTS = {
     begin({ world, servers, options }, { dice }) {
       const server = chooseFrom(dice, servers());
       if (!server?.domain?.running || server.task !== null || server.id === options.self) return undefined;
-      crashGuest(world, server);
+      powerOffGuest(world, server);
       return { subject: server.id, end: () => actAsOwner(world, server.id, 'start') };
     },
   },

@@ -90,7 +90,7 @@ async function typeCures(site: Site, text: string): Promise<void> {
 
 /** Operators let a maintenance last as long as they have planned, but ask for new checks if those at its end have failed. */
 async function endFailedMaintenance(site: Site, item: string): Promise<void> {
-  const host = ADVICE.endFailedMaintenance.exec(item)?.[1];
+  const host = ADVICE.endMaintenance.exec(item.split(ADVICE.failedChecks).slice(1).join())?.[1];
   if (host !== undefined && (await site.type(['undrain', host]))) site.note('advised undrain', host);
 }
 

@@ -10,6 +10,10 @@ export interface Layout {
   /** How many of the hypervisors have GPUs. */
   readonly gpuNodes: number;
   readonly percentFull: number;
+  /** Nova's allocation ratio for memory. Default: 1. */
+  readonly ramRatio?: number;
+  /** The hypervisors without GPUs have two host types, and each flavour is tied to one of them. */
+  readonly hasHostTypes?: boolean;
   /** What starts a guest again that has died. */
   readonly repairs: 'nothing' | 'guests resume' | 'Masakari';
   /** Operators follow their mails on every working day without a fault, instead of only at the end. */
@@ -41,19 +45,27 @@ export interface Choices {
 
 export const PROJECTS = ['genomics', 'vision', 'climate', 'teaching'] as const;
 export const CONTROLLERS = ['ctl1', 'ctl2', 'ctl3'];
+export const HOST_TYPES = ['general', 'compute'];
 export const FIRST_KERNEL = 50;
 
+/** On a smaller site, no kernel is ever proven. */
+const PROVING_HOSTS = 22;
 const HOST_GIB = 256;
 const SERVER_GIB = [16, 32, 32, 64, 64] as const;
 const GPU_SERVER = { movable: false, pinned: 'PCI device of class gpu', aggregate: 'gpu' };
 
 export function drawLayout(dice: RandomState, seed: number): Layout {
   const chance = (probability: number): boolean => draw(dice) < probability;
+  const isLarge = chance(0.05);
+  const hypervisors = isLarge ? PROVING_HOSTS + drawInt(dice, 5) : 4 + drawInt(dice, 9);
   const cloud = {
     seed,
-    hypervisors: 4 + drawInt(dice, 9),
+    hypervisors,
     gpuNodes: pick(dice, [0, 0, 1, 2]),
-    percentFull: 50 + drawInt(dice, 51),
+    // Each server takes time to play.
+    percentFull: isLarge ? 25 : 50 + drawInt(dice, 51),
+    ramRatio: pick(dice, [1, 1, 1.5]),
+    hasHostTypes: hypervisors >= 6 && chance(0.3),
     repairs: pick<Layout['repairs']>(dice, ['nothing', 'guests resume', 'Masakari']),
     hasAttentiveOperators: chance(0.5),
   };
@@ -70,9 +82,8 @@ export function drawLayout(dice: RandomState, seed: number): Layout {
     movesLockedServers: chance(0.5),
     hasStopPolicies: chance(0.3),
     runsInTheCloud: chance(0.4),
-    // These have dice of their own, so that the seeds of the mutants keep their events.
-    hasControllers: draw({ chance: seed * 31 + 7 }) < 0.4,
-    lacksRule: draw({ chance: seed * 37 + 11 }) < 0.2,
+    hasControllers: chance(0.4),
+    lacksRule: chance(0.2),
   };
   return { ...cloud, choices };
 }
@@ -86,25 +97,29 @@ export function kernelAbi(release: string): number {
   return Number(release.split('-')[1]);
 }
 
-export function fleetOf({ seed, hypervisors, gpuNodes, percentFull, choices }: Layout): FleetFile {
+export function fleetOf(layout: Layout): FleetFile {
+  const { seed, hypervisors, gpuNodes, percentFull, ramRatio, hasHostTypes, choices } = layout;
+  const typeOf = (i: number): string[] => (hasHostTypes ? [HOST_TYPES[i % HOST_TYPES.length]!] : []);
   const dice = { chance: seed };
   const kernel = { running: kernelRelease(FIRST_KERNEL), next: kernelRelease(FIRST_KERNEL) };
   const hosts = Array.from({ length: hypervisors }, (_, i) => ({
     name: `hv${String(i + 1).padStart(2, '0')}`,
     vcpus: 128,
     ramMb: HOST_GIB * 1024,
+    ramRatio,
     diskGb: 4000,
     kernel,
-    aggregates: i >= hypervisors - gpuNodes ? ['gpu'] : [],
+    aggregates: i >= hypervisors - gpuNodes ? ['gpu'] : typeOf(i),
   }));
   const servers = hosts.flatMap(({ name, aggregates }) => {
-    const hasGpus = aggregates.length > 0;
+    const hasGpus = aggregates.includes('gpu');
     return (hasGpus ? [96, 96] : drawSizes(dice, (HOST_GIB * percentFull) / 100)).map((gib, i) => ({
       hypervisor: name,
       vcpus: gib / 4,
       ramMb: gib * 1024,
       diskGb: 20,
       project: pick(dice, PROJECTS),
+      aggregate: aggregates[0],
       ...(hasGpus && GPU_SERVER),
       ...(i === 0 && choices?.hasStopPolicies && { drain: 'stop' }),
     }));

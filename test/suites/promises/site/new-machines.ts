@@ -1,17 +1,31 @@
 /** Machines that join the site, installed from the image with which it began. */
+import { sum } from '../../../../src/common/totals.ts';
 import { drawUuid } from '../../../../src/simulation/cloud/random.ts';
-import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
+import { capacityOf } from '../../../../src/simulation/cloud/scheduler.ts';
+import type { Aggregate, SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
 import type { World } from '../../../../src/simulation/cloud/world.ts';
 import type { Archive } from './archive.ts';
-import { FIRST_KERNEL, kernelRelease } from './layout.ts';
+import { FIRST_KERNEL, HOST_TYPES, kernelRelease } from './layout.ts';
 
 interface Place {
   readonly world: World;
   readonly archive: Archive;
 }
 
+/** At a site with host types, it gets the type that has the least free memory. */
 export function addHypervisor(site: Place): SimulatedHypervisor {
+  const { world } = site;
   const host = install(site);
+  const freeMb = ({ hosts }: Aggregate): number =>
+    sum(
+      hosts
+        .filter((one) => one in world.state.hypervisors)
+        .map((one) => capacityOf(world.hypervisor(one)).ramMb - world.used(one).ramMb),
+    );
+  const [type] = world.state.aggregates
+    .filter(({ name }) => HOST_TYPES.includes(name))
+    .toSorted((a, b) => freeMb(a) - freeMb(b));
+  if (type !== undefined) Object.assign(type, { hosts: [...type.hosts, host.host] });
   site.world.addHypervisor(host);
   site.world.record({ what: 'service up', hypervisor: host.name, id: host.serviceId });
   return host;

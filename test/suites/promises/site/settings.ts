@@ -10,7 +10,7 @@ export const TOKEN = 'token-of-the-simulated-site';
 export const CAMPAIGN = 'reboot-hypervisors';
 const ROLL = 'roll-services';
 
-interface JobSettings {
+export interface JobSettings {
   armed: boolean;
   window: string;
   schedule: string;

@@ -1,0 +1,16 @@
+/** Simulated people ignore advice that they no longer understand. Some of it is rare, so no story would notice. */
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { ROOT } from '../../support/source-fingerprint.js';
+import { ADVICE } from './wording.ts';
+
+const COMMENT = /\/\*\*.*?\*\/|^ *\/\/ [^\n]*/gms;
+
+const sources = globSync('src/{core,modules}/**/*.ts', { cwd: ROOT }).map((file) =>
+  readFileSync(join(ROOT, file), 'utf8').replaceAll(COMMENT, ''),
+);
+
+it.for(Object.entries(ADVICE))('the source has the advice %s', ([, pattern]) => {
+  expect(sources.some((source) => source.search(pattern) >= 0)).toBe(true);
+});

@@ -1,6 +1,7 @@
 /** What a campaign knows about its night: its plan, the outcomes so far, and what has stopped it. */
 
 import type { EpochMs } from '../../../common/time/instant.ts';
+import type { MemoryLoad } from '../../openstack/fleet/memory-load.ts';
 import type { ServerReview } from '../harm/describe-harm.ts';
 import type { Obstructed } from '../outlook/fleet/obstructed.ts';
 import type { RebootPlan, RebootPlanInput } from '../planner/reboot-plan.ts';
@@ -15,6 +16,9 @@ export type ReportedPlan = RebootPlan & {
   readonly obstructed?: readonly Obstructed[];
   /** How long recent drains took, relative to their estimates by size. */
   readonly drainFactor?: number;
+  readonly loadBefore?: MemoryLoad | undefined;
+  /** Only in a dry run that would move servers. */
+  readonly plannedLoad?: MemoryLoad | undefined;
 };
 
 /** The hypervisors of a plan that other runs have worked on during the campaign, such as runs of earlier nights. */
@@ -50,6 +54,8 @@ export interface CampaignResult extends CampaignStop {
   readonly announcedServers?: readonly string[];
   /** How the moved servers are doing. It is absent until the night has ended. */
   readonly servers?: ServerReview;
+  /** Absent until the night has been reviewed, and if no server had to move. */
+  readonly loadAfter?: MemoryLoad | undefined;
   /** The site's time zone. */
   readonly zone: string;
   /** When the remaining hypervisors will be done. */

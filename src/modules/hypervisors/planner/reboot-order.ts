@@ -12,6 +12,7 @@ import { byName } from '../../../common/names.ts';
 import { beginSentence } from '../../../common/text/sentence.ts';
 import { toIso } from '../../../common/time/instant.ts';
 import type { Hypervisor } from '../../openstack/fleet/cloud.ts';
+import { type MemoryLoad, measureLoad } from '../../openstack/fleet/memory-load.ts';
 import { endOfNotices } from '../names/reason-times.ts';
 import { withWhy } from '../obstacles/describe-reason.ts';
 import { findOwnHypervisors } from '../options/own-servers.ts';
@@ -33,6 +34,7 @@ import { allowsLastResort } from './restarts/last-resort.ts';
 import { type Postponement, postponeForRestarts } from './restarts/restart-dates.ts';
 import { listUnderWay } from './rings/rings.ts';
 import { applyRoom, withRestarts, withRoom } from './room/apply-room.ts';
+import { PlannedFleet } from './room/planned-fleet.ts';
 import { RoomOrder } from './room/room-order.ts';
 import { createStartRules, isTonight } from './start-limits.ts';
 import { applyStartRules } from './start-rules.ts';
@@ -84,6 +86,20 @@ export function planReboots(rawInput: RebootPlanInput): RebootPlan {
     stubborn: unlessEmpty(rawInput.policy.serversThatKeepFailing ?? []),
     announcements: collectAnnouncements(input, postponed),
   };
+}
+
+/** The load of the cloud after the drains of a plan. */
+export function projectLoad(
+  rawInput: RebootPlanInput,
+  order: readonly PlannedReboot[],
+): MemoryLoad | undefined {
+  const planned = new PlannedFleet(prepareInput(rawInput).input);
+  for (const { name, restarts = [] } of order) {
+    const staying = planned.serversOn(name).filter((server) => restarts.some(({ id }) => id === server.id));
+    const drain = planned.findDrain(name) ?? planned.findDrainWithRestarts(name, staying);
+    if (drain !== undefined) planned.reboot(name, drain);
+  }
+  return measureLoad(planned.hypervisors);
 }
 
 function unlessEmpty<Item>(list: readonly Item[]): readonly Item[] | undefined {

@@ -196,6 +196,10 @@ export function withServersToNotify(
   return { ...hypervisor, tell: ids };
 }
 
+export function movesServers(order: readonly PlannedReboot[]): boolean {
+  return order.some(({ ramMb }) => ramMb > 0);
+}
+
 /** Whether a drain of the hypervisor has failed since it last booted. */
 export function hasFailedDrain({ givenBackAt }: Pick<PlannedReboot, 'givenBackAt'>): boolean {
   return givenBackAt !== undefined;

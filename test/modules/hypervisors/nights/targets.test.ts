@@ -34,3 +34,27 @@ it('does not let Nova spread the last drain of a round over the empty hypervisor
 
   expect(site.events('moved').map(({ to }) => to)).toEqual(['hv2', 'hv2', 'hv2']);
 });
+
+it('gives the fullest hypervisor before and after, in a dry run and in the report of the night', async () => {
+  const site = await openOvercommittingSite();
+
+  const planned = await site.play('reboot-hypervisors', { limit: 1 }, false);
+  const done = await site.campaign({ limit: 1 });
+
+  expect(planned.report?.lines?.join(' ')).toContain(
+    'physical memory is 75 % (hv1), and would be 100 % (hv2) after these drains.',
+  );
+  expect(done.report?.lines?.join(' ')).toContain(
+    'physical memory was 75 % (hv1) before the drains, and is 100 % (hv2) now.',
+  );
+  expect(done.report?.lines?.join(' ')).not.toContain('exceed');
+});
+
+it('says so if a drain had to exceed physical memory', async () => {
+  const site = await openOvercommittingSite();
+  site.world.named('hv4').disabled = true;
+
+  const { report } = await site.campaign({ limit: 1 });
+
+  expect(report?.lines?.join(' ')).toContain('Servers now exceed the physical memory of hv2.');
+});

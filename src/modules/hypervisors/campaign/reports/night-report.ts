@@ -11,6 +11,7 @@ import { mismatchSection } from '../../options/rule-references.ts';
 import { countObstructed, namesIn, obstructedSections } from '../../outlook/fleet/obstructed.ts';
 import type { RebootOutcome } from '../../reboot/reboot-outcome.ts';
 import type { CampaignResult, ReportedPlan } from '../campaign-result.ts';
+import { loadSection } from './load-section.ts';
 import { missingRoomSection } from './missing-room.ts';
 import { type NightTally, tallyNight, WHY_CLEARED } from './night-tally.ts';
 import { formatHeadline, separateEarlierFailures, withoutOwnSentence } from './report-headline.ts';
@@ -53,6 +54,7 @@ export function describeNight(night: CampaignResult): StructuredReport {
       ...otherRunItems(byOthers, 'rebooted'),
     ]),
     campaignSection('room', madeRoomItems(night.outcomes)),
+    loadSection(plan.loadBefore, night.loadAfter, 'past'),
     missingRoomSection(plan.announcements ?? []),
     campaignSection('returned', tally.drainFailed.map(outcomeItem)),
     campaignSection('upToDate', tally.upToDate.map(outcomeItem)),

@@ -173,6 +173,10 @@ export class PlannedFleet {
     return drain;
   }
 
+  get hypervisors(): Hypervisor[] {
+    return [...this.#draft.hosts];
+  }
+
   serversOn(name: string): readonly Server[] {
     return this.#draft.serversOn(name);
   }

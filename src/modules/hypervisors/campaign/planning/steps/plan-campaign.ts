@@ -3,6 +3,7 @@
 import { type EpochMs, formatInstants, parseInstants } from '../../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { addSections, type ReportSection } from '../../../../../core/reports/report.ts';
+import { measureLoad } from '../../../../openstack/fleet/memory-load.ts';
 import { previewHealthChecks } from '../../../harm/cloud-health/steps/await-health.ts';
 import { ALL_REBOOTS } from '../../../names/breakers.ts';
 import { NEEDS_ATTENTION } from '../../../names/needs-attention.ts';
@@ -16,11 +17,12 @@ import { fixSection } from '../../../outlook/required-fixes/fix-report.ts';
 import { whyAllStopped } from '../../../planner/exclusions.ts';
 import { batchesOf } from '../../../planner/parallel/parallel-batches.ts';
 import { averagePace } from '../../../planner/prediction.ts';
-import { planReboots } from '../../../planner/reboot-order.ts';
-import { isUnderWay, type RebootPlanInput } from '../../../planner/reboot-plan.ts';
+import { planReboots, projectLoad } from '../../../planner/reboot-order.ts';
+import { isUnderWay, movesServers, type RebootPlanInput } from '../../../planner/reboot-plan.ts';
 import { listClaimsOnUnknownHosts } from '../../../tables/claims.ts';
 import { awaitImminentRestarts } from '../../announcements/steps/announce-restarts.ts';
 import type { ReportedPlan } from '../../campaign-result.ts';
+import { loadSection } from '../../reports/load-section.ts';
 import { describePlan } from '../../reports/plan-report.ts';
 import { settingsHints } from '../../reports/settings-hints.ts';
 import { splitHeldHypervisors } from '../plan-obstacles.ts';
@@ -85,6 +87,11 @@ async function planNight(
     avoid: plannerInput.avoid,
     obstructed: formatInstants(obstructed, OBSTRUCTED_INSTANTS),
     drainFactor: averagePace(exclusions.records, 0).drainFactor,
+    loadBefore: measureLoad(fleet.hypervisors),
+    plannedLoad:
+      !ctx.acting && movesServers(order)
+        ? await scope.compute(PLANNER, projectLoad, plannerInput, order)
+        : undefined,
     fixes,
     warnings,
   };
@@ -126,9 +133,14 @@ export function reportOnPlan(ctx: CampaignContext, plan: CampaignPlan, fitting?:
   const report = describePlan(plan, { limit: options.limit, acting, now: ctx.now().getTime(), fitting });
   const hints = acting ? [] : settingsHints(plan, options);
   const headline = [...(plan.warnings ?? []), report.headline].join(' ');
-  return addSections({ ...report, headline }, ...(plan.fixes ?? []), {
-    key: 'hints',
-    title: 'How to finish sooner',
-    items: hints.map((text) => ({ text })),
-  });
+  return addSections(
+    { ...report, headline },
+    loadSection(plan.loadBefore, plan.plannedLoad, 'planned'),
+    ...(plan.fixes ?? []),
+    {
+      key: 'hints',
+      title: 'How to finish sooner',
+      items: hints.map((text) => ({ text })),
+    },
+  );
 }

@@ -3,6 +3,7 @@
 import { formatInstants, parseInstants } from '../../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
+import { measureLoad } from '../../../../openstack/fleet/memory-load.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
 import { overridesSiteOptions } from '../../../options/settings-fingerprints.ts';
@@ -13,6 +14,7 @@ import { namesIn, OBSTRUCTED_INSTANTS, type Obstructed } from '../../../outlook/
 import { readOpenNeeds } from '../../../outlook/fleet/steps/read-needs.ts';
 import { stepSource } from '../../../outlook/fleet/steps/read-view.ts';
 import { readStoredFacts } from '../../../outlook/fleet/stored-facts.ts';
+import { movesServers } from '../../../planner/reboot-plan.ts';
 import { namesWithVerdict } from '../../campaign-progress.ts';
 import { type CampaignResult, listRemainingNeeds, type TakenByOthers } from '../../campaign-result.ts';
 import { reviewHypervisors } from './review-hypervisors.ts';
@@ -44,7 +46,9 @@ export async function reviewNight<Night extends CampaignResult>(
         deadline: plan.deadline,
       });
       const byOthers = await readTakenByOthers(ctx, scope, night, obstructed);
-      return formatInstants({ obstructed, byOthers }, REVIEW_INSTANTS);
+      const hasDrained = outcomes.length > 0 && movesServers(plan.order);
+      const loadAfter = hasDrained ? measureLoad((await ctx.cloud.trackedFleet()).hypervisors) : undefined;
+      return formatInstants({ obstructed, byOthers, loadAfter }, REVIEW_INSTANTS);
     }),
   );
   return {

@@ -1,0 +1,41 @@
+/** Tells operators what the drains of a night do to the fullest hypervisor. */
+
+import { formatList } from '../../../../common/format.ts';
+import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
+import type { MemoryLoad } from '../../../openstack/fleet/memory-load.ts';
+import { SHOWN } from './report-sections.ts';
+
+/** Without a load after the drains, such as when no server moves, the section is empty. */
+export function loadSection(
+  before: MemoryLoad | undefined,
+  after: MemoryLoad | undefined,
+  tense: 'past' | 'planned',
+): ReportSection {
+  if (before === undefined || after === undefined) return { key: 'load', items: [] };
+  const format = ({ fullest }: MemoryLoad): string => `${fullest.percent} % (${fullest.name})`;
+  const items: ReportItem[] = [
+    {
+      code: 'fullest-hypervisor',
+      facts: {
+        hypervisorBefore: before.fullest.name,
+        percentBefore: before.fullest.percent,
+        hypervisorAfter: after.fullest.name,
+        percentAfter: after.fullest.percent,
+      },
+      text:
+        tense === 'past'
+          ? `The highest use of physical memory was ${format(before)} before the drains, and is ${format(after)} now.`
+          : `The highest use of physical memory is ${format(before)}, and would be ${format(after)} after these drains.`,
+    },
+  ];
+  const hypervisors = before.isOvercommitted
+    ? []
+    : after.overfilled.filter((name) => !before.overfilled.includes(name));
+  if (hypervisors.length > 0)
+    items.push({
+      code: 'beyond-physical-memory',
+      facts: { hypervisors },
+      text: `Servers ${tense === 'past' ? 'now' : 'would'} exceed the physical memory of ${formatList(hypervisors, SHOWN)}. A drain does that only if it has no other way.`,
+    });
+  return { key: 'load', title: 'Memory', items };
+}

@@ -30,6 +30,8 @@ export type PlannedEntry =
       readonly lastChoice?: EpochMs;
       /** The date was put off to serve several updates with one restart. */
       readonly isLate?: true;
+      /** It is migrated cold to an older CPU, and so loses CPU features. */
+      readonly olderCpu?: true | undefined;
       /** How long servers are usually down. */
       readonly minutes?: number;
       /** This date replaces that of an earlier notice. */

@@ -81,6 +81,8 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
     readonly isAboveCapacity?: boolean;
     /** All of the servers could leave if there were room. */
     readonly lacksRoom?: boolean;
+    /** Some of them are to be migrated cold to an older CPU instead. */
+    readonly toOlderCpu?: boolean;
     /** In a view: `from` does not hold, because no campaign is acting. */
     readonly isPostponed?: true;
     readonly from: string;

@@ -80,6 +80,12 @@ export const drainSettings = {
         .describe(
           'Allow live migration of locked servers. They stay locked, and are never shut down or cold-migrated without the consent of their owners',
         ),
+      olderCpu: z
+        .boolean()
+        .default(false)
+        .describe(
+          'With `owners.otherwise: restart`, allow a server that would be restarted for lack of room to be cold-migrated to an older CPU instead, which frees room for others. Its notice says that it loses CPU features',
+        ),
       forceComplete: z
         .boolean()
         .default(false)

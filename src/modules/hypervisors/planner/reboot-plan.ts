@@ -44,8 +44,8 @@ export type PlannedReboot = Urgency & {
   readonly makesRoom?: readonly RoomMove[];
   /** Set if its guests fit elsewhere only after other reboots: the first of those hypervisors. */
   readonly after?: string;
-  /** The servers that are restarted in place, as the last resort. */
-  readonly restarts?: readonly { readonly id: string; readonly name: string }[];
+  /** The servers that are restarted as the last resort: in place, or by a cold migration to the older CPU of `coldTo`. */
+  readonly restarts?: readonly { readonly id: string; readonly name: string; readonly coldTo?: string }[];
   /** Some of `restarts` could leave if there were room. */
   readonly restartsForRoom?: boolean;
   /** The owners of the servers that block it expect the restart now. */
@@ -87,6 +87,8 @@ export type Announcement = {
   readonly lastChoice: EpochMs;
   /** The date was put off to serve several updates with one restart. */
   readonly isLate?: true;
+  /** The restart is a cold migration to an older CPU. */
+  readonly olderCpu?: true | undefined;
   /** For the cause `no-room`: the memory that its drain needs, and the number of hypervisors in its zone. */
   readonly missingRoom?: { readonly ramMb: number; readonly zone?: string; readonly hypervisors: number };
 };

@@ -3,6 +3,7 @@
 import type { Fleet, Hypervisor, Resources, Server } from './cloud.ts';
 import type { RoomQuestion } from './find-room.ts';
 import { hostTypeOf, isBinding, listHostTypes } from './host-types.ts';
+import type { MigrationRules } from './migration-compatibility.ts';
 import {
   canMigrateTo,
   cpuOf,
@@ -86,6 +87,23 @@ export function findShortage(
     });
   });
   return shortages.toSorted((a, b) => b.ramMb - a.ramMb)[0];
+}
+
+/** The pool of these guests of `from`: it and the hypervisors of its zone to which all of them can live-migrate. */
+export function listPool(
+  hypervisors: readonly Hypervisor[],
+  from: Hypervisor,
+  guests: readonly Server[],
+  rules: MigrationRules,
+): Hypervisor[] {
+  const types = listHostTypes(guests, from);
+  return hypervisors.filter(
+    (to) =>
+      to.up &&
+      to.zone === from.zone &&
+      canMigrateTo(from, to, rules) &&
+      types.every(({ includes }) => includes(to)),
+  );
 }
 
 function isServing({ up, disabled }: Hypervisor): boolean {

@@ -6,6 +6,7 @@ const DRAIN_LOOKS = 'test/modules/hypervisors/jobs/drain-second-looks.test.ts';
 const SECOND_LOOKS = 'test/modules/hypervisors/jobs/reboot-second-looks.test.ts';
 const WAYS_OUT = 'test/modules/hypervisors/nights/ways-out.test.ts';
 const TARGET_RULE = ['test/modules/hypervisors/drain/targets/target-ranks.test.ts'];
+const LAST_RESORT_PLANS = ['test/modules/hypervisors/planner/restarts/last-resort.test.ts'];
 const STOPPED_KERNELS = ['test/modules/hypervisors/harm/breakers/steps/stopped-kernels.test.ts'];
 
 export const DRAINS = [
@@ -26,7 +27,7 @@ export const DRAINS = [
   ...mutantsOf(
     'src/modules/hypervisors/planner/parallel/parallel-assignment.ts',
     ['test/modules/hypervisors/planner/parallel/parallel-scheduler.test.ts'],
-    [['a parallel drain uses up the room of a newer CPU', '!isRoomComing', 'true']],
+    [['a parallel drain uses up the room of a newer CPU', '!hasAnotherWay', 'true']],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/notices/steps/read-notices.ts',
@@ -445,7 +446,7 @@ export const DRAINS = [
   ),
   ...mutantsOf('src/modules/hypervisors/drain/targets/target-ranks.ts', TARGET_RULE, [
     ['a drain exceeds physical memory without need', 'maxLoad * physicalRamMb', 'Infinity'],
-    ['a further parallel drain exceeds physical memory', 'isRoomComing && !isOvercommitted', 'false'],
+    ['a further parallel drain exceeds physical memory', 'hasAnotherWay && !isOvercommitted', 'false'],
     ['a round undoes a packing beyond physical memory', 'Math.max(1, memoryShareOf(from))', '1'],
     ['a plan sends guests to a barred kernel', '[name, BARRED]', '[name, Drawback.lastChoice]'],
   ]),
@@ -460,6 +461,17 @@ export const DRAINS = [
       ],
     ],
   ),
+  ...mutantsOf('src/modules/hypervisors/planner/room/planned-fleet.ts', LAST_RESORT_PLANS, [
+    ['a notice of a restart in place permits an older CPU', ' && !isAnnouncedInPlace', ''],
+  ]),
+  ...mutantsOf('src/modules/hypervisors/obstacles/servers/drain-policy.ts', LAST_RESORT_PLANS, [
+    ['a server loses CPU features without the option', 'policy.allow.olderCpu === true', 'true'],
+    [
+      'a server loses CPU features against its drain policy',
+      'preferenceOf(server, policy) === undefined',
+      'true',
+    ],
+  ]),
   ...mutantsOf('src/modules/openstack/fleet/host-types.ts', TARGET_RULE, [
     [
       'a plan sends servers out of a host type that Nova enforces',

@@ -130,7 +130,7 @@ export class Drain {
 
   async #moveOne(guest: Guest, total: number): Promise<Reason<ObstacleCode> | undefined> {
     const { touched, whyLate, onProgress } = this.#options;
-    const settings = guest.isLastTry ? forLastTry(this.#options.settings) : this.#options.settings;
+    const settings = guest.isLastTry ? forLastTry(guest, this.#options.settings) : this.#options.settings;
     const move = { guest, from: this.#name, key: this.#stepKey(guest), whyLate, settings };
     touched.set(guest.id, asMoved(guest));
     if (guest.isLastTry) this.#lastTried.add(guest.id);

@@ -36,7 +36,7 @@ export type Guest = {
   readonly needsLastResort?: true;
   /** Set if an earlier drain could not live-migrate it: the targets that it did not reach. */
   readonly failedTo?: readonly string[];
-  /** Its live migration keeps failing, and it will be interrupted if this one fails too. */
+  /** If this migration fails, it will be interrupted in another way; see `last-try.ts`. */
   readonly isLastTry?: true;
 
   /** Throughput measured on its hypervisor, or the configured one. */

@@ -20,6 +20,7 @@ import {
   type MigrationRules,
 } from '../../../openstack/fleet/migration-compatibility.ts';
 import { freeOn, memoryShareOf, physicalMbOf } from '../../../openstack/fleet/resources.ts';
+import { listPool } from '../../../openstack/fleet/shortage.ts';
 import { type AvoidedTargets, listBarredTargets, listLastChoices } from './avoided-targets.ts';
 
 export interface TargetPreferences extends AvoidedTargets {
@@ -27,8 +28,8 @@ export interface TargetPreferences extends AvoidedTargets {
   readonly pending: ReadonlySet<string>;
   /** The drawbacks that only the caller knows, or `BARRED`. */
   readonly rankFurther?: (to: Hypervisor) => number;
-  /** Other drains are about to free room, so this one should rather wait than exceed physical memory. */
-  readonly isRoomComing?: boolean;
+  /** The guests can do without these targets, such as by waiting for other drains, and so must not exceed their memory. */
+  readonly hasAnotherWay?: boolean;
 }
 
 type TargetQuestion = RoomQuestion & TargetPreferences;
@@ -95,7 +96,7 @@ function createRating(
   from: Hypervisor,
   question: TargetPreferences & MigrationRules,
 ): (host: Hypervisor) => Target {
-  const { pending, stoppedKernels, rankFurther, isRoomComing = false } = question;
+  const { pending, stoppedKernels, rankFurther, hasAnotherWay = false } = question;
   const avoided = new Map([
     ...question.lateChoices.map((name) => [name, Drawback.lateChoice] as const),
     ...listLastChoices(question).map((name) => [name, Drawback.lastChoice] as const),
@@ -104,7 +105,7 @@ function createRating(
   // Where memory is overcommitted throughout, no target should get fuller than the source was.
   const isOvercommitted = isPoolOvercommitted(draft, from, question);
   const maxLoad = isOvercommitted ? Math.max(1, memoryShareOf(from)) : 1;
-  const beyondMemory = isRoomComing && !isOvercommitted ? BARRED : Drawback.beyondMemory;
+  const beyondMemory = hasAnotherWay && !isOvercommitted ? BARRED : Drawback.beyondMemory;
   let pendingNewer: readonly Hypervisor[] | undefined;
   const rankCpu = (to: Hypervisor): number => {
     if (!isNewer(to, from, question)) return 0;
@@ -156,14 +157,7 @@ function isPoolOvercommitted(draft: FleetDraft, from: Hypervisor, rules: Migrati
   if (from.physicalRamMb === undefined) return false;
   const hosts = [...draft.hosts];
   if (hosts.every((host) => memoryShareOf(host) <= 1)) return false;
-  const types = listHostTypes(draft.serversOn(from.name), from);
-  const pool = hosts.filter(
-    (to) =>
-      to.up &&
-      to.zone === from.zone &&
-      canMigrateTo(from, to, rules) &&
-      types.every(({ includes }) => includes(to)),
-  );
+  const pool = listPool(hosts, from, draft.serversOn(from.name), rules);
   const { spare = [], inUse = [] } = Object.groupBy(pool, ({ name, disabled }) =>
     disabled === undefined && draft.isEmpty(name) ? 'spare' : 'inUse',
   );

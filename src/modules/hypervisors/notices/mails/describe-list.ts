@@ -77,11 +77,12 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
     `after ${at(from)} (if delayed, before ${at(until)})`;
   switch (entry.kind) {
     case 'restart': {
-      const { cause, isRenewed, declined } = entry;
+      const { cause, olderCpu, isRenewed, declined } = entry;
       return {
         heading: `${isCertainRestart(entry) ? 'Restart' : 'Possible restart'} ${period(entry)}`,
         sentences: [
           WHY_RESTARTED.get(cause) ?? 'Its settings forbid moving it.',
+          olderCpu && 'It will start on a machine with an older CPU, and so lose some CPU features.',
           isRenewed && 'This replaces its earlier date.',
           declined &&
             `You asked us to keep it running until ${day(declined.until)}, but we cannot wait that long. Our reason: ${declined.why}`,

@@ -78,8 +78,10 @@ export type RestartMailData = RecordOf<typeof RestartSchema>;
 export type SiteTemplate = 'restart-notice' | 'reboot-notice' | 'reboot-consent' | 'service-notice';
 
 /** The template that is responsible for the entry, if the site has its own. */
-export function siteTemplateOf({ kind }: ListEntry): SiteTemplate {
-  if (kind === 'restart') return 'restart-notice';
+export function siteTemplateOf(entry: ListEntry): SiteTemplate {
+  const { kind } = entry;
+  // A site's own text for restarts would not say that the server loses CPU features.
+  if (entry.kind === 'restart') return entry.olderCpu ? 'service-notice' : 'restart-notice';
   if (kind === 'question') return 'reboot-consent';
   return kind === 'stop' || kind === 'cold-move' || kind === 'live-move' ? 'reboot-notice' : 'service-notice';
 }

@@ -30,6 +30,8 @@ export type RestartStatus =
       readonly notifiedAt: string;
       /** The date was put off to serve several updates with one restart. */
       readonly isLate?: true;
+      /** The notice says that the server moves to an older CPU. */
+      readonly olderCpu?: true | undefined;
     };
 
 export interface RestartFacts extends DeliveryFacts {
@@ -63,6 +65,7 @@ export function restartStatus(facts: RestartFacts, noticeHours: number, now: Epo
     until: restart.until,
     notifiedAt: toIso(notice.at),
     isLate: restart.isLate,
+    olderCpu: notice.entry?.kind === 'restart' ? notice.entry.olderCpu : undefined,
   };
 }
 

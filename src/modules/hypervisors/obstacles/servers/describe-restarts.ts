@@ -10,14 +10,18 @@ import type { RestartProhibition } from '../../names/restart-prohibition.ts';
 export type PlannedRestarts = Extract<Reason, { code: 'restart-planned' }>['facts'];
 
 /** A clause about the hypervisor. */
-export function describeRestarts(servers: readonly { readonly name: string }[], lacksRoom = false): string {
+export function describeRestarts(
+  servers: readonly { readonly name: string }[],
+  { lacksRoom, toOlderCpu }: Pick<PlannedRestarts, 'lacksRoom' | 'toOlderCpu'>,
+): string {
   const names = formatList(
     servers.map(({ name }) => name),
     3,
   );
   const subject = `the ${servers.length === 1 ? 'server' : 'servers'} ${names}`;
-  if (lacksRoom) return `there is too little room elsewhere, so ${subject} will be restarted in place`;
-  return `${subject} cannot be moved, and will be restarted in place`;
+  const where = toOlderCpu ? 'in place or on an older CPU' : 'in place';
+  if (lacksRoom) return `there is too little room elsewhere, so ${subject} will be restarted ${where}`;
+  return `${subject} cannot be moved, and will be restarted ${where}`;
 }
 
 export function describePlannedRestarts({
@@ -25,13 +29,14 @@ export function describePlannedRestarts({
   from,
   isAboveCapacity,
   lacksRoom,
+  toOlderCpu,
   isPostponed,
 }: PlannedRestarts): ReportText {
   const remedy = isAboveCapacity
     ? '. The usage of the hypervisor in Placement exceeds its capacity. If you raise that capacity first, its servers are migrated instead'
     : '';
   const when = isPostponed ? 'once campaigns continue' : reportText`after ${{ at: from }}`;
-  return reportText`${describeRestarts(servers, lacksRoom)} ${when}${remedy}`;
+  return reportText`${describeRestarts(servers, { lacksRoom, toOlderCpu })} ${when}${remedy}`;
 }
 
 /** The restarts of all hypervisors together. There must be at least one. */

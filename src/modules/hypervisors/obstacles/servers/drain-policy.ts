@@ -28,7 +28,12 @@ export interface DrainPolicy extends OwnServers {
   readonly projects: Readonly<Record<string, DrainPreference>>;
   readonly classes: readonly ClusterRule[];
   /** What the site allows in addition to live migration. */
-  readonly allow: { readonly cold: boolean; readonly stop: boolean; readonly locked?: boolean };
+  readonly allow: {
+    readonly cold: boolean;
+    readonly stop: boolean;
+    readonly locked?: boolean;
+    readonly olderCpu?: boolean;
+  };
   /** Patterns of reasons that normally prevent live migration, but not at this site. */
   readonly movable?: readonly string[] | undefined;
   /** With `ask`, owners of servers that cannot be moved are asked to agree to a stop. Such servers are then waited for. */
@@ -50,6 +55,8 @@ export type Agreements = Readonly<Record<string, Agreement>>;
 type Agreement = {
   /** `notice`: nobody has agreed, but the restart has been announced as the last resort. */
   readonly by: 'owner' | 'operator' | 'link' | 'notice';
+  /** For a notice: the restart is a cold migration to this hypervisor with an older CPU, unless Nova refuses that. */
+  readonly coldTo?: string | undefined;
   /** The state of the server when its owner was asked. Default: running and unlocked. */
   readonly askedIn?: Pick<Server, 'status' | 'locked'> | undefined;
 };
@@ -275,8 +282,39 @@ function hasAgreed(server: PolicySubject, policy: DrainPolicy): boolean {
 }
 
 /** Permits the restart of these servers as the last resort, for which a notice takes the place of consent. */
-export function byNotice(servers: readonly Pick<Server, 'id'>[]): Agreements {
-  return Object.fromEntries(servers.map(({ id }) => [id, { by: 'notice' }]));
+export function byNotice(servers: readonly { readonly id: string; readonly coldTo?: string }[]): Agreements {
+  return Object.fromEntries(
+    servers.map(({ id, coldTo }) => [id, { by: 'notice', ...(coldTo && { coldTo }) }]),
+  );
+}
+
+/** Whether a restart of the server may take it to an older CPU. Any stated drain policy rules that out. */
+export function mayLoseCpuFeatures(server: PolicySubject, policy: DrainPolicy): boolean {
+  return (
+    policy.allow.olderCpu === true &&
+    server.pinned === undefined &&
+    preferenceOf(server, policy) === undefined
+  );
+}
+
+/** The older hypervisor on which the server's announced restart is to take place, if that is still allowed. */
+export function findOlderTarget(server: PolicySubject, policy: DrainPolicy): string | undefined {
+  const isRestarted = decideDrain(server, policy).does === 'stop';
+  return isRestarted && mayLoseCpuFeatures(server, policy)
+    ? policy.agreed?.[server.id ?? '']?.coldTo
+    : undefined;
+}
+
+/** Whether the server may leave, or be stopped, in this way now. */
+export function allowsWay(
+  server: PolicySubject,
+  policy: DrainPolicy,
+  way: 'live' | 'cold' | 'stop',
+): boolean {
+  return (
+    decideDrain(server, policy).does === way ||
+    (way === 'cold' && findOlderTarget(server, policy) !== undefined)
+  );
 }
 
 /** Whether a notice alone can never allow a restart of the server. */

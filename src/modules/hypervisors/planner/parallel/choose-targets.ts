@@ -54,7 +54,7 @@ export function chooseParallelTargets(
   const places = placeGuests(futureDraft, from, guests, {
     ...question,
     rankFurther,
-    isRoomComing: underWay.length > 0,
+    hasAnotherWay: underWay.length > 0,
   });
   if (places !== undefined) return { found: true, places };
 

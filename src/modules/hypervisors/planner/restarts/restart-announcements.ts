@@ -17,6 +17,8 @@ export interface HypervisorRestarts {
   readonly servers: readonly Server[];
   /** Those of `servers` that could leave if there were room. */
   readonly forRoom: readonly Server[];
+  /** Those of `forRoom` that are migrated cold to an older CPU. */
+  readonly toOlderCpu: readonly Server[];
 }
 
 export function listAnnouncements(
@@ -38,6 +40,7 @@ export function listAnnouncements(
       id: server.id,
       hypervisor: name,
       cause: findCause(server),
+      olderCpu: restarts.toOlderCpu.includes(server) || undefined,
       missingRoom: forRoom.includes(server) ? missingRoom : undefined,
       ...announcedPeriod,
       // The owner may choose a later time instead, up to the last night before the due date.

@@ -75,7 +75,16 @@ export function postponeForRestarts(
       (dependsOnRoom && keptRoom.wouldTakeRoomOf(name, other.name, roomOrder.targetsOf(other.name)));
     const mayBeLate = () => !queue.slice(index + 1).some(holdsUp);
     const notBefore = roomConflict?.until;
-    const postponement = scheduleRestarts(input, { name, servers, forRoom, calendar, mayBeLate, notBefore });
+    const toOlderCpu = forRoom.filter(({ id }) => roomOrder.olderTargetOf(name, id) !== undefined);
+    const postponement = scheduleRestarts(input, {
+      name,
+      servers,
+      forRoom,
+      toOlderCpu,
+      calendar,
+      mayBeLate,
+      notBefore,
+    });
     postponed.set(name, postponement);
 
     // Later hypervisors of the queue must not take the room that this one counts on, nor the time of its restarts.
@@ -133,6 +142,7 @@ function scheduleRestarts(input: LastResortInput, restarts: Restarts): Postponem
     from: toIso(restartAt),
     isAboveCapacity: isAboveCapacity(input, name),
     lacksRoom: forRoom.length === servers.length || undefined,
+    toOlderCpu: restarts.toOlderCpu.length > 0 || undefined,
     servers: servers.map((server) => ({
       id: server.id,
       name: server.name,

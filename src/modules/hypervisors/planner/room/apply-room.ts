@@ -21,10 +21,19 @@ import { ROOM_LATER, type RoomOrder } from './room-order.ts';
 
 /** Adds the servers that are restarted for lack of room to those that block the hypervisor. */
 export function withRestarts(roomOrder: RoomOrder, planned: PlannedReboot): PlannedReboot {
-  const forRoom = roomOrder.restartsFor(planned.name).map(({ id, name }) => ({ id, name }));
+  const forRoom = roomOrder.restartsFor(planned.name).map(({ id, name }) => {
+    const coldTo = roomOrder.olderTargetOf(planned.name, id);
+    return { id, name, ...(coldTo && { coldTo }) };
+  });
   const restarts = [...(planned.restarts ?? []), ...forRoom];
   if (restarts.length === 0) return planned;
-  const why = joinClauses(planned.why, describeRestarts(restarts, forRoom.length === restarts.length));
+  const why = joinClauses(
+    planned.why,
+    describeRestarts(restarts, {
+      lacksRoom: forRoom.length === restarts.length,
+      toOlderCpu: forRoom.some(({ coldTo }) => coldTo),
+    }),
+  );
   return { ...planned, why, restarts, restartsForRoom: forRoom.length > 0 };
 }
 

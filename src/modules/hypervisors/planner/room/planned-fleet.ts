@@ -12,9 +12,14 @@ import { type DraftMove, FleetDraft } from '../../../openstack/fleet/fleet-draft
 import { whyNoHeadroom } from '../../../openstack/fleet/headroom.ts';
 import { isBinding, listHostTypes } from '../../../openstack/fleet/host-types.ts';
 import { makeRoom } from '../../../openstack/fleet/make-room.ts';
-import { cpuOf, enclosuresOf, whenCold } from '../../../openstack/fleet/migration-compatibility.ts';
+import {
+  cpuOf,
+  enclosuresOf,
+  hasNewerCpu,
+  whenCold,
+} from '../../../openstack/fleet/migration-compatibility.ts';
 import { fits } from '../../../openstack/fleet/resources.ts';
-import { findShortage } from '../../../openstack/fleet/shortage.ts';
+import { findShortage, listPool } from '../../../openstack/fleet/shortage.ts';
 import {
   type AvoidedTargets,
   afterReboot,
@@ -22,10 +27,10 @@ import {
   listBarredTargets,
   noSafeTarget,
 } from '../../drain/targets/avoided-targets.ts';
-import { placeGuests, rankTargets } from '../../drain/targets/target-ranks.ts';
+import { BARRED, Drawback, placeGuests, rankTargets } from '../../drain/targets/target-ranks.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
 import { whyMustWait } from '../../obstacles/servers/cluster-members.ts';
-import { decideDrain } from '../../obstacles/servers/drain-policy.ts';
+import { decideDrain, mayLoseCpuFeatures } from '../../obstacles/servers/drain-policy.ts';
 import { listOwnServers } from '../../options/own-servers.ts';
 import { currentClaim } from '../../tables/claims.ts';
 import { listMigratingServers } from '../blocking-servers.ts';
@@ -55,8 +60,10 @@ export interface PlannedDrain {
   readonly firstMoves: readonly DraftMove[];
   /** The targets of the remaining guests, by server id. */
   readonly places: ReadonlyMap<string, string>;
-  /** The guests that stay and are restarted, because there is no room for them. */
+  /** The guests that are restarted, because there is no room for them. */
   readonly restarts?: readonly Server[];
+  /** Those of `restarts` that are in `places` all the same, because they are migrated cold to an older CPU. */
+  readonly toOlderCpu?: ReadonlyMap<string, string>;
   /** Some guests go to hypervisors of another type, which Nova may refuse. */
   readonly leavesHostType?: true;
 }
@@ -141,7 +148,51 @@ export class PlannedFleet {
     );
     const places = restarts && this.#findPlaces(name, { staying: restarts });
     if (places === undefined || this.#whyNoHeadroom(name, places)) return undefined;
-    return { firstMoves: [], places, restarts };
+    const toOlderCpu = this.#placeOnOlderCpus(name, places, restarts ?? []);
+    const allPlaces = new Map([...places, ...toOlderCpu]);
+    if (toOlderCpu.size === 0 || this.#whyNoHeadroom(name, allPlaces))
+      return { firstMoves: [], places, restarts };
+    return { firstMoves: [], places: allPlaces, restarts, toOlderCpu };
+  }
+
+  /**
+   * A server that is restarted in place keeps its memory, so the next hypervisor of the pool would be just as short.
+   * It goes to an older CPU instead, if the pool has another hypervisor that can use its room.
+   */
+  #placeOnOlderCpus(
+    name: string,
+    places: ReadonlyMap<string, string>,
+    restarts: readonly Server[],
+  ): Map<string, string> {
+    const { policy, lastResort } = this.#input;
+    const targets = new Map<string, string>();
+    const allowed = restarts.filter((server) => {
+      const status = lastResort?.statuses[server.id];
+      const isAnnouncedInPlace = status?.kind === 'announced' && !status.olderCpu;
+      return mayLoseCpuFeatures(server, policy) && !isAnnouncedInPlace;
+    });
+    if (allowed.length === 0) return targets;
+    const { from, guests, rules } = this.#describeDrain(name, true);
+    if (listPool(this.hypervisors, from, guests, rules).length < 2) return targets;
+
+    const older = this.hypervisors.filter((to) => hasNewerCpu(from, to, rules));
+    const fewestFeatures = Math.min(...older.map((to) => cpuOf(to).size));
+    // The servers of the oldest CPUs can go anywhere, so their room is the least scarce.
+    const rankFurther = (to: Hypervisor): number => {
+      if (!hasNewerCpu(from, to, rules)) return BARRED;
+      return cpuOf(to).size === fewestFeatures ? 0 : Drawback.newerCpu;
+    };
+    const mark = this.#draft.mark();
+    for (const [id, to] of places) this.#draft.move({ id }, to);
+    for (const server of allowed) {
+      const question = { ...rules, cold: [server], rankFurther, hasAnotherWay: true };
+      const to = placeGuests(this.#draft, from, [server], question)?.get(server.id);
+      if (to === undefined) continue;
+      this.#draft.move(server, to);
+      targets.set(server.id, to);
+    }
+    this.#draft.undo(mark);
+    return targets;
   }
 
   /**

@@ -3,10 +3,9 @@
  * behind, so this simulates the drains one after the other. That also finds the hypervisors that never get room.
  */
 
-import type { Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
+import type { Server } from '../../../openstack/fleet/cloud.ts';
 import type { DraftMove } from '../../../openstack/fleet/fleet-draft.ts';
-import { listHostTypes } from '../../../openstack/fleet/host-types.ts';
-import { canMigrateTo } from '../../../openstack/fleet/migration-compatibility.ts';
+import { listPool } from '../../../openstack/fleet/shortage.ts';
 import type { Reason } from '../../names/reason.ts';
 import { mayRestartNow } from '../../notices/restart-dates/restart-notices.ts';
 import { decideDrain } from '../../obstacles/servers/drain-policy.ts';
@@ -63,9 +62,14 @@ export class RoomOrder {
     return drain === undefined ? [] : listMovesForRoom(drain, name);
   }
 
-  /** Returns the servers of the hypervisor that are restarted in place for lack of room. */
+  /** Returns the servers of the hypervisor that are restarted for lack of room. */
   restartsFor(name: string): readonly Server[] {
     return this.#drains.get(name)?.restarts ?? [];
+  }
+
+  /** Returns the older hypervisor to which one of those servers is migrated cold instead, if any. */
+  olderTargetOf(name: string, serverId: string): string | undefined {
+    return this.#drains.get(name)?.toOlderCpu?.get(serverId);
   }
 
   /** Returns the targets of the hypervisor's drain, both in its turn and if it went first. */
@@ -90,13 +94,12 @@ export class RoomOrder {
       fleet,
       room: { reach },
     } = this.#input;
-    const hosts = new Map(fleet.hypervisors.map((host) => [host.name, host]));
-    const from = hosts.get(name)!;
+    const from = fleet.hypervisors.find((host) => host.name === name)!;
     const earlier = this.names.slice(0, this.names.indexOf(name));
-    const types = listHostTypes(this.#present.serversOn(name), from);
-    const isTarget = (to: Hypervisor): boolean =>
-      to.zone === from.zone && canMigrateTo(from, to, reach) && types.every(({ includes }) => includes(to));
-    return earlier.find((to) => isTarget(hosts.get(to)!)) ?? earlier.at(-1);
+    const pool = new Set(
+      listPool(fleet.hypervisors, from, this.#present.serversOn(name), reach).map((to) => to.name),
+    );
+    return earlier.find((to) => pool.has(to)) ?? earlier.at(-1);
   }
 
   /** Why the hypervisor has no room even after all the reboots that are possible; undefined if it has. */

@@ -386,3 +386,39 @@ describe('the check at the turn of one hypervisor, which knows no due date', () 
     );
   });
 });
+
+describe('a shortage on the newest CPUs, with allow.olderCpu', () => {
+  const load = { new1: { a: 64, b: 48 }, new2: { c: 64, d: 48 }, old: { g: 8 } };
+  const site = {
+    hosts: { new1: NEW, new2: NEW, old: OLD },
+    policy: { ...POLICY, allow: { ...POLICY.allow, olderCpu: true } },
+  };
+  const TO_OLDER: RestartStatus = { ...TONIGHT, olderCpu: true };
+  const coldTargets = ({ order }: RebootPlan) =>
+    order.flatMap(({ restarts = [] }) => restarts.flatMap(({ coldTo }) => coldTo ?? []));
+
+  it('is paid by the servers of one hypervisor, whose notices say so', () => {
+    expect(plan(load, { ...site, policy: POLICY }).announcements).toHaveLength(4);
+    expect(plan(load, site).announcements).toMatchObject([
+      { id: 'a', olderCpu: true },
+      { id: 'b', olderCpu: true },
+    ]);
+    expect(coldTargets(plan(load, site, { a: TO_OLDER, b: TO_OLDER }))).toEqual(['old', 'old']);
+  });
+
+  it.each<[string, Site, RestartStatus]>([
+    ['its notice was of a restart in place', {}, TONIGHT],
+    ['its drain policy is live', { policy: { ...site.policy, projects: { alpha: 'live' } } }, TO_OLDER],
+    ['the site has withdrawn the option', { policy: POLICY }, TO_OLDER],
+    [
+      'no other hypervisor could use its room',
+      { hosts: { ...site.hosts, new2: { ...NEW, zone: 'az2' } } },
+      TO_OLDER,
+    ],
+  ])('moves no server to an older CPU if %s', (_, change, status) => {
+    const planned = plan(load, { ...site, ...change }, { a: status, b: status, c: status, d: status });
+
+    expect(restartsTonight(planned)).toContain('a');
+    expect(coldTargets(planned)).toEqual([]);
+  });
+});

@@ -39,6 +39,7 @@ type Restart = Announcement & {
 const MAX_PLANS = 4;
 /** A server is down for the boot of its hypervisor, and for its own shutdown and start. */
 const STOP_AND_START_SECONDS = 120;
+const MIB_PER_GIB = 1024;
 const ROUNDED_TO_MINUTES = 5;
 /** Whether a restart is prohibited does not depend on the notice period. */
 const ANY_NOTICE_HOURS = 0;
@@ -78,10 +79,26 @@ export async function findRestarts(
 ): Promise<EntryToMail[]> {
   const restarts = await chooseRestarts(ctx, scope, pending);
   const { bootSeconds } = averagePace(Object.fromEntries(await scope.table(REBOOTS).all()), 0);
-  const minutes =
-    ROUNDED_TO_MINUTES * Math.ceil((bootSeconds + STOP_AND_START_SECONDS) / 60 / ROUNDED_TO_MINUTES);
+  // A cold migration copies the server's disks. If Nova refuses it, the server waits for the boot like any other.
+  const minutesFor = ({ size }: Server, olderCpu: boolean | undefined): number => {
+    const copySeconds = olderCpu ? (size.diskGb * MIB_PER_GIB) / ctx.options.mbPerSecond : 0;
+    const seconds = Math.max(bootSeconds, copySeconds) + STOP_AND_START_SECONDS;
+    return ROUNDED_TO_MINUTES * Math.ceil(seconds / 60 / ROUNDED_TO_MINUTES);
+  };
   return restarts.map(
-    ({ server, hypervisor, owner = '', cause, from, until, lastChoice, reply, isRenewed, isLate }) => ({
+    ({
+      server,
+      hypervisor,
+      owner = '',
+      cause,
+      from,
+      until,
+      lastChoice,
+      reply,
+      isRenewed,
+      isLate,
+      olderCpu,
+    }) => ({
       entry: {
         kind: 'restart',
         server: listServer(server),
@@ -89,7 +106,8 @@ export async function findRestarts(
         from,
         until,
         lastChoice: lastChoice > from ? lastChoice : undefined,
-        minutes,
+        minutes: minutesFor(server, olderCpu),
+        olderCpu,
         isLate,
         isRenewed,
         declined: declinedException(reply, scope.now()),

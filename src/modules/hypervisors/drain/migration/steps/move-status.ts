@@ -9,7 +9,7 @@ import type { Cloud, Migration, Server } from '../../../../openstack/fleet/cloud
 import { isFinal } from '../../../../openstack/fleet/is-final.ts';
 import type { ObstacleCode } from '../../../names/obstacle.ts';
 import { describeServerCause } from '../../../obstacles/servers/describe-server-cause.ts';
-import { type DrainDecision, decideDrain } from '../../../obstacles/servers/drain-policy.ts';
+import { allowsWay, type DrainPolicy, decideDrain } from '../../../obstacles/servers/drain-policy.ts';
 import {
   type Guest,
   type GuestMove,
@@ -51,7 +51,7 @@ export async function readMoveStatus({ cloud }: Context<unknown>, move: GuestMov
   if (decision.does === 'stays' && !guest.isStopped) return { kind: 'over', value: { how: 'stopped' } };
   const hasBeenAttempted = latest !== undefined && latest.id !== guest.newest;
   if (hasBeenAttempted) return judgeEndedMigration(cloud, from, latest);
-  return judgeBeforeMigration(guest, server, decision);
+  return judgeBeforeMigration(guest, { ...server, poweredOff: undefined }, settings);
 }
 
 /** Tells the engine after an interruption whether the step is done. If not, its next try joins a running migration. */
@@ -107,7 +107,8 @@ async function judgeEndedMigration(cloud: Cloud, from: string, ended: Migration)
   return { kind: 'failed', why: `its migration ${id}${to} ended as ${migration.status}`, migration };
 }
 
-function judgeBeforeMigration({ by, isStopped }: Guest, server: Server, decision: DrainDecision): MoveStatus {
+function judgeBeforeMigration({ by, isStopped }: Guest, server: Server, policy: DrainPolicy): MoveStatus {
+  const decision = decideDrain(server, policy);
   if (decision.does === 'blocks')
     return { kind: 'failed', why: `it ${describeServerCause(decision.cause).problem}` };
   // The request may well be our own.
@@ -119,7 +120,7 @@ function judgeBeforeMigration({ by, isStopped }: Guest, server: Server, decision
     return decision.does === 'stays'
       ? { kind: 'not-started', server }
       : { kind: 'failed', why: 'it has been started' };
-  return decision.does === by
+  return allowsWay(server, policy, by)
     ? { kind: 'not-started', server }
     : { kind: 'failed', why: 'its drain policy has changed' };
 }

@@ -1,10 +1,11 @@
 /** The guards that every shutdown and every cold migration of a running server has to pass at the moment of acting. */
+
 import { PermanentError } from '../../../../../common/errors.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Server } from '../../../../openstack/fleet/cloud.ts';
 import { whyNoticeForbids } from '../../../notices/steps/notice-guard.ts';
 import { describeServerCause } from '../../../obstacles/servers/describe-server-cause.ts';
-import { decideDrain } from '../../../obstacles/servers/drain-policy.ts';
+import { allowsWay, decideDrain } from '../../../obstacles/servers/drain-policy.ts';
 import type { GuestMove } from '../../steps/guest.ts';
 import { createClusterCheck } from '../../steps/watch-cluster.ts';
 
@@ -22,7 +23,7 @@ export function createInterruptionGuard(
     // This covers Nightshift's own servers, secrets, locks, drain policies and consent.
     const decision = decideDrain(server, settings);
     if (decision.does === 'waits') return describeRefusal(decision);
-    const isStillAsPlanned = decision.does === guest.by;
+    const isStillAsPlanned = allowsWay(server, settings, guest.by);
     if (!isStillAsPlanned)
       throw new PermanentError(
         `${guest.name} was not ${guest.by === 'stop' ? 'stopped' : 'migrated'}, because ${describeRefusal(decision)}`,

@@ -17,12 +17,21 @@ export function describeShortage({
   ...missing
 }: Shortage): string {
   const area = zone === undefined ? 'the cloud' : `zone ${zone}`;
+  const shortage = `to take its servers, ${area} lacks ${amounts(missing)}${narrowDown({ aggregates, outside, cpu })}`;
+  if (outOfService.length === 0) return shortage;
+  return `${shortage}, while ${formatList(outOfService, SHOWN)} ${outOfService.length === 1 ? 'is' : 'are'} out of service`;
+}
+
+/** Follows the name of a zone or an amount, to say which of its hypervisors are meant. Empty if all are. */
+export function narrowDown({
+  aggregates = [],
+  outside = [],
+  cpu = [],
+}: Partial<Pick<Shortage, 'aggregates' | 'outside' | 'cpu'>>): string {
   const inAggregates = aggregates.length === 0 ? '' : ` in ${formatList(aggregates)}`;
   const outsideAggregates = outside.length === 0 ? '' : ` outside ${formatList(outside)}`;
   const onCpus = cpu.length === 0 ? '' : ` on CPUs with ${formatList(cpu, SHOWN)}`;
-  const shortage = `to take its servers, ${area} lacks ${amounts(missing)}${inAggregates}${outsideAggregates}${onCpus}`;
-  if (outOfService.length === 0) return shortage;
-  return `${shortage}, while ${formatList(outOfService, SHOWN)} ${outOfService.length === 1 ? 'is' : 'are'} out of service`;
+  return inAggregates + outsideAggregates + onCpus;
 }
 
 export function describeFragmentedRoom({

@@ -89,8 +89,22 @@ export type Announcement = {
   readonly isLate?: true;
   /** The restart is a cold migration to an older CPU. */
   readonly olderCpu?: true | undefined;
-  /** For the cause `no-room`: the memory that its drain needs, and the number of hypervisors in its zone. */
-  readonly missingRoom?: { readonly ramMb: number; readonly zone?: string; readonly hypervisors: number };
+  /** For the cause `no-room`: the pool that is short. */
+  readonly missingRoom?: MissingRoom;
+};
+
+/** Journals of earlier releases lack the optional lists and `freeMb`. */
+export type MissingRoom = {
+  /** The memory that must stay free in the pool. */
+  readonly ramMb: number;
+  readonly freeMb?: number;
+  readonly zone?: string;
+  /** The number of hypervisors in the zone. */
+  readonly hypervisors: number;
+  /** The cell, the isolated aggregates and the host types of the pool. */
+  readonly aggregates?: readonly string[];
+  /** The CPU features that keep its servers off other hypervisors there. */
+  readonly cpu?: readonly string[];
 };
 
 export type RoomMove = {

@@ -256,7 +256,7 @@ it('tells operators once how much capacity would end restarts for lack of room',
   await site.passDays(1);
 
   const reports = (await site.mails()).filter(({ subject }) => subject.includes('restart notices'));
-  expect(reports.map(({ text }) => /at\s+least\s+(\d+)\s+GiB/.exec(text)?.[1])).toEqual(['40', undefined]);
+  expect(reports.map(({ text }) => /at\s+least\s+(\d+)\s+GiB/.exec(text)?.[1])).toEqual(['63', undefined]);
 });
 
 describe('an owner whose servers keep two hypervisors waiting', () => {

@@ -1,22 +1,36 @@
-/** Tells operators, on the night of the notices, how much capacity would end the restarts for lack of room. */
+/** Tells operators, on the night of the notices, which pool is short of room, and what would end its restarts. */
+
 import { formatCount } from '../../../../common/format.ts';
 import type { ReportSection } from '../../../../core/reports/report.ts';
-import type { Announcement } from '../../planner/reboot-plan.ts';
+import { narrowDown } from '../../obstacles/describe-room.ts';
+import type { Announcement, MissingRoom } from '../../planner/reboot-plan.ts';
 
 const MIB_PER_GIB = 1024;
 
-/** A rebooted hypervisor has room for the servers of the next one, so room for the fullest one of a zone is enough. */
 export function missingRoomSection(announcements: readonly Announcement[]): ReportSection {
-  const shortages = announcements.flatMap(({ missingRoom }) => missingRoom ?? []);
-  const items = Array.from(
-    Map.groupBy(shortages, ({ zone }) => zone),
-    ([zone, ofZone]) => {
-      const gib = Math.ceil(Math.max(...ofZone.map(({ ramMb }) => ramMb)) / MIB_PER_GIB);
-      const servers = `${formatCount(ofZone.length, 'server')}${zone === undefined ? '' : ` in the zone ${zone}`}`;
-      return {
-        text: `${servers} will be restarted only because no other hypervisor has room. To end such restarts, add an empty hypervisor there with room for at least ${gib} GiB of servers, and with the same CPU as the newest one.`,
-      };
-    },
-  );
+  const forRoom = announcements.filter(({ missingRoom }) => missingRoom !== undefined);
+  const byPool = Map.groupBy(forRoom, ({ missingRoom }) => formatPool(missingRoom!));
+  const items = Array.from(byPool, ([pool, ofPool]) => {
+    const { ramMb, freeMb, cpu = [] } = ofPool[0]!.missingRoom!;
+    const freeNow = freeMb === undefined ? '' : `, and ${Math.floor(freeMb / MIB_PER_GIB)} GiB are free now`;
+    const isInPieces = freeMb !== undefined && freeMb >= ramMb;
+    const sentences = [
+      `${formatCount(ofPool.length, 'server')} will be restarted only because ${pool} has too little room.`,
+      `To end such restarts, at least ${Math.ceil(ramMb / MIB_PER_GIB)} GiB of memory must stay free there${freeNow}.`,
+      isInPieces
+        ? 'That memory is in pieces, or CPUs or disks are short, so a higher makeRoom may help.'
+        : 'An added hypervisor helps only until new servers fill it.',
+      cpu.length > 0 &&
+        ofPool.every(({ olderCpu }) => !olderCpu) &&
+        'With allow.olderCpu, fewer servers are restarted, and those start on an older CPU.',
+      cpu.length > 0 &&
+        'With one CPU model in Nova (cpu_mode = custom), servers can use all CPUs after their next hard reboot.',
+    ];
+    return { text: sentences.filter(Boolean).join(' ') };
+  });
   return { key: 'missing-room', title: 'Restarts for lack of room', items };
+}
+
+function formatPool({ zone, aggregates, cpu }: MissingRoom): string {
+  return `${zone === undefined ? 'the cloud' : `zone ${zone}`}${narrowDown({ aggregates, cpu })}`;
 }

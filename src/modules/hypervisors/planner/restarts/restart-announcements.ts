@@ -3,10 +3,14 @@
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { sum } from '../../../../common/totals.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
+import { listHostTypes } from '../../../openstack/fleet/host-types.ts';
+import { cpuOf, enclosuresOf } from '../../../openstack/fleet/migration-compatibility.ts';
+import { freeOn } from '../../../openstack/fleet/resources.ts';
+import { listPool } from '../../../openstack/fleet/shortage.ts';
 import { lastNightBefore, periodFrom } from '../../notices/restart-dates/restart-nights.ts';
 import { findTie } from '../../obstacles/servers/drain-policy.ts';
 import { listMigratingServers } from '../blocking-servers.ts';
-import type { Announcement, LastResort, LastResortInput } from '../reboot-plan.ts';
+import type { Announcement, LastResort, LastResortInput, MissingRoom } from '../reboot-plan.ts';
 import { endOfNewNotice } from './last-resort.ts';
 import { listRestartCandidates } from './restart-candidates.ts';
 import { chooseSpares, countFurtherNotices } from './spare-servers.ts';
@@ -73,20 +77,24 @@ function chooseServersToAnnounce(
   return sendsNotices ? [...servers, ...spares].filter(lacksNotice) : [];
 }
 
-/**
- * Today's shortage would be too little tomorrow, so this is the room for all servers that have to leave the
- * hypervisor.
- */
-function measureMissingRoom({ fleet, policy }: LastResortInput, name: string): Announcement['missingRoom'] {
-  const { zone } = fleet.hypervisors.find((host) => host.name === name)!;
+/** The servers of any hypervisor fit on the others if as much memory is free in the pool as the largest one has. */
+function measureMissingRoom({ fleet, policy, room: { reach } }: LastResortInput, name: string): MissingRoom {
+  const from = fleet.hypervisors.find((host) => host.name === name)!;
   const leaving = listMigratingServers(
     fleet.servers.filter(({ hypervisor }) => hypervisor === name),
     policy,
   );
+  const pool = listPool(fleet.hypervisors, from, leaving, reach);
+  const withAnyCpu = listPool(fleet.hypervisors, from, leaving, { ...reach, cpuDirection: false });
+  const older = withAnyCpu.filter((host) => !pool.includes(host));
+  const serving = pool.filter((host) => host === from || host.disabled === undefined);
   return {
-    zone,
-    ramMb: sum(leaving.map(({ size }) => size.ramMb)),
-    hypervisors: fleet.hypervisors.filter((host) => host.zone === zone).length,
+    zone: from.zone,
+    ramMb: Math.max(...pool.map(({ capacity }) => capacity.ramMb)),
+    freeMb: sum(serving.map((host) => freeOn(host).ramMb)),
+    hypervisors: fleet.hypervisors.filter(({ zone }) => zone === from.zone).length,
+    aggregates: [...enclosuresOf(from, reach), ...listHostTypes(leaving, from).map((type) => type.name)],
+    cpu: [...cpuOf(from)].filter((feature) => older.some((host) => !cpuOf(host).has(feature))),
   };
 }
 

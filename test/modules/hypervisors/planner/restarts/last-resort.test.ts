@@ -316,6 +316,18 @@ describe('a lack of room', () => {
     );
   });
 
+  it('is explained by its pool, with what must stay free there and the cures that need no hardware', () => {
+    const cloud = { new1: { a: 100 }, new2: { b: 100 }, old: { c: 8 } };
+
+    const { items } = missingRoomSection(
+      plan(cloud, { hosts: { new1: NEW, new2: NEW, old: OLD } }).announcements!,
+    );
+
+    expect(items?.map(({ text }) => text)).toEqual([
+      '2 servers will be restarted only because zone nova on CPUs with AVX512F has too little room. To end such restarts, at least 128 GiB of memory must stay free there, and 56 GiB are free now. An added hypervisor helps only until new servers fill it. With allow.olderCpu, fewer servers are restarted, and those start on an older CPU. With one CPU model in Nova (cpu_mode = custom), servers can use all CPUs after their next hard reboot.',
+    ]);
+  });
+
   it('reboots any cloud after one round of notices, and restarts no server without one', () => {
     fc.assert(
       fc.property(fullClouds, ({ cloud, hosts }) => {

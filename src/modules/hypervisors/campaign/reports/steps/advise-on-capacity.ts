@@ -1,5 +1,5 @@
 /**
- * If servers are restarted for lack of room, the morning mail advises adding a hypervisor to their zone. This keeps that
+ * If servers are restarted for lack of room, the morning mail says how much must stay free in their pool. This keeps that
  * advice from being repeated every night.
  */
 

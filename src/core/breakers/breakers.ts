@@ -25,6 +25,8 @@ export type BreakerRecord = RecordOf<typeof BreakerSchema>;
 
 export type Breaker = Omit<BreakerRecord, 'since'> & {
   readonly since: EpochMs;
+  /** While it is open, it allows none of the exceptions that the breakers of its kind otherwise do. */
+  readonly isStrict?: true;
   /** The faults that keep it open, if it closes by itself once all of them have ended. */
   readonly causes?: readonly string[];
   /** With `causes`: the closed breaker to which it then returns, because that is no reset. */

@@ -24,6 +24,7 @@ it.for([
     expect([run.state, others, arrivals.length]).toEqual(['failed', [], 1]);
     expect(site.disabled()).toEqual([hypervisor]);
     expect(await site.openBreakers()).toEqual(BOTH_BREAKERS);
+    expect(await site.control.row(BREAKERS, `kernel ${NEW_KERNEL}`)).toMatchObject({ isStrict: true });
     const [alarm, report, ...more] = await site.mails();
     expect([alarm?.subject, more]).toEqual([`[nightshift] 1 server was lost on ${hypervisor}`, []]);
     expect(alarm?.text).toMatch(

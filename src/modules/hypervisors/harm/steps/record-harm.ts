@@ -1,4 +1,5 @@
 /** Stores what an inspection has found, and opens the breakers if Nightshift's work is blamed. For use inside a step. */
+import { BREAKERS } from '../../../../core/breakers/breakers.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { ALL_REBOOTS } from '../../names/breakers.ts';
 import { Verdict } from '../../names/verdict.ts';
@@ -57,9 +58,14 @@ async function recordLosses(
   log.warn(describeLosses(lost));
   const blamed = lost.filter((loss) => loss.isBlamed && !isHostFailure(loss));
   if (blamed.length > 0) await openBreaker(scope, ALL_REBOOTS, { why: describeLosses(blamed) });
-  for (const [kernel, ofKernel] of Map.groupBy(blamed, (loss) => loss.kernel))
-    if (kernel !== undefined)
-      await openBreaker(scope, kernelBreaker(kernel), { why: describeLosses(ofKernel) });
+  for (const [kernel, ofKernel] of Map.groupBy(blamed, (loss) => loss.kernel)) {
+    if (kernel === undefined) continue;
+    const name = kernelBreaker(kernel);
+    await openBreaker(scope, name, { why: describeLosses(ofKernel) });
+    // The losses are forgotten after some days, but such a kernel must get no guests for as long as it is stopped.
+    if (ofKernel.some(({ work }) => work === 'moved'))
+      table(BREAKERS).set(name, { ...(await table(BREAKERS).get(name))!, isStrict: true });
+  }
   return lost;
 }
 

@@ -19,14 +19,17 @@ export async function readHostsOnStoppedKernels(scope: Scope): Promise<string[]>
 /** The same hypervisors, each with its kernel and whether that has harmed a guest that was migrated to it. */
 export async function readStoppedKernels(scope: Scope) {
   const inUse = await readStoppedKernelsInUse(scope);
-  const lost = inUse.length === 0 ? [] : [...(await scope.table(LOST_SERVERS).all()).values()];
-  const harmful = new Set(
-    lost.flatMap((loss) =>
-      loss.isBlamed && loss.work === 'moved' && !isHostFailure(loss) ? loss.kernel : [],
-    ),
+  if (inUse.length === 0) return {};
+  const breakers = await scope.table(BREAKERS).all();
+  // A breaker that an earlier release has opened is never strict.
+  const lostArrivals = [...(await scope.table(LOST_SERVERS).all()).values()].filter(
+    (loss) => loss.isBlamed && loss.work === 'moved' && !isHostFailure(loss),
   );
+  const isHarmful = (kernel: string): boolean =>
+    breakers.get(kernelBreaker(kernel))?.isStrict === true ||
+    lostArrivals.some((loss) => loss.kernel === kernel);
   return Object.fromEntries(
-    inUse.map(({ name, kernel }) => [name, { kernel, hasHarmedArrivals: harmful.has(kernel) }]),
+    inUse.map(({ name, kernel }) => [name, { kernel, hasHarmedArrivals: isHarmful(kernel) }]),
   );
 }
 

@@ -85,6 +85,11 @@ it.for<[string, StoredRow[], string[]]>([
   ['the same kernel', [source(BAD)], []],
   ['the same kernel, which has crashed a host', [source(BAD), lostOn(BAD, 'host-crashed')], []],
   ['the same kernel, which has killed an arriving guest', [source(BAD), lostOn(BAD, 'stopped')], ['hv1']],
+  [
+    'the same kernel, whose breaker still knows of such a loss',
+    [source(BAD), [BREAKERS, OPEN[1], { state: 'open', since: day(9), isStrict: true }]],
+    ['hv1'],
+  ],
   ['the same kernel, after another has killed one', [source(BAD), lostOn(OLD, 'stopped')], []],
 ])('decides whether a stopped kernel is barred to the guests of %s', async ([, rows, barred]) => {
   const { scope } = memoryScope(day(14), [OPEN, seen(BAD), ...rows]);

@@ -11,8 +11,10 @@ import { actionContext } from '../../../src/core/actions/action.ts';
 import { SHOW_STATUS } from '../../../src/core/actions/status.ts';
 import { BREAKERS } from '../../../src/core/breakers/breakers.ts';
 import type { Clients } from '../../../src/core/context.ts';
+import { FenceLost } from '../../../src/core/engine/errors.ts';
 import type { Json } from '../../../src/core/engine/job.ts';
 import type { OutgoingMail } from '../../../src/core/engine/outbox.ts';
+import type { CallScript } from '../../../src/core/engine/redis/scripts.ts';
 import { openVirtualEngine, type VirtualEngine } from '../../../src/core/engine/virtual-engine.ts';
 import { openInstallation } from '../../../src/core/installation/installation.ts';
 import listBackgroundWork from '../../../src/modules/hypervisors/watch/background.ts';
@@ -72,6 +74,21 @@ export async function openDaemonSite({ hosts = 4, serversPerHost = 1, jobs, ownJ
     jobs,
   };
 
+  /** Set once runs are to lose their owner. It has the steps at which they have. */
+  let killedAt: Set<string> | undefined;
+
+  function around(call: CallScript): CallScript {
+    return async (script, args, blob) => {
+      if (killedAt === undefined) return call(script, args, blob);
+      const step = JSON.stringify(['run' in args && args.run, 'key' in args && args.key]);
+      if (script === 'finish-step' && !killedAt.has(step)) {
+        killedAt.add(step);
+        throw new FenceLost('the process is dead');
+      }
+      return call(script, 'leaseMs' in args ? { ...args, leaseMs: 1, patienceMs: 0 } : args, blob);
+    };
+  }
+
   async function startDaemon() {
     const path = join(stateDir, 'nightshift.yaml');
     writeFileSync(path, JSON.stringify(settings));
@@ -90,7 +107,10 @@ export async function openDaemonSite({ hosts = 4, serversPerHost = 1, jobs, ownJ
           }),
         }),
         async openEngine(options) {
-          virtual = await openVirtualEngine(options, { startAt: world.now, beside: world });
+          virtual = await openVirtualEngine(
+            { ...options, around, mostLosses: 1000 },
+            { startAt: world.now, beside: world },
+          );
           return virtual.engine;
         },
       },
@@ -124,6 +144,8 @@ export async function openDaemonSite({ hosts = 4, serversPerHost = 1, jobs, ownJ
     },
     /** Like `pass`, but the daemon does not look around, which is much cheaper. */
     skip: (ms: number) => daemon.play({ upTo: world.now + ms }),
+    /** From now on, each step loses its process once, after its effect and before that is recorded. Returns these steps. */
+    killAtEachStep: (): ReadonlySet<string> => (killedAt = new Set()),
     /** Replaces keys at the top of the configuration. */
     async reload(edit: Settings): Promise<void> {
       Object.assign(settings, edit);

@@ -29,7 +29,10 @@ async function openSite(more: Record<string, Json> = {}) {
 }
 
 /** The server of hv1 is shut down for the reboot, and the host comes up only after `ms`. */
-async function playSlowBoot(ms: number, fault?: RebootFault) {
+async function playSlowBoot(
+  ms: number,
+  { fault, isKilled = false }: { fault?: RebootFault; isKilled?: boolean } = {},
+) {
   const site = await openSite({ allow: { stop: true } });
   const { world, hv1 } = site;
   world.server('web-hv1-0')!.metadata['nightshift:drain'] = 'stop';
@@ -43,9 +46,10 @@ async function playSlowBoot(ms: number, fault?: RebootFault) {
   );
   await site.pass(65 * MINUTE_MS);
   expect(await site.state()).toEqual([['hv1'], BOTH_BREAKERS, 0]);
+  const killedAt = isKilled ? site.killAtEachStep() : undefined;
   await site.skip(ms - 35 * MINUTE_MS);
   await site.pass(70 * MINUTE_MS);
-  return { ...site, isServerRunning: () => world.server('web-hv1-0')!.domain?.running };
+  return { ...site, killedAt, isServerRunning: () => world.server('web-hv1-0')!.domain?.running };
 }
 
 describe('a host that is slow to boot', () => {
@@ -60,8 +64,19 @@ describe('a host that is slow to boot', () => {
     expect([site.events('reboot asked').length, site.events('guest started').length]).toEqual([1, 1]);
   });
 
+  it('has nothing done twice if the daemon is killed at each step of its second look', async () => {
+    const site = await playSlowBoot(39 * MINUTE_MS, { isKilled: true });
+
+    expect([...site.killedAt!].join()).toMatch(/prove hv1.*start web-hv1-0.*uncordon hv1.*remember hv1/);
+    expect([await site.state(), site.isServerRunning()]).toEqual([[[], [], 1], true]);
+    const events = (['reboot asked', 'guest started', 'uncordoned'] as const).map(
+      (what) => site.events(what).length,
+    );
+    expect([events, site.mailsToOperators().length]).toEqual([[1, 1, 1], 2]);
+  });
+
   it('stays disabled if it comes back different, and is not tried a third time', async () => {
-    const site = await playSlowBoot(39 * MINUTE_MS, 'less memory');
+    const site = await playSlowBoot(39 * MINUTE_MS, { fault: 'less memory' });
 
     expect([await site.state(), site.isServerRunning()]).toEqual([[['hv1'], BOTH_BREAKERS, 1], false]);
   });

@@ -76,6 +76,23 @@ describe('a rebooted hypervisor that stops answering', () => {
     expect(await site.openBreakers()).toEqual([]);
   });
 
+  it('is reported and cleared once if the daemon is killed at each step', async () => {
+    const site = await openAfterFirstNight();
+    const killedAt = site.killAtEachStep();
+    const reconnect = site.network.cut([site.busy.name]);
+    await site.pass(40 * MINUTE_MS);
+
+    reconnect();
+    await site.pass(10 * MINUTE_MS);
+
+    expect([...killedAt].join()).toContain('report the loss');
+    expect([site.toOperators().length, site.mailsToOwners().length, await site.openBreakers()]).toEqual([
+      2,
+      2,
+      [],
+    ]);
+  });
+
   it('stops its kernel for good if it comes back from a crash', async () => {
     const site = await openAfterFirstNight();
     const { name } = site.busy;

@@ -68,3 +68,14 @@ export function hang(machine: Machine): void {
   process.kill(Number(readFileSync(join(labDir, `${serviceHost(machine)}.pid`), 'utf8')), 'SIGSTOP');
   note(`${machine} hangs`);
 }
+
+/** The machine can reach neither the control plane nor Nightshift for some time. Its guests are bridged, and notice nothing. */
+export async function cutManagementNetwork(machine: Machine, seconds: number): Promise<void> {
+  const routes = (verb: string) =>
+    ['10.0.2.2', '192.0.2.1'].map((to) => `ip route ${verb} blackhole ${to}/32`).join('; ');
+  await runAsRoot(
+    machine,
+    `systemd-run sh -c 'sleep 5; ${routes('add')}; sleep ${seconds}; ${routes('del')}'`,
+  );
+  note(`${machine} loses its management network for ${seconds} s`);
+}

@@ -1,6 +1,6 @@
 /**
- * Two stories of a site with two hypervisors. Each is played once, and its tests then compare what Nightshift has said
- * with the machines and the guests. The second story begins where the first has ended.
+ * Three stories of a site with two hypervisors. Each is played once, and its tests then compare what Nightshift has said
+ * with the machines and the guests. Each story begins where the previous one has ended.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
@@ -23,6 +23,7 @@ import {
 } from './guests.ts';
 import {
   commission,
+  cutManagementNetwork,
   HV1,
   HV2,
   hang,
@@ -235,6 +236,43 @@ describe('a new kernel and a new QEMU appear in the archive', () => {
   });
 });
 
+describe('a machine loses its management network for eight minutes, while the other needs a reboot', () => {
+  let before: Record<Machine, MachineFacts>;
+  let cutAt: number;
+  let status: string;
+  const mailsSinceCut = () => site.mailsTo(OPERATORS).filter(({ at }) => at > cutAt);
+  const findMail = (subject: string) => mailsSinceCut().find((mail) => mail.subject.includes(subject));
+
+  beforeAll(async () => {
+    for (const { id } of databases) await cloud.deleteServer(id);
+    await waitUntil('only web is left', async () => (await cloud.fleet()).servers.length === 1);
+    before = { [HV1]: await readFacts(HV1), [HV2]: await readFacts(HV2) };
+    cutAt = Date.now();
+    await cutManagementNetwork(HV1, 8 * 60);
+
+    await waitUntil('operators hear of the silence', () => findMail(`${HV1} does not answer`));
+    await runAsRoot(HV2, 'touch /run/reboot-required');
+    await waitUntil('operators get the all-clear', () => findMail(`${HV1} is answering again`));
+    await waitUntil('hv2 is asked to reboot', () => (timeOf(HV2, 'Rebooting.') ?? 0) > cutAt);
+    await campaignOn(HV2);
+    await nextCampaign();
+    status = await site.nightshift('status');
+  }, STORY_MS);
+
+  it('the other machine is rebooted only after the silence, and without a command', async () => {
+    expect(timeOf(HV2, 'Rebooting.')).toBeGreaterThan(cutAt + 8 * MINUTE_MS);
+    expect((await readFacts(HV2)).boots).toBe(before[HV2].boots + 1);
+    expect(await disabled()).toEqual({});
+    expect(status).toMatch(CLAIMS.allIsWell);
+  });
+
+  it('the silent machine and its guest keep running, and nobody hears of harm', async () => {
+    expect(await readFacts(HV1)).toMatchObject({ boots: before[HV1].boots, guests: [web.id] });
+    expect([web.boots.length, site.mailsTo(ALICE.email)]).toEqual([1, []]);
+    for (const mail of mailsSinceCut()) expect(flatText(mail)).not.toMatch(CLAIMS.harm);
+  });
+});
+
 describe('the first machine with the next kernel hangs after it has received a guest', () => {
   let offer: Offer;
   let before: MachineFacts;
@@ -244,9 +282,7 @@ describe('the first machine with the next kernel hangs after it has received a g
   let status: string;
 
   beforeAll(async () => {
-    // hv2 is then empty and goes first, and hv1 has no server that could hold it back.
-    for (const { id } of databases) await cloud.deleteServer(id);
-    await waitUntil('only web is left', async () => (await cloud.fleet()).servers.length === 1);
+    // hv2 is empty and goes first, and hv1 has no server that could hold it back.
     before = await readFacts(HV1);
     await nextCampaign();
     offer = archive.publish('another kernel');
@@ -280,22 +316,24 @@ describe('the first machine with the next kernel hangs after it has received a g
 
   it('operators get one alarm, which names the machine, the kernel and the server', () => {
     const mails = site.mailsTo(OPERATORS).filter(({ at }) => at > hungAt);
-    const alarms = mails.filter(({ subject }) => subject.includes(`${HV2} crashed`)).map(flatText);
-    expect(alarms).toEqual([expect.stringContaining(`the rollout of kernel ${offer.kernel} is stopped`)]);
+    const alarms = mails
+      .filter(({ subject }) => subject.includes(`${HV2} does not answer, and`))
+      .map(flatText);
+    expect(alarms).toEqual([expect.stringContaining(`the rollout of kernel ${offer.kernel} is on hold`)]);
     expect(alarms[0]).toContain(web.name);
   });
 
-  it('the owner hears that her server has failed, although Nova still calls it active', async () => {
+  it('the owner hears at most that her server cannot be reached, because Nova still calls it active', async () => {
     expect(web.replies.at(-1)).toBeLessThanOrEqual(hungAt);
     expect(await cloud.server(web.id)).toMatchObject({ status: 'ACTIVE', hypervisor: HV2 });
-    expect(site.mailsTo(ALICE.email)).toMatchObject([
-      { subject: 'Your server web failed after our maintenance' },
-    ]);
+    // That mail is sent after half an hour, which the story may not last.
+    for (const { subject } of site.mailsTo(ALICE.email))
+      expect(subject).toBe('We cannot reach the machine of your server web');
   });
 
-  it('status shows the crash, and the evidence that the other machine is still due', async () => {
+  it('status shows the silence, and the evidence that the other machine is still due', async () => {
     expect(status).not.toMatch(CLAIMS.allIsWell);
-    expect(status.replaceAll(/\s+/g, ' ')).toContain(`${HV2} went down`);
+    expect(status.replaceAll(/\s+/g, ' ')).toContain(`${HV2} does not answer`);
     const { updates } = await site.get<RuleEvidence>('/security-updates/evidence');
     note(JSON.stringify(updates));
     expect(updates).toContainEqual(

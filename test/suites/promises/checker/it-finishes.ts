@@ -17,7 +17,6 @@ const FAILURES: readonly EventName[] = [
   'kernel lacks a driver',
   'migrations of a server fail',
   'host reinstalled',
-  'Nova away',
   'credential expires',
 ];
 /** What can interrupt a run in a way that only a person can judge, or is a person's own doing. */

@@ -1,7 +1,6 @@
 /** A reboot campaign on a fake cloud: drain, reboot, verify and enable, and what each failure leaves behind. */
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Clients } from '../../../../src/context.ts';
-import { resetBreaker } from '../../../../src/core/actions/breakers.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { NIGHTS, nightTable } from '../../../../src/modules/hypervisors/tables/nights.ts';
 import { group, hypervisor, server, size } from '../../../support/builders.ts';
@@ -477,11 +476,6 @@ describe('reboot-hypervisors', () => {
 
       await process.engine.control.resume(`${id}~hv2`, KIM);
       const repaired = await work(process, `${id}~hv2`);
-      await resetBreaker(
-        process.engine.control,
-        { name: 'reboot-hypervisors', by: 'kim', why: 'mended' },
-        new Date(),
-      );
       const next = await work(process, await create(process, {}, true, `${ID}-2`));
 
       expect(repaired.outcome).toBe('succeeded');

@@ -79,16 +79,29 @@ it('notices deaths during the day before it begins the next night', async () => 
   for (const { server } of site.events('guest died')) expect(report?.lines?.join()).toContain(server);
 });
 
-it('reports a single server that shuts itself down hours later, and continues', async () => {
-  const site = await openHarmSite({ faults: [{ what: 'guest dies', seconds: 5 * 3600, when: { nth: 1 } }] });
-  await site.campaign({ limit: 2 });
-  await site.pass(DAY_MS);
+it.for([
+  ["libvirt's log can be read", ['ALL'], 'its QEMU crashed or was killed'],
+  [
+    "libvirt's log cannot be read",
+    ['/usr/bin/virsh list --name', '/usr/bin/systemctl reboot'],
+    'its owner may be the cause',
+  ],
+] as const)(
+  'reports a single server that dies hours later, and continues (%s)',
+  async ([, sudoRules, cause]) => {
+    const site = await openHarmSite({
+      faults: [{ what: 'guest dies', seconds: 5 * 3600, when: { nth: 1 } }],
+    });
+    for (const host of Object.values(site.world.state.hypervisors)) host.setup = { sudoRules };
+    await site.campaign({ limit: 2 });
+    await site.pass(DAY_MS);
 
-  const { state, report } = await site.campaign();
+    const { state, report } = await site.campaign();
 
-  expect([state, site.events('booted').length, await site.openBreakers()]).toEqual(['succeeded', 3, []]);
-  expect(report?.lines?.join()).toContain('its owner may be the cause');
-});
+    expect([state, site.events('booted').length, await site.openBreakers()]).toEqual(['succeeded', 3, []]);
+    expect(report?.lines?.join()).toContain(cause);
+  },
+);
 
 it.for([
   ['defragment-hypervisors', {}],

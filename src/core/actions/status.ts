@@ -40,6 +40,9 @@ export const SHOW_STATUS = defineAction({
     const { since, ...mode } = overview.mode;
     const parts = await Promise.all(modules.map(async (module) => module.status?.(context, overview) ?? []));
     const ofJobs = overview.summaries.map(({ title, text }) => ({ subject: title, text }));
+    const factsOfJobs = overview.summaries.flatMap(
+      ({ title, text, facts }) => facts ?? [{ subject: title, text }],
+    );
     const ofModules = [{ key: OVERVIEW, items: ofJobs }, ...parts.flat()];
     const { current, next } = mainWindow(config, modules, now) ?? {};
     const opening = current ?? next;
@@ -64,7 +67,7 @@ export const SHOW_STATUS = defineAction({
           isOpen: current !== undefined,
         },
       }),
-      facts: overviewItems(ofModules).map(({ subject = '', text }) => ({
+      facts: [...factsOfJobs, ...overviewItems(parts.flat())].map(({ subject = '', text }) => ({
         label: subject,
         text: formatText(text, context.zone),
       })),

@@ -2,7 +2,7 @@
 
 import { formatDay } from '../../../common/format.ts';
 import type { JobSummary, SummarizeJob } from '../../../core/console/job-summaries.ts';
-import { joinSentences, type ReportText } from '../../../core/reports/text.ts';
+import { joinSentences } from '../../../core/reports/text.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { judgeDeadline, Outlook } from '../outlook/deadlines/deadline-outlook.ts';
 import { describeExceptions, describeFleet } from '../outlook/fleet/fleet-outlook.ts';
@@ -26,7 +26,7 @@ const summarize: SummarizeJob = async ({ overview: view }) =>
     path: '/hypervisors',
     figure: countPatched(view),
     ...describeDeadline(view),
-    text: describeHypervisors(view),
+    ...describeHypervisors(view),
   };
 
 export default summarize;
@@ -55,12 +55,19 @@ function describeDeadline({
   };
 }
 
-function describeHypervisors(view: FleetView): ReportText {
+function describeHypervisors(view: FleetView): Pick<JobSummary, 'text' | 'facts'> {
   const { rule, hypervisors, forecast, now } = view;
-  if (rule && hypervisors.length > 0)
-    return joinSentences([summarizeRule(rule, view), describeExceptions(hypervisors)]);
-  return joinSentences([
-    describeFleet(hypervisors, forecast && parseForecastTimes(forecast), now),
-    describeRepositoryDates(hypervisors, view),
-  ]);
+  const hasRuleCounts = rule !== undefined && hypervisors.length > 0;
+  const ofRule = rule ? summarizeRule(rule, view) : '';
+  const ofFleet = hasRuleCounts
+    ? describeExceptions(hypervisors)
+    : joinSentences([
+        describeFleet(hypervisors, forecast && parseForecastTimes(forecast), now),
+        describeRepositoryDates(hypervisors, view),
+      ]);
+  const facts = [
+    { subject: 'Patching', text: ofRule },
+    { subject: 'Hypervisors', text: ofFleet },
+  ].filter(({ text }) => text !== '');
+  return { text: hasRuleCounts ? joinSentences([ofRule, ofFleet]) : ofFleet, facts };
 }

@@ -26,7 +26,7 @@ it('patches in time, mails only on the mornings after work, and keeps the eviden
   });
   await site.dryRun();
   expect((await SHOW_STATUS.run({}, site.context())).facts[0]).toEqual({
-    label: 'Hypervisors',
+    label: 'Patching',
     text: '0 of 2 hypervisors are patched. 2 are due. The deadline of Mon 18 Jan should be met. 2 hypervisors should be done by Tue 12 Jan.',
   });
 

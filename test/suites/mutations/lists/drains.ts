@@ -7,6 +7,7 @@ const SECOND_LOOKS = 'test/modules/hypervisors/jobs/reboot-second-looks.test.ts'
 const WAYS_OUT = 'test/modules/hypervisors/nights/ways-out.test.ts';
 const TARGET_RULE = ['test/modules/hypervisors/drain/targets/target-ranks.test.ts'];
 const LAST_RESORT_PLANS = ['test/modules/hypervisors/planner/restarts/last-resort.test.ts'];
+const PARALLEL_DRAINS = 'test/modules/hypervisors/planner/parallel/parallel-scheduler.test.ts';
 const STOPPED_KERNELS = ['test/modules/hypervisors/harm/breakers/steps/stopped-kernels.test.ts'];
 
 export const DRAINS = [
@@ -444,12 +445,16 @@ export const DRAINS = [
     ['test/modules/hypervisors/jobs/last-resort.test.ts'],
     [['a notice is not checked at the shutdown', 'ids: [server.id]', 'ids: []']],
   ),
-  ...mutantsOf('src/modules/hypervisors/drain/targets/target-ranks.ts', TARGET_RULE, [
-    ['a drain exceeds physical memory without need', 'maxLoad * physicalRamMb', 'Infinity'],
-    ['a further parallel drain exceeds physical memory', 'hasAnotherWay && !isOvercommitted', 'false'],
-    ['a round undoes a packing beyond physical memory', 'Math.max(1, memoryShareOf(from))', '1'],
-    ['a plan sends guests to a barred kernel', '[name, BARRED]', '[name, Drawback.lastChoice]'],
-  ]),
+  ...mutantsOf(
+    'src/modules/hypervisors/drain/targets/target-ranks.ts',
+    [...TARGET_RULE, PARALLEL_DRAINS],
+    [
+      ['a drain exceeds physical memory without need', 'maxLoad * physicalRamMb', 'Infinity'],
+      ['a further parallel drain exceeds physical memory', 'hasAnotherWay && !isOvercommitted', 'false'],
+      ['a round undoes a packing beyond physical memory', 'Math.max(1, memoryShareOf(from))', '1'],
+      ['a plan sends guests to a barred kernel', '[name, BARRED]', '[name, Drawback.lastChoice]'],
+    ],
+  ),
   ...mutantsOf(
     'src/modules/defragment/steps/read-snapshot.ts',
     ['test/modules/defragment/jobs/targets.test.ts'],

@@ -51,6 +51,15 @@ function situation({ hosts, parallel, options, state, servers = [A, B], groups =
 }
 
 describe('a second drain in parallel', () => {
+  it.each([
+    [128, { is: 'parallel' }],
+    [72, { is: 'wait', why: expect.stringContaining('beyond their physical memory') }],
+  ])('starts only if it keeps within the physical memory of its target, which has %i GiB', (gib, next) => {
+    const change = { hosts: { room: { used: size(60), physicalRamMb: gib * 1024 } } };
+
+    expect(nextDrain(['hv2'], ...situation(change))).toMatchObject(next);
+  });
+
   it.each<[objection: string, reason: string, change: Change]>([
     [
       'room lacks memory',

@@ -55,7 +55,9 @@ export async function readPhysicalMemory(
   const found = new Map<string, { readonly physicalRamMb: number }>();
   await mapWithLimit([...alike], PARALLEL, async ([key, members]) => {
     const [sample, { capacity }] = members[0]!;
-    if (!known.has(key)) known.set(key, await readUnreservedMemory(session, sample));
+    // A provider that has just been deleted says nothing about the others, so they are asked about again.
+    if (capacity.ramMb > 0 && known.get(key) === undefined)
+      known.set(key, await readUnreservedMemory(session, sample));
     const physicalRamMb = known.get(key) ?? capacity.ramMb;
     if (physicalRamMb < capacity.ramMb) for (const [id] of members) found.set(id, { physicalRamMb });
   });

@@ -140,6 +140,7 @@ describe.skipIf(process.getuid?.() !== 0 || !DnfRoot.isInstalled).each([
       host.mirror.shell(signMetadata);
       await host.asRoot(setUp);
 
+      expect(await host.predict(host.fix, NEEDED)).toBe('rebooted');
       expect(await host.patch(host.fix, NEEDED)).toBe('rebooted');
 
       const { state, status } = await lookAt(host.user, host.fix);

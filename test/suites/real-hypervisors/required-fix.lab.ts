@@ -44,7 +44,8 @@ it('installs a kernel that a fix requires, boots it and shows the evidence, alth
   );
   await asRoot(MACHINE, `${publish(old, oldVersion)}; dpkg --install ${META}_*.deb`);
   await campaign(site, [MACHINE]);
-  expect(await why()).toMatch(new RegExp(`Fix not available: 1\\s+${MACHINE}`));
+  // The user has no sudo rule for apt yet, so the mirror is not blamed.
+  expect(await why()).toMatch(/could\s+not\s+be\s+refreshed/);
 
   await asRoot(MACHINE, publish(fixed, fixedVersion));
   await campaign(site, [MACHINE]);

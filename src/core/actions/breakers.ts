@@ -66,7 +66,7 @@ export async function listBreakers(control: RunControl): Promise<readonly ShownB
 
 /**
  * Closes an open breaker; failures from before `now` no longer count. Throws `RefusedError` if no breaker of that
- * name is open.
+ * name is open or has closed by itself.
  */
 export async function resetBreaker(
   control: RunControl,
@@ -74,14 +74,16 @@ export async function resetBreaker(
   now: Date,
 ): Promise<ShownBreaker> {
   const open = (await listBreakers(control)).filter(({ state }) => state === 'open').map((one) => one.name);
-  if (!open.includes(name)) throw new RefusedError(notOpenMessage(name, open));
+  // A script may reset a breaker after the `resume` that has just closed it.
+  const hasClosedByItself = (await control.row(BREAKERS, name))?.closedAt !== undefined;
+  if (!open.includes(name) && !hasClosedByItself) throw new RefusedError(notOpenMessage(name, open));
   const value: Breaker = { state: 'closed', since: now.getTime(), why, by };
   await control.setRow({ table: BREAKERS, key: name, value }, { by, why });
   return showBreaker(name, value);
 }
 
-function showBreaker(name: string, { state, since, why, by }: Breaker): ShownBreaker {
-  return { name, state, since: toIso(since), why, ...(by !== undefined && { by }) };
+function showBreaker(name: string, { state, since, closedAt, why, by }: Breaker): ShownBreaker {
+  return { name, state, since: toIso(closedAt ?? since), why, ...(by !== undefined && { by }) };
 }
 
 function notOpenMessage(name: string, open: readonly string[]): string {

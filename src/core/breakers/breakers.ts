@@ -10,7 +10,7 @@ import { formatText, type ReportText, reportText } from '../reports/text.ts';
 
 /** Breakers, by name. */
 export const BREAKERS = defineConvertedTable<Breaker>('breakers', {
-  instants: { since: true, lastReset: { since: true } },
+  instants: { since: true, closedAt: true, lastReset: { since: true } },
 });
 
 export const BreakerSchema = z.object({
@@ -29,7 +29,9 @@ export type Breaker = Omit<BreakerRecord, 'since'> & {
   readonly isStrict?: true;
   /** The faults that keep it open, if it closes by itself once all of them have ended. */
   readonly causes?: readonly string[];
-  /** With `causes`: the closed breaker to which it then returns, because that is no reset. */
+  /** When it closed by itself. That is no reset, so `since` is still the time of the last one, or 0. */
+  readonly closedAt?: EpochMs;
+  /** With `causes`: the reset from which failures count again once it has closed. */
   readonly lastReset?: { readonly since: EpochMs; readonly why: string; readonly by?: string };
 };
 

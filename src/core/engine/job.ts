@@ -269,8 +269,8 @@ export interface StepScope {
   readonly since: Date;
   /** Whether a person resumed the run. Available only in steps, so that a replay takes the same path. */
   readonly resumed: boolean;
-  /** Whether the daemon has resumed the run by itself after a failure. Nobody has checked anything then. */
-  readonly retried: boolean;
+  /** The key with which the daemon has last resumed the run by itself, if it has. Nobody has checked anything then. */
+  readonly retriedFor: string | undefined;
   /**
    * Who had cancelled the run when this try began, and why; undefined if it was not cancelled. Available only
    * in steps, for the same reason.

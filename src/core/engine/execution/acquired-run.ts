@@ -24,9 +24,9 @@ export interface AcquiredRun {
   readonly defaults: OptionValues;
   readonly trigger: Trigger;
   readonly acting: boolean;
-  /** How often it was resumed, and how often that was a retry without a person. */
+  /** How often it was resumed, and the keys of the retries among these, which no person has asked for. */
   readonly resumes: number;
-  readonly retries: number;
+  readonly retries: readonly string[];
   /** When a person last resumed it after it had ended, by the clock of the jobs. The year 1970 means never. */
   readonly reopenedAt: Date;
   /** It exceeded its time limit: it cleans up and ends. */
@@ -72,7 +72,7 @@ export function parseAcquired(id: string, answer: ScriptResult): AcquiredRun {
     trigger: JSON.parse(fields.get('trigger') ?? '{}') as Trigger,
     acting: fields.get('acting') === '1',
     resumes: Number(fields.get('resumes') ?? 0),
-    retries: (JSON.parse(fields.get('retriedFor') ?? '[]') as string[]).length,
+    retries: JSON.parse(fields.get('retriedFor') ?? '[]') as string[],
     reopenedAt: new Date(fields.get('reopenedAt') ?? 0),
     expired: fields.has('expiredAt'),
     cancel: fields.get('cancel'),

@@ -14,7 +14,7 @@ import { openComputeThread } from './worker-thread.ts';
 export interface StepDependencies {
   readonly runId: string;
   readonly resumes: number;
-  readonly retries: number;
+  readonly retries: readonly string[];
   /** False in a dry run. */
   readonly acting: boolean;
   /** See `AcquiredRun.endedAs`. */
@@ -88,8 +88,8 @@ export function scopeOf(
     idempotencyKey: `${runId}/${key}`,
     attempt: tries,
     since: new Date(startedAt),
-    resumed: resumes > retries,
-    retried: retries > 0,
+    resumed: resumes > retries.length,
+    retriedFor: retries.at(-1),
     now: () => clock.now(),
     log: runLog.forStep(key, tries, attempt.options),
     compute: openComputeThread(given.signal, clock),

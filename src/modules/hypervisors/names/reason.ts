@@ -144,6 +144,9 @@ export type BlockingServer = BlockingFacts &
 /** The code of the error with which the checks after a boot fail. Its message begins with the name of the hypervisor. */
 export const CHECKS_FAILED = 'checks-failed';
 
+/** Begins the key of a retry that may only start servers, and is the code of the error with which that retry ends. */
+export const ONLY_SERVERS = 'only-servers';
+
 /** `finding` is the error of the step, and `before` says what had happened until then. */
 type Failure = { readonly finding: string; readonly before?: string };
 
@@ -162,6 +165,8 @@ type OutcomeFacts = {
   readonly [CHECKS_FAILED]: Failure;
   /** OpenStack was down, so the failure says nothing about the host or its kernel. */
   readonly 'cloud-unavailable': Failure;
+  /** The host is well, but work is frozen or its job is disarmed, so the daemon has not enabled it. */
+  readonly [ONLY_SERVERS]: Failure;
   readonly 'step-failed': Failure;
 };
 export type OutcomeCode = keyof OutcomeFacts;

@@ -7,7 +7,7 @@ export interface FailedRun {
   readonly hypervisor: string;
   readonly failedStep: string;
   readonly failedAt: EpochMs;
-  /** OpenStack did not answer, or refused our credential. */
+  /** OpenStack did not answer or refused our credential, or an earlier retry was allowed only to start servers. */
   readonly wasCloudAway: boolean;
   /** The names of the checks after the boot that have failed. */
   readonly failedChecks: readonly string[];

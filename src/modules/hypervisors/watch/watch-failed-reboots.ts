@@ -12,6 +12,7 @@ import { CLOUD_UNAVAILABLE } from '../../openstack/fleet/no-cloud.ts';
 import { parseBootTime } from '../machine/probes/host-boot.ts';
 import { readBoot } from '../machine/probes/steps/ask-host.ts';
 import { REBOOT_JOB } from '../names/jobs.ts';
+import { ONLY_SERVERS } from '../names/reason.ts';
 import { rebootKey, startKey } from '../names/step-keys.ts';
 import { Verdict } from '../names/verdict.ts';
 import { failedChecks, selectStepsFor } from '../reboot/reboot-story.ts';
@@ -44,9 +45,9 @@ export function failedRebootWatch({ config, clientsOf, engine }: BackgroundConte
     if (currentClaim(Object.fromEntries(await control.rows(CLAIMS)), hypervisor, now) !== undefined)
       return undefined;
     const pendingStarts = await listPendingStarts(engine(), id, hypervisor);
+    const mayEnable = mayFollowUp(config, id) && (await control.mode()).mode === '';
     // Servers that we have shut down never wait. A YAML job would go on to its next target.
-    const mayChangeMore =
-      run.job === REBOOT_JOB && mayFollowUp(config, id) && (await control.mode()).mode === '';
+    const mayChangeMore = mayEnable && run.job === REBOOT_JOB;
     if (pendingStarts.length === 0 && !mayChangeMore) return undefined;
 
     const journal = selectStepsFor(hypervisor, await runs.journal(id));
@@ -55,14 +56,16 @@ export function failedRebootWatch({ config, clientsOf, engine }: BackgroundConte
       hypervisor,
       failedStep,
       failedAt: record.at,
-      wasCloudAway: record.reason?.code === CLOUD_UNAVAILABLE,
+      wasCloudAway: record.reason?.code === CLOUD_UNAVAILABLE || record.reason?.code === ONLY_SERVERS,
       failedChecks: failedChecks(journal),
       pendingStarts,
       wasResumedByPerson: run.resumes > usedKeys.length,
     };
     // A run that fails at the same step again is left to a person.
     const keyOf = (occasion: Occasion) => `${occasion}: ${failedStep}`;
-    const occasions = listOccasions(failure, now).filter((occasion) => !usedKeys.includes(keyOf(occasion)));
+    const occasions = listOccasions(failure, now).filter(
+      (occasion) => !usedKeys.some((key) => key.endsWith(keyOf(occasion))),
+    );
     const present = occasions.length === 0 ? undefined : await askEverything(clientsOf(run.job), hypervisor);
     if (present === undefined) return undefined;
 
@@ -72,7 +75,8 @@ export function failedRebootWatch({ config, clientsOf, engine }: BackgroundConte
     const isLeftToUs =
       runIdInReason(present.disabled ?? '') === id && isOurBoot(present.bootedAt, rebootedAt);
     if (!occasions.includes(occasion) || (occasion === 'fault-ended' && !isLeftToUs)) return undefined;
-    return { kind: 'retry', run: id, key: keyOf(occasion), why: WHY[occasion] };
+    const key = mayEnable ? keyOf(occasion) : `${ONLY_SERVERS} ${keyOf(occasion)}`;
+    return { kind: 'retry', run: id, key, why: WHY[occasion] };
   }
 
   return { what: 'look again at the reboots that have failed', everyMs: 5 * MINUTE_MS, findDue };

@@ -12,7 +12,7 @@ import { openPatchSite, smallFleet } from '../../../support/campaigns/patch-site
 const NOVA_AWAY = { service: 'compute', answer: 503 } as const;
 
 /** Nova goes away at the first event of the kind `awayFrom`, and the run has failed when this returns. */
-async function openFailedSite(awayFrom: string, { servers = 1, path = '' } = {}) {
+async function openFailedSite(awayFrom: string, { servers = 1, path = '', armed = true } = {}) {
   const fleet = smallFleet({ hypervisors: 2, each: servers });
   const site = await openPatchSite(fleet, { pollMs: 60_000, allow: { stop: true }, limit: 1 });
   onTestFinished(site.close);
@@ -34,7 +34,7 @@ async function openFailedSite(awayFrom: string, { servers = 1, path = '' } = {})
   expect(await run()).toMatchObject({ state: 'failed' });
   const watch = keepWatch(
     {
-      config: { jobs: { 'reboot-hypervisors': { armed: true } } },
+      config: { jobs: { 'reboot-hypervisors': { armed } } },
       clientsOf: () => ({ cloud, host: site.host }),
       engine: () => engine,
     } as unknown as BackgroundContext,
@@ -112,6 +112,33 @@ it.for<[string, (site: Site) => Promise<unknown>]>([
   await site.watchOnce();
 
   expect([site.count('guest started'), site.count('booted')]).toEqual([1, 1]);
+});
+
+it('only starts the server during a freeze, and enables its hypervisor after the thaw', async () => {
+  const site = await openFailedSite('went down');
+  site.apiFaults.splice(0);
+  await site.engine.control.setMode('freeze', { by: 'kim', why: 'Nova is away' });
+  await site.watchOnce();
+  await site.watchOnce();
+  expect([site.count('guest started'), site.host.disabled, (await site.run()).resumes]).toEqual([1, true, 1]);
+
+  await site.engine.control.setMode('', { by: 'kim', why: 'Nova is back' });
+  await site.watchOnce();
+
+  expect([site.count('guest started'), site.host.disabled, (await site.run()).state]).toEqual([
+    1,
+    false,
+    'succeeded',
+  ]);
+});
+
+it('only starts the server if the campaign has been disarmed', async () => {
+  const site = await openFailedSite('went down', { armed: false });
+  site.apiFaults.splice(0);
+
+  await site.watchOnce();
+
+  expect([site.count('guest started'), site.host.disabled]).toEqual([1, true]);
 });
 
 it('waits for Neutron too, so that the one automatic resume is not wasted', async () => {

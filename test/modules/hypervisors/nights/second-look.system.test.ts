@@ -1,6 +1,7 @@
 /** A reboot that has failed because something did not answer needs no person. In the twin of each story, the fault is real. */
 import { describe, expect, it } from 'vitest';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { resetBreaker } from '../../../../src/core/actions/breakers.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { REBOOTS } from '../../../../src/modules/hypervisors/tables/reboots.ts';
 import { uncordon } from '../../../../src/simulation/cloud/cordon.ts';
@@ -101,6 +102,19 @@ describe('a host that a technician boots hours later', () => {
 
     expect([await site.state(), (await site.status()).needs]).toEqual([[[], [], 1], []]);
   });
+});
+
+it('accepts one reset of a breaker that has closed by itself, as a script may ask after its resume', async () => {
+  const site = await playSlowBoot(39 * MINUTE_MS);
+  const reset = () =>
+    resetBreaker(
+      site.engine.control,
+      { name: 'reboot-hypervisors', by: 'kim', why: 'repaired' },
+      new Date(site.world.now),
+    );
+
+  await expect(reset()).resolves.toMatchObject({ state: 'closed', by: 'kim' });
+  await expect(reset()).rejects.toThrow('no breaker is open');
 });
 
 it.for([

@@ -95,6 +95,7 @@ export const HARM_GUARDS = [
       'false',
     ],
     ['a claimed hypervisor is enabled', 'hypervisor, now) !== undefined', 'hypervisor, now) === null'],
+    ['a retry that starts servers also enables the host in a freeze', 'mayEnable ? keyOf', 'true ? keyOf'],
     ['a run is resumed while Neutron is away', 'await clients.cloud.agents(hypervisor);', ''],
     ["another's hypervisor is enabled", "runIdInReason(present.disabled ?? '') === id", 'true'],
     ['a run is resumed again and again', '{failedStep}`', '{now}`'],
@@ -104,7 +105,7 @@ export const HARM_GUARDS = [
     ["a run that has failed after a person's resume is resumed again", ' && !run.wasResumedByPerson', ''],
   ]),
   ...mutantsOf('src/core/engine/execution/step-scope.ts', SECOND_LOOK, [
-    ["the daemon's retry counts as a person's decision", 'resumes > retries', 'resumes > 0'],
+    ["the daemon's retry counts as a person's decision", 'resumes > retries.length', 'resumes > 0'],
   ]),
   ...mutantsOf('src/modules/hypervisors/watch/verify-after-outage.ts', OUTAGE_DURING_MOVE, [
     ['a claimed hypervisor is rebooted after an outage', 'await isAnySourceClaimed(moves)', 'false'],

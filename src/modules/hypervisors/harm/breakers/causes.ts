@@ -2,6 +2,7 @@
  * A breaker that harm has opened stays open until a person resets it. One that only a suspicion or a failed reboot has
  * opened lists these as its causes, and closes by itself when the last of them has ended.
  */
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breaker } from '../../../../core/breakers/breakers.ts';
 
 /** Causes are stored, so never change their form. */
@@ -33,14 +34,16 @@ export function open(breaker: Breaker | undefined, opening: Opening): Breaker {
   return { ...breaker, causes: [...new Set([...breaker.causes, ...causes])] };
 }
 
-/** Returns undefined if the breaker has never been open for anything else. */
-export function withoutCause(breaker: Breaker, cause: string): Breaker | undefined {
+export function withoutCause(breaker: Breaker, cause: string, now: EpochMs): Breaker {
   if (!breaker.causes?.includes(cause)) return breaker;
   const causes = breaker.causes.filter((other) => other !== cause);
-  return causes.length > 0 ? { ...breaker, causes } : withoutCauses(breaker);
+  const since = breaker.lastReset?.since ?? 0;
+  return causes.length > 0
+    ? { ...breaker, causes }
+    : { state: 'closed', since, closedAt: now, why: 'its causes have ended' };
 }
 
-/** The breaker as it will be if all of its causes end. */
+/** The breaker as it was before its causes opened it. */
 export function withoutCauses(breaker: Breaker | undefined): Breaker | undefined {
   if (breaker?.causes === undefined) return breaker;
   return breaker.lastReset && { state: 'closed', ...breaker.lastReset };

@@ -7,6 +7,7 @@ import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breaker, Breakers } from '../../../../core/breakers/breakers.ts';
 import { ALL_REBOOTS } from '../../names/breakers.ts';
+import { ONLY_SERVERS } from '../../names/reason.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { SiteRules } from '../../options/site-rules.ts';
 import { kernelToBoot, type RebootNeed } from '../../tables/reboot-need.ts';
@@ -81,7 +82,7 @@ function stopsKernel(
   breaker: Breaker | undefined,
   machines: WatchedMachines,
 ): boolean {
-  if (isKernelUntried || reason?.code === 'cloud-unavailable') return false;
+  if (isKernelUntried || reason?.code === 'cloud-unavailable' || reason?.code === ONLY_SERVERS) return false;
   return isSinceLastReset(breaker, at) && !isProven(kernel, machines, at);
 }
 

@@ -45,7 +45,8 @@ export async function recordOutcome(
     const kernel = updated?.run === ctx.runId ? updated.kernel : before.next;
     const hasTriedKernel =
       kernel !== before.next || scope.journal().some(({ key }) => key === rebootKey(name));
-    const isSecondLook = scope.retried && previous?.run === ctx.runId && previous.verdict === Verdict.failed;
+    const isSecondLook =
+      scope.retriedFor !== undefined && previous?.run === ctx.runId && previous.verdict === Verdict.failed;
     const isSameFailure = isSecondLook && !scope.resumed && verdict === Verdict.failed;
     const latest = {
       verdict,
@@ -55,7 +56,7 @@ export async function recordOutcome(
       isKernelUntried: (verdict === Verdict.failed && !hasTriedKernel) || undefined,
       errors: before.errors,
       // The times of a resumed run include the wait for the operator.
-      took: scope.resumed || scope.retried ? undefined : measureDurations(result, before),
+      took: scope.resumed || scope.retriedFor !== undefined ? undefined : measureDurations(result, before),
       drainFailedInBoot: hasDrainFailed ? before.bootId : undefined,
       // The daemon's second look at a failure is no new failure, which would undo a reset of the breakers.
       at: isSameFailure ? previous.at : now().getTime(),

@@ -17,7 +17,13 @@ import { ALL_REBOOTS } from '../../names/breakers.ts';
 import type { HypervisorWork } from '../../names/hypervisor-work.ts';
 import type { MovedServer } from '../../names/moved-server.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
-import { CHECKS_FAILED, type OutcomeCode, type Reason, storeReason } from '../../names/reason.ts';
+import {
+  CHECKS_FAILED,
+  ONLY_SERVERS,
+  type OutcomeCode,
+  type Reason,
+  storeReason,
+} from '../../names/reason.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { describeOutcomeReason } from '../../obstacles/describe-outcome.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
@@ -140,7 +146,8 @@ export async function enableWithoutReboot(
 export function failedResult(name: string, error: Error, before?: string): HypervisorResult {
   const code = codeOf(error) === CREDENTIAL_REFUSED ? CLOUD_UNAVAILABLE : codeOf(error);
   const reason: Reason<OutcomeCode> = {
-    code: code === CHECKS_FAILED || code === CLOUD_UNAVAILABLE ? code : 'step-failed',
+    code:
+      code === CHECKS_FAILED || code === ONLY_SERVERS || code === CLOUD_UNAVAILABLE ? code : 'step-failed',
     facts: { finding: messageOf(error), before: before || undefined },
     remarks: [],
   };

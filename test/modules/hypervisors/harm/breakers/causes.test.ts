@@ -7,7 +7,7 @@ import { open, withoutCause } from '../../../../../src/modules/hypervisors/harm/
 const RESET: Breaker = { state: 'closed', since: 1, why: 'new RAM', by: 'kim' };
 const CAUSES = ['a', 'b', 'c'];
 
-it('is open while harm or any cause remains, and otherwise as it was before', () => {
+it('is open while harm or any cause remains, and otherwise counts failures from its last reset', () => {
   const event = fc.record({
     does: fc.constantFrom('harm', 'begin', 'end', 'end'),
     cause: fc.constantFrom(...CAUSES),
@@ -18,14 +18,14 @@ it('is open while harm or any cause remains, and otherwise as it was before', ()
       const remaining = new Set<string>();
       for (const { does, cause } of events) {
         if (does === 'end') {
-          breaker = breaker && withoutCause(breaker, cause);
+          breaker = breaker && withoutCause(breaker, cause, 3);
           remaining.delete(cause);
         } else {
           breaker = open(breaker, { since: 2, why: does, causes: does === 'harm' ? undefined : [cause] });
           remaining.add(does === 'harm' ? does : cause);
         }
         if (remaining.size > 0) expect(breaker?.state).toBe('open');
-        else expect(breaker).toEqual(first);
+        else expect([breaker?.state ?? 'closed', breaker?.since ?? 0]).toEqual(['closed', first?.since ?? 0]);
       }
     }),
   );

@@ -34,7 +34,7 @@ export class StartAttempt {
     this.#ctx = ctx;
     this.#scope = scope;
     this.#guest = guest;
-    this.#mayRepeat = (scope.resumed || scope.retried) && scope.attempt > 1;
+    this.#mayRepeat = (scope.resumed || scope.retriedFor !== undefined) && scope.attempt > 1;
   }
 
   /** Requests the start if it is due. Returns undefined to be called again. */

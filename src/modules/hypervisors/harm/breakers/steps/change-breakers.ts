@@ -16,14 +16,13 @@ export async function openBreaker(
 }
 
 /** Returns the names of the breakers that this has closed. */
-export async function endCause({ table }: Scope, cause: string): Promise<string[]> {
+export async function endCause({ table, now }: Scope, cause: string): Promise<string[]> {
   const closed: string[] = [];
   for (const [name, before] of await table(BREAKERS).all()) {
-    const after = withoutCause(before, cause);
+    const after = withoutCause(before, cause, now().getTime());
     if (after === before) continue;
-    if (after === undefined) table(BREAKERS).delete(name);
-    else table(BREAKERS).set(name, after);
-    if (after?.state !== 'open') closed.push(name);
+    table(BREAKERS).set(name, after);
+    if (after.state !== 'open') closed.push(name);
   }
   return closed;
 }

@@ -5,7 +5,7 @@ import type { Context, StepScope } from '../../../../../core/context.ts';
 import { CLEANUP } from '../../../../../core/steps/try-step.ts';
 import type { MovedServer } from '../../../names/moved-server.ts';
 import type { ObstacleCode } from '../../../names/obstacle.ts';
-import { asReason, loadReason, type Reason } from '../../../names/reason.ts';
+import { asReason, loadReason, ONLY_SERVERS, type Reason } from '../../../names/reason.ts';
 import { ReleasedTo } from '../../../names/released-to.ts';
 import { enableKey } from '../../../names/step-keys.ts';
 import {
@@ -96,6 +96,11 @@ export async function enableInNova(
     }
     const { disabled } = service;
     if (disabled === reason) {
+      if (!scope.resumed && scope.retriedFor?.startsWith(ONLY_SERVERS))
+        throw new PermanentError(
+          'its servers are running again, but the daemon enables it only while its job is armed and work is not frozen',
+          { code: ONLY_SERVERS },
+        );
       await ctx.cloud.uncordon(name);
       scope.log.info('Back in service.');
     }

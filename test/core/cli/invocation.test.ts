@@ -92,6 +92,7 @@ it('every command that a mail suggests is still valid after the configuration fl
       whole
         .replaceAll(/\$\{[^{}]* \? '' : "([^"]*)"\}/g, '$1')
         .replaceAll(/(?<=--sha256 )\S+/g, '0'.repeat(64))
+        .replaceAll('--state ${label}', '--state blocked')
         .replaceAll(/\$\{[^{}]*\}/g, 'x')
         .match(pattern) ?? []
     );

@@ -7,9 +7,9 @@ import type { nextDrain } from '../../../src/modules/hypervisors/planner/paralle
 type Edit = readonly [file: string, correct: string, wrong: string];
 
 const ROOT = join(import.meta.dirname, '../../..');
-const SCHEDULER = 'hypervisors/campaign/parallel/parallel-scheduler.ts';
-const PLANNER = 'hypervisors/campaign/parallel/parallel-assignment.ts';
-const COMMITMENTS = 'hypervisors/campaign/parallel/commitments.ts';
+const SCHEDULER = 'hypervisors/planner/parallel/parallel-scheduler.ts';
+const PLANNER = 'hypervisors/planner/parallel/parallel-assignment.ts';
+const COMMITMENTS = 'hypervisors/planner/parallel/commitments.ts';
 const ROOM = 'openstack/fleet/find-room.ts';
 
 export const WITHOUT_CHECKER: Edit = [SCHEDULER, 'objections.length === 0', 'true'];

@@ -152,7 +152,10 @@ describe('reboot-hypervisors', () => {
         columns: ['#', 'hypervisor', 'servers', 'reason', 'drain time', 'GiB to move'],
         rows: [[1, 'hv1', 2, kernels, '~6 min', 36]],
       },
-      sections: [{ key: 'disabled', items: [{ subject: 'hv2', code: 'disabled' }] }],
+      sections: [
+        { key: 'disabled', items: [{ subject: 'hv2', code: 'disabled' }] },
+        { key: 'load', items: [{ code: 'fullest-hypervisor' }] },
+      ],
     });
   });
 

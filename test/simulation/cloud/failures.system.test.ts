@@ -278,15 +278,16 @@ describe('a night with failing migrations, reboots or APIs', () => {
   });
 
   it('a guest is migrated to another hypervisor if the first target has an incompatible CPU', async () => {
-    const { says, log } = await night({
+    const { says, log, world } = await night({
       hypervisors: 6,
       servers: 12,
-      rules: [{ when: { hypervisor: 'hv02' }, what: 'CPU differs' }],
+      rules: [{ when: { hypervisor: 'hv03' }, what: 'CPU differs' }],
     });
 
+    expect(world.state.faults.rules[0]?.seen).toBeGreaterThan(0);
     expect(says('hv01')).toMatch(/^done/);
     expect(new Set(log.flatMap((each) => (each.what === 'moved' ? [each.to] : [])))).toEqual(
-      new Set(['hv03']),
+      new Set(['hv02']),
     );
   });
 

@@ -28,7 +28,7 @@ type Scope = Pick<StepScope, 'table' | 'now' | 'mail'>;
 /** Further mails are left to the next run. */
 const MOST_PER_RUN = 20;
 const ROBOT_ADVICE =
-  "If the list has disabled or ended the subscription, no announcement arrives until you subscribe again on the list's own web page.";
+  "A welcome or a reminder needs no action. If the list has disabled or ended the subscription, no announcement arrives until you subscribe again on the list's own web page.";
 const SENDER_ADVICE =
   'To trust a sender, add the address under `senders` in the channel file. The next run then reads the mail again.';
 
@@ -134,11 +134,17 @@ function untrustedMailsReport(site: MailSite, mails: readonly VendorMail[]): Mai
     text: reportText`${untrusted?.from ?? 'Somebody'} sent it on ${{ at: date }}. ${asSentence(untrusted?.why ?? '')}`,
   }));
   const isOfRobot = ({ untrusted }: VendorMail): boolean => untrusted?.kind === 'robot';
-  const subject = mails.every(isOfRobot)
-    ? 'Please check the subscription to the announcement list'
-    : `The announcement list has ${count}`;
+  const [subject, headline] = mails.every(isOfRobot)
+    ? [
+        'The announcement list has written about your subscription',
+        `The list's software has sent ${formatCount(mails.length, 'mail')}. Please check that you are still subscribed.`,
+      ]
+    : [
+        `The announcement list has ${count}`,
+        `Nightshift has received ${count} and has not acted on ${mails.length === 1 ? 'it' : 'them'}.`,
+      ];
   return operatorMail(site, subject, {
-    headline: `Nightshift has received ${count} and has not acted on ${mails.length === 1 ? 'it' : 'them'}.`,
+    headline,
     sections: [
       { key: 'mails', items },
       {

@@ -69,7 +69,7 @@ describe('notifications for mails from a real mailing list', () => {
     ['b1 a2', '4.1.0', [NODE_OS, toApprove('4.1.1')], [USUAL, 'node-os']],
     ['b2', '4.1.0', [NODE_OS], ['node-os']],
     ['b4 b3', '4.1.0', [NODE_OS, toApprove('4.1.2')], [USUAL, 'node-os']],
-    ['c1 d1 welcome', '4.1.0', [], []],
+    ['c1 d1 welcome', '4.1.0', ['The announcement list has written about your subscription'], []],
     ['e1', '4.1.0', [available('5.0.0', WINDOW)], [`openstack ${USUAL}`]],
     [
       'e1 a2',

@@ -35,7 +35,7 @@ function directMail(from: string, subject: string, hours: number): string {
 
 describe('a mailing list that is being lost', () => {
   const ROBOT = 'ai-factory-announce-bounces@lists.ai-factory.example';
-  const SUBSCRIPTION = '[nightshift] Please check the subscription to the announcement list';
+  const SUBSCRIPTION = '[nightshift] The announcement list has written about your subscription';
 
   async function subjectsAfter(mails: readonly (readonly [from: string, subject: string, hours: number])[]) {
     const { site, watch } = await openWatch(testBed);

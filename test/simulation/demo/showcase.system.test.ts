@@ -88,7 +88,7 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
       { exit: 0, err: '' },
       { stdout: expect.stringContaining('"kind":"http"') },
     ]);
-    await demo.says(/reboot-hypervisors \(dry run\): 12 of 13 hypervisors are patched/);
+    await demo.says(/reboot-hypervisors \(dry run\): This round would take 1 night/);
   });
 
   it('a visitor can have the owners of the GPU servers asked during the day', async () => {

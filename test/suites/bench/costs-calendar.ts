@@ -21,7 +21,7 @@ export interface PassingFault {
   readonly seed: number;
 }
 
-export const WEEK_MS = 7 * DAY_MS;
+const WEEK_MS = 7 * DAY_MS;
 
 const PASSING_FAULTS = [
   'SSH away',

@@ -11,7 +11,7 @@ export interface Story {
   readonly events: readonly StoryEvent[];
 }
 
-export interface StoryEvent {
+interface StoryEvent {
   readonly what: EventName;
   /** Hours after noon on the first day, which is a Monday. */
   readonly at: number;

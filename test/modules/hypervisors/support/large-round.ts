@@ -16,7 +16,7 @@ import { PLAN_OBSTACLES } from '../../../../src/modules/hypervisors/tables/plan-
 import { KIM } from '../../../core/engine/support/jobs.ts';
 import { server } from '../../../support/builders.ts';
 
-export const HOSTS = Array.from({ length: 700 }, (_, i) => `${i < 630 ? 'hv' : 'gpu'}${i}`);
+const HOSTS = Array.from({ length: 700 }, (_, i) => `${i < 630 ? 'hv' : 'gpu'}${i}`);
 export const PATCHED = HOSTS.slice(0, 2);
 export const DATED = HOSTS.slice(2, 202);
 export const GPU_NODES = HOSTS.slice(630);
@@ -30,7 +30,7 @@ jobs: { reboot-hypervisors: { armed: true, schedule: "30 22 * * *" } }`;
 const RING =
   'it is in a later rollout ring of kernel 6.1.0-28-amd64, and ring 2 (200 hypervisors) comes first';
 
-export function gpuServersOn(host: string) {
+function gpuServersOn(host: string) {
   return [0, 1, 2, 3].map((i) => server(`${host}-vm${i}`, host, { projectId: `project-${host}` }));
 }
 

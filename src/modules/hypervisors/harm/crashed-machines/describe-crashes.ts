@@ -55,11 +55,7 @@ export function crashMail(site: MailSite, { crashes, lostServers, onSameKernel }
   const whoCrashed = `${names.length > MAX_NAMED ? formatCount(names.length, 'machine') : formatList(names)} crashed`;
   const kernels = `${stopped.length > 1 ? 'kernels' : 'kernel'} ${formatList(stopped)}`;
   const consequence =
-    stopped.length > 0
-      ? `Nightshift has stopped the rollout of ${kernels}.`
-      : crashes.every(({ isShared }) => isShared)
-        ? 'This does not stop the rollout, because hypervisors on other kernels went down at the same time.'
-        : `This does not stop the rollout. Once ${PROVEN_BY} machines have run a kernel with guests for a day, that takes two crashes within a day, and crashes from before a reset of its breaker do not count.`;
+    stopped.length > 0 ? `Nightshift has stopped the rollout of ${kernels}.` : whyRolloutContinues(crashes);
   const subject = stopped.length > 0 ? `${whoCrashed}, and the rollout of ${kernels} is stopped` : whoCrashed;
   const cause = `Look for the cause on ${formatList(names, MAX_NAMED)}, in the log of the BMC and with \`journalctl -k -b -1\`.`;
   const others = onSameKernel.filter((name) => !names.includes(name));
@@ -96,4 +92,10 @@ function listDecisions(stopped: readonly string[], others: readonly string[]): R
       })),
     },
   ];
+}
+
+function whyRolloutContinues(crashes: readonly MachineCrash[]): string {
+  return crashes.every(({ isShared }) => isShared)
+    ? 'This does not stop the rollout, because hypervisors on other kernels went down at the same time.'
+    : `This does not stop the rollout. Once ${PROVEN_BY} machines have run a kernel with guests for a day, that takes two crashes within a day, and crashes from before a reset of its breaker do not count.`;
 }

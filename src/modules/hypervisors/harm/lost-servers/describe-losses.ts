@@ -61,7 +61,8 @@ function lossItem(loss: LostServer, remark?: string): ReportItem {
   const mayBeDown = afterwards === undefined && symptom.kind !== 'evacuated';
   const isQemuLost = symptom.kind === 'stopped' && symptom.isQemuLost;
   const mayBeCoincidence = !isBlamed && !isHostFailure(loss) && !isQemuLost;
-  const cause = isQemuLost ? QEMU_LOST : mayBeCoincidence ? COINCIDENCE : undefined;
+  const doubt = mayBeCoincidence ? COINCIDENCE : undefined;
+  const cause = isQemuLost ? QEMU_LOST : doubt;
   return {
     code: 'server-lost',
     facts: { server: id, hypervisor, symptom: symptom.kind },

@@ -142,7 +142,7 @@ function nameVersion(version = '', release?: string): string {
   return release === undefined || release.startsWith(version) ? version : `${version} (${release})`;
 }
 
-export function describeFinding(finding: FixFinding): string {
+function describeFinding(finding: FixFinding): string {
   return WORDINGS[finding.kind].evidence({ ...finding, name: finding.package ?? '' });
 }
 

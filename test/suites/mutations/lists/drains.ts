@@ -28,7 +28,7 @@ export const DRAINS = [
   ...mutantsOf(
     'src/modules/hypervisors/planner/parallel/parallel-assignment.ts',
     ['test/modules/hypervisors/planner/parallel/parallel-scheduler.test.ts'],
-    [['a parallel drain uses up the room of a newer CPU', '!hasAnotherWay', 'true']],
+    [['a parallel drain uses up the room of a newer CPU', '!isRoomComing', 'true']],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/notices/steps/read-notices.ts',
@@ -193,7 +193,7 @@ export const DRAINS = [
         'if (allocatedOn.flat().includes(from))',
         'if (false)',
       ],
-      ['a server moves in a way that its owner no longer wants', 'decision.does === by ?', 'true ?'],
+      ['a server moves in a way that its owner no longer wants', 'allowsWay(server, policy, by)', 'true'],
     ],
   ),
   ...mutantsOf(
@@ -252,7 +252,7 @@ export const DRAINS = [
     'src/modules/hypervisors/drain/stop-and-start/steps/interruption-guards.ts',
     [DRAIN_LOOKS, STOPPED],
     [
-      ['a server is stopped that its owner has just locked', 'decision.does === guest.by', 'true'],
+      ['a server is stopped that its owner has just locked', 'allowsWay(server, settings, guest.by)', 'true'],
       ['a cluster loses a second member', 'if (whyWaiting !== undefined)', 'if (false)'],
       ['a server is interrupted without its notice', 'if (whyForbidden !== undefined)', 'if (false)'],
     ],

@@ -67,12 +67,11 @@ export type OutcomeEntry =
   | { readonly kind: 'harmed'; readonly noticedAt: EpochMs; readonly isRecurring?: true | undefined }
   /** Its hypervisor has been silent since `noticedAt`, or has answered again without a reboot. */
   | { readonly kind: 'unreachable' | 'reachable'; readonly noticedAt: EpochMs }
-  /** The restart has moved to another of the nights that were announced. `isCorrection`: the notice came too late. */
+  /** The restart has moved to another of the nights that were announced. */
   | {
       readonly kind: 'delayed';
       readonly from: EpochMs;
       readonly until: EpochMs;
-      readonly isCorrection?: true;
     }
   /** The notice no longer counts. `isOff`: somebody else has shut the server down. */
   | {

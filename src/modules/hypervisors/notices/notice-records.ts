@@ -33,8 +33,8 @@ export function afterOutcome(notice: ServerNotice, outcome: OwnerNews | undefine
   if (entry.kind === 'called-off') return undefined;
   // The notice of a restart expires instead of vanishing, so that plans still look up the owner's replies.
   if (entry.kind === 'postponed') return restart && { ...notice, restart: { ...restart, until: outcome.at } };
-  // The corrected date also binds a campaign that somebody starts by hand.
-  if (entry.kind === 'delayed' && entry.isCorrection && restart !== undefined)
+  // The new date also binds a night that goes on after a fault, and a campaign that somebody starts by hand.
+  if (entry.kind === 'delayed' && restart !== undefined)
     return { ...notice, restart: { ...restart, from: entry.from } };
   return notice;
 }

@@ -21,16 +21,9 @@ it.each<[string, ServerNotice, OutcomeEntry, EpochMs, ServerNotice | undefined]>
     { ...DATED, restart: { ...RESTART, until: day(14) } },
   ],
   [
-    'outlasts a delay within its nights',
+    'outlasts a delay within its nights, but allows no restart before the new date',
     DATED,
     { kind: 'delayed', from: day(15), until: day(16) },
-    day(11),
-    DATED,
-  ],
-  [
-    'allows no restart before its corrected date',
-    DATED,
-    { kind: 'delayed', from: day(15), until: day(16), isCorrection: true },
     day(11),
     { ...DATED, restart: { ...RESTART, from: day(15) } },
   ],

@@ -161,7 +161,7 @@ export const NOTICES = [
     [
       ['a notice counts after it was called off', "entry.kind === 'called-off'", 'false'],
       ['a notice counts after it was postponed', "entry.kind === 'postponed'", 'false'],
-      ['a restart comes before its corrected date', 'entry.isCorrection', 'false'],
+      ['a restart comes before its new date', "entry.kind === 'delayed'", 'false'],
     ],
   ),
   ...mutantsOf(

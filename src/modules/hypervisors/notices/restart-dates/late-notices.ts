@@ -27,9 +27,7 @@ export function judgeLateNotice(
   const dateOnArrival = findRestartTime(restart.from, notice, { ...terms, now: delivery.at });
   if (dateOnArrival - restart.from < SAME_NIGHT_MS) return undefined;
   const from = findRestartTime(restart.from, notice, terms);
-  return from < restart.until
-    ? { kind: 'delayed', from, until: restart.until, isCorrection: true }
-    : { kind: 'postponed' };
+  return from < restart.until ? { kind: 'delayed', from, until: restart.until } : { kind: 'postponed' };
 }
 
 /** Whether the owner has already read this outcome, in the revision of a notice that was delayed. */

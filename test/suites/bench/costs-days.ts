@@ -71,8 +71,8 @@ export async function* playReferenceSite(
     planPowerOffs(site, agenda, dice);
     await agenda.passUntil(FIRST_MORNING + (day - 1) * DAY_MS);
     noteFailedReboots(site);
-    await checker.look();
     await operators.noteFailures();
+    await checker.look();
     statuses.push({ at: world.now, text: await site.show(['status']) });
     if (day % 7 < 5) {
       const mails = relay.mails.slice(mailsRead, (mailsRead = relay.mails.length));

@@ -213,13 +213,7 @@ describe.skipIf(!canRun).each([
     expect(await host.asRoot('uname -r; grep VERSION_ID /etc/os-release')).toBe(
       '5.14.0-687.1.1.el9_8.x86_64\nVERSION_ID=9.8',
     );
-    // The needs-restarting of dnf 5 does not know of the stand-in's boot, so only the packages are asked about.
-    const look = await lookAt(
-      host.user,
-      host.requiring({ kernel: '5.14.0-687.1.1.el9_8' }, 'rocky 9'),
-      'private',
-    );
-    expect(look).toMatchObject({ status: { kind: 'none' }, signs: [] });
+    expect(await host.predict(undefined, INIT)).toBe('no need');
   });
 
   it('installs QEMU beside the last servers only as long as it does not pull in Ceph', async () => {

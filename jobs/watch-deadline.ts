@@ -1,6 +1,7 @@
 /**
  * Reports whether the reboot campaign will meet its deadlines. With `by` or `fix`, it reports on that one every day.
- * Without them, it checks all deadlines once. The daemon starts it that way while no campaign can do so.
+ * Without them, it checks all deadlines once, and sends the notices that they need. The daemon starts it that way
+ * between campaigns.
  */
 import { z } from 'zod';
 import { defineJob } from '../src/context.ts';

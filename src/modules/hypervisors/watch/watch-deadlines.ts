@@ -1,6 +1,7 @@
 /** Watches the deadlines while no campaign does. The daemon only looks, and starts a run if a check is due. */
 
 import { idPrefix } from '../../../common/run-names.ts';
+import { shortHash } from '../../../common/text/short-hash.ts';
 import { HOUR_MS, MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs, Present } from '../../../common/time/instant.ts';
 import { localDay, midnightBefore, wallClockAt } from '../../../common/time/local-time.ts';
@@ -8,7 +9,7 @@ import type { Engine } from '../../../core/engine/engine.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
 import { CAMPAIGN_JOB, WATCH_JOB } from '../names/jobs.ts';
 import { readConfiguredSite } from '../options/site.ts';
-import { isCheckDue, listExempt, needsNewForecast } from '../outlook/deadlines/check-is-due.ts';
+import { isCheckDue, listAwaitingNotices, listExempt, needsNewForecast } from '../outlook/deadlines/check-is-due.ts';
 import { engineSource } from '../outlook/fleet/engine-source.ts';
 import { type FleetView, readFleetView } from '../outlook/fleet/fleet-view.ts';
 import { DEADLINE_REPORTS } from '../tables/deadlines.ts';
@@ -32,8 +33,11 @@ export function deadlineWatch({ config, clientsOf, engine }: BackgroundContext):
       check.kind === 'first-of-day'
         ? isCheckDue(view, await engine().control.rows(DEADLINE_REPORTS))
         : needsNewForecast(view);
-    if (!isDue && !(await hasExemptionEnded(view))) return;
-    yield { kind: 'new-run', job: WATCH_JOB, key: check.key, options: {}, trigger: { kind: 'cron' } };
+    const run = { kind: 'new-run', job: WATCH_JOB, options: {}, trigger: { kind: 'cron' } } as const;
+    if (isDue || (await hasExemptionEnded(view))) return yield { ...run, key: check.key };
+    // Notices that a check could not send get one more check a day.
+    const awaiting = listAwaitingNotices(view);
+    if (awaiting.length > 0) yield { ...run, key: `${check.day}-${shortHash(awaiting.join())}` };
   }
 
   /** An operator may enable an unpatched hypervisor days before the next campaign would notice. */
@@ -49,6 +53,7 @@ export function deadlineWatch({ config, clientsOf, engine }: BackgroundContext):
 
 interface DeadlineCheck {
   readonly kind: 'first-of-day' | 'repeated';
+  readonly day: string;
   readonly key: string;
 }
 
@@ -62,7 +67,7 @@ async function findNextCheck({ runs }: Engine, { now, zone }: Present): Promise<
   if (hour < FIRST_CHECK_HOUR) return undefined;
   const hasRun = async (key: string) => (await runs.state(idPrefix(WATCH_JOB) + key)) !== undefined;
   const day = localDay(now, zone).replaceAll('-', '');
-  if (!(await hasRun(day))) return { kind: 'first-of-day', key: day };
+  if (!(await hasRun(day))) return { kind: 'first-of-day', day, key: day };
   const key = `${day}-${hour}h`;
-  return (await hasRun(key)) ? undefined : { kind: 'repeated', key };
+  return (await hasRun(key)) ? undefined : { kind: 'repeated', day, key };
 }

@@ -1,5 +1,6 @@
 /** Decides whether the machines need a check outside a campaign. Where a campaign runs every week, they do not. */
 
+import { byName } from '../../../../common/names.ts';
 import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
 import { firstStartFrom, SAME_RUN_MS } from '../../options/timetable.ts';
 import type { DeadlineReport } from '../../tables/deadlines.ts';
@@ -53,4 +54,25 @@ export function listExempt({ rule, fixes }: FleetView): string[] {
 export function needsNewForecast({ campaignTimetable, dueMachines, isForecastOutdated }: FleetView): boolean {
   const isHypervisorDue = dueMachines.some(({ isController }) => !isController);
   return isForecastOutdated && !campaignTimetable.isRunning && isHypervisorDue;
+}
+
+/** Whether a deadline is open, and the site relies on a scheduled campaign that is neither running nor stopped. */
+export function mayNotifyAhead({ site, campaignTimetable, dueMachines }: FleetView): boolean {
+  const { schedule, isRunning, stoppedBy } = campaignTimetable;
+  const hasNotices = site.rules.owners !== undefined || site.rules.customers !== undefined;
+  const isWaitingForNextRun = schedule?.cron !== undefined && !isRunning && stoppedBy.length === 0;
+  const isHypervisorDue = dueMachines.some(({ isController }) => !isController);
+  return hasNotices && Boolean(schedule?.armed) && isWaitingForNextRun && isHypervisorDue;
+}
+
+/** The hypervisors whose plan needs notices that could leave now. A dry run, for example, plans them but sends none. */
+export function listAwaitingNotices(view: FleetView): string[] {
+  if (!mayNotifyAhead(view)) return [];
+  const awaitingRestarts = view.restarts
+    .filter(({ servers }) => servers.some(({ notifiedAt }) => notifiedAt === undefined))
+    .map(({ hypervisor }) => hypervisor);
+  const awaitingShutdowns = [...view.observed].flatMap(([name, { plan }]) =>
+    plan?.reasons.some(({ code, facts }) => code === 'notice-period' && facts.until === undefined) ? name : [],
+  );
+  return [...awaitingRestarts, ...awaitingShutdowns].toSorted(byName);
 }

@@ -49,13 +49,22 @@ export async function planCampaign(ctx: CampaignContext, deadline?: EpochMs): Pr
     refresh: ctx.acting && ctx.options.install !== undefined,
   });
   await awaitImminentRestarts(ctx);
-  const plan = await ctx.step('plan', { effect: 'read', label: 'Plan the night' }, (scope) =>
-    planNight(ctx, scope, { needs, deadline }),
-  );
-  const campaignPlan = { ...parseInstants(plan, { obstructed: OBSTRUCTED_INSTANTS }), needs, deadline };
+  const campaignPlan = await makePlan(ctx, { needs, deadline });
   noteDecisions(ctx, campaignPlan);
   ctx.report(reportOnPlan(ctx, campaignPlan));
   return campaignPlan;
+}
+
+/** Plans with the answers of a check that this run has made. `added`: earlier versions of its job made no plan. */
+export async function makePlan(
+  ctx: CampaignContext,
+  subject: Pick<CampaignPlan, 'needs' | 'deadline'>,
+  { added = false } = {},
+): Promise<CampaignPlan> {
+  const plan = await ctx.step('plan', { effect: 'read', added, label: 'Plan the night' }, (scope) =>
+    planNight(ctx, scope, subject),
+  );
+  return { ...parseInstants(plan, { obstructed: OBSTRUCTED_INSTANTS }), ...subject };
 }
 
 async function planNight(

@@ -1,8 +1,8 @@
 /** Completes the planner's input with what follows from the whole fleet. */
 
 import type { Server } from '../../openstack/fleet/cloud.ts';
-import { type ColdTargets, findColdTargets } from '../../openstack/fleet/free-devices.ts';
-import { needsDeviceElsewhere, withGroupTies } from '../obstacles/servers/drain-policy.ts';
+import { findColdTargets } from '../drain/targets/free-devices.ts';
+import { type ColdTargets, needsDeviceElsewhere, withGroupTies } from '../obstacles/servers/drain-policy.ts';
 import { failedDrainSinceBoot } from '../tables/reboots.ts';
 import { isReserved, type Reservations, withoutReservations } from '../tables/reservations.ts';
 import type { DrainCheckInput } from './reboot-plan.ts';
@@ -50,10 +50,15 @@ function withColdTargets(
     room: { reach },
   } = input;
   if (devices === undefined) return input;
+  const pending = new Set([
+    ...input.avoid,
+    ...Object.keys(needs).filter((name) => needs[name]?.need === 'yes'),
+  ]);
+  const preferences = { ...input.avoided, pending };
   const places = fleet.hypervisors.map((from) => {
     const servers = from.name in needs ? (serversByHost.get(from.name) ?? []) : [];
     const withDevices = servers.filter((server) => needsDeviceElsewhere(server, policy));
-    return findColdTargets({ fleet, devices, from, reach }, withDevices);
+    return findColdTargets({ fleet, devices, from, reach, preferences }, withDevices);
   });
   return { ...input, policy: { ...policy, coldTargets: Object.assign({}, ...places) as ColdTargets } };
 }

@@ -9,7 +9,12 @@ import type { Engine } from '../../../core/engine/engine.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
 import { CAMPAIGN_JOB, WATCH_JOB } from '../names/jobs.ts';
 import { readConfiguredSite } from '../options/site.ts';
-import { isCheckDue, listAwaitingNotices, listExempt, needsNewForecast } from '../outlook/deadlines/check-is-due.ts';
+import {
+  isCheckDue,
+  listAwaitingNotices,
+  listExempt,
+  needsNewForecast,
+} from '../outlook/deadlines/check-is-due.ts';
 import { engineSource } from '../outlook/fleet/engine-source.ts';
 import { type FleetView, readFleetView } from '../outlook/fleet/fleet-view.ts';
 import { DEADLINE_REPORTS } from '../tables/deadlines.ts';

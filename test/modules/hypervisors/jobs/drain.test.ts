@@ -510,6 +510,51 @@ describe('hypervisors about to be drained', () => {
   });
 });
 
+describe.each([
+  ['live', 'liveMigrate'],
+  ['cold', 'coldMigrate'],
+] as const)("a %s migration for which Nova's scheduler could exceed physical memory", (way, call) => {
+  /** hv2 is the scheduler's choice, but has no physical memory left. Returns the targets of the requests. */
+  async function drainWithRefusalsBy(refusing: readonly string[]) {
+    const physicalRamMb = size(64).ramMb;
+    cloud = new FakeCloud([1, 2, 3, 4, 5, 6].map((i) => hypervisor(`hv${i}`, { physicalRamMb })));
+    world = { ...world, cloud };
+    cloud.add(server('a', 'hv1', wish(way)));
+    cloud.add(server('large', 'hv2', { size: size(60) }));
+    const targets: (string | undefined)[] = [];
+    const migrate = cloud[call].bind(cloud);
+    cloud[call] = async (id: string, target?: string) => {
+      targets.push(target);
+      if (refusing.includes(target ?? 'scheduler')) cloud.faults.set(id, 'refused');
+      else cloud.faults.delete(id);
+      await migrate(id, target);
+    };
+    return { outcome: said(await reboot({ allow: { cold: true } })), targets };
+  }
+
+  it.each([
+    ['names a target', [], ['hv3']],
+    ['names the next target after a refusal', ['hv3', 'hv4'], ['hv3', 'hv4', 'hv5']],
+    [
+      'is left to the scheduler after three refusals',
+      ['hv3', 'hv4', 'hv5'],
+      ['hv3', 'hv4', 'hv5', undefined],
+    ],
+  ])('%s', async (_, refusing, targets) => {
+    expect(await drainWithRefusalsBy(refusing)).toEqual({
+      outcome: expect.stringMatching(/^done: /),
+      targets,
+    });
+  });
+
+  it('fails once the scheduler has refused too', async () => {
+    expect(await drainWithRefusalsBy(['hv3', 'hv4', 'hv5', 'scheduler'])).toEqual({
+      outcome: expect.stringContaining('a did not leave hv1'),
+      targets: ['hv3', 'hv4', 'hv5', undefined],
+    });
+  });
+});
+
 describe('the order of a drain', () => {
   const allow = { cold: true, stop: true };
   beforeEach(() => {

@@ -19,7 +19,7 @@ import {
   hasNewerCpu,
   type MigrationRules,
 } from '../../../openstack/fleet/migration-compatibility.ts';
-import { freeOn, memoryShareOf, physicalMbOf } from '../../../openstack/fleet/resources.ts';
+import { fits, freeOn, memoryShareOf, physicalMbOf } from '../../../openstack/fleet/resources.ts';
 import { listPool } from '../../../openstack/fleet/shortage.ts';
 import { type AvoidedTargets, listBarredTargets, listLastChoices } from './avoided-targets.ts';
 
@@ -177,9 +177,7 @@ export function mayLeaveToScheduler(
   { guests, places }: { readonly guests: readonly Server[]; readonly places: ReadonlyMap<string, string> },
   preferences: TargetPreferences & MigrationRules,
 ): boolean {
-  const inService = rankTargets(draft, from, preferences).filter(
-    ({ host }) => host.name !== from.name && host.up && host.disabled === undefined,
-  );
+  const inService = rankTargets(draft, from, preferences).filter(({ host }) => isOtherInService(host, from));
   const inPool = inService.filter(({ host }) => canMigrateTo(from, host, preferences));
   const isPending = (name: string): boolean => preferences.pending.has(name);
   const sizesMb = guests.map(({ size }) => size.ramMb);
@@ -196,4 +194,20 @@ export function mayLeaveToScheduler(
     inPool.map(({ host }) => Math.floor(freeOn(host).ramMb / Math.max(...sizesMb))),
   );
   return !couldUnpack && slotsForLargest >= guests.length;
+}
+
+/** Whether Placement offers Nova's scheduler a target that this guest would take beyond its memory. */
+export function couldExceedMemory(
+  draft: FleetDraft,
+  from: Hypervisor,
+  { size }: Server,
+  question: TargetPreferences & MigrationRules,
+): boolean {
+  return rankTargets(draft, from, question)
+    .filter(({ host }) => isOtherInService(host, from) && fits(size, freeOn(host)))
+    .some(({ host, limitMb }) => host.used.ramMb + size.ramMb > limitMb);
+}
+
+function isOtherInService({ name, up, disabled }: Hypervisor, from: Hypervisor): boolean {
+  return name !== from.name && up && disabled === undefined;
 }

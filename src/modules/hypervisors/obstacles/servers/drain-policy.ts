@@ -3,7 +3,6 @@
 import { plainName } from '../../../../common/names.ts';
 import { matchesWildcard } from '../../../../common/text/wildcard.ts';
 import type { Fleet, Server } from '../../../openstack/fleet/cloud.ts';
-import type { ColdTargets } from '../../../openstack/fleet/free-devices.ts';
 import { findGroupTies, type GroupTies } from '../../../openstack/fleet/group-ties.ts';
 import type { MigrationRules } from '../../../openstack/fleet/migration-compatibility.ts';
 import { listMigrationObstacles, VTPM } from '../../../openstack/fleet/pinned.ts';
@@ -22,6 +21,9 @@ import { classOf } from './cluster-members.ts';
 import { describeServerCause } from './describe-server-cause.ts';
 import { hasVeto, ownPreferenceOf, type StatedPreference, validValuesFor } from './drain-preference.ts';
 import { interpretStatus } from './server-status.ts';
+
+/** For each server with a device, by id: the hypervisor with a matching device and room, or why there is none. */
+export type ColdTargets = Readonly<Record<string, { readonly to: string } | { readonly why: string }>>;
 
 export interface DrainPolicy extends OwnServers {
   /** Preferences of projects, by the name or id of the project. */

@@ -72,7 +72,9 @@ export function listAwaitingNotices(view: FleetView): string[] {
     .filter(({ servers }) => servers.some(({ notifiedAt }) => notifiedAt === undefined))
     .map(({ hypervisor }) => hypervisor);
   const awaitingShutdowns = [...view.observed].flatMap(([name, { plan }]) =>
-    plan?.reasons.some(({ code, facts }) => code === 'notice-period' && facts.until === undefined) ? name : [],
+    plan?.reasons.some(({ code, facts }) => code === 'notice-period' && facts.until === undefined)
+      ? name
+      : [],
   );
   return [...awaitingRestarts, ...awaitingShutdowns].toSorted(byName);
 }

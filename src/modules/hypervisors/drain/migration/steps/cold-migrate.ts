@@ -25,7 +25,8 @@ import {
   createInterruptionGuard,
   type InterruptionGuard,
 } from '../../stop-and-start/steps/interruption-guards.ts';
-import { avoidStoppedKernels } from '../../targets/steps/migration-target.ts';
+import { avoidStoppedKernels, keepWithinMemory } from '../../targets/steps/migration-target.ts';
+import { isRefusal } from './migration-attempts.ts';
 import { explainFailure, notSettledError, readMoveStatus, type Settling, verifyMove } from './move-status.ts';
 
 const SHUTDOWN_AND_CONFIRM_MS = 10 * 60_000;
@@ -56,12 +57,16 @@ export async function migrateCold(ctx: Context<unknown>, move: GuestMove): Promi
 /** One try of the step: requests the migration, follows it, and confirms it. */
 class ColdMigration {
   readonly #ctx: Context<unknown>;
-  readonly #move: GuestMove;
+  /** Its guest's `newest` advances past each refusal. */
+  #move: GuestMove;
   readonly #scope: StepScope;
   readonly #whyClusterNotReady: ReturnType<typeof createClusterCheck>;
   readonly #guard: InterruptionGuard;
   #isRequested = false;
   #isConfirmed = false;
+  /** Made once for each request, if the drain has planned no target. Without a `target`, Nova's scheduler chooses. */
+  #choice: { readonly target: string | undefined } | undefined;
+  readonly #refusedTargets: string[] = [];
   /** The reason to give if the time runs out. */
   #whyPending = NOT_STARTED;
   #settling: Settling | undefined;
@@ -106,6 +111,7 @@ class ColdMigration {
       case 'over':
         return status.value;
       case 'failed': {
+        if (status.migration !== undefined && this.#retriesAfter(status.migration)) return undefined;
         const { signal, timers } = this.#scope;
         const polling = { signal, timers, pollMs: this.#move.settings.pollMs };
         const cause = status.migration ? await explainFailure(this.#ctx, status.migration, polling) : '';
@@ -114,11 +120,32 @@ class ColdMigration {
     }
   }
 
+  /** Prepares another request if Nova has refused a target that only physical memory had called for. */
+  #retriesAfter(migration: Migration): boolean {
+    const { guest } = this.#move;
+    // If an earlier worker made the request, it is unknown whether that named a target.
+    const wasLeftToScheduler = this.#isRequested && this.#choice?.target === undefined;
+    if (!isRefusal(migration) || guest.target !== null || wasLeftToScheduler) return false;
+    if (this.#choice?.target !== undefined) this.#refusedTargets.push(this.#choice.target);
+    this.#move = { ...this.#move, guest: { ...guest, newest: migration.id } };
+    this.#isRequested = false;
+    this.#choice = undefined;
+    return true;
+  }
+
+  async #chooseTarget(): Promise<string | undefined> {
+    const tried = this.#refusedTargets;
+    this.#choice ??= {
+      target: await keepWithinMemory(this.#ctx, this.#scope, this.#move, { refusals: tried.length, tried }),
+    };
+    return this.#choice.target;
+  }
+
   /** Requests the migration, unless it must wait. Returns a result only if it is no longer permitted. */
   async #request(server: Server): Promise<MigrationOutcome | undefined> {
     const [ctx, move, scope] = [this.#ctx, this.#move, this.#scope];
     const { id, name, isStopped } = move.guest;
-    const planned = move.guest.target ?? undefined;
+    const planned = move.guest.target ?? (await this.#chooseTarget());
     scope.revoked.throwIfAborted();
 
     const whyWaiting = await this.#whyWait(server, planned);

@@ -6,13 +6,18 @@ import type { Migration } from '../../../../openstack/fleet/cloud.ts';
 import type { Guest, GuestMove, MoveScope } from '../../steps/guest.ts';
 import { listAvoided } from '../../targets/avoided-targets.ts';
 import { hasFailedAfterStart } from '../../targets/failing-targets.ts';
-import { avoidStoppedKernels, chooseAnother, fallbackTarget } from '../../targets/steps/migration-target.ts';
+import {
+  avoidStoppedKernels,
+  chooseAnother,
+  fallbackTarget,
+  keepWithinMemory,
+} from '../../targets/steps/migration-target.ts';
 import { readAvoidedTargets } from '../../targets/steps/record-arrivals.ts';
 import { readMigrationsOfDrain } from './move-status.ts';
 
 /**
  * A guest gets one more attempt, to another target. If Nova refuses a target that was named, its scheduler chooses
- * instead. Earlier attempts are read from Nova's records, so that another worker of the run continues in the same way.
+ * instead, unless it could exceed physical memory. Earlier attempts are read from Nova's records, so that another worker of the run continues in the same way.
  */
 export class MigrationAttempts {
   readonly #ctx: Context<unknown>;
@@ -22,6 +27,8 @@ export class MigrationAttempts {
   readonly #ended: Migration[] = [];
   /** Whether the latest request named its target; unknown if an earlier worker made it. */
   #wasTargetNamed: boolean | undefined;
+  /** The targets that this worker has named. Nova's record of a refusal does not say which one it has refused. */
+  readonly #named: string[] = [];
 
   static async read(ctx: Context<unknown>, move: GuestMove, scope: MoveScope): Promise<MigrationAttempts> {
     const attempts = new MigrationAttempts(ctx, move, scope);
@@ -73,16 +80,17 @@ export class MigrationAttempts {
   /** Whether another request is worthwhile after this migration has ended without moving the guest. */
   async mayRetry(migration: Migration): Promise<boolean> {
     if (hasFailedAfterStart(migration)) return this.hasAnotherTarget(migration);
-    if (!isRefusal(migration) || this.#move.mustUsePlannedTarget || this.#wasRefused) return false;
+    if (!isRefusal(migration) || this.#move.mustUsePlannedTarget) return false;
     // After the refusal of a named target, Nova's scheduler may still find another one.
     return this.#wasTargetNamed ?? (await this.#preferredTarget()) !== undefined;
   }
 
   /** The target to name in the next request; undefined lets Nova's scheduler choose. */
   async nextTarget(): Promise<string | undefined> {
-    const preferred = this.#wasRefused ? undefined : await this.#preferredTarget();
+    const preferred = await this.#preferredTarget();
     this.#wasTargetNamed = preferred !== undefined;
-    const tried = this.#triedTargets;
+    const tried = [...this.#triedTargets, ...this.#named];
+    if (preferred !== undefined) this.#named.push(preferred);
     const target = preferred ?? (await fallbackTarget(this.#ctx, this.#scope, this.#move, tried));
     return avoidStoppedKernels(this.#ctx, this.#scope, this.#move, { target, tried });
   }
@@ -92,6 +100,11 @@ export class MigrationAttempts {
     const { guest, mustUsePlannedTarget } = this.#move;
     const planned = guest.target ?? undefined;
     if (mustUsePlannedTarget) return planned;
+    if (this.#wasRefused) {
+      const tried = [...this.#triedTargets, ...this.#named, ...(planned === undefined ? [] : [planned])];
+      const refusals = this.#ended.filter(isRefusal).length;
+      return keepWithinMemory(this.#ctx, this.#scope, this.#move, { refusals, tried });
+    }
     if (this.#triedTargets.length > 0) return this.#choose(this.#triedTargets);
     // A guest keeps an avoided target that it was planned for, because the room on better targets is meant for others.
     const { needsLastResort: needsAvoidedTarget } = guest;

@@ -21,10 +21,19 @@ import {
   migrationsAtOnce,
 } from '../../steps/parallel-settings.ts';
 import { formatHowToReset, listAvoided, listBarredTargets, noSafeTarget } from '../avoided-targets.ts';
-import { BARRED, mayLeaveToScheduler, placeGuests, type TargetPreferences } from '../target-ranks.ts';
+import {
+  BARRED,
+  couldExceedMemory,
+  mayLeaveToScheduler,
+  placeGuests,
+  type TargetPreferences,
+} from '../target-ranks.ts';
 import { readAvoidedTargets } from './record-arrivals.ts';
 
 type Scope = Pick<MoveScope, 'table' | 'now'>;
+
+/** Each refusal takes time, and a filter that Nightshift does not know may refuse every target that it names. */
+const MAX_REFUSED_TARGETS = 3;
 
 interface Source {
   readonly settings: TargetSettings & AssignedSettings;
@@ -110,7 +119,7 @@ export async function avoidStoppedKernels(
   );
 }
 
-async function readPreferences(
+export async function readPreferences(
   scope: Scope,
   {
     settings,
@@ -150,17 +159,49 @@ async function chooseTargets(
 
 /** The best hypervisor with room for it, excluding `tried`. */
 export async function chooseAnother(
+  ctx: Context<unknown>,
+  scope: Scope,
+  move: SingleMove,
+  choice: Choice,
+): Promise<string | undefined> {
+  const found = await readSingleMove(ctx, scope, move, choice);
+  return found && placeGuests(found.draft, found.source, [found.server], found.question)?.get(move.guest.id);
+}
+
+/**
+ * For a guest that would be left to Nova's scheduler, which does not know physical memory. Returns a target within that
+ * memory if the scheduler could exceed it. Otherwise, or if there is no such target left, the scheduler chooses.
+ */
+export async function keepWithinMemory(
+  ctx: Context<unknown>,
+  scope: Scope,
+  move: SingleMove,
+  { refusals, tried }: { readonly refusals: number; readonly tried: readonly string[] },
+): Promise<string | undefined> {
+  if (refusals >= MAX_REFUSED_TARGETS) return undefined;
+  const found = await readSingleMove(ctx, scope, move, { tried, lastChoices: move.guest.failedTo });
+  if (found === undefined) return undefined;
+  const { draft, source, server, question } = found;
+  if (!couldExceedMemory(draft, source, server, question)) return undefined;
+  const strictly = { ...question, hasAnotherWay: true, keepsAllHostTypes: true };
+  return placeGuests(draft, source, [server], strictly)?.get(server.id);
+}
+
+type SingleMove = Pick<GuestMove, 'guest' | 'from' | 'settings'>;
+type Choice = Pick<Source, 'lastChoices'> & { readonly tried: readonly string[] };
+
+async function readSingleMove(
   { cloud }: Context<unknown>,
   scope: Scope,
-  { guest: { id }, from, settings }: Pick<GuestMove, 'guest' | 'from' | 'settings'>,
-  { tried, lastChoices }: Pick<Source, 'lastChoices'> & { readonly tried: readonly string[] },
-): Promise<string | undefined> {
+  { guest: { id }, from, settings }: SingleMove,
+  { tried, lastChoices }: Choice,
+) {
   const fleet = await withCandidates(cloud, await cloud.trackedFleet(), (server) => server.id === id);
   const source = fleet.hypervisors.find(({ name }) => name === from);
-  if (source === undefined) return undefined;
+  const server = fleet.servers.find((one) => one.id === id);
+  if (source === undefined || server === undefined) return undefined;
   const excluded = new Set([...tried, ...listBeyondReservedLinks(fleet, from, settings)]);
-  const guests = fleet.servers.filter((server) => server.id === id);
   const preferences = await readPreferences(scope, { settings, lastChoices });
   const rankFurther = ({ name }: Hypervisor): number => (excluded.has(name) ? BARRED : 0);
-  return placeGuests(new FleetDraft(fleet), source, guests, { ...preferences, rankFurther })?.get(id);
+  return { draft: new FleetDraft(fleet), source, server, question: { ...preferences, rankFurther } };
 }

@@ -31,6 +31,8 @@ export interface UnmovableServer {
 /** Free devices and the members of server groups, which take lists of the whole cloud to find. */
 type CloudFacts = Pick<DrainPolicy, 'coldTargets' | 'groupTies'>;
 
+type Scope = Pick<StepScope, 'now' | 'table'>;
+
 interface CachedFacts {
   /** The run and the servers that the facts were read for, as JSON. */
   readonly key: string;
@@ -47,10 +49,11 @@ const CHECKS_PER_READING = 12;
 export function pollUnmovableServers(
   ctx: Context<TargetSettings & { readonly waitPollSeconds: number }>,
   name: string,
-  { now }: Pick<StepScope, 'now'>,
+  { now, table }: Scope,
 ): Promise<readonly UnmovableServer[] | undefined> {
   return readUnmovableServers(ctx, name, {
     now,
+    table,
     maxAgeMs: CHECKS_PER_READING * ctx.options.waitPollSeconds * 1000,
   });
 }
@@ -59,7 +62,7 @@ export function pollUnmovableServers(
 export async function readUnmovableServers(
   ctx: Context<TargetSettings>,
   name: string,
-  { now, maxAgeMs = 0 }: Pick<StepScope, 'now'> & { readonly maxAgeMs?: number },
+  { maxAgeMs = 0, ...scope }: Scope & { readonly maxAgeMs?: number },
 ): Promise<readonly UnmovableServer[] | undefined> {
   const servers: Server[] = [];
   for (const { id, status } of (await ctx.cloud.occupancy(name)).servers) {
@@ -69,7 +72,7 @@ export async function readUnmovableServers(
   }
   const policy = {
     ...ctx.options,
-    ...(await readCloudFacts(ctx, name, { servers, at: now().getTime(), maxAgeMs })),
+    ...(await readCloudFacts(ctx, scope, { name, servers, maxAgeMs })),
   };
   return servers.flatMap((server) => {
     const cause = findCause(server, policy);
@@ -81,15 +84,16 @@ export async function readUnmovableServers(
 
 async function readCloudFacts(
   ctx: Context<TargetSettings>,
-  name: string,
-  { servers, at, maxAgeMs }: { servers: readonly Server[]; at: EpochMs; maxAgeMs: number },
+  scope: Scope,
+  { name, servers, maxAgeMs }: { name: string; servers: readonly Server[]; maxAgeMs: number },
 ): Promise<CloudFacts> {
+  const at = scope.now().getTime();
   const cache = caches.get(ctx.cloud) ?? new Map<string, CachedFacts>();
   caches.set(ctx.cloud, cache);
   const key = JSON.stringify([ctx.runId, servers]);
   const cached = cache.get(name);
   if (cached?.key === key && Math.abs(at - cached.at) < maxAgeMs) return cached.facts;
-  const coldTargets = await readColdTargets(ctx, name, servers, ctx.options);
+  const coldTargets = await readColdTargets(ctx, scope, { name, servers }, ctx.options);
   const facts = { coldTargets, groupTies: await readGroupTies(ctx, servers) };
   for (const [hypervisor, reading] of cache) if (at - reading.at > DAY_MS) cache.delete(hypervisor);
   cache.set(name, { key, at, facts });

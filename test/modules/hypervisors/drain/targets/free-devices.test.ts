@@ -1,14 +1,17 @@
 /** Targets for cold migrations of servers with devices, from Placement's inventory. */
 import { describe, expect, it } from 'vitest';
+import {
+  type ColdQuestion,
+  findColdTargets,
+} from '../../../../../src/modules/hypervisors/drain/targets/free-devices.ts';
 import type {
   DeviceStock,
   Fleet,
   Hypervisor,
   Server,
-} from '../../../../src/modules/openstack/fleet/cloud.ts';
-import { type ColdQuestion, findColdTargets } from '../../../../src/modules/openstack/fleet/free-devices.ts';
-import { ANYWHERE } from '../../../../src/modules/openstack/fleet/migration-compatibility.ts';
-import { hypervisor, server, size } from '../../../support/builders.ts';
+} from '../../../../../src/modules/openstack/fleet/cloud.ts';
+import { ANYWHERE } from '../../../../../src/modules/openstack/fleet/migration-compatibility.ts';
+import { hypervisor, server, size } from '../../../../support/builders.ts';
 
 const GPU = { pinned: 'PCI device of class gpu' };
 const A = server('a', 'hv1', GPU);
@@ -42,7 +45,21 @@ function ask(
     groups: [],
   };
   const own = stock('hv1', { capacity: 2, bookedBy: held, traits });
-  return findColdTargets({ fleet, devices: [own, ...devices], from, reach: ANYWHERE, ...more }, servers);
+  return findColdTargets(
+    { fleet, devices: [own, ...devices], from, reach: ANYWHERE, preferences: preferring(), ...more },
+    servers,
+  );
+}
+
+function preferring(more: Partial<ColdQuestion['preferences']> = {}): ColdQuestion['preferences'] {
+  return {
+    pending: new Set(),
+    lastChoices: [],
+    lateChoices: [],
+    stoppedKernels: {},
+    confirmedHostTypes: [],
+    ...more,
+  };
 }
 
 const FULL = { bookedBy: { other: 1 } };
@@ -107,8 +124,31 @@ describe('cold migration of a server with a device', () => {
     const devices = [stock('hv2'), stock('hv3')];
 
     expect(ask(others, devices)).toEqual({ a: { to: 'hv2' } });
-    expect(ask(others, devices, { avoid: ['hv2'] })).toEqual({ a: { to: 'hv3' } });
-    expect(ask(others, devices, { avoid: ['hv2', 'hv3'] })).toEqual({ a: { to: 'hv2' } });
+    expect(ask(others, devices, { preferences: preferring({ pending: new Set(['hv2']) }) })).toEqual({
+      a: { to: 'hv3' },
+    });
+    expect(ask(others, devices, { preferences: preferring({ pending: new Set(['hv2', 'hv3']) }) })).toEqual({
+      a: { to: 'hv2' },
+    });
+  });
+
+  it('exceeds physical memory only if no other hypervisor has the device', () => {
+    const overcommitting = hypervisor('hv2', { used: size(60), physicalRamMb: size(64).ramMb });
+    const others = [overcommitting, hypervisor('hv3', { used: size(64), physicalRamMb: size(128).ramMb })];
+    const preferences = preferring({ pending: new Set(['hv3']) });
+
+    expect(ask(others, [stock('hv2'), stock('hv3')], { preferences })).toEqual({ a: { to: 'hv3' } });
+    expect(ask(others, [stock('hv2')], { preferences })).toEqual({ a: { to: 'hv2' } });
+  });
+
+  it('avoids a stopped kernel, and leaves it to the drain to refuse the only free device there', () => {
+    const others = [hypervisor('hv2'), hypervisor('hv3', { used: size(64) })];
+    const preferences = preferring({
+      stoppedKernels: { hv2: { kernel: '6.1.0-28', hasHarmedArrivals: true } },
+    });
+
+    expect(ask(others, [stock('hv2'), stock('hv3')], { preferences })).toEqual({ a: { to: 'hv3' } });
+    expect(ask(others, [stock('hv2')], { preferences })).toEqual({ a: { to: 'hv2' } });
   });
 
   it('applies the normal placement rules to a server with a passthrough device', () => {

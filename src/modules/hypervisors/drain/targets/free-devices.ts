@@ -1,15 +1,16 @@
 /** Finds hypervisors with a free device like the one that a server uses, as targets for cold migration. */
-import { formatCount, formatList } from '../../../common/format.ts';
-import type { DeviceStock, Fleet, Hypervisor, Server } from './cloud.ts';
-import { findRoom } from './find-room.ts';
-import { canMigrateTo, type MigrationRules, whenCold } from './migration-compatibility.ts';
-import { plus } from './resources.ts';
-
-/** The hypervisor with a matching device and room, or why there is none. */
-type ColdTarget = { readonly to: string } | { readonly why: string };
-
-/** By server id. */
-export type ColdTargets = Readonly<Record<string, ColdTarget>>;
+import { formatCount, formatList } from '../../../../common/format.ts';
+import type { DeviceStock, Fleet, Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
+import { findRoom } from '../../../openstack/fleet/find-room.ts';
+import { FleetDraft } from '../../../openstack/fleet/fleet-draft.ts';
+import {
+  canMigrateTo,
+  type MigrationRules,
+  whenCold,
+} from '../../../openstack/fleet/migration-compatibility.ts';
+import { plus } from '../../../openstack/fleet/resources.ts';
+import type { ColdTargets } from '../../obstacles/servers/drain-policy.ts';
+import { BARRED, placeGuests, type TargetPreferences } from './target-ranks.ts';
 
 export interface ColdQuestion {
   readonly fleet: Fleet;
@@ -17,8 +18,7 @@ export interface ColdQuestion {
   /** Their current hypervisor. */
   readonly from: Hypervisor;
   readonly reach: MigrationRules;
-  /** Hypervisors to use only as a last resort, because they are about to be drained themselves. */
-  readonly avoid?: readonly string[];
+  readonly preferences: TargetPreferences;
 }
 
 /** Devices of one resource class that a server needs, with their traits if devices are listed individually. */
@@ -46,8 +46,8 @@ export function findColdTargets(question: ColdQuestion, servers: readonly Server
   return Object.fromEntries(servers.map((server) => [server.id, placeFor(question, left, server)]));
 }
 
-function placeFor(question: ColdQuestion, left: Remaining, server: Server): ColdTarget {
-  const { from, avoid = [] } = question;
+function placeFor(question: ColdQuestion, left: Remaining, server: Server): ColdTargets[string] {
+  const { from, preferences } = question;
   const reach = whenCold(question.reach);
   const needs = needsOf(question.devices, server);
   if (needs.length === 0)
@@ -62,22 +62,17 @@ function placeFor(question: ColdQuestion, left: Remaining, server: Server): Cold
   );
   if (able.length === 0) return { why: whyNoDevice(question.devices, left, { needs, inService }) };
 
-  const soon = able.filter(({ name }) => avoid.includes(name));
-  let whyNoRoom = '';
-  for (const hypervisors of [able.filter((one) => !soon.includes(one)), able]) {
-    const room = findRoom({ ...left.fleet, hypervisors }, from, [server], reach);
-    if (room.found) {
-      const to = room.places.get(server.id)!;
-      take(question.devices, left, { server, needs, to });
-      return { to };
-    }
-    whyNoRoom = room.why;
-  }
-  const names = formatList(
-    able.map(({ name }) => name),
-    3,
-  );
-  return { why: `a matching device is free on ${names}, but ${whyNoRoom}` };
+  const names = able.map(({ name }) => name);
+  const room = findRoom({ ...left.fleet, hypervisors: able }, from, [server], reach);
+  if (!room.found) return { why: `a matching device is free on ${formatList(names, 3)}, but ${room.why}` };
+
+  const rankFurther = ({ name }: Hypervisor): number => (names.includes(name) ? 0 : BARRED);
+  const rules = { ...reach, ...preferences, rankFurther };
+  // If a breaker bars all that have room, the drain stops and names it. The server must not count as one without a device.
+  const places = placeGuests(new FleetDraft(left.fleet), from, [server], rules) ?? room.places;
+  const to = places.get(server.id)!;
+  take(question.devices, left, { server, needs, to });
+  return { to };
 }
 
 function needsOf(devices: readonly DeviceStock[], { id }: Server): Need[] {

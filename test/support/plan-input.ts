@@ -2,10 +2,11 @@
 
 import type { AvoidedTargets } from '../../src/modules/hypervisors/drain/targets/avoided-targets.ts';
 import { LIVE_ONLY } from '../../src/modules/hypervisors/obstacles/servers/drain-policy.ts';
+import type { RebootSettings } from '../../src/modules/hypervisors/options/reboot-options.ts';
+import { readSiteRules } from '../../src/modules/hypervisors/options/site-rules.ts';
 import type { Exclusions } from '../../src/modules/hypervisors/planner/exclusions.ts';
 import type { RebootPlanInput } from '../../src/modules/hypervisors/planner/reboot-plan.ts';
 import { NO_START_LIMITS } from '../../src/modules/hypervisors/planner/start-limits.ts';
-import { ANY_ROOM } from '../../src/modules/openstack/fleet/capacity-rules.ts';
 
 export const NO_EXCLUSIONS: Exclusions = {
   now: 0,
@@ -24,17 +25,22 @@ export const NONE_AVOIDED: AvoidedTargets = {
   confirmedHostTypes: [],
 };
 
+const DEFAULT_RULES = readSiteRules({});
+
+export function rulesWith(changes: Partial<RebootSettings> = {}): RebootSettings {
+  return { ...DEFAULT_RULES, ...changes };
+}
+
 export const PLAIN_SITE = {
+  rules: rulesWith(),
   urgencies: {},
   avoid: [],
   avoided: NONE_AVOIDED,
-  makeRoom: 0,
   ended: [],
   reserved: {},
   measured: {},
   exclusions: NO_EXCLUSIONS,
   startLimits: NO_START_LIMITS,
-  room: ANY_ROOM,
   lifetimes: {},
   undrainable: {},
   lost: [],

@@ -1,5 +1,7 @@
 /** Finds the hypervisors that the next campaign could reboot if they were empty. */
 
+import { findHostReasons } from '../hypervisors/obstacles/kinds/host-obstacles.ts';
+import type { RebootSettings } from '../hypervisors/options/reboot-options.ts';
 import { type Exclusions, whyExcluded } from '../hypervisors/planner/exclusions.ts';
 import { createStartRules, type StartLimits } from '../hypervisors/planner/start-limits.ts';
 import { applyStartRules } from '../hypervisors/planner/start-rules.ts';
@@ -9,6 +11,7 @@ import type { Fleet } from '../openstack/fleet/cloud.ts';
 import { domainsOf } from '../openstack/fleet/failure-domains.ts';
 
 export interface RebootCandidatesInput {
+  readonly rules: RebootSettings;
   readonly fleet: Fleet;
   readonly needs: Readonly<Record<string, RebootNeed>>;
   readonly exclusions: Exclusions;
@@ -23,17 +26,19 @@ export interface RebootCandidates {
 }
 
 export function rebootCandidates({
+  rules,
   fleet,
   needs,
   exclusions,
   startLimits,
 }: RebootCandidatesInput): RebootCandidates {
-  const ready = fleet.hypervisors.filter(({ name, up, disabled }) => {
+  const ready = fleet.hypervisors.filter(({ name, up, disabled, aggregates }) => {
     const need = needs[name];
-    if (!up || disabled !== undefined || need?.need !== 'yes') return false;
+    const obstacles = findHostReasons({ rules, need, aggregates, disabled, isServiceDown: !up, armed: true });
+    if (obstacles.length > 0 || need?.need !== 'yes') return false;
     return whyExcluded(exclusions, { name, kernel: need.next }) === undefined;
   });
-  const rules = createStartRules(
+  const startRules = createStartRules(
     { fleet, needs, lost: [], exclusions, startLimits },
     ready.map(({ name }) => name),
   ).all;
@@ -43,8 +48,8 @@ export function rebootCandidates({
       domains: domainsOf(hypervisor, startLimits.rackPrefixes),
       needSeconds: 0,
     }))
-    .filter((candidate) => rules.every((rule) => rule.whyNot(candidate) === undefined));
-  const { order } = applyStartRules(candidates, rules, Infinity);
+    .filter((candidate) => startRules.every((rule) => rule.whyNot(candidate) === undefined));
+  const { order } = applyStartRules(candidates, startRules, Infinity);
   return { names: candidates.map(({ name }) => name), places: order.length };
 }
 

@@ -222,7 +222,11 @@ function simulatedPace({ state }: World, planInput: RebootPlanInput) {
   const { mbPerSecond, stopMs, awayMs, agentMs } = state.pace;
   const { servers } = planInput.fleet;
   const assumed = estimateDrain(planInput, '', servers).drainSeconds;
-  const simulated = estimateDrain({ mbPerSecond, measured: {} }, '', servers).drainSeconds;
+  const simulated = estimateDrain(
+    { rules: { ...planInput.rules, mbPerSecond }, measured: {} },
+    '',
+    servers,
+  ).drainSeconds;
   return {
     drainFactor: assumed === 0 ? 1 : simulated / assumed,
     bootSeconds: (stopMs + awayMs + agentMs) / 1000,

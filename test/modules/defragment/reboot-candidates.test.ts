@@ -7,12 +7,19 @@ import {
 import { NO_START_LIMITS } from '../../../src/modules/hypervisors/planner/start-limits.ts';
 import type { Hypervisor } from '../../../src/modules/openstack/fleet/cloud.ts';
 import { hypervisor, needsNone, needsReboot } from '../../support/builders.ts';
-import { NO_EXCLUSIONS } from '../../support/plan-input.ts';
+import { NO_EXCLUSIONS, rulesWith } from '../../support/plan-input.ts';
 
 function worth(hypervisors: readonly Hypervisor[], more: Partial<RebootCandidatesInput> = {}) {
   const fleet = { takenAt: '2026-11-24T22:00:00Z', hypervisors, servers: [], groups: [] };
   const needs = Object.fromEntries(hypervisors.map(({ name }) => [name, needsReboot()]));
-  return rebootCandidates({ fleet, needs, exclusions: NO_EXCLUSIONS, startLimits: NO_START_LIMITS, ...more });
+  return rebootCandidates({
+    rules: rulesWith(),
+    fleet,
+    needs,
+    exclusions: NO_EXCLUSIONS,
+    startLimits: NO_START_LIMITS,
+    ...more,
+  });
 }
 
 const TWO = [hypervisor('hv1'), hypervisor('hv2')];

@@ -5,10 +5,9 @@ import { planReboots } from '../../../src/modules/hypervisors/planner/reboot-ord
 import type { RebootPlanInput } from '../../../src/modules/hypervisors/planner/reboot-plan.ts';
 import { openStackCloud } from '../../../src/modules/openstack/api/cloud.ts';
 import { readOpenStackSettings } from '../../../src/modules/openstack/api/settings/settings.ts';
-import { ANY_ROOM } from '../../../src/modules/openstack/fleet/capacity-rules.ts';
 import type { FleetFile } from '../../../src/modules/openstack/fleet/fleet-file.ts';
 import { openFleetSimulator } from '../../../src/simulation/cloud/simulator.ts';
-import { PLAIN_SITE } from '../../support/plan-input.ts';
+import { PLAIN_SITE, rulesWith } from '../../support/plan-input.ts';
 import type { Figure } from './figures.ts';
 import { sized } from './size.ts';
 import { untidyFleet } from './untidy-fleet.ts';
@@ -58,10 +57,8 @@ async function questionFor(file: FleetFile): Promise<RebootPlanInput> {
     needs: Object.fromEntries(fleet.hypervisors.map(({ name }) => [name, need])),
     armed: true,
     limit: 1000,
-    makeRoom: 10,
+    rules: rulesWith({ makeRoom: 10, mbPerSecond: 300 }),
     maxWaiting: 4,
     waiting: {},
-    mbPerSecond: 300,
-    room: { ...ANY_ROOM, reach: { ...ANY_ROOM.reach, cpuDirection: true } },
   };
 }

@@ -265,6 +265,7 @@ function aimOf(
   const options = readSiteRules(ctx);
   const excluded = new Set(file.hypervisors.flatMap(({ name, enabled }) => (enabled ? [] : [name])));
   const { names, places } = rebootCandidates({
+    rules: options,
     fleet,
     needs: campaignNeeds,
     exclusions,

@@ -1,5 +1,6 @@
 /** Job options for the capacity that must remain on other hypervisors, shared by all jobs that drain. */
 import { z } from 'zod';
+import { memoizeWeakly } from '../../../common/memoize.ts';
 import type { Settings } from '../../../common/record-type.ts';
 import type { RoomRules } from '../../openstack/fleet/capacity-rules.ts';
 
@@ -53,8 +54,8 @@ type RoomSettings = Settings<typeof roomSettings> & {
 };
 
 /** Several empty hypervisors may be rebooted together. If the site keeps headroom, it must also cover the others. */
-export function roomRules({ headroom, parallelEmpty, ...reach }: RoomSettings): RoomRules {
-  const { cpuDirection, cellPrefixes, crossAzAttach, isolatedAggregates } = reach;
+export const roomRules = memoizeWeakly((settings: RoomSettings): RoomRules => {
+  const { headroom, parallelEmpty, cpuDirection, cellPrefixes, crossAzAttach, isolatedAggregates } = settings;
   const othersInBatch = headroom.hypervisors === 0 ? 0 : parallelEmpty.atOnce - 1;
   return {
     headroom: {
@@ -63,4 +64,4 @@ export function roomRules({ headroom, parallelEmpty, ...reach }: RoomSettings): 
     },
     reach: { cpuDirection, cellPrefixes, crossAzAttach, isolatedAggregates },
   };
-}
+});

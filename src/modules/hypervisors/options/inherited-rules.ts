@@ -2,10 +2,15 @@
  * Which of the site's rules a job inherits. Restrictions and checks hold for every job that moves a server or reboots a
  * hypervisor. Permissions, and the size and pace of a run, belong to the job for which they were written.
  */
+
 import { isMapping } from '../../../common/is-mapping.ts';
 import type { campaignSettings } from './campaign-options.ts';
+import type { RebootSettings } from './reboot-options.ts';
 
 type Options = Readonly<Record<string, unknown>>;
+
+/** Only the options in `rebootSettings` reach every entry point, so no other one can be a rule for all of them. */
+type KindOf<Name> = (Name extends keyof RebootSettings ? 'rule' : 'rule of campaigns') | 'permission' | 'run';
 
 /** A new option of the campaign does not compile until it is listed here. */
 const OPTION_KINDS = {
@@ -19,7 +24,6 @@ const OPTION_KINDS = {
   cellPrefixes: 'rule',
   crossAzAttach: 'rule',
   isolatedAggregates: 'rule',
-  rackPrefixes: 'rule',
   mbPerSecond: 'rule',
   migrateAtLeastSeconds: 'rule',
   migrateAtMostSeconds: 'rule',
@@ -44,13 +48,15 @@ const OPTION_KINDS = {
   checks: 'rule',
   canary: 'rule',
   soakMinutes: 'rule',
-  hosts: 'rule',
-  rings: 'rule',
-  ringDays: 'rule',
-  budgets: 'rule',
-  breaker: 'rule',
-  approveEach: 'rule',
-  approveWithinMinutes: 'rule',
+
+  hosts: 'rule of campaigns',
+  rings: 'rule of campaigns',
+  ringDays: 'rule of campaigns',
+  budgets: 'rule of campaigns',
+  rackPrefixes: 'rule of campaigns',
+  breaker: 'rule of campaigns',
+  approveEach: 'rule of campaigns',
+  approveWithinMinutes: 'rule of campaigns',
 
   allow: 'permission',
   movable: 'permission',
@@ -82,10 +88,10 @@ const OPTION_KINDS = {
   keepDays: 'run',
   customers: 'run',
   noticeHours: 'run',
-} satisfies Record<keyof typeof campaignSettings, 'rule' | 'permission' | 'run'>;
+} satisfies { [Name in keyof typeof campaignSettings]: KindOf<Name> };
 
 const RULES = Object.entries(OPTION_KINDS)
-  .filter(([, kind]) => kind === 'rule')
+  .filter(([, kind]) => kind === 'rule' || kind === 'rule of campaigns')
   .map(([name]) => name);
 
 /** The configured rules among the options that a job has left unset. */

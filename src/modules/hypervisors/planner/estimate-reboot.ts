@@ -21,13 +21,13 @@ const OVERHEAD_SECONDS = 5;
 
 /** Size and duration of moving `guests` off a hypervisor, one after the other. */
 export function estimateDrain(
-  { mbPerSecond, measured }: Pick<DrainCheckInput, 'mbPerSecond' | 'measured'>,
+  { rules, measured }: Pick<DrainCheckInput, 'rules' | 'measured'>,
   name: string,
   guests: readonly Pick<RoomMove, 'size'>[],
 ): Pick<PlannedReboot, 'ramMb' | 'diskGb' | 'drainSeconds'> {
   const ramMb = guests.reduce((sum, { size }) => sum + size.ramMb, 0);
   const diskGb = guests.reduce((sum, { size }) => sum + size.diskGb, 0);
-  const speed = usualSpeed(measured[name] ?? [], mbPerSecond);
+  const speed = usualSpeed(measured[name] ?? [], rules.mbPerSecond);
   const drainSeconds = Math.ceil(guests.length * OVERHEAD_SECONDS + (ramMb + diskGb * 1024) / speed);
   return { ramMb, diskGb, drainSeconds };
 }
@@ -36,17 +36,17 @@ export function estimateReboot(
   input: DrainCheckInput,
   { hypervisor, why, servers }: { hypervisor: Hypervisor; why: string; servers: readonly Server[] },
 ): PlannedReboot {
-  const { needs, urgencies, mbPerSecond, measured, policy, exclusions, startLimits, room } = input;
+  const { needs, urgencies, rules, policy, exclusions, startLimits } = input;
   const { name } = hypervisor;
   const guests = listMigratingServers(servers, policy);
-  const { ramMb, diskGb, drainSeconds } = estimateDrain({ mbPerSecond, measured }, name, guests);
+  const { ramMb, diskGb, drainSeconds } = estimateDrain(input, name, guests);
   const needSeconds = predictSeconds(exclusions.records, {
     name,
     drainSeconds,
     backSeconds: startLimits.backSeconds,
   });
   const domains = domainsOf(hypervisor, startLimits.rackPrefixes);
-  const cpuFeatures = room.reach.cpuDirection && guests.length > 0 ? cpuOf(hypervisor).size : 0;
+  const cpuFeatures = rules.cpuDirection && guests.length > 0 ? cpuOf(hypervisor).size : 0;
   const stopped = servers.filter((server) => decideDrain(server, policy).does === 'stop').length;
   const failedDrain = failedDrainSinceBoot(exclusions.records[name], needs[name]);
   const restarts = listRestartedBlockingServers(input, servers).map((server) => ({

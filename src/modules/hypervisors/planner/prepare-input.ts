@@ -17,7 +17,7 @@ export function prepareInput<Input extends DrainCheckInput>(rawInput: Input) {
     rawInput.fleet.hypervisors.filter((host) => isReserved(reserved, host)).map(({ name }) => name),
   );
   const serversByHost = Map.groupBy(fleet.servers, (server) => server.hypervisor);
-  const policy = withGroupTies(rawInput.policy, fleet, rawInput.room.reach);
+  const policy = withGroupTies(rawInput.policy, fleet, rawInput.rules);
   const completed = withBlockingServersRestarted(
     withColdTargets({ ...rawInput, fleet, policy }, serversByHost),
     serversByHost,
@@ -42,13 +42,7 @@ function withColdTargets(
   input: DrainCheckInput,
   serversByHost: ReadonlyMap<string, readonly Server[]>,
 ): DrainCheckInput {
-  const {
-    fleet,
-    needs,
-    policy,
-    devices,
-    room: { reach },
-  } = input;
+  const { fleet, needs, policy, devices, rules } = input;
   if (devices === undefined) return input;
   const pending = new Set([
     ...input.avoid,
@@ -58,7 +52,7 @@ function withColdTargets(
   const places = fleet.hypervisors.map((from) => {
     const servers = from.name in needs ? (serversByHost.get(from.name) ?? []) : [];
     const withDevices = servers.filter((server) => needsDeviceElsewhere(server, policy));
-    return findColdTargets({ fleet, devices, from, reach, preferences }, withDevices);
+    return findColdTargets({ fleet, devices, from, reach: rules, preferences }, withDevices);
   });
   return { ...input, policy: { ...policy, coldTargets: Object.assign({}, ...places) as ColdTargets } };
 }

@@ -137,7 +137,7 @@ function createRulesFor(input: RebootPlanInput, { queue, waits }: Candidates) {
     .filter((reboot) => (reboot.guests > 0 || reboot.restarts) && !hasFailedDrain(reboot))
     .map(({ name, restarts, after }) => ({ name, after, keepsGuests: restarts !== undefined }));
   const underWay = listUnderWay(input.fleet, input).filter((name) => !ringCandidates.includes(name));
-  return createStartRules(input, ringCandidates, { sources, reach: input.room.reach, underWay });
+  return createStartRules(input, ringCandidates, { sources, reach: input.rules, underWay });
 }
 
 /** Undefined unless the last resort applies to some hypervisor. */

@@ -3,7 +3,6 @@
 import type { Armed } from '../../../common/dry-run.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Measured } from '../../openstack/fleet/bandwidth.ts';
-import type { RoomRules } from '../../openstack/fleet/capacity-rules.ts';
 import type { DeviceStock, Fleet } from '../../openstack/fleet/cloud.ts';
 import type { FailureDomain } from '../../openstack/fleet/failure-domains.ts';
 import type { DraftMove } from '../../openstack/fleet/fleet-draft.ts';
@@ -15,6 +14,7 @@ import type { NoticesByServer, Refusals } from '../notices/owner-notices.ts';
 import type { RestartNight } from '../notices/restart-dates/restart-nights.ts';
 import type { RestartStatus } from '../notices/restart-dates/restart-notices.ts';
 import type { DrainPolicy } from '../obstacles/servers/drain-policy.ts';
+import type { RebootSettings } from '../options/reboot-options.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
 import type { Reservations } from '../tables/reservations.ts';
 import type { WaitingHypervisor } from '../tables/waiting-hypervisors.ts';
@@ -228,6 +228,8 @@ export function timeOfLastFailure({ givenBackAt }: Pick<PlannedReboot, 'givenBac
 
 /** What decides whether a hypervisor can be drained. It is enough for the run of one hypervisor, but not for a plan. */
 export interface DrainCheckInput {
+  /** The site's rules, whole, so that no entry point can leave one out. */
+  readonly rules: RebootSettings;
   readonly fleet: Fleet;
   /** By hypervisor name. Only these hypervisors are considered. */
   readonly needs: Readonly<Record<string, RebootNeed>>;
@@ -240,8 +242,6 @@ export interface DrainCheckInput {
   /** Hypervisors outside `needs` that are still to be drained. Servers go there last. */
   readonly avoid: readonly string[];
   readonly avoided: AvoidedTargets;
-  /** How many servers of other hypervisors may move before one drain. */
-  readonly makeRoom: number;
   readonly armed: Armed;
   /** The hypervisors that are disabled until their servers have ended, by name. */
   readonly waiting: Readonly<Record<string, WaitingHypervisor>>;
@@ -249,16 +249,12 @@ export interface DrainCheckInput {
   readonly ownDisableReason?: string;
   /** Hypervisors emptied for a campaign and kept disabled for it. They are not left out, and go before all others. */
   readonly reserved: Reservations;
-  /** Throughput of live migration, memory and disk together. */
-  readonly mbPerSecond: number;
   /** Throughput measured in past drains, by hypervisor name. */
   readonly measured: Readonly<Record<string, Measured>>;
   /** Claims, breakers and past results. */
   readonly exclusions: Exclusions;
   /** For the estimate of each reboot. */
   readonly startLimits: Pick<StartLimits, 'backSeconds' | 'rackPrefixes'>;
-  /** Requirements on the hypervisors that take the guests. */
-  readonly room: RoomRules;
   /** Observed lifetimes of servers that cannot be moved. */
   readonly lifetimes: Lives;
   /** By hypervisor name: what makes its drain futile, although `fleet` does not show it. */

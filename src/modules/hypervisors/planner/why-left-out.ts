@@ -24,12 +24,13 @@ export function whyLeftOut(
   hypervisor: Hypervisor,
   servers: readonly Server[],
 ): Reason | undefined {
-  const { fleet, needs, armed, ownDisableReason, reserved, exclusions } = input;
+  const { rules, fleet, needs, armed, ownDisableReason, reserved, exclusions } = input;
   const { name, aggregates, disabled, up } = hypervisor;
   const need = needs[name];
   const isCheckMissing = need !== undefined && isUnchecked(need);
   const isDisabledForUs = disabled === ownDisableReason || isReserved(reserved, hypervisor);
   const [hostReason] = findHostReasons({
+    rules,
     need,
     aggregates,
     // Being armed matters only for hypervisors that could be checked.

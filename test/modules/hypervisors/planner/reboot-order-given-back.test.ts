@@ -65,7 +65,6 @@ function plan({ hypervisors, servers = [], past = {}, ...more }: Asked): RebootP
     needs: Object.fromEntries(hypervisors.map(({ name }) => [name, needIn('boot-1')])),
     armed: true,
     limit: 100,
-    mbPerSecond: 100,
     waiting: {},
     maxWaiting: 1,
     exclusions: { ...NO_EXCLUSIONS, records: Object.fromEntries(known) as RebootRecords },

@@ -21,7 +21,6 @@ function plan(servers: Server[], more: Partial<RebootPlanInput> = {}, room = 128
     needs: { hv1: needsReboot() },
     armed: true,
     limit: 5,
-    mbPerSecond: 100,
     waiting: {},
     maxWaiting: 1,
     policy: { projects: { beta: 'never' }, classes: [], allow: { cold: true, stop: true } },

@@ -25,7 +25,6 @@ function question(
     needs,
     armed: true,
     limit: 100,
-    mbPerSecond: 100,
     waiting: {},
     maxWaiting: 1,
     ...more,

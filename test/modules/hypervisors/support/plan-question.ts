@@ -1,6 +1,5 @@
 /** The planner's input for a small cloud. */
 import type { RebootPlanInput } from '../../../../src/modules/hypervisors/planner/reboot-plan.ts';
-import { ANY_ROOM } from '../../../../src/modules/openstack/fleet/capacity-rules.ts';
 import type { Hypervisor, Server } from '../../../../src/modules/openstack/fleet/cloud.ts';
 import { NOTHING, plus } from '../../../../src/modules/openstack/fleet/resources.ts';
 import { hypervisor, needsReboot, server, size } from '../../../support/builders.ts';
@@ -36,11 +35,9 @@ export function question(load: Record<string, Record<string, number>>, site: Sit
     needs: Object.fromEntries(hypervisors.map(({ name }) => [name, needsReboot()])),
     armed: true,
     limit: 100,
-    mbPerSecond: 100,
     waiting: {},
     maxWaiting: 1,
     policy: POLICY,
-    room: { ...ANY_ROOM, reach: { ...ANY_ROOM.reach, cpuDirection: true } },
     ...more,
   };
 }

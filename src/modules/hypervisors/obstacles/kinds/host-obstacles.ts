@@ -2,10 +2,12 @@
  * The obstacles that follow from the state of one machine. Plans and views apply the same rules, so an entry in this
  * file keeps campaigns off a hypervisor, and appears in every view.
  */
+
 import { type Armed, whyNotArmed } from '../../../../common/dry-run.ts';
 import { toIso } from '../../../../common/time/instant.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { Reason } from '../../names/reason.ts';
+import type { RebootSettings } from '../../options/reboot-options.ts';
 import { type Claim, describeClaim } from '../../tables/claims.ts';
 import {
   describeDisabled,
@@ -18,6 +20,8 @@ import type { RebootNeed } from '../../tables/reboot-need.ts';
 import { type Advice, byItself, byOperator, type ObstacleKind } from './obstacle-kind.ts';
 
 export interface ObservedHost {
+  /** The site's rules. */
+  readonly rules: RebootSettings;
   /** The host's own answer, with its kernels, updates and roles. */
   readonly need: RebootNeed | undefined;
   readonly aggregates: readonly string[];

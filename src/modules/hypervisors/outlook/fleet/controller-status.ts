@@ -97,11 +97,11 @@ function describeNeed(need: RebootNeed): { label: MachineStatus['label']; why: s
   return { label: updates.kind === 'pending' ? 'needs-update' : 'unknown', why: describeUpdates(updates) };
 }
 
-function listControllerReasons(need: RebootNeed, { controllerJob }: SiteSettings): Reason[] {
+function listControllerReasons(need: RebootNeed, { rules, controllerJob }: SiteSettings): Reason[] {
   const notScheduled: Reason = { code: 'not-scheduled', facts: {} };
   if (need.need !== 'no') {
     // `rebootsOnSchedule` covers the arming of the job, so the check for hypervisors is given `armed: true`.
-    const reasons = findHostReasons({ need, aggregates: [], armed: true });
+    const reasons = findHostReasons({ rules, need, aggregates: [], armed: true });
     return needsReboot(need) && !controllerJob.rebootsOnSchedule ? [...reasons, notScheduled] : reasons;
   }
   const noUpdates = need.updates && whyNoUpdates(need.updates, controllerJob.rules);

@@ -66,7 +66,7 @@ function findObservedReasons({
   const { answer: need, aggregates } = seen;
   // While a maintenance or another run holds the hypervisor, arming does not matter. Nor does it matter that the host
   // is disabled or down, because that run may be the cause.
-  const host = { need, aggregates, armed: IGNORE_ARMING };
+  const host = { rules: site.rules, need, aggregates, armed: IGNORE_ARMING };
   if (maintenance !== undefined) {
     const { by, reason, until } = maintenance;
     return [

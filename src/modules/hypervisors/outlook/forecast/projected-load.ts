@@ -7,6 +7,7 @@ import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { FleetDraft } from '../../../openstack/fleet/fleet-draft.ts';
 import { type AvoidedTargets, afterReboot } from '../../drain/targets/avoided-targets.ts';
 import { placeGuests, type TargetPreferences } from '../../drain/targets/target-ranks.ts';
+import { roomRules } from '../../options/capacity-options.ts';
 import { listMigratingServers } from '../../planner/blocking-servers.ts';
 import { estimateDrain } from '../../planner/estimate-reboot.ts';
 import type { PlannedReboot, RebootPlanInput } from '../../planner/reboot-plan.ts';
@@ -73,7 +74,7 @@ export class ProjectedLoad {
     state: DrainState,
   ): ReadonlyMap<string, string> | undefined {
     if (guests.length === 0) return new Map();
-    const question = { ...this.#input.room.reach, ...this.#avoided, ...state };
+    const question = { ...roomRules(this.#input.rules).reach, ...this.#avoided, ...state };
     return placeGuests(this.#draft, this.#draft.host(name), guests, question);
   }
 }

@@ -103,7 +103,8 @@ function planScenario(plannerInput: RebootPlanInput, { makeRoom, starts, window 
     ...plannerInput.lastResort,
     nights: comingNights(starts, window, now),
   };
-  return planBacklog({ ...plannerInput, makeRoom, lastResort }, starts[0] ?? now);
+  const rules = { ...plannerInput.rules, makeRoom };
+  return planBacklog({ ...plannerInput, rules, lastResort }, starts[0] ?? now);
 }
 
 function varyPace(usual: AveragePace): Record<Assumption, AveragePace> {

@@ -9,6 +9,7 @@ import { freeOn } from '../../../openstack/fleet/resources.ts';
 import { listPool } from '../../../openstack/fleet/shortage.ts';
 import { lastNightBefore, periodFrom } from '../../notices/restart-dates/restart-nights.ts';
 import { findTie } from '../../obstacles/servers/drain-policy.ts';
+import { roomRules } from '../../options/capacity-options.ts';
 import { listMigratingServers } from '../blocking-servers.ts';
 import type { Announcement, LastResort, LastResortInput, MissingRoom } from '../reboot-plan.ts';
 import { endOfNewNotice } from './last-resort.ts';
@@ -78,7 +79,8 @@ function chooseServersToAnnounce(
 }
 
 /** The servers of any hypervisor fit on the others if as much memory is free in the pool as the largest one has. */
-function measureMissingRoom({ fleet, policy, room: { reach } }: LastResortInput, name: string): MissingRoom {
+function measureMissingRoom({ fleet, policy, rules }: LastResortInput, name: string): MissingRoom {
+  const { reach } = roomRules(rules);
   const from = fleet.hypervisors.find((host) => host.name === name)!;
   const leaving = listMigratingServers(
     fleet.servers.filter(({ hypervisor }) => hypervisor === name),

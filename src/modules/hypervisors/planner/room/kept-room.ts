@@ -53,6 +53,6 @@ export class KeptRoom {
 
   #canMigrate(source: string, target: string): boolean {
     const [from, to] = [this.#hosts.get(source)!, this.#hosts.get(target)!];
-    return from.zone === to.zone && canMigrateTo(from, to, this.#input.room.reach);
+    return from.zone === to.zone && canMigrateTo(from, to, this.#input.rules);
   }
 }

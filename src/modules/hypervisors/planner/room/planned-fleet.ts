@@ -31,6 +31,7 @@ import { BARRED, Drawback, placeGuests, rankTargets } from '../../drain/targets/
 import { asReason, type Reason } from '../../names/reason.ts';
 import { whyMustWait } from '../../obstacles/servers/cluster-members.ts';
 import { decideDrain, mayLoseCpuFeatures } from '../../obstacles/servers/drain-policy.ts';
+import { roomRules } from '../../options/capacity-options.ts';
 import { listOwnServers } from '../../options/own-servers.ts';
 import { currentClaim } from '../../tables/claims.ts';
 import { listMigratingServers } from '../blocking-servers.ts';
@@ -45,9 +46,8 @@ export type RoomInput = Pick<
   | 'avoid'
   | 'avoided'
   | 'exclusions'
-  | 'makeRoom'
   | 'policy'
-  | 'room'
+  | 'rules'
   | 'urgencies'
   | 'lastResort'
 > & {
@@ -102,7 +102,7 @@ export class PlannedFleet {
 
   /** Plans how to empty the hypervisor now. Returns undefined if there is no way. */
   findDrain(name: string): PlannedDrain | undefined {
-    return this.findDrainWithinTypes(name, this.#input.makeRoom) ?? this.findDrainAcrossTypes(name);
+    return this.findDrainWithinTypes(name, this.#input.rules.makeRoom) ?? this.findDrainAcrossTypes(name);
   }
 
   /** Like `findDrain`, but every server keeps its host type, and at most `maxMoves` other servers move. */
@@ -114,7 +114,7 @@ export class PlannedFleet {
   findDrainAcrossTypes(name: string): PlannedDrain | undefined {
     const types = listHostTypes(this.#draft.serversOn(name), this.#draft.host(name));
     if (types.every((type) => isBinding(type, this.#avoided))) return undefined;
-    const drain = this.#planDrain(name, { maxMoves: this.#input.makeRoom, keepsAllHostTypes: false });
+    const drain = this.#planDrain(name, { maxMoves: this.#input.rules.makeRoom, keepsAllHostTypes: false });
     return drain && { ...drain, leavesHostType: true };
   }
 
@@ -218,7 +218,7 @@ export class PlannedFleet {
   }
 
   /** Reboots the hypervisor if `findDrainWithinTypes` finds a way, and returns that. */
-  tryReboot(name: string, maxMoves = this.#input.makeRoom): PlannedDrain | undefined {
+  tryReboot(name: string, maxMoves = this.#input.rules.makeRoom): PlannedDrain | undefined {
     const drain = this.findDrainWithinTypes(name, maxMoves);
     if (drain !== undefined) this.reboot(name, drain);
     return drain;
@@ -268,16 +268,14 @@ export class PlannedFleet {
     const facts = {
       servers,
       movesNeeded: drainWithMoreMoves && listMovesForRoom(drainWithMoreMoves, name).length,
-      makeRoom: this.#input.makeRoom,
+      makeRoom: this.#input.rules.makeRoom,
     };
     return { code: 'room-in-pieces', facts };
   }
 
   #describeDrain(name: string, keepsAllHostTypes = false) {
-    const {
-      policy,
-      room: { reach },
-    } = this.#input;
+    const { policy } = this.#input;
+    const { reach } = roomRules(this.#input.rules);
     const guests = listMigratingServers(this.#draft.serversOn(name), policy);
     const cold = guests.filter((server) => decideDrain(server, policy).does === 'cold');
     const rules = { ...reach, ...this.#avoided, keepsAllHostTypes, cold, pending: this.#awaitingReboot };
@@ -304,7 +302,7 @@ export class PlannedFleet {
   }
 
   #whyNoHeadroom(name: string, places: ReadonlyMap<string, string>): string | undefined {
-    const { headroom } = this.#input.room;
+    const { headroom } = roomRules(this.#input.rules);
     // The whole fleet is costly to build after every drain.
     if (headroom.hypervisors === 0) return undefined;
     return whyNoHeadroom(this.#draft.fleet, this.#draft.host(name), { headroom, places });
@@ -329,7 +327,7 @@ export class PlannedFleet {
 
   /** Drains are similar if they start from the same kind of hypervisor, and their largest guests are equally large. */
   #failedSearchesLike(from: Hypervisor, guests: readonly Server[], limits: DrainLimits): Set<string> {
-    const enclosures = enclosuresOf(from, this.#input.room.reach);
+    const enclosures = enclosuresOf(from, roomRules(this.#input.rules).reach);
     const largestMb = Math.max(...guests.map(({ size }) => size.ramMb));
     const kind = JSON.stringify([
       [...cpuOf(from)],

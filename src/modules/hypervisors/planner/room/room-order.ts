@@ -9,6 +9,7 @@ import { listPool } from '../../../openstack/fleet/shortage.ts';
 import type { Reason } from '../../names/reason.ts';
 import { mayRestartNow } from '../../notices/restart-dates/restart-notices.ts';
 import { decideDrain } from '../../obstacles/servers/drain-policy.ts';
+import { roomRules } from '../../options/capacity-options.ts';
 import { withoutReservations } from '../../tables/reservations.ts';
 import type { DrainCheckInput } from '../reboot-plan.ts';
 import { allowsLastResort } from '../restarts/last-resort.ts';
@@ -90,10 +91,8 @@ export class RoomOrder {
     const makesItsOwnRoom =
       drain.firstMoves.length > 0 || drain.leavesHostType || this.restartsFor(name).length > 0;
     if (makesItsOwnRoom) return undefined;
-    const {
-      fleet,
-      room: { reach },
-    } = this.#input;
+    const { fleet, rules } = this.#input;
+    const { reach } = roomRules(rules);
     const from = fleet.hypervisors.find((host) => host.name === name)!;
     const earlier = this.names.slice(0, this.names.indexOf(name));
     const pool = new Set(
@@ -150,7 +149,7 @@ export class RoomOrder {
       // A hypervisor that gets room by waiting does not send its servers to another host type instead.
       const drain = this.#drains.get(name)?.leavesHostType
         ? tonight.findDrain(name)
-        : tonight.findDrainWithinTypes(name, this.#input.makeRoom);
+        : tonight.findDrainWithinTypes(name, this.#input.rules.makeRoom);
       return drain ?? tonight.findDrainWithRestarts(name, this.#restartableNow(name));
     };
     return {

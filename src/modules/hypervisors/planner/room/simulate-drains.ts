@@ -86,7 +86,8 @@ function simulate(
       previousCount = remaining.length;
       remaining = remaining.filter((name) => !tryReboot(name, 0));
       if (remaining.length < previousCount) continue;
-      if (input.makeRoom > 0) remaining = remaining.filter((name) => !tryReboot(name, input.makeRoom));
+      if (input.rules.makeRoom > 0)
+        remaining = remaining.filter((name) => !tryReboot(name, input.rules.makeRoom));
       if (remaining.length < previousCount) continue;
       const emptied = remaining.find((name) => take(name, afterwards.findDrainAcrossTypes(name)));
       remaining = remaining.filter((name) => name !== emptied);

@@ -115,7 +115,7 @@ export function withEarlyStarts(
   waits: readonly PlannedWait[],
   order: readonly PlannedReboot[],
 ): readonly PlannedWait[] {
-  const { fleet, room } = input;
+  const { fleet, rules } = input;
   const newWaits = new Set(waits.filter((wait) => !isUnderWay(wait)).map(({ name }) => name));
   if (newWaits.size === 0 || order.length === 0) return waits;
   const tonight = new Set(order.map(({ name }) => name));
@@ -124,7 +124,7 @@ export function withEarlyStarts(
   const hasRoomForAllDrains = order.every(({ name, makesRoom = [] }) =>
     fleetDuringWaits.tryReboot(name, makesRoom.length),
   );
-  const unusedAggregates = (room.reach.isolatedAggregates ?? []).filter((isolated) =>
+  const unusedAggregates = rules.isolatedAggregates.filter((isolated) =>
     drained.every(({ aggregates }) => !aggregates.includes(isolated)),
   );
   const early = fleet.hypervisors.filter(

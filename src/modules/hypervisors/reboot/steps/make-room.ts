@@ -11,7 +11,6 @@ import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, loadReason, type Reason, type StoredReason, storeReason } from '../../names/reason.ts';
 import { withWhy } from '../../obstacles/describe-reason.ts';
 import { decideDrain } from '../../obstacles/servers/drain-policy.ts';
-import { roomRules } from '../../options/capacity-options.ts';
 import { asRoomMove, type RoomMove } from '../../planner/reboot-plan.ts';
 import { PlannedFleet } from '../../planner/room/planned-fleet.ts';
 import { readExclusions } from '../../planner/steps/read-exclusions.ts';
@@ -88,9 +87,8 @@ async function planRoom(
     armed: ctx.armed,
     avoid,
     exclusions,
-    makeRoom: options.makeRoom - movedForRoom.length,
+    rules: { ...options, makeRoom: options.makeRoom - movedForRoom.length },
     policy,
-    room: roomRules(options),
     avoided: await readAvoidedTargets(scope, avoid),
     staying,
   });

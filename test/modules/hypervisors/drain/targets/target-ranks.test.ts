@@ -16,7 +16,7 @@ import type { RebootPlanInput } from '../../../../../src/modules/hypervisors/pla
 import { PlannedFleet } from '../../../../../src/modules/hypervisors/planner/room/planned-fleet.ts';
 import type { Hypervisor } from '../../../../../src/modules/openstack/fleet/cloud.ts';
 import { needsReboot } from '../../../../support/builders.ts';
-import { NONE_AVOIDED } from '../../../../support/plan-input.ts';
+import { NONE_AVOIDED, rulesWith } from '../../../../support/plan-input.ts';
 import { upTo } from '../../../../support/property-runs.ts';
 import { NEW, OLD, question, type Site } from '../../support/plan-question.ts';
 
@@ -146,7 +146,9 @@ describe('host types', () => {
   });
 
   it('are kept by moving other servers, if that is allowed', () => {
-    const drain = new PlannedFleet(question(LOAD, { ...onlyA1, makeRoom: 1 })).findDrain('a1');
+    const drain = new PlannedFleet(
+      question(LOAD, { ...onlyA1, rules: rulesWith({ makeRoom: 1 }) }),
+    ).findDrain('a1');
 
     expect(drain?.firstMoves.map(({ to }) => to)).toEqual([
       expect.stringMatching(/^a/),

@@ -91,6 +91,7 @@ function forecast({
     plannerInput: {
       ...PLAIN_SITE,
       ...options,
+      rules: options,
       fleet: { takenAt: '', hypervisors, servers, groups: [] },
       needs: Object.fromEntries(hypervisors.map(({ name }) => [name, needsReboot()])),
       armed: true,

@@ -8,7 +8,7 @@ import { NO_START_LIMITS } from '../../../../../src/modules/hypervisors/planner/
 import { rebootReason } from '../../../../../src/modules/hypervisors/tables/disable-reason.ts';
 import type { Hypervisor, Server } from '../../../../../src/modules/openstack/fleet/cloud.ts';
 import { group, needsReboot, size } from '../../../../support/builders.ts';
-import { NO_EXCLUSIONS } from '../../../../support/plan-input.ts';
+import { NO_EXCLUSIONS, rulesWith } from '../../../../support/plan-input.ts';
 import { NEW, OLD, POLICY, question, type Site } from '../../support/plan-question.ts';
 
 const CLAIM = { by: 'ali', reason: 'disks', since: 0, until: Date.parse('2030-01-01T00:00:00Z') };
@@ -33,7 +33,7 @@ it('still makes room for a smaller server after giving up on many hypervisors wi
     target: { small: 20, staying: 70 },
   };
   const planned = new PlannedFleet(
-    question(load, { makeRoom: 10, servers: { stopped: { status: 'SHUTOFF' } } }),
+    question(load, { rules: rulesWith({ makeRoom: 10 }), servers: { stopped: { status: 'SHUTOFF' } } }),
   );
 
   expect(hopeless.filter((name) => planned.findDrain(name) !== undefined)).toEqual([]);
@@ -80,7 +80,7 @@ describe('a hypervisor whose servers fit nowhere yet', () => {
 
 describe('making room', () => {
   const LOAD = { hv1: { big: 64 }, hv2: { x: 40, large: 56 }, hv3: { y: 80 } };
-  const onlyHv1 = { needs: { hv1: needsReboot() }, makeRoom: 1 };
+  const onlyHv1 = { needs: { hv1: needsReboot() }, rules: rulesWith({ makeRoom: 1 }) };
 
   it('moves another server first, and counts that in the time of the drain', () => {
     const [planned] = planReboots(question(LOAD, onlyHv1)).order;
@@ -124,14 +124,16 @@ describe('making room', () => {
   });
 
   it('says how many servers would have to move if the limit is too low', () => {
-    expect(planReboots(question(LOAD, { ...onlyHv1, makeRoom: 0 })).held).toMatchObject([
-      {
-        reasons: [
-          { code: 'room-in-pieces', facts: { servers: [{ name: 'big' }], movesNeeded: 1, makeRoom: 0 } },
-        ],
-        why: 'the free capacity is enough, but it is in pieces. No other hypervisor has 64 GiB of memory, 16 vCPU, 10 GiB of disk free for big. Moving 1 other server would make room, but the option makeRoom allows 0',
-      },
-    ]);
+    expect(planReboots(question(LOAD, { ...onlyHv1, rules: rulesWith({ makeRoom: 0 }) })).held).toMatchObject(
+      [
+        {
+          reasons: [
+            { code: 'room-in-pieces', facts: { servers: [{ name: 'big' }], movesNeeded: 1, makeRoom: 0 } },
+          ],
+          why: 'the free capacity is enough, but it is in pieces. No other hypervisor has 64 GiB of memory, 16 vCPU, 10 GiB of disk free for big. Moving 1 other server would make room, but the option makeRoom allows 0',
+        },
+      ],
+    );
   });
 
   it('says how much is missing in which zone and on which CPUs if moving servers cannot help', () => {
@@ -184,7 +186,7 @@ describe('on random full clouds', () => {
       }
       const claims = specs.flatMap(({ isClaimed }, h) => (isClaimed ? [[`hv${h}`, CLAIM] as const] : []));
       return question(load, {
-        makeRoom,
+        rules: rulesWith({ makeRoom }),
         servers,
         hosts: Object.fromEntries(specs.map(({ is }, h) => [`hv${h}`, is])),
         groups: members.map((ids, g) => group(`g${g}`, ids)),

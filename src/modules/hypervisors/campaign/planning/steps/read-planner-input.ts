@@ -15,7 +15,6 @@ import { readEndedRuns } from '../../../machine/compute-service/steps/ended-runs
 import { readReservations } from '../../../machine/compute-service/steps/reserve.ts';
 import { readNoticesSoFar } from '../../../notices/steps/read-notices.ts';
 import type { CampaignSite } from '../../../options/campaign-options.ts';
-import { roomRules } from '../../../options/capacity-options.ts';
 import { cloudForRules } from '../../../options/rule-references.ts';
 import { readUrgencies } from '../../../outlook/deadlines/steps/read-urgencies.ts';
 import { readPendingReboots } from '../../../outlook/fleet/steps/read-needs.ts';
@@ -52,7 +51,7 @@ export async function readPlannerInput(
   { site, needs, only, waitingRunIds, deadline }: PlannerInputSubject,
 ) {
   const { table } = scope;
-  const { limit, mbPerSecond, maxWaiting, owners, listDomains } = site.options;
+  const { limit, maxWaiting, owners, listDomains } = site.options;
   // An unarmed job still shows what it would do.
   const isUnarmedDryRun = !ctx.acting && site.armed === false;
   const armed = isUnarmedDryRun ? true : site.armed;
@@ -77,6 +76,7 @@ export async function readPlannerInput(
   const undrainable = await findUndrainable(ctx, scope, { ...search, needs, exclusions, listDomains });
   const urgencies = await readUrgencies(ctx, scope, deadline);
   return {
+    rules: site.options,
     fleet,
     needs,
     urgencies,
@@ -89,10 +89,8 @@ export async function readPlannerInput(
     only,
     avoid: [...new Set([...site.options.avoid, ...(await readUnlistedPending(site, scope, needs))])],
     avoided: await readAvoidedTargets(scope, Object.keys(needs).filter(isWanted)),
-    makeRoom: site.options.makeRoom,
     armed,
     limit,
-    mbPerSecond,
     measured: measuredSpeeds,
     waiting,
     ended: endedRuns,
@@ -106,7 +104,6 @@ export async function readPlannerInput(
     lost: [...(await table(LOST_SERVERS).all()).keys()],
     notice: await readNoticesSoFar(site.options, scope),
     devices: await readDevicesIfNeeded(ctx.cloud, fleet.servers, policy),
-    room: roomRules(site.options),
   };
 }
 
@@ -116,10 +113,9 @@ async function readDrainPolicy(
   scope: StepScope,
   { site, fleet }: { readonly site: CampaignSite; readonly fleet: Fleet },
 ) {
-  const { projects, classes, allow, movable, owners, self } = site.options;
   const failures = await readFailedDepartures(scope);
   const serversThatKeepFailing = listServersThatKeepFailing(fleet.servers, failures);
-  return { projects, classes, allow, movable, owners, self, ownServer, serversThatKeepFailing, failures };
+  return { ...site.options, ownServer, serversThatKeepFailing, failures };
 }
 
 type UndrainableSearch = Parameters<typeof findResizedAway>[1] &

@@ -9,7 +9,6 @@ import { readAvoidedTargets } from '../../../drain/targets/steps/record-arrivals
 import { readReservations } from '../../../machine/compute-service/steps/reserve.ts';
 import { readNoticesSoFar } from '../../../notices/steps/read-notices.ts';
 import type { Agreements } from '../../../obstacles/servers/drain-policy.ts';
-import { roomRules } from '../../../options/capacity-options.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
 import type { Exclusions } from '../../../planner/exclusions.ts';
 import type { DrainCheckInput } from '../../../planner/reboot-plan.ts';
@@ -19,7 +18,9 @@ import { rebootReason } from '../../../tables/disable-reason.ts';
 import type { RebootNeed } from '../../../tables/reboot-need.ts';
 import type { Reservations } from '../../../tables/reservations.ts';
 
-interface SingleReboot extends Partial<Pick<DrainCheckInput, 'makeRoom' | 'avoid' | 'lastResort'>> {
+interface SingleReboot extends Partial<Pick<DrainCheckInput, 'avoid' | 'lastResort'>> {
+  /** Not every drain may make room, whatever the site's rules allow. */
+  readonly makeRoom?: number;
   readonly name: string;
   readonly need: RebootNeed;
   readonly fleet: Fleet;
@@ -30,16 +31,15 @@ interface SingleReboot extends Partial<Pick<DrainCheckInput, 'makeRoom' | 'avoid
 
 export async function readInputForOne(
   ctx: Context<RebootSettings>,
-  { name, need, fleet, exclusions, armed, agreed, ...rest }: SingleReboot,
+  { name, need, fleet, exclusions, armed, agreed, makeRoom = 0, ...rest }: SingleReboot,
   scope: StepScope,
 ): Promise<DrainCheckInput> {
-  const { mbPerSecond } = ctx.options;
   const policy = { ...ctx.options, agreed };
   const measured = Object.fromEntries(await scope.table(BANDWIDTH).all());
   const servers = fleet.servers.filter(({ hypervisor }) => hypervisor === name);
   return {
+    rules: { ...ctx.options, makeRoom },
     urgencies: {},
-    makeRoom: 0,
     avoid: [],
     ...rest,
     // These matter only when a campaign chooses among hypervisors.
@@ -51,15 +51,11 @@ export async function readInputForOne(
     needs: { [name]: need },
     avoided: await readAvoidedTargets(scope, rest.avoid ?? []),
     armed,
-
-    mbPerSecond,
     measured,
-
     ownDisableReason: rebootReason(ctx.runId),
     // Other reserved hypervisors cannot take guests yet.
     reserved: keepOwnReservation(await readReservations(scope), name),
     exclusions,
-    room: roomRules(ctx.options),
     policy,
     undrainable: await findAboveCapacity(ctx, scope, { fleet, policy, isWanted: (host) => host === name }),
     notice: await readNoticesSoFar(ctx.options, scope),

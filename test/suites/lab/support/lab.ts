@@ -67,6 +67,11 @@ export function resetLab(): void {
   }
 }
 
+/** Restarts Nova's scheduler with these filters besides the usual ones. */
+export function setExtraFilters(...filters: string[]): void {
+  execFileSync(up, ['filters', '--dir', labDir, ...filters]);
+}
+
 /** Files that make a hypervisor not come back from its reboot, or come back with its old kernel. */
 export const NO_RETURN = 'no_return';
 export const FALLS_BACK = 'falls_back';

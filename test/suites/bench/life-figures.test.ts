@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import type { News } from '../promises/wording.ts';
 import {
   followAnnouncements,
+  followFirmAnnouncements,
   judgeRounds,
   type Life,
   longestDisabledDays,
@@ -66,6 +67,13 @@ it.each<[string, Partial<Life>, string[]]>([
   ['is still to come', { restarts: [] }, ['open']],
 ])('follows an announced restart that %s', (_, change, fates) => {
   expect(followAnnouncements({ ...LIFE, ...change })).toEqual(fates);
+});
+
+it('leaves a restart that was only called possible out of the firm ones', () => {
+  const news = [{ ...told(11, 'restart'), isPossible: true }, told(13, 'withdrawn')];
+
+  expect(followFirmAnnouncements({ ...LIFE, news, restarts: [] })).toEqual([]);
+  expect(followFirmAnnouncements(LIFE)).toEqual(['happened']);
 });
 
 it('counts a hypervisor that is never enabled again, unless it is broken', () => {

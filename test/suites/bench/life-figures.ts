@@ -126,16 +126,25 @@ function countRestarts(life: Life): Omit<Figure, 'how'>[] {
   const years = (life.endedAt - START) / YEAR_MS;
   const ofGpus = restarts.filter(({ hasGpu }) => hasGpu).length;
   const fates = followAnnouncements(life).filter((fate) => fate !== 'open');
-  const percent = (...wanted: Fate[]): number =>
-    (100 * fates.filter((fate) => wanted.includes(fate)).length) / Math.max(1, fates.length);
+  const firm = followFirmAnnouncements(life).filter((fate) => fate !== 'open');
+  const percent = (of: readonly Fate[], ...wanted: Fate[]): number =>
+    (100 * of.filter((fate) => wanted.includes(fate)).length) / Math.max(1, of.length);
   return [
     atMost('restarts', restarts.length, 1.5 * sum(life.rounds.map((round) => round.referenceRestarts))),
     atMost('restarts per GPU server and year', ofGpus / gpuServers / years),
     atMost('restarts per other server and year', (restarts.length - ofGpus) / (servers - gpuServers) / years),
     atMost('announced restarts', fates.length),
-    atMost('% of them that did not happen', percent('withdrawn', 'deleted'), 30),
-    atMost('% of them whose server was deleted first', percent('deleted')),
+    atMost('% of them that did not happen', percent(fates, 'withdrawn', 'deleted'), 30),
+    atMost('% of them whose server was deleted first', percent(fates, 'deleted')),
+    atMost('firmly announced restarts', firm.length),
+    atMost('% of those that did not happen', percent(firm, 'withdrawn', 'deleted'), 20),
+    atMost('% of those whose server was deleted first', percent(firm, 'deleted')),
   ];
+}
+
+/** Like `followAnnouncements`, without the restarts that were never more than possible. */
+export function followFirmAnnouncements(life: Life): Fate[] {
+  return followAnnouncements({ ...life, news: life.news.filter(({ isPossible }) => !isPossible) });
 }
 
 /**

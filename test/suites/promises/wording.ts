@@ -58,6 +58,8 @@ export interface News {
   readonly kind: (typeof HEADINGS)[number][0] | 'other';
   /** The times in its heading, such as the first and the last moment of a restart. */
   readonly times: readonly number[];
+  /** The restart is only called possible. */
+  readonly isPossible?: boolean;
 }
 
 const HEADINGS = [
@@ -99,10 +101,11 @@ export function readPage(html: string, at: number): News[] {
   );
 }
 
-function readHeading(heading: string): Pick<News, 'kind' | 'times'> {
+function readHeading(heading: string): Omit<News, 'at' | 'server'> {
   const kind = HEADINGS.find(([, pattern]) => pattern.test(heading))?.[0] ?? 'other';
   const times = heading.match(/\d+ \w{3} \d{4} \d\d:\d\d/g) ?? [];
-  return { kind, times: times.map((time) => Date.parse(`${time} UTC`)) };
+  const isPossible = heading.startsWith('Possible');
+  return { kind, isPossible, times: times.map((time) => Date.parse(`${time} UTC`)) };
 }
 
 /** The path of the owner's page, if the mail has a link to it. */

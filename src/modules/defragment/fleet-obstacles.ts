@@ -1,7 +1,7 @@
 /** Adds to a fleet file what a rehearsal needs to meet the same obstacles as a campaign on the real cloud. */
 
 import { type DrainPolicy, preferenceOf } from '../hypervisors/obstacles/servers/drain-policy.ts';
-import type { Fleet, Server } from '../openstack/fleet/cloud.ts';
+import type { Fleet, Hypervisor, Server } from '../openstack/fleet/cloud.ts';
 import type { FleetFile, FleetHypervisor, FleetServer } from '../openstack/fleet/fleet-file.ts';
 
 interface Findings {
@@ -14,18 +14,28 @@ interface Findings {
 
 export function withObstacles(fleet: FleetFile, { live, policy, resizedFrom }: Findings): FleetFile {
   const servers = new Map(live.servers.map((server) => [server.id, server]));
-  const names = new Set(fleet.hypervisors.map(({ name }) => name));
+  const hosts = new Map(live.hypervisors.map((host) => [host.name, host]));
   return {
     ...fleet,
-    hypervisors: fleet.hypervisors.map(withUnlisted),
+    hypervisors: fleet.hypervisors.map((row) => withUnlisted(withMemoryRatio(row, hosts.get(row.name)!))),
     servers: fleet.servers.map((row) => {
       const source = resizedFrom.get(row.id);
       return {
         ...withCauses(row, servers.get(row.id)!, policy),
-        ...(source !== undefined && names.has(source) && { resizedFrom: source }),
+        ...(source !== undefined && hosts.has(source) && { resizedFrom: source }),
       };
     }),
   };
+}
+
+/** A snapshot has only Placement's capacity. This splits it into physical memory and its allocation ratio. */
+function withMemoryRatio(row: FleetHypervisor, { physicalRamMb }: Hypervisor): FleetHypervisor {
+  if (physicalRamMb === undefined) return row;
+  // Placement rounds the capacity down, so the site's ratio is the shortest number that gives this one.
+  const exact = row.ramMb / physicalRamMb;
+  const candidates = [1e1, 1e2, 1e3, 1e9].map((scale) => Math.ceil(exact * scale) / scale);
+  const ramRatio = candidates.find((ratio) => Math.floor(physicalRamMb * ratio) === row.ramMb) ?? exact;
+  return { ...row, ramMb: physicalRamMb, ramRatio, reservedRamMb: Math.floor(row.reservedRamMb / ramRatio) };
 }
 
 /** A snapshot reserves nothing but the allocations beyond its servers. */

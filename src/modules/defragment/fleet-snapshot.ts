@@ -199,7 +199,7 @@ function asHypervisor(
   return withReserved(unreserved, { ...unaccounted, extra: rules.extraOf(unaccounted) });
 }
 
-/** Expects ratios of 1. Never reserves more than the total. Extra resources have no reserve, so their total shrinks. */
+/** Expects ratios of 1, except for memory. Never reserves more than the total. Extra resources have no reserve, so their total shrinks. */
 function withReserved(
   host: FleetHypervisor,
   amounts: Resources & Pick<FleetServer, 'extra'>,
@@ -209,7 +209,7 @@ function withReserved(
   return {
     ...host,
     reservedVcpus: addUpToTotal(host.reservedVcpus, amounts.vcpus, host.vcpus),
-    reservedRamMb: addUpToTotal(host.reservedRamMb, amounts.ramMb, host.ramMb),
+    reservedRamMb: addUpToTotal(host.reservedRamMb, Math.floor(amounts.ramMb / host.ramRatio), host.ramMb),
     reservedDiskGb: addUpToTotal(host.reservedDiskGb, amounts.diskGb, host.diskGb),
     extra: host.extra.map((total, index) => total - addUpToTotal(0, amounts.extra[index] ?? 0, total)),
   };

@@ -46,7 +46,7 @@ export function addObstacles(world: World, { hypervisors, servers }: FleetFile):
     if (sizes.vcpus + sizes.ramMb + sizes.diskGb > 0) leakAllocation(world, host, sizes);
 }
 
-/** Takes the unlisted amounts out of the reserve, and returns them. */
+/** Takes the unlisted amounts out of the reserve, and returns the allocations that they stand for. */
 function releaseUnlisted(world: World, row: FleetHypervisor): Sizes {
   if (row.unlisted === undefined) return NOTHING;
   const reserved = { vcpus: row.reservedVcpus, ramMb: row.reservedRamMb, diskGb: row.reservedDiskGb };
@@ -59,7 +59,7 @@ function releaseUnlisted(world: World, row: FleetHypervisor): Sizes {
     reservedRamMb: ramMb,
     reservedDiskGb: diskGb,
   };
-  return released;
+  return { ...released, ramMb: Math.ceil(released.ramMb * row.ramRatio) };
 }
 
 function combine(a: Sizes, b: Sizes, by: (a: number, b: number) => number): Sizes {

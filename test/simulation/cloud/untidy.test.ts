@@ -95,3 +95,16 @@ it('a cloud that is built from an anonymised export has the obstacles of the ori
   expect(copy.world.bookings('hv002').map(([, { ramMb }]) => ramMb)).toEqual([4096, 512]);
   expect(isClaimRefused(copy.world, copy.world.server('s0006')!)).toBe(true);
 });
+
+it.each([1.1, 1.5])('keeps physical memory and a ratio of %d in a fleet file', async (ramRatio) => {
+  const hypervisors = { hv1: { ramMb: 65_537, reservedRamMb: 4096, ramRatio }, hv2: {} };
+  const { world, cloud } = openCloud(fleetFile({ hypervisors, servers: { a: {} } }));
+  leakAllocation(world, 'hv1', { vcpus: 1, ramMb: 512, diskGb: 0 });
+
+  const { fleet } = await readFleetFile(cloud, 'main', snapshotRules(z.object(defragmentSettings).parse({})));
+  const copy = openCloud(parseFleet(JSON.stringify(fleet), 'fleet.json'));
+
+  expect(fleet.hypervisors).toMatchObject([{ ramMb: 61_441, ramRatio }, { ramRatio: 1 }]);
+  const { capacity, used, physicalRamMb } = (await cloud.fleet()).hypervisors[0]!;
+  expect((await copy.cloud.fleet()).hypervisors[0]).toMatchObject({ capacity, used, physicalRamMb });
+});

@@ -9,8 +9,11 @@ import type { RebootSettings } from './reboot-options.ts';
 
 type Options = Readonly<Record<string, unknown>>;
 
-/** Only the options in `rebootSettings` reach every entry point, so no other one can be a rule for all of them. */
-type KindOf<Name> = (Name extends keyof RebootSettings ? 'rule' : 'rule of campaigns') | 'permission' | 'run';
+/** Only `rebootSettings` and `self` reach every entry point, so no other option can be a rule for all of them. */
+type KindOf<Name> =
+  | (Name extends keyof RebootSettings | 'self' ? 'rule' : 'rule of campaigns')
+  | 'permission'
+  | 'run';
 
 /** A new option of the campaign does not compile until it is listed here. */
 const OPTION_KINDS = {

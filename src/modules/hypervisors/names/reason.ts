@@ -46,7 +46,10 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
   /** The run that was waiting for its servers has not noticed yet that somebody has enabled it. */
   readonly 'enabled-during-wait': { readonly run: string };
   /** The hypervisors that its servers can reach have too little free capacity in total. */
-  readonly 'capacity-missing': Shortage;
+  readonly 'capacity-missing': Shortage & {
+    /** The memory that must stay free in the pool. Plans of earlier releases lack it. */
+    readonly keepFreeMb?: number;
+  };
   /** Those hypervisors have enough capacity in total, but not in the right places. */
   readonly 'room-in-pieces': {
     /** The servers that fit nowhere, the largest first. Empty if they fit one by one, but not together. */

@@ -2,11 +2,28 @@
 
 import { formatCount, formatList } from '../../../common/format.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
-import { amounts } from '../../openstack/fleet/resources.ts';
+import { amounts, NOTHING } from '../../openstack/fleet/resources.ts';
 import type { Shortage } from '../../openstack/fleet/shortage.ts';
 import type { ReasonFacts } from '../names/reason.ts';
 
 const SHOWN = 3;
+
+export const ONE_CPU_MODEL =
+  'With one CPU model in Nova (cpu_mode = custom), servers can use all CPUs after their next hard reboot.';
+
+/** Capacity that is added fills up again, so this also says what must stay free, and what helps without hardware. */
+export function adviseOnShortage({ outOfService, cpu, keepFreeMb }: ReasonFacts['capacity-missing']): string {
+  const sentences = [
+    outOfService.length > 0
+      ? 'Return that capacity to service, or add or free capacity there.'
+      : 'Add that capacity, or delete, shelve or shrink servers there.',
+    keepFreeMb !== undefined &&
+      `At least ${amounts({ ...NOTHING, ramMb: keepFreeMb })} must stay free there.`,
+    cpu.length > 0 && ONE_CPU_MODEL,
+    'With owners.otherwise: restart, the servers that fit nowhere are restarted when a deadline requires it.',
+  ];
+  return sentences.filter(Boolean).join(' ');
+}
 
 export function describeShortage({
   zone,

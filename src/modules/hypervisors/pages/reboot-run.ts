@@ -126,6 +126,7 @@ function describePhase(name: PhaseName, story: RebootStory): string | undefined 
 function describeDrain({ moves, phases }: RebootStory): string {
   const moved = moves.filter(({ outcome }) => hasMoved(outcome));
   const stopped = moves.filter(({ outcome }) => outcome === 'stopped').length;
+  const cold = moves.filter(({ outcome }) => outcome === 'cold').length;
   if (phases.drain.state === 'running')
     return moves.length === 0
       ? 'Nightshift is looking for running servers.'
@@ -134,6 +135,7 @@ function describeDrain({ moves, phases }: RebootStory): string {
   const sentences = [
     moved.length > 0 &&
       `${formatCount(moved.length, 'server was', 'servers were')} migrated${targets.length > 0 ? ` to ${formatList(targets, 3)}` : ''}.`,
+    cold > 0 && `${formatCount(cold, 'server was', 'servers were')} restarted by a cold migration.`,
     stopped > 0 && `${formatCount(stopped, 'server was', 'servers were')} shut down.`,
   ];
   return sentences.filter(Boolean).join(' ') || 'No running server had to be migrated.';

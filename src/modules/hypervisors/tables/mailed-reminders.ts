@@ -16,21 +16,27 @@ export function recordUpdateReminderNight({ table }: Scope, night: string): void
   table(MAILED_REMINDERS).set(CAMPAIGN_JOB, night);
 }
 
-/** An availability zone with too little room, and the number of hypervisors that it has. */
-interface FullZone {
+/** A pool with too little room, and the number of hypervisors that its zone has. */
+interface FullPool {
   readonly zone?: string | undefined;
+  readonly aggregates?: readonly string[];
+  readonly cpu?: readonly string[];
   readonly hypervisors: number;
 }
 
-/** Whether operators were advised to add a hypervisor to the zone when it had as many as now. */
-export async function wasRoomAdviceMailed({ table }: Scope, full: FullZone): Promise<boolean> {
-  return (await table(MAILED_REMINDERS).get(zoneKey(full))) === String(full.hypervisors);
+/** Whether operators have had the advice on this pool when its zone had as many hypervisors as now. */
+export async function wasRoomAdviceMailed({ table }: Scope, full: FullPool): Promise<boolean> {
+  return (await table(MAILED_REMINDERS).get(reminderKey(full))) === String(full.hypervisors);
 }
 
-export function recordRoomAdvice({ table }: Scope, full: FullZone): void {
-  table(MAILED_REMINDERS).set(zoneKey(full), String(full.hypervisors));
+export function recordRoomAdvice({ table }: Scope, full: FullPool): void {
+  table(MAILED_REMINDERS).set(reminderKey(full), String(full.hypervisors));
 }
 
-function zoneKey({ zone = '' }: FullZone): string {
-  return `room in ${zone}`;
+export function poolKey({ zone = '', aggregates = [], cpu = [] }: FullPool): string {
+  return [zone, ...aggregates.toSorted(), ...cpu.toSorted()].join(' ');
+}
+
+function reminderKey(full: FullPool): string {
+  return `room in ${poolKey(full)}`;
 }

@@ -122,3 +122,8 @@ function missingFor(servers: readonly Server[], hosts: readonly Hypervisor[]): R
     ...dedicated(Math.max(0, pcpus)),
   };
 }
+
+/** The servers of any hypervisor fit on the others if as much memory is free in the pool as the largest one has. */
+export function memoryToKeepFree(pool: readonly Hypervisor[]): number {
+  return Math.max(0, ...pool.map(({ capacity }) => capacity.ramMb));
+}

@@ -98,3 +98,16 @@ it('restarts nothing if Nova does not enforce the types', async () => {
   expect(site.typesMovedTo()).toContain('a>b');
   expect((await site.mails()).filter(({ to }) => !to.includes(OPERATOR))).toEqual([]);
 });
+
+it('advises once on each pool, also if another one in its zone becomes short later', async () => {
+  const full = ONE_TYPE_FULL.a;
+  const site = await openSite(fleetOf({ a: full, b: full }), { ...RESTARTS, hosts: ['a0', 'a1'] });
+
+  await site.passDays(1);
+  await site.runByHand({ hosts: [], outsideWindow: true });
+  await site.runByHand({ hosts: [], outsideWindow: true });
+
+  const text = (await site.mails()).map((mail) => mail.text.replaceAll(/\s+/g, ' ')).join();
+  const pools = Array.from(text.matchAll(/only because (.*?) has too little room/g), ([, pool]) => pool);
+  expect(pools).toEqual([expect.stringMatching(/=a$/), expect.stringMatching(/=b$/)]);
+});

@@ -3,12 +3,14 @@
 import { randomUUID } from 'node:crypto';
 import { expect, it, onTestFinished } from 'vitest';
 import { parseFleet } from '../../../../src/modules/openstack/fleet/fleet-file.ts';
+import { FIXED_KERNEL } from '../../../support/campaigns/fix-site.ts';
 import { OPERATOR, openPatchSite } from '../../../support/campaigns/patch-site.ts';
+import { openWatchedSite } from '../support/watched-site.ts';
 
 const [OLD, NEW] = [['HW_CPU_X86_AVX2'], ['HW_CPU_X86_AVX2', 'HW_CPU_X86_AVX512F']];
 
 /** Each of the three new hypervisors has one server that fits on no other of them. The old one is empty. */
-async function openSite() {
+function mixedFleet() {
   const hypervisors = Object.entries({ new1: NEW, new2: NEW, new3: NEW, old: OLD }).map(([name, cpu]) => ({
     name,
     cpu,
@@ -24,10 +26,10 @@ async function openSite() {
     ramMb: 49_152,
     diskGb: 200,
   }));
-  const fleet = parseFleet(
-    JSON.stringify({ format: 'fleet/1', name: 'mixed', hypervisors, servers }),
-    'mixed',
-  );
+  return parseFleet(JSON.stringify({ format: 'fleet/1', name: 'mixed', hypervisors, servers }), 'mixed');
+}
+
+async function openSite() {
   const issueLinks = async () => ({ id: randomUUID(), verify: '', reply: 'https://site.example/reply' });
   const options = {
     limit: 100,
@@ -37,7 +39,7 @@ async function openSite() {
     owners: { ask: true, otherwise: 'restart' },
     allow: { olderCpu: true },
   };
-  const site = await openPatchSite(fleet, options, { clients: { issueLinks } });
+  const site = await openPatchSite(mixedFleet(), options, { clients: { issueLinks } });
   onTestFinished(site.close);
   const { log } = site.world;
   return {
@@ -64,6 +66,23 @@ it('restarts one server on the older CPU, after a notice that says so, and moves
     expect.stringMatching(/db-new1.*older CPU, and so lose some CPU features.*about 20 minutes/),
     expect.stringMatching(/Running again.*db-new1/),
   ]);
+});
+
+it('counts the cold migration as a restart in the dry run, the forecast, the status and the mail', async () => {
+  await using site = await openWatchedSite({ options: { allow: { olderCpu: true } } }, mixedFleet());
+  site.offer(FIXED_KERNEL);
+
+  expect((await site.dryRun()).report?.headline).toContain('1 restart of a server');
+  await site.passDays(2);
+  expect((await site.view()).expectedRestarts).toEqual({ new1: ['db-new1'] });
+  expect((await site.status()).lines.Tonight).toContain('1 server will be restarted: db-new1');
+  await site.passDays(0.9);
+
+  expect(site.world.server('db-new1')?.host).toBe('old');
+  expect((await site.status()).lines['Last night']).toContain('1 server was shut down');
+  expect(site.operatorMails.at(-1)?.text.replaceAll(/\s+/g, ' ')).toContain(
+    '1 server was restarted by a cold migration',
+  );
 });
 
 it('restarts the server in place in the same night if Nova refuses the cold migration', async () => {

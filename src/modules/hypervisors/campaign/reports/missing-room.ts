@@ -2,7 +2,7 @@
 
 import { formatCount } from '../../../../common/format.ts';
 import type { ReportSection } from '../../../../core/reports/report.ts';
-import { narrowDown } from '../../obstacles/describe-room.ts';
+import { narrowDown, ONE_CPU_MODEL } from '../../obstacles/describe-room.ts';
 import type { Announcement, MissingRoom } from '../../planner/reboot-plan.ts';
 
 const MIB_PER_GIB = 1024;
@@ -23,8 +23,7 @@ export function missingRoomSection(announcements: readonly Announcement[]): Repo
       cpu.length > 0 &&
         ofPool.every(({ olderCpu }) => !olderCpu) &&
         'With allow.olderCpu, fewer servers are restarted, and those start on an older CPU.',
-      cpu.length > 0 &&
-        'With one CPU model in Nova (cpu_mode = custom), servers can use all CPUs after their next hard reboot.',
+      cpu.length > 0 && ONE_CPU_MODEL,
     ];
     return { text: sentences.filter(Boolean).join(' ') };
   });

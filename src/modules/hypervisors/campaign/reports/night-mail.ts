@@ -127,7 +127,7 @@ function describeMoves(moves: NightSummary['moves']): string {
   if (live + failed + cold + stopped === 0) return '';
   const shutdowns = countStates([
     [stopped, 'server was stopped for a reboot', 'servers were stopped for a reboot'],
-    [cold, 'server was migrated cold', 'servers were migrated cold'],
+    [cold, 'server was restarted by a cold migration', 'servers were restarted by cold migrations'],
   ]);
   return [
     live > 0 && `${formatCount(live, 'live migration')} succeeded.`,

@@ -6,7 +6,12 @@ import { resetCommand } from '../../../../core/breakers/breakers.ts';
 import { reportText } from '../../../../core/reports/text.ts';
 import { formatExcess, formatHowToRaise } from '../../../openstack/fleet/above-capacity.ts';
 import { CAMPAIGN_JOB, REBOOT_JOB } from '../../names/jobs.ts';
-import { describeFragmentedRoom, describeNoSafeTarget, describeShortage } from '../describe-room.ts';
+import {
+  adviseOnShortage,
+  describeFragmentedRoom,
+  describeNoSafeTarget,
+  describeShortage,
+} from '../describe-room.ts';
 import { describeNotified, describePlannedRestarts } from '../servers/describe-restarts.ts';
 import { byItself, byOperator, type ObstacleKind, type ObstacleKinds } from './obstacle-kind.ts';
 
@@ -108,12 +113,7 @@ export const PLANNED_OBSTACLES = {
   'capacity-missing': {
     label: 'blocked',
     describe: describeShortage,
-    advise: ({ outOfService }) =>
-      outOfService.length > 0
-        ? byOperator('Return that capacity to service, or add or free capacity there.')
-        : byOperator(
-            'Add that capacity, or delete, shelve or shrink servers there. Moving servers does not help.',
-          ),
+    advise: (facts) => byOperator(adviseOnShortage(facts)),
   },
   'room-in-pieces': {
     label: 'blocked',

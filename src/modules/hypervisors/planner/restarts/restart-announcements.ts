@@ -6,7 +6,7 @@ import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { listHostTypes } from '../../../openstack/fleet/host-types.ts';
 import { cpuOf, enclosuresOf } from '../../../openstack/fleet/migration-compatibility.ts';
 import { freeOn } from '../../../openstack/fleet/resources.ts';
-import { listPool } from '../../../openstack/fleet/shortage.ts';
+import { listPool, memoryToKeepFree } from '../../../openstack/fleet/shortage.ts';
 import { lastNightBefore, periodFrom } from '../../notices/restart-dates/restart-nights.ts';
 import { findTie } from '../../obstacles/servers/drain-policy.ts';
 import { roomRules } from '../../options/capacity-options.ts';
@@ -78,7 +78,6 @@ function chooseServersToAnnounce(
   return sendsNotices ? [...servers, ...spares].filter(lacksNotice) : [];
 }
 
-/** The servers of any hypervisor fit on the others if as much memory is free in the pool as the largest one has. */
 function measureMissingRoom({ fleet, policy, rules }: LastResortInput, name: string): MissingRoom {
   const { reach } = roomRules(rules);
   const from = fleet.hypervisors.find((host) => host.name === name)!;
@@ -92,7 +91,7 @@ function measureMissingRoom({ fleet, policy, rules }: LastResortInput, name: str
   const serving = pool.filter((host) => host === from || host.disabled === undefined);
   return {
     zone: from.zone,
-    ramMb: Math.max(...pool.map(({ capacity }) => capacity.ramMb)),
+    ramMb: memoryToKeepFree(pool),
     freeMb: sum(serving.map((host) => freeOn(host).ramMb)),
     hypervisors: fleet.hypervisors.filter(({ zone }) => zone === from.zone).length,
     aggregates: [...enclosuresOf(from, reach), ...listHostTypes(leaving, from).map((type) => type.name)],

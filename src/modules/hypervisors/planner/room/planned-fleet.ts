@@ -19,7 +19,7 @@ import {
   whenCold,
 } from '../../../openstack/fleet/migration-compatibility.ts';
 import { fits } from '../../../openstack/fleet/resources.ts';
-import { findShortage, listPool } from '../../../openstack/fleet/shortage.ts';
+import { findShortage, listPool, memoryToKeepFree } from '../../../openstack/fleet/shortage.ts';
 import {
   type AvoidedTargets,
   afterReboot,
@@ -258,7 +258,10 @@ export class PlannedFleet {
       const room = findRoom(fleet, from, guests, rules);
       return { code: 'no-room', facts: { finding: room.found ? 'its servers fit nowhere else' : room.why } };
     }
-    if (shortage !== undefined) return { code: 'capacity-missing', facts: shortage };
+    if (shortage !== undefined) {
+      const keepFreeMb = memoryToKeepFree(listPool(fleet.hypervisors, from, guests, rules));
+      return { code: 'capacity-missing', facts: { ...shortage, keepFreeMb } };
+    }
 
     const servers = targets
       .filter(({ guest, hosts }) => !hosts.some((to) => fits(guest.size, this.#draft.freeOn(to.name))))

@@ -1,6 +1,7 @@
 /** Plans on full clouds: hypervisors that get room later, servers that move to make room, and what is missing otherwise. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { adviseOnShortage } from '../../../../../src/modules/hypervisors/obstacles/describe-room.ts';
 import { planReboots } from '../../../../../src/modules/hypervisors/planner/reboot-order.ts';
 import type { RebootPlanInput } from '../../../../../src/modules/hypervisors/planner/reboot-plan.ts';
 import { PlannedFleet } from '../../../../../src/modules/hypervisors/planner/room/planned-fleet.ts';
@@ -140,12 +141,18 @@ describe('making room', () => {
     const load = { hv1: { big: 64 }, hv2: { x: 88 }, older: {}, far: {} };
     const hosts = { hv1: NEW, hv2: NEW, older: OLD, far: { ...NEW, zone: 'az2' } };
 
-    expect(planReboots(question(load, { ...onlyHv1, hosts })).held).toMatchObject([
+    const { held } = planReboots(question(load, { ...onlyHv1, hosts }));
+
+    expect(held).toMatchObject([
       {
         reasons: [{ code: 'capacity-missing', facts: { zone: 'nova', cpu: ['AVX512F'], ramMb: 24 * 1024 } }],
         why: 'to take its servers, zone nova lacks 24 GiB of memory, 6 vCPU on CPUs with AVX512F',
       },
     ]);
+    const [reason] = held[0]!.reasons!;
+    expect(reason?.code === 'capacity-missing' && adviseOnShortage(reason.facts)).toBe(
+      'Add that capacity, or delete, shelve or shrink servers there. At least 128 GiB of memory must stay free there. With one CPU model in Nova (cpu_mode = custom), servers can use all CPUs after their next hard reboot. With owners.otherwise: restart, the servers that fit nowhere are restarted when a deadline requires it.',
+    );
   });
 });
 
@@ -207,7 +214,7 @@ describe('on random full clouds', () => {
     faultsOfDrain(name: string, moves: readonly (readonly [id: string, to: string])[]): string[] {
       const others = moves.filter(([id]) => this.#at.get(id) !== name);
       const faults = moves.flatMap(([id, to]) => this.#move(id, to, name).map((fault) => `${id}: ${fault}`));
-      if (others.length > this.#asked.makeRoom) faults.push('too many other servers move');
+      if (others.length > this.#asked.rules.makeRoom) faults.push('too many other servers move');
       if (new Set(moves.map(([id]) => id)).size < moves.length) faults.push('a server moves twice');
       if (this.#serversOn(name).some(({ status }) => status === 'ACTIVE')) faults.push('it is not empty');
       return faults;

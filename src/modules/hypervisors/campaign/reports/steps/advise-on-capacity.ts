@@ -4,10 +4,10 @@
  */
 
 import type { CampaignContext } from '../../../options/campaign-options.ts';
-import { recordRoomAdvice, wasRoomAdviceMailed } from '../../../tables/mailed-reminders.ts';
+import { poolKey, recordRoomAdvice, wasRoomAdviceMailed } from '../../../tables/mailed-reminders.ts';
 import type { CampaignResult } from '../../campaign-result.ts';
 
-/** A zone gets the advice once, and again only if its number of hypervisors has changed and is still too low. */
+/** A pool gets the advice once, and again only if it is still short after its zone has gained or lost a hypervisor. */
 export async function withoutRepeatedAdvice(
   ctx: CampaignContext,
   result: CampaignResult,
@@ -16,12 +16,14 @@ export async function withoutRepeatedAdvice(
   const shortages = announcedRestarts.flatMap(({ missingRoom }) => missingRoom ?? []);
   if (shortages.length === 0) return result;
   const options = { effect: 'read', added: true, label: 'Check for new advice on capacity' } as const;
-  const newZones = await ctx.step('check for advice on capacity', options, async (scope) => {
+  const newPools = await ctx.step('check for advice on capacity', options, async (scope) => {
     const wasMailed = await Promise.all(shortages.map((shortage) => wasRoomAdviceMailed(scope, shortage)));
     const unmailed = shortages.filter((_, index) => !wasMailed[index]);
     for (const shortage of unmailed) recordRoomAdvice(scope, shortage);
-    return [...new Set(unmailed.map(({ zone = '' }) => zone))];
+    return [...new Set(unmailed.map(poolKey))];
   });
-  const advised = announcedRestarts.filter(({ missingRoom }) => newZones.includes(missingRoom?.zone ?? ''));
+  const advised = announcedRestarts.filter(
+    ({ missingRoom }) => missingRoom && newPools.includes(poolKey(missingRoom)),
+  );
   return { ...result, plan: { ...result.plan, announcements: advised } };
 }

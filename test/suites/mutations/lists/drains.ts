@@ -508,4 +508,23 @@ export const DRAINS = [
   ...mutantsOf('src/modules/hypervisors/drain/targets/steps/migration-target.ts', STOPPED_KERNELS, [
     ['a guest is sent to a kernel that was stopped after the plan', 'isSafe || guest.isStopped', 'true'],
   ]),
+  ...mutantsOf(
+    'src/modules/hypervisors/drain/targets/steps/migration-target.ts',
+    ['test/modules/hypervisors/jobs/drain.test.ts'],
+    [
+      [
+        "Nova's scheduler may exceed physical memory",
+        '!couldExceedMemory(draft, source, server, question)',
+        'true',
+      ],
+    ],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/outlook/deadlines/check-is-due.ts',
+    ['test/modules/hypervisors/outlook/deadlines/early-notices.system.test.ts'],
+    [
+      ['owners get dates while campaigns are paused', ' && stoppedBy.length === 0', ''],
+      ['a campaign that is not armed announces restarts', 'Boolean(schedule?.armed) && ', ''],
+    ],
+  ),
 ];

@@ -34,12 +34,14 @@ export function setVirtualTime(now: number): void {
   mock.timers.setTime(now);
 }
 
+type World = VirtualTime['beside'] & { readonly now: number };
+
 /** The world as the virtual engine needs it, so that `Date` advances with it. */
-export function followedByDate(
-  world: VirtualTime['beside'] & { readonly now: number },
-  onTime?: (now: number) => void,
-): VirtualTime['beside'] {
+export function followedByDate(world: World, onTime?: (now: number) => void): World {
   return {
+    get now() {
+      return world.now;
+    },
     get waiting() {
       return world.waiting;
     },

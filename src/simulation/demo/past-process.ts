@@ -5,7 +5,7 @@
 import { HOUR_MS, MINUTE_MS } from '../../common/time/duration.ts';
 import type { EpochMs } from '../../common/time/instant.ts';
 import type { CallScript } from '../../core/engine/redis/scripts.ts';
-import { startVirtualTime } from '../../core/engine/virtual-time.ts';
+import { followedByDate, startVirtualTime } from '../../core/engine/virtual-time.ts';
 import type { Installation } from '../../core/installation/installation.ts';
 import { decideAsOperator } from '../cloud/operator-answers.ts';
 import type { World } from '../cloud/world.ts';
@@ -60,12 +60,11 @@ async function playToThePresent({ number, siteJobs, program, width }: PastOrder)
   world.advance(Date.now());
   saveSimulatedTime(folder, world.now);
   const daemon = await openSimulatedDaemon({
-    world,
+    world: followedByDate(world, (now) => saveSimulatedTime(folder, now)),
     cloud: connectInProcess(simulator, folder.at('state')),
     host: (name) => simulator.inProcess.host(name),
-    adaptRedis: (redis) => ({ redis, around: withShortLeases }),
+    adaptEngine: () => ({ around: withShortLeases }),
     install: (surroundings) => outside.install(night.apiPort, surroundings),
-    onTime: (now) => saveSimulatedTime(folder, now),
   });
   const { installation } = daemon;
   const findCrash = () => (crash === undefined ? findMomentToCrash(world, times.lastNight) : undefined);

@@ -6,26 +6,23 @@ import type { EpochMs } from '../../common/time/instant.ts';
 import type { Clients } from '../../core/context.ts';
 import type { EngineOptions } from '../../core/engine/engine.ts';
 import type { PeriodicTask } from '../../core/engine/upkeep/periodic-tasks.ts';
-import { openVirtualEngine, type VirtualEngine } from '../../core/engine/virtual-engine.ts';
-import { followedByDate } from '../../core/engine/virtual-time.ts';
+import { openVirtualEngine, type VirtualEngine, type VirtualTime } from '../../core/engine/virtual-engine.ts';
 import type { Installation, Surroundings } from '../../core/installation/installation.ts';
 import { readOnly } from '../../modules/openstack/fleet/read-only.ts';
-import type { World } from '../cloud/world.ts';
 
 export interface SimulatedDaemon extends Pick<VirtualEngine<Clients>, 'play'> {
   readonly installation: Installation;
-  /** Does once what a daemon does between runs. As in a daemon, a task that fails is only logged. */
-  keepHouse(): Promise<void>;
+  /** Does once what a daemon does between runs. By default, a task that fails is only logged, as in a daemon. */
+  keepHouse(onFailure?: (error: unknown, task: PeriodicTask) => void): Promise<void>;
 }
 
-type RedisOptions = Pick<EngineOptions<Clients>, 'redis' | 'around'>;
+type EngineChanges = Partial<Pick<EngineOptions<Clients>, 'redis' | 'around' | 'mostLosses'>>;
 
 interface SimulatedDaemonOptions extends Pick<Clients, 'cloud' | 'host'> {
-  readonly world: World;
+  /** The simulated cloud. See `followedByDate` for a process whose `Date` is simulated too. */
+  readonly world: VirtualTime['beside'] & { readonly now: EpochMs };
   readonly install: (surroundings: Surroundings) => Promise<Installation>;
-  /** Changes how the engine uses its Redis. */
-  readonly adaptRedis: (redis: RedisOptions['redis']) => RedisOptions | Promise<RedisOptions>;
-  readonly onTime?: (now: EpochMs) => void;
+  readonly adaptEngine: (options: EngineOptions<Clients>) => EngineChanges | Promise<EngineChanges>;
 }
 
 export async function openSimulatedDaemon({
@@ -33,8 +30,7 @@ export async function openSimulatedDaemon({
   cloud,
   host,
   install,
-  adaptRedis,
-  onTime,
+  adaptEngine,
 }: SimulatedDaemonOptions): Promise<SimulatedDaemon> {
   let virtual!: VirtualEngine<Clients>;
   let tasks: readonly PeriodicTask[] = [];
@@ -45,24 +41,24 @@ export async function openSimulatedDaemon({
     }),
     async openEngine(options) {
       tasks = options.periodicTasks ?? [];
-      const time = { startAt: world.now, beside: followedByDate(world, onTime) };
-      virtual = await openVirtualEngine({ ...options, ...(await adaptRedis(options.redis)) }, time);
+      const time = { startAt: world.now, beside: world };
+      virtual = await openVirtualEngine({ ...options, ...(await adaptEngine(options)) }, time);
       return virtual.engine;
     },
   });
   const { engine, log } = installation;
   await wakeOpenRuns(installation);
   const lastTurns = new Map<PeriodicTask, EpochMs>();
+  const logFailure = (error: unknown, { what }: PeriodicTask): void =>
+    log.warn(`could not ${what}`, { why: String(error) });
   return {
     installation,
     play: virtual.play,
-    async keepHouse() {
+    async keepHouse(onFailure = logFailure) {
       for (const task of tasks) {
         if (world.now < (lastTurns.get(task) ?? 0) + task.everyMs) continue;
         lastTurns.set(task, world.now);
-        await task
-          .work()
-          .catch((error: unknown) => log.warn(`could not ${task.what}`, { why: String(error) }));
+        await task.work().catch((error: unknown) => onFailure(error, task));
       }
       await virtual.play({ upTo: world.now });
       await engine.sendMails();

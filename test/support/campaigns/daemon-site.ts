@@ -10,19 +10,16 @@ import { MINUTE_MS } from '../../../src/common/time/duration.ts';
 import { actionContext } from '../../../src/core/actions/action.ts';
 import { SHOW_STATUS } from '../../../src/core/actions/status.ts';
 import { BREAKERS } from '../../../src/core/breakers/breakers.ts';
-import type { Clients } from '../../../src/core/context.ts';
 import { FenceLost } from '../../../src/core/engine/errors.ts';
 import type { Json } from '../../../src/core/engine/job.ts';
 import type { OutgoingMail } from '../../../src/core/engine/outbox.ts';
 import type { CallScript } from '../../../src/core/engine/redis/scripts.ts';
-import { openVirtualEngine, type VirtualEngine } from '../../../src/core/engine/virtual-engine.ts';
 import { openInstallation } from '../../../src/core/installation/installation.ts';
-import listBackgroundWork from '../../../src/modules/hypervisors/watch/background.ts';
 import { parseFleet } from '../../../src/modules/openstack/fleet/fleet-file.ts';
 import { CLOUD_UNAVAILABLE } from '../../../src/modules/openstack/fleet/no-cloud.ts';
-import { readOnly } from '../../../src/modules/openstack/fleet/read-only.ts';
 import type { LoggedEvent } from '../../../src/simulation/cloud/log.ts';
 import { openFleetSimulator } from '../../../src/simulation/cloud/simulator.ts';
+import { openSimulatedDaemon } from '../../../src/simulation/demo/simulated-daemon.ts';
 import { connectInProcess } from '../../../src/simulation/rehearse/environment.ts';
 import { REHEARSED_PACE } from '../../../src/simulation/rehearse/rehearse.ts';
 import { openTestBed } from '../engine.ts';
@@ -89,36 +86,29 @@ export async function openDaemonSite({ hosts = 4, serversPerHost = 1, jobs, ownJ
     };
   }
 
+  async function deliver(mail: OutgoingMail): Promise<void> {
+    mails.push({ ...mail, at: world.now });
+  }
+
   async function startDaemon() {
     const path = join(stateDir, 'nightshift.yaml');
     writeFileSync(path, JSON.stringify(settings));
-    let virtual!: VirtualEngine<Clients>;
-    const installation = await openInstallation({
-      path,
-      logTo: { write: () => {} },
-      surroundings: {
-        adaptClients: (clients) => ({
-          ...clients,
-          deliver: async (mail) => void mails.push({ ...mail, at: world.now }),
-          forRun: (run) => ({
-            ...clients.forRun(run),
-            host: network.host,
-            cloud: run.acting ? cloud : readOnly(cloud),
-          }),
+    const { installation, ...daemon } = await openSimulatedDaemon({
+      world,
+      cloud,
+      host: network.host,
+      adaptEngine: () => ({ around, mostLosses: 1000 }),
+      install: (surroundings) =>
+        openInstallation({
+          path,
+          logTo: { write: () => {} },
+          surroundings: {
+            ...surroundings,
+            adaptClients: (clients) => ({ ...surroundings.adaptClients(clients), deliver }),
+          },
         }),
-        async openEngine(options) {
-          virtual = await openVirtualEngine(
-            { ...options, around, mostLosses: 1000 },
-            { startAt: world.now, beside: world },
-          );
-          return virtual.engine;
-        },
-      },
     });
-    const { engine } = installation;
-    for (const { id } of await engine.runs.open()) await engine.control.wake(id);
-    const { periodicTasks } = listBackgroundWork({ ...installation, engine: () => engine });
-    return { ...installation, play: virtual.play, periodicTasks };
+    return { ...installation, ...daemon };
   }
 
   let daemon = await startDaemon();
@@ -137,9 +127,7 @@ export async function openDaemonSite({ hosts = 4, serversPerHost = 1, jobs, ownJ
     async pass(ms: number): Promise<void> {
       for (const end = world.now + ms; world.now < end; ) {
         await daemon.play({ upTo: Math.min(end, world.now + TURN_MS) });
-        for (const task of daemon.periodicTasks) await task.work().catch(ignoreOutage);
-        await daemon.play({ upTo: world.now });
-        await daemon.engine.sendMails();
+        await daemon.keepHouse(ignoreOutage);
       }
     },
     /** Like `pass`, but the daemon does not look around, which is much cheaper. */

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Clients } from '../../../../src/context.ts';
+import { followedByDate } from '../../../../src/core/engine/virtual-time.ts';
 import { openServer } from '../../../../src/core/http/server.ts';
 import { openInstallation } from '../../../../src/core/installation/installation.ts';
 import type { World } from '../../../../src/simulation/cloud/world.ts';
@@ -28,12 +29,12 @@ export async function startDaemon(
   let cache!: ReturnType<typeof cacheTables>;
   let redis!: Redis;
   const virtual = await openSimulatedDaemon({
-    world,
+    world: followedByDate(world),
     cloud,
     host,
     install: (surroundings) =>
       openInstallation({ path, isDaemon: true, logTo: { write: log }, surroundings }),
-    async adaptRedis(access) {
+    async adaptEngine({ redis: access }) {
       redis = access.connect();
       // No machine loses its power here, and waiting for the disk would take most of the time.
       await redis.config('SET', 'appendfsync', 'no');

@@ -91,8 +91,8 @@ export function whyNotBack(
   needMs: number,
 ): string | undefined {
   const { current, next } = windowAt(times, zone, now);
-  const opens = next === undefined ? '' : `, which opens ${formatInstant(next.opensAt, zone)}`;
-  if (current === undefined) return `outside the window ${name}${opens}`;
+  if (current === undefined)
+    return `outside the window ${name}${next ? `, which opens ${formatInstant(next.opensAt, zone)}` : ''}`;
   if (now.valueOf() + needMs <= current.backBy.getTime()) return undefined;
   return `it takes ${formatEstimate(needMs)} and would not be finished by ${times.backBy} (window ${name})`;
 }
@@ -146,10 +146,9 @@ function stateOf(now: Date | EpochMs, current: Opening | undefined, next: Openin
 }
 
 function opensOn(window: Window, day: WallClock): boolean {
-  const date = dateOf(day);
   return (
     window.days.includes(WEEKDAYS[new Date(day).getUTCDay()]!) &&
-    !window.except.some(({ from, to }) => from <= date && date <= to)
+    !window.except.some(({ from, to }) => from <= dateOf(day) && dateOf(day) <= to)
   );
 }
 

@@ -30,6 +30,8 @@ export const compareDebVersions: CompareVersions = (a, b) => compareWith(compare
 export const compareRpmVersions: CompareVersions = (a, b) => compareWith(compareRpmPart, a, b);
 
 function compareWith(comparePart: CompareVersions, a: string, b: string): number {
+  // Most packages are up to date.
+  if (a === b) return 0;
   const [left, right] = [splitVersion(a), splitVersion(b)];
   return (
     left.epoch - right.epoch ||

@@ -10,7 +10,12 @@ const REDIS_TIME = "local time = redis.call('TIME')";
 const SIMULATED_TIME = `args.sinceMs = nil
 local time = { math.floor(args.simulatedNow / 1000), args.simulatedNow % 1000 * 1000 }`;
 
+let hasStarted = false;
+
+/** A later call only sets the time. */
 export function startVirtualTime(now: number): void {
+  if (hasStarted) return setVirtualTime(now);
+  hasStarted = true;
   mock.timers.enable({ apis: ['Date'], now });
   // oxlint-disable-next-line typescript/unbound-method -- it is called with its connection
   const { defineCommand } = Redis.prototype;

@@ -1,4 +1,4 @@
-/** Plays a story in a process of its own. */
+/** Plays stories in other processes, one at a time in each. */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
@@ -20,25 +20,55 @@ export interface Order {
 
 /** Ends a story that hangs. The longest take two minutes on a busy machine. */
 const TIME_LIMIT_MS = 15 * 60_000;
+/** Fewer collections of short-lived objects. */
+const V8_FLAGS = ['--min-semi-space-size=32', '--max-semi-space-size=64'];
 
-/** Rejects if the story could not be played to its end. */
+type Player = ReturnType<typeof startPlayer>;
+
+/** A process is used again, because loading and compiling the product costs more than a short story. */
+const idlePlayers: Player[] = [];
+
+/** Rejects if the story could not be played to its end. Call `endPlayers` after the last one. */
 export async function playApart(order: Order): Promise<Outcome> {
-  const child = fork(join(import.meta.dirname, 'play-process.ts'), {
-    execArgv: ['--disable-warning=ExperimentalWarning'],
-    env: { ...process.env, NODE_COMPILE_CACHE: COMPILE_CACHE_FOLDER, ...environmentFor(order.mutant) },
-    stdio: ['ignore', 'inherit', 'pipe', 'ipc'],
-    timeout: TIME_LIMIT_MS,
-    killSignal: 'SIGKILL',
-  });
-  let outcome: Outcome | undefined;
-  let errors = '';
-  child.on('message', (message: Outcome) => (outcome = message));
-  child.stderr!.on('data', (text: Buffer) => (errors += text.toString()));
-  child.send(order);
-  const [code, signal] = await once(child, 'close');
-  if (outcome === undefined)
-    throw new Error(`The story ended with ${signal ?? `exit code ${code}`}.\n${errors}`);
+  const { mutant } = order;
+  const player = mutant ? startPlayer(mutant) : (idlePlayers.pop() ?? startPlayer());
+  const outcome = await player.play(order);
+  if (mutant) await player.end();
+  else idlePlayers.push(player);
   return outcome;
+}
+
+export async function endPlayers(): Promise<void> {
+  await Promise.all(idlePlayers.splice(0).map((player) => player.end()));
+}
+
+function startPlayer(mutant?: Order['mutant']) {
+  const child = fork(join(import.meta.dirname, 'play-process.ts'), {
+    execArgv: ['--disable-warning=ExperimentalWarning', ...V8_FLAGS],
+    env: { ...process.env, NODE_COMPILE_CACHE: COMPILE_CACHE_FOLDER, ...environmentFor(mutant) },
+    stdio: ['ignore', 'inherit', 'pipe', 'ipc'],
+  });
+  let errors = '';
+  child.stderr!.on('data', (text: Buffer) => (errors += text.toString()));
+  const closed = once(child, 'close');
+
+  return {
+    async play(order: Order): Promise<Outcome> {
+      const timer = setTimeout(() => child.kill('SIGKILL'), TIME_LIMIT_MS);
+      const failure = closed.then(([code, signal]) => {
+        throw new Error(`The story ended with ${signal ?? `exit code ${code}`}.\n${errors}`);
+      });
+      child.send(order);
+      const [outcome] = await Promise.race([once(child, 'message'), failure]).finally(() =>
+        clearTimeout(timer),
+      );
+      return outcome as Outcome;
+    },
+    async end(): Promise<void> {
+      child.kill();
+      await closed;
+    },
+  };
 }
 
 function environmentFor(mutant: Order['mutant']): NodeJS.ProcessEnv | undefined {

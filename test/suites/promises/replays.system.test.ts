@@ -1,9 +1,9 @@
 /** Plays the short stories that once broke a promise. */
 import pMap from 'p-map';
-import { beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { listReplays, readReplay } from './kept-replays.ts';
 import type { Outcome } from './play.ts';
-import { playApart } from './play-apart.ts';
+import { endPlayers, playApart } from './play-apart.ts';
 import { PATTERN_NAMES } from './wording.ts';
 
 const AT_ONCE = 2;
@@ -16,6 +16,7 @@ function playOnce(name: string): Promise<Outcome> {
 
 // Vitest starts short files last. One story at a time would leave the second core idle until the suite ends.
 beforeAll(() => vi.setConfig({ maxConcurrency: AT_ONCE }));
+afterAll(endPlayers);
 
 it.concurrent.for(listReplays())('keeps every promise in the story %s', async (name, test) => {
   const { breaches } = await playOnce(name);

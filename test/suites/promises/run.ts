@@ -16,7 +16,7 @@ import { stamp } from './checker/check.ts';
 import { type Breach, PROMISES } from './checker/index.ts';
 import { keepReplay, readReplay } from './kept-replays.ts';
 import type { Outcome } from './play.ts';
-import { playApart } from './play-apart.ts';
+import { endPlayers, playApart } from './play-apart.ts';
 import { openResults, traceFile } from './results.ts';
 import { shorten, withEvents } from './shorten.ts';
 import { drawStory, type Story } from './story.ts';
@@ -127,4 +127,6 @@ try {
 } catch (error) {
   console.error(messageOf(error));
   process.exitCode = 1;
+} finally {
+  await endPlayers();
 }

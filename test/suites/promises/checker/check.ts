@@ -1,4 +1,5 @@
 /** The form of a check, and what it may look at. No check imports a rule of the product. */
+import { memoizeWeakly } from '../../../../src/common/memoize.ts';
 import type { LoggedEvent } from '../../../../src/simulation/cloud/log.ts';
 import type { DeliveredMail } from '../site/relay.ts';
 import { OPERATORS } from '../site/settings.ts';
@@ -42,10 +43,14 @@ export function isNew({ since, now }: Look, time: number): boolean {
   return since <= time && time < now;
 }
 
-/** A process has one site, whose log only grows. Guests that keep dying add thousands of events to it. */
-const filteredLogs = new Map<string, { read: number; readonly events: LoggedEvent[] }>();
+/** The log of a site only grows. Guests that keep dying add thousands of events to it. */
+const filteredLogsOf = memoizeWeakly<
+  Site['world'],
+  Map<string, { read: number; readonly events: LoggedEvent[] }>
+>(() => new Map());
 
 export function logged<What extends LoggedEvent['what']>({ world }: Site, ...kinds: What[]) {
+  const filteredLogs = filteredLogsOf(world);
   const filtered = filteredLogs.get(kinds.join()) ?? { read: 0, events: [] };
   filteredLogs.set(kinds.join(), filtered);
   for (const event of world.log.slice(filtered.read, (filtered.read = world.log.length)))

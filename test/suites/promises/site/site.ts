@@ -21,7 +21,7 @@ import { START } from './start.ts';
 
 export type Site = Awaited<ReturnType<typeof openSite>>;
 
-/** Takes over the clock of this process, so a process can open only one site. */
+/** Takes over the clock of this process, so a process can have only one site open at a time. */
 export async function openSite(
   layout: Layout,
   record: (text: string, at?: number) => void,

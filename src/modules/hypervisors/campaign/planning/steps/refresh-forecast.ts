@@ -1,11 +1,19 @@
 /** Brings the stored forecast up to date after work that has changed it. A failure here never fails that work. */
 
 import { joinClauses } from '../../../../../common/text/sentence.ts';
+import { formatInstants, parseInstants } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { isCancelled, tryStep } from '../../../../../core/steps/try-step.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
+import { overridesSiteOptions } from '../../../options/settings-fingerprints.ts';
 import { readCampaignSite } from '../../../options/site-rules.ts';
-import { groupObstructed } from '../../../outlook/fleet/obstructed.ts';
+import {
+  groupObstructed,
+  keepObstructed,
+  namesIn,
+  OBSTRUCTED_INSTANTS,
+  type StoredObstructed,
+} from '../../../outlook/fleet/obstructed.ts';
 import { readOpenNeeds } from '../../../outlook/fleet/steps/read-needs.ts';
 import { readViewInStep } from '../../../outlook/fleet/steps/read-view.ts';
 import type { StoredForecast } from '../../../tables/forecasts.ts';
@@ -19,25 +27,54 @@ const FORECAST_STEP = {
   label: 'Update the forecast',
 } as const;
 
-/** Returns the headline for the morning report. It is null if no work is left, or if a person has started the run. */
-export async function forecastAfterRun(ctx: CampaignContext, night?: CampaignResult): Promise<string | null> {
+/** Earlier releases stored only the headline. */
+type Renewal =
+  | string
+  | null
+  | { readonly headline: string; readonly outOfReach: readonly StoredObstructed[] };
+
+/**
+ * Returns what the new forecast adds to the report of the night: its headline, unless no work is left or a person has
+ * started the run, and the hypervisors that no scheduled run reaches.
+ */
+export async function forecastAfterRun(
+  ctx: CampaignContext,
+  night?: CampaignResult,
+): Promise<Pick<CampaignResult, 'forecast' | 'obstructed'>> {
   const isScheduled = ctx.trigger.kind === 'cron';
   const isCancelledManualRun = !isScheduled && night?.cancelled;
-  if (ctx.scheduleOf === undefined || isCancelledManualRun) return null;
+  if (ctx.scheduleOf === undefined || isCancelledManualRun) return { forecast: null };
   const key = isScheduled ? 'forecast' : 'renew the forecast';
   const renewal = await tryStep(() =>
-    ctx.step(key, FORECAST_STEP, async (scope) => {
-      // The obstacles have just been recorded.
-      const obstructed = groupObstructed((await readViewInStep(ctx, scope)).hypervisors);
-      const { remaining, headline } = await renewForecast(ctx, scope, {
-        obstructed,
-        waitingRunIds: night?.waitingRunIds,
-      });
-      return remaining === 0 ? null : headline;
-    }),
+    ctx.step(key, FORECAST_STEP, (scope) => renewAfterRun(ctx, scope, night)),
   );
-  if (!isScheduled) return null;
-  return renewal.ok ? (renewal.value ?? null) : joinClauses('There is no forecast', renewal.error.message);
+  const found = renewal.ok ? renewal.value : joinClauses('There is no forecast', renewal.error.message);
+  if (found === null || typeof found === 'string') return { forecast: isScheduled ? found : null };
+  const outOfReach = parseInstants(found.outOfReach, OBSTRUCTED_INSTANTS);
+  const names = new Set(namesIn(outOfReach));
+  return {
+    forecast: isScheduled ? found.headline : null,
+    obstructed: [...keepObstructed(night?.obstructed ?? [], (name) => !names.has(name)), ...outOfReach],
+  };
+}
+
+async function renewAfterRun(
+  ctx: CampaignContext,
+  scope: StepScope,
+  night?: CampaignResult,
+): Promise<Renewal> {
+  // The obstacles have just been recorded.
+  const obstructed = groupObstructed((await readViewInStep(ctx, scope)).hypervisors);
+  const forecast = await renewForecast(ctx, scope, { obstructed, waitingRunIds: night?.waitingRunIds });
+  if (forecast.remaining === 0) return null;
+  const { headline } = forecast;
+  if (forecast.outOfReach === undefined || overridesSiteOptions(ctx, ctx.options, 'plan'))
+    return { headline, outOfReach: [] };
+  const outOfReach = (await readViewInStep(ctx, scope)).hypervisors.filter(
+    ({ name, obstacles }) =>
+      night?.plan.needs?.[name] && obstacles.some(({ code }) => code === 'out-of-reach'),
+  );
+  return { headline, outOfReach: formatInstants(groupObstructed(outOfReach), OBSTRUCTED_INSTANTS) };
 }
 
 /**

@@ -46,7 +46,8 @@ interface MadePlan extends Pick<PlannerInputSubject, 'site' | 'waitingRunIds'> {
 
 /**
  * Stores the obstacles of a plan, and returns the hypervisors that have any. If the run has overridden the site's options,
- * the obstacles to store come from a second plan with those. Call it inside a step.
+ * the obstacles to store come from a second plan with those. The result lacks the findings of the stored forecast, which
+ * the run is about to replace. Call it inside a step.
  */
 export async function recordObstacles(
   ctx: Context<unknown>,
@@ -74,12 +75,14 @@ export async function recordObstacles(
     };
     const factsOfRun = usesSiteRules ? facts : withAnswerToThisRun(facts, plannerInput.needs[name]!);
     const currentPlan = obstacle && toCurrentPlan(obstacle, now);
-    const status = hypervisorStatus(name, { ...factsOfRun, plan: currentPlan }, now);
+    const planned = { ...factsOfRun, plan: currentPlan };
+    const status = hypervisorStatus(name, { ...planned, whyOutOfReach: undefined }, now);
     statuses.push(status);
     if (!usesSiteRules) continue;
     if (obstacle !== undefined) scope.table(PLAN_OBSTACLES).set(name, obstacle);
     else if (earlierRows.has(name)) scope.table(PLAN_OBSTACLES).delete(name);
-    recordAges(scope, status, { before: facts.obstacleAges, mayForget: ctx.acting });
+    const shown = facts.whyOutOfReach === undefined ? status : hypervisorStatus(name, planned, now);
+    recordAges(scope, shown, { before: facts.obstacleAges, mayForget: ctx.acting });
   }
   return groupObstructed(statuses);
 }
@@ -98,7 +101,7 @@ async function recordServices(scope: StepScope, { hypervisors }: Fleet): Promise
 /** Replaces the stored answer of the host with the one that it has given under this run's options. */
 function withAnswerToThisRun(facts: StoredFacts, need: RebootNeed): StoredFacts {
   const { seen } = facts;
-  return { ...facts, seen: withAnswer(seen, need, seen.answer?.at ?? seen.at), whyOutOfReach: undefined };
+  return { ...facts, seen: withAnswer(seen, need, seen.answer?.at ?? seen.at) };
 }
 
 /** Stores since when each obstacle has existed. Obstacles that are gone are removed only with `mayForget`. */

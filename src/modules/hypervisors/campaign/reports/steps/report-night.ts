@@ -23,9 +23,9 @@ import { readDeadlineNews, recordDeadlineNews } from './report-deadlines.ts';
 export async function reportNight(
   ctx: CampaignContext,
   finished: CampaignResult,
-  forecast: string | null,
+  forecast: Pick<CampaignResult, 'forecast' | 'obstructed'>,
 ): Promise<void> {
-  const result = { ...finished, forecast, at: ctx.now().getTime() };
+  const result = { ...finished, ...forecast, at: ctx.now().getTime() };
   publishResult(ctx, result);
   const savedNight = await recordCampaign(ctx, result);
   const date = savedNight?.date ?? nightOf(result.at, ctx.zone);

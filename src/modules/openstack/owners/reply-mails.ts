@@ -25,14 +25,9 @@ export function newRepliesMail(site: MailSite, replies: readonly OwnerReply[], n
   const { open = [], other = [] } = Object.groupBy(groups, ({ first }) =>
     needsDecision(first, now) ? 'open' : 'other',
   );
-  const describeReply = (group: GroupedReply): ReportItem => {
-    const { from, comment } = group.first;
-    const added = comment === '' ? '' : ` They added: ${JSON.stringify(comment)}`;
-    const text = `${plainName(from)} wrote: "${formatReply(group.first, site.zone ?? 'UTC')}."${added}`;
-    return { subject: formatServers(group), text };
-  };
+  const zone = site.zone ?? 'UTC';
   const describeOpenReply = (group: GroupedReply): ReportItem => {
-    const item = describeReply(group);
+    const item = describeReply(group, zone);
     const at = group.replies.map(({ server }) => server.deadline).toSorted()[0]!;
     // For an announced restart, this is not the deadline of the update.
     const limit =
@@ -61,11 +56,22 @@ export function newRepliesMail(site: MailSite, replies: readonly OwnerReply[], n
           state: 'needs you',
           items: open.slice(0, MAX_LISTED).map(describeOpenReply),
         },
-        { key: 'other', title: 'For your information', items: other.slice(0, MAX_LISTED).map(describeReply) },
+        { key: 'other', title: 'For your information', items: listReplies(other, zone) },
       ],
     },
     all,
   );
+}
+
+export function listReplies(groups: readonly GroupedReply[], zone: string): ReportItem[] {
+  return groups.slice(0, MAX_LISTED).map((group) => describeReply(group, zone));
+}
+
+function describeReply(group: GroupedReply, zone: string): ReportItem {
+  const { from, comment } = group.first;
+  const added = comment === '' ? '' : ` They added: ${JSON.stringify(comment)}`;
+  const text = `${plainName(from)} wrote: "${formatReply(group.first, zone)}."${added}`;
+  return { subject: formatServers(group), text };
 }
 
 /** The two ways to decide on a group of replies. */

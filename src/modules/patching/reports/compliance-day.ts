@@ -24,14 +24,16 @@ export type ComplianceTrend = {
 
 /** The last report to operators about a feed. */
 export type ReportedPoll = {
-  /** When the poll was taken, to the second. */
-  readonly takenAt: string;
+  /** When the poll was taken, to the second. Absent while the first report is postponed. */
+  readonly takenAt?: string;
   /** Earlier releases compared these lines instead of `conditions`. */
   readonly lines: readonly string[];
   /** See `ComplianceReport`. */
   readonly conditions?: string;
   /** When the report was made. */
   readonly at?: string;
+  /** Since when the next report has been waiting for a day without another mail. */
+  readonly postponedSince?: string;
 };
 
 export interface ComplianceDay {

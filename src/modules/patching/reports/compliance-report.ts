@@ -102,7 +102,7 @@ export function describeCompliance(day: ComplianceDay): ComplianceReport {
     { key: 'warnings', title: 'Warnings', items: warningItems(day) },
     { key: 'run', title: 'This run', items: runItems(day) },
   ]);
-  // New replies have a mail of their own.
+  // A new reply that needs a decision has a mail of its own.
   const conditions = [
     [notices.overdue, notices.operators].map((list) => list.map(({ owned }) => owned.server.id).toSorted()),
     [...unproven, ...stopped, ...missingScans, ...unreached, ...endingExemptions, ...hypervisors]

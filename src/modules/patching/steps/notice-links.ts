@@ -24,10 +24,13 @@ export function renderNotice(
   );
 }
 
-/** Runs that write only to certain people leave this to the next full run. */
+/** Runs that write only to certain people leave the replies to the next full run. */
+export function handlesReplies({ acting, options: { to, only, project } }: Context<PatchSettings>): boolean {
+  return acting && (to ?? only ?? project) === undefined;
+}
+
 export async function followUpReplies(ctx: Context<PatchSettings>): Promise<void> {
-  const { to, only, project } = ctx.options;
-  if (!ctx.acting || (to ?? only ?? project) !== undefined) return;
+  if (!handlesReplies(ctx)) return;
   const label = 'Send mails about replies from owners';
   await ctx.step('follow up replies', { effect: 'idempotent', added: true, label }, async (scope) =>
     mailReplies(ctx, scope, { toOwners: (await whyNoMails(ctx, scope)) === undefined }),

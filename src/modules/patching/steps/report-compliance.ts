@@ -4,10 +4,14 @@ import { formatCount } from '../../../common/format.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import { operatorMail } from '../../../core/reports/operator-mail.ts';
-import type { ReportItem } from '../../../core/reports/report.ts';
+import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
 import { toSentences } from '../../../core/reports/text.ts';
+import { hasHadDailyMail } from '../../../core/steps/daily-mail.ts';
 import { reportSilence } from '../../../core/steps/signs-of-life.ts';
+import { groupReplies } from '../../openstack/owners/replies.ts';
+import { listReplies } from '../../openstack/owners/reply-mails.ts';
+import { markAsMailed, newReplies } from '../../openstack/owners/steps/mail-replies.ts';
 import { toIsoSeconds } from '../findings/finding-lifecycle.ts';
 import { watchedFeed } from '../polls/watched-feed.ts';
 import {
@@ -19,6 +23,7 @@ import {
   PATCH_TRENDS,
 } from '../tables.ts';
 import type { PollSummary } from './evaluate-servers.ts';
+import { handlesReplies } from './notice-links.ts';
 import type { Notified } from './notify-owners.ts';
 import type { PatchSettings } from './patch-options.ts';
 import { deleteOldRecords } from './record-findings.ts';
@@ -37,8 +42,8 @@ export async function reportCompliance(
   { takenAt }: PollSummary,
   notified: Notified,
 ): Promise<void> {
-  const { decisionSummary, sent, kept } = notified;
-  const { day, asks, headline, lines, conditions = '', needsAttention } = decisionSummary.report;
+  const { decisionSummary, sent } = notified;
+  const { headline, lines } = decisionSummary.report;
   // The reports of earlier releases have only lines.
   const stored = decisionSummary.report.sections ?? [
     { key: 'details', items: lines.map((text) => ({ text })) },
@@ -48,17 +53,7 @@ export async function reportCompliance(
     await deleteExpired(ctx, scope);
     if (!ctx.acting && ctx.trigger.kind !== 'cron') return;
     await reportSilence(ctx, scope, watchedFeed(ctx.options.feed));
-    const reported = scope.table(PATCH_REPORTS);
-    const before = await reported.get(ctx.options.feed);
-    const hasNews = decisionSummary.isNew || before?.conditions !== conditions || kept !== undefined;
-    const isReminderDue = needsAttention && scope.now().getTime() - Date.parse(before?.at ?? '') >= REMIND_MS;
-    if (!hasNews && !isReminderDue && sent.every(({ kind }) => kind === 'reminder')) return;
-    if (decisionSummary.isNew)
-      scope.table(PATCH_TRENDS).set(dayOf(decisionSummary.trend.at), decisionSummary.trend);
-    const at = toIsoSeconds(scope.now());
-    reported.set(ctx.options.feed, { takenAt: toIsoSeconds(new Date(takenAt)), lines: [], conditions, at });
-    const subject = `${asks} (patch report of ${day}${ctx.acting ? '' : ', dry run'})`;
-    if (ctx.operators.length > 0) scope.mail('report', operatorMail(ctx, subject, { headline, sections }));
+    await mailIfDue(ctx, scope, { ...notified, takenAt, sections });
   });
   const { to: testRecipient } = ctx.options;
   const queued = formatCount(sent.length, testRecipient === undefined ? 'notice' : 'test notice');
@@ -79,6 +74,39 @@ export async function reportCompliance(
       ),
     }),
   });
+}
+
+type FinishedRun = Notified & Pick<PollSummary, 'takenAt'> & { readonly sections: readonly ReportSection[] };
+
+/** A scheduled report that asks nothing new of operators waits for a day without another mail, but only for a week. */
+async function mailIfDue(ctx: Ctx, scope: StepScope, run: FinishedRun): Promise<void> {
+  const { decisionSummary, sent, kept, takenAt } = run;
+  const { day, asks, headline, conditions = '', needsAttention } = decisionSummary.report;
+  const reported = scope.table(PATCH_REPORTS);
+  const before = await reported.get(ctx.options.feed);
+  const replies = handlesReplies(ctx) ? await newReplies(scope) : [];
+  const at = toIsoSeconds(scope.now());
+  const isWeekOld = (time = ''): boolean => scope.now().getTime() - Date.parse(time) >= REMIND_MS;
+  const hasChanged = before?.conditions !== conditions;
+  const isUrgent = kept !== undefined || (needsAttention && hasChanged);
+  const hasNews =
+    decisionSummary.isNew || hasChanged || replies.length > 0 || sent.some(({ kind }) => kind !== 'reminder');
+  const isOwed = before?.postponedSince !== undefined || (needsAttention && isWeekOld(before?.at));
+  if (!isUrgent && !hasNews && !isOwed) return;
+
+  const mayWait = ctx.trigger.kind === 'cron' && !isUrgent && !isWeekOld(before?.postponedSince);
+  if (mayWait && (await hasHadDailyMail(ctx, scope)))
+    return reported.set(ctx.options.feed, { lines: [], postponedSince: at, ...before });
+
+  if (decisionSummary.isNew)
+    scope.table(PATCH_TRENDS).set(dayOf(decisionSummary.trend.at), decisionSummary.trend);
+  reported.set(ctx.options.feed, { takenAt: toIsoSeconds(new Date(takenAt)), lines: [], conditions, at });
+  markAsMailed(scope, replies);
+  if (ctx.operators.length === 0) return;
+  const items = listReplies(groupReplies(replies), ctx.zone ?? 'UTC');
+  const sections = [...run.sections, { key: 'replies', title: 'New replies from owners', items }];
+  const subject = `${asks} (patch report of ${day}${ctx.acting ? '' : ', dry run'})`;
+  scope.mail('report', operatorMail(ctx, subject, { headline, sections }));
 }
 
 /** Why notices did not go to their owners. */

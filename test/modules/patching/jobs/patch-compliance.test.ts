@@ -1,11 +1,14 @@
 /** Mails that owners and operators get, run by run, over several days. */
 
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { HOUR_MS } from '../../../../src/common/time/duration.ts';
 import type { Clients } from '../../../../src/context.ts';
 import { resetBreaker } from '../../../../src/core/actions/breakers.ts';
 import { explainSubject } from '../../../../src/core/actions/explain.ts';
+import { DAILY_MAIL } from '../../../../src/core/steps/daily-mail.ts';
 import type { DeliveryProblem } from '../../../../src/modules/openstack/owners/delivery-problems.ts';
 import { ADDRESSES } from '../../../../src/modules/openstack/owners/delivery-problems.ts';
+import { OWNER_REPLIES } from '../../../../src/modules/openstack/owners/tables.ts';
 import { erasePerson } from '../../../../src/modules/patching/actions/person.ts';
 import { previewNotice } from '../../../../src/modules/patching/actions/preview-notice.ts';
 import { PATCH_DAILY_COUNTS } from '../../../../src/modules/patching/tables.ts';
@@ -34,6 +37,83 @@ beforeEach(async () => {
 
 const owners = () => saidTo(mailsAt(testBed, site.place).owners);
 const reports = () => saidTo(mailsAt(testBed, site.place).reports);
+
+describe('the report on a day with a morning mail', () => {
+  const KIM = { by: 'kim', why: 'a test' };
+  const latestReport = () => mailsAt(testBed, site.place).reports.at(-1)!.text.replaceAll(/\s+/g, ' ');
+
+  async function lookAfterMorningMail(day: number, { to = ['ops@example.org'], byHand = false } = {}) {
+    site.now = dayAfter(day);
+    const value = { at: site.now.getTime() - 8 * HOUR_MS, to };
+    await process.engine.control.setRow({ table: DAILY_MAIL, key: 'latest', value }, KIM);
+    await look(process, { trigger: { kind: byHand ? 'cli' : 'cron' } });
+  }
+
+  function reply(answer: 'fixed' | 'may-stop'): Promise<void> {
+    const at = site.now.getTime();
+    const server = { id: 'web', name: 'web', deadline: '2026-12-04T17:00:00Z' };
+    const value = {
+      id: 'r1',
+      from: 'alice@alpha.example',
+      topic: 'patch' as const,
+      at,
+      askedAt: at,
+      server,
+      answer,
+      comment: '',
+    };
+    return process.engine.control.setRow({ table: OWNER_REPLIES, key: 'r1', value }, KIM);
+  }
+
+  beforeEach(() => {
+    site.feed = [host('web', ['CVE-1'])];
+  });
+
+  it('waits for a day without one, and then has all the news and replies in one mail', async () => {
+    await reply('fixed');
+    await lookAfterMorningMail(0);
+    expect(reports()).toEqual([]);
+
+    for (const day of [1, 2]) {
+      site.now = dayAfter(day);
+      await look(process);
+    }
+
+    expect(reports()).toHaveLength(1);
+    expect(latestReport()).toMatch(/1 finding was opened.*alice@alpha.example wrote: "I have fixed it."/);
+  });
+
+  it('waits only for a week', async () => {
+    for (const day of [0, 6]) await lookAfterMorningMail(day);
+    expect(reports()).toEqual([]);
+
+    await lookAfterMorningMail(7);
+
+    expect(reports()).toHaveLength(1);
+  });
+
+  it.each([
+    ['it has other readers', { to: ['night-team@example.org'] }, 'web'],
+    ['a person has started the run', { byHand: true }, 'web'],
+    ['something new needs attention', {}, 'hv1'],
+  ])('is sent at once if %s', async (_, how, machine) => {
+    site.feed = [host(machine, ['CVE-1'])];
+
+    await lookAfterMorningMail(0, how);
+
+    expect(reports()).toHaveLength(1);
+  });
+
+  it('does not hold up a reply that needs a decision', async () => {
+    await look(process);
+    await reply('may-stop');
+
+    await lookAfterMorningMail(1);
+
+    expect(reports()).toHaveLength(2);
+    expect(latestReport()).toContain('1 new reply. 1 is waiting for your decision.');
+  });
+});
 
 describe('a run of patch-compliance', () => {
   it('sends each owner one notice about all their findings, and reports the notices to operators', async () => {

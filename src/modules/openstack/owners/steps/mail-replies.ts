@@ -1,6 +1,8 @@
 /** Mails about replies: operators hear of each reply once, and owners of each decision once. */
+
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { asksForException, type OwnerReply } from '../replies.ts';
+import { recordDailyMail } from '../../../../core/steps/daily-mail.ts';
+import { asksForException, needsDecision, type OwnerReply } from '../replies.ts';
 import { decidedRepliesMail, newRepliesMail } from '../reply-mails.ts';
 import { OWNER_REPLIES, REPLIES_MAILED } from '../tables.ts';
 import { sendServiceNotice } from './owner-mail.ts';
@@ -12,21 +14,37 @@ export async function unmailedReplies({ table }: StepScope): Promise<OwnerReply[
   return [...replies.values()].filter((reply) => mailed.get(reply.id) !== stageOf(reply));
 }
 
-/** Mails new replies to operators, and decisions to owners. If `toOwners` is false, a later run mails the decisions. */
+/** The replies of which operators have not heard. The reply page mails a request for an exception itself. */
+export async function newReplies(scope: StepScope): Promise<OwnerReply[]> {
+  const unmailed = await unmailedReplies(scope);
+  return unmailed.filter((reply) => reply.decision === undefined && !asksForException(reply, reply.at));
+}
+
+export function markAsMailed({ table }: StepScope, replies: readonly OwnerReply[]): void {
+  for (const reply of replies) table(REPLIES_MAILED).set(reply.id, stageOf(reply));
+}
+
+/**
+ * Mails decisions to owners, and new replies to operators if one of them needs a decision. Otherwise those are left to
+ * the caller's next report. If `toOwners` is false, a later run mails the decisions.
+ */
 export async function mailReplies(
   ctx: Context<unknown>,
   scope: StepScope,
   { toOwners }: { readonly toOwners: boolean },
 ): Promise<void> {
-  const { operators } = ctx;
   const unmailed = await unmailedReplies(scope);
-  const undecided = unmailed.filter(({ decision }) => decision === undefined);
-  const decided = unmailed.filter(({ decision }) => toOwners && decision !== undefined);
-  // The reply page has mailed the requests for an exception already.
-  const forOperators = undecided.filter((reply) => !asksForException(reply, reply.at));
-  if (forOperators.length > 0 && operators.length > 0)
+  const forOperators = await newReplies(scope);
+  if (ctx.operators.length > 0 && forOperators.some((reply) => needsDecision(reply, scope.now()))) {
     scope.mail('new replies', newRepliesMail(ctx, forOperators, scope.now()));
-  for (const reply of undecided) scope.table(REPLIES_MAILED).set(reply.id, stageOf(reply));
+    markAsMailed(scope, forOperators);
+    recordDailyMail(ctx, scope);
+  }
+  const exceptions = unmailed.filter(
+    (reply) => reply.decision === undefined && asksForException(reply, reply.at),
+  );
+  markAsMailed(scope, exceptions);
+  const decided = unmailed.filter(({ decision }) => toOwners && decision !== undefined);
   await mailDecisions(ctx, scope, decided);
 }
 
@@ -49,7 +67,7 @@ async function mailDecisions(
       to: [to],
       ...decidedRepliesMail(repliesOfOwner, ctx.zone ?? 'UTC'),
     });
-  for (const reply of decided) scope.table(REPLIES_MAILED).set(reply.id, stageOf(reply));
+  markAsMailed(scope, decided);
 }
 
 function stageOf({ decision }: OwnerReply): string {

@@ -103,7 +103,7 @@ it.skipIf(!canRun)(
     const [running, installed] = ['1:7.2+dfsg-7+deb12u18+b3', '1:7.2+dfsg-7+deb12u19'];
     const host = await openPackageHost('/', 'ubuntu 24.04', ubuntuKernel(31));
     // Podman is a stand-in, and both programs only sleep. The guest's has the text of Debian's.
-    await host.asRoot(`rm /kernel/proc/stat; cd /usr/local/bin
+    await host.asRoot(`umount /proc/stat; cd /usr/local/bin
     echo 'ExecStart=/usr/bin/podman start -a nova_libvirt' >/etc/systemd/system/kolla-nova_libvirt-container.service
     printf '%s\\n' '#!/bin/sh' 'case $3 in cat) echo ID=debian;; dpkg-query) printf "qemu-system-x86 ${installed} 1;";; esac' >/usr/bin/podman
     chmod 755 /usr/bin/podman; cp /bin/sleep libvirtd; cp /bin/sleep qemu-system-x86_64

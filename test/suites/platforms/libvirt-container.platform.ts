@@ -9,7 +9,7 @@ const FIXED = '1:7.2+dfsg-7+deb12u999';
 const VIRSH = 'podman exec nova_libvirt virsh';
 
 /** The processes of this host are real, so it has the real time of this machine's boot. */
-const SET_UP = `rm /kernel/proc/stat; mkdir /run/libvirt /run/libvirt-state
+const SET_UP = `umount /proc/stat; mkdir /run/libvirt /run/libvirt-state
   echo 'ExecStart=/usr/bin/podman start -a nova_libvirt' >/etc/systemd/system/kolla-nova_libvirt-container.service
   printf '[engine]\\nruntime="runc"\\ncgroup_manager="cgroupfs"\\nevents_logger="none"\\n' >/etc/containers/containers.conf
   printf '%s\\n' 'user="root"' 'group="root"' 'security_driver="none"' 'namespaces=[]' max_core=0 'stdio_handler="file"' >/run/qemu.conf

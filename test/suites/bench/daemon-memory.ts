@@ -1,12 +1,11 @@
 /** Benchmark: the peak memory of a real daemon during a campaign in a large simulated cloud, which runs in this process. */
 import { readFileSync } from 'node:fs';
-import { parse } from 'yaml';
-import { formatStarterConfig } from '../../../src/modules/hypervisors/setup/starter.ts';
 import { newServer, settleOn } from '../../../src/simulation/cloud/servers.ts';
 import { openSimulator } from '../../../src/simulation/cloud/simulator.ts';
 import type { World } from '../../../src/simulation/cloud/world.ts';
 import { eventually } from '../../support/engine.ts';
 import { openSite } from '../../support/nightshift.ts';
+import { STARTER_OPTIONS } from '../../support/starter-options.ts';
 import type { Figure } from './figures.ts';
 import { sized } from './size.ts';
 
@@ -28,7 +27,7 @@ const PACE = {
   lookMs: 100,
   heartbeatMs: 1000,
 };
-const OPTIONS = { ...readStarterOptions(), owners: undefined, pollMs: sized({ full: 1000, tiny: 100 }) };
+const OPTIONS = { ...STARTER_OPTIONS, owners: undefined, pollMs: sized({ full: 1000, tiny: 100 }) };
 
 export async function measureDaemonMemory(): Promise<Figure[]> {
   const servers = SERVERS_EACH * hypervisors;
@@ -79,14 +78,6 @@ engine: { leaseMs: 120000 }
     await site.close();
     await simulator.close();
   }
-}
-
-/** The options that `init` writes for the campaign. */
-function readStarterOptions(): object {
-  const ssh = { user: 'root', key: 'key' };
-  const starter = { reference: '', timezone: 'UTC', stateDir: 'state', cloud: undefined, ssh, tokenHash: '' };
-  const { jobs } = parse(formatStarterConfig(starter)) as { jobs: Record<string, { options: object }> };
-  return jobs['reboot-hypervisors']!.options;
 }
 
 /** The generator leaves some hypervisors up to date and some empty, and a campaign would begin with the empty ones. */

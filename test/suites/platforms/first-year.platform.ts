@@ -1,26 +1,13 @@
 /** What Ubuntu and Rocky hosts meet in their first year with the settings of `init`, and whether a dry run foresees it. */
 import { existsSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { parse } from 'yaml';
-import type { Json } from '../../../src/core/engine/job.ts';
-import { formatStarterConfig } from '../../../src/modules/hypervisors/setup/starter.ts';
 import { HOLDS_PROBE, listUnheld } from '../../../src/modules/hypervisors/updates/install/holds.ts';
 import { askPackagesOf, lookAt } from '../../support/package-contract.ts';
 import { type Built, DnfRoot } from '../../support/package-roots.ts';
+import { STARTER_OPTIONS as INIT } from '../../support/starter-options.ts';
 import { openPackageHost, provideRoot, rockyKernel, ubuntuKernel } from './support/package-host.ts';
 
 type PackageHost = Awaited<ReturnType<typeof openPackageHost>>;
-type Options = Readonly<Record<string, Json>>;
-
-const starter = formatStarterConfig({
-  reference: 'nightshift.example.yaml',
-  timezone: 'UTC',
-  stateDir: 'state',
-  cloud: undefined,
-  ssh: { user: 'nightshift', key: 'key' },
-  tokenHash: '',
-});
-const INIT: Options = parse(starter).jobs['reboot-hypervisors'].options;
 
 /** Does a dry run and then a night, and returns the result on which they agree. */
 async function night(host: PackageHost, options = INIT, boot?: string): Promise<string> {
@@ -136,7 +123,7 @@ describe.skipIf(!canRun).each([
       system: 'rocky 9.7',
       kernels: [[rockyKernel(ROCKY.old)], [rockyKernel(ROCKY.next)]],
       fixedIn: ROCKY.next,
-      lists: '/var/cache/*dnf*/*/repodata',
+      lists: '/var/cache/*dnf*/*/repodata $(find /var/cache/*dnf* -name attrs)',
       setUp: ':',
     },
   ] as const;
@@ -159,6 +146,17 @@ describe.skipIf(!canRun).each([
     expect(await host.predict(undefined, INIT)).toBe('rebooted');
     expect(await describeLists()).toBe(before);
     expect(await host.patch(undefined, INIT)).toBe('rebooted');
+  });
+
+  it('refreshes the lists of a Rocky host that keeps them in a folder of its own', async () => {
+    const host = await openPackageHost(root(), 'rocky 9.7', [rockyKernel(ROCKY.old)]);
+    await host.asRoot(`printf '%s=/var/cache/site-dnf\\n' cachedir system_cachedir >>/etc/dnf/dnf.conf
+      dnf makecache; touch -d -1min /var/cache/site-dnf/*/repodata/*`);
+    host.mirror.publish(rockyKernel(ROCKY.next));
+
+    expect(await lookAt(host.user, host.requiring({ kernel: ROCKY.next }), true)).toMatchObject({
+      state: 'needs-update',
+    });
   });
 
   it('checks a Rocky host without a cache, and foresees that its update lacks a dependency', async () => {

@@ -85,7 +85,7 @@ function aptGet(session: ShellSession): number {
   if (user.id !== 0)
     return fail('Could not open lock file /var/lib/dpkg/lock-frontend - open (13: Permission denied)');
   const unreachable = `Failed to fetch ${MIRROR}  Could not connect to mirror.example.org:80`;
-  if (args[0] === 'update')
+  if (args.includes('update'))
     return packages.refresh() || !args.includes('--error-on=any') ? 0 : fail(unreachable);
   if (args[0] === 'purge') {
     packages.removeKernels(args);

@@ -1,5 +1,6 @@
 /** dnf and RPM, on Red Hat Enterprise Linux and its relatives. */
 
+import { asTyped } from '../../../../common/text/shell-quote.ts';
 import { parseLines } from '../../machine/probes/host-boot.ts';
 import { HAS_UPDATES, parseRepositories, toKernelRelease } from './dnf-repositories.ts';
 import type { InstalledPackage, PendingUpdate } from './host-packages.ts';
@@ -22,6 +23,12 @@ const ROLES = {
 
 /** dnf would otherwise leave out a repository that it cannot read, and report that there are no updates. */
 const STRICT = '--setopt=*.skip_if_unavailable=False';
+
+/**
+ * dnf 5 applies `--refresh` while it reads its arguments, and only to the cache that it knows of by then. Another cache,
+ * such as the private one or that of dnf.conf, would keep its old lists.
+ */
+const REFRESH = ['makecache', '--refresh', '--setopt=*.metadata_expire=0'];
 
 const PRIVATE = ['cachedir', 'system_cachedir'].map((name) => `--setopt=${name}=/var/cache/nightshift`);
 
@@ -61,8 +68,8 @@ fi
 dnf=dnf; cache="/var/cache/*dnf*"
 if { sudo -n -l dnf && sudo -n dnf --version; } >/dev/null 2>&1; then dnf='sudo -n dnf'; fi
 if [ -z "$private" ]; then
-  if [ -n "$refresh_exit" ] && [ "$refresh_exit" != 0 ]; then $dnf makecache --refresh >/dev/null 2>&1; fi
-elif [ "$refresh_exit" = 0 ] || $dnf ${PRIVATE.join(' ')} --assumeyes makecache --refresh >/dev/null 2>&1; then
+  if [ -n "$refresh_exit" ] && [ "$refresh_exit" != 0 ]; then $dnf ${asTyped(REFRESH)} >/dev/null 2>&1; fi
+elif [ "$refresh_exit" = 0 ] || $dnf ${PRIVATE.join(' ')} --assumeyes ${asTyped(REFRESH)} >/dev/null 2>&1; then
   echo lists=private; echo "lists:$(date +%s)"; dnf="$dnf ${PRIVATE.join(' ')}"; cache="/var/cache/nightshift"
 fi
 stat -c 'lists:%Y' $cache/*/repodata/*primary* 2>/dev/null || stat -c 'lists:%Y' $cache/*-*/ 2>/dev/null
@@ -97,7 +104,7 @@ export const dnf: PackageManager = {
   compare: compareRpmVersions,
   branch,
   roles: ROLES,
-  refresh: ['makecache', '--refresh', STRICT],
+  refresh: [...REFRESH, STRICT],
   // Each cache has its own copy of the keys of signed metadata, which dnf asks to import.
   privateLists: { options: PRIVATE, refresh: ['--assumeyes'] },
   download: (updates) => ['upgrade', '--assumeyes', '--downloadonly', ...nameWithVersions(updates)],

@@ -47,7 +47,7 @@ export interface PackageManager {
    * is installed from it.
    */
   readonly privateLists: {
-    /** These arguments make a command use it. */
+    /** These arguments make a command use it. They come first in a refresh, or dnf 5 would expire the host's own lists. */
     readonly options: readonly string[];
     /** Further arguments of its refresh, and that command's input. */
     readonly refresh: readonly string[];

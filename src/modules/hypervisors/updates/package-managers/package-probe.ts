@@ -35,7 +35,7 @@ const MANAGER_BRANCHES = Object.entries(PACKAGE_MANAGERS).map(([name, manager]) 
   const asRoot = (...args: readonly string[]) =>
     packageCommandAsRoot(manager, args).map(shellQuote).join(' ');
   const { options, refresh: more, input = '' } = manager.privateLists;
-  const refreshPrivately = `echo '${input}' | LC_ALL=C ${asRoot(...manager.refresh, ...more, ...options)}`;
+  const refreshPrivately = `echo '${input}' | LC_ALL=C ${asRoot(...options, ...manager.refresh, ...more)}`;
   // `sudo -l` comes first, because sudo reports a refused command as an incident.
   const mayBeRoot = `[ "$(id -u)" = 0 ] || { sudo -n -l ${manager.program} && ${asRoot('--version')}; } >/dev/null 2>&1`;
   // The lock is read twice, because an installation may begin or end while the packages are being listed.

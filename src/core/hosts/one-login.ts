@@ -32,6 +32,11 @@ export async function withOneLogin<T>(act: () => Promise<T>): Promise<T> {
 export class IdleConnections<C extends Connection> {
   readonly #byWork = new WeakMap<Work, Map<string, C>>();
 
+  /** Whether a later command could use a connection that is opened now. */
+  get mayKeep(): boolean {
+    return this.#ofCurrentWork() !== undefined;
+  }
+
   /** The caller must end the connection, or hand it to `keep`. */
   take(route: string): C | undefined {
     const idle = this.#ofCurrentWork();

@@ -34,10 +34,24 @@ export function aroundSiteConfig(file: string, defaults: readonly string[] = [])
   ];
 }
 
+export function canHoldSockets(folder: string): boolean {
+  return Buffer.byteLength(folder) <= MAX_FOLDER_BYTES;
+}
+
 /** Only jump hosts use them, because a shared connection to a host would be dead after its reboot. */
 export function sharedConnectionsIn(folder: string): string[] {
-  if (Buffer.byteLength(folder) > MAX_FOLDER_BYTES) return [];
+  if (!canHoldSockets(folder)) return [];
   return ['ControlMaster auto', `ControlPath "${folder}/%C"`, 'ControlPersist 5'];
+}
+
+/** ssh offers its connection at `socket`. With ControlPersist, it would discard the errors of a jump host. */
+export function offerLoginAt(socket: string): string[] {
+  return ['-S', socket, '-oControlMaster=yes', '-oControlPersist=no'];
+}
+
+/** ssh logs in by itself if there is no `socket`, or if it gets no session there. */
+export function useLoginAt(socket = 'none'): string[] {
+  return ['-S', socket, '-oControlMaster=no'];
 }
 
 /**
@@ -47,7 +61,7 @@ export function sharedConnectionsIn(folder: string): string[] {
  */
 export function argumentsFor({ jumps, to }: SshRoute, { jump, keyFile }: HostAccess = {}): string[] {
   return [
-    ['-T', '-S', 'none', '-oRemoteCommand=none', '-oClearAllForwardings=yes'],
+    ['-T', '-oRemoteCommand=none', '-oClearAllForwardings=yes'],
     ['-l', checked('user name', to.user)],
     to.port === DEFAULT_PORT ? [] : ['-p', String(to.port)],
     jump === undefined ? [] : ['-J', jumps.map(formatJump).join(',') || 'none'],

@@ -8,16 +8,24 @@ import { type ChildProcessWithoutNullStreams, execFile, spawn } from 'node:child
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { codeOf, messageOf } from '../../../common/errors.ts';
 import { assertMayAct } from '../../../common/step-guard.ts';
 import { toSingleLine } from '../../../common/text/strip-control-chars.ts';
 import type { CommandResult } from '../host.ts';
+import { IdleConnections } from '../one-login.ts';
 import { loginCommand } from './login-command.ts';
 import { explainLoginFailure, NOT_INSTALLED } from './openssh-failures.ts';
-import { argumentsFor, aroundSiteConfig, sharedConnectionsIn } from './openssh-options.ts';
+import {
+  argumentsFor,
+  aroundSiteConfig,
+  canHoldSockets,
+  offerLoginAt,
+  sharedConnectionsIn,
+  useLoginAt,
+} from './openssh-options.ts';
 import type { SshHosts } from './ssh.ts';
 import { SshCommand } from './ssh-command.ts';
 import { type SshEndpoint, SshError, unlessAborted } from './ssh-connection.ts';
@@ -46,9 +54,16 @@ const GRACE_MS = 2000;
 /** How long the first of several logins goes ahead, so that the others can share its connection to a jump host. */
 const HEAD_START_MS = 2000;
 
+/** A session that gets no command, and keeps a connection open for the commands of `withOneLogin`. */
+interface SharedLogin {
+  readonly socket: string;
+  end(): void;
+}
+
 export function openSshHosts(settings: RouteSettings, siteConfig: string): SshHosts {
   const closing = new AbortController();
   const config = new ConfigFile(siteConfig);
+  const idle = new IdleConnections<SharedLogin>();
   let runningCount = 0;
   let firstLogin = Promise.resolve();
 
@@ -59,17 +74,36 @@ export function openSshHosts(settings: RouteSettings, siteConfig: string): SshHo
         const args = argumentsFor(route, access);
         const command = new SshCommand(route.to, argv, options, closing.signal);
         const isFirst = runningCount++ === 0;
+        const start = (sharing: readonly string[], sessionCommand: SshCommand): Session => {
+          const started = new Session(['-F', config.path(), ...sharing, ...args], sessionCommand);
+          if (isFirst) firstLogin = atMost(HEAD_START_MS, started.loggedIn);
+          return started;
+        };
+        const routeKey = JSON.stringify([name, access]);
+        let login = idle.take(routeKey);
         let session: Session | undefined;
         try {
           if (!isFirst) await unlessAborted(command.stop, firstLogin);
           command.stop.throwIfAborted();
-          session = new Session(['-F', config.path(), ...args], command);
-          if (isFirst) firstLogin = atMost(HEAD_START_MS, session.loggedIn);
-          return await session.run(route.to);
+          const socket = login === undefined && idle.mayKeep ? config.newSocket() : undefined;
+          if (socket !== undefined) {
+            const holder = start(
+              offerLoginAt(socket),
+              new SshCommand(route.to, argv, options, closing.signal),
+            );
+            login = { socket, end: () => void holder.end() };
+            await holder.awaitReady(route.to);
+          }
+          session = start(useLoginAt(login?.socket), command);
+          const result = await session.run(route.to);
+          if (login !== undefined) idle.keep(routeKey, login);
+          login = undefined;
+          return result;
         } catch (error) {
           throw command.explain(error, { mayBeSent: session?.isSent === true });
         } finally {
           await session?.end();
+          login?.end();
           runningCount -= 1;
         }
       },
@@ -136,11 +170,15 @@ class Session {
     return this.#isSent;
   }
 
+  async awaitReady(to: SshEndpoint): Promise<void> {
+    await unlessAborted(this.#command.stop, this.loggedIn);
+    if (!this.#isReady) throw await this.#whyNotReady(to);
+  }
+
   async run(to: SshEndpoint): Promise<CommandResult> {
     const command = this.#command;
     const { argv, input, mark, stop } = command;
-    await unlessAborted(stop, this.loggedIn);
-    if (!this.#isReady) throw await this.#whyNotReady(to);
+    await this.awaitReady(to);
 
     assertMayAct();
     this.#isSent = true;
@@ -179,6 +217,7 @@ class Session {
 class ConfigFile {
   readonly #siteConfig: string;
   #folder: string | undefined;
+  #socketCount = 0;
 
   constructor(siteConfig: string) {
     this.#siteConfig = siteConfig;
@@ -195,6 +234,12 @@ class ConfigFile {
       writeFileSync(join(this.#folder, 'config'), lines.join('\n'));
     }
     return join(this.#folder, 'config');
+  }
+
+  /** A path that no other connection has had. Undefined if it would be too long for a socket. */
+  newSocket(): string | undefined {
+    const folder = dirname(this.path());
+    return canHoldSockets(folder) ? join(folder, `login-${++this.#socketCount}`) : undefined;
   }
 
   remove(): void {

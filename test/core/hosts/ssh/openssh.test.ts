@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { formatSshConfig } from '../../../../src/core/hosts/ansible.ts';
+import { withOneLogin } from '../../../../src/core/hosts/one-login.ts';
 import { openSshFault, openSshHosts } from '../../../../src/core/hosts/ssh/openssh.ts';
 import { sshHosts } from '../../../../src/core/hosts/ssh/ssh.ts';
 import { eventually } from '../../../support/engine.ts';
@@ -197,6 +198,65 @@ describe('a command', () => {
       why: 'the connection was lost',
     });
     expect(lines).toEqual(['begun']);
+  });
+});
+
+describe('one login for several commands', () => {
+  const connectionTo = async (hosts: ReturnType<typeof open>, name = 'hv01') =>
+    (await hosts.host(name).run(['printenv', 'SSH_CONNECTION'], PATIENT)).stdout;
+
+  it('uses one connection for each host, gives it to no other work, and closes it in the end', async () => {
+    const hosts = open();
+
+    const used = await withOneLogin(async () => [
+      await connectionTo(hosts),
+      await connectionTo(hosts, 'hv02'),
+      await withOneLogin(() => connectionTo(hosts)),
+      await connectionTo(hosts),
+    ]);
+    used.push(await connectionTo(hosts));
+
+    expect(used.map((connection) => used.indexOf(connection))).toEqual([0, 1, 2, 0, 4]);
+    await eventually('the end of all sessions', async () => sshd.sessionCount() === 0);
+  });
+
+  it('logs in again after a lost connection, and does not repeat the command that it has cut off', async () => {
+    const hosts = open();
+    const onLine = vi.fn(() => sshd.signalSessions('SIGKILL'));
+
+    await withOneLogin(async () => {
+      const first = await connectionTo(hosts);
+      sshd.signalSessions('SIGKILL');
+      expect(await connectionTo(hosts)).not.toBe(first);
+    });
+    await withOneLogin(async () => {
+      const cutOff = hosts.host('hv01').run(['sh', '-c', 'echo begun; sleep 600'], { ...PATIENT, onLine });
+      await expect(cutOff).rejects.toMatchObject({ sent: true });
+      expect(await connectionTo(hosts)).toMatch(/^127/);
+    });
+
+    expect(onLine).toHaveBeenCalledOnce();
+  });
+
+  it('works with a host that allows only one session for each login', async () => {
+    const strict = await startQuickSshd(['MaxSessions 1']);
+    onTestFinished(() => strict.stop());
+    const keys = [`IdentityFile ${strict.userKeyFile}`, `UserKnownHostsFile ${strict.knownHosts()}`];
+    const host = open(`Port ${strict.port}`, ...keys).host('hv01');
+
+    const result = await withOneLogin(() => host.run(['echo', 'done'], PATIENT));
+
+    expect(result).toEqual({ exit: 0, stdout: 'done\n', stderr: '' });
+  });
+
+  it('says why a jump host has refused the login', async () => {
+    const hosts = open('Host hv*', 'ProxyJump nobody@bastion');
+
+    await expect(withOneLogin(() => connectionTo(hosts))).rejects.toMatchObject({
+      message: expect.stringContaining('Permission denied'),
+      retryable: false,
+      sent: false,
+    });
   });
 });
 

@@ -182,6 +182,8 @@ export interface HostSetup {
   readonly sudoRules?: readonly string[];
   /** libvirt's `set_process_name`, which names each QEMU process after its guest. */
   readonly setProcessName?: boolean;
+  /** The command line of its running kernel. */
+  readonly kernelArguments?: string;
   /** Names of QEMU processes that neither Nova nor libvirt knows. */
   readonly strayGuests?: readonly string[];
   /** Names of other processes, such as `ceph-osd`. */

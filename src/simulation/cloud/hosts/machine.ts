@@ -133,6 +133,7 @@ function filesOf(
   return new Map([
     ['/etc/hostname', `${name}\n`],
     ['/proc/sys/kernel/random/boot_id', `${boot.id}\n`],
+    ['/proc/cmdline', `${hypervisor.setup?.kernelArguments ?? ''}\n`],
     ...processFiles(hypervisor, guests),
     ...capacityFiles(hypervisor),
     ...deploymentFiles(hypervisor.setup),

@@ -98,7 +98,7 @@ const CHANGES_BY_ITSELF = /^(BOOT_IMAGE|BOOTIF|initrd|ostree|composefs|crashkern
 /** A host that boots from the network may have credentials among its arguments, and the state goes into the journal. */
 const MAY_BE_SECRET = /^[^=]*(pass(word|wd|phrase)|secret|token|credential|key)[^=]*=|@|:\/\//i;
 
-function parseKernelArguments(cmdline: string): string[] {
+export function parseKernelArguments(cmdline: string): string[] {
   const words = cmdline.match(/(?:[^\s"]|"[^"]*")+/g) ?? [];
   return [...new Set(words)].filter((word) => !CHANGES_BY_ITSELF.test(word) && !MAY_BE_SECRET.test(word));
 }
@@ -176,8 +176,17 @@ function checkKernelArguments(
   const check = { name: 'kernel arguments', ok: true };
   const lost = before.filter((argument) => !after.includes(argument));
   if (lost.length === 0) return [{ ...check, saw: `${before.length} as before` }];
-  const lostArguments = lost.filter((argument) => !isAccepted(`argument:${argument}`, accepted));
+  const lostArguments = listUnaccepted(lost, accepted);
   return [{ ...check, saw: `the host has booted without ${lost.join(' ')}`, lostArguments }];
+}
+
+/** The name by which an operator accepts the loss of a kernel argument. */
+export function nameLostArgument(argument: string): string {
+  return `argument:${argument}`;
+}
+
+export function listUnaccepted(lostArguments: readonly string[], accepted: readonly string[]): string[] {
+  return lostArguments.filter((argument) => !isAccepted(nameLostArgument(argument), accepted));
 }
 
 /** Podman runs the health check of a container as a unit, whose name gets a new random suffix at every start. */

@@ -13,6 +13,7 @@ import { deadlineNeeds } from './deadline-needs.ts';
 import { delayNeeds } from './delay-needs.ts';
 import { failedRebootNeeds, maintenanceNeed, orphanedHypervisorNeeds } from './failure-needs.ts';
 import { fixNeeds } from './fix-needs.ts';
+import { lostArgumentNeeds } from './lost-argument-needs.ts';
 import { lostServerNeeds } from './lost-server-needs.ts';
 import { obstructedControllerNeeds, obstructedHypervisorNeeds } from './obstacle-needs.ts';
 
@@ -34,6 +35,7 @@ export async function readHypervisorNeeds(engine: Engine, view: FleetView): Prom
     ...crashNeeds(view),
     ...silenceNeeds(view),
     ...(await lostServerNeeds(engine)),
+    ...(await lostArgumentNeeds(engine, view)),
     ...maintenances.map(maintenanceNeed),
     ...orphanedHypervisorNeeds(orphans),
     ...delayNeeds(view),

@@ -7,13 +7,13 @@ import { ACCEPTED_DIFFERENCES } from '../../../tables/accepted-differences.ts';
 type Scope = Pick<StepScope, 'table'>;
 
 export async function readAccepted({ table }: Scope, name: string): Promise<readonly string[]> {
-  const rows = await Promise.all(listKeys(name).map((key) => table(ACCEPTED_DIFFERENCES).get(key)));
+  const rows = await Promise.all(listAcceptanceKeys(name).map((key) => table(ACCEPTED_DIFFERENCES).get(key)));
   return rows.flatMap((row) => row?.differences ?? []);
 }
 
 /** The step that records the state calls this, because what was accepted earlier does not apply to the coming reboot. */
 export function forgetAccepted({ table }: Scope, name: string): void {
-  for (const key of listKeys(name)) table(ACCEPTED_DIFFERENCES).delete(key);
+  for (const key of listAcceptanceKeys(name)) table(ACCEPTED_DIFFERENCES).delete(key);
 }
 
 /** The command that accepts these differences once. */
@@ -23,6 +23,6 @@ export function acceptCommand(name: string, ids: readonly string[]): string {
 }
 
 /** An operator may have named the hypervisor in full or up to the first dot. */
-function listKeys(name: string): string[] {
+export function listAcceptanceKeys(name: string): string[] {
   return [...new Set([name, shortName(name)])];
 }

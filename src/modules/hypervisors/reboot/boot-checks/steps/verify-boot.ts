@@ -11,6 +11,7 @@ import type { HostCheck } from '../../../machine/probes/check.ts';
 import type { HostBoot } from '../../../machine/probes/host-boot.ts';
 import { acceptCommand } from '../../../machine/probes/steps/accepted-differences.ts';
 import { askBoot } from '../../../machine/probes/steps/ask-host.ts';
+import { reviewLostArguments } from '../../../machine/probes/steps/lost-arguments.ts';
 import { CHECKS_FAILED } from '../../../names/reason.ts';
 import { checksKey } from '../../../names/step-keys.ts';
 import type { VerificationDetails } from '../../reboot-story.ts';
@@ -64,6 +65,8 @@ export function verifyBoot(ctx: Ctx, verification: Verification): Promise<readon
     scope.describe({ answeredAt, checks: conclusiveChecks } satisfies VerificationDetails);
     if (passedIn === undefined) throw toFailure(verification, progress);
     await onPassed(scope, passedIn);
+    const newlyLost = checks.flatMap(({ lostArguments = [] }) => lostArguments);
+    await reviewLostArguments(ctx, scope, name, newlyLost);
     const kernel = expected.next === undefined ? '' : `Running kernel ${expected.next}. `;
     scope.log.info(`${kernel}The checks of the host passed.`);
     return checks;

@@ -5,6 +5,7 @@ import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Clients } from '../../../../../core/context.ts';
 import type { CheckScope } from '../../../names/check-scope.ts';
 import { FIX_EVIDENCE, FIX_WATCHES } from '../../../tables/fix-evidence.ts';
+import { LOST_ARGUMENTS } from '../../../tables/lost-arguments.ts';
 import { RECENT_UPDATES } from '../../../tables/security-updates.ts';
 import { MISSED_DRIVERS } from '../../../tables/updates.ts';
 
@@ -30,6 +31,7 @@ export async function pruneEvidence(
     if (!isGone) continue;
     table(FIX_EVIDENCE).delete(name);
     table(RECENT_UPDATES).delete(name);
+    table(LOST_ARGUMENTS).delete(name);
   }
   if (ctx.patchWithin === undefined)
     for (const name of (await table(RECENT_UPDATES).all(() => null)).keys())

@@ -4,6 +4,7 @@ import { shortName } from '../../../../../common/names.ts';
 import type { Clients, Context } from '../../../../../core/context.ts';
 import { isFulfilled } from '../../../machine/probes/external-signs.ts';
 import { parseBootTime } from '../../../machine/probes/host-boot.ts';
+import { reviewLostArguments } from '../../../machine/probes/steps/lost-arguments.ts';
 import type { CheckScope } from '../../../names/check-scope.ts';
 import { causeOf } from '../../../obstacles/unchecked.ts';
 import type { NeedSettings, PackageSettings } from '../../../options/need-options.ts';
@@ -57,6 +58,7 @@ export async function findNeed(
   });
   const hasAnswered = boot !== undefined;
   if (!hasAnswered) check.recordFailure({ kind: 'no-answer', detail: causeOf(need) });
+  if (hasAnswered) await reviewLostArguments(ctx, scope, name);
   const isRepaired = need.need !== 'unclear' && (await table(MISSED_DRIVERS).get(name)) !== undefined;
   if (isRepaired && settings.bootFiles) table(MISSED_DRIVERS).delete(name);
   for (const [key, request] of openRequests)
@@ -86,9 +88,10 @@ export async function findNeedAgain(
   ctx: Context<NeedSettings & PackageSettings>,
   name: string,
   scope: CheckScope,
+  refresh?: Refresh,
 ): Promise<RebootNeed> {
   const at = scope.now().getTime();
-  const need = await findNeed(ctx, name, scope, { settings: ctx.options });
+  const need = await findNeed(ctx, name, scope, { settings: ctx.options, refresh });
   const isNews = need.need === 'no' || (need.need === 'unclear' && need.isLasting);
   if (!isNews) return need;
   const seen = await scope.table(LAST_SEEN).get(name);

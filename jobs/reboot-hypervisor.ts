@@ -18,6 +18,7 @@ import { warnOfMismatches } from '../src/modules/hypervisors/options/steps/warn-
 import { describeOutcome } from '../src/modules/hypervisors/reboot/outcome-report.ts';
 import { rebootHypervisor } from '../src/modules/hypervisors/reboot/steps/reboot-hypervisor.ts';
 import { SEPARATE_MAIL_STEPS } from '../src/modules/hypervisors/reboot/steps/tell-owners/earlier-mail-steps.ts';
+import { oldListsSection } from '../src/modules/hypervisors/updates/patched/old-lists.ts';
 
 const Options = z.strictObject({
   hypervisor: z.string().min(1).describe('Hypervisor hostname'),
@@ -70,7 +71,7 @@ export default defineJob({
     const servers =
       ctx.acting && !ctx.options.gated ? await reviewServers(ctx, { depth: 'quick' }) : undefined;
     if (ctx.options.wait) await reportEndOfWait(ctx, result);
-    const { error, evidence, ...outcome } = result;
+    const { error, evidence, oldLists, ...outcome } = result;
     if (ctx.options.wait) await forecastAfterWait(ctx, error);
     const verdict = outcome.verdict === Verdict.failed ? 'needs you' : outcome.verdict;
 
@@ -82,7 +83,13 @@ export default defineJob({
       evidence,
     });
     const report = describeOutcome({ ...outcome, run: ctx.runId, cancelled: isCancelled(error) });
-    ctx.report(addSections(report, ...reviewSections(servers)));
+    ctx.report(
+      addSections(
+        report,
+        oldListsSection({ [hypervisor]: { ...outcome, oldLists } }),
+        ...reviewSections(servers),
+      ),
+    );
     if (error !== undefined) throw error;
     if (outcome.code === 'server-lost' || outcome.verdict === Verdict.rebooted) assertNoneLost(servers);
     return outcome;

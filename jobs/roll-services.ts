@@ -9,10 +9,11 @@ import { PermanentError } from '../src/common/errors.ts';
 import { asSentence } from '../src/common/text/sentence.ts';
 import { asTyped } from '../src/common/text/shell-quote.ts';
 import { type Context, defineJob } from '../src/context.ts';
-import { type Report, textItems } from '../src/core/reports/report.ts';
+import { addSections, type Report, textItems } from '../src/core/reports/report.ts';
 import { whyOutside } from '../src/core/steps/maintenance-window.ts';
 import { SHARED_LAYOUT } from '../src/modules/hypervisors/options/option-layout.ts';
 import { isForOneMachine } from '../src/modules/hypervisors/options/snapshot-options.ts';
+import { oldListsSection } from '../src/modules/hypervisors/updates/patched/old-lists.ts';
 import { RollOptions, type RollSettings } from '../src/modules/rolling-updates/roll-options.ts';
 import { describeRollingPlan } from '../src/modules/rolling-updates/rolling-report.ts';
 import { awaitHealthyClusters } from '../src/modules/rolling-updates/steps/await-clusters.ts';
@@ -63,12 +64,12 @@ async function preview(ctx: Ctx): Promise<void> {
     lines = [],
     sections = [],
     ...plan
-  } = await ctx.step<Report>('plan', { effect: 'read', label: 'Plan the rolling update' }, async (scope) =>
-    describeRollingPlan((await planServices(ctx, scope)).plan, {
-      offersToAll: toAll.length > 0,
-      restartsOnly: ctx.options.restartsOnly,
-    }),
-  );
+  } = await ctx.step<Report>('plan', { effect: 'read', label: 'Plan the rolling update' }, async (scope) => {
+    const { plan: planned, observed } = await planServices(ctx, scope);
+    const { restartsOnly } = ctx.options;
+    const report = describeRollingPlan(planned, { offersToAll: toAll.length > 0, restartsOnly });
+    return addSections(report, oldListsSection(observed.needs));
+  });
   const first = toAll.map(({ on, run }) => `First, this command runs on ${on}: ${asTyped(run)}`);
   ctx.report({ ...plan, sections: [{ key: 'first', items: textItems([...first, ...lines]) }, ...sections] });
 }

@@ -4,6 +4,7 @@ import type { ObstacleCode } from '../names/obstacle.ts';
 import type { PackageChange } from '../names/package-changes.ts';
 import type { OutcomeCode, Reason } from '../names/reason.ts';
 import type { Verdict } from '../names/verdict.ts';
+import type { OldLists } from '../tables/reboot-need.ts';
 
 /** What the job `reboot-hypervisor` returns. */
 interface JobResult {
@@ -30,6 +31,7 @@ interface JobResult {
 export interface HypervisorResult extends JobResult {
   /** One line for each check after the reboot, and for each updated package. */
   readonly evidence?: string;
+  readonly oldLists?: OldLists;
   /** Ends the run: a failed step, from which it can be resumed, or the cancellation. */
   readonly error?: Error;
 }

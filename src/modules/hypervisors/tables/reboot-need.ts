@@ -21,8 +21,7 @@ export type KnownNeed = RoleAssessment & {
   readonly kernelAfterUpdate?: string;
   /** The pending updates. They are absent in records of earlier releases. */
   readonly updates?: UpdateStatus;
-  /** Its package lists were to be refreshed, but that was impossible. */
-  readonly oldLists?: { readonly why: string; readonly ageSeconds: number };
+  readonly oldLists?: OldLists;
   /** The reboot installs firmware. */
   readonly firmware?: true;
   /** How many guests the host itself has counted. Only set if it needs a reboot. */
@@ -32,6 +31,9 @@ export type KnownNeed = RoleAssessment & {
   /** The services on it that other hosts may depend on. */
   readonly services?: readonly ServiceProcess[];
 };
+
+/** The package lists of a host were to be refreshed, but that was impossible. */
+export type OldLists = { readonly why: string; readonly ageSeconds: number };
 
 /** The host could not be checked, or is not ready for its reboot. Campaigns leave it alone. */
 type UnclearNeed = {

@@ -6,6 +6,7 @@ import type { Context, StepScope } from '../../../core/context.ts';
 import { whyKernelIsStopped } from '../../hypervisors/harm/breakers/steps/stopped-kernels.ts';
 import {
   controllerSettings,
+  foreseeControllerUpdate,
   hasConfiguredOptions,
   recordController,
 } from '../../hypervisors/reboot/steps/controllers/check-controllers.ts';
@@ -13,10 +14,11 @@ import { whyNotWithoutDrain } from '../../hypervisors/reboot/steps/controllers/r
 import { examineMachines } from '../../hypervisors/reboot/steps/readiness/readiness.ts';
 import type { KnownNeed, RebootNeed } from '../../hypervisors/tables/reboot-need.ts';
 import { describeUpdates } from '../../hypervisors/updates/patched/describe-updates.ts';
+import { findOldLists } from '../../hypervisors/updates/patched/old-lists.ts';
 import type { RollSettings } from '../roll-options.ts';
 import { type ClusterState, findUnhealthy, type MachineNeed } from '../rolling.ts';
 import { isUpdated, mapByName } from './inspect-clusters.ts';
-import { askUpdates } from './install-packages.ts';
+import { askUpdates, type MachineUpdates } from './install-packages.ts';
 
 type Ctx = Context<RollSettings>;
 
@@ -30,7 +32,7 @@ export async function checkMemberNeeds(
   observed: ClusterState,
   machines: readonly string[],
 ): Promise<ClusterState> {
-  const { clusters, restartsOnly } = ctx.options;
+  const { clusters, restartsOnly, install } = ctx.options;
   const at = scope.now().getTime();
   const names = machines.filter((name) => observed.needs[name]?.bootId !== undefined);
   const settings = {
@@ -38,23 +40,45 @@ export async function checkMemberNeeds(
     // While a member is unhealthy, the callers repeat this every few seconds, so slow checks are left out.
     isPolling: findUnhealthy(clusters, observed).length > 0,
   };
-  const rebootNeeds = restartsOnly ? {} : await examineMachines(ctx, scope, { names, settings });
-  if (hasConfiguredOptions(ctx))
-    for (const [name, rebootNeed] of Object.entries(rebootNeeds))
-      await recordController(scope, { name, need: rebootNeed, at });
-  const machineNeeds = await mapByName(names, async (name) => {
+  // A real run has refreshed the machines' own package lists.
+  const refresh = install !== undefined && !ctx.acting && 'private';
+  const rebootNeeds = restartsOnly
+    ? {}
+    : await examineMachines(ctx, scope, { names, settings, refreshOf: () => refresh });
+  const machineNeeds = await mapByName(names, async (name): Promise<MachineNeed> => {
+    const rebootNeed = rebootNeeds[name];
+    const pending = install === undefined ? undefined : await askUpdates(ctx, name, scope.signal, refresh);
+    const whyUpdateFails =
+      pending?.kind === 'known' && pending.updates.length > 0
+        ? await foreseeControllerUpdate(ctx, scope, {
+            name,
+            settings: ctx.options,
+            packages: pending.packages,
+          })
+        : undefined;
+    if (rebootNeed !== undefined && hasConfiguredOptions(ctx))
+      await recordController(scope, { name, need: rebootNeed, at, whyUpdateFails });
     const machineNeed =
-      (await findUpdate(ctx, scope, name)) ?? (await toMachineNeed(ctx, scope, name, rebootNeeds[name]));
-    return { ...machineNeed, bootId: observed.needs[name]?.bootId };
+      (await findUpdate(ctx, scope, name, pending)) ?? (await toMachineNeed(ctx, scope, name, rebootNeed));
+    return {
+      ...machineNeed,
+      obstacle: machineNeed.obstacle ?? whyUpdateFails,
+      oldLists: pending?.kind === 'known' ? findOldLists(pending.packages) : undefined,
+      bootId: observed.needs[name]?.bootId,
+    };
   });
   return { ...observed, needs: { ...observed.needs, ...machineNeeds } };
 }
 
-/** Returns undefined if this job has nothing to install on the machine. */
-async function findUpdate(ctx: Ctx, scope: StepScope, name: string): Promise<MachineNeed | undefined> {
+/** Returns undefined if this job has nothing to install on the machine. `pending` is absent without the option `install`. */
+async function findUpdate(
+  ctx: Ctx,
+  scope: StepScope,
+  name: string,
+  pending: MachineUpdates | undefined,
+): Promise<MachineNeed | undefined> {
   const { signal } = scope;
-  const { install, update } = ctx.options;
-  const pending = install === undefined ? undefined : await askUpdates(ctx, name, signal);
+  const { update } = ctx.options;
   if (pending?.kind === 'unknown') return { needs: 'unclear', why: pending.why };
   if (pending !== undefined && pending.updates.length > 0) {
     const kernel = pending.updates.findLast((one) => one.kernel !== undefined)?.kernel;

@@ -8,6 +8,8 @@ import {
   installCommand,
   type PlannedInstall,
 } from '../../hypervisors/updates/install/steps/install-updates.ts';
+import type { HostPackages } from '../../hypervisors/updates/package-managers/host-packages.ts';
+import type { Refresh } from '../../hypervisors/updates/package-managers/package-probe.ts';
 import {
   askPackages,
   PACKAGE_PROBE_MS,
@@ -23,15 +25,15 @@ import { type ClusteredServices, listClusterMembers } from '../rolling.ts';
 
 type Ctx = Context<NeedSettings & { readonly clusters: ClusteredServices }>;
 
-type MachineUpdates =
-  | ({ readonly kind: 'known' } & PlannedInstall)
+export type MachineUpdates =
+  | ({ readonly kind: 'known'; readonly packages: HostPackages } & PlannedInstall)
   | { readonly kind: 'unknown'; readonly why: string };
 
 export async function askUpdates(
   ctx: Ctx,
   name: string,
   signal: AbortSignal,
-  refresh = false,
+  refresh: Refresh = false,
 ): Promise<MachineUpdates> {
   const answer = await askPackages(ctx, name, { ...buildPackageQuestion(ctx.fixes), refresh }, signal);
   if (answer.kind === 'unknown') return { kind: 'unknown', why: answer.why };
@@ -42,7 +44,12 @@ export async function askUpdates(
     return { kind: 'unknown', why: refreshFailed(repositories.refreshFailure) };
   const shortfall = unfinished.length > 0 && findNextBootProblem({ ...packages, nextKernel: '' }, {});
   if (shortfall) return { kind: 'unknown', why: describeNextBootProblem(shortfall) };
-  return { kind: 'known', manager, updates: selectUpdates(packages, { ...ctx.options, fixes: ctx.fixes }) };
+  return {
+    kind: 'known',
+    packages,
+    manager,
+    updates: selectUpdates(packages, { ...ctx.options, fixes: ctx.fixes }),
+  };
 }
 
 /** Throws a permanent error before anything is installed if a machine cannot read its repositories. */

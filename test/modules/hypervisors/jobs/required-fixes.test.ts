@@ -10,6 +10,7 @@ import {
   OLD_KERNEL,
   openFixSite,
 } from '../../../support/campaigns/fix-site.ts';
+import { sectionItems } from '../../../support/report-sections.ts';
 
 const INSTALL = { install: 'needed' };
 const OFFERED = { mirror: { kernel: FIXED_KERNEL } };
@@ -306,6 +307,30 @@ describe('a required fix', () => {
       expect(items.map(({ text }) => text)).toEqual(remarks);
     },
   );
+
+  it('refreshes the lists for one hypervisor alone as for a campaign, or says how old they are', async () => {
+    await using site = await openFixSite({ ...ONE, servers: 0 }, INSTALL, KERNEL_FIX);
+    const host = site.hosts[0]!;
+    const lists = { at: site.world.now - 7_200_000, offers: {} };
+    site.change({ ...OFFERED, lists });
+    const reboot = (acting: boolean, options = {}) =>
+      site.play('reboot-hypervisor', { hypervisor: host.name, ...options }, acting);
+
+    host.setup = { sudoRules: [] };
+    expect(sectionItems((await reboot(false)).report, 'oldLists')).toEqual([
+      expect.stringMatching(/may not run apt-get as root\. They are up to 2 h/),
+    ]);
+
+    host.setup = {};
+    const dryRun = await reboot(false, INSTALL);
+    expect(dryRun.report?.headline).toMatch(
+      /would drain and reboot it\. .*6\.1\.0-51-amd64 can be installed/,
+    );
+    expect(host.packages?.lists).toEqual(lists);
+
+    await reboot(true, INSTALL);
+    expect(host.boot.kernel).toBe(FIXED_KERNEL);
+  });
 
   it.each(['installation fails', 'initramfs cut off'] as const)(
     'keeps a host disabled, and does not reboot it, after the fault "%s"',

@@ -38,6 +38,7 @@ async function openSite(
   patchWithin?: Clients['patchWithin'],
   job = rollServices,
 ) {
+  const configured = { ...CLUSTER };
   const rehearsal: Rehearsal = await openRehearsal(
     { ...REBOOT_JOBS, 'roll-services': job, 'watch-deadline': watchDeadline },
     { hypervisors: 2 },
@@ -45,7 +46,7 @@ async function openSite(
       fixes: fix && { [CVE]: fix },
       scheduleOf,
       patchWithin,
-      optionsOf: (job) => (job === 'roll-services' ? CLUSTER : {}),
+      optionsOf: (job) => (job === 'roll-services' ? configured : {}),
       host: (name) => asMember(name, rehearsal.simulator.inProcess.host(name)),
       cloud: new FakeCloud([hypervisor('hv01')]),
     },
@@ -57,7 +58,7 @@ async function openSite(
   const controller = world.named('hv02');
   controller.packages = { mirror: { kernel: FIXED_KERNEL } };
   const roll = (options = {}) => rehearsal.play('roll-services', { ...CLUSTER, ...options });
-  return { ...rehearsal, controller, roll };
+  return { ...rehearsal, controller, roll, configured };
 }
 
 it('reports a pending kernel that it may not install, mails that once, and reminds after a week', async () => {
@@ -88,6 +89,55 @@ it.each([
 
   expect(report?.headline).toBe('hv02 could not be updated.');
   expect(await site.mails()).toHaveLength(1);
+});
+
+it.each([
+  [
+    'a full /boot',
+    { packages: { mirror: { kernel: FIXED_KERNEL }, fault: 'boot full' } },
+    '/boot has 35 MiB free',
+  ],
+  [
+    'a driver that was built by hand',
+    { setup: { vendorDriver: { name: 'nvidia', kernels: [OLD_KERNEL] } } },
+    'would build the driver nvidia',
+  ],
+])(
+  'installs nothing on a controller with %s, as a fleet check and the dry run say',
+  async (_, fault, why) => {
+    const site = await openSite();
+    Object.assign(site.controller, fault);
+    Object.assign(site.configured, { install: 'needed' });
+    const readStoredAnswer = async () => (await site.control.rows(CONTROLLERS)).get('hv02')?.answer;
+    const blocked = { unfit: true, why: expect.stringContaining(why) };
+
+    await site.play('reboot-hypervisors', {}, false);
+    expect(await readStoredAnswer()).toMatchObject(blocked);
+    const runs = [await site.play('roll-services', site.configured, false), await site.roll(site.configured)];
+
+    for (const { report } of runs)
+      expect(sectionItems(report, 'skipped')).toEqual([expect.stringContaining(why)]);
+    expect(await readStoredAnswer()).toMatchObject(blocked);
+    expect(site.controller.kernels).toEqual([OLD_KERNEL]);
+  },
+);
+
+it("sees a kernel that a controller's own lists lack, or says how old they are", async () => {
+  const site = await openSite();
+  const lists = { at: site.simulator.world.now - 7_200_000, offers: {} };
+  site.controller.packages = { mirror: { kernel: FIXED_KERNEL }, lists };
+  Object.assign(site.configured, { install: 'needed' });
+  const dryRun = async () => (await site.play('roll-services', site.configured, false)).report;
+
+  await site.play('reboot-hypervisors', {}, false);
+  expect((await site.control.rows(CONTROLLERS)).get('hv02')?.answer).toMatchObject({
+    updates: { roles: ['kernel'] },
+  });
+  expect((await dryRun())?.headline).toBe('1 machine needs an update: 1 is ready.');
+  expect(site.controller.packages.lists).toEqual(lists);
+
+  site.controller.setup = { sudoRules: [] };
+  expect(sectionCodes(await dryRun(), 'oldLists')).toEqual(['lists-not-refreshed']);
 });
 
 it('does not call a controller up to date whose boot loader is pinned to an old kernel', async () => {

@@ -44,6 +44,11 @@ export const PACKAGES = [
     ],
   ),
   ...mutantsOf(
+    'src/modules/rolling-updates/steps/check-member-needs.ts',
+    ['test/modules/rolling-updates/jobs/controller-fixes.test.ts'],
+    [['a controller gets an update that is bound to fail', ' ?? whyUpdateFails', '']],
+  ),
+  ...mutantsOf(
     'src/modules/hypervisors/updates/patched/package-versions.ts',
     [CLOCKS],
     [

@@ -1,13 +1,14 @@
 /** The report on the plan of a campaign, as a dry run shows it. */
 
-import { formatDuration, formatEstimate, formatList } from '../../../../common/format.ts';
+import { formatEstimate } from '../../../../common/format.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import type { ReportSection, StructuredReport } from '../../../../core/reports/report.ts';
+import type { StructuredReport } from '../../../../core/reports/report.ts';
 import { createSheet } from '../../../../core/reports/sheet.ts';
 import { withRoles } from '../../machine/roles/host-roles.ts';
 import { countObstructed, namesIn, obstructedSections } from '../../outlook/fleet/obstructed.ts';
 import { hasFailedDrain, type PlannedReboot } from '../../planner/reboot-plan.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
+import { oldListsSection } from '../../updates/patched/old-lists.ts';
 import type { ReportedPlan } from '../campaign-result.ts';
 import { splitHeldHypervisors } from '../planning/plan-obstacles.ts';
 import { listObstructed } from './night-tally.ts';
@@ -57,26 +58,9 @@ export function describePlan(
     ...obstructedSections(obstructed, now),
     campaignSection('postponed', overLimitItems(overLimit, limit)),
     campaignSection('needsUpdate', pendingUpdateItems(plan.needs ?? {}, namesIn(obstructed))),
-    oldListsSection(plan),
+    oldListsSection(plan.needs ?? {}),
   ];
   return { headline, sheet: rows.length > 0 ? createSheet(PLAN_COLUMNS, rows) : undefined, sections };
-}
-
-/** One item for each reason why package lists could not be refreshed. */
-function oldListsSection({ needs = {} }: ReportedPlan): ReportSection {
-  const hosts = Object.entries(needs).flatMap(([name, need]) =>
-    need.need !== 'unclear' && need.oldLists ? [{ name, ...need.oldLists }] : [],
-  );
-  const items = Array.from(
-    Map.groupBy(hosts, ({ why }) => why),
-    ([why, group]) => {
-      const hypervisors = group.map(({ name }) => name);
-      const age = formatDuration(1000 * Math.max(...group.map(({ ageSeconds }) => ageSeconds)));
-      const text = `The package lists of ${formatList(hypervisors, 3)} could not be refreshed, because ${why}. They are up to ${age} old, so newer updates may be missing here.`;
-      return { code: 'lists-not-refreshed', facts: { hypervisors }, text };
-    },
-  );
-  return { key: 'oldLists', title: 'Old package lists', items };
 }
 
 function planCells(planned: PlannedReboot, { needs, drainFactor = 1 }: ReportedPlan) {

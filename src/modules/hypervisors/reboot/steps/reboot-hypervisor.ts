@@ -3,6 +3,7 @@
  * enable.
  */
 
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import { isCancelled } from '../../../../core/steps/try-step.ts';
 import { asReason } from '../../names/reason.ts';
 import { Verdict } from '../../names/verdict.ts';
@@ -17,6 +18,7 @@ import { hypervisorAsMachine } from './hypervisor-machine.ts';
 import { prepareForReboot } from './prepare-for-reboot.ts';
 import { assertConfigured } from './readiness/assert-configured.ts';
 import { checkHypervisor } from './readiness/check-hypervisor.ts';
+import type { HypervisorCheck, MustWait, ReadyToDrain } from './readiness/check-result.ts';
 import { type RebootWork, type RequestedReboot, toRebootWork } from './reboot-work.ts';
 import { recordOutcome } from './record-outcome.ts';
 import { keepDisabled } from './recovery/keep-disabled.ts';
@@ -38,21 +40,26 @@ export async function rebootHypervisor(requested: RequestedReboot): Promise<Hype
   try {
     if (!ctx.options.isCheckedByCampaign) await assertConfigured(ctx, `settings for ${name}`);
     await ctx.lease(`hypervisor ${name}`, 'the hypervisor is reserved for its reboot');
-    return await rebootIfNeeded(work);
+    const { oldLists, ...check } = await checkHypervisor(work, {
+      isAlone: ctx.options.askedBy !== 'campaign',
+    });
+    const result = await rebootIfNeeded(work, check);
+    return oldLists === undefined ? result : { ...result, oldLists };
   } catch (error) {
     if (!isCancelled(error)) throw error;
     return { ...skipHypervisor(work, asReason('cancelled', error.message)), error };
   }
 }
 
-async function rebootIfNeeded(work: RebootWork): Promise<HypervisorResult> {
-  const check = await checkHypervisor(work);
+async function rebootIfNeeded(work: RebootWork, check: HypervisorCheck): Promise<HypervisorResult> {
   if (check.kind === 'no-reboot-needed')
     return { name: work.name, verdict: Verdict.notNeeded, why: check.why };
   if (check.kind === 'obstructed') {
     await notifyOfShutdowns(work.ctx, check.unnotified ?? []);
     return skipHypervisor(work, check.obstacle);
   }
+
+  if (!work.ctx.acting) return { name: work.name, verdict: Verdict.notStarted, why: describeDryRun(check) };
 
   const notStarted = await takeOutOfService(work, check);
   if (notStarted !== undefined) return notStarted;
@@ -68,6 +75,12 @@ async function rebootIfNeeded(work: RebootWork): Promise<HypervisorResult> {
   if (result.verdict === Verdict.failed) await recheckFixes(work);
   const { movedForRoom } = downtime;
   return movedForRoom.length === 0 ? result : { ...result, movedForRoom };
+}
+
+function describeDryRun(check: ReadyToDrain | MustWait): string {
+  return check.kind === 'ready'
+    ? joinClauses('a real run would drain and reboot it', check.before.why)
+    : joinClauses('a real run would disable it and wait', check.why);
 }
 
 async function drainAndReboot(downtime: Downtime): Promise<HypervisorResult> {

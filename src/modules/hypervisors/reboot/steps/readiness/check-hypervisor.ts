@@ -1,5 +1,6 @@
 /** Last check of a hypervisor before anything is done to it, to confirm that the plan still holds. */
 
+import { whyNotArmed } from '../../../../../common/dry-run.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
@@ -20,6 +21,8 @@ import { checkOwnDrain } from '../../../planner/check-drain.ts';
 import { type Exclusions, whyAllStopped } from '../../../planner/exclusions.ts';
 import { type LastResort, serversToNotify } from '../../../planner/reboot-plan.ts';
 import { readExclusions } from '../../../planner/steps/read-exclusions.ts';
+import type { OldLists, RebootNeed } from '../../../tables/reboot-need.ts';
+import type { Refresh } from '../../../updates/package-managers/package-probe.ts';
 import { findNeedAgain } from '../../../updates/reboot-need/steps/find-need.ts';
 import { readBaseline } from '../../boot-checks/steps/reboot-baseline.ts';
 import type { RebootWork } from '../reboot-work.ts';
@@ -38,27 +41,48 @@ const CHECK_TIMEOUT_MS = 5 * 60_000;
 /** Age up to which a check need not be repeated. */
 const FRESH_MS = 60_000;
 
+interface CheckRequest {
+  readonly key?: string;
+  readonly agreed?: Agreements;
+  /** No campaign has just refreshed the package lists of the hypervisor. */
+  readonly isAlone?: boolean;
+}
+
 /**
  * Checks on fresh data that this hypervisor may still be drained, because earlier drains have changed the cloud. That
  * this run has disabled the hypervisor is no obstacle.
  */
 export async function checkHypervisor(
   work: RebootWork,
-  { key = `look at ${work.name}`, agreed }: { readonly key?: string; readonly agreed?: Agreements } = {},
-): Promise<HypervisorCheck> {
+  { key = `look at ${work.name}`, agreed, isAlone = false }: CheckRequest = {},
+): Promise<HypervisorCheck & { readonly oldLists?: OldLists | undefined }> {
   const { ctx } = work;
   const label = `Check whether ${work.name} can be rebooted`;
   const options = { effect: 'read', timeoutMs: CHECK_TIMEOUT_MS, label } as const;
   const step = await tryStep(() =>
-    ctx.step(key, options, async (scope) => storeCheck(await examineHypervisor(work, scope, agreed))),
+    ctx.step(key, options, async (scope) => {
+      const reported = await findNeedAgain(ctx, work.name, scope, isAlone && (await chooseRefresh(work)));
+      const oldLists = reported.need === 'unclear' ? undefined : reported.oldLists;
+      return { ...storeCheck(await examineHypervisor(work, scope, reported, agreed)), oldLists };
+    }),
   );
   if (!step.ok)
     return obstructed(joinClauses('the hypervisor could not be checked', step.error.message), 'step-failed');
 
-  const check = loadCheck(step.value);
-  if (check.kind === 'must-wait' && !ctx.options.wait) return obstructed(check.why);
+  const { oldLists } = step.value;
+  const check = { ...loadCheck(step.value), oldLists };
+  if (check.kind === 'must-wait' && !ctx.options.wait) return { ...obstructed(check.why), oldLists };
   // Journals of older versions do not repeat the agreements.
   return check.kind === 'ready' ? { ...check, agreed: check.agreed ?? agreed } : check;
+}
+
+/** As in a fleet check, the host's own lists are refreshed only where the run may install updates. */
+async function chooseRefresh({ ctx, name }: RebootWork): Promise<Refresh> {
+  if (ctx.options.install === undefined) return readSiteRules(ctx).install !== undefined && 'private';
+  if (!ctx.acting) return 'private';
+  const { hypervisors } = await ctx.cloud.trackedFleet([name]);
+  const { aggregates = [] } = hypervisors.find((hypervisor) => hypervisor.name === name) ?? {};
+  return whyNotArmed(ctx.armed, aggregates) === undefined || 'private';
 }
 
 /**
@@ -71,7 +95,7 @@ export async function whyChangedSince(
   scope: StepScope,
 ): Promise<string | undefined> {
   if (scope.now().getTime() - checkedAt.getTime() < FRESH_MS) return undefined;
-  const current = await examineHypervisor(work, scope);
+  const current = await examineHypervisor(work, scope, await findNeedAgain(work.ctx, work.name, scope));
   if (current.kind === 'obstructed') return current.obstacle.facts.finding;
   if (current.kind === 'no-reboot-needed') return current.why;
   if (current.kind === 'must-wait' && check.kind === 'ready') return current.why;
@@ -82,11 +106,11 @@ export async function whyChangedSince(
 async function examineHypervisor(
   work: RebootWork,
   scope: StepScope,
+  reported: RebootNeed,
   earlierAgreements?: Agreements,
 ): Promise<HypervisorCheck> {
   const { ctx, name } = work;
   const settings = ctx.options;
-  const reported = await findNeedAgain(ctx, name, scope);
   const need = await checkReadiness(ctx, scope, { name, need: reported, settings });
   if (need.need === 'no') return { kind: 'no-reboot-needed', why: need.why };
 

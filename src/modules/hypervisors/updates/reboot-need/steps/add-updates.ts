@@ -16,6 +16,7 @@ import { whyUpdateWouldFail } from '../../install/steps/foresee-update.ts';
 import type { Refresh } from '../../package-managers/package-probe.ts';
 import { updatedKernel } from '../../patched/boot-kernel.ts';
 import { describeUpdates, hasOldLists } from '../../patched/describe-updates.ts';
+import { findOldLists } from '../../patched/old-lists.ts';
 import { type CheckedPackages, checkPackages } from '../../patched/steps/check-packages.ts';
 import { describeNextBootProblem, findNextBootProblem } from '../next-boot.ts';
 import type { UpdatePlan } from '../plan-updates.ts';
@@ -51,7 +52,7 @@ export async function addUpdates(
   });
   const plan = checked.kind === 'known' ? checked.plan : undefined;
   const updates = applyUpdateProbe(checked, settings);
-  const oldLists = findOldLists(checked);
+  const oldLists = checked.kind === 'known' ? findOldLists(checked.host) : undefined;
 
   const signs = [...(plan?.signs ?? [])];
   const wasUpdatedInThisBoot = (await scope.table(UPDATED_HOSTS).get(name))?.bootId === need.bootId;
@@ -80,12 +81,6 @@ export async function addUpdates(
     oldLists,
     kernelAfterUpdate: await predictKernel(scope, reported, plan),
   };
-}
-
-function findOldLists(checked: CheckedPackages): KnownNeed['oldLists'] {
-  if (checked.kind === 'unknown' || checked.host.repositories.kind === 'unknown') return undefined;
-  const { notRefreshed: why, listsAge: ageSeconds } = checked.host.repositories;
-  return why === undefined ? undefined : { why, ageSeconds };
 }
 
 /** Returns the kernel that should boot after the host's update, or undefined if the host will not be updated. */

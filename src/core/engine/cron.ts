@@ -50,23 +50,46 @@ export class Cron {
   readonly #options: CronOptions;
   /** Jobs whose fault was logged by this process. */
   readonly #logged = new Set<string>();
+  #hasMarkedRemovals = false;
 
   constructor(options: CronOptions) {
     this.#options = options;
   }
 
   /**
-   * Creates the runs that are due by `now`, once, however many daemons call it. A schedule that is new or has
-   * changed begins now. One that cannot be evaluated does not delay the others; operators are told.
+   * Creates the runs that are due by `now`, once, however many daemons call it. A schedule that is new, has
+   * changed or has been put back begins now. One that cannot be evaluated does not delay the others; operators are told.
    */
   async tick(now: Date): Promise<void> {
+    await this.#trackRemovals(now);
     for (const job of this.#options.jobs) await this.#tickJob(job, now);
+  }
+
+  /**
+   * A schedule misses nothing while it is not in the configuration. Its cursor is only marked, because another daemon
+   * may still have that schedule, and must not lose an instant that is due now.
+   */
+  async #trackRemovals(now: Date): Promise<void> {
+    const { redis, prefix, jobs } = this.#options;
+    const [cursors, removed] = [`${prefix}:cursor`, `${prefix}:removed-schedules`];
+    const own = jobs.map(cursorOf);
+    if (!this.#hasMarkedRemovals)
+      for (const cursor of await redis.hkeys(cursors))
+        if (!own.includes(cursor)) await redis.sadd(removed, cursor);
+    this.#hasMarkedRemovals = true;
+    for (const cursor of await redis.smembers(removed))
+      if (own.includes(cursor))
+        await redis
+          .multi()
+          .hset(cursors, cursor, now.getTime() - LATE_MS)
+          .srem(removed, cursor)
+          .exec();
   }
 
   async #tickJob(job: CronJob, now: Date): Promise<void> {
     const { redis, prefix, call, node, fieldsOf, notify } = this.#options;
     const ledger = ledgerOf(job);
-    const cursor = `${ledger} ${job.cron} ${job.zone}`;
+    const cursor = cursorOf(job);
     await redis.hsetnx(`${prefix}:cursor`, cursor, String(now.getTime()));
     const cursorMs = Number(await redis.hget(`${prefix}:cursor`, cursor));
     const after = (await this.#isCursorFromWrongClock(job, cursorMs, now))
@@ -168,6 +191,10 @@ export class Cron {
 /** The name under which the history of a schedule is stored. */
 function ledgerOf({ job, name }: CronJob): string {
   return name === undefined ? job : `${job}/${name}`;
+}
+
+function cursorOf(job: CronJob): string {
+  return `${ledgerOf(job)} ${job.cron} ${job.zone}`;
 }
 
 function instantOf({ job, name }: CronJob, at: string): Instant {

@@ -465,6 +465,32 @@ describe('an outage', () => {
     expect(told()).toEqual([]);
     expect(await after.engine.cron.history()).toEqual([]);
   });
+
+  it('reports no outage for the time in which a schedule was removed, but does for a later one', async () => {
+    const startAndTick = async (schedules: CronJob[], n: number) => {
+      const { engine } = await alertingEngine({ schedules });
+      await engine.cron.tick(minute(n));
+      await engine.sendMails();
+    };
+    await startAndTick([minutely], 0);
+    await startAndTick([], 0);
+    await startAndTick([minutely], 30);
+    expect(told()).toEqual([]);
+
+    await startAndTick([minutely], 35);
+
+    expect(told()).toMatchObject([{ kind: 'missed', missed: 4 }]);
+  });
+
+  it('loses no run while only one of two daemons has the schedule', async () => {
+    const { engine } = await alertingEngine({ schedules: [minutely] });
+    await engine.cron.tick(minute(0));
+    await (await alertingEngine({ schedules: [] })).engine.cron.tick(minute(1));
+
+    await engine.cron.tick(minute(1));
+
+    expect((await engine.cron.history()).map(({ at }) => at)).toContain(minute(0.5).toISOString());
+  });
 });
 
 describe('a run that waits', () => {

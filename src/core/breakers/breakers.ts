@@ -27,8 +27,8 @@ export type Breaker = Omit<BreakerRecord, 'since'> & {
   readonly since: EpochMs;
   /** While it is open, it allows none of the exceptions that the breakers of its kind otherwise do. */
   readonly isStrict?: true;
-  /** The faults that keep it open, if it closes by itself once all of them have ended. */
-  readonly causes?: readonly string[];
+  /** What keeps it open, if it closes by itself: each is a list of faults that is longer than a limit tolerates. */
+  readonly causes?: readonly { readonly faults: readonly string[]; readonly tolerated: number }[];
   /** When it closed by itself. That is no reset, so `since` is still the time of the last one, or 0. */
   readonly closedAt?: EpochMs;
   /** With `causes`: the reset from which failures count again once it has closed. */

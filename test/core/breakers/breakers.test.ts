@@ -38,7 +38,7 @@ describe('the circuit breaker for all reboots', () => {
         state: 'open',
         since: Date.parse('2026-11-23T23:00:00.000Z'),
         why: '3 hypervisors left disabled within 7 days: hv1, hv2 and hv10',
-        causes: ['failure hv1', 'failure hv2', 'failure hv10'],
+        causes: [{ faults: ['failure hv1', 'failure hv2', 'failure hv10'], tolerated: 2 }],
       },
     });
   });

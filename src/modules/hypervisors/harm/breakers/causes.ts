@@ -1,6 +1,6 @@
 /**
  * A breaker that harm has opened stays open until a person resets it. One that only a suspicion or a failed reboot has
- * opened lists these as its causes, and closes by itself when the last of them has ended.
+ * opened lists these as its causes, and closes by itself once too few remain to open it.
  */
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breaker } from '../../../../core/breakers/breakers.ts';
@@ -20,6 +20,11 @@ export function kernelFailureCause(hypervisor: string, kernel: string): string {
   return `failure ${hypervisor} ${kernel}`;
 }
 
+/** The causes of a breaker that stays open while more than `tolerated` of these faults remain. */
+export function causedBy(faults: readonly string[], tolerated = 0): NonNullable<Breaker['causes']> {
+  return faults.length > tolerated ? [{ faults, tolerated }] : [];
+}
+
 /** Without `causes`, it stays open until a person resets it. */
 export type Opening = Pick<Breaker, 'since' | 'why' | 'causes'>;
 
@@ -31,12 +36,21 @@ export function open(breaker: Breaker | undefined, opening: Opening): Breaker {
   }
   if (breaker.causes === undefined) return breaker;
   if (causes === undefined) return { state: 'open', since, why };
-  return { ...breaker, causes: [...new Set([...breaker.causes, ...causes])] };
+  const byLimit = Map.groupBy([...breaker.causes, ...causes], ({ tolerated }) => tolerated);
+  const merged = [...byLimit].flatMap(([tolerated, alike]) =>
+    causedBy([...new Set(alike.flatMap(({ faults }) => faults))], tolerated),
+  );
+  return { ...breaker, causes: merged };
 }
 
 export function withoutCause(breaker: Breaker, cause: string, now: EpochMs): Breaker {
-  if (!breaker.causes?.includes(cause)) return breaker;
-  const causes = breaker.causes.filter((other) => other !== cause);
+  if (!breaker.causes?.some(({ faults }) => faults.includes(cause))) return breaker;
+  const causes = breaker.causes.flatMap(({ faults, tolerated }) =>
+    causedBy(
+      faults.filter((other) => other !== cause),
+      tolerated,
+    ),
+  );
   const since = breaker.lastReset?.since ?? 0;
   return causes.length > 0
     ? { ...breaker, causes }

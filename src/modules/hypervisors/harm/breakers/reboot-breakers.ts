@@ -14,7 +14,7 @@ import { kernelToBoot, type RebootNeed } from '../../tables/reboot-need.ts';
 import type { RebootRecord, RebootRecords } from '../../tables/reboots.ts';
 import type { WatchedMachines } from '../../tables/watched-machines.ts';
 import { isProven, isSinceLastReset } from '../crashed-machines/crashes.ts';
-import { failureCause, kernelFailureCause } from './causes.ts';
+import { causedBy, failureCause, kernelFailureCause } from './causes.ts';
 
 export interface BreakerRule {
   /** Number of hypervisors left disabled within `days` that opens the breaker for all reboots. */
@@ -91,13 +91,13 @@ function openForKernel(hypervisor: string, { at, why, kernel }: RebootRecord): B
     state: 'open',
     since: at,
     why: joinClauses(`${hypervisor} failed during its update to this kernel`, why),
-    causes: [kernelFailureCause(hypervisor, kernel)],
+    causes: causedBy([kernelFailureCause(hypervisor, kernel)]),
   };
 }
 
 function openForFailures(
   failed: readonly (readonly [string, RebootRecord])[],
-  { days }: BreakerRule,
+  { failures, days }: BreakerRule,
 ): Breaker {
   const names = failed.map(([name]) => name).toSorted(byName);
   const since = Math.max(...failed.map(([, { at }]) => at));
@@ -106,7 +106,7 @@ function openForFailures(
     state: 'open',
     since,
     why: `${summary}: ${formatList(names, NAMES_SHOWN)}`,
-    causes: names.map(failureCause),
+    causes: causedBy(names.map(failureCause), failures - 1),
   };
 }
 

@@ -2,7 +2,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Breaker } from '../../../../../src/core/breakers/breakers.ts';
-import { open, withoutCause } from '../../../../../src/modules/hypervisors/harm/breakers/causes.ts';
+import { causedBy, open, withoutCause } from '../../../../../src/modules/hypervisors/harm/breakers/causes.ts';
 
 const RESET: Breaker = { state: 'closed', since: 1, why: 'new RAM', by: 'kim' };
 const CAUSES = ['a', 'b', 'c'];
@@ -21,7 +21,11 @@ it('is open while harm or any cause remains, and otherwise counts failures from 
           breaker = breaker && withoutCause(breaker, cause, 3);
           remaining.delete(cause);
         } else {
-          breaker = open(breaker, { since: 2, why: does, causes: does === 'harm' ? undefined : [cause] });
+          breaker = open(breaker, {
+            since: 2,
+            why: does,
+            causes: does === 'harm' ? undefined : causedBy([cause]),
+          });
           remaining.add(does === 'harm' ? does : cause);
         }
         if (remaining.size > 0) expect(breaker?.state).toBe('open');
@@ -31,8 +35,21 @@ it('is open while harm or any cause remains, and otherwise counts failures from 
   );
 });
 
+it.for([
+  [['d'], 'open'],
+  [['a'], 'open'],
+  [['a', 'b'], 'open'],
+  [['d', 'e'], 'open'],
+  [['a', 'd'], 'closed'],
+] as const)('with two limits that are exceeded, the end of %j leaves it %s', ([ended, state]) => {
+  const first = open(RESET, { since: 2, why: 'too many in a week', causes: causedBy(['a', 'b', 'c'], 2) });
+  const both = open(first, { since: 2, why: 'too many in a night', causes: causedBy(['d', 'e'], 1) });
+
+  expect(ended.reduce((breaker, cause) => withoutCause(breaker, cause, 3), both).state).toBe(state);
+});
+
 it('names the harm once that has made a suspicion a stop', () => {
-  const held = open(RESET, { since: 2, why: 'hv1 does not answer', causes: ['a'] });
+  const held = open(RESET, { since: 2, why: 'hv1 does not answer', causes: causedBy(['a']) });
 
   expect(open(held, { since: 3, why: 'hv2 crashed' })).toEqual({
     state: 'open',

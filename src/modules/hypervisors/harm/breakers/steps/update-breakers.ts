@@ -11,7 +11,7 @@ import { ALL_REBOOTS } from '../../../names/breakers.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
 import { readMachines } from '../../crashed-machines/steps/watch-machine.ts';
-import { failureCause, open, withoutCauses } from '../causes.ts';
+import { causedBy, failureCause, open, withoutCauses } from '../causes.ts';
 import { type BreakerRule, openBreakers } from '../reboot-breakers.ts';
 import { openBreaker } from './change-breakers.ts';
 
@@ -47,7 +47,8 @@ export async function updateBreakers(
     const failed = tonight?.failed.filter((name) => !hasRecovered(name)) ?? [];
     if (tonight !== undefined && failed.length > tonight.maxFailed) {
       const why = describeTooMany(failed, tonight.maxFailed);
-      await openBreaker(scope, ALL_REBOOTS, { why, causes: failed.map(failureCause) });
+      const causes = causedBy(failed.map(failureCause), tonight.maxFailed);
+      await openBreaker(scope, ALL_REBOOTS, { why, causes });
     }
     const breakers = Object.fromEntries(await table(BREAKERS).all());
     return whyOpen(breakers, ALL_REBOOTS, ctx.zone ?? ctx.window?.zone ?? 'UTC') ?? null;
@@ -55,7 +56,10 @@ export async function updateBreakers(
 }
 
 function describeTooMany(failed: readonly string[], maxFailed: number): string {
-  const [were, they] = failed.length === 1 ? ['was', `${failed[0]} is`] : ['were', 'they are'];
+  const excess = failed.length - maxFailed;
+  const some = `${excess} of them ${excess === 1 ? 'is' : 'are'}`;
+  const [were, they] =
+    failed.length === 1 ? ['was', `${failed[0]} is`] : ['were', maxFailed === 0 ? 'they are' : some];
   return joinClauses(
     `${formatList(failed)} ${were} left disabled, and the option maxFailed allows ${maxFailed}`,
     `the breaker closes by itself once ${they} back in service`,

@@ -19,7 +19,7 @@ import {
   type WatchedMachine,
   type WatchedMachines,
 } from '../../../tables/watched-machines.ts';
-import { silenceCause, withoutCauses } from '../../breakers/causes.ts';
+import { causedBy, silenceCause, withoutCauses } from '../../breakers/causes.ts';
 import { kernelBreaker } from '../../breakers/reboot-breakers.ts';
 import { endCause, openBreaker } from '../../breakers/steps/change-breakers.ts';
 import {
@@ -175,7 +175,7 @@ async function holdBackKernels(scope: Scope): Promise<void> {
     for (const { name } of blamed) await changeSilence(scope, name, { isBlamed: true });
     await openBreaker(scope, kernelBreaker(kernel), {
       why: joinClauses(describeSilences(blamed), 'the breaker closes by itself if that was no crash'),
-      causes: blamed.map(({ name }) => silenceCause(name)),
+      causes: causedBy(blamed.map(({ name }) => silenceCause(name))),
     });
   }
 }

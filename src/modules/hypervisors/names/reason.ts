@@ -26,7 +26,12 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
     readonly isRepeated?: boolean;
   };
   /** The run has left it disabled. */
-  readonly 'reboot-failed': { readonly at: string; readonly why: string; readonly run: string };
+  readonly 'reboot-failed': {
+    readonly at: string;
+    readonly why: string;
+    readonly run: string;
+    readonly awaitsServers?: true;
+  };
   readonly 'in-maintenance': { readonly by: string; readonly reason: string; readonly until?: string };
   /** The run has rebooted a controller, and has ended before the controller passed its checks. */
   readonly unverified: { readonly at: string; readonly run: string };
@@ -150,6 +155,9 @@ export const CHECKS_FAILED = 'checks-failed';
 /** Begins the key of a retry that may only start servers, and is the code of the error with which that retry ends. */
 export const ONLY_SERVERS = 'only-servers';
 
+/** The hypervisor stays disabled only because its drain has lost servers that are still down. */
+export const SERVERS_DOWN = 'servers-down';
+
 /** `finding` is the error of the step, and `before` says what had happened until then. */
 type Failure = { readonly finding: string; readonly before?: string };
 
@@ -170,6 +178,7 @@ type OutcomeFacts = {
   readonly 'cloud-unavailable': Failure;
   /** The host is well, but work is frozen or its job is disarmed, so the daemon has not enabled it. */
   readonly [ONLY_SERVERS]: Failure;
+  readonly [SERVERS_DOWN]: Failure;
   readonly 'step-failed': Failure;
 };
 export type OutcomeCode = keyof OutcomeFacts;

@@ -4,7 +4,7 @@ import { quoteReason } from '../../../../common/text/no-reason.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../../common/time/duration.ts';
 import { toIso } from '../../../../common/time/instant.ts';
-import type { Reason } from '../../names/reason.ts';
+import { type Reason, SERVERS_DOWN } from '../../names/reason.ts';
 import { formatRoles } from '../../names/roles.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { explainOutcome } from '../../obstacles/describe-outcome.ts';
@@ -18,7 +18,11 @@ import {
 import type { Maintenance } from '../../tables/maintenances.ts';
 import { describeUpdates } from '../../updates/patched/describe-updates.ts';
 import { whyNoUpdates } from '../../updates/patched/update-rules.ts';
-import { findOpenNeed, findRebootSinceAnswer, needsReboot } from '../../updates/reboot-need/current-need.ts';
+import {
+  findRebootSinceAnswer,
+  findUnpatchedSince,
+  needsReboot,
+} from '../../updates/reboot-need/current-need.ts';
 import { countOtherUpdates, withPatchVerdict } from './apply-patch-verdict.ts';
 import { listReasons } from './current-reasons.ts';
 import type { HypervisorStatus } from './hypervisor-status.ts';
@@ -60,7 +64,7 @@ export function hypervisorStatus(
     otherUpdates,
     run: state.run,
     obstacles: listObstacles(name, reasons, facts, firstSeen),
-    unpatchedSince: findOpenNeed(facts) && seen.unpatched?.since,
+    unpatchedSince: findUnpatchedSince(facts),
     zone: seen.zone,
     aggregates: seen.aggregates,
     roles: seen.roles && formatRoles(seen.roles),
@@ -111,8 +115,10 @@ function judgeMaintenance({ by, reason, problem, run }: Maintenance): ExplainedS
 /** Returns what keeps the hypervisor from being patched and in service. */
 function findReasons({ state, why }: ExplainedState, facts: StoredFacts): Reason[] {
   const { seen, reboot, activeRun, maintenance } = facts;
-  if (state === 'failed' && maintenance === undefined && reboot !== undefined)
-    return [{ code: 'reboot-failed', facts: { at: toIso(reboot.at), why, run: reboot.run } }];
+  if (state === 'failed' && maintenance === undefined && reboot !== undefined) {
+    const awaitsServers = reboot.reason?.code === SERVERS_DOWN || undefined;
+    return [{ code: 'reboot-failed', facts: { at: toIso(reboot.at), why, run: reboot.run, awaitsServers } }];
+  }
   if (state === 'up-to-date') return findUpdateReasons(facts);
   const isBeingRebooted = activeRun !== undefined && maintenance === undefined && !isWaitingForServers(facts);
   if (isBeingRebooted) return [];

@@ -1,5 +1,6 @@
 /** Decides whether a hypervisor needs a reboot now, from its answer to the last check, or from a reboot since then. */
 
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { HostAnswer, SeenHypervisor } from '../../tables/last-seen.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
@@ -21,6 +22,14 @@ export function findOpenNeed(observations: Observations): HostAnswer | undefined
   return findRebootSinceAnswer(observations)?.verdict === Verdict.rebooted
     ? undefined
     : observations.seen.answer;
+}
+
+/** A successful reboot ends this time, even if the host has not answered a check since. */
+export function findUnpatchedSince({ seen, reboot }: Observations): EpochMs | undefined {
+  const since = seen.unpatched?.since;
+  return reboot?.verdict === Verdict.rebooted && since !== undefined && reboot.at >= since
+    ? undefined
+    : since;
 }
 
 /** A host that is not ready for its reboot still needs one. */

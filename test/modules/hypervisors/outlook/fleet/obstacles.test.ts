@@ -221,6 +221,20 @@ it.each([
 });
 
 it.each([
+  ['done', day(-1), undefined],
+  ['failed', day(-1), day(-3)],
+  ['done', day(-4), day(-3)],
+] as const)(
+  'a host that does not answer after a reboot with the verdict %s at %d is unpatched since %s',
+  (verdict, at, since) => {
+    const reboot = nextRebootRecord(undefined, { at, verdict, why: '', kernel: '6.1', run: 'r', errors: 0 });
+    const answer = { need: 'unclear', why: 'its host key has changed', at: day(0) } as const;
+
+    expect(statusOf({ seen: { ...seen, answer }, reboot }).unpatchedSince).toBe(since);
+  },
+);
+
+it.each([
   ['keeps a disable reason that a run has written since it began', day(2), 'ours'],
   ['replaces a disable reason that is older than it', day(0), undefined],
 ])('a fleet check %s', (_, switchedAt, disabled) => {

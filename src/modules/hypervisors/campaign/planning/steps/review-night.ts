@@ -1,5 +1,6 @@
 /** Finds out at the end of a campaign which obstacles are left, and what other runs have done meanwhile. */
 
+import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import { formatInstants, parseInstants } from '../../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
@@ -15,10 +16,14 @@ import { readOpenNeeds } from '../../../outlook/fleet/steps/read-needs.ts';
 import { stepSource } from '../../../outlook/fleet/steps/read-view.ts';
 import { readStoredFacts } from '../../../outlook/fleet/stored-facts.ts';
 import { movesServers } from '../../../planner/reboot-plan.ts';
+import { NOTICE_RECEIPTS, type NoticeReceipt } from '../../../tables/owner-notices.ts';
 import { namesWithVerdict } from '../../campaign-progress.ts';
 import { type CampaignResult, listRemainingNeeds, type TakenByOthers } from '../../campaign-result.ts';
 import { reviewHypervisors } from './review-hypervisors.ts';
 
+const REVIEW_KEY = 'review the night';
+/** A working relay accepts a mail within this time. */
+const RECEIPT_WITHIN_MS = 2 * MINUTE_MS;
 const REVIEW_INSTANTS = { obstructed: OBSTRUCTED_INSTANTS } as const;
 
 /**
@@ -32,9 +37,10 @@ export async function reviewNight<Night extends CampaignResult>(
   const { plan, outcomes, nowWaiting = [], waitingRunIds } = night;
   const hasDoneNothing = outcomes.length + nowWaiting.length === 0 && !plan.announcements?.length;
   if (hasDoneNothing && !dependsOnOwnerMails(ctx, plan)) return { ...night, obstructed: plan.obstructed };
+  await awaitReceipts(ctx);
   const label = 'List the obstacles that are left';
   const reviewed = await tryStep(() =>
-    ctx.step('review the night', { effect: 'read', retry: { tries: 1 }, label }, async (scope) => {
+    ctx.step(REVIEW_KEY, { effect: 'read', retry: { tries: 1 }, label }, async (scope) => {
       // What hosts have answered under other options than the site's is not stored, so only this run knows it.
       const needs = overridesSiteOptions(ctx, ctx.options, 'need')
         ? listRemainingNeeds(night)
@@ -55,6 +61,30 @@ export async function reviewNight<Night extends CampaignResult>(
     ...night,
     ...(reviewed.ok ? parseInstants(reviewed.value, REVIEW_INSTANTS) : { obstructed: plan.obstructed }),
   };
+}
+
+/**
+ * The report would otherwise call a notice undelivered that is only seconds old. A run that a person has started does not
+ * wait, because there may be no daemon to send the mails.
+ */
+async function awaitReceipts(ctx: CampaignContext): Promise<void> {
+  const key = 'wait for the mail relay';
+  if (ctx.options.owners === undefined || ctx.trigger.kind !== 'cron' || ctx.predates(key, REVIEW_KEY))
+    return;
+  const wait = {
+    why: 'the mail relay to accept the notices to owners',
+    withinMs: 2 * RECEIPT_WITHIN_MS,
+    everyMs: 10_000,
+    throughCancel: true,
+    label: 'Wait for the notices to be sent',
+  } as const;
+  await tryStep(() =>
+    ctx.waitUntil(key, wait, async ({ table, now }) => {
+      const isUntried = ({ state, why, postedAt }: NoticeReceipt) =>
+        state === 'waiting' && why === undefined && now().getTime() - postedAt < RECEIPT_WITHIN_MS;
+      return (await table(NOTICE_RECEIPTS).all()).values().some(isUntried) ? undefined : true;
+    }),
+  );
 }
 
 /** The plan is older than the run's mails to owners, and after a freeze it may be older than its own dates. */

@@ -7,6 +7,9 @@ import type { OutcomeCode, Reason } from '../names/reason.ts';
 
 const CHANGES_SHOWN = 3;
 
+export const REPAIR_SERVERS =
+  'Repair or delete the lost servers, and Nightshift enables the hypervisor again.';
+
 export function describeOutcomeReason({ code, facts, remarks = [] }: Reason<OutcomeCode>): string {
   if (code !== 'rebooted') return joinClauses(facts.before, facts.finding, ...remarks);
   const { kernel, bootMs, wasReset, lostArguments, checks, updated } = facts;

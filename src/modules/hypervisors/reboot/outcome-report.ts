@@ -3,9 +3,9 @@
 import { asSentence } from '../../../common/text/sentence.ts';
 import type { StructuredReport } from '../../../core/reports/report.ts';
 import { resumeAction } from '../../../core/reports/run-actions.ts';
-import { CHECKS_FAILED } from '../names/reason.ts';
+import { CHECKS_FAILED, SERVERS_DOWN } from '../names/reason.ts';
 import { Verdict } from '../names/verdict.ts';
-import { explainOutcome } from '../obstacles/describe-outcome.ts';
+import { explainOutcome, REPAIR_SERVERS } from '../obstacles/describe-outcome.ts';
 import type { RebootOutcome } from './reboot-outcome.ts';
 
 const ENDS = {
@@ -21,10 +21,13 @@ export function describeOutcome(outcome: RebootOutcome): StructuredReport {
   const why = asSentence(explainOutcome(outcome));
   if (verdict !== Verdict.failed)
     return { headline: `${name} ${ENDS[verdict]}. ${why}`, code: verdict, sections: [] };
-  const resume = { text: '', actions: [resumeAction(run, 'Resume it after the fix')] };
+  const next =
+    reason?.code === SERVERS_DOWN
+      ? { text: REPAIR_SERVERS }
+      : { text: '', actions: [resumeAction(run, 'Resume it after the fix')] };
   return {
     headline: `${why} ${reason?.code === CHECKS_FAILED ? 'It' : name} is still disabled.`,
     code: verdict,
-    sections: [{ key: 'next', items: cancelled ? [] : [resume] }],
+    sections: [{ key: 'next', items: cancelled ? [] : [next] }],
   };
 }

@@ -9,10 +9,11 @@ import type { Clients } from '../../../core/context.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
 import { CLOUD_UNAVAILABLE } from '../../openstack/fleet/no-cloud.ts';
+import { isStillDown } from '../harm/lost-servers/still-down.ts';
 import { parseBootTime } from '../machine/probes/host-boot.ts';
 import { readBoot } from '../machine/probes/steps/ask-host.ts';
 import { REBOOT_JOB } from '../names/jobs.ts';
-import { ONLY_SERVERS } from '../names/reason.ts';
+import { ONLY_SERVERS, SERVERS_DOWN } from '../names/reason.ts';
 import { rebootKey, startKey } from '../names/step-keys.ts';
 import { Verdict } from '../names/verdict.ts';
 import { failedChecks, selectStepsFor } from '../reboot/reboot-story.ts';
@@ -21,6 +22,7 @@ import { CLAIMS, currentClaim } from '../tables/claims.ts';
 import { runIdInReason } from '../tables/disable-reason.ts';
 import { REBOOTS, type RebootRecord } from '../tables/reboots.ts';
 import { SERVER_MOVES } from '../tables/servers.ts';
+import { LOST_SERVERS } from '../tables/watched-servers.ts';
 import { mayFollowUp } from './arming.ts';
 import type { Due, Watch } from './watch-loop.ts';
 
@@ -63,9 +65,10 @@ export function failedRebootWatch({ config, clientsOf, engine }: BackgroundConte
     };
     // A run that fails at the same step again is left to a person.
     const keyOf = (occasion: Occasion) => `${occasion}: ${failedStep}`;
-    const occasions = listOccasions(failure, now).filter(
-      (occasion) => !usedKeys.some((key) => key.endsWith(keyOf(occasion))),
-    );
+    const isRepaired = await areServersRepaired(engine(), record);
+    const occasions = (
+      isRepaired ? (['fault-ended', 'enabled'] as const) : listOccasions(failure, now)
+    ).filter((occasion) => !usedKeys.some((key) => key.endsWith(keyOf(occasion))));
     const present = occasions.length === 0 ? undefined : await askEverything(clientsOf(run.job), hypervisor);
     if (present === undefined) return undefined;
 
@@ -76,10 +79,22 @@ export function failedRebootWatch({ config, clientsOf, engine }: BackgroundConte
       runIdInReason(present.disabled ?? '') === id && isOurBoot(present.bootedAt, rebootedAt);
     if (!occasions.includes(occasion) || (occasion === 'fault-ended' && !isLeftToUs)) return undefined;
     const key = mayEnable ? keyOf(occasion) : `${ONLY_SERVERS} ${keyOf(occasion)}`;
-    return { kind: 'retry', run: id, key, why: WHY[occasion] };
+    return {
+      kind: 'retry',
+      run: id,
+      key,
+      why: isRepaired ? 'its lost servers have been repaired' : WHY[occasion],
+    };
   }
 
   return { what: 'look again at the reboots that have failed', everyMs: 5 * MINUTE_MS, findDue };
+}
+
+/** Whether only lost servers have kept the hypervisor disabled, and none of them is down any more. */
+async function areServersRepaired({ control }: Engine, { reason, run }: RebootRecord): Promise<boolean> {
+  if (reason?.code !== SERVERS_DOWN) return false;
+  const losses = [...(await control.rows(LOST_SERVERS)).values()].filter((loss) => loss.run === run);
+  return losses.length > 0 && !losses.some(isStillDown);
 }
 
 async function listPendingStarts({ control }: Engine, run: string, hypervisor: string): Promise<string[]> {

@@ -7,6 +7,8 @@ import type { ReportItem, ReportSection } from '../../../../core/reports/report.
 import { reportText, toSentences } from '../../../../core/reports/text.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
+import { SERVERS_DOWN } from '../../names/reason.ts';
+import { REPAIR_SERVERS } from '../../obstacles/describe-outcome.ts';
 import type { PlannedReboot } from '../../planner/reboot-plan.ts';
 import type { RebootOutcome } from '../../reboot/reboot-outcome.ts';
 import { enableCommand } from '../../tables/disable-reason.ts';
@@ -89,6 +91,8 @@ export function failureItem(failure: RebootOutcome): ReportItem {
         { label: 'Then try again', command: `nightshift run ${CAMPAIGN_JOB} --hosts ${name} --go` },
       ],
     };
+  if (failure.reason?.code === SERVERS_DOWN)
+    return { ...item, text: reportText`${item.text} ${REPAIR_SERVERS}`, actions: [show] };
   return {
     ...item,
     text: reportText`${item.text} It is still disabled.`,

@@ -1,5 +1,6 @@
 /** Records the outcome of each hypervisor during one run of a campaign. */
 
+import { lastPartOf } from '../../../../common/run-names.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { ChildEnd, StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
@@ -12,6 +13,7 @@ import { Verdict } from '../../names/verdict.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
 import type { RebootOutcome } from '../../reboot/reboot-outcome.ts';
 import { rebootReason } from '../../tables/disable-reason.ts';
+import { REBOOTS } from '../../tables/reboots.ts';
 import { formatStopRequest, STOP_REQUESTS } from '../../tables/stop-requests.ts';
 import { type CampaignProgress, namesWithVerdict } from '../campaign-progress.ts';
 
@@ -93,13 +95,27 @@ export async function readOutcome(ctx: CampaignContext, name: string, end: Child
   const note = notes.find(({ subject }) => subject === `hypervisor ${name}`);
   const why = note?.why ?? error;
   const failure = { name, verdict: Verdict.failed, why, run: id } as const;
-  if (state !== 'cancelled') return failure;
+  if (state !== 'cancelled') return { ...failure, reason: await readFailure(ctx, name, id) };
   const wasKilled = note === undefined && (await isLeftDisabled(ctx, name, id));
   if (wasKilled) return failure;
   const code = note && (note.code ?? codeOfEarlierNote(note.verdict));
   // Unless it noted a failure, a cancelled run has returned its hypervisor to service.
   const verdict = code === Verdict.failed ? Verdict.failed : Verdict.returnedToService;
   return { name, verdict, why, run: id, cancelled: true };
+}
+
+/** A failed run returns no result, and the advice in the report depends on the kind of its failure. */
+async function readFailure(
+  ctx: CampaignContext,
+  name: string,
+  run: string,
+): Promise<RebootOutcome['reason']> {
+  const options = { effect: 'read', added: true, label: `Read why ${name} has failed` } as const;
+  const reason = await ctx.step(`read the failure of ${lastPartOf(run)}`, options, async ({ table }) => {
+    const record = await table(REBOOTS).get(name);
+    return (record?.run === run && record.reason) || null;
+  });
+  return reason ?? undefined;
 }
 
 /** Whether a run has left the hypervisor disabled: a killed run cleans up nothing and reports nothing. */

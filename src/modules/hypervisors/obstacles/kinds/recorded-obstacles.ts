@@ -8,6 +8,7 @@ import { reportText } from '../../../../core/reports/text.ts';
 import { ALL_REBOOTS } from '../../names/breakers.ts';
 import { ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import { enableCommand } from '../../tables/disable-reason.ts';
+import { REPAIR_SERVERS } from '../describe-outcome.ts';
 import { READ_LISTS, UPGRADE_RELEASE } from '../repository-advice.ts';
 import { listServers } from '../servers/describe-servers.ts';
 import { byItself, byOperator, type ObstacleKinds } from './obstacle-kind.ts';
@@ -16,11 +17,13 @@ export const RECORDED_OBSTACLES = {
   'reboot-failed': {
     label: 'blocked',
     describe: ({ why }) => why,
-    advise({ run }, name) {
+    advise({ run, awaitsServers }, name) {
       const path = withQuery('/do/resume', { run });
       const resume = { label: 'After fixing it, run', command: `nightshift resume ${name}`, path };
       const enable = { label: 'Or enable it yourself', command: enableCommand(name) };
-      return byOperator('It is still disabled.', resume, enable);
+      return awaitsServers
+        ? byOperator(REPAIR_SERVERS, enable)
+        : byOperator('It is still disabled.', resume, enable);
     },
   },
   'drain-failed': {

@@ -130,7 +130,7 @@ export function describeServerCause(cause: ServerCause): CauseInWords {
         label: 'runs Nightshift',
         who: 'operator',
         nextStep: cause.tie
-          ? 'Run Nightshift on a server that can be live-migrated, or reboot this hypervisor by hand.'
+          ? 'Run Nightshift on a server that can be live-migrated, or reboot this hypervisor by hand: claim it, shut down all its servers, reboot it, and start them again.'
           : 'Allow the server to be moved while it runs.',
         command: cause.tie ? undefined : ALLOW_LIVE,
       };

@@ -22,6 +22,7 @@ import {
   ONLY_SERVERS,
   type OutcomeCode,
   type Reason,
+  SERVERS_DOWN,
   storeReason,
 } from '../../names/reason.ts';
 import { Verdict } from '../../names/verdict.ts';
@@ -33,6 +34,8 @@ import { type PausedSystems, resumeOtherSystems } from '../hold-off/steps/pause-
 import type { HypervisorResult } from '../reboot-outcome.ts';
 
 type Ctx = Context<RebootSettings>;
+
+const FAILURE_CODES = [CHECKS_FAILED, CLOUD_UNAVAILABLE, ONLY_SERVERS, SERVERS_DOWN] as const;
 
 /** What has happened so far, and the servers that the drain has touched. */
 interface WorkSoFar {
@@ -146,8 +149,7 @@ export async function enableWithoutReboot(
 export function failedResult(name: string, error: Error, before?: string): HypervisorResult {
   const code = codeOf(error) === CREDENTIAL_REFUSED ? CLOUD_UNAVAILABLE : codeOf(error);
   const reason: Reason<OutcomeCode> = {
-    code:
-      code === CHECKS_FAILED || code === ONLY_SERVERS || code === CLOUD_UNAVAILABLE ? code : 'step-failed',
+    code: FAILURE_CODES.find((known) => known === code) ?? 'step-failed',
     facts: { finding: messageOf(error), before: before || undefined },
     remarks: [],
   };

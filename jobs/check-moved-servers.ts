@@ -6,7 +6,7 @@
 import { z } from 'zod';
 import { PermanentError } from '../src/common/errors.ts';
 import { asSentence, joinClauses } from '../src/common/text/sentence.ts';
-import { defineJob } from '../src/context.ts';
+import { type Context, defineJob } from '../src/context.ts';
 import { describeCrashes } from '../src/modules/hypervisors/harm/crashed-machines/describe-crashes.ts';
 import { describeSilences } from '../src/modules/hypervisors/harm/crashed-machines/describe-silences.ts';
 import { reviewSections } from '../src/modules/hypervisors/harm/describe-harm.ts';
@@ -15,20 +15,14 @@ import { reviewMachines, reviewServers } from '../src/modules/hypervisors/harm/s
 import { findOutcomes } from '../src/modules/hypervisors/notices/outcomes/steps/find-outcomes.ts';
 import { sendOwnerNews } from '../src/modules/hypervisors/notices/outcomes/steps/send-outcomes.ts';
 import { readSiteRules } from '../src/modules/hypervisors/options/site-rules.ts';
+import { listEntitlingJobs } from '../src/modules/openstack/fleet/may-drain.ts';
 
 export default defineJob({
   title: 'Check the moved servers',
   summary:
     'Report servers that were lost after a migration and machines that crashed after a reboot, and stop the rollout',
   version: 3,
-  options: z.strictObject({
-    onlyReport: z
-      .boolean()
-      .default(false)
-      .describe(
-        'Tell only the operators, and disable no hypervisor. The daemon sets this option if the job that did the work is no longer armed',
-      ),
-  }),
+  options: z.strictObject({}),
 
   async run(ctx) {
     // A loss that a dry run had recorded would never be mailed.
@@ -37,11 +31,12 @@ export default defineJob({
         headline: 'A dry run checks no server. The daemon starts this job when it sees a loss or a crash.',
       });
 
-    const { onlyReport } = ctx.options;
+    const mayOnlyReport = isWorkDisarmed(ctx);
     const rules = readSiteRules(ctx);
     const checking = {
       ...ctx,
-      options: { ...rules, onlyReport, owners: onlyReport ? undefined : rules.owners },
+      mayOnlyReport,
+      options: { ...rules, owners: mayOnlyReport ? undefined : rules.owners },
     };
     // Nova may have failed together with a controller, so they are reported first.
     await reviewMachines(checking, 'check the controllers', 'controllers');
@@ -61,3 +56,10 @@ export default defineJob({
     });
   },
 });
+
+/** If the daemon has started this run, its trigger names the run that did the work. */
+function isWorkDisarmed({ trigger: { kind, by = '' }, scheduleOf }: Context<unknown>): boolean {
+  if (kind !== 'run' || scheduleOf === undefined) return false;
+  const schedules = listEntitlingJobs(by).map((job) => scheduleOf(job));
+  return !schedules.some(({ armed, isDryRun }) => armed && !isDryRun);
+}

@@ -66,6 +66,8 @@ export interface Clients {
 }
 
 export interface JobSchedule extends Pick<Clients, 'armed' | 'window'> {
+  /** The site's setting `dryRun` overrules `armed`. */
+  readonly isDryRun?: boolean;
   readonly cron?: string;
   /** The time zone of `cron`. */
   readonly zone?: string;

@@ -6,13 +6,19 @@ import { dueInstants } from '../engine/schedule.ts';
 import { PAUSED_SCHEDULES } from '../engine/schedule-pauses.ts';
 
 export function jobSchedule(
-  { jobs, windows, timezone }: Pick<Config, 'jobs' | 'windows' | 'timezone'>,
+  {
+    dryRun,
+    jobs,
+    windows,
+    timezone,
+  }: Pick<Config, 'jobs' | 'windows' | 'timezone'> & { readonly dryRun?: boolean },
   job: string,
 ): JobSchedule {
   const { armed = false, window: name, schedule, schedules, timezone: zone = timezone } = jobs[job] ?? {};
   const times = name === undefined ? undefined : windows[name];
   return {
     armed,
+    ...(dryRun && { isDryRun: true }),
     ...(name !== undefined && times !== undefined && { window: { name, times, zone: timezone } }),
     ...scheduledStarts(job, schedule, zone),
     ...(schedules && { schedules }),

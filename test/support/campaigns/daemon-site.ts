@@ -120,6 +120,7 @@ export async function openDaemonSite({ hosts = 4, serversPerHost = 1, jobs, ownJ
   return {
     world,
     network,
+    stateDir,
     get engine() {
       return daemon.engine;
     },

@@ -1,11 +1,11 @@
 /** Lets people name a run by its hypervisor, and the question to an owner by the name of the server. */
 
 import type { RunNames } from '../../../core/actions/run-names.ts';
-import { DRAIN_JOB, REBOOT_JOB, RETURN_JOB } from '../names/jobs.ts';
+import { DRAIN_JOB, REBOOT_JOB, RESET_JOB, RETURN_JOB } from '../names/jobs.ts';
 import { findRestartQuestion, listRestartQuestions } from './restart-questions.ts';
 
 /** People can name a run of these jobs by the value of its option `hypervisor`. */
-const JOBS_OF_ONE_HYPERVISOR = [REBOOT_JOB, DRAIN_JOB, RETURN_JOB, 'reset-hypervisor'];
+const JOBS_OF_ONE_HYPERVISOR = [REBOOT_JOB, DRAIN_JOB, RETURN_JOB, RESET_JOB];
 
 const runNames: RunNames = {
   subjectOptions: Object.fromEntries(JOBS_OF_ONE_HYPERVISOR.map((job) => [job, 'hypervisor'])),

@@ -8,6 +8,8 @@ export const DRAIN_JOB = 'drain-hypervisor';
 
 export const RETURN_JOB = 'return-orphan';
 
+export const RESET_JOB = 'reset-hypervisor';
+
 export const WATCH_JOB = 'watch-deadline';
 
 export const CHECK_JOB = 'check-moved-servers';

@@ -1,9 +1,15 @@
 /** What arming means for the daemon's own work. Stored work decides what it watches, and arming what it may change. */
-import { rootJobOf } from '../../../common/run-names.ts';
 import type { Config } from '../../../core/config/read-config.ts';
-import { mayDrain } from '../../openstack/clients/may-drain.ts';
+import { listEntitlingJobs } from '../../openstack/fleet/may-drain.ts';
+import { CAMPAIGN_JOB } from '../names/jobs.ts';
 
 /** Whether the daemon may disable a hypervisor or write to owners because of what this run has done. */
-export function mayFollowUp(config: Pick<Config, 'dryRun' | 'jobs'>, run: string): boolean {
-  return mayDrain(config) || (!config.dryRun && Boolean(config.jobs[rootJobOf(run)]?.armed));
+export function mayFollowUp({ dryRun, jobs }: Pick<Config, 'dryRun' | 'jobs'>, run: string): boolean {
+  return !dryRun && listEntitlingJobs(run).some((job) => jobs[job]?.armed);
+}
+
+/** Other sites do not rely on Nightshift to check their machines by itself. */
+export function isCampaignScheduled({ dryRun, jobs }: Pick<Config, 'dryRun' | 'jobs'>): boolean {
+  const { armed = false, schedule } = jobs[CAMPAIGN_JOB] ?? {};
+  return !dryRun && armed && schedule !== undefined;
 }

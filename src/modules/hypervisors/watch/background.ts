@@ -1,12 +1,12 @@
 /** What this module does in the daemon outside runs. */
 
 import type { BackgroundContext, BackgroundWork } from '../../../core/installation/background-work.ts';
-import { orphanWatch } from './compare-with-nova.ts';
 import { unknownMoveWatch } from './verify-after-outage.ts';
 import { harmWatch } from './watch-between-runs.ts';
 import { deadlineWatch } from './watch-deadlines.ts';
 import { failedRebootWatch } from './watch-failed-reboots.ts';
 import { interruptedNightWatch } from './watch-interrupted-nights.ts';
+import { leftoverWatch } from './watch-leftovers.ts';
 import { keepWatch } from './watch-loop.ts';
 import { ownerWatch } from './watch-owner-lists.ts';
 
@@ -16,14 +16,11 @@ const WATCHES = [
   failedRebootWatch,
   unknownMoveWatch,
   interruptedNightWatch,
+  leftoverWatch,
   ownerWatch,
   deadlineWatch,
 ];
 
 export default function listBackgroundWork(installation: BackgroundContext): BackgroundWork {
-  const periodicTasks = [
-    orphanWatch(installation),
-    ...WATCHES.map((watch) => keepWatch(installation, watch)),
-  ];
-  return { periodicTasks, end: async () => {} };
+  return { periodicTasks: WATCHES.map((watch) => keepWatch(installation, watch)), end: async () => {} };
 }

@@ -95,9 +95,11 @@ export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Wat
   function checkFor(findings: readonly Finding[], repeatAfterMs = QUIET_AFTER_CHANGE_MS): Due[] {
     if (findings[0] === undefined) return [];
     const key = [...new Set(findings.map((finding) => finding.key))].toSorted().join();
-    const options = findings.some(({ run }) => mayFollowUp(config, run)) ? {} : { onlyReport: true };
-    const trigger = { kind: 'run', by: findings[0].run } as const;
-    return [{ kind: 'new-run', job: CHECK_JOB, key, repeatAfterMs, options, trigger }];
+    // The trigger decides whether the check may do more than tell the operators.
+    const { run: by } = findings.find(({ run }) => mayFollowUp(config, run)) ?? findings[0];
+    return [
+      { kind: 'new-run', job: CHECK_JOB, key, repeatAfterMs, options: {}, trigger: { kind: 'run', by } },
+    ];
   }
 
   return {

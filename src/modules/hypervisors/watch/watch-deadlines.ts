@@ -7,7 +7,7 @@ import type { EpochMs, Present } from '../../../common/time/instant.ts';
 import { localDay, midnightBefore, wallClockAt } from '../../../common/time/local-time.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
-import { CAMPAIGN_JOB, WATCH_JOB } from '../names/jobs.ts';
+import { WATCH_JOB } from '../names/jobs.ts';
 import { readConfiguredSite } from '../options/site.ts';
 import {
   isCheckDue,
@@ -18,6 +18,7 @@ import {
 import { engineSource } from '../outlook/fleet/engine-source.ts';
 import { type FleetView, readFleetView } from '../outlook/fleet/fleet-view.ts';
 import { DEADLINE_REPORTS } from '../tables/deadlines.ts';
+import { isCampaignScheduled } from './arming.ts';
 import type { Due, Watch } from './watch-loop.ts';
 
 const EVERY_MS = 15 * MINUTE_MS;
@@ -26,9 +27,7 @@ const FIRST_CHECK_HOUR = 8;
 
 export function deadlineWatch({ config, clientsOf, engine }: BackgroundContext): Watch {
   async function* findDue(now: EpochMs): AsyncIterable<Due> {
-    const { armed, schedule } = config.jobs[CAMPAIGN_JOB] ?? {};
-    // Other sites do not rely on Nightshift to meet their deadlines by itself.
-    if (config.dryRun || !armed || schedule === undefined) return;
+    if (!isCampaignScheduled(config)) return;
     const check = await findNextCheck(engine(), { now, zone: config.timezone });
     if (check === undefined) return;
 

@@ -8,8 +8,11 @@ import { MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
 import type { Json, Trigger } from '../../../core/engine/job.ts';
+import { DISMISSED_FAILURES } from '../../../core/engine/open-failures.ts';
 import type { PeriodicTask } from '../../../core/engine/upkeep/periodic-tasks.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
+import { handbackDir, handbackIn } from '../../../core/installation/handback.ts';
+import { writeHowToEnable } from '../tables/disable-reason.ts';
 
 export interface Watch extends Omit<PeriodicTask, 'work'> {
   /** The most urgent first. A new run deals with all that its watch has seen, so the loop then asks no further. */
@@ -26,7 +29,17 @@ export type Due =
       readonly run: string;
       readonly steps: readonly string[];
       readonly why: string;
-    };
+    }
+  /** The failure of a run needs no attention any more. */
+  | { readonly kind: 'dismiss'; readonly run: string; readonly why: string }
+  /** Hand-back files belong to a machine, so each daemon corrects its own. */
+  | {
+      readonly kind: 'write-file';
+      readonly run: string;
+      readonly hypervisor: string;
+      readonly reason: string;
+    }
+  | { readonly kind: 'delete-file'; readonly run: string; readonly subject: string };
 
 export interface DueRun {
   readonly kind: 'new-run';
@@ -52,11 +65,12 @@ export function keepWatch(
 
   async function work(): Promise<void> {
     const engine = installation.engine();
+    // Redis has lost data, so the stored work is unknown until an operator accepts that.
+    if (engine.doubt !== undefined) return;
     const now = engine.clock.now().getTime();
     for await (const due of watch.findDue(now)) {
-      if (due.kind === 'new-run') {
-        if (await startOnce(engine, due, now)) return;
-      } else if (!installation.config.dryRun) await continueRun(engine, due);
+      if (due.kind !== 'new-run') await followUp(installation, due);
+      else if (await startOnce(engine, due, now)) return;
     }
   }
 
@@ -84,9 +98,20 @@ function listRunIds({ job, key, repeatAfterMs }: DueRun, now: EpochMs): string[]
   );
 }
 
-/** The engine changes a journal only if nobody else has since it was read. */
-async function continueRun({ control }: Engine, due: Exclude<Due, DueRun>): Promise<void> {
+/** Doing any of this twice is harmless. The engine changes a journal only if nobody else has since it was read. */
+async function followUp({ config, engine }: BackgroundContext, due: Exclude<Due, DueRun>): Promise<void> {
+  const { control } = engine();
+  const { run } = due;
+  if (due.kind === 'write-file' || due.kind === 'delete-file') {
+    const files = handbackIn(handbackDir(config.stateDir), run);
+    return due.kind === 'write-file'
+      ? writeHowToEnable(files, due.hypervisor, due.reason)
+      : files.clear(due.subject);
+  }
   const actor = { by: BY, why: due.why };
-  if (due.kind === 'retry') await control.retry(due.run, due.key, actor);
-  else await control.verifyAgain(due.run, due.steps, actor);
+  if (due.kind === 'dismiss')
+    await control.addRow({ table: DISMISSED_FAILURES, key: run, value: run }, actor);
+  else if (config.dryRun) return;
+  else if (due.kind === 'retry') await control.retry(run, due.key, actor);
+  else await control.verifyAgain(run, due.steps, actor);
 }

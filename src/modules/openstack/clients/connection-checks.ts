@@ -20,10 +20,10 @@ import { INTERACTIVE_TIMING } from '../api/retry.ts';
 import { openSession, type ServiceCall, type Session } from '../api/session.ts';
 import { cloudChoiceOf } from '../api/settings/cloud-choice.ts';
 import { cloudSettingsOf } from '../api/settings/cloud-settings.ts';
+import { mayDrain } from '../fleet/may-drain.ts';
 import { type Reference, referencesOfArmed } from '../fleet/unmatched-settings.ts';
 import { checkReferences } from './check-references.ts';
 import { checkRights } from './check-rights.ts';
-import { mayDrain } from './may-drain.ts';
 import { mainCloud } from './open-cloud.ts';
 
 export interface CloudConnections {

@@ -4,7 +4,7 @@ import type { Expiry } from '../../../core/health/trouble.ts';
 import type { BackgroundContext, BackgroundWork } from '../../../core/installation/background-work.ts';
 import { OpenStackError } from '../api/error.ts';
 import type { CredentialExpiry } from '../fleet/cloud.ts';
-import { mayDrain } from './may-drain.ts';
+import { mayDrain } from '../fleet/may-drain.ts';
 import { mainCloud } from './open-cloud.ts';
 
 const APPLY = 'store it where Nightshift reads it, and run: nightshift reload';

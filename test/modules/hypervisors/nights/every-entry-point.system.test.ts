@@ -61,6 +61,7 @@ describe('a kernel that freezes its hosts after three hours', () => {
 it.for([
   ['armed', {}, { disabled: 1, mailsToOwners: 1 }],
   ['disarmed', { jobs: DISARMED }, { disabled: 0, mailsToOwners: 0 }],
+  ['a dry run', { dryRun: true }, { disabled: 0, mailsToOwners: 0 }],
 ] as const)('operators hear of a lost server while the campaign is %s', async ([, edit, expected]) => {
   const site = await openDaemonSite({ jobs: { 'reboot-hypervisors': CAMPAIGN } });
   while (site.events('reboot asked').length < 2) await site.pass(HOUR_MS / 12);

@@ -10,7 +10,9 @@ import { handbackDir, handbackIn } from '../../../../src/core/installation/handb
 import { describeOrphans } from '../../../../src/core/orphans/describe-orphans.ts';
 import { listOrphans, recordedOrphans, syncOrphans } from '../../../../src/core/orphans/find-orphans.ts';
 import { lossReason, writeHowToEnable } from '../../../../src/modules/hypervisors/tables/disable-reason.ts';
-import { orphanWatch } from '../../../../src/modules/hypervisors/watch/compare-with-nova.ts';
+import { leftoverWatch } from '../../../../src/modules/hypervisors/watch/watch-leftovers.ts';
+import { keepWatch } from '../../../../src/modules/hypervisors/watch/watch-loop.ts';
+import { deleteServer } from '../../../../src/simulation/cloud/servers.ts';
 import { FakeAlertmanager, FakeSite } from '../../../support/fake-site.ts';
 import { openScene } from '../../../support/on-demand.ts';
 import { guestsOn, hv, takeOut } from '../../../support/play-night.ts';
@@ -64,12 +66,19 @@ async function openMaintenance() {
       ceph.flags.size,
       alertmanager.silences[0]?.ended,
     ],
+    precautions: () => [ceph.flags.size, alertmanager.silences[0]?.ended],
     async kill(this: void) {
       await engine.control.kill(RUN, LEE);
       await syncOrphans(engine, stateDir);
     },
     giveBack: async () => show(await start('return-orphan', { hypervisor: 'hv01' })),
   };
+}
+
+function lookOnce(stateDir: string, cloud: object, engine: object): Promise<void> {
+  const config = { stateDir, jobs: { 'drain-hypervisor': { armed: true } } };
+  const installation = { config, clientsOf: () => ({ cloud }), engine: () => engine };
+  return keepWatch(installation as unknown as BackgroundContext, leftoverWatch).work();
 }
 
 const ALL_HELD = [true, 'stopped', 1, false];
@@ -127,13 +136,8 @@ describe('an orphaned hypervisor', () => {
       await giveBack();
       return new Map([['hv01', `nightshift ${RUN}: maintenance: disk swap`]]);
     }
-    const task = orphanWatch({
-      config: { stateDir, jobs: { 'drain-hypervisor': { armed: true } } },
-      clientsOf: () => ({ cloud: { disableReasons } }),
-      engine: () => engine,
-    } as unknown as BackgroundContext);
 
-    await task.work();
+    await lookOnce(stateDir, { disableReasons, server: async () => undefined }, engine);
 
     expect(files()).not.toContain('hypervisor-hv01.txt');
   });
@@ -149,17 +153,26 @@ describe('an orphaned hypervisor', () => {
       onTestFinished(() => rmSync(stateDir, { recursive: true }));
       await writeHowToEnable(handbackIn(handbackDir(stateDir), RUN), 'hv01', lossReason(RUN));
       const reasons = new Map(service === 'disabled' ? [['hv01', lossReason(RUN)]] : []);
-      const task = orphanWatch({
-        config: { stateDir, jobs: { 'drain-hypervisor': { armed: true } } },
-        clientsOf: () => ({ cloud: { disableReasons: async () => reasons } }),
-        engine: () => ({ runs: { state: async () => state, isAbandoned: async () => false } }),
-      } as unknown as BackgroundContext);
+      const runs = { state: async () => state, isAbandoned: async () => false };
+      const engine = { runs, epoch: '1', clock: { now: () => new Date() }, failures: async () => [] };
 
-      await task.work();
+      await lookOnce(stateDir, { disableReasons: async () => reasons }, engine);
 
       expect(readdirSync(handbackDir(stateDir))).toHaveLength(count);
     },
   );
+
+  it('ends the silence and the flag of a hypervisor that has been removed from Nova', async () => {
+    const { kill, giveBack, world, sync, list, precautions } = await openMaintenance();
+    await kill();
+    for (const server of world.aboard(hv(world, 'hv01').host)) deleteServer(world, server);
+    world.retireHypervisor(hv(world, 'hv01'));
+
+    const { state } = await giveBack();
+
+    await sync();
+    expect([state, precautions(), await list()]).toEqual(['succeeded', [0, true], []]);
+  });
 
   it('does not enable a hypervisor that a killed run left behind if it fails a check', async () => {
     const { kill, giveBack, held, world, list } = await openMaintenance();

@@ -53,6 +53,11 @@ export const HARM_GUARDS = [
         'if (causes === undefined) return breaker;',
       ],
       ['the end of one cause closes a breaker', 'causes.length > 0 ?', 'false ?'],
+      [
+        'a breaker closes while too many causes remain',
+        'faults.length > tolerated',
+        'faults.length > tolerated + 1',
+      ],
     ],
   ),
   ...mutantsOf(`${SOURCE}/harm/crashed-machines/steps/watch-machine.ts`, ONE_LOOK, [
@@ -79,8 +84,25 @@ export const HARM_GUARDS = [
     ['test/modules/hypervisors/watch/watch-loop.test.ts'],
     [['each look starts another run', '(await engine.runs.briefs(ids)).length > 0', 'false']],
   ),
-  ...mutantsOf('src/modules/hypervisors/watch/arming.ts', ENTRY_POINTS, [
-    ['a disarmed site mails owners', 'Boolean(config.jobs[rootJobOf(run)]?.armed)', 'true'],
+  ...mutantsOf(
+    `${SOURCE}/watch/watch-leftovers.ts`,
+    ['leftovers', 'orphans'].map((name) => `test/modules/hypervisors/nights/${name}.system.test.ts`),
+    [
+      ['a failure ends while its host is disabled', '!isDisabled && ', ''],
+      ['a failure ends while its servers are off', ' && (await hasCleanedUp(run))', ''],
+      ['a failed drain disappears at once', 'isUndoneDrain && isRecent', 'false'],
+      ['a stopped server is forgotten', ' && !(await isOff(change.id))', ''],
+      ['a trial installation claims the orphans of others', '(await hasEverDrained(engine()))', 'true'],
+    ],
+  ),
+  ...mutantsOf(
+    `${SOURCE}/watch/watch-failed-reboots.ts`,
+    ['test/modules/hypervisors/nights/one-repair.system.test.ts'],
+    [['a host is tried again while its lost server is down', ' && !losses.some(isStillDown)', '']],
+  ),
+  ...mutantsOf('jobs/check-moved-servers.ts', ENTRY_POINTS, [
+    ['a disarmed site mails owners', 'armed && !isDryRun', '!isDryRun'],
+    ['a site that is back to dry runs mails owners', 'armed && !isDryRun', 'armed'],
   ]),
   ...mutantsOf('src/modules/hypervisors/yaml-steps/reboot.ts', ENTRY_POINTS, [
     ['a YAML job ignores the breakers', "askedBy: 'site job'", "askedBy: 'person'"],

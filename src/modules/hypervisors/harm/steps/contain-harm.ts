@@ -31,7 +31,8 @@ import { lossMail } from '../loss-mail.ts';
 import { stopsMigrations } from '../lost-servers/blame-losses.ts';
 import { lossSection, type OwnersOfLosses } from '../lost-servers/describe-losses.ts';
 
-type Ctx = Context<unknown>;
+/** The daemon's check sets `mayOnlyReport` while the job that did the work is not armed. */
+type Ctx = Context<unknown> & { readonly mayOnlyReport?: boolean };
 
 /** Losses on more hypervisors may have a common cause such as storage, and disabling them all would close the cloud. */
 const MAX_DISABLED = 3;
@@ -113,7 +114,7 @@ async function reportLosses(ctx: Ctx, scope: StepScope): Promise<boolean> {
     (loss) => !loss.isReported && (hasDiedWithOtherHost(loss) || stopsMigrations(loss, undefined, now)),
   );
   if (lost.length === 0) return false;
-  const disabled = isOnlyReporting(ctx) ? [] : await disableRebooted(ctx, scope, lost);
+  const disabled = ctx.mayOnlyReport ? [] : await disableRebooted(ctx, scope, lost);
   for (const loss of lost) rows.set(loss.id, { ...loss, isReported: true });
   if (ctx.operators.length === 0) return true;
   const owners = await readOwners(ctx, scope, lost);
@@ -173,11 +174,6 @@ async function readOwners(ctx: Ctx, scope: StepScope, lost: readonly LostServer[
 
 /** A job without the option `owners`, such as a rolling update, follows the site's rules. */
 function readOwnerRules(ctx: Ctx): OwnerSettings['owners'] {
-  if (isOnlyReporting(ctx)) return undefined;
+  if (ctx.mayOnlyReport) return undefined;
   return (ctx.options as OwnerSettings).owners ?? readSiteRules(ctx).owners;
-}
-
-/** The daemon's check sets this option while the job that did the work is not armed. */
-function isOnlyReporting({ options }: Ctx): boolean {
-  return (options as { readonly onlyReport?: boolean }).onlyReport === true;
 }

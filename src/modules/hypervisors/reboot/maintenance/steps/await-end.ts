@@ -8,8 +8,10 @@ import { formatList } from '../../../../../common/format.ts';
 import { serverName } from '../../../../../common/names.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import { parseInstants } from '../../../../../common/time/instant.ts';
+import type { StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import { whyNotDisabledByUs } from '../../../machine/compute-service/steps/disable-and-enable.ts';
+import { askBoot } from '../../../machine/probes/steps/ask-host.ts';
 import { NEEDS_ATTENTION } from '../../../names/needs-attention.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import { enableCommand } from '../../../tables/disable-reason.ts';
@@ -21,6 +23,7 @@ import {
 import type { ExpectedHost } from '../../boot-checks/post-reboot-checks.ts';
 import { verifyHost } from '../../boot-checks/steps/verify-host.ts';
 import { extendPauses, type PausedSystems } from '../../hold-off/steps/pause-other-systems.ts';
+import { failedChecks } from '../../reboot-story.ts';
 import { listMaintenanceEvents, type MaintenanceEvent } from '../maintenance-events.ts';
 import { describeMaintenance, describeReminder } from '../maintenance-report.ts';
 import { notifyOperators, publishMaintenanceStatus } from './maintenance-status.ts';
@@ -66,6 +69,8 @@ class OpenMaintenance {
   #maintenance: Maintenance;
   #events: MaintenanceEvent[] = [];
   #lastChange: MaintenanceChange | undefined;
+  /** Whether the present status is the failure of the latest checks. */
+  #haveChecksJustFailed = false;
   #stepCount = 0;
 
   constructor(ctx: Ctx, maintenance: Maintenance, emptied: Emptied) {
@@ -131,7 +136,8 @@ class OpenMaintenance {
       label: 'Wait for the end of the maintenance',
     } as const;
     const waited = await tryStep(() =>
-      ctx.waitUntil<Wakeup>(this.#numberedKey('wait'), wait, async ({ table, now, cancelled }) => {
+      ctx.waitUntil<Wakeup>(this.#numberedKey('wait'), wait, async (scope) => {
+        const { table, now, cancelled } = scope;
         if (cancelled !== undefined) return { cancelledBy: cancelled };
         // If Nova cannot be asked, the checks at the end say so.
         const takenOver = await whyNotDisabledByUs(ctx, this.#name).catch(() => undefined);
@@ -139,7 +145,8 @@ class OpenMaintenance {
         const change = await table(MAINTENANCE_CHANGES).get(this.#name);
         if (change?.run === ctx.runId && change.id !== this.#lastChange?.id) return { change };
         const due = this.#events.findLast(({ at }) => at <= now().getTime());
-        return due ? { due: due.what } : this.#findStartedServers();
+        if (due !== undefined) return { due: due.what };
+        return this.#haveChecksJustFailed ? this.#findReturn(scope) : this.#findStartedServers();
       }),
     );
     return waited.ok ? waited.value : undefined;
@@ -156,6 +163,17 @@ class OpenMaintenance {
     };
   }
 
+  /** Somebody may still be working on a host that is late, so its return only replaces the failure of its checks. */
+  async #findReturn(scope: StepScope): Promise<Wakeup | undefined> {
+    const checks = scope.journal().findLast(({ phase }) => phase === 'checks');
+    const wasAway = checks !== undefined && failedChecks([checks]).includes('answers');
+    if (!wasAway || 'away' in (await askBoot(this.#ctx, this.#name, scope.signal))) return undefined;
+    return {
+      problem:
+        'the hypervisor was too late for its checks, but is answering again. It stays disabled in case somebody is still working on it',
+    };
+  }
+
   async #cancel(cause: string): Promise<MaintenanceEnd> {
     const { problem } = this.#maintenance;
     if (problem === null) return this.#check(cause);
@@ -165,9 +183,10 @@ class OpenMaintenance {
 
   async #tryToEnd(cause: string): Promise<Progress> {
     const end = await this.#check(cause);
-    return end.kind === 'failed'
-      ? this.#stayOpen({ state: NEEDS_ATTENTION, until: null, problem: end.error.message })
-      : end;
+    if (end.kind !== 'failed') return end;
+    await this.#stayOpen({ state: NEEDS_ATTENTION, until: null, problem: end.error.message });
+    this.#haveChecksJustFailed = true;
+    return STILL_OPEN;
   }
 
   async #check(cause: string): Promise<MaintenanceEnd> {
@@ -196,6 +215,7 @@ class OpenMaintenance {
   async #setStatus(status: Partial<Maintenance> & Pick<Maintenance, 'state'>): Promise<void> {
     const ctx = this.#ctx;
     this.#maintenance = { ...this.#maintenance, ...status };
+    this.#haveChecksJustFailed = false;
     await ctx.step(this.#numberedKey(`status: ${status.state}`), { effect: 'idempotent' }, async (scope) => {
       publishMaintenanceStatus(ctx, this.#maintenance, scope);
       if (!status.until) return;

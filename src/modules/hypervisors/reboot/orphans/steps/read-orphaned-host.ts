@@ -4,7 +4,9 @@ import { PermanentError } from '../../../../../common/errors.ts';
 import { rootJobOf } from '../../../../../common/run-names.ts';
 import type { Context } from '../../../../../core/context.ts';
 import { ORPHANS } from '../../../../../core/engine/runs/orphan.ts';
+import { DRAINING_JOBS } from '../../../../openstack/fleet/may-drain.ts';
 import { noneWithoutCloud } from '../../../../openstack/fleet/no-cloud.ts';
+import { findService } from '../../../machine/compute-service/steps/find-service.ts';
 import { ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
 import type { MovedServer } from '../../../names/moved-server.ts';
 import { configuredRules, type HypervisorRules, parseStoredRules } from '../../../options/site-rules.ts';
@@ -16,7 +18,7 @@ export interface OrphanedHost {
   readonly orphans: readonly OrphanedChange[];
   /** The configured options of campaigns, which say how a host is checked. */
   readonly rules: HypervisorRules;
-  readonly state: { readonly kind: 'only-roles-prepared' } | DrainedState;
+  readonly state: { readonly kind: 'only-roles-prepared' | 'removed-from-nova' } | DrainedState;
 }
 
 export interface DrainedState {
@@ -37,16 +39,17 @@ type StoredHost = {
   readonly serviceId: string | null;
   readonly agents: readonly string[];
   readonly moving: readonly MovedServer[];
+  readonly isRemoved?: boolean;
 };
 
 export async function readOrphanedHost(ctx: Context<unknown>, name: string): Promise<OrphanedHost> {
-  const { orphans, rules, reason, serviceId, agents, moving } = await readInStep(ctx, name);
+  const { orphans, rules, reason, serviceId, agents, moving, isRemoved } = await readInStep(ctx, name);
   return {
     orphans: JSON.parse(orphans) as OrphanedChange[],
     rules: parseStoredRules(rules),
     state:
       serviceId === null
-        ? { kind: 'only-roles-prepared' }
+        ? { kind: isRemoved ? 'removed-from-nova' : 'only-roles-prepared' }
         : { kind: 'drained', disableReason: reason ?? undefined, serviceId, agents, moving },
   };
 }
@@ -60,7 +63,9 @@ function readInStep(ctx: Context<unknown>, name: string): Promise<StoredHost> {
         `no lost or killed run has left changes on ${name}. To list the orphaned hypervisors, run: nightshift orphan list`,
       );
     const rules = JSON.stringify(configuredRules(ctx));
-    if (await wasNeverDrained(ctx, name, orphans))
+    const isUndrained = await wasNeverDrained(ctx, name, orphans);
+    const service = isUndrained ? undefined : await findService(ctx.cloud, name);
+    if (service === undefined)
       return {
         orphans: JSON.stringify(orphans),
         rules,
@@ -68,8 +73,9 @@ function readInStep(ctx: Context<unknown>, name: string): Promise<StoredHost> {
         serviceId: null,
         agents: [],
         moving: [],
+        isRemoved: !isUndrained,
       };
-    const { id: serviceId, disabled } = await ctx.cloud.service(name);
+    const { id: serviceId, disabled } = service;
     // Whoever has it now may be about to switch it off, so no server is started and no precaution is undone.
     if (disabled !== undefined && orphans.every(({ run }) => run !== runIdInReason(disabled)))
       throw new PermanentError(`nothing was changed, because ${name} is now ${describeDisabled(disabled)}`);
@@ -96,6 +102,7 @@ async function wasNeverDrained(
 ): Promise<boolean> {
   if (orphans.some(({ hold: change }) => change.kind !== 'role')) return false;
   if (orphans.every(({ run }) => rootJobOf(run) === ROLL_SERVICES_JOB)) return true;
+  if (orphans.some(({ run }) => DRAINING_JOBS.includes(rootJobOf(run)))) return false;
   return (await cloud.hypervisors().catch(noneWithoutCloud)).every((hypervisor) => hypervisor.name !== name);
 }
 

@@ -47,10 +47,16 @@ export async function returnOrphan(jobCtx: Context<unknown>, name: string): Prom
     });
 
   const sections = [{ key: 'orphans', title: 'Changes that were undone', items }];
-  if (state.kind === 'only-roles-prepared') {
-    await restoreRoles(ctx, name, orphans);
+  if (state.kind !== 'drained') {
+    const isRemoved = state.kind === 'removed-from-nova';
+    await restoreRoles(ctx, name, orphans, { willRecover: !isRemoved });
+    // Nova removes only a hypervisor without servers, so its stopped ones have been deleted or evacuated.
+    for (const orphan of orphans) if (orphan.hold.kind !== 'stopped server') await undoOrphan(ctx, orphan);
     await closeOrphans(ctx, orphans);
-    return ctx.report({ headline: `The roles of ${name} have recovered.`, sections });
+    const headline = isRemoved
+      ? `${name} has been removed from Nova, so only the changes in other systems were undone.`
+      : `The roles of ${name} have recovered.`;
+    return ctx.report({ headline, sections });
   }
 
   const why = await checkAndEnable(ctx, name, orphans, state);
@@ -113,12 +119,17 @@ async function expectedByLostRun(
   return isSameBoot ? withoutReboot : expected;
 }
 
-async function restoreRoles(ctx: Ctx, name: string, orphans: readonly OrphanedChange[]): Promise<void> {
+async function restoreRoles(
+  ctx: Ctx,
+  name: string,
+  orphans: readonly OrphanedChange[],
+  { willRecover = true } = {},
+): Promise<void> {
   const prepared = orphans.flatMap(({ hold: change }) =>
     change.kind === 'role' ? [[change.role, change.state] as const] : [],
   );
   const roles = RolePrecautions.adopt(ctx, name, new Map(prepared));
-  const error = (await roles.awaitRecovery()) ?? (await roles.release())[0];
+  const error = (willRecover ? await roles.awaitRecovery() : undefined) ?? (await roles.release())[0];
   if (error !== undefined) throw error;
 }
 

@@ -2,6 +2,7 @@
 import { draw, type RandomState } from '../../../src/common/random.ts';
 import { DAY_MS, MINUTE_MS } from '../../../src/common/time/duration.ts';
 import { drawInt, pick } from '../../../src/simulation/cloud/random.ts';
+import type { PassingFault } from '../promises/agenda.ts';
 import type { EventName } from '../promises/events/index.ts';
 import { START } from '../promises/site/start.ts';
 
@@ -10,15 +11,6 @@ export interface Week {
   readonly from: number;
   readonly kernel: { readonly at: number; readonly isUrgent: boolean };
   readonly faults: readonly PassingFault[];
-}
-
-export interface PassingFault {
-  readonly what: EventName;
-  readonly ms: number;
-  readonly at: number;
-  /** It comes before its time, once Nightshift has disabled this many hypervisors in the week. */
-  readonly afterDrains: number;
-  readonly seed: number;
 }
 
 const WEEK_MS = 7 * DAY_MS;

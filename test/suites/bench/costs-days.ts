@@ -1,6 +1,6 @@
 /** Plays the weeks of the reference site, on which all four jobs run and operators only repair. */
 import { draw, type RandomState } from '../../../src/common/random.ts';
-import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/common/time/duration.ts';
+import { DAY_MS, HOUR_MS } from '../../../src/common/time/duration.ts';
 import { sum } from '../../../src/common/totals.ts';
 import { drawInt } from '../../../src/simulation/cloud/random.ts';
 import type { SimulatedServer } from '../../../src/simulation/cloud/state.ts';
@@ -20,7 +20,7 @@ import { SILENCES } from '../promises/events/passing.ts';
 import { suggestedJobs } from '../promises/site/settings.ts';
 import { openSite, type Site } from '../promises/site/site.ts';
 import { FIRST_MORNING, START } from '../promises/site/start.ts';
-import { drawWeeks, type PassingFault, type Week } from './costs-calendar.ts';
+import { drawWeeks, type Week } from './costs-calendar.ts';
 import type { Bill, Cost } from './costs-count.ts';
 import { PERCENT_FULL, referenceFleet } from './costs-fleet.ts';
 import { followDryRun, Repairers } from './costs-operators.ts';
@@ -37,8 +37,6 @@ export interface ReferencePlan {
 /** The share of the servers that power themselves off each day. */
 const DAILY_POWER_OFFS = 0.005;
 const LONGEST_OFF_MS = 3 * DAY_MS;
-/** A drain and its reboot take about this long. */
-const WORK_MS = 12 * MINUTE_MS;
 
 /** Yields what there is to count after each morning. */
 export async function* playReferenceSite(
@@ -122,22 +120,7 @@ function planWeek(site: Site, agenda: Agenda, { week, rounds }: { week: Week; ro
       if (rounds.length === 1 || kernel.isUrgent) await followDryRun(site);
     },
   });
-  for (const fault of faults) agenda.add({ at: from, take: () => planFault(site, agenda, fault) });
-}
-
-function planFault(site: Site, agenda: Agenda, { what, ms, at, afterDrains, seed }: PassingFault): void {
-  const { world } = site;
-  const dice = { chance: seed };
-  // A slow boot needs a host that is just booting.
-  const countWork = (): number => logged(site, what === 'slow boot' ? 'went down' : 'cordoned').length;
-  const delayMs = what === 'slow boot' ? 0 : drawInt(dice, WORK_MS);
-  const before = countWork();
-  const begin = (): Promise<void> => agenda.begin(what, { dice, until: world.now + ms });
-  agenda.add({
-    at,
-    isDue: () => countWork() - before >= afterDrains,
-    take: () => agenda.add({ at: world.now + delayMs, take: begin }),
-  });
+  for (const fault of faults) agenda.add({ at: from, take: () => agenda.aimAtWork(fault) });
 }
 
 function planPowerOffs({ world, servers }: Site, agenda: Agenda, dice: RandomState): void {

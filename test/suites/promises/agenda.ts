@@ -1,4 +1,7 @@
 /** What is going to happen at a site, and the passing of time from one such step to the next. */
+import { MINUTE_MS } from '../../../src/common/time/duration.ts';
+import { drawInt } from '../../../src/simulation/cloud/random.ts';
+import { logged } from './checker/check.ts';
 import type { Turn } from './events/event-kind.ts';
 import { EVENTS, type EventName } from './events/index.ts';
 import type { Site } from './site/site.ts';
@@ -9,6 +12,18 @@ interface Step {
   isDue?(): boolean;
   take(): unknown;
 }
+
+export interface PassingFault {
+  readonly what: EventName;
+  readonly ms: number;
+  readonly at: number;
+  /** It comes before its time, once Nightshift has disabled this many more hypervisors. */
+  readonly afterDrains: number;
+  readonly seed: number;
+}
+
+/** A drain and its reboot take about this long. */
+const WORK_MS = 12 * MINUTE_MS;
 
 export class Agenda {
   readonly #site: Site;
@@ -21,6 +36,28 @@ export class Agenda {
   add(step: Step): void {
     this.#steps.push(step);
     this.#steps.sort((a, b) => a.at - b.at);
+  }
+
+  /** Lets a fault wait for work that it can disturb. */
+  aimAtWork({ what, ms, at, afterDrains, seed }: PassingFault): void {
+    const site = this.#site;
+    const dice = { chance: seed };
+    // A slow boot needs a host that is just booting.
+    const countWork = (): number => logged(site, what === 'slow boot' ? 'went down' : 'cordoned').length;
+    const delayMs = what === 'slow boot' ? 0 : drawInt(dice, WORK_MS);
+    const before = countWork();
+    const begin = (): Promise<void> => this.beginUnlessLasting(what, { dice, until: site.world.now + ms });
+    this.add({
+      at,
+      isDue: () => countWork() - before >= afterDrains,
+      take: () => this.add({ at: site.world.now + delayMs, take: begin }),
+    });
+  }
+
+  /** Skips the event while another of its kind lasts. */
+  async beginUnlessLasting(what: EventName, turn: Turn): Promise<void> {
+    const { history, world } = this.#site;
+    if (history.during([what], world.now).length === 0) await this.begin(what, turn);
   }
 
   /** Begins an event if that is possible now, and adds its end. */

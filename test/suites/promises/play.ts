@@ -1,5 +1,5 @@
 /** Plays one story: its events, then the weeks in which people follow all advice, with a check after each step. */
-import { DAY_MS } from '../../../src/common/time/duration.ts';
+import { DAY_MS, HOUR_MS } from '../../../src/common/time/duration.ts';
 import { Agenda } from './agenda.ts';
 import { type Breach, Checker } from './checker/index.ts';
 import { listUnfinished } from './checker/it-finishes.ts';
@@ -7,7 +7,7 @@ import { followStatus } from './people/operators.ts';
 import { followOwnersMails } from './people/owners.ts';
 import { openSite } from './site/site.ts';
 import { FIRST_MORNING, START, timeAt } from './site/start.ts';
-import type { Story } from './story.ts';
+import type { Story, StoryEvent } from './story.ts';
 
 export interface Outcome {
   readonly breaches: readonly Breach[];
@@ -34,6 +34,8 @@ export interface PlayOptions {
 const MOST_DAYS_TO_FINISH = 42;
 /** The last mails about an outcome are due a day after it. */
 const QUIET_DAYS = 2;
+/** A fault waits for work for as long as a notice and a weekend take. */
+const LONGEST_WAIT_HOURS = 5 * 24;
 
 export async function play(
   { layout, events }: Story,
@@ -42,13 +44,8 @@ export async function play(
   await using site = await openSite(layout, trace);
   const checker = new Checker(site);
   const agenda = new Agenda(site);
-  for (const { what, at, hours, seed } of events) {
-    const turn = { dice: { chance: seed }, until: timeAt(at + hours) };
-    // An event is skipped while another of its kind lasts.
-    const isLasting = (): boolean => site.history.during([what], site.world.now).length > 0;
-    agenda.add({ at: timeAt(at), take: () => isLasting() || agenda.begin(what, turn) });
-  }
-  const lastFault = timeAt(Math.max(0, ...events.map(({ at, hours }) => at + hours)));
+  for (const event of events) agenda.add({ at: timeAt(event.at), take: () => begin(agenda, event) });
+  const lastFault = timeAt(Math.max(0, ...events.map(latestEnd)));
   const isCutShort = (): boolean =>
     site.world.now > untilTime || checker.breaches.some(({ promise }) => promise === untilBroken);
   const read = { operators: 0, owners: 0 };
@@ -72,4 +69,21 @@ export async function play(
   const { breaches, cases, matched } = checker;
   const occurrences = site.history.all.map(({ what }) => what);
   return { breaches, cases, occurrences, matched: [...matched], days: (site.world.now - START) / DAY_MS };
+}
+
+function latestEnd({ at, hours, afterDrains }: StoryEvent): number {
+  return at + hours + (afterDrains === undefined ? 0 : LONGEST_WAIT_HOURS + 1);
+}
+
+async function begin(agenda: Agenda, { what, at, hours, afterDrains, seed }: StoryEvent): Promise<void> {
+  if (afterDrains === undefined)
+    await agenda.beginUnlessLasting(what, { dice: { chance: seed }, until: timeAt(at + hours) });
+  else
+    agenda.aimAtWork({
+      what,
+      ms: Math.round(hours * HOUR_MS),
+      at: timeAt(at + LONGEST_WAIT_HOURS),
+      afterDrains,
+      seed,
+    });
 }

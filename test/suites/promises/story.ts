@@ -11,12 +11,14 @@ export interface Story {
   readonly events: readonly StoryEvent[];
 }
 
-interface StoryEvent {
+export interface StoryEvent {
   readonly what: EventName;
   /** Hours after noon on the first day, which is a Monday. */
   readonly at: number;
   /** How long it lasts. */
   readonly hours: number;
+  /** It waits until Nightshift has disabled this many more hypervisors. */
+  readonly afterDrains?: number;
   readonly seed: number;
 }
 
@@ -55,7 +57,10 @@ function drawTime(dice: RandomState, what: EventName, roundDay: number): number 
 function eventAt(dice: RandomState, what: EventName, at: number): StoryEvent {
   const [least, most] = EVENTS[what].hours ?? [0, 0];
   const hours = Math.min(least + draw(dice) * (most - least), STORY_HOURS - at);
-  return { what, at: rounded(at), hours: rounded(hours), seed: drawInt(dice, 1e6) };
+  const event = { what, at: rounded(at), hours: rounded(hours), seed: drawInt(dice, 1e6) };
+  if (!EVENTS[what].passes || event.seed % 4 === 0) return event;
+  // Three in four wait for the first, the second or the third drain, from the afternoon on.
+  return { ...event, at: Math.floor(at) - 1, afterDrains: event.seed % 4 };
 }
 
 function rounded(hours: number): number {

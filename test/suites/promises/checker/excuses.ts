@@ -11,7 +11,12 @@ export const CANNOT_SEE: readonly EventName[] = [
   'message bus away',
   'management network away',
 ];
-const CANNOT_MAIL: readonly EventName[] = [...DAEMON_OFF, 'relay down', 'relay refuses'];
+const CANNOT_MAIL: readonly EventName[] = [
+  ...DAEMON_OFF,
+  'relay down',
+  'relay down during the work',
+  'relay refuses',
+];
 export const CANNOT_REPORT: readonly EventName[] = [...CANNOT_SEE, ...CANNOT_MAIL];
 /** Operators hear of harm at any site, but of deadlines only while the campaign is armed. So do owners of anything. */
 export const CANNOT_WARN: readonly EventName[] = [...CANNOT_MAIL, 'disarm'];

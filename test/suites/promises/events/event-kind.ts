@@ -6,6 +6,8 @@ import type { Site } from '../site/site.ts';
 export interface EventKind {
   /** It happens while a campaign is likely to be at work. Other events happen by day. */
   readonly isAtNight?: true;
+  /** It is so short that it mostly waits for work, which it would otherwise miss. */
+  readonly passes?: true;
   /** It offers new versions, and so begins a round of reboots. */
   readonly beginsRound?: true;
   /** The shortest and the longest time after which it ends by itself. Default: it is over at once. */

@@ -7,17 +7,16 @@ import { PACKAGE_EVENTS } from './packages.ts';
 import { PASSING_EVENTS } from './passing.ts';
 import { SERVICE_EVENTS } from './services.ts';
 
-const DRAWN = {
+const ALL = {
   ...PACKAGE_EVENTS,
   ...MACHINE_EVENTS,
   ...OPERATOR_EVENTS,
   ...OWNER_EVENTS,
   ...SERVICE_EVENTS,
-  'guest powers off': PASSING_EVENTS['guest powers off'],
+  ...PASSING_EVENTS,
 };
-const ALL = { ...DRAWN, ...PASSING_EVENTS };
 
 export type EventName = keyof typeof ALL;
 
 export const EVENTS: Readonly<Record<EventName, EventKind>> = ALL;
-export const EVENT_NAMES = Object.keys(DRAWN) as EventName[];
+export const EVENT_NAMES = Object.keys(ALL) as EventName[];

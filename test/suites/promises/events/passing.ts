@@ -13,7 +13,7 @@ import type { Site } from '../site/site.ts';
 import { type Begun, chooseFrom, type EventKind } from './event-kind.ts';
 
 const FIVE_MINUTES_TO_TWO_HOURS = [5 / 60, 2] as const;
-const PASSES = { isAtNight: true, hours: FIVE_MINUTES_TO_TWO_HOURS } as const;
+export const PASSES = { isAtNight: true, passes: true, hours: FIVE_MINUTES_TO_TWO_HOURS } as const;
 
 export const PASSING_EVENTS = {
   'SSH away': { ...PASSES, begin: (site) => ({ end: site.ssh.cut(site.machines()) }) },

@@ -2,16 +2,21 @@
 import type { ApiFault } from '../../../../src/simulation/cloud/faults.ts';
 import type { Site } from '../site/site.ts';
 import type { Begun, EventKind } from './event-kind.ts';
+import { PASSES } from './passing.ts';
 
 export const SERVICE_EVENTS = {
   'relay down': { hours: [6, 120], begin: ({ relay }) => addFault(relay.faults, 'down') },
+  'relay down during the work': {
+    ...PASSES,
+    begin: ({ relay }) => addFault(relay.faults, 'down'),
+  },
   'relay refuses': { hours: [6, 120], begin: ({ relay }) => addFault(relay.faults, 'refuses') },
   'credential expires': {
     hours: [24, 650],
     begin: ({ nova }) => addFault(nova.faults, 'credential expired'),
   },
   'Nova away': {
-    isAtNight: true,
+    ...PASSES,
     hours: [0.05, 3],
     begin({ world }) {
       const fault: ApiFault = { service: 'compute', answer: 503 };

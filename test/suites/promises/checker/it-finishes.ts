@@ -151,11 +151,14 @@ function hasFailed(site: Site, from: number, until: number): boolean {
         reboots.some((one) => one.hypervisor === hypervisor && one.at < at) ||
         site.nova.actions.some((one) => 'server' in event && one.server === event.server && one.at < at),
     );
-  // A new snapshot can be read only after the switch to it, so a dead mirror then fails the update.
-  const failures = [
-    ...FAILURES,
-    'server fails',
-    ...(site.layout.choices?.usesSnapshots ? ['mirror down'] : []),
-  ];
-  return hasDeath || site.history.during(failures, from, until).length > 0;
+  // A mirror is down for days. That fails the switch to a new snapshot, and the roll of a cluster.
+  const hasFailedUpdate = site.history
+    .during(['mirror down'], from, until)
+    .some(
+      ({ subject }) =>
+        site.layout.choices?.usesSnapshots || site.controllers.some(({ name }) => name === subject),
+    );
+  return (
+    hasDeath || hasFailedUpdate || site.history.during([...FAILURES, 'server fails'], from, until).length > 0
+  );
 }

@@ -105,9 +105,9 @@ async function decide(site: Site, need: Status['needs'][number]): Promise<void> 
     site.note('advised decision', step);
 }
 
-/** Does what the console's button does. The operator gives up a drain, or a check that is long past. */
+/** Does what the console's button does. The operator gives up a drain, or a check or a job for one night that is long past. */
 async function dismiss({ daemon, note }: Site, item: string): Promise<void> {
-  const run = /nightshift show ((?:drain-hypervisor|check-moved-servers)\S+)/.exec(item)?.[1];
+  const run = /nightshift show ((?:drain-hypervisor|check-moved-servers|reboot-a-host)\S+)/.exec(item)?.[1];
   if (run === undefined) return;
   const row = { table: DISMISSED_FAILURES, key: run, value: run };
   await daemon!.engine.control.setRow(row, { by: 'operator', why: 'no longer needed' });

@@ -71,7 +71,7 @@ export default defineJob({
     const servers =
       ctx.acting && !ctx.options.gated ? await reviewServers(ctx, { depth: 'quick' }) : undefined;
     if (ctx.options.wait) await reportEndOfWait(ctx, result);
-    const { error, evidence, oldLists, ...outcome } = result;
+    const { error, evidence, oldLists, unansweredStep: _, ...outcome } = result;
     if (ctx.options.wait) await forecastAfterWait(ctx, error);
     const verdict = outcome.verdict === Verdict.failed ? 'needs you' : outcome.verdict;
 

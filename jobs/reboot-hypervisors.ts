@@ -8,10 +8,13 @@
  * - More than `maxGivenBack` drains in a row failed with all servers intact. One stuck server must not cost a night, but
  *   many failures suggest a fault of the whole cloud. In later nights, such a hypervisor goes last and no longer counts.
  * - A health check before a hypervisor keeps failing.
+ *
+ * If the cause is a fault that passes, a scheduled campaign waits for that, and its night goes on.
  */
 
 import { z } from 'zod';
 import { defineJob } from '../src/context.ts';
+import { tryStep } from '../src/core/steps/try-step.ts';
 import {
   beginRound,
   previewRound,
@@ -22,6 +25,12 @@ import {
   mailOutcomes,
   mailPlan,
 } from '../src/modules/hypervisors/campaign/announcements/steps/mail-owners.ts';
+import {
+  continueNight,
+  isReportDue,
+  outlastFailure,
+  outlastFault,
+} from '../src/modules/hypervisors/campaign/faults/steps/outlast-fault.ts';
 import { planCampaign } from '../src/modules/hypervisors/campaign/planning/steps/plan-campaign.ts';
 import { previewForecast } from '../src/modules/hypervisors/campaign/planning/steps/preview-forecast.ts';
 import { forecastAfterRun } from '../src/modules/hypervisors/campaign/planning/steps/refresh-forecast.ts';
@@ -52,11 +61,15 @@ export default defineJob({
   async run(requested) {
     const ctx = await followSiteRules(requested, { settings: campaignSettings, planningStep: 'plan' });
     await ctx.lease('fleet', 'moves servers and reboots hypervisors');
-    await assertConfigured(ctx, 'settings');
-    const deadline = await campaignDeadline(ctx);
-    if (ctx.acting) await recordLifetimes(ctx);
-    await reviewEarlierMoves(ctx);
-    const plan = await planCampaign(ctx, deadline);
+    const planned = await tryStep(async () => {
+      await assertConfigured(ctx, 'settings');
+      const deadline = await campaignDeadline(ctx);
+      if (ctx.acting) await recordLifetimes(ctx);
+      await reviewEarlierMoves(ctx);
+      return { deadline, plan: await planCampaign(ctx, deadline) };
+    });
+    if (!planned.ok) return outlastFailure(ctx, planned.error);
+    const { deadline, plan } = planned.value;
     await recordShadow(ctx, plan, plan.needs);
     if (!ctx.acting) {
       previewRound(ctx);
@@ -71,11 +84,15 @@ export default defineJob({
         headline: "Nothing was rebooted, because the customers' notice period has not ended.",
       });
     }
-    const campaign = await reviewNight(ctx, await runCampaign(ctx, plan, announced));
+    const worked = await outlastFault(ctx, await runCampaign(ctx, plan, announced));
+    const campaign = await reviewNight(ctx, worked);
     await closeRound(ctx, plan, campaign);
     await mailOutcomes(ctx, plan);
-    const forecast = await forecastAfterRun(ctx, campaign);
-    await reportNight(ctx, campaign, forecast);
+    if (isReportDue(campaign)) {
+      const forecast = await forecastAfterRun(ctx, campaign);
+      await reportNight(ctx, campaign, forecast);
+    }
     assertSucceeded(campaign);
+    await continueNight(ctx, campaign);
   },
 });

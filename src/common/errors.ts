@@ -6,11 +6,19 @@ export class PermanentError extends Error {
   readonly retryable = false;
   /** The kind of failure. The journal keeps it, so a job can decide by it and the message can be reworded. */
   declare readonly code?: string;
+  /** It has given up waiting for an answer. See `isUnanswered`. */
+  declare readonly isUnanswered?: true;
 
-  constructor(message?: string, options?: ErrorOptions & { readonly code?: string | undefined }) {
+  constructor(message?: string, options?: PermanentFailure) {
     super(message, options);
     if (options?.code !== undefined) this.code = options.code;
+    if (options?.isUnanswered) this.isUnanswered = true;
   }
+}
+
+interface PermanentFailure extends ErrorOptions {
+  readonly code?: string | undefined;
+  readonly isUnanswered?: boolean | undefined;
 }
 
 export interface CallFailure extends ErrorOptions {
@@ -70,6 +78,14 @@ export function isRetryable(error: unknown): boolean {
   if ('retryable' in error) return error.retryable === true;
   if ('code' in error && TEMPORARY.has(String(error.code))) return true;
   return isRetryable(error.cause);
+}
+
+/** True if the cause is a host or a service that did not answer or let us in, so that a much later try may succeed. */
+export function isUnanswered(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  if (error instanceof PermanentError && error.isUnanswered) return true;
+  const isLoginFault = error instanceof CallError && error.fault !== undefined;
+  return isLoginFault || isRetryable(error) || isUnanswered(error.cause);
 }
 
 /** True if the error says that the effect did not happen and will not happen on another try. */

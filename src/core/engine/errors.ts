@@ -66,9 +66,15 @@ export class StepFailed extends PermanentError {
       why = 'the step failed',
       code,
       output,
-    }: { readonly why?: string; readonly code?: string; readonly output?: LastOutput },
+      isUnanswered,
+    }: {
+      readonly why?: string;
+      readonly code?: string;
+      readonly output?: LastOutput;
+      readonly isUnanswered?: true;
+    },
   ) {
-    super(why, { code });
+    super(why, { code, isUnanswered });
     this.step = step;
     this.output = output;
   }
@@ -134,3 +140,6 @@ export class Blocked extends Error {
 
 /** The code of a step that has failed because of its option `failsIfFrozen`. */
 export const FROZEN = 'frozen';
+
+/** The code of a disruptive step that has not begun, because the daemon has resumed its run without a person. */
+export const NOT_IN_RETRY = 'not-in-retry';

@@ -116,6 +116,8 @@ export interface StepOptions<T> extends StepDisplay {
    * with the code `frozen` and without beginning, so that the job can clean up.
    */
   readonly failsIfFrozen?: boolean;
+  /** While `verify` gets no answer, the run waits and tries again for this long after the step began. Then it asks a person. */
+  readonly patienceMs?: number | undefined;
   /**
    * The command that the step runs. `cancel --now` and the time limit of the run stop it, whatever the effect, and the
    * step then throws `Cancelled`. If it is not known to be dead, the run keeps its leases and asks a person. A
@@ -269,7 +271,7 @@ export interface StepScope {
   readonly since: Date;
   /** Whether a person resumed the run. Available only in steps, so that a replay takes the same path. */
   readonly resumed: boolean;
-  /** The key with which the daemon has last resumed the run by itself, if it has. Nobody has checked anything then. */
+  /** The key with which the daemon has resumed the run by itself, unless a person has resumed it since. */
   readonly retriedFor: string | undefined;
   /**
    * Who had cancelled the run when this try began, and why; undefined if it was not cancelled. Available only

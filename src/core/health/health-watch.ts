@@ -15,6 +15,7 @@ import { alarmMail, allClearMail, type MailSettings, warningMail } from './healt
 import { followOutage, type Outage } from './outage.ts';
 import { readMarker, writeMarker } from './outage-marker.ts';
 import { readHealth, readHealthWithoutRedis } from './read-health.ts';
+import { isShortRelayOutage, RELAY_OUTAGES, UNTOLD } from './relay-outages.ts';
 import type { Expiry, Fault, Health, Trouble } from './trouble.ts';
 
 export interface WatchOptions {
@@ -41,6 +42,8 @@ export class HealthWatch {
   #named: readonly Fault[] = [];
   /** `earlier`: an earlier process has raised it. */
   #alarm: Alarm | 'earlier' | undefined;
+  /** An outage of the relay that has yet to be stored for the next report. */
+  #untoldOutageMs: number | undefined;
   /** Messages that the outbox has yet to take, and the ids of those that it has taken. */
   readonly #unposted = new Map<string, IdentifiedMail>();
   readonly #posted = new Set<string>();
@@ -109,7 +112,9 @@ export class HealthWatch {
     const known = this.#outage;
     const { outage, ended } = followOutage(known, health.faults, now);
     this.#outage = outage;
-    if (ended !== undefined) this.#post(allClearMail(config, ended, this.#named));
+    if (ended !== undefined && !this.#isAnnounced && isShortRelayOutage(ended, this.#named))
+      this.#untoldOutageMs = ended.wellSince - ended.since;
+    else if (ended !== undefined) this.#post(allClearMail(config, ended, this.#named));
     if (outage === undefined) [this.#alarm, this.#named] = [undefined, []];
     else if (outage.isAlarming && this.#alarm === undefined) {
       this.#named = health.faults;
@@ -124,8 +129,12 @@ export class HealthWatch {
     if (isAnnounced) this.#alarm = 'earlier';
   }
 
+  get #isAnnounced(): boolean {
+    return this.#alarm === 'earlier' || this.#alarm?.hasArrived === true;
+  }
+
   #mark(): void {
-    const isAnnounced = this.#alarm === 'earlier' || this.#alarm?.hasArrived === true;
+    const isAnnounced = this.#isAnnounced;
     writeMarker(this.#options.config.stateDir, this.#outage && { since: this.#outage.since, isAnnounced });
   }
 
@@ -143,6 +152,11 @@ export class HealthWatch {
     const health = this.#health;
     if (health === undefined || engine().doubt !== undefined) return;
     await publishReport(engine(), health);
+    if (this.#untoldOutageMs !== undefined) {
+      const row = { table: RELAY_OUTAGES, key: UNTOLD, value: this.#untoldOutageMs };
+      await engine().control.setRow(row, { by: 'nightshift', why: 'the mail relay is back' });
+      this.#untoldOutageMs = undefined;
+    }
     for (const warning of health.warnings) this.#post(warningMail(config, warning, this.#now()));
     for (const [id, mail] of this.#unposted) {
       await engine().vitals.post(mail);

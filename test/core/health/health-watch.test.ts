@@ -4,6 +4,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/common/time/duration.ts';
 import type { Deliver } from '../../../src/core/engine/outbox.ts';
 import { HealthWatch } from '../../../src/core/health/health-watch.ts';
+import { RELAY_OUTAGES, UNTOLD } from '../../../src/core/health/relay-outages.ts';
 import type { Expiry } from '../../../src/core/health/trouble.ts';
 import { smtpTransport } from '../../../src/core/mail/smtp-transport.ts';
 import { reply, startSmtp } from '../../support/smtp.ts';
@@ -13,7 +14,7 @@ const ALARM = expect.stringMatching(/The daemon on \S+ cannot /) as string;
 const ALL_CLEAR = expect.stringMatching(/is working again/) as string;
 const RELAY_IS_BACK = expect.stringMatching(/can send mail again/) as string;
 
-async function open(relay: SMTPServerOptions = {}) {
+async function open(relay: SMTPServerOptions = {}, webhook = ', webhook: "https://hooks.example.org/x"') {
   vi.useFakeTimers({ toFake: ['Date'] });
   const smtp = await startSmtp(relay);
   const transport = smtpTransport({ url: `smtp://127.0.0.1:${smtp.port}`, from: 'nightshift@example.org' });
@@ -24,7 +25,7 @@ async function open(relay: SMTPServerOptions = {}) {
     heard[isPost ? 'webhook' : 'mail'].push(mail.subject);
   };
   const server = await openTestServer({
-    settings: 'operators: { mail: [ops@example.org], webhook: "https://hooks.example.org/x" }',
+    settings: `operators: { mail: [ops@example.org]${webhook} }`,
     engine: { deliver, clock: { now: () => new Date(), realMs: (ms) => ms } },
   });
   const { engine, config } = server;
@@ -95,6 +96,19 @@ it('reports a relay that stays unreachable to the webhook, and mails the all-cle
 
   expect(site.heard).toEqual({ webhook: [ALARM, RELAY_IS_BACK], mail: ['Your servers', RELAY_IS_BACK] });
   expect(await site.needs()).toEqual([]);
+});
+
+it('keeps a short outage of the relay for the next report, if nobody has heard of it', async () => {
+  let isAway = true;
+  const site = await open({ onConnect: (_, done) => done(isAway ? reply(421, 'closing') : null) }, '');
+  await site.post('ann@example.org');
+  for (const ms of [0, MINUTE_MS, MINUTE_MS, HOUR_MS]) await site.after(ms);
+
+  isAway = false;
+  for (const ms of [MINUTE_MS, MINUTE_MS, MINUTE_MS, MINUTE_MS]) await site.after(ms);
+
+  expect(site.heard.mail).toEqual(['Your servers']);
+  expect(await site.engine.control.row(RELAY_OUTAGES, UNTOLD)).toBeGreaterThan(HOUR_MS);
 });
 
 it.each([

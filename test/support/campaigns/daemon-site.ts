@@ -30,10 +30,18 @@ type Settings = Readonly<Record<string, Json>>;
 interface Layout {
   readonly hosts?: number;
   readonly serversPerHost?: number;
+  /** The times of the window `nightly`. */
+  readonly window?: Settings;
   /** The key `jobs` of the configuration. */
   readonly jobs: Settings;
   /** The site's own YAML jobs, by name. */
   readonly ownJobs?: Settings;
+}
+
+/** The write to the journal at which a process dies. */
+export interface KillPoint {
+  readonly when: 'before' | 'after';
+  readonly script: 'begin-step' | 'finish-step';
 }
 
 export const NEW_KERNEL = '6.1.0-28-amd64';
@@ -42,7 +50,7 @@ const START = Date.UTC(2027, 0, 12, 22);
 const TURN_MS = 5 * MINUTE_MS;
 
 /** The hypervisors are hv1, hv2 and so on, and the servers of hv1 are web-hv1-0, web-hv1-1 and so on. */
-export async function openDaemonSite({ hosts = 4, serversPerHost = 1, jobs, ownJobs = {} }: Layout) {
+export async function openDaemonSite({ hosts = 4, serversPerHost = 1, window, jobs, ownJobs = {} }: Layout) {
   const testBed = await openTestBed({ durable: true });
   const redis = testBed.redis.connect();
   // No machine loses its power here, and waiting for the disk would take most of the time.
@@ -65,7 +73,7 @@ export async function openDaemonSite({ hosts = 4, serversPerHost = 1, jobs, ownJ
     stateDir,
     jobsDir,
     timezone: 'UTC',
-    windows: { nightly: { open: '22:00', startBy: '01:00', backBy: '02:00' } },
+    windows: { nightly: window ?? { open: '22:00', startBy: '01:00', backBy: '02:00' } },
     operators: { mail: [OPERATORS] },
     mail: { smtp: 'smtp://relay.invalid', from: 'nightshift@example.org' },
     jobs,
@@ -74,12 +82,17 @@ export async function openDaemonSite({ hosts = 4, serversPerHost = 1, jobs, ownJ
   /** Set once runs are to lose their owner. It has the steps at which they have. */
   let killedAt: Set<string> | undefined;
 
+  let killPoint: KillPoint & { readonly spared: RegExp | undefined };
+  let beforeStep = (_key: string): void => {};
+
   function around(call: CallScript): CallScript {
     return async (script, args, blob) => {
+      if (script === 'begin-step' && 'key' in args) beforeStep(String(args.key));
       if (killedAt === undefined) return call(script, args, blob);
       const step = JSON.stringify(['run' in args && args.run, 'key' in args && args.key]);
-      if (script === 'finish-step' && !killedAt.has(step)) {
+      if (script === killPoint.script && !killedAt.has(step) && !killPoint.spared?.test(step)) {
         killedAt.add(step);
+        if (killPoint.when === 'after') await call(script, args, blob);
         throw new FenceLost('the process is dead');
       }
       return call(script, 'leaseMs' in args ? { ...args, leaseMs: 1, patienceMs: 0 } : args, blob);
@@ -133,8 +146,14 @@ export async function openDaemonSite({ hosts = 4, serversPerHost = 1, jobs, ownJ
     },
     /** Like `pass`, but the daemon does not look around, which is much cheaper. */
     skip: (ms: number) => daemon.play({ upTo: world.now + ms }),
-    /** From now on, each step loses its process once, after its effect and before that is recorded. Returns these steps. */
-    killAtEachStep: (): ReadonlySet<string> => (killedAt = new Set()),
+    /** From now on, each step loses its process once, unless its run is `spared`. Returns these steps. */
+    killAtEachStep(
+      point: KillPoint = { when: 'before', script: 'finish-step' },
+      spared?: RegExp,
+    ): ReadonlySet<string> {
+      killPoint = { ...point, spared };
+      return (killedAt = new Set());
+    },
     /** Replaces keys at the top of the configuration. */
     async reload(edit: Settings): Promise<void> {
       Object.assign(settings, edit);
@@ -152,6 +171,14 @@ export async function openDaemonSite({ hosts = 4, serversPerHost = 1, jobs, ownJ
       world.record = (event) => {
         record(event);
         if (event.what === what && --left === 0) act(world.log.at(-1) as LoggedEvent & { what: What });
+      };
+    },
+    /** Calls `act` once, just before a step whose key fits. */
+    beforeStep(key: RegExp, act: () => void) {
+      beforeStep = (next) => {
+        if (!key.test(next)) return;
+        beforeStep = () => {};
+        act();
       };
     },
     after: (ms: number, act: () => void) => void world.sleep(ms).then(act),

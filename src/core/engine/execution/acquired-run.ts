@@ -27,6 +27,8 @@ export interface AcquiredRun {
   /** How often it was resumed, and the keys of the retries among these, which no person has asked for. */
   readonly resumes: number;
   readonly retries: readonly string[];
+  /** The last of these was a retry. */
+  readonly isRetry: boolean;
   /** When a person last resumed it after it had ended, by the clock of the jobs. The year 1970 means never. */
   readonly reopenedAt: Date;
   /** It exceeded its time limit: it cleans up and ends. */
@@ -73,6 +75,7 @@ export function parseAcquired(id: string, answer: ScriptResult): AcquiredRun {
     acting: fields.get('acting') === '1',
     resumes: Number(fields.get('resumes') ?? 0),
     retries: JSON.parse(fields.get('retriedFor') ?? '[]') as string[],
+    isRetry: fields.has('isRetry'),
     reopenedAt: new Date(fields.get('reopenedAt') ?? 0),
     expired: fields.has('expiredAt'),
     cancel: fields.get('cancel'),

@@ -18,6 +18,7 @@ import {
   FenceLost,
   FROZEN,
   Halted,
+  NOT_IN_RETRY,
   StepFailed,
   TimedOut,
 } from '../errors.ts';
@@ -52,7 +53,7 @@ export interface Attempt<T> {
 
 type AttemptEnd = Pick<
   StepRecord,
-  'state' | 'value' | 'blob' | 'why' | 'code' | 'output' | 'running' | 'interrupted'
+  'state' | 'value' | 'blob' | 'why' | 'code' | 'isUnanswered' | 'output' | 'running' | 'interrupted'
 >;
 
 export class Attempts {
@@ -188,6 +189,8 @@ export class Attempts {
     this.#runLeft.signal.throwIfAborted();
     if (this.#handingOver.signal.aborted) throw new Blocked(HANDED_OVER);
     if (this.#cancelled !== undefined && isRefusedAfterCancel(options)) throw this.cancellation();
+    if (options.disruptive && this.#deps.isRetry)
+      return this.#refuse(attempt, { why: 'an outage has interrupted the work', code: NOT_IN_RETRY });
     const record = recordOf(attempt, { state: 'begun', ...this.runningOf(attempt) });
     const { verdict, rest } = await this.#deps.call('begin-step', {
       key,
@@ -199,9 +202,8 @@ export class Attempts {
     });
     if (verdict === 'CANCELLED') throw new Cancelled(`cancelled by ${String(rest[0])}`);
     if (verdict === 'FROZEN' && options.failsIfFrozen) {
-      const failure = { why: `a freeze was set by ${withoutNoReason(String(rest[0]))}`, code: FROZEN };
-      await this.finish(attempt, { state: 'failed', ...failure });
-      throw new StepFailed(key, failure);
+      const why = `a freeze was set by ${withoutNoReason(String(rest[0]))}`;
+      return this.#refuse(attempt, { why, code: FROZEN });
     }
     if (verdict === 'FROZEN') {
       throw new Blocked({
@@ -215,6 +217,11 @@ export class Attempts {
     if (this.#handingOver.signal.aborted && options.effect !== 'once') throw new Blocked(HANDED_OVER);
     if (options.effect !== 'read')
       this.#deps.runLog.forStep(key, attempt.tries, { label: options.label, soon: true }).info('begins');
+  }
+
+  async #refuse<T>(attempt: Attempt<T>, failure: { why: string; code: string }): Promise<never> {
+    await this.finish(attempt, { state: 'failed', ...failure });
+    throw new StepFailed(attempt.key, failure);
   }
 
   /**

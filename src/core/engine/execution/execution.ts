@@ -42,7 +42,7 @@ export type Outcome = 'succeeded' | 'failed' | 'cancelled' | 'waiting' | 'needs-
 
 export type ExecutionDependencies = Omit<
   StepDependencies,
-  'runId' | 'resumes' | 'retries' | 'acting' | 'hasEnded' | 'repeats' | 'journal' | 'changedTo'
+  'runId' | 'resumes' | 'retries' | 'isRetry' | 'acting' | 'hasEnded' | 'repeats' | 'journal' | 'changedTo'
 > &
   Pick<WaitDependencies, 'answerTo' | 'askApproval'> & {
     readonly alertOnSuccess: boolean;
@@ -122,7 +122,7 @@ export class Execution<Clients extends object> {
     this.#run = run;
     this.#fence = run.fence;
     this.#deps = deps;
-    const { id, resumes, retries, acting, repeats, journal } = run;
+    const { id, resumes, retries, isRetry, acting, repeats, journal } = run;
     const { job, changed } = continuation;
     const changedTo = changed ? (job.version ?? 1) : undefined;
     this.#continuation = continuation;
@@ -135,6 +135,7 @@ export class Execution<Clients extends object> {
         runId: id,
         resumes,
         retries,
+        isRetry,
         acting,
         hasEnded: this.#hasEnded,
         repeats,

@@ -41,6 +41,8 @@ export interface StepRecord extends StepDisplay {
   readonly why?: string;
   /** The kind of failure: the code of the error, or `FAILED`. Earlier releases wrote none and ignore it. */
   readonly code?: string;
+  /** Only for a failed step. See `isUnanswered`. */
+  readonly isUnanswered?: true;
   /** Only for a failed step. See `StepCommand.lastOutput`. */
   readonly output?: LastOutput;
   /** See `StepOptions.leavesTrace`, as it was when the step began. */
@@ -64,7 +66,7 @@ export interface StepRecord extends StepDisplay {
 /** A step as reports see it. A result that is too large for the journal itself is left out. */
 export type JournalEntry = { readonly key: string } & Pick<
   StepRecord,
-  keyof StepDisplay | 'state' | 'startedAt' | 'endedAt' | 'value' | 'details' | 'why' | 'running' | 'output'
+  keyof StepDisplay | 'state' | 'startedAt' | 'endedAt' | 'value' | 'details' | 'why' | 'code' | 'isUnanswered' | 'running' | 'output'
 >;
 
 /** Picks what a step declares for people. A string is only a label. */

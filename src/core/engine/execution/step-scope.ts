@@ -15,6 +15,7 @@ export interface StepDependencies {
   readonly runId: string;
   readonly resumes: number;
   readonly retries: readonly string[];
+  readonly isRetry: boolean;
   /** False in a dry run. */
   readonly acting: boolean;
   /** See `AcquiredRun.endedAs`. */
@@ -89,7 +90,7 @@ export function scopeOf(
     attempt: tries,
     since: new Date(startedAt),
     resumed: resumes > retries.length,
-    retriedFor: retries.at(-1),
+    retriedFor: deps.isRetry ? retries.at(-1) : undefined,
     now: () => clock.now(),
     log: runLog.forStep(key, tries, attempt.options),
     compute: openComputeThread(given.signal, clock),

@@ -15,7 +15,7 @@
  * `#stopCommand` has stopped the command. A *protected* command, such as a package upgrade, needs a confirmation for that.
  */
 
-import { codeOf, isPermanent, isRetryable, messageOf } from '../../../common/errors.ts';
+import { codeOf, isPermanent, isRetryable, isUnanswered, messageOf } from '../../../common/errors.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import {
   Blocked,
@@ -39,6 +39,7 @@ import type { StepDependencies } from './step-scope.ts';
 
 /** A dry run is watched by a person and easily repeated, so it retries less. */
 const DRY_RUN_TRIES = 2;
+const VERIFY_AGAIN_MS = 5 * 60_000;
 /** Suspends a branch of a run that has already ended. Such a run is closed again instead of waiting. */
 const END_OF_BRANCH = { state: 'waiting', why: 'nothing' } as const;
 
@@ -326,11 +327,17 @@ export class Steps {
       }
     }
     const tries = attempt.tries === 1 ? '' : ` (attempt ${attempt.tries})`;
-    return this.#recordFailure(attempt, why + tries, codeOf(error) || FAILED);
+    return this.#recordFailure(attempt, why + tries, codeOf(error) || FAILED, isUnanswered(error));
   }
 
-  async #recordFailure<T>(attempt: Attempt<T>, why: string, code = FAILED): Promise<never> {
-    const failure = { why, code, output: attempt.options.command?.lastOutput?.() };
+  async #recordFailure<T>(
+    attempt: Attempt<T>,
+    why: string,
+    code = FAILED,
+    hadNoAnswer = false,
+  ): Promise<never> {
+    const output = attempt.options.command?.lastOutput?.();
+    const failure = { why, code, output, isUnanswered: hadNoAnswer || undefined } as const;
     await this.#attempts.finish(attempt, { state: 'failed', ...failure });
     throw new StepFailed(attempt.key, failure);
   }
@@ -367,6 +374,7 @@ export class Steps {
       if (result.error instanceof Blocked) throw result.error;
       if (command && result.error instanceof Cancelled) throw result.error;
       if (!isRetryable(result.error) || tries >= retry.tries) {
+        if (isUnanswered(result.error)) this.#parkIfPatient(attempt, why);
         return {
           happened: 'unclear',
           evidence: joinClauses(known, 'Checking whether the step took effect also failed', why),
@@ -374,6 +382,20 @@ export class Steps {
       }
       await this.#attempts.backOff(retry, tries, { effect: 'read' });
     }
+  }
+
+  /** The record stays `begun`, so the step is verified again when the run wakes up. */
+  #parkIfPatient<T>({ key, startedAt, options: { patienceMs } }: Attempt<T>, why: string): void {
+    if (patienceMs === undefined) return;
+    const { clock } = this.#deps;
+    const untilMs = Date.parse(startedAt) + patienceMs;
+    if (clock.now().getTime() >= untilMs || this.#attempts.cancelled !== undefined) return;
+    throw new Blocked({
+      state: 'waiting',
+      why: joinClauses(`an answer that shows whether "${key}" took effect`, this.#deps.sanitize(why)),
+      untilMs,
+      wakeInMs: Math.ceil(clock.realMs(VERIFY_AGAIN_MS)),
+    });
   }
 
   async #recordUnknown<T>(attempt: Attempt<T>, known: { evidence: string; ended?: true }): Promise<never> {
@@ -406,9 +428,10 @@ export class Steps {
         ),
       );
     }
-    const { runId, resumes, mailHost, askOperators } = this.#deps;
+    const { runId, resumes, retries, mailHost, askOperators } = this.#deps;
     const mail = askOperators(key, evidence);
-    const messageId = messageIdOf(runId, `decide ${key}`, mailHost, resumes);
+    // A retry that has learnt nothing does not ask a second time.
+    const messageId = messageIdOf(runId, `decide ${key}`, mailHost, resumes - retries.length);
     throw new Blocked({
       state: 'needs-decision',
       why: joinClauses(`an operator to decide whether "${key}" took effect`, evidence),

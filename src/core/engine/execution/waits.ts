@@ -57,8 +57,8 @@ export class Waits {
   /** See `EngineContext.waitUntil`. Throws `Blocked` while `look` returns nothing. */
   until<T extends Json>(key: string, wait: PendingWait<T>, look: WaitCondition<T>): Promise<T> {
     return this.#deps.steps.run<T>(key, { effect: 'read', ...displayOf(wait) }, async (scope) => {
-      const found = await this.#check(look, scope);
-      return found ?? this.#parkOrTimeOut(wait, scope);
+      const { found, error } = await this.#check(look, scope);
+      return found ?? this.#parkOrTimeOut(wait, scope, error);
     });
   }
 
@@ -128,18 +128,18 @@ export class Waits {
     return this.until(`end of ${key}`, wait, () => endOf(child));
   }
 
-  async #check<T>(look: WaitCondition<T>, scope: StepScope): Promise<T | undefined> {
+  async #check<T>(look: WaitCondition<T>, scope: StepScope): Promise<{ found?: T; error?: unknown }> {
     try {
-      return await look(scope);
+      return { found: await look(scope) };
     } catch (error) {
       if (!isRetryable(error)) throw error;
       scope.signal.throwIfAborted();
       scope.log.warn('the check failed and will be retried', { why: messageOf(error) });
-      return undefined;
+      return { error };
     }
   }
 
-  #parkOrTimeOut<T>(wait: PendingWait<T>, { since }: StepScope): T {
+  #parkOrTimeOut<T>(wait: PendingWait<T>, { since }: StepScope, lastError: unknown): T {
     const { withinMs, everyMs = EVERY_MS, otherwise, mails, throughCancel, asked, code } = wait;
     const why = typeof wait.why === 'function' ? wait.why() : wait.why;
     const { clock, steps } = this.#deps;
@@ -152,7 +152,9 @@ export class Waits {
     const leftMs = untilMs - clock.now().getTime();
     if (leftMs <= 0) {
       if (otherwise !== undefined) return otherwise();
-      throw new PermanentError(`timed out after ${formatDuration(withinMs)} waiting for ${why}`);
+      throw new PermanentError(`timed out after ${formatDuration(withinMs)} waiting for ${why}`, {
+        isUnanswered: lastError !== undefined,
+      });
     }
     // The jobs of a site run without a type check.
     if (Number.isNaN(Math.min(everyMs, leftMs)))

@@ -18,9 +18,9 @@ redis.call('HSET', hash, 'said', args.nonce)
 redis.call('HDEL', hash, 'endedAt', 'error', 'failedStep', 'losses', 'killed', 'killedIn', 'conflict', 'declinedBy', 'declinedUntil')
 if args.jobChanged then redis.call('HSET', hash, 'jobChanged', '1') end
 if args.act == 'resume' then
-  redis.call('HDEL', hash, 'cancel', 'interrupt', 'endedAs')
+  redis.call('HDEL', hash, 'cancel', 'interrupt', 'endedAs', 'isRetry')
   redis.call('HINCRBY', hash, 'resumes', 1)
-  if args.retriedFor then redis.call('HSET', hash, 'retriedFor', args.retriedFor) end
+  if args.retriedFor then redis.call('HSET', hash, 'retriedFor', args.retriedFor, 'isRetry', '1') end
   if terminal[was[1]] then redis.call('HSET', hash, 'reopenedAt', args.at) end
 end
 if args.act == 'resume' or terminal[was[1]] then set_deadline(args.run) end

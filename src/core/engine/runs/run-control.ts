@@ -221,17 +221,25 @@ export class RunControl {
   }
 
   /**
-   * Resumes a failed run without a person, once for each `key`. Its steps do not see it as `resumed`, so they skip no check
-   * that a person's decision would replace. Does nothing if the run cannot simply go on.
+   * Resumes a run without a person, once for each `key`. It repeats the failed `step`, or verifies it again if its outcome
+   * is unknown. The run may only check and clean up: its disruptive steps fail with the code `not-in-retry`, and no step
+   * sees it as `resumed`. Does nothing if the run cannot simply go on.
    */
-  async retry(id: string, key: string, actor: Actor): Promise<void> {
+  async retry(
+    id: string,
+    { key, step }: { readonly key: string; readonly step: string },
+    actor: Actor,
+  ): Promise<void> {
     const { journal, fence, killed } = await this.#journal(id);
     const run = await this.#get(id);
     const earlierKeys = await this.retriedFor(id);
-    const undecided = [...journal].find(([, record]) => record.state === 'unknown')?.[0];
-    const isResumable =
-      run.state === 'failed' && !killed && whyNotResumable(run, { killed, undecided }) === undefined;
-    if (!isResumable || run.outdated || earlierKeys.includes(key)) return;
+    const record = journal.get(step);
+    if (record === undefined || killed || run.outdated || earlierKeys.includes(key)) return;
+    const hasUndecided = journal.values().some(({ state }) => state === 'unknown');
+    const hasFailed = run.state === 'failed' && record.state === 'failed' && !hasUndecided;
+    const isInDoubt =
+      run.state === 'needs-decision' && record.state === 'unknown' && !record.again && !run.cancel;
+    if (!hasFailed && !isInDoubt) return;
     const at = this.#options.clock.now().toISOString();
     const retriedFor = JSON.stringify([...earlierKeys, key]);
     await this.#amend(id, fence, {
@@ -239,7 +247,9 @@ export class RunControl {
       act: 'resume',
       at,
       retriedFor,
-      ...rewind(journal, run.failedStep),
+      ...(hasFailed
+        ? rewind(journal, step)
+        : { records: serialized([[step, { ...record, state: 'begun' }]]) }),
     });
   }
 

@@ -56,6 +56,8 @@ export interface CampaignResult extends CampaignStop {
   readonly servers?: ServerReview;
   /** Absent until the night has been reviewed, and if no server had to move. */
   readonly loadAfter?: MemoryLoad | undefined;
+  /** A sentence about a fault that has interrupted the night, and is over. */
+  readonly passedFault?: string | undefined;
   /** The site's time zone. */
   readonly zone: string;
   /** When the remaining hypervisors will be done. */

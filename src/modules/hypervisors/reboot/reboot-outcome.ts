@@ -13,6 +13,8 @@ interface JobResult {
   readonly why: string;
   /** The facts behind `why`, if it was rebooted or has failed. Absent in runs of earlier releases. */
   readonly reason?: Reason<OutcomeCode>;
+  /** It has failed because something did not answer, and the daemon will look again. */
+  readonly awaitsSecondLook?: true | undefined;
   /** The kind of obstacle that ended the work on it. */
   readonly code?: ObstacleCode;
   /** Duration of its drain, if there was one. */
@@ -34,6 +36,8 @@ export interface HypervisorResult extends JobResult {
   readonly oldLists?: OldLists;
   /** Ends the run: a failed step, from which it can be resumed, or the cancellation. */
   readonly error?: Error;
+  /** The step that has failed only because something did not answer. A second look begins there. */
+  readonly unansweredStep?: string | undefined;
 }
 
 /** The result as a campaign or a report sees it. */

@@ -1,53 +1,74 @@
-/** Decides whether the daemon may resume a failed reboot by itself. The resumed run repeats all of its own checks. */
+/**
+ * Decides whether the daemon may resume a failed reboot by itself. The run then repeats the step that got no answer, and
+ * goes on with its checks and its cleanup. The engine lets it start no drain, installation or reboot.
+ */
 import { DAY_MS, HOUR_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
-import { checksKey, enableKey, rebootKey, sameBootKey } from '../names/step-keys.ts';
+import type { StepScope } from '../../../core/context.ts';
+import { StepFailed } from '../../../core/engine/errors.ts';
+import type { JournalEntry } from '../../../core/engine/execution/journal.ts';
+import { CLOUD_UNAVAILABLE, CREDENTIAL_REFUSED } from '../../openstack/fleet/no-cloud.ts';
+import { ONLY_SERVERS } from '../names/reason.ts';
+import { checksKey, rebootKey } from '../names/step-keys.ts';
+import type { RebootRecord } from '../tables/reboots.ts';
 
-export interface FailedRun {
-  readonly hypervisor: string;
-  readonly failedStep: string;
-  readonly failedAt: EpochMs;
-  /** OpenStack did not answer or refused our credential, or an earlier retry was allowed only to start servers. */
-  readonly wasCloudAway: boolean;
-  /** The names of the checks after the boot that have failed. */
-  readonly failedChecks: readonly string[];
-  /** The keys of the steps that start the servers which this run has shut down, and which are still off. */
-  readonly pendingStarts: readonly string[];
-  readonly wasResumedByPerson: boolean;
-}
+type Failure = Pick<RebootRecord, 'unansweredStep' | 'reason'>;
 
-/** `fault-ended`: something did not answer. `enabled`: a person has enabled the hypervisor. */
+/** `fault-ended`: everything answers again. `enabled`: it does, and the hypervisor is enabled. */
 export type Occasion = 'fault-ended' | 'enabled';
 
 /** If a host boots later than this after our reboot, somebody may be working on it. */
-const SLOWEST_BOOT_MS = 2 * HOUR_MS;
+export const SLOWEST_BOOT_MS = 2 * HOUR_MS;
 /** After this time, the host has probably had further updates, and would fail the checks for that reason alone. */
 const LATEST_REPAIR_MS = 7 * DAY_MS;
-/** These checks fail while a healthy host lacks the message bus. */
-const HEARTBEAT_CHECKS = new Set(['heartbeat', 'service up', 'network agents']);
+const PASSING_CODES = new Set([CLOUD_UNAVAILABLE, CREDENTIAL_REFUSED, ONLY_SERVERS]);
 
-/** The occasions on which the run is worth resuming. It is never resumed at a step from which it could install or drain. */
-export function listOccasions(run: FailedRun, now: EpochMs): Occasion[] {
-  const { hypervisor, failedStep, wasCloudAway, failedChecks, pendingStarts } = run;
-  const isAtChecks = failedStep === checksKey(hypervisor);
-  const isAtSameBoot = failedStep === sameBootKey(hypervisor);
-  // A run that the daemon resumes at its reboot gives that up.
-  const cleanupSteps = [rebootKey(hypervisor), enableKey(hypervisor), ...pendingStarts];
-  const wasUnheard =
-    failedChecks.includes('answers') ||
-    (failedChecks.length > 0 && failedChecks.every((name) => HEARTBEAT_CHECKS.has(name)));
-  const hadNoAnswer =
-    isAtSameBoot ||
-    (isAtChecks && wasUnheard) ||
-    (wasCloudAway && (isAtChecks || cleanupSteps.includes(failedStep)));
-  const occasions: Occasion[] = [];
-  if (hadNoAnswer && !run.wasResumedByPerson) occasions.push('fault-ended');
-  if ((isAtChecks || hadNoAnswer) && now - run.failedAt < LATEST_REPAIR_MS) occasions.push('enabled');
-  return occasions;
+/** The step of this error, if its failure says nothing against the host. */
+export function findUnansweredStep(error: unknown): string | undefined {
+  if (!(error instanceof StepFailed)) return undefined;
+  return error.isUnanswered || PASSING_CODES.has(error.code ?? '') ? error.step : undefined;
 }
 
-/** Whether the present boot can be the one that our reboot has caused, or an earlier one. */
-export function isOurBoot(bootedAt: EpochMs | undefined, rebootedAt: EpochMs | undefined): boolean {
-  if (rebootedAt === undefined) return true;
-  return bootedAt !== undefined && bootedAt - rebootedAt <= SLOWEST_BOOT_MS;
+/** A run that fails twice at the same step is left to a person, and so is one that a person has resumed. */
+export function deservesSecondLook(
+  { unansweredStep, reason }: Failure,
+  previous: Failure | undefined,
+  { resumed }: Pick<StepScope, 'resumed'>,
+): boolean {
+  if (unansweredStep === undefined || resumed) return false;
+  return unansweredStep !== previous?.unansweredStep || reason?.code === ONLY_SERVERS;
+}
+
+/** The step at which the run is resumed on each occasion. */
+export function listOccasions(
+  record: Failure & Pick<RebootRecord, 'at' | 'awaitsSecondLook'>,
+  { hypervisor, failedStep }: { readonly hypervisor: string; readonly failedStep: string | undefined },
+  now: EpochMs,
+): Record<Occasion, string | undefined> {
+  const { unansweredStep, awaitsSecondLook, reason, at } = record;
+  const isOutageOfEarlierRelease = unansweredStep === undefined && reason?.code === CLOUD_UNAVAILABLE;
+  const step = isOutageOfEarlierRelease ? failedStep : unansweredStep;
+  const checks = failedStep === checksKey(hypervisor) ? failedStep : undefined;
+  return {
+    'fault-ended': awaitsSecondLook || isOutageOfEarlierRelease ? step : undefined,
+    enabled: now - at < LATEST_REPAIR_MS ? (step ?? checks) : undefined,
+  };
+}
+
+/**
+ * Whether the present boot can be the one that our reboot has caused, and that has passed its checks if any has. A run that
+ * has not rebooted its host compares the boot IDs itself.
+ */
+export function isOurBoot(
+  hypervisor: string,
+  bootedAt: EpochMs | undefined,
+  journal: readonly Pick<JournalEntry, 'key' | 'state' | 'startedAt' | 'endedAt'>[],
+): boolean {
+  const reboot = journal.find(({ key }) => key === rebootKey(hypervisor));
+  if (reboot?.state !== 'done' && reboot?.state !== 'unknown') return true;
+  const checks = journal.find(({ key, state }) => key === checksKey(hypervisor) && state === 'done');
+  const latest = checks?.endedAt
+    ? Date.parse(checks.endedAt)
+    : Date.parse(reboot.startedAt) + SLOWEST_BOOT_MS;
+  return bootedAt !== undefined && bootedAt <= latest;
 }

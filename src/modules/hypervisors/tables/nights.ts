@@ -62,6 +62,8 @@ export type CampaignEntry = {
   readonly window?: NightWindow;
   readonly notRebooted: readonly NotRebooted[];
   readonly forecast?: ForecastRecord;
+  /** What has interrupted this campaign. Another one has continued its night, and reports on all of it. */
+  readonly passedFault?: string;
 };
 
 /** The memory of one hypervisor from or to which a defragmentation moved servers. */

@@ -24,6 +24,10 @@ export type RebootRecord = {
   readonly kernel: string;
   /** The run has failed before it installed or booted `kernel`, which is therefore not to blame. */
   readonly isKernelUntried?: true;
+  /** The step that has failed only because something did not answer. */
+  readonly unansweredStep?: string;
+  /** The daemon repeats that step once everything answers. Otherwise a person has to act. */
+  readonly awaitsSecondLook?: true;
   readonly run: string;
   /** Number of its servers in ERROR before anything was done. Only daemons of earlier releases read it. */
   readonly errors: number;

@@ -63,6 +63,12 @@ export function withMove(earlier: readonly ServerMove[], move: ServerMove): Serv
   return [...earlier, move].slice(-KEPT_MOVES);
 }
 
+/** Whether this run has shut the server down, and has not seen it running since. */
+export function isLeftOffBy(run: string, moves: readonly ServerMove[]): boolean {
+  const move = moves.at(-1);
+  return move?.how === 'stop' && move.run === run && move.runningAt === undefined;
+}
+
 export interface ServerPlace {
   readonly hypervisor: string;
   /** When the server was last seen there. Undefined if its list has no date. */

@@ -5,9 +5,9 @@ import { unknownMoveWatch } from './verify-after-outage.ts';
 import { harmWatch } from './watch-between-runs.ts';
 import { deadlineWatch } from './watch-deadlines.ts';
 import { failedRebootWatch } from './watch-failed-reboots.ts';
-import { interruptedNightWatch } from './watch-interrupted-nights.ts';
 import { leftoverWatch } from './watch-leftovers.ts';
 import { keepWatch } from './watch-loop.ts';
+import { outdatedCheckWatch } from './watch-outdated-checks.ts';
 import { ownerWatch } from './watch-owner-lists.ts';
 
 /** A watch asks the cloud only if stored work calls for it, because an installation may have no cloud at all. */
@@ -15,7 +15,7 @@ const WATCHES = [
   harmWatch,
   failedRebootWatch,
   unknownMoveWatch,
-  interruptedNightWatch,
+  outdatedCheckWatch,
   leftoverWatch,
   ownerWatch,
   deadlineWatch,

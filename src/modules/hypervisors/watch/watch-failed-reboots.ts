@@ -7,102 +7,114 @@ import { MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Clients } from '../../../core/context.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
+import type { RunBrief } from '../../../core/engine/runs/runs.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
-import { CLOUD_UNAVAILABLE } from '../../openstack/fleet/no-cloud.ts';
-import { isStillDown } from '../harm/lost-servers/still-down.ts';
 import { parseBootTime } from '../machine/probes/host-boot.ts';
 import { readBoot } from '../machine/probes/steps/ask-host.ts';
 import { REBOOT_JOB } from '../names/jobs.ts';
 import { ONLY_SERVERS, SERVERS_DOWN } from '../names/reason.ts';
-import { rebootKey, startKey } from '../names/step-keys.ts';
 import { Verdict } from '../names/verdict.ts';
-import { failedChecks, selectStepsFor } from '../reboot/reboot-story.ts';
 import { isOurBoot, listOccasions, type Occasion } from '../reboot/second-look.ts';
 import { CLAIMS, currentClaim } from '../tables/claims.ts';
 import { runIdInReason } from '../tables/disable-reason.ts';
 import { REBOOTS, type RebootRecord } from '../tables/reboots.ts';
-import { SERVER_MOVES } from '../tables/servers.ts';
-import { LOST_SERVERS } from '../tables/watched-servers.ts';
+import { isLeftOffBy, SERVER_MOVES } from '../tables/servers.ts';
+import { LOST_SERVERS, type LostServer } from '../tables/watched-servers.ts';
+import { isStillDown } from '../harm/lost-servers/still-down.ts';
 import { mayFollowUp } from './arming.ts';
 import type { Due, Watch } from './watch-loop.ts';
 
 const WHY = {
   'fault-ended': 'the hypervisor and OpenStack are answering again',
-  enabled: 'somebody has enabled the hypervisor',
+  enabled: 'the hypervisor is enabled and answers',
 } satisfies Record<Occasion, string>;
+
+interface StoppedRun {
+  readonly run: RunBrief;
+  readonly hypervisor: string;
+  /** The step at which the run is resumed on each occasion. */
+  readonly steps: Partial<Record<Occasion, string | undefined>>;
+  /** For the audit log. By default, it follows from the occasion. */
+  readonly why?: string;
+}
 
 export function failedRebootWatch({ config, clientsOf, engine }: BackgroundContext): Watch {
   async function* findDue(now: EpochMs): AsyncIterable<Due> {
-    for (const [hypervisor, record] of await engine().control.rows(REBOOTS)) {
-      const due = record.verdict === Verdict.failed ? await lookAgain(hypervisor, record, now) : undefined;
+    for (const stopped of [...(await listFailed(engine(), now)), ...(await listInDoubt(engine()))]) {
+      const due = await lookAgain(stopped, now);
       if (due !== undefined) yield due;
     }
   }
 
-  async function lookAgain(hypervisor: string, record: RebootRecord, now: EpochMs): Promise<Due | undefined> {
+  async function lookAgain({ run, hypervisor, steps, why }: StoppedRun, now: EpochMs): Promise<Due | undefined> {
     const { control, runs } = engine();
-    const run = await runs.getWithoutChildren(record.run);
-    if (run?.state !== 'failed' || run.failedStep === undefined) return undefined;
-    const { id, failedStep } = run;
+    const { id } = run;
     if (currentClaim(Object.fromEntries(await control.rows(CLAIMS)), hypervisor, now) !== undefined)
       return undefined;
-    const pendingStarts = await listPendingStarts(engine(), id, hypervisor);
     const mayEnable = mayFollowUp(config, id) && (await control.mode()).mode === '';
     // Servers that we have shut down never wait. A YAML job would go on to its next target.
     const mayChangeMore = mayEnable && run.job === REBOOT_JOB;
-    if (pendingStarts.length === 0 && !mayChangeMore) return undefined;
+    if (!mayChangeMore && !(await hasStoppedServers(engine(), id))) return undefined;
 
-    const journal = selectStepsFor(hypervisor, await runs.journal(id));
     const usedKeys = await control.retriedFor(id);
-    const failure = {
-      hypervisor,
-      failedStep,
-      failedAt: record.at,
-      wasCloudAway: record.reason?.code === CLOUD_UNAVAILABLE || record.reason?.code === ONLY_SERVERS,
-      failedChecks: failedChecks(journal),
-      pendingStarts,
-      wasResumedByPerson: run.resumes > usedKeys.length,
-    };
-    // A run that fails at the same step again is left to a person.
-    const keyOf = (occasion: Occasion) => `${occasion}: ${failedStep}`;
-    const isRepaired = await areServersRepaired(engine(), record);
-    const occasions = (
-      isRepaired ? (['fault-ended', 'enabled'] as const) : listOccasions(failure, now)
-    ).filter((occasion) => !usedKeys.some((key) => key.endsWith(keyOf(occasion))));
-    const present = occasions.length === 0 ? undefined : await askEverything(clientsOf(run.job), hypervisor);
+    const keyOf = (occasion: string) =>
+      `${mayEnable ? '' : `${ONLY_SERVERS} `}${occasion}: ${steps[occasion as Occasion]}`;
+    const isOpen = ([occasion, step]: [string, string | undefined]) =>
+      step !== undefined && !usedKeys.includes(keyOf(occasion));
+    if (!Object.entries(steps).some(isOpen)) return undefined;
+    const present = await askEverything(clientsOf(run.job), hypervisor);
     if (present === undefined) return undefined;
 
     const occasion = present.disabled === undefined ? 'enabled' : 'fault-ended';
-    const reboot = journal.find(({ key, state }) => key === rebootKey(hypervisor) && state === 'done');
-    const rebootedAt = reboot && Date.parse(reboot.startedAt);
+    const step = steps[occasion];
     const isLeftToUs =
-      runIdInReason(present.disabled ?? '') === id && isOurBoot(present.bootedAt, rebootedAt);
-    if (!occasions.includes(occasion) || (occasion === 'fault-ended' && !isLeftToUs)) return undefined;
-    const key = mayEnable ? keyOf(occasion) : `${ONLY_SERVERS} ${keyOf(occasion)}`;
-    return {
-      kind: 'retry',
-      run: id,
-      key,
-      why: isRepaired ? 'its lost servers have been repaired' : WHY[occasion],
-    };
+      runIdInReason(present.disabled ?? '') === id &&
+      isOurBoot(hypervisor, present.bootedAt, await runs.journal(id));
+    if (step === undefined || (occasion === 'fault-ended' && !isLeftToUs)) return undefined;
+    return { kind: 'retry', run: id, step, key: keyOf(occasion), why: why ?? WHY[occasion] };
   }
 
   return { what: 'look again at the reboots that have failed', everyMs: 5 * MINUTE_MS, findDue };
 }
 
+async function listFailed({ control, runs }: Engine, now: EpochMs): Promise<StoppedRun[]> {
+  const failed = [...(await control.rows(REBOOTS))].filter(([, { verdict }]) => verdict === Verdict.failed);
+  const briefs = await runs.briefs(failed.map(([, { run }]) => run));
+  const losses = failed.length === 0 ? [] : [...(await control.rows(LOST_SERVERS)).values()];
+  return failed.flatMap(([hypervisor, record]): StoppedRun[] => {
+    const run = briefs.find(({ id }) => id === record.run);
+    if (run?.state !== 'failed') return [];
+    const { failedStep } = run;
+    if (!areServersRepaired(record, losses))
+      return [{ run, hypervisor, steps: listOccasions(record, { hypervisor, failedStep }, now) }];
+    const steps = { 'fault-ended': failedStep, enabled: failedStep };
+    return [{ run, hypervisor, steps, why: 'its lost servers have been repaired' }];
+  });
+}
+
 /** Whether only lost servers have kept the hypervisor disabled, and none of them is down any more. */
-async function areServersRepaired({ control }: Engine, { reason, run }: RebootRecord): Promise<boolean> {
+function areServersRepaired({ reason, run }: RebootRecord, allLosses: readonly LostServer[]): boolean {
   if (reason?.code !== SERVERS_DOWN) return false;
-  const losses = [...(await control.rows(LOST_SERVERS)).values()].filter((loss) => loss.run === run);
+  const losses = allLosses.filter((loss) => loss.run === run);
   return losses.length > 0 && !losses.some(isStillDown);
 }
 
-async function listPendingStarts({ control }: Engine, run: string, hypervisor: string): Promise<string[]> {
-  return [...(await control.rows(SERVER_MOVES))].flatMap(([id, moves]) => {
-    const move = moves.at(-1);
-    const isOff = move?.how === 'stop' && move.run === run && move.runningAt === undefined;
-    return isOff ? [startKey({ id, hypervisor })] : [];
-  });
+/** The runs that have lost sight of an installation or a reboot. The host may show by now how that has ended. */
+async function listInDoubt({ runs }: Engine): Promise<StoppedRun[]> {
+  const found: StoppedRun[] = [];
+  for (const run of await runs.open()) {
+    if (run.job !== REBOOT_JOB || run.state !== 'needs-decision') continue;
+    const { hypervisor } = (await runs.getWithoutChildren(run.id))?.options as { hypervisor: string };
+    const step = (await runs.journal(run.id)).find(
+      ({ state, phase, running }) => state === 'unknown' && (phase === 'reboot' || running !== undefined),
+    );
+    if (step !== undefined) found.push({ run, hypervisor, steps: { 'fault-ended': step.key } });
+  }
+  return found;
+}
+
+async function hasStoppedServers({ control }: Engine, run: string): Promise<boolean> {
+  return (await control.rows(SERVER_MOVES)).values().some((moves) => isLeftOffBy(run, moves));
 }
 
 /** Undefined unless Nova, Neutron and the host all answer, so that the run's one retry is not wasted. */

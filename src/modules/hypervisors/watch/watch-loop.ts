@@ -21,8 +21,14 @@ export interface Watch extends Omit<PeriodicTask, 'work'> {
 
 export type Due =
   | DueRun
-  /** A failed run goes on, once for each key. */
-  | { readonly kind: 'retry'; readonly run: string; readonly key: string; readonly why: string }
+  /** A run checks where it stands, beginning with this step. It does so once for each key. */
+  | {
+      readonly kind: 'retry';
+      readonly run: string;
+      readonly step: string;
+      readonly key: string;
+      readonly why: string;
+    }
   /** Steps with an unknown outcome look for it again. */
   | {
       readonly kind: 'verify';
@@ -112,6 +118,6 @@ async function followUp({ config, engine }: BackgroundContext, due: Exclude<Due,
   if (due.kind === 'dismiss')
     await control.addRow({ table: DISMISSED_FAILURES, key: run, value: run }, actor);
   else if (config.dryRun) return;
-  else if (due.kind === 'retry') await control.retry(run, due.key, actor);
+  else if (due.kind === 'retry') await control.retry(run, due, actor);
   else await control.verifyAgain(run, due.steps, actor);
 }

@@ -1,6 +1,7 @@
 /** A night that a passing fault has ended goes on, but only within its window and its limits. */
 import { expect, it } from 'vitest';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { RELAY_OUTAGES, UNTOLD } from '../../../../src/core/health/relay-outages.ts';
 import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
 import { openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
 
@@ -54,6 +55,62 @@ it('goes on after a failed reboot has recovered, with what is left of its limit'
   await site.pass(2.5 * HOUR_MS);
 
   expect([site.patched().length, site.disabled(), await site.openBreakers()]).toEqual([2, [], []]);
+});
+
+it('goes on once SSH is back, with an alarm, an all-clear and one report', async () => {
+  const site = await openSite();
+  site.after(HOUR_MS, site.network.cutSsh());
+
+  await site.pass(2 * HOUR_MS);
+
+  expect([site.patched().length, (await site.status()).needs]).toEqual([2, []]);
+  expect(site.mailsToOperators().map(({ subject }) => subject)).toEqual([
+    '[nightshift] hv1, hv2 and hv3 do not answer',
+    '[nightshift] hv1, hv2 and hv3 are answering again',
+    '[nightshift] 2 hypervisors rebooted (night of 12 January)',
+  ]);
+});
+
+it.for([
+  ['goes on once its health check passes again', HOUR_MS, '2 hypervisors rebooted'],
+  ['stays stopped while its health check fails', 9 * HOUR_MS, 'Campaign stopped by a health check'],
+] as const)('%s, and is reported once', async ([, ms, result]) => {
+  const site = await openSite();
+  site.onEvent('reboot asked', () => site.after(ms, site.network.cutBus(['hv2'])));
+
+  await site.skip(3.5 * HOUR_MS);
+  await site.pass(5 * MINUTE_MS);
+
+  expect(site.mailsToOperators().map(({ subject }) => subject)).toEqual([expect.stringContaining(result)]);
+});
+
+it('needs no command after SSH was away for the whole window', async () => {
+  const site = await openSite();
+  const reconnect = site.network.cutSsh();
+  await site.skip(4 * HOUR_MS);
+  await site.pass(5 * MINUTE_MS);
+  expect((await site.status()).needs).not.toEqual([]);
+
+  reconnect();
+  await site.pass(10 * MINUTE_MS);
+
+  expect([site.patched(), (await site.status()).needs]).toEqual([[], []]);
+});
+
+it('mentions an outage of the relay in its report', async () => {
+  const site = await openSite();
+  await site.engine.control.setRow(
+    { table: RELAY_OUTAGES, key: UNTOLD, value: HOUR_MS },
+    { by: 'nightshift', why: 'test' },
+  );
+
+  await site.skip(1.5 * HOUR_MS);
+  await site.pass(5 * MINUTE_MS);
+
+  expect(site.mailsToOperators().map(({ text }) => text)).toEqual([
+    expect.stringContaining('The mail relay was away'),
+  ]);
+  expect(await site.engine.control.row(RELAY_OUTAGES, UNTOLD)).toBeUndefined();
 });
 
 it.for<[string, number, (site: Site) => Promise<void>]>([

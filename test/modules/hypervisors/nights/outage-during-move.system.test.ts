@@ -12,7 +12,7 @@ import { openPatchSite, smallFleet } from '../../../support/campaigns/patch-site
 
 const KIM = { by: 'kim', why: 'test' };
 
-/** Nova goes away when the first of two servers has moved. It is midnight when this returns, and Nova is back. */
+/** Nova goes away when the first of two servers has moved. The run has lost its patience when this returns, and Nova is back. */
 async function openInterruptedDrain(policy = 'live') {
   const options = { allow: { cold: true, stop: true }, hosts: ['hv1'] };
   const site = await openPatchSite(smallFleet({ hypervisors: 2, each: 2 }), options);
@@ -27,7 +27,7 @@ async function openInterruptedDrain(policy = 'live') {
     hasGoneAway = true;
     apiFaults.push({ service: 'compute', answer: 503 });
   });
-  await site.passDays(0.5);
+  await site.passDays(14 / 24);
   apiFaults.splice(0);
   const { id } = (await engine.runs.open()).find(({ parent }) => parent !== undefined)!;
   const run = async () => (await engine.runs.get(id))!;

@@ -9,6 +9,7 @@ import { crashHost } from '../../../../src/simulation/cloud/crashes.ts';
 import type { RebootFault } from '../../../../src/simulation/cloud/faults.ts';
 import { powerOn } from '../../../../src/simulation/cloud/power.ts';
 import { NEW_KERNEL, openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
+import { OFFERED_KERNEL, openOutageSite } from '../../../support/campaigns/outage-site.ts';
 
 const BOTH_BREAKERS = [`kernel ${NEW_KERNEL}`, 'reboot-hypervisors'];
 
@@ -30,10 +31,7 @@ async function openSite(more: Record<string, Json> = {}) {
 }
 
 /** The server of hv1 is shut down for the reboot, and the host comes up only after `ms`. */
-async function playSlowBoot(
-  ms: number,
-  { fault, isKilled = false }: { fault?: RebootFault; isKilled?: boolean } = {},
-) {
+async function playSlowBoot(ms: number, { fault }: { fault?: RebootFault } = {}) {
   const site = await openSite({ allow: { stop: true } });
   const { world, hv1 } = site;
   world.server('web-hv1-0')!.metadata['nightshift:drain'] = 'stop';
@@ -47,10 +45,9 @@ async function playSlowBoot(
   );
   await site.pass(65 * MINUTE_MS);
   expect(await site.state()).toEqual([['hv1'], BOTH_BREAKERS, 0]);
-  const killedAt = isKilled ? site.killAtEachStep() : undefined;
   await site.skip(ms - 35 * MINUTE_MS);
   await site.pass(70 * MINUTE_MS);
-  return { ...site, killedAt, isServerRunning: () => world.server('web-hv1-0')!.domain?.running };
+  return { ...site, isServerRunning: () => world.server('web-hv1-0')!.domain?.running };
 }
 
 describe('a host that is slow to boot', () => {
@@ -58,28 +55,19 @@ describe('a host that is slow to boot', () => {
     const site = await playSlowBoot(39 * MINUTE_MS);
 
     expect([await site.state(), site.isServerRunning()]).toEqual([[[], [], 1], true]);
-    expect(site.mailsToOperators().map(({ subject }) => subject)).toContain(
-      '[nightshift] hv1 is back in service',
-    );
+    const [alarm, report, ...others] = site.mailsToOperators();
+    expect([alarm?.subject, others]).toEqual(['[nightshift] hv1 does not answer', []]);
+    expect(report?.subject).toContain('1 hypervisor rebooted');
+    expect(`${alarm?.text} ${report?.text}`).not.toMatch(/resume|reset-breaker|at risk/);
     expect((await site.status()).needs).toEqual([]);
     expect([site.events('reboot asked').length, site.events('guest started').length]).toEqual([1, 1]);
   });
 
-  it('has nothing done twice if the daemon is killed at each step of its second look', async () => {
-    const site = await playSlowBoot(39 * MINUTE_MS, { isKilled: true });
-
-    expect([...site.killedAt!].join()).toMatch(/prove hv1.*start web-hv1-0.*uncordon hv1.*remember hv1/);
-    expect([await site.state(), site.isServerRunning()]).toEqual([[[], [], 1], true]);
-    const events = (['reboot asked', 'guest started', 'uncordoned'] as const).map(
-      (what) => site.events(what).length,
-    );
-    expect([events, site.mailsToOperators().length]).toEqual([[1, 1, 1], 2]);
-  });
-
-  it('stays disabled if it comes back different, and is not tried a third time', async () => {
+  it('stays disabled if it comes back different, and goes to a person', async () => {
     const site = await playSlowBoot(39 * MINUTE_MS, { fault: 'less memory' });
 
     expect([await site.state(), site.isServerRunning()]).toEqual([[['hv1'], BOTH_BREAKERS, 1], false]);
+    expect(site.mailsToOperators().at(-1)?.text).toMatch(/memory.*nightshift resume hv1/s);
   });
 });
 
@@ -87,10 +75,12 @@ describe('a host that a technician boots hours later', () => {
   it('gets no server until somebody enables it, and that closes both breakers', async () => {
     const site = await playSlowBoot(3 * HOUR_MS);
     expect([await site.state(), site.isServerRunning()]).toEqual([[['hv1'], BOTH_BREAKERS, 0], false]);
+    expect(site.mailsToOperators().at(-1)?.text).toContain('nightshift resume hv1');
 
     uncordon(site.world, site.hv1);
     await site.pass(15 * MINUTE_MS);
 
+    expect(site.mailsToOperators().at(-1)?.subject).toBe('[nightshift] hv1 is back in service');
     expect([await site.state(), site.isServerRunning()]).toEqual([[[], [], 1], true]);
   });
 
@@ -131,6 +121,31 @@ it.for([
   await site.pass(2 * HOUR_MS);
 
   expect([await site.state(), site.events('reboot asked')]).toEqual([expected, []]);
+});
+
+describe('SSH that is lost during the update', () => {
+  it('needs no person, and starts no installation outside the window', async () => {
+    const site = await openOutageSite();
+    await site.interrupt('SSH', /^install updates/, 7 * 60);
+
+    await site.pass(15 * MINUTE_MS);
+
+    expect([await site.leftovers(), site.hv1.kernels]).toEqual([
+      [],
+      expect.not.arrayContaining([OFFERED_KERNEL]),
+    ]);
+  });
+
+  it('goes to a person if the installation turns out to have failed', async () => {
+    const site = await openOutageSite();
+    await site.interrupt('SSH', /^check the update/);
+    site.hv1.kernels = site.hv1.kernels.filter((kernel) => kernel !== OFFERED_KERNEL);
+
+    await site.pass(20 * MINUTE_MS);
+
+    expect(site.disabled()).toEqual(['hv1']);
+    expect(site.mailsToOperators().at(-1)?.text).toContain('nightshift resume hv1');
+  });
 });
 
 it('returns a rebooted host to service after Nova was away for two hours', async () => {

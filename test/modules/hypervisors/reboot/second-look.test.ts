@@ -1,49 +1,76 @@
 /** Which failed reboots the daemon resumes by itself. */
 import { expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
+import { StepFailed } from '../../../../src/core/engine/errors.ts';
 import {
-  type FailedRun,
+  deservesSecondLook,
+  findUnansweredStep,
   isOurBoot,
   listOccasions,
 } from '../../../../src/modules/hypervisors/reboot/second-look.ts';
 
 const NOW = 30 * DAY_MS;
-const BOTH = ['fault-ended', 'enabled'];
-const AT_CHECKS: FailedRun = {
-  hypervisor: 'hv1',
-  failedStep: 'prove hv1',
-  failedAt: NOW - HOUR_MS,
-  wasCloudAway: false,
-  failedChecks: [],
-  pendingStarts: ['start db on hv1'],
-  wasResumedByPerson: false,
-};
-const SILENT = { failedChecks: ['answers', 'new boot', 'kernel'] };
+const CHECKS = 'prove hv1';
+const reasonOf = (code: 'cloud-unavailable' | 'only-servers') => ({ code, facts: { finding: '' } });
 
-it.for<[string, Partial<FailedRun>, string[]]>([
-  ['its host did not answer', SILENT, BOTH],
-  ['its host lacked the message bus', { failedChecks: ['heartbeat', 'network agents'] }, BOTH],
-  ['Nova was away during its checks', { wasCloudAway: true }, BOTH],
-  ['its host came back different', { failedChecks: ['heartbeat', 'memory'] }, ['enabled']],
-  ['a person has resumed it in vain', { ...SILENT, wasResumedByPerson: true }, ['enabled']],
-  ['its host has been silent for over a week', { ...SILENT, failedAt: NOW - 8 * DAY_MS }, ['fault-ended']],
-  ['Nova was away during the start of a server', { failedStep: 'start db on hv1', wasCloudAway: true }, BOTH],
-  ['a server did not start', { failedStep: 'start db on hv1' }, []],
-  ['its reboot command failed', { failedStep: 'reboot hv1' }, []],
-  [
-    'its installation failed, even during an outage',
-    { failedStep: 'install updates on hv1', wasCloudAway: true },
-    [],
-  ],
-])('decides when a run is resumed if %s', ([, failure, occasions]) => {
-  expect(listOccasions({ ...AT_CHECKS, ...failure }, NOW)).toEqual(occasions);
+it.for([
+  ['its host did not answer', { isUnanswered: true }, CHECKS],
+  ['OpenStack was away', { code: 'cloud-unavailable' }, CHECKS],
+  ['our credential was refused', { code: 'credential-refused' }, CHECKS],
+  ['its host came back different', { code: 'checks-failed' }, undefined],
+] as const)('decides whether a step says nothing against its host if %s', ([, failure, expected]) => {
+  expect(findUnansweredStep(new StepFailed(CHECKS, failure))).toBe(expected);
 });
 
 it.for([
-  ['two hours after our reboot', 2 * HOUR_MS, 0, true],
-  ['later than that', 2 * HOUR_MS + 1, 0, false],
-  ['at an unknown time', undefined, 0, false],
-  ['at any time, if the run has not rebooted it', undefined, undefined, true],
-] as const)('decides whether to check a host that has booted %s', ([, bootedAt, rebootedAt, expected]) => {
-  expect(isOurBoot(bootedAt, rebootedAt)).toBe(expected);
+  ['for the first time', undefined, false, true],
+  ['after a failure at another step', 'state of hv1', false, true],
+  ['for the second time', CHECKS, false, false],
+  ["after a person's resume", undefined, true, false],
+] as const)('decides on a second look at a step that got no answer %s', ([, earlier, resumed, expected]) => {
+  expect(deservesSecondLook({ unansweredStep: CHECKS }, { unansweredStep: earlier }, { resumed })).toBe(
+    expected,
+  );
+});
+
+it('looks again however often a freeze has kept it from enabling the host', () => {
+  const failure = { unansweredStep: 'uncordon hv1', reason: reasonOf('only-servers') };
+
+  expect(deservesSecondLook(failure, failure, { resumed: false })).toBe(true);
+});
+
+const SILENT = { unansweredStep: CHECKS, awaitsSecondLook: true } as const;
+
+it.for([
+  ['its host did not answer', SILENT, CHECKS, [CHECKS, CHECKS]],
+  ['its host came back different', {}, CHECKS, [undefined, CHECKS]],
+  ['it is left to a person', { unansweredStep: CHECKS }, CHECKS, [undefined, CHECKS]],
+  [
+    'its host has been silent for over a week',
+    { ...SILENT, at: NOW - 8 * DAY_MS },
+    CHECKS,
+    [CHECKS, undefined],
+  ],
+  ['a person would resume it at a later step', SILENT, 'leave hv1 to an operator', [CHECKS, CHECKS]],
+  ['an earlier release has lost Nova', { reason: reasonOf('cloud-unavailable') }, CHECKS, [CHECKS, CHECKS]],
+  ['its installation has failed', {}, 'install updates on hv1', [undefined, undefined]],
+] as const)('decides when and where a run is resumed if %s', ([, record, failedStep, expected]) => {
+  const steps = listOccasions({ at: NOW - HOUR_MS, ...record }, { hypervisor: 'hv1', failedStep }, NOW);
+
+  expect([steps['fault-ended'], steps.enabled]).toEqual(expected);
+});
+
+const REBOOT = { key: 'reboot hv1', state: 'done', startedAt: new Date(0).toISOString() } as const;
+const PASSED = { ...REBOOT, key: CHECKS, endedAt: new Date(HOUR_MS / 4).toISOString() };
+
+it.for([
+  ['two hours after our reboot', 2 * HOUR_MS, [REBOOT], true],
+  ['later than that', 2 * HOUR_MS + 1, [REBOOT], false],
+  ['late after a reboot whose outcome is unknown', 3 * HOUR_MS, [{ ...REBOOT, state: 'unknown' }], false],
+  ['before it passed its checks', HOUR_MS / 5, [REBOOT, PASSED], true],
+  ['again since it passed its checks', HOUR_MS, [REBOOT, PASSED], false],
+  ['at an unknown time', undefined, [REBOOT], false],
+  ['at any time, if the run has not rebooted it', undefined, [], true],
+] as const)('decides whether to check a host that has booted %s', ([, bootedAt, journal, expected]) => {
+  expect(isOurBoot('hv1', bootedAt, journal)).toBe(expected);
 });

@@ -18,15 +18,15 @@ const SILENCE = ['test/modules/hypervisors/nights/silence.system.test.ts'];
 
 export const HARM_GUARDS = [
   ...mutantsOf(
-    `${SOURCE}/watch/watch-interrupted-nights.ts`,
+    `${SOURCE}/campaign/faults/steps/outlast-fault.ts`,
     ['test/modules/hypervisors/nights/interrupted-night.system.test.ts'],
     [
       [
         'a night that goes on gets its whole limit again',
-        'rules.limit - count(Verdict.rebooted)',
-        'rules.limit',
+        'options.limit - verdicts.filter((verdict) => verdict === Verdict.rebooted).length',
+        'options.limit',
       ],
-      ['a night goes on after its window', ' || !mayStart)', ')'],
+      ['a night goes on after its window', ' || !mayStart ||', ' ||'],
       ['a night goes on during a freeze', "kind === 'freeze' || ", ''],
     ],
   ),
@@ -113,19 +113,32 @@ export const HARM_GUARDS = [
   ...mutantsOf(`${SOURCE}/watch/watch-failed-reboots.ts`, SECOND_LOOK, [
     [
       'a freeze does not keep a hypervisor from being enabled',
-      'pendingStarts.length === 0 && !mayChangeMore',
+      '!mayChangeMore && !(await hasStoppedServers(engine(), id))',
       'false',
     ],
     ['a claimed hypervisor is enabled', 'hypervisor, now) !== undefined', 'hypervisor, now) === null'],
-    ['a retry that starts servers also enables the host in a freeze', 'mayEnable ? keyOf', 'true ? keyOf'],
+    ['a retry that starts servers also enables the host in a freeze', "mayEnable ? ''", "true ? ''"],
     ['a run is resumed while Neutron is away', 'await clients.cloud.agents(hypervisor);', ''],
     ["another's hypervisor is enabled", "runIdInReason(present.disabled ?? '') === id", 'true'],
-    ['a run is resumed again and again', '{failedStep}`', '{now}`'],
   ]),
-  ...mutantsOf(`${SOURCE}/reboot/second-look.ts`, SECOND_LOOK, [
-    ["a technician's boot passes for ours", 'bootedAt - rebootedAt <= SLOWEST_BOOT_MS', 'true'],
-    ["a run that has failed after a person's resume is resumed again", ' && !run.wasResumedByPerson', ''],
+  ...mutantsOf('src/core/engine/execution/attempt.ts', SECOND_LOOK, [
+    ['a second look installs and reboots', 'options.disruptive && this.#deps.isRetry', 'false'],
   ]),
+  ...mutantsOf(
+    `${SOURCE}/campaign/faults/steps/find-fault.ts`,
+    ['test/modules/hypervisors/nights/interrupted-night.system.test.ts'],
+    [['a night goes on although the cloud is unhealthy', '!isChecked || ', 'true || ']],
+  ),
+  ...mutantsOf(
+    `${SOURCE}/reboot/second-look.ts`,
+    ['test/modules/hypervisors/reboot/second-look.test.ts'],
+    [
+      ['a run is resumed again and again', 'unansweredStep !== previous?.unansweredStep', 'true'],
+      ['a boot since the checks goes unnoticed', 'checks?.endedAt\n', 'false\n'],
+      ["a technician's boot passes for ours", 'bootedAt <= latest', 'true'],
+      ["a run that has failed after a person's resume is resumed again", ' || resumed)', ')'],
+    ],
+  ),
   ...mutantsOf('src/core/engine/execution/step-scope.ts', SECOND_LOOK, [
     ["the daemon's retry counts as a person's decision", 'resumes > retries.length', 'resumes > 0'],
   ]),

@@ -45,6 +45,7 @@ export function describeNight(night: CampaignResult): StructuredReport {
       ...(openBreaker === undefined ? [] : [{ code: 'breaker-open', text: asSentence(openBreaker) }]),
     ]),
     ...reviewSections(night.servers),
+    { key: 'passed-fault', text: night.passedFault ?? '' },
     campaignSection('rebooted', [
       ...rebootedItems(tally.rebooted.filter((outcome) => !harmAfter(outcome))),
       ...tally.rebooted.filter(harmAfter).map((outcome) => ({
@@ -85,7 +86,7 @@ function findHarmAfterReboot({ servers }: CampaignResult, name: string): string 
 }
 
 /**
- * Whether the night has changed anything or announced a restart, or a health check has stopped it. It is no news that a
+ * Whether the night has changed anything or announced a restart, or a fault has stopped it. It is no news that a
  * hypervisor is still waiting for its servers.
  */
 export function hasNews(night: CampaignResult): boolean {
@@ -97,7 +98,8 @@ export function hasNews(night: CampaignResult): boolean {
   );
   const { left: leftDisabledEarlier } = plan;
   const hasEarlierFailures = leftDisabledEarlier !== undefined;
-  return isChanged || newlyDisabled(night).length > 0 || hasEarlierFailures || isUnhealthy === true;
+  const wasInterrupted = isUnhealthy === true || night.passedFault !== undefined;
+  return isChanged || newlyDisabled(night).length > 0 || hasEarlierFailures || wasInterrupted;
 }
 
 /** The hypervisors that this run has disabled in order to wait for their servers. */

@@ -93,6 +93,12 @@ export function failureItem(failure: RebootOutcome): ReportItem {
     };
   if (failure.reason?.code === SERVERS_DOWN)
     return { ...item, text: reportText`${item.text} ${REPAIR_SERVERS}`, actions: [show] };
+  if (failure.awaitsSecondLook)
+    return {
+      ...item,
+      text: reportText`${item.text} It is still disabled. Nightshift checks it again once everything answers, and writes to you then. If it stays away, look at its console.`,
+      actions: [show, { label: 'If you have had to repair it, see', command: `nightshift why ${name}` }],
+    };
   return {
     ...item,
     text: reportText`${item.text} It is still disabled.`,

@@ -6,7 +6,7 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
 import { breakerRule } from '../../harm/breakers/reboot-breakers.ts';
 import { updateBreakers } from '../../harm/breakers/steps/update-breakers.ts';
-import { NOTHING_WRONG } from '../../harm/cloud-health/health-check.ts';
+import { type Baseline, NOTHING_WRONG } from '../../harm/cloud-health/health-check.ts';
 import { takeBaseline } from '../../harm/cloud-health/steps/await-health.ts';
 import { assertNoneLost, reviewServers } from '../../harm/steps/review-servers.ts';
 import { Verdict } from '../../names/verdict.ts';
@@ -24,7 +24,7 @@ import { listNowWaiting, noteNotWaiting, startWaitingForServers } from './start-
 import { waitAfterFailedMigrations } from './wait-after-failed-migrations.ts';
 
 /** The result of a campaign that has ended. `error` is the cancellation of its run. */
-export type FinishedCampaign = CampaignResult & { readonly error?: Error };
+export type FinishedCampaign = CampaignResult & { readonly error?: Error; readonly baseline: Baseline };
 
 type Night = CampaignNight & { plan: CampaignPlan };
 
@@ -63,6 +63,7 @@ export async function runCampaign(
   return {
     ...result,
     ...stop,
+    baseline: night.baseline,
     servers,
     notWaiting: noteNotWaiting(ctx, night, stop),
   };

@@ -1,4 +1,6 @@
 /** Adds each move or stop of a server to its history, and begins to watch a server that has moved. */
+import { SCHEDULED_RUN, topRunOf } from '../../../../common/run-names.ts';
+import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { StepOptions } from '../../../../core/engine/job.ts';
@@ -21,6 +23,9 @@ type StepResult = {
   readonly to?: string;
 };
 
+/** Nobody is watching a scheduled run, so it sits out an outage of OpenStack before it asks what has become of a server. */
+const PATIENCE_MS = 3 * HOUR_MS;
+
 /** Like `ctx.step`, for the step that moves or stops a guest. Adds what it did to the history of the server. */
 export function moveStep<Result extends StepResult>(
   ctx: Context<unknown>,
@@ -40,7 +45,8 @@ export function moveStep<Result extends StepResult>(
     phase: 'drain',
     details: moveDetails(move),
   };
-  return ctx.step<Result>(move.key, { ...options, ...display, verify }, async (scope) =>
+  const patienceMs = SCHEDULED_RUN.test(topRunOf(ctx.runId)) ? PATIENCE_MS : undefined;
+  return ctx.step<Result>(move.key, { ...options, ...display, verify, patienceMs }, async (scope) =>
     recordResult(ctx, scope, move, { result: await act(scope) }),
   );
 }

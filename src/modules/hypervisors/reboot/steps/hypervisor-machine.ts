@@ -59,8 +59,6 @@ export function hypervisorAsMachine(downtime: Downtime, emptied: Emptied): Machi
 /** The reboot must fit into the window, and the other systems must stay paused until it has ended. */
 async function whyNotNow(downtime: Downtime, scope: StepScope): Promise<string | undefined> {
   const { ctx, name, paused } = downtime;
-  const isRetryWithoutPerson = scope.retriedFor !== undefined && !scope.resumed && scope.attempt > 1;
-  if (isRetryWithoutPerson) return 'an outage has interrupted the work, so a later campaign plans it again';
   // A person who resumes the run decides on the time.
   const tooLate = scope.resumed ? undefined : whyTooLateToReboot(downtime, scope.now());
   return tooLate ?? renewPauses(ctx, name, { paused, scope });

@@ -69,12 +69,12 @@ async function rebootIfNeeded(work: RebootWork, check: HypervisorCheck): Promise
 
   const downtime = beginDowntime(ready.work, ready);
   const result = await drainAndReboot(downtime);
-  await recordResult(work, result, ready.before);
+  const recorded = await recordResult(work, result, ready.before);
   // A run that has waited for the owners tells them in its report.
   if (!work.ctx.options.wait) await sendOutcomesOn(work.ctx, work.name);
   if (result.verdict === Verdict.failed) await recheckFixes(work);
   const { movedForRoom } = downtime;
-  return movedForRoom.length === 0 ? result : { ...result, movedForRoom };
+  return { ...result, ...recorded, ...(movedForRoom.length > 0 && { movedForRoom }) };
 }
 
 function describeDryRun(check: ReadyToDrain | MustWait): string {
@@ -109,7 +109,8 @@ async function recordResult(
   { ctx, name }: RebootWork,
   result: HypervisorResult,
   before: RebootBaseline,
-): Promise<void> {
-  await recordOutcome(ctx, name, result, { ...before, next: result.kernel ?? before.next });
+): Promise<Pick<HypervisorResult, 'awaitsSecondLook'>> {
+  const recorded = await recordOutcome(ctx, name, result, { ...before, next: result.kernel ?? before.next });
   await requestDecision(ctx, name, { why: result.why, code: result.code, bootId: before.bootId });
+  return recorded;
 }

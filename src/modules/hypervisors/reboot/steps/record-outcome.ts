@@ -10,26 +10,32 @@ import { rebootKey } from '../../names/step-keys.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { countNight } from '../../outlook/fleet/steps/count-night.ts';
 import { NIGHTS, nightOf, nightTable, type RebootEntry } from '../../tables/nights.ts';
-import { nextRebootRecord, REBOOTS, type RebootDurations } from '../../tables/reboots.ts';
+import { nextRebootRecord, REBOOTS, type RebootDurations, type RebootRecord } from '../../tables/reboots.ts';
 import { addNightEntry, findEntryKey } from '../../tables/steps/add-night-entry.ts';
 import { UPDATED_HOSTS } from '../../tables/updates.ts';
 import { beginCheck } from '../../updates/patched/steps/record-evidence.ts';
 import type { RebootBaseline } from '../boot-checks/steps/reboot-baseline.ts';
+import { describeOutcome } from '../outcome-report.ts';
 import type { HypervisorResult } from '../reboot-outcome.ts';
 import { rebootEntry, rebootStory, selectStepsFor } from '../reboot-story.ts';
+import { deservesSecondLook } from '../second-look.ts';
 
 type WorkResult = Omit<HypervisorResult, 'name'>;
 type StateBefore = Pick<RebootBaseline, 'bootId' | 'next' | 'errors'> &
   Partial<Pick<RebootBaseline, 'drainSeconds'>>;
 
-/** Runs once for each hypervisor of a run. A resumed run overwrites its earlier record. */
+/**
+ * Runs once for each hypervisor of a run. A resumed run overwrites its earlier record. With `isOnlyFailure`, it records
+ * nothing but a failure or the end of one.
+ */
 export async function recordOutcome(
   ctx: Context<unknown>,
   name: string,
   result: WorkResult,
   before: StateBefore,
-): Promise<void> {
-  const { why, reason } = result;
+  { isOnlyFailure = false } = {},
+): Promise<{ readonly awaitsSecondLook?: true | undefined }> {
+  const { why, reason, unansweredStep } = result;
   const verdict =
     result.verdict === Verdict.rebooted || result.verdict === Verdict.returnedToService
       ? result.verdict
@@ -37,65 +43,97 @@ export async function recordOutcome(
   // A cancellation says nothing against the hypervisor.
   const hasDrainFailed = verdict === Verdict.returnedToService && result.error === undefined;
   const label = `Save the result for ${name}`;
-  await ctx.step(`remember ${name}`, { effect: 'idempotent', label }, async (scope) => {
-    const { table, now } = scope;
-    const records = table(REBOOTS);
-    const previous = await records.get(name);
-    const updated = await table(UPDATED_HOSTS).get(name);
-    const kernel = updated?.run === ctx.runId ? updated.kernel : before.next;
-    const hasTriedKernel =
-      kernel !== before.next || scope.journal().some(({ key }) => key === rebootKey(name));
-    const isSecondLook =
-      scope.retriedFor !== undefined && previous?.run === ctx.runId && previous.verdict === Verdict.failed;
-    const isSameFailure = isSecondLook && !scope.resumed && verdict === Verdict.failed;
-    const latest = {
-      verdict,
-      why,
-      reason,
-      kernel,
-      isKernelUntried: (verdict === Verdict.failed && !hasTriedKernel) || undefined,
-      errors: before.errors,
-      // The times of a resumed run include the wait for the operator.
-      took: scope.resumed || scope.retriedFor !== undefined ? undefined : measureDurations(result, before),
-      drainFailedInBoot: hasDrainFailed ? before.bootId : undefined,
-      // The daemon's second look at a failure is no new failure, which would undo a reset of the breakers.
-      at: isSameFailure ? previous.at : now().getTime(),
-      run: ctx.runId,
-    } as const;
-    records.set(name, nextRebootRecord(previous, latest));
-    // Nobody knows which fixes the host is running now.
-    if (verdict === Verdict.failed)
-      (await beginCheck(ctx, scope, name)).recordFailure({
-        kind: 'no-answer',
-        detail: why,
-        afterReboot: true,
-      });
-    else {
-      const closed = await endCause(scope, failureCause(name));
-      if (verdict === Verdict.rebooted)
-        closed.push(...(await endCause(scope, kernelFailureCause(name, kernel))));
-      if (isSecondLook && ctx.operators.length > 0)
-        scope.mail(`recovery of ${name}`, recoveryMail(ctx, { name, verdict, why }, closed));
-    }
-    await addToNight(ctx, scope, { name, verdict, why });
-  });
+  const recorded = await ctx.step(
+    `remember ${name}`,
+    { effect: 'idempotent', added: true, label },
+    async (scope) => {
+      const { table, now } = scope;
+      const records = table(REBOOTS);
+      const previous = await records.get(name);
+      const failure =
+        previous?.run === ctx.runId && previous.verdict === Verdict.failed ? previous : undefined;
+      if (isOnlyFailure && verdict !== Verdict.failed && failure === undefined) return {};
+      const updated = await table(UPDATED_HOSTS).get(name);
+      const kernel = updated?.run === ctx.runId ? updated.kernel : before.next;
+      const hasTriedKernel =
+        kernel !== before.next || scope.journal().some(({ key }) => key === rebootKey(name));
+      const isSecondLook = scope.retriedFor !== undefined;
+      const isSameFailure = isSecondLook && failure !== undefined && verdict === Verdict.failed;
+      const latest = {
+        verdict,
+        why,
+        reason,
+        kernel,
+        isKernelUntried: (verdict === Verdict.failed && !hasTriedKernel) || undefined,
+        unansweredStep,
+        awaitsSecondLook: deservesSecondLook(result, failure, scope) || undefined,
+        errors: before.errors,
+        // The times of a resumed run include the wait for the operator.
+        took: scope.resumed || isSecondLook ? undefined : measureDurations(result, before),
+        drainFailedInBoot: hasDrainFailed && !isSecondLook && !isOnlyFailure ? before.bootId : undefined,
+        // The daemon's second look at a failure is no new failure, which would undo a reset of the breakers.
+        at: isSameFailure ? failure.at : now().getTime(),
+        run: ctx.runId,
+      } as const;
+      records.set(name, nextRebootRecord(previous, latest));
+      const closed: string[] = [];
+      // Nobody knows which fixes the host is running now.
+      if (verdict === Verdict.failed)
+        (await beginCheck(ctx, scope, name)).recordFailure({
+          kind: 'no-answer',
+          detail: why,
+          afterReboot: true,
+        });
+      else {
+        closed.push(...(await endCause(scope, failureCause(name))));
+        // An outage during the update says nothing against its kernel.
+        if (verdict === Verdict.rebooted || failure?.unansweredStep !== undefined)
+          closed.push(...(await endCause(scope, kernelFailureCause(name, kernel))));
+      }
+      if (isSecondLook && !latest.awaitsSecondLook && (await mustTellOperators(ctx, scope, failure)))
+        scope.mail(`second look at ${name}`, secondLookMail(ctx, { name, verdict, why }, closed));
+      await addToNight(ctx, scope, { name, verdict, why });
+      return { awaitsSecondLook: latest.awaitsSecondLook };
+    },
+  );
+  // Earlier releases stored no value.
+  return recorded ?? {};
 }
 
-/** Operators have heard of the failure. `closed` are the breakers that it alone had opened. */
-function recoveryMail(
+/**
+ * A campaign that is still running reports the failures of its hypervisors, and a run that has waited has its own report.
+ * Without a `failure`, the run has asked operators about an unknown outcome.
+ */
+async function mustTellOperators(
+  { operators, options, trigger }: Context<unknown>,
+  { hasEnded }: StepScope,
+  failure: RebootRecord | undefined,
+): Promise<boolean> {
+  if (operators.length === 0 || (options as { readonly wait?: boolean }).wait) return false;
+  return failure === undefined || trigger.kind !== 'run' || hasEnded(trigger.by ?? '');
+}
+
+/** `closed` are the breakers that the failure alone had opened. */
+function secondLookMail(
   ctx: Context<unknown>,
-  { name, verdict, why }: Pick<RebootEntry, 'name' | 'verdict' | 'why'>,
+  outcome: Pick<HypervisorResult, 'name' | 'verdict' | 'why'>,
   closed: readonly string[],
 ): Mail {
+  const { name, verdict, why } = outcome;
+  if (verdict === Verdict.failed) {
+    const { headline, sections } = describeOutcome({ ...outcome, run: ctx.runId });
+    const report = {
+      headline: `Nightshift has checked ${name} again, and it has failed. ${headline}`,
+      sections,
+    };
+    return { ...operatorMail(ctx, `${name} needs attention`, report), reportsFailure: true };
+  }
   const sentences = [
     `${name} is back in service, so there is nothing to do. Nightshift has checked it again after its failure.`,
     verdict === Verdict.rebooted ? asSentence(why) : 'It was not rebooted, so a later campaign will do that.',
     ...closed.map((breaker) => `The breaker "${breaker}" is closed again.`),
   ];
-  return operatorMail(ctx, `${name} is back in service`, {
-    headline: sentences.join(' '),
-    sections: [],
-  });
+  return operatorMail(ctx, `${name} is back in service`, { headline: sentences.join(' '), sections: [] });
 }
 
 function measureDurations(

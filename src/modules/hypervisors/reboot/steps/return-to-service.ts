@@ -32,6 +32,7 @@ import { runCanary } from '../boot-checks/steps/canary.ts';
 import { soak } from '../boot-checks/steps/soak.ts';
 import { type PausedSystems, resumeOtherSystems } from '../hold-off/steps/pause-other-systems.ts';
 import type { HypervisorResult } from '../reboot-outcome.ts';
+import { findUnansweredStep } from '../second-look.ts';
 
 type Ctx = Context<RebootSettings>;
 
@@ -153,7 +154,8 @@ export function failedResult(name: string, error: Error, before?: string): Hyper
     facts: { finding: messageOf(error), before: before || undefined },
     remarks: [],
   };
-  return { name, verdict: Verdict.failed, why: describeOutcomeReason(reason), reason, error };
+  const why = describeOutcomeReason(reason);
+  return { name, verdict: Verdict.failed, why, reason, error, unansweredStep: findUnansweredStep(error) };
 }
 
 /** The result for a hypervisor that was not touched. */

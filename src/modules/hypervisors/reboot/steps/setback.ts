@@ -2,7 +2,7 @@
 
 import { codeOf } from '../../../../common/errors.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
-import { FROZEN } from '../../../../core/engine/errors.ts';
+import { FROZEN, NOT_IN_RETRY } from '../../../../core/engine/errors.ts';
 import type { TriedStep } from '../../../../core/steps/try-step.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
@@ -34,9 +34,10 @@ export function failedReboot(error: Error): FailedReboot {
   return { kind: 'failed', during: 'reboot', error };
 }
 
-/** A step that a freeze has refused has not touched the machine. */
+/** A step that was refused during a freeze or a second look has not touched the machine. */
 export function toSetback(during: FailedReboot['during'], error: Error): Setback {
-  if (codeOf(error) === FROZEN) return notRebooted(asReason('not-ready', error.message));
+  const code = codeOf(error);
+  if (code === FROZEN || code === NOT_IN_RETRY) return notRebooted(asReason('not-ready', error.message));
   return { kind: 'failed', during, error };
 }
 

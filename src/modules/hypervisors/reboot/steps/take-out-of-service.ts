@@ -68,7 +68,7 @@ async function undoDisabling(
   error: Error,
 ): Promise<HypervisorResult> {
   const result = await enableWithoutReboot(ctx, name, { why: error.message, moved: [] });
-  if (check.kind === 'ready' && result.verdict === Verdict.returnedToService)
-    await recordOutcome(ctx, name, result, check.before);
+  if (check.before !== undefined && result.verdict !== Verdict.notNeeded)
+    await recordOutcome(ctx, name, result, check.before, { isOnlyFailure: check.kind !== 'ready' });
   return result;
 }

@@ -94,7 +94,7 @@ export function mailOutcomes(ctx: CampaignContext, plan: CampaignPlan): Promise<
 export async function findNightOutcomes(
   ctx: CampaignContext,
   scope: StepScope,
-  { needs = {} }: CampaignNight['plan'],
+  { needs = {} }: { readonly needs?: Readonly<Record<string, unknown>> | undefined },
   { isLastNight = false } = {},
 ): Promise<EntryToMail[]> {
   if (ctx.options.owners === undefined) return [];

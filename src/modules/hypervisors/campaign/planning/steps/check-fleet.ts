@@ -68,7 +68,7 @@ export async function checkFleet(
     const wasAnyChecked = failedChecks === undefined;
     if (wasAnyChecked) return needs;
     for (const note of notesOnUnchecked(failedChecks)) ctx.note(note);
-    throw new PermanentError(formatNoneChecked(failedChecks));
+    throw new PermanentError(formatNoneChecked(failedChecks), { isUnanswered: true });
   });
 }
 

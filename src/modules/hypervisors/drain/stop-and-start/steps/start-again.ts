@@ -74,7 +74,10 @@ async function startAgain(ctx: Ctx, guest: ToStart): Promise<void> {
       signal,
       timers,
     });
-    if (ended === undefined) throw new PermanentError(`the server ${name} did not start in time`);
+    if (ended === undefined) {
+      const { up } = await ctx.cloud.service(hypervisor);
+      throw new PermanentError(`the server ${name} did not start in time`, { isUnanswered: !up });
+    }
     await ctx.handback.clear(stoppedServerSubject(guest));
     await recordEndOfStop(scope, guest, toEndOfStop(ended));
     if (ended.kind === 'started') {

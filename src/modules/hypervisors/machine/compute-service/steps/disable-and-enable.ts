@@ -96,7 +96,7 @@ export async function enableInNova(
     }
     const { disabled } = service;
     if (disabled === reason) {
-      if (!scope.resumed && scope.retriedFor?.startsWith(ONLY_SERVERS))
+      if (scope.retriedFor?.startsWith(ONLY_SERVERS))
         throw new PermanentError(
           'its servers are running again, but the daemon enables it only while its job is armed and work is not frozen',
           { code: ONLY_SERVERS },

@@ -36,6 +36,8 @@ export async function assertNotRebooted(
       presentBootId === undefined
         ? `the host is no longer responding (${whyUnreachable})`
         : 'it was rebooted, but not by this run';
-    throw new PermanentError(`${problem}, so servers that ran on it may be down`);
+    throw new PermanentError(`${problem}, so servers that ran on it may be down`, {
+      isUnanswered: presentBootId === undefined,
+    });
   });
 }

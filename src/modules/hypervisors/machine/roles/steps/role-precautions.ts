@@ -3,7 +3,7 @@
  * undo.
  */
 
-import { messageOf, PermanentError } from '../../../../../common/errors.ts';
+import { isUnanswered, messageOf, PermanentError } from '../../../../../common/errors.ts';
 import { formatDuration } from '../../../../../common/format.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import { MINUTE_MS } from '../../../../../common/time/duration.ts';
@@ -236,10 +236,12 @@ export class RolePrecautions {
 
   async #pollRecovery(scope: StepScope, role: RoleName): Promise<void> {
     const withinMs = this.#recoveryMs;
-    const why = await this.#pollUntilClear(scope, withinMs, () => this.#whyNotRecovered(scope, role));
-    if (why === undefined) return;
+    const objection = await this.#pollUntilClear(scope, withinMs, () => this.#whyNotRecovered(scope, role));
+    if (objection === undefined) return;
     const failure = `${ROLES[role].title} has not recovered within ${formatDuration(withinMs)} (hostRoles.recoverWithinMinutes)`;
-    throw new PermanentError(joinClauses(failure, why));
+    throw new PermanentError(joinClauses(failure, messageOf(objection)), {
+      isUnanswered: isUnanswered(objection),
+    });
   }
 
   /** Polls until there is no objection. Returns the last objection if the time runs out. */
@@ -257,13 +259,14 @@ export class RolePrecautions {
     return objection;
   }
 
-  async #whyNotRecovered(scope: StepScope, role: RoleName): Promise<string | undefined> {
+  /** Returns the error if the role cannot be asked. */
+  async #whyNotRecovered(scope: StepScope, role: RoleName): Promise<unknown> {
     try {
       const call = await createRoleContext(this.#ctx, scope, { name: this.#name, role });
       return await ROLES[role].whyNotRecovered?.(call, this.#prepared.get(role) ?? null);
     } catch (error) {
       scope.signal.throwIfAborted();
-      return messageOf(error);
+      return error;
     }
   }
 

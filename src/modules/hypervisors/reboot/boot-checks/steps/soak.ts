@@ -16,7 +16,7 @@ const Health = { healthy: 'well', unhealthy: 'sick', disabledByOthers: 'theirs' 
 
 type SoakHealth =
   | { readonly is: typeof Health.healthy }
-  | { readonly is: typeof Health.unhealthy; readonly why: string }
+  | { readonly is: typeof Health.unhealthy; readonly why: string; readonly isSilent?: true }
   | { readonly is: typeof Health.disabledByOthers; readonly why: string };
 
 const CHECK_EVERY_MS = 30_000;
@@ -49,28 +49,28 @@ export async function soak(ctx: Context<RebootSettings>, name: string): Promise<
   });
   if (lastHealth.is === Health.healthy) return undefined;
   if (lastHealth.is === Health.disabledByOthers) return lastHealth.why;
-  return disableUnhealthy(ctx, { name, knownErrors, why: lastHealth.why });
+  return disableUnhealthy(ctx, { name, knownErrors, found: lastHealth });
 }
 
 /** Once an operator has resumed the run at this step, only the current health counts. */
 async function disableUnhealthy(
   ctx: Context<unknown>,
-  { name, knownErrors, why }: { name: string; knownErrors: readonly string[]; why: string },
+  { name, knownErrors, found }: { name: string; knownErrors: readonly string[]; found: SoakHealth },
 ): Promise<undefined> {
   const label = `Disable ${name} again`;
   await ctx.step(`take ${name} out after its soak`, { effect: 'idempotent', label }, async (scope) => {
     const { disabled } = await ctx.cloud.service(name);
     const isResumed = disabled === ownReason(ctx) || (scope.resumed && scope.attempt > 1);
-    const health = isResumed
-      ? await checkHealth(ctx, name, knownErrors)
-      : ({ is: Health.unhealthy, why } as const);
+    const health = isResumed ? await checkHealth(ctx, name, knownErrors) : found;
     if (health.is !== Health.unhealthy) {
       scope.skipped('the hypervisor is healthy again');
       await enableAgain(ctx, name);
       return;
     }
     await disableAgain(ctx, name);
-    throw new PermanentError(joinClauses('the hypervisor became unhealthy after its reboot', health.why));
+    throw new PermanentError(joinClauses('the hypervisor became unhealthy after its reboot', health.why), {
+      isUnanswered: 'isSilent' in health,
+    });
   });
   return undefined;
 }
@@ -83,8 +83,8 @@ async function checkHealth(
   const { disabled, up, forcedDown } = await ctx.cloud.service(name);
   if (disabled !== undefined && disabled !== ownReason(ctx))
     return { is: Health.disabledByOthers, why: describeDisabled(disabled) };
-  if (forcedDown || !up)
-    return { is: Health.unhealthy, why: `its compute service is ${forcedDown ? 'forced ' : ''}down` };
+  if (forcedDown) return { is: Health.unhealthy, why: 'its compute service is forced down' };
+  if (!up) return { is: Health.unhealthy, why: 'its compute service is down', isSilent: true };
   const harmed: string[] = [];
   for (const server of await listServersInError(ctx, name)) {
     if (knownErrors.includes(server.id)) continue;

@@ -45,6 +45,8 @@ interface Verification {
 /** While only the cloud does not answer, the time for the checks is extended by this much, up to twelve times. */
 const EXTENSION_MS = 5 * MINUTE_MS;
 const MOST_EXTENSIONS = 12;
+/** These checks fail while a healthy host lacks the message bus. */
+const HEARTBEAT_CHECKS = new Set(['heartbeat', 'service up', 'network agents']);
 
 /** Shown when the host still answers from its old boot long after the reboot request. */
 const NEVER_WENT_DOWN =
@@ -144,7 +146,11 @@ function toFailure({ name, expected }: Verification, { last, boots, whyHopeless 
   const faults = new Set(failed.map(({ saw }) => saw));
   if (boots.size > 1) faults.add(`the host has booted ${boots.size} times during the checks`);
   const why = whyHopeless ?? joinClauses(...faults, howToAccept(name, expected, failed));
-  return new PermanentError(describeFailedChecks(name, expected, last, why), { code: CHECKS_FAILED });
+  const lacksOnlyBus = failed.length > 0 && failed.every((check) => HEARTBEAT_CHECKS.has(check.name));
+  return new PermanentError(describeFailedChecks(name, expected, last, why), {
+    code: CHECKS_FAILED,
+    isUnanswered: lacksOnlyBus || (last !== undefined && 'away' in last.boot),
+  });
 }
 
 /** Says how to accept the differences that the checks have found. Returns '' unless that would make all checks pass. */

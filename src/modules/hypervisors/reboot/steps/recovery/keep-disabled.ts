@@ -8,6 +8,7 @@ import { formatStopped, startAllAgain } from '../../../drain/stop-and-start/step
 import { askBoot } from '../../../machine/probes/steps/ask-host.ts';
 import { resumeOtherSystems } from '../../hold-off/steps/pause-other-systems.ts';
 import type { HypervisorResult } from '../../reboot-outcome.ts';
+import { findUnansweredStep } from '../../second-look.ts';
 import type { Downtime } from '../downtime.ts';
 import { enableWithoutReboot, failedResult, withRemarks } from '../return-to-service.ts';
 import type { FailedReboot } from '../setback.ts';
@@ -35,7 +36,9 @@ async function startServersAndFail(
   const startError = await startAllAgain(ctx, name, [...touched.values()]);
   const startRemark =
     startError?.message ?? 'the servers that were shut down for the reboot were started again';
-  const result = withRemarks(failedResult(name, error), startRemark, unpauseError?.message);
+  const failed = withRemarks(failedResult(name, error), startRemark, unpauseError?.message);
+  // Whatever has failed before, the daemon starts the servers once it can.
+  const result = { ...failed, unansweredStep: failed.unansweredStep ?? findUnansweredStep(startError) };
   const wouldResumeRepeatUpdate = during !== 'reboot' && error instanceof StepFailed;
   if (!wouldResumeRepeatUpdate) return result;
   const cleanupError = startError ?? unpauseError;

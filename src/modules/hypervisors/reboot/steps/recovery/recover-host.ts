@@ -1,6 +1,8 @@
 /** Automatic recovery of a hypervisor that does not come back from its reboot. */
 
+import { codeOf } from '../../../../../common/errors.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
+import { NOT_IN_RETRY } from '../../../../../core/engine/errors.ts';
 import { pollUntil } from '../../../../../core/steps/pause.ts';
 import { isCancelled } from '../../../../../core/steps/try-step.ts';
 import { askBoot } from '../../../machine/probes/steps/ask-host.ts';
@@ -16,7 +18,7 @@ interface RequestedBoot {
   readonly firmware?: true;
 }
 
-/** Returns whether the host had to be reset. `whyNot` can still prevent that. A cancelled run resets nothing. */
+/** Returns whether the host had to be reset. `whyNot` can still prevent that. A cancelled run and a second look reset nothing. */
 export async function recoverIfHung(
   ctx: Context<RebootSettings>,
   name: string,
@@ -34,7 +36,7 @@ export async function recoverIfHung(
     });
   } catch (error) {
     // The checks that follow decide whether it may be enabled.
-    if (isCancelled(error)) return false;
+    if (isCancelled(error) || codeOf(error) === NOT_IN_RETRY) return false;
     throw error;
   }
 }

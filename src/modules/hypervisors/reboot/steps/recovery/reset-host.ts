@@ -64,7 +64,9 @@ export async function resetHost(
 }
 
 function notResetError(why: string): Error {
-  return new PermanentError(joinClauses('the host is not responding and was not reset', why));
+  return new PermanentError(joinClauses('the host is not responding and was not reset', why), {
+    isUnanswered: true,
+  });
 }
 
 export async function isAnswering(ctx: Ctx, name: string, { signal }: StepScope): Promise<boolean> {

@@ -35,11 +35,11 @@ export async function waitUntilDrainable(
   const { ctx, name } = work;
   try {
     const wait = await waitForServers(ctx, name, check);
-    if (wait.kind === 'gave-up') return await returnAndRecordWait(work, check, wait.obstacle);
+    if (wait.kind === 'gave-up') return await giveUp(work, check, wait.obstacle, { wasInVain: true });
 
     await waitForWindow(ctx, `window for ${name}`, longestBootTimeout(ctx.options) * 60_000);
     const obstacle = (await waitForRing(work, wait.agreed)) ?? (await queueForDrain(work));
-    if (obstacle !== undefined) return await returnUnrebooted(work, obstacle);
+    if (obstacle !== undefined) return await giveUp(work, check, obstacle);
 
     const current = check.usesSelectedSnapshot ? await withSelectedSnapshot(work) : work;
     const recheck = await checkHypervisor(current, {
@@ -48,14 +48,11 @@ export async function waitUntilDrainable(
     });
     if (recheck.kind === 'ready') return { ...recheck, work: current };
     if (recheck.kind === 'no-reboot-needed')
-      return await returnAndRecordWait(work, check, noLongerNeeded(recheck.why));
-    return await returnUnrebooted(
-      work,
-      recheck.kind === 'obstructed' ? recheck.obstacle : loadReason(recheck),
-    );
+      return await giveUp(work, check, noLongerNeeded(recheck.why), { wasInVain: true });
+    return await giveUp(work, check, recheck.kind === 'obstructed' ? recheck.obstacle : loadReason(recheck));
   } catch (error) {
     if (!isCancelled(error)) throw error;
-    const { result } = await returnUnrebooted(work, asReason('cancelled', error.message));
+    const { result } = await giveUp(work, check, asReason('cancelled', error.message));
     return { kind: 'gave-up', result: { ...result, error } };
   }
 }
@@ -69,23 +66,17 @@ async function withSelectedSnapshot({ ctx, name }: RebootWork): Promise<RebootWo
   return { name, ctx: { ...ctx, options: { ...ctx.options, snapshot } } };
 }
 
-async function returnAndRecordWait(
-  work: RebootWork,
+/** After a wait that `wasInVain`, later campaigns wait for other hypervisors first. */
+async function giveUp(
+  { ctx, name }: RebootWork,
   { before }: MustWait,
   obstacle: Reason<ObstacleCode>,
+  { wasInVain = false } = {},
 ): Promise<GaveUp> {
-  const { ctx, name } = work;
-  const gaveUp = await returnUnrebooted(work, obstacle);
-  if (gaveUp.result.verdict !== Verdict.returnedToService || before === undefined) return gaveUp;
-  if (obstacle.code === 'no-reboot-needed')
-    return { ...gaveUp, result: { ...gaveUp.result, verdict: Verdict.notNeeded } };
-  // With this record, later campaigns wait for other hypervisors first.
-  await recordOutcome(ctx, name, gaveUp.result, before);
-  return gaveUp;
-}
-
-async function returnUnrebooted({ ctx, name }: RebootWork, obstacle: Reason<ObstacleCode>): Promise<GaveUp> {
   const { why, code } = storeReason(obstacle);
-  const result = await enableWithoutReboot(ctx, name, { why, moved: [] });
-  return { kind: 'gave-up', result: { ...result, code } };
+  const result = { ...(await enableWithoutReboot(ctx, name, { why, moved: [] })), code };
+  if (result.verdict === Verdict.notNeeded || before === undefined) return { kind: 'gave-up', result };
+  const isUnneeded = wasInVain && code === 'no-reboot-needed' && result.verdict !== Verdict.failed;
+  await recordOutcome(ctx, name, result, before, { isOnlyFailure: isUnneeded || !wasInVain });
+  return { kind: 'gave-up', result: isUnneeded ? { ...result, verdict: Verdict.notNeeded } : result };
 }

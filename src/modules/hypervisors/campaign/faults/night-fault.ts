@@ -1,0 +1,89 @@
+/** A fault that has ended the work of a night and may pass, and the words in which operators hear of it. */
+import { formatCount, formatList } from '../../../../common/format.ts';
+import { asSentence } from '../../../../common/text/sentence.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import type { Mail } from '../../../../core/engine/job.ts';
+import { type MailSite, operatorMail } from '../../../../core/reports/operator-mail.ts';
+import { joinSentences, reportText } from '../../../../core/reports/text.ts';
+import { describeSilences } from '../../harm/crashed-machines/describe-silences.ts';
+import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
+
+export type NightFault = {
+  readonly noticedAt: EpochMs;
+  /** The campaign waits for the end of the fault until then. */
+  readonly until: EpochMs;
+  /** The hypervisors whose runs have failed, and which the daemon will look at again. */
+  readonly failed: readonly {
+    readonly name: string;
+    readonly why: string;
+    readonly hasServersOff: boolean;
+  }[];
+  /** The hypervisors that do not answer, or did not when the night was planned. */
+  readonly silent: readonly string[];
+  /** The machines whose silence the harm watch has found. It tells operators itself. */
+  readonly watched: readonly string[];
+  readonly isCloudAway: boolean;
+  readonly isUnhealthy: boolean;
+  /** Operators must hear of it now, because a host is silent or servers are off. */
+  readonly isUrgent: boolean;
+};
+
+const NAMES_SHOWN = 5;
+
+export function describePassedFault({
+  failed,
+  silent,
+  watched,
+  isCloudAway,
+  isUnhealthy,
+}: NightFault): string {
+  const hosts = [...new Set([...silent, ...watched, ...(isCloudAway ? [] : failed.map(({ name }) => name))])];
+  const causes = [
+    ...(isCloudAway ? ['OpenStack did not answer'] : []),
+    ...(hosts.length > 0 ? [`${formatList(hosts, NAMES_SHOWN)} did not answer`] : []),
+    ...(isUnhealthy && !isCloudAway ? ['a health check failed'] : []),
+  ];
+  const cause = causes.length === 0 ? 'something did not answer' : formatList(causes);
+  return `The work was interrupted, because ${cause}. That has passed by itself.`;
+}
+
+/** It asks for no command, because the daemon looks again by itself. */
+export function faultMail(site: MailSite, fault: NightFault): Mail {
+  const { failed, silent, until } = fault;
+  const names = listAffected(fault);
+  const subject =
+    silent.length > 0
+      ? describeSilences(silent.map((name) => ({ name })))
+      : `The work on ${formatList(names, NAMES_SHOWN)} was interrupted`;
+  const others = silent.filter((name) => !failed.some((failure) => failure.name === name));
+  const items = [
+    ...failed.map(({ name, why, hasServersOff }) => ({
+      subject: name,
+      text: `${asSentence(why)} It is still disabled${hasServersOff ? ', and its servers are off' : ''}.`,
+    })),
+    ...(others.length === 0 ? [] : [{ text: `There is no answer from ${formatList(others, 20)}.` }]),
+  ];
+  const advice = joinSentences([
+    'Check the management network, and the console of a machine that stays away.',
+    reportText`Nightshift keeps looking, and goes on by itself once everything answers. You will hear from it again by ${{ at: until }}.`,
+  ]);
+  return operatorMail(site, subject, {
+    headline: `${subject}, so the campaign is waiting.`,
+    sections: [
+      { key: 'attention', state: NEEDS_ATTENTION, items },
+      { key: 'next', text: advice },
+    ],
+  });
+}
+
+export function endOfFaultMail(site: MailSite, fault: NightFault): Mail {
+  const names = listAffected(fault);
+  const hosts = names.length > NAMES_SHOWN ? formatCount(names.length, 'hypervisor') : formatList(names);
+  const subject = `${hosts} ${names.length === 1 ? 'is' : 'are'} ${fault.failed.length === names.length ? 'back in service' : 'answering again'}`;
+  const headline = `${subject}, so there is nothing to do. The night goes on, and its report will follow.`;
+  return operatorMail(site, subject, { headline, sections: [] });
+}
+
+function listAffected({ failed, silent }: NightFault): string[] {
+  return [...new Set([...failed.map(({ name }) => name), ...silent])];
+}

@@ -1,0 +1,181 @@
+/** Finds out whether a fault that may pass has ended the work of a campaign, and whether it is over. For use inside a step. */
+import { mapWithLimit } from '../../../../../common/concurrency-limit.ts';
+import { codeOf, isRetryable } from '../../../../../common/errors.ts';
+import { isInTree } from '../../../../../common/run-names.ts';
+import type { EpochMs } from '../../../../../common/time/instant.ts';
+import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
+import type { StepScope } from '../../../../../core/context.ts';
+import { CLOUD_UNAVAILABLE, CREDENTIAL_REFUSED } from '../../../../openstack/fleet/no-cloud.ts';
+import { silenceCause } from '../../../harm/breakers/causes.ts';
+import { isHealthyNow } from '../../../harm/cloud-health/steps/await-health.ts';
+import { readBoot } from '../../../machine/probes/steps/ask-host.ts';
+import { findHypervisor } from '../../../names/find-hypervisor.ts';
+import { Verdict } from '../../../names/verdict.ts';
+import { isUnchecked } from '../../../obstacles/unchecked.ts';
+import type { CampaignContext } from '../../../options/campaign-options.ts';
+import { readRunStart } from '../../../options/steps/run-start.ts';
+import { SLOWEST_BOOT_MS } from '../../../reboot/second-look.ts';
+import { LAST_SEEN } from '../../../tables/last-seen.ts';
+import { REBOOTS, type RebootRecord } from '../../../tables/reboots.ts';
+import { isLeftOffBy, SERVER_MOVES } from '../../../tables/servers.ts';
+import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
+import { findUpToDate, namesWithVerdict } from '../../campaign-progress.ts';
+import type { FinishedCampaign } from '../../steps/run-campaign.ts';
+import type { NightFault } from '../night-fault.ts';
+
+const AT_ONCE = 16;
+
+/** The latest reboots of the run `campaign` and of the runs below it, by hypervisor. */
+export async function readRebootsOf(
+  campaign: string,
+  { table }: StepScope,
+): Promise<[string, RebootRecord][]> {
+  return [...(await table(REBOOTS).all())].filter(([, { run }]) => isInTree(run, campaign));
+}
+
+/**
+ * Returns null if there is nothing to wait for. `night` is undefined if the campaign has failed for lack of an answer.
+ * `goesOnUntil` is the last moment at which the night could go on, if it can.
+ */
+export async function findFault(
+  ctx: CampaignContext,
+  scope: StepScope,
+  night: FinishedCampaign | undefined,
+  goesOnUntil: EpochMs | undefined,
+): Promise<NightFault | null> {
+  const reboots = new Map(await readRebootsOf(ctx.runId, scope));
+  const failedTonight = namesWithVerdict(night?.outcomes ?? [], Verdict.failed);
+  const hasRecovered = (name: string) => reboots.has(name) && reboots.get(name)?.verdict !== Verdict.failed;
+  // The report of a real failure does not wait.
+  if (failedTonight.some((name) => !hasRecovered(name) && !reboots.get(name)?.awaitsSecondLook)) return null;
+
+  const moves = [...(await scope.table(SERVER_MOVES).all()).values()];
+  const pending = [...reboots].filter(([, { awaitsSecondLook }]) => awaitsSecondLook);
+  const failed = pending.map(([name, { why, run }]) => ({
+    name,
+    why,
+    hasServersOff: moves.some((ofServer) => isLeftOffBy(run, ofServer)),
+  }));
+  const mayGoOn = goesOnUntil !== undefined && (night === undefined || listUnfinished(night).length > 0);
+  if (!mayGoOn && failed.length === 0) return null;
+
+  const missed = mayGoOn && night !== undefined ? await listMissedByPlan(scope, night) : [];
+  const silentNow = await askAround(ctx, scope, async () => {
+    if (night === undefined) return listHypervisors(ctx);
+    const givenUp = night.outcomes.filter(({ verdict }) => mayGoOn && isGivenUp(verdict));
+    return [...new Set([...failed, ...givenUp].map(({ name }) => name).concat(missed))];
+  });
+  const watched = mayGoOn ? await listWatchedSilences(scope) : [];
+  const fault = {
+    failed,
+    silent: [...new Set([...(silentNow ?? []), ...missed])].filter((name) => !watched.includes(name)),
+    watched,
+    isCloudAway:
+      silentNow === undefined || pending.some(([, { reason }]) => reason?.code === CLOUD_UNAVAILABLE),
+    isUnhealthy: night?.isUnhealthy === true,
+  };
+  const hasSign = failedTonight.length + fault.silent.length + watched.length > 0;
+  if (!hasSign && !fault.isCloudAway && !fault.isUnhealthy) return null;
+  return {
+    ...fault,
+    noticedAt: scope.now().getTime(),
+    until: Math.max(mayGoOn ? goesOnUntil : 0, ...pending.map(([, { at }]) => at + SLOWEST_BOOT_MS)),
+    isUrgent:
+      fault.silent.some((name) => silentNow?.includes(name)) ||
+      failed.some(({ hasServersOff }) => hasServersOff),
+  };
+}
+
+/** `failed`: a second look has found a real failure. */
+export async function checkFault(
+  ctx: CampaignContext,
+  scope: StepScope,
+  night: FinishedCampaign | undefined,
+  { failed, silent, watched }: NightFault,
+): Promise<'lasting' | 'passed' | 'failed'> {
+  const records = new Map(await readRebootsOf(ctx.runId, scope));
+  const stillFailed = failed.flatMap(({ name }) => {
+    const record = records.get(name);
+    return record?.verdict === Verdict.failed ? [record] : [];
+  });
+  if (stillFailed.some(({ awaitsSecondLook }) => !awaitsSecondLook)) return 'failed';
+  if (stillFailed.length > 0) return 'lasting';
+  const causes = [...(await scope.table(BREAKERS).all()).values()].flatMap((breaker) => breaker.causes?.flatMap(({ faults }) => faults) ?? []);
+  if (watched.some((name) => causes.includes(silenceCause(name)))) return 'lasting';
+  // One host that stays away is left to the next plan.
+  const stillSilent = await askAround(ctx, scope, async () => silent);
+  if (stillSilent === undefined || isMost(stillSilent.length, silent.length)) return 'lasting';
+  // The next campaign would accept as normal whatever is wrong when it begins.
+  const [next] = night === undefined ? [] : listUnfinished(night);
+  const isChecked = night !== undefined && next !== undefined && night.plan.order.length > 0;
+  return !isChecked || (await isHealthyNow(ctx, scope, next, night.baseline)) ? 'passed' : 'lasting';
+}
+
+function isGivenUp(verdict: Verdict): boolean {
+  return verdict === Verdict.notStarted || verdict === Verdict.returnedToService;
+}
+
+function isMost(count: number, total: number): boolean {
+  return count > total / 2;
+}
+
+/** The hypervisors that may still need a reboot, beginning with the planned ones. */
+function listUnfinished({ plan, outcomes }: FinishedCampaign): string[] {
+  const upToDate = findUpToDate(outcomes);
+  const due = Object.entries(plan.needs ?? {}).flatMap(([name, { need }]) => (need === 'no' ? [] : [name]));
+  return [...plan.order.map(({ name }) => name), ...due].filter((name) => !upToDate.has(name));
+}
+
+/** The hypervisors that did not answer when the night was planned. A few dead hosts are no reason to wait every night. */
+async function listMissedByPlan({ table }: StepScope, { plan }: FinishedCampaign): Promise<string[]> {
+  const seen = await table(LAST_SEEN).all();
+  const inService = Object.entries(plan.needs ?? {}).filter(
+    ([name]) => seen.get(name)?.disabled === undefined,
+  );
+  const missed = inService.filter(([name, need]) => isUnchecked(need) || seen.get(name)?.up === false);
+  return isMost(missed.length, inService.length) ? missed.map(([name]) => name) : [];
+}
+
+/** The machines that were silent at some time during this run, and have held a kernel back. */
+async function listWatchedSilences(scope: StepScope): Promise<string[]> {
+  const startedAt = readRunStart(scope);
+  const isOfTonight = (at: EpochMs) => at > startedAt - SLOWEST_BOOT_MS;
+  return [...(await scope.table(WATCHED_MACHINES).all())].flatMap(([name, { silence }]) =>
+    silence !== undefined && isOfTonight(silence.at) && (silence.endedAt ?? Infinity) > startedAt
+      ? [name]
+      : [],
+  );
+}
+
+async function listHypervisors({ cloud, options: { hosts } }: CampaignContext): Promise<string[]> {
+  const all = (await cloud.hypervisors()).map(({ name }) => name);
+  const named = hosts.map((typed) => findHypervisor(typed, all));
+  return all.filter((name) => hosts.length === 0 || named.includes(name));
+}
+
+/**
+ * Returns the hosts that Nova or SSH cannot reach, or undefined if OpenStack does not answer. A host that refuses our
+ * login or shows another key has answered.
+ */
+async function askAround(
+  ctx: CampaignContext,
+  { signal }: StepScope,
+  listNames: () => Promise<readonly string[]>,
+): Promise<string[] | undefined> {
+  try {
+    const names = await listNames();
+    // Without names, the question would not reach Nova.
+    if (names.length === 0) return await ctx.cloud.disableReasons().then(() => []);
+    const services = await ctx.cloud.serviceStates(names);
+    const isSilent = await mapWithLimit(
+      names,
+      AT_ONCE,
+      async (name) =>
+        services.get(name)?.up === false || readBoot(ctx, name, signal).then(() => false, isRetryable),
+    );
+    return names.filter((_, index) => isSilent[index]);
+  } catch (error) {
+    if (isRetryable(error) || codeOf(error) === CREDENTIAL_REFUSED) return undefined;
+    throw error;
+  }
+}

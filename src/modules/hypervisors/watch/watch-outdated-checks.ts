@@ -1,0 +1,60 @@
+/**
+ * A fault that has outlasted the window may have made the campaign fail before its plan, or record healthy hypervisors as
+ * down. Once it is over, the views must not say so any more.
+ */
+import { SCHEDULED_RUN, timestampForId, topRunOf } from '../../../common/run-names.ts';
+import { MINUTE_MS } from '../../../common/time/duration.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
+import { readActivity } from '../../../core/engine/runs/read-activity.ts';
+import type { BackgroundContext } from '../../../core/installation/background-work.ts';
+import { CAMPAIGN_JOB, WATCH_JOB } from '../names/jobs.ts';
+import { LAST_SEEN } from '../tables/last-seen.ts';
+import { StepFailed } from '../../../core/engine/errors.ts';
+import { DISMISSED_FAILURES } from '../../../core/engine/open-failures.ts';
+import { askBoot } from '../machine/probes/steps/ask-host.ts';
+import { findUnansweredStep } from '../reboot/second-look.ts';
+import { isCampaignScheduled } from './arming.ts';
+import type { Due, Watch } from './watch-loop.ts';
+
+const HOSTS_ASKED = 5;
+
+export function outdatedCheckWatch({ config, clientsOf, engine }: BackgroundContext): Watch {
+  async function* findDue(now: EpochMs): AsyncIterable<Due> {
+    if (!isCampaignScheduled(config)) return;
+    if ((await readActivity(engine(), CAMPAIGN_JOB, new Date(now))).isRunning) return;
+    yield* findOutdatedFailure();
+    const outdatedCheckAt = await findOutdatedCheck();
+    if (outdatedCheckAt === undefined) return;
+    const key = `${timestampForId(new Date(outdatedCheckAt))}-again`;
+    yield { kind: 'new-run', job: WATCH_JOB, key, options: {}, trigger: { kind: 'cron' } };
+  }
+
+  /** The next campaign plans afresh, so nobody has to resume one that has failed only for lack of an answer. */
+  async function* findOutdatedFailure(): AsyncIterable<Due> {
+    const { control, runs } = engine();
+    const [run] = await runs.latest(CAMPAIGN_JOB, 1);
+    if (run?.state !== 'failed' || run.failedStep === undefined || !SCHEDULED_RUN.test(topRunOf(run.id))) return;
+    if ((await control.row(DISMISSED_FAILURES, run.id)) !== undefined) return;
+    const journal = await runs.journal(run.id);
+    const hasPlan = journal.some(({ key, state }) => key === 'plan' && state === 'done');
+    const failure = journal.find(({ key }) => key === run.failedStep);
+    if (hasPlan || findUnansweredStep(new StepFailed(run.failedStep, failure ?? {})) === undefined) return;
+    const clients = clientsOf(CAMPAIGN_JOB);
+    const { signal } = new AbortController();
+    const asked = (await clients.cloud.hypervisors()).filter(({ up }) => up).slice(0, HOSTS_ASKED);
+    const answers = await Promise.all(asked.map(({ name }) => askBoot(clients, name, signal)));
+    if (answers.some((answer) => !('away' in answer)))
+      yield { kind: 'dismiss', run: run.id, why: 'OpenStack and the hypervisors are answering again' };
+  }
+
+  /** The time of the latest check, if it has found a hypervisor in service down that is now up. */
+  async function findOutdatedCheck(): Promise<EpochMs | undefined> {
+    const seen = await engine().control.rows(LAST_SEEN);
+    const down = [...seen].filter(([, { up, disabled }]) => !up && disabled === undefined);
+    if (down.length === 0) return undefined;
+    const services = await clientsOf(WATCH_JOB).cloud.serviceStates(down.map(([name]) => name));
+    return down.find(([name]) => services.get(name)?.up)?.[1].at;
+  }
+
+  return { what: 'check the hypervisors that have come back', everyMs: 5 * MINUTE_MS, findDue };
+}

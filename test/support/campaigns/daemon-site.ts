@@ -130,6 +130,18 @@ export async function openDaemonSite({ hosts = 4, serversPerHost = 1, window, jo
     await testBed.close();
   });
 
+  /** They must not sleep in the simulated world, where the engine would take them for a run that has nothing to do. */
+  const timers = new Set<{ readonly at: number; readonly act: () => void }>();
+
+  async function play(upTo: number): Promise<void> {
+    do {
+      const { size } = timers;
+      const next = Math.min(upTo, ...Array.from(timers, ({ at }) => at));
+      await daemon.play({ upTo: next, when: () => timers.size > size });
+      for (const timer of timers) if (timer.at <= world.now && timers.delete(timer)) timer.act();
+    } while (world.now < upTo);
+  }
+
   return {
     world,
     network,
@@ -140,12 +152,12 @@ export async function openDaemonSite({ hosts = 4, serversPerHost = 1, window, jo
     /** Lets the daemon work. It looks around every five minutes. */
     async pass(ms: number): Promise<void> {
       for (const end = world.now + ms; world.now < end; ) {
-        await daemon.play({ upTo: Math.min(end, world.now + TURN_MS) });
+        await play(Math.min(end, world.now + TURN_MS));
         await daemon.keepHouse(ignoreOutage);
       }
     },
     /** Like `pass`, but the daemon does not look around, which is much cheaper. */
-    skip: (ms: number) => daemon.play({ upTo: world.now + ms }),
+    skip: (ms: number) => play(world.now + ms),
     /** From now on, each step loses its process once, unless its run is `spared`. Returns these steps. */
     killAtEachStep(
       point: KillPoint = { when: 'before', script: 'finish-step' },
@@ -181,7 +193,7 @@ export async function openDaemonSite({ hosts = 4, serversPerHost = 1, window, jo
         act();
       };
     },
-    after: (ms: number, act: () => void) => void world.sleep(ms).then(act),
+    after: (ms: number, act: () => void) => void timers.add({ at: world.now + ms, act }),
     status: () => SHOW_STATUS.run({}, { ...actionContext(daemon, 'kim', 'cli'), now: new Date(world.now) }),
     patched: () =>
       Object.values(world.state.hypervisors).flatMap(({ name, boot }) =>

@@ -66,7 +66,17 @@ export interface StepRecord extends StepDisplay {
 /** A step as reports see it. A result that is too large for the journal itself is left out. */
 export type JournalEntry = { readonly key: string } & Pick<
   StepRecord,
-  keyof StepDisplay | 'state' | 'startedAt' | 'endedAt' | 'value' | 'details' | 'why' | 'code' | 'isUnanswered' | 'running' | 'output'
+  | keyof StepDisplay
+  | 'state'
+  | 'startedAt'
+  | 'endedAt'
+  | 'value'
+  | 'details'
+  | 'why'
+  | 'code'
+  | 'isUnanswered'
+  | 'running'
+  | 'output'
 >;
 
 /** Picks what a step declares for people. A string is only a label. */

@@ -9,6 +9,7 @@ import type { Clients } from '../../../core/context.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
 import type { RunBrief } from '../../../core/engine/runs/runs.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
+import { isStillDown } from '../harm/lost-servers/still-down.ts';
 import { parseBootTime } from '../machine/probes/host-boot.ts';
 import { readBoot } from '../machine/probes/steps/ask-host.ts';
 import { REBOOT_JOB } from '../names/jobs.ts';
@@ -20,7 +21,6 @@ import { runIdInReason } from '../tables/disable-reason.ts';
 import { REBOOTS, type RebootRecord } from '../tables/reboots.ts';
 import { isLeftOffBy, SERVER_MOVES } from '../tables/servers.ts';
 import { LOST_SERVERS, type LostServer } from '../tables/watched-servers.ts';
-import { isStillDown } from '../harm/lost-servers/still-down.ts';
 import { mayFollowUp } from './arming.ts';
 import type { Due, Watch } from './watch-loop.ts';
 
@@ -46,7 +46,10 @@ export function failedRebootWatch({ config, clientsOf, engine }: BackgroundConte
     }
   }
 
-  async function lookAgain({ run, hypervisor, steps, why }: StoppedRun, now: EpochMs): Promise<Due | undefined> {
+  async function lookAgain(
+    { run, hypervisor, steps, why }: StoppedRun,
+    now: EpochMs,
+  ): Promise<Due | undefined> {
     const { control, runs } = engine();
     const { id } = run;
     if (currentClaim(Object.fromEntries(await control.rows(CLAIMS)), hypervisor, now) !== undefined)

@@ -5,14 +5,14 @@
 import { SCHEDULED_RUN, timestampForId, topRunOf } from '../../../common/run-names.ts';
 import { MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
-import { readActivity } from '../../../core/engine/runs/read-activity.ts';
-import type { BackgroundContext } from '../../../core/installation/background-work.ts';
-import { CAMPAIGN_JOB, WATCH_JOB } from '../names/jobs.ts';
-import { LAST_SEEN } from '../tables/last-seen.ts';
 import { StepFailed } from '../../../core/engine/errors.ts';
 import { DISMISSED_FAILURES } from '../../../core/engine/open-failures.ts';
+import { readActivity } from '../../../core/engine/runs/read-activity.ts';
+import type { BackgroundContext } from '../../../core/installation/background-work.ts';
 import { askBoot } from '../machine/probes/steps/ask-host.ts';
+import { CAMPAIGN_JOB, WATCH_JOB } from '../names/jobs.ts';
 import { findUnansweredStep } from '../reboot/second-look.ts';
+import { LAST_SEEN } from '../tables/last-seen.ts';
 import { isCampaignScheduled } from './arming.ts';
 import type { Due, Watch } from './watch-loop.ts';
 
@@ -33,7 +33,8 @@ export function outdatedCheckWatch({ config, clientsOf, engine }: BackgroundCont
   async function* findOutdatedFailure(): AsyncIterable<Due> {
     const { control, runs } = engine();
     const [run] = await runs.latest(CAMPAIGN_JOB, 1);
-    if (run?.state !== 'failed' || run.failedStep === undefined || !SCHEDULED_RUN.test(topRunOf(run.id))) return;
+    if (run?.state !== 'failed' || run.failedStep === undefined || !SCHEDULED_RUN.test(topRunOf(run.id)))
+      return;
     if ((await control.row(DISMISSED_FAILURES, run.id)) !== undefined) return;
     const journal = await runs.journal(run.id);
     const hasPlan = journal.some(({ key, state }) => key === 'plan' && state === 'done');

@@ -100,7 +100,9 @@ export async function checkFault(
   });
   if (stillFailed.some(({ awaitsSecondLook }) => !awaitsSecondLook)) return 'failed';
   if (stillFailed.length > 0) return 'lasting';
-  const causes = [...(await scope.table(BREAKERS).all()).values()].flatMap((breaker) => breaker.causes?.flatMap(({ faults }) => faults) ?? []);
+  const causes = [...(await scope.table(BREAKERS).all()).values()].flatMap(
+    (breaker) => breaker.causes?.flatMap(({ faults }) => faults) ?? [],
+  );
   if (watched.some((name) => causes.includes(silenceCause(name)))) return 'lasting';
   // One host that stays away is left to the next plan.
   const stillSilent = await askAround(ctx, scope, async () => silent);

@@ -107,11 +107,14 @@ async function listInDoubt({ runs }: Engine): Promise<StoppedRun[]> {
   const found: StoppedRun[] = [];
   for (const run of await runs.open()) {
     if (run.job !== REBOOT_JOB || run.state !== 'needs-decision') continue;
-    const { hypervisor } = (await runs.getWithoutChildren(run.id))?.options as { hypervisor: string };
+    const { hypervisor } = ((await runs.getWithoutChildren(run.id))?.options ?? {}) as {
+      hypervisor?: string;
+    };
     const step = (await runs.journal(run.id)).find(
       ({ state, phase, running }) => state === 'unknown' && (phase === 'reboot' || running !== undefined),
     );
-    if (step !== undefined) found.push({ run, hypervisor, steps: { 'fault-ended': step.key } });
+    if (step !== undefined && hypervisor !== undefined)
+      found.push({ run, hypervisor, steps: { 'fault-ended': step.key } });
   }
   return found;
 }

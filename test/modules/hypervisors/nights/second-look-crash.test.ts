@@ -15,7 +15,7 @@ const ACTS = ['reboot asked', 'guest started', 'uncordoned'] as const;
 describe.for(POINTS)('a daemon that dies $when each $script', (point) => {
   it('starts the server and enables a rebooted host once', async () => {
     const site = await openOutageSite();
-    await site.interrupt('SSH', /^prove/);
+    await site.interrupt('SSH', /^prove/, 170);
     const killedAt = site.killAtEachStep(point);
 
     await site.pass(30 * MINUTE_MS);

@@ -187,7 +187,7 @@ export const ROLES = [
     [
       [
         'a role that cannot be asked counts as recovered',
-        'scope.signal.throwIfAborted(); return messageOf(error);',
+        'scope.signal.throwIfAborted(); return error;',
         'return undefined;',
       ],
       [

@@ -31,11 +31,10 @@ type StateBefore = Pick<RebootBaseline, 'bootId' | 'next' | 'errors'> &
 export async function recordOutcome(
   ctx: Context<unknown>,
   name: string,
-  result: WorkResult,
+  result: WorkResult & { readonly isOnlyFailure?: boolean },
   before: StateBefore,
-  { isOnlyFailure = false } = {},
 ): Promise<{ readonly awaitsSecondLook?: true | undefined }> {
-  const { why, reason, unansweredStep } = result;
+  const { why, reason, unansweredStep, isOnlyFailure = false } = result;
   const verdict =
     result.verdict === Verdict.rebooted || result.verdict === Verdict.returnedToService
       ? result.verdict

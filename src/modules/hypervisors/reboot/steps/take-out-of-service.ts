@@ -69,6 +69,6 @@ async function undoDisabling(
 ): Promise<HypervisorResult> {
   const result = await enableWithoutReboot(ctx, name, { why: error.message, moved: [] });
   if (check.before !== undefined && result.verdict !== Verdict.notNeeded)
-    await recordOutcome(ctx, name, result, check.before, { isOnlyFailure: check.kind !== 'ready' });
+    await recordOutcome(ctx, name, { ...result, isOnlyFailure: check.kind !== 'ready' }, check.before);
   return result;
 }

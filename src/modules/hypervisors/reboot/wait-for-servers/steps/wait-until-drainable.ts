@@ -77,6 +77,6 @@ async function giveUp(
   const result = { ...(await enableWithoutReboot(ctx, name, { why, moved: [] })), code };
   if (result.verdict === Verdict.notNeeded || before === undefined) return { kind: 'gave-up', result };
   const isUnneeded = wasInVain && code === 'no-reboot-needed' && result.verdict !== Verdict.failed;
-  await recordOutcome(ctx, name, result, before, { isOnlyFailure: isUnneeded || !wasInVain });
+  await recordOutcome(ctx, name, { ...result, isOnlyFailure: isUnneeded || !wasInVain }, before);
   return { kind: 'gave-up', result: isUnneeded ? { ...result, verdict: Verdict.notNeeded } : result };
 }

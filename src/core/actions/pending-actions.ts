@@ -102,3 +102,14 @@ function decisionOn(id: string, { key, why }: StepView, labelOf: LabelOf): Repor
     actions: [decide('It did', 'yes'), decide('Run it again', 'no'), decide('Let it fail', 'failed')],
   };
 }
+
+/** Why the run cannot be retried, whichever targets are wanted; undefined if it can. */
+export function whyNoRetry({
+  id,
+  state,
+  parent,
+}: Pick<RunRecord, 'id' | 'state' | 'parent'>): string | undefined {
+  // A child run has the arming and the secrets of its parent, which a run of its own would lack.
+  if (parent !== undefined) return `${id} was started by ${parent}; retry that run instead`;
+  return isOver(state) || state === 'needs-decision' ? undefined : `${id} has not ended yet`;
+}

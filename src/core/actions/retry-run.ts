@@ -10,20 +10,10 @@ import { ONLY_HOSTS, OUTSIDE_WINDOW } from '../yaml-jobs/options.ts';
 import { formatSharedSteps, sharedStepsOf } from '../yaml-jobs/shared-steps.ts';
 import { targetsOfRun, targetsToRetry } from '../yaml-jobs/targets/target-results.ts';
 import { defineAction, OptionalWhy } from './action.ts';
+import { whyNoRetry } from './pending-actions.ts';
 import { getRun } from './resolve-name.ts';
 import { formatCommands, howToStop, ownCommands } from './running-commands.ts';
 import { startRun } from './start-run.ts';
-
-/** Why the run cannot be retried, whichever targets are wanted; undefined if it can. */
-export function whyNoRetry({
-  id,
-  state,
-  parent,
-}: Pick<RunRecord, 'id' | 'state' | 'parent'>): string | undefined {
-  // A child run has the arming and the secrets of its parent, which a run of its own would lack.
-  if (parent !== undefined) return `${id} was started by ${parent}; retry that run instead`;
-  return isOver(state) || state === 'needs-decision' ? undefined : `${id} has not ended yet`;
-}
 
 /** A killed run has released its hosts, so nothing else would keep its commands from running twice at once. */
 function whyTooEarly(run: RunRecord): string | undefined {

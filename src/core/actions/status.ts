@@ -4,13 +4,12 @@ import { formatCount } from '../../common/format.ts';
 import { type WindowState, windowAt } from '../../common/time/window.ts';
 import { formatPath } from '../../common/validation-messages.ts';
 import type { Config } from '../config/read-config.ts';
-import { type ConsoleModule, mainJobOf } from '../console/console-module.ts';
 import { eachNeed, type OperatorNeed } from '../console/needs.ts';
 import { overviewReader } from '../console/overview.ts';
 import { runLine } from '../console/parts/run-labels.ts';
 import type { RunBrief } from '../engine/runs/runs.ts';
 import { localDaemons } from '../installation/daemon-status.ts';
-import { contributions } from '../module-api/contributions.ts';
+import { contributions, exampleJob } from '../module-api/contributions.ts';
 import { formatText } from '../reports/text.ts';
 import { defineAction } from './action.ts';
 import { formatMode, runStateName } from './describe-runs.ts';
@@ -33,7 +32,7 @@ export const SHOW_STATUS = defineAction({
   async run(_, context) {
     const { engine, config, now } = context;
     // Without the site's rules, what the modules say would be wrong.
-    const modules = config.standIn?.isComplete === false ? [] : await contributions('pages');
+    const modules = config.standIn?.isComplete === false ? [] : await contributions('overview');
     const overview = await overviewReader(engine, config, modules)();
     const { open, health } = overview;
     const needs = [...configurationNeeds(config), ...overview.needs];
@@ -44,7 +43,7 @@ export const SHOW_STATUS = defineAction({
       ({ title, text, facts }) => facts ?? [{ subject: title, text }],
     );
     const ofModules = [{ key: OVERVIEW, items: ofJobs }, ...parts.flat()];
-    const { current, next } = mainWindow(config, modules, now) ?? {};
+    const { current, next } = mainWindow(config, now) ?? {};
     const opening = current ?? next;
     // An open parent stands for its child runs, except for those that are queued for a worker.
     const isListed = (run: RunBrief) => !open.has(run.parent ?? '') || run.waiting?.code === 'worker';
@@ -91,12 +90,8 @@ export const SHOW_STATUS = defineAction({
 });
 
 /** The window of the main job, or else the first one. */
-export function mainWindow(
-  { windows, jobs, timezone }: Config,
-  modules: readonly ConsoleModule[],
-  now: Date,
-): WindowState | undefined {
-  const window = windows[jobs[mainJobOf(modules) ?? '']?.window ?? ''] ?? Object.values(windows)[0];
+export function mainWindow({ windows, jobs, timezone }: Config, now: Date): WindowState | undefined {
+  const window = windows[jobs[exampleJob()]?.window ?? ''] ?? Object.values(windows)[0];
   return window && windowAt(window, timezone, now);
 }
 

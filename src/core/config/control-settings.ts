@@ -14,7 +14,7 @@ import { configuredOptionsSchema } from './schemas/jobs.ts';
 import { locate, type ResolveContext } from './secret.ts';
 import { readSections } from './sections.ts';
 import { findState, formatIgnoredVariables, withDaemonRedis } from './state.ts';
-import { parseYaml } from './yaml.ts';
+import { parseConfiguration } from './yaml.ts';
 
 export interface ControlSettings {
   readonly file: string | undefined;
@@ -45,7 +45,7 @@ export async function readControlSettings(options: {
   readonly cwd: string;
 }): Promise<ControlSettings> {
   const { file, place, text } = await readFirst(options);
-  const yaml = parseYaml(text);
+  const yaml = parseConfiguration(text);
   const hasValidSyntax = yaml.faults.length === 0;
   const data = hasValidSyntax ? (yaml.data ?? {}) : readPartially(text);
   const cannotLocateRedis = (faults: readonly Fault[]) => new ConfigError(place, faults, WHAT_TO_DO);

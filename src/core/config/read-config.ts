@@ -21,7 +21,7 @@ import {
   WrongUser,
   withDaemonRedis,
 } from './state.ts';
-import { parseYaml, type YamlFile } from './yaml.ts';
+import { parseConfiguration, type YamlFile } from './yaml.ts';
 
 export type Config = CoreConfig &
   ModuleConfig & {
@@ -97,7 +97,7 @@ async function readWith<Settings extends { readonly mailTemplates?: string | und
 ): Promise<Settings & Pick<Config, 'file' | 'notes' | 'stateBelongs'>> {
   const { cwd, env, jobs, forDaemon = false } = options;
   const { file, place, text } = await readFirst(options);
-  const yaml = parseYaml(options.text ?? text);
+  const yaml = parseConfiguration(options.text ?? text);
   const data = yaml.data ?? {};
   const broken = yaml.data === undefined && yaml.faults.length > 0;
 

@@ -33,6 +33,15 @@ export function parseYaml(source: string): YamlFile {
   );
 }
 
+let latest: { readonly source: string; readonly file: WeakRef<YamlFile> } | undefined;
+
+/** A command reads the configuration several times, and it may list thousands of hosts. Do not change the result. */
+export function parseConfiguration(source: string): YamlFile {
+  const file = (latest?.source === source ? latest.file.deref() : undefined) ?? parseYaml(source);
+  latest = { source, file: new WeakRef(file) };
+  return file;
+}
+
 function beyondLimit(excess: string): YamlFile {
   return unreadable([{ path: [], message: `the file ${excess}` }]);
 }

@@ -1,17 +1,15 @@
 /** What a module contributes to the web console: its own pages, and its parts of the pages of the core. */
 
-import type { ActionContext } from '../actions/action.ts';
 import type { Config } from '../config/read-config.ts';
 import type { JournalEntry } from '../engine/job.ts';
 import type { RunBrief, RunDetails } from '../engine/runs/runs.ts';
-import type { ReportSection } from '../reports/report.ts';
-import type { ModuleOverview, Overview, OverviewSource } from './overview.ts';
+import type { ModuleOverview, Overview } from './overview.ts';
 import type { BadgeCount, ListItem } from './parts/blocks.ts';
 import type { Html, HtmlContent } from './parts/html.ts';
 import type { IconName } from './parts/icons.ts';
 import type { PageHandler, Visit } from './visit.ts';
 
-export interface ConsoleModule extends OverviewSource {
+export interface ConsoleModule {
   /** By path, as in `/hypervisors/:name`. */
   readonly pages?: Readonly<Record<string, PageHandler>>;
   /** Its entries in the navigation, in the group "Cloud". */
@@ -20,11 +18,7 @@ export interface ConsoleModule extends OverviewSource {
   subtitle?(config: Config): string | undefined;
   /** Sentences that say what is being worked on, for the forms that stop work. With `run`, only by that run and its children. */
   describeWork?(overview: ModuleOverview, run?: string): string[];
-  /** Its sections in `nightshift status`. The items of a section with the key `OVERVIEW` join the lines at the top. */
-  status?(context: ActionContext, overview: ModuleOverview): Promise<ReportSection[]>;
-  /** The job that the start page proposes on the first day, and whose maintenance window it shows. */
-  readonly mainJob?: string;
-  /** A card across the whole width of the start page. */
+  /** Cards across the whole width of the start page. */
   startCard?(visit: Visit): HtmlContent;
   /** Cards of half that width. */
   startPage?(visit: Visit): Promise<HtmlContent>;
@@ -90,10 +84,6 @@ export function runViewOf(modules: readonly ConsoleModule[], job: string): RunVi
 
 export function describeWork({ modules, overview }: Visit, run?: string): string[] {
   return modules.flatMap((module) => module.describeWork?.(overview, run) ?? []);
-}
-
-export function mainJobOf(modules: readonly ConsoleModule[]): string | undefined {
-  return modules.find(({ mainJob }) => mainJob !== undefined)?.mainJob;
 }
 
 declare module '../module-api/define-module.ts' {

@@ -1,10 +1,12 @@
 /** The state of the installation that every page needs. Pages that are requested together share one reading. */
 
+import type { ActionContext } from '../actions/action.ts';
 import type { Config } from '../config/read-config.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Mode } from '../engine/runs/run-control.ts';
 import type { RunBrief } from '../engine/runs/runs.ts';
 import { type InstallationHealth, readInstallationHealth } from '../health/daemon-reports.ts';
+import type { ReportSection } from '../reports/report.ts';
 import { type JobSummary, readJobSummaries } from './job-summaries.ts';
 import { type OperatorNeed, readNeeds } from './needs.ts';
 
@@ -23,12 +25,14 @@ export interface Overview extends ModuleOverview {
   readonly summaries: readonly JobSummary[];
 }
 
-/** The part of a module that contributes to the overview. */
+/** What a module contributes to the overview. It is apart from its pages, which `status` does not load. */
 export interface OverviewSource {
   /** State that many pages need. It is read once for all requests that arrive together. */
   overview?(engine: Engine, config: Config): Promise<Partial<ModuleOverview>>;
   /** What is waiting for a person. */
   needs?(engine: Engine, overview: ModuleOverview): Promise<OperatorNeed[]>;
+  /** Its sections in `nightshift status`. The items of a section with the key `OVERVIEW` join the lines at the top. */
+  status?(context: ActionContext, overview: ModuleOverview): Promise<ReportSection[]>;
 }
 
 export function overviewReader(
@@ -81,5 +85,11 @@ declare module './job-summaries.ts' {
   interface SummarySource {
     /** Absent in the morning mail, whose own report covers what the overview knows. */
     readonly overview?: ModuleOverview;
+  }
+}
+
+declare module '../module-api/define-module.ts' {
+  interface Contributions {
+    readonly overview: OverviewSource;
   }
 }

@@ -53,7 +53,7 @@ export async function addConsole(server: App, serverContext: ServerContext): Pro
   const context = {
     ...serverContext,
     modules: MODULES,
-    readOverview: overviewReader(engine, config, MODULES),
+    readOverview: overviewReader(engine, config, await contributions('overview')),
   };
   // In a plugin, so that the API keeps its own body parser and error handler.
   await server.register(async (app: App) => {

@@ -14,7 +14,7 @@ import type { Registry } from './registry.ts';
 import { restoreOptions } from './runs/run-options.ts';
 
 /** Creates a job from a stored definition. Throws if this version cannot read it. */
-export type Revive<Clients> = (source: string) => Job<z.ZodType, Clients>;
+export type Revive<Clients> = (source: string) => Job<z.ZodType, Clients> | Promise<Job<z.ZodType, Clients>>;
 
 /** How a run continues in this process. */
 export interface Continuation<Clients> {
@@ -75,7 +75,7 @@ async function resolveJob<Clients>(
   if (registered?.definition === definition) return registered;
   const source = await from.redis.hget(definitionsKey(from.prefix), definition);
   try {
-    if (source !== null && from.revive !== undefined) return { job: from.revive(source), definition };
+    if (source !== null && from.revive !== undefined) return { job: await from.revive(source), definition };
   } catch (error) {
     return {
       lacks: joinClauses(

@@ -22,7 +22,6 @@ import type { Fault } from '../health/trouble.ts';
 import { REFUSALS } from '../mail/refusals.ts';
 import { contributions } from '../module-api/contributions.ts';
 import { orphanTask } from '../orphans/find-orphans.ts';
-import { restoreYamlJob } from '../yaml-jobs/yaml-job.ts';
 import { withStandIns } from './broken-jobs.ts';
 import { checkConfig } from './check-config.ts';
 import { mailHostOf, mailPaceOf, type OpenedClients, openClients } from './clients.ts';
@@ -63,6 +62,8 @@ export interface OpenOptions {
   readonly standIn?: StandIn & Pick<NonNullable<Config['standIn']>, 'faults'>;
   /** Default: they are loaded. */
   readonly builtInJobs?: Registry<Clients> | undefined;
+  /** The command does no work, so the modules' watches are not loaded. */
+  readonly onlyReads?: boolean;
   /** Default: the real clock and the configured connections. */
   readonly surroundings?: Surroundings;
 }
@@ -91,6 +92,7 @@ export async function openInstallation({
   check,
   standIn,
   builtInJobs,
+  onlyReads = false,
   surroundings = REAL_SURROUNDINGS,
 }: OpenOptions = {}): Promise<Installation> {
   const config: Config = {
@@ -136,7 +138,7 @@ export async function openInstallation({
   const redact = redactor(secrets);
   const daemon = { unhealthyReason: () => health.unhealthyReason(), node: () => engine.node };
   const clientsOf = (job: string): Clients => clients.forRun({ job, acting: false });
-  const background = (await contributions('background')).map((start) =>
+  const background = (onlyReads ? [] : await contributions('background')).map((start) =>
     start({ config, log, clientsOf, engine: () => engine }),
   );
   const engine: Engine<Clients> = await surroundings.openEngine({
@@ -151,7 +153,7 @@ export async function openInstallation({
     deliver,
     mailPace: mailPaceOf(config),
     refusals: REFUSALS,
-    revive: restoreYamlJob,
+    revive: async (source) => (await import('../yaml-jobs/yaml-job.ts')).restoreYamlJob(source),
     log,
     mailHost: mailHostOf(config),
     ...engineMessages(config, redact),

@@ -11,7 +11,7 @@ import { JobFilesError } from '../config/job-files.ts';
 import type { Clients } from '../context.ts';
 import { JobsNotLoaded, loadJobs, type RegisteredJob, type Registry } from '../engine/registry.ts';
 import { siteModuleUrl } from '../engine/site-modules.ts';
-import { readYamlJob, type YamlJob } from '../yaml-jobs/yaml-job.ts';
+import type { YamlJob } from '../yaml-jobs/yaml-job.ts';
 import { type BrokenJob, standInsFor } from './broken-jobs.ts';
 import { adviseOnForeignFile } from './foreign-job-files.ts';
 import { OWN_JOBS_FOLDER } from './job-names.ts';
@@ -117,6 +117,7 @@ async function loadYamlJob(
     return fault(`${name}.ts in the same folder defines a job with this name; rename one of them`);
   const bytes = await readFile(file).catch((error: unknown) => readingFault(error));
   if (typeof bytes === 'string') return fault(`the file ${bytes}`);
+  const { readYamlJob } = await import('../yaml-jobs/yaml-job.ts');
   const read = readYamlJob(name, decodeText(bytes), (path, exactly) => {
     const content = readFileSync(resolve(dirname(file), path));
     return exactly

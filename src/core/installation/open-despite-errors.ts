@@ -12,7 +12,7 @@ export async function openDespiteErrors(options: OpenOptions): Promise<Installat
   const settings = await readControlSettings(place).catch(() => undefined);
   try {
     const builtInJobs = settings && (await readCheckedJobs(settings.stateDir, (await readFirst(place)).text));
-    return await openInstallation({ ...options, builtInJobs });
+    return await openInstallation({ ...options, builtInJobs, onlyReads: true });
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     if (settings === undefined || !existsSync(settings.stateDir)) throw error;

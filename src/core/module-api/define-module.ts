@@ -18,7 +18,7 @@ export type Module = {
   readonly name: string;
   /** The modules whose files and clients this module uses. */
   readonly requires: readonly string[];
-  /** A job that help texts can use as their example. */
+  /** The job that help texts use as their example. The start page proposes it on the first day, and shows its window. */
   readonly exampleJob?: string;
   /** Where the manual explains each of its jobs. */
   readonly jobGuides?: Readonly<Record<string, ManualPlace>>;

@@ -8,6 +8,6 @@ export default defineModule({
   config: () => import('./config.ts'),
   configLayout: { common: [], subjects: { 'Other platforms': ['kubernetes'] } },
   clients: () => import('./clients/index.ts'),
-  pages: () => import('./pages/index.ts'),
+  overview: () => import('./status.ts'),
   testDoubles: () => import('./clients/test-doubles.ts'),
 });

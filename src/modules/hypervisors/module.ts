@@ -34,6 +34,7 @@ export default defineModule({
   announcedRestarts: () => import('./notices/restart-dates/steps/announced-restarts.ts'),
   yamlSteps: () => import('./yaml-steps/index.ts'),
   summary: () => import('./pages/summary.ts'),
+  overview: () => import('./pages/overview.ts'),
   pages: () => import('./pages/index.ts'),
   routes: () => import('./pages/routes.ts'),
   checkConfig: () => import('./clients/config-warnings.ts'),

@@ -15,6 +15,7 @@ export default defineModule({
   personalTables: () => import('./tables.ts'),
   mailTemplates: () => import('./actions/mail-templates.ts'),
   summary: () => import('./summary.ts'),
+  overview: () => import('./pages/needs.ts'),
   pages: () => import('./pages/index.ts'),
   routes: () => import('./pages/routes.ts'),
   metrics: () => import('./metrics.ts'),

@@ -4,7 +4,8 @@ import { mayAct } from '../../../common/dry-run.ts';
 import { formatList } from '../../../common/format.ts';
 import { asSentence, joinClauses } from '../../../common/text/sentence.ts';
 import { parseValue } from '../../actions/parse-value.ts';
-import { RETRY_RUN, whyNoRetry } from '../../actions/retry-run.ts';
+import { whyNoRetry } from '../../actions/pending-actions.ts';
+import { RETRY_RUN } from '../../actions/retry-run.ts';
 import { CANCEL_RUN, DECIDE_RUN, KILL_RUN, RESUME_RUN } from '../../actions/run-control.ts';
 import {
   type CommandOfRun,

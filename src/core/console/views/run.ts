@@ -6,7 +6,7 @@ import { asSentence } from '../../../common/text/sentence.ts';
 import { LIST_ACTIVITY } from '../../actions/activity.ts';
 import { formatProgress, formatRuntime } from '../../actions/describe-runs.ts';
 import { nonDefaultOptions } from '../../actions/job-options.ts';
-import { whyNoRetry } from '../../actions/retry-run.ts';
+import { whyNoRetry } from '../../actions/pending-actions.ts';
 import { formatCommands, ownCommands } from '../../actions/running-commands.ts';
 import { stepLabeller } from '../../actions/step-labels.ts';
 import { canResume, isOver, type RunBrief, type RunDetails, type StepView } from '../../engine/runs/runs.ts';

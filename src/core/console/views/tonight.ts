@@ -6,8 +6,8 @@ import { formatProgress } from '../../actions/describe-runs.ts';
 import { pausedSchedules } from '../../actions/schedules.ts';
 import { mainWindow } from '../../actions/status.ts';
 import { isOver, type RunBrief } from '../../engine/runs/runs.ts';
+import { exampleJob } from '../../module-api/contributions.ts';
 import { formatText } from '../../reports/text.ts';
-import { mainJobOf } from '../console-module.ts';
 import { eachNeed } from '../needs.ts';
 import { confirmButton } from '../parts/actions.ts';
 import {
@@ -42,7 +42,7 @@ export async function tonightPage(visit: Visit): Promise<ConsolePage> {
   const roots = [...open.values()].filter(({ parent = '' }) => !open.has(parent));
   const { running = [], waits = [] } = Object.groupBy(roots, (run) => runBadge(run).tone);
   const recent = await recentRuns(visit);
-  const window = mainWindow(visit.config, visit.modules, visit.engine.clock.now());
+  const window = mainWindow(visit.config, visit.engine.clock.now());
   const lead = html`<strong>${describeAttention(visit.overview)}</strong> ${describeRunning(visit, running)}${waits.length > 0 && `, and ${formatCount(waits.length, 'run is', 'runs are')} waiting`}.`;
   const cards = [
     await Promise.all(visit.modules.map(async (module) => module.startPage?.(visit))),
@@ -148,8 +148,8 @@ async function runningCard(visit: Visit, run: RunBrief): Promise<Html> {
   );
 }
 
-function firstDay({ engine, modules }: Visit): Html {
-  const job = mainJobOf(modules) ?? '';
+function firstDay({ engine }: Visit): Html {
+  const job = exampleJob();
   const href = engine.jobs.has(job) ? pathTo('jobs', job) : '/jobs';
   const button = html`<a class="button first" href="${href}">Preview a night</a>`;
   return empty('No job has run yet.', 'A dry run shows what a job would do, and changes nothing.', button);

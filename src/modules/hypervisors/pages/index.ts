@@ -1,12 +1,10 @@
-/** Lists what this module adds to the console and to `status`. */
+/** Lists what this module adds to the console. */
 
 import { searchFor } from '../../../core/actions/listing.ts';
 import type { ConsoleModule } from '../../../core/console/console-module.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
 import { mainCloud } from '../../openstack/clients/open-cloud.ts';
-import { readView } from '../actions/read-view.ts';
 import { CAMPAIGN_JOB, DRAIN_JOB, REBOOT_JOB } from '../names/jobs.ts';
-import type { FleetView } from '../outlook/fleet/fleet-view.ts';
 import { FIXES_PATH, fixPath } from '../outlook/required-fixes/fix-report.ts';
 import { RULE_PATH } from '../outlook/standing-rule/rule-report.ts';
 import { CAMPAIGN_VIEW } from './campaign-run.ts';
@@ -18,17 +16,11 @@ import { fleetTiles } from './fleet-tiles.ts';
 import { hypervisorPage } from './hypervisor/hypervisor.ts';
 import { hypervisorsPage } from './hypervisors.ts';
 import { MOVES_VIEW, movesCsv } from './moves-card.ts';
-import { readHypervisorNeeds } from './needs/needs.ts';
 import { latestNightCard, nightPage, nightsPage } from './night/night.ts';
 import { rebootSections } from './reboot-run.ts';
 import { searchProjects, searchServers, serverPage } from './server.ts';
-import { fleetStatusSections } from './status.ts';
-import { tonightCard } from './tonight.ts';
+import { tonightCard, waitingCard } from './tonight.ts';
 import { describeWorkOnHypervisors } from './work-in-progress.ts';
-
-declare module '../../../core/console/overview.ts' {
-  interface ModuleOverview extends FleetView {}
-}
 
 export default {
   describeWork: describeWorkOnHypervisors,
@@ -63,11 +55,7 @@ export default {
     },
   ],
   subtitle: (config) => mainCloud(config)?.cloud,
-  overview: (engine, config) => readView(engine, { config, now: engine.clock.now() }),
-  needs: readHypervisorNeeds,
-  status: fleetStatusSections,
-  mainJob: CAMPAIGN_JOB,
-  startCard: tonightCard,
+  startCard: (visit) => [waitingCard(visit), tonightCard(visit)],
   startPage: async (visit) => [
     await latestNightCard(visit),
     fleetCard(fleetTiles(visit.overview)),

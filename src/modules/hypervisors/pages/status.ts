@@ -5,9 +5,11 @@ import { DAY_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { ActionContext } from '../../../core/actions/action.ts';
 import { OVERVIEW } from '../../../core/actions/status-sections.ts';
+import type { Config } from '../../../core/config/read-config.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
 import { type ReportText, reportText } from '../../../core/reports/text.ts';
 import { nightHeadline, summariseNight } from '../campaign/reports/night-summary.ts';
+import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { summarizeRestarts } from '../obstacles/servers/describe-restarts.ts';
 import { describeTonight } from '../outlook/fleet/describe-tonight.ts';
 import { isWaitingForOthers } from '../outlook/fleet/fleet-outlook.ts';
@@ -15,10 +17,9 @@ import type { FleetView } from '../outlook/fleet/fleet-view.ts';
 import { briefItem, groupObstructed, listObstacleItems } from '../outlook/fleet/obstructed.ts';
 import { summarizeFix } from '../outlook/required-fixes/fix-report.ts';
 import { type NightEntry, nightOf, nightTable } from '../tables/nights.ts';
-import { isDryRunSchedule } from './tonight.ts';
 
 export async function fleetStatusSections(context: ActionContext, view: FleetView): Promise<ReportSection[]> {
-  const { hypervisors, fixes, tonight, now } = view;
+  const { hypervisors, fixes, tonight } = view;
   const seenAt = hypervisors[0]?.seenAt;
   const lines: (readonly [subject: string, text: ReportText | undefined])[] = [
     ...fixes.map((fix) => [fix.id, summarizeFix(fix, view)] as const),
@@ -28,11 +29,16 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
     ['Last check', seenAt === undefined ? undefined : reportText`${{ at: seenAt }}.`],
   ];
   const items = lines.flatMap(([subject, text]): ReportItem[] => (text ? [{ subject, text }] : []));
-  const waiting = groupObstructed(hypervisors).filter((group) => isWaitingForOthers(group, now));
-  return [
-    { key: OVERVIEW, items },
-    { key: 'others', title: 'Waiting for others', ...listObstacleItems(waiting, view, briefItem) },
-  ];
+  return [{ key: OVERVIEW, items }, waitingSection(view)];
+}
+
+export function waitingSection(view: FleetView): ReportSection {
+  const waiting = groupObstructed(view.hypervisors).filter((group) => isWaitingForOthers(group, view.now));
+  return { key: 'others', title: 'Waiting for others', ...listObstacleItems(waiting, view, briefItem) };
+}
+
+export function isDryRunSchedule({ dryRun, jobs }: Config): boolean {
+  return dryRun || !jobs[CAMPAIGN_JOB]?.armed;
 }
 
 async function describeLastNight(context: ActionContext, view: FleetView): Promise<string | undefined> {

@@ -1,11 +1,11 @@
-/** The plan of the next campaign, on the start page. */
+/** Who is being waited for, and the plan of the next campaign, on the start page. */
 
 import { formatCount, formatList } from '../../../common/format.ts';
-import type { Config } from '../../../core/config/read-config.ts';
 import { confirmButton } from '../../../core/console/parts/actions.ts';
 import { buttons, capitalised, card, link, remark, table } from '../../../core/console/parts/blocks.ts';
 import { type HtmlContent, html } from '../../../core/console/parts/html.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
+import { reportDetails } from '../../../core/console/parts/report.ts';
 import { hourAndMinute } from '../../../core/console/parts/times.ts';
 import type { Visit } from '../../../core/console/visit.ts';
 import { formatText } from '../../../core/reports/text.ts';
@@ -13,13 +13,16 @@ import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { describeNotified } from '../obstacles/servers/describe-restarts.ts';
 import { describeTonight } from '../outlook/fleet/describe-tonight.ts';
 import type { PlannedRun } from '../outlook/fleet/tonight.ts';
+import { isDryRunSchedule, waitingSection } from './status.ts';
 
 const COLUMNS = ['Hypervisor', 'Back by', 'To migrate', 'To restart', 'Owners', 'Actions'];
 const HOSTS_SHOWN = 6;
 const SERVERS_SHOWN = 8;
 
-export function isDryRunSchedule({ dryRun, jobs }: Config): boolean {
-  return dryRun || !jobs[CAMPAIGN_JOB]?.armed;
+export function waitingCard(visit: Visit): HtmlContent {
+  const { key, title, items = [], summary = items } = waitingSection(visit.overview);
+  const list = reportDetails(visit, { sections: [{ key, items: summary }] });
+  return summary.length > 0 && card(title, html`<div class="body">${list}</div>`);
 }
 
 export function tonightCard(visit: Visit): HtmlContent {

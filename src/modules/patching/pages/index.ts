@@ -12,7 +12,6 @@ import { OWNER_KEY } from '../../openstack/fleet/owners.ts';
 import { listFindings } from '../actions/findings.ts';
 import { listOwners } from '../actions/owners.ts';
 import { findingsPage } from './findings.ts';
-import { replyNeeds } from './needs.ts';
 import { overviewPage } from './overview.ts';
 import { addressesPage, exemptionsPage, noticePage, ownersPage, repliesPage } from './owners.ts';
 import { patchReportCsv, patchReportPage } from './patch-report.ts';
@@ -32,7 +31,6 @@ export default {
     '/compliance/report.csv': onJobClock(patchReportCsv),
   },
   sections: [{ path: '/compliance', title: 'Servers', icon: 'shield', shortcut: 'c' }],
-  needs: replyNeeds,
   subjects: {
     owner: {
       trail: link('/compliance/owners', 'Owners'),

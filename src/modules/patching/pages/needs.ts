@@ -3,11 +3,14 @@
 import { formatCount, formatList } from '../../../common/format.ts';
 import { toIso } from '../../../common/time/instant.ts';
 import type { OperatorNeed } from '../../../core/console/needs.ts';
+import type { OverviewSource } from '../../../core/console/overview.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
 import { groupReplies, needsDecision } from '../../openstack/owners/replies.ts';
 import { OWNER_REPLIES } from '../../openstack/owners/tables.ts';
 
-export async function replyNeeds({ control }: Engine): Promise<OperatorNeed[]> {
+export default { needs: replyNeeds } satisfies OverviewSource;
+
+async function replyNeeds({ control }: Engine): Promise<OperatorNeed[]> {
   const now = new Date();
   const open = [...(await control.rows(OWNER_REPLIES)).values()].filter((reply) => needsDecision(reply, now));
   if (open.length === 0) return [];

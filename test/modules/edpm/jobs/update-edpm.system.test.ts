@@ -8,7 +8,7 @@ import type { SiteWindow } from '../../../../src/common/time/window.ts';
 import { type Clients, defineJob } from '../../../../src/context.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { isOver, type RunRecord } from '../../../../src/core/engine/runs/runs.ts';
-import edpmPages from '../../../../src/modules/edpm/pages/index.ts';
+import edpmOverview from '../../../../src/modules/edpm/status.ts';
 import { hypervisor } from '../../../support/builders.ts';
 import { clientsOver } from '../../../support/clients.ts';
 import { type DeathPoint, eventually, openTestBed, type TestBed } from '../../../support/engine.ts';
@@ -379,7 +379,7 @@ it('keeps the network nodes that are left in the status, until their own node se
       acting: false,
     });
     await end();
-    return (await edpmPages.status({ engine })).flatMap(({ items }) =>
+    return (await edpmOverview.status({ engine })).flatMap(({ items }) =>
       items.flatMap(({ facts }) => facts.nodes),
     );
   }

@@ -85,10 +85,12 @@ describe.each([1, 8])('on day %i of a round', (days) => {
     for (const name of GPU_NODES) expect(JSON.stringify({ sections, needs })).toContain(`${name}-vm3`);
   });
 
-  it('the first page has one card for each cause', async () => {
-    const { html } = await (await ConsoleClient.signedIn(site.url, OPERATE)).open('/');
+  it('the first page has one card for each cause, and says who must act', async () => {
+    const { html, text } = await (await ConsoleClient.signedIn(site.url, OPERATE)).open('/');
 
     expect(html.match(/<article class="need/g)?.length).toBeLessThanOrEqual(4);
+    expect(text).toMatch(/280 servers on 70 hypervisors each have a GPU[^.]*\. ?The owner can clear this/);
+    expect(text.includes('Waiting for others')).toBe(days === 1);
   });
 
   it('the forecast has at most 900 words, begins with its advice, and keeps every item in its lines', () => {

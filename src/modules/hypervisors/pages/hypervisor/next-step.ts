@@ -13,7 +13,7 @@ import { CAMPAIGN_JOB, DRAIN_JOB } from '../../names/jobs.ts';
 import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
 import type { TonightsPlan } from '../../outlook/fleet/tonight.ts';
 import { readMoreAction } from '../obstacle-manual.ts';
-import { isDryRunSchedule } from '../tonight.ts';
+import { isDryRunSchedule } from '../status.ts';
 
 /** Returns a function that gives the next step for one or more hypervisors in the same state. */
 export async function readNextSteps(visit: Visit): Promise<(status: HypervisorStatus) => HtmlContent> {

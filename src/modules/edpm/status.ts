@@ -1,9 +1,9 @@
 /** Shows in `nightshift status` which EDPM nodes an update has left without their reboot. */
-import { formatList } from '../../../common/format.ts';
-import type { ConsoleModule } from '../../../core/console/console-module.ts';
-import type { Engine } from '../../../core/engine/engine.ts';
-import { reportText } from '../../../core/reports/text.ts';
-import { REBOOTS_LEFT } from '../tables.ts';
+import { formatList } from '../../common/format.ts';
+import type { OverviewSource } from '../../core/console/overview.ts';
+import type { Engine } from '../../core/engine/engine.ts';
+import { reportText } from '../../core/reports/text.ts';
+import { REBOOTS_LEFT } from './tables.ts';
 
 const MAX_NAMED = 5;
 const CHECK_AGAIN = {
@@ -23,4 +23,4 @@ export default {
     });
     return items.length === 0 ? [] : [{ key: 'edpm', title: 'EDPM nodes to reboot', items }];
   },
-} satisfies ConsoleModule;
+} satisfies OverviewSource;

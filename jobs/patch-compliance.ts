@@ -6,9 +6,9 @@ import { PatchOptions } from '../src/modules/patching/steps/patch-options.ts';
 import { reportCompliance } from '../src/modules/patching/steps/report-compliance.ts';
 
 export default defineJob({
-  title: 'Check patch compliance',
+  title: 'Remind owners',
   summary: 'Tell the owners of unpatched servers what to fix and by when',
-  version: 2,
+  version: 3,
   options: PatchOptions,
   dryRunNote: 'It stores the findings, so their deadlines start to count, but it sends no mail.',
   layout: {

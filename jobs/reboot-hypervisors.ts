@@ -52,6 +52,7 @@ import { recordLifetimes } from '../src/modules/hypervisors/reboot/wait-for-serv
 import { recordShadow } from '../src/modules/hypervisors/shadow/steps/record-shadow.ts';
 
 export default defineJob({
+  title: 'Patch hypervisors',
   summary: 'Drain and reboot the hypervisors that need a reboot, such as for a new kernel',
   version: 4,
   removedSteps: SEPARATE_MAIL_STEPS,

@@ -45,7 +45,7 @@ export function jobTitle({ jobs }: Pick<Engine, 'jobs'>, name: string): string {
   return jobs.get(name)?.job.title ?? capitalised(name.replaceAll('-', ' '));
 }
 
-/** `Reboot hypervisors`; for a child run, `Reboot hypervisor: hv07`. */
+/** `Patch hypervisors`; for a child run, `Reboot hypervisor: hv07`. */
 export function runTitle(engine: Pick<Engine, 'jobs'>, run: RunBrief): string {
   return jobTitle(engine, run.job) + (run.parent === undefined ? '' : `: ${childName(run)}`);
 }

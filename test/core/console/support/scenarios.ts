@@ -94,7 +94,7 @@ export function defineLongScenarios(setting: Setting): void {
     const kim = await signedInAt(setting, '/jobs/reboot-hypervisors');
     const start = async (): Promise<void> => {
       await kim.tap('Start…');
-      await kim.page.getByRole('button', { name: 'Reboot hypervisors' }).click();
+      await kim.page.getByRole('button', { name: 'Patch hypervisors' }).click();
     };
 
     await kim.page.getByLabel('Hosts', { exact: true }).fill('[hv01, hv02]');

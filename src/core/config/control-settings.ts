@@ -8,7 +8,7 @@ import { type Fault, formatPath, issuesOf, zodMessage } from '../../common/valid
 import type { Json } from '../engine/job.ts';
 import { basesOf } from './places.ts';
 import { ConfigError, formatState, readFirst, stateDirIn, valueIn } from './read-config.ts';
-import { configSchema, connectionSchema, timezoneSchema } from './schema.ts';
+import { configSchema, connectionSchema, TimezoneSchema } from './schema.ts';
 import type { SchemaContext } from './schema-context.ts';
 import { configuredOptionsSchema } from './schemas/jobs.ts';
 import { locate, type ResolveContext } from './secret.ts';
@@ -78,7 +78,7 @@ export async function readControlSettings(options: {
         ? (daemonConnection?.redis ?? undefined)
         : configured.value.redis.url?.reveal(),
     redisCa: typeof redisCa === 'string' ? locate(redisCa, site) : undefined,
-    timezone: (await parse(timezoneSchema(site), data)).value?.timezone ?? 'UTC',
+    timezone: (await parse(TimezoneSchema, data)).value?.timezone ?? 'UTC',
     jobsDir: typeof jobsDir === 'string' ? locate(jobsDir, site) : undefined,
     publicUrl: typeof publicUrl === 'string' ? publicUrl.replace(/\/$/, '') : undefined,
     notes: [...formatState(state, bases), ...formatIgnoredVariables(options.env, env, state)],

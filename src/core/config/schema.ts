@@ -81,6 +81,10 @@ export function configLayout(): Layout {
   return { common: layouts.flatMap(({ common }) => common), subjects };
 }
 
+const Timezone = text(form.zoneFault)
+  .default('UTC')
+  .describe('The time zone of all schedules, maintenance windows and displayed times, such as Europe/London');
+
 function coreSchema(site: SchemaContext) {
   return z.strictObject({
     dryRun: z
@@ -89,11 +93,7 @@ function coreSchema(site: SchemaContext) {
       .describe(
         'While this is true, every run is a dry run: nothing in the cloud is changed, and server owners receive no mail',
       ),
-    timezone: text(form.zoneFault)
-      .default('UTC')
-      .describe(
-        'The time zone of all schedules, maintenance windows and displayed times, such as Europe/London',
-      ),
+    timezone: Timezone,
     windows: z
       .record(z.string(), WindowSchema)
       .default({})
@@ -114,12 +114,7 @@ function coreSchema(site: SchemaContext) {
       .describe(
         'A regular signal to your monitoring while the daemon is healthy. Set up an alert for missing heartbeats',
       ),
-    redis: redisSchema(site).prefault({}).describe('The Redis server in which runs are stored'),
-    stateDir: Word.transform((given) => site.stateDir ?? resolve(site.cwd, given))
-      .prefault(STATE_DIR)
-      .describe(
-        'The directory for the private Redis, the logs of runs, and instructions for undoing changes by hand',
-      ),
+    ...connectionSchema(site).shape,
     jobsDir: path(site)
       .optional()
       .describe('A folder with your own jobs, one YAML or TypeScript file for each job'),
@@ -177,13 +172,18 @@ export function jobSettingsSchema(site: SchemaContext) {
 
 /** Settings needed to reach Redis. Other keys are ignored, and their secrets are not read. */
 export function connectionSchema(site: SchemaContext) {
-  return coreSchema(site).pick({ redis: true, stateDir: true }).strip();
+  return z.object({
+    redis: redisSchema(site).prefault({}).describe('The Redis server in which runs are stored'),
+    stateDir: Word.transform((given) => site.stateDir ?? resolve(site.cwd, given))
+      .prefault(STATE_DIR)
+      .describe(
+        'The directory for the private Redis, the logs of runs, and instructions for undoing changes by hand',
+      ),
+  });
 }
 
 /** The time zone in which times are shown. */
-export function timezoneSchema(site: SchemaContext) {
-  return coreSchema(site).pick({ timezone: true }).strip();
-}
+export const TimezoneSchema = z.object({ timezone: Timezone });
 
 declare module '../module-api/define-module.ts' {
   interface Contributions {

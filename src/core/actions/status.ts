@@ -10,7 +10,7 @@ import { runLine } from '../console/parts/run-labels.ts';
 import type { RunBrief } from '../engine/runs/runs.ts';
 import { localDaemons } from '../installation/daemon-status.ts';
 import { contributions, exampleJob } from '../module-api/contributions.ts';
-import { formatText } from '../reports/text.ts';
+import { formatText, joinSentences } from '../reports/text.ts';
 import { defineAction } from './action.ts';
 import { formatMode, runStateName } from './describe-runs.ts';
 import { type Status, StatusSchema } from './status-schema.ts';
@@ -38,10 +38,11 @@ export const SHOW_STATUS = defineAction({
     const needs = [...configurationNeeds(config), ...overview.needs];
     const { since, ...mode } = overview.mode;
     const parts = await Promise.all(modules.map(async (module) => module.status?.(context, overview) ?? []));
-    const ofJobs = overview.summaries.map(({ title, text }) => ({ subject: title, text }));
-    const factsOfJobs = overview.summaries.flatMap(
-      ({ title, text, facts }) => facts ?? [{ subject: title, text }],
-    );
+    const ofJobs = overview.summaries.map(({ title, text, signsOfLife = [] }) => ({
+      subject: title,
+      text: joinSentences([text, ...signsOfLife]),
+    }));
+    const factsOfJobs = overview.summaries.flatMap(({ facts }, i) => facts ?? [ofJobs[i]!]);
     const ofModules = [{ key: OVERVIEW, items: ofJobs }, ...parts.flat()];
     const { current, next } = mainWindow(config, now) ?? {};
     const opening = current ?? next;

@@ -24,6 +24,8 @@ export interface JobSummary {
   readonly isBehind?: boolean;
   /** The same in whole sentences. */
   readonly text: ReportText;
+  /** When its sources last showed life. The morning mail leaves that out, because a silent source is a need. */
+  readonly signsOfLife?: readonly ReportText[];
   /** The parts of `text` under the labels that scripts know from `facts` in the JSON of `status`. Default: `title`. */
   readonly facts?: readonly ReportItem[];
   readonly needs?: readonly OperatorNeed[];

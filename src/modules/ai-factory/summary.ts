@@ -1,9 +1,8 @@
 /** Which release is waiting to be installed, for `status`, the console's first page and the morning mail. */
 
-import { asSentence } from '../../common/text/sentence.ts';
+import { capitalised, endSentence } from '../../common/text/sentence.ts';
 import { dismissible, type JobSummary, type SummarizeJob } from '../../core/console/job-summaries.ts';
 import type { OperatorNeed } from '../../core/console/needs.ts';
-import { joinSentences } from '../../core/reports/text.ts';
 import { describeSources, SIGNS_OF_LIFE } from '../../core/steps/signs-of-life.ts';
 import { watchedSource } from './announcements/announcement-source.ts';
 import { isSameLine } from './releases/release-order.ts';
@@ -31,12 +30,11 @@ const summarize: SummarizeJob = async ({ rows, config: { announcements }, now })
   );
   const names = Object.keys(announcements.sources);
   const sources = describeSources(names.map(watchedSource), await rows(SIGNS_OF_LIFE), now);
-  const { text, ...tile } = describeReleases(chooseFeatured(waiting), releases);
   return {
     ...ABOUT,
-    ...tile,
+    ...describeReleases(chooseFeatured(waiting), releases),
     isBehind: withFixes.length > 0,
-    text: joinSentences([text, ...sources.sentences]),
+    signsOfLife: sources.sentences,
     needs: [...(withFixes.length === 0 ? [] : [securityNeed(withFixes)]), ...sources.needs],
   };
 };
@@ -77,7 +75,7 @@ function securityNeed(releases: readonly ReleaseView[]): OperatorNeed {
       releases.length === 1
         ? `${name} has security fixes, and is not installed`
         : `${releases.length} releases with security fixes are not installed, such as ${name}`,
-    lines: [asSentence(release.toDo)],
+    lines: [capitalised(endSentence(release.toDo))],
     otherwise: 'The vulnerabilities stay open, because Nightshift installs no release by itself.',
     since: release.announcedAt,
     command: 'nightshift releases',

@@ -29,7 +29,8 @@ export default async function summarize(source: SummarySource): Promise<JobSumma
   return {
     ...ABOUT,
     ...counts,
-    text: joinSentences([headline, counts.note, ...sources.sentences]),
+    text: joinSentences([headline, counts.note]),
+    signsOfLife: sources.sentences,
     needs: [...(escalated.length === 0 ? [] : [escalatedNeed(escalated)]), ...sources.needs],
   };
 }

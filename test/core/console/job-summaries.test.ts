@@ -10,7 +10,6 @@ import type { Json, StepScope } from '../../../src/core/engine/job.ts';
 import { defineTable } from '../../../src/core/engine/table-name.ts';
 import { formatText } from '../../../src/core/reports/text.ts';
 import { RELEASES } from '../../../src/modules/ai-factory/releases/release-record.ts';
-import { LAST_SEEN } from '../../../src/modules/hypervisors/tables/last-seen.ts';
 import { nightOf } from '../../../src/modules/hypervisors/tables/nights.ts';
 import { PATCH_DAILY_COUNTS, PATCH_ESCALATED, PATCH_TOTALS } from '../../../src/modules/patching/tables.ts';
 import { pastNights } from '../../modules/hypervisors/support/past-nights.ts';
@@ -92,22 +91,6 @@ it('shows each number alike in status, on the pages and in the morning mail', as
   expect(first.text).toMatch(
     new RegExp(`Hypervisors rebooted ?${rebooted} of.*Live migrations ?${migrations}`),
   );
-});
-
-it('has a legend below the map that adds up to the tile, also with a hypervisor that is patched and disabled', async () => {
-  const [name, seen] = [...(await site.engine.control.rows<Record<string, Json>>(LAST_SEEN.name))].find(
-    ([, { answer }]) => JSON.stringify(answer).includes('"need":"no"'),
-  )!;
-  await store(LAST_SEEN.name, name, { ...seen, disabled: 'disk swap' });
-
-  const { text } = await (await ConsoleClient.signedIn(site.url, READ)).open('/');
-
-  const [inTile, inLegend, others] = [
-    /(\d+) of 24 patched/,
-    /View the map.*? (\d+) patched/,
-    /Of the others, (\d+)/,
-  ].map((pattern) => Number(pattern.exec(text)?.[1]));
-  expect(inLegend! + others!, text).toBe(inTile);
 });
 
 it('has one item for escalated servers, which stays dismissed until another server is escalated', async () => {

@@ -1,5 +1,6 @@
 /** With 700 hypervisors, text for people grows with the number of causes, while JSON keeps every item. */
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { defineJob } from '../../../../src/context.ts';
 import type { Status } from '../../../../src/core/actions/status-schema.ts';
@@ -11,9 +12,11 @@ import { readView } from '../../../../src/modules/hypervisors/actions/read-view.
 import { forecastSections } from '../../../../src/modules/hypervisors/campaign/planning/steps/preview-forecast.ts';
 import { nightMail } from '../../../../src/modules/hypervisors/campaign/reports/night-mail.ts';
 import { describePlan } from '../../../../src/modules/hypervisors/campaign/reports/plan-report.ts';
+import { Verdict } from '../../../../src/modules/hypervisors/names/verdict.ts';
 import { findDeadlineNews } from '../../../../src/modules/hypervisors/outlook/deadlines/deadline-news.ts';
 import type { FleetView } from '../../../../src/modules/hypervisors/outlook/fleet/fleet-view.ts';
 import { groupObstructed, namesIn } from '../../../../src/modules/hypervisors/outlook/fleet/obstructed.ts';
+import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
 import { ConsoleClient } from '../../../core/console/support/client.ts';
 import { OPERATE, openTestServer, type TestServer } from '../../../core/http/support/server.ts';
 import { REBOOT_JOBS } from '../../../support/reboot-jobs.ts';
@@ -143,4 +146,47 @@ describe.each([1, 8])('on day %i of a round', (days) => {
     expectAtMost(500, mail!.text);
     expect(mail!.html).not.toContain('gpu650');
   });
+});
+
+it('the legend of the map adds up to the tile, also if a patched hypervisor is disabled', async () => {
+  const site = await openTestServer({ jobs: REBOOT_JOBS, settings: LARGE_SITE });
+  onTestFinished(() => site.close());
+  const { control } = site.engine;
+  await storeLargeRound(site.engine, Date.now(), 1);
+  const value = { ...(await control.row(LAST_SEEN, 'hv0'))!, disabled: 'disk swap' };
+  await control.setRow({ table: LAST_SEEN, key: 'hv0', value }, { by: 'kim', why: 'a test' });
+
+  const { text } = await (await ConsoleClient.signedIn(site.url, OPERATE)).open('/');
+
+  expect(text).toContain('2 of 700 patched');
+  expect(text).toMatch(/ 1 disabled.* 1 patched ?Of the others, 1 is patched too/);
+});
+
+it('the morning mail of a night with failures tells their cause and the other ways to go on only once', () => {
+  const cause = 'The breaker "reboot-hypervisors" is open, because 3 hypervisors have failed.';
+  const obstacle = {
+    code: 'breaker-open',
+    cause,
+    nextStep: '',
+    who: 'operator',
+    since: 0,
+    actions: [],
+  } as const;
+  const obstructed = [{ names: DATED, label: 'skipped', obstacles: [obstacle] }] as const;
+  const failed = ['hv-a', 'hv-b', 'hv-c'];
+  const outcomes = failed.map((name) => ({
+    name,
+    run: name,
+    verdict: Verdict.failed,
+    why: 'it is not back',
+  }));
+  const plan = { order: [], waits: [], held: [], later: [] };
+
+  const { text } = nightMail(
+    { plan, limit: 1000, outcomes, obstructed, openBreaker: cause, zone: 'UTC', at: 0 },
+    { date: '2027-01-04', operators: ['ops@example.org'] },
+  )!;
+
+  const count = (words: string) => text.replaceAll(/\s+/g, ' ').split(words).length - 1;
+  expect([cause, 'Or enable it yourself', 'nightshift resume'].map(count)).toEqual([1, 1, failed.length]);
 });

@@ -10,6 +10,19 @@ const HOLD_UPS = ['test/modules/hypervisors/outlook/deadlines/delays.test.ts'];
 
 export const VIEWS = [
   ...mutantsOf(
+    `${SOURCE}/campaign/planning/steps/review-hypervisors.ts`,
+    ['test/modules/hypervisors/nights/morning-mail.system.test.ts'],
+    [['a night quotes the previous forecast', '{ ...planned, whyOutOfReach: undefined }', 'planned']],
+  ),
+  ...mutantsOf(
+    'src/modules/patching/steps/report-compliance.ts',
+    ['test/modules/patching/jobs/patch-compliance.test.ts'],
+    [
+      ['a report waits for ever', ' && !isWeekOld(before?.postponedSince)', ''],
+      ['an urgent report waits', "=== 'cron' && !isUrgent", "=== 'cron'"],
+    ],
+  ),
+  ...mutantsOf(
     'src/core/console/job-summaries.ts',
     ['test/core/console/job-summaries.test.ts'],
     [

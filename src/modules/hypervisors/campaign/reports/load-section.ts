@@ -13,6 +13,10 @@ export function loadSection(
 ): ReportSection {
   if (before === undefined || after === undefined) return { key: 'load', items: [] };
   const format = ({ fullest }: MemoryLoad): string => `${fullest.percent} % (${fullest.name})`;
+  const change =
+    before.fullest.percent === after.fullest.percent
+      ? `is still ${format(after)}`
+      : `was ${format(before)} before the drains, and is ${format(after)} now`;
   const items: ReportItem[] = [
     {
       code: 'fullest-hypervisor',
@@ -24,7 +28,7 @@ export function loadSection(
       },
       text:
         tense === 'past'
-          ? `The highest use of physical memory was ${format(before)} before the drains, and is ${format(after)} now.`
+          ? `The highest use of physical memory ${change}.`
           : `The highest use of physical memory is ${format(before)}, and would be ${format(after)} after these drains.`,
     },
   ];

@@ -96,7 +96,31 @@ function splitNightReport(result: CampaignResult, deadlines: DeadlineNews | unde
   const hasDeadlines = deadlines !== undefined && deadlines.sections.length > 0;
   const { headline, sections } = describeNight(hasDeadlines ? { ...result, forecast: null } : result);
   const routineStart = sections.findIndex(({ key }) => key === 'rebooted');
-  return { headline, failures: sections.slice(0, routineStart), routine: sections.slice(routineStart) };
+  const [failures, routine] = [sections.slice(0, routineStart), sections.slice(routineStart)];
+  return {
+    headline,
+    failures: failures.map((section) =>
+      section.key === 'attention' ? withAlternativesOnce(section) : section,
+    ),
+    routine: result.openBreaker === undefined ? routine : routine.map(withoutCauseOfBreaker),
+  };
+}
+
+/** The first failure shows every way to go on. The others show how to look at them, and the usual way. */
+function withAlternativesOnce(section: ReportSection): ReportSection {
+  const items = section.items?.map((item, i) =>
+    i === 0 ? item : { ...item, actions: item.actions?.slice(0, 2) },
+  );
+  return { ...section, items };
+}
+
+/** For a mail that has told the cause among its failures. */
+function withoutCauseOfBreaker({ items, summary = items, ...section }: ReportSection): ReportSection {
+  const text = 'No reboot starts while the breaker is open.';
+  return {
+    ...section,
+    items: summary?.map((item) => (item.code === 'breaker-open' ? { ...item, text } : item)),
+  };
 }
 
 /** Names the most urgent deadline, followed by the result of the night. Returns undefined if there is neither. */

@@ -47,7 +47,9 @@ export function jobTitle({ jobs }: Pick<Engine, 'jobs'>, name: string): string {
 
 /** `Patch hypervisors`; for a child run, `Reboot hypervisor: hv07`. */
 export function runTitle(engine: Pick<Engine, 'jobs'>, run: RunBrief): string {
-  return jobTitle(engine, run.job) + (run.parent === undefined ? '' : `: ${childName(run)}`);
+  const title = jobTitle(engine, run.job);
+  const addsNothing = run.parent === undefined || title.split(' ').includes(childName(run));
+  return addsNothing ? title : `${title}: ${childName(run)}`;
 }
 
 /** The key under which its parent started it, such as `hv07`. */

@@ -155,15 +155,18 @@ function firstDay({ engine }: Visit): Html {
   return empty('No job has run yet.', 'A dry run shows what a job would do, and changes nothing.', button);
 }
 
-/** The latest finished run of each job that has no tile, preferring one that made changes. */
+/** The latest finished run of each job that has no tile, preferring one that made changes. The daemon's own checks count only if they fail. */
 function resultsCard(visit: Visit, recent: readonly RunBrief[]): HtmlContent {
+  const isRoutineCheck = ({ job, state, trigger }: RunBrief): boolean =>
+    state === 'succeeded' && trigger.kind === 'cron' && !visit.engine.cron.has(job);
   const byJob = Map.groupBy(
     recent.filter(
       ({ job, state }) => isOver(state) && !visit.overview.summaries.some((tile) => tile.job === job),
     ),
     ({ job }) => job,
   );
-  const latest = urgentFirst(byJob.values().map((runs) => runs.find(({ acting }) => acting) ?? runs[0]!));
+  const latestOfEach = [...byJob.values()].map((runs) => runs.find(({ acting }) => acting) ?? runs[0]!);
+  const latest = urgentFirst(latestOfEach.filter((run) => !isRoutineCheck(run)));
   return (
     latest.length > 0 &&
     card('Latest results', runList(visit, latest.slice(0, 2 * SHOWN)), link('/runs', 'All runs'))

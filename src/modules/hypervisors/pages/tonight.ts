@@ -6,7 +6,7 @@ import { buttons, capitalised, card, link, remark, table } from '../../../core/c
 import { type HtmlContent, html } from '../../../core/console/parts/html.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
 import { reportDetails } from '../../../core/console/parts/report.ts';
-import { hourAndMinute } from '../../../core/console/parts/times.ts';
+import { hourAndMinute, when } from '../../../core/console/parts/times.ts';
 import type { Visit } from '../../../core/console/visit.ts';
 import { formatText } from '../../../core/reports/text.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
@@ -36,16 +36,19 @@ export function tonightCard(visit: Visit): HtmlContent {
   );
   const shown = planned.filter((host) => mostNoticeable.indexOf(host) < HOSTS_SHOWN);
   const more = `The table leaves out ${formatCount(planned.length - shown.length, 'hypervisor')}.`;
-  const isAhead = tonight.kind === 'run' && tonight.start !== undefined;
+  const start = tonight.kind === 'run' ? tonight.start : undefined;
+  const isAhead = start !== undefined;
   return card(
-    'The plan',
+    isAhead
+      ? html`The plan <small>${when(start, { now: visit.engine.clock.now(), zone: visit.zone })}</small>`
+      : 'The plan',
     [
       html`<p class="body">${formatText(text, visit.zone)}</p>`,
       shown.length > 0 &&
-        table(
+        html`<div class="plan">${table(
           COLUMNS,
           shown.map((host) => planRow(visit, host)),
-        ),
+        )}</div>`,
       shown.length < planned.length &&
         remark(html`${more} ${link('/hypervisors?state=planned', 'Show all that are planned')}`),
     ],

@@ -22,6 +22,8 @@ it('names the hypervisors that the forecast of this night finds out of reach', a
   await site.pass(2 * HOUR_MS);
 
   expect(latestMail(site)).toContain(`hv2 and hv3 ${OUT_OF_REACH}`);
+  const text = 'No hypervisor can be rebooted until somebody acts.';
+  expect((await site.status()).facts).toContainEqual({ label: 'Tonight', text });
 });
 
 it('does not repeat what only the previous forecast has found', async () => {

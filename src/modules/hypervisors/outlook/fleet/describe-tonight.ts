@@ -10,6 +10,7 @@ const NAMES_SHOWN = 3;
 /** Returns undefined if there is nothing to say. `isDryRun`: the scheduled campaigns may not make changes. */
 export function describeTonight(plan: TonightsPlan, isDryRun: boolean): ReportText | undefined {
   if (plan.kind === 'none') return undefined;
+  if (plan.kind === 'needs-somebody') return 'No hypervisor can be rebooted until somebody acts.';
   if (plan.kind === 'delayed')
     return plan.delay.kind === 'failures'
       ? 'There is no plan, because the latest campaigns have failed.'

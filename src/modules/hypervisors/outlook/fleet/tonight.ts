@@ -17,7 +17,11 @@ import type { PatchEstimate } from '../forecast/patch-estimate.ts';
 
 export type TonightsPlan =
   /** No hypervisor is waiting for a campaign, or campaigns are started by hand. */
-  { readonly kind: 'none' } | { readonly kind: 'delayed'; readonly delay: PatchDelay } | PlannedRun;
+  | { readonly kind: 'none' }
+  /** Each remaining hypervisor has an obstacle that a person must remove. */
+  | { readonly kind: 'needs-somebody' }
+  | { readonly kind: 'delayed'; readonly delay: PatchDelay }
+  | PlannedRun;
 
 export interface PlannedRun {
   readonly kind: 'run';
@@ -53,7 +57,8 @@ export function findCampaignDelay(timetable: Timetable, now: EpochMs): PatchDela
 export function planTonight({ campaignTimetable, estimates, forecast, now }: TonightFacts): TonightsPlan {
   const { schedule, isRunning } = campaignTimetable;
   const pending = [...estimates].filter(([, estimate]) => estimate.kind !== 'needs-somebody');
-  if (pending.length === 0 || (schedule?.cron === undefined && !isRunning)) return { kind: 'none' };
+  if (estimates.size === 0 || (schedule?.cron === undefined && !isRunning)) return { kind: 'none' };
+  if (pending.length === 0) return { kind: 'needs-somebody' };
   const delay = findCampaignDelay(campaignTimetable, now);
   if (delay !== undefined) return { kind: 'delayed', delay };
 

@@ -36,6 +36,7 @@ export const SYSTEM_PROGRAMS = [
 export const MONITORING_PROGRAMS = [
   { any: ['prometheus-alertmanager'], debian: 'prometheus-alertmanager' },
   { any: ['prometheus'], debian: 'prometheus' },
+  { any: ['prometheus-node-exporter'], debian: 'prometheus-node-exporter' },
 ];
 
 /**

@@ -1,6 +1,6 @@
-/** A real Prometheus and a real Alertmanager for one test, on free loopback ports and in their own folders. */
+/** A real Prometheus, Alertmanager or node exporter for one test, on free loopback ports and in their own folders. */
 import { spawn, spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { eventually } from './engine.ts';
@@ -14,12 +14,14 @@ interface Monitor {
 /** Left out on a machine that has them not: the test run names what it left untried. */
 export const HAS_ALERTMANAGER = isHere('prometheus-alertmanager') && isHere('amtool');
 export const HAS_PROMETHEUS = isHere('prometheus');
+export const HAS_NODE_EXPORTER = isHere('prometheus-node-exporter');
 
 export function startAlertmanager(
   config = 'route: { receiver: none }\nreceivers: [{ name: none }]\n',
 ): Promise<Monitor> {
-  return start('prometheus-alertmanager', config, (dir, port) => [
-    `--storage.path=${dir}`,
+  return start('prometheus-alertmanager', (dir, port) => [
+    writeConfig(dir, config),
+    `--storage.path=${dir}/data`,
     `--web.listen-address=127.0.0.1:${port}`,
     '--cluster.listen-address=',
   ]);
@@ -27,23 +29,38 @@ export function startAlertmanager(
 
 /** Without a `config` it scrapes nothing, so it knows what a query makes up itself. */
 export function startPrometheus(config = 'global: {}\n'): Promise<Monitor> {
-  return start('prometheus', config, (dir, port) => [
-    `--storage.tsdb.path=${dir}`,
+  return start('prometheus', (dir, port) => [
+    writeConfig(dir, config),
+    `--storage.tsdb.path=${dir}/data`,
     `--web.listen-address=127.0.0.1:${port}`,
   ]);
 }
 
-async function start(
-  program: string,
-  config: string,
-  argsOf: (dir: string, port: number) => string[],
-): Promise<Monitor> {
+/** It serves only this file of a collector. */
+export function startNodeExporter(file: string, metrics: string, writtenAt: Date): Promise<Monitor> {
+  return start('prometheus-node-exporter', (dir, port) => {
+    writeFileSync(join(dir, file), metrics);
+    utimesSync(join(dir, file), writtenAt, writtenAt);
+    return [
+      '--collector.disable-defaults',
+      '--collector.textfile',
+      `--collector.textfile.directory=${dir}`,
+      `--web.listen-address=127.0.0.1:${port}`,
+    ];
+  });
+}
+
+/** Returns the flag that names the file. */
+function writeConfig(dir: string, config: string): string {
+  writeFileSync(join(dir, 'config.yml'), config);
+  return `--config.file=${join(dir, 'config.yml')}`;
+}
+
+async function start(program: string, argsOf: (dir: string, port: number) => string[]): Promise<Monitor> {
   const dir = mkdtempSync(join(tmpdir(), 'nightshift-monitor-'));
-  const file = join(dir, 'config.yml');
-  writeFileSync(file, config);
   const port = await freePort();
   const url = `http://127.0.0.1:${port}`;
-  const child = spawn(program, [`--config.file=${file}`, ...argsOf(join(dir, 'data'), port)], {
+  const child = spawn(program, argsOf(dir, port), {
     stdio: 'ignore',
   });
   const ended = new Promise<void>((resolve) => child.once('close', () => resolve()));

@@ -258,6 +258,49 @@ describe('links in mails to owners', () => {
   });
 });
 
+describe("an operator's answer to a patch notice on the owner's behalf", () => {
+  async function openForm() {
+    await patchRunOn(0);
+    const kim = await ConsoleClient.signedIn(api.url, OPERATE);
+    return { kim, form: await kim.open('/do/answer-for-owner?server=web&topic=patch') };
+  }
+
+  it("counts like the owner's own, so that she is not reminded of a server that is not hers", async () => {
+    const { kim, form } = await openForm();
+
+    await form.press('Save the answer', { answer: 'not-mine' });
+
+    expect(await replies()).toMatchObject([{ from: ALICE, answer: 'not-mine' }]);
+    expect((await kim.open('/activity')).text).toMatch(
+      /kim saved the reply.*on behalf of the owner, not-mine: server web/,
+    );
+    const mails = await patchRunOn(2);
+    expect([textTo(ALICE, mails) === '', textTo(BOB, mails) === '']).toEqual([true, false]);
+  });
+
+  it('shows the name of the server and what was typed as text', async () => {
+    const hostile = '"><img src=x>';
+    Object.assign(cloud.servers.get('web')!, { name: `web${hostile}` });
+    feed = [{ ...report('web', 0), serverId: 'web' }];
+    const { kim, form } = await openForm();
+
+    const refused = await form.press('Save the answer', {
+      answer: 'more-time',
+      time: hostile,
+      comment: hostile,
+    });
+    expect(await replies()).toEqual([]);
+    const saved = await form.press('Save the answer', { answer: 'may-stop', comment: hostile });
+    const list = await kim.open('/compliance/replies');
+    const mail = (await patchRunOn(0.1)).find(({ to }) => to.includes(OPS));
+
+    for (const { html = '' } of [form, refused, saved, list, mail!]) {
+      expect(html).toContain('img src=x');
+      expect(html).not.toContain('<img src=x');
+    }
+  });
+});
+
 describe('the reply to a patch notice', () => {
   let first: OutgoingMail[];
   beforeEach(async () => {

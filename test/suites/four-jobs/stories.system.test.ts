@@ -1,0 +1,85 @@
+/** What operators hear of all four jobs over weeks, from the real installation in simulated time. */
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { expect, it } from 'vitest';
+import type { Seen, StoryName } from './play-story.ts';
+
+async function play(story: StoryName): Promise<Seen> {
+  const script = join(import.meta.dirname, 'play-story.ts');
+  const { stdout } = await promisify(execFile)(process.execPath, [script, story]);
+  return JSON.parse(stdout) as Seen;
+}
+
+function daysOf({ mails }: Seen, subject: string): number[] {
+  return mails.filter((mail) => mail.subject.includes(subject)).map(({ day }) => day);
+}
+
+it('tells operators once of each mail that may mean a lost list, and of each source that has fallen silent', async () => {
+  const seen = await play('sources fall silent');
+
+  expect(daysOf(seen, 'has written about your subscription')).toEqual([7, 14]);
+  expect(daysOf(seen, '1 untrusted mail')).toEqual([21, 28]);
+  expect(daysOf(seen, 'No open findings are known')).toHaveLength(1);
+  for (const source of ['the feed pakiti', 'the source list']) {
+    const silence = `Nothing has come from ${source} for over 60 days`;
+    expect(daysOf(seen, silence)).toEqual([63]);
+    for (const view of [seen.views[0]!.status, seen.views[0]!.firstPage]) expect(view).toContain(silence);
+  }
+});
+
+it('tells operators of sources that cannot be read, and closes no finding', async () => {
+  const seen = await play('sources fail');
+
+  for (const job of ['patch-compliance', 'watch-announcements'])
+    expect(daysOf(seen, `${job} has failed`)).toEqual([1]);
+  expect(seen.views[0]!.status).toMatch(
+    /3 servers need patching.*Needs attention.*returned 403.*cannot be read/,
+  );
+});
+
+it('keeps overdue servers and a security release in view, with the same numbers in status, on the page and in the mail', async () => {
+  const seen = await play('nobody acts');
+  const { status, firstPage, latestMail } = seen.views[0]!;
+
+  // Once when they are overdue, and once when they are escalated. Owners get reminders on the other days.
+  expect(daysOf(seen, '3 servers are overdue')).toEqual([8, 10]);
+  const numbers: Record<string, [status: RegExp | null, page: RegExp | null, mail: RegExp | null]> = {
+    patched: [
+      /(\d+ of \d+) hypervisors are patched/,
+      /Hypervisors ?(\d+ of \d+) patched/,
+      /(\d+ of \d+) hypervisors are patched/,
+    ],
+    due: [/(\d+) are due/, /(\d+) planned/, /(\d+) are due/],
+    deadline: everywhere(/The deadline of (.+? should be met)/),
+    finish: [/should be done by (.+?)\./, null, /should be done by (.+?)\./],
+    rebooted: [/rebooted (\d+) hypervisors/, /Hypervisors rebooted ?(\d+)/, /(\d+) were rebooted/],
+    migrations: [null, /Live migrations ?(\d+)/, /(\d+) live migrations/],
+    stopped: everywhere(/(\w+) servers? w\w+ shut down/),
+    tonight: [/It should reboot (.+?)\./, /It should reboot (.+?)\./, null],
+    emptied: [/emptied (\d+)/, /(\d+) emptied/, /emptied (\d+)/],
+    defragmentation: everywhere(/with (\d+) migrations/),
+    unpatched: everywhere(/(\d+) (?:servers )?need patching/),
+    overdue: everywhere(/(\d+) are overdue/),
+    escalated: everywhere(/(\d+) unpatched servers were escalated to you/),
+    release: everywhere(/AI Factory (\S+) has security fixes, and is not installed/),
+  };
+  for (const [name, patterns] of Object.entries(numbers)) {
+    const found = [status, firstPage, latestMail].flatMap((text, i) =>
+      patterns[i] ? [patterns[i].exec(text)?.[1]] : [],
+    );
+    expect([...new Set(found)], name).toEqual([expect.any(String)]);
+  }
+});
+
+function everywhere(pattern: RegExp): [RegExp, RegExp, RegExp] {
+  return [pattern, pattern, pattern];
+}
+
+it("renews the plan after an owner's reply, without waiting for the next campaign", async () => {
+  const [before, atOnce, later] = (await play('an owner replies')).views.map(({ status }) => status);
+
+  expect(before).toContain('2 servers will be restarted, starting on Wed 13 Jan');
+  expect(atOnce).toContain('There is no plan yet for hv05');
+  expect(later).toMatch(/should be done by Mon 18 Jan.*2 servers will be restarted, starting on Mon 18 Jan/);
+});

@@ -3,7 +3,6 @@
 import { formatDay } from '../../../../common/format.ts';
 import { capitalised } from '../../../../common/text/sentence.ts';
 import { parseInstants } from '../../../../common/time/instant.ts';
-import type { OperatorNeed } from '../../../../core/console/needs.ts';
 import { jobButton } from '../../../../core/console/parts/actions.ts';
 import {
   buttons,
@@ -31,12 +30,7 @@ import {
   readRuleEvidence,
   ruleEvidenceFiles,
 } from '../../outlook/standing-rule/rule-evidence.ts';
-import {
-  describeOldContent,
-  describeRule,
-  RULE_PATH,
-  SHOW_RULE,
-} from '../../outlook/standing-rule/rule-report.ts';
+import { describeRule, RULE_PATH } from '../../outlook/standing-rule/rule-report.ts';
 import { deadlineChart, type UnpatchedPeriod } from './deadline-chart.ts';
 
 const TITLE = 'Security updates';
@@ -123,21 +117,4 @@ function evidenceCard(visit: Visit, { from, to, updates }: RuleEvidence): HtmlCo
       ? empty('No update was recorded in this period')
       : paged(visit, 'row', updates, (page) => table(titles, page.map(row))),
   ]);
-}
-
-export function outdatedMirrorNeeds(view: FleetView): OperatorNeed[] {
-  const text = view.rule && describeOldContent(view.rule, view);
-  if (text === undefined) return [];
-  return [
-    {
-      tone: 'needs',
-      headline: 'A mirror or snapshot is out of date',
-      lines: [text],
-      item: { subject: 'Hypervisors', code: 'old-content', text, actions: [SHOW_RULE] },
-      otherwise: 'These machines get no more updates.',
-      command: SHOW_RULE.command,
-      source: [TITLE, RULE_PATH],
-      forms: [],
-    },
-  ];
 }

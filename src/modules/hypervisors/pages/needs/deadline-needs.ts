@@ -1,4 +1,4 @@
-/** The items under "Needs attention" for deadlines of the standing rule and of required fixes that are at risk. */
+/** The items under "Needs attention" for deadlines of the standing rule and of required fixes that are at risk, and for outdated mirrors. */
 import { formatCount, formatList } from '../../../../common/format.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { OperatorNeed } from '../../../../core/console/needs.ts';
@@ -7,7 +7,12 @@ import { countMachines, type DueMachine, judgeDeadline } from '../../outlook/dea
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import { needsSomebody } from '../../outlook/fleet/obstacles.ts';
 import { fixPath, needingAction } from '../../outlook/required-fixes/fix-report.ts';
-import { RULE_PATH, ruleItems, SHOW_RULE } from '../../outlook/standing-rule/rule-report.ts';
+import {
+  describeOldContent,
+  RULE_PATH,
+  ruleItems,
+  SHOW_RULE,
+} from '../../outlook/standing-rule/rule-report.ts';
 
 const CAUSES_SHOWN = 2;
 
@@ -81,4 +86,21 @@ function describeRisk(atRisk: readonly DueMachine[], othersAtRisk = 0): string {
     return `The last successful check of ${formatList(names, 3)} found the fix, but is too old to count.`;
   const others = othersAtRisk > 0 ? `, besides ${formatCount(othersAtRisk, 'machine')} with an obstacle` : '';
   return `As things stand, ${formatList(names, 3)} will not be patched in time${others}.`;
+}
+
+export function outdatedMirrorNeeds(view: FleetView): OperatorNeed[] {
+  const text = view.rule && describeOldContent(view.rule, view);
+  if (text === undefined) return [];
+  return [
+    {
+      tone: 'needs',
+      headline: 'A mirror or snapshot is out of date',
+      lines: [text],
+      item: { subject: 'Hypervisors', code: 'old-content', text, actions: [SHOW_RULE] },
+      otherwise: 'These machines get no more updates.',
+      command: SHOW_RULE.command,
+      source: ['Security updates', RULE_PATH],
+      forms: [],
+    },
+  ];
 }

@@ -56,14 +56,14 @@ export function newRepliesMail(site: MailSite, replies: readonly OwnerReply[], n
           state: 'needs you',
           items: open.slice(0, MAX_LISTED).map(describeOpenReply),
         },
-        { key: 'other', title: 'For your information', items: listReplies(other, zone) },
+        { key: 'other', title: 'For your information', items: replyItems(other, zone) },
       ],
     },
     all,
   );
 }
 
-export function listReplies(groups: readonly GroupedReply[], zone: string): ReportItem[] {
+export function replyItems(groups: readonly GroupedReply[], zone: string): ReportItem[] {
   return groups.slice(0, MAX_LISTED).map((group) => describeReply(group, zone));
 }
 

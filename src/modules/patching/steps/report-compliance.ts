@@ -10,7 +10,7 @@ import { toSentences } from '../../../core/reports/text.ts';
 import { hasHadDailyMail } from '../../../core/steps/daily-mail.ts';
 import { reportSilence } from '../../../core/steps/signs-of-life.ts';
 import { groupReplies } from '../../openstack/owners/replies.ts';
-import { listReplies } from '../../openstack/owners/reply-mails.ts';
+import { replyItems } from '../../openstack/owners/reply-mails.ts';
 import { markAsMailed, newReplies } from '../../openstack/owners/steps/mail-replies.ts';
 import { toIsoSeconds } from '../findings/finding-lifecycle.ts';
 import { watchedFeed } from '../polls/watched-feed.ts';
@@ -103,7 +103,7 @@ async function mailIfDue(ctx: Ctx, scope: StepScope, run: FinishedRun): Promise<
   reported.set(ctx.options.feed, { takenAt: toIsoSeconds(new Date(takenAt)), lines: [], conditions, at });
   markAsMailed(scope, replies);
   if (ctx.operators.length === 0) return;
-  const items = listReplies(groupReplies(replies), ctx.zone ?? 'UTC');
+  const items = replyItems(groupReplies(replies), ctx.zone ?? 'UTC');
   const sections = [...run.sections, { key: 'replies', title: 'New replies from owners', items }];
   const subject = `${asks} (patch report of ${day}${ctx.acting ? '' : ', dry run'})`;
   scope.mail('report', operatorMail(ctx, subject, { headline, sections }));

@@ -46,9 +46,12 @@ export interface Site {
 export async function openSite({
   settings = '',
   env = {},
+  binary = BINARY,
 }: {
   settings?: string;
   env?: Readonly<Record<string, string>>;
+  /** The program that `start` runs, if it is that of another release. */
+  binary?: string;
 } = {}): Promise<Site> {
   const dir = mkdtempSync(join(tmpdir(), 'ns-cli-'));
   const write = (file: string, text: string): void => writeFileSync(join(dir, file), text);
@@ -96,7 +99,7 @@ ${settings}`,
       },
     };
   }
-  const start = (...args: readonly string[]): Running => run(process.execPath, [BINARY, ...args]);
+  const start = (...args: readonly string[]): Running => run(process.execPath, [binary, ...args]);
   const nightshift = (...args: readonly string[]): Promise<Ended> =>
     runCommand({ args, cwd: dir, env: environment });
 

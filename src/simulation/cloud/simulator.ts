@@ -26,6 +26,8 @@ export interface SimulatorOptions extends Omit<Seed, 'at'> {
    * File to save the cloud in. If it exists, the cloud continues from it and the seed is ignored. Tokens are not saved.
    */
   readonly keepIn?: string;
+  /** The cloud to simulate, in place of a generated one. */
+  readonly fleet?: FleetFile;
 }
 
 export interface Simulator {
@@ -51,12 +53,15 @@ export async function openSimulator({
   clock,
   port = 0,
   keepIn,
+  fleet,
   ...seed
 }: SimulatorOptions): Promise<Simulator> {
   const kept = keepIn === undefined ? undefined : loadState(keepIn);
   const keys = kept?.keys ?? makeSshKeys();
-  const world =
-    kept === undefined ? seedWorld({ ...seed, at: clock.now() }, HANDLERS) : new World(kept.state, HANDLERS);
+  const start = { ...seed, at: clock.now() };
+  const createWorld = () =>
+    fleet === undefined ? seedWorld(start, HANDLERS) : worldOf(fleet, start, HANDLERS);
+  const world = kept === undefined ? createWorld() : new World(kept.state, HANDLERS);
 
   let hosts: Hosts | undefined;
   const before = () => {

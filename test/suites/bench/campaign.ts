@@ -3,8 +3,8 @@
  * time, of months of patching, of rehearsals, and of the start time of a large simulated cloud.
  *
  *   node test/suites/bench/campaign.ts [--json]
- *     [--only life | simulator | sequential | parallel | load | memory | planning | rehearsal | recommend]
- *     [--hypervisors 200] [--servers 2000] [--large] [--seed 7001]
+ *     [--only life | simulator | sequential | parallel | load | memory | dry-run | planning | rehearsal | recommend]
+ *     [--hypervisors 200] [--servers 2000] [--large] [--seed 7001] [--against CHECKOUT_OF_0.6.0]
  *     [--fleets 5] [--fleet-size 24] [--weeks 26] [--defragment] [--settings JSON]
  *
  * The last line is for `life`, which plays months of operation. `--defragment` adds a second run with defragmentation.
@@ -16,6 +16,7 @@ import { parseArgs } from 'node:util';
 import { measureCampaign } from './campaign-night.ts';
 import { measureCloudLoad } from './cloud-load.ts';
 import { measureDaemonMemory } from './daemon-memory.ts';
+import { measureDryRun } from './dry-run-cost.ts';
 import { type Figure, machineWith, renderMeasured } from './figures.ts';
 import { measureLife } from './life.ts';
 import { measurePlanning } from './planning-time.ts';
@@ -27,6 +28,7 @@ const { values } = parseArgs({
   options: {
     json: { type: 'boolean' },
     only: { type: 'string' },
+    against: { type: 'string' },
     large: { type: 'boolean', default: false },
     seed: { type: 'string', default: '7001' },
     fleets: { type: 'string', default: sized({ full: '5', tiny: '1' }) },
@@ -68,6 +70,7 @@ const parts: Readonly<Record<string, () => Promise<Figure[]>>> = {
     }),
   load: measureCloudLoad,
   memory: measureDaemonMemory,
+  'dry-run': () => measureDryRun(values.against),
   planning: measurePlanning,
   rehearsal: () => measureRehearsals(size.hypervisors, seed),
   recommend: () => measureRecommending(seed),

@@ -16,6 +16,9 @@ export function describeRoundCost(
   const stuck = namesIn(obstructed.filter(needsSomebody));
   const dated = Object.entries(dates).filter(([name]) => !stuck.includes(name));
   const nights = new Set(dated.map(([, at]) => nightOf(at, zone))).size;
+  const undated = Object.entries(needs).filter(
+    ([name, { need }]) => need === 'yes' && !Object.hasOwn(dates, name) && !stuck.includes(name),
+  );
   let [migrated, restarted] = [0, 0];
   for (const [name] of dated) {
     const need = needs[name];
@@ -32,6 +35,9 @@ export function describeRoundCost(
   ];
   return [
     nights > 0 && `This round would take ${formatList(costs)}.`,
+    nights > 0 &&
+      undated.length > 0 &&
+      `That leaves out ${formatCount(undated.length, 'hypervisor')} without a date.`,
     stuck.length > 0 && `${formatList(stuck, 3)} cannot be patched until somebody acts, as described below.`,
   ].filter((sentence) => sentence !== false);
 }

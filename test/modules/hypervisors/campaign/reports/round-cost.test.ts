@@ -18,10 +18,19 @@ const [EVENING, MORNING, NEXT_EVENING] = ['24T23', '25T03', '25T23'].map((time) 
 
 it.each<[Record<string, number>, string[]]>([
   [{}, []],
-  [{ hv3: EVENING }, ['This round would take 1 night, no live migrations and no restarts of servers.']],
+  [
+    { hv3: EVENING },
+    [
+      'This round would take 1 night, no live migrations and no restarts of servers.',
+      'That leaves out 3 hypervisors without a date.',
+    ],
+  ],
   [
     { hv1: EVENING, hv2: MORNING, hv3: NEXT_EVENING },
-    ['This round would take 2 nights, at least 11 live migrations and 2 restarts of servers.'],
+    [
+      'This round would take 2 nights, at least 11 live migrations and 2 restarts of servers.',
+      'That leaves out 1 hypervisor without a date.',
+    ],
   ],
 ])('counts only the hypervisors with the dates %j', (dates, sentences) => {
   const restarts = { hv2: ['gpu-a', 'gpu-b'], undated: ['gpu-c'] };

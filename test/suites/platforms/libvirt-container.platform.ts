@@ -1,7 +1,7 @@
 /** A fix for QEMU where the real libvirt and QEMU run in a Podman container, as Kolla starts it. */
 import { existsSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
-import { lookAt } from '../../support/package-contract.ts';
+import { askPackagesOf, lookAt } from '../../support/package-contract.ts';
 import { openPackageHost, provideRoot, ubuntuKernel } from './support/package-host.ts';
 
 const canRun = process.getuid?.() === 0 && ['/usr/bin/podman', '/usr/sbin/runc'].every(existsSync);
@@ -34,10 +34,17 @@ it.skipIf(!canRun)('does not count a guest as protected that has outlived its co
     async () => void (await host.asRoot(`${VIRSH} destroy guest || true; podman rm --force --all`)),
   );
   const fix = host.requiring({ qemu: FIXED }, 'debian 12');
+  /** What the standing rule compares. */
+  async function compareQemu() {
+    const answer = await askPackagesOf(host.user, { names: [], checks: [], refresh: false, isForRule: true });
+    return answer.kind === 'known' ? answer.packages.libvirtContainer?.qemu : undefined;
+  }
   const startGuest = `${VIRSH} create --paused /run/libvirt/guest.xml`;
   await host.asRoot(`${SET_UP}; ${deploy(image)}; ${startGuest}`);
   const guest = await host.asRoot('pgrep -f ^/usr/bin/qemu.*guest=guest');
   expect(await lookAt(host.user, fix)).toMatchObject({ finding: 'old-image', signs: [] });
+  const version = await host.asRoot("podman exec nova_libvirt dpkg-query -W -f '${Version}' qemu-system-x86");
+  expect(await compareQemu()).toEqual({ running: version, installed: version });
 
   // The new image differs only in the version that its package database names. The host changes its own copy.
   const raiseVersion = `sed -i '/^Package: qemu-system-x86$/,/^$/s/^Version: .*/Version: ${FIXED}/' ${image}/var/lib/dpkg/status`;
@@ -49,7 +56,10 @@ it.skipIf(!canRun)('does not count a guest as protected that has outlived its co
     remedies: { 'CVE-1': 'reboot' },
   });
 
+  expect(await compareQemu()).toEqual({ running: version, installed: FIXED });
+
   await host.asRoot(`${VIRSH} destroy guest; ${startGuest}`);
+  expect(await compareQemu()).toEqual({ running: FIXED, installed: FIXED });
   expect(await lookAt(host.user, fix)).toMatchObject({ state: 'fixed', running: FIXED, place: 'container' });
 
   await host.asRoot('rm /etc/sudoers.d/nightshift');

@@ -68,7 +68,7 @@ export default defineJob({
 /** Waits until the reservation ends or nothing is left to give back. If the run is cancelled, returns that error at once. */
 async function awaitEnd(ctx: Ctx): Promise<Error | undefined> {
   const { run, until } = ctx.options;
-  const why = `${formatInstant(new Date(until), ctx.zone ?? 'UTC')}, when the hypervisors that ${run} reserved return to service`;
+  const why = `${formatInstant(new Date(until), ctx.zone ?? 'UTC')}, to enable any hypervisor that is still kept empty for a reboot`;
   const label = 'Wait for the reservations to end';
   const wait = { why, withinMs: 30 * DAY_MS, everyMs: Math.max(LOOK_EVERY_MS, ctx.options.pollMs), label };
   try {

@@ -6,9 +6,9 @@ import { isInTree, shortRunName } from '../../common/run-names.ts';
 import { compareText } from '../../common/text/compare-text.ts';
 import { asSentence } from '../../common/text/sentence.ts';
 import { toIso } from '../../common/time/instant.ts';
-import { listBreakers } from '../actions/breakers.ts';
 import { needsAttention } from '../actions/describe-runs.ts';
 import { answerActions, retryAction, whyNoRetry } from '../actions/pending-actions.ts';
+import { BREAKERS } from '../breakers/breakers.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { JobFailures, OpenFailure } from '../engine/open-failures.ts';
 import { canResume, isOver, type RunBrief, type RunDetails } from '../engine/runs/runs.ts';
@@ -164,15 +164,22 @@ async function orphanNeeds(engine: Engine): Promise<OperatorNeed[]> {
 }
 
 async function breakerNeeds({ control }: Engine): Promise<OperatorNeed[]> {
-  const open = (await listBreakers(control)).filter(({ state }) => state === 'open');
-  return open.map(({ name, since, why }) => ({
+  const open = [...(await control.rows(BREAKERS))]
+    .filter(([, { state }]) => state === 'open')
+    .toSorted(([a], [b]) => byName(a, b));
+  return open.map(([name, { since, why, causes }]) => ({
     tone: 'needs',
     headline: `The breaker "${name}" is open`,
     lines: [why],
-    otherwise: 'The jobs that this breaker stopped will make no further changes.',
+    otherwise:
+      causes === undefined
+        ? 'The jobs that this breaker stopped will make no further changes.'
+        : 'The jobs that it stopped will wait. It closes by itself once its cause is put right, and then needs no reset.',
     command: 'nightshift breaker',
-    since,
-    forms: [{ form: 'reset-breaker', label: 'Reset', subject: { name } }],
+    since: toIso(since),
+    forms: [
+      { form: 'reset-breaker', label: causes === undefined ? 'Reset' : 'Reset anyway', subject: { name } },
+    ],
   }));
 }
 

@@ -54,7 +54,7 @@ function describeReleases(
   if (waiting !== undefined)
     return {
       figure: [waiting.version, waiting.state],
-      note: 'It is not installed yet.',
+      note: `${releaseKey(waiting)} is not installed yet.`,
       text: `${releaseKey(waiting)} is ${waiting.state}, and not installed yet.`,
     };
   const installed = chooseFeatured(releases)?.acted?.installed;

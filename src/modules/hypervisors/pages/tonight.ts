@@ -2,7 +2,7 @@
 
 import { formatCount, formatList } from '../../../common/format.ts';
 import { confirmButton } from '../../../core/console/parts/actions.ts';
-import { buttons, capitalised, card, link, remark, table } from '../../../core/console/parts/blocks.ts';
+import { buttons, card, link, remark, table } from '../../../core/console/parts/blocks.ts';
 import { type HtmlContent, html } from '../../../core/console/parts/html.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
 import { reportDetails } from '../../../core/console/parts/report.ts';
@@ -12,6 +12,7 @@ import { formatText } from '../../../core/reports/text.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { describeNotified } from '../obstacles/servers/describe-restarts.ts';
 import { describeTonight } from '../outlook/fleet/describe-tonight.ts';
+import { isPlanned } from '../outlook/fleet/hypervisor-status.ts';
 import type { PlannedRun } from '../outlook/fleet/tonight.ts';
 import { isDryRunSchedule, waitingSection } from './status.ts';
 
@@ -21,8 +22,7 @@ const SERVERS_SHOWN = 8;
 
 export function waitingCard(visit: Visit): HtmlContent {
   const { key, title, items = [], summary = items } = waitingSection(visit.overview);
-  const list = reportDetails(visit, { sections: [{ key, items: summary }] });
-  return summary.length > 0 && card(title, html`<div class="body">${list}</div>`);
+  return summary.length > 0 && card(title, reportDetails(visit, { sections: [{ key, items: summary }] }));
 }
 
 export function tonightCard(visit: Visit): HtmlContent {
@@ -35,7 +35,15 @@ export function tonightCard(visit: Visit): HtmlContent {
     (a, b) => Math.sign(b.restarts.length) - Math.sign(a.restarts.length),
   );
   const shown = planned.filter((host) => mostNoticeable.indexOf(host) < HOSTS_SHOWN);
-  const more = `The table leaves out ${formatCount(planned.length - shown.length, 'hypervisor')}.`;
+  const namesTonight = new Set(planned.map(({ name }) => name));
+  const later = visit.overview.hypervisors.filter((host) => isPlanned(host) && !namesTonight.has(host.name));
+  const more = [
+    shown.length < planned.length &&
+      `The table has ${shown.length} of this night's ${planned.length} hypervisors.`,
+    planned.length > 0 &&
+      later.length > 0 &&
+      `${formatCount(later.length, 'more is', 'more are')} planned for later nights.`,
+  ].filter(Boolean);
   const start = tonight.kind === 'run' ? tonight.start : undefined;
   const isAhead = start !== undefined;
   return card(
@@ -49,8 +57,8 @@ export function tonightCard(visit: Visit): HtmlContent {
           COLUMNS,
           shown.map((host) => planRow(visit, host)),
         )}</div>`,
-      shown.length < planned.length &&
-        remark(html`${more} ${link('/hypervisors?state=planned', 'Show all that are planned')}`),
+      more.length > 0 &&
+        remark(html`${more.join(' ')} ${link('/hypervisors?state=planned', 'Show all that are planned')}`),
     ],
     isAhead && confirmButton(visit, { form: 'pause', label: 'Pause', subject: { job: CAMPAIGN_JOB } }),
   );
@@ -63,12 +71,14 @@ function planRow(visit: Visit, { name, restarts }: PlannedRun['hypervisors'][num
   return [
     link(pathTo('hypervisors', name), name),
     plannedFor === undefined ? 'Unknown' : hourAndMinute(plannedFor, visit.zone),
-    servers === undefined
-      ? 'Unknown'
-      : capitalised(formatCount(Math.max(0, servers - restarts.length), 'server')),
+    servers === undefined ? 'Unknown' : countToMigrate(servers - restarts.length),
     restarts.length > 0 && formatList(restarts, SERVERS_SHOWN),
     notices && describeNotified(notices),
     label !== 'in-progress' &&
       buttons(confirmButton(visit, { form: 'claim', label: 'Postpone', subject: { hypervisor: name } })),
   ];
+}
+
+function countToMigrate(count: number): string {
+  return count > 0 ? formatCount(count, 'server') : 'None';
 }

@@ -93,6 +93,7 @@ describe.each([1, 8])('on day %i of a round', (days) => {
 
     expect(html.match(/<article class="need/g)?.length).toBeLessThanOrEqual(4);
     expect(text).toMatch(/280 servers on 70 hypervisors each have a GPU[^.]*\. ?The owner can clear this/);
+    expect(text).toMatch(/1\d\d more are planned for later nights/);
     expect(text.includes('Waiting for others')).toBe(days === 1);
   });
 

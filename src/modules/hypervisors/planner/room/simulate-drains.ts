@@ -1,8 +1,11 @@
 /** Simulates the drains of a tight cloud one after the other, to find an order in which the most of them have room. */
 
 import { sum } from '../../../../common/totals.ts';
+import type { Server } from '../../../openstack/fleet/cloud.ts';
+import { periodFrom } from '../../notices/restart-dates/restart-nights.ts';
+import { LONG_AGO } from '../../options/timetable.ts';
 import { hasFailedDrain, type PlannedReboot } from '../reboot-plan.ts';
-import { allowsLastResort } from '../restarts/last-resort.ts';
+import { allowsLastResort, earliestRestart, endOfNewNotice } from '../restarts/last-resort.ts';
 import { listRestartCandidates } from '../restarts/restart-candidates.ts';
 import { type PlannedDrain, PlannedFleet, type RoomInput } from './planned-fleet.ts';
 
@@ -92,11 +95,37 @@ function simulate(
       const emptied = remaining.find((name) => take(name, afterwards.findDrainAcrossTypes(name)));
       remaining = remaining.filter((name) => name !== emptied);
     }
-    remaining = remaining.filter((name) => !(needingRestarts.has(name) && tryWithRestarts(name)));
+    const short = remaining.filter((name) => needingRestarts.has(name));
+    for (const name of announcedFirst(input, afterwards, short)) tryWithRestarts(name);
+    remaining = remaining.filter((name) => !drains.has(name));
   }
   // The drains with restarts may have taken the room of other hypervisors, which then need restarts too.
   if (needingRestarts.size > 0) for (const name of remaining) tryWithRestarts(name);
   return { drains, afterwards };
+}
+
+/**
+ * The restarts of one hypervisor may spare those of the next. So the hypervisor whose notices allow the earliest night
+ * goes first. Otherwise each plan could choose another one, and the pool would wait for one notice after the other.
+ */
+function announcedFirst(input: RoomInput, fleet: PlannedFleet, names: readonly string[]): readonly string[] {
+  const { lastResort } = input;
+  if (lastResort === undefined || Object.keys(lastResort.statuses).length === 0) return names;
+  const isAnnounced = ({ id }: Server): boolean => lastResort.statuses[id]?.kind === 'announced';
+  const rated = names.map((name) => {
+    const candidates = listRestartCandidates(input, name);
+    const drain = candidates.some(isAnnounced)
+      ? fleet.findLaterDrainWithRestarts(name, candidates)
+      : undefined;
+    const times = (drain?.restarts ?? []).map((server) => earliestRestart(lastResort, server));
+    const hasNotices = times.length > 0;
+    const earliest = hasNotices ? Math.max(...times) : endOfNewNotice(lastResort);
+    const isDue = earliest <= input.exclusions.now;
+    return { name, hasNotices, night: isDue ? LONG_AGO : periodFrom(lastResort.nights, earliest).from };
+  });
+  return rated
+    .toSorted((a, b) => a.night - b.night || Number(b.hasNotices) - Number(a.hasNotices))
+    .map(({ name }) => name);
 }
 
 /** Splits the queue where the CPU or the due date changes. Hypervisors whose drain has failed form one last part. */

@@ -316,6 +316,16 @@ describe('a lack of room', () => {
     );
   });
 
+  it.each(['a', 'b'])('keeps to the notice of %s, whose restart makes room for the other one too', (id) => {
+    const cloud = { new1: { a: 100 }, new2: { b: 100 }, old: {} };
+    const policy = { ...POLICY, allow: { ...POLICY.allow, olderCpu: true } };
+    const site = { hosts: { new1: NEW, new2: NEW, old: OLD }, policy };
+
+    const planned = plan(cloud, site, { [id]: { ...TONIGHT, olderCpu: true } });
+
+    expect([restartsTonight(planned), planned.announcements, planned.held]).toEqual([[id], [], []]);
+  });
+
   it('is explained by its pool, with what must stay free there and the cures that need no hardware', () => {
     const cloud = { new1: { a: 100 }, new2: { b: 100 }, old: { c: 8 } };
 

@@ -12,6 +12,9 @@ import { hasNewRisk } from './deadline-news.ts';
 /** A shorter freeze or pause usually belongs to an incident, and its command has already named the deadline. */
 const SHORT_STOP_MS = 2 * HOUR_MS;
 
+/** A campaign that starts this soon sends the notices itself. Defragmentation may still change its plan. */
+const NEAR_RUN_MS = 2 * HOUR_MS;
+
 /** `reported` has what the latest mail said about each deadline. */
 export function isCheckDue(view: FleetView, reported: ReadonlyMap<string, DeadlineReport>): boolean {
   const { campaignTimetable, dueMachines, now } = view;
@@ -56,13 +59,15 @@ export function needsNewForecast({ campaignTimetable, dueMachines, isForecastOut
   return isForecastOutdated && !campaignTimetable.isRunning && isHypervisorDue;
 }
 
-/** Whether a deadline is open, and the site relies on a scheduled campaign that is neither running nor stopped. */
-export function mayNotifyAhead({ site, campaignTimetable, dueMachines }: FleetView): boolean {
+/** Whether a deadline is open, and the site relies on a scheduled campaign that is not running, near or stopped. */
+export function mayNotifyAhead({ site, campaignTimetable, dueMachines, now }: FleetView): boolean {
   const { schedule, isRunning, stoppedBy } = campaignTimetable;
   const hasNotices = site.rules.owners !== undefined || site.rules.customers !== undefined;
-  const isWaitingForNextRun = schedule?.cron !== undefined && !isRunning && stoppedBy.length === 0;
+  const isIdle = !isRunning && stoppedBy.length === 0;
   const isHypervisorDue = dueMachines.some(({ isController }) => !isController);
-  return hasNotices && Boolean(schedule?.armed) && isWaitingForNextRun && isHypervisorDue;
+  // Without a schedule, a run can start at any time.
+  const isNear = firstStartFrom(schedule, now) - now < NEAR_RUN_MS;
+  return hasNotices && Boolean(schedule?.armed) && isIdle && !isNear && isHypervisorDue;
 }
 
 /** The hypervisors whose plan needs notices that could leave now. A dry run, for example, plans them but sends none. */

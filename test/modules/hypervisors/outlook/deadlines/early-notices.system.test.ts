@@ -1,7 +1,7 @@
 /** A fix is required on a Friday, and campaigns run from Monday to Thursday. The weekend must count as notice period. */
 
 import { expect, it } from 'vitest';
-import { DAY_MS } from '../../../../../src/common/time/duration.ts';
+import { DAY_MS, HOUR_MS } from '../../../../../src/common/time/duration.ts';
 import { PAUSE_SCHEDULE } from '../../../../../src/core/actions/schedules.ts';
 import type { Edit } from '../../../../support/campaigns/configured-site.ts';
 import { CVE, FIXED_KERNEL, KERNEL_FIX } from '../../../../support/campaigns/fix-site.ts';
@@ -79,6 +79,7 @@ it.for<[string, (site: Site) => Promise<unknown>]>([
     'the schedule is paused',
     (site) => PAUSE_SCHEDULE.run({ job: 'reboot-hypervisors', until: '5d', why: 'demo' }, site.context()),
   ],
+  ['the campaign is about to start', (site) => site.pass(3 * DAY_MS + 10 * HOUR_MS)],
   ['the campaign is not armed', (site) => site.edit({ job: { armed: false } })],
 ])('writes to no owner while %s', async ([, stop]) => {
   await using site = await openWithNewFix();

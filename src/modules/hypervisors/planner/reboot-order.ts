@@ -32,6 +32,7 @@ import {
 import { sortForReboot } from './reboot-sort-order.ts';
 import { allowsLastResort } from './restarts/last-resort.ts';
 import { type Postponement, postponeForRestarts } from './restarts/restart-dates.ts';
+import type { GuestSource } from './rings/ring-guests.ts';
 import { listUnderWay } from './rings/rings.ts';
 import { applyRoom, withRestarts, withRoom } from './room/apply-room.ts';
 import { PlannedFleet } from './room/planned-fleet.ts';
@@ -133,11 +134,16 @@ function applyStartLimits(input: RebootPlanInput, roomOrder: RoomOrder, { queue,
 function createRulesFor(input: RebootPlanInput, { queue, waits }: Candidates) {
   const withRoomNow = queue.filter(({ after: predecessor }) => predecessor === undefined);
   const ringCandidates = [...withRoomNow, ...waits].map(({ name }) => name);
-  const sources = queue
-    .filter((reboot) => (reboot.guests > 0 || reboot.restarts) && !hasFailedDrain(reboot))
-    .map(({ name, restarts, after }) => ({ name, after, keepsGuests: restarts !== undefined }));
+  const sources = listGuestSources(queue);
   const underWay = listUnderWay(input.fleet, input).filter((name) => !ringCandidates.includes(name));
   return createStartRules(input, ringCandidates, { sources, reach: input.rules, underWay });
+}
+
+/** The hypervisors whose reboot could give a kernel its first guests. */
+export function listGuestSources(queue: readonly PlannedReboot[]): GuestSource[] {
+  return queue
+    .filter((reboot) => (reboot.guests > 0 || reboot.restarts) && !hasFailedDrain(reboot))
+    .map(({ name, restarts, after }) => ({ name, after, keepsGuests: restarts !== undefined }));
 }
 
 /** Undefined unless the last resort applies to some hypervisor. */

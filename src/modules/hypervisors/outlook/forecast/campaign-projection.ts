@@ -8,6 +8,7 @@ import { type SiteWindow, windowAt } from '../../../../common/time/window.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { SAME_RUN_MS } from '../../options/timetable.ts';
 import { ENOUGH_OF_FLEET, predictorFor } from '../../planner/prediction.ts';
+import { listGuestSources } from '../../planner/reboot-order.ts';
 import type { PlannedReboot, RebootPlanInput } from '../../planner/reboot-plan.ts';
 import { sortForReboot } from '../../planner/reboot-sort-order.ts';
 import { createStartRules, endOfEarlyNight } from '../../planner/start-limits.ts';
@@ -119,6 +120,7 @@ class ProjectedCampaign {
     const lastStart = this.#conditions.window === undefined ? times.start + SAME_RUN_MS : times.startBy;
     const ready = [...this.#remaining.values()]
       .filter(({ availableFrom, notBefore }) => availableFrom <= times.start && notBefore < lastStart)
+      .map((planned) => asSeenAt(times.start, planned))
       .map((planned) => this.#load.withCurrentEstimate(planned))
       .map((planned) => ({ ...planned, needSeconds: predictSeconds(planned) }));
     return inRoomOrder(sortForReboot(ready, { reserved: new Set(), hostsOfNightshift: new Set() }));
@@ -131,7 +133,12 @@ class ProjectedCampaign {
     const waitsForRoom = ({ after: hypervisorThatFreesRoom }: PlannedReboot) =>
       hypervisorThatFreesRoom !== undefined && isStillToReboot(hypervisorThatFreesRoom);
     const withRoom = queue.filter((planned) => !waitsForRoom(planned)).map(({ name }) => name);
-    const { rings, budget } = createStartRules(this.#stateAt(times.start), withRoom);
+    const work = {
+      sources: listGuestSources(queue),
+      reach: this.#conditions.plannerInput.rules,
+      underWay: [],
+    };
+    const { rings, budget } = createStartRules(this.#stateAt(times.start), withRoom, work);
     const whyRefused = (planned: PlannedReboot): string | undefined => {
       if (waitsForRoom(planned)) return `its servers fit elsewhere only after the reboot of ${planned.after}`;
       if (!fitsWindow(planned.needSeconds, times.start, times))
@@ -161,8 +168,10 @@ class ProjectedCampaign {
     const hypervisors = this.#fleet.hypervisors.map((host) =>
       this.#backInServiceAt.has(host.name) ? { ...host, disabled: undefined } : host,
     );
+    // A ring that has no guests holds back the next one.
+    const servers = [...this.#fleet.servers, ...this.#load.sampleGuests()];
     return {
-      fleet: { ...this.#fleet, hypervisors },
+      fleet: { ...this.#fleet, hypervisors, servers },
       needs: this.#needs,
       lost: [],
       startLimits: { ...plannerInput.startLimits, window, budgets, ringDays },
@@ -186,6 +195,12 @@ class ProjectedCampaign {
     this.#remaining.delete(name);
     this.#backInServiceAt.set(name, end);
   }
+}
+
+/** Restarts that are still ahead today are due in a later run, which then takes their hypervisor first. */
+function asSeenAt(start: EpochMs, planned: QueuedReboot): QueuedReboot {
+  const hasRestarts = planned.isAnnounced !== undefined;
+  return hasRestarts ? { ...planned, isAnnounced: planned.notBefore < start + SAME_RUN_MS } : planned;
 }
 
 /** Returns undefined if the window is closed at `start`. */

@@ -39,6 +39,12 @@ export class ProjectedLoad {
     return { ...planned, ...estimate, guests: Math.max(planned.guests, guests.length) };
   }
 
+  /** One running server of each hypervisor that has any. */
+  sampleGuests(): Server[] {
+    const isRunning = ({ status }: Server): boolean => status === 'ACTIVE';
+    return [...this.#draft.hosts].flatMap(({ name }) => this.#draft.serversOn(name).find(isRunning) ?? []);
+  }
+
   canDrain(name: string, state: DrainState): boolean {
     return this.#place(name, this.#guestsOn(name), state) !== undefined;
   }

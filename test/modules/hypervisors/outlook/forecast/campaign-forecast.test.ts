@@ -359,6 +359,27 @@ describe('the forecast', () => {
     );
   });
 
+  const plannedFor = (day: number, { dates = {} }: ReturnType<typeof forecast>): string[] =>
+    Object.keys(dates).filter((name) => new Date(dates[name]!).getUTCDate() === day);
+
+  it('takes a hypervisor first in the night of its announced restarts, as the campaign does', () => {
+    const servers = [server('gpu', 'hv7', { pinned: 'PCI device of class gpu' })];
+
+    const result = forecast({ options: { limit: 1 }, hasLastResort: true, servers, by: '30T12:00' });
+
+    expect(plannedFor(26, result)).toEqual(['hv7']);
+  });
+
+  it('lets only one hypervisor follow a ring that has stayed empty, as the campaign does', () => {
+    const servers = Array.from({ length: 8 }, (_, i) => server(`web${i}`, `hv${i}`));
+    const parallel = { hypervisors: 2, perZone: 2, moveOnce: false };
+    const options = { rings: [{ hypervisors: 2 }, 'all'], ringDays: 0.9, parallel };
+
+    const result = forecast({ options, servers, scenario: { concurrency: 4 }, by: '30T12:00' });
+
+    expect([24, 25].map((day) => plannedFor(day, result).length)).toEqual([2, 1]);
+  });
+
   it('does not pause a later ring for a hypervisor that is only disabled until its reboot', () => {
     const reserved = { run: 'night~1', until: Date.parse(iso('26T05:00')), forRestarts: true } as const;
     const options = { rings: [{ hypervisors: 1 }, 'all'] };

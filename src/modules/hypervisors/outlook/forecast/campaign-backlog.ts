@@ -63,7 +63,9 @@ export function planBacklog(input: RebootPlanInput, nextRun: EpochMs): Backlog {
 
   const serversByHost = Map.groupBy(input.fleet.servers, ({ hypervisor }) => hypervisor);
   const queue = order.map((planned) => {
-    const servers = serversByHost.get(planned.name) ?? [];
+    // The plan has dated the restarts of the last resort, whose notice also covers a server with the drain policy `stop`.
+    const restarted = new Set(planned.restarts?.map(({ id }) => id));
+    const servers = (serversByHost.get(planned.name) ?? []).filter(({ id }) => !restarted.has(id));
     const noticeEnds = servers.flatMap((server) => findEndOfNotice(input, server, nextRun) ?? []);
     const notBefore = Math.max(planned.notBefore ?? LONG_AGO, ...noticeEnds);
     return { ...planned, notBefore, availableFrom: findWhenAvailable(input, planned.name) };

@@ -19,6 +19,7 @@ import { forecastCampaign } from '../../../../../src/modules/hypervisors/outlook
 import { describeCampaignForecast } from '../../../../../src/modules/hypervisors/outlook/forecast/describe-forecast.ts';
 import type { Scenario } from '../../../../../src/modules/hypervisors/outlook/forecast/scenario.ts';
 import type { Exclusions } from '../../../../../src/modules/hypervisors/planner/exclusions.ts';
+import type { LastResort } from '../../../../../src/modules/hypervisors/planner/reboot-plan.ts';
 import { rebootReason } from '../../../../../src/modules/hypervisors/tables/disable-reason.ts';
 import {
   type Reservations,
@@ -42,6 +43,7 @@ const window = {
 interface Given {
   readonly hasLastResort?: boolean;
   readonly noticeHours?: number;
+  readonly statuses?: LastResort['statuses'];
   readonly options?: object;
   readonly exclusions?: Partial<Exclusions>;
   readonly servers?: readonly Server[];
@@ -64,6 +66,7 @@ function forecast({
   options: given,
   hasLastResort,
   noticeHours = 48,
+  statuses = {},
   exclusions,
   servers = [],
   usedGib = [],
@@ -104,7 +107,7 @@ function forecast({
         ? Object.fromEntries(hypervisors.map(({ name }) => [name, { dueAt: at(by) }]))
         : {},
       lastResort: hasLastResort
-        ? { noticeHours, notifiesAt: at('24T22:00'), nights: [], statuses: {} }
+        ? { noticeHours, notifiesAt: at('24T22:00'), nights: [], statuses }
         : undefined,
       policy: options,
       notice: { noticeHours, notices: {}, refusals: {} },
@@ -368,6 +371,24 @@ describe('the forecast', () => {
     const result = forecast({ options: { limit: 1 }, hasLastResort: true, servers, by: '30T12:00' });
 
     expect(plannedFor(26, result)).toEqual(['hv7']);
+  });
+
+  it('expects no second notice for a server with the drain policy stop whose restart is announced', () => {
+    const servers = [
+      server('gpu', 'hv7', { pinned: 'PCI device of class gpu' }),
+      server('batch', 'hv7', { metadata: { 'nightshift:drain': 'stop' } }),
+    ];
+    const status = {
+      kind: 'announced',
+      from: at('24T22:00'),
+      until: at('27T00:00'),
+      notifiedAt: iso('22T22:00'),
+    } as const;
+    const given = { hasLastResort: true, servers, statuses: { gpu: status, batch: status } };
+
+    const result = forecast({ ...given, options: { limit: 1, allow: { stop: true } }, by: '30T12:00' });
+
+    expect(plannedFor(24, result)).toEqual(['hv7']);
   });
 
   it('lets only one hypervisor follow a ring that has stayed empty, as the campaign does', () => {

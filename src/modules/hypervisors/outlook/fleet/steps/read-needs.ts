@@ -4,8 +4,9 @@ import { formatInstants } from '../../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { findHypervisor } from '../../../names/find-hypervisor.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
-import type { RebootNeed } from '../../../tables/reboot-need.ts';
+import { type RebootNeed, SITE_UPDATE_SIGN } from '../../../tables/reboot-need.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
+import { KERNEL_UPDATES } from '../../../tables/updates.ts';
 import { findOpenNeed, needsReboot } from '../../../updates/reboot-need/current-need.ts';
 
 const ALL_HOSTS: readonly string[] = [];
@@ -20,13 +21,21 @@ export async function readOpenNeeds(
   const wanted = new Set(
     hosts.map((typed) => (hypervisors.has(typed) ? typed : findHypervisor(typed, names))),
   );
+  const kernelUpdates = await table(KERNEL_UPDATES).all();
   const needs: Record<string, RebootNeed> = {};
   for (const [name, seen] of hypervisors) {
     const isWanted = hosts.length === 0 || wanted.has(name);
     const need = findOpenNeed({ seen, reboot: reboots.get(name) });
-    if (isWanted && need !== undefined) needs[name] = formatInstants(need, { at: true });
+    if (isWanted && need !== undefined)
+      needs[name] = withKnownKernel(formatInstants(need, { at: true }), kernelUpdates);
   }
   return needs;
+}
+
+/** Which kernel the site's own commands install may have become known since the answer, on another hypervisor. */
+function withKnownKernel(need: RebootNeed, kernelUpdates: ReadonlyMap<string, string>): RebootNeed {
+  if (need.need !== 'yes' || !need.signs?.includes(SITE_UPDATE_SIGN)) return need;
+  return { ...need, kernelAfterUpdate: kernelUpdates.get(need.next) ?? need.kernelAfterUpdate };
 }
 
 /** Returns the names of the hypervisors that are known to need a reboot. */

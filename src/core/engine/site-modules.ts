@@ -4,9 +4,12 @@
  */
 import { realpathSync } from 'node:fs';
 import { type ResolveHookSync, registerHooks } from 'node:module';
-import { pathToFileURL } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { messageOf } from '../../common/errors.ts';
+import { MisuseError } from './errors.ts';
 
 const VERSION = /\?site=\d+$/;
+const SITE_FRAME = /(file:\/\/\S+)\?site=\d+:(\d+)/;
 const OWN_FOLDERS = ['../../', '../../../jobs/'].map((folder) => new URL(folder, import.meta.url).href);
 
 let version = 1;
@@ -22,6 +25,16 @@ export function siteModuleUrl(file: string): string {
 /** Makes later imports read the site's files again. Node cannot unload the earlier versions. */
 export function forgetSiteModules(): void {
   version += 1;
+}
+
+/**
+ * The message of an error that a job has thrown. A mistake in a site's code gets the file and the line. Failures that are
+ * expected, such as a host that does not answer, already say where they happened.
+ */
+export function describeJobError(error: unknown): string {
+  const isMistake = error instanceof MisuseError || (error instanceof Error && !('retryable' in error));
+  const [, url, line] = (isMistake && SITE_FRAME.exec(error.stack ?? '')) || [];
+  return url === undefined ? messageOf(error) : `${messageOf(error)} (${fileURLToPath(url)}:${line})`;
 }
 
 /** Installs the resolution in this thread. Idempotent. */

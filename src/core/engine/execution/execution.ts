@@ -28,6 +28,7 @@ import type { EngineContext, Json, Mail } from '../job.ts';
 import type { OutboxItem } from '../outbox.ts';
 import { starterOf } from '../runs/answers.ts';
 import { parseOptions } from '../runs/run-options.ts';
+import { describeJobError } from '../site-modules.ts';
 import type { AcquiredRun } from './acquired-run.ts';
 import { HANDED_OVER } from './attempt.ts';
 import { displayOf } from './journal.ts';
@@ -372,6 +373,11 @@ export class Execution<Clients extends object> {
   }
 
   async #mail(key: string, mail: Mail, label?: string): Promise<void> {
+    // A site's job runs without a check of its types, and a dry run should find this mistake too.
+    if (!Array.isArray((mail as Mail | undefined)?.to))
+      throw new MisuseError(
+        "ctx.mail needs a key and a list of recipients, as in ctx.mail('report', { to: ctx.operators, subject, text })",
+      );
     if (!this.#run.acting) {
       this.#deps.runLog.log.info('dry run: mail not sent', { subject: mail.subject, to: mail.to });
       return;
@@ -506,7 +512,7 @@ export class Execution<Clients extends object> {
       });
       return 'succeeded';
     }
-    const why = this.#deps.sanitize(messageOf(error));
+    const why = this.#deps.sanitize(describeJobError(error));
     // A failed cleanup counts as a failure even in a cancelled run, so that the run can be resumed there.
     const state = error instanceof Cancelled && !this.#expired ? 'cancelled' : 'failed';
     this.#deps.runLog.log.error(`run ${state}`, { why });

@@ -31,6 +31,7 @@ import {
 import type { Json, Retry, StepCommand, StepOptions, StepScope, StoppedCommand, Verdict } from '../job.ts';
 import { messageIdOf, toOutboxItems } from '../outbox.ts';
 import { describeUnrecordedStep } from '../runs/outdated-run.ts';
+import { describeJobError } from '../site-modules.ts';
 import type { TableWrite } from '../tables.ts';
 import { type Attempt, Attempts, HANDED_OVER, RETRY, STEP_TIMEOUT_MS } from './attempt.ts';
 import { digestOf, FAILED, INTERRUPTED, type StepRecord, unpack } from './journal.ts';
@@ -296,7 +297,7 @@ export class Steps {
     error: unknown,
     { isLastTry }: { isLastTry: boolean },
   ): Promise<{ kind: 'done'; value: T } | { kind: 'retry' }> {
-    const why = this.#deps.sanitize(messageOf(error));
+    const why = this.#deps.sanitize(describeJobError(error));
     if (error instanceof Blocked) throw error;
     if (error instanceof Halted)
       throw new Blocked({ state: 'waiting', why: joinClauses('the end of the halt', why), frozen: true });

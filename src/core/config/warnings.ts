@@ -1,7 +1,10 @@
 /** Warnings about settings that are valid, but that may not do what the site expects. */
 import { formatList } from '../../common/format.ts';
 import { needsBothDays } from '../../common/time/cron.ts';
+import { type Window, windowAt } from '../../common/time/window.ts';
 import { isMailRecipient, recipientsOf } from '../channels/notification-routing.ts';
+import { nextInstants, type Schedule } from '../engine/schedule.ts';
+import { listSchedules } from './job-schedules.ts';
 import type { Config } from './read-config.ts';
 
 type Settings = Pick<
@@ -9,8 +12,13 @@ type Settings = Pick<
   'dryRun' | 'jobs' | 'heartbeat' | 'prometheus' | 'alertmanager' | 'operators' | 'notifications' | 'mail'
 >;
 
-export function configWarnings(config: Settings): string[] {
-  return [...unmonitored(config), ...correctedSchedules(config)];
+type Timetable = Pick<Config, 'jobs' | 'windows' | 'timezone'>;
+
+/** More than a year of nightly windows. */
+const TRIED_OPENINGS = 500;
+
+export function configWarnings(config: Settings & Timetable, now: Date): string[] {
+  return [...unmonitored(config), ...correctedSchedules(config), ...schedulesOutsideWindows(config, now)];
 }
 
 /** Warns if the death of the daemon, or the failure of an armed job, would go unnoticed. */
@@ -51,4 +59,37 @@ function correctedSchedules({ jobs }: Settings): string[] {
         'In version 0.1.0, matching either field was enough. To restore that behaviour, replace the * with a range, such as 1-31/2.'
       : [],
   );
+}
+
+function schedulesOutsideWindows({ jobs, windows, timezone }: Timetable, now: Date): string[] {
+  return Object.entries(jobs).flatMap(([job, settings]) => {
+    const window = settings.window === undefined ? undefined : windows[settings.window];
+    if (window === undefined) return [];
+    const zone = settings.timezone ?? timezone;
+    return listSchedules(settings)
+      .filter(({ options }) => options['outsideWindow'] !== true)
+      .filter(({ cron }) => !meetsWindow({ cron, zone }, { times: window, zone: timezone }, now))
+      .map(
+        ({ name, cron }) =>
+          `jobs.${job}.${name === undefined ? 'schedule' : `schedules.${name}`}: "${cron}" is never due while the window "${settings.window}" is open, so its runs cannot start the work that needs the window. ` +
+          `Choose a time from ${window.open} to before ${window.startBy}, on one of the window's days.`,
+      );
+  });
+}
+
+/** Jumps from each start to the next opening, because a frequent schedule has too many starts to try them all. */
+function meetsWindow(
+  schedule: Pick<Schedule, 'cron' | 'zone'>,
+  window: { readonly times: Window; readonly zone: string },
+  now: Date,
+): boolean {
+  let after = now;
+  for (let tried = 0; tried < TRIED_OPENINGS; tried += 1) {
+    const [start] = nextInstants(schedule, after, 1);
+    if (start === undefined) return false;
+    const { mayStart, next } = windowAt(window.times, window.zone, start);
+    if (mayStart || next === undefined) return mayStart;
+    after = new Date(next.opensAt.getTime() - 1);
+  }
+  return false;
 }

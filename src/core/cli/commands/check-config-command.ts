@@ -50,7 +50,12 @@ async function check(options: CheckOptions): Promise<number> {
   const warnings = [...(await checkByModules(config)), ...(await jobWarnings(config))];
   const { file = null, notes = [] } = config;
   const outdated = await outdatedDaemons(config.stateDir);
-  terminal.warn(...notes, ...configWarnings(config), ...warnings, ...outdated.map(formatOutdated));
+  terminal.warn(
+    ...notes,
+    ...configWarnings(config, new Date()),
+    ...warnings,
+    ...outdated.map(formatOutdated),
+  );
   const isScheduled = Object.values(config.jobs).some((job) => listSchedules(job).length > 0);
   if (isScheduled && localDaemons(config.stateDir).length === 0)
     terminal.warn(

@@ -126,6 +126,8 @@ export function whatToDo({ state, acted, ...known }: ReleaseRecord): string {
     return `update to an earlier release first, because the announcement says "${known.plan.unmetCondition}"`;
   if (state === 'announced' && !hasBundle(known))
     return 'read the announcement; this release has no bundle to download';
+  if (state === 'refused' && known.bundle?.reason === 'signature')
+    return "do not use this bundle yet. If your channel file lacks the vendor's key, get that key from the vendor, not from the list, and add it. Otherwise contact the vendor";
   if (state !== 'verified') return TO_DO[state];
   const command = `nightshift run update-ai-factory --option release=${known.version}`;
   if (known.level === 'pre-release') return `install this pre-release only on a test site: ${command}`;

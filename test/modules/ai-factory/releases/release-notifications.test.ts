@@ -194,6 +194,15 @@ describe('the text of a release notification', () => {
     );
   });
 
+  it("the notification for a bundle with an unknown signature says where to get the vendor's key", () => {
+    const why = 'SHA256SUMS is signed with the PGP key 0123456789ABCDEF, which is not a trusted key';
+    const refused = obtained({ state: 'refused', reason: 'signature', why });
+
+    expect(due(mergeBundle(caseOf(announced()), refused, AT))?.text.replaceAll(/\s+/g, ' ')).toContain(
+      "Do not use this bundle yet. If your channel file lacks the vendor's key, get that key from the vendor",
+    );
+  });
+
   it('the notification for a refused bundle says that no update is planned', () => {
     const {
       path: _p,

@@ -23,8 +23,9 @@ interface Picture {
 }
 
 const PICTURES: Readonly<Record<string, Picture>> = {
+  tonight: { links: [], lastCard: 'Last night' },
   night: { links: ['View the night'], lastCard: 'Not rebooted' },
-  reboot: { links: ['View the night', 'hv01'], lastCard: 'Migrations' },
+  reboot: { links: ['View the night', 'hv02'], lastCard: 'Migrations' },
   hypervisors: { links: ['Hypervisors'], lastCard: 'Zone az2' },
   hosts: { links: ['History', 'Check services'], lastCard: 'Hosts' },
 };

@@ -14,6 +14,9 @@ export interface FleetOptions {
   readonly at: EpochMs;
 }
 
+/** The demo leaves this hypervisor for its visitor to patch. As in the tutorial, it is in the aggregate `canary`. */
+export const PRACTICE_HOST = 'hv01';
+
 /** Physical machines on a busy network. The APIs answer at once, so that the daemon's own checks need no time. */
 const MACHINES = { stopMs: 5000, awayMs: 285_000, agentMs: 10_000, mbPerSecond: 600, tokenMs: 30 * DAY_MS };
 

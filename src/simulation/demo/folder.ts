@@ -55,6 +55,7 @@ const NIGHT = 'night.json';
 const CLOUD = 'cloud.json';
 const OVER = 'over';
 const STATE = 'state';
+const PRACTICE_STATE = 'practice-state';
 const CRASH = 'crash.json';
 /** An empty file whose modification time is the simulated time, because that can be set cheaply and atomically. */
 const CLOCK = 'clock';
@@ -101,6 +102,11 @@ export function stateDir(folder: Folder): string {
   return folder.at(STATE);
 }
 
+/** The state directory of the installation with which a visitor practises. */
+export function practiceStateDir(folder: Folder): string {
+  return folder.at(PRACTICE_STATE);
+}
+
 /** The interrupted night in this folder, unless it was begun hours ago. */
 export function findInterruptedNight(folder: Folder, now: number): DemoSettings | undefined {
   if (existsSync(folder.at(OVER)) || !existsSync(cloudFile(folder)) || !existsSync(folder.at(CLOCK)))
@@ -109,9 +115,10 @@ export function findInterruptedNight(folder: Folder, now: number): DemoSettings 
   return now - night.fleet.at < CONTINUES_WITHIN_MS ? night : undefined;
 }
 
-/** Returns false, and changes nothing, if the Redis of the previous night is still in use. */
+/** Returns false, and changes nothing, if a Redis of the previous demo is still in use. */
 export async function emptyFolder(folder: Folder): Promise<boolean> {
-  if (!(await leavePrivateRedis({ stateDir: stateDir(folder) }))) return false;
+  for (const dir of [stateDir(folder), practiceStateDir(folder)])
+    if (!(await leavePrivateRedis({ stateDir: dir }))) return false;
   // The cloud is deleted first, because a folder without it counts as empty.
   rmSync(cloudFile(folder), { force: true });
   for (const file of readdirSync(folder.at('.')))

@@ -39,7 +39,7 @@ import { choosePort, usualPort } from './ports.ts';
 import { followVisitor, openPresent, type Present, readDemoOutcome, showAsDaemon } from './present.ts';
 import { demoTimes } from './scenario.ts';
 import { openScreen } from './screen.ts';
-import { MAIL_FOLDER } from './site.ts';
+import { MAIL_FOLDER, PRACTICE_FILE } from './site.ts';
 import { tellStory } from './story.ts';
 import { type DemoOutcome, formatIntroduction, formatOutcome, unexpectedErrors } from './summary.ts';
 import { prepareRelease } from './vendor.ts';
@@ -134,6 +134,7 @@ async function handOver(
     width,
     nightshift: `${otherRedis ? 'env -u REDIS_URL ' : ''}${program} -c ${asTyped([`${folder.name}/nightshift.yaml`])}`,
     mailFolder: `${folder.name}/${MAIL_FOLDER}`,
+    practiceFile: `${folder.name}/${PRACTICE_FILE}`,
     consoleUrl,
     staysOpen,
     reply: question && path ? { server: formatList(question.servers, 2), path } : undefined,

@@ -7,12 +7,13 @@ import type { EpochMs } from '../../common/time/instant.ts';
 import type { CallScript } from '../../core/engine/redis/scripts.ts';
 import { followedByDate, startVirtualTime } from '../../core/engine/virtual-time.ts';
 import type { Installation } from '../../core/installation/installation.ts';
+import { claim } from '../../modules/hypervisors/actions/claims.ts';
 import { decideAsOperator } from '../cloud/operator-answers.ts';
 import type { World } from '../cloud/world.ts';
 import { connectInProcess } from '../rehearse/environment.ts';
 import { openOutsideWorld } from './environment.ts';
 import { readDemoFacts } from './facts.ts';
-import { publishKernel } from './fleet.ts';
+import { PRACTICE_HOST, publishKernel } from './fleet.ts';
 import {
   folderOf,
   readCrash,
@@ -67,6 +68,10 @@ async function playToThePresent({ number, siteJobs, program, width }: PastOrder)
     install: (surroundings) => outside.install(night.apiPort, surroundings),
   });
   const { installation } = daemon;
+  if (world.now < times.kernel) {
+    const practice = { hypervisor: PRACTICE_HOST, by: 'the demo', reason: 'for you to practise on' };
+    await claim(installation.engine.control, { ...practice, until: new Date(times.tonight) }, new Date());
+  }
   const findCrash = () => (crash === undefined ? findMomentToCrash(world, times.lastNight) : undefined);
 
   for (let isBusy = true; world.now < realNow() - RESTART_MS; ) {

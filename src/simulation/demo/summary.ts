@@ -5,6 +5,7 @@ import { isOver, type RunSummary } from '../../core/engine/runs/runs.ts';
 import { wrap } from '../../core/reports/text-width.ts';
 import { CAMPAIGN_JOB } from '../../modules/hypervisors/names/jobs.ts';
 import type { DemoFacts } from './facts.ts';
+import { PRACTICE_HOST } from './fleet.ts';
 import { TOKEN } from './site.ts';
 
 export interface Introduction {
@@ -41,6 +42,7 @@ export interface OutcomeView {
   /** How a command for this demo begins, such as `npx nightshift -c var/demo/nightshift.yaml`. */
   readonly nightshift: string;
   readonly mailFolder: string;
+  readonly practiceFile: string;
   readonly consoleUrl: string;
   /** The daemon and the cloud keep running. */
   readonly staysOpen: boolean;
@@ -83,14 +85,17 @@ export function formatOutcome(outcome: DemoOutcome, view: OutcomeView): string[]
   ];
 }
 
-function listPages({ facts }: DemoOutcome, { consoleUrl }: OutcomeView): Row[] {
+function listPages({ facts }: DemoOutcome, { consoleUrl, practiceFile }: OutcomeView): Row[] {
   const pages: Row[] = [
     ['Last night', `/nights/${facts.nights.at(-1)?.date}`],
     ['Defragmentation', `/jobs/${DEFRAGMENT_JOB}`],
     ['Mailed owners', '/compliance/owners'],
     ['The bundle', '/releases'],
   ];
-  return pages.map(([label, path]) => [label, consoleUrl + path]);
+  return [
+    ...pages.map(([label, path]): Row => [label, consoleUrl + path]),
+    [`Patch ${PRACTICE_HOST}`, `docs/getting-started.md, with -c ${practiceFile}`],
+  ];
 }
 
 /** These commands work without the daemon. */

@@ -109,7 +109,7 @@ describe.skipIf(!existsSync('/usr/bin/script'))("in the demo's console, a new op
     const { text } = await start.follow('View the night');
 
     expect(text).toMatch(/Not rebooted.*hv23.*gpu-308.*owner/);
-    expect(text).toMatch(/1 of 24 hypervisors still needs.*on track/);
+    expect(text).toMatch(/2 of 24 hypervisors still need.*on track/);
   });
 
   it('with one search, a new operator can find out where a server was migrated to', async () => {

@@ -6,7 +6,7 @@ export async function failServiceCheck(home: string, run: (args: string[]) => un
   const runJob = (...args: string[]) =>
     run(['-c', join(home, 'demo/nightshift.yaml'), 'run', ...args, '--go', '--follow']);
   const switchAgents = async (action: string) => {
-    for (const name of ['hv01', 'hv02'])
+    for (const name of ['hv02', 'hv03'])
       await runJob('switch-ovn-controller', '-o', `hypervisor=${name}`, '-o', `action=${action}`);
   };
   await switchAgents('stop');

@@ -1,11 +1,13 @@
 /** The demo on a terminal, as a visitor uses it: its story, every job that it lists, and every command that it prints. */
 
 import { execFile } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { parseDocument } from 'yaml';
 import { loadState } from '../../../src/simulation/cloud/persistence.ts';
+import { NEW_KERNEL, OLD_KERNEL } from '../../../src/simulation/cloud/seed.ts';
 import { runCommand } from '../../support/command-hosts.ts';
 import { COMPILE_CACHE } from '../../support/compile-cache.ts';
 import { eventually } from '../../support/engine.ts';
@@ -16,7 +18,7 @@ const { home, demoOnTerminal } = demos();
 const env = { PATH: process.env.PATH, HOME: home, ...COMPILE_CACHE };
 const GPU_NODE = 'hv13';
 const REQUIRED_OPTIONS: Readonly<Record<string, readonly string[]>> = {
-  'drain-hypervisor': ['-o', 'hypervisor=hv01', '-o', 'reason=repair', '-o', 'until=1h'],
+  'drain-hypervisor': ['-o', 'hypervisor=hv02', '-o', 'reason=repair', '-o', 'until=1h'],
 };
 
 function nightshift(...args: readonly string[]) {
@@ -75,6 +77,22 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
     expect(new Set(ages.filter((days) => days < 14).map(Math.floor))).toEqual(new Set([0, 1]));
   });
 
+  it('a visitor can patch hv01 with the file for practice, as the tutorial says', async () => {
+    const file = join(home, 'demo/practice.yaml');
+    const settings = parseDocument(readFileSync(file, 'utf8'));
+    settings.set('dryRun', false);
+    settings.setIn(['jobs', 'reboot-hypervisors', 'armed'], { aggregates: ['canary'] });
+    writeFileSync(file, settings.toString());
+    const options = ['outsideWindow=true', 'pollMs=20', 'watchSeconds=1'].flatMap((one) => ['-o', one]);
+    const kernel = () => loadState(join(home, 'demo/cloud.json'))!.state.hypervisors['hv01']!.boot.kernel;
+    expect(kernel()).toBe(OLD_KERNEL);
+
+    const args = ['-c', file, 'run', 'reboot-hypervisors', ...options, '--go', '--follow'];
+    const { exit, out } = await runCommand({ args, cwd: ROOT, env });
+
+    expect([exit, kernel()], out).toEqual([0, NEW_KERNEL]);
+  });
+
   it('the demo prints only commands that work, and its curl command starts a job', async () => {
     const [status = ''] = /(?<= {2})nightshift -c .*/.exec(shown) ?? [];
     const [curl = ''] = /curl .*\n.*/.exec(shown) ?? [];
@@ -118,15 +136,15 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
     const status = await onTerminal('status');
     const [, zone] = /^Window .* \d\d:\d\d (\S+)\.$/m.exec(status) ?? [];
     const [, blocked, server] = /approve (hv\d+) (\S+)/.exec(await onTerminal(`why ${GPU_NODE}`)) ?? [];
-    const about = ['hv01', blocked, server, 'patching', 'check-services'].map((name) => `why ${name}`);
+    const about = ['hv02', blocked, server, 'patching', 'check-services'].map((name) => `why ${name}`);
     const [night] = JSON.parse((await nightshift('--json', 'runs', '--job', 'reboot-hypervisors')).out) as [
       { id: string },
     ];
     await onTerminal('run reboot-hypervisors');
     // The name of the job now stands for that dry run.
-    const runs = ['hv01', blocked, night.id, 'reboot-hypervisors'].map((name) => `show ${name}`);
+    const runs = ['hv02', blocked, night.id, 'reboot-hypervisors'].map((name) => `show ${name}`);
 
-    for (const line of ['status', 'runs', 'jobs', 'hypervisor list', 'log hv01', ...about, ...runs]) {
+    for (const line of ['status', 'runs', 'jobs', 'hypervisor list', 'log hv02', ...about, ...runs]) {
       const texts = [await onTerminal(line, 80), await onTerminal(line, 120)] as const;
       for (const [columns, text, other] of [
         [80, ...texts],

@@ -153,6 +153,7 @@ describe('the outcome of the demo', () => {
     width: 80,
     nightshift: 'ns',
     mailFolder: 'mail',
+    practiceFile: 'practice.yaml',
     consoleUrl: 'http://demo',
     staysOpen: false,
     reply: undefined,

@@ -1,15 +1,14 @@
 /** The image, the systemd unit and the Debian package, upgraded from the first release to HEAD during a run. */
-import { existsSync, mkdirSync, renameSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { basename, join } from 'node:path';
+import { describe, expect, it } from 'vitest';
 import { composeProject } from '../containers/support/compose.ts';
 import { outputOf, useContainerEngine } from '../containers/support/container-engine.ts';
+import { bootDebian } from '../containers/support/debian.ts';
 import { CHECKOUT, Deployment, PATIENTLY, sharedFolder } from '../containers/support/deployment.ts';
 
 const FIRST_RELEASE = '15c17ac';
 /** What the first release and HEAD log. */
 const READY = /nightshift (works|is ready)/;
-const DEBIAN = 'localhost/nightshift-debian:12';
 
 const engine = await useContainerEngine();
 const { docker } = engine;
@@ -20,44 +19,12 @@ async function sourcesOf(commit: string): Promise<string> {
   return dir;
 }
 
-/** A Debian 12 with systemd and Redis and without Node. Takes minutes, so it is kept in var/. */
-async function importDebian(): Promise<void> {
-  const archive = join(CHECKOUT, 'var/containers/debian.tar');
-  if (!existsSync(archive)) {
-    const root = join(sharedFolder(), 'debian');
-    const packages = 'systemd,systemd-sysv,dbus,sudo,adduser,redis-server,ca-certificates';
-    await outputOf(join(CHECKOUT, 'src/setup/apt-install'), 'debootstrap');
-    await outputOf('debootstrap', '--variant=minbase', `--include=${packages}`, 'bookworm', root);
-    mkdirSync(dirname(archive), { recursive: true });
-    await outputOf('tar', '-C', root, '--exclude=./var/cache/apt/*', '-cf', `${archive}.part`, '.');
-    renameSync(`${archive}.part`, archive);
-  }
-  await docker('import', archive, DEBIAN);
-}
-
 /** Boots Debian with the job of the deployment, and with folders of this machine at the given paths. */
 async function boot(deployment: Deployment, folders: Record<string, string>) {
-  await importDebian();
-  const volumes = [
+  const { id, sh, unit } = await bootDebian(engine, [
     ...deployment.jobMounts.map(({ source, target, mode }) => `${source}:${target}:${mode}`),
     ...Object.entries({ ...folders, '/mnt/site': deployment.dir }).map(([path, dir]) => `${dir}:${path}:ro`),
-  ].map((volume) => `--volume=${volume}`);
-  const id = await docker(
-    'run',
-    '--detach',
-    '--systemd=always',
-    '--network=none',
-    ...volumes,
-    DEBIAN,
-    '/sbin/init',
-  );
-  const sh = (script: string) => docker('exec', id, 'sh', '-ec', script);
-  const unit = (property: string) => sh(`systemctl show --value --property=${property} nightshift`);
-  onTestFinished(async ({ task }) => {
-    if (task.result?.state === 'fail') process.stderr.write(await sh('journalctl --unit=nightshift'));
-    await docker('rm', '--force', '--time=0', id);
-  });
-  await expect.poll(() => sh('systemctl is-active multi-user.target'), PATIENTLY).toBe('active');
+  ]);
 
   /** Starts the service and a run, and runs the script while that is in a step which must not be repeated. */
   async function expectRunToSurvive(upgrade: string): Promise<void> {

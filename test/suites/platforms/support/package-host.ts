@@ -30,7 +30,7 @@ import { openTestBed } from '../../../support/engine.ts';
 import { AptRoot, type Built, DnfRoot } from '../../../support/package-roots.ts';
 import { startSshd } from '../../../support/sshd.ts';
 
-const GUIDES = ['jobs/reboot-hypervisors.md', 'guides/required-fixes.md'].map(
+const GUIDES = ['jobs/reboot-hypervisors.md', 'guides/required-fixes.md', 'guides/credentials.md'].map(
   (page) => new URL(`../../../../docs/${page}`, import.meta.url),
 );
 const NAME = 'hv01';

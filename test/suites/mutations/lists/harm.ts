@@ -235,6 +235,7 @@ export const HARM_GUARDS = [
   ]),
   ...mutantsOf('src/modules/hypervisors/planner/rings/rollout-progress.ts', RINGS, [
     ['a member that has lost a server is replaced', '!hasLostGuest && ', ''],
+    ['a member that has crashed is replaced', ' && !machines[name]?.boot?.crashes.length', ''],
     ['the reboots of other runs take no place', 'const name of underWay', 'const name of []'],
   ]),
   ...mutantsOf('src/modules/hypervisors/planner/rings/rings.ts', RINGS, [

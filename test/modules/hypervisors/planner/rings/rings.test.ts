@@ -197,6 +197,12 @@ describe('rollout rings', () => {
     expect(go).toEqual(['hv2']);
   });
 
+  it('lets a member that has crashed keep its place when somebody disables it', () => {
+    const crashed = { verified: { hv1: 9 }, more: { machines: { hv1: watched({ crashes: [crashAt(5)] }) } } };
+
+    expect(tonight({ ...crashed, is: { hv1: { disabled: 'crashed' } } })).toEqual(tonight(crashed));
+  });
+
   it('continues with the next stage of a rollout despite an unrelated server in ERROR, once the lost server runs again', () => {
     const servers = [server('a', 'hv1', { status: 'ERROR' }), server('moved', 'hv1')];
 

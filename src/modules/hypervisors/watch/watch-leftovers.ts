@@ -21,7 +21,7 @@ import { LAST_SEEN } from '../tables/last-seen.ts';
 import { MAINTENANCES } from '../tables/maintenances.ts';
 import { REBOOTS } from '../tables/reboots.ts';
 import { reservedRunOf } from '../tables/reservations.ts';
-import { SERVER_MOVES } from '../tables/servers.ts';
+import { isLeftOffBy, SERVER_MOVES } from '../tables/servers.ts';
 import { isCampaignScheduled } from './arming.ts';
 import type { Due, Watch } from './watch-loop.ts';
 
@@ -100,11 +100,9 @@ export function leftoverWatch({ config, clientsOf, engine }: BackgroundContext):
         (details as PrecautionDetails | undefined)?.does === 'undo'
       )
         return false;
-    for (const [id, moves] of await control.rows(SERVER_MOVES)) {
-      const move = moves.at(-1);
-      const wasLeftOff = move?.run === run && move.how === 'stop' && move.runningAt === undefined;
-      if (wasLeftOff && move.notStarted?.kind !== 'left' && (await isOff(id))) return false;
-    }
+    for (const [id, moves] of await control.rows(SERVER_MOVES))
+      if (isLeftOffBy(run, moves) && moves.at(-1)?.notStarted?.kind !== 'left' && (await isOff(id)))
+        return false;
     return true;
   }
 

@@ -1,9 +1,11 @@
 /** The commands of the manual, pasted in order on a Debian machine, end with a service that survives a reboot. */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { isMapping } from '../../../src/common/is-mapping.ts';
+import { once } from '../../../src/common/once.ts';
 import { outputOf, useContainerEngine } from '../containers/support/container-engine.ts';
 import { bootDebian } from '../containers/support/debian.ts';
 import { CHECKOUT, PATIENTLY, sharedFolder } from '../containers/support/deployment.ts';
@@ -14,6 +16,9 @@ const CONFIG = '/etc/nightshift/nightshift.yaml';
 const DONE_FOR_THE_READER = /^(config\/deploy\/build-deb|openstack) /;
 
 const engine = await useContainerEngine();
+const packages = mkdtempSync(join(tmpdir(), 'ns-package-'));
+afterAll(() => rmSync(packages, { recursive: true }));
+const buildPackage = once(() => outputOf(join(CHECKOUT, 'config/deploy/build-deb'), packages));
 
 /** The commands and settings between two headings of a page. */
 function blocksOf(page: string, from: string, to: string) {
@@ -33,10 +38,15 @@ function merge(settings: unknown, changes: unknown): unknown {
   return { ...settings, ...Object.fromEntries(changed) };
 }
 
+/** The relay of this site has a certificate of its own. */
+function withPrivateCa(settings: Record<string, unknown>): unknown {
+  return 'mail' in settings ? merge(settings, { mail: { ca: '/mnt/shared/relay.pem' } }) : settings;
+}
+
 /** A machine on which the user `ops` has sudo, the package in the home folder, and the clouds.yaml of a simulated cloud. */
 async function openMachine() {
   const shared = sharedFolder();
-  await outputOf(join(CHECKOUT, 'config/deploy/build-deb'), shared);
+  copyFileSync(await buildPackage(), join(shared, 'nightshift_test.deb'));
   const machine = await bootDebian(engine, [
     `${shared}:/mnt/shared:rw`,
     `${CHECKOUT}:/mnt/checkout:ro`,
@@ -66,7 +76,7 @@ async function openMachine() {
   async function follow(page: string, from: string, to: string): Promise<string> {
     let printed = '';
     for (const { kind, body } of blocksOf(page, from, to))
-      if (kind === 'yaml') await edit(parse(body));
+      if (kind === 'yaml') await edit(withPrivateCa(parse(body)));
       else
         for (const line of body.split('\n').filter((one) => !DONE_FOR_THE_READER.test(one)))
           printed += await type(line);
@@ -97,7 +107,8 @@ describe.skipIf(engine.missing)('on a Debian machine with systemd', { timeout: 1
     const { sh, type, edit, follow, ssh } = await openMachine();
     const deadlines = async (sudo: string) =>
       (await type(`${sudo} nightshift --json hypervisors`)).match(/"unpatchedSince": ?"[^"]+"/g);
-    await follow(TUTORIAL, '## 1.', '## 2.');
+    // This gives the program alone, as npm does, without the service's user and folders.
+    await sh('dpkg --unpack /home/ops/nightshift_test.deb');
     await sh(
       'install -D -o ops -m 600 /mnt/shared/ssh-key /home/ops/.ssh/id_ed25519; chown ops /home/ops/.ssh',
     );
@@ -107,6 +118,7 @@ describe.skipIf(engine.missing)('on a Debian machine with systemd', { timeout: 1
     await type('nightshift run reboot-hypervisors');
     const before = await deadlines('');
 
+    await follow(TUTORIAL, '## 1.', '## 2.');
     await follow('docs/guides/deploy.md', '### Move an installation', '## Other distributions');
     const checked = await follow(TUTORIAL, '## 3.', '## 5.');
     await follow(TUTORIAL, '## 6.', '## 7.');

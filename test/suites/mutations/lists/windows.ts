@@ -15,7 +15,7 @@ export const WINDOWS = [
         'now <= current.startBy',
       ],
       ['work starts that cannot end in time', 'if (now.valueOf() + needMs <=', 'if (now.valueOf() <='],
-      ['the last of the excepted days has a window', 'date <= to', 'date < to'],
+      ['the last of the excepted days has a window', 'dateOf(day) <= to', 'dateOf(day) < to'],
     ],
   ),
   ...mutantsOf(

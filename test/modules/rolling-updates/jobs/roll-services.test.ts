@@ -526,7 +526,7 @@ it('installs the pending updates of each machine with its package manager, after
   for (const host of hosts) host.packages = { mirror: { libssl3: '3.0.18-1' }, lists: { at: 0, offers: {} } };
   const hostOf = (name: string): Host => ({
     run(argv, options) {
-      const isAboutPackages = argv[2] === PACKAGE_PROBE || argv[2] === DETACHED;
+      const isAboutPackages = argv[2] === PACKAGE_PROBE || argv[2] === DETACHED || argv[3] === 'apt-get';
       return (isAboutPackages ? inProcess.host(name.replace('ctl', 'hv0')) : cluster.hostOf(name)).run(
         argv,
         options,

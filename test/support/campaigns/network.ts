@@ -49,7 +49,9 @@ export function openNetwork({ world, inProcess }: InProcessSimulator) {
         const why = 'connect ETIMEDOUT';
         if (withoutSsh.has(name))
           throw new CallError(`${name} cannot be reached: ${why}`, { retryable: true, sent: false, why });
-        return inProcess.host(name).run(argv, options);
+        const result = await inProcess.host(name).run(argv, options);
+        if (!withoutSsh.has(name)) return result;
+        throw new CallError(`the connection to ${name} was lost`, { retryable: true, sent: true, why });
       },
     }),
   };

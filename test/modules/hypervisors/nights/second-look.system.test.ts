@@ -84,6 +84,16 @@ describe('a host that a technician boots hours later', () => {
     expect([await site.state(), site.isServerRunning()]).toEqual([[[], [], 1], true]);
   });
 
+  it('keeps its breakers open and its server off if it is enabled, but has lost memory', async () => {
+    const site = await playSlowBoot(3 * HOUR_MS, { fault: 'less memory' });
+
+    uncordon(site.world, site.hv1);
+    await site.pass(45 * MINUTE_MS);
+
+    expect([await site.state(), site.isServerRunning()]).toEqual([[[], BOTH_BREAKERS, 1], false]);
+    expect(site.mailsToOperators().at(-1)?.subject).toBe('[nightshift] hv1 needs attention');
+  });
+
   it('needs only the command resume', async () => {
     const site = await playSlowBoot(3 * HOUR_MS);
 
@@ -148,18 +158,47 @@ describe('SSH that is lost during the update', () => {
   });
 });
 
-it('returns a rebooted host to service after Nova was away for two hours', async () => {
-  const site = await openSite();
-  const { api } = site.world.state.faults;
-  site.onEvent('went down', () => api.push({ service: 'compute', answer: 503 }));
-  await site.skip(2.5 * HOUR_MS);
-  expect(await site.state()).toEqual([['hv1'], ['reboot-hypervisors'], 0]);
+it.for([
+  ['has succeeded', 'sleep 60', 'succeeded', []],
+  ['has failed', 'sleep 60; false', 'needs-decision', ['hv1']],
+] as const)(
+  'asks the host again about an update that %s while SSH was away',
+  async ([, update, state, disabled]) => {
+    const site = await openSite({ update });
+    site.beforeStep(/^update hv1/, () =>
+      site.after(30_000, () => site.after(100 * MINUTE_MS, site.network.cutSsh())),
+    );
+    await site.skip(2 * HOUR_MS);
+    const [run] = await site.engine.runs.latest('reboot-hypervisor', 1);
+    expect(run?.state).toBe('needs-decision');
 
-  api.splice(0);
-  await site.pass(15 * MINUTE_MS);
+    await site.pass(30 * MINUTE_MS);
 
-  expect([await site.state(), site.patched()]).toEqual([[[], [], 1], ['hv1']]);
-});
+    expect(await site.engine.runs.get(run!.id)).toMatchObject({ state, resumes: 1 });
+    expect(site.disabled()).toEqual(disabled);
+    expect(site.mailsToOperators().filter(({ text }) => text.includes('nightshift decide'))).toHaveLength(1);
+  },
+);
+
+it.for([
+  ['is well', undefined, [[], []]],
+  ['has lost memory', 'less memory', [['hv1'], ['reboot-hypervisors']]],
+] as const)(
+  'after Nova was away for two hours, judges a rebooted host that %s',
+  async ([, fault, expected]) => {
+    const site = await openSite(fault === undefined ? {} : { rings: [] });
+    const { api, reboots } = site.world.state.faults;
+    if (fault !== undefined) reboots.hv1 = fault;
+    site.onEvent('went down', () => api.push({ service: 'compute', answer: 503 }));
+    await site.skip(2.5 * HOUR_MS);
+    expect(await site.state()).toEqual([['hv1'], ['reboot-hypervisors'], 0]);
+
+    api.splice(0);
+    await site.pass(45 * MINUTE_MS);
+
+    expect([(await site.state()).slice(0, 2), site.patched()]).toEqual([expected, ['hv1']]);
+  },
+);
 
 it('keeps waiting for the owners while its credential is refused', async () => {
   const site = await openSite({ owners: { ask: true }, maxWaiting: 1 });

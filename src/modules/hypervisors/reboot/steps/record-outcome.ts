@@ -120,9 +120,9 @@ function secondLookMail(
 ): Mail {
   const { name, verdict, why } = outcome;
   if (verdict === Verdict.failed) {
-    const { headline, sections } = describeOutcome({ ...outcome, run: ctx.runId });
+    const { sections } = describeOutcome({ ...outcome, run: ctx.runId });
     const report = {
-      headline: `Nightshift has checked ${name} again, and it has failed. ${headline}`,
+      headline: `Nightshift has checked ${name} again, and it has failed. ${asSentence(why)}`,
       sections,
     };
     return { ...operatorMail(ctx, `${name} needs attention`, report), reportsFailure: true };

@@ -24,9 +24,11 @@ describe.for(POINTS)('a daemon that dies $when each $script', (point) => {
       /prove hv1.*restore ceph.*start web-hv1-0.*uncordon hv1.*mail report/,
     );
     expect([await site.leftovers(), site.hv1.boot.kernel]).toEqual([[], OFFERED_KERNEL]);
-    expect([ACTS.map((what) => site.events(what).length), site.mailsToOperators().length]).toEqual([
-      [1, 1, 1],
-      2,
+    expect(ACTS.map((what) => site.events(what).length)).toEqual([1, 1, 1]);
+    expect(site.mailsToOperators().map(({ subject }) => subject)).toEqual([
+      '[nightshift] hv1 does not answer',
+      '[nightshift] hv1 is back in service',
+      '[nightshift] 1 hypervisor rebooted (night of 12 January)',
     ]);
   });
 

@@ -58,7 +58,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     promise: 2,
     allows: 'only a campaign that finishes watches the deadlines',
     file: `${HYPERVISORS}/watch/watch-deadlines.ts`,
-    from: 'if (config.dryRun || !armed || schedule === undefined) return;',
+    from: 'if (!isCampaignScheduled(config)) return;',
     to: 'return;',
     story: 'no-campaign-finishes',
   },

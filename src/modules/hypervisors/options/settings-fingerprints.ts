@@ -57,7 +57,8 @@ export function takeFingerprints(source: SiteSource): Fingerprints {
 
 function serializeSchedule({ scheduleOf }: SiteSource, job: string): string {
   const schedule = scheduleOf?.(job);
-  return JSON.stringify({ ...schedule, armed: armedAsInDryRun(schedule?.armed) });
+  // Like arming, the end of the dry runs outdates nothing.
+  return JSON.stringify({ ...schedule, armed: armedAsInDryRun(schedule?.armed), isDryRun: undefined });
 }
 
 function serializeOptions(options: object, conclusion: Conclusion): string {

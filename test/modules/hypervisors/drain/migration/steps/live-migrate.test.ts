@@ -23,6 +23,7 @@ it('identifies a live migration step by its server and its target', async () => 
     delete: () => {},
   });
   const ctx = {
+    runId: 'reboot-hypervisor~1',
     cloud,
     options: {
       ...z.object({ ...drainSettings, ...roomSettings }).parse({ migrateAtLeastSeconds: 60 }),

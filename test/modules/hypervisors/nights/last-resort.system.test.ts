@@ -216,12 +216,3 @@ it('keeps the announced night although other hypervisors are ready to use up the
   await site.passDays(2);
   expect(site.rebootNights()).toEqual({ gpu2: 1, gpu3: 2, gpu1: 3 });
 });
-
-it('reports the notices of a night only after the relay has had time to accept them', async () => {
-  const site = await openSite({ by: BY });
-
-  const [report] = (await site.mails()).filter(({ to }) => to.includes(OPERATOR));
-
-  expect(report?.text).toMatch(/owner\s+has\s+been\s+notified/);
-  expect(report?.text).not.toMatch(/not\s+been\s+delivered|not\s+accepted/);
-});

@@ -1,6 +1,7 @@
 /** The notice before a server with the drain policy `stop` is shut down, over two rounds of reboots. */
 
 import { expect, it, onTestFinished } from 'vitest';
+import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { toIso } from '../../../../src/common/time/instant.ts';
 import { OWNER_NOTICES } from '../../../../src/modules/hypervisors/tables/owner-notices.ts';
 import { PLAN_OBSTACLES } from '../../../../src/modules/hypervisors/tables/plan-obstacles.ts';
@@ -66,4 +67,31 @@ it.each([
 
   expect(site.rebootNights()).toEqual({});
   expect((await control.row(PLAN_OBSTACLES, 'hv1'))?.why).toContain(expected);
+});
+
+it('reports a night only after the relay has had time to accept its notices', async () => {
+  const options = { owners: { ask: true, otherwise: 'restart' }, pollMs: 60_000 };
+  // No hypervisor is rebooted, so the night ends at once.
+  const fleet = smallFleet({ hypervisors: 0, gpus: [1] });
+  const site = await openPatchSite(fleet, options, { clients: { patchWithin: '14d' } });
+  onTestFinished(site.close);
+  const { control, runs } = site.engine;
+  const at = '2027-01-11T22:30:00.000Z';
+  const setReceipt = (state: string) =>
+    control.setRow(
+      { table: 'restart-receipts', key: 'slow', value: { state, postedAt: at, at } },
+      { by: 'relay', why: 'test' },
+    );
+  const passUntil = (time: string) =>
+    site.passDays((Date.parse(`2027-01-11T${time}Z`) - site.world.now) / DAY_MS);
+  const campaign = async () => (await runs.list({ job: 'reboot-hypervisors', limit: 1 }))[0];
+  await setReceipt('waiting');
+
+  await passUntil('22:31:15');
+  expect((await campaign())?.waiting?.for).toContain('the mail relay');
+
+  await setReceipt('accepted');
+  await passUntil('22:31:55');
+  const [report] = (await site.mails()).filter(({ to }) => to.includes(OPERATOR));
+  expect(report?.text.replaceAll(/\s+/g, ' ')).toContain('The owner has been notified.');
 });

@@ -163,6 +163,7 @@ export const HARM_GUARDS = [
       'crashesWithinADay.length >= 2',
       'crashesWithinADay.length > 2',
     ],
+    ['a host that keeps crashing stays away, and nobody hears of it', ' && now - at < LONG_SILENCE_MS', ''],
   ]),
   ...mutantsOf(`${SOURCE}/harm/crashed-machines/judge-machines.ts`, ONE_LOOK, [
     ['a quick reboot goes unnoticed', ' && answer.boot.bootId === watched.bootId', ''],

@@ -60,11 +60,13 @@ export function listSilences(machines: WatchedMachines, now: EpochMs): MachineSi
   );
 }
 
-/** The silences about which a mail is due. */
+/** The silences about which a mail is due. That of a machine which is known to keep crashing is news only if it lasts. */
 export function listUntoldSilences(machines: WatchedMachines, now: EpochMs): MachineSilence[] {
+  const canWait = ({ name, at, noticedAt, endedAt }: MachineSilence): boolean =>
+    endedAt === undefined && now - at < LONG_SILENCE_MS && wasReportedAsRecurring(machines[name], noticedAt);
   return Object.entries(machines)
     .flatMap(([name, machine]) => withMachine(name, machine))
-    .filter((silence) => silence.told !== whoShouldKnow(silence, now));
+    .filter((silence) => silence.told !== whoShouldKnow(silence, now) && !canWait(silence));
 }
 
 export function whoShouldKnow({ at, endedAt, guests }: Silence, now: EpochMs): Silence['told'] {
@@ -100,10 +102,12 @@ export function isKnownToRecur(
   breaker: Breaker | undefined,
 ): boolean {
   if (breaker?.state === 'open' && breaker.since >= crash.noticedAt) return false;
-  const lastMailed = machines[crash.name]?.boot?.crashes.findLast(
-    ({ isReported, isMuted }) => isReported && !isMuted,
-  );
-  return lastMailed?.isRecurring === true && crash.noticedAt - lastMailed.noticedAt < DAY_MS;
+  return wasReportedAsRecurring(machines[crash.name], crash.noticedAt);
+}
+
+function wasReportedAsRecurring(machine: WatchedMachine | undefined, at: EpochMs): boolean {
+  const lastMailed = machine?.boot?.crashes.findLast(({ isReported, isMuted }) => isReported && !isMuted);
+  return lastMailed?.isRecurring === true && at - lastMailed.noticedAt < DAY_MS;
 }
 
 /** The latest crash of a machine, while operators should look at it. */

@@ -10,6 +10,7 @@ import {
 import {
   isProven,
   listOpenCrashes,
+  listUntoldSilences,
   stopsRollout,
 } from '../../../../../src/modules/hypervisors/harm/crashed-machines/crashes.ts';
 import type { Claims } from '../../../../../src/modules/hypervisors/tables/claims.ts';
@@ -46,6 +47,20 @@ it.for<[string, Partial<WatchedBoot>, boolean[]]>([
   ['is no longer watched', { bootId: undefined, crashes: [crashAt(48)], endedAt: hoursAgo(3) }, []],
 ])('decides whether operators should look at a machine that %s', ([, boot, areDown]) => {
   expect(listOpenCrashes({ hv1: watched(boot) }, NOW).map(({ isDown }) => isDown)).toEqual(areDown);
+});
+
+it.for<[string, { crashedAgo: number; isRecurring?: true; silentFor: number }, boolean]>([
+  ['has crashed once', { crashedAgo: 2, silentFor: 0.1 }, true],
+  ['is known to keep crashing', { crashedAgo: 2, isRecurring: true, silentFor: 0.1 }, false],
+  ['keeps crashing, and stays away', { crashedAgo: 2, isRecurring: true, silentFor: 0.5 }, true],
+  ['kept crashing yesterday', { crashedAgo: 25, isRecurring: true, silentFor: 0.1 }, true],
+])('decides whether to mail the silence of a machine that %s', ([, facts, isMailed]) => {
+  const { crashedAgo, isRecurring, silentFor } = facts;
+  const at = hoursAgo(silentFor);
+  const silence = { at, noticedAt: at, isBlamed: false, run: 'run', guests: [], told: 'nobody' } as const;
+  const machine = watched({ crashes: [{ ...crashAt(crashedAgo), isReported: true, isRecurring }] });
+
+  expect(listUntoldSilences({ hv1: { ...machine, silence } }, NOW)).toHaveLength(isMailed ? 1 : 0);
 });
 
 it('says that a machine is back, if only its latest check has found it down', () => {

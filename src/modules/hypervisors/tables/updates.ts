@@ -36,7 +36,13 @@ export type UpdateStatus =
       readonly newRelease?: string;
     }
   /** With `isListed`, the package manager has no update, but that proves too little for the standing rule. */
-  | { readonly kind: 'unknown'; readonly why: string; readonly isListed?: true };
+  | {
+      readonly kind: 'unknown';
+      readonly why: string;
+      readonly isListed?: true;
+      /** The host itself gave no usable answer. */
+      readonly isUnanswered?: boolean;
+    };
 
 /** By hypervisor. A host that Nightshift has updated needs a reboot until its boot id changes. */
 export const UPDATED_HOSTS = defineTable<UpdatedHost>('updated-hosts');

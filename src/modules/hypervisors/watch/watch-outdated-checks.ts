@@ -23,7 +23,7 @@ export function outdatedCheckWatch({ config, clientsOf, engine }: BackgroundCont
     if (!isCampaignScheduled(config)) return;
     if ((await readActivity(engine(), CAMPAIGN_JOB, new Date(now))).isRunning) return;
     yield* findOutdatedFailure();
-    const outdatedCheckAt = await findOutdatedCheck();
+    const outdatedCheckAt = (await findOutdatedCheck()) ?? (await findUnfinishedCheck());
     if (outdatedCheckAt === undefined) return;
     const key = `${timestampForId(new Date(outdatedCheckAt))}-again`;
     yield { kind: 'new-run', job: WATCH_JOB, key, options: {}, trigger: { kind: 'cron' } };
@@ -55,6 +55,17 @@ export function outdatedCheckWatch({ config, clientsOf, engine }: BackgroundCont
     if (down.length === 0) return undefined;
     const services = await clientsOf(WATCH_JOB).cloud.serviceStates(down.map(([name]) => name));
     return down.find(([name]) => services.get(name)?.up)?.[1].at;
+  }
+
+  /** The time of the latest check, if a hypervisor gave no answer about its updates after its reboot, and answers now. */
+  async function findUnfinishedCheck(): Promise<EpochMs | undefined> {
+    const { signal } = new AbortController();
+    const unanswered = [...(await engine().control.rows(LAST_SEEN))].filter(
+      ([, { updatesAfterReboot: updates }]) => updates?.kind === 'unknown' && updates.isUnanswered,
+    );
+    for (const [name, { at }] of unanswered.slice(0, HOSTS_ASKED))
+      if (!('away' in (await askBoot(clientsOf(WATCH_JOB), name, signal)))) return at;
+    return undefined;
   }
 
   return { what: 'check the hypervisors that have come back', everyMs: 5 * MINUTE_MS, findDue };

@@ -131,3 +131,23 @@ it.for<[string, number, (site: Site) => Promise<void>]>([
   expect(seen.map(({ up }) => up)).toEqual([true, true, true]);
   expect(await site.engine.runs.latest('reboot-hypervisors', 9)).toHaveLength(1);
 });
+
+it.for([
+  ['25 seconds', 25_000, false],
+  ['half an hour', 30 * MINUTE_MS, true],
+] as const)(
+  'knows the updates of a host that loses SSH for %s just after its checks',
+  async ([, ms, isCheckedAgain]) => {
+    const site = await openSite();
+    site.onEvent('uncordoned', () => site.after(ms, site.network.cutSsh()), 2);
+
+    await site.pass(2.5 * HOUR_MS);
+
+    const seen = [...(await site.engine.control.rows(LAST_SEEN)).values()];
+    expect(seen.filter(({ updatesAfterReboot }) => updatesAfterReboot?.kind === 'unknown')).toEqual([]);
+    expect(JSON.stringify(await site.status())).not.toContain('cannot be listed');
+    expect((await site.engine.runs.list({ job: 'watch-deadline', limit: 9 })).length > 0).toBe(
+      isCheckedAgain,
+    );
+  },
+);

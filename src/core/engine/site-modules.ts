@@ -28,13 +28,18 @@ export function forgetSiteModules(): void {
 }
 
 /**
- * The message of an error that a job has thrown. A mistake in a site's code gets the file and the line. Failures that are
- * expected, such as a host that does not answer, already say where they happened.
+ * The message of an error that a job has thrown. A mistake in a site's code gets the file and the line. A message that
+ * the job has written itself stays as it is, because the site's tests compare it.
  */
 export function describeJobError(error: unknown): string {
-  const isMistake = error instanceof MisuseError || (error instanceof Error && !('retryable' in error));
-  const [, url, line] = (isMistake && SITE_FRAME.exec(error.stack ?? '')) || [];
+  const [, url, line] = (isMistake(error) && SITE_FRAME.exec(error.stack ?? '')) || [];
   return url === undefined ? messageOf(error) : `${messageOf(error)} (${fileURLToPath(url)}:${line})`;
+}
+
+function isMistake(error: unknown): error is Error {
+  if (error instanceof MisuseError) return true;
+  if (!(error instanceof Error) || 'retryable' in error) return false;
+  return error.name !== 'Error' || 'code' in error;
 }
 
 /** Installs the resolution in this thread. Idempotent. */

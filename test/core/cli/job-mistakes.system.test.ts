@@ -12,6 +12,7 @@ export default defineJob({ summary: 'Err', options: z.object({ kind: z.string() 
   if (kind === 'no-key') await ctx.mail({ to: ctx.operators, subject: 'a', text: 'b' });
   if (kind === 'no-list') await ctx.mail('a', { to: 'operators', subject: 'a', text: 'b' });
   if (kind === 'in-step') await ctx.step('read', { effect: 'read' }, async () => firstName([]));
+  if (kind === 'own-words') throw new Error('the list is empty');
   if (kind === 'intended') throw new PermanentError('the disk is full');
 } });`;
 
@@ -29,6 +30,7 @@ it.each([
   ['no-key', /^ctx\.mail needs a key and a list of recipients.* \(jobs\/err\.ts:5\)$/],
   ['no-list', /^ctx\.mail needs a key and a list of recipients.* \(jobs\/err\.ts:6\)$/],
   ['in-step', /^Cannot read properties of undefined.* \(jobs\/lib\/first name\.ts:2\)$/],
+  ['own-words', /^the list is empty$/],
   ['intended', /^the disk is full$/],
 ])(
   'a dry run fails with the place of the mistake, unless the failure is intended: %s',

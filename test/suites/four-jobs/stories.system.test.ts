@@ -58,7 +58,7 @@ it('keeps overdue servers and a security release in view, with the same numbers 
     stopped: everywhere(/(\w+) servers? w\w+ shut down/),
     tonight: [/It should reboot (.+?)\./, /It should reboot (.+?)\./, null],
     emptied: [/emptied (\d+)/, /(\d+) emptied/, /emptied (\d+)/],
-    defragmentation: everywhere(/with (\d+) migrations/),
+    defragmentation: [/with (\d+) migrations/, /with (\d+) migrations/, /Defragmentation made (\d+) of them/],
     unpatched: everywhere(/(\d+) (?:servers )?need patching/),
     overdue: everywhere(/(\d+) are overdue/),
     escalated: everywhere(/(\d+) unpatched servers were escalated to you/),

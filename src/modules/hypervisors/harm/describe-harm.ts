@@ -103,7 +103,7 @@ function volumeItems({ id, name, staleVolumes = [] }: WatchedServer): ReportItem
 function describeWellServers({ well, responded, whyUnknown }: ServerReview): string {
   if (whyUnknown !== undefined) return `The servers could not be checked. ${asSentence(whyUnknown)}`;
   if (well === 0) return '';
-  const inNova = `Nova shows no harm to ${formatCount(well, 'server that was', 'servers that were')} moved or restarted.`;
+  const inNova = `Nova shows no harm to ${formatCount(well, 'server')} that this run moved or restarted.`;
   if (responded === 0) return `${inNova} Reachability was not checked; see the option monitor.`;
   const others = responded < well ? ' The reachability of the others was not checked.' : '';
   return `${inNova} ${responded} responded over the network.${others}`;

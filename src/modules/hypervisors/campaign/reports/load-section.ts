@@ -15,7 +15,7 @@ export function loadSection(
   const format = ({ fullest }: MemoryLoad): string => `${fullest.percent} % (${fullest.name})`;
   const change =
     before.fullest.percent === after.fullest.percent
-      ? `is still ${format(after)}`
+      ? `is ${format(after)}, as it was just before the drains`
       : `was ${format(before)} before the drains, and is ${format(after)} now`;
   const items: ReportItem[] = [
     {

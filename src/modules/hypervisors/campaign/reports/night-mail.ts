@@ -28,6 +28,8 @@ interface MailFacts extends MailSite {
   readonly date: string;
   /** Absent if the night has no record, and therefore no page. */
   readonly moves?: NightSummary['moves'] | undefined;
+  /** How many of the live migrations were those of defragmentation. */
+  readonly defragmented?: number | undefined;
   /** Set if hypervisors that stay unpatched are reason enough for a mail. */
   readonly mailReason?: MailReason | undefined;
   /** The hypervisors whose drains keep failing, and about which no mail has asked operators to decide yet. */
@@ -40,7 +42,7 @@ interface MailFacts extends MailSite {
 /** Returns the morning mail, or undefined if there is nothing to tell. */
 export function nightMail(
   result: CampaignResult,
-  { date, moves, mailReason, undecided = [], deadlines, otherJobs, ...site }: MailFacts,
+  { date, moves, defragmented, mailReason, undecided = [], deadlines, otherJobs, ...site }: MailFacts,
 ): Mail | undefined {
   const summary = summarizeForSubject(result, { date, mailReason, deadlines });
   if (summary === undefined) return undefined;
@@ -54,7 +56,8 @@ export function nightMail(
   const mailSections: ReportSection[] = [
     {
       key: 'migrations',
-      text: harmToServers === undefined ? describeMoves(moves ?? {}) : asSentence(harmToServers),
+      text:
+        harmToServers === undefined ? describeMoves(moves ?? {}, defragmented) : asSentence(harmToServers),
     },
     ...failures,
     ...decisions,
@@ -145,7 +148,7 @@ function reminderSubject({ obstructed = [], at }: CampaignResult): string {
 }
 
 /** Empty if no server was touched. */
-function describeMoves(moves: NightSummary['moves']): string {
+function describeMoves(moves: NightSummary['moves'], defragmented = 0): string {
   const { migrated = 0, retried = 0, failed = 0, cold = 0, stopped = 0 } = moves;
   const live = migrated + retried;
   if (live + failed + cold + stopped === 0) return '';
@@ -156,6 +159,7 @@ function describeMoves(moves: NightSummary['moves']): string {
   return [
     live > 0 && `${formatCount(live, 'live migration')} succeeded.`,
     retried > 0 && `${retried} of them needed a retry.`,
+    defragmented > 0 && `Defragmentation made ${defragmented} of them.`,
     failed > 0 && `${formatCount(failed, 'migration')} failed.`,
     stopped + cold > 0 ? `${shutdowns}.` : 'No server was shut down.',
   ]

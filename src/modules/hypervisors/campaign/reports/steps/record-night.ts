@@ -17,11 +17,17 @@ import { listNotRebooted } from '../not-rebooted.ts';
 
 const MAX_NIGHTS_DELETED_AT_ONCE = 50;
 
+type SavedNight = NightSummary & {
+  readonly date: string;
+  /** How many of its live migrations were those of defragmentation. Journals of earlier releases lack it. */
+  readonly defragmented?: number;
+};
+
 /** Returns the summary of the whole night, as its page shows it. It is undefined if the campaign had no work, or if it could not be saved. */
 export async function recordCampaign(
   ctx: CampaignContext,
   result: CampaignResult,
-): Promise<(NightSummary & { readonly date: string }) | undefined> {
+): Promise<SavedNight | undefined> {
   const notRebooted = listNotRebooted(result);
   if (result.outcomes.length === 0 && notRebooted.length === 0) return undefined;
   const saved = await tryStep(() =>
@@ -54,7 +60,10 @@ async function saveNight(
   await countNight(scope, date);
   await deleteOldNights(ctx, scope);
   if (result.outcomes.length > 0) await refreshServers(ctx, scope);
-  return { date, ...summariseNight(entries) };
+  const { migrated = 0, retried = 0 } = summariseNight(
+    entries.filter(({ kind }) => kind === 'defragment'),
+  ).moves;
+  return { date, ...summariseNight(entries), defragmented: migrated + retried };
 }
 
 async function deleteOldNights(

@@ -40,6 +40,7 @@ export async function reportNight(
     deadlines,
     date,
     moves: savedNight?.moves,
+    defragmented: savedNight?.defragmented,
     operators: ctx.operators,
     consoleUrl: ctx.consoleUrl,
     runId: ctx.runId,

@@ -12,6 +12,8 @@ import { readColumn } from '../../../../core/reports/sheet.ts';
 import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
 import { describeVerdict } from '../../../../core/reports/verdicts.ts';
 import { nameDevice } from '../../../openstack/fleet/pinned.ts';
+import { formatReply, newestFirst } from '../../../openstack/owners/replies.ts';
+import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
 import { datedLossItem } from '../../harm/lost-servers/describe-losses.ts';
 import { readLists } from '../../notices/clients/read-lists.ts';
 import { describeList } from '../../notices/mails/describe-list.ts';
@@ -96,10 +98,14 @@ async function explainServer(
   const waitingRunId = isInTheWay ? status?.run : undefined;
   const ownersAnswer = waitingRunId === undefined ? '' : await describeAnswer(runs, server, waitingRunId);
   const why = `${name} was last seen on ${server.hypervisor}${isInTheWay ? ', where it is in the way of a reboot' : ''}.`;
+  // A reply about any server of the hypervisor may change the date of all of them.
+  const renewal = isInTheWay ? undefined : status?.obstacles.find(({ code }) => code === 'new-reply');
   const outage = await control.row(LOST_SERVERS, server.id);
   const sections = [
     ...(outage ? [{ key: 'lost', items: [datedLossItem(outage)] }] : []),
     { key: 'obstacles', items: obstacles },
+    { key: 'reply', text: await describeLatestReply(engine, server.id, view) },
+    { key: 'renewal', text: renewal ? joinSentences([renewal.cause, renewal.nextStep]) : '' },
     { key: 'planned', text: describePlanFor(server, view)?.text ?? '' },
     { key: 'place', text: joinSentences([ownersAnswer, ...listRemarks(server, { isInTheWay })]) },
     ...(await describeWhatOwnerSees(engine, server.id, view)),
@@ -110,6 +116,19 @@ async function explainServer(
     ...withReport(baseNote, { headline: why, sections }, view.zone),
     history: listHistory(server, latestNote),
   };
+}
+
+async function describeLatestReply(
+  { control }: ExplainEngine,
+  serverId: string,
+  { zone }: FleetView,
+): Promise<ReportText> {
+  const [reply] = [...(await control.rows(OWNER_REPLIES)).values()]
+    .filter(({ topic, server }) => topic === 'reboot' && server.id === serverId)
+    .toSorted(newestFirst);
+  if (reply === undefined) return '';
+  const decision = reply.decision === undefined ? '' : ` An operator has ${reply.decision.verdict} that.`;
+  return reportText`On ${{ at: reply.at }}, its owner answered: "${formatReply(reply, zone)}."${decision}`;
 }
 
 function listRemarks(

@@ -64,7 +64,10 @@ export const RECORDED_OBSTACLES = {
     label: 'blocked',
     describe: ({ servers }) =>
       `there is a new reply or decision about the restart of ${listServers(servers)}, so its date is open again`,
-    advise: () => byItself('The next campaign or dry run plans it again.'),
+    advise: () =>
+      byItself(
+        'A dry run renews the plan at once. With a schedule, Nightshift does so within about an hour, from 08:00.',
+      ),
   },
   'out-of-reach': {
     label: 'skipped',

@@ -1,7 +1,9 @@
 /** What the service desk learns from a server's name, its address or its project. */
+
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { explainSubject } from '../../../../../src/core/actions/explain.ts';
 import { SERVER_LISTS, SERVER_MOVES } from '../../../../../src/modules/hypervisors/tables/servers.ts';
+import { OWNER_REPLIES } from '../../../../../src/modules/openstack/owners/tables.ts';
 import { ConsoleClient } from '../../../../core/console/support/client.ts';
 import { KIM } from '../../../../core/engine/support/jobs.ts';
 import { openTestServer, READ, type TestServer } from '../../../../core/http/support/server.ts';
@@ -38,6 +40,18 @@ const MIGRATION = /hv5 should be rebooted by .* A live migration is planned befo
 
 it.each(['db-241', '172.16.1.52', 'server 172.16.1.52'])('says what is planned for %s', async (words) => {
   expect((await why(words))?.present?.join(' ')).toMatch(MIGRATION);
+});
+
+it("quotes the owner's answer about a restart", async () => {
+  const at = Date.now();
+  const server = { id: 'a', name: 'web-1', deadline: '2030-01-15T22:00:00Z' };
+  const reply = { id: 'r', from: 'ann@example.org', at, askedAt: at, server, comment: '' };
+  const value = { ...reply, topic: 'reboot', answer: 'may-stop', time: Date.UTC(2030, 0, 8, 22) } as const;
+  await site.engine.control.setRow({ table: OWNER_REPLIES, key: 'r', value }, KIM);
+
+  expect((await why('web-1'))?.present?.join(' ')).toContain(
+    'its owner answered: "You may stop and restart it from Tue 8 Jan 2030',
+  );
 });
 
 it('names every server that has an address, because private networks may overlap', async () => {

@@ -9,6 +9,11 @@ import type { LowestHeadroom } from './forecast.ts';
 export interface OutcomeCounts {
   readonly moves: number;
   readonly movedMb: number;
+  /** In place, or by a cold migration. */
+  readonly restarts: number;
+  readonly coldMoves: number;
+  /** The highest share of its physical memory that the servers of any hypervisor have had. */
+  readonly fullestShare: number;
   readonly rebooted: number;
   /** Running servers that stopped because their hypervisor went down. */
   readonly died: number;
@@ -21,9 +26,14 @@ export interface OutcomeCounts {
 
 /** Starts counting. The returned function gives the current counts. */
 export function countOutcome(world: World, onBoot: () => void = () => {}): () => OutcomeCounts {
-  const tally = { moves: 0, movedMb: 0, rebooted: 0, died: 0, changes: 0 };
+  const tally = { moves: 0, movedMb: 0, restarts: 0, coldMoves: 0, rebooted: 0, died: 0, changes: 0 };
   const booted = new Set<string>();
   const tried = new Set<string>();
+  const movingCold = new Set<string>();
+  let fullestShare = Math.max(
+    0,
+    ...Object.values(world.state.hypervisors).map((host) => loadOf(world, host)),
+  );
   let headroom: LowestHeadroom | undefined;
   let lastBackAt: number | undefined;
   let seen = world.log.length;
@@ -33,7 +43,9 @@ export function countOutcome(world: World, onBoot: () => void = () => {}): () =>
     if (what === 'moved') {
       tally.moves += 1;
       tally.movedMb += ramMbOf(world, event.server);
+      fullestShare = Math.max(fullestShare, loadOf(world, world.named(event.to)));
     }
+    countRestart(event);
     if (what === 'booted') {
       tally.rebooted += 1;
       booted.add(event.hypervisor);
@@ -49,6 +61,15 @@ export function countOutcome(world: World, onBoot: () => void = () => {}): () =>
     if (what === 'cordoned' || what === 'reboot asked') recordHeadroom(at);
   }
 
+  function countRestart(event: LoggedEvent): void {
+    const { what } = event;
+    if (what === 'migration began' && event.kind === 'migration') movingCold.add(event.server);
+    if (what === 'migration ended') movingCold.delete(event.server);
+    const isColdMove = what === 'moved' && movingCold.has(event.server);
+    if (isColdMove) tally.coldMoves += 1;
+    if (isColdMove || (what === 'guest stopped' && !movingCold.has(event.server))) tally.restarts += 1;
+  }
+
   /** Called when headroom is lowest: after a hypervisor stops accepting servers, and before it goes down. */
   function recordHeadroom(at: number): void {
     const now = headroomOf(world, at);
@@ -59,7 +80,7 @@ export function countOutcome(world: World, onBoot: () => void = () => {}): () =>
   world.watch(() => {
     for (; seen < world.log.length; seen += 1) count(world.log[seen] as LoggedEvent);
   });
-  return () => ({ ...tally, headroom, lastBackAt });
+  return () => ({ ...tally, fullestShare, headroom, lastBackAt });
 }
 
 /** Free memory on hypervisors that accept servers now. */
@@ -75,6 +96,10 @@ function headroomOf(world: World, at: number): LowestHeadroom {
     share: wholeMb === 0 ? 0 : freeMb / wholeMb,
     at: new Date(at).toISOString(),
   };
+}
+
+function loadOf(world: World, { host, stock }: SimulatedHypervisor): number {
+  return world.used(host).ramMb / Math.max(1, stock.ramMb - stock.reservedRamMb);
 }
 
 function takesServers({ disabled, power }: SimulatedHypervisor): boolean {

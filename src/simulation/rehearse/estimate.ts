@@ -15,7 +15,6 @@ import { checkFleet } from '../../modules/hypervisors/campaign/planning/steps/ch
 import { computeForecast } from '../../modules/hypervisors/campaign/planning/steps/compute-forecast.ts';
 import { readPlannerInput } from '../../modules/hypervisors/campaign/planning/steps/read-planner-input.ts';
 import { CAMPAIGN_JOB } from '../../modules/hypervisors/names/jobs.ts';
-import { fixDeadline } from '../../modules/hypervisors/options/required-fixes.ts';
 import { readSiteRules } from '../../modules/hypervisors/options/site-rules.ts';
 import { describeAdvice } from '../../modules/hypervisors/outlook/advice/describe-advice.ts';
 import type { Suggestion } from '../../modules/hypervisors/outlook/advice/suggest-changes.ts';
@@ -31,7 +30,7 @@ import { USUAL_FAILED_REBOOTS } from './faults.ts';
 import { nightsWithFailures } from './nights-with-failures.ts';
 import { REHEARSED_PACE, type RehearsalOptions, type Workspace } from './rehearse.ts';
 import { noonAfter } from './run-campaign.ts';
-import { DEFRAGMENT_JOB, type RehearsedSite, scheduleOf } from './site.ts';
+import { DEFRAGMENT_JOB, firstDeadline, type RehearsedSite, scheduleOf } from './site.ts';
 
 export interface Estimate {
   /** Until the last hypervisor that is not `left` is back in service. */
@@ -138,15 +137,6 @@ export async function openEstimator(
   };
 }
 
-/** Returns the site's earliest future deadline, assuming that a new kernel arrives at the time `from`. */
-function firstDeadline(
-  { deadlines: { patchWithinMs = 0, fixes }, timezone }: RehearsedSite,
-  from: number,
-): number | undefined {
-  const deadlines = [from + patchWithinMs, ...Object.values(fixes).map((fix) => fixDeadline(fix, timezone))];
-  return deadlines.toSorted((a, b) => a - b).find((deadline) => deadline > from);
-}
-
 interface ProjectionInput {
   readonly deadline: number | undefined;
   readonly wantsAdvice: boolean;
@@ -171,7 +161,7 @@ async function projectCampaign(
     ...siteRules,
     isolatedAggregates: [...new Set([...siteRules.isolatedAggregates, ...isolated])],
   };
-  const planInput = await readPlannerInput(ctx, scope, { site: { ...ctx, options }, needs });
+  const planInput = await readPlannerInput(ctx, scope, { site: { ...ctx, options }, needs, deadline });
   const scheduled = listStarts(campaign, from);
   // The first run waits for the end of a defragmentation.
   const starts = scheduled.map((start) => Math.max(start, world.now));

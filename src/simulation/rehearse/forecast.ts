@@ -1,6 +1,6 @@
 /** Combines the rehearsals of a campaign, one per seed, into a forecast. */
 
-/** The least memory that was free at any time on hypervisors that accept servers. */
+/** The least memory that Placement had free at any time on hypervisors that accept servers. */
 export interface LowestHeadroom {
   readonly freeGib: number;
   /** Share of the memory of all hypervisors, from 0 to 1. */
@@ -34,6 +34,11 @@ export interface RehearsalOutcome {
   readonly lastBackAt?: string;
   readonly moves: number;
   readonly movedGib: number;
+  /** Restarts of servers, including the `coldMoves`. */
+  readonly restarts: number;
+  readonly coldMoves: number;
+  /** The highest use of physical memory on any hypervisor, where 1 is all of it. */
+  readonly fullestShare: number;
   /** Servers that stopped because their hypervisor went down. */
   readonly died: number;
   readonly headroom?: LowestHeadroom;
@@ -59,6 +64,9 @@ export interface Forecast {
   readonly left: Spread<number>;
   readonly moves: Spread<number>;
   readonly movedGib: Spread<number>;
+  readonly restarts: Spread<number>;
+  readonly coldMoves: Spread<number>;
+  readonly fullestShare: Spread<number>;
   readonly headroomShare: Spread<number>;
   readonly ownersMailed: Spread<number>;
   readonly calls: Spread<number>;
@@ -80,6 +88,9 @@ export function forecastOf(courses: readonly RehearsalOutcome[]): Forecast {
     left: spread(({ unfinished }) => unfinished.length),
     moves: spread(({ moves }) => moves),
     movedGib: spread(({ movedGib }) => movedGib),
+    restarts: spread(({ restarts }) => restarts),
+    coldMoves: spread(({ coldMoves }) => coldMoves),
+    fullestShare: spread(({ fullestShare }) => fullestShare),
     // Less headroom is worse.
     headroomShare: negated(spread(({ headroom }) => -(headroom?.share ?? 1))),
     ownersMailed: spread(({ ownersMailed }) => ownersMailed),

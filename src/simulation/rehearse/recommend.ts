@@ -22,7 +22,15 @@ interface Variant {
 }
 
 /** Only a rehearsal can measure these. */
-type Measured = 'moves' | 'movedGib' | 'headroomShare' | 'ownersMailed' | 'calls';
+type Measured =
+  | 'moves'
+  | 'movedGib'
+  | 'restarts'
+  | 'coldMoves'
+  | 'fullestShare'
+  | 'headroomShare'
+  | 'ownersMailed'
+  | 'calls';
 
 export interface Trial extends Variant {
   /** The part of `settings` that sets options of the campaign, by the name of the option. */
@@ -101,6 +109,9 @@ function asForecast({ nights, nightsWithFailures, finished, left }: Estimate): T
     unfinished: left.map(({ name, why }) => ({ hypervisor: name, why, courses: 0 })),
     moves: unknown,
     movedGib: unknown,
+    restarts: unknown,
+    coldMoves: unknown,
+    fullestShare: unknown,
     headroomShare: unknown,
     ownersMailed: unknown,
     calls: unknown,

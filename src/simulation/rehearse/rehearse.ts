@@ -5,6 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DAY_MS } from '../../common/time/duration.ts';
 import { openRedis, type RedisAccess } from '../../core/engine/redis/redis.ts';
+import { CAMPAIGN_JOB } from '../../modules/hypervisors/names/jobs.ts';
+import { readSiteRules } from '../../modules/hypervisors/options/site-rules.ts';
 import type { FleetFile } from '../../modules/openstack/fleet/fleet-file.ts';
 import type { FaultRule } from '../cloud/failures.ts';
 import { openFleetSimulator } from '../cloud/simulator.ts';
@@ -12,7 +14,13 @@ import type { SimulatedTimings } from '../cloud/timings.ts';
 import { openEnvironment } from './environment.ts';
 import { type Forecast, forecastOf, type RehearsalOutcome } from './forecast.ts';
 import { runCampaignOn } from './run-campaign.ts';
-import { campaignOptionsOf, type RehearsedSite, withCampaignOptions } from './site.ts';
+import {
+  campaignOptionsOf,
+  firstDeadline,
+  type Options,
+  type RehearsedSite,
+  withCampaignOptions,
+} from './site.ts';
 
 export interface RehearsalOptions {
   readonly fleet: FleetFile;
@@ -106,7 +114,11 @@ async function rehearseOnce(
   const simulator = openFleetSimulator(fleet, { seed, at: from, pace: REHEARSED_PACE });
   // Copied, because each rule counts its matches.
   simulator.faults.rules.push(...faults.map((rule) => ({ ...rule })));
-  const site = withCampaignOptions(given, { ...SLOW_POLLING, ...campaignOptionsOf(given) });
+  const site = withCampaignOptions(given, {
+    ...SLOW_POLLING,
+    ...deadlineForRestarts(given, from),
+    ...campaignOptionsOf(given),
+  });
   const { jobs, schedules, clientsOf } = site;
   const own = join(stateDir, `seed-${seed}`);
   const environment = await openEnvironment({
@@ -123,4 +135,11 @@ async function rehearseOnce(
   } finally {
     await environment.close();
   }
+}
+
+/** Servers are restarted only for a deadline. Packages are not simulated, so the option `by` stands in for the site's. */
+function deadlineForRestarts(site: RehearsedSite, from: number): Options {
+  const deadline = firstDeadline(site, from);
+  const mayRestart = readSiteRules(site.clientsOf(CAMPAIGN_JOB)).owners?.otherwise === 'restart';
+  return mayRestart && deadline !== undefined ? { by: new Date(deadline).toISOString() } : {};
 }

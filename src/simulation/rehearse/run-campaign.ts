@@ -141,10 +141,22 @@ async function whyPostponed({ runs }: Environment['engine']): Promise<string[]> 
   return postponed.flatMap(({ facts }) => (typeof facts?.why === 'string' ? [facts.why] : []));
 }
 
-function figuresOf({ moves, movedMb, died, headroom, lastBackAt }: OutcomeCounts) {
+function figuresOf({
+  moves,
+  movedMb,
+  restarts,
+  coldMoves,
+  fullestShare,
+  died,
+  headroom,
+  lastBackAt,
+}: OutcomeCounts) {
   return {
     moves,
     movedGib: Math.round(movedMb / 1024),
+    restarts,
+    coldMoves,
+    fullestShare,
     died,
     ...(headroom !== undefined && { headroom }),
     ...(lastBackAt !== undefined && { lastBackAt: new Date(lastBackAt).toISOString() }),

@@ -14,6 +14,7 @@ import { ownJobs, siteJobs } from '../../core/installation/jobs.ts';
 import { scheduledStarts } from '../../core/installation/scheduled-starts.ts';
 import { openTemplates, readTemplates } from '../../core/mail/mail-templates.ts';
 import { CAMPAIGN_JOB } from '../../modules/hypervisors/names/jobs.ts';
+import { fixDeadline } from '../../modules/hypervisors/options/required-fixes.ts';
 import { parseSite, type SiteSettings } from '../../modules/hypervisors/options/site.ts';
 import type { FleetFile } from '../../modules/openstack/fleet/fleet-file.ts';
 
@@ -24,7 +25,7 @@ export interface RehearsedSite {
   readonly timezone: string;
   /** See the setting `engine.concurrency`. */
   readonly concurrency: number;
-  /** The standing rule and the required fixes, for advice. The rehearsal itself has one kernel and no deadline. */
+  /** The standing rule and the required fixes, whose first deadline applies to the rehearsal's one kernel. */
   readonly deadlines: Pick<SiteSettings, 'patchWithinMs' | 'fixes'>;
   /** The example configuration, if it supplies the schedule of a job. */
   readonly example?: string;
@@ -123,6 +124,15 @@ export function scheduleOf({ schedules }: RehearsedSite, name: string): CronJob 
 /** The options that the site has set for the campaign. */
 export function campaignOptionsOf(site: RehearsedSite): Options {
   return (scheduleOf(site, CAMPAIGN_JOB)?.options ?? {}) as Options;
+}
+
+/** Returns the site's earliest future deadline, assuming that a new kernel arrives at the time `from`. */
+export function firstDeadline(
+  { deadlines: { patchWithinMs = 0, fixes }, timezone }: RehearsedSite,
+  from: number,
+): number | undefined {
+  const deadlines = [from + patchWithinMs, ...Object.values(fixes).map((fix) => fixDeadline(fix, timezone))];
+  return deadlines.toSorted((a, b) => a - b).find((deadline) => deadline > from);
 }
 
 /** The same site with some options of the campaign replaced. */

@@ -5,7 +5,7 @@ import type { FleetFile } from '../../../src/modules/openstack/fleet/fleet-file.
 import { faultRules } from '../../../src/simulation/rehearse/faults.ts';
 import type { Forecast } from '../../../src/simulation/rehearse/forecast.ts';
 import { type RehearsalOptions, rehearse } from '../../../src/simulation/rehearse/rehearse.ts';
-import { readSite } from '../../../src/simulation/rehearse/site.ts';
+import { readSite, withCampaignOptions } from '../../../src/simulation/rehearse/site.ts';
 import { fleetFile } from '../../support/fleet-file.ts';
 
 const FROM = Date.UTC(2026, 10, 23);
@@ -40,6 +40,25 @@ describe('a rehearsal', () => {
     // Monday to Thursday, 22:30 in London.
     expect(finished.p50).toMatch(/^2026-11-(23T2[23]|24T0)/);
     expect(rehearsal?.headroom?.share).toBeLessThan(1);
+  });
+
+  it('restarts servers for the standing rule, and counts cold migrations and physical memory', async () => {
+    const old = { ramMb: 49_152, reservedRamMb: 0, ramRatio: 2, cpu: ['HW_CPU_X86_AVX2'] };
+    const newer = { ramMb: 65_536, reservedRamMb: 0, cpu: [...old.cpu, 'HW_CPU_X86_AVX512F'] };
+    const fleet = fleetFile({
+      hypervisors: { new1: newer, new2: newer, old },
+      servers: { a: { hypervisor: 'new1', ramMb: 49_152 }, b: { hypervisor: 'new2', ramMb: 49_152 } },
+    });
+    const options = {
+      owners: { ask: true, otherwise: 'restart' },
+      allow: { olderCpu: true },
+      pollMs: 60_000,
+    };
+    const deadlines = { patchWithinMs: 14 * 86_400_000, fixes: {} };
+
+    const { courses } = await play(fleet, { site: { ...withCampaignOptions(usual, options), deadlines } });
+
+    expect(courses).toMatchObject([{ done: 3, restarts: 1, coldMoves: 1, fullestShare: 1 }]);
   });
 
   it('does not count a hypervisor with a locked server as finished', async () => {

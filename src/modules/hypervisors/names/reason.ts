@@ -54,6 +54,8 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
   readonly 'capacity-missing': Shortage & {
     /** The memory that must stay free in the pool. Plans of earlier releases lack it. */
     readonly keepFreeMb?: number;
+    /** The site has set `owners.otherwise: restart`. */
+    readonly allowsRestarts?: boolean;
   };
   /** Those hypervisors have enough capacity in total, but not in the right places. */
   readonly 'room-in-pieces': {

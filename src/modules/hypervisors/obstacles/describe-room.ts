@@ -12,15 +12,21 @@ export const ONE_CPU_MODEL =
   'With one CPU model in Nova (cpu_mode = custom), servers can use all CPUs after their next hard reboot.';
 
 /** Capacity that is added fills up again, so this also says what must stay free, and what helps without hardware. */
-export function adviseOnShortage({ outOfService, cpu, keepFreeMb }: ReasonFacts['capacity-missing']): string {
+export function adviseOnShortage({
+  outOfService,
+  cpu,
+  keepFreeMb,
+  allowsRestarts,
+}: ReasonFacts['capacity-missing']): string {
   const sentences = [
     outOfService.length > 0
       ? 'Return that capacity to service, or add or free capacity there.'
       : 'Add that capacity, or delete, shelve or shrink servers there.',
     keepFreeMb !== undefined &&
-      `At least ${amounts({ ...NOTHING, ramMb: keepFreeMb })} must stay free there.`,
+      `That helps only this drain. To avoid such shortages, keep ${amounts({ ...NOTHING, ramMb: keepFreeMb })} free there in total.`,
     cpu.length > 0 && ONE_CPU_MODEL,
-    'With owners.otherwise: restart, the servers that fit nowhere are restarted when a deadline requires it.',
+    !allowsRestarts &&
+      'With owners.otherwise: restart, the servers that fit nowhere are restarted when a deadline requires it.',
   ];
   return sentences.filter(Boolean).join(' ');
 }

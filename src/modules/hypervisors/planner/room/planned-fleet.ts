@@ -260,7 +260,8 @@ export class PlannedFleet {
     }
     if (shortage !== undefined) {
       const keepFreeMb = memoryToKeepFree(listPool(fleet.hypervisors, from, guests, rules));
-      return { code: 'capacity-missing', facts: { ...shortage, keepFreeMb } };
+      const allowsRestarts = this.#input.rules.owners?.otherwise === 'restart';
+      return { code: 'capacity-missing', facts: { ...shortage, keepFreeMb, allowsRestarts } };
     }
 
     const servers = targets

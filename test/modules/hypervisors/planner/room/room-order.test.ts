@@ -2,6 +2,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { adviseOnShortage } from '../../../../../src/modules/hypervisors/obstacles/describe-room.ts';
+import { readSiteRules } from '../../../../../src/modules/hypervisors/options/site-rules.ts';
 import { planReboots } from '../../../../../src/modules/hypervisors/planner/reboot-order.ts';
 import type { RebootPlanInput } from '../../../../../src/modules/hypervisors/planner/reboot-plan.ts';
 import { PlannedFleet } from '../../../../../src/modules/hypervisors/planner/room/planned-fleet.ts';
@@ -151,7 +152,12 @@ describe('making room', () => {
     ]);
     const [reason] = held[0]!.reasons!;
     expect(reason?.code === 'capacity-missing' && adviseOnShortage(reason.facts)).toBe(
-      'Add that capacity, or delete, shelve or shrink servers there. At least 128 GiB of memory must stay free there. With one CPU model in Nova (cpu_mode = custom), servers can use all CPUs after their next hard reboot. With owners.otherwise: restart, the servers that fit nowhere are restarted when a deadline requires it.',
+      'Add that capacity, or delete, shelve or shrink servers there. That helps only this drain. To avoid such shortages, keep 128 GiB of memory free there in total. With one CPU model in Nova (cpu_mode = custom), servers can use all CPUs after their next hard reboot. With owners.otherwise: restart, the servers that fit nowhere are restarted when a deadline requires it.',
+    );
+    const rules = readSiteRules({ optionsOf: () => ({ owners: { ask: true, otherwise: 'restart' } }) });
+    const [withRestarts] = planReboots(question(load, { ...onlyHv1, hosts, rules })).held[0]!.reasons!;
+    expect(withRestarts?.code === 'capacity-missing' && adviseOnShortage(withRestarts.facts)).toMatch(
+      /hard reboot\.$/,
     );
   });
 });

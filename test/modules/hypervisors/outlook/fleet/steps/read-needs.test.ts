@@ -10,13 +10,11 @@ it("expects the kernel that the site's own commands have installed elsewhere sin
   const seen = (sign: string) => ({
     answer: { need: 'yes', at: 0, next: 'old', kernelAfterUpdate: 'old', signs: [sign] },
   });
-  const rows: Record<string, object> = {
-    [LAST_SEEN.name]: { snapshot: seen(SITE_UPDATE_SIGN), qemuOnly: seen('install:qemu') },
-    [KERNEL_UPDATES.name]: { old: 'new' },
-  };
-  const table = ({ name }: { name: string }) => ({
-    all: async () => new Map(Object.entries(rows[name] ?? {})),
-  });
+  const rows = new Map<unknown, object>([
+    [LAST_SEEN, { snapshot: seen(SITE_UPDATE_SIGN), qemuOnly: seen('install:qemu') }],
+    [KERNEL_UPDATES, { old: 'new' }],
+  ]);
+  const table = (which: unknown) => ({ all: async () => new Map(Object.entries(rows.get(which) ?? {})) });
 
   expect(await readOpenNeeds({ table } as unknown as StepScope, [])).toMatchObject({
     snapshot: { kernelAfterUpdate: 'new' },

@@ -35,7 +35,8 @@ export const LIST_BREAKERS = defineAction({
       by === undefined ? why : quoteReason(`reset by ${by}`, why),
     ]);
     const table = { columns: ['breaker', 'state', 'since', 'why'], rows };
-    const hint = "After fixing the cause, close a breaker with: nightshift reset-breaker NAME --reason '…'";
+    const hint =
+      "If a breaker does not close by itself, fix its cause and run: nightshift reset-breaker NAME --reason '…'";
     return breakers.some(({ state }) => state === 'open') ? [table, '', hint] : [table];
   },
 });

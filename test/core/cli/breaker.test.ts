@@ -21,7 +21,7 @@ it('lists open circuit breakers with their reasons, and lets the job continue af
 
   expect(shown.out).toMatch(/reboot-hypervisors\s+open\s+Tue 24 Nov 2026 23:12 UTC\s+hv7 was left disabled/);
   expect(shown.out).toContain(
-    "After fixing the cause, close a breaker with: nightshift reset-breaker NAME --reason '…'",
+    "If a breaker does not close by itself, fix its cause and run: nightshift reset-breaker NAME --reason '…'",
   );
   expect(reset.out).toBe(
     'The breaker "reboot-hypervisors" has been reset: "a bad DIMM". The jobs that it blocked will continue with their next run.\n',

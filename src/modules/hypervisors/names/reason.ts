@@ -31,6 +31,7 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
     readonly why: string;
     readonly run: string;
     readonly awaitsServers?: true;
+    readonly awaitsSecondLook?: true | undefined;
   };
   readonly 'in-maintenance': { readonly by: string; readonly reason: string; readonly until?: string };
   /** The run has rebooted a controller, and has ended before the controller passed its checks. */

@@ -2,7 +2,7 @@
  * Decides whether the daemon may resume a failed reboot by itself. The run then repeats the step that got no answer, and
  * goes on with its checks and its cleanup. The engine lets it start no drain, installation or reboot.
  */
-import { DAY_MS, HOUR_MS } from '../../../common/time/duration.ts';
+import { DAY_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { StepScope } from '../../../core/context.ts';
 import { StepFailed } from '../../../core/engine/errors.ts';
@@ -10,15 +10,13 @@ import type { JournalEntry } from '../../../core/engine/execution/journal.ts';
 import { CLOUD_UNAVAILABLE, CREDENTIAL_REFUSED } from '../../openstack/fleet/no-cloud.ts';
 import { ONLY_SERVERS } from '../names/reason.ts';
 import { checksKey, rebootKey } from '../names/step-keys.ts';
-import type { RebootRecord } from '../tables/reboots.ts';
+import { type RebootRecord, SLOWEST_BOOT_MS } from '../tables/reboots.ts';
 
 type Failure = Pick<RebootRecord, 'unansweredStep' | 'reason'>;
 
 /** `fault-ended`: everything answers again. `enabled`: it does, and the hypervisor is enabled. */
 export type Occasion = 'fault-ended' | 'enabled';
 
-/** If a host boots later than this after our reboot, somebody may be working on it. */
-export const SLOWEST_BOOT_MS = 2 * HOUR_MS;
 /** After this time, the host has probably had further updates, and would fail the checks for that reason alone. */
 const LATEST_REPAIR_MS = 7 * DAY_MS;
 const PASSING_CODES = new Set([CLOUD_UNAVAILABLE, CREDENTIAL_REFUSED, ONLY_SERVERS]);

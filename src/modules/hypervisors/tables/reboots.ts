@@ -1,5 +1,6 @@
 /** Record of the latest reboot of each hypervisor, read by later campaigns. */
 
+import { SCHEDULED_RUN, topRunOf } from '../../../common/run-names.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { defineConvertedTable } from '../../../core/engine/table-name.ts';
@@ -57,6 +58,20 @@ export type RebootDurations = {
 };
 
 export type RebootRecords = Readonly<Record<string, RebootRecord>>;
+
+/** If a host boots later than this after our reboot, somebody may be working on it. */
+export const SLOWEST_BOOT_MS = 2 * HOUR_MS;
+
+/**
+ * Whether operators can leave the failure to the daemon for now. A host that stays away needs a person, and whoever has
+ * started a run by hand may not want to wait.
+ */
+export function isLeftToDaemon(
+  { awaitsSecondLook, at, run }: Pick<RebootRecord, 'awaitsSecondLook' | 'at' | 'run'>,
+  now: EpochMs,
+): boolean {
+  return awaitsSecondLook === true && now < at + SLOWEST_BOOT_MS && SCHEDULED_RUN.test(topRunOf(run));
+}
 
 /** Number of past durations kept per hypervisor. */
 const KEPT_DURATIONS = 10;

@@ -92,11 +92,15 @@ it('a hypervisor in a boot loop does not count as recovered, even if it responds
 });
 
 it.each<{ how: string; rules: FaultRule[]; why: string }>([
-  { how: 'and comes back', rules: [], why: 'it was rebooted, but not by this run' },
+  {
+    how: 'and comes back',
+    rules: [],
+    why: 'it was rebooted, but not by this run, so any server that was still on it may be down',
+  },
   {
     how: 'and stays down',
     rules: [{ what: 'never back' }],
-    why: 'the host is no longer responding (connect ECONNREFUSED)',
+    why: 'the host is no longer responding (connect ECONNREFUSED), so it is unknown whether it has stayed up',
   },
 ])(
   'does not report a hypervisor as unchanged if it goes down during the drain ($how)',
@@ -108,9 +112,7 @@ it.each<{ how: string; rules: FaultRule[]; why: string }>([
     const { report } = await rehearsal.play('reboot-hypervisors', {});
 
     expect(report?.headline).toBe('1 hypervisor needed a reboot. 1 needs attention.');
-    expect(report?.lines?.[2]).toContain(
-      `. ${beginSentence(why)}, so servers that ran on it may be down. It is still disabled`,
-    );
+    expect(report?.lines?.[2]).toContain(`. ${beginSentence(why)}. It is still disabled`);
     expect(hv(rehearsal.simulator.world, 'hv01').disabled).toBe(true);
   },
 );

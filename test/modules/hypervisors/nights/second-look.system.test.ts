@@ -45,6 +45,9 @@ async function playSlowBoot(ms: number, { fault }: { fault?: RebootFault } = {})
   );
   await site.pass(65 * MINUTE_MS);
   expect(await site.state()).toEqual([['hv1'], BOTH_BREAKERS, 0]);
+  expect(JSON.stringify(await site.status())).not.toMatch(
+    /nightshift (resume|reset-breaker)|until somebody acts/,
+  );
   await site.skip(ms - 35 * MINUTE_MS);
   await site.pass(70 * MINUTE_MS);
   return { ...site, isServerRunning: () => world.server('web-hv1-0')!.domain?.running };
@@ -76,6 +79,7 @@ describe('a host that a technician boots hours later', () => {
     const site = await playSlowBoot(3 * HOUR_MS);
     expect([await site.state(), site.isServerRunning()]).toEqual([[['hv1'], BOTH_BREAKERS, 0], false]);
     expect(site.mailsToOperators().at(-1)?.text).toContain('nightshift resume hv1');
+    expect(JSON.stringify(await site.status())).toContain('nightshift resume hv1');
 
     uncordon(site.world, site.hv1);
     await site.pass(15 * MINUTE_MS);

@@ -14,7 +14,7 @@ import { kernelToBoot, type RebootNeed } from '../../tables/reboot-need.ts';
 import type { RebootRecord, RebootRecords } from '../../tables/reboots.ts';
 import type { WatchedMachines } from '../../tables/watched-machines.ts';
 import { isProven, isSinceLastReset } from '../crashed-machines/crashes.ts';
-import { causedBy, failureCause, kernelFailureCause } from './causes.ts';
+import { causedBy, failureCause, kernelFailureCause, withoutCause } from './causes.ts';
 
 export interface BreakerRule {
   /** Number of hypervisors left disabled within `days` that opens the breaker for all reboots. */
@@ -75,6 +75,21 @@ export function openBreakers(
       open.set(breaker, openForKernel(name, record));
   }
   return Object.fromEntries(open);
+}
+
+/** The breakers that would still be open if these failed hypervisors were back in service. */
+export function withoutPassingFailures(
+  breakers: Breakers,
+  failures: ReadonlyMap<string, RebootRecord>,
+  now: EpochMs,
+): Breakers {
+  const causes = [...failures].flatMap(([name, { kernel }]) => [
+    failureCause(name),
+    kernelFailureCause(name, kernel),
+  ]);
+  const staysOpen = (breaker: Breaker) =>
+    causes.reduce((rest, cause) => withoutCause(rest, cause, now), breaker).state === 'open';
+  return Object.fromEntries(Object.entries(breakers).filter(([, breaker]) => staysOpen(breaker)));
 }
 
 function stopsKernel(

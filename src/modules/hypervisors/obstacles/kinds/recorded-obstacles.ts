@@ -17,7 +17,11 @@ export const RECORDED_OBSTACLES = {
   'reboot-failed': {
     label: 'blocked',
     describe: ({ why }) => why,
-    advise({ run, awaitsServers }, name) {
+    advise({ run, awaitsServers, awaitsSecondLook }, name) {
+      if (awaitsSecondLook)
+        return byItself(
+          'It is still disabled. Nightshift checks it again by itself once everything answers.',
+        );
       const path = withQuery('/do/resume', { run });
       const resume = { label: 'After fixing it, run', command: `nightshift resume ${name}`, path };
       const enable = { label: 'Or enable it yourself', command: enableCommand(name) };

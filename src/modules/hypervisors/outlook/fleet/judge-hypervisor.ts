@@ -116,8 +116,14 @@ function judgeMaintenance({ by, reason, problem, run }: Maintenance): ExplainedS
 function findReasons({ state, why }: ExplainedState, facts: StoredFacts): Reason[] {
   const { seen, reboot, activeRun, maintenance } = facts;
   if (state === 'failed' && maintenance === undefined && reboot !== undefined) {
+    const { awaitsSecondLook } = facts;
     const awaitsServers = reboot.reason?.code === SERVERS_DOWN || undefined;
-    return [{ code: 'reboot-failed', facts: { at: toIso(reboot.at), why, run: reboot.run, awaitsServers } }];
+    return [
+      {
+        code: 'reboot-failed',
+        facts: { at: toIso(reboot.at), why, run: reboot.run, awaitsServers, awaitsSecondLook },
+      },
+    ];
   }
   if (state === 'up-to-date') return findUpdateReasons(facts);
   const isBeingRebooted = activeRun !== undefined && maintenance === undefined && !isWaitingForServers(facts);

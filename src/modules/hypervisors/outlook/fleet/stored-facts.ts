@@ -7,7 +7,7 @@ import type { Json } from '../../../../core/engine/job.ts';
 import type { JobActivity } from '../../../../core/engine/job-activity.ts';
 import type { DeclaredTable } from '../../../../core/engine/table-name.ts';
 import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
-import { breakerRule, openBreakers } from '../../harm/breakers/reboot-breakers.ts';
+import { breakerRule, openBreakers, withoutPassingFailures } from '../../harm/breakers/reboot-breakers.ts';
 import { type MachineState, stateOfMachine } from '../../harm/crashed-machines/crashes.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import { type NoticeRecords, readNoticeRecords } from '../../notices/notice-records.ts';
@@ -24,7 +24,7 @@ import {
   PLAN_OBSTACLES,
   type PlanObstacles,
 } from '../../tables/plan-obstacles.ts';
-import { REBOOTS, type RebootRecord } from '../../tables/reboots.ts';
+import { isLeftToDaemon, REBOOTS, type RebootRecord } from '../../tables/reboots.ts';
 import { isReserved, RESERVATIONS } from '../../tables/reservations.ts';
 import { HYPERVISOR_LOADS, LAST_MOVES } from '../../tables/servers.ts';
 import { WAITING_HYPERVISORS, type WaitingHypervisor } from '../../tables/waiting-hypervisors.ts';
@@ -52,6 +52,8 @@ export interface StoredFacts extends ObstacleFacts {
   readonly evidence: HostEvidence;
   readonly patchVerdict: PatchVerdict;
   readonly reboot?: RebootRecord;
+  /** Its reboot has failed, but nobody has to act yet. */
+  readonly awaitsSecondLook?: true | undefined;
   /** The servers are counted again at the end of a night, so this can be newer than `seen`. */
   readonly load?: { readonly at: EpochMs; readonly servers: number };
   /** When a server was last moved from or to the hypervisor. */
@@ -70,7 +72,7 @@ export interface StoredFacts extends ObstacleFacts {
   readonly isCampaignDelayed?: boolean;
   /** What the watch after its reboot knows of it. */
   readonly machineState?: MachineState;
-  /** The circuit breakers that are open. */
+  /** The circuit breakers that are open, unless a second look is expected to close them. */
   readonly breakers?: Breakers;
   /** Why no scheduled campaign will get to the hypervisor, according to the forecast. */
   readonly whyOutOfReach?: string;
@@ -114,15 +116,17 @@ export async function readStoredFacts(
   const { notices, requests, restartNotices } = await readNoticeRecords((table) => source.rows(table));
   const repliedAt = plans.size === 0 ? undefined : await readReplyTimes(source);
   const watchedMachines = Object.fromEntries(await source.rows(WATCHED_MACHINES));
-  const breakers = openBreakers(
-    Object.fromEntries(await source.rows(BREAKERS)),
-    Object.fromEntries(reboots),
-    {
-      rule: breakerRule(site.rules),
-      machines: watchedMachines,
-      now,
-    },
+  const openNow = openBreakers(Object.fromEntries(await source.rows(BREAKERS)), Object.fromEntries(reboots), {
+    rule: breakerRule(site.rules),
+    machines: watchedMachines,
+    now,
+  });
+  const leftToDaemon = new Map(
+    [...reboots].filter(
+      ([name, record]) => isLeftToDaemon(record, now) && currentClaim(claims, name, now) === undefined,
+    ),
   );
+  const breakers = withoutPassingFailures(openNow, leftToDaemon, now);
 
   // Sorting by code units first spares callers most of the slow comparisons of the natural order.
   const hypervisors = [...lastSeen].toSorted(([a], [b]) => compareText(a, b));
@@ -140,6 +144,7 @@ export async function readStoredFacts(
       evidence: hostEvidence,
       patchVerdict: judgePatched(hostEvidence, site.patchWithinMs, now),
       reboot: reboots.get(name),
+      awaitsSecondLook: leftToDaemon.has(name) || undefined,
       load: loads.get(name),
       lastMove: lastMoves.get(name),
       claim: currentClaim(claims, name, now),

@@ -3,7 +3,7 @@
  * true. If its window is still open then, a child run plans the rest of the night afresh, and reports on all of it.
  */
 import { formatList } from '../../../../../common/format.ts';
-import { childKeyOrId, SCHEDULED_RUN, topRunOf } from '../../../../../common/run-names.ts';
+import { childKeyOrId, topRunOf } from '../../../../../common/run-names.ts';
 import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { windowAt } from '../../../../../common/time/window.ts';
@@ -22,11 +22,11 @@ import type { CampaignContext } from '../../../options/campaign-options.ts';
 import { configuredRules } from '../../../options/site-rules.ts';
 import { readRunStart } from '../../../options/steps/run-start.ts';
 import type { RebootOutcome } from '../../../reboot/reboot-outcome.ts';
-import { findUnansweredStep, SLOWEST_BOOT_MS } from '../../../reboot/second-look.ts';
+import { findUnansweredStep } from '../../../reboot/second-look.ts';
 import { findRoundStart, readOpenRound } from '../../../tables/announced-rounds.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { nightOf, nightTable } from '../../../tables/nights.ts';
-import type { RebootRecord } from '../../../tables/reboots.ts';
+import { isLeftToDaemon, type RebootRecord } from '../../../tables/reboots.ts';
 import { addNightEntry } from '../../../tables/steps/add-night-entry.ts';
 import { findNightOutcomes } from '../../announcements/steps/mail-owners.ts';
 import { namesWithVerdict } from '../../campaign-progress.ts';
@@ -199,7 +199,7 @@ async function withLaterOutcomes<Night extends FinishedCampaign>(
       const first = await scope.table(nightTable(nightOf(readRunStart(scope), ctx.zone))).get(root);
       return {
         latest: (await readRebootsOf(root, scope)).map(([name, record]) =>
-          toOutcome(name, record, { now: scope.now().getTime(), isScheduled: SCHEDULED_RUN.test(root) }),
+          toOutcome(name, record, scope.now().getTime()),
         ),
         passedFault: first?.kind === 'campaign' ? first.passedFault : undefined,
         isStopped: (await scope.table(BREAKERS).get(ALL_REBOOTS))?.state === 'open',
@@ -237,14 +237,9 @@ async function withRelayOutage(ctx: CampaignContext, night: FinishedCampaign): P
     : { ...night, passedFault: `${night.passedFault ?? ''} ${outage}`.trim() };
 }
 
-function toOutcome(
-  name: string,
-  record: RebootRecord,
-  { now, isScheduled }: { readonly now: EpochMs; readonly isScheduled: boolean },
-) {
-  const { verdict, why, reason, run, at } = record;
-  // A host that stays away needs a person, and whoever has started a campaign by hand may not want to wait.
-  const awaitsSecondLook = isScheduled && now < at + SLOWEST_BOOT_MS ? record.awaitsSecondLook : undefined;
+function toOutcome(name: string, record: RebootRecord, now: EpochMs) {
+  const { verdict, why, reason, run } = record;
+  const awaitsSecondLook = isLeftToDaemon(record, now) || undefined;
   const updated =
     reason?.code === 'rebooted' && reason.facts.updated.length > 0 ? reason.facts.updated : undefined;
   return { name, verdict, why, reason, run, updated, awaitsSecondLook } satisfies RebootOutcome;

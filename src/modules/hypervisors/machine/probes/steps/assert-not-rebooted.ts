@@ -34,9 +34,9 @@ export async function assertNotRebooted(
     if (presentBootId === bootId || isCheckedByOperator) return;
     const problem =
       presentBootId === undefined
-        ? `the host is no longer responding (${whyUnreachable})`
-        : 'it was rebooted, but not by this run';
-    throw new PermanentError(`${problem}, so servers that ran on it may be down`, {
+        ? `the host is no longer responding (${whyUnreachable}), so it is unknown whether it has stayed up`
+        : 'it was rebooted, but not by this run, so any server that was still on it may be down';
+    throw new PermanentError(problem, {
       isUnanswered: presentBootId === undefined,
     });
   });

@@ -64,7 +64,6 @@ export function formatOutcome(outcome: DemoOutcome, view: OutcomeView): string[]
     texts.flatMap((text) => (text ? wrap(text, { width, hang: 0 }) : []));
   const rows: Row[] = [
     ...(staysOpen ? listPages(outcome, view) : listCommands(outcome, view)),
-    ['All mails', mailFolder],
     ['The status', `${nightshift} status`],
   ];
   return [
@@ -74,7 +73,8 @@ export function formatOutcome(outcome: DemoOutcome, view: OutcomeView): string[]
       errors > 0 && `${formatCount(errors, 'run')} failed unexpectedly.`,
     ),
     ...rows.map(([label, target]) => `  ${label.padEnd(LABEL_WIDTH)}  ${target}`),
-    ...(reply ? [`To answer as the owner of ${reply.server}:`, `  ${consoleUrl}${reply.path}`] : []),
+    `All mails are in ${mailFolder}.${reply ? ` To answer as the owner of ${reply.server}:` : ''}`,
+    ...(reply ? [`  ${consoleUrl}${reply.path}`] : []),
     ...sentences(
       staysOpen
         ? 'The daemon keeps running, and Ctrl-C stops it. To start a job over HTTP:'

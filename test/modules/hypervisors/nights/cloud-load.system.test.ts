@@ -75,7 +75,7 @@ it('reads as many rows in a large cloud as in a small one while the health check
 
 it.each([
   { second: 'has recovered too', secondBack: 7, rebooted: 2 },
-  { second: 'stays down', secondBack: 60, rebooted: 1 },
+  { second: 'stays down', secondBack: Infinity, rebooted: 1 },
 ])(
   'checks the whole cloud when a service is back, and finds another that $second',
   async ({ secondBack, rebooted }) => {

@@ -127,7 +127,7 @@ export const HARM_GUARDS = [
   ...mutantsOf(
     `${SOURCE}/campaign/faults/steps/find-fault.ts`,
     ['test/modules/hypervisors/nights/interrupted-night.system.test.ts'],
-    [['a night goes on although the cloud is unhealthy', '!isChecked || ', 'true || ']],
+    [['a night goes on although the cloud is unhealthy', 'check !== undefined && ', 'false && ']],
   ),
   ...mutantsOf(
     `${SOURCE}/reboot/second-look.ts`,

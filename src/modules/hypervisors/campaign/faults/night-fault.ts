@@ -5,6 +5,7 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Mail } from '../../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../../core/reports/operator-mail.ts';
 import { joinSentences, reportText } from '../../../../core/reports/text.ts';
+import type { StoredResult } from '../../harm/cloud-health/steps/stored-results.ts';
 import { describeSilences } from '../../harm/crashed-machines/describe-silences.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 
@@ -24,6 +25,8 @@ export type NightFault = {
   readonly watched: readonly string[];
   readonly isCloudAway: boolean;
   readonly isUnhealthy: boolean;
+  /** The results of the health check when the wait began. */
+  readonly health: readonly StoredResult[];
   /** Operators must hear of it now, because a host is silent or servers are off. */
   readonly isUrgent: boolean;
 };

@@ -7,7 +7,7 @@ import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { CLOUD_UNAVAILABLE, CREDENTIAL_REFUSED } from '../../../../openstack/fleet/no-cloud.ts';
 import { silenceCause } from '../../../harm/breakers/causes.ts';
-import { isHealthyNow } from '../../../harm/cloud-health/steps/await-health.ts';
+import { isHealthyAgain, readHealthResults } from '../../../harm/cloud-health/steps/wait-until-healthy.ts';
 import { readBoot } from '../../../machine/probes/steps/ask-host.ts';
 import { findHypervisor } from '../../../names/find-hypervisor.ts';
 import { Verdict } from '../../../names/verdict.ts';
@@ -75,8 +75,10 @@ export async function findFault(
   };
   const hasSign = failedTonight.length + fault.silent.length + watched.length > 0;
   if (!hasSign && !fault.isCloudAway && !fault.isUnhealthy) return null;
+  const check = nextHealthCheck(night);
   return {
     ...fault,
+    health: check === undefined ? [] : await readHealthResults(ctx, scope, check),
     noticedAt: scope.now().getTime(),
     until: Math.max(mayGoOn ? goesOnUntil : 0, ...pending.map(([, { at }]) => at + SLOWEST_BOOT_MS)),
     isUrgent:
@@ -90,7 +92,7 @@ export async function checkFault(
   ctx: CampaignContext,
   scope: StepScope,
   night: FinishedCampaign | undefined,
-  { failed, silent, watched }: NightFault,
+  { failed, silent, watched, health }: NightFault,
 ): Promise<'lasting' | 'passed' | 'failed'> {
   const records = new Map(await readRebootsOf(ctx.runId, scope));
   const stillFailed = failed.flatMap(({ name }) => {
@@ -103,13 +105,19 @@ export async function checkFault(
     (breaker) => breaker.causes?.flatMap(({ faults }) => faults) ?? [],
   );
   if (watched.some((name) => causes.includes(silenceCause(name)))) return 'lasting';
+  // The next campaign would accept as normal whatever is wrong when it begins.
+  const check = nextHealthCheck(night);
+  if (check !== undefined && !(await isHealthyAgain(ctx, scope, check, health))) return 'lasting';
   // One host that stays away is left to the next plan.
   const stillSilent = await askAround(ctx, scope, async () => silent);
-  if (stillSilent === undefined || isMost(stillSilent.length, silent.length)) return 'lasting';
-  // The next campaign would accept as normal whatever is wrong when it begins.
-  const [next] = night === undefined ? [] : listUnfinished(night);
-  const isChecked = night !== undefined && next !== undefined && night.plan.order.length > 0;
-  return !isChecked || (await isHealthyNow(ctx, scope, next, night.baseline)) ? 'passed' : 'lasting';
+  return stillSilent === undefined || isMost(stillSilent.length, silent.length) ? 'lasting' : 'passed';
+}
+
+/** Undefined if the campaign has recorded no baseline, or has nothing left to do. */
+function nextHealthCheck(night: FinishedCampaign | undefined) {
+  if (night === undefined || night.plan.order.length === 0) return undefined;
+  const [name] = listUnfinished(night);
+  return name === undefined ? undefined : { name, baseline: night.baseline };
 }
 
 function isGivenUp(verdict: Verdict): boolean {

@@ -2,7 +2,7 @@
 
 import { formatDuration } from '../../../../../common/format.ts';
 import { asSentence } from '../../../../../common/text/sentence.ts';
-import type { Context, StepScope } from '../../../../../core/context.ts';
+import type { Context } from '../../../../../core/context.ts';
 import {
   type Baseline,
   describeFailedHealthChecks,
@@ -78,17 +78,6 @@ export async function whyUnhealthy(
     why: `healthy again after ${took}; before that, ${firstFailure}`,
   });
   return { why: null, waited: true };
-}
-
-/** Runs the checks once. For use inside a step. */
-export async function isHealthyNow(
-  ctx: HealthCheckContext,
-  scope: StepScope,
-  name: string,
-  baseline: Baseline,
-): Promise<boolean> {
-  const readings = await takeReadings(ctx, name, { signal: scope.signal });
-  return (await judgeReadings(ctx, scope, readings, baseline)).every(({ passed }) => passed);
 }
 
 /**

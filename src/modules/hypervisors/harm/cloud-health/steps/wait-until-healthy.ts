@@ -93,6 +93,28 @@ async function checkAgain(
   return judgeReadings(ctx, scope, allReadings, baseline);
 }
 
+/** Runs all checks once, and returns their results for `isHealthyAgain`. For use inside a step. */
+export async function readHealthResults(
+  ctx: HealthCheckContext,
+  scope: StepScope,
+  { name, baseline }: Pick<RepeatedCheck, 'name' | 'baseline'>,
+): Promise<readonly StoredResult[]> {
+  const readings = await takeReadings(ctx, name, { signal: scope.signal });
+  return toStoredResults(await judgeReadings(ctx, scope, readings, baseline));
+}
+
+/** Reads the whole cloud only once the faults of the `earlier` results are gone. For use inside a step. */
+export async function isHealthyAgain(
+  ctx: HealthCheckContext,
+  scope: StepScope,
+  { name, baseline }: Pick<RepeatedCheck, 'name' | 'baseline'>,
+  earlier: readonly StoredResult[],
+): Promise<boolean> {
+  const latestResults = fromStoredResults(earlier);
+  const results = await checkAgain(ctx, scope, { name, baseline, latestResults, isTimeUp: false });
+  return results !== undefined && haveAllPassed(results);
+}
+
 function haveAllPassed(results: readonly HealthResult[]): boolean {
   return results.every(({ passed }) => passed);
 }

@@ -15,8 +15,6 @@ export interface Headroom {
   readonly pools: readonly string[];
 }
 
-export const NO_HEADROOM: Headroom = { hypervisors: 0, pools: [] };
-
 /** Targets of the guests of `from`, by server id. */
 type Places = ReadonlyMap<string, string>;
 

@@ -45,7 +45,7 @@ export async function bootDebian(engine: ContainerEngine, volumes: readonly stri
     id,
     sh,
     unit: (property: string) => sh(`systemctl show --value --property=${property} nightshift`),
-    async reboot() {
+    async reboot(this: void) {
       await docker('restart', '--time=120', id);
       await hasBooted();
     },

@@ -169,8 +169,7 @@ class OpenMaintenance {
     const wasAway = checks !== undefined && failedChecks([checks]).includes('answers');
     if (!wasAway || 'away' in (await askBoot(this.#ctx, this.#name, scope.signal))) return undefined;
     return {
-      problem:
-        'the hypervisor was too late for its checks, but is answering again. It stays disabled in case somebody is still working on it',
+      problem: `the hypervisor was too late for its checks, but is answering again. It stays disabled in case somebody is still working on it. Once it is ready, run: nightshift undrain ${this.#name}`,
     };
   }
 

@@ -34,7 +34,7 @@ export const ADVICE = {
   unreachable: /cannot be reached|did not respond over SSH|power it on/,
   rebootByHand: /Reboot this hypervisor by hand/,
   finishInstallation: /dpkg --configure|initramfs|installation/,
-  failedChecks: /failed its checks/,
+  failedChecks: /failed its checks|too late for its checks/,
   endMaintenance: /nightshift undrain (\S+)/,
   enableHost: /Enable it in Nova/,
   otherWay: /Or enable it yourself\W.*/g,

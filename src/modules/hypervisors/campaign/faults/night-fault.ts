@@ -5,7 +5,7 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Mail } from '../../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../../core/reports/operator-mail.ts';
 import { joinSentences, reportText } from '../../../../core/reports/text.ts';
-import type { StoredResult } from '../../harm/cloud-health/steps/stored-results.ts';
+import type { StoredResult } from '../../harm/cloud-health/stored-results.ts';
 import { describeSilences } from '../../harm/crashed-machines/describe-silences.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 

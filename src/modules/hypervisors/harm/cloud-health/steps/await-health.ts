@@ -11,8 +11,8 @@ import {
   toBaseline,
 } from '../health-check.ts';
 import { withoutDownSinceReboot } from '../rebooted-hosts.ts';
+import { fromStoredResults, toStoredResults } from '../stored-results.ts';
 import { judgeReadings, readMachineFacts } from './judge-readings.ts';
-import { fromStoredResults, toStoredResults } from './stored-results.ts';
 import {
   type HealthCheckContext,
   type HealthCheckSettings,

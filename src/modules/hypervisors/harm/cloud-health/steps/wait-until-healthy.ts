@@ -7,8 +7,8 @@ import {
   describeFailedHealthChecks,
   type HealthResult,
 } from '../health-check.ts';
+import { fromStoredResults, type StoredResult, toStoredResults } from '../stored-results.ts';
 import { judgeReadings } from './judge-readings.ts';
-import { fromStoredResults, type StoredResult, toStoredResults } from './stored-results.ts';
 import {
   askCloud,
   type HealthCheckContext,

@@ -1,5 +1,5 @@
 /** The results of health checks under the names with which journals store them. */
-import type { HealthResult } from '../health-check.ts';
+import type { HealthResult } from './health-check.ts';
 
 /** A result as journals store it. */
 export type StoredResult = Pick<HealthResult, 'name' | 'faults'> & {

@@ -416,7 +416,7 @@ describe('reboot-hypervisors', () => {
   });
 
   describe('a reboot that fails', () => {
-    it.each<{ fault: HostFault; why: RegExp; settings?: Record<string, Json> }>([
+    it.each<{ fault: HostFault; why: RegExp; settings?: Record<string, Json>; other?: string }>([
       {
         fault: 'comes back with its old kernel',
         why: /^needs you: hv\S+ came back with kernel 6.1.0-18 instead of 6.1.0-28$/,
@@ -430,6 +430,8 @@ describe('reboot-hypervisors', () => {
         fault: 'never comes back',
         why: /^needs you: hv\S+ failed its checks\. The host is not responding: connection refused\. .*has not sent a heartbeat/,
         settings: { backWithinMinutes: 1 / 60 },
+        // It may only be booting slowly, in which case nobody has to reset a breaker.
+        other: 'was postponed',
       },
       {
         fault: 'answers and never reboots',
@@ -442,7 +444,7 @@ describe('reboot-hypervisors', () => {
       },
     ])(
       'keeps the hypervisor disabled and stops the campaign if a reboot fails (injected fault: $fault)',
-      async ({ fault, why, settings }) => {
+      async ({ fault, why, settings, other = 'is skipped' }) => {
         hostOf('hv2').fault = fault;
 
         const worked = await night(settings);
@@ -452,7 +454,7 @@ describe('reboot-hypervisors', () => {
         expect(hostOf('hv2').disabled).toBe(`nightshift ${ID}~hv2: reboot for a new kernel`);
         expect(cloud.calls).not.toContain('cordon hv1');
         expect(worked.run.report?.headline).toBe(
-          '2 hypervisors needed a reboot. 1 needs attention and 1 is skipped.',
+          `2 hypervisors needed a reboot. 1 needs attention and 1 ${other}.`,
         );
         expect([...world.handback.keys()]).toEqual(['hypervisor hv2']);
         expect(cloud.violations).toEqual([]);

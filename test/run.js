@@ -6,8 +6,8 @@
  *                          | search [--seed N] [vitest's arguments] | fuzz [its arguments] | benchmarks
  *                          | platforms [vitest's arguments] | containers [vitest's arguments]
  *                          | lab[s] [vitest's arguments] | hypervisors [vitest's arguments]
- *                          | promises [its arguments] | mutations [its arguments] | bench NAME [its arguments] | ci
- *                          | all [WORD...]
+ *                          | promises [its arguments] | mutations [its arguments] | bench NAME [its arguments]
+ *                          | ci [PART...] | all [WORD...]
  *
  * Plain JavaScript for Node 20 without packages, because it installs them. Exit codes: 0 success, 1 failure, 78 missing
  * requirement, 130 and 143 interrupted.
@@ -26,7 +26,7 @@ import {
 } from '../src/setup/install-prerequisites.js';
 import { describeResults, runRemaining } from './support/all-suites.js';
 import { COMPILE_CACHE_FOLDER } from './support/compile-cache-folder.js';
-import { IN_CI, PROMISES_IN_CI } from './support/in-ci.js';
+import { CI_PARTS, IN_CI, PROMISES_IN_CI } from './support/in-ci.js';
 import {
   CHROMIUM,
   CLUSTER_PROGRAMS,
@@ -52,6 +52,8 @@ const LAB = join(ROOT, 'test', 'suites', 'lab', 'openstack', 'up');
 const CINDER_OVN = 'cinder-ovn';
 const LAB_RELEASES = ['zed', '2025.1', '2026.1'];
 const PROMISES = 'promises/run.ts';
+/** The pages from which the tests with real hosts take their sudo rules. */
+const SUDO_RULES = 'docs/(guides/credentials|guides/required-fixes|jobs/reboot-hypervisors).md';
 const WHOLE_CLOUD = 'whole-cloud';
 /** The scripts that run a command next to a cloud with real hypervisors. */
 const WITH_CLOUD = {
@@ -82,7 +84,7 @@ async function check() {
   }
 
   if (failed.length > 0 && !interruption()) console.error(`\nThe check failed: ${failed.join(', ')}.`);
-  return failed.length > 0 ? oneFailure('check', failed.join(', ')) : { passed: 0, failed: 0, skipped: 0 };
+  return failed.length > 0 ? oneFailure('check', failed.join(', ')) : { passed: 1, failed: 0, skipped: 0 };
 }
 
 /**
@@ -392,26 +394,33 @@ function readReport(path) {
   }
 }
 
-/** Runs the parts in this order, even if one fails, and ends with what failed and how long each part took. */
-async function ci() {
+/**
+ * Runs the named parts, or all of them, even if one fails. Ends with what failed and how long each part took.
+ *
+ * @param {readonly string[]} names
+ */
+async function ci(names) {
+  const unknown = names.find((name) => !CI_PARTS.some((part) => part === name));
+  if (unknown !== undefined)
+    throw new Missing(`CI has no part "${unknown}". Its parts are: ${CI_PARTS.join(', ')}.`);
   // apt leaves a core idle, so it works beside the two parts that do not depend on time.
-  const installed = installForLaterParts();
+  const installed = names.length === 0 ? installForLaterParts() : Promise.resolve();
   const parts = {
     check,
-    'test:bench': benchmarks,
+    bench: benchmarks,
     test: () => installed.then(() => test([])),
-    'test:system': () => system([]),
-    'fixed seeds of test:promises': () => suite(PROMISES, PROMISES_IN_CI),
-    'a part of test:crash': () => crash(IN_CI.crash),
-    'a part of test:containers': () => containers(IN_CI.containers),
-    'a part of test:lab': () => lab(IN_CI.lab),
+    system: () => system([]),
+    promises: () => suite(PROMISES, PROMISES_IN_CI),
+    crash: () => crash(IN_CI.crash),
+    containers: () => containers(IN_CI.containers),
+    lab: () => lab(IN_CI.lab),
   };
   const results = [];
   const lines = [];
-  for (const [name, part] of Object.entries(parts)) {
+  for (const name of CI_PARTS.filter((part) => names.length === 0 || names.includes(part))) {
     if (interruption()) break;
     const began = performance.now();
-    const result = await orMissing(part);
+    const result = await orMissing(parts[name]);
     results.push(result);
     lines.push(
       `${name}: ${((performance.now() - began) / 60_000).toFixed(1)} min${result.failed > 0 ? ', failed' : ''}`,
@@ -426,27 +435,45 @@ async function ci() {
 function listSuites() {
   const needs = 'root on Debian 12';
   return [
-    { name: 'check', run: async () => tallyProgram('check', (await check()).failed) },
-    { name: 'test', run: () => test([]) },
-    { name: 'system', run: () => system([]) },
+    { name: 'check', ownFiles: /./, run: check },
+    { name: 'test', ownFiles: /./, run: () => test([]) },
+    { name: 'system', ownFiles: /\.system\.test\.ts$|\.md$/, run: () => system([]) },
     { name: 'bench', run: benchmarks },
-    { name: 'crash', run: () => crash([]) },
-    { name: 'search', run: () => search([]) },
+    {
+      name: 'crash',
+      ownFiles: /(crash|-killed|core\/(engine|http)\/[\w-]+)\.test\.ts$/,
+      run: () => crash([]),
+    },
+    { name: 'search', ownFiles: new RegExp(propertyTests().join('|')), run: () => search([]) },
     { name: 'promises --mutants', run: () => suite(PROMISES, ['--mutants']) },
     { name: 'fuzz', run: () => suite('fuzz/fuzz.ts', []) },
-    { name: 'containers', needs: 'a container engine', run: () => containers([]) },
+    {
+      name: 'containers',
+      needs: 'a container engine',
+      ownFiles: /\.containers\.ts$/,
+      run: () => containers([]),
+    },
     ...listPlatforms().map(({ name, path, needs: programs }) => ({
       name: `platforms ${name}`,
       needs: programs,
+      ownFiles: new RegExp(
+        readFileSync(path, 'utf8').includes('docs/') ? `${path}|^docs/` : `${path}|${SUDO_RULES}`,
+      ),
       run: () => platforms([path]),
     })),
     ...LAB_RELEASES.map((release) => ({
       name: `lab ${release}`,
       needs: `${needs}, and skips the tests that do not apply to its release`,
+      ownFiles: /\/lab\/.*\.lab\.ts$/,
       run: () => lab([], release),
     })),
-    { name: 'hypervisors', needs, run: () => hypervisors([]) },
-    { name: 'mutations', run: () => suite('mutations/run.ts', []) },
+    {
+      name: 'hypervisors',
+      needs,
+      ownFiles: new RegExp(`real-hypervisors/.*ts$|${SUDO_RULES}`),
+      run: () => hypervisors([]),
+    },
+    { name: 'mutations', ownFiles: /\.test\.ts$|\/mutations\//, run: () => suite('mutations/run.ts', []) },
   ];
 }
 
@@ -467,7 +494,7 @@ async function all(words) {
     .map((one) => ({ ...one, run: () => orStrays(() => orMissing(() => one.run())) }));
   const commit = spawnSync('git', ['rev-parse', '--short', 'HEAD'], { encoding: 'utf8' }).stdout?.trim();
   const source = {
-    fingerprint: sourceFingerprint(['src', 'jobs', 'config', 'test']),
+    fingerprints: Object.fromEntries(suites.map(({ name, ownFiles }) => [name, sourceFingerprint(ownFiles)])),
     commit: commit || 'no commit',
   };
   const file = join(RESULTS, 'all.json');
@@ -529,7 +556,7 @@ async function main() {
     hypervisors: () => hypervisors(args),
     bench: () => bench(args),
     benchmarks,
-    ci,
+    ci: () => ci(args),
     all: () => all(args),
   };
   if (!(command in commands)) {
@@ -541,7 +568,7 @@ async function main() {
 
   const result = await orStrays(commands[/** @type {keyof typeof commands} */ (command)]);
   if (command === 'ci') console.log(sentence(result));
-  return result.failed > 0 || (command !== 'check' && result.passed === 0) ? 1 : 0;
+  return result.failed > 0 || result.passed === 0 ? 1 : 0;
 }
 
 /**

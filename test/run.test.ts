@@ -1,11 +1,12 @@
 /** The test runner's summary line and exit status, and its cleanup of only its own leftover processes. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { IN_CI } from './support/in-ci.js';
+import { parse } from 'yaml';
+import { CI_PARTS, IN_CI } from './support/in-ci.js';
 import { endStrays, run } from './support/processes.js';
 import { addUp, describeFailures, sentence, tally, tallyProgram } from './support/tally.js';
 
@@ -62,6 +63,12 @@ describe('the summary line of a test run', () => {
 
     expect(sentence(addUp(runs))).toBe('2 passed, 2 failed, 1 skipped');
   });
+});
+
+it('the workflow has a job for each part of CI', () => {
+  const workflow = parse(readFileSync(join(import.meta.dirname, '../.github/workflows/ci.yaml'), 'utf8'));
+
+  expect(workflow.jobs.test.strategy.matrix.part).toEqual(CI_PARTS);
 });
 
 describe('the failures at the end of a CI run', () => {

@@ -12,10 +12,14 @@ jobs:
   test:
     runs-on: ubuntu-latest
     timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [check, bench, test, system, promises, crash, containers, lab]
     # The lab needs root and namespaces, and is made of Debian 12's OpenStack packages.
     container:
       image: node:24-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v4
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.part }}

@@ -5,14 +5,14 @@ import { sentence } from './tally.js';
 
 /**
  * @typedef {import('./tally.js').Tally} Tally
- * @typedef {{ readonly name: string, readonly needs?: string, run(): Promise<Tally> }} Suite
- * @typedef {{ readonly fingerprint: string, readonly commit: string }} Source
- * @typedef {Tally & Source & { readonly minutes: number }} Result
+ * @typedef {{ readonly name: string, readonly needs?: string, readonly ownFiles?: RegExp, run(): Promise<Tally> }} Suite
+ * @typedef {{ readonly fingerprints: Readonly<Record<string, string>>, readonly commit: string }} Source
+ * @typedef {Tally & { readonly fingerprint?: string, readonly commit: string, readonly minutes: number }} Result
  * @typedef {Record<string, Result | undefined>} Results
  */
 
 /**
- * Runs each suite that has not yet passed on this source. Returns the latest result of every suite that has ever run.
+ * Runs each suite that has not passed with its fingerprint. Returns the latest result of every suite that has ever run.
  *
  * @param {readonly Suite[]} suites
  * @param {{ file: string, source: Source, isInterrupted: () => boolean, log: (text: string) => void }} surroundings
@@ -21,14 +21,20 @@ import { sentence } from './tally.js';
 export async function runRemaining(suites, { file, source, isInterrupted, log }) {
   /** @type {Results} */
   const results = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : {};
-  const remaining = suites.filter(({ name }) => !hasPassedOn(source, results[name]));
+  const remaining = suites.filter(({ name }) => !hasPassedOn(source.fingerprints[name], results[name]));
   mkdirSync(dirname(file), { recursive: true });
   for (const [index, suite] of remaining.entries()) {
     log(`\nSuite ${index + 1} of ${remaining.length}: ${suite.name}`);
     const began = performance.now();
     const result = await suite.run();
     if (isInterrupted()) break;
-    results[suite.name] = { ...result, ...source, minutes: (performance.now() - began) / 60_000 };
+    const minutes = (performance.now() - began) / 60_000;
+    results[suite.name] = {
+      ...result,
+      fingerprint: source.fingerprints[suite.name],
+      commit: source.commit,
+      minutes,
+    };
     writeFileSync(file, JSON.stringify(results));
   }
   return results;
@@ -37,11 +43,13 @@ export async function runRemaining(suites, { file, source, isInterrupted, log })
 /**
  * A suite in which every test was skipped is tried again, because its programs may have been installed since.
  *
- * @param {Source} source
+ * @param {string | undefined} fingerprint
  * @param {Result | undefined} result
  */
-function hasPassedOn({ fingerprint }, result) {
-  return result?.fingerprint === fingerprint && result.failed === 0 && result.passed > 0;
+function hasPassedOn(fingerprint, result) {
+  return (
+    result !== undefined && result.fingerprint === fingerprint && result.failed === 0 && result.passed > 0
+  );
 }
 
 /**
@@ -70,9 +78,9 @@ export function describeResults(suites, results, source) {
  * @param {Result} result
  * @param {Source} source
  */
-function remarkOn({ needs }, { skipped, fingerprint, commit }, source) {
+function remarkOn({ name, needs }, { skipped, fingerprint, commit }, source) {
   return [
-    fingerprint !== source.fingerprint && `It ran on other source, at ${commit}.`,
+    fingerprint !== source.fingerprints[name] && `It ran on other source, at ${commit}.`,
     skipped > 0 && needs && `It needs ${needs}.`,
   ]
     .filter(Boolean)

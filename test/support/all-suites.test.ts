@@ -5,9 +5,11 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { describeResults, runRemaining } from './all-suites.js';
 import { listPlatforms } from './platform-needs.js';
+import { isDependency } from './source-fingerprint.js';
 
-const SOURCE = { fingerprint: 'first', commit: 'aaaaaaa' };
-const CHANGED = { fingerprint: 'second', commit: 'bbbbbbb' };
+const SOURCE = { fingerprints: { passes: 'a', fails: 'b', 'lacks programs': 'c' }, commit: 'aaaaaaa' };
+const CHANGED = { fingerprints: { passes: 'd', fails: 'e', 'lacks programs': 'f' }, commit: 'bbbbbbb' };
+const OTHER_TEST_CHANGED = { ...CHANGED, fingerprints: { ...SOURCE.fingerprints, fails: 'e' } };
 const TALLIES = {
   passes: { passed: 3, failed: 0, skipped: 0 },
   fails: { passed: 2, failed: 1, skipped: 0 },
@@ -42,6 +44,7 @@ function openSuites() {
 
 it.each([
   ['the same source', SOURCE, ['fails', 'lacks programs']],
+  ['a change to another suite', OTHER_TEST_CHANGED, ['fails', 'lacks programs']],
   ['changed source', CHANGED, ['passes', 'fails', 'lacks programs']],
 ])('runs again what has not passed on %s', async (_, source, expected) => {
   const { run } = openSuites();
@@ -72,6 +75,22 @@ it('marks results of other source, and says what a skipped suite needs', async (
       'lacks programs  0 passed, 0 failed, 4 skipped  0.0      It ran on other source, at aaaaaaa. It needs squid.',
     ].map((line) => expect.stringMatching(new RegExp(`^${line.replaceAll('0.0', '\\d\\.\\d')}$`))),
   );
+});
+
+it.each([
+  ['src/core/context.ts', true],
+  ['package-lock.json', true],
+  ['test/support/engine.ts', true],
+  ['test/suites/platforms/support/package-host.ts', true],
+  ['test/suites/lab/fleet.lab.ts', true],
+  ['test/suites/real-hypervisors/campaign.lab.ts', false],
+  ['test/suites/platforms/ceph.platform.ts', false],
+  ['test/imports.test.ts', false],
+  ['test/suites/mutations/lists/roles.ts', false],
+  ['docs/concepts.md', false],
+  ['src/modules/README.md', false],
+])('knows whether a change to %s concerns the lab', (path, expected) => {
+  expect(isDependency(path, /\/lab\/.*\.lab\.ts$/)).toBe(expected);
 });
 
 it('finds every platform test in the README, with what it needs', () => {

@@ -1,4 +1,16 @@
-/** The choice of tests that keeps .ci/run under 40 minutes. */
+/** What .ci/run runs. */
+
+/** In their order. The workflow has a job for each. */
+export const CI_PARTS = /** @type {const} */ ([
+  'check',
+  'bench',
+  'test',
+  'system',
+  'promises',
+  'crash',
+  'containers',
+  'lab',
+]);
 
 /** The files of the long suites that .ci/run runs. Each stands for one way in which Nightshift can break. */
 export const IN_CI = {

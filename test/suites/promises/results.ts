@@ -13,7 +13,7 @@ export function traceFile(name: string | number): string {
 }
 
 export function openResults() {
-  const file = join(FOLDER, `${sourceFingerprint(['src', 'jobs', 'config', 'test/suites/promises'])}.jsonl`);
+  const file = join(FOLDER, `${sourceFingerprint()}.jsonl`);
   mkdirSync(FOLDER, { recursive: true });
   const lines = existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(0, -1) : [];
   const known = new Map(lines.map((line) => JSON.parse(line) as [number, Outcome]));

@@ -63,11 +63,11 @@ export function planReboots(rawInput: RebootPlanInput): RebootPlan {
 
   // 4. Apply rings, window, budgets and limit.
   const { tonight, later, allowedWaits, overLimits } = applyStartLimits(input, roomOrder, { queue, waits });
-  const order = tonight.map(({ name }) => {
+  const order = tonight.map(({ name, bringsFirstGuests }) => {
     // Tonight's drains may differ from those of stage 2, so each reboot is completed anew from its bare estimate.
     const estimate = classified.ready.find((reboot) => reboot.name === name)!;
     const replanned = withRestarts(roomOrder, withRoom(input, roomOrder, estimate));
-    return { ...replanned, notBefore: postponed.get(name)?.until };
+    return { ...replanned, bringsFirstGuests, notBefore: postponed.get(name)?.until };
   });
 
   // 5. Choose the blocked hypervisors to wait for.
@@ -127,7 +127,11 @@ function applyStartLimits(input: RebootPlanInput, roomOrder: RoomOrder, { queue,
     return { name, ...held, reasons: [...held.reasons, ...blocking] };
   });
   const allowedWaits = [...waits.filter(isUnderWay), ...startingWaits.order];
-  return { tonight: reboots.order, later: reboots.later, allowedWaits, overLimits };
+  const tonight = reboots.order.map(({ name }) => ({
+    name,
+    bringsFirstGuests: rules.rings.bringsFirstGuests(name) || undefined,
+  }));
+  return { tonight, later: reboots.later, allowedWaits, overLimits };
 }
 
 /** A ring must not wait for a hypervisor that needs the room of a later ring, so only those that have room count. */

@@ -48,6 +48,8 @@ export type PlannedReboot = Urgency & {
   readonly restarts?: readonly { readonly id: string; readonly name: string; readonly coldTo?: string }[];
   /** Some of `restarts` could leave if there were room. */
   readonly restartsForRoom?: boolean;
+  /** Its servers are to be the first guests of its ring, so the members before it must be back in service. */
+  readonly bringsFirstGuests?: true | undefined;
   /** The owners of the servers that block it expect the restart now. */
   readonly isAnnounced?: boolean;
   /** Only in a forecast (`looksAhead`): the time until which it has to wait for restarts. */
@@ -114,6 +116,19 @@ export type RoomMove = {
   readonly to: string;
   readonly size: { readonly ramMb: number; readonly diskGb: number };
 };
+
+/** Returns undefined if the plan lets the hypervisor be drained beside others. */
+export function whyDrainedAlone({
+  name,
+  makesRoom,
+  restartsForRoom,
+  bringsFirstGuests,
+}: PlannedReboot): string | undefined {
+  if (makesRoom || restartsForRoom) return `the servers of ${name} do not fit elsewhere as the cloud is`;
+  return bringsFirstGuests
+    ? `the servers of ${name} are to be the first guests of the new kernel`
+    : undefined;
+}
 
 export function asRoomMove({ server: { id, name, hypervisor, size }, to }: DraftMove): RoomMove {
   return { id, name, from: hypervisor, to, size: { ramMb: size.ramMb, diskGb: size.diskGb } };

@@ -10,7 +10,7 @@ import { SAME_RUN_MS } from '../options/timetable.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
 import { type Budget, limitByBudgets } from './budgets.ts';
 import type { Exclusions } from './exclusions.ts';
-import { limitByRings, type RingSettings } from './rings/rings.ts';
+import { limitByRings, type RingRule, type RingSettings } from './rings/rings.ts';
 import type { RingInput } from './rings/rollout-progress.ts';
 import type { StartRule } from './start-rules.ts';
 
@@ -64,7 +64,7 @@ export function createStartRules(
   ready: readonly string[],
   tonight: Pick<RingInput, 'sources' | 'reach' | 'underWay'> = NO_OTHER_WORK,
 ): {
-  readonly rings: StartRule<{ readonly name: string }>;
+  readonly rings: RingRule;
   readonly budget: StartRule<RuleCandidate>;
   readonly all: readonly StartRule<RuleCandidate>[];
 } {

@@ -49,6 +49,20 @@ it('lets only a first ring of waiting hypervisors get a kernel that came during 
   expect(site.hosts.filter(({ disabled }) => disabled)).toEqual([]);
 });
 
+it('gives the first ring its guests in a parallel campaign too, so that the next night can do the rest', async () => {
+  const options = { ...RINGS, parallel: { hypervisors: 2, perZone: 2, perRack: 2 } };
+  await using site = await openConfiguredSite({ options }, smallFleet({ hypervisors: 5, each: 1 }));
+  install(site, KERNEL);
+
+  await site.night();
+  const ring = listRunning(site, KERNEL);
+  expect(ring).toHaveLength(2);
+  expect(ring.flatMap((name) => site.world.listedOn(name))).not.toEqual([]);
+
+  await site.night();
+  expect(listRunning(site, KERNEL)).toHaveLength(5);
+});
+
 it('gives a waiting hypervisor no place that a running campaign has given away', async () => {
   await using site = await openWithWaits(3);
   await site.edit({ options: { soakMinutes: 60 } });

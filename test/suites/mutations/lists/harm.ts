@@ -244,6 +244,11 @@ export const HARM_GUARDS = [
     ['the day of a ring begins without guests', '[guests.since]', '[]'],
   ]),
   ...mutantsOf(
+    'src/modules/hypervisors/planner/rings/rings.ts',
+    ['test/modules/hypervisors/nights/rollout.system.test.ts'],
+    [['parallel drains leave the first ring empty', 'firstSources.has(name)', 'false']],
+  ),
+  ...mutantsOf(
     'src/modules/hypervisors/harm/lost-servers/blame-losses.ts',
     ['test/modules/hypervisors/harm/lost-servers/judge-servers.test.ts'],
     [['an old reset of the breaker covers a new loss', ' && breaker.since >= loss.noticedAt', '']],

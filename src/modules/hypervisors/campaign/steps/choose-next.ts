@@ -19,7 +19,7 @@ import {
 } from '../../planner/parallel/parallel-scheduler.ts';
 import type { AssignedDrain, ParallelRules } from '../../planner/parallel/parallel-state.ts';
 import { predictorFor } from '../../planner/prediction.ts';
-import type { PlannedReboot } from '../../planner/reboot-plan.ts';
+import { type PlannedReboot, whyDrainedAlone } from '../../planner/reboot-plan.ts';
 import { budgetStart, whyNotInWindow } from '../../planner/start-limits.ts';
 import { readExclusions } from '../../planner/steps/read-exclusions.ts';
 import { rebootRunIdInReason, runIdInReason } from '../../tables/disable-reason.ts';
@@ -136,16 +136,15 @@ async function findParallelCandidates(
   const busyHypervisor = await findOtherDrain(ctx, scope, fleet);
   if (busyHypervisor !== undefined) return alone(`another run is working on ${busyHypervisor}`);
 
-  // Nothing overtakes a hypervisor that has to make room, because the drains behind it depend on its reboot.
-  const roomMakerIndex = candidates.findIndex(
-    ({ makesRoom, restartsForRoom }) => makesRoom || restartsForRoom,
-  );
-  if (roomMakerIndex === 0) return alone(`the servers of ${first} do not fit elsewhere as the cloud is`);
-  const beforeRoomMaker = roomMakerIndex === -1 ? candidates : candidates.slice(0, roomMakerIndex);
+  // Nothing overtakes a hypervisor that has to go alone, because the drains behind it may depend on its reboot.
+  const reasons = candidates.map(whyDrainedAlone);
+  if (reasons[0] !== undefined) return alone(reasons[0]);
+  const aloneIndex = reasons.findIndex((why) => why !== undefined);
+  const ahead = aloneIndex === -1 ? candidates : candidates.slice(0, aloneIndex);
 
   // A hypervisor that Nightshift itself runs on is never drained in parallel with others.
   const own = findOwnHypervisors(fleet, ctx.options);
-  const [head, ...rest] = beforeRoomMaker.map(({ name }) => name).filter((name) => !own.has(name));
+  const [head, ...rest] = ahead.map(({ name }) => name).filter((name) => !own.has(name));
   return head === undefined
     ? alone(`Nightshift itself runs on ${first}`)
     : { kind: 'parallel', names: [head, ...rest] };

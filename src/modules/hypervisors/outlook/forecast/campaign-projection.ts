@@ -154,9 +154,12 @@ class ProjectedCampaign {
         this.#whyLeftOut.set(planned.name, why);
         continue;
       }
-      allowed.set(planned.name, planned);
       rings.take(planned);
       budget.take(planned);
+      allowed.set(planned.name, {
+        ...planned,
+        bringsFirstGuests: rings.bringsFirstGuests(planned.name) || undefined,
+      });
     }
     return [...allowed.values()];
   }

@@ -4,7 +4,7 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { BARRED, Drawback } from '../../drain/targets/target-ranks.ts';
 import { MAX_PROPOSALS, whyTooManyOutOfService } from '../../planner/parallel/parallel-scheduler.ts';
-import type { PlannedReboot } from '../../planner/reboot-plan.ts';
+import { type PlannedReboot, whyDrainedAlone } from '../../planner/reboot-plan.ts';
 import {
   fitsWindow,
   type ProjectedDowntime,
@@ -67,9 +67,8 @@ function chooseNext(
 }
 
 function hasRoom(planned: PlannedReboot, state: ParallelState): boolean {
-  const { after: hypervisorThatFreesRoom, makesRoom: movedToMakeRoom, restartsForRoom } = planned;
-  // A drain that moves or restarts servers to get its room must be the only one.
-  if (movedToMakeRoom !== undefined || restartsForRoom) return state.outOfService.size === 0;
+  const { after: hypervisorThatFreesRoom } = planned;
+  if (whyDrainedAlone(planned) !== undefined) return state.outOfService.size === 0;
   return hypervisorThatFreesRoom === undefined || isRebooted(hypervisorThatFreesRoom, state);
 }
 

@@ -71,6 +71,12 @@ export class KernelGuests {
     return this.#sources.keys().some((other) => this.#bringsGuests(other));
   }
 
+  /** Whether the kernel's first guests would migrate from this hypervisor. */
+  firstMigrateFrom(name: string): boolean {
+    if (this.since !== undefined || this.#areComing) return false;
+    return this.#bringsGuests(name) && !this.#sources.get(name)?.keepsGuests;
+  }
+
   take(name: string): void {
     if (this.since !== undefined || this.#areComing) return;
     this.#areComing = this.#bringsGuests(name);

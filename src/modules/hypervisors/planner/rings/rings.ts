@@ -33,12 +33,18 @@ export interface RingSettings {
   readonly ringDays: number;
 }
 
+export interface RingRule extends StartRule<{ readonly name: string }> {
+  /** Whether this hypervisor, which the rule has taken, is to send a ring the guests that the next ring waits for. */
+  bringsFirstGuests(name: string): boolean;
+}
+
 /** One hypervisor alone stays empty after its reboot, so guests are expected from the second on. */
 const HYPERVISORS_NEEDED_FOR_GUESTS = 2;
 
 /** Leaves out the hypervisors of later rings. Without rings it leaves out none. */
-export function limitByRings(rule: RingSettings, input: RingInput): StartRule<{ readonly name: string }> {
+export function limitByRings(rule: RingSettings, input: RingInput): RingRule {
   const rollouts = new Map<string, Rollout>();
+  const firstSources = new Set<string>();
   const findRollout = (name: string): Rollout | undefined => {
     const need = input.needs[name];
     if (rule.rings.length === 0 || need === undefined || need.need === 'unclear') return undefined;
@@ -55,8 +61,12 @@ export function limitByRings(rule: RingSettings, input: RingInput): StartRule<{ 
     },
     take({ name }) {
       const rollout = findRollout(name);
-      if (rollout !== undefined) takePlace(rollout, name);
+      if (rollout === undefined) return;
+      const isAwaited = rule.ringDays > 0 && rollout.ring !== rule.rings.at(-1);
+      if (isAwaited && rollout.guests.firstMigrateFrom(name)) firstSources.add(name);
+      takePlace(rollout, name);
     },
+    bringsFirstGuests: (name) => firstSources.has(name),
   };
 }
 

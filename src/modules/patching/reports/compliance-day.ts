@@ -30,6 +30,7 @@ export type ReportedPoll = {
   readonly lines: readonly string[];
   /** See `ComplianceReport`. */
   readonly conditions?: string;
+  readonly urgentConditions?: string | undefined;
   /** When the report was made. */
   readonly at?: string;
   /** Since when the next report has been waiting for a day without another mail. */

@@ -36,6 +36,8 @@ export type ComplianceReport = {
   readonly sections?: readonly ReportSection[];
   /** A hash of the facts that stay true until somebody acts. Operators get a mail when it changes. */
   readonly conditions?: string;
+  /** A hash of those that need a person, and that the morning mail does not show. Absent if there are none. */
+  readonly urgentConditions?: string | undefined;
   readonly needsAttention?: boolean;
 };
 
@@ -105,11 +107,16 @@ export function describeCompliance(day: ComplianceDay): ComplianceReport {
   // A new reply that needs a decision has a mail of its own.
   const conditions = [
     [notices.overdue, notices.operators].map((list) => list.map(({ owned }) => owned.server.id).toSorted()),
-    [...unproven, ...stopped, ...missingScans, ...unreached, ...endingExemptions, ...hypervisors]
-      .map(({ code, subject, facts }) => JSON.stringify([code, subject, facts]))
-      .toSorted(),
+    identify([...unproven, ...stopped, ...missingScans, ...unreached, ...endingExemptions, ...hypervisors]),
     [day.doubted !== undefined, day.poll.warnings, day.riskWarnings, day.evaluation.nobody.toSorted()],
   ];
+  const urgent = identify([
+    ...feedBreakerItems(day),
+    ...missingScans,
+    ...unreached,
+    ...endingExemptions,
+    ...hypervisors,
+  ]);
   return {
     day: formatDay(round.now, round.zone),
     asks,
@@ -117,8 +124,13 @@ export function describeCompliance(day: ComplianceDay): ComplianceReport {
     lines: renderSections(sections, round),
     sections,
     conditions: shortHash(JSON.stringify(conditions)),
+    urgentConditions: urgent.length === 0 ? undefined : shortHash(urgent.join()),
     needsAttention: clauses.length > 0 || missingScans.length > 0,
   };
+}
+
+function identify(items: readonly ReportItem[]): string[] {
+  return items.map(({ code, subject, facts }) => JSON.stringify([code, subject, facts])).toSorted();
 }
 
 function feedBreakerItems({ doubted }: ComplianceDay): ReportItem[] {

@@ -78,17 +78,22 @@ export async function reportCompliance(
 
 type FinishedRun = Notified & Pick<PollSummary, 'takenAt'> & { readonly sections: readonly ReportSection[] };
 
-/** A scheduled report that asks nothing new of operators waits for a day without another mail, but only for a week. */
+/**
+ * A scheduled report without urgent news waits for a day without another mail, but only for a week. Meanwhile, the morning
+ * mails count the overdue and the escalated servers.
+ */
 async function mailIfDue(ctx: Ctx, scope: StepScope, run: FinishedRun): Promise<void> {
   const { decisionSummary, sent, kept, takenAt } = run;
-  const { day, asks, headline, conditions = '', needsAttention } = decisionSummary.report;
+  const { day, asks, headline, conditions = '', urgentConditions, needsAttention } = decisionSummary.report;
   const reported = scope.table(PATCH_REPORTS);
   const before = await reported.get(ctx.options.feed);
   const replies = handlesReplies(ctx) ? await newReplies(scope) : [];
   const at = toIsoSeconds(scope.now());
   const isWeekOld = (time = ''): boolean => scope.now().getTime() - Date.parse(time) >= REMIND_MS;
   const hasChanged = before?.conditions !== conditions;
-  const isUrgent = kept !== undefined || (needsAttention && hasChanged);
+  const hasUrgentNews =
+    hasChanged && urgentConditions !== undefined && urgentConditions !== before?.urgentConditions;
+  const isUrgent = kept !== undefined || hasUrgentNews;
   const hasNews =
     decisionSummary.isNew || hasChanged || replies.length > 0 || sent.some(({ kind }) => kind !== 'reminder');
   const isOwed = before?.postponedSince !== undefined || (needsAttention && isWeekOld(before?.at));
@@ -100,7 +105,13 @@ async function mailIfDue(ctx: Ctx, scope: StepScope, run: FinishedRun): Promise<
 
   if (decisionSummary.isNew)
     scope.table(PATCH_TRENDS).set(dayOf(decisionSummary.trend.at), decisionSummary.trend);
-  reported.set(ctx.options.feed, { takenAt: toIsoSeconds(new Date(takenAt)), lines: [], conditions, at });
+  reported.set(ctx.options.feed, {
+    takenAt: toIsoSeconds(new Date(takenAt)),
+    lines: [],
+    conditions,
+    urgentConditions,
+    at,
+  });
   markAsMailed(scope, replies);
   if (ctx.operators.length === 0) return;
   const items = replyItems(groupReplies(replies), ctx.zone ?? 'UTC');

@@ -104,6 +104,21 @@ describe('the report on a day with a morning mail', () => {
     expect(reports()).toHaveLength(1);
   });
 
+  it('leaves a server that has become overdue to the morning mail, until a day without one', async () => {
+    for (const day of [0, 7, 13]) {
+      site.now = dayAfter(day);
+      await look(process);
+    }
+    const { length } = reports();
+
+    await lookAfterMorningMail(17);
+    expect(reports()).toHaveLength(length);
+
+    site.now = dayAfter(18);
+    await look(process);
+    expect(reports().slice(length)).toEqual([expect.stringContaining('1 server is overdue')]);
+  });
+
   it('does not hold up a reply that needs a decision', async () => {
     await look(process);
     await reply('may-stop');

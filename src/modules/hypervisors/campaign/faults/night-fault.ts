@@ -82,9 +82,9 @@ export function faultMail(site: MailSite, fault: NightFault): Mail {
 export function endOfFaultMail(site: MailSite, fault: NightFault): Mail {
   const names = listAffected(fault);
   const hosts = names.length > NAMES_SHOWN ? formatCount(names.length, 'hypervisor') : formatList(names);
-  const subject = `${hosts} ${names.length === 1 ? 'is' : 'are'} ${fault.failed.length === names.length ? 'back in service' : 'answering again'}`;
-  const headline = `${subject}, so there is nothing to do. The night goes on, and its report will follow.`;
-  return operatorMail(site, subject, { headline, sections: [] });
+  const state = `${names.length === 1 ? 'is' : 'are'} ${fault.failed.length === names.length ? 'back in service' : 'answering again'}`;
+  const headline = `${formatList(names, NAMES_SHOWN)} ${state}, so there is nothing to do. The night goes on, and its report will follow.`;
+  return operatorMail(site, `${hosts} ${state}`, { headline, sections: [] });
 }
 
 function listAffected({ failed, silent }: NightFault): string[] {

@@ -178,10 +178,11 @@ function updateItems(rebooted: readonly RebootOutcome[]): ReportItem[] {
   return [...byUpdate.values()].map((group) => {
     const hypervisors = listNames(group);
     const packages = group[0]?.updated ?? [];
+    const isLongRepetition = group.length === rebooted.length && group.length > SHOWN;
     return {
       code: 'updated',
       facts: { hypervisors, packages },
-      text: `Updated on ${formatList(hypervisors, SHOWN)}: ${formatChanges(packages, SHOWN)}.`,
+      text: `Updated on ${isLongRepetition ? 'all of them' : formatList(hypervisors, SHOWN)}: ${formatChanges(packages, SHOWN)}.`,
     };
   });
 }

@@ -4,6 +4,7 @@
  */
 
 import { codeOf, messageOf } from '../../../../common/errors.ts';
+import { formatList } from '../../../../common/format.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import { BREAKERS } from '../../../../core/breakers/breakers.ts';
 import type { Context } from '../../../../core/context.ts';
@@ -94,13 +95,13 @@ export async function abandonDrain(
 
 /** One lost server is too many, whatever `maxFailed` allows. */
 async function stopCampaignsIfLost(ctx: Ctx, name: string, moved: readonly MovedServer[]): Promise<void> {
-  const losses = moved.flatMap(({ lost }) => lost ?? []);
+  const losses = moved.filter(({ lost }) => lost !== undefined).map((server) => server.name);
   if (losses.length === 0) return;
   await ctx.step(
     `open the breaker after ${name}`,
     { effect: 'idempotent', added: true, label: `Open the breaker after ${name}` },
     async ({ table, now }) => {
-      const why = joinClauses('a server was lost', ...losses);
+      const why = `a server was lost in the drain of ${name} (${formatList(losses, 3)})`;
       table(BREAKERS).set(ALL_REBOOTS, { state: 'open', since: now().getTime(), why });
     },
   );

@@ -15,14 +15,16 @@ export interface Cost {
 
 type Period = Pick<Occurrence, 'subject' | 'from' | 'until'>;
 
+type Failure = Period & { readonly source?: string | undefined };
+
 /** A site's life, and what only the reference site records. */
 export interface Bill extends Life {
   /** What operators have typed. */
   readonly commands: readonly Pick<Occurrence, 'what' | 'subject' | 'from'>[];
   /** Each opening, with the last time at which the breaker was seen open. */
   readonly breakers: readonly { name: string; at: number; why: string; seenAt: number }[];
-  /** From each migration that has left a server in ERROR until its repair. */
-  readonly lostServers: readonly Period[];
+  /** From each migration that has left a server in ERROR until its repair, with the host whose drain that has failed. */
+  readonly lostServers: readonly Failure[];
   /** The passing faults during which hosts did not answer. */
   readonly silences: readonly Period[];
   readonly falseAlarms: readonly DeliveredMail[];
@@ -78,7 +80,7 @@ function none(what: string, costs: readonly Cost[]): Row {
   return { what, figure: `${costs.length}`, bar: 'none', met: costs.length === 0, how: '', costs };
 }
 
-function realFailures({ repairs, lostServers }: Bill): Period[] {
+function realFailures({ repairs, lostServers }: Bill): Failure[] {
   return [...repairs, ...lostServers];
 }
 
@@ -162,7 +164,8 @@ function countMails(bill: Bill): Row {
       .filter((mail) => names.some((name) => mentions(flatText(mail), name)));
     for (const mail of about.slice(0, 2)) counted.delete(mail);
   };
-  for (const failure of realFailures(bill)) allowTwo(failure, [failure.subject!]);
+  for (const failure of realFailures(bill))
+    allowTwo(failure, [failure.subject!, failure.source ?? []].flat());
   for (const silence of bill.silences) allowTwo(silence, bill.hypervisors);
   const days = [...Map.groupBy(counted, ({ at }) => dayOf(at)).values()];
   const costs = days.flatMap(([first, ...others]) =>

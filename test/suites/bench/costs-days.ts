@@ -88,7 +88,11 @@ export async function* playReferenceSite(
       breaches: checker.breaches,
       commands: operators.commands,
       breakers: operators.breakers,
-      lostServers: history.during(['server fails'], 0, Infinity),
+      lostServers: history.during(['server fails'], 0, Infinity).map((failure) => ({
+        ...failure,
+        source: world.migrationsOf(failure.subject!).find(({ createdAt }) => createdAt === failure.from)
+          ?.from,
+      })),
       silences: history.during(SILENCES, 0, Infinity),
       falseAlarms: falseAlarms(site),
       overloads,

@@ -25,8 +25,8 @@ interface Case {
   readonly cloud: string;
   readonly prepare?: (world: World) => void;
   readonly options?: Record<string, unknown>;
-  /** By subject. */
-  readonly changes?: Record<string, Change>;
+  /** By the release that has made them, and then by subject. */
+  readonly changesIn?: Record<string, Record<string, Change>>;
 }
 
 /** One running server of each hypervisor that has any, by the name of its hypervisor. */
@@ -67,7 +67,7 @@ const CASES: Case[] = [
     job: CAMPAIGN,
     cloud: 'a tidy cloud, with rings and budgets',
     options: { ...ALL, rings: [{ hypervisors: 2 }, 'all'], budgets: [{ per: 'zone', atMost: 1 }] },
-    changes: { 'hypervisor hv08': ['rebooted', 'held', 'must now run a kernel with guests'] },
+    changesIn: { '0.6.0': { 'hypervisor hv08': ['rebooted', 'held', 'must now run a kernel with guests'] } },
   },
   { job: CAMPAIGN, cloud: 'hypervisors with other roles', prepare: addRoles, options: ALL },
   { job: CAMPAIGN, cloud: 'servers with drain policies', prepare: statePolicies, options: ALL },
@@ -113,10 +113,15 @@ function decisionsOf({ job, state, notes, report, result }: RunRecord): Record<s
 describe.each([
   ['0.4.0', '861ad782'],
   ['0.5.0', '67f26ea4'],
-])('after an upgrade from %s (needs its commit in the git history)', (_, commit) => {
+  ['0.6.0', 'dac84036'],
+])('after an upgrade from %s (needs its commit in the git history)', (release, commit) => {
   it.skipIf(!hasCommit(commit)).each(CASES)(
     '$job decides as before, or as the guide announces, for $cloud',
-    async ({ changes = {}, ...given }) => {
+    async ({ changesIn = {}, ...given }) => {
+      const later = Object.entries(changesIn).filter(
+        ([since]) => since.localeCompare(release, 'en', { numeric: true }) > 0,
+      );
+      const changes = Object.fromEntries(later.flatMap(([, bySubject]) => Object.entries(bySubject)));
       const { before, now } = await planWithBoth(commit, given);
 
       const [earlier, present] = [decisionsOf(before), decisionsOf(now)];

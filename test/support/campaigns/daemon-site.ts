@@ -146,6 +146,7 @@ export async function openDaemonSite({ hosts = 4, serversPerHost = 1, window, jo
     world,
     network,
     stateDir,
+    redis: testBed.redis,
     get engine() {
       return daemon.engine;
     },

@@ -201,6 +201,11 @@ export class Runs {
     return state === null ? undefined : knownState(state);
   }
 
+  /** The version of the job that has begun the run's latest step. */
+  async jobVersion(id: string): Promise<number> {
+    return Number((await this.#redis.hget(`${this.#prefix}:run:${id}`, 'jobVersion')) ?? 1);
+  }
+
   /**
    * Whether nothing will clean up after the run: Redis does not know it, it was killed, or its journal has lost
    * entries.

@@ -9,7 +9,7 @@ import { StepFailed } from '../../../core/engine/errors.ts';
 import type { JournalEntry } from '../../../core/engine/execution/journal.ts';
 import { CLOUD_UNAVAILABLE, CREDENTIAL_REFUSED } from '../../openstack/fleet/no-cloud.ts';
 import { ONLY_SERVERS } from '../names/reason.ts';
-import { checksKey, rebootKey } from '../names/step-keys.ts';
+import { checksKey, rebootKey, startKey } from '../names/step-keys.ts';
 import { type RebootRecord, SLOWEST_BOOT_MS } from '../tables/reboots.ts';
 
 type Failure = Pick<RebootRecord, 'unansweredStep' | 'reason'>;
@@ -37,20 +37,44 @@ export function deservesSecondLook(
   return unansweredStep !== previous?.unansweredStep || reason?.code === ONLY_SERVERS;
 }
 
+interface FailedRun {
+  readonly hypervisor: string;
+  readonly failedStep: string | undefined;
+  /** How often it has been resumed. This and `serversOff` matter only for an outage of an earlier release. */
+  readonly resumes?: number | undefined;
+  /** The ids of the servers that it has shut down, and that are still off. */
+  readonly serversOff?: readonly string[];
+}
+
 /** The step at which the run is resumed on each occasion. */
 export function listOccasions(
   record: Failure & Pick<RebootRecord, 'at' | 'awaitsSecondLook'>,
-  { hypervisor, failedStep }: { readonly hypervisor: string; readonly failedStep: string | undefined },
+  run: FailedRun,
   now: EpochMs,
 ): Record<Occasion, string | undefined> {
-  const { unansweredStep, awaitsSecondLook, reason, at } = record;
-  const isOutageOfEarlierRelease = unansweredStep === undefined && reason?.code === CLOUD_UNAVAILABLE;
-  const step = isOutageOfEarlierRelease ? failedStep : unansweredStep;
+  const { unansweredStep, awaitsSecondLook, at } = record;
+  const { hypervisor, failedStep } = run;
+  const step = isOutageOfEarlierRelease(record) ? failedStep : unansweredStep;
   const checks = failedStep === checksKey(hypervisor) ? failedStep : undefined;
   return {
-    'fault-ended': awaitsSecondLook || isOutageOfEarlierRelease ? step : undefined,
+    'fault-ended':
+      awaitsSecondLook || (isOutageOfEarlierRelease(record) && areServersWaiting(run)) ? step : undefined,
     enabled: now - at < LATEST_REPAIR_MS ? (step ?? checks) : undefined,
   };
+}
+
+export function isOutageOfEarlierRelease({ unansweredStep, reason }: Failure): boolean {
+  return unansweredStep === undefined && reason?.code === CLOUD_UNAVAILABLE;
+}
+
+/** Earlier releases have left every other outage to a person, who may be working on the host. */
+function areServersWaiting({ hypervisor, failedStep, resumes, serversOff = [] }: FailedRun): boolean {
+  return (
+    resumes === 0 &&
+    serversOff.some(
+      (id) => failedStep === checksKey(hypervisor) || failedStep === startKey({ id, hypervisor }),
+    )
+  );
 }
 
 /**

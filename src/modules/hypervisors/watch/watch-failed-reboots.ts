@@ -15,7 +15,7 @@ import { readBoot } from '../machine/probes/steps/ask-host.ts';
 import { REBOOT_JOB } from '../names/jobs.ts';
 import { ONLY_SERVERS, SERVERS_DOWN } from '../names/reason.ts';
 import { Verdict } from '../names/verdict.ts';
-import { isOurBoot, listOccasions, type Occasion } from '../reboot/second-look.ts';
+import { isOurBoot, isOutageOfEarlierRelease, listOccasions, type Occasion } from '../reboot/second-look.ts';
 import { CLAIMS, currentClaim } from '../tables/claims.ts';
 import { runIdInReason } from '../tables/disable-reason.ts';
 import { REBOOTS, type RebootRecord } from '../tables/reboots.ts';
@@ -28,6 +28,9 @@ const WHY = {
   'fault-ended': 'the hypervisor and OpenStack are answering again',
   enabled: 'the hypervisor is enabled and answers',
 } satisfies Record<Occasion, string>;
+
+/** Earlier versions of the job have left an unknown outcome to a person, who may be working on the host. */
+const FIRST_VERSION_THAT_LOOKS_AGAIN = 5;
 
 interface StoppedRun {
   readonly run: RunBrief;
@@ -57,7 +60,7 @@ export function failedRebootWatch({ config, clientsOf, engine }: BackgroundConte
     const mayEnable = mayFollowUp(config, id) && (await control.mode()).mode === '';
     // Servers that we have shut down never wait. A YAML job would go on to its next target.
     const mayChangeMore = mayEnable && run.job === REBOOT_JOB;
-    if (!mayChangeMore && !(await hasStoppedServers(engine(), id))) return undefined;
+    if (!mayChangeMore && (await listStoppedServers(engine(), id)).length === 0) return undefined;
 
     const usedKeys = await control.retriedFor(id);
     const keyOf = (occasion: string) =>
@@ -80,19 +83,33 @@ export function failedRebootWatch({ config, clientsOf, engine }: BackgroundConte
   return { what: 'look again at the reboots that have failed', everyMs: 5 * MINUTE_MS, findDue };
 }
 
-async function listFailed({ control, runs }: Engine, now: EpochMs): Promise<StoppedRun[]> {
+async function listFailed(engine: Engine, now: EpochMs): Promise<StoppedRun[]> {
+  const { control, runs } = engine;
   const failed = [...(await control.rows(REBOOTS))].filter(([, { verdict }]) => verdict === Verdict.failed);
+  if (failed.length === 0) return [];
   const briefs = await runs.briefs(failed.map(([, { run }]) => run));
-  const losses = failed.length === 0 ? [] : [...(await control.rows(LOST_SERVERS)).values()];
-  return failed.flatMap(([hypervisor, record]): StoppedRun[] => {
+  const losses = [...(await control.rows(LOST_SERVERS)).values()];
+  const found: StoppedRun[] = [];
+  for (const [hypervisor, record] of failed) {
     const run = briefs.find(({ id }) => id === record.run);
-    if (run?.state !== 'failed') return [];
-    const { failedStep } = run;
-    if (!areServersRepaired(record, losses))
-      return [{ run, hypervisor, steps: listOccasions(record, { hypervisor, failedStep }, now) }];
-    const steps = { 'fault-ended': failedStep, enabled: failedStep };
-    return [{ run, hypervisor, steps, why: 'its lost servers have been repaired' }];
-  });
+    if (run?.state !== 'failed') continue;
+    const { id, failedStep } = run;
+    if (areServersRepaired(record, losses)) {
+      const steps = { 'fault-ended': failedStep, enabled: failedStep };
+      found.push({ run, hypervisor, steps, why: 'its lost servers have been repaired' });
+      continue;
+    }
+    const earlier = isOutageOfEarlierRelease(record) && {
+      resumes: (await runs.getWithoutChildren(id))?.resumes,
+      serversOff: await listStoppedServers(engine, id),
+    };
+    found.push({
+      run,
+      hypervisor,
+      steps: listOccasions(record, { hypervisor, failedStep, ...earlier }, now),
+    });
+  }
+  return found;
 }
 
 /** Whether only lost servers have kept the hypervisor disabled, and none of them is down any more. */
@@ -107,6 +124,7 @@ async function listInDoubt({ runs }: Engine): Promise<StoppedRun[]> {
   const found: StoppedRun[] = [];
   for (const run of await runs.open()) {
     if (run.job !== REBOOT_JOB || run.state !== 'needs-decision') continue;
+    if ((await runs.jobVersion(run.id)) < FIRST_VERSION_THAT_LOOKS_AGAIN) continue;
     const { hypervisor } = ((await runs.getWithoutChildren(run.id))?.options ?? {}) as {
       hypervisor?: string;
     };
@@ -119,8 +137,10 @@ async function listInDoubt({ runs }: Engine): Promise<StoppedRun[]> {
   return found;
 }
 
-async function hasStoppedServers({ control }: Engine, run: string): Promise<boolean> {
-  return (await control.rows(SERVER_MOVES)).values().some((moves) => isLeftOffBy(run, moves));
+async function listStoppedServers({ control }: Engine, run: string): Promise<string[]> {
+  return [...(await control.rows(SERVER_MOVES))].flatMap(([id, moves]) =>
+    isLeftOffBy(run, moves) ? id : [],
+  );
 }
 
 /** Undefined unless Nova, Neutron and the host all answer, so that the run's one retry is not wasted. */

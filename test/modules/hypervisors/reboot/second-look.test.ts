@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { StepFailed } from '../../../../src/core/engine/errors.ts';
+import { startKey } from '../../../../src/modules/hypervisors/names/step-keys.ts';
 import {
   deservesSecondLook,
   findUnansweredStep,
@@ -52,13 +53,29 @@ it.for([
     [CHECKS, undefined],
   ],
   ['a person would resume it at a later step', SILENT, 'leave hv1 to an operator', [CHECKS, CHECKS]],
-  ['an earlier release has lost Nova', { reason: reasonOf('cloud-unavailable') }, CHECKS, [CHECKS, CHECKS]],
   ['its installation has failed', {}, 'install updates on hv1', [undefined, undefined]],
 ] as const)('decides when and where a run is resumed if %s', ([, record, failedStep, expected]) => {
   const steps = listOccasions({ at: NOW - HOUR_MS, ...record }, { hypervisor: 'hv1', failedStep }, NOW);
 
   expect([steps['fault-ended'], steps.enabled]).toEqual(expected);
 });
+
+it.for([
+  ['servers are waiting for its checks', {}, true],
+  ['a server is waiting for its start', { failedStep: startKey({ id: 'a', hypervisor: 'hv1' }) }, true],
+  ['no server is off', { serversOff: [] }, false],
+  ['it has been resumed before', { resumes: 1 }, false],
+  ['it has failed before its reboot', { failedStep: 'state of hv1' }, false],
+] as const)(
+  'resumes after an outage only what an earlier release would have resumed: %s',
+  ([, facts, isResumed]) => {
+    const run = { hypervisor: 'hv1', failedStep: CHECKS, resumes: 0, serversOff: ['a'], ...facts };
+
+    const steps = listOccasions({ at: NOW - HOUR_MS, reason: reasonOf('cloud-unavailable') }, run, NOW);
+
+    expect(steps).toEqual({ 'fault-ended': isResumed ? run.failedStep : undefined, enabled: run.failedStep });
+  },
+);
 
 const REBOOT = { key: 'reboot hv1', state: 'done', startedAt: new Date(0).toISOString() } as const;
 const PASSED = { ...REBOOT, key: CHECKS, endedAt: new Date(HOUR_MS / 4).toISOString() };

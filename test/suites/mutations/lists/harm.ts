@@ -113,7 +113,7 @@ export const HARM_GUARDS = [
   ...mutantsOf(`${SOURCE}/watch/watch-failed-reboots.ts`, SECOND_LOOK, [
     [
       'a freeze does not keep a hypervisor from being enabled',
-      '!mayChangeMore && !(await hasStoppedServers(engine(), id))',
+      '!mayChangeMore && (await listStoppedServers(engine(), id)).length === 0',
       'false',
     ],
     ['a claimed hypervisor is enabled', 'hypervisor, now) !== undefined', 'hypervisor, now) === null'],

@@ -10,6 +10,7 @@ export const CLAIMS = {
   patchedHost: /^\S+ is patched\./,
   ownersNotified: /owner has been notified/,
   shouldBeMet: /deadline of \w{3} (\d+ \w{3}) should be met/g,
+  deadlinePassed: /deadline of \w{3} \d+ \w{3} has passed/,
   shouldBeDone: /should be done by \w{3} (\d+ \w{3})/g,
   firstRestart: /restarted, starting on \w{3} (\d+ \w{3})/g,
   nextCampaign: /campaign starts on \w{3} (\d+ \w{3})/g,

@@ -33,7 +33,11 @@ export const DATES_ARE_TRUE: Checks = {
         // A host that a night has found lacking counts as due on the morning after its period.
         const dueBy = readDay(day) + DAY_MS + 8 * HOUR_MS;
         if (!isNew(look, dueBy - 1) || !isForeseeable(site, at, dueBy)) continue;
-        const late = openDeadlines(site).find(({ host, dueAt }) => dueAt <= dueBy && isInService(site, host));
+        // Status may name a deadline that has passed beside the next one, which its claim is about.
+        const from = CLAIMS.deadlinePassed.test(text) ? at + NIGHT_MS : 0;
+        const late = openDeadlines(site).find(
+          ({ host, dueAt }) => from < dueAt && dueAt <= dueBy && isInService(site, host),
+        );
         yield {
           isKept: late === undefined,
           fault: `on ${stamp(at)}, status said that the ${claim}. Nothing has happened since, but ${late?.host.name} is late`,

@@ -113,7 +113,10 @@ export const IT_FINISHES: Checks = {
       const calmAt = statuses.findLast((one) => one.at < at && !one.hasNeeds)?.at ?? 0;
       const from = calmAt - FAILURE_COUNTS_FOR_MS;
       yield {
-        isKept: hasFailed(site, from, at) || site.history.during(INTERRUPTIONS, from, at).length > 0,
+        isKept:
+          hasFailed(site, from, at) ||
+          (what === 'advised enable' && isDisabledSinceCrash(site, subject, at)) ||
+          site.history.during(INTERRUPTIONS, from, at).length > 0,
         fault: `nothing has failed for good, but on ${stamp(at)} operators needed: ${what.replace('advised ', '')} ${subject}`,
       };
     }
@@ -139,6 +142,14 @@ export function listUnfinished(site: Site, views: Views): string[] {
     ),
     ...views.status.needs.map((need) => `status says "${textOf(need).replaceAll('\n', ' ')}"`),
   ];
+}
+
+/** Instance HA disables a host that has crashed, and only a person enables it, however much later. */
+function isDisabledSinceCrash(site: Site, name: string | undefined, at: number): boolean {
+  const [crash, cordon] = logged(site, 'crashed', 'cordoned', 'uncordoned')
+    .filter((one) => one.hypervisor === name && one.at < at)
+    .slice(-2);
+  return crash?.what === 'crashed' && cordon?.what === 'cordoned' && cordon.at - crash.at < NOTICED_WITHIN_MS;
 }
 
 /** Whether work can have failed in this period, or something that Nightshift had touched has died in it. */

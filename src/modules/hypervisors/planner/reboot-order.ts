@@ -147,7 +147,7 @@ function createRulesFor(input: RebootPlanInput, { queue, waits }: Candidates) {
 export function listGuestSources(queue: readonly PlannedReboot[]): GuestSource[] {
   return queue
     .filter((reboot) => (reboot.guests > 0 || reboot.restarts) && !hasFailedDrain(reboot))
-    .map(({ name, restarts, after }) => ({ name, after, keepsGuests: restarts !== undefined }));
+    .map(({ name, restarts, after, ramMb }) => ({ name, after, ramMb, keepsGuests: restarts !== undefined }));
 }
 
 /** Undefined unless the last resort applies to some hypervisor. */

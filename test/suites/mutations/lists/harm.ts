@@ -243,6 +243,9 @@ export const HARM_GUARDS = [
     ['the first ring stays empty', 'guests.prefersAnotherTo(name)', 'false'],
     ['the day of a ring begins without guests', '[guests.since]', '[]'],
   ]),
+  ...mutantsOf('src/modules/hypervisors/planner/rings/ring-guests.ts', RINGS, [
+    ['a ring without room lets all others follow', '> Chance.none', '> Chance.poor'],
+  ]),
   ...mutantsOf(
     'src/modules/hypervisors/planner/rings/rings.ts',
     ['test/modules/hypervisors/nights/rollout.system.test.ts'],

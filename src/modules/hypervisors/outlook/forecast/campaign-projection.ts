@@ -168,9 +168,11 @@ class ProjectedCampaign {
   #stateAt(now: EpochMs) {
     const { plannerInput, window, budgets, ringDays } = this.#conditions;
     // A hypervisor that is disabled until its reboot is back in service afterwards, and must not pause a later ring.
-    const hypervisors = this.#fleet.hypervisors.map((host) =>
-      this.#backInServiceAt.has(host.name) ? { ...host, disabled: undefined } : host,
-    );
+    const hypervisors = this.#fleet.hypervisors.map((host) => ({
+      ...host,
+      used: this.#load.usedOn(host.name),
+      disabled: this.#backInServiceAt.has(host.name) ? undefined : host.disabled,
+    }));
     // A ring that has no guests holds back the next one.
     const servers = [...this.#fleet.servers, ...this.#load.sampleGuests()];
     return {

@@ -3,7 +3,7 @@
  * rebooted make its drain longer.
  */
 
-import type { Server } from '../../../openstack/fleet/cloud.ts';
+import type { Resources, Server } from '../../../openstack/fleet/cloud.ts';
 import { FleetDraft } from '../../../openstack/fleet/fleet-draft.ts';
 import { type AvoidedTargets, afterReboot } from '../../drain/targets/avoided-targets.ts';
 import { placeGuests, type TargetPreferences } from '../../drain/targets/target-ranks.ts';
@@ -39,10 +39,20 @@ export class ProjectedLoad {
     return { ...planned, ...estimate, guests: Math.max(planned.guests, guests.length) };
   }
 
-  /** One running server of each hypervisor that has any. */
+  /** The smallest running server of each hypervisor that has any. */
   sampleGuests(): Server[] {
     const isRunning = ({ status }: Server): boolean => status === 'ACTIVE';
-    return [...this.#draft.hosts].flatMap(({ name }) => this.#draft.serversOn(name).find(isRunning) ?? []);
+    return [...this.#draft.hosts].flatMap(
+      ({ name }) =>
+        this.#draft
+          .serversOn(name)
+          .filter(isRunning)
+          .toSorted((a, b) => a.size.ramMb - b.size.ramMb)[0] ?? [],
+    );
+  }
+
+  usedOn(name: string): Resources {
+    return this.#draft.host(name).used;
   }
 
   canDrain(name: string, state: DrainState): boolean {

@@ -11,6 +11,7 @@ import {
   hasNewerCpu,
   type MigrationRules,
 } from '../../../openstack/fleet/migration-compatibility.ts';
+import { minus, NOTHING, physicalMbOf } from '../../../openstack/fleet/resources.ts';
 import type { RebootRecords } from '../../tables/reboots.ts';
 import type { WatchedMachines } from '../../tables/watched-machines.ts';
 
@@ -19,6 +20,8 @@ export interface GuestSource {
   readonly name: string;
   /** Some of its servers are started again on it after its reboot. */
   readonly keepsGuests: boolean;
+  /** The memory of the servers that leave it. */
+  readonly ramMb?: number;
   /** Its servers fit elsewhere only after the reboot of this hypervisor. */
   readonly after?: string | undefined;
 }
@@ -29,6 +32,9 @@ export interface GuestInput {
   readonly machines: WatchedMachines;
   readonly reach: MigrationRules;
 }
+
+/** `poor`: stopped servers or leaked allocations leave too little memory on the hypervisors that have the kernel. */
+const Chance = { none: 0, poor: 1, good: 2 } as const;
 
 const groupByHost = memoizeWeakly((servers: Fleet['servers']) =>
   Map.groupBy(servers, ({ hypervisor }) => hypervisor),
@@ -65,10 +71,11 @@ export class KernelGuests {
     return this.#areComing;
   }
 
-  /** Whether the kernel has no guests in sight, and another hypervisor would bring some while this one would not. */
+  /** Whether the kernel has no guests in sight, and another hypervisor is more likely to bring some than this one. */
   prefersAnotherTo(name: string): boolean {
-    if (this.since !== undefined || this.#areComing || this.#bringsGuests(name)) return false;
-    return this.#sources.keys().some((other) => this.#bringsGuests(other));
+    if (this.since !== undefined || this.#areComing) return false;
+    const chance = this.#chanceOfGuests(name);
+    return chance < Chance.good && this.#sources.keys().some((other) => this.#chanceOfGuests(other) > chance);
   }
 
   /** Whether the kernel's first guests would migrate from this hypervisor. */
@@ -80,25 +87,38 @@ export class KernelGuests {
   take(name: string): void {
     if (this.since !== undefined || this.#areComing) return;
     this.#areComing = this.#bringsGuests(name);
+    const freed = { ...NOTHING, ramMb: this.#sources.get(name)?.ramMb ?? 0 };
     this.#sources.delete(name);
-    this.#targets.push(...this.#input.fleet.hypervisors.filter((hypervisor) => hypervisor.name === name));
+    const host = this.#input.fleet.hypervisors.find((hypervisor) => hypervisor.name === name);
+    if (host !== undefined) this.#targets.push({ ...host, used: minus(host.used, freed) });
+  }
+
+  #bringsGuests(name: string): boolean {
+    return this.#chanceOfGuests(name) > Chance.none;
   }
 
   /** Drains prefer the hypervisors that are already rebooted, but keep servers in their zone, of their host type and off newer CPUs. */
-  #bringsGuests(name: string): boolean {
+  #chanceOfGuests(name: string): number {
     const source = this.#sources.get(name);
-    if (source === undefined) return false;
-    if (source.after !== undefined && this.#targets.every((to) => to.name !== source.after)) return false;
-    if (source.keepsGuests) return true;
+    if (source === undefined) return Chance.none;
+    if (source.after !== undefined && this.#targets.every((to) => to.name !== source.after))
+      return Chance.none;
+    if (source.keepsGuests) return Chance.good;
     const { fleet, reach } = this.#input;
     const from = fleet.hypervisors.find((hypervisor) => hypervisor.name === name)!;
-    const types = listHostTypes(groupByHost(fleet.servers).get(name) ?? [], from);
-    return this.#targets.some(
+    const servers = groupByHost(fleet.servers).get(name) ?? [];
+    const types = listHostTypes(servers, from);
+    const targets = this.#targets.filter(
       (to) =>
         to.zone === from.zone &&
         canMigrateTo(from, to, reach) &&
         !hasNewerCpu(to, from, reach) &&
         types.every(({ includes }) => includes(to)),
     );
+    if (targets.length === 0) return Chance.none;
+    const roomMb = Math.max(...targets.map((to) => physicalMbOf(to) - to.used.ramMb));
+    return servers.some(({ status, size }) => status === 'ACTIVE' && size.ramMb <= roomMb)
+      ? Chance.good
+      : Chance.poor;
   }
 }

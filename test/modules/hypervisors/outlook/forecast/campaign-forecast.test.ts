@@ -391,14 +391,23 @@ describe('the forecast', () => {
     expect(plannedFor(24, result)).toEqual(['hv7']);
   });
 
-  it('lets only one hypervisor follow a ring that has stayed empty, as the campaign does', () => {
+  it.each([
+    ['all hypervisors follow a ring that has got guests', [], 6],
+    ['only one hypervisor follow a ring that had no room for guests', [1000], 1],
+  ])('lets %s, as the campaign does', (_, usedGib, following) => {
     const servers = Array.from({ length: 8 }, (_, i) => server(`web${i}`, `hv${i}`));
     const parallel = { hypervisors: 2, perZone: 2, moveOnce: false };
     const options = { rings: [{ hypervisors: 2 }, 'all'], ringDays: 0.9, parallel };
 
-    const result = forecast({ options, servers, scenario: { concurrency: 4 }, by: '30T12:00' });
+    const result = forecast({
+      options,
+      servers: servers.slice(usedGib.length),
+      usedGib,
+      scenario: { concurrency: 4 },
+      by: '30T12:00',
+    });
 
-    expect([24, 25].map((day) => plannedFor(day, result).length)).toEqual([2, 1]);
+    expect([24, 25].map((day) => plannedFor(day, result).length)).toEqual([2, following]);
   });
 
   it('does not pause a later ring for a hypervisor that is only disabled until its reboot', () => {

@@ -19,6 +19,8 @@ const DAY_MS = 86_400_000;
 const NOW = Date.parse('2026-11-24T22:41:00Z');
 const RINGS: Ring[] = [{ hypervisors: 1 }, { hypervisors: 2 }, { aggregate: 'canary' }, 'all'];
 const NAMES = ['hv1', 'hv2', 'hv3', 'hv4', 'hv5', 'hv6', 'hv7'];
+const ONE_GIB = { ramMb: 1024, vcpus: 1, diskGb: 1 };
+const WITH_1_GIB_FREE = { physicalRamMb: 2048, used: ONE_GIB };
 
 interface Case {
   /** How many days ago each was verified. */
@@ -290,6 +292,20 @@ describe('a first ring of two hypervisors', () => {
         is: { hv1: { up: false } },
         more: hv1({ crashes: [crashAt(30)] }),
       },
+      ['hv4'],
+    ],
+    [
+      'takes a second whose servers fit into the memory that is left on the first',
+      {
+        verified: { hv1: 1 },
+        is: { hv1: WITH_1_GIB_FREE },
+        servers: [...on('hv2'), server('tiny', 'hv4', { size: ONE_GIB })],
+      },
+      ['hv4'],
+    ],
+    [
+      'is followed by only one hypervisor even if it has no room for guests',
+      { verified: DONE, is: { hv1: WITH_1_GIB_FREE, hv2: WITH_1_GIB_FREE }, servers: on('hv4', 'hv5') },
       ['hv4'],
     ],
     ['holds nothing in an empty cloud', { verified: DONE }, REST],

@@ -1,7 +1,7 @@
 /** Finds the few migrations after which the guests of a hypervisor fit elsewhere, when the free capacity is in pieces. */
 
 import { compareText } from '../../../common/text/compare-text.ts';
-import type { Hypervisor, Server } from './cloud.ts';
+import type { Hypervisor, Resources, Server } from './cloud.ts';
 import { type Arrangement, ejectFor, type Way } from './ejection-chain.ts';
 import type { RoomQuestion, Target } from './find-room.ts';
 import type { DraftMove, FleetDraft } from './fleet-draft.ts';
@@ -57,16 +57,20 @@ class DrainArrangement implements Arrangement<Server, string> {
   readonly #drained: string;
   readonly #question: MakeRoomQuestion;
   readonly #start: number;
+  /** By hypervisor, the memory that must not be exceeded although Placement would allow it. */
+  readonly #firmLimitsMb: ReadonlyMap<string, number>;
 
   constructor(draft: FleetDraft, drained: string, question: MakeRoomQuestion) {
     this.#draft = draft;
     this.#drained = drained;
     this.#question = question;
     this.#start = draft.mark();
+    const limited = question.targets.filter(({ rankBeyondLimit }) => rankBeyondLimit === Infinity);
+    this.#firmLimitsMb = new Map(limited.map(({ host, limitMb }) => [host.name, limitMb]));
   }
 
   fits(server: Server, to: string): boolean {
-    return fits(server.size, this.#draft.freeOn(to)) && this.#allows(server, this.#draft.host(to));
+    return fits(server.size, this.#freeOn(to)) && this.#allows(server, this.#draft.host(to));
   }
 
   /** By rank, and then the fullest. */
@@ -78,7 +82,7 @@ class DrainArrangement implements Arrangement<Server, string> {
     let [bestRank, bestMb] = [Infinity, Infinity];
     for (const target of targets) {
       const { name } = target.host;
-      const free = this.#draft.freeOn(name);
+      const free = this.#freeOn(name);
       if (!fits(server.size, free)) continue;
       const host = this.#draft.host(name);
       const rank =
@@ -113,11 +117,11 @@ class DrainArrangement implements Arrangement<Server, string> {
     const moved = new Set(draft.movesSince(this.#start).map(({ server }) => server.id));
     const hosts = [...draft.hosts]
       .filter((host) => this.#allows(guest, host) && mayUse(host))
-      .toSorted((a, b) => draft.freeOn(b.name).ramMb - draft.freeOn(a.name).ramMb);
+      .toSorted((a, b) => this.#freeOn(b.name).ramMb - this.#freeOn(a.name).ramMb);
     for (const { name } of hosts) {
       const movable = draft.serversOn(name).filter((one) => !moved.has(one.id) && mayMove(one));
       const { enough = [], tooSmall = [] } = Object.groupBy(movable.toSorted(largestFirst), ({ size }) =>
-        fits(guest.size, plus(draft.freeOn(name), size)) ? 'enough' : 'tooSmall',
+        fits(guest.size, plus(this.#freeOn(name), size)) ? 'enough' : 'tooSmall',
       );
       if (movable.length > 0) yield { to: name, others: [...enough.toReversed(), ...tooSmall] };
     }
@@ -127,6 +131,12 @@ class DrainArrangement implements Arrangement<Server, string> {
   costSince(mark: number): number {
     const moves = this.#draft.movesSince(mark);
     return moves.reduce((sum, { server }) => sum + MB_PER_MOVE + server.size.ramMb, 0);
+  }
+
+  #freeOn(name: string): Resources {
+    const free = this.#draft.freeOn(name);
+    const ramMb = (this.#firmLimitsMb.get(name) ?? Infinity) - this.#draft.host(name).used.ramMb;
+    return ramMb < free.ramMb ? { ...free, ramMb } : free;
   }
 
   #allows(server: Server, to: Hypervisor): boolean {

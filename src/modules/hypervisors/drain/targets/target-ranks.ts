@@ -63,6 +63,20 @@ export function placeGuests(
   guests: readonly Server[],
   question: TargetQuestion,
 ): ReadonlyMap<string, string> | undefined {
+  const placement = findPlacement(draft, from, guests, question);
+  if (placement === undefined || !question.hasAnotherWay || placement.worstRank < Drawback.lastChoice)
+    return placement?.places;
+  // Sparing memory is no reason to use a last choice.
+  const unlimited = findPlacement(draft, from, guests, { ...question, hasAnotherWay: false });
+  return (unlimited ?? placement).worstRank < Drawback.lastChoice ? undefined : placement.places;
+}
+
+function findPlacement(
+  draft: FleetDraft,
+  from: Hypervisor,
+  guests: readonly Server[],
+  question: TargetQuestion,
+): Placement | undefined {
   const fleet = draft.fleetAround(guests);
   const place = createPlacer(fleet, from, guests, { ...question, otherTypeRank: Drawback.otherHostType });
   const rate = createRating(draft, from, question);
@@ -75,11 +89,11 @@ export function placeGuests(
   // The good targets usually suffice, which spares a large cloud the rating of all others.
   const alike = fleet.hypervisors.filter((to) => to.zone === from.zone && !hasNewerCpu(to, from, question));
   const patched = alike.filter(({ name }) => !question.pending.has(name));
-  const placement =
+  return (
     placeOn(patched, Drawback.pending) ??
     placeOn(alike, Drawback.newerCpu) ??
-    placeOn(fleet.hypervisors, BARRED);
-  return placement?.places;
+    placeOn(fleet.hypervisors, BARRED)
+  );
 }
 
 /** Rates all hypervisors for the drain of `from`, whether or not its servers can reach them. */

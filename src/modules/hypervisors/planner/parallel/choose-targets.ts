@@ -45,17 +45,14 @@ export function chooseParallelTargets(
   { live, cold }: Record<'live' | 'cold', readonly Server[]>,
   planning: SchedulerInput,
 ): Room {
-  const { futureFleet, futureDraft, pending, avoided, reach, underWay } = planning;
+  const { futureFleet, futureDraft, pending, avoided, reach } = planning;
   const guests = [...live, ...cold];
   if (guests.length === 0) return { found: true, places: new Map() };
   // A drain whose servers must leave their host type goes alone, because Nova will probably refuse it.
   const question = { ...reach, ...avoided, cold, pending, keepsAllHostTypes: true };
   const rankFurther = createParallelRanking(from, planning);
-  const places = placeGuests(futureDraft, from, guests, {
-    ...question,
-    rankFurther,
-    hasAnotherWay: underWay.length > 0,
-  });
+  // One that would overfill a target lets others go first, and then goes alone, which allows it to make room.
+  const places = placeGuests(futureDraft, from, guests, { ...question, rankFurther, hasAnotherWay: true });
   if (places !== undefined) return { found: true, places };
 
   // The servers do not fit. The remaining searches only find out why.

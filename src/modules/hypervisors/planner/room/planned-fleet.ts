@@ -18,7 +18,7 @@ import {
   hasNewerCpu,
   whenCold,
 } from '../../../openstack/fleet/migration-compatibility.ts';
-import { fits } from '../../../openstack/fleet/resources.ts';
+import { fits, physicalMbOf } from '../../../openstack/fleet/resources.ts';
 import { findShortage, listPool, memoryToKeepFree } from '../../../openstack/fleet/shortage.ts';
 import {
   type AvoidedTargets,
@@ -64,11 +64,12 @@ export interface PlannedDrain {
   readonly restarts?: readonly Server[];
   /** Those of `restarts` that are in `places` all the same, because they are migrated cold to an older CPU. */
   readonly toOlderCpu?: ReadonlyMap<string, string>;
-  /** Some guests go to hypervisors of another type, which Nova may refuse. */
-  readonly leavesHostType?: true;
+  /** Some guests exceed the physical memory of their targets, or go to another host type, which Nova may refuse. */
+  readonly exceedsLimits?: true;
 }
 
-type DrainLimits = { readonly maxMoves: number; readonly keepsAllHostTypes: boolean };
+type TargetLimits = { readonly keepsAllHostTypes?: boolean; readonly hasAnotherWay?: boolean };
+type DrainLimits = TargetLimits & { readonly maxMoves: number };
 
 /** The largest value of `makeRoom` that a report suggests. */
 const MAX_SUGGESTED_MOVES = 50;
@@ -83,6 +84,8 @@ export class PlannedFleet {
   readonly #draft: FleetDraft;
   readonly #awaitingReboot: Set<string>;
   #avoided: AvoidedTargets;
+  /** Placement offers more memory than some hypervisor has. */
+  readonly #allowsOvercommit: boolean;
   /** The servers that are not running normally. Other members of their clusters may have to wait for them. */
   readonly #notRunning: readonly Server[];
   /** The hypervisors for which no room could be made, by zone and by the kind of drain. */
@@ -93,6 +96,7 @@ export class PlannedFleet {
     this.#input = input;
     this.#avoided = input.avoided;
     this.#draft = new FleetDraft(fleet);
+    this.#allowsOvercommit = fleet.hypervisors.some((host) => physicalMbOf(host) < host.capacity.ramMb);
     this.#awaitingReboot = new Set([
       ...Object.keys(needs).filter((name) => needs[name]?.need !== 'no'),
       ...avoid,
@@ -102,7 +106,7 @@ export class PlannedFleet {
 
   /** Plans how to empty the hypervisor now. Returns undefined if there is no way. */
   findDrain(name: string): PlannedDrain | undefined {
-    return this.findDrainWithinTypes(name, this.#input.rules.makeRoom) ?? this.findDrainAcrossTypes(name);
+    return this.findDrainWithinLimits(name, this.#input.rules.makeRoom) ?? this.findDrainBeyondLimits(name);
   }
 
   /** Like `findDrain`, but every server keeps its host type, and at most `maxMoves` other servers move. */
@@ -110,25 +114,39 @@ export class PlannedFleet {
     return this.#planDrain(name, { maxMoves, keepsAllHostTypes: true });
   }
 
-  /** For a hypervisor that has no other way: its guests leave the host types that Nova is not known to enforce. */
-  findDrainAcrossTypes(name: string): PlannedDrain | undefined {
-    const types = listHostTypes(this.#draft.serversOn(name), this.#draft.host(name));
-    if (types.every((type) => isBinding(type, this.#avoided))) return undefined;
-    const drain = this.#planDrain(name, { maxMoves: this.#input.rules.makeRoom, keepsAllHostTypes: false });
-    return drain && { ...drain, leavesHostType: true };
+  /** Like `findDrainWithinTypes`, but no target is filled beyond its physical memory. */
+  findDrainWithinLimits(name: string, maxMoves: number): PlannedDrain | undefined {
+    return this.#planDrain(name, {
+      maxMoves,
+      keepsAllHostTypes: true,
+      hasAnotherWay: this.#allowsOvercommit,
+    });
   }
 
-  #planDrain(name: string, { maxMoves, keepsAllHostTypes }: DrainLimits): PlannedDrain | undefined {
-    const places = this.#findPlaces(name, { keepsAllHostTypes });
+  /**
+   * For a hypervisor that has no other way: its guests exceed the physical memory of their targets, or else leave the host
+   * types that Nova is not known to enforce.
+   */
+  findDrainBeyondLimits(name: string): PlannedDrain | undefined {
+    const { makeRoom: maxMoves } = this.#input.rules;
+    const types = listHostTypes(this.#draft.serversOn(name), this.#draft.host(name));
+    let drain = this.#allowsOvercommit ? this.findDrainWithinTypes(name, maxMoves) : undefined;
+    if (types.some((type) => !isBinding(type, this.#avoided)))
+      drain ??= this.#planDrain(name, { maxMoves, keepsAllHostTypes: false });
+    return drain && { ...drain, exceedsLimits: true };
+  }
+
+  #planDrain(name: string, limits: DrainLimits): PlannedDrain | undefined {
+    const places = this.#findPlaces(name, limits);
     if (places !== undefined)
       return this.#whyNoHeadroom(name, places) ? undefined : { firstMoves: [], places };
-    const firstMoves = maxMoves === 0 ? undefined : this.#makeRoom(name, { maxMoves, keepsAllHostTypes });
+    const firstMoves = limits.maxMoves === 0 ? undefined : this.#makeRoom(name, limits);
     if (firstMoves === undefined) return undefined;
 
     // Try the moves on the draft to see whether the remaining guests then fit, and take them back.
     const mark = this.#draft.mark();
     for (const { server, to } of firstMoves) this.#draft.move(server, to);
-    const remainingPlaces = this.#findPlaces(name, { keepsAllHostTypes });
+    const remainingPlaces = this.#findPlaces(name, limits);
     const isPossible =
       remainingPlaces !== undefined && this.#whyNoHeadroom(name, remainingPlaces) === undefined;
     this.#draft.undo(mark);
@@ -172,7 +190,7 @@ export class PlannedFleet {
       return mayLoseCpuFeatures(server, policy) && !isAnnouncedInPlace;
     });
     if (allowed.length === 0) return targets;
-    const { from, guests, rules } = this.#describeDrain(name, true);
+    const { from, guests, rules } = this.#describeDrain(name, { keepsAllHostTypes: true });
     if (listPool(this.hypervisors, from, guests, rules).length < 2) return targets;
 
     const older = this.hypervisors.filter((to) => hasNewerCpu(from, to, rules));
@@ -277,23 +295,27 @@ export class PlannedFleet {
     return { code: 'room-in-pieces', facts };
   }
 
-  #describeDrain(name: string, keepsAllHostTypes = false) {
+  #describeDrain(name: string, { keepsAllHostTypes = false, hasAnotherWay = false }: TargetLimits = {}) {
     const { policy } = this.#input;
     const { reach } = roomRules(this.#input.rules);
     const guests = listMigratingServers(this.#draft.serversOn(name), policy);
     const cold = guests.filter((server) => decideDrain(server, policy).does === 'cold');
-    const rules = { ...reach, ...this.#avoided, keepsAllHostTypes, cold, pending: this.#awaitingReboot };
+    const rules = {
+      ...reach,
+      ...this.#avoided,
+      keepsAllHostTypes,
+      hasAnotherWay,
+      cold,
+      pending: this.#awaitingReboot,
+    };
     return { from: this.#draft.host(name), guests, rules };
   }
 
   #findPlaces(
     name: string,
-    {
-      staying = [],
-      keepsAllHostTypes,
-    }: { readonly staying?: readonly Server[]; readonly keepsAllHostTypes?: boolean } = {},
+    { staying = [], ...limits }: TargetLimits & { readonly staying?: readonly Server[] } = {},
   ): ReadonlyMap<string, string> | undefined {
-    const { from, guests, rules } = this.#describeDrain(name, keepsAllHostTypes);
+    const { from, guests, rules } = this.#describeDrain(name, limits);
     const leaving = guests.filter((guest) => staying.every(({ id }) => id !== guest.id));
     return leaving.length === 0 ? new Map() : placeGuests(this.#draft, from, leaving, rules);
   }
@@ -313,7 +335,7 @@ export class PlannedFleet {
   }
 
   #makeRoom(name: string, limits: DrainLimits): DraftMove[] | undefined {
-    const { from, guests, rules } = this.#describeDrain(name, limits.keepsAllHostTypes);
+    const { from, guests, rules } = this.#describeDrain(name, limits);
     const failed = this.#failedSearchesLike(from, guests, limits);
     if (failed.size >= MAX_FAILED_SEARCHES && !failed.has(name)) return undefined;
     if (findShortage(this.#draft.fleetAround([]), from, guests, rules) !== undefined) return undefined;

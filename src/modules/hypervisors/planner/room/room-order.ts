@@ -47,7 +47,7 @@ export class RoomOrder {
     this.#present = new PlannedFleet(input);
     this.#reopened = reopenClosed(input);
     this.#withRoomNow = new Set(
-      names.filter((name) => this.#present.findDrainWithinTypes(name, 0) !== undefined),
+      names.filter((name) => this.#present.findDrainWithinLimits(name, 0) !== undefined),
     );
     const someLackRoom = this.#withRoomNow.size < names.length;
     const simulation = chooseOrder(input, queue, { someLackRoom, presentFleet: this.#present });
@@ -89,7 +89,7 @@ export class RoomOrder {
     const drain = this.#drains.get(name);
     if (this.#withRoomNow.has(name) || drain === undefined) return undefined;
     const makesItsOwnRoom =
-      drain.firstMoves.length > 0 || drain.leavesHostType || this.restartsFor(name).length > 0;
+      drain.firstMoves.length > 0 || drain.exceedsLimits || this.restartsFor(name).length > 0;
     if (makesItsOwnRoom) return undefined;
     const { fleet, rules } = this.#input;
     const { reach } = roomRules(rules);
@@ -146,10 +146,10 @@ export class RoomOrder {
     const findTonightsDrain = (name: string) => {
       const isAsSimulated = !hasDeviated && this.names[taken] === name;
       if (isAsSimulated) return this.#drains.get(name);
-      // A hypervisor that gets room by waiting does not send its servers to another host type instead.
-      const drain = this.#drains.get(name)?.leavesHostType
+      // A hypervisor that gets room by waiting does not overfill a target or cross host types instead.
+      const drain = this.#drains.get(name)?.exceedsLimits
         ? tonight.findDrain(name)
-        : tonight.findDrainWithinTypes(name, this.#input.rules.makeRoom);
+        : tonight.findDrainWithinLimits(name, this.#input.rules.makeRoom);
       return drain ?? tonight.findDrainWithRestarts(name, this.#restartableNow(name));
     };
     return {

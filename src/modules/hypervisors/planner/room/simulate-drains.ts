@@ -58,7 +58,8 @@ function hasTightZone({ hypervisors }: RoomInput['fleet']): boolean {
 /**
  * Reboots one group after the other, because the servers of an older CPU generation would use up the room of a newer
  * one. Servers of other hypervisors are moved only once no hypervisor of the group can go without that, and servers
- * leave their host type only once that has failed too. Restarts come last, and are for the hypervisors in `needingRestarts`.
+ * exceed physical memory or leave their host type only once that has failed too. Restarts come last,
+ * and are for the hypervisors in `needingRestarts`.
  */
 function simulate(
   input: RoomInput,
@@ -74,7 +75,7 @@ function simulate(
     return true;
   };
   const tryReboot = (name: string, maxMoves: number): boolean =>
-    take(name, afterwards.findDrainWithinTypes(name, maxMoves));
+    take(name, afterwards.findDrainWithinLimits(name, maxMoves));
   const tryWithRestarts = (name: string): boolean =>
     take(
       name,
@@ -92,7 +93,7 @@ function simulate(
       if (input.rules.makeRoom > 0)
         remaining = remaining.filter((name) => !tryReboot(name, input.rules.makeRoom));
       if (remaining.length < previousCount) continue;
-      const emptied = remaining.find((name) => take(name, afterwards.findDrainAcrossTypes(name)));
+      const emptied = remaining.find((name) => take(name, afterwards.findDrainBeyondLimits(name)));
       remaining = remaining.filter((name) => name !== emptied);
     }
     const short = remaining.filter((name) => needingRestarts.has(name));

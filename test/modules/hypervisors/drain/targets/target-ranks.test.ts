@@ -92,6 +92,32 @@ it('rearranges the servers of a drain if they then all fit into physical memory'
   expect(Object.fromEntries(drain!.places)).toEqual({ large: 'b', one: 'a', two: 'a' });
 });
 
+describe('a server that fits elsewhere only beyond physical memory', () => {
+  const LOAD = { from: { large: 64 }, a: { a1: 40, a2: 32 }, b: { b1: 40, b2: 40 }, c: { c1: 40, c2: 40 } };
+  const hosts = Object.fromEntries(Object.keys(LOAD).map((name) => [name, OVERCOMMITS]));
+
+  it('waits for a hypervisor that another drain empties', () => {
+    const { order } = planReboots(question(LOAD, { hosts }));
+
+    expect(order.map(({ name }) => name)).toHaveLength(4);
+    expect(order.find(({ name }) => name === 'from')?.after).toBe(order[0]!.name);
+  });
+
+  it.each([
+    ['gets room made for it, if the site allows that', 1, ['a2', 'large'], undefined],
+    ['goes there if there is no other way', 0, [], true],
+  ])('%s', (_, makeRoom, moved, exceedsLimits) => {
+    const asked = question(LOAD, { hosts });
+
+    const drain = new PlannedFleet({ ...asked, rules: { ...asked.rules, makeRoom } }).findDrain('from');
+
+    expect([drain?.firstMoves.map(({ server }) => server.id), drain?.exceedsLimits]).toEqual([
+      moved,
+      exceedsLimits,
+    ]);
+  });
+});
+
 describe('a cloud whose hypervisors all run a stopped kernel', () => {
   const LOAD = { hv1: { a: 32 }, hv2: { b: 48 }, hv3: { c: 64 } };
 

@@ -147,8 +147,10 @@ export async function openVirtualEngine<Clients extends object>(
       let outcome = await engine.work(id);
       // No other process would take over an abandoned run.
       while (outcome === 'lost') outcome = await engine.work(id);
-      // A later run may depend on when the relay has accepted a mail.
-      await engine.sendMails();
+      // A later run may depend on when the relay has accepted a mail. If time passed meanwhile, it would be sent again.
+      const sending = engine.sendMails();
+      clock.standStill(sending);
+      await sending;
       if (ENDS.has(outcome)) ended.add(id);
     } catch (error) {
       // A daemon too outlives a loss of data, and sends its mails once an operator has accepted that.

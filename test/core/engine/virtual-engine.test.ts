@@ -1,4 +1,5 @@
 /** The engine in virtual time: waits and schedules follow its own clock, which stops where it is told to. */
+import { setImmediate as turn } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { CronJob } from '../../../src/core/engine/cron.ts';
 import type { Json } from '../../../src/core/engine/job.ts';
@@ -26,6 +27,7 @@ const NOTHING = { waiting: 0, nextAt: undefined, advance: () => undefined };
 async function open(
   run: (ctx: Context) => Promise<Json | void>,
   schedules: readonly CronJob[] = [],
+  { beside = NOTHING, deliver = () => Promise.resolve() } = {},
 ): Promise<VirtualEngine<object>> {
   const virtual = await openVirtualEngine<object>(
     {
@@ -33,12 +35,12 @@ async function open(
       stateDir: testBed.stateDir,
       jobs: new Map([['try', { name: 'try', job: jobOf(run), definition: 'sha256:test' }]]),
       clientsFor: () => Promise.resolve({}),
-      deliver: () => Promise.resolve(),
+      deliver,
       log: { info: () => {}, warn: () => {}, error: () => {} },
       mailHost: 'nightshift.test',
       schedules,
     },
-    { startAt: START, beside: NOTHING },
+    { startAt: START, beside },
   );
   opened.push(virtual);
   return virtual;
@@ -103,4 +105,22 @@ it('the simulated engine stops when it is aborted', async () => {
   await engine.create({ job: 'try', ...CLI });
 
   await expect(play({ signal: AbortSignal.abort(new Error('enough')) })).rejects.toThrow('enough');
+});
+
+it('the simulated clock stands still while a mail is sent, even if somebody is waiting for the world', async () => {
+  const acceptedAt: number[] = [];
+  async function deliver(): Promise<void> {
+    for (let i = 0; i < 50; i++) await turn();
+    acceptedAt.push(clock.now().getTime());
+  }
+  const { engine, clock, play } = await open(
+    (ctx) => ctx.mail('alarm', { to: ['kim@example.org'], subject: 'Alarm', text: 'hv1 does not answer.' }),
+    [],
+    { beside: { ...NOTHING, waiting: 1 }, deliver },
+  );
+  await engine.create({ job: 'try', ...CLI });
+
+  await play({ upTo: START + HOUR_MS });
+
+  expect(acceptedAt).toEqual([START]);
 });

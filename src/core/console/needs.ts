@@ -69,6 +69,7 @@ export async function readNeeds(
   return [
     ...faults.map((fault) => troubleNeed(fault, 'failed')),
     ...openRuns.flatMap((run) => runNeeds(engine, run)).toSorted(byExpiry),
+    ...openRuns.flatMap((run) => outageNeeds(engine, run)),
     ...warnings.map((warning) => troubleNeed(warning, 'needs')),
     ...moduleNeeds,
     ...(await orphanNeeds(engine)),
@@ -142,6 +143,26 @@ function runNeeds(engine: Engine, run: RunBrief): OperatorNeed[] {
       ],
     }),
   );
+}
+
+function outageNeeds(engine: Engine, run: RunBrief): OperatorNeed[] {
+  const { id, waiting } = run;
+  if (waiting?.code !== 'outage') return [];
+  const title = runTitle(engine, run);
+  const lines = [asSentence(`It is waiting for ${waiting.for}`)];
+  const otherwise = 'The run will go on by itself once the service answers.';
+  return [
+    {
+      tone: 'needs',
+      headline: `${title} is interrupted by an outage`,
+      lines,
+      item: { subject: shortRunName(id), text: [...lines, otherwise].join(' ') },
+      otherwise,
+      run: id,
+      source: [title, pathTo('runs', id)],
+      forms: [],
+    },
+  ];
 }
 
 /**

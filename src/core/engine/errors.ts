@@ -108,7 +108,7 @@ export interface Block {
   /** Completes the sentence "waits for …". */
   readonly why: string;
   /** For waits that are shown differently from others. */
-  readonly code?: 'child';
+  readonly code?: 'child' | 'outage';
   /** The lease it queues for. */
   readonly lease?: string;
   /** The slot it queues for. */

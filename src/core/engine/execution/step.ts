@@ -254,6 +254,7 @@ export class Steps {
     const verdict = await this.#findOutcome(
       attempt,
       'the step started, but its process stopped before recording the outcome',
+      { parksAtOnce: true },
     );
     switch (verdict.happened) {
       case 'yes':
@@ -345,9 +346,14 @@ export class Steps {
 
   /**
    * Determines whether the effect happened. Repeatable effects count as not happened; for the others `verify`
-   * is called. The evidence begins with what is already `known`.
+   * is called. The evidence begins with what is already `known`. With `parksAtOnce`, a patient step that gets no
+   * answer is not retried here, because views show an outage only while the run is parked.
    */
-  async #findOutcome<T>(attempt: Attempt<T>, known: string): Promise<StepOutcome<T>> {
+  async #findOutcome<T>(
+    attempt: Attempt<T>,
+    known: string,
+    { parksAtOnce = false } = {},
+  ): Promise<StepOutcome<T>> {
     const { effect, verify, command, retry: stepRetry, verifyTimeoutMs = STEP_TIMEOUT_MS } = attempt.options;
     if (effect === 'read' || (effect === 'idempotent' && verify === undefined)) return { happened: 'no' };
     if (verify === undefined) return { happened: 'unclear', evidence: known };
@@ -374,8 +380,9 @@ export class Steps {
       const why = messageOf(result.error);
       if (result.error instanceof Blocked) throw result.error;
       if (command && result.error instanceof Cancelled) throw result.error;
-      if (!isRetryable(result.error) || tries >= retry.tries) {
-        if (isUnanswered(result.error)) this.#parkIfPatient(attempt, why);
+      const isLastTry = !isRetryable(result.error) || tries >= retry.tries;
+      if (isUnanswered(result.error) && (isLastTry || parksAtOnce)) this.#parkIfPatient(attempt, why);
+      if (isLastTry) {
         return {
           happened: 'unclear',
           evidence: joinClauses(known, 'Checking whether the step took effect also failed', why),
@@ -386,14 +393,15 @@ export class Steps {
   }
 
   /** The record stays `begun`, so the step is verified again when the run wakes up. */
-  #parkIfPatient<T>({ key, startedAt, options: { patienceMs } }: Attempt<T>, why: string): void {
+  #parkIfPatient<T>({ key, startedAt, options: { patienceMs, label = key } }: Attempt<T>, why: string): void {
     if (patienceMs === undefined) return;
     const { clock } = this.#deps;
     const untilMs = Date.parse(startedAt) + patienceMs;
     if (clock.now().getTime() >= untilMs || this.#attempts.cancelled !== undefined) return;
     throw new Blocked({
       state: 'waiting',
-      why: joinClauses(`an answer that shows whether "${key}" took effect`, this.#deps.sanitize(why)),
+      code: 'outage',
+      why: joinClauses(`an answer that shows whether "${label}" took effect`, this.#deps.sanitize(why)),
       untilMs,
       wakeInMs: Math.ceil(clock.realMs(VERIFY_AGAIN_MS)),
     });

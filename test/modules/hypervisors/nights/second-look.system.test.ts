@@ -14,10 +14,10 @@ import { OFFERED_KERNEL, openOutageSite } from '../../../support/campaigns/outag
 const BOTH_BREAKERS = [`kernel ${NEW_KERNEL}`, 'reboot-hypervisors'];
 
 /** The campaign at 22:30 is to reboot hv1. */
-async function openSite(more: Record<string, Json> = {}) {
+async function openSite(more: Record<string, Json> = {}, hosts = 2) {
   const options = { hosts: ['hv1'], rings: [{ hypervisors: 2 }, 'all'], pollMs: 30_000, ...more };
   const site = await openDaemonSite({
-    hosts: 2,
+    hosts,
     jobs: { 'reboot-hypervisors': { armed: true, schedule: '30 22 * * *', options } },
   });
   const run = async () => (await site.engine.runs.get((await site.engine.control.row(REBOOTS, 'hv1'))!.run))!;
@@ -221,15 +221,53 @@ it.for([
   },
 );
 
-it('keeps waiting for the owners while its credential is refused', async () => {
-  const site = await openSite({ owners: { ask: true }, maxWaiting: 1 });
-  site.world.server('web-hv1-0')!.locked = true;
-  await site.skip(HOUR_MS);
-  const [waiting] = await site.engine.runs.open();
-  expect(waiting).toMatchObject({ job: 'reboot-hypervisor', state: 'waiting' });
+it('shows in the status that Nova is away during a migration, and only for as long as it is', async () => {
+  const site = await openSite();
+  const { api } = site.world.state.faults;
+  site.onEvent('moved', () => api.push({ service: 'compute', answer: 503 }));
+  await site.skip(45 * MINUTE_MS);
+  expect((await site.status()).needs).toMatchObject([
+    {
+      headline: expect.stringMatching(/hv1.*outage/),
+      lines: [expect.stringMatching(/web-hv1-0.*Nova returned 503/)],
+    },
+  ]);
 
-  site.world.state.faults.api.push({ service: 'compute', answer: 401 }, { service: 'identity', answer: 401 });
-  await site.skip(3 * HOUR_MS);
+  // The run asks again within these six minutes.
+  for (let look = 0; look < 72; look++) {
+    await site.skip(5000);
+    expect((await site.engine.runs.open()).map(({ waiting }) => waiting?.code)).toContain('outage');
+  }
 
-  expect(await site.engine.runs.open()).toMatchObject([{ id: waiting!.id, state: 'waiting' }]);
+  api.splice(0);
+  await site.skip(20 * MINUTE_MS);
+
+  expect([site.patched(), (await site.status()).needs]).toEqual([['hv1'], []]);
 });
+
+it.for([
+  ['reboots once the server is free', () => {}, [['hv1', 'hv2'], []]],
+  ['stops if the kernel has crashed meanwhile', crashHost, [['hv2'], [`kernel ${NEW_KERNEL}`]]],
+] as const)(
+  'keeps waiting for the owners while its credential is refused, and %s',
+  async ([, happen, expected]) => {
+    const site = await openSite({ hosts: ['hv1', 'hv2'], owners: { ask: true }, maxWaiting: 1 }, 3);
+    const { world } = site;
+    world.server('web-hv1-0')!.locked = true;
+    await site.skip(HOUR_MS);
+    const [waiting] = await site.engine.runs.open();
+    expect(waiting).toMatchObject({ job: 'reboot-hypervisor', state: 'waiting' });
+
+    world.state.faults.api.push({ service: 'compute', answer: 401 }, { service: 'identity', answer: 401 });
+    happen(world, world.named('hv2'), 'reboots');
+    await site.skip(3 * HOUR_MS);
+    expect(await site.engine.runs.open()).toMatchObject([{ id: waiting!.id, state: 'waiting' }]);
+
+    // No watch looks around, so the run itself must find the crash.
+    world.state.faults.api.splice(0);
+    world.server('web-hv1-0')!.locked = false;
+    await site.skip(HOUR_MS);
+
+    expect([site.patched(), await site.openBreakers()]).toEqual(expected);
+  },
+);

@@ -18,6 +18,10 @@ function openSite() {
   return openDaemonSite({ hosts: 3, jobs: { 'reboot-hypervisors': campaign } });
 }
 
+function lastMail(site: Site): string | undefined {
+  return site.mailsToOperators().at(-1)?.text.replaceAll(/\s+/g, ' ');
+}
+
 /** The message bus is away from 22:25, so the campaign finds every hypervisor down. */
 async function loseBusFor(site: Site, ms: number): Promise<void> {
   await site.skip(25 * MINUTE_MS);
@@ -55,6 +59,40 @@ it('goes on after a failed reboot has recovered, with what is left of its limit'
   await site.pass(2.5 * HOUR_MS);
 
   expect([site.patched().length, site.disabled(), await site.openBreakers()]).toEqual([2, [], []]);
+  const moved = site.events('moved').map(({ server }) => server);
+  expect(lastMail(site)).toContain(
+    `${moved.length} live migrations succeeded. No server was shut down. Servers afterwards Nova shows no harm to ${new Set(moved).size} servers`,
+  );
+});
+
+it('reports its first part if the rest cannot be planned', async () => {
+  const site = await openSite();
+  site.onEvent('went down', () => site.after(40 * MINUTE_MS, site.network.cutSsh()));
+  site.beforeStep(/^start continued/, () =>
+    site.world.state.faults.api.push({ service: 'compute', answer: 503 }),
+  );
+
+  await site.pass(1.5 * HOUR_MS);
+
+  expect(site.mailsToOperators().map(({ subject }) => subject)).toEqual([
+    '[nightshift] hv1 does not answer',
+    '[nightshift] hv1 is back in service',
+    '[nightshift] The night could not go on; 1 hypervisor rebooted',
+  ]);
+  expect(lastMail(site)).toMatch(/1 live migration succeeded\..*Nova returned 503.*Rebooted hv1/);
+  site.world.state.faults.api.splice(0);
+  await site.pass(10 * MINUTE_MS);
+  expect((await site.status()).needs).toEqual([]);
+});
+
+it('says so if the migrations in its report include those of another run', async () => {
+  const site = await openSite();
+  const options = { hosts: ['hv3'], pollMs: 30_000 };
+  await site.engine.create({ job: 'reboot-hypervisors', options, trigger: { kind: 'cli' }, acting: true });
+
+  await site.skip(1.5 * HOUR_MS);
+
+  expect(lastMail(site)).toMatch(/2 were rebooted\..* That includes the work of other runs on hv3\./);
 });
 
 it('goes on once SSH is back, with an alarm, an all-clear and one report', async () => {

@@ -28,6 +28,11 @@ export const HARM_GUARDS = [
       ],
       ['a night goes on after its window', ' || !mayStart ||', ' ||'],
       ['a night goes on during a freeze', "kind === 'freeze' || ", ''],
+      [
+        'the first part of a night is never reported',
+        'if (isContinuation(ctx)) await reportFirstPart(ctx, error);',
+        '',
+      ],
     ],
   ),
   ...mutantsOf(

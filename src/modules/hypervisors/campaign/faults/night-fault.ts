@@ -8,6 +8,8 @@ import { joinSentences, reportText } from '../../../../core/reports/text.ts';
 import type { StoredResult } from '../../harm/cloud-health/stored-results.ts';
 import { describeSilences } from '../../harm/crashed-machines/describe-silences.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
+import { describeNightMoves } from '../reports/night-mail.ts';
+import { type NightSummary, NOT_REBOOTED_WORDS, nightHeadline } from '../reports/night-summary.ts';
 
 export type NightFault = {
   readonly noticedAt: EpochMs;
@@ -85,6 +87,27 @@ export function endOfFaultMail(site: MailSite, fault: NightFault): Mail {
   const state = `${names.length === 1 ? 'is' : 'are'} ${fault.failed.length === names.length ? 'back in service' : 'answering again'}`;
   const headline = `${formatList(names, NAMES_SHOWN)} ${state}, so there is nothing to do. The night goes on, and its report will follow.`;
   return operatorMail(site, `${hosts} ${state}`, { headline, sections: [] });
+}
+
+/** Takes the place of the night's report, if the rest of the night could not be planned. */
+export function firstPartMail(site: MailSite, night: NightSummary, why: string): Mail {
+  const { rebooted, notRebooted, moves } = night;
+  const subject = `The night could not go on; ${formatCount(rebooted.length, 'hypervisor')} rebooted`;
+  const failure = `${asSentence(why)} The next scheduled campaign plans afresh.`;
+  const others = notRebooted.map((group) => ({
+    subject: formatList(group.names, NAMES_SHOWN),
+    text: `${NOT_REBOOTED_WORDS[group.state]}. ${asSentence(group.why)}`,
+  }));
+  const mail = operatorMail(site, subject, {
+    headline: `A fault interrupted the night, and the rest of it could not be planned. ${nightHeadline(night)}`,
+    sections: [
+      { key: 'migrations', text: describeNightMoves(moves) },
+      { key: 'attention', state: NEEDS_ATTENTION, items: [{ text: failure }] },
+      { key: 'rebooted', title: 'Rebooted', text: formatList(rebooted, 20) },
+      { key: 'others', title: 'Not rebooted', items: others },
+    ],
+  });
+  return { ...mail, reportsFailure: true };
 }
 
 function listAffected({ failed, silent }: NightFault): string[] {

@@ -1,5 +1,5 @@
 /** The morning report as a mail: the result of the campaign, with its migrations and a link to the night's page. */
-import { formatCount } from '../../../../common/format.ts';
+import { formatCount, formatList } from '../../../../common/format.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
 import type { Mail } from '../../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../../core/reports/operator-mail.ts';
@@ -30,6 +30,8 @@ interface MailFacts extends MailSite {
   readonly moves?: NightSummary['moves'] | undefined;
   /** How many of the live migrations were those of defragmentation. */
   readonly defragmented?: number | undefined;
+  /** The hypervisors whose servers other runs of the night have moved or stopped. */
+  readonly drainedByOthers?: readonly string[] | undefined;
   /** Set if hypervisors that stay unpatched are reason enough for a mail. */
   readonly mailReason?: MailReason | undefined;
   /** The hypervisors whose drains keep failing, and about which no mail has asked operators to decide yet. */
@@ -42,7 +44,17 @@ interface MailFacts extends MailSite {
 /** Returns the morning mail, or undefined if there is nothing to tell. */
 export function nightMail(
   result: CampaignResult,
-  { date, moves, defragmented, mailReason, undecided = [], deadlines, otherJobs, ...site }: MailFacts,
+  {
+    date,
+    moves,
+    defragmented,
+    drainedByOthers,
+    mailReason,
+    undecided = [],
+    deadlines,
+    otherJobs,
+    ...site
+  }: MailFacts,
 ): Mail | undefined {
   const summary = summarizeForSubject(result, { date, mailReason, deadlines });
   if (summary === undefined) return undefined;
@@ -57,7 +69,9 @@ export function nightMail(
     {
       key: 'migrations',
       text:
-        harmToServers === undefined ? describeMoves(moves ?? {}, defragmented) : asSentence(harmToServers),
+        harmToServers === undefined
+          ? describeNightMoves(moves ?? {}, defragmented, drainedByOthers)
+          : asSentence(harmToServers),
     },
     ...failures,
     ...decisions,
@@ -148,7 +162,11 @@ function reminderSubject({ obstructed = [], at }: CampaignResult): string {
 }
 
 /** Empty if no server was touched. */
-function describeMoves(moves: NightSummary['moves'], defragmented = 0): string {
+export function describeNightMoves(
+  moves: NightSummary['moves'],
+  defragmented = 0,
+  drainedByOthers: readonly string[] = [],
+): string {
   const { migrated = 0, retried = 0, failed = 0, cold = 0, stopped = 0 } = moves;
   const live = migrated + retried;
   if (live + failed + cold + stopped === 0) return '';
@@ -162,6 +180,8 @@ function describeMoves(moves: NightSummary['moves'], defragmented = 0): string {
     defragmented > 0 && `Defragmentation made ${defragmented} of them.`,
     failed > 0 && `${formatCount(failed, 'migration')} failed.`,
     stopped + cold > 0 ? `${shutdowns}.` : 'No server was shut down.',
+    drainedByOthers.length > 0 &&
+      `That includes the work of other runs on ${formatList(drainedByOthers, 3)}.`,
   ]
     .filter(Boolean)
     .join(' ');

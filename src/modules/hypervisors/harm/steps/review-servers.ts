@@ -5,6 +5,7 @@ import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import { formatInstants, type Instants, parseInstants } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
+import { rootOfReport } from '../../names/continued-night.ts';
 import {
   LOSS_INSTANTS,
   LOST_SERVERS,
@@ -125,8 +126,10 @@ export async function checkAfterWatchPeriod(
   await findAndRecordHarm(ctx, scope, settings, depth);
 }
 
-async function readWatchedByRun({ runId }: Context<unknown>, { table }: StepScope): Promise<WatchedServer[]> {
-  return [...(await table(WATCHED_SERVERS).all()).values()].filter(({ run }) => isInTree(run, runId));
+async function readWatchedByRun(ctx: Context<unknown>, { table }: StepScope): Promise<WatchedServer[]> {
+  return [...(await table(WATCHED_SERVERS).all()).values()].filter(({ run }) =>
+    isInTree(run, rootOfReport(ctx)),
+  );
 }
 
 async function deleteOldRows({ table, now }: StepScope): Promise<void> {

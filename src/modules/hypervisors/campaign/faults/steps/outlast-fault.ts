@@ -2,8 +2,9 @@
  * A scheduled campaign that a fault has interrupted waits for that to pass, so that it reports once, and only what is still
  * true. If its window is still open then, a child run plans the rest of the night afresh, and reports on all of it.
  */
+
+import { messageOf } from '../../../../../common/errors.ts';
 import { formatList } from '../../../../../common/format.ts';
-import { childKeyOrId, topRunOf } from '../../../../../common/run-names.ts';
 import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { windowAt } from '../../../../../common/time/window.ts';
@@ -15,12 +16,14 @@ import { isCancelled, tryStep } from '../../../../../core/steps/try-step.ts';
 import { describeStoppingHarm } from '../../../harm/describe-harm.ts';
 import { reviewServers } from '../../../harm/steps/review-servers.ts';
 import { ALL_REBOOTS } from '../../../names/breakers.ts';
+import { CONTINUED, isContinuation, rootOfReport } from '../../../names/continued-night.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import { sendOwnerNews } from '../../../notices/outcomes/steps/send-outcomes.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
 import { configuredRules } from '../../../options/site-rules.ts';
 import { readRunStart } from '../../../options/steps/run-start.ts';
+import { countNight } from '../../../outlook/fleet/steps/count-night.ts';
 import type { RebootOutcome } from '../../../reboot/reboot-outcome.ts';
 import { findUnansweredStep } from '../../../reboot/second-look.ts';
 import { findRoundStart, readOpenRound } from '../../../tables/announced-rounds.ts';
@@ -30,13 +33,18 @@ import { isLeftToDaemon, type RebootRecord } from '../../../tables/reboots.ts';
 import { addNightEntry } from '../../../tables/steps/add-night-entry.ts';
 import { findNightOutcomes } from '../../announcements/steps/mail-owners.ts';
 import { namesWithVerdict } from '../../campaign-progress.ts';
+import { summariseNight } from '../../reports/night-summary.ts';
 import { readStopRequest } from '../../steps/campaign-night.ts';
 import type { FinishedCampaign } from '../../steps/run-campaign.ts';
-import { describePassedFault, endOfFaultMail, faultMail, type NightFault } from '../night-fault.ts';
+import {
+  describePassedFault,
+  endOfFaultMail,
+  faultMail,
+  firstPartMail,
+  type NightFault,
+} from '../night-fault.ts';
 import { checkFault, findFault, readRebootsOf } from './find-fault.ts';
 
-/** The key of the child run, which is therefore the end of its id. */
-const CONTINUED = 'continued';
 const EVERY_MS = 5 * MINUTE_MS;
 
 /** `rest` has the options of the run that is to continue the night. */
@@ -65,11 +73,25 @@ export async function outlastFault(
 export async function outlastFailure(ctx: CampaignContext, error: unknown): Promise<void> {
   const end = findUnansweredStep(error) === undefined ? undefined : await awaitEndOfFault(ctx, undefined);
   if (end?.rest !== undefined) return continueNight(ctx, end);
-  if (end !== undefined)
+  if (isContinuation(ctx)) await reportFirstPart(ctx, error);
+  if (end !== undefined || isContinuation(ctx))
     await sendOwnerNews(ctx, 'tell owners that the night is lost', async (scope) =>
       findNightOutcomes(ctx, scope, { needs: Object.fromEntries(await scope.table(LAST_SEEN).all()) }),
     );
   throw error;
+}
+
+/** The interrupted campaign has left its report to this run. */
+async function reportFirstPart(ctx: CampaignContext, error: unknown): Promise<void> {
+  const options = { effect: 'read', added: true, label: 'Report the first part of the night' } as const;
+  await tryStep(() =>
+    ctx.step('report the first part', options, async (scope) => {
+      const date = nightOf(readRunStart(scope), ctx.zone);
+      await countNight(scope, date);
+      const night = summariseNight([...(await scope.table(nightTable(date)).all()).values()]);
+      if (ctx.operators.length > 0) scope.mail('first part', firstPartMail(ctx, night, messageOf(error)));
+    }),
+  );
 }
 
 /** A night that goes on is reported at its end, unless its first part has news that the child run would not know. */
@@ -88,10 +110,6 @@ export async function continueNight(ctx: CampaignContext, { passedFault, rest }:
 
 function isUnattended(ctx: CampaignContext): boolean {
   return ctx.acting && (ctx.trigger.kind === 'cron' || isContinuation(ctx));
-}
-
-function isContinuation({ runId }: CampaignContext): boolean {
-  return childKeyOrId(runId) === CONTINUED;
 }
 
 async function awaitEndOfFault(
@@ -186,7 +204,7 @@ async function withLaterOutcomes<Night extends FinishedCampaign>(
   const isContinued = isContinuation(ctx);
   const failed = namesWithVerdict(night.outcomes, Verdict.failed);
   if (!isContinued && failed.length === 0) return night;
-  const root = isContinued ? topRunOf(ctx.runId) : ctx.runId;
+  const root = rootOfReport(ctx);
   const options = {
     effect: 'read',
     added: true,

@@ -1,9 +1,12 @@
 /** Saves what a campaign did for the page of its night, and deletes the nights that have expired. */
 
+import { byName } from '../../../../../common/names.ts';
+import { isInTree } from '../../../../../common/run-names.ts';
 import { DAY_MS } from '../../../../../common/time/duration.ts';
 import { windowAt } from '../../../../../common/time/window.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
+import { rootOfReport } from '../../../names/continued-night.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
 import { countNight } from '../../../outlook/fleet/steps/count-night.ts';
@@ -21,6 +24,7 @@ type SavedNight = NightSummary & {
   readonly date: string;
   /** How many of its live migrations were those of defragmentation. Journals of earlier releases lack it. */
   readonly defragmented?: number;
+  readonly drainedByOthers?: readonly string[];
 };
 
 /** Returns the summary of the whole night, as its page shows it. It is undefined if the campaign had no work, or if it could not be saved. */
@@ -63,7 +67,16 @@ async function saveNight(
   const { migrated = 0, retried = 0 } = summariseNight(
     entries.filter(({ kind }) => kind === 'defragment'),
   ).moves;
-  return { date, ...summariseNight(entries), defragmented: migrated + retried };
+  const drainedByOthers = entries
+    .filter((entry) => entry.kind === 'reboot')
+    .filter(({ run, moves }) => moves.length > 0 && !isInTree(run, rootOfReport(ctx)))
+    .map(({ name }) => name);
+  return {
+    date,
+    ...summariseNight(entries),
+    defragmented: migrated + retried,
+    drainedByOthers: [...new Set(drainedByOthers)].toSorted(byName),
+  };
 }
 
 async function deleteOldNights(

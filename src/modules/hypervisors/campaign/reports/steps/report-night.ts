@@ -41,6 +41,7 @@ export async function reportNight(
     date,
     moves: savedNight?.moves,
     defragmented: savedNight?.defragmented,
+    drainedByOthers: savedNight?.drainedByOthers,
     operators: ctx.operators,
     consoleUrl: ctx.consoleUrl,
     runId: ctx.runId,

@@ -15,7 +15,12 @@ import type { BlockingFacts } from './server-cause.ts';
  * found. `host-obstacles.ts` adds the reasons that follow from the state of one machine.
  */
 export interface ReasonFacts extends Record<FindingCode, { readonly finding: string }> {
-  readonly 'breaker-open': { readonly name: string; readonly since: string; readonly why: string };
+  readonly 'breaker-open': {
+    readonly name: string;
+    readonly since: string;
+    readonly why: string;
+    readonly closesByItself?: true;
+  };
   /** Its last reboot did not remove the need for one. */
   readonly 'futile-reboot': { readonly at: string; readonly why: string };
   /** `since`: the first failure since it booted. `isRepeated`: that was on an earlier night. */

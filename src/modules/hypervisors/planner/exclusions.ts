@@ -40,7 +40,11 @@ export function whyBreakerIsOpen(
 ): Reason | undefined {
   const breaker = breakers[name];
   if (breaker?.state !== 'open') return undefined;
-  return { code: 'breaker-open', facts: { name, since: toIso(breaker.since), why: breaker.why } };
+  const { since, why, causes } = breaker;
+  return {
+    code: 'breaker-open',
+    facts: { name, since: toIso(since), why, ...(causes && { closesByItself: true }) },
+  };
 }
 
 /** Why no hypervisor may be rebooted at all; undefined when reboots are allowed. */

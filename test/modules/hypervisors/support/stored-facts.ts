@@ -44,12 +44,13 @@ export function hostRunning(version: string): JudgedHost {
 export interface Rows extends Omit<StoredFacts, 'site' | 'plan' | 'evidence' | 'patchVerdict'> {
   readonly obstacle?: PlanObstacles;
   readonly armed?: Armed;
+  readonly patchVerdict?: StoredFacts['patchVerdict'];
 }
 
 /** The status of a hypervisor with these rows, at a site with the default settings. Its packages are patched if it needs no reboot. */
 export function statusFromRows(name: string, { obstacle, armed = true, ...rows }: Rows) {
   const isBehind = (rows.seen.answer?.need ?? 'yes') !== 'no' && rows.reboot?.verdict !== 'done';
   const patchVerdict = { openUpdates: [], doubt: isBehind ? 'not-checked' : undefined } as const;
-  const facts = { ...rows, evidence: {}, patchVerdict, site: { ...readConfiguredSite({}), armed } };
+  const facts = { patchVerdict, ...rows, evidence: {}, site: { ...readConfiguredSite({}), armed } };
   return hypervisorStatus(name, { ...facts, plan: findCurrentPlan(obstacle, facts) });
 }

@@ -52,16 +52,19 @@ export const RECORDED_OBSTACLES = {
   'breaker-open': {
     label: 'skipped',
     describe: (breaker) => describeOpenBreaker(breaker.name, breaker),
-    advise({ name }) {
+    advise({ name, closesByItself }) {
       const path = withQuery('/do/reset-breaker', { name });
       const command = resetCommand(name);
-      if (name === ALL_REBOOTS) {
-        const reset = { label: 'Then reset the breaker', command, path };
-        return byOperator('Find the cause of the failures.', reset);
-      }
-      const nextStep =
-        'If this kernel is the cause, provide a newer one, which this breaker does not hold back.';
-      return byOperator(nextStep, { label: 'Otherwise reset the breaker', command, path });
+      const [nextStep, label] =
+        name === ALL_REBOOTS
+          ? ['Find the cause of the failures.', 'Then reset the breaker']
+          : [
+              'If this kernel is the cause, provide a newer one, which this breaker does not hold back.',
+              'Otherwise reset the breaker',
+            ];
+      if (!closesByItself) return byOperator(nextStep, { label, command, path });
+      const reset = { label: 'To go on without a repair', command, path };
+      return byOperator(`${nextStep} After a repair, the breaker needs no reset.`, reset);
     },
   },
   'new-reply': {

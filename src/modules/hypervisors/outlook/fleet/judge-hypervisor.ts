@@ -17,6 +17,7 @@ import {
 } from '../../tables/disable-reason.ts';
 import type { Maintenance } from '../../tables/maintenances.ts';
 import { describeUpdates } from '../../updates/patched/describe-updates.ts';
+import { isPatched } from '../../updates/patched/patch-verdict.ts';
 import { whyNoUpdates } from '../../updates/patched/update-rules.ts';
 import {
   findRebootSinceAnswer,
@@ -56,6 +57,8 @@ export function hypervisorStatus(
   const { label, why } = labelState(state, reasons, facts);
   const { kernel, bootedAt } = findLatestBoot(facts);
   const otherUpdates = label === 'needs-update' ? countOtherUpdates(findLatestUpdates(facts)) : undefined;
+  // The host's last answer is from before the reboot, which may have patched it although a check has failed.
+  const hasFailedWhilePatched = state.state === 'failed' && isPatched(facts.patchVerdict);
   const status = {
     name,
     state: state.state,
@@ -64,7 +67,7 @@ export function hypervisorStatus(
     otherUpdates,
     run: state.run,
     obstacles: listObstacles(name, reasons, facts, firstSeen),
-    unpatchedSince: findUnpatchedSince(facts),
+    unpatchedSince: hasFailedWhilePatched ? undefined : findUnpatchedSince(facts),
     zone: seen.zone,
     aggregates: seen.aggregates,
     roles: seen.roles && formatRoles(seen.roles),

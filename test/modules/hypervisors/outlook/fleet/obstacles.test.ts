@@ -235,6 +235,36 @@ it.each([
 );
 
 it.each([
+  ['has patched it', undefined, undefined],
+  ['may not have patched it', 'no-answer', day(-3)],
+] as const)('decides since when a host is unpatched whose failed reboot %s', (_, doubt, since) => {
+  const failure = { at: day(1), verdict: 'failed', why: '', kernel: 'new', run: 'r', errors: 0 } as const;
+  const reboot = nextRebootRecord(undefined, failure);
+
+  expect(statusOf({ reboot, patchVerdict: { openUpdates: [], doubt } }).unpatchedSince).toBe(since);
+});
+
+it.each([
+  ['harm', undefined, 'Otherwise reset the breaker'],
+  ['a failed reboot', [{ faults: ['failure hv2 new'], tolerated: 0 }], 'To go on without a repair'],
+])('advises on the breaker of a kernel that %s has opened', (_, causes, label) => {
+  const status = statusOf({ breakers: { 'kernel new': { ...breakers['reboot-hypervisors'], causes } } });
+
+  const { text, actions } = obstructedItem({ ...status, names: ['hv1'] }, day(0));
+
+  expect(actions).toMatchObject([{ label }]);
+  expect(formatText(text, 'UTC').includes('needs no reset')).toBe(causes !== undefined);
+});
+
+it('advises a claim before a reboot by hand, which would otherwise look like a crash', () => {
+  const status = statusOf({ obstacle: planned(blockedBy({ code: 'locked' }, { code: 'runs-nightshift' })) });
+
+  const { text } = obstructedItem({ ...status, names: ['hv1'] }, day(0));
+
+  expect(formatText(text, 'UTC')).toContain('by hand: claim it, shut down all its servers');
+});
+
+it.each([
   ['keeps a disable reason that a run has written since it began', day(2), 'ours'],
   ['replaces a disable reason that is older than it', day(0), undefined],
 ])('a fleet check %s', (_, switchedAt, disabled) => {

@@ -43,6 +43,17 @@ it.each<{ what: string; hypervisors?: Hypervisor[]; more?: Partial<RebootCandida
       names: ['hv2'],
     },
     {
+      what: 'excludes hypervisors that would install a stopped kernel',
+      more: {
+        needs: { hv1: { ...needsReboot(), kernelAfterUpdate: '6.1.0-29' }, hv2: needsReboot() },
+        exclusions: {
+          ...NO_EXCLUSIONS,
+          breakers: { 'kernel 6.1.0-29': { state: 'open', since: 0, why: 'hv3 crashed' } },
+        },
+      },
+      names: ['hv2'],
+    },
+    {
       what: 'excludes claimed hypervisors',
       more: {
         exclusions: {

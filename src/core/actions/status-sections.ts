@@ -61,6 +61,13 @@ export function overviewItems(sections: readonly ReportSection[]): ReportItem[] 
   return sections.flatMap(({ key, items = [] }) => (key === OVERVIEW ? items : []));
 }
 
+export function withoutRepetitions<Need extends Pick<OperatorNeed, 'item' | 'remedy'>>(
+  needs: readonly Need[],
+): Need[] {
+  const offered = needs.flatMap(({ item }) => item?.actions ?? []).map(({ command }) => command);
+  return needs.filter(({ remedy }) => remedy === undefined || !offered.includes(remedy));
+}
+
 /** `command`: the next step. */
 export function needItem(
   { item, headline, lines, dismissal }: Pick<OperatorNeed, 'item' | 'headline' | 'lines' | 'dismissal'>,

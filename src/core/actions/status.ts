@@ -14,11 +14,11 @@ import { formatText, joinSentences } from '../reports/text.ts';
 import { defineAction } from './action.ts';
 import { formatMode, runStateName } from './describe-runs.ts';
 import { type Status, StatusSchema } from './status-schema.ts';
-import { needItem, OVERVIEW, overviewItems, statusSections } from './status-sections.ts';
+import { needItem, OVERVIEW, overviewItems, statusSections, withoutRepetitions } from './status-sections.ts';
 
 type Need = Pick<
   OperatorNeed,
-  'headline' | 'lines' | 'since' | 'run' | 'command' | 'item' | 'standsFor' | 'dismissal'
+  'headline' | 'lines' | 'since' | 'run' | 'command' | 'item' | 'standsFor' | 'dismissal' | 'remedy'
 >;
 
 export const SHOW_STATUS = defineAction({
@@ -76,10 +76,16 @@ export const SHOW_STATUS = defineAction({
       waiting: runsThatAre('waiting'),
       needs: eachNeed(needs).map((need) => describeNeed(need, context.zone)),
     };
-    const items = needs.map((need) => needItem(need, nextCommand(need)));
+    const items = withoutRepetitions(needs).map((need) => needItem(need, nextCommand(need)));
+    const waiting = status.waiting.filter(
+      ({ job }) => !modules.some(({ cleanupJobs }) => cleanupJobs?.includes(job)),
+    );
     return {
       ...status,
-      sections: statusSections(status, { needs: items, ofModules, faults: health.faults, now }),
+      sections: statusSections(
+        { ...status, waiting },
+        { needs: items, ofModules, faults: health.faults, now },
+      ),
     };
   },
   description:

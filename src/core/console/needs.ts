@@ -8,7 +8,7 @@ import { asSentence } from '../../common/text/sentence.ts';
 import { toIso } from '../../common/time/instant.ts';
 import { needsAttention } from '../actions/describe-runs.ts';
 import { answerActions, retryAction, whyNoRetry } from '../actions/pending-actions.ts';
-import { BREAKERS } from '../breakers/breakers.ts';
+import { BREAKERS, resetCommand } from '../breakers/breakers.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { JobFailures, OpenFailure } from '../engine/open-failures.ts';
 import { canResume, isOver, type RunBrief, type RunDetails } from '../engine/runs/runs.ts';
@@ -44,6 +44,8 @@ export interface OperatorNeed {
   readonly command?: string;
   /** How `nightshift status` shows it. Default: the headline, the lines and the command. */
   readonly item?: ReportItem;
+  /** The command that ends it. `status` leaves the need out if another item offers that command. */
+  readonly remedy?: string;
   /** Needs with the same cause share a card. Default: the headline. */
   readonly cause?: string;
   /** Set if operators may dismiss it. See `dismissible`. */
@@ -197,6 +199,7 @@ async function breakerNeeds({ control }: Engine): Promise<OperatorNeed[]> {
         ? 'The jobs that this breaker stopped will make no further changes.'
         : 'The jobs that it stopped will wait. It closes by itself once its cause is put right, and then needs no reset.',
     command: 'nightshift breaker',
+    remedy: resetCommand(name),
     since: toIso(since),
     forms: [
       { form: 'reset-breaker', label: causes === undefined ? 'Reset' : 'Reset anyway', subject: { name } },

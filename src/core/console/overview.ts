@@ -33,6 +33,8 @@ export interface OverviewSource {
   needs?(engine: Engine, overview: ModuleOverview): Promise<OperatorNeed[]>;
   /** Its sections in `nightshift status`. The items of a section with the key `OVERVIEW` join the lines at the top. */
   status?(context: ActionContext, overview: ModuleOverview): Promise<ReportSection[]>;
+  /** Its jobs that only wait to tidy up after other runs. The text of `status` leaves those waits out. */
+  readonly cleanupJobs?: readonly string[];
 }
 
 export function overviewReader(

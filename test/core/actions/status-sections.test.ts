@@ -1,6 +1,6 @@
-/** How `status` names the unfinished runs. */
+/** How `status` names the unfinished runs, and what it leaves out. */
 import { expect, it } from 'vitest';
-import { titleRun } from '../../../src/core/actions/status-sections.ts';
+import { titleRun, withoutRepetitions } from '../../../src/core/actions/status-sections.ts';
 
 it.each([
   ['backup', 'backup~1', 'backup'],
@@ -9,4 +9,22 @@ it.each([
   ['watch-deadline', 'night~1~deadline', 'watch-deadline'],
 ])('calls the run of %s with the id %s "%s"', (job, run, title) => {
   expect(titleRun(job, run)).toBe(title);
+});
+
+it('leaves out a breaker whose reset another item offers, and keeps the others', () => {
+  const held = {
+    item: {
+      text: 'hv1 is held back.',
+      actions: [
+        { label: 'Reset', command: 'reset a' },
+        { label: 'Look', path: '/' },
+      ],
+    },
+  };
+
+  expect(withoutRepetitions([held, { remedy: 'reset a' }, { remedy: 'reset b' }, {}])).toEqual([
+    held,
+    { remedy: 'reset b' },
+    {},
+  ]);
 });

@@ -96,7 +96,7 @@ describe('the circuit breaker for one kernel version', () => {
       'kernel 6.1.0-29',
     ]);
     expect(openBreakers({}, records, { rule, now: NOW, machines: {} })['kernel 6.1.0-28']?.why).toBe(
-      'hv1 failed during its update to this kernel. It does not come back',
+      'hv1 failed during its update to this kernel',
     );
   });
 

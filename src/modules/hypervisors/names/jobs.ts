@@ -8,6 +8,8 @@ export const DRAIN_JOB = 'drain-hypervisor';
 
 export const RETURN_JOB = 'return-orphan';
 
+export const RETURN_RESERVED_JOB = 'return-reserved';
+
 export const RESET_JOB = 'reset-hypervisor';
 
 export const WATCH_JOB = 'watch-deadline';

@@ -2,6 +2,7 @@
 
 import type { OverviewSource } from '../../../core/console/overview.ts';
 import { readView } from '../actions/read-view.ts';
+import { RETURN_RESERVED_JOB } from '../names/jobs.ts';
 import type { FleetView } from '../outlook/fleet/fleet-view.ts';
 import { readHypervisorNeeds } from './needs/needs.ts';
 import { fleetStatusSections } from './status.ts';
@@ -14,4 +15,5 @@ export default {
   overview: (engine, config) => readView(engine, { config, now: engine.clock.now() }),
   needs: readHypervisorNeeds,
   status: fleetStatusSections,
+  cleanupJobs: [RETURN_RESERVED_JOB],
 } satisfies OverviewSource;

@@ -226,7 +226,7 @@ describe('rollout rings', () => {
 
     expect(rebooted()).toEqual(['hv1']);
     expect(whyOf(second, 'hypervisor hv2')).toMatch(
-      /^held: the breaker "kernel 6\.1\.0-28" has been open since .*\. hv1 failed during its update to this kernel\. .*\. To reset the breaker, run: nightshift reset-breaker 'kernel 6\.1\.0-28'/,
+      /^held: the breaker "kernel 6\.1\.0-28" has been open since .*\. hv1 failed during its update to this kernel\. To reset the breaker, run: nightshift reset-breaker 'kernel 6\.1\.0-28'/,
     );
     const name = 'kernel 6.1.0-28';
     await resetBreaker(process.engine.control, { name, by: 'kim', why: 'a DIMM' }, new Date());

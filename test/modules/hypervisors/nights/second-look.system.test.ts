@@ -271,3 +271,17 @@ it.for([
     expect([site.patched(), await site.openBreakers()]).toEqual(expected);
   },
 );
+
+it("tells the cause of a failure once in status, and does not call it last night's on the next day", async () => {
+  const site = await openSite({ hosts: [], maxFailed: 1 });
+  site.world.state.faults.reboots.hv1 = 'less memory';
+  const count = async (words: string) =>
+    JSON.stringify((await site.status()).sections).split(words).length - 1;
+
+  await site.pass(2 * HOUR_MS);
+  expect([await count('failed its checks'), await count('hv1 failed. ')]).toEqual([1, 1]);
+
+  await site.skip(22 * HOUR_MS);
+  await site.pass(HOUR_MS);
+  expect([await count('Last night'), await count('hv1 failed. ')]).toEqual([1, 0]);
+});

@@ -9,7 +9,8 @@ import type { CampaignResult } from '../campaign-result.ts';
 import { tallyNight, WHY_CLEARED } from './night-tally.ts';
 
 const STATES: Readonly<Partial<Record<Obstructed['label'], NotRebooted['state']>>> = {
-  failed: 'failed',
+  // It has failed in an earlier night.
+  failed: 'disabled',
   blocked: 'blocked',
   disabled: 'disabled',
   unknown: 'unknown',

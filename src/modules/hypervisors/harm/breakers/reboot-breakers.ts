@@ -2,7 +2,6 @@
 
 import { formatCount, formatDuration, formatList } from '../../../../common/format.ts';
 import { byName } from '../../../../common/names.ts';
-import { joinClauses } from '../../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breaker, Breakers } from '../../../../core/breakers/breakers.ts';
@@ -101,11 +100,12 @@ function stopsKernel(
   return isSinceLastReset(breaker, at) && !isProven(kernel, machines, at);
 }
 
-function openForKernel(hypervisor: string, { at, why, kernel }: RebootRecord): Breaker {
+/** How the hypervisor has failed is told once, in its own item. */
+function openForKernel(hypervisor: string, { at, kernel }: RebootRecord): Breaker {
   return {
     state: 'open',
     since: at,
-    why: joinClauses(`${hypervisor} failed during its update to this kernel`, why),
+    why: `${hypervisor} failed during its update to this kernel`,
     causes: causedBy([kernelFailureCause(hypervisor, kernel)]),
   };
 }

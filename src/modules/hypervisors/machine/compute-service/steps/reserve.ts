@@ -5,6 +5,7 @@ import { type EpochMs, toIso } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { defineTable } from '../../../../../core/engine/table-name.ts';
 import { CLEANUP } from '../../../../../core/steps/try-step.ts';
+import { RETURN_RESERVED_JOB } from '../../../names/jobs.ts';
 import type { MovedServer } from '../../../names/moved-server.ts';
 import { ReleasedTo } from '../../../names/released-to.ts';
 import { describeDisabled, writeHowToEnable } from '../../../tables/disable-reason.ts';
@@ -46,7 +47,7 @@ export async function beginReserving(
   await ctx.step('begin to reserve', { effect: 'idempotent', disruptive: true, label }, async ({ table }) => {
     table(RESERVING_RUNS).set(ctx.runId, true);
   });
-  await ctx.start('reserved', 'return-reserved', { run: ctx.runId, until: toIso(until), ...polling });
+  await ctx.start('reserved', RETURN_RESERVED_JOB, { run: ctx.runId, until: toIso(until), ...polling });
 }
 
 /** Marks `run` as done with reserving. */

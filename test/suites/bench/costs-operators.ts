@@ -9,7 +9,7 @@ import type { Site } from '../promises/site/site.ts';
 import { type Breaker, readBreakers, type Status, textOf } from '../promises/views.ts';
 import { ADVICE, mentions, readSettings } from '../promises/wording.ts';
 import type { Bill } from './costs-count.ts';
-import { changeSettings, repairHost } from './life-people.ts';
+import { changeSettings, noteFailedServers, repairHost } from './life-people.ts';
 
 /** A repaired host needs this long to boot, and to report to Nova. */
 const BOOT_MS = 15 * MINUTE_MS;
@@ -31,14 +31,7 @@ export class Repairers {
 
   /** Call it every morning. */
   async noteFailures(): Promise<void> {
-    const { world, history, servers } = this.#site;
-    for (const { id, updatedAt } of servers().filter(({ vmState }) => vmState === 'error')) {
-      if (history.during(['server fails'], world.now).some(({ subject }) => subject === id)) continue;
-      const from = world.migrationsOf(id).at(-1)?.createdAt ?? updatedAt;
-      history.all.push({ what: 'server fails', subject: id, from, until: Infinity, plannedUntil: Infinity });
-    }
-    for (const failure of history.during(['server fails'], world.now))
-      if (world.server(failure.subject!)?.vmState !== 'error') failure.until = world.now;
+    noteFailedServers(this.#site);
     for (const breaker of await readBreakers(this.#site))
       if (breaker.state === 'open') this.#noteOpen(breaker);
   }

@@ -18,7 +18,7 @@ import { openSite, type Site } from '../promises/site/site.ts';
 import { readNews } from '../promises/wording.ts';
 import type { Life, Round } from './life-figures.ts';
 import { type FleetShape, lifeFleet } from './life-fleet.ts';
-import { followMails, noteFailedReboots } from './life-people.ts';
+import { followMails, noteFailedReboots, noteFailedServers } from './life-people.ts';
 import { referenceRestarts } from './life-reference.ts';
 
 export interface LifePlan extends FleetShape {
@@ -58,6 +58,7 @@ export async function* playLife(plan: LifePlan, trace: Parameters<typeof openSit
     unplaced = [...unplaced, ...deleteServers(world, dice)].filter((old) => !createServerLike(world, old));
     await site.passUntil(world.now + DAY_MS);
     noteFailedReboots(site);
+    noteFailedServers(site);
     await checker.look();
     const isWorkingDay = (day + 1) % 7 < 5;
     if (isWorkingDay)

@@ -55,6 +55,17 @@ export function noteFailedReboots(site: Site): void {
   }
 }
 
+/** Tells the checker about the servers that the usual faults have left in ERROR. */
+export function noteFailedServers({ world, history, servers }: Site): void {
+  for (const { id, updatedAt } of servers().filter(({ vmState }) => vmState === 'error')) {
+    if (history.during(['server fails'], world.now).some(({ subject }) => subject === id)) continue;
+    const from = world.migrationsOf(id).at(-1)?.createdAt ?? updatedAt;
+    history.all.push({ what: 'server fails', subject: id, from, until: Infinity, plannedUntil: Infinity });
+  }
+  for (const failure of history.during(['server fails'], world.now))
+    if (world.server(failure.subject!)?.vmState !== 'error') failure.until = world.now;
+}
+
 async function repairReportedHosts(site: Site): Promise<void> {
   for (const failure of site.history.during(['reboot fails'], site.world.now))
     if (mentions(textOf((await site.readJson<Status>('/status')).needs), failure.subject!))

@@ -82,7 +82,8 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
         heading: `${isCertainRestart(entry) ? 'Restart' : 'Possible restart'} ${period(entry)}`,
         sentences: [
           WHY_RESTARTED.get(cause) ?? 'Its settings forbid moving it.',
-          olderCpu && 'It will start on a machine with an older CPU, and so lose some CPU features.',
+          olderCpu &&
+            `It ${cause === 'spare' ? 'would then' : 'will'} start on a machine with an older CPU, and so lose some CPU features.`,
           isRenewed && 'This replaces its earlier date.',
           declined &&
             `You asked us to keep it running until ${day(declined.until)}, but we cannot wait that long. Our reason: ${declined.why}`,

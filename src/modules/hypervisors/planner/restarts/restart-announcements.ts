@@ -8,7 +8,7 @@ import { cpuOf, enclosuresOf } from '../../../openstack/fleet/migration-compatib
 import { freeOn } from '../../../openstack/fleet/resources.ts';
 import { listPool, memoryToKeepFree } from '../../../openstack/fleet/shortage.ts';
 import { lastNightBefore, periodFrom } from '../../notices/restart-dates/restart-nights.ts';
-import { findTie } from '../../obstacles/servers/drain-policy.ts';
+import { findTie, mayLoseCpuFeatures } from '../../obstacles/servers/drain-policy.ts';
 import { roomRules } from '../../options/capacity-options.ts';
 import { listMigratingServers } from '../blocking-servers.ts';
 import type { Announcement, LastResort, LastResortInput, MissingRoom } from '../reboot-plan.ts';
@@ -31,7 +31,7 @@ export function listAnnouncements(
   restarts: HypervisorRestarts,
   restartAt: EpochMs,
 ): Announcement[] {
-  const { name, servers, forRoom } = restarts;
+  const { name, servers, forRoom, toOlderCpu } = restarts;
   const { lastResort, urgencies, policy } = input;
   const announcedPeriod = periodFrom(lastResort.nights, Math.max(restartAt, endOfNewNotice(lastResort)));
   const findCause = (server: Server): Announcement['cause'] => {
@@ -39,13 +39,18 @@ export function listAnnouncements(
     if (!servers.includes(server)) return 'spare';
     return findTie(server, policy)?.code ?? (isAboveCapacity(input, name) ? 'above-capacity' : 'policy');
   };
+  // A spare that could only be restarted in place would leave the next hypervisor of the pool short again.
+  const goesToOlderCpu = (server: Server): boolean =>
+    servers.includes(server)
+      ? toOlderCpu.includes(server)
+      : toOlderCpu.length > 0 && mayLoseCpuFeatures(server, policy);
   const missingRoom = forRoom.length === 0 ? undefined : measureMissingRoom(input, name);
   return chooseServersToAnnounce(input, restarts, restartAt).map(
     (server): Announcement => ({
       id: server.id,
       hypervisor: name,
       cause: findCause(server),
-      olderCpu: restarts.toOlderCpu.includes(server) || undefined,
+      olderCpu: goesToOlderCpu(server) || undefined,
       missingRoom: forRoom.includes(server) ? missingRoom : undefined,
       ...announcedPeriod,
       // The owner may choose a later time instead, up to the last night before the due date.

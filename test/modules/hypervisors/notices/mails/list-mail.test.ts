@@ -39,6 +39,17 @@ it('needs under 150 words besides its list to announce the restarts of 40 server
   ).toBeLessThan(150);
 });
 
+it.each([
+  ['no-room', 'We have no room for it elsewhere. It will start on a machine with an older CPU'],
+  ['spare', 'Only if we run out of room. It would then start on a machine with an older CPU'],
+])('says how certain an older CPU is for the cause %s', (cause, words) => {
+  const period = { from: night(13), until: night(19) };
+
+  expect(write([{ kind: 'restart', server: listed('a'), cause, olderCpu: true, ...period }]).text).toContain(
+    words,
+  );
+});
+
 it('names bad news first, and two kinds of news in the subject', () => {
   const entries: ListEntry[] = [
     { kind: 'called-off', server: listed('c') },

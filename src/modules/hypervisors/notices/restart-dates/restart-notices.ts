@@ -32,6 +32,8 @@ export type RestartStatus =
       readonly isLate?: true;
       /** The notice says that the server moves to an older CPU. */
       readonly olderCpu?: true | undefined;
+      /** The notice says that the server is restarted only if the room runs out. */
+      readonly isSpare?: true | undefined;
     };
 
 export interface RestartFacts extends DeliveryFacts {
@@ -59,13 +61,15 @@ export function restartStatus(facts: RestartFacts, noticeHours: number, now: Epo
   const { restart } = notice;
   const announcedFrom = deliveredRevisedDate(restart, delivery) ?? restart.from;
   const from = Math.max(announcedFrom, endOfNotice(delivery, noticeHours, now), chosenByOwner);
+  const entry = notice.entry?.kind === 'restart' ? notice.entry : undefined;
   return {
     kind: 'announced',
     from,
     until: restart.until,
     notifiedAt: toIso(notice.at),
     isLate: restart.isLate,
-    olderCpu: notice.entry?.kind === 'restart' ? notice.entry.olderCpu : undefined,
+    olderCpu: entry?.olderCpu,
+    isSpare: entry?.cause === 'spare' || undefined,
   };
 }
 

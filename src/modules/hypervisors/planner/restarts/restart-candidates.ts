@@ -12,7 +12,8 @@ const UNANNOUNCED = Number.MAX_SAFE_INTEGER;
 
 /**
  * The servers of the hypervisor that could stay on it so that the others fit elsewhere, the best choice first. Servers
- * that have been announced are preferred, so that the choice lasts from night to night, and then large ones.
+ * that have been announced are preferred, so that the choice lasts from night to night. Among those of one night,
+ * spares come last, as their notices promise. Otherwise large servers come first.
  */
 export function listRestartCandidates(input: RestartInput, hypervisor: string): Server[] {
   const {
@@ -28,10 +29,19 @@ export function listRestartCandidates(input: RestartInput, hypervisor: string): 
     if (mayRestartNow(status, now)) return RESTARTABLE_NOW;
     return status?.kind === 'announced' ? Math.round((status.from - now) / DAY_MS) : UNANNOUNCED;
   };
+  const isSpare = ({ id }: Server): boolean => {
+    const status = lastResort.statuses[id];
+    return status?.kind === 'announced' && status.isSpare === true;
+  };
   const servers = fleet.servers.filter((server) => server.hypervisor === hypervisor);
   const preferred = servers
     .filter((server) => decideDrain(server, policy).does === 'live')
-    .toSorted((a, b) => daysToWait(a) - daysToWait(b) || b.size.ramMb - a.size.ramMb);
+    .toSorted(
+      (a, b) =>
+        daysToWait(a) - daysToWait(b) ||
+        Number(isSpare(a)) - Number(isSpare(b)) ||
+        b.size.ramMb - a.size.ramMb,
+    );
   const stopping = listUnmovable(input, servers);
   const candidates: Server[] = [];
   for (const server of preferred)

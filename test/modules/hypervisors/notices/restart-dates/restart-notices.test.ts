@@ -44,6 +44,23 @@ const decided = (verdict: 'accepted' | 'declined') => ({
   decision: { verdict, by: 'kim', why: '', at: ms(13) },
 });
 
+it.each([
+  ['spare', true],
+  ['no-room', undefined],
+])('knows whether a notice with the cause %s has announced a spare', (cause, isSpare) => {
+  const entry = {
+    kind: 'restart',
+    server: { id: 'a', name: 'a' },
+    cause,
+    from: ms(13),
+    until: ms(16),
+  } as const;
+
+  expect(restartStatus({ ...TOLD, notice: { ...NOTICE, entry } }, 48, NOW.getTime())).toMatchObject({
+    isSpare,
+  });
+});
+
 it('allows a restart on the announced night, after the notice period', () => {
   expect(mayRestartNow(restartStatus(TOLD, 48, NOW.getTime()), NOW.getTime())).toBe(true);
 });

@@ -35,8 +35,7 @@ export function chooseOrder(
   const inPreferredOrder = simulate(input, groups);
   if (inPreferredOrder.drains.size === queue.length) return someLackRoom ? inPreferredOrder : undefined;
 
-  const freedMb = new Map(queue.map(({ name }) => [name, presentFleet.freeMbAfterDrain(name)]));
-  const reordered = groups.map((names) => names.toSorted((a, b) => freedMb.get(b)! - freedMb.get(a)!));
+  const reordered = groups.map((names) => roomiestFirst(presentFleet, names));
   const byFreedMemory = simulate(input, reordered);
   const isReorderingBetter = byFreedMemory.drains.size > inPreferredOrder.drains.size;
   const best = isReorderingBetter ? byFreedMemory : inPreferredOrder;
@@ -46,6 +45,12 @@ export function chooseOrder(
   if (needingRestarts.length > 0)
     return simulate(input, isReorderingBetter ? reordered : groups, new Set(needingRestarts));
   return someLackRoom || isReorderingBetter ? best : undefined;
+}
+
+/** Sorts hypervisors by the memory that is free on them after their drains. */
+function roomiestFirst(fleet: PlannedFleet, names: readonly string[]): string[] {
+  const freedMb = new Map(names.map((name) => [name, fleet.freeMbAfterDrain(name)]));
+  return names.toSorted((a, b) => freedMb.get(b)! - freedMb.get(a)!);
 }
 
 function hasTightZone({ hypervisors }: RoomInput['fleet']): boolean {
@@ -97,7 +102,9 @@ function simulate(
       remaining = remaining.filter((name) => name !== emptied);
     }
     const short = remaining.filter((name) => needingRestarts.has(name));
-    for (const name of announcedFirst(input, afterwards, short)) tryWithRestarts(name);
+    // Once the roomiest hypervisor has been emptied onto older CPUs, it can take the servers of any other.
+    const preferred = input.policy.allow.olderCpu ? roomiestFirst(afterwards, short) : short;
+    for (const name of announcedFirst(input, afterwards, preferred)) tryWithRestarts(name);
     remaining = remaining.filter((name) => !drains.has(name));
   }
   // The drains with restarts may have taken the room of other hypervisors, which then need restarts too.

@@ -91,11 +91,16 @@ export function listFirstFailures({ plan, outcomes, retried }: CampaignProgress)
 /**
  * Lists the failed drains to repeat now. They are due as soon as another hypervisor has been rebooted, which shows
  * that the cloud as a whole works. If they waited for the end of the night, the window might have closed.
+ * A drain that could lose its room to that other hypervisor is repeated at once, unless a service is down.
  */
 export function listSecondTries(progress: CampaignProgress): PlannedReboot[] {
-  if (progress.outcomes.at(-1)?.verdict !== Verdict.rebooted) return [];
+  const latest = progress.outcomes.at(-1);
+  const isDue = ({ name, couldLoseRoom }: PlannedReboot): boolean =>
+    latest?.name === name
+      ? couldLoseRoom === true && latest.code !== 'outage'
+      : latest?.verdict === Verdict.rebooted;
   return listFirstFailures(progress).flatMap(({ planned, isMigrationFault }) =>
-    isMigrationFault ? [planned] : [],
+    isMigrationFault && isDue(planned) ? [planned] : [],
   );
 }
 

@@ -34,7 +34,7 @@ import { allowsLastResort } from './restarts/last-resort.ts';
 import { type Postponement, postponeForRestarts } from './restarts/restart-dates.ts';
 import type { GuestSource } from './rings/ring-guests.ts';
 import { listUnderWay } from './rings/rings.ts';
-import { applyRoom, withRestarts, withRoom } from './room/apply-room.ts';
+import { applyRoom, markScarceRoom, withRestarts, withRoom } from './room/apply-room.ts';
 import { PlannedFleet } from './room/planned-fleet.ts';
 import { RoomOrder } from './room/room-order.ts';
 import { createStartRules, isTonight } from './start-limits.ts';
@@ -76,7 +76,7 @@ export function planReboots(rawInput: RebootPlanInput): RebootPlan {
   const held = [...withObstacles, ...awaitingRestarts, ...overLimits, ...tooMany, ...neededAsTargets];
   // Journals store the plan, so its fields keep their short names. `RebootPlan` describes them.
   return {
-    order,
+    order: markScarceRoom(order),
     waits: withEarlyStarts(input, withObstaclesAfterWaits(rawInput, chosen), order),
     held: held
       .map((hypervisor) => markLaterTonight(input, hypervisor))

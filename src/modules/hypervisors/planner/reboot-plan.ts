@@ -50,6 +50,8 @@ export type PlannedReboot = Urgency & {
   readonly restartsForRoom?: boolean;
   /** Its servers are to be the first guests of its ring, so the members before it must be back in service. */
   readonly bringsFirstGuests?: true | undefined;
+  /** Its pool is short of room, and later drains of the night could fill it with servers from older CPUs. */
+  readonly couldLoseRoom?: true;
   /** The owners of the servers that block it expect the restart now. */
   readonly isAnnounced?: boolean;
   /** Only in a forecast (`looksAhead`): the time until which it has to wait for restarts. */

@@ -105,3 +105,17 @@ export function withRoom(
   );
   return { ...planned, why, drainSeconds, needSeconds, makesRoom };
 }
+
+/** Sets `couldLoseRoom` in the order of a night. */
+export function markScarceRoom(order: readonly PlannedReboot[]): PlannedReboot[] {
+  const awaited = new Set(order.map(({ after }) => after));
+  return order.map((planned, index) => {
+    const { name, after, makesRoom, restartsForRoom, cpuFeatures = 0 } = planned;
+    const isShort = restartsForRoom || makesRoom !== undefined || after !== undefined || awaited.has(name);
+    const leavesOlderCpu = (other: PlannedReboot): boolean =>
+      other.ramMb > 0 && (other.cpuFeatures ?? 0) < cpuFeatures;
+    return isShort && order.findLastIndex(leavesOlderCpu) > index
+      ? { ...planned, couldLoseRoom: true }
+      : planned;
+  });
+}

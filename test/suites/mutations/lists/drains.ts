@@ -469,6 +469,18 @@ export const DRAINS = [
   ...mutantsOf('src/modules/hypervisors/planner/room/planned-fleet.ts', LAST_RESORT_PLANS, [
     ['a notice of a restart in place permits an older CPU', ' && !isAnnouncedInPlace', ''],
   ]),
+  ...mutantsOf('src/modules/hypervisors/planner/restarts/restart-announcements.ts', LAST_RESORT_PLANS, [
+    ['a short pool restarts its spares in place', 'toOlderCpu.length > 0', 'false'],
+  ]),
+  ...mutantsOf('src/modules/hypervisors/planner/restarts/restart-candidates.ts', LAST_RESORT_PLANS, [
+    ['a short pool restarts a spare without need', 'status.isSpare === true', 'false'],
+  ]),
+  ...mutantsOf('src/modules/hypervisors/planner/room/simulate-drains.ts', LAST_RESORT_PLANS, [
+    ['a short pool pays on two hypervisors', 'roomiestFirst(afterwards, short)', 'short'],
+  ]),
+  ...mutantsOf('src/modules/hypervisors/planner/reboot-order.ts', LAST_RESORT_PLANS, [
+    ['a short pool loses its room after a failed drain', 'markScarceRoom(order)', 'order'],
+  ]),
   ...mutantsOf('src/modules/hypervisors/obstacles/servers/drain-policy.ts', LAST_RESORT_PLANS, [
     ['a server loses CPU features without the option', 'policy.allow.olderCpu === true', 'true'],
     [

@@ -241,6 +241,16 @@ describe('a lack of room', () => {
     expect(causes).toMatchObject({ a: 'no-room', b: 'spare', e: 'no-room', f: 'spare' });
   });
 
+  it.each([
+    [64, ['b', 'c']],
+    [96, ['a', 'b']],
+  ])('restarts a spare only if the others are not enough (%i GiB on the target: %j)', (e, ids) => {
+    const statuses = { a: { ...TONIGHT, isSpare: true }, b: TONIGHT, c: TONIGHT } as const;
+    const site = { only: ['hv1'] };
+
+    expect(restartsTonight(plan({ hv1: { a: 64, b: 32, c: 16 }, hv2: { e } }, site, statuses))).toEqual(ids);
+  });
+
   it('restarts nothing if room has appeared since the notice', () => {
     const planned = plan({ ...load, hv3: {} }, {}, allAnnounced(plan(load)));
     expect([planned.order.length, restartsTonight(planned)]).toEqual([3, []]);
@@ -426,6 +436,40 @@ describe('a shortage on the newest CPUs, with allow.olderCpu', () => {
       { id: 'b', olderCpu: true },
     ]);
     expect(coldTargets(plan(load, site, { a: TO_OLDER, b: TO_OLDER }))).toEqual(['old', 'old']);
+  });
+
+  it('is paid on the hypervisor that frees the most memory, so that no second one is short', () => {
+    const cloud = { new1: { a: 48, b: 40, off: 32 }, new2: { c: 64, d: 48 }, old: {} };
+
+    const { announcements } = plan(cloud, { ...site, servers: { off: { status: 'SHUTOFF' } } });
+
+    expect(announcements?.map(({ hypervisor }) => hypervisor)).toEqual(['new2', 'new2']);
+  });
+
+  it.each<[string, Site, true | undefined]>([
+    ['may go there too', {}, true],
+    [
+      'has the drain policy live',
+      { servers: { s: { metadata: { 'nightshift:drain': 'live' } } } },
+      undefined,
+    ],
+    ['has no older CPU to go to', { hosts: { ...site.hosts, old: { ...OLD, zone: 'az2' } } }, undefined],
+  ])('decides whether the notice of a spare names an older CPU, if the spare %s', (_, change, olderCpu) => {
+    const { announcements } = plan({ ...load, new1: { a: 64, s: 16 } }, { ...site, ...change });
+
+    expect(announcements?.find(({ id }) => id === 's')).toMatchObject({ cause: 'spare', olderCpu });
+  });
+
+  it.each<[string, Load, string[]]>([
+    ['an older hypervisor is drained after them', {}, ['new1', 'new2']],
+    ['no older hypervisor is drained', { old: {} }, []],
+    ['their pool has room', { new1: { a: 8 }, new2: { c: 8 } }, []],
+  ])('marks the drains that could lose their room if %s', (_, change, names) => {
+    const cloud = { ...load, new1: { a: 64 }, other: {}, ...change };
+
+    const { order } = plan(cloud, { ...site, hosts: { ...site.hosts, other: OLD } }, { a: TO_OLDER });
+
+    expect(order.filter(({ couldLoseRoom }) => couldLoseRoom).map(({ name }) => name)).toEqual(names);
   });
 
   it.each<[string, Site, RestartStatus]>([

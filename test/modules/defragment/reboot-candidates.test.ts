@@ -45,7 +45,7 @@ it.each<{ what: string; hypervisors?: Hypervisor[]; more?: Partial<RebootCandida
     {
       what: 'excludes hypervisors that would install a stopped kernel',
       more: {
-        needs: { hv1: { ...needsReboot(), kernelAfterUpdate: '6.1.0-29' }, hv2: needsReboot() },
+        needs: { hv1: Object.assign(needsReboot(), { kernelAfterUpdate: '6.1.0-29' }), hv2: needsReboot() },
         exclusions: {
           ...NO_EXCLUSIONS,
           breakers: { 'kernel 6.1.0-29': { state: 'open', since: 0, why: 'hv3 crashed' } },

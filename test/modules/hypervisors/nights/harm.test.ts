@@ -174,6 +174,27 @@ it('brings a corrected kernel to a cloud whose hypervisors all have guests and r
   expect([state, site.events('booted').length]).toEqual(['succeeded', 3]);
 });
 
+it.for([
+  ['ends the drain of a campaign', 'reboot-hypervisors', { hosts: ['hv1'] }, 1],
+  ['finishes the drain that a person has asked for', 'reboot-hypervisor', { hypervisor: 'hv1' }, 3],
+] as const)('%s if its kernel is stopped meanwhile', async ([, job, options, moves]) => {
+  const site = await openHarmSite({ hosts: 3, serversPerHost: 3 });
+  const value = { state: 'open', since: 0, why: 'hv9 failed during its update to this kernel' } as const;
+  let opened: Promise<void> | undefined;
+  site.world.watch(() => {
+    if (site.events('migration asked').length > 0)
+      opened ??= site.control.setRow(
+        { table: BREAKERS, key: 'kernel 6.1.0-28-amd64', value },
+        { by: 'kim', why: 'a test' },
+      );
+  });
+
+  await site.play(job, options);
+  await opened;
+
+  expect([site.events('moved').length, site.disabled()]).toEqual([moves, []]);
+});
+
 it('closes the breaker of a kernel that a newer one has replaced', async () => {
   const site = await openHarmSite({ hosts: 2, serversPerHost: 0 });
   const value = { state: 'open', since: 0, why: 'a server was lost' } as const;

@@ -248,6 +248,11 @@ export const HARM_GUARDS = [
     ['the first ring stays empty', 'guests.prefersAnotherTo(name)', 'false'],
     ['the day of a ring begins without guests', '[guests.since]', '[]'],
   ]),
+  ...mutantsOf(
+    'src/modules/hypervisors/drain/steps/guest.ts',
+    ['test/modules/hypervisors/nights/harm.test.ts'],
+    [['a drain goes on for a kernel that has been stopped', 'await whyFutile?.(scope)', 'undefined']],
+  ),
   ...mutantsOf('src/modules/hypervisors/planner/rings/ring-guests.ts', RINGS, [
     ['a ring without room lets all others follow', '> Chance.none', '> Chance.poor'],
   ]),

@@ -25,6 +25,7 @@ interface DrainOptions {
   readonly touched: Map<string, MovedServer>;
   /** Why no guest may be disturbed at that time; undefined if one may. */
   readonly whyLate: GuestMove['whyLate'];
+  readonly whyFutile?: GuestMove['whyFutile'];
   /** The run calls `reviewServers` later, so the drain need not wait to see that its last server stays well. */
   readonly runChecksMovedServersLater?: true;
   readonly onProgress?: (moved: number, total: number) => void;
@@ -129,9 +130,9 @@ export class Drain {
   }
 
   async #moveOne(guest: Guest, total: number): Promise<Reason<ObstacleCode> | undefined> {
-    const { touched, whyLate, onProgress } = this.#options;
+    const { touched, whyLate, whyFutile, onProgress } = this.#options;
     const settings = guest.isLastTry ? forLastTry(guest, this.#options.settings) : this.#options.settings;
-    const move = { guest, from: this.#name, key: this.#stepKey(guest), whyLate, settings };
+    const move = { guest, from: this.#name, key: this.#stepKey(guest), whyLate, whyFutile, settings };
     touched.set(guest.id, asMoved(guest));
     if (guest.isLastTry) this.#lastTried.add(guest.id);
 

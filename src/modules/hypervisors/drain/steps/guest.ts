@@ -53,6 +53,8 @@ export interface GuestMove {
    * a wait may have outlasted the maintenance window. `takesMs`: how long the request will take.
    */
   readonly whyLate: (now: Date, takesMs?: number) => string | undefined;
+  /** Why the work for which the guest moves can no longer be done. It is asked before each migration. */
+  readonly whyFutile?: ((scope: MoveScope) => Promise<string | undefined>) | undefined;
   readonly settings: MigrateSettings;
   /** Move it to its target or not at all. */
   readonly mustUsePlannedTarget?: true;
@@ -60,7 +62,7 @@ export interface GuestMove {
   readonly whyAbort?: (scope: MoveScope) => Promise<string | undefined>;
 }
 
-/** The guest was left alone, because the time for disturbing it is over. */
+/** The guest was left alone, because the time or the reason for disturbing it is over. */
 export type TooLate = { readonly how: 'late'; readonly why: string };
 
 /** How the server left the hypervisor, or why it stayed. */
@@ -92,14 +94,16 @@ export function refuseIfNoTimeToMigrate(move: GuestMove, scope: Pick<MoveScope, 
   return why === undefined ? undefined : { how: 'late', why };
 }
 
-/** Call it immediately before a migration starts. It returns undefined unless a server has been lost. */
+/** Call it immediately before a migration starts. It returns undefined unless harm has stopped the work. */
 export async function refuseAfterHarm(
   ctx: Context<unknown>,
-  { settings }: GuestMove,
+  { settings, whyFutile }: GuestMove,
   scope: MoveScope,
 ): Promise<MigrationOutcome | undefined> {
   const why = await whyHarmStopsRun(ctx, scope, settings);
-  return why === undefined ? undefined : { how: 'halted', why };
+  if (why !== undefined) return { how: 'halted', why };
+  const futility = await whyFutile?.(scope);
+  return futility === undefined ? undefined : { how: 'late', why: futility };
 }
 
 /** The duration counts from the beginning of the step, which another daemon may have begun. */

@@ -45,6 +45,7 @@ export function beginDowntime({ ctx, name }: RebootWork, check: ReadyToDrain): D
     touched,
     settings: { ...ctx.options, agreed, avoid: [...avoid] },
     whyLate: (now, takesMs) => whyTooLateToReboot({ ctx, before }, now, takesMs),
+    whyFutile: (scope) => whyDrainIsFutile({ ctx, before }, scope),
     runChecksMovedServersLater: true,
     onProgress: (done, total) => ctx.progress(done, total, 'servers moved'),
   });
@@ -80,6 +81,15 @@ export async function whyNewKernelIsStopped(
 ): Promise<string | undefined> {
   if (ctx.options.askedBy === 'person' || kernel === before.next) return undefined;
   return whyKernelIsStopped(ctx, scope, kernel);
+}
+
+/** Once its kernel is stopped, the reboot is off, and the remaining servers would be crowded onto unpatched hypervisors. */
+export async function whyDrainIsFutile(
+  { ctx, before: { intendedKernel } }: Pick<Downtime, 'ctx' | 'before'>,
+  scope: Pick<StepScope, 'table' | 'now'>,
+): Promise<string | undefined> {
+  if (ctx.options.askedBy === 'person' || intendedKernel === undefined) return undefined;
+  return whyKernelIsStopped(ctx, scope, intendedKernel);
 }
 
 /** Why a reboot that begins `delayMs` after `now` would not end within the window, or undefined if it would. */

@@ -4,7 +4,7 @@ import { longestBootTimeout } from '../../../options/boot-timeout.ts';
 import type { Exclusions } from '../../../planner/exclusions.ts';
 import { predictSeconds } from '../../../planner/prediction.ts';
 import type { PlannedReboot } from '../../../planner/reboot-plan.ts';
-import { expectsNewKernel, type KnownNeed } from '../../../tables/reboot-need.ts';
+import { expectsNewKernel, type KnownNeed, kernelToBoot } from '../../../tables/reboot-need.ts';
 import { mayInstallFirst } from '../../../updates/install/install-order.ts';
 import type { RebootWork } from '../../steps/reboot-work.ts';
 import type { ExpectedHost } from '../post-reboot-checks.ts';
@@ -23,6 +23,8 @@ export type RebootBaseline = Pick<KnownNeed, 'bootId' | 'next' | 'why' | 'firmwa
     readonly mayInstallFirst?: boolean;
     /** The update will replace the kernel `next`. */
     readonly expectsNewKernel?: true;
+    /** The kernel that it is expected to boot. Absent in journals of older versions. */
+    readonly intendedKernel?: string;
   };
 
 interface Examination {
@@ -53,6 +55,7 @@ export async function readBaseline(
     makesRoom: planned.makesRoom === undefined ? undefined : true,
     mayInstallFirst: mayInstallFirst(ctx.options),
     expectsNewKernel: expectsNewKernel(need) || undefined,
+    intendedKernel: kernelToBoot(need),
     ...(await readServices(work)),
   };
 }

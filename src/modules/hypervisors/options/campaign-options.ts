@@ -52,7 +52,7 @@ export const campaignSettings = {
     })
     .prefault({})
     .describe(
-      'The circuit breaker, which stops all campaigns after repeated failures until an operator resets it. It also opens when a run exceeds maxFailed',
+      'The circuit breaker, which stops all campaigns after repeated failures until they are repaired or an operator resets it. It also opens when a run exceeds maxFailed',
     ),
   ...rebootSettings,
 };

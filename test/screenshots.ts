@@ -23,15 +23,15 @@ interface Picture {
 }
 
 const PICTURES: Readonly<Record<string, Picture>> = {
-  tonight: { links: [], lastCard: 'Last night' },
+  tonight: { links: [], lastCard: 'Night of' },
   night: { links: ['View the night'], lastCard: 'Not rebooted' },
   reboot: { links: ['View the night', 'hv02'], lastCard: 'Migrations' },
   hypervisors: { links: ['Hypervisors'], lastCard: 'Zone az2' },
-  hosts: { links: ['History', 'Check services'], lastCard: 'Hosts' },
 };
+const FAILED_RUN: Picture = { links: ['History', 'Check services'], lastCard: 'Hosts' };
 
 /** Resolves when the night is over. The demo keeps running after that only on a terminal, which `script` provides. */
-async function playDemo(cleanup: AsyncDisposableStack): Promise<string> {
+async function playDemo(cleanup: AsyncDisposableStack): Promise<{ baseURL: string; home: string }> {
   const home = mkdtempSync(join(tmpdir(), 'nightshift-screenshots-'));
   cleanup.defer(() => rmSync(home, { recursive: true, force: true }));
   const command = 'stty cols 300 rows 50; exec "$NODE" src/nightshift.js demo';
@@ -54,10 +54,7 @@ async function playDemo(cleanup: AsyncDisposableStack): Promise<string> {
     url.promise,
     ended.then(() => Promise.reject(new Error(`The demo ended early:\n${output}`))),
   ]);
-  await failServiceCheck(home, (args) =>
-    spawnSync(process.execPath, ['src/nightshift.js', ...args], { cwd: ROOT }),
-  );
-  return address;
+  return { baseURL: address, home };
 }
 
 async function takePicture(page: Page, name: string, { links, lastCard }: Picture): Promise<void> {
@@ -78,7 +75,7 @@ async function takePicture(page: Page, name: string, { links, lastCard }: Pictur
 
 await using cleanup = new AsyncDisposableStack();
 console.log('Playing a night in the demo. This takes a few minutes.');
-const baseURL = await playDemo(cleanup);
+const { baseURL, home: demoHome } = await playDemo(cleanup);
 const browser = await chromium.launch({
   executablePath: '/usr/bin/chromium',
   args: ['--disable-lcd-text', '--disable-background-networking'],
@@ -89,3 +86,8 @@ await page.goto('/sign-in');
 await page.getByRole('button', { name: 'Sign in' }).click();
 await page.locator('#content').waitFor();
 for (const [name, picture] of Object.entries(PICTURES)) await takePicture(page, name, picture);
+// This comes last, so that the other pictures show the demo as a visitor finds it.
+await failServiceCheck(demoHome, (args) =>
+  spawnSync(process.execPath, ['src/nightshift.js', ...args], { cwd: ROOT }),
+);
+await takePicture(page, 'hosts', FAILED_RUN);

@@ -55,16 +55,16 @@ export const RECORDED_OBSTACLES = {
     advise({ name, closesByItself }) {
       const path = withQuery('/do/reset-breaker', { name });
       const command = resetCommand(name);
-      const [nextStep, label] =
-        name === ALL_REBOOTS
-          ? ['Find the cause of the failures.', 'Then reset the breaker']
-          : [
-              'If this kernel is the cause, provide a newer one, which this breaker does not hold back.',
-              'Otherwise reset the breaker',
-            ];
-      if (!closesByItself) return byOperator(nextStep, { label, command, path });
-      const reset = { label: 'To go on without a repair', command, path };
-      return byOperator(`${nextStep} After a repair, the breaker needs no reset.`, reset);
+      const reset = (label: string) => ({ label, command, path });
+      if (closesByItself) {
+        const cure = name === ALL_REBOOTS ? 'a repair' : 'a repair or with a newer kernel';
+        return byOperator(`After ${cure}, the breaker needs no reset.`, reset('To go on anyway'));
+      }
+      if (name === ALL_REBOOTS)
+        return byOperator('Find the cause of the failures.', reset('Then reset the breaker'));
+      const nextStep =
+        'If this kernel is the cause, provide a newer one, which this breaker does not hold back.';
+      return byOperator(nextStep, reset('Otherwise reset the breaker'));
     },
   },
   'new-reply': {

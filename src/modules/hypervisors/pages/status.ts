@@ -7,7 +7,7 @@ import type { ActionContext } from '../../../core/actions/action.ts';
 import { OVERVIEW } from '../../../core/actions/status-sections.ts';
 import type { Config } from '../../../core/config/read-config.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
-import { type ReportText, reportText } from '../../../core/reports/text.ts';
+import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
 import { nightHeadline, summariseNight } from '../campaign/reports/night-summary.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { summarizeRestarts } from '../obstacles/servers/describe-restarts.ts';
@@ -62,10 +62,18 @@ async function readLastNight({ control }: ActionContext, { now, zone }: FleetVie
   return present.length > 0 ? present : readEntries(now - DAY_MS / 2);
 }
 
-/** The dates in the notices do not hold while no campaign acts. */
-function describeComingRestarts({ restarts, tonight }: FleetView): ReportText | undefined {
+/** The dates in the notices do not hold while no campaign acts, or on a hypervisor that is claimed beyond them. */
+function describeComingRestarts({ restarts, tonight, observed }: FleetView): ReportText | undefined {
   if (restarts.length === 0) return undefined;
-  if (tonight.kind !== 'delayed') return summarizeRestarts(restarts);
-  const count = restarts.flatMap(({ servers }) => servers).length;
-  return `The restart of ${formatCount(count, 'server')} is postponed until campaigns continue.`;
+  const describeDelay = (some: typeof restarts, until: string): string =>
+    `The restart of ${formatCount(some.flatMap(({ servers }) => servers).length, 'server')} is postponed ${until}.`;
+  if (tonight.kind === 'delayed') return describeDelay(restarts, 'until campaigns continue');
+  const { claimed, coming } = Object.groupBy(restarts, ({ hypervisor, from }) =>
+    (observed.get(hypervisor)?.claim?.until ?? 0) > Date.parse(from) ? 'claimed' : 'coming',
+  );
+  if (claimed === undefined) return summarizeRestarts(restarts);
+  return joinSentences([
+    coming === undefined ? '' : summarizeRestarts(coming),
+    describeDelay(claimed, 'by a claim'),
+  ]);
 }

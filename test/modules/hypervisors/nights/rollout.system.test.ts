@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { claim } from '../../../../src/modules/hypervisors/actions/claims.ts';
 import { readHypervisorNeeds } from '../../../../src/modules/hypervisors/pages/needs/needs.ts';
+import { fleetStatusSections } from '../../../../src/modules/hypervisors/pages/status.ts';
 import { crashHost } from '../../../../src/simulation/cloud/crashes.ts';
 import { purgeServer } from '../../../../src/simulation/cloud/servers.ts';
 import { type ConfiguredSite, openConfiguredSite } from '../../../support/campaigns/configured-site.ts';
@@ -143,6 +144,24 @@ it('lists a frozen hypervisor under "Needs attention" until it is claimed', asyn
   const until = new Date(now.getTime() + DAY_MS);
   await claim(control, { hypervisor: 'hv1', by: 'kim', reason: 'mainboard', until }, now);
   expect(await listNeeds()).toEqual([]);
+});
+
+it('does not promise in status the restarts on a hypervisor that has been claimed since', async () => {
+  const options = { owners: { otherwise: 'restart' } };
+  await using site = await openConfiguredSite(
+    { top: { patchWithin: '7d' }, options },
+    smallFleet({ hypervisors: 0, gpus: [1, 2] }),
+  );
+  install(site, KERNEL);
+  await site.night();
+  const { now } = site.context();
+  const until = new Date(now.getTime() + 5 * DAY_MS);
+
+  await claim(site.engine.control, { hypervisor: 'gpu2', by: 'kim', reason: 'benchmark', until }, now);
+
+  expect(JSON.stringify(await fleetStatusSections(site.context(), await site.view()))).toMatch(
+    /1 server will be restarted, starting.*The restart of 2 servers is postponed by a claim/,
+  );
 });
 
 it('names an aggregate of the rings that does not exist in the report of an audit', async () => {

@@ -147,6 +147,11 @@ export interface TypedTable<Row extends Json> {
   set(key: string, row: Row): void;
   /** For an observation. It is dropped if the stored row has a later `at` when the step ends. */
   setUnlessOlder(key: string, row: Row & { readonly at: string | EpochMs }): void;
+  /**
+   * For a row that several runs change. If somebody else has written it when the step ends, the pure function `change` is
+   * applied to that row instead. Undefined stands for no row.
+   */
+  update(key: string, change: (row: Row | undefined) => Row | undefined): Promise<void>;
   delete(key: string): void;
 }
 

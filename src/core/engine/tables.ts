@@ -2,6 +2,7 @@
  * Tables: state between runs, stored as hashes in Redis. Steps read them at any time; writes are committed
  * with the end of the step.
  */
+import { hash as digest } from 'node:crypto';
 import type { Redis } from 'ioredis';
 import type { Json, TypedTable } from './job.ts';
 import { asConverted, type ConvertedTable } from './table-name.ts';
@@ -10,9 +11,32 @@ import { asConverted, type ConvertedTable } from './table-name.ts';
 export interface TableWrite {
   readonly table: string;
   readonly key: string;
-  readonly value?: string;
+  readonly value?: string | undefined;
   /** The write is dropped if the stored row has a later `at`. */
   readonly at?: string;
+  /** The SHA-1 of the stored row from which `value` was derived. The step cannot end while Redis has another. */
+  readonly basis?: string | undefined;
+  /** Derives the value from a row. It stays in this process. */
+  readonly derive?: (text: string | undefined) => string | undefined;
+}
+
+/** Derives the changes of one row anew, after Redis has reported its `present` text for the write at `index`. */
+export function rebase(
+  writes: readonly TableWrite[],
+  index: number,
+  present: string | undefined,
+): TableWrite[] {
+  const { table, key } = writes[index]!;
+  let text = present;
+  return writes.map((write) => {
+    if (write.table !== table || write.key !== key) return write;
+    text = write.derive === undefined ? write.value : write.derive(text);
+    return { ...write, value: text, basis: write.basis && basisOf(present) };
+  });
+}
+
+function basisOf(text = ''): string {
+  return digest('sha1', text);
 }
 
 /** A step's view of a table: the content of Redis, overlaid with the step's own pending writes. */
@@ -50,6 +74,22 @@ export function tableIn<Row extends Json>(
     setUnlessOlder(key, row) {
       const stored = toStored(row) as { readonly at: string };
       writes.push({ table: name, key, value: JSON.stringify(stored), at: stored.at });
+    },
+    async update(key, change) {
+      const derive = (text: string | undefined) => {
+        const row = change(text === undefined ? undefined : parse(text));
+        return row === undefined ? undefined : JSON.stringify(toStored(row));
+      };
+      const stored = (await redis.hget(hash, key)) ?? undefined;
+      const own = pending(key);
+      const value = derive(own === undefined ? stored : own.value);
+      writes.push({
+        table: name,
+        key,
+        value,
+        derive,
+        basis: own === undefined ? basisOf(stored) : undefined,
+      });
     },
     delete: (key) => void writes.push({ table: name, key }),
   };

@@ -6,6 +6,12 @@ local hash = run_key(args.run)
 if redis.call('HGET', hash .. ':journal', args.key) == args.record then
   return { 'OK', redis.call('HGET', key('meta'), 'seq') }
 end
+for index, write in ipairs(args.writes or {}) do
+  if write.basis then
+    local stored = redis.call('HGET', key('table', write.table), write.key)
+    if redis.sha1hex(stored or '') ~= write.basis then return { 'CHANGED', 0, index - 1, stored or '' } end
+  end
+end
 if args.blob then
   redis.call('SET', hash .. ':blob:' .. args.blob, ARGV[2])
   redis.call('SADD', hash .. ':blobs', args.blob)

@@ -60,6 +60,7 @@ function scopeWithoutRun(): CheckScope {
       all: async () => new Map<string, never>(),
       set: ignore,
       setUnlessOlder: ignore,
+      update: async () => {},
       delete: ignore,
     }),
   };

@@ -27,6 +27,11 @@ export function memoryScope(now: string, rows: readonly StoredRow[]) {
         new Map(stored.entries().map(([key, row]) => [key, keep(fromStored(row))])),
       set,
       setUnlessOlder: set,
+      async update(key: string, change: (row: Json | undefined) => Json | undefined) {
+        const row = change(stored.has(key) ? fromStored(stored.get(key)!) : undefined);
+        if (row === undefined) stored.delete(key);
+        else set(key, row);
+      },
       delete: (key: string) => void stored.delete(key),
     };
   };

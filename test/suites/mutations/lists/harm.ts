@@ -253,6 +253,11 @@ export const HARM_GUARDS = [
     ['test/modules/hypervisors/nights/harm.test.ts'],
     [['a drain goes on for a kernel that has been stopped', 'await whyFutile?.(scope)', 'undefined']],
   ),
+  ...mutantsOf(
+    'src/core/engine/lua/finish-step.lua',
+    ['test/modules/hypervisors/harm/breakers/change-breakers.test.ts'],
+    [['a run overwrites the harm that another has found', 'if write.basis then', 'if false then']],
+  ),
   ...mutantsOf('src/modules/hypervisors/planner/rings/ring-guests.ts', RINGS, [
     ['a ring without room lets all others follow', '> Chance.none', '> Chance.poor'],
   ]),

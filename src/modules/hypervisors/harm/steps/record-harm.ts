@@ -64,7 +64,7 @@ async function recordLosses(
     await openBreaker(scope, name, { why: describeLosses(ofKernel) });
     // The losses are forgotten after some days, but such a kernel must get no guests for as long as it is stopped.
     if (ofKernel.some(({ work }) => work === 'moved'))
-      table(BREAKERS).set(name, { ...(await table(BREAKERS).get(name))!, isStrict: true });
+      await table(BREAKERS).update(name, (breaker) => breaker && { ...breaker, isStrict: true });
   }
   return lost;
 }

@@ -97,7 +97,8 @@ function openSite(given: Case) {
     const stored = tables.get(name) ?? tables.set(name, new Map()).get(name)!;
     const set = (key: string, row: object) => void stored.set(key, row);
     const [get, all] = [async (key: string) => stored.get(key), async () => new Map(stored)];
-    return { get, all, set, setUnlessOlder: set, delete: (key: string) => stored.delete(key) };
+    const update = async (key: string, change: (row: unknown) => object) => set(key, change(stored.get(key)));
+    return { get, all, set, update, setUnlessOlder: set, delete: (key: string) => stored.delete(key) };
   };
   const clock = { now: NOW };
   const scope = {

@@ -10,18 +10,18 @@ export async function openBreaker(
   name: string,
   opening: Omit<Opening, 'since'>,
 ): Promise<void> {
-  const before = await table(BREAKERS).get(name);
-  const after = open(before, { ...opening, since: now().getTime() });
-  if (after !== before) table(BREAKERS).set(name, after);
+  const since = now().getTime();
+  await table(BREAKERS).update(name, (breaker) => open(breaker, { ...opening, since }));
 }
 
 /** Returns the names of the breakers that this has closed. */
 export async function endCause({ table, now }: Scope, cause: string): Promise<string[]> {
   const closed: string[] = [];
+  const at = now().getTime();
   for (const [name, before] of await table(BREAKERS).all()) {
-    const after = withoutCause(before, cause, now().getTime());
+    const after = withoutCause(before, cause, at);
     if (after === before) continue;
-    table(BREAKERS).set(name, after);
+    await table(BREAKERS).update(name, (breaker) => breaker && withoutCause(breaker, cause, at));
     if (after.state !== 'open') closed.push(name);
   }
   return closed;

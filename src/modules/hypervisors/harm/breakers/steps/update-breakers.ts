@@ -40,7 +40,7 @@ export async function updateBreakers(
     for (const [name, opening] of Object.entries(
       openBreakers(Object.fromEntries(lasting), records, circumstances),
     ))
-      table(BREAKERS).set(name, open(rows[name], opening));
+      await table(BREAKERS).update(name, (breaker) => open(breaker, opening));
 
     const hasRecovered = (name: string) =>
       isInTree(records[name]?.run, ctx.runId) && records[name]?.verdict !== Verdict.failed;

@@ -112,6 +112,7 @@ export function describeCompliance(day: ComplianceDay): ComplianceReport {
   ];
   const urgent = identify([
     ...feedBreakerItems(day),
+    ...decisions,
     ...missingScans,
     ...unreached,
     ...endingExemptions,

@@ -195,6 +195,25 @@ it.for([
   expect([site.events('moved').length, site.disabled()]).toEqual([moves, []]);
 });
 
+it('does not try another target for a failed migration during a freeze', async () => {
+  const site = await openHarmSite({
+    hosts: 3,
+    serversPerHost: 1,
+    faults: [{ what: 'fail', when: { nth: 1 } }],
+  });
+  let frozen: Promise<unknown> | undefined;
+  site.world.watch(() => {
+    if (site.events('migration asked').length > 0)
+      frozen ??= site.control.setMode('freeze', { by: 'kim', why: 'a test' });
+  });
+
+  const { notes } = await site.play('reboot-hypervisor', { hypervisor: 'hv1' });
+  await frozen;
+
+  expect([site.events('migration asked').length, site.disabled()]).toEqual([1, []]);
+  expect(JSON.stringify(notes)).toMatch(/work is frozen/);
+});
+
 it('closes the breaker of a kernel that a newer one has replaced', async () => {
   const site = await openHarmSite({ hosts: 2, serversPerHost: 0 });
   const value = { state: 'open', since: 0, why: 'a server was lost' } as const;

@@ -4,6 +4,7 @@ import { formatDuration } from '../../../../common/format.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { allowedMs } from '../../../openstack/fleet/bandwidth.ts';
 import { whyHarmStopsRun } from '../../harm/steps/find-harm.ts';
+import { REBOOT_JOB } from '../../names/jobs.ts';
 import type { MigrateSettings } from '../migrate-settings.ts';
 
 /** Journals store this, so its fields keep their names. */
@@ -78,7 +79,17 @@ export type MigrationOutcome =
 
 export type MoveScope = Pick<
   StepScope,
-  'signal' | 'revoked' | 'skipped' | 'log' | 'timers' | 'now' | 'since' | 'table' | 'mail' | 'journal'
+  | 'signal'
+  | 'revoked'
+  | 'skipped'
+  | 'log'
+  | 'timers'
+  | 'now'
+  | 'since'
+  | 'table'
+  | 'mail'
+  | 'journal'
+  | 'activityOf'
 >;
 
 /** Call it immediately before the guest is disturbed. It returns undefined if that is still permitted. */
@@ -92,6 +103,14 @@ export function refuseIfNoTimeToMigrate(move: GuestMove, scope: Pick<MoveScope, 
   const { ramMb, mbPerSecond } = move.guest;
   const why = move.whyLate(scope.now(), (ramMb / mbPerSecond) * 1000);
   return why === undefined ? undefined : { how: 'late', why };
+}
+
+/** A freeze holds a run only before a step. Call this before a request that follows a wait or a failure within its step. */
+export async function refuseIfFrozen(scope: MoveScope): Promise<TooLate | undefined> {
+  const { stoppedBy } = await scope.activityOf(REBOOT_JOB);
+  return stoppedBy.some(({ kind }) => kind === 'freeze')
+    ? { how: 'late', why: 'all work is frozen' }
+    : undefined;
 }
 
 /** Call it immediately before a migration starts. It returns undefined unless harm has stopped the work. */

@@ -16,6 +16,7 @@ import {
   logArrival,
   type MigrationOutcome,
   refuseAfterHarm,
+  refuseIfFrozen,
   refuseIfNoTimeToMigrate,
   timeLimitMs,
 } from '../../steps/guest.ts';
@@ -63,6 +64,7 @@ class ColdMigration {
   readonly #whyClusterNotReady: ReturnType<typeof createClusterCheck>;
   readonly #guard: InterruptionGuard;
   #isRequested = false;
+  #turnsToRequest = 0;
   #isConfirmed = false;
   /** Made once for each request, if the drain has planned no target. Without a `target`, Nova's scheduler chooses. */
   #choice: { readonly target: string | undefined } | undefined;
@@ -145,6 +147,7 @@ class ColdMigration {
   async #request(server: Server): Promise<MigrationOutcome | undefined> {
     const [ctx, move, scope] = [this.#ctx, this.#move, this.#scope];
     const { id, name, isStopped } = move.guest;
+    this.#turnsToRequest += 1;
     const planned = move.guest.target ?? (await this.#chooseTarget());
     scope.revoked.throwIfAborted();
 
@@ -153,6 +156,8 @@ class ColdMigration {
     const refusal = (await refuseAfterHarm(ctx, move, scope)) ?? refuseIfNoTimeToMigrate(move, scope);
     if (refusal !== undefined) return refusal;
     if (whyWaiting !== undefined) return undefined;
+    const frozen = this.#turnsToRequest > 1 ? await refuseIfFrozen(scope) : undefined;
+    if (frozen !== undefined) return frozen;
 
     const target = await avoidStoppedKernels(ctx, scope, move, { target: planned });
     await ctx.cloud.coldMigrate(id, target);

@@ -8,7 +8,13 @@ import type { Server } from '../../../../openstack/fleet/cloud.ts';
 import { decideDrain } from '../../../obstacles/servers/drain-policy.ts';
 import { undoInstructionsFor } from '../../../tables/hand-back.ts';
 import { shutdownKey } from '../../../tables/journaled-moves.ts';
-import { type GuestMove, refuseIfTooLate, type TooLate, timeLimitMs } from '../../steps/guest.ts';
+import {
+  type GuestMove,
+  refuseIfFrozen,
+  refuseIfTooLate,
+  type TooLate,
+  timeLimitMs,
+} from '../../steps/guest.ts';
 import { moveStep } from '../../steps/record-move.ts';
 import { actionSinceStop } from '../acted-since-stop.ts';
 import { createInterruptionGuard, type InterruptionGuard } from './interruption-guards.ts';
@@ -109,10 +115,13 @@ class StopRequest {
     const needsPreparation = PREPARATIONS.has(server.status);
     if (needsPreparation && this.#isPrepared) return undefined;
 
+    const hasWaited = this.#whyPending !== undefined && !this.#isPrepared;
     this.#whyPending = await this.#guard(server);
     const late = refuseIfTooLate(this.#move, this.#scope);
     if (late !== undefined) return late;
     if (this.#whyPending !== undefined) return undefined;
+    const frozen = hasWaited ? await refuseIfFrozen(this.#scope) : undefined;
+    if (frozen !== undefined) return frozen;
     if (!needsPreparation) return this.#stop();
     await this.#prepare(server.status);
     return undefined;

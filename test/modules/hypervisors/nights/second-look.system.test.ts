@@ -8,6 +8,7 @@ import { uncordon } from '../../../../src/simulation/cloud/cordon.ts';
 import { crashHost } from '../../../../src/simulation/cloud/crashes.ts';
 import type { RebootFault } from '../../../../src/simulation/cloud/faults.ts';
 import { powerOn } from '../../../../src/simulation/cloud/power.ts';
+import { purgeServer } from '../../../../src/simulation/cloud/servers.ts';
 import { NEW_KERNEL, openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
 import { OFFERED_KERNEL, openOutageSite } from '../../../support/campaigns/outage-site.ts';
 
@@ -284,4 +285,23 @@ it("tells the cause of a failure once in status, and does not call it last night
   await site.skip(22 * HOUR_MS);
   await site.pass(HOUR_MS);
   expect([await count('Last night'), await count('hv1 failed. ')]).toEqual([1, 0]);
+});
+
+it('closes the breakers when four hypervisors recover from one outage in the same moment', async () => {
+  const parallel = { hypervisors: 4, perZone: 4, perRack: 4 };
+  const options = { parallel, maxFailed: 2, rings: ['all'], pollMs: 30_000 };
+  const site = await openDaemonSite({
+    hosts: 4,
+    jobs: { 'reboot-hypervisors': { armed: true, schedule: '30 22 * * *', options } },
+  });
+  for (const id of Object.keys(site.world.state.servers)) purgeServer(site.world, id);
+  site.onEvent('reboot asked', () =>
+    site.after(MINUTE_MS, () => site.after(50 * MINUTE_MS, site.network.cutSsh())),
+  );
+
+  await site.pass(75 * MINUTE_MS);
+  expect([site.disabled().length, await site.openBreakers()]).toEqual([4, BOTH_BREAKERS]);
+  await site.pass(30 * MINUTE_MS);
+
+  expect([site.disabled(), await site.openBreakers()]).toEqual([[], []]);
 });

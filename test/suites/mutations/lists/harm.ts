@@ -303,11 +303,7 @@ export const HARM_GUARDS = [
     [['a crash of the daemon lets a silent host pass', 'resumed && attempt > 1', 'attempt > 1']],
   ),
   ...mutantsOf(`${SOURCE}/drain/steps/guest.ts`, HARM, [
-    [
-      'a migration starts after a loss',
-      "why === undefined ? undefined : { how: 'halted', why }",
-      'undefined',
-    ],
+    ['a migration starts after a loss', "{ how: 'halted', why }", 'undefined'],
   ]),
   ...mutantsOf('src/modules/hypervisors/drain/migration/steps/follow-live-migration.ts', HARM, [
     [

@@ -2,8 +2,10 @@
 
 import { formatCount, formatList } from '../../common/format.ts';
 import { asSentence } from '../../common/text/sentence.ts';
+import { asTyped } from '../../common/text/shell-quote.ts';
 import { type CommandResult, lastWords } from '../../core/hosts/host.ts';
 import type { ReportItem, ReportSection } from '../../core/reports/report.ts';
+import { FRESH_LISTS } from '../hypervisors/updates/package-managers/dnf.ts';
 
 export type PackageState =
   | { readonly kind: 'current' }
@@ -24,7 +26,7 @@ const PROBE = `
 [ ! -e /run/ostree-booted ] || { echo 'an image-mode node changes only when it is rebooted' >&2; exit ${EXIT_IMAGE_MODE}; }
 last=$(rpm -qa --qf '%{INSTALLTIME}\\n' | sort -n | tail -n 1)
 echo "age=$(($(date +%s) - \${last:-0}))"
-LC_ALL=C exec dnf -q --refresh '--setopt=*.skip_if_unavailable=0' "$@" check-update`;
+LC_ALL=C exec dnf -q ${asTyped(FRESH_LISTS)} '--setopt=*.skip_if_unavailable=0' "$@" check-update`;
 
 export function pendingPackagesProbe(excluded: readonly string[]): readonly string[] {
   return ['sh', '-c', PROBE, 'packages', ...excluded.map((name) => `--exclude=${name}`)];

@@ -1,6 +1,8 @@
 /** What Ubuntu and Rocky hosts meet in their first year with the settings of `init`, and whether a dry run foresees it. */
 import { existsSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { asTyped } from '../../../src/common/text/shell-quote.ts';
+import { pendingPackagesProbe } from '../../../src/modules/edpm/packages.ts';
 import { HOLDS_PROBE, listUnheld } from '../../../src/modules/hypervisors/updates/install/holds.ts';
 import { askPackagesOf, lookAt } from '../../support/package-contract.ts';
 import { type Built, DnfRoot } from '../../support/package-roots.ts';
@@ -148,15 +150,26 @@ describe.skipIf(!canRun).each([
     expect(await host.patch(undefined, INIT)).toBe('rebooted');
   });
 
-  it('refreshes the lists of a Rocky host that keeps them in a folder of its own', async () => {
+  async function openHostWithOwnCache() {
     const host = await openPackageHost(root(), 'rocky 9.7', [rockyKernel(ROCKY.old)]);
     await host.asRoot(`printf '%s=/var/cache/site-dnf\\n' cachedir system_cachedir >>/etc/dnf/dnf.conf
-      dnf makecache; touch -d -1min /var/cache/site-dnf/*/repodata/*`);
+      touch -d -1hour /etc/dnf/dnf.conf /etc/yum.repos.d/*; dnf makecache; touch -d -1min /var/cache/site-dnf/*/repodata/*`);
     host.mirror.publish(rockyKernel(ROCKY.next));
+    return host;
+  }
+
+  it('refreshes the lists of a Rocky host that keeps them in a folder of its own', async () => {
+    const host = await openHostWithOwnCache();
 
     expect(await lookAt(host.user, host.requiring({ kernel: ROCKY.next }), true)).toMatchObject({
       state: 'needs-update',
     });
+  });
+
+  it('finds the pending update of an EDPM node that keeps its lists in a folder of its own', async () => {
+    const host = await openHostWithOwnCache();
+
+    expect(await host.asRoot(`${asTyped(pendingPackagesProbe([]))} || true`)).toContain(ROCKY.next);
   });
 
   it('checks a Rocky host without a cache, and foresees that its update lacks a dependency', async () => {

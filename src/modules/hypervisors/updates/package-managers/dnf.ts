@@ -28,7 +28,9 @@ const STRICT = '--setopt=*.skip_if_unavailable=False';
  * dnf 5 applies `--refresh` while it reads its arguments, and only to the cache that it knows of by then. Another cache,
  * such as the private one or that of dnf.conf, would keep its old lists.
  */
-const REFRESH = ['makecache', '--refresh', '--setopt=*.metadata_expire=0'];
+export const FRESH_LISTS = ['--refresh', '--setopt=*.metadata_expire=0'];
+
+const REFRESH = ['makecache', ...FRESH_LISTS];
 
 const PRIVATE = ['cachedir', 'system_cachedir'].map((name) => `--setopt=${name}=/var/cache/nightshift`);
 

@@ -85,7 +85,7 @@ export function needItem(
   );
 }
 
-const NO_DAEMON = 'No daemon is running, so no runs start or continue. To start one, run: nightshift daemon';
+const NO_DAEMON = 'No daemon is running, so nothing runs by itself. To start one, run: nightshift daemon';
 
 function describeDaemons({ daemons, needs }: Facts, faults: readonly Fault[]): string {
   if (needs.some(({ command }) => command === ACCEPT_REDIS))

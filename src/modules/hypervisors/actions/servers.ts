@@ -3,7 +3,8 @@
 import { byName } from '../../../common/names.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
-import { type ReportText, reportText } from '../../../core/reports/text.ts';
+import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
+import { describeDateCondition } from '../outlook/fleet/date-condition.ts';
 import type { FleetView } from '../outlook/fleet/fleet-view.ts';
 import {
   HYPERVISOR_LOADS,
@@ -43,16 +44,21 @@ export async function findServers(
 /** What the next reboot of its hypervisor means for a server. Undefined if that reboot has no date. */
 export function describePlanFor(
   { id, name, hypervisor, status, pinned }: KnownServer,
-  { hypervisors, restarts, expectedRestarts }: FleetView,
+  view: FleetView,
 ): { readonly at: EpochMs; readonly text: ReportText } | undefined {
+  const { hypervisors, restarts, expectedRestarts } = view;
   const at = hypervisors.find((host) => host.name === hypervisor)?.plannedFor;
   if (at === undefined) return undefined;
   const reboot = reportText`${hypervisor} should be rebooted by ${{ at }}.`;
   const isAnnounced = restarts.some(({ servers }) => servers.some((server) => server.id === id));
+  const plan = (effect: string) => ({
+    at,
+    text: joinSentences([reboot, effect, describeDateCondition(view)]),
+  });
   if (isAnnounced || expectedRestarts?.[hypervisor]?.includes(name))
-    return { at, text: reportText`${reboot} A restart is planned for that.` };
+    return plan('A restart is planned for that.');
   const mayMove = status === 'ACTIVE' && pinned === undefined;
-  return { at, text: mayMove ? reportText`${reboot} A live migration is planned before that.` : reboot };
+  return plan(mayMove ? 'A live migration is planned before that.' : '');
 }
 
 /** The servers that were on a hypervisor at the time of `load`. Some may have been moved away since. */

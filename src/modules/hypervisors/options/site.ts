@@ -89,6 +89,7 @@ const ValidatedWindow = z.object({
 const JobSchema = jobSchema(z.record(z.string(), z.unknown()));
 
 const ConfigSchema = z.object({
+  dryRun: z.boolean().catch(true),
   fixes: RequiredFixesSchema.optional(),
   patchWithin: PatchWithinSchema.optional(),
   windows: z.record(z.string(), z.union([ValidatedWindow, WindowSchema])).default({}),
@@ -105,8 +106,8 @@ export function parseSite(config: unknown, zone: string): SiteSettings {
   const { data } = ConfigSchema.safeParse(config);
   if (data === undefined || !OptionsSchema.safeParse(data.jobs[CAMPAIGN_JOB].options).success)
     return readConfiguredSite({ zone });
-  const { jobs, windows, ...requirements } = data;
-  const settings: Parameters<typeof jobSchedule>[0] = { jobs, windows, timezone: zone };
+  const { dryRun, jobs, windows, ...requirements } = data;
+  const settings: Parameters<typeof jobSchedule>[0] = { dryRun, jobs, windows, timezone: zone };
   return readConfiguredSite({
     ...requirements,
     zone,

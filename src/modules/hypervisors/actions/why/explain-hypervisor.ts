@@ -9,6 +9,7 @@ import { toSentences } from '../../../../core/reports/text.ts';
 import { findHypervisor } from '../../names/find-hypervisor.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { describeNotified, describePlannedRestarts } from '../../obstacles/servers/describe-restarts.ts';
+import { describeDateCondition } from '../../outlook/fleet/date-condition.ts';
 import { expectedBy } from '../../outlook/fleet/fleet-outlook.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
@@ -40,6 +41,7 @@ export async function whyHypervisor(
     latestNote: latestNote && (await readDetailedNote(engine, status, latestNote)),
     earlierNotes: await engine.runs.earlierNotes(subject),
     expectedBy: expectedBy(status, view.forecast && parseForecastTimes(view.forecast), view.now),
+    dateCondition: describeDateCondition(view),
     now: view.now,
     zone: view.zone,
   });

@@ -17,7 +17,10 @@ import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
 import { datedLossItem } from '../../harm/lost-servers/describe-losses.ts';
 import { readLists } from '../../notices/clients/read-lists.ts';
 import { describeList } from '../../notices/mails/describe-list.ts';
+import { describePatchDelay } from '../../outlook/deadlines/describe-delays.ts';
+import { isPending } from '../../outlook/fleet/fleet-outlook.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
+import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
 import { describeMove } from '../../tables/servers.ts';
 import { LOST_SERVERS } from '../../tables/watched-servers.ts';
 import { describePlanFor, findServers, type KnownServer } from '../servers.ts';
@@ -106,6 +109,7 @@ async function explainServer(
     { key: 'obstacles', items: obstacles },
     { key: 'reply', text: await describeLatestReply(engine, server.id, view) },
     { key: 'renewal', text: renewal ? joinSentences([renewal.cause, renewal.nextStep]) : '' },
+    { key: 'delay', text: describeDelay(status, view) },
     { key: 'planned', text: describePlanFor(server, view)?.text ?? '' },
     { key: 'place', text: joinSentences([ownersAnswer, ...listRemarks(server, { isInTheWay })]) },
     ...(await describeWhatOwnerSees(engine, server.id, view)),
@@ -116,6 +120,15 @@ async function explainServer(
     ...withReport(baseNote, { headline: why, sections }, view.zone),
     history: listHistory(server, latestNote),
   };
+}
+
+/** The owner's notice keeps its date during a pause or a freeze, although nothing will happen then. */
+function describeDelay(status: HypervisorStatus | undefined, { tonight }: FleetView): ReportText {
+  if (status === undefined || !isPending(status) || tonight.kind !== 'delayed') return '';
+  return joinSentences([
+    `${status.name} will not be rebooted until campaigns continue.`,
+    describePatchDelay(tonight.delay),
+  ]);
 }
 
 async function describeLatestReply(

@@ -22,6 +22,8 @@ export interface StateFacts {
   readonly seen: SeenHypervisor;
   /** The day by which the campaign should have rebooted it. */
   readonly expectedBy?: EpochMs | undefined;
+  /** A sentence on what that day depends on. */
+  readonly dateCondition?: string;
   readonly now: EpochMs;
   readonly zone: string;
 }
@@ -129,10 +131,10 @@ function remarkIfDisabled({ status: { label, obstacles }, seen }: StateFacts): s
   return ['It is disabled in Nova, so no new servers are placed on it.'];
 }
 
-function listRemarks({ status: { roles }, expectedBy }: StateFacts): ReportText[] {
+function listRemarks({ status: { roles }, expectedBy, dateCondition = '' }: StateFacts): ReportText[] {
   const remarks: ReportText[] = [];
   if (expectedBy !== undefined)
-    remarks.push(reportText`The campaign is expected to reboot it by ${{ day: expectedBy }}.`);
+    remarks.push(reportText`The campaign is expected to reboot it by ${{ day: expectedBy }}.`, dateCondition);
   if (roles !== undefined) remarks.push(`Host roles: ${roles}.`);
   return remarks;
 }

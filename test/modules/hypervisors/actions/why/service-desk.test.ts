@@ -1,7 +1,8 @@
 /** What the service desk learns from a server's name, its address or its project. */
 
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { explainSubject } from '../../../../../src/core/actions/explain.ts';
+import { PAUSED_SCHEDULES } from '../../../../../src/core/engine/schedule-pauses.ts';
 import { SERVER_LISTS, SERVER_MOVES } from '../../../../../src/modules/hypervisors/tables/servers.ts';
 import { OWNER_REPLIES } from '../../../../../src/modules/openstack/owners/tables.ts';
 import { ConsoleClient } from '../../../../core/console/support/client.ts';
@@ -10,11 +11,10 @@ import { openTestServer, READ, type TestServer } from '../../../../core/http/sup
 import { REBOOT_JOBS } from '../../../../support/reboot-jobs.ts';
 import { LARGE_SITE, storeLargeRound } from '../../support/large-round.ts';
 
-let site: TestServer;
-beforeAll(async () => {
-  site = await openTestServer({ jobs: REBOOT_JOBS, settings: LARGE_SITE });
-  await storeLargeRound(site.engine, Date.now(), 1);
-  const { control } = site.engine;
+async function openSite(settings: string) {
+  const opened = await openTestServer({ jobs: REBOOT_JOBS, settings });
+  await storeLargeRound(opened.engine, Date.now(), 1);
+  const { control } = opened.engine;
   const usual = { projectId: 'p1', project: 'alpha', status: 'ACTIVE', ramMb: 1024, vcpus: 1 };
   const lists = {
     hv0: [{ ...usual, id: 'a', name: 'web-1', addresses: ['10.0.0.7'] }],
@@ -32,14 +32,47 @@ beforeAll(async () => {
     run: 'r',
   } as const;
   await control.setRow({ table: SERVER_MOVES, key: 'a', value: [move] }, KIM);
+  return opened;
+}
+
+let site: TestServer;
+beforeAll(async () => {
+  site = await openSite(LARGE_SITE);
 });
 afterAll(() => site.close());
 
-const why = (words: string) => explainSubject(site.engine, words, { config: site.config, now: new Date() });
+const why = (words: string, { engine, config } = site) =>
+  explainSubject(engine, words, { config, now: new Date() });
 const MIGRATION = /hv5 should be rebooted by .* A live migration is planned before that/;
 
 it.each(['db-241', '172.16.1.52', 'server 172.16.1.52'])('says what is planned for %s', async (words) => {
   expect((await why(words))?.present?.join(' ')).toMatch(MIGRATION);
+});
+
+it('says that a pause postpones the work on a server, unless its hypervisor is patched', async () => {
+  const job = 'reboot-hypervisors';
+  const pause = { table: PAUSED_SCHEDULES, key: job };
+  const value = { job, by: 'kim', why: 'holiday', since: new Date().toISOString() };
+  await site.engine.control.setRow({ ...pause, value }, KIM);
+  onTestFinished(async () => void (await site.engine.control.setRow({ ...pause, value: undefined }, KIM)));
+
+  expect((await why('db-241'))?.present?.join(' ')).toMatch(
+    /hv5 will not be rebooted until .* kim paused it/,
+  );
+  expect((await why('web-1'))?.present?.join(' ')).not.toContain('paused');
+});
+
+it.each([
+  ['has no schedule', LARGE_SITE.replace(/, schedule: ".*"/, ''), /that a campaign is started every day/],
+  ['is not armed', LARGE_SITE.replace('armed: true', 'armed: false'), /only dry runs/],
+  ['is overruled by dryRun', LARGE_SITE.replace('dryRun: false', ''), /only dry runs/],
+  ['runs by itself', LARGE_SITE, /^(?!.*assumes).* by /],
+])('says what a date depends on if the campaign %s', async (_, settings, condition) => {
+  const other = await openSite(settings);
+  onTestFinished(() => other.close());
+
+  for (const words of ['hv5', 'db-241', 'alpha'])
+    expect((await why(words, other))?.present?.join(' ')).toMatch(condition);
 });
 
 it("quotes the owner's answer about a restart", async () => {

@@ -42,6 +42,8 @@ export type Symptom =
       readonly isQemuLost?: true;
       /** The command that sudo would have to allow, so that this log can be read. */
       readonly missingRule?: string;
+      /** The log could not be read, because the hypervisor did not answer. */
+      readonly isHostSilent?: true;
     }
   /** Its hypervisor went down or booted. Nova may have resumed the server since, or have rebuilt it elsewhere. */
   | { readonly kind: 'host-crashed' | 'evacuated'; readonly at: EpochMs }

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { WATCHED_MACHINES } from '../../../../src/modules/hypervisors/tables/watched-machines.ts';
+import { LOST_SERVERS } from '../../../../src/modules/hypervisors/tables/watched-servers.ts';
 import { crashGuest, powerOffGuest } from '../../../../src/simulation/cloud/crashes.ts';
 import { deleteServer } from '../../../../src/simulation/cloud/servers.ts';
 import type { HostSetup, SimulatedServer } from '../../../../src/simulation/cloud/state.ts';
@@ -47,6 +48,33 @@ it('a guest whose QEMU dies at that moment stops the rollout', async () => {
 
   expect([await site.openBreakers(), site.patched().length]).toEqual([BOTH_BREAKERS, 2]);
   expect(site.mailsToOperators()[0]?.text).toContain('its QEMU crashed or was killed');
+});
+
+it.for<[string, Act, object[]]>([
+  ['shuts itself down', powerOffGuest, []],
+  ['loses its QEMU', crashGuest, [{ symptom: { isQemuLost: true } }]],
+])('judges a guest that %s hours after its move, once SSH is back', async ([, act, losses]) => {
+  const site = await playNight(() => {}, 0);
+  await site.skip(2 * HOUR_MS);
+  const check = async () => {
+    await site.engine.create({
+      job: 'check-moved-servers',
+      options: {},
+      acting: true,
+      trigger: { kind: 'cli' },
+    });
+    await site.pass(20 * MINUTE_MS);
+  };
+  const reconnect = site.network.cutSsh();
+  act(site.world, site.world.server(site.events('moved')[0]!.server)!);
+  await site.skip(15 * MINUTE_MS);
+
+  await check();
+  reconnect();
+  await check();
+
+  expect([...(await site.engine.control.rows(LOST_SERVERS)).values()]).toMatchObject(losses);
+  expect(await site.openBreakers()).toEqual([]);
 });
 
 it('without the right to read the log, a shutdown counts as a loss, and the alarm names the sudo rule', async () => {

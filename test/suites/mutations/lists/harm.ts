@@ -179,6 +179,15 @@ export const HARM_GUARDS = [
     ['a move is blamed for a crash that is on record', 'hasDiedWithHost(judged, stored)', 'false'],
     ['an earlier crash excuses a later loss', ' && stored.noticedAt >= loss.since', ''],
   ]),
+  ...mutantsOf(
+    `${SOURCE}/harm/lost-servers/blame-losses.ts`,
+    ['test/modules/hypervisors/harm/lost-servers/judge-servers.test.ts'],
+    [
+      ['a silent host hides several losses', ' || others.length > 0', ''],
+      ['a silent host keeps a breaker closed', ' || loss.isBlamed) return false', ') return false'],
+      ['a silent host hides a loss for ever', ' && noticedAt - symptom.at < LOG_AWAITED_MS', ''],
+    ],
+  ),
   ...mutantsOf(`${SOURCE}/harm/crashed-machines/steps/ask-machines.ts`, ONE_LOOK, [
     ['a failed jump host counts as a crash', 'isCutOff ? {', 'false ? {'],
   ]),

@@ -13,6 +13,9 @@ const SOON_MS = HOUR_MS;
 /** Some late losses a day are normal in a large cloud, above all if libvirt's log cannot show which were a `poweroff`. */
 const NORMAL_SHUTDOWN_SHARE = 0.02;
 
+/** A hypervisor gets this long to answer the question whether a guest has shut itself down. */
+const LOG_AWAITED_MS = 2 * HOUR_MS;
+
 /** The time of a stop or a crash is recorded. For other symptoms, the time of the check has to do. */
 export function timeOfLoss({ symptom, noticedAt }: NoticedLoss): EpochMs {
   return ('at' in symptom ? symptom.at : undefined) ?? noticedAt;
@@ -36,6 +39,17 @@ export function judgeLosses(
     ...loss,
     isBlamed: !isHostFailure(loss) && isBlamedOnWork(loss, { knownLosses, watchedCount }),
   }));
+}
+
+/**
+ * Whether the verdict on these losses can wait until libvirt's log can be read. That holds only for a single stop that
+ * would open no breaker anyway.
+ */
+export function mayAwaitLog([loss, ...others]: readonly LostServer[]): boolean {
+  if (loss === undefined || others.length > 0 || loss.isBlamed) return false;
+  const { symptom, noticedAt } = loss;
+  if (symptom.kind !== 'stopped' || !symptom.isHostSilent) return false;
+  return symptom.at !== undefined && noticedAt - symptom.at < LOG_AWAITED_MS;
 }
 
 /** The move or restart is blamed if the loss came soon after it, or if more servers were lost that day than chance explains. */

@@ -24,6 +24,7 @@ import {
   type MachineInspection,
 } from '../crashed-machines/steps/inspect-machines.ts';
 import type { InspectedServers } from '../crashed-machines/steps/list-victims.ts';
+import { judgeLosses, mayAwaitLog } from '../lost-servers/blame-losses.ts';
 import type { WatchSettings } from '../lost-servers/judge-servers.ts';
 import { inspectLostServers } from '../lost-servers/steps/inspect-lost-servers.ts';
 import {
@@ -124,11 +125,19 @@ async function inspectCloud(
 
   const guests = { servers, watchList, losses: ofServers.losses };
   const hosts = machines ?? (await readWatchedMachines(inspection));
-  return {
+  return withoutUndecidedLoss(inspection, {
     ...ofServers,
     ...(await inspectHypervisors(clients, hosts, guests)),
     guestsSince: findNewlyOccupied(hosts, guests),
-  };
+  });
+}
+
+/** Such a server stays watched, so the next inspection asks its hypervisor again. */
+async function withoutUndecidedLoss({ rows }: Inspection, findings: Findings): Promise<Findings> {
+  const { losses, watchedCount } = findings;
+  if (losses.length === 0) return findings;
+  const earlier = [...(await rows(LOST_SERVERS)).values()];
+  return mayAwaitLog(judgeLosses(losses, { earlier, watchedCount })) ? { ...findings, losses: [] } : findings;
 }
 
 /** Finds out whether a server that a run has seen harmed has died with its hypervisor. */

@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import {
   isBlamedOnWork,
   isWithinWatch,
+  mayAwaitLog,
   stopsMigrations,
 } from '../../../../../src/modules/hypervisors/harm/lost-servers/blame-losses.ts';
 import {
@@ -99,4 +100,19 @@ it.for<[string, { isBlamed: boolean; now: number; resetAt?: number }, boolean]>(
 it('watches for more than a minute unless the site says otherwise', () => {
   expect(watchMs({ pollMs: 250 })).toBe(65_000);
   expect([{ pollMs: 2000 }, { pollMs: 2000, watchSeconds: 660 }].map(watchMs)).toEqual([65_000, 660_000]);
+});
+
+function onSilentHost(minutes: number, noticedMinutes = minutes) {
+  const symptom = { kind: 'stopped', at: after(minutes).getTime(), isHostSilent: true } as const;
+  return { ...stopped(minutes, noticedMinutes), symptom, isBlamed: false };
+}
+
+it.for([
+  ['one late stop on a silent host', [onSilentHost(600, 719)], true],
+  ['the same after two hours', [onSilentHost(600, 720)], false],
+  ['two such stops', [onSilentHost(600), onSilentHost(601)], false],
+  ['a stop that would open a breaker', [{ ...onSilentHost(5), isBlamed: true }], false],
+  ['a stop on a host that answers', [{ ...stopped(600), isBlamed: false }], false],
+] as const)("decides whether the verdict on %s waits for libvirt's log", ([, losses, mayWait]) => {
+  expect(mayAwaitLog(losses)).toBe(mayWait);
 });

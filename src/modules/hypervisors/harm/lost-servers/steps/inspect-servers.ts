@@ -1,6 +1,7 @@
 /** Compares the watched servers with what Nova, Masakari and libvirt show of them. It changes nothing. */
 
 import { mapWithLimit } from '../../../../../common/concurrency-limit.ts';
+import { isRetryable } from '../../../../../common/errors.ts';
 import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import { type EpochMs, parseInstants, toIso } from '../../../../../common/time/instant.ts';
 import type { Clients } from '../../../../../core/context.ts';
@@ -26,6 +27,7 @@ export interface ServerHistory {
   readonly failedAt?: EpochMs | undefined;
   /** Absent unless the guest has stopped without a request, and its hypervisor has answered. */
   readonly end?: GuestEnd | undefined;
+  readonly isHostSilent?: boolean;
 }
 
 /** The histories by server id, so that a server costs one request for each of its changes. */
@@ -84,11 +86,12 @@ export async function inspectServers(
 export function judgeHistory(
   watched: WatchedServer,
   present: Symptom | undefined,
-  { actions, failedAt, end }: ServerHistory,
+  { actions, failedAt, end, isHostSilent }: ServerHistory,
 ): Symptom | undefined {
   const symptom =
     (present && unlessCausedByUser(present, actions)) ?? findPastHarm(watched, actions, failedAt);
-  if (symptom?.kind !== 'stopped' || end === undefined) return symptom;
+  if (symptom?.kind !== 'stopped') return symptom;
+  if (end === undefined) return isHostSilent ? { ...symptom, isHostSilent } : symptom;
   if (end.kind === 'shut-itself-down') return undefined;
   if (end.kind === 'qemu-lost') return { ...symptom, isQemuLost: true };
   return { ...symptom, missingRule: end.missingRule && `/usr/bin/${end.missingRule.join(' ')}` };
@@ -105,9 +108,9 @@ export async function readServerHistory(
     const options = { timeoutMs: LOG_PROBE_MS, signal };
     const answer = await clients.host(watched.hypervisor).run(guestEndProbe(watched.id), options);
     return { ...history, end: parseGuestEnd(answer, watched.since - MINUTE_MS) };
-  } catch {
+  } catch (error) {
     signal.throwIfAborted();
-    return history;
+    return { ...history, isHostSilent: isRetryable(error) };
   }
 }
 

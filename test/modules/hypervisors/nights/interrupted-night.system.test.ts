@@ -7,12 +7,12 @@ import { openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
 
 type Site = Awaited<ReturnType<typeof openSite>>;
 
-/** The campaign begins at 22:30, and may start work until 01:00. */
-function openSite() {
+/** The campaign may start work until 01:00. */
+function openSite(schedule = '30 22 * * *') {
   const campaign = {
     armed: true,
     window: 'nightly',
-    schedule: '30 22 * * *',
+    schedule,
     options: { limit: 2, pollMs: 30_000 },
   };
   return openDaemonSite({ hosts: 3, jobs: { 'reboot-hypervisors': campaign } });
@@ -20,6 +20,13 @@ function openSite() {
 
 function lastMail(site: Site): string | undefined {
   return site.mailsToOperators().at(-1)?.text.replaceAll(/\s+/g, ' ');
+}
+
+/** The steps with which the campaign has decided to go on. A freeze would only delay the child run that they start. */
+async function listContinuations({ engine: { runs } }: Site) {
+  const campaigns = await runs.latest('reboot-hypervisors', 9);
+  expect(campaigns).toHaveLength(1);
+  return (await runs.journal(campaigns[0]!.id)).filter(({ key }) => key.startsWith('start continued'));
 }
 
 /** The message bus is away from 22:25, so the campaign finds every hypervisor down. */
@@ -167,7 +174,17 @@ it.for<[string, number, (site: Site) => Promise<void>]>([
 
   const seen = [...(await site.engine.control.rows(LAST_SEEN)).values()];
   expect(seen.map(({ up }) => up)).toEqual([true, true, true]);
-  expect(await site.engine.runs.latest('reboot-hypervisors', 9)).toHaveLength(1);
+  expect(await listContinuations(site)).toEqual([]);
+});
+
+it('does not go on if a failed reboot recovers after the last start of its window', async () => {
+  const site = await openSite('30 0 * * *');
+  site.onEvent('went down', () => site.after(40 * MINUTE_MS, site.network.cutSsh()));
+  await site.skip(2 * HOUR_MS);
+
+  await site.pass(2 * HOUR_MS);
+
+  expect([site.patched().length, site.disabled(), await listContinuations(site)]).toEqual([1, [], []]);
 });
 
 it.for([

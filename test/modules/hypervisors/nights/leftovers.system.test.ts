@@ -135,6 +135,18 @@ describe('an orphan', () => {
     expect(JSON.stringify(await site.status())).not.toContain('hv1');
   });
 
+  it('keeps the file of a server that it has stopped, until that server is running', async () => {
+    const { site, run, hv1, needs, files } = await openMaintenance({ stopServers: true });
+    await site.engine.control.kill(run, KIM);
+    uncordon(site.world, hv1);
+    await needs();
+    expect(files()).toEqual([expect.stringContaining(SERVER)]);
+
+    actAsOwner(site.world, SERVER, 'start');
+
+    expect([await needs(), files()]).toEqual([[], []]);
+  });
+
   it('is found in Nova after its file was lost, although no job is armed any more', async () => {
     const { site, run, needs } = await openMaintenance();
     await site.engine.control.kill(run, KIM);

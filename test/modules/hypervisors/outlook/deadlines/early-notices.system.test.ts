@@ -82,7 +82,7 @@ it.for<[string, (site: Site) => Promise<unknown>]>([
   ['the campaign is about to start', (site) => site.pass(3 * DAY_MS + 10 * HOUR_MS)],
   ['the campaign is not armed', (site) => site.edit({ job: { armed: false } })],
 ])('writes to no owner while %s', async ([, stop]) => {
-  await using site = await openWithNewFix();
+  await using site = await openWithNewFix({ options: { customers: { to: ['all@customers.example'] } } });
   await stop(site);
 
   expect(await site.play('watch-deadline', {})).toMatchObject({ state: 'succeeded' });

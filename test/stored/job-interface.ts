@@ -182,7 +182,7 @@ export type MembersAddedInSecondRelease = [
   Pick<Result<Member<'scheduleOf'>>, 'armed' | 'window' | 'startsWithin'>,
 ];
 
-/** From 0.3.0 to 0.6.0. */
+/** From 0.3.0 to 0.7.0. */
 export type MembersAddedLater = [
   Pick<
     Parameters<typeof defineJob>[0],
@@ -201,6 +201,7 @@ export type MembersAddedLater = [
     | 'patchWithin'
     | 'scheduleMail'
     | 'shareLease'
+    | 'summarizeJobs'
     | 'withdrawMail'
   >,
   Pick<
@@ -210,6 +211,7 @@ export type MembersAddedLater = [
     | 'isKnownRun'
     | 'journal'
     | 'markUntraced'
+    | 'retriedFor'
     | 'signalParent'
     | 'untraced'
     | 'withdrawEndMail'
@@ -224,6 +226,7 @@ export type MembersAddedLater = [
     | 'label'
     | 'name'
     | 'onUnknown'
+    | 'patienceMs'
     | 'phase'
     | 'target'
   >,
@@ -282,12 +285,13 @@ export type MembersAddedLater = [
     | 'volumesAttachedTwice'
     | 'whyStartFailed'
   >,
-  Pick<Fleet['hypervisors'][number], 'version'>,
+  Pick<Fleet['hypervisors'][number], 'physicalRamMb' | 'properties' | 'version'>,
   Pick<
     Fleet['servers'][number],
     | 'bareMetal'
     | 'coldMigration'
     | 'extraRequest'
+    | 'hostNeeds'
     | 'isGuestPaused'
     | 'isProjectNameShared'
     | 'pinnedBy'
@@ -299,5 +303,5 @@ export type MembersAddedLater = [
   Pick<Member<'announcements'>, 'channelVersion'>,
   Pick<Member<'releaseSite'>, 'preReleases'>,
   Pick<Member<'local'>, 'ansibleAccess' | 'hostIn'>,
-  Pick<Result<Member<'scheduleOf'>>, 'cron' | 'schedules' | 'zone'>,
+  Pick<Result<Member<'scheduleOf'>>, 'cron' | 'isDryRun' | 'schedules' | 'zone'>,
 ];

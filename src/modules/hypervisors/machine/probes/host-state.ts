@@ -93,8 +93,9 @@ export function parseState({
   };
 }
 
-/** Arguments that the boot loader or an update changes by itself. */
-const CHANGES_BY_ITSELF = /^(BOOT_IMAGE|BOOTIF|initrd|ostree|composefs|crashkernel|vt\.handoff|\$\w+)(=|$)/;
+/** Arguments that the boot loader or an update changes by itself. `update-grub` renames an image's root device to its UUID. */
+const CHANGES_BY_ITSELF =
+  /^(BOOT_IMAGE|BOOTIF|root|initrd|ostree|composefs|crashkernel|vt\.handoff|\$\w+)(=|$)/;
 /** A host that boots from the network may have credentials among its arguments, and the state goes into the journal. */
 const MAY_BE_SECRET = /^[^=]*(pass(word|wd|phrase)|secret|token|credential|key)[^=]*=|@|:\/\//i;
 

@@ -280,10 +280,14 @@ describe('checkState', () => {
 
   describe('kernel arguments', () => {
     const booted = (cmdline: string) => parse(`cmdline=${cmdline}\nstate=told\n`);
-    const old = booted('BOOT_IMAGE=/vmlinuz-1 ro crashkernel=1G-4G:192M intel_iommu=on kvm_intel.nested=0');
+    const old = booted(
+      'BOOT_IMAGE=/vmlinuz-1 root=/dev/vda1 ro crashkernel=1G-4G:192M intel_iommu=on kvm_intel.nested=0',
+    );
 
     it.each([
-      { now: 'BOOT_IMAGE=/vmlinuz-2 ro crashkernel=1G-2G:192M kvm_intel.nested=0 intel_iommu=on quiet' },
+      {
+        now: 'BOOT_IMAGE=/vmlinuz-2 root=UUID=5f1c ro crashkernel=1G-2G:192M kvm_intel.nested=0 intel_iommu=on quiet',
+      },
       { now: 'ro', lost: ['intel_iommu=on', 'kvm_intel.nested=0'] },
       { now: 'ro intel_iommu=off kvm_intel.nested=0', lost: ['intel_iommu=on'] },
       { now: 'ro', accepted: ['argument:kvm_intel.*'], lost: ['intel_iommu=on'] },

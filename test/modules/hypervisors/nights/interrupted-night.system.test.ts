@@ -1,6 +1,7 @@
 /** A night that a passing fault has ended goes on, but only within its window and its limits. */
 import { expect, it } from 'vitest';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { isOver } from '../../../../src/core/engine/runs/runs.ts';
 import { RELAY_OUTAGES, UNTOLD } from '../../../../src/core/health/relay-outages.ts';
 import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
 import { openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
@@ -22,10 +23,10 @@ function lastMail(site: Site): string | undefined {
   return site.mailsToOperators().at(-1)?.text.replaceAll(/\s+/g, ' ');
 }
 
-/** The steps with which the campaign has decided to go on. A freeze would only delay the child run that they start. */
+/** The steps with which the only campaign has gone on. It must have ended, because a freeze would delay them. */
 async function listContinuations({ engine: { runs } }: Site) {
   const campaigns = await runs.latest('reboot-hypervisors', 9);
-  expect(campaigns).toHaveLength(1);
+  expect(campaigns.map(({ state }) => isOver(state))).toEqual([true]);
   return (await runs.journal(campaigns[0]!.id)).filter(({ key }) => key.startsWith('start continued'));
 }
 

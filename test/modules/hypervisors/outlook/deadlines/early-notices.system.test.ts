@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS } from '../../../../../src/common/time/duration.ts';
 import { PAUSE_SCHEDULE } from '../../../../../src/core/actions/schedules.ts';
+import { mayNotifyAhead } from '../../../../../src/modules/hypervisors/outlook/deadlines/check-is-due.ts';
 import type { Edit } from '../../../../support/campaigns/configured-site.ts';
 import { CVE, FIXED_KERNEL, KERNEL_FIX } from '../../../../support/campaigns/fix-site.ts';
 import { OPERATOR, smallFleet } from '../../../../support/campaigns/patch-site.ts';
@@ -88,4 +89,6 @@ it.for<[string, (site: Site) => Promise<unknown>]>([
   expect(await site.play('watch-deadline', {})).toMatchObject({ state: 'succeeded' });
 
   expect(await subjectsToOwners(site)).toEqual([]);
+  // Otherwise the daemon would check the whole fleet again each day, for notices that cannot leave.
+  expect(mayNotifyAhead(await site.view())).toBe(false);
 });

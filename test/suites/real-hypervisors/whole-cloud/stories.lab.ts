@@ -314,26 +314,25 @@ describe('the first machine with the next kernel hangs after it has received a g
     expect(after.guests).toEqual([]);
   });
 
+  // Unlike in the second story, the guest has stopped answering the pings of `monitor`, so this is more than silence.
   it('operators get one alarm, which names the machine, the kernel and the server', () => {
     const mails = site.mailsTo(OPERATORS).filter(({ at }) => at > hungAt);
-    const alarms = mails
-      .filter(({ subject }) => subject.includes(`${HV2} does not answer, and`))
-      .map(flatText);
-    expect(alarms).toEqual([expect.stringContaining(`the rollout of kernel ${offer.kernel} is on hold`)]);
+    const alarms = mails.filter(({ subject }) => subject.includes(`${HV2} crashed`)).map(flatText);
+    expect(alarms).toEqual([expect.stringContaining(`the rollout of kernel ${offer.kernel} is stopped`)]);
     expect(alarms[0]).toContain(web.name);
   });
 
-  it('the owner hears at most that her server cannot be reached, because Nova still calls it active', async () => {
+  it('the owner hears that her server has failed, although Nova still calls it active', async () => {
     expect(web.replies.at(-1)).toBeLessThanOrEqual(hungAt);
     expect(await cloud.server(web.id)).toMatchObject({ status: 'ACTIVE', hypervisor: HV2 });
-    // That mail is sent after half an hour, which the story may not last.
-    for (const { subject } of site.mailsTo(ALICE.email))
-      expect(subject).toBe('We cannot reach the machine of your server web');
+    expect(site.mailsTo(ALICE.email)).toMatchObject([
+      { subject: 'Your server web failed after our maintenance' },
+    ]);
   });
 
-  it('status shows the silence, and the evidence that the other machine is still due', async () => {
+  it('status shows the crash, and the evidence that the other machine is still due', async () => {
     expect(status).not.toMatch(CLAIMS.allIsWell);
-    expect(status.replaceAll(/\s+/g, ' ')).toContain(`${HV2} does not answer`);
+    expect(status.replaceAll(/\s+/g, ' ')).toContain(`${HV2} went down`);
     const { updates } = await site.get<RuleEvidence>('/security-updates/evidence');
     note(JSON.stringify(updates));
     expect(updates).toContainEqual(

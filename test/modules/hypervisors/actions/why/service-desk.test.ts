@@ -54,7 +54,7 @@ it('says that a pause postpones the work on a server, unless its hypervisor is p
   const pause = { table: PAUSED_SCHEDULES, key: job };
   const value = { job, by: 'kim', why: 'holiday', since: new Date().toISOString() };
   await site.engine.control.setRow({ ...pause, value }, KIM);
-  onTestFinished(async () => void (await site.engine.control.setRow({ ...pause, value: undefined }, KIM)));
+  onTestFinished(() => site.engine.control.setRow({ ...pause, value: undefined }, KIM));
 
   expect((await why('db-241'))?.present?.join(' ')).toMatch(
     /hv5 will not be rebooted until .* kim paused it/,

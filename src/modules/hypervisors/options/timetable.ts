@@ -22,6 +22,11 @@ export function isSet(end: EpochMs): boolean {
   return end > LONG_AGO;
 }
 
+/** Scheduled runs make changes only if the job is armed and the site has turned `dryRun` off. */
+export function hasOnlyDryRuns({ schedule }: Timetable): boolean {
+  return schedule !== undefined && (!schedule.armed || schedule.isDryRun === true);
+}
+
 /** Without a window, this covers the difference between the times at which two nightly runs make their plans. */
 export const SAME_RUN_MS = 15 * MINUTE_MS;
 

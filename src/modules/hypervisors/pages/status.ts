@@ -5,12 +5,11 @@ import { DAY_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { ActionContext } from '../../../core/actions/action.ts';
 import { OVERVIEW } from '../../../core/actions/status-sections.ts';
-import type { Config } from '../../../core/config/read-config.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
 import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
 import { nightHeadline, summariseNight } from '../campaign/reports/night-summary.ts';
-import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { summarizeRestarts } from '../obstacles/servers/describe-restarts.ts';
+import { hasOnlyDryRuns } from '../options/timetable.ts';
 import { describeTonight } from '../outlook/fleet/describe-tonight.ts';
 import { isWaitingForOthers } from '../outlook/fleet/fleet-outlook.ts';
 import type { FleetView } from '../outlook/fleet/fleet-view.ts';
@@ -24,7 +23,7 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
   const lines: (readonly [subject: string, text: ReportText | undefined])[] = [
     ...fixes.map((fix) => [fix.id, summarizeFix(fix, view)] as const),
     ['Last night', await describeLastNight(context, view)],
-    ['Tonight', describeTonight(tonight, isDryRunSchedule(context.config))],
+    ['Tonight', describeTonight(tonight, hasOnlyDryRuns(view.campaignTimetable))],
     ['Restarts', describeComingRestarts(view)],
     ['Last check', seenAt === undefined ? undefined : reportText`${{ at: seenAt }}.`],
   ];
@@ -35,10 +34,6 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
 export function waitingSection(view: FleetView): ReportSection {
   const waiting = groupObstructed(view.hypervisors).filter((group) => isWaitingForOthers(group, view.now));
   return { key: 'others', title: 'Waiting for others', ...listObstacleItems(waiting, view, briefItem) };
-}
-
-export function isDryRunSchedule({ dryRun, jobs }: Config): boolean {
-  return dryRun || !jobs[CAMPAIGN_JOB]?.armed;
 }
 
 async function describeLastNight(context: ActionContext, view: FleetView): Promise<string | undefined> {

@@ -11,10 +11,11 @@ import type { Visit } from '../../../core/console/visit.ts';
 import { formatText } from '../../../core/reports/text.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { describeNotified } from '../obstacles/servers/describe-restarts.ts';
+import { hasOnlyDryRuns } from '../options/timetable.ts';
 import { describeTonight } from '../outlook/fleet/describe-tonight.ts';
 import { isPlanned } from '../outlook/fleet/hypervisor-status.ts';
 import type { PlannedRun } from '../outlook/fleet/tonight.ts';
-import { isDryRunSchedule, waitingSection } from './status.ts';
+import { waitingSection } from './status.ts';
 
 const COLUMNS = ['Hypervisor', 'Back by', 'To migrate', 'To restart', 'Owners', 'Actions'];
 const HOSTS_SHOWN = 6;
@@ -26,8 +27,8 @@ export function waitingCard(visit: Visit): HtmlContent {
 }
 
 export function tonightCard(visit: Visit): HtmlContent {
-  const { tonight } = visit.overview;
-  const text = describeTonight(tonight, isDryRunSchedule(visit.config));
+  const { tonight, campaignTimetable } = visit.overview;
+  const text = describeTonight(tonight, hasOnlyDryRuns(campaignTimetable));
   if (text === undefined) return undefined;
   const planned = tonight.kind === 'run' ? tonight.hypervisors : [];
   // Of a long night, the hypervisors whose servers are restarted matter most.

@@ -64,7 +64,7 @@ export const RECORDED_OBSTACLES = {
         return byOperator('Find the cause of the failures.', reset('Then reset the breaker'));
       const nextStep =
         'If this kernel is the cause, provide a newer one, which this breaker does not hold back.';
-      return byOperator(nextStep, reset('Otherwise reset the breaker'));
+      return byOperator(nextStep, reset('If the kernel is fine, reset the breaker'));
     },
   },
   'new-reply': {

@@ -1,5 +1,6 @@
 /** A forecast assumes that campaigns run and make changes. This says so beside a date, if the site has not arranged that. */
 
+import { hasOnlyDryRuns } from '../../options/timetable.ts';
 import type { FleetView } from './fleet-view.ts';
 
 /** Returns an empty text if the date needs nobody to act. */
@@ -7,6 +8,6 @@ export function describeDateCondition({ campaignTimetable }: Pick<FleetView, 'ca
   const { schedule, isRunning } = campaignTimetable;
   if (schedule === undefined || isRunning) return '';
   if (schedule.cron === undefined) return 'That date assumes that a campaign is started every day.';
-  const makesChanges = schedule.armed && !schedule.isDryRun;
-  return makesChanges ? '' : 'That date assumes real campaigns, but the scheduled ones are only dry runs.';
+  if (!hasOnlyDryRuns(campaignTimetable)) return '';
+  return 'That date assumes real campaigns, but the scheduled ones are only dry runs.';
 }

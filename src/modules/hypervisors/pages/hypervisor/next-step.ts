@@ -10,10 +10,10 @@ import { when } from '../../../../core/console/parts/times.ts';
 import type { Visit } from '../../../../core/console/visit.ts';
 import { formatText } from '../../../../core/reports/text.ts';
 import { CAMPAIGN_JOB, DRAIN_JOB } from '../../names/jobs.ts';
+import { hasOnlyDryRuns } from '../../options/timetable.ts';
 import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
 import type { TonightsPlan } from '../../outlook/fleet/tonight.ts';
 import { readMoreAction } from '../obstacle-manual.ts';
-import { isDryRunSchedule } from '../status.ts';
 
 /** Returns a function that gives the next step for one or more hypervisors in the same state. */
 export async function readNextSteps(visit: Visit): Promise<(status: HypervisorStatus) => HtmlContent> {
@@ -89,13 +89,7 @@ function describeTurn(tonight: TonightsPlan, name: string): string {
   return ` It ${isPlanned ? 'should include' : 'will probably not include'} this hypervisor.`;
 }
 
-async function describeNextCampaign({
-  engine,
-  config,
-  control,
-  zone,
-  overview,
-}: Visit): Promise<HtmlContent> {
+async function describeNextCampaign({ engine, control, zone, overview }: Visit): Promise<HtmlContent> {
   const isFrozen = overview.mode.mode !== '';
   if (isFrozen) return 'No campaign reboots anything until the freeze is lifted.';
   const now = engine.clock.now();
@@ -108,7 +102,7 @@ async function describeNextCampaign({
   if (isPaused) return html`The schedule of ${campaignLink('the campaign')} is paused.`;
   // Tonight's plan knows the first start within the window. An earlier run does nothing.
   const startInWindow = overview.tonight.kind === 'run' ? overview.tonight.start : undefined;
-  return html`The ${campaignLink('next campaign')} starts ${when(startInWindow ?? next.at, { now, zone })}${isDryRunSchedule(config) && ', but only as a dry run'}.`;
+  return html`The ${campaignLink('next campaign')} starts ${when(startInWindow ?? next.at, { now, zone })}${hasOnlyDryRuns(overview.campaignTimetable) && ', but only as a dry run'}.`;
 }
 
 /** Words in a sentence that open a confirmation. They are plain text for people who may not use it. */

@@ -1,4 +1,5 @@
 /** The first night under the standing rule, until the installation is stored: servers were moved, and restarts announced. */
+import { MINUTE_MS } from '../../src/common/time/duration.ts';
 import { FIXED_KERNEL } from '../support/campaigns/fix-site.ts';
 import type { Installation } from './installation.ts';
 import type { Unfinished } from './mortal-engine.ts';
@@ -23,6 +24,14 @@ export async function playUntilShutdown(installation: Installation, site: RuleSi
   await playRule(installation, site);
   const areBothOff = () => site.cloud.log.filter(({ what }) => what === 'guest stopped').length === 2;
   await installation.play({ upTo: Date.UTC(2026, 10, 26, 6), when: areBothOff });
+}
+
+/** Goes on until the reboot of hv12 has failed, because the host does not come back. Its servers are still off. */
+export async function playSlowBoot(installation: Installation, site: RuleSite): Promise<void> {
+  await playUntilShutdown(installation, site);
+  site.world.state.faults.reboots.hv12 = 'never back';
+  await installation.play({ upTo: site.world.now + 45 * MINUTE_MS });
+  await installation.engine.sendMails();
 }
 
 export async function beginCheck(installation: Pick<Installation, 'engine'>, site: RuleSite): Promise<void> {

@@ -1,13 +1,22 @@
 /** Whether this version keeps the deadline and the promises to owners that a released version has stored. */
 import { expect, it, onTestFinished } from 'vitest';
+import { BREAKERS } from '../../src/core/breakers/breakers.ts';
 import { ownJobs } from '../../src/core/installation/jobs.ts';
+import { failedRebootWatch } from '../../src/modules/hypervisors/watch/watch-failed-reboots.ts';
+import { keepWatch } from '../../src/modules/hypervisors/watch/watch-loop.ts';
+import { powerOn } from '../../src/simulation/cloud/power.ts';
+import { clientsOver } from '../support/clients.ts';
 import { openTestBed } from '../support/engine.ts';
-import { OPERATORS, openInstallation } from './installation.ts';
+import { type Installation, OPERATORS, openInstallation } from './installation.ts';
 import { answerUntil, expectMailsOnce, HOUR_MS, load, releasesWith, unfinished } from './next-release.ts';
-import { openRuleSite } from './rule-site.ts';
+import { openRuleSite, type RuleSite } from './rule-site.ts';
 
 /** Continues a stored installation until the morning of 27 November. */
-async function continueSample(release: string, part: string) {
+async function continueSample(
+  release: string,
+  part: string,
+  first?: (installation: Installation, site: RuleSite) => Promise<void>,
+) {
   const testBed = await openTestBed();
   const before = await load(testBed, release, part);
   const site = await openRuleSite(before.site);
@@ -18,12 +27,13 @@ async function continueSample(release: string, part: string) {
     await site.close();
   });
 
+  await first?.(installation, site);
   await answerUntil(installation, Date.UTC(2026, 10, 27, 12));
 
   expect(await unfinished(installation, before)).toEqual([]);
   expectMailsOnce(installation, before);
   const timesOf = (what: string) => site.cloud.log.filter((event) => event.what === what).map(({ at }) => at);
-  return { mails: installation.mails, timesOf };
+  return { ...installation, world: site.world, timesOf };
 }
 
 const RUNNING = { subject: expect.stringMatching(/^Your server .* is running again$/) };
@@ -50,5 +60,39 @@ it.each(releasesWith('shutdown'))(
     expect([timesOf('booted').length, stops.length, starts.length]).toEqual([2, 2, 2]);
     expect(Math.max(...starts) - Math.min(...stops)).toBeLessThan(HOUR_MS / 2);
     expect(mails).toMatchObject([RUNNING, RUNNING, { to: OPERATORS }]);
+  },
+);
+
+async function listOpenBreakers({ control }: Installation['engine']) {
+  return [...(await control.rows(BREAKERS))].flatMap(([name, { state }]) => (state === 'open' ? name : []));
+}
+
+async function bootAndLookAgain({ engine, play }: Installation, { world, clients }: RuleSite) {
+  expect(await listOpenBreakers(engine)).not.toEqual([]);
+  delete world.state.faults.reboots.hv12;
+  powerOn(world, world.named('hv12'));
+  await play({ upTo: world.now + HOUR_MS / 4 });
+  const daemon = {
+    config: { dryRun: false, jobs: { 'reboot-hypervisors': { armed: true } } },
+    clientsOf: (job: string) => clientsOver(clients(job, (work) => work)),
+    engine: () => engine,
+  };
+  await keepWatch(daemon as never, failedRebootWatch).work();
+}
+
+it.each(releasesWith('slow-boot'))(
+  'needs no person for a slow host that %s was waiting for',
+  async (release) => {
+    const { engine, world, mails, timesOf } = await continueSample(release, 'slow-boot', bootAndLookAgain);
+
+    expect([timesOf('reboot asked').length, timesOf('guest started').length]).toEqual([2, 2]);
+    expect(world.named('hv12').disabled).toBeFalsy();
+    expect(await listOpenBreakers(engine)).toEqual([]);
+    const allClear = { subject: expect.stringContaining('hv12 is back in service') };
+    expect(mails.filter(({ to }) => to.includes(OPERATORS[0]!))).toMatchObject([
+      allClear,
+      { subject: expect.stringContaining('1 hypervisor rebooted') },
+    ]);
+    expect(mails.filter(({ to }) => !to.includes(OPERATORS[0]!))).toMatchObject([RUNNING, RUNNING]);
   },
 );

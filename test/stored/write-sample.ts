@@ -18,7 +18,7 @@ import { type MortalEngine, openMortalEngine, type Unfinished, workAndDie } from
 import { beginLast, loseKeys, playCloud, UNFINISHED } from './play-cloud.ts';
 import { beginReset, playMaintenance, RESET } from './play-maintenance.ts';
 import { beginReturn, playOrphan } from './play-orphan.ts';
-import { beginCheck, CHECK, playRule, playUntilShutdown } from './play-rule.ts';
+import { beginCheck, CHECK, playRule, playSlowBoot, playUntilShutdown } from './play-rule.ts';
 import { beginWatch, playUpdates, WATCH } from './play-updates.ts';
 import { openRuleSite } from './rule-site.ts';
 import { dumpFolder, dumpRedis } from './sample.ts';
@@ -66,10 +66,11 @@ if (isMissing('rule')) {
   await play(rule, playRule);
   await store('rule', rule, { unfinished: [CHECK], begin: beginCheck });
 }
-if (isMissing('shutdown')) {
-  const shutdown = { testBed: await openTestBed(), site: await openRuleSite() };
-  await play(shutdown, playUntilShutdown);
-  await store('shutdown', shutdown, { unfinished: [], begin: async () => {} });
+for (const [name, story] of Object.entries({ shutdown: playUntilShutdown, 'slow-boot': playSlowBoot })) {
+  if (!isMissing(name)) continue;
+  const scene = { testBed: await openTestBed(), site: await openRuleSite() };
+  await play(scene, story);
+  await store(name, scene, { unfinished: [], begin: async () => {} });
 }
 // What was killed in the middle of its work would never let go.
 process.exit(0);

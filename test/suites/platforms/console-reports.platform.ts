@@ -77,7 +77,7 @@ describe('after real runs', () => {
     ['what happened last night', ['View the night'], 'Nightshift rebooted 1 hypervisor.'],
     ['why hv4 was not rebooted', ['View the night'], /gpu-308/],
     ['where web-298 went', ['View the night', 'hv1', 'web-298'], 'live-migrated it from hv1 to hv3'],
-    ['which check failed', ['hv2'], 'The kernel check failed.'],
+    ['which check failed', ['View the night', 'hv2'], 'The kernel check failed.'],
     ['how to retry the failed hosts', ['Retry 1 failed host…'], 'The job will run again on web2'],
     ['how far the campaign has come', ['View the map', 'Nights'], '2 of 4 hypervisors still need a reboot.'],
   ])('in at most three clicks, an operator can find out %s', async (_, clicks, answer) => {

@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { ROOT } from '../../support/source-fingerprint.js';
-import { ADVICE } from './wording.ts';
+import { ADVICE, CLAIMS } from './wording.ts';
 
 const COMMENT = /\/\*\*.*?\*\/|^ *\/\/ [^\n]*/gms;
 
@@ -13,4 +13,11 @@ const sources = globSync('src/{core,modules}/**/*.ts', { cwd: ROOT }).map((file)
 
 it.for(Object.entries(ADVICE))('the source has the advice %s', ([, pattern]) => {
   expect(sources.some((source) => source.search(pattern) >= 0)).toBe(true);
+});
+
+it.each([
+  ['A server was lost.', true],
+  ['hv1 did not respond over SSH. The connection was lost.', false],
+])('decides whether "%s" claims harm: %s', (text, isHarm) => {
+  expect(CLAIMS.harm.test(text)).toBe(isHarm);
 });

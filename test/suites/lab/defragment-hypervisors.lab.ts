@@ -84,7 +84,8 @@ describe('five hypervisors with one server each', () => {
     expect(rehearsed.emptied.length).toBeGreaterThanOrEqual(2);
     const forecast = await site.nightshift('rehearse', '--fleet', file, '--nights', '1', '--faults', 'none');
     // The site has no schedule, so the only warning names the example whose settings are used.
-    expect(forecast).toMatchObject({ exit: 0, err: expect.stringMatching(/^.*example\.yaml\.\n$/) });
+    const withoutProgress = forecast.err.replaceAll(/^night 1: \d of 5 rebooted\n/gm, '');
+    expect([forecast.exit, withoutProgress]).toEqual([0, expect.stringMatching(/^.*example\.yaml\.\n$/)]);
     expect(forecast.out).toContain('5 hypervisors need a reboot');
   });
 

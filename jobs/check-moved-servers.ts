@@ -21,7 +21,7 @@ export default defineJob({
   title: 'Check the moved servers',
   summary:
     'Report servers that were lost after a migration and machines that crashed after a reboot, and stop the rollout',
-  version: 3,
+  version: 4,
   options: z.strictObject({}),
 
   async run(ctx) {

@@ -56,7 +56,7 @@ export default defineJob({
   summary: 'Drain and reboot one hypervisor that needs a reboot',
   options: Options,
   layout: REBOOT_LAYOUT,
-  version: 5,
+  version: 6,
   removedSteps: [...SEPARATE_MAIL_STEPS, /^tell owners that .* has failed$/],
 
   async run(requested) {

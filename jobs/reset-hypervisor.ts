@@ -27,7 +27,7 @@ type Ctx = Context<z.output<typeof Options>>;
 
 export default defineJob({
   summary: 'Use the BMC to reset a hypervisor that did not come back from a reboot',
-  version: 4,
+  version: 5,
   options: Options,
 
   async run(ctx) {

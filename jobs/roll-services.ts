@@ -28,7 +28,7 @@ type Ctx = Context<RollSettings>;
 export default defineJob({
   summary:
     'Update, restart or reboot the machines of clustered services one at a time, without losing quorum',
-  version: 5,
+  version: 6,
   options: RollOptions,
   layout: {
     ...SHARED_LAYOUT,

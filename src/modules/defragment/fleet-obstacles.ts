@@ -3,6 +3,7 @@
 import { type DrainPolicy, preferenceOf } from '../hypervisors/obstacles/servers/drain-policy.ts';
 import type { Fleet, Hypervisor, Server } from '../openstack/fleet/cloud.ts';
 import type { FleetFile, FleetHypervisor, FleetServer } from '../openstack/fleet/fleet-file.ts';
+import { hardwareOf, withKinds } from '../openstack/fleet/host-kinds.ts';
 
 interface Findings {
   /** The fleet that the file is a snapshot of. */
@@ -14,10 +15,13 @@ interface Findings {
 
 export function withObstacles(fleet: FleetFile, { live, policy, resizedFrom }: Findings): FleetFile {
   const servers = new Map(live.servers.map((server) => [server.id, server]));
-  const hosts = new Map(live.hypervisors.map((host) => [host.name, host]));
+  const hosts = new Map(withKinds(live).hypervisors.map((host) => [host.name, host]));
   return {
     ...fleet,
-    hypervisors: fleet.hypervisors.map((row) => withUnlisted(withMemoryRatio(row, hosts.get(row.name)!))),
+    hypervisors: fleet.hypervisors.map((row) => {
+      const host = hosts.get(row.name)!;
+      return withKind(withUnlisted(withMemoryRatio(row, host)), host);
+    }),
     servers: fleet.servers.map((row) => {
       const source = resizedFrom.get(row.id);
       return {
@@ -26,6 +30,12 @@ export function withObstacles(fleet: FleetFile, { live, policy, resizedFrom }: F
       };
     }),
   };
+}
+
+function withKind(row: FleetHypervisor, host: Hypervisor): FleetHypervisor {
+  const { cpuInfo } = host;
+  const { devices } = hardwareOf(host);
+  return { ...row, ...(cpuInfo && { cpuInfo }), ...(devices.length > 0 && { devices }) };
 }
 
 /** A snapshot has only Placement's capacity. This splits it into physical memory and its allocation ratio. */

@@ -15,6 +15,7 @@ import { drawHex, drawInt, drawUuid } from './random.ts';
 import { HOST_TYPE_SPEC, hasDevice, sizesOf } from './scheduler.ts';
 import type {
   Aggregate,
+  ChildProvider,
   Group,
   Project,
   SimulatedFlavor,
@@ -118,6 +119,7 @@ export function worldOf(fleet: FleetFile, { seed, at, pace }: FleetSeed, handler
     users,
     rowsPerPage: 1000,
     image: drawUuid(random),
+    providers: fleet.hypervisors.flatMap((each) => providersOf(random, each)),
     events: [],
     serial: servers.length,
   };
@@ -166,6 +168,7 @@ function hypervisorOf(
       ...extra,
     },
     traits: [...new Set(['COMPUTE_NODE', ...each.traits, ...each.cpu])],
+    ...(each.cpuInfo && { cpuInfo: each.cpuInfo }),
     disabled: !each.enabled,
     disabledReason: each.enabled ? null : (each.disabledReason ?? ''),
     forcedDown: false,
@@ -176,6 +179,18 @@ function hypervisorOf(
     boots: 0,
     kernels: running === next ? [running] : [running, next],
   };
+}
+
+/** These only show the kind of the host. No server has an allocation on them. */
+function providersOf(random: RandomState, { name, devices = [] }: FleetHypervisor): ChildProvider[] {
+  return devices.map((device) => ({
+    id: drawUuid(random),
+    name: `${name}_${device}`,
+    host: name,
+    inventories: { [`CUSTOM_${device}`]: { total: 1, reserved: 0, allocation_ratio: 1 } },
+    traits: [],
+    allocations: {},
+  }));
 }
 
 /** Number of devices in use by hypervisor; the file does not contain free ones. */

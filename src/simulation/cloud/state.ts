@@ -1,4 +1,5 @@
 /** State of a simulated cloud as plain data, so that it can be saved, compared and continued. */
+import type { CpuInfo } from '../../modules/openstack/fleet/cloud.ts';
 import type { InjectedFaults, MigrationFault, RebootFault } from './faults.ts';
 import type { SimulatedTimings } from './timings.ts';
 
@@ -100,6 +101,7 @@ export interface SimulatedHypervisor {
   readonly cell: string;
   stock: SimulatedInventory;
   readonly traits: readonly string[];
+  cpuInfo?: CpuInfo;
   disabled: boolean;
   disabledReason: string | null;
   forcedDown: boolean;

@@ -1,4 +1,5 @@
 /** The untidy states that the simulator can be put into, as the OpenStack client and a hypervisor show them. */
+
 import { expect, it } from 'vitest';
 import { z } from 'zod';
 import { readFleetFile } from '../../../src/modules/defragment/actions/export-fleet.ts';
@@ -10,6 +11,7 @@ import { openStackCloud } from '../../../src/modules/openstack/api/cloud.ts';
 import { readOpenStackSettings } from '../../../src/modules/openstack/api/settings/settings.ts';
 import { anonymise } from '../../../src/modules/openstack/fleet/anonymise.ts';
 import { parseFleet } from '../../../src/modules/openstack/fleet/fleet-file.ts';
+import { kindOf } from '../../../src/modules/openstack/fleet/host-kinds.ts';
 import { machineOf } from '../../../src/simulation/cloud/hosts/machine.ts';
 import { isClaimRefused } from '../../../src/simulation/cloud/scheduler.ts';
 import { openFleetSimulator } from '../../../src/simulation/cloud/simulator.ts';
@@ -107,4 +109,19 @@ it.each([1.1, 1.5])('keeps physical memory and a ratio of %d in a fleet file', a
   expect(fleet.hypervisors).toMatchObject([{ ramMb: 61_441, ramRatio }, { ramRatio: 1 }]);
   const { capacity, used, physicalRamMb } = (await cloud.fleet()).hypervisors[0]!;
   expect((await copy.cloud.fleet()).hypervisors[0]).toMatchObject({ capacity, used, physicalRamMb });
+});
+
+it('keeps the kinds of hosts in an anonymised export, but not the names that the site gave its devices', async () => {
+  const rome = { ramMb: 500_000, cpuInfo: { vendor: 'AMD', model: 'EPYC-Rome', features: ['clwb'] } };
+  const hypervisors = { hv1: rome, hv2: { ...rome, devices: ['SECRET'] }, hv3: { ramMb: 190_000 } };
+  const { cloud } = openCloud(fleetFile({ hypervisors, servers: { a: { pinned: 'GPU', hasDevice: true } } }));
+
+  const { fleet } = await readFleetFile(cloud, 'main', snapshotRules(z.object(defragmentSettings).parse({})));
+  const copy = openCloud(parseFleet(JSON.stringify(anonymise(fleet)), 'fleet.json'));
+
+  expect((await copy.cloud.fleet()).hypervisors.map(kindOf)).toEqual([
+    'EPYC-Rome, 512 GiB, GPU',
+    'EPYC-Rome, 512 GiB, DEVICE_1',
+    '192 GiB',
+  ]);
 });

@@ -2,6 +2,7 @@
 
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { defineConvertedTable } from '../../../core/engine/table-name.ts';
+import type { Hardware } from '../../openstack/fleet/cloud.ts';
 import type { DetectedRole } from '../names/roles.ts';
 import type { RebootNeed } from './reboot-need.ts';
 import type { UpdateStatus } from './updates.ts';
@@ -34,6 +35,9 @@ export type SeenHypervisor = SeenMachine & {
   readonly switchedAt?: EpochMs;
   readonly zone?: string;
   readonly aggregates: readonly string[];
+  /** The name of its kind, and what that follows from. Both are absent in the rows of earlier releases. */
+  readonly kind?: string;
+  readonly hardware?: Hardware;
   readonly servers: number;
   /** A drain has ended since the fleet check, so `servers` is out of date. */
   readonly drainedSince?: true;

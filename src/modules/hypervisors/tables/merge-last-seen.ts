@@ -1,6 +1,8 @@
 /** Merges new observations of hypervisors with the stored ones, so that an older one never replaces a newer one. */
+
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Fleet } from '../../openstack/fleet/cloud.ts';
+import { kindOf, withKinds } from '../../openstack/fleet/host-kinds.ts';
 import type { SeenHypervisor, SeenMachine } from './last-seen.ts';
 import type { RebootNeed } from './reboot-need.ts';
 
@@ -23,10 +25,11 @@ export function mergeFleetCheck(
   const isDuringCheck = (time: EpochMs | undefined): boolean =>
     time !== undefined && at < time && time <= endedAt;
   const after = new Map<string, SeenHypervisor>();
-  for (const { name, up, disabled, zone, aggregates } of fleet.hypervisors) {
+  for (const host of withKinds(fleet, before).hypervisors) {
+    const { name, up, disabled, zone, aggregates, hardware } = host;
     const stored = before.get(name);
     const servers = serversOn.get(name)?.length ?? 0;
-    const inNova = { at, up, disabled, zone, aggregates, servers };
+    const inNova = { at, up, disabled, zone, aggregates, kind: kindOf(host), hardware, servers };
     const seen = stored !== undefined && isDuringCheck(stored.at) ? stored : mergeWithStored(inNova, stored);
     const need = needs[name];
     const hasNewestAnswer = need !== undefined && !isDuringCheck(stored?.answer?.at);

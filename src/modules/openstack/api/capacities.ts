@@ -1,6 +1,8 @@
 /** Reads the capacity, usage and traits of many hypervisors from Placement with few calls. */
+
 import { z } from 'zod';
 import { mapWithLimit } from '../../../common/concurrency-limit.ts';
+import { DEVICE } from './devices.ts';
 import { OpenStackError } from './error.ts';
 import { type HypervisorResources, readResources, readUnreservedMemory, toResources } from './placement.ts';
 import type { Session } from './session.ts';
@@ -18,6 +20,7 @@ const Summaries = z.object({
     z.object({
       resources: z.record(z.string(), z.object({ capacity: z.number(), used: z.number() })),
       traits: z.array(z.string()),
+      root_provider_uuid: z.string().optional(),
     }),
   ),
 });
@@ -75,16 +78,30 @@ async function readSummaries(
       { service: 'placement', method: 'GET', path: '/allocation_candidates', query },
       Summaries,
     );
+    const devices = findDeviceClasses(answer);
     return Object.entries(answer.provider_summaries).map(([id, { resources, traits }]) => [
       id,
       {
         capacity: toResources((name) => resources[name]?.capacity),
         used: toResources((name) => resources[name]?.used),
         traits,
+        ...(devices.has(id) && { deviceClasses: devices.get(id) }),
       },
     ]);
   } catch (error) {
     if (error instanceof OpenStackError && !error.retryable) return [];
     throw error;
   }
+}
+
+/** By root provider. Nova puts devices below the root, whose own custom classes are things like licences. */
+function findDeviceClasses(answer: z.infer<typeof Summaries>): ReadonlyMap<string, readonly string[]> {
+  const found = new Map<string, readonly string[]>();
+  for (const [id, { resources, root_provider_uuid: root = id }] of Object.entries(
+    answer.provider_summaries,
+  )) {
+    const classes = root === id ? [] : Object.keys(resources).filter((name) => DEVICE.test(name));
+    if (classes.length > 0) found.set(root, [...new Set([...(found.get(root) ?? []), ...classes])]);
+  }
+  return found;
 }

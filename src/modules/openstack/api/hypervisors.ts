@@ -5,7 +5,7 @@
  * `need…` throw instead of returning a missing or incomplete result.
  */
 import { z } from 'zod';
-import type { ComputeService, ServiceState } from '../fleet/cloud.ts';
+import type { ComputeService, CpuInfo, ServiceState } from '../fleet/cloud.ts';
 import { OpenStackError, unlessGone } from './error.ts';
 import { readPages } from './pages.ts';
 import type { ServiceCall, Session } from './session.ts';
@@ -22,9 +22,20 @@ export interface Node {
   /** A physical machine managed by Ironic, which Nova lists among its hypervisors. */
   readonly isBareMetal: boolean;
   readonly version?: number;
+  readonly cpuInfo?: CpuInfo;
   /** The IP address that its compute service reports. */
   readonly address: string | undefined;
 }
+
+/** Each driver decides what `cpu_info` holds. This is libvirt's form, and any other counts as unknown. */
+const Cpu = z.object({
+  vendor: z.string().optional().catch(undefined),
+  model: z.string().min(1),
+  features: z
+    .array(z.string())
+    .catch([])
+    .transform((features) => features.toSorted()),
+});
 
 const Row = z
   .object({
@@ -32,16 +43,18 @@ const Row = z
     hypervisor_hostname: z.string(),
     hypervisor_type: z.string().nullish(),
     hypervisor_version: z.number().nullish(),
+    cpu_info: Cpu.optional().catch(undefined),
     host_ip: z.string().nullish(),
     service: z.object({ host: z.string() }),
   })
   .transform(
-    ({ id, hypervisor_hostname, hypervisor_type, hypervisor_version, host_ip, service }): Node => ({
+    ({ id, hypervisor_hostname, hypervisor_type, hypervisor_version, cpu_info, host_ip, service }): Node => ({
       name: hypervisor_hostname,
       id,
       serviceHost: service.host,
       isBareMetal: hypervisor_type === 'ironic',
       version: hypervisor_version ?? undefined,
+      cpuInfo: cpu_info,
       address: host_ip ?? undefined,
     }),
   );

@@ -1,7 +1,7 @@
 /** The features of a server for which Nova refuses to migrate it. */
 
 import type { Server } from '../fleet/cloud.ts';
-import { formatObstacles, VTPM } from '../fleet/pinned.ts';
+import { formatObstacles, STANDARD_DEVICES, VTPM } from '../fleet/pinned.ts';
 import { type Flavor, type ImageProperties, requestedBy } from './flavor.ts';
 
 /** What is attached to a server, as far as Nova's row of it does not say. */
@@ -12,12 +12,6 @@ export interface Attachments {
   /** From Glance, or from Cinder for a boot volume. */
   readonly image?: ImageProperties;
 }
-
-const STANDARD_DEVICES = new Map([
-  ['PGPU', 'physical GPU'],
-  ['VGPU', 'virtual GPU'],
-  ['FPGA', 'FPGA'],
-]);
 
 /** Nova's spellings of true. */
 const TRUE = /^\s*(1|t|true|on|y|yes)\s*$/i;

@@ -26,12 +26,17 @@ export async function readNodes(session: Session, services: readonly KnownServic
     virtual.map(({ id }) => id),
   );
   const physicalMemory = await readPhysicalMemory(session, capacities);
+  // Equal CPUs share one object, because each has about a hundred features.
+  const cpus = new Map(virtual.map(({ cpuInfo }) => [JSON.stringify(cpuInfo), cpuInfo]));
   const hypervisors = virtual.map((node) =>
-    toHypervisor(node, {
-      service: serviceOn.get(node.serviceHost),
-      memberships: aggregates.get(node.serviceHost) ?? { aggregates: [] },
-      stock: { ...capacities.get(node.id)!, ...physicalMemory.get(node.id) },
-    }),
+    toHypervisor(
+      { ...node, cpuInfo: cpus.get(JSON.stringify(node.cpuInfo)) },
+      {
+        service: serviceOn.get(node.serviceHost),
+        memberships: aggregates.get(node.serviceHost) ?? { aggregates: [] },
+        stock: { ...capacities.get(node.id)!, ...physicalMemory.get(node.id) },
+      },
+    ),
   );
   return {
     hypervisors: hypervisors.toSorted((a, b) => BY_NAME.compare(a.name, b.name)),
@@ -48,7 +53,7 @@ interface HypervisorDetails {
 }
 
 function toHypervisor(
-  { name, version }: Node,
+  { name, version, cpuInfo }: Node,
   { service, memberships, stock }: HypervisorDetails,
 ): Hypervisor {
   if (service === undefined) return { name, up: false, ...memberships, ...stock };
@@ -58,6 +63,7 @@ function toHypervisor(
     ...(service.status === 'disabled' && { disabled: service.disabled_reason ?? '' }),
     ...(service.zone && { zone: service.zone }),
     version,
+    ...(cpuInfo && { cpuInfo }),
     ...memberships,
     ...stock,
   };

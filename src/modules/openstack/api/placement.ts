@@ -31,6 +31,7 @@ export interface HypervisorResources {
   readonly capacity: Resources;
   readonly used: Resources;
   readonly traits: readonly string[];
+  readonly deviceClasses?: readonly string[];
 }
 
 /** Capacity and usage of a hypervisor. All zero if Placement does not know it. */

@@ -16,10 +16,12 @@ interface Renamers {
   readonly aggregate: Rename;
   readonly trait: Rename;
   readonly resource: Rename;
+  readonly device: Rename;
 }
 
 /** Names defined by OpenStack itself. All others are a site's own. */
 const STANDARD_TRAIT = /^(COMPUTE|HW|MISC|OWNER|STORAGE)_[A-Z0-9_]+$/;
+const STANDARD_DEVICE = /^([PV]?GPU|FPGA)$/;
 const STANDARD_RESOURCE =
   /^(VCPU|PCPU|MEMORY_MB|DISK_GB|PCI_DEVICE|SRIOV_NET_VF|IPV4_ADDRESS|VGPU|VGPU_DISPLAY_HEAD|PGPU|MEM_ENCRYPTION_CONTEXT|FPGA|NET_BW_[A-Z_]+|NET_PACKET_[A-Z_]+|NUMA_[A-Z_]+)$/;
 
@@ -52,6 +54,7 @@ function namesFor({ hypervisors, servers, groups, isolatedAggregates, extraResou
     ...hypervisors.flatMap((one) => [...one.traits, ...one.cpu]),
     ...servers.flatMap(({ requiredTraits }) => requiredTraits),
   ];
+  const devices = hypervisors.flatMap((one) => one.devices ?? []);
   const aggregates = [
     ...hypervisors.flatMap(({ aggregates }) => aggregates),
     ...servers.flatMap(({ aggregate }) => aggregate ?? []),
@@ -90,6 +93,7 @@ function namesFor({ hypervisors, servers, groups, isolatedAggregates, extraResou
     ),
     aggregate: renaming('agg', 1, aggregates),
     trait: keeping(STANDARD_TRAIT, renaming('CUSTOM_TRAIT_', 1, own(traits, STANDARD_TRAIT))),
+    device: keeping(STANDARD_DEVICE, renaming('DEVICE_', 1, own(devices, STANDARD_DEVICE))),
     resource: keeping(
       STANDARD_RESOURCE,
       renaming('CUSTOM_RESOURCE_', 1, own(extraResources, STANDARD_RESOURCE)),
@@ -109,7 +113,7 @@ function keeping(standard: RegExp, rename: Rename): Rename {
 }
 
 function renamedHypervisor(one: FleetHypervisor, names: Renamers): FleetHypervisor {
-  const { az, rack, cell, disabledReason, kernel } = one;
+  const { az, rack, cell, disabledReason, kernel, devices } = one;
   return {
     ...one,
     name: names.hypervisor(one.name),
@@ -119,6 +123,7 @@ function renamedHypervisor(one: FleetHypervisor, names: Renamers): FleetHypervis
     aggregates: one.aggregates.map(names.aggregate),
     traits: one.traits.map(names.trait),
     cpu: one.cpu.map(names.trait),
+    ...(devices !== undefined && { devices: devices.map(names.device) }),
     ...(kernel !== undefined && { kernel: withoutVersions(kernel) }),
     ...(disabledReason !== undefined && { disabledReason: 'disabled' }),
   };

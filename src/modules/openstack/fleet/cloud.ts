@@ -39,7 +39,31 @@ export interface Hypervisor {
   /** Placement's usages, which include the allocations of migrations. */
   readonly used: Resources;
   readonly traits: readonly string[];
+  /** Absent if Nova does not report a model. */
+  readonly cpuInfo?: CpuInfo;
+  /** The resource classes of the devices that Placement tracks on it; absent if there are none. */
+  readonly deviceClasses?: readonly string[];
+  /** Set by `withKinds`. Read it with `hardwareOf`. */
+  readonly hardware?: Hardware;
 }
+
+/** A CPU as libvirt names it. Two models can have the same traits, because Nova has traits for only some features. */
+export interface CpuInfo {
+  readonly vendor?: string;
+  readonly model: string;
+  readonly features: readonly string[];
+}
+
+/** What decides the kind of a hypervisor. See `host-kinds.ts`. */
+export type Hardware = {
+  readonly vendor?: string;
+  readonly model?: string;
+  /** The number of its CPU traits, which stands in for an unknown model. */
+  readonly cpuTraits: number;
+  readonly ramGib: number;
+  /** Its devices for guests, in alphabetical order. */
+  readonly devices: readonly string[];
+};
 
 /** A virtual machine, as the Compute API calls it. */
 export interface Server {

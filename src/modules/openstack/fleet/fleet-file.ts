@@ -56,6 +56,9 @@ const Hypervisor = z.object({
   extra: z.array(Amount).exactOptional(),
   /** CPU traits. A server can only move to hypervisors that have all traits of its current one. */
   cpu: Texts,
+  /** As in Nova's `cpu_info`. The model, the memory and the devices for guests decide its kind. */
+  cpuInfo: z.object({ vendor: Text.optional(), model: Text, features: Texts }).exactOptional(),
+  devices: z.array(Text).exactOptional(),
   kernel: z.object({ running: Text, next: Text }).exactOptional(),
   disabledReason: z.string().exactOptional(),
 });

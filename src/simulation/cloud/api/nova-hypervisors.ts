@@ -119,7 +119,7 @@ function detailRow(world: World, call: NovaRequest, hypervisor: SimulatedHypervi
 }
 
 /** Nova counts reserved memory as used. */
-function sizesRow(world: World, { host, stock }: SimulatedHypervisor): object {
+function sizesRow(world: World, { host, stock, cpuInfo }: SimulatedHypervisor): object {
   const servers = world.listedOn(host);
   const used = { vcpus: 0, ramMb: stock.reservedRamMb, diskGb: 0 };
   for (const server of servers) {
@@ -129,6 +129,7 @@ function sizesRow(world: World, { host, stock }: SimulatedHypervisor): object {
     used.diskGb += diskGb;
   }
   return {
+    cpu_info: cpuInfo ?? {},
     vcpus: stock.vcpus,
     memory_mb: stock.ramMb,
     local_gb: stock.diskGb,

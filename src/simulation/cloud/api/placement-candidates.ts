@@ -16,7 +16,7 @@ const FIELDS = { VCPU: 'vcpus', [PCPU]: 'pcpus', MEMORY_MB: 'ramMb', DISK_GB: 'd
 
 /**
  * The body of the response; undefined if the query is invalid. It has one candidate for each hypervisor, where Placement
- * lists every combination of providers. It summarises only hypervisors, where Placement summarises every provider of their trees.
+ * lists every combination of providers.
  */
 export function allocationCandidates(world: World, query: URLSearchParams): object | undefined {
   const parts = (query.get('resources') ?? '').split(',').map((part) => part.split(':'));
@@ -27,13 +27,20 @@ export function allocationCandidates(world: World, query: URLSearchParams): obje
 
   const summaries: Record<string, object> = {};
   const requests = Object.values(world.state.hypervisors).flatMap((hypervisor) => {
-    const tree = [asRoot(world, hypervisor), ...childrenOf(world, hypervisor).map(asChild)];
+    const children = childrenOf(world, hypervisor);
+    const tree = [asRoot(world, hypervisor), ...children.map(asChild)];
     const allowed = tree.filter((one) => !one.traits.some((trait) => traits.includes(`!${trait}`)));
     const chosen = amounts.map(([name, amount]) => allowed.find(({ most }) => amount <= (most[name] ?? 0)));
     if (!chosen.every((one) => one !== undefined)) return [];
     // Only the traits of providers that supply resources count.
     if (!required.every((trait) => chosen.some((one) => one.traits.includes(trait)))) return [];
     summaries[hypervisor.id] = summarise(world, hypervisor, tree[0]!);
+    for (const child of children)
+      summaries[child.id] = {
+        resources: resourcesOf(child),
+        traits: child.traits,
+        root_provider_uuid: hypervisor.id,
+      };
     const shares = [...Map.groupBy(amounts, (_, index) => chosen[index]!.id)];
     const allocations = shares.map(([id, share]) => [id, { resources: Object.fromEntries(share) }] as const);
     return [{ allocations: Object.fromEntries(allocations) }];
@@ -46,7 +53,7 @@ function summarise(world: World, hypervisor: SimulatedHypervisor, { traits }: Pr
   const resources: Record<string, object> = {};
   for (const [name, field] of Object.entries(FIELDS))
     if (hypervisor.stock[field]) resources[name] = { capacity: capacity[field], used: used[field] ?? 0 };
-  return { resources, traits };
+  return { resources, traits, root_provider_uuid: hypervisor.id };
 }
 
 function asRoot(world: World, hypervisor: SimulatedHypervisor): Provider {
@@ -63,10 +70,17 @@ function asRoot(world: World, hypervisor: SimulatedHypervisor): Provider {
   };
 }
 
-function asChild({ id, traits, inventories, allocations }: ChildProvider): Provider {
-  const most = Object.entries(inventories).map(([name, { total, reserved, allocation_ratio: ratio }]) => {
+function asChild(child: ChildProvider): Provider {
+  const most = Object.entries(resourcesOf(child)).map(
+    ([name, { capacity, used }]) => [name, capacity - used] as const,
+  );
+  return { id: child.id, traits: child.traits, most: Object.fromEntries(most) };
+}
+
+function resourcesOf({ inventories, allocations }: ChildProvider) {
+  const amounts = Object.entries(inventories).map(([name, { total, reserved, allocation_ratio: ratio }]) => {
     const used = Object.values(allocations).reduce((sum, resources) => sum + (resources[name] ?? 0), 0);
-    return [name, Math.floor((total - reserved) * ratio) - used] as const;
+    return [name, { capacity: Math.floor((total - reserved) * ratio), used }] as const;
   });
-  return { id, traits, most: Object.fromEntries(most) };
+  return Object.fromEntries(amounts);
 }

@@ -24,6 +24,7 @@ import { budgetStart, whyNotInWindow } from '../../planner/start-limits.ts';
 import { readExclusions } from '../../planner/steps/read-exclusions.ts';
 import { rebootRunIdInReason, runIdInReason } from '../../tables/disable-reason.ts';
 import { MAINTENANCES } from '../../tables/maintenances.ts';
+import { withRememberedKinds } from '../../tables/steps/read-kinds.ts';
 import { WAITING_HYPERVISORS } from '../../tables/waiting-hypervisors.ts';
 import { listPendingReboots, listStillLackingFixes, namesWithVerdict } from '../campaign-progress.ts';
 import { parallelRulesOf } from '../planning/campaign-rules.ts';
@@ -89,7 +90,7 @@ export async function chooseNext(
   const whyFull = whyZonesAndRacksAreFull(candidates, { night, running, rules });
   if (whyFull !== undefined) return { is: Next.wait, why: `${first} is next, but ${whyFull}` };
 
-  const fleet = await ctx.cloud.trackedFleet();
+  const fleet = await withRememberedKinds(scope, await ctx.cloud.trackedFleet());
   // A drain that cannot run in parallel waits until the others have ended.
   const drainAloneOrWait = (why: string): NextDrain =>
     running.length === 0 ? { is: Next.drainAlone, name: first, why } : { is: Next.wait, why };

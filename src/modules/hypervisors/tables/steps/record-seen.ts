@@ -1,6 +1,8 @@
 /** Updates of the stored list of hypervisors. They are committed with the step that made the observation. */
 
 import type { StepScope } from '../../../../core/context.ts';
+import type { Fleet } from '../../../openstack/fleet/cloud.ts';
+import { kindOf } from '../../../openstack/fleet/host-kinds.ts';
 import { LAST_SEEN, type SeenHypervisor } from '../last-seen.ts';
 import { type FleetCheck, mergeFleetCheck } from '../merge-last-seen.ts';
 
@@ -22,4 +24,12 @@ export async function recordHypervisorChange(
 ): Promise<void> {
   const seen = await table(LAST_SEEN).get(name);
   if (seen !== undefined) table(LAST_SEEN).set(name, { ...seen, ...change });
+}
+
+/** Remembers the kind of one hypervisor before its reboot can change what it shows. Pass a fleet of `withRememberedKinds`. */
+export async function recordKind({ table }: StepScope, fleet: Fleet, name: string): Promise<void> {
+  const host = fleet.hypervisors.find((one) => one.name === name);
+  const seen = await table(LAST_SEEN).get(name);
+  if (host === undefined || seen === undefined || seen.kind === kindOf(host)) return;
+  table(LAST_SEEN).set(name, { ...seen, kind: kindOf(host), hardware: host.hardware });
 }

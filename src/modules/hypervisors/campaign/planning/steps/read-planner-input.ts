@@ -25,6 +25,7 @@ import { BANDWIDTH } from '../../../tables/bandwidth.ts';
 import { rebootReason } from '../../../tables/disable-reason.ts';
 import { failedDrainSinceBoot } from '../../../tables/reboots.ts';
 import { SERVER_LIFETIMES } from '../../../tables/servers.ts';
+import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
 import { WAITING_HYPERVISORS, type WaitingHypervisor } from '../../../tables/waiting-hypervisors.ts';
 import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
 import { readStartLimits } from './read-start-limits.ts';
@@ -77,7 +78,7 @@ export async function readPlannerInput(
   const urgencies = await readUrgencies(ctx, scope, deadline);
   return {
     rules: site.options,
-    fleet,
+    fleet: await withRememberedKinds(scope, fleet),
     needs,
     urgencies,
     lastResort: await readLastResort(ctx, scope, {

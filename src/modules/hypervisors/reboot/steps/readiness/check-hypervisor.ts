@@ -22,6 +22,8 @@ import { type Exclusions, whyAllStopped } from '../../../planner/exclusions.ts';
 import { type LastResort, serversToNotify } from '../../../planner/reboot-plan.ts';
 import { readExclusions } from '../../../planner/steps/read-exclusions.ts';
 import type { OldLists, RebootNeed } from '../../../tables/reboot-need.ts';
+import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
+import { recordKind } from '../../../tables/steps/record-seen.ts';
 import type { Refresh } from '../../../updates/package-managers/package-probe.ts';
 import { findNeedAgain } from '../../../updates/reboot-need/steps/find-need.ts';
 import { readBaseline } from '../../boot-checks/steps/reboot-baseline.ts';
@@ -114,7 +116,8 @@ async function examineHypervisor(
   const need = await checkReadiness(ctx, scope, { name, need: reported, settings });
   if (need.need === 'no') return { kind: 'no-reboot-needed', why: need.why };
 
-  const fleet = await ctx.cloud.trackedFleet([name]);
+  const fleet = await withRememberedKinds(scope, await ctx.cloud.trackedFleet([name]));
+  await recordKind(scope, fleet, name);
   const exclusions = await relevantExclusions(ctx, scope);
   const allStopped = whyAllStopped(exclusions);
   if (allStopped !== undefined) return obstructed(allStopped);

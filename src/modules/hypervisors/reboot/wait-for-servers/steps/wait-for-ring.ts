@@ -20,6 +20,7 @@ import { readOpenNeeds } from '../../../outlook/fleet/steps/read-needs.ts';
 import { competesForPlace, limitByRings, listUnderWay } from '../../../planner/rings/rings.ts';
 import type { RingInput } from '../../../planner/rings/rollout-progress.ts';
 import { readExclusions } from '../../../planner/steps/read-exclusions.ts';
+import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
 import { WAITING_HYPERVISORS } from '../../../tables/waiting-hypervisors.ts';
 import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
 import { findNeedAgain } from '../../../updates/reboot-need/steps/find-need.ts';
@@ -117,7 +118,7 @@ async function whyNoPlace({ ctx, name }: RebootWork, scope: StepScope): Promise<
   const need = await findNeedAgain(ctx, name, scope);
   if (need.need !== 'yes') return undefined;
 
-  const fleet = await ctx.cloud.trackedFleet();
+  const fleet = await withRememberedKinds(scope, await ctx.cloud.trackedFleet());
   const waiting = Object.fromEntries(await scope.table(WAITING_HYPERVISORS).all());
   const underWay = listUnderWay(fleet, { ended: await readEndedRuns(scope, fleet), waiting });
   const ringInput: RingInput = {

@@ -1,0 +1,76 @@
+/**
+ * Hosts are of one kind if their CPU model, their rough size and their devices for guests agree. A kind is remembered,
+ * because a bad update may take away the very thing by which the host would be recognised.
+ */
+
+import { formatCount } from '../../../common/format.ts';
+import type { Fleet, Hardware, Hypervisor, Server } from './cloud.ts';
+import { cpuOf } from './migration-compatibility.ts';
+import { listDevicesOf } from './pinned.ts';
+import { physicalMbOf } from './resources.ts';
+
+/** The name of its kind, such as `EPYC-Rome, 512 GiB, A100`. */
+export function kindOf(host: Hypervisor): string {
+  const { vendor, model, cpuTraits, ramGib, devices } = hardwareOf(host);
+  const byTraits = cpuTraits > 0 && `${vendor ?? 'x86'} CPU with ${formatCount(cpuTraits, 'trait')}`;
+  return [model ?? byTraits, `${ramGib} GiB`, ...devices].filter(Boolean).join(', ');
+}
+
+/** Without `withKinds`, this is only what Nova and Placement show of the host at present. */
+export function hardwareOf(host: Hypervisor): Hardware {
+  return host.hardware ?? observeHardware(host, []);
+}
+
+/** The same fleet, in which each kind includes what the host's servers show, and what is `remembered` by its name. */
+export function withKinds<F extends Pick<Fleet, 'hypervisors' | 'servers'>>(
+  fleet: F,
+  remembered: ReadonlyMap<string, { readonly hardware?: Hardware }> = new Map(),
+): F {
+  const pinned = fleet.servers.filter((server) => server.pinned !== undefined);
+  const pinnedOn = Map.groupBy(pinned, ({ hypervisor }) => hypervisor);
+  const hypervisors = fleet.hypervisors.map((host) => {
+    const seen = observeHardware(host, pinnedOn.get(host.name) ?? []);
+    return { ...host, hardware: mergeHardware(remembered.get(host.name)?.hardware ?? seen, seen) };
+  });
+  return { ...fleet, hypervisors };
+}
+
+/** libvirt's names for variants of one model, between which new microcode or a new libvirt moves a host. */
+const VARIANT = /-(?:IBRS|IBPB|noTSX|v\d+)\b/g;
+
+function observeHardware(host: Hypervisor, servers: readonly Server[]): Hardware {
+  const { cpuInfo, deviceClasses = servers.flatMap(listDevicesOf) } = host;
+  const traits = cpuOf(host);
+  return {
+    vendor: cpuInfo?.vendor ?? vendorByTraits(traits),
+    model: cpuInfo?.model.replaceAll(VARIANT, ''),
+    cpuTraits: traits.size,
+    ramGib: roundUpMemory(physicalMbOf(host) / 1024),
+    devices: [...new Set(deviceClasses.map((name) => name.replace(/^CUSTOM_/, '').toUpperCase()))].toSorted(),
+  };
+}
+
+function vendorByTraits(traits: ReadonlySet<string>): string | undefined {
+  if (['VMX', 'INTEL_VMX'].some((trait) => traits.has(trait))) return 'Intel';
+  return ['SVM', 'AMD_SVM', 'SSE4A'].some((trait) => traits.has(trait)) ? 'AMD' : undefined;
+}
+
+/** To the next of 128, 192, 256, 384 and so on, because Placement leaves out what the host keeps for itself. */
+function roundUpMemory(gib: number): number {
+  if (gib <= 2) return Math.ceil(gib);
+  const power = 2 ** Math.ceil(Math.log2(gib));
+  return gib <= 0.75 * power ? 0.75 * power : power;
+}
+
+/** An update can rename a CPU. Only another vendor, or another model with more memory, shows a new machine. */
+function mergeHardware(known: Hardware, seen: Hardware): Hardware {
+  const hasOtherModel = known.model !== undefined && seen.model !== undefined && known.model !== seen.model;
+  if (hasOtherModel && (seen.vendor !== known.vendor || seen.ramGib > known.ramGib)) return seen;
+  return {
+    vendor: known.vendor ?? seen.vendor,
+    model: known.model ?? seen.model,
+    cpuTraits: known.cpuTraits || seen.cpuTraits,
+    ramGib: Math.max(known.ramGib, seen.ramGib),
+    devices: known.devices.length > 0 ? known.devices : seen.devices,
+  };
+}

@@ -55,7 +55,7 @@ export default defineJob({
   title: 'Patch hypervisors',
   summary: 'Drain and reboot the hypervisors that need a reboot, such as for a new kernel',
   version: 5,
-  removedSteps: SEPARATE_MAIL_STEPS,
+  removedSteps: [...SEPARATE_MAIL_STEPS, 'breakers'],
   options: z.strictObject(campaignSettings),
   layout: CAMPAIGN_LAYOUT,
 

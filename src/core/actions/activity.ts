@@ -113,6 +113,7 @@ const PHRASES: AuditPhrases = {
   [`delete ${PAUSED_SCHEDULES}`]: 'resumed the schedule of',
   [`set ${DISMISSED_FAILURES}`]: 'dismissed the failure of',
   [`set ${DISMISSED_NEEDS}`]: 'dismissed the item about',
+  upgrade: 'carried over from an earlier release:',
   set: 'changed',
   delete: 'deleted from',
 };

@@ -220,6 +220,7 @@ export class Engine<Clients extends object = object> {
       makeChild: (child) => this.#runFactory.child(child),
       endOf: (run) => this.#endOf(run),
       isKnownRun: async (run) => (await this.runs.state(run)) !== undefined,
+      requestOf: (run) => this.runs.requestOf(run),
       activityOf: (job) => readActivity(this, job, this.clock.now()),
       answerTo: (run, key) => this.control.answerTo(run, key),
     });

@@ -322,6 +322,8 @@ export interface StepScope {
   readonly hasEnded: (run: string) => Promise<boolean>;
   /** Whether this installation has a record of that run. */
   readonly isKnownRun: (run: string) => Promise<boolean>;
+  /** The job of a run and the options that it was given, without their defaults. Undefined once the run has ended. */
+  readonly requestOf: (run: string) => Promise<{ readonly job: string; readonly options: Json } | undefined>;
   /** Whether a job is making changes right now, and what keeps it from doing so. */
   readonly activityOf: (job: string) => Promise<JobActivity>;
   /** Makes the run that started this one check again what it is waiting for, so that it need not poll. */

@@ -5,7 +5,7 @@ import { mayAct } from '../../common/dry-run.ts';
 import { messageOf, PermanentError } from '../../common/errors.ts';
 import { withProgram } from '../../common/suggested-commands.ts';
 import { escapeHtml } from '../../common/text/escape-html.ts';
-import { HOUR_MS } from '../../common/time/duration.ts';
+import { HOUR_MS, MINUTE_MS } from '../../common/time/duration.ts';
 import { listSubjectOptions } from '../actions/run-names.ts';
 import { engineMessages } from '../channels/notification-routing.ts';
 import { listSchedules } from '../config/job-schedules.ts';
@@ -32,6 +32,7 @@ import { redactor, textRedactor } from './redact.ts';
 import { reachRedis } from './redis-connection.ts';
 import { successfulRunsByJob } from './run-storage.ts';
 import { prepareStateDirectory } from './state-directory.ts';
+import { createDataUpgrade } from './upgrade-data.ts';
 
 export interface Installation {
   readonly config: Config;
@@ -138,15 +139,16 @@ export async function openInstallation({
   const redact = redactor(secrets);
   const daemon = { unhealthyReason: () => health.unhealthyReason(), node: () => engine.node };
   const clientsOf = (job: string): Clients => clients.forRun({ job, acting: false });
-  const background = (onlyReads ? [] : await contributions('background')).map((start) =>
-    start({ config, log, clientsOf, engine: () => engine }),
-  );
+  const outsideRuns = { config, log, clientsOf, engine: () => engine };
+  const background = (onlyReads ? [] : await contributions('background')).map((start) => start(outsideRuns));
+  const upgradeData = createDataUpgrade(outsideRuns);
   const engine: Engine<Clients> = await surroundings.openEngine({
     redis,
     stateDir,
     jobs,
     clientsFor: async (run) => {
       if (run.acting && run.isDeferredStart) assertStillArmed(config, run.job);
+      await upgradeData();
       await clients.jobSecrets.preload(run.job);
       return clients.forRun(run);
     },
@@ -165,6 +167,7 @@ export async function openInstallation({
     timings: config.engine,
     keep: { ...config.keep, successfulRunsByJob: successfulRunsByJob(config) },
     periodicTasks: [
+      { what: 'complete the data of earlier releases', everyMs: MINUTE_MS, work: upgradeData },
       orphanTask(() => engine, stateDir),
       ...heartbeatTasks(config, daemon, log),
       ...background.flatMap(({ periodicTasks }) => periodicTasks),

@@ -1,11 +1,11 @@
 /** Breakers for all reboots and for single kernels open after failures, and stay open until a person resets them. */
 import { describe, expect, it } from 'vitest';
 import { type Breaker, whyOpen } from '../../../src/core/breakers/breakers.ts';
-import { openBreakers } from '../../../src/modules/hypervisors/harm/breakers/reboot-breakers.ts';
 import type { RebootRecord } from '../../../src/modules/hypervisors/tables/reboots.ts';
+import { openBreakers } from '../../modules/hypervisors/support/stops.ts';
 
 const NOW = Date.parse('2026-11-24T22:41:00Z');
-const RULE = { failures: 3, days: 7, perKernel: false };
+const RULE = { breaker: { failures: 3, days: 7 } };
 
 function failed(at: string, kernel = '6.1.0-28'): RebootRecord {
   return {
@@ -87,7 +87,7 @@ describe('the circuit breaker for all reboots', () => {
 });
 
 describe('the circuit breaker for one kernel version', () => {
-  const rule = { ...RULE, perKernel: true };
+  const rule = { ...RULE, rings: [{ hypervisors: 2 }, 'all'] };
   const records = { hv1: failed('2026-11-01T23:00:00Z'), hv2: failed('2026-11-23T23:00:00Z', '6.1.0-29') };
 
   it('a circuit breaker opens for each kernel version that a hypervisor failed with, no matter how long ago the failure was', () => {

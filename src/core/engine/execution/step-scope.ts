@@ -47,6 +47,7 @@ export interface StepDependencies {
   /** How a run ended; undefined if it has not. */
   readonly endOf: (run: string) => Promise<ChildEnd | undefined>;
   readonly isKnownRun: (run: string) => Promise<boolean>;
+  readonly requestOf: StepScope['requestOf'];
   readonly activityOf: StepScope['activityOf'];
 }
 
@@ -100,6 +101,7 @@ export function scopeOf(
     activityOf: deps.activityOf,
     hasEnded: async (run) => (await deps.endOf(run)) !== undefined,
     isKnownRun: deps.isKnownRun,
+    requestOf: deps.requestOf,
     mail: (name, mail) =>
       void mails.push(
         ...toOutboxItems(mail, {

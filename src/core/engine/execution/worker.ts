@@ -11,7 +11,7 @@ import { rootJobOf } from '../../../common/run-names.ts';
 import type { Clock } from '../clock.ts';
 import { type Continuation, continuationOf, type Revive } from '../definition.ts';
 import { FenceLost, RedisDistrusted } from '../errors.ts';
-import type { Answered, ChildEnd, Log, Mail, Question } from '../job.ts';
+import type { Answered, ChildEnd, Log, Mail, Question, StepScope } from '../job.ts';
 import type { JobActivity } from '../job-activity.ts';
 import type { CallScript, ScriptResult } from '../redis/scripts.ts';
 import type { Registry } from '../registry.ts';
@@ -58,6 +58,7 @@ export interface WorkerOptions<Clients extends object> {
   readonly makeChild: (child: ChildRun) => Promise<void>;
   readonly endOf: (run: string) => Promise<ChildEnd | undefined>;
   readonly isKnownRun: (run: string) => Promise<boolean>;
+  readonly requestOf: StepScope['requestOf'];
   readonly activityOf: (job: string) => Promise<JobActivity>;
   readonly answerTo: (run: string, key: string) => Promise<Answered | undefined>;
 }
@@ -331,7 +332,7 @@ export class Worker<Clients extends object> {
     { tenure, runLog }: Pick<LoadedRun<Clients>, 'tenure' | 'runLog'>,
   ): ExecutionDependencies {
     const { call, redis, prefix, mailHost, logs, clock, makeChild, endOf, redact } = this.#options;
-    const { askOperators, answerTo, askApproval, activityOf, isKnownRun } = this.#options;
+    const { askOperators, answerTo, askApproval, activityOf, isKnownRun, requestOf } = this.#options;
     return {
       decline: (why) => this.#decline({ id: run.id, fence: tenure.fence }, { why, patient: false }),
       alertOnSuccess: this.#options.alertsOnSuccess(run.job),
@@ -361,6 +362,7 @@ export class Worker<Clients extends object> {
       makeChild,
       endOf,
       isKnownRun,
+      requestOf,
       activityOf,
       answerTo: (key, of = run.id) => answerTo(of, key),
       askOperators: (step, evidence) => askOperators(run.id, step, evidence),

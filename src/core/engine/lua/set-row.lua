@@ -10,5 +10,6 @@ else
   redis.call('HDEL', rows, args.row)
 end
 post(args.mails)
-audit('', (args.value and 'set ' or 'delete ') .. args.table .. ' ' .. args.row, args.by, args.why)
+local verb = args.isUpgrade and 'upgrade ' or args.value and 'set ' or 'delete '
+audit('', verb .. args.table .. ' ' .. args.row, args.by, args.why)
 return { 'OK', next_seq() }

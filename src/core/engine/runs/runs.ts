@@ -365,6 +365,13 @@ export class Runs {
     return this.#redis.zrevrange(`${this.#prefix}:runs${job === undefined ? '' : `:${job}`}`, 0, -1);
   }
 
+  /** Undefined unless the run is open. */
+  async requestOf(id: string): Promise<{ readonly job: string; readonly options: Json } | undefined> {
+    const [{ job, state, options = 'null' } = {}] = await this.#readFields([id], ['job', 'state', 'options']);
+    if (job === undefined || isOver(knownState(state))) return undefined;
+    return { job, options: JSON.parse(options) as Json };
+  }
+
   /** The options of these runs, in the same order. */
   async optionsOf(ids: readonly string[]): Promise<(Readonly<Record<string, Json>> | null)[]> {
     const rows = await this.#readFields(ids, ['options']);

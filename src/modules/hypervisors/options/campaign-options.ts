@@ -18,7 +18,9 @@ export const campaignSettings = {
     .int()
     .nonnegative()
     .default(0)
-    .describe('How many hypervisors may fail and stay disabled before the campaign stops'),
+    .describe(
+      'How many hypervisors may fail and stay disabled in one night before all unattended reboots stop',
+    ),
   maxGivenBack: z
     .int()
     .nonnegative()
@@ -52,7 +54,7 @@ export const campaignSettings = {
     })
     .prefault({})
     .describe(
-      'The circuit breaker, which stops all campaigns after repeated failures until they are repaired or an operator resets it. It also opens when a run exceeds maxFailed',
+      'The circuit breaker, which stops all campaigns after repeated failures until they are repaired or an operator resets it. It also opens when a night exceeds maxFailed',
     ),
   ...rebootSettings,
 };

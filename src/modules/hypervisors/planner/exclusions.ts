@@ -34,10 +34,18 @@ export function whyExcluded(
   return kernel === undefined ? undefined : whyBreakerIsOpen(exclusions, kernelBreaker(kernel));
 }
 
+/** The breaker that keeps this hypervisor from an unattended reboot into `kernel`, if any. */
+export function whyStopped(
+  exclusions: Pick<Exclusions, 'breakers'>,
+  { kernel }: { readonly name: string; readonly kernel: string },
+): Reason<'breaker-open'> | undefined {
+  return whyBreakerIsOpen(exclusions, kernelBreaker(kernel)) ?? whyBreakerIsOpen(exclusions, ALL_REBOOTS);
+}
+
 export function whyBreakerIsOpen(
   { breakers }: Pick<Exclusions, 'breakers'>,
   name: string,
-): Reason | undefined {
+): Reason<'breaker-open'> | undefined {
   const breaker = breakers[name];
   if (breaker?.state !== 'open') return undefined;
   const { since, why, causes } = breaker;

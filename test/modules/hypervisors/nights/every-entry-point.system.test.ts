@@ -1,8 +1,10 @@
 /** The watch for harm, the breakers and the record of a night must not depend on how a reboot was started. */
 import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
+import { resetBreaker } from '../../../../src/core/actions/breakers.ts';
 import { Verdict } from '../../../../src/modules/hypervisors/names/verdict.ts';
 import { nightTable } from '../../../../src/modules/hypervisors/tables/nights.ts';
+import { REBOOTS } from '../../../../src/modules/hypervisors/tables/reboots.ts';
 import { crashGuest } from '../../../../src/simulation/cloud/crashes.ts';
 import { NEW_KERNEL, openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
 
@@ -91,4 +93,57 @@ it('each hypervisor of a YAML job appears in the night, with its own moves and t
   ]);
   expect(first!.moves.length + second!.moves.length).toBe(site.events('moved').length);
   expect(second!.phases.drain.from).toBeGreaterThanOrEqual(first!.phases.enable.to!);
+});
+
+describe('a failed reboot outside a campaign', () => {
+  const rules = (options: object) => ({ 'reboot-hypervisors': { options: { ...options } } });
+  const RINGS = { rings: [{ hypervisors: 2 }, 'all'], maxFailed: 2 };
+
+  it.for([
+    ['its kernel', RINGS, `kernel ${NEW_KERNEL}`],
+    ['all reboots beyond maxFailed', { maxFailed: 0 }, 'reboot-hypervisors'],
+  ] as const)('stops %s', async ([, options, breaker]) => {
+    const single = { 'reboot-hypervisor': { ...TUESDAY, options: { hypervisor: 'hv1' } } };
+    const site = await openDaemonSite({
+      jobs: { ...rules(options), ...single, rack: WEDNESDAY },
+      ownJobs: { rack: rebootOf('hv2') },
+    });
+    site.world.state.faults.reboots.hv1 = 'never back';
+
+    await site.skip(DAY_MS + 2 * HOUR_MS);
+
+    expect(await site.openBreakers()).toEqual([breaker]);
+    expect(site.events('reboot asked')).toMatchObject([{ hypervisor: 'hv1' }]);
+  });
+
+  it('that 0.7.0 has recorded stops its kernel before any run acts, until a person resets that', async () => {
+    const site = await openDaemonSite({
+      jobs: { ...rules(RINGS), rack: { armed: true, schedule: '30 22 * * *' } },
+      ownJobs: { rack: rebootOf('hv2') },
+    });
+    const value = {
+      at: site.world.now - DAY_MS,
+      verdict: Verdict.failed,
+      why: 'it did not come back',
+      kernel: NEW_KERNEL,
+      run: 'r',
+      errors: 0,
+      took: [],
+    };
+    const kim = { by: 'kim', why: 'a disk has died' };
+    await site.engine.control.setRow({ table: REBOOTS, key: 'hv1', value }, kim);
+    await site.reload({});
+
+    await site.skip(2 * HOUR_MS);
+    expect(site.patched()).toEqual([]);
+
+    await resetBreaker(
+      site.engine.control,
+      { name: `kernel ${NEW_KERNEL}`, ...kim },
+      new Date(site.world.now),
+    );
+    await site.reload({});
+    await site.skip(DAY_MS);
+    expect(site.patched()).toEqual(['hv2']);
+  });
 });

@@ -231,7 +231,7 @@ export const HARM_GUARDS = [
     ],
     ['a run that has waited takes the place of a running campaign', 'return isRunning ?', 'return false ?'],
   ]),
-  ...mutantsOf('src/modules/hypervisors/harm/breakers/reboot-breakers.ts', ROLLOUT, [
+  ...mutantsOf('src/modules/hypervisors/harm/breakers/decide-stops.ts', ROLLOUT, [
     ['an outage of Nova is blamed on the kernel', "reason?.code === 'cloud-unavailable'", 'false'],
   ]),
   ...mutantsOf(

@@ -1,21 +1,22 @@
 /** Records the outcome of each hypervisor during one run of a campaign. */
 
-import { lastPartOf } from '../../../../common/run-names.ts';
+import { isInTree, lastPartOf } from '../../../../common/run-names.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { ChildEnd, StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
-import { breakerRule } from '../../harm/breakers/reboot-breakers.ts';
-import { updateBreakers } from '../../harm/breakers/steps/update-breakers.ts';
+import { storeStops } from '../../harm/breakers/steps/store-stops.ts';
 import type { Baseline } from '../../harm/cloud-health/health-check.ts';
 import { codeOfEarlierNote } from '../../names/earlier-releases.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
+import { whyAllStopped } from '../../planner/exclusions.ts';
+import { readExclusions } from '../../planner/steps/read-exclusions.ts';
 import type { RebootOutcome } from '../../reboot/reboot-outcome.ts';
 import { rebootReason } from '../../tables/disable-reason.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
 import { formatStopRequest, STOP_REQUESTS } from '../../tables/stop-requests.ts';
-import { type CampaignProgress, namesWithVerdict } from '../campaign-progress.ts';
+import { type CampaignProgress } from '../campaign-progress.ts';
 
 export interface CampaignNight extends CampaignProgress {
   /** Replaced when hypervisors get room that the first plan did not foresee. */
@@ -75,7 +76,7 @@ export async function addOutcomeToNight(
   });
   const whyServerLost = outcome.code === 'server-lost' ? outcome.why : null;
   if (verdict !== Verdict.failed && whyServerLost === null) return null;
-  return (await updateBreakers(ctx, `breakers after ${name}`, breakerInput(ctx, outcomes))) ?? whyServerLost;
+  return (await whyFailuresStopAll(ctx, name, outcomes)) ?? whyServerLost;
 }
 
 /** Records that a hypervisor is left out. */
@@ -142,7 +143,30 @@ export async function continueUnlessCancelled(ctx: CampaignContext, name: string
   await ctx.step(`go on after ${name}`, { effect: 'idempotent', disruptive: true, label }, async () => {});
 }
 
-function breakerInput({ options }: CampaignContext, outcomes: readonly RebootOutcome[]) {
-  const tonight = { failed: namesWithVerdict(outcomes, Verdict.failed), maxFailed: options.maxFailed };
-  return { rule: breakerRule(options), tonight };
+/**
+ * A run stores the stops of its own failure. But a killed run records nothing, and runs that fail in the same instant do
+ * not see each other, so their campaign counts once more.
+ */
+function whyFailuresStopAll(
+  ctx: CampaignContext,
+  latest: string,
+  outcomes: readonly RebootOutcome[],
+): Promise<string | null> {
+  const options = { effect: 'idempotent', label: 'Update the breakers' } as const;
+  return ctx.step(`breakers after ${latest}`, options, async (scope) => {
+    const records = await scope.table(REBOOTS).all();
+    const failure = {
+      verdict: Verdict.failed,
+      at: scope.now().getTime(),
+      kernel: '',
+      isKernelUntried: true,
+    } as const;
+    const unrecorded = outcomes.flatMap(({ name, verdict, run }) => {
+      const record = isInTree(records.get(name)?.run, ctx.runId) ? records.get(name) : undefined;
+      if (verdict !== Verdict.failed || record?.isUnattended !== undefined) return [];
+      return [{ ...(record ?? failure), name, run, isUnattended: true }];
+    });
+    await storeStops(ctx, scope, latest, unrecorded);
+    return whyAllStopped(await readExclusions(ctx, scope)) ?? null;
+  });
 }

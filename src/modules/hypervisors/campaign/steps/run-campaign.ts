@@ -4,8 +4,6 @@ import { PermanentError } from '../../../../common/errors.ts';
 import { formatList } from '../../../../common/format.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
-import { breakerRule } from '../../harm/breakers/reboot-breakers.ts';
-import { updateBreakers } from '../../harm/breakers/steps/update-breakers.ts';
 import { type Baseline, NOTHING_WRONG } from '../../harm/cloud-health/health-check.ts';
 import { takeBaseline } from '../../harm/cloud-health/steps/await-health.ts';
 import { assertNoneLost, reviewServers } from '../../harm/steps/review-servers.ts';
@@ -92,11 +90,7 @@ async function runNight(
 ): Promise<CampaignStop & { readonly error?: Error }> {
   const { plan } = night;
   try {
-    // Past failures have opened a breaker. This step stores it, so that operators can see it.
-    if (plan.stopped !== null) {
-      await updateBreakers(ctx, 'breakers', { rule: breakerRule(ctx.options) });
-      return { stopped: plan.stopped };
-    }
+    if (plan.stopped !== null) return { stopped: plan.stopped };
     const baseline = await tryStep(async () =>
       plan.order.length === 0 ? NOTHING_WRONG : takeBaseline(ctx, 'baseline'),
     );

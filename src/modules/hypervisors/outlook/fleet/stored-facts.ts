@@ -7,7 +7,7 @@ import type { Json } from '../../../../core/engine/job.ts';
 import type { JobActivity } from '../../../../core/engine/job-activity.ts';
 import type { DeclaredTable } from '../../../../core/engine/table-name.ts';
 import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
-import { breakerRule, openBreakers, withoutPassingFailures } from '../../harm/breakers/reboot-breakers.ts';
+import { withoutPassingFailures } from '../../harm/breakers/reboot-breakers.ts';
 import { type MachineState, stateOfMachine } from '../../harm/crashed-machines/crashes.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import { type NoticeRecords, readNoticeRecords } from '../../notices/notice-records.ts';
@@ -116,17 +116,12 @@ export async function readStoredFacts(
   const { notices, requests, restartNotices } = await readNoticeRecords((table) => source.rows(table));
   const repliedAt = plans.size === 0 ? undefined : await readReplyTimes(source);
   const watchedMachines = Object.fromEntries(await source.rows(WATCHED_MACHINES));
-  const openNow = openBreakers(Object.fromEntries(await source.rows(BREAKERS)), Object.fromEntries(reboots), {
-    rule: breakerRule(site.rules),
-    machines: watchedMachines,
-    now,
-  });
   const leftToDaemon = new Map(
     [...reboots].filter(
       ([name, record]) => isLeftToDaemon(record, now) && currentClaim(claims, name, now) === undefined,
     ),
   );
-  const breakers = withoutPassingFailures(openNow, leftToDaemon, now);
+  const breakers = withoutPassingFailures(Object.fromEntries(await source.rows(BREAKERS)), leftToDaemon, now);
 
   // Sorting by code units first spares callers most of the slow comparisons of the natural order.
   const hypervisors = [...lastSeen].toSorted(([a], [b]) => compareText(a, b));

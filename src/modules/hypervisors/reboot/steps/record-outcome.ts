@@ -6,6 +6,8 @@ import type { Mail } from '../../../../core/engine/job.ts';
 import { operatorMail } from '../../../../core/reports/operator-mail.ts';
 import { failureCause, kernelFailureCause } from '../../harm/breakers/causes.ts';
 import { endCause } from '../../harm/breakers/steps/change-breakers.ts';
+import { storeStops } from '../../harm/breakers/steps/store-stops.ts';
+import type { AskedBy } from '../../names/hypervisor-work.ts';
 import { rebootKey } from '../../names/step-keys.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { countNight } from '../../outlook/fleet/steps/count-night.ts';
@@ -29,7 +31,7 @@ type StateBefore = Pick<RebootBaseline, 'bootId' | 'next' | 'errors'> &
  * nothing but a failure or the end of one.
  */
 export async function recordOutcome(
-  ctx: Context<unknown>,
+  ctx: Context<AskedBy>,
   name: string,
   result: WorkResult & { readonly isOnlyFailure?: boolean },
   before: StateBefore,
@@ -64,6 +66,7 @@ export async function recordOutcome(
         reason,
         kernel,
         isKernelUntried: (verdict === Verdict.failed && !hasTriedKernel) || undefined,
+        isUnattended: ctx.options.askedBy !== 'person' && !scope.resumed,
         unansweredStep,
         awaitsSecondLook: deservesSecondLook(result, failure, scope) || undefined,
         errors: before.errors,
@@ -75,6 +78,7 @@ export async function recordOutcome(
         run: ctx.runId,
       } as const;
       records.set(name, nextRebootRecord(previous, latest));
+      if (verdict === Verdict.failed) await storeStops(ctx, scope, name);
       const closed: string[] = [];
       // Nobody knows which fixes the host is running now.
       if (verdict === Verdict.failed)

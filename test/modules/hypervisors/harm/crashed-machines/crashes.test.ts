@@ -1,7 +1,6 @@
 /** When a kernel is proven, which crash stops it, and what its machines mean for the health check. */
 import { expect, it } from 'vitest';
 import type { Breaker } from '../../../../../src/core/breakers/breakers.ts';
-import { openBreakers } from '../../../../../src/modules/hypervisors/harm/breakers/reboot-breakers.ts';
 import { NOTHING_WRONG } from '../../../../../src/modules/hypervisors/harm/cloud-health/health-check.ts';
 import {
   listIgnoredHosts,
@@ -15,6 +14,7 @@ import {
 } from '../../../../../src/modules/hypervisors/harm/crashed-machines/crashes.ts';
 import type { Claims } from '../../../../../src/modules/hypervisors/tables/claims.ts';
 import type { WatchedBoot } from '../../../../../src/modules/hypervisors/tables/watched-machines.ts';
+import { openBreakers } from '../../support/stops.ts';
 import {
   claimUntil,
   crashAt,
@@ -113,7 +113,7 @@ it.for([
     errors: 0,
     took: [],
   } as const;
-  const rule = { failures: 3, days: 7, perKernel: true };
+  const rule = { rings: [{ hypervisors: 2 }, 'all'] };
 
   expect(
     Object.keys(openBreakers({}, { hv1: failed }, { rule, machines: witnesses(count), now: NOW })),

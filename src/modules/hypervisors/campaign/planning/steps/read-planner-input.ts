@@ -10,7 +10,6 @@ import { findOccupied } from '../../../drain/steps/find-occupied.ts';
 import { findAboveCapacity, findResizedAway } from '../../../drain/steps/find-undrainable.ts';
 import { readDevicesIfNeeded } from '../../../drain/targets/steps/cold-targets.ts';
 import { readAvoidedTargets } from '../../../drain/targets/steps/record-arrivals.ts';
-import { breakerRule } from '../../../harm/breakers/reboot-breakers.ts';
 import { readEndedRuns } from '../../../machine/compute-service/steps/ended-runs.ts';
 import { readReservations } from '../../../machine/compute-service/steps/reserve.ts';
 import { readNoticesSoFar } from '../../../notices/steps/read-notices.ts';
@@ -56,7 +55,7 @@ export async function readPlannerInput(
   // An unarmed job still shows what it would do.
   const isUnarmedDryRun = !ctx.acting && site.armed === false;
   const armed = isUnarmedDryRun ? true : site.armed;
-  const exclusions = await readExclusions({ ...site, zone: ctx.zone }, scope, breakerRule(site.options));
+  const exclusions = await readExclusions({ ...site, zone: ctx.zone }, scope);
   const isWanted = (name: string) =>
     needs[name]?.need === 'yes' && (only === undefined || only.includes(name));
   const cloud = cloudForRules(ctx.cloud, site.options);

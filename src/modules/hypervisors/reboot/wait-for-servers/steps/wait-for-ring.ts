@@ -1,6 +1,6 @@
 /**
- * Applies the rollout rings to a hypervisor whose wait for its servers has ended. Its campaign chose it days ago,
- * perhaps for an older kernel, and other hypervisors may have filled the ring since.
+ * Applies the rings and the breakers to a hypervisor whose wait for its servers has ended. Its campaign chose it days ago,
+ * perhaps for an older kernel, and other hypervisors may have filled the ring or failed since.
  */
 
 import { DAY_MS, MINUTE_MS } from '../../../../../common/time/duration.ts';
@@ -17,13 +17,16 @@ import type { Agreements } from '../../../obstacles/servers/drain-policy.ts';
 import { longestBootTimeout } from '../../../options/boot-timeout.ts';
 import { readSiteRules } from '../../../options/site-rules.ts';
 import { readOpenNeeds } from '../../../outlook/fleet/steps/read-needs.ts';
+import { type Exclusions, whyStopped } from '../../../planner/exclusions.ts';
 import { competesForPlace, limitByRings, listUnderWay } from '../../../planner/rings/rings.ts';
 import type { RingInput } from '../../../planner/rings/rollout-progress.ts';
 import { readExclusions } from '../../../planner/steps/read-exclusions.ts';
+import { kernelToBoot, type RebootNeed } from '../../../tables/reboot-need.ts';
 import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
 import { WAITING_HYPERVISORS } from '../../../tables/waiting-hypervisors.ts';
 import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
 import { findNeedAgain } from '../../../updates/reboot-need/steps/find-need.ts';
+import { queueForDrain } from '../../steps/readiness/queue-for-drain.ts';
 import type { RebootWork } from '../../steps/reboot-work.ts';
 import { unlessLockedOut } from './check-wait.ts';
 
@@ -32,20 +35,28 @@ const LOOK_EVERY_MS = 15 * MINUTE_MS;
 const CHECK_TIMEOUT_MS = 5 * MINUTE_MS;
 
 /**
- * Parks the run until the hypervisor has a place in the present ring. It stays disabled meanwhile, and the owners'
- * consent is kept. Returns an obstacle if it gets no place within `waitDays`.
+ * Parks the run until the hypervisor has a place in the present ring, no breaker stops it, and no other is being drained.
+ * It stays disabled meanwhile, and the owners' consent is kept. Returns an obstacle if that takes longer than `waitDays`.
  */
 export async function waitForRing(
   work: RebootWork,
   agreed: Agreements,
 ): Promise<Reason<ObstacleCode> | undefined> {
   const { ctx, name } = work;
-  if (!followsRings(work)) return undefined;
+  if (!followsRollout(work)) return queueForDrain(work);
   const until = ctx.now().getTime() + ctx.options.waitDays * DAY_MS;
   const waited = await tryStep(async () => {
-    for (let attempt = 1; ; attempt += 1) {
+    for (let attempt = 1, turn = 1; ; attempt += 1) {
       const why = await takePlace(work, { attempt, agreed });
-      if (why === null) return;
+      if (why === null) {
+        const unhealthy = await queueForDrain(work, {
+          turn,
+          isPast: ctx.hasBegun(placeKey(name, attempt + 1)),
+        });
+        if (!(await wasStoppedInQueue(work, turn))) return unhealthy;
+        turn += 1;
+        continue;
+      }
       const wait = {
         label: `Wait for the rollout ring of ${name}`,
         why: `the turn of ${name}, because ${why}`,
@@ -59,7 +70,7 @@ export async function waitForRing(
       );
     }
   });
-  if (waited.ok) return undefined;
+  if (waited.ok) return waited.value;
   const options = { effect: 'idempotent', label: `Stop waiting for the rollout ring of ${name}` } as const;
   await ctx.step(`stop waiting for the ring of ${name}`, options, async ({ table }) =>
     table(WAITING_HYPERVISORS).delete(name),
@@ -72,15 +83,13 @@ function placeKey(name: string, attempt: number): string {
 }
 
 /** A person who reboots one hypervisor has chosen it. */
-function followsRings({ ctx, name }: RebootWork): boolean {
+function followsRollout({ ctx, name }: RebootWork): boolean {
   const key = placeKey(name, 1);
   if (ctx.hasBegun(key)) return true;
   const wasPassedByEarlierRelease = [`baseline for ${name}`, `look at ${name} after the wait`].some((next) =>
     ctx.predates(key, next),
   );
-  return (
-    !wasPassedByEarlierRelease && ctx.options.askedBy === 'campaign' && readSiteRules(ctx).rings.length > 0
-  );
+  return !wasPassedByEarlierRelease && ctx.options.askedBy !== 'person';
 }
 
 /**
@@ -111,18 +120,48 @@ async function takePlace(
   }
 }
 
-/** If the hypervisor is not going to be rebooted anyway, the check after the wait says why. */
-async function whyNoPlace({ ctx, name }: RebootWork, scope: StepScope): Promise<string | undefined> {
-  const rules = readSiteRules(ctx);
-  if (rules.rings.length === 0 || (await whyNotDisabledByUs(ctx, name)) !== undefined) return undefined;
+/** The hypervisor that was ahead in the queue may just have failed. */
+async function wasStoppedInQueue(work: RebootWork, turn: number): Promise<boolean> {
+  const { ctx, name } = work;
+  const key = `breakers for ${name}, turn ${turn}`;
+  if (ctx.predates(key, `look at ${name} after the wait`)) return false;
+  const label = `Check whether a breaker stops ${name}`;
+  return ctx.step(key, { effect: 'read', added: true, timeoutMs: CHECK_TIMEOUT_MS, label }, async (scope) => {
+    const exclusions = await readExclusions(ctx, scope);
+    const need = hasOpenBreaker(exclusions) ? await readOpenNeed(work, scope) : undefined;
+    return need !== undefined && whyStopped(exclusions, { name, kernel: kernelToBoot(need) }) !== undefined;
+  });
+}
+
+function hasOpenBreaker({ breakers }: Exclusions): boolean {
+  return Object.values(breakers).some(({ state }) => state === 'open');
+}
+
+/** Undefined if the hypervisor is not going to be rebooted anyway. The check after the wait then says why. */
+async function readOpenNeed(
+  { ctx, name }: RebootWork,
+  scope: StepScope,
+): Promise<(RebootNeed & { need: 'yes' }) | undefined> {
+  if ((await whyNotDisabledByUs(ctx, name)) !== undefined) return undefined;
   const need = await findNeedAgain(ctx, name, scope);
-  if (need.need !== 'yes') return undefined;
+  return need.need === 'yes' ? { ...need, need: 'yes' } : undefined;
+}
+
+async function whyNoPlace(work: RebootWork, scope: StepScope): Promise<string | undefined> {
+  const { ctx, name } = work;
+  const rules = readSiteRules(ctx);
+  const exclusions = await readExclusions(ctx, scope);
+  const hasRings = rules.rings.length > 0 && ctx.options.askedBy === 'campaign';
+  const need = hasRings || hasOpenBreaker(exclusions) ? await readOpenNeed(work, scope) : undefined;
+  if (need === undefined) return undefined;
+  const stop = whyStopped(exclusions, { name, kernel: kernelToBoot(need) });
+  if (stop !== undefined || !hasRings) return stop && `the breaker "${stop.facts.name}" is open`;
 
   const fleet = await withRememberedKinds(scope, await ctx.cloud.trackedFleet());
   const waiting = Object.fromEntries(await scope.table(WAITING_HYPERVISORS).all());
   const underWay = listUnderWay(fleet, { ended: await readEndedRuns(scope, fleet), waiting });
   const ringInput: RingInput = {
-    ...(await readExclusions(ctx, scope)),
+    ...exclusions,
     fleet,
     needs: { ...(await readOpenNeeds(scope, [])), [name]: need },
     lost: [...(await scope.table(LOST_SERVERS).all()).keys()],

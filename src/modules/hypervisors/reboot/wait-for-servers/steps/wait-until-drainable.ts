@@ -10,7 +10,6 @@ import { readSiteRules } from '../../../options/site-rules.ts';
 import type { HypervisorResult } from '../../reboot-outcome.ts';
 import { checkHypervisor } from '../../steps/readiness/check-hypervisor.ts';
 import type { MustWait, ReadyToDrain } from '../../steps/readiness/check-result.ts';
-import { queueForDrain } from '../../steps/readiness/queue-for-drain.ts';
 import type { RebootWork } from '../../steps/reboot-work.ts';
 import { recordOutcome } from '../../steps/record-outcome.ts';
 import { enableWithoutReboot } from '../../steps/return-to-service.ts';
@@ -38,7 +37,7 @@ export async function waitUntilDrainable(
     if (wait.kind === 'gave-up') return await giveUp(work, check, wait.obstacle, { wasInVain: true });
 
     await waitForWindow(ctx, `window for ${name}`, longestBootTimeout(ctx.options) * 60_000);
-    const obstacle = (await waitForRing(work, wait.agreed)) ?? (await queueForDrain(work));
+    const obstacle = await waitForRing(work, wait.agreed);
     if (obstacle !== undefined) return await giveUp(work, check, obstacle);
 
     const current = check.usesSelectedSnapshot ? await withSelectedSnapshot(work) : work;

@@ -1,0 +1,113 @@
+/** Decides what the failure of a hypervisor stops. The step that records the failure stores the answer. */
+
+import { formatCount, formatDuration, formatList } from '../../../../common/format.ts';
+import { byName } from '../../../../common/names.ts';
+import { topRunOf } from '../../../../common/run-names.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
+import { DAY_MS } from '../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import type { Breakers } from '../../../../core/breakers/breakers.ts';
+import { ALL_REBOOTS } from '../../names/breakers.ts';
+import { ONLY_SERVERS } from '../../names/reason.ts';
+import { Verdict } from '../../names/verdict.ts';
+import type { StopRules } from '../../options/stop-rules.ts';
+import { nightOf } from '../../tables/nights.ts';
+import type { RebootRecord } from '../../tables/reboots.ts';
+import type { WatchedMachines } from '../../tables/watched-machines.ts';
+import { isProven, isSinceLastReset } from '../crashed-machines/crashes.ts';
+import { causedBy, failureCause, kernelFailureCause, type Opening, withoutCauses } from './causes.ts';
+import { kernelBreaker } from './reboot-breakers.ts';
+
+export interface StopFacts {
+  readonly rules: StopRules;
+  /** The latest reboot of each hypervisor, including the failure in question. */
+  readonly reboots: readonly Reboot[];
+  readonly breakers: Breakers;
+  readonly machines: WatchedMachines;
+  readonly now: EpochMs;
+  readonly zone?: string | undefined;
+}
+
+export type Reboot = Omit<RebootRecord, 'why' | 'errors' | 'took'> & { readonly name: string };
+
+export type Stop = Opening & { readonly breaker: string };
+
+const NAMES_SHOWN = 5;
+
+/** The hypervisor itself stays out of service in any case. */
+export function decideStops(hypervisor: string, facts: StopFacts): Stop[] {
+  const failure = facts.reboots.find(({ name }) => name === hypervisor);
+  if (failure?.verdict !== Verdict.failed) return [];
+  return [stopAfterBadWeek, stopAfterBadNight, stopKernel].flatMap((rule) => rule(failure, facts) ?? []);
+}
+
+/** Those that nobody has repaired, or accepted by resetting this breaker. */
+function listFailures(breaker: string, { reboots, breakers }: StopFacts): Reboot[] {
+  const lastDecision = withoutCauses(breakers[breaker]);
+  return reboots.filter(
+    ({ verdict, at }) => verdict === Verdict.failed && isSinceLastReset(lastDecision, at),
+  );
+}
+
+function namesOf(reboots: readonly Reboot[]): string[] {
+  return reboots.map(({ name }) => name).toSorted(byName);
+}
+
+function stopAfterBadWeek(_: Reboot, facts: StopFacts): Stop | undefined {
+  const { failures, days } = facts.rules.breaker;
+  const recent = listFailures(ALL_REBOOTS, facts).filter(({ at }) => at > facts.now - days * DAY_MS);
+  if (recent.length < failures) return undefined;
+  const names = namesOf(recent);
+  const summary = `${formatCount(names.length, 'hypervisor')} left disabled within ${formatDuration(days * DAY_MS)}`;
+  return {
+    breaker: ALL_REBOOTS,
+    since: Math.max(...recent.map(({ at }) => at)),
+    why: `${summary}: ${formatList(names, NAMES_SHOWN)}`,
+    causes: causedBy(names.map(failureCause), failures - 1),
+  };
+}
+
+function stopAfterBadNight(failure: Reboot, facts: StopFacts): Stop | undefined {
+  const { rules, zone } = facts;
+  // A night ends at noon, but a campaign without a window may not.
+  const isSameNight = ({ at, run }: Reboot): boolean =>
+    nightOf(at, zone) === nightOf(failure.at, zone) ||
+    (topRunOf(run) === topRunOf(failure.run) && failure.at - at < DAY_MS / 2);
+  const tonight = listFailures(ALL_REBOOTS, facts).filter(
+    (other) => other.isUnattended && isSameNight(other),
+  );
+  if (!tonight.includes(failure) || tonight.length <= rules.maxFailed) return undefined;
+  const names = namesOf(tonight);
+  return {
+    breaker: ALL_REBOOTS,
+    since: failure.at,
+    why: describeTooMany(names, rules.maxFailed),
+    causes: causedBy(names.map(failureCause), rules.maxFailed),
+  };
+}
+
+function describeTooMany(failed: readonly string[], maxFailed: number): string {
+  const excess = failed.length - maxFailed;
+  const some = `${excess} of them ${excess === 1 ? 'is' : 'are'}`;
+  const [were, they] =
+    failed.length === 1 ? ['was', `${failed[0]} is`] : ['were', maxFailed === 0 ? 'they are' : some];
+  return joinClauses(
+    `${formatList(failed)} ${were} left disabled, and the option maxFailed allows ${maxFailed}`,
+    `the breaker closes by itself once ${they} back in service`,
+    maxFailed === 0 ? 'Set maxFailed to 2, so that one broken host does not stop the others' : undefined,
+  );
+}
+
+function stopKernel(failure: Reboot, facts: StopFacts): Stop | undefined {
+  const { name, kernel, at } = failure;
+  const breaker = kernelBreaker(kernel);
+  if (!listFailures(breaker, facts).includes(failure) || !accusesKernel(failure)) return undefined;
+  if (facts.rules.rings.length === 0 || isProven(kernel, facts.machines, at)) return undefined;
+  // How the hypervisor has failed is told once, in its own item.
+  const why = `${name} failed during its update to this kernel`;
+  return { breaker, since: at, why, causes: causedBy([kernelFailureCause(name, kernel)]) };
+}
+
+function accusesKernel({ isKernelUntried, reason }: Reboot): boolean {
+  return !(isKernelUntried || reason?.code === 'cloud-unavailable' || reason?.code === ONLY_SERVERS);
+}

@@ -489,6 +489,16 @@ export class FakeCloud extends FakeHostServices implements Cloud {
     return (this.asked.get(id) ?? []).toReversed();
   }
 
+  /** As with Nova's fake driver, every guest has sent packets, and none has a balloon. */
+  async diagnostics(): ReturnType<Cloud['diagnostics']> {
+    return { hasSentPackets: true };
+  }
+
+  /** Its servers have no ports. */
+  async arePortsActive(): Promise<boolean | undefined> {
+    return undefined;
+  }
+
   /** Its servers have no volumes. */
   async mayHaveEncryptedVolume(): Promise<boolean> {
     return false;

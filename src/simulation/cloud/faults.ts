@@ -24,8 +24,24 @@ export interface ApiFault {
   times?: number;
 }
 
+/** Harm that leaves a server ACTIVE in Nova. */
+export type GuestFault = {
+  readonly what: 'guests hang' | 'guests lose port' | 'guests do not boot';
+  /** How long after its arrival or its start a guest is hit. Default: at once. */
+  readonly seconds?: number;
+  /** It passes after this time, as with a late port or a guest that reboots itself. Default: never. */
+  readonly forSeconds?: number;
+};
+
 /** `seconds` count from the moment at which a guest begins to run on the kernel. An empty hypervisor stays well. */
-export type KernelFault =
+export type KernelFault = KernelHarm & {
+  /** The names of the hypervisors on which the kernel does this. Default: all. */
+  readonly hosts?: readonly string[];
+};
+
+type KernelHarm =
+  | GuestFault
+  | { readonly what: 'tunnels break' }
   | { readonly what: 'host freezes' | 'host reboots' | 'guests die'; readonly seconds: number }
   | { readonly what: 'lacks driver'; readonly driver: string };
 
@@ -36,6 +52,10 @@ export interface InjectedFaults {
   readonly reboots: Record<string, RebootFault>;
   /** By server id: the error with which a start fails. The server stays SHUTOFF. */
   starts?: Record<string, string>;
+  /** By server id: what happens to the guest whenever it has been moved or started, on any kernel. */
+  guests?: Record<string, GuestFault>;
+  /** The names of the hypervisors that drop the packets of their tunnels. */
+  brokenTunnels?: string[];
   /** By release, as `uname -r` prints it. */
   kernels?: Record<string, KernelFault>;
   /** Cells whose database refuses connections, or accepts them without responding. */

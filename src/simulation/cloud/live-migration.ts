@@ -10,6 +10,7 @@
 
 import { CPU_TRAIT } from '../../modules/openstack/fleet/migration-compatibility.ts';
 import { faultInMetadata, type MigrationFault } from './faults.ts';
+import { ailmentAfterMigration } from './guest-life.ts';
 import { shouldFail } from './inject-failure.ts';
 import { exposeToKernel } from './kernel-faults.ts';
 import { enterStatus, stepMs } from './migration-status.ts';
@@ -310,7 +311,8 @@ function arrive(world: World, { of: uuid }: Event): void {
   const server = world.server(migration.server);
   if (server === undefined || migration.to === null) return;
   world.list(server, migration.to);
-  world.run(server, { host: migration.to, running: true });
+  const ailment = ailmentAfterMigration(world, server);
+  world.run(server, { host: migration.to, running: true, isMigrated: true, ailment });
   server.task = null;
   server.updatedAt = world.now;
   const [from, to] = [world.nameOf(migration.from), world.nameOf(migration.to)];

@@ -166,7 +166,7 @@ function setRunning(world: World, server: SimulatedServer, running: boolean): vo
     world.record({ what, server: server.id, hypervisor: world.nameOf(server.host) });
   }
   // A start defines the domain anew. A stop succeeds without one.
-  if (server.domain !== null) world.run(server, { ...server.domain, running });
+  if (server.domain !== null) world.run(server, { host: server.domain.host, running });
   else if (running && server.host !== null) world.run(server, { host: server.host, running });
   server.vmState = running ? 'active' : 'stopped';
   server.power = powerStateOf(server);

@@ -1,6 +1,6 @@
 /** State of a simulated cloud as plain data, so that it can be saved, compared and continued. */
 import type { CpuInfo } from '../../modules/openstack/fleet/cloud.ts';
-import type { InjectedFaults, MigrationFault, RebootFault } from './faults.ts';
+import type { GuestFault, InjectedFaults, MigrationFault, RebootFault } from './faults.ts';
 import type { SimulatedTimings } from './timings.ts';
 
 /** Times are ms since the epoch in simulated time. */
@@ -182,6 +182,10 @@ export interface HostSetup {
   readonly libvirt?: 'host' | 'docker' | 'podman' | 'snap' | 'pod';
   /** The commands that the SSH user may run with sudo, as they are written in sudoers. */
   readonly sudoRules?: readonly string[];
+  /** It has `ovs-vsctl`, and OVN watches its tunnels to two gateways with BFD. */
+  readonly hasBfd?: boolean;
+  /** How far its clock is ahead in the heartbeats of its guests. */
+  readonly clockOffsetMs?: number;
   /** libvirt's `set_process_name`, which names each QEMU process after its guest. */
   readonly setProcessName?: boolean;
   /** The command line of its running kernel. */
@@ -309,7 +313,23 @@ export interface SimulatedServer {
   /** It was locked from another project, so that its owner cannot unlock it. */
   lockedByAdmin?: boolean;
   /** Its libvirt domain, with the host that it is really on, and the time at which its QEMU was started. */
-  domain: { host: string; running: boolean; startedAt?: number } | null;
+  domain: {
+    host: string;
+    running: boolean;
+    startedAt?: number;
+    /** The guest has come by live migration, and has not booted here. */
+    isMigrated?: true;
+    ailment?: Ailment | undefined;
+  } | null;
+  /** Its guest has no driver for the memory balloon, and so no heartbeat. */
+  lacksBalloon?: boolean;
+}
+
+/** The period in which a guest suffers from a fault. It may lie in the future. */
+export interface Ailment {
+  readonly what: GuestFault['what'];
+  readonly from: number;
+  readonly until?: number | undefined;
 }
 
 export type MigrationStatus =

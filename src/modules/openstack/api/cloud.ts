@@ -12,6 +12,7 @@ import { mayHaveEncryptedVolume } from './encrypted-volumes.ts';
 import { OpenStackError } from './error.ts';
 import { openFleetReader } from './fleet.ts';
 import { listServerGroups } from './groups.ts';
+import { arePortsActive, readDiagnostics } from './guest-signs.ts';
 import { readCloudHealth, readRemainingFaults } from './health.ts';
 import {
   listAllNodes,
@@ -156,6 +157,8 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
     whyMigrationFailed: (serverId) => readWhyActionFailed(session, serverId, ['live-migration', 'migrate']),
     whyStartFailed: (serverId) => readWhyActionFailed(session, serverId, ['start']),
     abortMigration: (serverId, migrationId) => abort(session, serverId, migrationId),
+    diagnostics: (serverId) => readDiagnostics(session, serverId),
+    arePortsActive: (serverId) => arePortsActive(session, serverId),
     volumesAttachedTwice: (serverId) => listVolumesAttachedTwice(session, serverId),
     allocatedOn: (consumer) => listProvidersOf(session, consumer),
     candidates: (shapes) => listCandidates(session, shapes),

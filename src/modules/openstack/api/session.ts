@@ -168,9 +168,9 @@ export function openSession(
       ...(query && { query }),
       ...(body && { body }),
       headers: {
+        ...(microversion && { 'openstack-api-version': `${service} ${microversion}` }),
         ...headers,
         'x-auth-token': login.token,
-        ...(microversion && { 'openstack-api-version': `${service} ${microversion}` }),
       },
       idempotent: method !== 'POST' && !once,
       answerMs: everyCell ? timing.listMs : timing.answerMs,

@@ -420,6 +420,10 @@ export interface Cloud extends HostServices {
   start(serverId: string): Promise<void>;
   /** Actions on a server, newest first. Nova keeps those of a deleted server until it archives them. */
   actions(serverId: string): Promise<readonly ServerAction[]>;
+  /** Ask only about a running guest. For any other, Nova refuses, and stores a fault with the server. */
+  diagnostics(serverId: string): Promise<GuestDiagnostics>;
+  /** Ports that their owner has disabled do not count. Undefined if Neutron shows no other. */
+  arePortsActive(serverId: string): Promise<boolean | undefined>;
   /** Ids of the server's volumes with a second attachment, which a migration leaves if the source cannot be detached. */
   volumesAttachedTwice(serverId: string): Promise<readonly string[]>;
   /** Hypervisors on which this consumer has allocations in Placement. */
@@ -471,3 +475,10 @@ export const AT_REST: ReadonlySet<string> = new Set([
   'SHELVED_OFFLOADED',
   'PAUSED',
 ]);
+
+/** A field is undefined if the hypervisor does not measure it. Both begin anew with each start and each migration. */
+export interface GuestDiagnostics {
+  /** When the guest's kernel last reported its memory, since 1970 by the clock of its hypervisor. 0 if it never has. */
+  readonly heartbeatSeconds?: number | undefined;
+  readonly hasSentPackets?: boolean | undefined;
+}

@@ -9,8 +9,10 @@ export function floatingIpOf({ number, addresses }: Guest): string | undefined {
 }
 
 /** One network behind one router. SSH is open within the cloud, and HTTPS on web servers to everybody. */
-export function defaultNetwork(servers: readonly Guest[]): NeutronLists {
-  const connected = servers.filter(({ addresses }) => addresses?.length);
+export function defaultNetwork<Server extends Guest>(
+  servers: readonly Server[],
+  isActive: (server: Server) => boolean = () => true,
+): NeutronLists {
   return {
     networks: [
       { id: 'public', 'router:external': true, 'provider:physical_network': 'physnet1' },
@@ -25,13 +27,14 @@ export function defaultNetwork(servers: readonly Guest[]): NeutronLists {
     ],
     ports: [
       { ...portRow('router', ['172.16.255.254']), device_owner: 'network:router_interface' },
-      ...connected.map((server) => ({
+      ...servers.map((server) => ({
         ...portRow(server.id, server.addresses ?? []),
         project_id: server.projectId,
+        status: isActive(server) ? 'ACTIVE' : 'DOWN',
         security_groups: floatingIpOf(server) === undefined ? ['ssh'] : ['ssh', 'web'],
       })),
     ],
-    floatingips: connected.filter(floatingIpOf).map((server) => ({
+    floatingips: servers.filter(floatingIpOf).map((server) => ({
       id: `floating-${server.id}`,
       project_id: server.projectId,
       floating_ip_address: floatingIpOf(server),

@@ -1,6 +1,7 @@
 /** Neutron API, limited to reading lists. */
 
 import { createHash } from 'node:crypto';
+import { isPortActive } from '../guest-life.ts';
 import type { SimulatedHypervisor, SimulatedNetworkAgent } from '../state.ts';
 import type { World } from '../world.ts';
 import {
@@ -25,9 +26,13 @@ export function openNeutron(world: World, keystone: Keystone): ServiceHandler {
     const { user } = keystone.check(ask);
     const { network, servers, rowsPerPage } = world.state;
     const path = ask.path.replace('/v2.0/', '');
-    const lists = network ?? defaultNetwork(Object.values(servers));
+    const device = ask.query.get('device_id');
+    const guests = device === null ? Object.values(servers) : [servers[device] ?? []].flat();
+    const lists = network ?? defaultNetwork(guests, (guest) => isPortActive(world, guest));
     if (!Object.hasOwn(lists, path)) return notHere(keystone, ask);
-    const rows = lists[path]!.filter((row) => user.role === 'admin' || row.project_id === user.projectId);
+    const rows = lists[path]!.filter(
+      (row) => user.role === 'admin' || row.project_id === user.projectId,
+    ).filter((row) => device === null || row['device_id'] === device);
     const marker = ask.query.get('marker');
     const start = rows.findIndex(({ id }) => id === marker) + 1;
     if (marker !== null && start === 0) return notHere(keystone, ask);

@@ -5,6 +5,7 @@ import { dispatch, type ServiceHandler, type ServiceRequest, type ServiceRespons
 import type { Keystone } from './keystone.ts';
 import { actionRoutes } from './nova-actions.ts';
 import { minorOf, NEWEST_MINOR, type SignedIn } from './nova-call.ts';
+import { diagnosticsRoutes } from './nova-diagnostics.ts';
 import { groupRoutes } from './nova-groups.ts';
 import { hypervisorRoutes } from './nova-hypervisors.ts';
 import { instanceActionRoutes } from './nova-instance-actions.ts';
@@ -19,6 +20,7 @@ export function openNova(world: World, keystone: Keystone): ServiceHandler {
       answer({ ...ask, token: keystone.check(ask), minor: minorOf(ask) }, ...caught);
   const parts = [
     serverRoutes,
+    diagnosticsRoutes,
     actionRoutes,
     instanceActionRoutes,
     migrationRoutes,

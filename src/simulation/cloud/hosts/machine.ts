@@ -8,6 +8,7 @@ import type { SimulatedHypervisor } from '../state.ts';
 import type { World } from '../world.ts';
 import { bootFilesOf, nextKernelOf } from './boot-loader.ts';
 import { runCeph } from './ceph.ts';
+import { runOvsVsctl } from './open-vswitch.ts';
 import { HostPackageState, systemFiles } from './packages.ts';
 import type { ShellSession, SimulatedMachine } from './program.ts';
 import { capacityFiles, deploymentFiles, type Guest, processFiles } from './virtualisation-files.ts';
@@ -65,6 +66,11 @@ export function machineOf(
     get ceph() {
       return hypervisor.setup?.services?.includes('ceph-osd')
         ? (session: ShellSession) => runCeph(world, session)
+        : undefined;
+    },
+    get ovsVsctl() {
+      return hypervisor.setup?.hasBfd
+        ? (session: ShellSession) => runOvsVsctl(world, hypervisor, session)
         : undefined;
     },
     packages,

@@ -44,6 +44,7 @@ export interface SimulatedMachine {
   readonly packages: HostPackageState;
   /** Only on a host of the Ceph cluster. */
   readonly ceph?: ((session: ShellSession) => number) | undefined;
+  readonly ovsVsctl?: ShellProgram | undefined;
   /** Contents by path. */
   files(): ReadonlyMap<string, string>;
   /** All domains in libvirt, including stopped ones. */

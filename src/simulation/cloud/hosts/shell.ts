@@ -214,6 +214,7 @@ async function runDetached(
 function findProgram({ machine }: ShellSession, path: string): ShellProgram | undefined {
   const name = path.replace(/^(?:\/usr)?\/s?bin\//, '');
   if (name === 'ceph') return machine.ceph;
+  if (name === 'ovs-vsctl') return machine.ovsVsctl;
   const packagePrograms = machine.packages.usesRpm ? DNF_PROGRAMS : APT_PROGRAMS;
   return PROGRAMS[name] ?? packagePrograms[name] ?? libvirtPrograms(machine.setup)[name];
 }

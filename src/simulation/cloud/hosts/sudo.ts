@@ -42,5 +42,5 @@ function allows(rule: string, path: string, args: string): boolean {
   if (rule === 'ALL' || rule === path) return true;
   if (!rule.startsWith(`${path} `)) return false;
   const allowed = rule.slice(path.length + 1);
-  return /^\^.*\$$/.test(allowed) ? new RegExp(allowed).test(args) : allowed === args;
+  return /^\^.*\$$/.test(allowed) ? new RegExp(allowed).test(args) : allowed.replaceAll('\\=', '=') === args;
 }

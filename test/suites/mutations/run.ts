@@ -32,6 +32,7 @@ import { NOTICES } from './lists/notices.ts';
 import { PACKAGES } from './lists/packages.ts';
 import { PERMISSIONS } from './lists/permissions.ts';
 import { REBOOTS } from './lists/reboots.ts';
+import { REPAIR_GUARDS } from './lists/repairs.ts';
 import { ROLES } from './lists/roles.ts';
 import { VIEWS } from './lists/views.ts';
 import { WINDOWS } from './lists/windows.ts';
@@ -42,6 +43,7 @@ const LISTS = {
   commands: COMMANDS,
   drains: DRAINS,
   harm: HARM_GUARDS,
+  repairs: REPAIR_GUARDS,
   packages: PACKAGES,
   reboots: REBOOTS,
   roles: ROLES,

@@ -18,3 +18,6 @@ export const CHECK_JOB = 'check-moved-servers';
 
 /** Belongs to the module `rolling-updates`. Its option `clusters` names the site's controllers. */
 export const ROLL_SERVICES_JOB = 'roll-services';
+
+/** Belongs to the module `defragment`. */
+export const DEFRAGMENT_JOB = 'defragment-hypervisors';

@@ -76,4 +76,6 @@ export type Silence = Pick<Crash, 'at' | 'noticedAt' | 'isBlamed' | 'isShared'> 
   readonly told: 'nobody' | 'operators' | 'owners' | 'end';
   /** When it was found answering again, without a reboot. */
   readonly endedAt?: EpochMs;
+  /** At that time it answered over SSH, but its compute service had not reconnected. */
+  readonly isServiceDown?: true | undefined;
 };

@@ -1,6 +1,6 @@
 /**
- * A fault that has outlasted the window may have made the campaign fail before its plan, or record healthy hypervisors as
- * down. Once it is over, the views must not say so any more.
+ * A fault that has outlasted the window may have ended a scheduled campaign or defragmentation, or recorded healthy
+ * hypervisors as down. Once it is over, the views must not say so any more.
  */
 import { SCHEDULED_RUN, timestampForId, topRunOf } from '../../../common/run-names.ts';
 import { MINUTE_MS } from '../../../common/time/duration.ts';
@@ -9,8 +9,9 @@ import { StepFailed } from '../../../core/engine/errors.ts';
 import { DISMISSED_FAILURES } from '../../../core/engine/open-failures.ts';
 import { readActivity } from '../../../core/engine/runs/read-activity.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
-import { askBoot } from '../machine/probes/steps/ask-host.ts';
-import { CAMPAIGN_JOB, WATCH_JOB } from '../names/jobs.ts';
+import { hasFaultPassed } from '../machine/probes/reach.ts';
+import { probeHypervisors } from '../machine/probes/steps/probe-machines.ts';
+import { CAMPAIGN_JOB, DEFRAGMENT_JOB, WATCH_JOB } from '../names/jobs.ts';
 import { findUnansweredStep } from '../reboot/second-look.ts';
 import { LAST_SEEN } from '../tables/last-seen.ts';
 import { isCampaignScheduled } from './arming.ts';
@@ -20,31 +21,36 @@ const HOSTS_ASKED = 5;
 
 export function outdatedCheckWatch({ config, clientsOf, engine }: BackgroundContext): Watch {
   async function* findDue(now: EpochMs): AsyncIterable<Due> {
+    yield* findOutdatedFailure(DEFRAGMENT_JOB);
     if (!isCampaignScheduled(config)) return;
     if ((await readActivity(engine(), CAMPAIGN_JOB, new Date(now))).isRunning) return;
-    yield* findOutdatedFailure();
+    yield* findOutdatedFailure(CAMPAIGN_JOB);
     const outdatedCheckAt = (await findOutdatedCheck()) ?? (await findUnfinishedCheck());
     if (outdatedCheckAt === undefined) return;
     const key = `${timestampForId(new Date(outdatedCheckAt))}-again`;
     yield { kind: 'new-run', job: WATCH_JOB, key, options: {}, trigger: { kind: 'cron' } };
   }
 
-  /** The next campaign plans afresh, so nobody has to resume one that has failed only for lack of an answer. */
-  async function* findOutdatedFailure(): AsyncIterable<Due> {
+  /** The next run plans afresh, so nobody has to resume one that has failed only for lack of an answer. */
+  async function* findOutdatedFailure(job: string): AsyncIterable<Due> {
     const { control, runs } = engine();
-    const [run] = await runs.latest(CAMPAIGN_JOB, 1);
+    const [run] = await runs.latest(job, 1);
     if (run?.state !== 'failed' || run.failedStep === undefined || !SCHEDULED_RUN.test(topRunOf(run.id)))
       return;
     if ((await control.row(DISMISSED_FAILURES, run.id)) !== undefined) return;
     const journal = await runs.journal(run.id);
-    const hasPlan = journal.some(({ key, state }) => key === 'plan' && state === 'done');
+    // A campaign may have left work half done. The reservations of a defragmentation end by themselves.
+    const hasBegunWork =
+      job === CAMPAIGN_JOB && journal.some(({ key, state }) => key === 'plan' && state === 'done');
     const failure = journal.find(({ key }) => key === run.failedStep);
-    if (hasPlan || findUnansweredStep(new StepFailed(run.failedStep, failure ?? {})) === undefined) return;
-    const clients = clientsOf(CAMPAIGN_JOB);
-    const { signal } = new AbortController();
-    const asked = (await clients.cloud.hypervisors()).filter(({ up }) => up).slice(0, HOSTS_ASKED);
-    const answers = await Promise.all(asked.map(({ name }) => askBoot(clients, name, signal)));
-    if (answers.some((answer) => !('away' in answer)))
+    if (hasBegunWork || findUnansweredStep(new StepFailed(run.failedStep, failure ?? {})) === undefined)
+      return;
+    const clients = clientsOf(job);
+    const asked = (await clients.cloud.hypervisors())
+      .filter(({ up }) => up)
+      .slice(0, HOSTS_ASKED)
+      .map(({ name }) => name);
+    if (asked.length > 0 && hasFaultPassed(await probeHypervisors(clients, asked)))
       yield { kind: 'dismiss', run: run.id, why: 'OpenStack and the hypervisors are answering again' };
   }
 
@@ -59,12 +65,11 @@ export function outdatedCheckWatch({ config, clientsOf, engine }: BackgroundCont
 
   /** The time of the latest check, if a hypervisor gave no answer about its updates after its reboot, and answers now. */
   async function findUnfinishedCheck(): Promise<EpochMs | undefined> {
-    const { signal } = new AbortController();
     const unanswered = [...(await engine().control.rows(LAST_SEEN))].filter(
       ([, { updatesAfterReboot: updates }]) => updates?.kind === 'unknown' && updates.isUnanswered,
     );
     for (const [name, { at }] of unanswered.slice(0, HOSTS_ASKED))
-      if (!('away' in (await askBoot(clientsOf(WATCH_JOB), name, signal)))) return at;
+      if (hasFaultPassed(await probeHypervisors(clientsOf(WATCH_JOB), [name]))) return at;
     return undefined;
   }
 

@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { isOver } from '../../../../src/core/engine/runs/runs.ts';
+import { PAUSED_SCHEDULES } from '../../../../src/core/engine/schedule-pauses.ts';
 import { RELAY_OUTAGES, UNTOLD } from '../../../../src/core/health/relay-outages.ts';
 import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
 import { openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
@@ -166,6 +167,19 @@ it.for<[string, number, (site: Site) => Promise<void>]>([
     30 * MINUTE_MS,
     ({ engine }) => engine.control.setMode('freeze', { by: 'kim', why: 'RabbitMQ' }),
   ],
+  [
+    'its schedule is paused',
+    30 * MINUTE_MS,
+    ({ engine, world }) => {
+      const pause = {
+        job: 'reboot-hypervisors',
+        by: 'kim',
+        why: 'RabbitMQ',
+        since: new Date(world.now).toISOString(),
+      };
+      return engine.control.setRow({ table: PAUSED_SCHEDULES, key: pause.job, value: pause }, pause);
+    },
+  ],
 ])('only corrects the state of the hypervisors if %s', async ([, ms, meanwhile]) => {
   const site = await openSite();
   await loseBusFor(site, ms);
@@ -207,3 +221,18 @@ it.for([
     );
   },
 );
+
+it('needs no command after an outage has ended a scheduled defragmentation', async () => {
+  const jobs = { 'defragment-hypervisors': { armed: true, schedule: '5 22 * * *' } };
+  const site = await openDaemonSite({ hosts: 2, jobs });
+  const { api } = site.world.state.faults;
+  api.push({ service: 'compute', answer: 503 });
+  await site.pass(1.5 * HOUR_MS);
+  expect(await site.engine.runs.latest('defragment-hypervisors', 1)).toMatchObject([{ state: 'failed' }]);
+  expect((await site.status()).needs).toHaveLength(1);
+
+  api.splice(0);
+  await site.pass(10 * MINUTE_MS);
+
+  expect((await site.status()).needs).toEqual([]);
+});

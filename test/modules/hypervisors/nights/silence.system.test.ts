@@ -1,6 +1,7 @@
 /** A host that does not answer has not necessarily crashed. Each story has a twin in which it has. */
 import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
 import { crashHost } from '../../../../src/simulation/cloud/crashes.ts';
 import { powerOn } from '../../../../src/simulation/cloud/power.ts';
 import { NEW_KERNEL, openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
@@ -55,6 +56,24 @@ describe('a rebooted hypervisor that stops answering', () => {
     await site.skip(4 * HOUR_MS);
     await site.pass(2 * HOUR_MS);
     expect(site.patched()).toHaveLength(4);
+  });
+
+  it('is not called silent any more once SSH returns without its compute service', async () => {
+    const site = await openAfterFirstNight();
+    const { name } = site.busy;
+    const reconnectBus = site.network.cutBus([name]);
+    site.after(15 * MINUTE_MS, site.network.cutSsh([name]));
+    const isShownUp = async () => (await site.engine.control.row(LAST_SEEN, name))?.up;
+
+    await site.pass(HOUR_MS);
+
+    expect(site.toOperators().slice(1)).toEqual([`${name} is answering again over SSH`]);
+    expect(site.mailsToOperators().at(-1)?.text).toMatch(/nova-compute.*Restart/s);
+    expect([site.toOwners(), await site.openBreakers(), await isShownUp()]).toEqual([[], [], false]);
+    expect(JSON.stringify(await site.status())).not.toMatch(/does not answer|power it on/);
+    reconnectBus();
+    await site.pass(15 * MINUTE_MS);
+    expect([await isShownUp(), await site.needs()]).toEqual([true, []]);
   });
 
   it('is cleared however late it answers, and its owners hear only that it could not be reached', async () => {

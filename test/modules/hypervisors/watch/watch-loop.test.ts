@@ -64,3 +64,22 @@ it('starts one run at a time, and a key that has had its run holds back no other
 
   expect(counts).toEqual([1, 2, 2]);
 });
+
+it.for([
+  ['Redis is trusted', undefined, 1],
+  ['Redis has lost data', 'Redis is empty', 0],
+] as const)('decides whether a watch may look if %s', async ([, doubt, expected]) => {
+  const engine = () => ({ doubt, clock: { now: () => new Date(0) } });
+  let looks = 0;
+
+  await keepWatch({ engine } as unknown as BackgroundContext, () => ({
+    what: 'look',
+    everyMs: MINUTE_MS,
+    async *findDue() {
+      looks += 1;
+      yield* [];
+    },
+  })).work();
+
+  expect(looks).toBe(expected);
+});

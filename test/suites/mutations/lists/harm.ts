@@ -188,7 +188,7 @@ export const HARM_GUARDS = [
       ['a silent host hides a loss for ever', ' && noticedAt - symptom.at < LOG_AWAITED_MS', ''],
     ],
   ),
-  ...mutantsOf(`${SOURCE}/harm/crashed-machines/steps/ask-machines.ts`, ONE_LOOK, [
+  ...mutantsOf(`${SOURCE}/harm/crashed-machines/steps/ask-controllers.ts`, ONE_LOOK, [
     ['a failed jump host counts as a crash', 'isCutOff ? {', 'false ? {'],
   ]),
   ...mutantsOf(`${SOURCE}/harm/lost-servers/steps/inspect-servers.ts`, ONE_LOOK, [

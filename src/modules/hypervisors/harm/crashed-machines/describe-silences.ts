@@ -82,11 +82,14 @@ export function endOfSilenceMail(
   closed: readonly string[],
 ): Mail {
   const [are, they] = ended.length === 1 ? ['is', 'It has'] : ['are', 'They have'];
-  const subject = `${nameMachines(ended)} ${are} answering again`;
+  const withoutService = ended.filter(({ isServiceDown }) => isServiceDown).map(({ name }) => name);
+  const subject = `${nameMachines(ended)} ${are} answering again${withoutService.length > 0 ? ' over SSH' : ''}`;
   const longestMs = Math.max(...ended.map(({ at, endedAt = at }) => endedAt - at));
   const sentences = [
     `${subject}, after at most ${formatDuration(longestMs)}.`,
-    `${they} not rebooted, so there is nothing to do.`,
+    withoutService.length === 0
+      ? `${they} not rebooted, so there is nothing to do.`
+      : `${they} not rebooted, but nova-compute on ${formatList(withoutService, MAX_LISTED)} does not report to Nova yet. Restart that service unless it reconnects within a few minutes.`,
     ...closed.map((name) => `The breaker "${name}" is closed again.`),
   ];
   return operatorMail(site, subject, { headline: sentences.join(' '), sections: [] });

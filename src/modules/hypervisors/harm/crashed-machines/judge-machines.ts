@@ -1,23 +1,10 @@
 /** Decides whether a machine has crashed or is only silent, and which servers a crash has cost. */
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import { AT_REST, type ListedServer, type ServiceState } from '../../../openstack/fleet/cloud.ts';
-import type { HostBoot } from '../../machine/probes/host-boot.ts';
+import { AT_REST, type ListedServer } from '../../../openstack/fleet/cloud.ts';
+import type { BootAnswer, MachineReading } from '../../machine/probes/reach.ts';
 import type { Claim } from '../../tables/claims.ts';
 import type { Outage, Silence, WatchedBoot } from '../../tables/watched-machines.ts';
-
-export type BootAnswer =
-  /** `bootedAt` is by the machine's own clock. */
-  | { readonly kind: 'answered'; readonly boot: HostBoot; readonly bootedAt: EpochMs | undefined }
-  | { readonly kind: 'silent' }
-  /** The machine refuses the login, or the fault may be on the way there. */
-  | { readonly kind: 'unknown' };
-
-export interface MachineReading {
-  readonly answer: BootAnswer;
-  /** Its compute service in Nova. A controller has none. */
-  readonly service?: (Pick<ServiceState, 'up' | 'disabled'> & { readonly heardAt: EpochMs }) | undefined;
-}
 
 /** The clocks of a host and of Nova may differ by this much. */
 const CLOCK_SKEW_MS = MINUTE_MS;

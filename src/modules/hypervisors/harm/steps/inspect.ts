@@ -15,7 +15,7 @@ import type { NoticedLoss } from '../../tables/watched-servers.ts';
 import { LOST_SERVERS, type LostServer, WATCHED_SERVERS } from '../../tables/watched-servers.ts';
 import { isWatched, listSilences } from '../crashed-machines/crashes.ts';
 import { isRunning } from '../crashed-machines/judge-machines.ts';
-import type { MachineAskOptions } from '../crashed-machines/steps/ask-machines.ts';
+import type { MachineAskOptions } from '../crashed-machines/steps/ask-controllers.ts';
 import {
   inspectControllers,
   inspectHypervisors,
@@ -35,7 +35,7 @@ import {
 import { readServersToInspect } from '../lost-servers/steps/read-servers.ts';
 
 const NO_MACHINES = { afterMs: 0, atMost: 0 };
-const ALL_MACHINES = { afterMs: 0, atMost: Infinity };
+const ALL_MACHINES = { afterMs: 0, atMost: Infinity, includesSilent: true };
 
 /**
  * How much an inspection covers. `sample` says how many machines are asked for their boot id, because a quick reboot shows
@@ -48,7 +48,10 @@ const DEPTHS = {
   controllers: { sample: ALL_MACHINES, rechecksLostServers: false },
   /** Before each drain and each reboot, whose cost must not grow with the cloud. */
   quick: { sample: { afterMs: MINUTE_MS, atMost: 10 }, rechecksLostServers: false },
-  routine: { sample: { afterMs: 15 * MINUTE_MS, atMost: 100 }, rechecksLostServers: true },
+  routine: {
+    sample: { afterMs: 15 * MINUTE_MS, atMost: 100, includesSilent: true },
+    rechecksLostServers: true,
+  },
   thorough: { sample: ALL_MACHINES, rechecksLostServers: true },
 } as const;
 

@@ -16,7 +16,7 @@ export async function recordFleetCheck({ table, now }: StepScope, check: FleetCh
 
 /** Records what a run has done to a hypervisor, or has seen of it. `disabled: undefined` means that the run has enabled it. */
 export async function recordHypervisorChange(
-  { table }: StepScope,
+  { table }: Pick<StepScope, 'table'>,
   name: string,
   change: Partial<
     Pick<SeenHypervisor, 'up' | 'disabled' | 'switchedAt' | 'drainedSince' | 'updatesAfterReboot'>

@@ -1,14 +1,14 @@
 /** Finds out whether a fault that may pass has ended the work of a campaign, and whether it is over. For use inside a step. */
-import { mapWithLimit } from '../../../../../common/concurrency-limit.ts';
-import { codeOf, isRetryable } from '../../../../../common/errors.ts';
+
 import { isInTree } from '../../../../../common/run-names.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
 import type { StepScope } from '../../../../../core/context.ts';
-import { CLOUD_UNAVAILABLE, CREDENTIAL_REFUSED } from '../../../../openstack/fleet/no-cloud.ts';
+import { CLOUD_UNAVAILABLE } from '../../../../openstack/fleet/no-cloud.ts';
 import { silenceCause } from '../../../harm/breakers/causes.ts';
 import { isHealthyAgain, readHealthResults } from '../../../harm/cloud-health/steps/wait-until-healthy.ts';
-import { readBoot } from '../../../machine/probes/steps/ask-host.ts';
+import { hasFaultPassed, listUnreachable } from '../../../machine/probes/reach.ts';
+import { probeHypervisors, unlessCloudIsAway } from '../../../machine/probes/steps/probe-machines.ts';
 import { findHypervisor } from '../../../names/find-hypervisor.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import { isUnchecked } from '../../../obstacles/unchecked.ts';
@@ -21,8 +21,6 @@ import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
 import { findUpToDate, namesWithVerdict } from '../../campaign-progress.ts';
 import type { FinishedCampaign } from '../../steps/run-campaign.ts';
 import type { NightFault } from '../night-fault.ts';
-
-const AT_ONCE = 16;
 
 /** The latest reboots of the run `campaign` and of the runs below it, by hypervisor. */
 export async function readRebootsOf(
@@ -59,11 +57,13 @@ export async function findFault(
   if (!mayGoOn && failed.length === 0) return null;
 
   const missed = mayGoOn && night !== undefined ? await listMissedByPlan(scope, night) : [];
-  const silentNow = await askAround(ctx, scope, async () => {
+  const suspects = await unlessCloudIsAway(async () => {
     if (night === undefined) return listHypervisors(ctx);
     const givenUp = night.outcomes.filter(({ verdict }) => mayGoOn && isGivenUp(verdict));
     return [...new Set([...failed, ...givenUp].map(({ name }) => name).concat(missed))];
   });
+  const readings = suspects && (await probeHypervisors(ctx, suspects, scope.signal));
+  const silentNow = readings && listUnreachable(readings);
   const watched = mayGoOn ? await listWatchedSilences(scope) : [];
   const fault = {
     failed,
@@ -108,9 +108,7 @@ export async function checkFault(
   // The next campaign would accept as normal whatever is wrong when it begins.
   const check = nextHealthCheck(night);
   if (check !== undefined && !(await isHealthyAgain(ctx, scope, check, health))) return 'lasting';
-  // One host that stays away is left to the next plan.
-  const stillSilent = await askAround(ctx, scope, async () => silent);
-  return stillSilent === undefined || isMost(stillSilent.length, silent.length) ? 'lasting' : 'passed';
+  return hasFaultPassed(await probeHypervisors(ctx, silent, scope.signal)) ? 'passed' : 'lasting';
 }
 
 /** Undefined if the campaign has recorded no baseline, or has nothing left to do. */
@@ -122,10 +120,6 @@ function nextHealthCheck(night: FinishedCampaign | undefined) {
 
 function isGivenUp(verdict: Verdict): boolean {
   return verdict === Verdict.notStarted || verdict === Verdict.returnedToService;
-}
-
-function isMost(count: number, total: number): boolean {
-  return count > total / 2;
 }
 
 /** The hypervisors that may still need a reboot, beginning with the planned ones. */
@@ -142,7 +136,7 @@ async function listMissedByPlan({ table }: StepScope, { plan }: FinishedCampaign
     ([name]) => seen.get(name)?.disabled === undefined,
   );
   const missed = inService.filter(([name, need]) => isUnchecked(need) || seen.get(name)?.up === false);
-  return isMost(missed.length, inService.length) ? missed.map(([name]) => name) : [];
+  return missed.length > inService.length / 2 ? missed.map(([name]) => name) : [];
 }
 
 /** The machines that were silent at some time during this run, and have held a kernel back. */
@@ -160,31 +154,4 @@ async function listHypervisors({ cloud, options: { hosts } }: CampaignContext): 
   const all = (await cloud.hypervisors()).map(({ name }) => name);
   const named = hosts.map((typed) => findHypervisor(typed, all));
   return all.filter((name) => hosts.length === 0 || named.includes(name));
-}
-
-/**
- * Returns the hosts that Nova or SSH cannot reach, or undefined if OpenStack does not answer. A host that refuses our
- * login or shows another key has answered.
- */
-async function askAround(
-  ctx: CampaignContext,
-  { signal }: StepScope,
-  listNames: () => Promise<readonly string[]>,
-): Promise<string[] | undefined> {
-  try {
-    const names = await listNames();
-    // Without names, the question would not reach Nova.
-    if (names.length === 0) return await ctx.cloud.disableReasons().then(() => []);
-    const services = await ctx.cloud.serviceStates(names);
-    const isSilent = await mapWithLimit(
-      names,
-      AT_ONCE,
-      async (name) =>
-        services.get(name)?.up === false || readBoot(ctx, name, signal).then(() => false, isRetryable),
-    );
-    return names.filter((_, index) => isSilent[index]);
-  } catch (error) {
-    if (isRetryable(error) || codeOf(error) === CREDENTIAL_REFUSED) return undefined;
-    throw error;
-  }
 }

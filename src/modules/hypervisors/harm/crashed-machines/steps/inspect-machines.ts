@@ -7,6 +7,8 @@ import { type EpochMs, parseInstants } from '../../../../../common/time/instant.
 import type { Clients } from '../../../../../core/context.ts';
 import type { ServiceState } from '../../../../openstack/fleet/cloud.ts';
 import type { HostBoot } from '../../../machine/probes/host-boot.ts';
+import { judgeReach, type MachineReading } from '../../../machine/probes/reach.ts';
+import { probeMachines } from '../../../machine/probes/steps/probe-machines.ts';
 import { ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
 import { type Claims, claimOn } from '../../../tables/claims.ts';
 import { controllersOf } from '../../../tables/controllers.ts';
@@ -20,9 +22,8 @@ import {
   isExpected,
   isFenced,
   isRunning,
-  type MachineReading,
 } from '../judge-machines.ts';
-import { askControllers, askMachines, type MachineAskOptions } from './ask-machines.ts';
+import { askControllers, type MachineAskOptions } from './ask-controllers.ts';
 import { type InspectedServers, listVictims, wereGuestsShutDown } from './list-victims.ts';
 
 export type MachineChange = {
@@ -38,7 +39,7 @@ export type MachineChange = {
   | { readonly kind: 'crashed'; readonly outage: Outage; readonly isShared?: true | undefined }
   | ({ readonly kind: 'fell-silent'; readonly outage: Outage } & Pick<Silence, 'guests' | 'isShared'>)
   /** It answers from the boot in which it fell silent. */
-  | { readonly kind: 'stayed-up' }
+  | ({ readonly kind: 'stayed-up' } & Pick<Silence, 'isServiceDown'>)
   | { readonly kind: 'back-after-crash' }
   /** Somebody has taken it down on purpose, or removed it from Nova. */
   | { readonly kind: 'taken-down' }
@@ -55,6 +56,8 @@ interface Sample {
   /** A machine is left alone for this long after it was found unchanged. */
   readonly afterMs: number;
   readonly atMost: number;
+  /** Silent hypervisors are asked too. Each may take a whole timeout, for which a drain must not wait. */
+  readonly includesSilent?: boolean;
   /** When each machine was last found unchanged. */
   readonly askedAt: Map<string, EpochMs>;
 }
@@ -82,9 +85,9 @@ export async function inspectControllers(
     ...new Set([...controllersOf(clients.optionsOf?.(ROLL_SERVICES_JOB), []), ...inspection.boots.keys()]),
   ];
   const answers = await askControllers(clients, { names, others }, inspection);
-  return [...answers].flatMap(([name, answer]) => {
-    const outage = findUnexplainedOutage(name, { answer }, inspection);
-    return judgeMachine(name, { reading: { answer }, outage, victims: [] }, inspection) ?? [];
+  return [...answers].flatMap(([name, reading]) => {
+    const outage = findUnexplainedOutage(name, reading, inspection);
+    return judgeMachine(name, { reading, outage, victims: [] }, inspection) ?? [];
   });
 }
 
@@ -107,7 +110,7 @@ export async function inspectHypervisors(
 
   const services = await clients.cloud.serviceStates(names);
   const toAsk = chooseHypervisorsToAsk({ names, withLosses, services }, inspection);
-  const answers = await askMachines(clients, toAsk, inspection.signal);
+  const readings = await probeMachines(clients, toAsk, { services, signal: inspection.signal });
 
   const changes = watched
     .filter((name) => !services.has(name))
@@ -118,7 +121,8 @@ export async function inspectHypervisors(
   const losses = new Map(serverState.losses.map((loss) => [loss.id, loss]));
   for (const [name, service] of services) {
     // Nova alone can show that a silent hypervisor has crashed.
-    const answer = answers.get(name) ?? (silences.has(name) ? ({ kind: 'silent' } as const) : undefined);
+    const answer =
+      readings.get(name)?.answer ?? (silences.has(name) ? ({ kind: 'silent' } as const) : undefined);
     if (answer === undefined) continue;
     const reading = { answer, service: parseInstants(service, { heardAt: true }) };
     const evidence = await gatherEvidence(clients, { name, reading, serverState }, inspection);
@@ -230,7 +234,11 @@ function chooseHypervisorsToAsk(
   const isDownInNova = (name: string): boolean => !services.get(name)?.up;
   const changed = names.filter((name) => isDownInNova(name) !== wasDown(name));
   const sampled = chooseSample('hypervisor', inspection).filter((name) => !wasDown(name));
-  return [...new Set([...changed, ...withLosses, ...sampled])].filter((name) => services.has(name));
+  // SSH may return without the compute service.
+  const silent = inspection.sample.includesSilent ? inspection.silences.keys() : [];
+  return [...new Set([...changed, ...withLosses, ...sampled, ...silent])].filter((name) =>
+    services.has(name),
+  );
 }
 
 function listHostsOfWatchedServers({ servers, watchList }: InspectedServers): string[] {
@@ -267,7 +275,8 @@ function judgeMachine(
   const presentBoot = reading.answer.kind === 'answered' ? reading.answer.boot : undefined;
   const machine = { name, run, boot, silence, presentBoot };
   if (silence !== undefined) {
-    if (outage === undefined) return { ...machine, kind: 'stayed-up' };
+    const isServiceDown = judgeReach(reading) === 'only-ssh' || undefined;
+    if (outage === undefined) return { ...machine, kind: 'stayed-up', isServiceDown };
     return hasGoneDown(evidence)
       ? { ...machine, kind: 'crashed', outage, isShared: silence.isShared }
       : undefined;

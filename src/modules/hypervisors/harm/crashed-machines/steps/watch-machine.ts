@@ -11,6 +11,7 @@ import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
 import type { StepScope } from '../../../../../core/context.ts';
+import { recordHypervisorChange } from '../../../tables/steps/record-seen.ts';
 import {
   type Crash,
   type Silence,
@@ -134,8 +135,10 @@ async function recordMachineChange(scope: Scope, change: MachineChange): Promise
     const { outage, guests, isShared } = change;
     const suspicion = { at: outage.at, noticedAt, isBlamed: false, isShared, run, bootId: boot?.bootId };
     write(scope, name, { ...row, silence: { ...suspicion, guests, told: 'nobody' } });
-  } else if (change.kind === 'stayed-up') await changeSilence(scope, name, { endedAt: noticedAt });
-  else
+  } else if (change.kind === 'stayed-up') {
+    await changeSilence(scope, name, { endedAt: noticedAt, isServiceDown: change.isServiceDown });
+    if (change.isServiceDown) await recordHypervisorChange(scope, name, { up: false });
+  } else
     write(scope, name, {
       ...row,
       boot: boot ? afterChange(boot, change, noticedAt) : row.boot,

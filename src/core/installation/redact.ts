@@ -6,9 +6,15 @@ const MASK = '[secret]';
 /** Shorter secrets would match by chance in many lines. */
 export const MIN_SECRET_LENGTH = 4;
 
-/** Shorter values in a secret with several lines are mostly names, such as that of a region, which logs need. */
+/** Shorter values in a file of settings are mostly names, such as that of a region, which logs need. */
 const LONG_VALUE_LENGTH = 12;
-const SETTING = /^\s{0,40}(?:export )?["']?([\w.-]{1,80})["']? ?[=:](.*)$/;
+const SETTING = /^\s{0,40}(?:export )?["']?([\w.-]{1,80})["']?\s{0,80}(?:=|:(?!\/\/))(.*)$/;
+const JSON_FIELD = /"([\w.-]{1,80})": ?("[^"]*")/g;
+
+/** V8 refuses a large pattern with an error that quotes it, so a long secret is searched for in pieces. */
+const PIECE_LENGTH = 256;
+/** Pieces overlap, so that together they also cover the characters of base64 that depend on two of them. */
+const PIECE_OVERLAP = 4;
 
 /** Names of fields whose values are always masked. A bare `key` is not, as steps and tables use it. */
 const SECRET_NAME =
@@ -53,30 +59,64 @@ export function textRedactor(secrets: readonly Secret[]): (text: string) => stri
 }
 
 function hider(secrets: readonly Secret[]): (text: string) => string {
-  const texts = new Set(secrets.flatMap((secret) => secret.revealRecent()).flatMap(partsOf));
-  if (texts.size === 0) return (text) => text;
-  // Longest first, as a secret may contain another.
-  const longestFirst = [...texts].toSorted((a, b) => b.length - a.length);
-  const pattern = new RegExp(
-    longestFirst.flatMap((text) => [spellingsOf(text), ...inBase64(text)]).join('|'),
-    'g',
+  const parts = new Set(secrets.flatMap((secret) => secret.revealRecent()).flatMap(partsOf));
+  const patterns = Array.from(
+    new Set([...parts].flatMap(piecesOf)),
+    (piece) => new RegExp([spellingsOf(piece), ...inBase64(piece)].join('|'), 'g'),
   );
-  return (text) => text.replace(pattern, MASK);
+  return (text) => maskSpans(text, findSpans(text, patterns));
+}
+
+type Span = readonly [start: number, end: number];
+
+/** Includes matches that overlap, because a secret may contain another, or repeat itself. */
+function findSpans(text: string, patterns: readonly RegExp[]): Span[] {
+  const spans: Span[] = [];
+  for (const pattern of patterns)
+    for (let match = pattern.exec(text); match !== null; match = pattern.exec(text)) {
+      spans.push([match.index, pattern.lastIndex]);
+      pattern.lastIndex = match.index + 1;
+    }
+  return spans;
+}
+
+/** Spans that overlap share one mask. */
+function maskSpans(text: string, spans: readonly Span[]): string {
+  let masked = '';
+  let position = 0;
+  for (const [start, end] of spans.toSorted(([a], [b]) => a - b)) {
+    if (start >= position) masked += text.slice(position, start) + MASK;
+    position = Math.max(position, end);
+  }
+  return masked + text.slice(position);
+}
+
+/** The last piece has the full length too, because a short one would match by chance. */
+function piecesOf(text: string): string[] {
+  const signs = Array.from(text);
+  const pieces = [signs.slice(-PIECE_LENGTH)];
+  for (let start = 0; start + PIECE_LENGTH < signs.length; start += PIECE_LENGTH - PIECE_OVERLAP)
+    pieces.push(signs.slice(start, start + PIECE_LENGTH));
+  return pieces.map((piece) => piece.join(''));
 }
 
 /** The whole secret, the lines of a key, the values in a file of settings, and the password in a URL. */
 function partsOf(secret: string): string[] {
   const password = unescape(URL.parse(secret)?.password ?? '');
   const lines = secret.split(/\r?\n/);
-  const parts = [secret, ...lines, ...(lines.length > 1 ? lines.flatMap(secretValueIn) : []), password];
+  const parts = [secret, ...lines, ...lines.flatMap(secretValuesIn), password];
   return parts.filter((part) => part.length >= MIN_SECRET_LENGTH);
 }
 
-/** The value of a line such as `OS_PASSWORD=…` or `"token": "…",`. A short one counts only by its name. */
-function secretValueIn(line: string): string[] {
-  const [, name = '', rest = ''] = SETTING.exec(line) ?? [];
-  const value = rest.trim().replace(/^(["'])(.*)\1[,;]?$/, '$2');
-  return value.length >= LONG_VALUE_LENGTH || SECRET_NAME.test(name) ? [value] : [];
+/** The values in a line such as `OS_PASSWORD=…` or `"token": "…",`. A short one counts only by its name. */
+function secretValuesIn(line: string): string[] {
+  const settings = [SETTING.exec(line) ?? [], ...line.matchAll(JSON_FIELD)];
+  return settings.flatMap(([, name = '', rest = '']) =>
+    // What looks like a comment may be part of the value.
+    [rest, rest.replace(/\s#.*/, '')]
+      .map((value) => value.trim().replace(/^(["'])(.*)\1[,;]?$/, '$2'))
+      .filter((value) => value.length >= LONG_VALUE_LENGTH || SECRET_NAME.test(name)),
+  );
 }
 
 /** Unlike decodeURIComponent, leaves invalid percent signs unchanged. */
@@ -91,7 +131,8 @@ function spellingsOf(text: string): string {
   return Array.from(text.toWellFormed(), (sign) => {
     if (/[a-z0-9]/i.test(sign)) return sign;
     const encoded = `%${Buffer.from(sign).toString('hex').match(/../g)!.join('%')}`;
-    const spellings = [sign, JSON.stringify(sign).slice(1, -1), encoded, encoded.toUpperCase()];
+    // Each spelling appears once, or a near miss would take exponential time.
+    const spellings = new Set([sign, JSON.stringify(sign).slice(1, -1), encoded, encoded.toUpperCase()]);
     return `(?:${[...spellings, ...(sign === ' ' ? ['+'] : [])].map(escape).join('|')})`;
   }).join('');
 }

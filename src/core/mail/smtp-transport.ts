@@ -1,6 +1,10 @@
 /** Mail transport over SMTP. Its errors say whether a retry may help. */
 
+import { isIP } from 'node:net';
+import { hostname } from 'node:os';
 import { buffer } from 'node:stream/consumers';
+import { domainToASCII } from 'node:url';
+import addressparser from 'nodemailer/lib/addressparser';
 import Dkim from 'nodemailer/lib/dkim';
 import type { NodemailerError as SmtpError } from 'nodemailer/lib/errors';
 import { joinClauses } from '../../common/text/sentence.ts';
@@ -167,7 +171,7 @@ function signerOf({ dkim }: SmtpSettings): (bytes: Buffer) => Promise<Buffer> {
   };
 }
 
-function relayOf({ url, user, password, accessToken, ca, insecure, timeoutMs }: SmtpSettings): Relay {
+function relayOf({ url, from, user, password, accessToken, ca, insecure, timeoutMs }: SmtpSettings): Relay {
   const parsed = URL.parse(url);
   if (!parsed || !/^smtps?:$/.test(parsed.protocol) || parsed.hostname === '') {
     throw wrong('the URL must have the form smtps://host or smtp://host:port');
@@ -186,6 +190,7 @@ function relayOf({ url, user, password, accessToken, ca, insecure, timeoutMs }: 
     ...(user !== undefined && password !== undefined && { login: { user, password } }),
     ...(user !== undefined && accessToken !== undefined && { login: { user, accessToken } }),
     options: {
+      name: greetingName(hostname(), from),
       host,
       port,
       secure,
@@ -198,6 +203,13 @@ function relayOf({ url, user, password, accessToken, ca, insecure, timeoutMs }: 
       ...(timeoutMs !== undefined && { socketTimeout: timeoutMs }),
     },
   };
+}
+
+/** On a machine without a domain, nodemailer would greet with `[127.0.0.1]`, which some relays refuse. */
+export function greetingName(machine: string, from: string): string {
+  const hasDomain = machine.includes('.') && isIP(machine) === 0;
+  const senderDomain = addressparser(from, { flatten: true })[0]?.address.split('@').at(-1) ?? '';
+  return hasDomain ? machine : domainToASCII(senderDomain);
 }
 
 function wrong(what: string): MailError {

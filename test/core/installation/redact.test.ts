@@ -1,4 +1,6 @@
 /** Redaction of registered secrets and sensitive fields at any depth, leaving JSON lines valid. */
+
+import { hash } from 'node:crypto';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Secret } from '../../../src/core/config/secret.ts';
@@ -16,9 +18,28 @@ describe('a registered secret', () => {
     ['export OS_PASSWORD="hunter2"', 'hunter2', '[secret]'],
     ['CREDENTIAL_ID=8f3a9c1e5b7d2046', '8f3a9c1e5b7d2046', '[secret]'],
     ['  "client_secret": "a b c d",', 'a b c d', '[secret]'],
+    ['password    = hunter2', 'hunter2', '[secret]'],
+    ['OS_PASSWORD="hunter2"  # until May', 'hunter2', '[secret]'],
+    ['{"user":"kim","password":"hunter2"}', 'kim hunter2', 'kim [secret]'],
     ['OS_REGION_NAME=RegionOne', 'RegionOne', 'RegionOne'],
-  ])('decides whether to mask the value of %s in a secret with several lines', (line, value, shown) => {
-    expect(redact({ message: value }, `# settings\n${line}\n`)).toEqual({ message: shown });
+  ])('decides whether to mask the value of %s, alone and among other lines', (line, value, shown) => {
+    for (const secret of [line, `# settings\n${line}\n`])
+      expect(redact({ message: value }, secret)).toEqual({ message: shown });
+  });
+
+  it.each([255, 256, 257, 509, 50_000])('masks all of a secret of %i characters', (length) => {
+    const varied = hash('shake256', '', { outputLength: length, outputEncoding: 'base64' }).slice(0, length);
+    for (const secret of [varied, 'x'.repeat(length)]) {
+      const shown = redact([`<${secret}>`, encodeURIComponent(secret), btoa(secret)], secret);
+
+      expect(shown).toEqual(['<[secret]>', '[secret]', expect.stringMatching(/^\[secret\].?=*$/)]);
+    }
+  });
+
+  it('does not hang on a text that is nearly a secret with much punctuation', () => {
+    const start = 'a-'.repeat(100);
+
+    expect(redact(`${start}other`, `${start}end`)).toBe(`${start}other`);
   });
 
   it.each([

@@ -4,11 +4,12 @@ import { createHash, createVerify, generateKeyPairSync, type KeyObject } from 'n
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import net, { type AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
+import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { SMTPServerOptions } from 'smtp-server';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import {
+  greetingName,
   type MailMessage,
   type MailTransport,
   mailFolder,
@@ -33,6 +34,32 @@ const mail: MailMessage = {
     Date: 'Tue, 24 Nov 2026 22:41:00 +0000',
   },
 };
+
+describe('the greeting', () => {
+  it.each([
+    ['ops1.cloud.example', 'patching@example.org', 'ops1.cloud.example'],
+    ['ops1', '"Ops @ night" <patching@example.org>', 'example.org'],
+    ['10.0.0.7', 'patching@bücher.example', 'xn--bcher-kva.example'],
+  ])('of %s for %s is %s', (machine, from, name) => {
+    expect(greetingName(machine, from)).toBe(name);
+  });
+
+  it('reaches the relay', async () => {
+    let heard = '';
+    const { sink } = await relay({
+      options: {
+        onMailFrom(_, { hostNameAppearsAs }, accept) {
+          heard = hostNameAppearsAs;
+          accept();
+        },
+      },
+    });
+
+    await sink.send(mail);
+
+    expect(heard).toBe(greetingName(hostname(), 'patching@example.org').toLowerCase());
+  });
+});
 
 describe('a mail', () => {
   it('delivers a mail with its headers, text and recipients', async () => {

@@ -72,6 +72,17 @@ export class SshCommand {
     );
   }
 
+  commandRefused(): SshError {
+    const { name, user } = this.#to;
+    return new SshError(
+      joinClauses(
+        `${name} accepted the login of ${user}, but refused to run \`${toShortLine(this.argv)}\``,
+        'Check that its SSH server allows that user to run commands',
+      ),
+      { retryable: false },
+    );
+  }
+
   notSent(why: string, cause: unknown): SshError {
     return new SshError(joinClauses(`\`${toShortLine(this.argv)}\` was not sent to ${this.#to.name}`, why), {
       retryable: true,

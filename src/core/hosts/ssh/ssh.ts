@@ -144,12 +144,21 @@ async function begin(connection: SshConnection, command: SshCommand): Promise<Cl
     connection.client.exec(loginCommand(argv, input !== undefined, mark), (error, channel) => {
       if (error === undefined) begun.resolve(channel);
       else if ('reason' in error) begun.reject(command.notSent(error.message, error));
+      else if (hasOpenSession(connection)) begun.reject(command.commandRefused());
       else begun.reject(command.outcomeUnknown('the connection was lost', connection.lost ?? error));
     });
   } catch (error) {
     throw command.notSent('the connection was lost', connection.lost ?? error);
   }
   return unlessAborted(stop, begun.promise);
+}
+
+/**
+ * ssh2 reports "Unable to exec" both for a refusal and for a session that has ended without an answer, in which the
+ * command may have run. Only its private count of channels tells them apart. A connection runs one command at a time.
+ */
+function hasOpenSession({ client }: SshConnection): boolean {
+  return (client as { _chanMgr?: { _count?: number } })._chanMgr?._count === 1;
 }
 
 /** OpenSSH before 9.8 passes signals on only for users other than root. */

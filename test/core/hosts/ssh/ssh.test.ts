@@ -5,7 +5,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import net from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import ssh2, { type Client, type Connection, type ServerChannel } from 'ssh2';
+import ssh2, { type Client, type Connection, type ServerChannel, type Session } from 'ssh2';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { withOneLogin } from '../../../../src/core/hosts/one-login.ts';
 import {
@@ -310,6 +310,24 @@ describe('an SSH command that is never sent', () => {
     const failed = connected({}, full).host('hv01').run(['true'], { timeoutMs: 10_000 });
 
     await expect(failed).rejects.toMatchObject({ name: 'SshError', retryable: true, sent: false });
+  });
+
+  it.each([
+    [
+      'refuses it',
+      { retryable: false, sent: false, message: expect.stringContaining('refused to run `true`') },
+    ],
+    ['hangs up', { retryable: true, sent: true }],
+  ])('knows whether a command may have run if the host, instead of confirming it, %s', async (how, error) => {
+    const port = await serveSessions((session, client) =>
+      session.on('exec', (_, refuse) => (how === 'refuses it' ? refuse() : client.end())),
+    );
+
+    const failed = connected({ port, knownHosts: [sshd.knownHosts(`127.0.0.1 ${sshd.hostKey}`)] })
+      .host('hv01')
+      .run(['true'], { timeoutMs: 60_000 });
+
+    await expect(failed).rejects.toMatchObject(error);
   });
 
   it('reports a permanent error if the host name does not resolve', async () => {
@@ -849,14 +867,16 @@ async function startAgent(...servers: Sshd[]): Promise<string> {
 }
 
 /** An SSH server with the host key of `sshd` that accepts every login and handles commands in ways that OpenSSH would not. */
-async function answerCommands(answer: (channel: ServerChannel, client: Connection) => void): Promise<number> {
+function answerCommands(answer: (channel: ServerChannel, client: Connection) => void): Promise<number> {
+  return serveSessions((session, client) => session.on('exec', (accept) => answer(accept(), client)));
+}
+
+async function serveSessions(serve: (session: Session, client: Connection) => void): Promise<number> {
   const hostKey = readFileSync(join(sshd.dir, 'host_ed25519'));
   const server = new ssh2.Server({ hostKeys: [hostKey] }, (client) => {
     client.on('error', () => {});
     client.on('authentication', (request) => request.accept());
-    client.on('session', (accept) => {
-      accept().on('exec', (accept) => answer(accept(), client));
-    });
+    client.on('session', (accept) => serve(accept(), client));
   });
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');

@@ -1,7 +1,7 @@
 /** A real Prometheus, Alertmanager or node exporter for one test, on free loopback ports and in their own folders. */
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { machine, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { eventually } from './engine.ts';
 import { freePort } from './ports.ts';
@@ -37,12 +37,23 @@ export function startPrometheus(config = 'global: {}\n'): Promise<Monitor> {
 }
 
 /** It serves only this file of a collector. */
-export function startNodeExporter(file: string, metrics: string, writtenAt: Date): Promise<Monitor> {
-  return start('prometheus-node-exporter', (dir, port) => {
+export function startNodeExporter(
+  file: string,
+  metrics: string,
+  writtenAt: Date,
+  { hasOldKernel = false } = {},
+): Promise<Monitor> {
+  return start('setarch', (dir, port) => {
     writeFileSync(join(dir, file), metrics);
     utimesSync(join(dir, file), writtenAt, writtenAt);
     return [
+      machine(),
+      // Linux then tells the program that its version is 2.6.
+      ...(hasOldKernel ? ['--uname-2.6'] : []),
+      'prometheus-node-exporter',
       '--collector.disable-defaults',
+      '--collector.uname',
+      '--collector.stat',
       '--collector.textfile',
       `--collector.textfile.directory=${dir}`,
       `--web.listen-address=127.0.0.1:${port}`,

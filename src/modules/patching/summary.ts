@@ -8,6 +8,7 @@ import type { OperatorNeed } from '../../core/console/needs.ts';
 import { joinSentences } from '../../core/reports/text.ts';
 import { describeSources, SIGNS_OF_LIFE } from '../../core/steps/signs-of-life.ts';
 import { watchedFeed } from './polls/watched-feed.ts';
+import { describeShortfall } from './reports/describe-shortfall.ts';
 import { findingStateAt } from './reports/finding-counts.ts';
 import {
   type EscalatedServer,
@@ -31,7 +32,11 @@ export default async function summarize(source: SummarySource): Promise<JobSumma
     ...counts,
     text: joinSentences([headline, counts.note]),
     signsOfLife: sources.sentences,
-    needs: [...(escalated.length === 0 ? [] : [escalatedNeed(escalated)]), ...sources.needs],
+    needs: [
+      ...(await shortfallNeeds(source)),
+      ...(escalated.length === 0 ? [] : [escalatedNeed(escalated)]),
+      ...sources.needs,
+    ],
   };
 }
 
@@ -72,6 +77,23 @@ export async function summarizeServers({
     note: describeDeadlines(),
     isBehind: overdue > 0 || byState.overdue !== undefined,
   };
+}
+
+/** The need ends as soon as the configuration has a limit that will do. */
+async function shortfallNeeds({ rows, config }: SummarySource): Promise<OperatorNeed[]> {
+  const shortfall = (await rows(PATCH_TOTALS)).get(TOTALS_ROW)?.shortfall;
+  const configured = Number(config.jobs[ABOUT.job]?.options.maxOwnersPerDay ?? 0);
+  if (shortfall === undefined || configured >= shortfall.needed) return [];
+  const { clause, text } = describeShortfall(shortfall);
+  const need = {
+    tone: 'needs',
+    headline: clause,
+    lines: [text],
+    otherwise: 'These owners get later deadlines, so their servers may stay unpatched past the due date.',
+    command: 'nightshift owners',
+    source: ['the owners', '/compliance/owners'],
+  } as const;
+  return [dismissible(need, 'daily limit', [`${shortfall.limit} ${shortfall.due}`])];
 }
 
 function escalatedNeed(servers: readonly EscalatedServer[]): OperatorNeed {

@@ -44,7 +44,7 @@ export const PATCH_TOTALS = defineTable<FindingTotals>('patch-totals');
 export const TOTALS_ROW = 'latest';
 /** By `TOTALS_ROW`: the servers that the policy has escalated to operators. */
 export const PATCH_ESCALATED = defineTable<readonly EscalatedServer[]>('patch-escalated');
-/** Day in UTC, `2026-11-27` → `DailyCounts` at the last poll of that day. */
+/** The site's day, `2026-11-27` → `DailyCounts` at the last poll of that day. */
 export const PATCH_DAILY_COUNTS = defineTable<DailyCounts>('patch-daily-counts');
 /** Its keys are the months, `2026-11`, that have a `closedTable`. */
 export const PATCH_ARCHIVES = defineTable<true>('patch-archives');

@@ -84,7 +84,7 @@ jobs:
   #defragment-hypervisors: { armed: false, window: nightly, schedule: "0 22 * * mon-thu" }
 
   # Mails the owners of unpatched servers.
-  #patch-compliance: { armed: false, schedule: "0 9 * * mon-fri", options: { feed: pakiti } }
+  #patch-compliance: { armed: false, schedule: "0 9 * * mon-fri", options: { feed: pakiti, maxOwnersPerDay: 5000, policy: { preset: recommended } } }
 
   # Follows ai-factory-announce, and downloads and verifies each bundle.
   #watch-announcements: { armed: false, schedule: "0 * * * *" }

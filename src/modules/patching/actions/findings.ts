@@ -131,11 +131,14 @@ export async function listFindings(
 export async function readFindingCounts(
   control: RunControl,
   now: Date,
-): Promise<(Omit<FindingTotals, 'groups'> & { readonly findings: readonly FindingCount[] }) | undefined> {
+): Promise<
+  | (Pick<FindingTotals, 'recordedSince' | 'servers'> & { readonly findings: readonly FindingCount[] })
+  | undefined
+> {
   const row = (await control.rows(PATCH_TOTALS)).get(TOTALS_ROW);
   if (row === undefined) return undefined;
-  const { groups, ...totals } = row;
-  return { ...totals, findings: countByRuleAndAge(groups, now) };
+  const { groups, recordedSince, servers } = row;
+  return { recordedSince, servers, findings: countByRuleAndAge(groups, now) };
 }
 
 export async function warnIfNeverPolled(
@@ -156,7 +159,7 @@ function listed(
   const { id, kind, since, due, exemptUntil, rule } = finding;
   const { owner, exposure = 'unknown', exposureDetail } = server;
   const log = owner && notices.get(ownerRow(owner));
-  const notified = log && findNoticeTimes(log, server.id, id);
+  const notified = log && findNoticeTimes(log, server.id, finding);
   return {
     id,
     kind,

@@ -35,6 +35,8 @@ export type TrackedFinding = {
   readonly worseAt?: string;
   /** When it last came back after it was resolved. */
   readonly reopenedAt?: string;
+  /** When it took the place of an earlier finding with its id. Notices from before then were about that one. */
+  readonly renewedAt?: string;
   /** The due date, including exemptions, after which a scan still showed it. */
   readonly missedDue?: string;
   /** Feeds that still show it; empty once it is resolved. */
@@ -57,6 +59,8 @@ type MissedPolls = {
   readonly at: string;
   /** When the finding was first missing, if that was earlier. */
   readonly since?: string;
+  /** Of a flag or a count: one of them has shown it cleared, and did not merely lack it. */
+  readonly isFixed?: true;
 };
 
 /** The stored row of one server; deleted when empty. */
@@ -73,6 +77,8 @@ export type ServerHistory = {
   readonly exemptAs?: ExemptNames;
   /** While the server is stopped: the poll up to which its due dates have been postponed. */
   readonly pausedAt?: string;
+  /** While a reboot is pending: the newest kernel that the server was seen running. */
+  readonly kernel?: string;
 };
 
 /** What is stored of the last trusted list of a feed, to compare the next one with. */
@@ -148,8 +154,11 @@ export interface EvaluatedFinding {
   readonly since: string;
   /** The due date, including time that exemptions grant. */
   readonly due: string;
+  /** The later deadline of an owner whom the daily limit has kept waiting. Set only while notices are decided. */
+  readonly extendedTo?: string;
   readonly worseAt?: string;
   readonly reopenedAt?: string;
+  readonly renewedAt?: string;
   readonly resolvedAt?: string;
   /** Why it was closed; set together with `resolvedAt`. */
   readonly outcome?: FindingOutcome;

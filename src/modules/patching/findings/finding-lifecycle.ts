@@ -5,6 +5,7 @@ import { longestSilence } from '../policy/policy.ts';
 import { type CompiledRule, dueDateOf, type RuleSubject } from '../policy/policy-rules.ts';
 import type { Finding } from '../polls/patch-feed.ts';
 import type { EvaluationInput, FindingOutcome, TrackedFinding } from './finding-history.ts';
+import { isFlagOrCount } from './renewed-findings.ts';
 
 /**
  * Equal findings share one object to save memory. The search for an equal one is limited, because each young server
@@ -109,8 +110,9 @@ export function onMissing(
   if (!before.seenBy.includes(feed) || takenAt <= lastCountedAt) return before;
   const polls = (missed?.polls ?? 0) + 1;
   const since = missed?.since ?? missed?.at;
+  const isFixed = isFlagOrCount(before) && outcome === 'fixed' ? true : missed?.isFixed;
   if (polls < resolveAfter)
-    return { ...before, missed: { ...before.missed, [feed]: { polls, at: takenAt, since } } };
+    return { ...before, missed: { ...before.missed, [feed]: { polls, at: takenAt, since, isFixed } } };
   const otherFeeds = before.seenBy.filter((name) => name !== feed);
   const withoutThisFeed = { ...withoutMissed(before, pollContext), seenBy: otherFeeds };
   return otherFeeds.length > 0 ? withoutThisFeed : { ...withoutThisFeed, resolvedAt: takenAt, outcome };

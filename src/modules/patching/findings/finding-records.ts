@@ -74,11 +74,13 @@ export function closedBy(
   return findings.flatMap((finding): FindingSpan[] => {
     const ids = [finding.id, canonicalFindingId(finding.id)];
     const [earlier, current] = [before, after].map((row) => row?.cases.find(({ id }) => ids.includes(id)));
-    if (finding.standing === 'resolved' || (current && current.resolvedAt === undefined)) return [];
+    const isRenewed = current?.renewedAt !== undefined && current.since !== finding.since;
+    const isStillOpen = current !== undefined && current.resolvedAt === undefined && !isRenewed;
+    if (finding.standing === 'resolved' || isStillOpen) return [];
     if (isDeleted) return [{ ...spanOf(finding), closedAt: at, outcome: 'deleted' }];
     const [missed] = Object.values(earlier?.missed ?? {});
     const closedAt = missed?.since ?? missed?.at ?? at;
-    const outcome = current?.outcome ?? 'unlisted';
+    const outcome = isRenewed ? 'fixed' : (current?.outcome ?? 'unlisted');
     // `missedDue` is set once a scan from after the due date has shown the finding.
     const mayBeInTime = closedAt > finding.due && (earlier?.missedDue ?? '') < finding.due;
     return [

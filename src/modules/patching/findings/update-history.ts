@@ -16,7 +16,8 @@ import {
   type PollContext,
   toIsoSeconds,
 } from './finding-lifecycle.ts';
-import { keepTimeForReboot, pauseDeadlines } from './postponed-deadlines.ts';
+import { isOpenReboot, keepTimeForReboot, pauseDeadlines } from './postponed-deadlines.ts';
+import { isSuperseded, newestKernel } from './renewed-findings.ts';
 
 /** How long resolved findings are kept, so that their owners can be notified. */
 const KEPT_MS = 7 * DAY_MS;
@@ -45,9 +46,18 @@ export function nextHistory(
   const { cases: oldFindings = [], ...oldFacts } = before ?? {};
   const { evidence, exemptAs, isStopped } = polled;
   const { takenAt } = pollContext;
+  const kernels = { before: before?.kernel, running: evidence.host?.kernel };
+  const renewed = oldFindings.filter(
+    (old) => polled.shown.has(old.id) && isSuperseded(old, takenAt, kernels),
+  );
+  const continued = oldFindings.filter((old) => !renewed.includes(old));
   const updated = keepTimeForReboot(
-    updateFindings(withCanonicalIds(oldFindings), polled, pollContext),
-    oldFindings,
+    updateFindings(withCanonicalIds(continued), polled, pollContext),
+    continued,
+  ).map((finding) =>
+    renewed.some(({ id }) => id === finding.id)
+      ? { ...finding, renewedAt: toIsoSeconds(pollContext.now) }
+      : finding,
   );
   const pause = { pausedAt: before?.pausedAt, takenAt, lastReport: evidence.host?.lastReport };
   const postponed = isStopped ? pauseDeadlines(updated, pause) : updated;
@@ -64,6 +74,7 @@ export function nextHistory(
     superseded,
     exemptAs,
     pausedAt: isStopped && hasOpenFindings ? latestTime([pause.pausedAt, takenAt]) : undefined,
+    kernel: cases.some(isOpenReboot) ? newestKernel(kernels) : undefined,
   };
   const hasSameFindings =
     cases.length === oldFindings.length && cases.every((finding, i) => finding === oldFindings[i]);

@@ -18,7 +18,7 @@ import { type Policy, workingTimeOf } from '../policy/policy.ts';
 import { graceHours } from '../policy/rule-schema.ts';
 import type { NoticeTimes } from './notice-log.ts';
 
-type DueFinding = Pick<EvaluatedFinding, 'due' | 'rule'>;
+type DueFinding = Pick<EvaluatedFinding, 'due' | 'rule' | 'extendedTo'>;
 
 /** Times for one run. Numbers are milliseconds since 1970, strings ISO 8601 in UTC. */
 export interface NoticeClock {
@@ -38,6 +38,10 @@ export interface NoticeClock {
    * rule allows. Otherwise it is no earlier than the end of the next working day.
    */
   readonly askedBy: (finding: DueFinding, notifiedAt: string) => string;
+  /** The deadline that leaves half of the rule's time after that warning. Undefined if the due date does. */
+  readonly extension: (finding: DueFinding, notifiedAt: string) => string | undefined;
+  /** The number of digests from now until that time. */
+  readonly digestsUntil: (end: number) => number;
   /**
    * When an escalation step takes effect. Its `at` is `first` for the time of the warning, a negative offset from the
    * due date, or a positive offset from the owner's deadline (`askedBy`).
@@ -67,13 +71,17 @@ export function noticeClock(policy: Policy, siteZone: string, now: Date): Notice
   );
   const fairDeadline = memoize((grace: string | undefined) =>
     memoizePairs((due, notifiedAt) => {
-      const leavesHalfOfGrace =
-        grace !== undefined && Date.parse(due) - Date.parse(notifiedAt) >= graceMs(grace) / 2;
-      return leavesHalfOfGrace || due > nextWorkingDay(notifiedAt) ? due : nextWorkingDay(notifiedAt);
+      return leavesHalf(grace, due, notifiedAt) || due > nextWorkingDay(notifiedAt)
+        ? due
+        : nextWorkingDay(notifiedAt);
     }),
   );
-  const askedBy: NoticeClock['askedBy'] = ({ due, rule }, notifiedAt) =>
-    fairDeadline(rule?.grace)(due, notifiedAt);
+  const askedBy: NoticeClock['askedBy'] = ({ due, extendedTo = due, rule }, notifiedAt) =>
+    fairDeadline(rule?.grace)(extendedTo, notifiedAt);
+  const afterHalf = memoizePairs((grace, notifiedAt) => {
+    const half = { count: Math.ceil(graceMs(grace) / 2 / DAY_MS), working: grace.endsWith('wd') };
+    return toIsoSeconds(endOfWork(new Date(notifiedAt), half, time));
+  });
   const at = toIsoSeconds(now);
   const sharedTimes = memoizePairs(
     (first, since): NoticeTimes => ({ first, at, ...(since !== first && { again: since }) }),
@@ -88,9 +96,24 @@ export function noticeClock(policy: Policy, siteZone: string, now: Date): Notice
     period: localDay(now.getTime(), zone).replaceAll('-', ''),
     zone,
     askedBy,
+    extension: ({ due, rule }, notifiedAt) =>
+      rule === undefined || leavesHalf(rule.grace, due, notifiedAt)
+        ? undefined
+        : afterHalf(rule.grace, notifiedAt),
+    digestsUntil: memoize((end: number) => {
+      let count = 0;
+      for (const digest of digestsFromToday(policy, time, now)) {
+        if (digest.getTime() > end) break;
+        if (digest > now) count += 1;
+      }
+      return count;
+    }),
     stepAt: (at, finding, notifiedAt) => {
       if (at === 'first') return momentOf(at, notifiedAt);
-      return momentOf(at, at.startsWith('-') ? finding.due : askedBy(finding, notifiedAt));
+      return momentOf(
+        at,
+        at.startsWith('-') ? (finding.extendedTo ?? finding.due) : askedBy(finding, notifiedAt),
+      );
     },
     remindAt: memoizePairs((remind, notifiedAt) => {
       const days = parseRemind(remind);
@@ -99,6 +122,10 @@ export function noticeClock(policy: Policy, siteZone: string, now: Date): Notice
     closed: (urgency) =>
       inQuietHours(policy, zone, { now, urgency }) ?? beforeDigest(policy, time, { now, urgency }),
   };
+}
+
+function leavesHalf(grace: string | undefined, due: string, notifiedAt: string): boolean {
+  return grace !== undefined && Date.parse(due) - Date.parse(notifiedAt) >= graceMs(grace) / 2;
 }
 
 /** Working days count as whole days. */
@@ -139,14 +166,21 @@ function beforeDigest(
   { now, urgency }: SendTime,
 ): SendingPause | undefined {
   if (urgency === 'critical' && digest.criticalImmediately) return undefined;
+  const [until] = digestsFromToday({ digest }, time, now);
+  if (until === undefined || until <= now) return undefined;
+  return { hold: 'digest', why: `the next digest is on ${formatInstant(until, time.zone)}`, until };
+}
+
+function* digestsFromToday(
+  { digest }: Pick<Policy, 'digest'>,
+  time: WorkingTime,
+  now: Date,
+): Generator<Date> {
   const today = midnightBefore(wallClockAt(now.getTime(), time.zone));
   for (let n = 0; n <= SEARCHED_DAYS; n += 1) {
-    const until = new Date(atTime(today + n * DAY_MS, digest.at, time.zone));
-    if (!isWorkingDay(until, { ...time, days: digest.days })) continue;
-    if (until <= now && n === 0) return undefined;
-    return { hold: 'digest', why: `the next digest is on ${formatInstant(until, time.zone)}`, until };
+    const at = new Date(atTime(today + n * DAY_MS, digest.at, time.zone));
+    if (isWorkingDay(at, { ...time, days: digest.days })) yield at;
   }
-  return undefined;
 }
 
 /** Caches results: many findings share few dates. */

@@ -7,6 +7,7 @@ import { formatCount } from '../../../common/format.ts';
 import { plainName } from '../../../common/names.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
+import { withoutHold } from './daily-limit.ts';
 import type { NoticeClock } from './notice-clock.ts';
 import { type Draft, type DraftContext, dueOf, type NoticeReason } from './notice-draft.ts';
 import {
@@ -35,10 +36,12 @@ export function decideOn(drafts: readonly Draft[], context: DraftContext): Notic
     const recipient = { key, to, nextAt };
     // The stored row is needed again once the relay accepts the notice.
     if ('hold' in decided && decided.hold === 'undelivered') return { ...recipient, ...decided };
-    if ('hold' in decided) return { ...recipient, ...decided, ...rowChange(draft, draft.row, clock) };
+    const row = draft.warnsOf || context.partial ? draft.row : withoutHold(draft.row);
+    if ('hold' in decided) return { ...recipient, ...decided, ...rowChange(draft, row, clock) };
     if (countsToday && ownersLeftToday <= 0) {
       const why = `the daily limit of ${formatCount(maxOwnersPerDay, 'owner')} was used up by more urgent notices`;
-      return { ...recipient, hold: 'too many', why, ...rowChange(draft, draft.row, clock) };
+      const held = draft.warnsOf ? { ...row, heldAt: clock.at } : row;
+      return { ...recipient, hold: 'too many', why, ...rowChange(draft, held, clock) };
     }
     if (countsToday) ownersLeftToday -= 1;
     const send = noticeOf(draft, decided.kind, clock);
@@ -69,7 +72,7 @@ function chooseKindOrHold(
   const sent = sentToday(draft, clock);
   const kind = sent.length === 0 ? mostImportantKind(draft.news) : extraKind(critical, sent, context);
   if (kind === undefined) return { hold: 'sent', why: 'a notice was already sent today' };
-  const sendingPause = clock.closed(critical.length > 0 ? 'critical' : 'usual');
+  const sendingPause = context.isTest ? undefined : clock.closed(critical.length > 0 ? 'critical' : 'usual');
   return sendingPause ?? { kind, why: formatNews(draft.news) };
 }
 
@@ -94,7 +97,10 @@ function sentToday({ row }: Pick<Draft, 'row'>, { period }: NoticeClock): Notice
   return NOTICE_KINDS.filter((kind) => row.sent[kind] === period);
 }
 
-function countOwnersMailedToday(rows: Iterable<readonly [string, NoticeRow]>, clock: NoticeClock): number {
+export function countOwnersMailedToday(
+  rows: Iterable<readonly [string, NoticeRow]>,
+  clock: NoticeClock,
+): number {
   return [...rows].filter(([key, row]) => !isContactRow(key) && sentToday({ row }, clock).length > 0).length;
 }
 
@@ -125,10 +131,11 @@ function rowAfterNotice(
   const told: Record<string, NotifiedFindings[string]> = { ...kept.told };
   for (const { server, open } of servers) {
     if (open.length === 0) continue;
-    const newTimes = open.map(({ finding: { id }, notifiedAt }) => [
-      id,
-      notifiedNow(findNoticeTimes(row, server.id, id)?.first, kind === 'contact' ? undefined : notifiedAt),
-    ]);
+    const newTimes = open.map(({ finding, notifiedAt }) => {
+      const first = findNoticeTimes(row, server.id, finding)?.first;
+      const times = notifiedNow(first, kind === 'contact' ? undefined : notifiedAt);
+      return [finding.id, finding.extendedTo === undefined ? times : { ...times, isDelayed: true }];
+    });
     told[server.id] = Object.fromEntries([...Object.entries(told[server.id] ?? {}), ...newTimes]);
   }
   const thread = Object.keys(told).length === 0 ? {} : { thread: row.thread ?? id };
@@ -142,8 +149,8 @@ function rowChange({ before }: Draft, row: NoticeRow, { period }: NoticeClock): 
 }
 
 /**
- * Order of urgency: critical findings, other news, then reminders, which never end and would leave no turn for
- * anybody else. Reminders go by the oldest last mail; then the earliest due date and the number of findings count.
+ * Order of urgency: warnings of a new deadline, other news, then reminders, which never end and would leave no turn
+ * for anybody else. Reminders go by the oldest last mail; then the earliest due date and the number of findings count.
  * The order is the same for the same drafts.
  */
 function byUrgency(a: Draft, b: Draft): number {
@@ -156,9 +163,10 @@ function byUrgency(a: Draft, b: Draft): number {
   );
 }
 
-const URGENCY = { critical: 0, news: 1, reminder: 2 };
+const URGENCY = { criticalWarning: 0, warning: 1, critical: 2, news: 3, reminder: 4 };
 
-function urgencyOf({ news }: Draft): number {
+function urgencyOf({ news, warnsOf }: Draft): number {
+  if (warnsOf !== undefined) return warnsOf.rule?.critical ? URGENCY.criticalWarning : URGENCY.warning;
   if (news.every(({ kind }) => kind === 'reminder')) return URGENCY.reminder;
   return news.some(({ kind, critical }) => critical && kind !== 'reminder') ? URGENCY.critical : URGENCY.news;
 }
@@ -168,8 +176,8 @@ function remindedOn(draft: Draft): string {
   return urgencyOf(draft) === URGENCY.reminder ? (Object.values(draft.row.sent).toSorted().at(-1) ?? '') : '';
 }
 
-function firstDue({ servers: [worst] }: Draft): string {
-  return worst === undefined ? '9999' : dueOf(worst);
+function firstDue({ servers: [worst], warnsOf }: Draft): string {
+  return warnsOf?.due ?? (worst === undefined ? '9999' : dueOf(worst));
 }
 
 function countFindings({ servers }: Draft): number {

@@ -70,9 +70,9 @@ export function afterDelivery(
  */
 function acceptedLate(row: NoticeRow, postedAt: string, acceptedAt: string): NoticeRow {
   const moved = (time: string) => (time === postedAt ? acceptedAt : time);
-  return withTimes(row, ({ first, at, again }) => ({
+  return withTimes(row, ({ first, again, ...rest }) => ({
     first: moved(first),
-    at,
+    ...rest,
     ...(again !== undefined && { again: moved(again) }),
   }));
 }
@@ -82,11 +82,13 @@ function acceptedLate(row: NoticeRow, postedAt: string, acceptedAt: string): Not
  * others fall back to the latest earlier notice whose time is stored: `again` if there is one, and otherwise `first`.
  */
 function withoutNotice(row: NoticeRow, postedAt: string): NoticeRow {
-  const earlier = keptOf(row, (server, finding) => findNoticeTimes(row, server, finding)?.first !== postedAt);
+  const earlier = keptOf(row, (server, id) => findNoticeTimes(row, server, { id })?.first !== postedAt);
   return withTimes(earlier, (times) => {
     if (times.at !== postedAt) return times;
-    const { first, again } = times;
-    return again === undefined || again === postedAt ? { first, at: first } : { first, at: again, again };
+    const { first, again, ...rest } = times;
+    return again === undefined || again === postedAt
+      ? { ...rest, first, at: first }
+      : { ...rest, first, at: again, again };
   });
 }
 

@@ -49,6 +49,8 @@ export interface Draft {
   readonly servers: readonly NoticeServer[];
   /** The reasons to send it. */
   readonly news: readonly NoticeReason[];
+  /** The most urgent finding whose present deadline is new to the owner. */
+  readonly warnsOf?: EvaluatedFinding | undefined;
   /** Why there is nothing to send if `news` is empty. */
   readonly idle: { readonly hold: Hold; readonly why: string };
   readonly nextAt?: number;
@@ -79,6 +81,7 @@ export function ownerDraft(key: string, owned: readonly ServerWithOwner[], conte
     row,
     servers: servers.filter(({ open, resolved }) => open.length + resolved.length > 0).toSorted(worstFirst),
     news: isMailToCome ? reasons.filter(({ kind }) => kind !== 'resolved') : reasons,
+    warnsOf: findMostUrgentWarning(servers, context.clock),
     idle: whyIdle(triggers, owned.length - inPilot.length),
     nextAt,
   };
@@ -92,7 +95,7 @@ function draftServer(owned: ServerWithOwner, row: NoticeRow, context: DraftConte
   const open: NoticeFinding[] = [];
   const resolved: EvaluatedFinding[] = [];
   for (const finding of owned.evaluated.findings) {
-    const notified = findNoticeTimes(row, owned.server.id, finding.id);
+    const notified = findNoticeTimes(row, owned.server.id, finding);
     const observed = observedAt(finding, owned.evaluated, context.polledAtMs);
     const about = { policy, clock, observed, answeredUntil: answeredUntil(finding, owned) };
     const due = triggerOf(finding, notified, about);
@@ -118,6 +121,22 @@ function draftServer(owned: ServerWithOwner, row: NoticeRow, context: DraftConte
   }
   const server: NoticeServer = { ...owned, open: open.toSorted(byDue), resolved };
   return { server, triggers, reasons };
+}
+
+/** A critical finding counts before an earlier due date. */
+function findMostUrgentWarning(
+  servers: readonly NoticeServer[],
+  { at }: NoticeClock,
+): EvaluatedFinding | undefined {
+  const rank = ({ rule }: EvaluatedFinding): number => (rule?.critical ? 0 : 1);
+  let worst: EvaluatedFinding | undefined;
+  for (const { open } of servers)
+    for (const { finding, news, notifiedAt } of open) {
+      if (news === undefined || notifiedAt !== at) continue;
+      if (worst === undefined || (rank(finding) - rank(worst) || compareText(finding.due, worst.due)) < 0)
+        worst = finding;
+    }
+  return worst;
 }
 
 /** Earliest due date first. */

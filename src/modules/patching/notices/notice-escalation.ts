@@ -78,7 +78,7 @@ function contactDraft(
   const row = contactRowNow(before ?? NO_ROW, context);
   const news = escalated.flatMap(({ owned: { server }, findings }) =>
     findings.flatMap(({ finding, last }): NoticeReason[] => {
-      const notified = findNoticeTimes(row, server.id, finding.id);
+      const notified = findNoticeTimes(row, server.id, finding);
       if (notified !== undefined && Date.parse(notified.at) >= last) return [];
       const critical = finding.rule?.critical === true;
       return [
@@ -120,7 +120,7 @@ export function pastDeadline(
     const row = rowOf(ownerRow(owned.owner));
     const findings = owned.evaluated.findings.flatMap((finding) => {
       if (finding.due > clock.at || !isNotifiable(finding)) return [];
-      const notified = findNoticeTimes(row, owned.server.id, finding.id);
+      const notified = findNoticeTimes(row, owned.server.id, finding);
       const observed = observedAt(finding, owned.evaluated, polledAtMs);
       return deadlineState(finding, notified, { clock, observed }) === state
         ? noticeFindingFor(finding, notified, clock)
@@ -144,7 +144,7 @@ function findEscalated(
   const { clock } = context;
   const found: EscalatedFinding[] = [];
   for (const finding of evaluated.findings) {
-    const notified = findNoticeTimes(row, server.id, finding.id);
+    const notified = findNoticeTimes(row, server.id, finding);
     if (notified === undefined || !isNotifiable(finding)) continue;
     const observed = observedAt(finding, evaluated, context.polledAtMs);
     if (deadlineState(finding, notified, { clock, observed }) === 'needs scan') continue;

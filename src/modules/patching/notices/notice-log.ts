@@ -15,6 +15,8 @@ export type NoticeTimes = {
   readonly at: string;
   /** When its owner was notified of the latest change of its deadline. */
   readonly again?: string;
+  /** The daily limit has held up the warning of its present deadline for so long that its owner got more time. */
+  readonly isDelayed?: true;
 };
 
 /** By server id and finding id. */
@@ -27,6 +29,8 @@ export type NoticeRow = {
   /** Id of the first notice of the mail thread. A thread lasts as long as anything is open. */
   readonly thread?: string;
   readonly told: NotifiedFindings;
+  /** When the daily limit last held back a warning that is still to be sent. */
+  readonly heldAt?: string;
 };
 
 /** Returns a function that makes equal times of all rows share one object. */
@@ -81,9 +85,13 @@ export function keptOf(row: NoticeRow, keep: (server: string, finding: string) =
   return { ...rest, told: {} };
 }
 
-/** The row can be deleted: it has no findings, and nothing was sent in this period. */
-export function isSpent({ sent, told }: NoticeRow, period: string): boolean {
-  return Object.keys(told).length === 0 && Object.values(sent).every((each) => each < period);
+/** The row can be deleted: it has no findings, nothing is held back, and nothing was sent in this period. */
+export function isSpent({ sent, told, heldAt }: NoticeRow, period: string): boolean {
+  return (
+    heldAt === undefined &&
+    Object.keys(told).length === 0 &&
+    Object.values(sent).every((each) => each < period)
+  );
 }
 
 type Changes = Pick<EvaluatedFinding, 'worseAt' | 'reopenedAt' | 'exemptionEndedAt'>;
@@ -107,8 +115,9 @@ export function askedSince(notified: NoticeTimes | undefined, finding: Changes, 
 export function findNoticeTimes(
   { told }: NoticeRow,
   server: string,
-  finding: string,
+  { id, renewedAt = '' }: Pick<EvaluatedFinding, 'id' | 'renewedAt'>,
 ): NoticeTimes | undefined {
   const findings = Object.hasOwn(told, server) ? told[server]! : {};
-  return Object.hasOwn(findings, finding) ? findings[finding] : undefined;
+  const times = Object.hasOwn(findings, id) ? findings[id] : undefined;
+  return times !== undefined && times.at >= renewedAt ? times : undefined;
 }

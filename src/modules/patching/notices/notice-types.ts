@@ -44,6 +44,8 @@ export interface NoticeRound {
   readonly pilot?: ReadonlySet<string>;
   /** Maximum number of owners who get mail on one day, the most urgent first. */
   readonly maxOwnersPerDay: number;
+  /** The notices go to an operator who is waiting for them, so they are sent at any hour. */
+  readonly isTest?: boolean;
   /** Why no mails are sent at all, such as too many bounces. */
   readonly broken?: string;
 }
@@ -138,7 +140,18 @@ export interface Escalated extends PastDeadline {
   readonly since: string;
 }
 
+/** The daily limit will cost this many owners more than half of their time. */
+export type LimitShortfall = {
+  readonly limit: number;
+  readonly owners: number;
+  /** The earliest of their due dates. */
+  readonly due: string;
+  /** A limit that would do from the next digest on. */
+  readonly needed: number;
+};
+
 export interface PatchNotices {
+  readonly shortfall?: LimitShortfall | undefined;
   /** Every owner of a server in `owned`, the most urgent first. */
   readonly owners: readonly NoticeDecision[];
   /** Project contacts, about servers of others; only those with news. */

@@ -1,7 +1,8 @@
 /** Decides which owners and project contacts get a patch notice now, and of which kind. */
 import { type Cooperative, runToEnd } from '../../../common/cooperative.ts';
-import { noticeClock } from './notice-clock.ts';
-import { decideOn } from './notice-decision.ts';
+import { forecastShortfall, withoutHold, withTimeToAct } from './daily-limit.ts';
+import { type NoticeClock, noticeClock } from './notice-clock.ts';
+import { countOwnersMailedToday, decideOn } from './notice-decision.ts';
 import {
   cachedNoticeFinding,
   type Draft,
@@ -11,7 +12,7 @@ import {
 } from './notice-draft.ts';
 import { contactDrafts, contactRowNow, escalatedTo, pastDeadline } from './notice-escalation.ts';
 import { isContactRow, isSpent, keptOf, NO_ROW, type NoticeRow, ownerRow } from './notice-log.ts';
-import type { NoticeDecision, NoticeRound, PatchNotices } from './notice-types.ts';
+import type { NoticeDecision, NoticeRound, PatchNotices, ServerWithOwner } from './notice-types.ts';
 
 /** Owners drafted before yielding to the event loop. */
 const BATCH_SIZE = 100;
@@ -26,10 +27,12 @@ export function decideNotices(round: NoticeRound): PatchNotices {
 
 /** As `decideNotices`, but yields between batches. */
 export function* decideNoticesCooperatively(round: NoticeRound): Cooperative<PatchNotices> {
-  const { log, owned, policy } = round;
+  const { log, policy } = round;
   const clock = noticeClock(policy, round.zone, round.now);
+  const owned = withExtendedDeadlines(round, clock);
   const context: DraftContext = {
     ...round,
+    owned,
     clock,
     polledAtMs: round.polledAt === undefined ? round.now.getTime() : Date.parse(round.polledAt),
     entryFor: cachedNoticeFinding(clock),
@@ -51,13 +54,33 @@ export function* decideNoticesCooperatively(round: NoticeRound): Cooperative<Pat
   const contacts = decideOn(contactDrafts(rowOf, context), context);
   yield;
   const operators = policy.escalation.filter(({ to, propose }) => to.includes('operators') || propose);
+  const readers = new Set([...log.keys(), ...rows.keys()]);
+  const mailedToday = countOwnersMailedToday(
+    Array.from(readers, (key) => [key, rowOf(key)] as const),
+    clock,
+  );
   return {
     ...inOneMail(owners, contacts),
+    shortfall: forecastShortfall(drafts, owners, { limit: round.maxOwnersPerDay, mailedToday, clock }),
     operators: escalatedTo(operators, rowOf, context),
     overdue: pastDeadline('missed', rowOf, context),
     needsScan: pastDeadline('needs scan', rowOf, context),
     spent: spentRows(context, new Set([...owners, ...contacts].map(({ key }) => key))),
   };
+}
+
+function withExtendedDeadlines({ owned, log }: NoticeRound, clock: NoticeClock): ServerWithOwner[] {
+  return owned.map((one) => {
+    const { evaluated } = one;
+    const row = log.get(ownerRow(one.owner));
+    if (row === undefined) return one;
+    const findings = evaluated.findings.map((finding) =>
+      withTimeToAct(finding, { row, server: evaluated.id }, clock),
+    );
+    return findings.some(({ extendedTo }) => extendedTo)
+      ? { ...one, evaluated: { ...evaluated, findings } }
+      : one;
+  });
 }
 
 /** A project contact who gets a notice about their own servers reads about those of others in the same mail. */
@@ -84,9 +107,8 @@ function spentRows(
   const spent = new Map<string, NoticeRow | null>();
   for (const [key, row] of context.log) {
     if (decided.has(key)) continue;
-    const kept = isContactRow(key)
-      ? contactRowNow(row, context)
-      : keptOf(row, () => context.partial === true);
+    const ofOwner = context.partial ? row : keptOf(withoutHold(row), () => false);
+    const kept = isContactRow(key) ? contactRowNow(row, context) : ofOwner;
     if (isSpent(kept, context.clock.period)) spent.set(key, null);
     else if (kept !== row) spent.set(key, kept);
   }

@@ -155,7 +155,7 @@ export const PolicySchema = z.strictObject({
     .prefault({})
     .describe('Settings for closing findings that the patch feed no longer reports'),
   reopenKeepsClock: Span.default('14d').describe(
-    'A closed finding that reappears within this time, such as 14d, keeps its original due date',
+    'A closed finding that reappears within this time, such as 14d, keeps its original due date. Pending updates and reboots get a new one if they were seen fixed',
   ),
   hosts: z
     .record(z.string().min(1), z.string().min(1))

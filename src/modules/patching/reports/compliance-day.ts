@@ -24,16 +24,15 @@ export type ComplianceTrend = {
 
 /** The last report to operators about a feed. */
 export type ReportedPoll = {
-  /** When the poll was taken, to the second. Absent while the first report is postponed. */
+  /** When the poll was taken, to the second. Absent if the first report is still owed. */
   readonly takenAt?: string;
   /** Earlier releases compared these lines instead of `conditions`. */
   readonly lines: readonly string[];
   /** See `ComplianceReport`. */
   readonly conditions?: string;
-  readonly urgentConditions?: string | undefined;
   /** When the report was made. */
   readonly at?: string;
-  /** Since when the next report has been waiting for a day without another mail. */
+  /** Set if release 0.7.0 has held back a report, which is still owed. */
   readonly postponedSince?: string;
 };
 

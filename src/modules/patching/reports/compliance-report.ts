@@ -22,6 +22,7 @@ import {
   unreachedItems,
 } from './attention-sections.ts';
 import { type ComplianceDay, formatAge } from './compliance-day.ts';
+import { describeShortfall } from './describe-shortfall.ts';
 import { countServers } from './finding-counts.ts';
 import { overdueSection } from './overdue-section.ts';
 
@@ -36,8 +37,6 @@ export type ComplianceReport = {
   readonly sections?: readonly ReportSection[];
   /** A hash of the facts that stay true until somebody acts. Operators get a mail when it changes. */
   readonly conditions?: string;
-  /** A hash of those that need a person, and that the morning mail does not show. Absent if there are none. */
-  readonly urgentConditions?: string | undefined;
   readonly needsAttention?: boolean;
 };
 
@@ -89,6 +88,12 @@ export function describeCompliance(day: ComplianceDay): ComplianceReport {
       state: 'needs you',
       items: feedBreakerItems(day),
     },
+    {
+      key: 'limit',
+      title: 'Owners who will be notified too late',
+      state: 'needs you',
+      items: shortfallItems(day),
+    },
     shortSection({ key: 'decide', title: 'Decide', state: 'needs you' }, decisions),
     shortSection({ key: 'hypervisors', title: 'Hypervisors with findings' }, hypervisors),
     overdueSection(day),
@@ -109,15 +114,8 @@ export function describeCompliance(day: ComplianceDay): ComplianceReport {
     [notices.overdue, notices.operators].map((list) => list.map(({ owned }) => owned.server.id).toSorted()),
     identify([...unproven, ...stopped, ...missingScans, ...unreached, ...endingExemptions, ...hypervisors]),
     [day.doubted !== undefined, day.poll.warnings, day.riskWarnings, day.evaluation.nobody.toSorted()],
+    ...(notices.shortfall ? [notices.shortfall.limit] : []),
   ];
-  const urgent = identify([
-    ...feedBreakerItems(day),
-    ...decisions,
-    ...missingScans,
-    ...unreached,
-    ...endingExemptions,
-    ...hypervisors,
-  ]);
   return {
     day: formatDay(round.now, round.zone),
     asks,
@@ -125,13 +123,18 @@ export function describeCompliance(day: ComplianceDay): ComplianceReport {
     lines: renderSections(sections, round),
     sections,
     conditions: shortHash(JSON.stringify(conditions)),
-    urgentConditions: urgent.length === 0 ? undefined : shortHash(urgent.join()),
     needsAttention: clauses.length > 0 || missingScans.length > 0,
   };
 }
 
 function identify(items: readonly ReportItem[]): string[] {
   return items.map(({ code, subject, facts }) => JSON.stringify([code, subject, facts])).toSorted();
+}
+
+function shortfallItems({ notices: { shortfall } }: ComplianceDay): ReportItem[] {
+  return shortfall
+    ? [{ code: 'limit-too-low', facts: shortfall, text: describeShortfall(shortfall).text }]
+    : [];
 }
 
 function feedBreakerItems({ doubted }: ComplianceDay): ReportItem[] {
@@ -151,13 +154,14 @@ function listHeadlineClauses(
   day: ComplianceDay,
   { decisions, unreached }: Readonly<Record<'decisions' | 'unreached', readonly ReportItem[]>>,
 ): string[] {
-  const { overdue, operators } = day.notices;
+  const { overdue, operators, shortfall } = day.notices;
   const waitingOwners = new Set(decisions.map(({ facts }) => facts?.from));
   const escalatedBeforeDue = new Set(operators.map(({ owned }) => owned)).difference(
     new Set(overdue.map(({ owned }) => owned)),
   );
   return [
     ...(day.doubted === undefined ? [] : ['the latest scan is not trusted']),
+    ...(shortfall === undefined ? [] : [describeShortfall(shortfall).clause]),
     ...countClause(
       waitingOwners.size,
       'owner is waiting for your decision',

@@ -121,7 +121,9 @@ function judgeOwner(
     return exempt
       ? { verdict: 'exempt', why: `${formatCount(exempt.length, 'finding is', 'findings are')} exempt` }
       : { verdict: 'nothing asked', why: 'all findings are resolved' };
-  const notified = open.flatMap(({ server, id }) => (notices && findNoticeTimes(notices, server, id)) ?? []);
+  const notified = open.flatMap(
+    (finding) => (notices && findNoticeTimes(notices, finding.server, finding)) ?? [],
+  );
   const why = describeOpen(open, zone);
   const [since] = notified.map((each) => each.first).toSorted();
   return since === undefined ? { verdict: 'not told', why } : { verdict: 'told', why, since };
@@ -150,7 +152,7 @@ function ownerItem(
   { id, findings }: KnownServer,
 ): ReportItem {
   const open = findings.filter(({ standing }) => standing === 'open');
-  const isNotified = open.some((finding) => notices && findNoticeTimes(notices, id, finding.id));
+  const isNotified = open.some((finding) => notices && findNoticeTimes(notices, id, finding));
   const notified =
     open.length === 0 ? '' : `, who has ${isNotified ? '' : 'not '}been notified about this server`;
   return {
@@ -167,7 +169,7 @@ function buildRows({ id, findings }: KnownServer, notices: NoticeRow | undefined
         STATE_ORDER.indexOf(a.standing) - STATE_ORDER.indexOf(b.standing) || a.due.localeCompare(b.due),
     )
     .map((finding) => {
-      const notified = notices === undefined ? undefined : findNoticeTimes(notices, id, finding.id);
+      const notified = notices === undefined ? undefined : findNoticeTimes(notices, id, finding);
       return [
         plainName(finding.id),
         finding.standing,

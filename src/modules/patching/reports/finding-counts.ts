@@ -1,8 +1,12 @@
 /** Counts of findings in one small row, for metrics and pages. The row changes with the findings, not with time. */
+
+import { memoize } from '../../../common/memoize.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
+import { localDay } from '../../../common/time/local-time.ts';
 import type { EvaluatedFinding, EvaluatedServer } from '../findings/finding-history.ts';
 import { toIsoSeconds } from '../findings/finding-lifecycle.ts';
+import type { LimitShortfall } from '../notices/notice-types.ts';
 import type { ComplianceState } from '../policy/policy.ts';
 import { ruleName } from '../policy/policy-rules.ts';
 
@@ -19,6 +23,8 @@ type FindingGroup = {
 };
 
 export type FindingTotals = {
+  /** From the latest run that decided for all owners. */
+  readonly shortfall?: LimitShortfall | undefined;
   /** Findings that were closed before this instant are in no report. */
   readonly recordedSince: string;
   readonly servers: Readonly<Record<ComplianceState, number>>;
@@ -84,11 +90,16 @@ export type DailyCounts = {
 };
 
 /** `day` is a date in UTC. Undefined if no finding was first seen on it. */
-export function mostCommonNewFinding(servers: Iterable<EvaluatedServer>, day: string): string | undefined {
+export function mostCommonNewFinding(
+  servers: Iterable<EvaluatedServer>,
+  day: string,
+  zone: string,
+): string | undefined {
+  const dayOf = memoize((time: string) => localDay(Date.parse(time), zone));
   const counts = new Map<string, number>();
   for (const { findings } of servers)
     for (const { id, since, standing } of findings)
-      if (standing !== 'resolved' && since.startsWith(day)) counts.set(id, (counts.get(id) ?? 0) + 1);
+      if (standing !== 'resolved' && dayOf(since) === day) counts.set(id, (counts.get(id) ?? 0) + 1);
   return [...counts].toSorted(([a, ofA], [b, ofB]) => ofB - ofA || compareText(a, b))[0]?.[0];
 }
 

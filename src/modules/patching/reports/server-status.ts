@@ -32,7 +32,7 @@ function evaluatedFinding(
   known: TrackedFinding,
   { shown, compiledRules, grantOf }: FindingContext,
 ): EvaluatedFinding {
-  const { id, kind, since, worseAt, reopenedAt, resolvedAt, outcome = 'unlisted' } = known;
+  const { id, kind, since, worseAt, reopenedAt, renewedAt, resolvedAt, outcome = 'unlisted' } = known;
   const grant = grantOf(id);
   const whileUnresolved = grant?.stands ? 'exempt' : 'open';
   const granted = grant === undefined ? '' : toIsoSeconds(grant.endsAt);
@@ -45,6 +45,7 @@ function evaluatedFinding(
     due: granted > known.due ? granted : known.due,
     ...(worseAt !== undefined && { worseAt }),
     ...(reopenedAt !== undefined && { reopenedAt }),
+    ...(renewedAt !== undefined && { renewedAt }),
     ...(resolvedAt !== undefined && { resolvedAt, outcome }),
     ...(rule && { rule }),
     ...(shown && { shown: shown.finding }),

@@ -83,6 +83,7 @@ async function decide(ctx: Ctx, scope: StepScope, snapshot: PollSnapshot): Promi
     polledAt: snapshot.poll.takenAt,
     pilot,
     maxOwnersPerDay,
+    isTest: ctx.options.to !== undefined,
     broken,
   };
   const notices = await runCooperatively(scope, decideNoticesCooperatively(round));

@@ -19,13 +19,14 @@ import {
   PATCH_NOTICES,
   PATCH_OWNERS,
   PATCH_RECEIPTS,
+  PATCH_TOTALS,
   PATCH_TRENDS,
   TOTALS_ROW,
 } from '../tables.ts';
 import { createDecisionCache, type DecidedNotices, type NoticeToSend, whyNoMails } from './decide-notices.ts';
 import { exemptionsIn, type PollCache, type PollSummary, writeRows } from './evaluate-servers.ts';
 import { followUpReplies, renderNotice } from './notice-links.ts';
-import type { PatchSettings } from './patch-options.ts';
+import { PatchOptions, type PatchSettings } from './patch-options.ts';
 
 type Ctx = Context<PatchSettings>;
 
@@ -83,6 +84,7 @@ export async function notifyOwners(ctx: Ctx, polls: PollCache, pollSummary: Poll
     const decided = await decisions.decide(scope);
     await writeOwnerStatuses(ctx, scope, decided);
     await writeEscalated(scope, decided);
+    await writeShortfall(ctx, scope, decided);
     return summarizeDecisions(ctx, scope, decided);
   });
   if (decisionSummary.hasReplies) await followUpReplies(ctx);
@@ -113,6 +115,22 @@ async function writeEscalated({ table }: StepScope, { notices, recipients }: Dec
   }));
   const stored = (await table(PATCH_ESCALATED).get(TOTALS_ROW)) ?? [];
   if (JSON.stringify(servers) !== JSON.stringify(stored)) table(PATCH_ESCALATED).set(TOTALS_ROW, servers);
+}
+
+/** A trial with another limit than the site's changes nothing for owners, so `status` must not follow it. */
+async function writeShortfall(
+  { acting, options, optionsOf }: Ctx,
+  { table }: StepScope,
+  { notices: { shortfall }, recipients }: DecidedNotices,
+): Promise<void> {
+  const site = PatchOptions.pick({ maxOwnersPerDay: true })
+    .loose()
+    .parse(optionsOf?.('patch-compliance') ?? {});
+  const isTrial = (!acting || options.to !== undefined) && options.maxOwnersPerDay !== site.maxOwnersPerDay;
+  const totals = await table(PATCH_TOTALS).get(TOTALS_ROW);
+  if (isTrial || recipients.partial || totals === undefined) return;
+  if (JSON.stringify(shortfall) !== JSON.stringify(totals.shortfall))
+    table(PATCH_TOTALS).set(TOTALS_ROW, { ...totals, shortfall });
 }
 
 async function summarizeDecisions(

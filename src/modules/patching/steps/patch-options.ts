@@ -32,7 +32,7 @@ export const PatchOptions = z.strictObject({
     .max(100_000)
     .default(50)
     .describe(
-      'Maximum number of owners who are notified per day. Urgent notices are sent first and reminders last. The remaining owners are notified on later days',
+      'Maximum number of owners who are notified per day. First notices go first, and reminders last. The remaining owners are notified on later days',
     ),
   stopAt: MailBreakerSchema.prefault({}).describe(
     'Limits for bounces and spam complaints. If a limit is exceeded, no patch notices are sent until an operator resets the circuit breaker `patch-notices`',

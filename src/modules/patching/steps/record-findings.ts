@@ -4,6 +4,7 @@
  * same step, so a closed finding is archived exactly once.
  */
 import type { Cooperative } from '../../../common/cooperative.ts';
+import { localDay } from '../../../common/time/local-time.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import type {
   EvaluationInput,
@@ -62,7 +63,7 @@ export async function prepareRecords(
   changes: PollChanges,
 ): Promise<{ records: PendingRecords; historiesToWrite: Map<string, ServerHistory | null> }> {
   const { input, before, evaluation } = changes;
-  await writeTotals(scope, evaluation);
+  await writeTotals(scope, evaluation, input.zone);
   const affected = input.servers.filter(({ id }) => before.has(id) || evaluation.next.has(id));
   const projects = await cloud.projectNames([...new Set(affected.map(({ projectId }) => projectId))]);
   const storedRecords = await scope.table(PATCH_SERVERS).all();
@@ -112,16 +113,21 @@ export async function deleteOldRecords({ table }: Pick<StepScope, 'table'>, olde
   if (totals) table(PATCH_TOTALS).set(TOTALS_ROW, { ...totals, recordedSince: `${kept}-01T00:00:00Z` });
 }
 
-async function writeTotals({ table, now }: StepScope, { servers, counts }: PollEvaluation): Promise<void> {
+async function writeTotals(
+  { table, now }: StepScope,
+  { servers, counts }: PollEvaluation,
+  zone: string,
+): Promise<void> {
   const stored = await table(PATCH_TOTALS).get(TOTALS_ROW);
   const totals: FindingTotals = {
     recordedSince: stored?.recordedSince ?? toIsoSeconds(now()),
     servers: counts.states,
     groups: groupFindings(servers.values()),
+    shortfall: stored?.shortfall,
   };
   if (JSON.stringify(totals) !== JSON.stringify(stored)) table(PATCH_TOTALS).set(TOTALS_ROW, totals);
-  const day = now().toISOString().slice(0, 10);
-  const mostCommonNew = mostCommonNewFinding(servers.values(), day);
+  const day = localDay(now().getTime(), zone);
+  const mostCommonNew = mostCommonNewFinding(servers.values(), day, zone);
   const today = {
     ...dailyCounts(totals.groups, now()),
     servers: countServers(servers.values(), now()),

@@ -7,7 +7,6 @@ import { operatorMail } from '../../../core/reports/operator-mail.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
 import { toSentences } from '../../../core/reports/text.ts';
-import { hasHadDailyMail } from '../../../core/steps/daily-mail.ts';
 import { reportSilence } from '../../../core/steps/signs-of-life.ts';
 import { groupReplies } from '../../openstack/owners/replies.ts';
 import { replyItems } from '../../openstack/owners/reply-mails.ts';
@@ -78,30 +77,22 @@ export async function reportCompliance(
 
 type FinishedRun = Notified & Pick<PollSummary, 'takenAt'> & { readonly sections: readonly ReportSection[] };
 
-/**
- * A scheduled report without urgent news waits for a day without another mail, but only for a week. Meanwhile, the morning
- * mails count the overdue and the escalated servers.
- */
 async function mailIfDue(ctx: Ctx, scope: StepScope, run: FinishedRun): Promise<void> {
   const { decisionSummary, sent, kept, takenAt } = run;
-  const { day, asks, headline, conditions = '', urgentConditions, needsAttention } = decisionSummary.report;
+  const { day, asks, headline, conditions = '', needsAttention } = decisionSummary.report;
   const reported = scope.table(PATCH_REPORTS);
   const before = await reported.get(ctx.options.feed);
   const replies = handlesReplies(ctx) ? await newReplies(scope) : [];
   const at = toIsoSeconds(scope.now());
-  const isWeekOld = (time = ''): boolean => scope.now().getTime() - Date.parse(time) >= REMIND_MS;
-  const hasChanged = before?.conditions !== conditions;
-  const hasUrgentNews =
-    hasChanged && urgentConditions !== undefined && urgentConditions !== before?.urgentConditions;
-  const isUrgent = kept !== undefined || hasUrgentNews;
   const hasNews =
-    decisionSummary.isNew || hasChanged || replies.length > 0 || sent.some(({ kind }) => kind !== 'reminder');
-  const isOwed = before?.postponedSince !== undefined || (needsAttention && isWeekOld(before?.at));
-  if (!isUrgent && !hasNews && !isOwed) return;
-
-  const mayWait = ctx.trigger.kind === 'cron' && !isUrgent && !isWeekOld(before?.postponedSince);
-  if (mayWait && (await hasHadDailyMail(ctx, scope)))
-    return reported.set(ctx.options.feed, { lines: [], postponedSince: at, ...before });
+    decisionSummary.isNew ||
+    before?.conditions !== conditions ||
+    before.postponedSince !== undefined ||
+    kept !== undefined ||
+    replies.length > 0 ||
+    sent.some(({ kind }) => kind !== 'reminder');
+  const isReminderDue = needsAttention && scope.now().getTime() - Date.parse(before?.at ?? '') >= REMIND_MS;
+  if (!hasNews && !isReminderDue) return;
 
   if (decisionSummary.isNew)
     scope.table(PATCH_TRENDS).set(dayOf(decisionSummary.trend.at), decisionSummary.trend);
@@ -109,7 +100,6 @@ async function mailIfDue(ctx: Ctx, scope: StepScope, run: FinishedRun): Promise<
     takenAt: toIsoSeconds(new Date(takenAt)),
     lines: [],
     conditions,
-    urgentConditions,
     at,
   });
   markAsMailed(scope, replies);

@@ -184,7 +184,7 @@ describe('for any sequence of polls', () => {
     );
   });
 
-  it('an open finding is stored once, keeps its start date, and never gets a due date in the past', () => {
+  it('an open finding is stored once, keeps its start date unless a flag or count was cleared, and never gets a due date in the past', () => {
     fc.assert(
       fc.property(history, (polls) => {
         const site = memory();
@@ -193,7 +193,9 @@ describe('for any sequence of polls', () => {
             expect(new Set(cases.map(({ id }) => id)).size).toBe(cases.length);
           for (const [key, now] of after) {
             const was = before.get(key);
-            if (was?.resolvedAt === undefined && was !== undefined) expect(now.since).toBe(was.since);
+            const wasCleared = was?.counted && was.seenBy.every((feed) => was.missed?.[feed]?.isFixed);
+            if (was?.resolvedAt === undefined && was !== undefined && !wasCleared)
+              expect(now.since).toBe(was.since);
             if (was === undefined || now.due < was.due)
               expect(Date.parse(now.due)).toBeGreaterThan(Date.parse(takenAt));
             expect(now.resolvedAt === undefined).toBe(now.seenBy.length > 0);

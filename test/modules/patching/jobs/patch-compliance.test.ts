@@ -1,21 +1,21 @@
 /** Mails that owners and operators get, run by run, over several days. */
 
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { HOUR_MS } from '../../../../src/common/time/duration.ts';
 import type { Clients } from '../../../../src/context.ts';
 import { resetBreaker } from '../../../../src/core/actions/breakers.ts';
 import { explainSubject } from '../../../../src/core/actions/explain.ts';
-import { DAILY_MAIL } from '../../../../src/core/steps/daily-mail.ts';
+import type { Config } from '../../../../src/core/config/read-config.ts';
 import type { DeliveryProblem } from '../../../../src/modules/openstack/owners/delivery-problems.ts';
 import { ADDRESSES } from '../../../../src/modules/openstack/owners/delivery-problems.ts';
 import { OWNER_REPLIES } from '../../../../src/modules/openstack/owners/tables.ts';
 import { erasePerson } from '../../../../src/modules/patching/actions/person.ts';
 import { previewNotice } from '../../../../src/modules/patching/actions/preview-notice.ts';
-import { PATCH_DAILY_COUNTS } from '../../../../src/modules/patching/tables.ts';
+import summarize from '../../../../src/modules/patching/summary.ts';
+import { PATCH_DAILY_COUNTS, PATCH_REPORTS } from '../../../../src/modules/patching/tables.ts';
 import { openTestBed, type TestBed, type TestEngine } from '../../../support/engine.ts';
 import { readLabels } from '../../../support/step-labels.ts';
 import { itemIn, look, mailsAt, PatchedSite, rowsOf, saidTo } from '../support/patching.ts';
-import { dayAfter, finding, host } from '../support/polls.ts';
+import { dayAfter, finding, host, servers } from '../support/polls.ts';
 
 let testBed: TestBed;
 let place = 0;
@@ -38,15 +38,15 @@ beforeEach(async () => {
 const owners = () => saidTo(mailsAt(testBed, site.place).owners);
 const reports = () => saidTo(mailsAt(testBed, site.place).reports);
 
-describe('the report on a day with a morning mail', () => {
+describe('the report to operators', () => {
   const KIM = { by: 'kim', why: 'a test' };
   const latestReport = () => mailsAt(testBed, site.place).reports.at(-1)!.text.replaceAll(/\s+/g, ' ');
 
-  async function lookAfterMorningMail(day: number, { to = ['ops@example.org'], byHand = false } = {}) {
-    site.now = dayAfter(day);
-    const value = { at: site.now.getTime() - 8 * HOUR_MS, to };
-    await process.engine.control.setRow({ table: DAILY_MAIL, key: 'latest', value }, KIM);
-    await look(process, { trigger: { kind: byHand ? 'cli' : 'cron' } });
+  async function lookOn(...days: number[]) {
+    for (const day of days) {
+      site.now = dayAfter(day);
+      await look(process);
+    }
   }
 
   function reply(answer: 'fixed' | 'may-stop'): Promise<void> {
@@ -69,61 +69,39 @@ describe('the report on a day with a morning mail', () => {
     site.feed = [host('web', ['CVE-1'])];
   });
 
-  it('waits for a day without one, and then has all the news and replies in one mail', async () => {
+  it('goes out on the day of its news, with the replies in the same mail', async () => {
     await reply('fixed');
-    await lookAfterMorningMail(0);
-    expect(reports()).toEqual([]);
+    await lookOn(0, 1, 2);
 
-    for (const day of [1, 2]) {
-      site.now = dayAfter(day);
-      await look(process);
-    }
-
-    expect(reports()).toHaveLength(1);
+    expect(reports()).toEqual([expect.stringContaining('patch report of Fri 20 Nov 2026')]);
     expect(latestReport()).toMatch(/1 finding was opened.*alice@alpha.example wrote: "I have fixed it."/);
   });
 
-  it('waits only for a week', async () => {
-    for (const day of [0, 6]) await lookAfterMorningMail(day);
-    expect(reports()).toEqual([]);
+  it('is sent once if release 0.7.0 has held it back', async () => {
+    await lookOn(0);
+    const { control } = process.engine;
+    const value = {
+      ...(await control.row(PATCH_REPORTS, 'pakiti'))!,
+      postponedSince: site.now.toISOString(),
+    };
+    await control.setRow({ table: PATCH_REPORTS, key: 'pakiti', value }, KIM);
 
-    await lookAfterMorningMail(7);
+    await lookOn(1, 2);
 
-    expect(reports()).toHaveLength(1);
+    expect(reports()).toHaveLength(2);
   });
 
-  it.each([
-    ['it has other readers', { to: ['night-team@example.org'] }, 'web'],
-    ['a person has started the run', { byHand: true }, 'web'],
-    ['something new needs attention', {}, 'hv1'],
-  ])('is sent at once if %s', async (_, how, machine) => {
-    site.feed = [host(machine, ['CVE-1'])];
+  it('names a server on the day on which it is found overdue', async () => {
+    await lookOn(0, 7, 13, 17);
 
-    await lookAfterMorningMail(0, how);
-
-    expect(reports()).toHaveLength(1);
-  });
-
-  it('leaves a server that has become overdue to the morning mail, until a day without one', async () => {
-    for (const day of [0, 7, 13]) {
-      site.now = dayAfter(day);
-      await look(process);
-    }
-    const { length } = reports();
-
-    await lookAfterMorningMail(17);
-    expect(reports()).toHaveLength(length);
-
-    site.now = dayAfter(18);
-    await look(process);
-    expect(reports().slice(length)).toEqual([expect.stringContaining('1 server is overdue')]);
+    expect(reports().at(-1)).toContain('1 server is overdue (patch report of Mon 7 Dec 2026)');
   });
 
   it('does not hold up a reply that needs a decision', async () => {
     await look(process);
     await reply('may-stop');
 
-    await lookAfterMorningMail(1);
+    await lookOn(1);
 
     expect(reports()).toHaveLength(2);
     expect(latestReport()).toContain('1 new reply. 1 is waiting for your decision.');
@@ -131,6 +109,32 @@ describe('the report on a day with a morning mail', () => {
 });
 
 describe('a run of patch-compliance', () => {
+  it.each([
+    ['on a Saturday', 1, {}],
+    ['before the digest', 2.9, {}],
+    ['in quiet hours', 0, { quietHours: { from: '08:00', to: '10:00' } }],
+  ])('sends a test notice %s, when owners get none', async (_, day, policy) => {
+    site.feed = [host('web', ['CVE-1'])];
+    site.now = dayAfter(day);
+
+    await look(process, { options: { policy } });
+    await look(process, { options: { policy, to: 'kim@example.org' } });
+
+    expect(owners()).toEqual([expect.stringContaining('kim@example.org: [for alice@alpha.example]')]);
+  });
+
+  it("counts findings under the site's day", async () => {
+    site.zone = 'Australia/Brisbane';
+    site.feed = [host('web', ['CVE-1'])];
+    site.now = new Date('2026-11-23T09:00:00+10:00');
+
+    await look(process);
+
+    expect(await rowsOf(process, PATCH_DAILY_COUNTS)).toMatchObject({
+      '2026-11-23': { mostCommonNew: 'CVE-1' },
+    });
+  });
+
   it('sends each owner one notice about all their findings, and reports the notices to operators', async () => {
     site.feed = [host('web', ['CVE-1']), host('db', ['CVE-2', 'CVE-3']), host('mail', ['CVE-1'])];
 
@@ -461,8 +465,9 @@ describe('recipients of notices', () => {
     expect(Object.keys(await rowsOf(process, 'patch-cases')).toSorted()).toEqual(['mail', 'web']);
   });
 
-  it('does not say that notices were redirected on a day without a digest', async () => {
-    site.now = dayAfter(1);
+  it('does not say that notices were redirected if there were none', async () => {
+    site.feed = [];
+
     const run = await look(process, { options: { to: 'kim@example.org' } });
 
     expect(itemIn(run, 'notices')?.facts).toEqual({ count: 0 });
@@ -641,3 +646,31 @@ async function tables() {
     await Promise.all(names.map(async (name) => [name, await rowsOf(process, name)] as const)),
   );
 }
+
+it('warns in a dry run and in the status if the default limit is too low, until the configuration has a better one', async () => {
+  const names = Array.from({ length: 500 }, (_, n) => `vm${n}`);
+  for (const server of servers(...names)) {
+    site.cloud.servers.set(server.id, { ...server, userId: server.id });
+    site.cloud.users.set(server.id, `${server.id}@example.org`);
+  }
+  site.feed = names.map((name) => host(name, [finding('CVE-1', { tags: ['EGI-Critical'] })]));
+  site.now = dayAfter(3);
+  const needsWith = async (options: object) => {
+    const config = { feeds: { pakiti: {} }, timezone: 'UTC', jobs: { 'patch-compliance': { options } } };
+    const summary = await summarize({
+      config: config as unknown as Config,
+      now: site.now.getTime(),
+      rows: (table) => process.engine.control.rows(table),
+    });
+    return summary?.needs?.map(({ headline }) => headline);
+  };
+
+  const run = await look(process, { acting: false, trigger: { kind: 'cli' } });
+  const trial = await look(process, { acting: false, options: { maxOwnersPerDay: 167 } });
+
+  expect(run.report?.headline).toBe('300 owners will be notified too late.');
+  expect(run.report?.lines?.join(' ')).toContain('maxOwnersPerDay of patch-compliance to 167 or more');
+  expect(itemIn(trial, 'limit-too-low')).toBeUndefined();
+  expect(await needsWith({})).toEqual(['300 owners will be notified too late']);
+  expect(await needsWith({ maxOwnersPerDay: 167 })).toEqual([]);
+});

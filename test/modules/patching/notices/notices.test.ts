@@ -126,12 +126,12 @@ describe('notices to one owner', () => {
     on(1, { maxOwnersPerDay: 0 });
     expect(on(10, { maxOwnersPerDay: 0 }).contacts).toEqual([]);
 
-    const [told, nextDay, late] = [on(11), on(12), on(13)];
+    const [told, lastDay, late] = [on(11), on(15), on(17)];
 
     expect(told.owners).toMatchObject([
-      { send: { kind: 'worse', servers: [{ open: [{ overdue: true, askedBy: '2026-12-02T17:00:00Z' }] }] } },
+      { send: { kind: 'worse', servers: [{ open: [{ overdue: true, askedBy: '2026-12-05T17:00:00Z' }] }] } },
     ]);
-    expect([told.contacts, nextDay.contacts]).toEqual([[], []]);
+    expect([told.contacts, lastDay.contacts]).toEqual([[], []]);
     expect(said([...late.owners, ...late.contacts]).join()).toMatch(/^escalated .*,contact /);
   });
 

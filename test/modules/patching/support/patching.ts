@@ -31,6 +31,7 @@ export class PatchedSite {
   armed: Clients['armed'] = true;
   /** The site has no other. */
   feedName = 'pakiti';
+  zone: string | undefined;
   polls = 0;
   vulnerabilities: NonNullable<Clients['vulnerabilities']> = {};
 
@@ -68,7 +69,12 @@ export class PatchedSite {
     });
     return testBed.engine<Clients>(JOBS, {
       clientsFor: () =>
-        Promise.resolve({ ...clients, armed: this.armed, vulnerabilities: this.vulnerabilities }),
+        Promise.resolve({
+          ...clients,
+          zone: this.zone ?? clients.zone,
+          armed: this.armed,
+          vulnerabilities: this.vulnerabilities,
+        }),
       prefix: `{${this.place}}`,
       mailHost: this.place,
       stateDir: join(testBed.stateDir, this.place),

@@ -1,7 +1,6 @@
 /** Mails about replies: operators hear of each reply once, and owners of each decision once. */
 
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { recordDailyMail } from '../../../../core/steps/daily-mail.ts';
 import { asksForException, needsDecision, type OwnerReply } from '../replies.ts';
 import { decidedRepliesMail, newRepliesMail } from '../reply-mails.ts';
 import { OWNER_REPLIES, REPLIES_MAILED } from '../tables.ts';
@@ -38,7 +37,6 @@ export async function mailReplies(
   if (ctx.operators.length > 0 && forOperators.some((reply) => needsDecision(reply, scope.now()))) {
     scope.mail('new replies', newRepliesMail(ctx, forOperators, scope.now()));
     markAsMailed(scope, forOperators);
-    recordDailyMail(ctx, scope);
   }
   const exceptions = unmailed.filter(
     (reply) => reply.decision === undefined && asksForException(reply, reply.at),

@@ -10,6 +10,8 @@ import { MAX_UPDATES, type MachineLabels, machinesOf, type ScrapedMachine, Serie
 export interface PrometheusFeedSettings extends JsonApiSettings, MachineLabels {
   /** Selects the machines among the targets: label → regular expression for the whole value. */
   readonly targets: Readonly<Record<string, string>>;
+  /** Default: the system clock. */
+  readonly now?: (() => Date) | undefined;
 }
 
 const QueryResponse = z.object({
@@ -27,6 +29,8 @@ const METRICS = {
   reboot: 'node_reboot_required',
   lists: 'apt_package_cache_timestamp_seconds',
   files: 'node_textfile_mtime_seconds',
+  uname: 'node_uname_info',
+  boot: 'node_boot_time_seconds',
 } as const;
 
 /**
@@ -39,7 +43,7 @@ export function openPrometheusFeed(name: string, settings: PrometheusFeedSetting
   return {
     name,
     async poll(signal) {
-      const takenAt = new Date().toISOString();
+      const takenAt = (settings.now?.() ?? new Date()).toISOString();
       const answers = await askAll(ask, settings, { takenAt, signal });
       const machines = machinesOf(
         {
@@ -49,6 +53,8 @@ export function openPrometheusFeed(name: string, settings: PrometheusFeedSetting
           reboot: answers.reboot.data.result,
           lists: answers.lists.data.result,
           files: answers.files.data.result,
+          uname: answers.uname.data.result,
+          boot: answers.boot.data.result,
         },
         settings,
       );
@@ -103,12 +109,22 @@ function splitByMetrics(machines: readonly ScrapedMachine[], takenAt: string) {
   const hasMetrics = ({ updates, rebootRequired }: ScrapedMachine) =>
     updates.size > 0 || rebootRequired !== undefined;
   const hosts = up.filter(hasMetrics).map(
-    ({ host, updates, rebootRequired, listsAt = Infinity, collectedAt = Infinity }): ReportedHost => ({
+    ({
+      host,
+      updates,
+      rebootRequired,
+      kernel,
+      bootedAt = 0,
+      listsAt = Infinity,
+      collectedAt = Infinity,
+    }): ReportedHost => ({
       ...host,
       // An exporter serves its last figures for ever, so they are only as new as what they were made from.
       lastReport: new Date(Math.min(Date.parse(takenAt), listsAt, collectedAt)).toISOString(),
       findings: [],
       ...(rebootRequired !== undefined && { rebootRequired }),
+      // Until the collector has run again, its flag is still about the previous kernel.
+      ...(kernel !== undefined && bootedAt <= collectedAt && { kernel }),
       ...(updates.size > 0 && { securityUpdates: Math.min(MAX_UPDATES, Math.max(...updates.values())) }),
     }),
   );

@@ -44,11 +44,15 @@ export interface ScrapedMachine {
   /** When its package lists were refreshed, and when the collector last counted its updates. */
   listsAt?: EpochMs;
   collectedAt?: EpochMs;
+  bootedAt?: EpochMs;
+  kernel?: string;
 }
 
 /** All machines that are up or still have other metrics. */
 export function machinesOf(
-  series: Readonly<Record<'up' | 'apt' | 'yum' | 'reboot' | 'lists' | 'files', readonly Series[]>>,
+  series: Readonly<
+    Record<'up' | 'apt' | 'yum' | 'reboot' | 'lists' | 'files' | 'uname' | 'boot', readonly Series[]>
+  >,
   { labels, securityOrigins }: MachineLabels,
 ): ScrapedMachine[] {
   const machines = new Map<string, ScrapedMachine>();
@@ -76,10 +80,12 @@ export function machinesOf(
     const machine = machineOf(each);
     machine.rebootRequired = machine.rebootRequired === true || countOf(each.value[1]) > 0;
   }
+  for (const each of series.uname) machineOf(each).kernel = bounded(each.metric['release']);
   const collected = series.files.filter(({ metric }) => COLLECTOR_FILE.test(metric['file'] ?? ''));
   for (const [field, times] of [
     ['listsAt', series.lists],
     ['collectedAt', collected],
+    ['bootedAt', series.boot],
   ] as const)
     for (const each of times) {
       const machine = machineOf(each);

@@ -13,6 +13,8 @@ const YUM = 'yum_upgrades_pending';
 const REBOOT = 'node_reboot_required';
 const LISTS = 'apt_package_cache_timestamp_seconds';
 const FILES = 'node_textfile_mtime_seconds';
+const UNAME = 'node_uname_info';
+const BOOT = 'node_boot_time_seconds';
 const SECURITY = 'Debian:bookworm-security/oldstable-security';
 const MIXED = 'Ubuntu:22.04/jammy-security,Ubuntu:22.04/jammy-updates';
 const PLAIN = 'Debian:bookworm/oldstable';
@@ -152,7 +154,9 @@ describe('polling Prometheus', () => {
     const { takenAt } = await poll({ targets: { job: 'vms|more', site: 'a"b\\d' } });
 
     expect(asked.map((query) => query.get('query'))).toEqual(
-      ['up', APT, YUM, REBOOT, LISTS, FILES].map((metric) => `${metric}{job=~"vms|more",site=~"a\\"b\\\\d"}`),
+      ['up', APT, YUM, REBOOT, LISTS, FILES, UNAME, BOOT].map(
+        (metric) => `${metric}{job=~"vms|more",site=~"a\\"b\\\\d"}`,
+      ),
     );
     expect(new Set(asked.map((query) => query.get('time')))).toEqual(new Set([takenAt]));
   });
@@ -308,3 +312,21 @@ describe('quirks of Prometheus', () => {
     expect((await poll()).hosts).toMatchObject([{ securityUpdates: count }]);
   });
 });
+
+it.each([
+  ['before', '1000', '6.8.0-51-generic'],
+  ['after', '3000', undefined],
+])(
+  'knows which kernel a flag is about if the machine booted %s the collector ran',
+  async (_, bootedAt, kernel) => {
+    const { poll } = await prometheus({
+      up: [of('vm1', '1')],
+      [REBOOT]: [of('vm1', '1')],
+      [FILES]: [of('vm1', '2000', { file: 'apt.prom' })],
+      [UNAME]: [of('vm1', '1', { release: '6.8.0-51-generic' })],
+      [BOOT]: [of('vm1', bootedAt)],
+    });
+
+    expect((await poll()).hosts.map((host) => host.kernel)).toEqual([kernel]);
+  },
+);

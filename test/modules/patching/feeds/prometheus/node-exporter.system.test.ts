@@ -1,4 +1,4 @@
-/** A real node exporter serves its last figures for ever. Prometheus then has fresh samples of stale data. */
+/** The feed with a real Prometheus and real node exporters, which serve their last figures for ever. */
 import { expect, it, onTestFinished } from 'vitest';
 import { DAY_MS } from '../../../../../src/common/time/duration.ts';
 import { openPrometheusFeed } from '../../../../../src/modules/patching/feeds/prometheus/feed.ts';
@@ -10,6 +10,7 @@ import {
   startPrometheus,
 } from '../../../../support/monitoring.ts';
 import { look, mailsAt, PatchedSite } from '../../support/patching.ts';
+import { Memory, policy, servers } from '../../support/polls.ts';
 
 const NOW = Date.now();
 const LONG_AGO = NOW - 180 * DAY_MS;
@@ -25,6 +26,27 @@ function aptMetrics(listsAt: number | undefined): string {
   return `apt_upgrades_pending{origin="",arch=""} 0\n${stamp}node_reboot_required 0\n`;
 }
 
+/** Returns a function that opens the feed of the targets with these labels. */
+async function scrape(exporters: readonly object[]) {
+  const job = { job_name: 'vms', scrape_interval: '1s', static_configs: exporters };
+  const prometheus = await startPrometheus(JSON.stringify({ scrape_configs: [job] }));
+  onTestFinished(() => prometheus.stop());
+  const feedOf = (targets: Record<string, string>, serverId = 'instance_id') =>
+    openPrometheusFeed('pakiti', {
+      url: prometheus.url,
+      targets,
+      labels: { serverId, host: 'instance_name', address: 'instance' },
+      securityOrigins: { apt: ['*-security*'], yum: ['*'] },
+    });
+  await eventually('every exporter to be scraped', async () => {
+    const poll = await feedOf({}, 'instance')
+      .poll(new AbortController().signal)
+      .catch(() => undefined);
+    return poll?.hosts.length === exporters.length;
+  });
+  return feedOf;
+}
+
 it.skipIf(!HAS_PROMETHEUS || !HAS_NODE_EXPORTER)(
   'does not call a server patched whose data is stale',
   async () => {
@@ -34,19 +56,7 @@ it.skipIf(!HAS_PROMETHEUS || !HAS_NODE_EXPORTER)(
       onTestFinished(() => exporter.stop());
       targets.push({ targets: [new URL(exporter.url).host], labels: { instance: name, instance_id: name } });
     }
-    const scrape = { job_name: 'vms', scrape_interval: '1s', static_configs: targets };
-    const prometheus = await startPrometheus(JSON.stringify({ scrape_configs: [scrape] }));
-    onTestFinished(() => prometheus.stop());
-    const feed = openPrometheusFeed('pakiti', {
-      url: prometheus.url,
-      targets: {},
-      labels: { serverId: 'instance_id', host: 'instance_name', address: 'instance' },
-      securityOrigins: { apt: ['*-security*'], yum: ['*'] },
-    });
-    await eventually('every exporter to be scraped', async () => {
-      const poll = await feed.poll(new AbortController().signal).catch(() => undefined);
-      return poll?.hosts.length === targets.length;
-    });
+    const feed = (await scrape(targets))({});
     const testBed = await openTestBed();
     onTestFinished(() => testBed.close());
     const site = new PatchedSite('exporters', ...Object.keys(SERVERS));
@@ -56,5 +66,39 @@ it.skipIf(!HAS_PROMETHEUS || !HAS_NODE_EXPORTER)(
 
     const report = mailsAt(testBed, site.place).reports[0]?.text.replaceAll(/\s+/g, ' ');
     expect(report).toContain('Of 3 servers, 1 was examined and is patched');
+  },
+);
+
+it.skipIf(!HAS_PROMETHEUS || !HAS_NODE_EXPORTER)(
+  'renews a pending reboot only after a newer kernel or a clean report',
+  async () => {
+    // Each exporter is the same server at another stage.
+    const stages = [
+      { instance: 'pending', flag: 1, hasOldKernel: true },
+      { instance: 'restarted exporter', flag: 1, hasOldKernel: true },
+      { instance: 'newer kernel', flag: 1 },
+      { instance: 'clean', flag: 0 },
+      { instance: 'next update', flag: 1 },
+    ];
+    const targets = [];
+    for (const { instance, flag, hasOldKernel } of stages) {
+      const alwaysFresh = new Date(NOW + DAY_MS);
+      const exporter = await startNodeExporter('apt.prom', `node_reboot_required ${flag}\n`, alwaysFresh, {
+        hasOldKernel,
+      });
+      onTestFinished(() => exporter.stop());
+      targets.push({ targets: [new URL(exporter.url).host], labels: { instance, instance_id: 'web' } });
+    }
+    const feedOf = await scrape(targets);
+    const memory = new Memory({ servers: servers('web'), policy: policy() });
+    const opening = [];
+
+    for (const { instance } of stages) {
+      const poll = await feedOf({ instance }).poll(new AbortController().signal);
+      if (memory.see(poll).counts.opened > 0) opening.push(instance);
+      await eventually('the next second', async () => Date.now() > Date.parse(poll.takenAt) + 1000);
+    }
+
+    expect(opening).toEqual(['pending', 'newer kernel', 'next update']);
   },
 );

@@ -1,7 +1,6 @@
 /** Ends a campaign: records its night, and sends the morning report. */
 
 import type { ReportItem } from '../../../../../core/reports/report.ts';
-import { recordDailyMail } from '../../../../../core/steps/daily-mail.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
 import type { Obstructed } from '../../../outlook/fleet/obstructed.ts';
@@ -51,7 +50,6 @@ export async function reportNight(
   });
   const isMailed = mail !== undefined;
   if (isMailed) await ctx.mail('report', mail, 'Send the report');
-  if (isMailed) await rememberMail(ctx);
   if (deadlines !== undefined) await recordDeadlineNews(ctx, deadlines, { night: date, isMailed });
   if (isMailed && needingSomebody.length > 0) await recordReported(ctx, needingSomebody, date);
   await remindOfUpdates(ctx, result, { night: date, wasReportMailed: isMailed });
@@ -66,12 +64,6 @@ async function summarizeOtherJobs(ctx: CampaignContext): Promise<ReportItem[]> {
     ctx.step(key, options, async (scope) => (await ctx.summarizeJobs?.(scope)) ?? []),
   );
   return read.ok ? read.value : [];
-}
-
-/** The routine reports of other jobs then wait for another day. */
-function rememberMail(ctx: CampaignContext): Promise<void> {
-  const options = { effect: 'read', added: true, label: 'Record that the report was sent' } as const;
-  return ctx.step('remember the mail', options, async (scope) => recordDailyMail(ctx, scope));
 }
 
 async function checkForReminder(

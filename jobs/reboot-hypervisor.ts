@@ -18,6 +18,7 @@ import { warnOfMismatches } from '../src/modules/hypervisors/options/steps/warn-
 import { describeOutcome } from '../src/modules/hypervisors/reboot/outcome-report.ts';
 import { rebootHypervisor } from '../src/modules/hypervisors/reboot/steps/reboot-hypervisor.ts';
 import { SEPARATE_MAIL_STEPS } from '../src/modules/hypervisors/reboot/steps/tell-owners/earlier-mail-steps.ts';
+import { leftOutSection } from '../src/modules/hypervisors/updates/install/left-out.ts';
 import { oldListsSection } from '../src/modules/hypervisors/updates/patched/old-lists.ts';
 
 const Options = z.strictObject({
@@ -71,7 +72,7 @@ export default defineJob({
     const servers =
       ctx.acting && !ctx.options.gated ? await reviewServers(ctx, { depth: 'quick' }) : undefined;
     if (ctx.options.wait) await reportEndOfWait(ctx, result);
-    const { error, evidence, oldLists, unansweredStep: _, ...outcome } = result;
+    const { error, evidence, oldLists, leftOut, unansweredStep: _, ...outcome } = result;
     if (ctx.options.wait) await forecastAfterWait(ctx, error);
     const verdict = outcome.verdict === Verdict.failed ? 'needs you' : outcome.verdict;
 
@@ -86,6 +87,7 @@ export default defineJob({
     ctx.report(
       addSections(
         report,
+        leftOutSection({ [hypervisor]: { ...outcome, leftOut } }, [outcome]),
         oldListsSection({ [hypervisor]: { ...outcome, oldLists } }),
         ...reviewSections(servers),
       ),

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { asTyped } from '../../../src/common/text/shell-quote.ts';
 import { pendingPackagesProbe } from '../../../src/modules/edpm/packages.ts';
 import { HOLDS_PROBE, listUnheld } from '../../../src/modules/hypervisors/updates/install/holds.ts';
+import { askRightToInstall } from '../../../src/modules/hypervisors/updates/install/steps/ask-rights.ts';
 import { askPackagesOf, lookAt } from '../../support/package-contract.ts';
 import { type Built, DnfRoot } from '../../support/package-roots.ts';
 import { STARTER_OPTIONS as INIT } from '../../support/starter-options.ts';
@@ -86,13 +87,28 @@ it.skipIf(!canRun || !existsSync('/usr/sbin/dkms'))(
   },
 );
 
-it.skipIf(!canRun)(
-  "reads a guest's QEMU from its deleted program, with the sudo rule of the manual",
-  async () => {
-    const [running, installed] = ['1:7.2+dfsg-7+deb12u18+b3', '1:7.2+dfsg-7+deb12u19'];
-    const host = await openPackageHost('/', 'ubuntu 24.04', ubuntuKernel(31));
-    // Podman is a stand-in, and both programs only sleep. The guest's has the text of Debian's.
-    await host.asRoot(`umount /proc/stat; cd /usr/local/bin
+const USE_SUDO_RS = 'ln -sf sudo-rs /usr/bin/sudo; visudo-rs -cf /etc/sudoers.d/nightshift';
+const newerRoot = () => provideRoot('package-host', 'make-package-root');
+
+it.skipIf(!canRun)('patches an Ubuntu host that has sudo-rs', async () => {
+  const host = await openPackageHost(newerRoot(), 'ubuntu 26.04', ubuntuKernel(31));
+  await host.asRoot(USE_SUDO_RS);
+  host.mirror.publish(...ubuntuKernel(35));
+
+  expect(await askRightToInstall(host.user, new AbortController().signal)).toMatchObject({ isAllowed: true });
+  expect(await night(host)).toBe('rebooted');
+});
+
+it.skipIf(!canRun).each([
+  ['the sudo rule of the manual', ':'],
+  ['the rules of 0.7.0', "sed -i 's|/proc/version |/proc/|; s|}/|} |g' /etc/sudoers.d/nightshift"],
+  ['sudo-rs', USE_SUDO_RS],
+])("reads a guest's QEMU from its deleted program, with %s", async (_, setUp) => {
+  const [running, installed] = ['1:7.2+dfsg-7+deb12u18+b3', '1:7.2+dfsg-7+deb12u19'];
+  const host = await openPackageHost(newerRoot(), 'ubuntu 24.04', ubuntuKernel(31));
+  await host.asRoot(setUp);
+  // Podman is a stand-in, and both programs only sleep. The guest's has the text of Debian's.
+  await host.asRoot(`umount /proc/stat; cd /usr/local/bin
     echo 'ExecStart=/usr/bin/podman start -a nova_libvirt' >/etc/systemd/system/kolla-nova_libvirt-container.service
     printf '%s\\n' '#!/bin/sh' 'case $3 in cat) echo ID=debian;; dpkg-query) printf "qemu-system-x86 ${installed} 1;";; esac' >/usr/bin/podman
     chmod 755 /usr/bin/podman; cp /bin/sleep libvirtd; cp /bin/sleep qemu-system-x86_64
@@ -102,15 +118,14 @@ it.skipIf(!canRun)(
       until pgrep -f ^./$name; do :; done; rm $name; /bin/sleep 0.02
     done`);
 
-    const answer = await askPackagesOf(host.user, { names: [], checks: [], refresh: false, isForRule: true });
+  const answer = await askPackagesOf(host.user, { names: [], checks: [], refresh: false, isForRule: true });
 
-    expect(answer).toMatchObject({ packages: { libvirtContainer: { qemu: { running, installed } } } });
-  },
-);
+  expect(answer).toMatchObject({ packages: { libvirtContainer: { qemu: { running, installed } } } });
+});
 
 describe.skipIf(!canRun).each([
   { programs: "this machine's programs", root: () => '/' },
-  { programs: 'apt 3 and dnf 5', root: () => provideRoot('package-host', 'make-package-root') },
+  { programs: 'apt 3 and dnf 5', root: newerRoot },
 ])('with $programs', ({ root }) => {
   const FAMILIES = [
     {

@@ -4,7 +4,7 @@ import type { ObstacleCode } from '../names/obstacle.ts';
 import type { PackageChange } from '../names/package-changes.ts';
 import type { OutcomeCode, Reason } from '../names/reason.ts';
 import type { Verdict } from '../names/verdict.ts';
-import type { OldLists } from '../tables/reboot-need.ts';
+import type { LeftOut, OldLists } from '../tables/reboot-need.ts';
 
 /** What the job `reboot-hypervisor` returns. */
 interface JobResult {
@@ -27,6 +27,8 @@ interface JobResult {
   readonly movedForRoom?: readonly string[];
   /** The packages whose versions the update has changed. */
   readonly updated?: readonly PackageChange[];
+  /** The packages whose updates were left out, because they could not be downloaded. */
+  readonly unfetched?: readonly string[];
 }
 
 /** The result inside the hypervisor's run. */
@@ -34,6 +36,7 @@ export interface HypervisorResult extends JobResult {
   /** One line for each check after the reboot, and for each updated package. */
   readonly evidence?: string;
   readonly oldLists?: OldLists;
+  readonly leftOut?: LeftOut;
   /** Ends the run: a failed step, from which it can be resumed, or the cancellation. */
   readonly error?: Error;
   /** The step that has failed only because something did not answer. A second look begins there. */

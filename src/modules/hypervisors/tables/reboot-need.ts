@@ -22,6 +22,7 @@ export type KnownNeed = RoleAssessment & {
   /** The pending updates. They are absent in records of earlier releases. */
   readonly updates?: UpdateStatus;
   readonly oldLists?: OldLists;
+  readonly leftOut?: LeftOut;
   /** The reboot installs firmware. */
   readonly firmware?: true;
   /** How many guests the host itself has counted. Only set if it needs a reboot. */
@@ -34,6 +35,14 @@ export type KnownNeed = RoleAssessment & {
 
 /** The package lists of a host were to be refreshed, but that was impossible. */
 export type OldLists = { readonly why: string; readonly ageSeconds: number };
+
+/** What the update of a host will lack. */
+export type LeftOut = {
+  /** The updates that `install: all` leaves out, because they are held back or cannot be resolved. */
+  readonly packages?: readonly string[];
+  /** The error of a repository that cannot be read. `mayBeNeeded`: it may supply a covered package. */
+  readonly repository?: { readonly error: string; readonly mayBeNeeded: boolean };
+};
 
 /** The host could not be checked, or is not ready for its reboot. Campaigns leave it alone. */
 type UnclearNeed = {

@@ -35,13 +35,14 @@ export async function askUpdates(
   signal: AbortSignal,
   refresh: Refresh = false,
 ): Promise<MachineUpdates> {
-  const answer = await askPackages(ctx, name, { ...buildPackageQuestion(ctx.fixes), refresh }, signal);
+  const question = { ...buildPackageQuestion(ctx.fixes), refresh, install: ctx.options.install };
+  const answer = await askPackages(ctx, name, question, signal);
   if (answer.kind === 'unknown') return { kind: 'unknown', why: answer.why };
   const { packages } = answer;
   const { repositories, manager, unfinished } = packages;
   if (repositories.kind === 'unknown') return repositories;
-  if (repositories.refreshFailure !== undefined)
-    return { kind: 'unknown', why: refreshFailed(repositories.refreshFailure) };
+  const failure = repositories.refreshFailure ?? repositories.otherFailure;
+  if (failure !== undefined) return { kind: 'unknown', why: refreshFailed(failure) };
   const shortfall = unfinished.length > 0 && findNextBootProblem({ ...packages, nextKernel: '' }, {});
   if (shortfall) return { kind: 'unknown', why: describeNextBootProblem(shortfall) };
   return {

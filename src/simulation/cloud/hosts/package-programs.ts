@@ -172,6 +172,8 @@ function dnf(session: ShellSession): number {
     const shown = packages.installed().filter(({ name }) => names.includes(name));
     return writeOut(streams, unlines(shown.map(({ name, source }) => `${name} ${source}\n`)));
   }
+  if (verb === 'repoquery' && args.some((arg) => arg.includes('repoid')))
+    return writeOut(streams, 'repo=baseos\n');
   if (verb === 'repoquery') {
     const offered = packages.offered().filter(({ name }) => names.includes(name));
     return writeOut(streams, unlines(offered.map(({ name, version }) => `${name} ${version}\n`)));
@@ -185,7 +187,9 @@ function dnf(session: ShellSession): number {
   if (verb === 'makecache')
     return packages.refresh() ? 0 : fail("Failed to download metadata for repo 'baseos'");
 
-  const updates = unlocked.filter(({ name, to }) => names.includes(`${name}-${to}.x86_64`));
+  const updates = unlocked.filter(
+    ({ name, to }) => names.length === 0 || names.includes(`${name}-${to}.x86_64`),
+  );
   if (args.includes('--assumeno')) {
     const rows = updates.map(({ name, to }) => ` ${name}  x86_64  ${to}  baseos  1.2 M`);
     writeOut(streams, unlines(['Upgrading:', ...rows, '', 'Transaction Summary']));

@@ -268,6 +268,21 @@ describe('a required fix', () => {
     expect((await site.status()).unpatched).toHaveLength(1);
   });
 
+  it('names an update that is left out in the dry runs and after the night', async () => {
+    await using site = await openFixSite(ONE, { install: 'all' }, KERNEL_FIX);
+    site.change({ mirror: { ...OFFERED.mirror, libssl3: '3.9.0-1' }, held: ['libssl3'] });
+
+    const alone = await site.play(
+      'reboot-hypervisor',
+      { hypervisor: site.hosts[0]!.name, install: 'all' },
+      false,
+    );
+
+    for (const { report } of [alone, await site.dryRun(), await site.campaign()])
+      expect(sectionItems(report, 'leftOut')).toEqual([expect.stringContaining('libssl3')]);
+    expect(site.hosts[0]?.boots).toBe(1);
+  });
+
   it.each([
     { removeOldKernels: false, kept: ['6.1.0-18-amd64', '6.1.0-28-amd64', OLD_KERNEL, FIXED_KERNEL] },
     { removeOldKernels: true, kept: ['6.1.0-28-amd64', OLD_KERNEL, FIXED_KERNEL] },

@@ -4,6 +4,7 @@ import { mutantsOf } from '../mutant.ts';
 const INSTALL = 'src/modules/hypervisors/updates/install';
 const NEXT_BOOT = 'test/modules/hypervisors/updates/reboot-need/next-boot.test.ts';
 const SITE_PACKAGES = 'test/modules/hypervisors/updates/package-managers/site-packages.test.ts';
+const LEFT_OUT = 'test/modules/hypervisors/updates/install/left-out.test.ts';
 const CLOCKS = 'test/modules/hypervisors/updates/clocks/update-clocks.test.ts';
 
 export const PACKAGES = [
@@ -171,7 +172,26 @@ export const PACKAGES = [
   ...mutantsOf(
     'src/modules/hypervisors/updates/patched/update-rules.ts',
     [SITE_PACKAGES],
-    [['a host gets half of a new release', 'host.repositories.newRelease !== undefined', 'false']],
+    [['a host gets half of a new release', 'isNewRelease(host) && !mayUpgradeRelease(rules)', 'false']],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/updates/patched/update-rules.ts',
+    [LEFT_OUT],
+    [
+      ['a new release lacks what cannot be resolved', "skippedFor !== 'lock'", 'false'],
+      ['a new release lacks what cannot be fetched', ' && !isNewRelease(host)', ''],
+      ['a new release lacks a whole repository', ' ?? repositories.otherFailure', ''],
+    ],
+  ),
+  ...mutantsOf(
+    `${INSTALL}/steps/fetch-updates.ts`,
+    [LEFT_OUT],
+    [['a host is drained although its kernel cannot be fetched', 'await tryFetching(required)', 'undefined']],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/updates/package-managers/apt-archives.ts',
+    [LEFT_OUT],
+    [['a host counts as patched without the archive of its kernel', 'errors.every(', 'errors.some(']],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/updates/reboot-need/steps/check-next-boot.ts',

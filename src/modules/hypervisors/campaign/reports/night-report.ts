@@ -10,6 +10,7 @@ import { describeLostArguments } from '../../obstacles/describe-outcome.ts';
 import { mismatchSection } from '../../options/rule-references.ts';
 import { countObstructed, namesIn, obstructedSections } from '../../outlook/fleet/obstructed.ts';
 import type { RebootOutcome } from '../../reboot/reboot-outcome.ts';
+import { leftOutSection } from '../../updates/install/left-out.ts';
 import type { CampaignResult, ReportedPlan } from '../campaign-result.ts';
 import { loadSection } from './load-section.ts';
 import { missingRoomSection } from './missing-room.ts';
@@ -72,6 +73,7 @@ export function describeNight(night: CampaignResult): StructuredReport {
       ...postponedItems(tally.noLongerObstructed, 'obstacle-removed', WHY_CLEARED),
     ]),
     campaignSection('needsUpdate', pendingUpdateItems(plan.needs ?? {}, namesIn(tally.obstructed))),
+    leftOutSection(plan.needs ?? {}, night.outcomes),
     mismatchSection(plan.warnings),
     { key: 'forecast', title: 'Forecast', text: night.forecast ?? '' },
   ];

@@ -8,6 +8,7 @@ import { withRoles } from '../../machine/roles/host-roles.ts';
 import { countObstructed, namesIn, obstructedSections } from '../../outlook/fleet/obstructed.ts';
 import { hasFailedDrain, type PlannedReboot } from '../../planner/reboot-plan.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
+import { leftOutSection } from '../../updates/install/left-out.ts';
 import { oldListsSection } from '../../updates/patched/old-lists.ts';
 import type { ReportedPlan } from '../campaign-result.ts';
 import { splitHeldHypervisors } from '../planning/plan-obstacles.ts';
@@ -58,6 +59,7 @@ export function describePlan(
     ...obstructedSections(obstructed, now),
     campaignSection('postponed', overLimitItems(overLimit, limit)),
     campaignSection('needsUpdate', pendingUpdateItems(plan.needs ?? {}, namesIn(obstructed))),
+    leftOutSection(plan.needs ?? {}),
     oldListsSection(plan.needs ?? {}),
   ];
   return { headline, sheet: rows.length > 0 ? createSheet(PLAN_COLUMNS, rows) : undefined, sections };

@@ -65,9 +65,9 @@ export async function returnAfterReboot(
   );
   const drainMs = moved.length === 0 ? 0 : drainedAt.getTime() - startedAt.getTime() - updateMs;
   if (result.verdict !== Verdict.rebooted) return { ...result, drainMs };
-  const { kernel, changes } = reboot;
+  const { kernel, changes, unfetched } = reboot;
   const updated = changes.length > 0 ? changes : undefined;
-  return { ...result, updated, drainMs, bootMs, kernel, evidence: listChecksAndUpdates(reboot) };
+  return { ...result, updated, unfetched, drainMs, bootMs, kernel, evidence: listChecksAndUpdates(reboot) };
 }
 
 function listChecksAndUpdates({ checks, changes }: VerifiedReboot): string {

@@ -40,11 +40,11 @@ export async function rebootHypervisor(requested: RequestedReboot): Promise<Hype
   try {
     if (!ctx.options.isCheckedByCampaign) await assertConfigured(ctx, `settings for ${name}`);
     await ctx.lease(`hypervisor ${name}`, 'the hypervisor is reserved for its reboot');
-    const { oldLists, ...check } = await checkHypervisor(work, {
+    const { oldLists, leftOut, ...check } = await checkHypervisor(work, {
       isAlone: ctx.options.askedBy !== 'campaign',
     });
     const result = await rebootIfNeeded(work, check);
-    return oldLists === undefined ? result : { ...result, oldLists };
+    return { ...result, ...(oldLists && { oldLists }), ...(leftOut && { leftOut }) };
   } catch (error) {
     if (!isCancelled(error)) throw error;
     return { ...skipHypervisor(work, asReason('cancelled', error.message)), error };

@@ -43,7 +43,7 @@ export interface Machine extends HostToUpdate {
   runChecks(update: ReadyToBoot): Promise<readonly HostCheck[]>;
 }
 
-export interface VerifiedReboot {
+export interface VerifiedReboot extends Pick<ReadyToBoot, 'unfetched'> {
   readonly kind: 'verified';
   readonly checks: readonly HostCheck[];
   readonly kernel: string;
@@ -100,7 +100,7 @@ async function verifyReboot(
   machine: Machine,
   update: ReadyToBoot,
 ): Promise<VerifiedReboot | FailedReboot> {
-  const { next: kernel, fixes = [], changes = [] } = update;
+  const { next: kernel, fixes = [], changes = [], unfetched } = update;
   const requestedAt = ctx.now();
   const boot = await machine.awaitBoot(update);
   if (boot.kind === 'failed') return boot;
@@ -112,5 +112,14 @@ async function verifyReboot(
   ]);
   if (!checks.ok) return { ...failedReboot(checks.error), wasReset };
   const bootMs = ctx.now().getTime() - requestedAt.getTime();
-  return { kind: 'verified', checks: checks.value, kernel, changes, requestedAt, bootMs, wasReset };
+  return {
+    kind: 'verified',
+    checks: checks.value,
+    kernel,
+    changes,
+    unfetched,
+    requestedAt,
+    bootMs,
+    wasReset,
+  };
 }

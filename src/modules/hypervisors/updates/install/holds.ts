@@ -2,9 +2,12 @@
 import { matchesWildcard } from '../../../../common/text/wildcard.ts';
 import { linesAfter } from '../../machine/probes/host-boot.ts';
 
-/** Container engines, the daemons of Ceph, and Open vSwitch. An update restarts them, with all that depends on them. */
+/**
+ * Container engines, the daemons of Ceph, and Open vSwitch. An update restarts them, with all that depends on them. Docker's
+ * client, through which Kolla starts its containers, has to stay with its daemon.
+ */
 const DEPLOYED =
-  '(docker-ce|docker[.]io|moby-engine|containerd([.]io)?|podman|cri-o|ceph-(osd|mon|mgr|mds|radosgw)|radosgw|openvswitch(-switch(-dpdk)?|[0-9][0-9.]*)?)';
+  '(docker-ce(-cli)?|docker[.]io|docker-cli|moby-(engine|cli)|containerd([.]io)?|podman|cri-o|ceph-(osd|mon|mgr|mds|radosgw)|radosgw|openvswitch(-switch(-dpdk)?|[0-9][0-9.]*)?)';
 
 export function isDeployedService(name: string): boolean {
   return new RegExp(`^${DEPLOYED}$`).test(name);

@@ -1,6 +1,7 @@
 /** apt and dpkg, on Debian and Ubuntu. */
 
 import { linesAfter, parseLines } from '../../machine/probes/host-boot.ts';
+import { hasRefreshedSuppliers } from './apt-archives.ts';
 import { KERNEL_METAPACKAGE, parseKernelRelease, readOffers } from './apt-offers.ts';
 import type { InstalledPackage, PendingUpdate, Repositories } from './host-packages.ts';
 import type { ManagerAnswer, PackageManager, Transaction } from './package-manager.ts';
@@ -36,6 +37,7 @@ const PRIVATE = [
  * - `sources`: the source packages of the names. They are added to `$wanted`.
  * - `installed`: the packages that are wanted or unfinished.
  * - `offered`: the available versions of the names, of the wanted packages, and of kernels of the running flavour.
+ * - `archives` and `suppliers`, after a failed refresh: all archives in the host's own lists, and those with such versions.
  * - `pending`: a simulated upgrade.
  *
  * A plain `upgrade` would keep every new kernel back, because it is a new package, and `dist-upgrade` may remove
@@ -60,6 +62,10 @@ binaries=$(printf '%s\\n' "$answer" | grep -E " ($wanted)" | sed 's/^... \\([^ ]
 flavour=$(uname -r | sed 's/^[^-]*[-0-9]*-//')
 images=$(apt-cache pkgnames linux-image- $options | grep -E "^linux-image-[0-9][^-]*[-0-9]*-$flavour\\$")
 ${captureInShell('offered', 'apt-cache policy $1 $binaries $images $options')}
+if [ -n "$refresh_exit" ] && [ "$refresh_exit" != 0 ]; then
+  ${captureInShell('archives', 'apt-cache policy')}
+  ${captureInShell('suppliers', 'apt-cache policy $1 $binaries $images')}
+fi
 ${captureInShell('pending', 'apt-get --simulate upgrade --with-new-pkgs --no-install-recommends $options', `grep -v '^Conf '`)}`;
 
 /** These settings make apt wait for another installation to end, and keep the site's configuration files. */
@@ -75,6 +81,8 @@ const INSTALL = [
   '--yes',
   '--quiet',
   '--only-upgrade',
+  // It leaves the marks of installed packages alone. Without it, every named one would count as manually installed.
+  '--mark-auto',
   '--no-remove',
   '--no-auto-remove',
   '--no-install-recommends',
@@ -85,6 +93,7 @@ export const apt: PackageManager = {
   isThere: '[ -e /etc/debian_version ]',
   probe: PROBE,
   parse,
+  hasRefreshedSuppliers,
   ownerQuery: 'dpkg-query -S',
   locks: '/var/lib/dpkg/lock-frontend /var/lib/dpkg/lock',
   // A release such as `6.1.0-28-amd64` does not show the version of its package, which is `6.1.119-1`.
@@ -107,6 +116,7 @@ export const apt: PackageManager = {
     input: '#clear APT::Update::Post-Invoke; #clear APT::Update::Post-Invoke-Success;',
   },
   download: (updates) => [...INSTALL, '--download-only', ...nameWithVersions(updates)],
+  blames: (line, { name }) => line.startsWith('E: Failed to fetch ') && line.includes(`/${name}_`),
   install: (updates) => [...INSTALL, ...nameWithVersions(updates)],
   removal: {
     ofUnneeded: ['autoremove'],

@@ -51,6 +51,7 @@ export function parseRepositories(
   const held = includingHeld.filter(({ name }) => !installable.some((update) => update.name === name));
   const securityUpdateNames = new Set(parseUpdates(security, flavour).map(({ name }) => name));
   const readable = readCaptured('readable', stdout);
+  const isIncomplete = [readable, readCaptured('refresh', stdout)].some(({ exit = 0 }) => exit !== 0);
   const sources = readCaptured('sources', stdout).lines.map((line) => line.split(' '));
   return {
     kind: 'known',
@@ -59,7 +60,7 @@ export function parseRepositories(
     ),
     offered: parseOffers(offered, flavour, [...installed, ...includingHeld]),
     sources: Object.fromEntries(sources.filter(({ length }) => length === 2)),
-    newRelease: findNewRelease(installable, readSystem('os:', stdout)),
+    newRelease: findNewRelease(installable, readSystem('os:', stdout), { isIncomplete }),
     refreshFailure: readable.exit === 0 ? undefined : (readable.lines[0] ?? 'no error output'),
     // The cache also keeps the lists of repositories that are no longer enabled.
     listsAge: Math.min(...ages),
@@ -73,13 +74,20 @@ function parseContentDates(stdout: string): EpochMs[] {
   return [...timestamps, ...readCaptured('updated', stdout).lines.map((date) => Date.parse(`${date} UTC`))];
 }
 
-/** Finds a later minor release of the distribution in the version of its release package or of its kernel. */
-function findNewRelease(updates: readonly PendingUpdate[], system: string): string | undefined {
+/**
+ * Finds a later minor release of the distribution in the version of its release package or of its kernel. If the lists are
+ * incomplete, they may lack just those two, so any package counts.
+ */
+function findNewRelease(
+  updates: readonly PendingUpdate[],
+  system: string,
+  { isIncomplete }: { readonly isIncomplete: boolean },
+): string | undefined {
   const currentRelease = / (\d+\.\d+)$/.exec(system)?.[1];
   if (currentRelease === undefined) return undefined;
   const releases = updates.flatMap(({ name, version = '', kernel = '' }) => {
     if (RELEASE_PACKAGE.test(name)) return /\d+\.\d+/.exec(version)?.[0] ?? [];
-    return /(?<=\.el)\d+_\d+/.exec(kernel)?.[0].replace('_', '.') ?? [];
+    return /(?<=\.el)\d+_\d+/.exec(isIncomplete ? version : kernel)?.[0].replace('_', '.') ?? [];
   });
   return releases.find((release) => compareRpmVersions(release, currentRelease) > 0);
 }

@@ -24,6 +24,11 @@ const ROLES = {
 /** dnf would otherwise leave out a repository that it cannot read, and report that there are no updates. */
 const STRICT = '--setopt=*.skip_if_unavailable=False';
 
+/** With this, a repository that cannot be read costs only its own packages. */
+const LENIENT = '--setopt=*.skip_if_unavailable=True';
+
+const SOLVE = ['--cacheonly', LENIENT, '--setopt=best=False', 'upgrade', '--assumeno'];
+
 /**
  * dnf 5 applies `--refresh` while it reads its arguments, and only to the cache that it knows of by then. Another cache,
  * such as the private one or that of dnf.conf, would keep its old lists.
@@ -44,7 +49,8 @@ const ASK = '$dnf --quiet --cacheonly $no_wait $strict';
  * Also shows what version locks and `exclude` hide. `includepkgs` stays in force, because it chooses between
  * repositories. Only dnf 5 cannot ignore its locks without ignoring that too, which `$no_locks` does if there are any.
  */
-const ASK_UNLOCKED = `${ASK} --disableplugin=versionlock --setopt=excludepkgs= '--setopt=*.excludepkgs=' $no_locks`;
+const NO_EXCLUDES = `--disableplugin=versionlock --setopt=excludepkgs= '--setopt=*.excludepkgs=' $no_locks`;
+const ASK_UNLOCKED = `${ASK} ${NO_EXCLUDES}`;
 
 /**
  * `$1` has the package names to ask about, `$wanted` is a regular expression for the installed packages to list, and
@@ -55,11 +61,13 @@ const ASK_UNLOCKED = `${ASK} --disableplugin=versionlock --setopt=excludepkgs= '
  * - `updated`: the dates of the repositories, if the user cannot read them from the cache.
  * - `sources`: the source packages of the names. They are added to `$wanted`.
  * - `installed` and `offered`: the installed and the available versions of the wanted packages.
+ * - `suppliers` and `refreshed`, after a failed refresh: the repositories that have such versions by the host's own lists,
+ *   and a refresh of only those.
  * - `unlocked`, `pending` and `security`: all updates, those that no version lock hides, and the security updates.
  *
  * dnf is asked through sudo where a rule allows that, because other users cannot read root's metadata if it is signed
  * or if root has a strict umask. They still see the age of its folders. If a repository cannot be read, dnf is asked
- * again with the site's own settings, which may declare that repository optional.
+ * again without it.
  */
 const PROBE = `
 if [ -e /run/ostree-booted ]; then echo "image=yes"; fi
@@ -69,15 +77,16 @@ if command -v dnf5 >/dev/null 2>&1; then
 fi
 dnf=dnf; cache="/var/cache/*dnf*"
 if { sudo -n -l dnf && sudo -n dnf --version; } >/dev/null 2>&1; then dnf='sudo -n dnf'; fi
+own_dnf=$dnf
 if [ -z "$private" ]; then
-  if [ -n "$refresh_exit" ] && [ "$refresh_exit" != 0 ]; then $dnf ${asTyped(REFRESH)} >/dev/null 2>&1; fi
-elif [ "$refresh_exit" = 0 ] || $dnf ${PRIVATE.join(' ')} --assumeyes ${asTyped(REFRESH)} >/dev/null 2>&1; then
+  if [ -n "$refresh_exit" ] && [ "$refresh_exit" != 0 ]; then $dnf ${asTyped([...REFRESH, LENIENT])} >/dev/null 2>&1; fi
+elif [ "$refresh_exit" = 0 ] || $dnf ${PRIVATE.join(' ')} --assumeyes ${asTyped([...REFRESH, LENIENT])} >/dev/null 2>&1; then
   echo lists=private; echo "lists:$(date +%s)"; dnf="$dnf ${PRIVATE.join(' ')}"; cache="/var/cache/nightshift"
 fi
 stat -c 'lists:%Y' $cache/*/repodata/*primary* 2>/dev/null || stat -c 'lists:%Y' $cache/*-*/ 2>/dev/null
 strict='${STRICT}'
 ${captureInShell('readable', `${ASK_UNLOCKED} repoquery kernel`, `grep -E '^Error|[Cc]ache' | head -n 1`)}
-if [ "$readable_exit" != 0 ]; then strict=; fi
+if [ "$readable_exit" != 0 ]; then strict='${LENIENT}'; fi
 if ! cat $cache/*/repodata/repomd.xml 2>/dev/null | sed -n 's/.*<timestamp>\\([0-9]*\\).*/published:\\1/p' | grep .; then
   ${captureInShell('updated', `${ASK} repoinfo`, `sed -n 's/^[ a-zA-Z-]*[Uu]pdated *: //p'`)}
 fi
@@ -90,6 +99,13 @@ binaries=$(printf '%s\\n' "$answer" | grep -E " ($wanted)" | sed 's/^ \\([^ ]*\\
 if [ -n "$1$binaries" ]; then
   ${captureInShell('offered', `${ASK_UNLOCKED} repoquery --qf '%{name} %{evr}\\n' $1 $binaries`)}
 fi
+if [ -n "$refresh_exit" ] && [ "$refresh_exit" != 0 ]; then
+  ${captureInShell('suppliers', `$own_dnf --quiet --cacheonly $no_wait '${STRICT}' ${NO_EXCLUDES} repoquery --qf 'repo=%{repoid}\\n' $1 $binaries`)}
+  only=$(printf '%s\\n' "$answer" | sed -n 's/^repo=/--repo=/p' | sort -u)
+  if [ "$suppliers_exit" = 0 ] && [ -n "$only" ]; then
+    ${captureInShell('refreshed', `$dnf $only ${asTyped([...REFRESH, STRICT])}`)}
+  fi
+fi
 ${captureInShell('unlocked', `${ASK_UNLOCKED} check-update`)}
 if [ "$unlocked_exit" = ${HAS_UPDATES} ]; then
   ${captureInShell('pending', `${ASK} check-update`)}
@@ -100,6 +116,12 @@ export const dnf: PackageManager = {
   isThere: 'command -v dnf >/dev/null 2>&1',
   probe: PROBE,
   parse,
+  hasRefreshedSuppliers: (stdout) => readCaptured('refreshed', stdout).exit === 0,
+  solver: {
+    withLocks: SOLVE,
+    withoutLocks: ['--disableplugin=versionlock', '--setopt=disable_excludes=all,*', ...SOLVE],
+    listSkipped,
+  },
   ownerQuery: 'rpm -qf',
   locks: '/var/lib/rpm/.rpm.lock /usr/lib/sysimage/rpm/.rpm.lock',
   kernelVersion,
@@ -109,8 +131,9 @@ export const dnf: PackageManager = {
   refresh: [...REFRESH, STRICT],
   // Each cache has its own copy of the keys of signed metadata, which dnf asks to import.
   privateLists: { options: PRIVATE, refresh: ['--assumeyes'] },
-  download: (updates) => ['upgrade', '--assumeyes', '--downloadonly', ...nameWithVersions(updates)],
-  install: (updates) => ['upgrade', '--assumeyes', ...nameWithVersions(updates)],
+  download: (updates) => ['upgrade', '--assumeyes', '--downloadonly', LENIENT, ...nameWithVersions(updates)],
+  blames,
+  install: (updates) => ['upgrade', '--assumeyes', LENIENT, ...nameWithVersions(updates)],
   simulation: {
     needsRoot: true,
     adapt: (args) => ['--cacheonly', ...args.map((arg) => (arg === '--assumeyes' ? '--assumeno' : arg))],
@@ -123,6 +146,25 @@ export const dnf: PackageManager = {
 
 function nameWithVersions(updates: readonly PendingUpdate[]): string[] {
   return updates.map(({ name, version, arch }) => `${name}-${version}.${arch}`);
+}
+
+function blames(line: string, { name, version = '', arch }: PendingUpdate): boolean {
+  const isError = /^Error|^\[FAILED\]|^No match for argument|Cannot download/.test(line);
+  const words = line.replaceAll(/-\d+:/g, '-').split(/\.rpm|[\s/:]/);
+  return isError && words.includes(`${name}-${withoutEpoch(version)}.${arch}`);
+}
+
+/** The table lists what would be installed before what is skipped. dnf may break a line after a long name. */
+function listSkipped(updates: readonly PendingUpdate[], lines: readonly string[]): PendingUpdate[] {
+  const [table = '', skipped] = lines.join('\n').split(/^Skipping packages/m);
+  if (skipped === undefined) return [];
+  const rows = table.matchAll(/^ (\S+)\s+\w+\s+(?:\d+:)?(\S+)/gm);
+  const resolved = new Set(rows.map(([, name, version]) => `${name} ${version}`));
+  return updates.filter(({ name, version = '' }) => !resolved.has(`${name} ${withoutEpoch(version)}`));
+}
+
+function withoutEpoch(version: string): string {
+  return version.replace(/^\d+:/, '');
 }
 
 /**

@@ -36,6 +36,8 @@ export type PendingUpdate = {
   readonly isOptional?: true;
   /** The package manager would not install it, for example because of a hold or a version lock. */
   readonly isHeld?: true;
+  /** dnf lists it, but its solver leaves it out: because another package is locked, or whatever the locks. */
+  readonly skippedFor?: 'lock' | 'dependency';
   /** The release of the kernel that this package contains. */
   readonly kernel?: string;
 };
@@ -57,6 +59,8 @@ export type Repositories =
       readonly contentAge?: number;
       /** Why some of them could not be refreshed or read, so that updates may be missing. */
       readonly refreshFailure?: string;
+      /** In place of `refreshFailure`, if only repositories have failed that are known to supply no covered package. */
+      readonly otherFailure?: string;
       /** Why a private refresh was impossible. That is no fault of the repositories, and the host's own lists were read. */
       readonly notRefreshed?: string;
       /** The private lists were read, and not the host's own. */

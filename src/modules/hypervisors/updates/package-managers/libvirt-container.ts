@@ -4,7 +4,7 @@
  */
 import { linesAfter } from '../../machine/probes/host-boot.ts';
 import { QEMU_PIDS } from '../../machine/probes/host-guests.ts';
-import { AS_ROOT, LIBVIRT_PLACES } from '../../machine/probes/libvirt-places.ts';
+import { AS_ROOT, LIBVIRT_PLACES, NO_SUDO_RULE } from '../../machine/probes/libvirt-places.ts';
 import type { InstalledPackage, LibvirtContainer, PackageManagerName } from './host-packages.ts';
 import { PACKAGE_MANAGERS } from './package-managers.ts';
 import { EMULATORS } from './package-roles.ts';
@@ -22,10 +22,16 @@ const { podman, docker, pod } = LIBVIRT_PLACES;
 const CONTAINER_BRANCHES = [podman, docker, pod].map(
   ({ isThere, enter }) => `${isThere}; then
   ${enter} cat /etc/os-release | sed 's/^/container_os:/'
-  ${enter} ${QUERIES.apt} | tr ';' '\\n' | sed 's/^/container_apt:/'
-  ${enter} ${QUERIES.dnf} | tr ';' '\\n' | sed 's/^/container_dnf:/'
+  ${runQuery(enter, QUERIES.apt)} | sed 's/^/container_apt:/'
+  ${runQuery(enter, QUERIES.dnf)} | sed 's/^/container_dnf:/'
 `,
 );
+
+/** No rule of sudo-rs matches an argument with blanks, so a site may allow the query with slashes between its fields instead. */
+function runQuery(enter: string, query: string): string {
+  const withSlashes = `${enter} ${query.replaceAll('} ', '}/')} | tr / ' '`;
+  return `{ ${enter} ${query}; [ $? != ${NO_SUDO_RULE} ] || ${withSlashes}; } | tr ';' '\\n'`;
+}
 
 /** This script changes nothing. The processes come last, so that a container that is replaced meanwhile proves nothing. */
 export const CONTAINER_PROBE = `if ${CONTAINER_BRANCHES.join('elif ')}fi 2>/dev/null
@@ -35,10 +41,11 @@ for pid in $(${QEMU_PIDS}); do cat /proc/$pid/stat 2>/dev/null | sed 's/^/guest_
 /**
  * The command that reads the version in the program of each guest that an earlier container may have started, or
  * undefined if there is none. It searches the program instead of running it. Sites have it in sudoers, so never change it.
+ * The first file is only there for that rule: sudo-rs allows no `/proc/*`, but `/proc/version *`, which permits less.
  */
 export function olderGuestsProbe(stdout: string, bootedAt: number): readonly string[] | undefined {
   const programs = listOlderGuests(stdout, bootedAt).map((pid) => `/proc/${pid}/exe`);
-  const script = `${AS_ROOT} grep -sHa -m1 QEMU.emulator.version -- "$@" | tr -d '\\0' | sed 's/^/guest_program:/'`;
+  const script = `${AS_ROOT} grep -sHa -m1 QEMU.emulator.version -- /proc/version "$@" | tr -d '\\0' | sed 's/^/guest_program:/'`;
   return programs.length === 0 ? undefined : ['sh', '-c', script, 'older-guests', ...programs];
 }
 

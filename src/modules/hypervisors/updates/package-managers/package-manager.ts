@@ -28,6 +28,18 @@ export interface PackageManager {
   readonly probe: string;
   /** Undefined if the installed packages could not be listed. */
   parse(stdout: string): ManagerAnswer | undefined;
+  /**
+   * After a failed refresh: whether every repository that supplies a wanted package was refreshed all the same. A
+   * repository of which the host has no earlier lists may supply anything.
+   */
+  hasRefreshedSuppliers(stdout: string): boolean;
+  /** Absent if the probe lists only the updates that can be resolved. These commands need root, and change nothing. */
+  readonly solver?: {
+    readonly withLocks: readonly string[];
+    readonly withoutLocks: readonly string[];
+    /** Empty if the solver gave no answer. */
+    listSkipped(updates: readonly PendingUpdate[], lines: readonly string[]): PendingUpdate[];
+  };
   /** Shell command that succeeds if the file in its argument belongs to a package. */
   readonly ownerQuery: string;
   /** The files that it locks while it changes packages. */
@@ -54,6 +66,8 @@ export interface PackageManager {
     readonly input?: string;
   };
   download(updates: readonly PendingUpdate[]): readonly string[];
+  /** Whether this line of a download's output says that the update could not be fetched. */
+  readonly blames: (line: string, update: PendingUpdate) => boolean;
   /** Installs exactly these versions with their dependencies, and asks no questions. */
   readonly install: (updates: readonly PendingUpdate[]) => readonly string[];
   /** Absent if it removes old kernels by itself. */

@@ -16,6 +16,8 @@ export interface PackageQuestion {
   readonly refresh: Refresh;
   /** The standing rule also covers the QEMU in libvirt's container. */
   readonly isForRule?: boolean;
+  /** With `all`, the updates that cannot be resolved are marked. */
+  readonly install?: 'needed' | 'all' | undefined;
 }
 
 /** Whether the package lists are refreshed first, which needs root. `private` leaves the host's own lists alone. */

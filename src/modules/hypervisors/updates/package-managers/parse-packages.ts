@@ -121,8 +121,12 @@ function withRefresh(
     refresh === 'private' ? lines.find((line) => new RegExp(LOCAL_FAULT).test(line)) : undefined;
   if (localFault !== undefined)
     return { ...repositories, notRefreshed: `the refresh failed with "${localFault}"` };
-  if (exit !== undefined && exit !== 0)
-    return { ...repositories, isPrivate, refreshFailure: firstError(lines) };
+  if (exit !== undefined && exit !== 0) {
+    const failure = PACKAGE_MANAGERS[manager].hasRefreshedSuppliers(stdout)
+      ? { refreshFailure: undefined, otherFailure: firstError(lines), listsAge: 0 }
+      : { refreshFailure: firstError(lines) };
+    return { ...repositories, isPrivate, ...failure };
+  }
   if (refresh !== 'private' || isPrivate) return { ...repositories, isPrivate };
   const lacks =
     exit === undefined

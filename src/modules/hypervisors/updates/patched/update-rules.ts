@@ -18,21 +18,43 @@ import { packagesNamed } from '../required-fixes/advisory-packages.ts';
 import { listRequiredVersions } from '../required-fixes/judge-fix.ts';
 import { refreshFailed } from '../required-fixes/missing-fix.ts';
 
-/** The updates that the option `install` installs. Held packages, and kernels that are not allowed, are left out. */
+/**
+ * The updates that the option `install` installs. Held packages, and kernels that are not allowed, are left out. So are
+ * those that cannot be resolved, unless they are needed, or belong to a new release and depend on no locked package.
+ */
 export function selectUpdates(host: HostPackages, rules: UpdateRules): PendingUpdate[] {
   const { install, fixes = {} } = rules;
   if (install === undefined || host.repositories.kind === 'unknown') return [];
-  if (host.repositories.newRelease !== undefined && !mayUpgradeRelease(rules)) return [];
+  if (isNewRelease(host) && !mayUpgradeRelease(rules)) return [];
   const pending = host.repositories.pending.filter(({ isHeld }) => !isHeld);
   const areKernelsAllowed = pending.every(({ kernel }) => isKernelAllowed(kernel, rules));
   const packagesOfFixes = Object.values(fixes)
     .flatMap((fix) => listRequiredVersions(fix, host.system))
     .flatMap(([name]) => packagesNamed(name, host));
-  return pending.filter(({ name }) => {
+  return pending.filter(({ name, skippedFor }) => {
     const role = roleOn(host, name);
     if (role === 'kernel') return areKernelsAllowed;
-    return install === 'all' || role !== undefined || packagesOfFixes.some((pkg) => pkg.name === name);
+    if (role !== undefined || packagesOfFixes.some((pkg) => pkg.name === name)) return true;
+    return install === 'all' && (skippedFor === undefined || (isNewRelease(host) && skippedFor !== 'lock'));
   });
+}
+
+/** Those of the selected updates without which nothing is installed. A new release needs all of them. */
+export function selectRequired(host: HostPackages, rules: UpdateRules): PendingUpdate[] {
+  const mayLeaveOut = rules.install === 'all' && !isNewRelease(host);
+  return selectUpdates(host, mayLeaveOut ? { ...rules, install: 'needed' } : rules);
+}
+
+function isNewRelease({ repositories }: HostPackages): boolean {
+  return repositories.kind === 'known' && repositories.newRelease !== undefined;
+}
+
+/** What a repository would add to a new release is unknown while it cannot be read. */
+export function whyReleaseIsIncomplete({ repositories }: HostPackages): string | undefined {
+  if (repositories.kind === 'unknown' || repositories.newRelease === undefined) return undefined;
+  const failure = repositories.refreshFailure ?? repositories.otherFailure;
+  if (failure === undefined) return undefined;
+  return `it might get only a part of release ${repositories.newRelease}, because ${refreshFailed(failure)}. Repair or disable that repository`;
 }
 
 /** With only the needed packages, a host would be left halfway between two releases. */

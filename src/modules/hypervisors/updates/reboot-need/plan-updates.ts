@@ -12,7 +12,7 @@ import { isKernelPinned, updatedKernel } from '../patched/boot-kernel.ts';
 import { judgeWithEvidence } from '../patched/kept-evidence.ts';
 import { findOutdated } from '../patched/outdated-components.ts';
 import { summarizeUpdates } from '../patched/summarize-updates.ts';
-import { chooseRemedy, selectUpdates } from '../patched/update-rules.ts';
+import { chooseRemedy, selectRequired, selectUpdates } from '../patched/update-rules.ts';
 import { listPackageNames } from '../required-fixes/judge-fix.ts';
 import { findDriverSigns, findUpdateSigns } from './update-signs.ts';
 
@@ -32,6 +32,8 @@ export interface UpdatePlan {
   /** The fixes that a reboot is meant to meet. */
   readonly remedies: Readonly<Record<string, Remedy>>;
   readonly selected: readonly PendingUpdate[];
+  /** The selected updates that must not be left out. */
+  readonly required: readonly PendingUpdate[];
   /** The kernel that boots after the installation, if that brings a new one. */
   readonly kernel: string | undefined;
 }
@@ -67,6 +69,7 @@ export function planUpdates(host: JudgedHost, rules: UpdateRules, earlier?: Chec
     verdicts,
     remedies,
     selected,
+    required: selectRequired(host, rules),
     kernel,
   };
 }

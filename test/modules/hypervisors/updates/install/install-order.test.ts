@@ -23,6 +23,7 @@ it.each<[Transaction, boolean]>([
   [{ kind: 'resolved', packages: ['qemu-block-extra', 'librbd1', 'ceph-osd'] }, false],
   [{ kind: 'resolved', packages: ['openvswitch3.3'] }, false],
   [{ kind: 'resolved', packages: ['containerd.io'] }, false],
+  [{ kind: 'resolved', packages: ['docker-ce-cli'] }, false],
   [{ kind: 'unresolvable', why: 'E: Broken packages' }, false],
   [{ kind: 'unknown' }, false],
 ])('the transaction %j leaves the services alone: %s', (transaction, expected) => {

@@ -19,6 +19,7 @@ import { whyUpdateWouldFail } from '../../../updates/install/steps/foresee-updat
 import type { HostPackages } from '../../../updates/package-managers/host-packages.ts';
 import { askPackages } from '../../../updates/package-managers/steps/ask-packages.ts';
 import { buildPackageQuestion, planUpdates } from '../../../updates/reboot-need/plan-updates.ts';
+import { refreshFailed } from '../../../updates/required-fixes/missing-fix.ts';
 import { examineMachines, type ReadinessSettings } from '../readiness/readiness.ts';
 
 const { nextKernel, kernels, bootFiles, bootFreeMb, updateProbe, install, update, removeOldKernels } =
@@ -63,7 +64,7 @@ export async function checkControllers(
     const answer = await askPackages(
       ctx,
       name,
-      { ...buildPackageQuestion(ctx.fixes), refresh },
+      { ...buildPackageQuestion(ctx.fixes), refresh, install: settings.install },
       scope.signal,
     );
     if (answer.kind === 'unknown') return undefined;
@@ -94,14 +95,14 @@ export async function foreseeControllerUpdate(
   scope: StepScope,
   { name, settings, packages }: ControllerUpdate,
 ): Promise<string | undefined> {
+  const { otherFailure } = packages.repositories.kind === 'known' ? packages.repositories : {};
+  if (otherFailure !== undefined) return refreshFailed(otherFailure);
   try {
     const boot = await askNextKernel(ctx.host(name), { nextKernel: settings.nextKernel }, scope.signal);
     const host = { ...packages, nextKernel: 'next' in boot ? boot.next : '' };
-    const checked = {
-      kind: 'known',
-      host,
-      plan: planUpdates(host, { ...settings, fixes: ctx.fixes }),
-    } as const;
+    const plan = planUpdates(host, { ...settings, fixes: ctx.fixes });
+    // No download precedes the update of a controller, so nothing can be left out later.
+    const checked = { kind: 'known', host, plan: { ...plan, required: plan.selected } } as const;
     return await whyUpdateWouldFail(ctx, scope, { name, settings, checked, resolves: true });
   } catch (error) {
     scope.signal.throwIfAborted();

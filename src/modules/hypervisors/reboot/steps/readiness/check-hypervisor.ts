@@ -21,7 +21,7 @@ import { checkOwnDrain } from '../../../planner/check-drain.ts';
 import { type Exclusions, whyAllStopped } from '../../../planner/exclusions.ts';
 import { type LastResort, serversToNotify } from '../../../planner/reboot-plan.ts';
 import { readExclusions } from '../../../planner/steps/read-exclusions.ts';
-import type { OldLists, RebootNeed } from '../../../tables/reboot-need.ts';
+import type { KnownNeed, RebootNeed } from '../../../tables/reboot-need.ts';
 import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
 import { recordKind } from '../../../tables/steps/record-seen.ts';
 import type { Refresh } from '../../../updates/package-managers/package-probe.ts';
@@ -57,22 +57,22 @@ interface CheckRequest {
 export async function checkHypervisor(
   work: RebootWork,
   { key = `look at ${work.name}`, agreed, isAlone = false }: CheckRequest = {},
-): Promise<HypervisorCheck & { readonly oldLists?: OldLists | undefined }> {
+): Promise<HypervisorCheck & Pick<KnownNeed, 'oldLists' | 'leftOut'>> {
   const { ctx } = work;
   const label = `Check whether ${work.name} can be rebooted`;
   const options = { effect: 'read', timeoutMs: CHECK_TIMEOUT_MS, label } as const;
   const step = await tryStep(() =>
     ctx.step(key, options, async (scope) => {
       const reported = await findNeedAgain(ctx, work.name, scope, isAlone && (await chooseRefresh(work)));
-      const oldLists = reported.need === 'unclear' ? undefined : reported.oldLists;
-      return { ...storeCheck(await examineHypervisor(work, scope, reported, agreed)), oldLists };
+      const { oldLists, leftOut } = reported.need === 'unclear' ? {} : reported;
+      return { ...storeCheck(await examineHypervisor(work, scope, reported, agreed)), oldLists, leftOut };
     }),
   );
   if (!step.ok)
     return obstructed(joinClauses('the hypervisor could not be checked', step.error.message), 'step-failed');
 
-  const { oldLists } = step.value;
-  const check = { ...loadCheck(step.value), oldLists };
+  const { oldLists, leftOut } = step.value;
+  const check = { ...loadCheck(step.value), oldLists, leftOut };
   if (check.kind === 'must-wait' && !ctx.options.wait) return { ...obstructed(check.why), oldLists };
   // Journals of older versions do not repeat the agreements.
   return check.kind === 'ready' ? { ...check, agreed: check.agreed ?? agreed } : check;

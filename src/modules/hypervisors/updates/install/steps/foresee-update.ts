@@ -10,6 +10,7 @@ import { PACKAGE_MANAGERS } from '../../package-managers/package-managers.ts';
 import { PACKAGE_PROBE_MS } from '../../package-managers/steps/ask-packages.ts';
 import { simulateTransaction } from '../../package-managers/steps/simulate-transaction.ts';
 import type { CheckedPackages } from '../../patched/steps/check-packages.ts';
+import { whyReleaseIsIncomplete } from '../../patched/update-rules.ts';
 import { describeDrivers, driversProbe, whyDriversWillBeMissing } from '../drivers.ts';
 import { whyNoRoomForKernel } from '../old-kernels.ts';
 import { findRemovableKernels, removesOldKernels } from './remove-old-kernels.ts';
@@ -38,6 +39,7 @@ export async function whyUpdateWouldFail(
   if (hasOwnUpdateCommands(settings) || checked.plan.selected.length === 0) return undefined;
   const host = ctx.host(name);
   return (
+    whyReleaseIsIncomplete(checked.host) ??
     (await whyNoRoom(host, checked, settings, signal)) ??
     (settings.bootFiles ? await whyDriversAreNotBuilt(host, checked, signal) : undefined) ??
     (resolves ? await whyUnresolvable(host, checked, signal) : undefined)
@@ -89,9 +91,9 @@ async function whyUnresolvable(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   // The other installation is changing what there is to resolve.
-  if (packages.isInstalling) return undefined;
+  if (packages.isInstalling || plan.required.length === 0) return undefined;
   const { install, program } = PACKAGE_MANAGERS[packages.manager];
-  const transaction = await simulateTransaction(host, packages, install(plan.selected), signal);
+  const transaction = await simulateTransaction(host, packages, install(plan.required), signal);
   if (transaction.kind !== 'unresolvable') return undefined;
   return `its updates cannot be installed, because ${program} reports "${transaction.why}". Check its repositories and holds`;
 }

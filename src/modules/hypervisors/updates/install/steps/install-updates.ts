@@ -11,10 +11,10 @@ import type { ObstacleCode } from '../../../names/obstacle.ts';
 import { asReason, type Reason } from '../../../names/reason.ts';
 import type { JudgedHost, PackageManagerName, PendingUpdate } from '../../package-managers/host-packages.ts';
 import { PACKAGE_MANAGERS, packageCommandAsRoot } from '../../package-managers/package-managers.ts';
-import { firstError } from '../../package-managers/parse-packages.ts';
 import { PACKAGE_PROBE_MS } from '../../package-managers/steps/ask-packages.ts';
 import { checkPackages } from '../../patched/steps/check-packages.ts';
 import { whyNoRoomForKernel } from '../old-kernels.ts';
+import { fetchUpdates } from './fetch-updates.ts';
 import type { HostToUpdate, InstallSettings } from './list-packages.ts';
 import { removeOldKernels } from './remove-old-kernels.ts';
 
@@ -74,12 +74,8 @@ async function tryDownload(
   const whyNoSpace = hasKernel ? whyNoRoomForKernel(host, ctx.options) : undefined;
   if (whyNoSpace !== undefined) return whyNoSpace;
 
-  const manager = PACKAGE_MANAGERS[host.manager];
-  const command = packageCommandAsRoot(manager, manager.download(plan.selected));
-  const { exit, stdout, stderr } = await ctx.host(name).run(command, { timeoutMs, signal: scope.signal });
-  if (exit === 0) return null;
-  const output = `${stdout}\n${stderr}`.split('\n');
-  return `${manager.program} failed with "${firstError(output)}"`;
+  const download = await fetchUpdates(ctx.host(name), { ...plan, manager: host.manager, timeoutMs }, scope);
+  return download.kind === 'failed' ? download.why : null;
 }
 
 /** The command that installs these updates. It continues on the host if the daemon dies. */

@@ -1,15 +1,19 @@
 /** Decides which updates and required fixes a host should get before its reboot. */
 
 import { PermanentError } from '../../../../../common/errors.ts';
+import { joinClauses } from '../../../../../common/text/sentence.ts';
+import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { UPDATED_HOSTS } from '../../../tables/updates.ts';
 import type { JudgedHost } from '../../package-managers/host-packages.ts';
 import { PACKAGE_MANAGERS } from '../../package-managers/package-managers.ts';
+import { roleOn } from '../../package-managers/package-roles.ts';
 import { simulateTransaction } from '../../package-managers/steps/simulate-transaction.ts';
-import { selectUpdates } from '../../patched/update-rules.ts';
+import { selectUpdates, whyReleaseIsIncomplete } from '../../patched/update-rules.ts';
 import type { UpdatePlan } from '../../reboot-need/plan-updates.ts';
 import { checkIdlePackages } from '../../reboot-need/steps/check-next-boot.ts';
 import { leavesServicesAlone, needsEmptyHost } from '../install-order.ts';
+import { fetchUpdates } from './fetch-updates.ts';
 import type { PlannedInstall } from './install-updates.ts';
 import {
   type HostToUpdate,
@@ -29,7 +33,11 @@ export type UpdateGoal = PlannedInstall & {
   readonly kernel?: string;
   /** Only the needed packages are among the updates. The others follow on the empty host. */
   readonly isPartial?: true;
+  /** The packages whose updates are left out, because they could not be downloaded. */
+  readonly unfetched?: readonly string[];
 };
+
+type PlannedHost = { readonly name: string; readonly host: JudgedHost; readonly plan: UpdatePlan };
 
 /**
  * Decides what to install, and which fixes the reboot has to meet. Returns null if there is nothing for Nightshift to
@@ -61,7 +69,8 @@ async function runGoalStep(
   const hasRequiredFixes = Object.keys(ctx.fixes ?? {}).length > 0;
   if (!mayInstall && !hasRequiredFixes) return null;
   const label = `List the updates and open fixes of ${name}`;
-  return ctx.step<UpdateGoal | null>(key, { ...LIST_PACKAGES, label }, async (scope) => {
+  const timeoutMs = LIST_PACKAGES.timeoutMs + downloadMs(ctx);
+  return ctx.step<UpdateGoal | null>(key, { ...LIST_PACKAGES, timeoutMs, label }, async (scope) => {
     const mustRefresh = refresh && mayInstall;
     const settings = hasGuests ? { ...ctx.options, install: 'needed' as const } : ctx.options;
     const check = { name, nextKernel: next, settings, refresh: mustRefresh };
@@ -78,13 +87,15 @@ async function runGoalStep(
     if (isPartial && plan.selected.length === 0) return null;
     if (hasGuests && (await couldDisturbGuests(ctx, scope, { name, host, plan }))) return null;
 
-    const names = plan.selected.map((update) => update.name);
+    const { updates, unfetched } = await keepFetchable(ctx, scope, { name, host, plan });
+    const names = updates.map((update) => update.name);
     const versions = await readVersionsBefore(ctx, scope, { name, next, host, names });
     if (names.length > 0)
       scope.table(UPDATED_HOSTS).set(name, { bootId, run: ctx.runId, kernel: plan.kernel ?? next });
     return {
       manager: host.manager,
-      updates: plan.selected,
+      updates,
+      unfetched,
       versions,
       fixes: Object.keys(plan.remedies),
       kernel: plan.kernel,
@@ -93,10 +104,28 @@ async function runGoalStep(
   });
 }
 
+function downloadMs({ options: { updateWithinMinutes = 60 } }: UpdateContext): number {
+  return updateWithinMinutes * MINUTE_MS;
+}
+
+/** The download before the drain has usually filled the cache, but the lists may have changed since. */
+async function keepFetchable(
+  ctx: UpdateContext,
+  scope: StepScope,
+  { name, host, plan }: PlannedHost,
+): Promise<Pick<UpdateGoal, 'updates' | 'unfetched'>> {
+  const hasOthers = plan.selected.some((update) => roleOn(host, update.name) === undefined);
+  if (!hasOthers || ctx.options.update !== undefined) return { updates: plan.selected };
+  const download = { ...plan, manager: host.manager, timeoutMs: downloadMs(ctx) };
+  const result = await fetchUpdates(ctx.host(name), download, scope);
+  if (result.kind === 'fetched') return result;
+  throw new PermanentError(joinClauses(`the updates of ${name} could not be downloaded`, result.why));
+}
+
 async function couldDisturbGuests(
   ctx: UpdateContext,
   { signal }: StepScope,
-  { name, host, plan }: { readonly name: string; readonly host: JudgedHost; readonly plan: UpdatePlan },
+  { name, host, plan }: PlannedHost,
 ): Promise<boolean> {
   if (needsEmptyHost(host, plan, ctx.options)) return true;
   if (plan.selected.length === 0) return false;
@@ -104,15 +133,15 @@ async function couldDisturbGuests(
   return !leavesServicesAlone(await simulateTransaction(ctx.host(name), host, command, signal));
 }
 
-function assertListsUsable(
-  name: string,
-  { repositories }: JudgedHost,
-  { mustRefresh }: { mustRefresh: boolean },
-): void {
+function assertListsUsable(name: string, host: JudgedHost, { mustRefresh }: { mustRefresh: boolean }): void {
+  const { repositories } = host;
   if (repositories.kind === 'unknown') throw unknownPackagesError(name, repositories.why);
   const { refreshFailure } = repositories;
   if (mustRefresh && refreshFailure !== undefined)
     throw new PermanentError(`the package lists of ${name} could not be refreshed: ${refreshFailure}`);
+  const whyIncomplete = mustRefresh ? whyReleaseIsIncomplete(host) : undefined;
+  if (whyIncomplete !== undefined)
+    throw new PermanentError(joinClauses(`${name} was not updated`, whyIncomplete));
 }
 
 /** The report needs the old version of every updated package, but the usual check lists only some packages. */

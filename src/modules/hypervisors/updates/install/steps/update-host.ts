@@ -25,6 +25,8 @@ export type ReadyToBoot = {
   /** The update has staged firmware. */
   readonly firmware?: true;
   readonly changes?: readonly PackageChange[];
+  /** See `UpdateGoal.unfetched`. */
+  readonly unfetched?: readonly string[];
   /** The required fixes that the reboot is meant to meet. */
   readonly fixes?: readonly string[];
   /** Further updates are to be installed once the host is empty. */
@@ -66,6 +68,7 @@ export async function completeUpdate(
     next: second.next,
     firmware: second.firmware ?? first.firmware,
     changes: [...(first.changes ?? []), ...(second.changes ?? [])],
+    unfetched: second.unfetched,
     fixes: [...new Set([...(first.fixes ?? []), ...(second.fixes ?? [])])],
   };
 }
@@ -83,14 +86,14 @@ async function installUpdateGoal(
   const { update: siteCommand } = ctx.options;
   const hasUpdates = goal !== null && goal.updates.length > 0;
   const changesPackages = siteCommand !== undefined || hasNewPackages || hasUpdates;
-  const fixes = goal?.fixes ?? [];
-  if (!changesPackages && fixes.length === 0) return { next: host.next };
+  const { fixes = [], unfetched } = goal ?? {};
+  if (!changesPackages && fixes.length === 0) return { next: host.next, unfetched };
 
   if (siteCommand !== undefined) await runSiteUpdate(ctx, host.name, siteCommand);
   else if (hasUpdates) await installUpdates(ctx, host, goal);
   const changes = goal === null ? [] : await finishUpdate(ctx, host, goal);
   const boot = await recordNextBoot(ctx, host, { changesPackages, hasUpdates });
-  return 'unfit' in boot ? boot : { ...boot, changes, fixes, isPartial: goal?.isPartial };
+  return 'unfit' in boot ? boot : { ...boot, changes, unfetched, fixes, isPartial: goal?.isPartial };
 }
 
 function recordNextBoot(

@@ -6,6 +6,7 @@ import { describeSharedCause } from '../../../machine/probes/steps/ask-host.ts';
 import { olderGuestsProbe } from '../libvirt-container.ts';
 import { type PackageQuestion, packageProbe } from '../package-probe.ts';
 import { type PackageAnswer, parsePackages } from '../parse-packages.ts';
+import { markSkippedUpdates } from './ask-solver.ts';
 
 /** dnf is started several times, and may have to download its lists. */
 export const PACKAGE_PROBE_MS = 240_000;
@@ -23,7 +24,9 @@ export async function askPackages(
     const answer = await host.run(packageProbe(query), options);
     const probe = olderGuestsProbe(answer.stdout, Number(parseLines(answer.stdout).get('booted')) || 0);
     const ofGuests = probe === undefined ? '' : (await host.run(probe, options)).stdout;
-    return parsePackages({ ...answer, stdout: `${answer.stdout}\n${ofGuests}` }, query);
+    const parsed = parsePackages({ ...answer, stdout: `${answer.stdout}\n${ofGuests}` }, query);
+    if (parsed.kind === 'unknown' || query.install !== 'all') return parsed;
+    return { kind: 'known', packages: await markSkippedUpdates(host, parsed.packages, options) };
   } catch (error) {
     signal.throwIfAborted();
     return {

@@ -45,6 +45,7 @@ export async function checkPackages(
     names: [...forFixes.names, ...names],
     checks: [...forFixes.checks, ...checks],
     refresh,
+    install: settings.install,
     isForRule: ctx.patchWithin !== undefined,
   };
   const recorder = await beginCheck(ctx, scope, name);

@@ -12,6 +12,7 @@ import {
   SITE_UPDATE_SIGN,
 } from '../../../tables/reboot-need.ts';
 import { KERNEL_UPDATES, UPDATED_HOSTS } from '../../../tables/updates.ts';
+import { findLeftOut } from '../../install/left-out.ts';
 import { whyUpdateWouldFail } from '../../install/steps/foresee-update.ts';
 import type { Refresh } from '../../package-managers/package-probe.ts';
 import { updatedKernel } from '../../patched/boot-kernel.ts';
@@ -79,6 +80,7 @@ export async function addUpdates(
     signs: [...(need.signs ?? []), ...signs.map(({ code }) => code)],
     updates,
     oldLists,
+    leftOut: checked.kind === 'known' ? findLeftOut(checked.host, settings) : undefined,
     kernelAfterUpdate: await predictKernel(scope, reported, plan),
   };
 }

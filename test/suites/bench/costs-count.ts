@@ -1,5 +1,6 @@
 /** Counts what Nightshift has cost the reference site, and names the cause of each cost. */
 import { DAY_MS, HOUR_MS } from '../../../src/common/time/duration.ts';
+import { sum } from '../../../src/common/totals.ts';
 import { stamp } from '../promises/checker/check.ts';
 import type { Occurrence } from '../promises/site/history.ts';
 import type { DeliveredMail } from '../promises/site/relay.ts';
@@ -25,6 +26,10 @@ export interface Bill extends Life {
   readonly breakers: readonly { name: string; at: number; why: string; seenAt: number }[];
   /** From each migration that has left a server in ERROR until its repair, with the host whose drain that has failed. */
   readonly lostServers: readonly Failure[];
+  /** Crashes and failed installations. */
+  readonly otherFailures: readonly Period[];
+  /** The mornings on which a breaker was holding hosts back. */
+  readonly heldNights: readonly number[];
   /** The passing faults during which hosts did not answer. */
   readonly silences: readonly Period[];
   readonly falseAlarms: readonly DeliveredMail[];
@@ -38,6 +43,11 @@ export interface Row extends Figure {
 }
 
 const MOST_MIGRATIONS = 1.4;
+const MOST_HELD_NIGHTS = 3;
+const MOST_DAYS = 4;
+/** What operators type for an owner who has not finished her resize. */
+const FOR_AN_OWNER = /^advised resize /;
+const OTHER_JOBS = /defragment-hypervisors|patch-compliance|watch-announcements/;
 const MOST_WORDS = { status: 300, mail: 500 };
 /** Nightshift gives up on a migration or a boot within this time, and reports that. */
 const REPORTED_WITHIN_MS = 3 * HOUR_MS;
@@ -53,17 +63,22 @@ export function countCosts(bill: Bill): Row[] {
       bill.falseAlarms.map(({ at, to, subject }) => ({ at, cause: `to ${to}: ${subject}` })),
     ),
     countLate(bill),
+    countHeldNights(bill),
+    countDays(bill),
     {
       ...none('Hosts that our moves filled beyond their physical memory', bill.overloads),
       figure: `${overloaded.size}`,
       how: `by ${bill.overloads.length} moves`,
     },
+    none(
+      'Restarts of servers that can be live-migrated',
+      restarts.map(({ at, server, hypervisor }) => ({ at, cause: `${server} on ${hypervisor}` })),
+    ),
     {
-      ...none(
-        'Restarts of servers that can be live-migrated',
-        restarts.map(({ at, server, hypervisor }) => ({ at, cause: `${server} on ${hypervisor}` })),
-      ),
-      how: `and ${bill.restarts.length - restarts.length} of GPU servers`,
+      what: 'Restarts of GPU servers',
+      figure: `${bill.restarts.length - restarts.length}`,
+      how: `of ${bill.gpuServers} servers`,
+      costs: [],
     },
     countMigrations(bill),
     countMails(bill),
@@ -80,8 +95,20 @@ function none(what: string, costs: readonly Cost[]): Row {
   return { what, figure: `${costs.length}`, bar: 'none', met: costs.length === 0, how: '', costs };
 }
 
-function realFailures({ repairs, lostServers }: Bill): Failure[] {
-  return [...repairs, ...lostServers];
+/** The figure is the total. The goal is met if nothing is left after the `allowance`. */
+function total(what: string, count: number, allowance: string, costs: readonly Cost[]): Row {
+  return {
+    what,
+    figure: `${count}`,
+    bar: allowance,
+    met: costs.length === 0,
+    how: `${costs.length} beyond that`,
+    costs,
+  };
+}
+
+function realFailures({ repairs, lostServers, otherFailures }: Bill): Failure[] {
+  return [...repairs, ...lostServers, ...otherFailures];
 }
 
 function breakersOfRealHarm(bill: Bill): Bill['breakers'] {
@@ -94,9 +121,10 @@ function breakersOfRealHarm(bill: Bill): Bill['breakers'] {
 function countCommands(bill: Bill): Row {
   const failures = new Set(realFailures(bill));
   const breakers = new Set(breakersOfRealHarm(bill));
-  const how = `${bill.commands.length} in all; ${failures.size} real failures, which opened ${breakers.size} breakers`;
+  const how = `${failures.size} real failures, which opened ${breakers.size} breakers`;
   const costs = bill.commands.flatMap(({ what, subject = '', from: at }) => {
     const cause = `${what.replace('advised ', '')} ${subject}`;
+    if (FOR_AN_OWNER.test(what)) return [];
     if (what === 'advised reset-breaker') {
       const breaker = bill.breakers.findLast((one) => one.name === subject && one.at <= at);
       return breaker && breakers.delete(breaker)
@@ -107,28 +135,66 @@ function countCommands(bill: Bill): Row {
     const failure = [...failures].find((one) => one.from <= at && subject.includes(one.subject!));
     return failure && failures.delete(failure) ? [] : { at, cause };
   });
-  return { ...none('Commands besides one for each repair and each breaker of real harm', costs), how };
+  const row = total(
+    'Commands that operators must type',
+    bill.commands.length,
+    'one for each repair, breaker of real harm, or obstacle of an owner',
+    costs,
+  );
+  return { ...row, how: `${row.how}; ${how}` };
 }
 
-/** A broken host may be late. So may all others, if its failure has opened a breaker before they were due. */
 function countLate(bill: Bill): Row {
   const due = bill.rounds.filter(({ dueAt }) => dueAt <= bill.endedAt);
-  const unstopped = due.filter(
-    (round) => !breakersOfRealHarm(bill).some(({ at, seenAt }) => at < round.dueAt && round.at < seenAt),
-  );
-  const costs = unstopped.flatMap(({ kernel, at, dueAt }) =>
+  const late = due.flatMap(({ kernel, at, dueAt }) =>
     bill.hypervisors.flatMap((name) => {
       const doneAt = patchedAt(bill, name, kernel);
       const wasBroken = bill.repairs.some(
         (one) => one.subject === name && one.from < dueAt && at < one.until,
       );
       const cause = `${name} got kernel ${kernel} ${doneAt === Infinity ? 'never' : `on ${stamp(doneAt)}`}`;
-      return doneAt > dueAt && !wasBroken ? { at: dueAt, cause } : [];
+      return doneAt > dueAt ? { at: dueAt, cause, wasBroken } : [];
     }),
   );
+  const sound = late.filter(({ wasBroken }) => !wasBroken);
+  return total(
+    `Late hypervisors, in all ${due.length} rounds that were due`,
+    late.length,
+    'only hosts that were broken',
+    sound,
+  );
+}
+
+function countHeldNights({ heldNights, breakers }: Bill): Row {
+  const costs = heldNights.map((at) => ({
+    at,
+    cause: breakers.flatMap((one) => (one.at <= at && at <= one.seenAt ? one.why : [])).join('; '),
+  }));
   return {
-    ...none('Late hypervisors, in rounds that no real failure has stopped', costs),
-    how: `in ${unstopped.length} of the ${due.length} rounds that were due`,
+    ...none('Nights in which a breaker held hosts back', costs),
+    bar: `≤ ${MOST_HELD_NIGHTS}`,
+    met: costs.length <= MOST_HELD_NIGHTS,
+  };
+}
+
+/** A round that is unfinished at the end counts with its days so far, if those are already too many. */
+function countDays(bill: Bill): Row {
+  const hosts = bill.hypervisors.filter((name) => !bill.gpuNodes.includes(name));
+  const rounds = bill.rounds.flatMap(({ kernel, at }) => {
+    const doneAt = Math.max(...hosts.map((name) => patchedAt(bill, name, kernel)));
+    const days = (Math.min(doneAt, bill.endedAt) - at) / DAY_MS;
+    return doneAt < Infinity || days > MOST_DAYS
+      ? { at, days, cause: `kernel ${kernel} took ${days.toFixed(1)} days` }
+      : [];
+  });
+  const average = sum(rounds.map(({ days }) => days)) / Math.max(1, rounds.length);
+  return {
+    what: 'Days from a kernel to the last host without GPUs, on average',
+    figure: average.toFixed(1),
+    bar: `≤ ${MOST_DAYS}`,
+    met: average <= MOST_DAYS,
+    how: `in ${rounds.length} rounds`,
+    costs: rounds,
   };
 }
 
@@ -154,7 +220,11 @@ function countMigrations({ events, hypervisors, gpuNodes, servers, gpuServers }:
 
 /** Besides the report of a night, a real failure or a silence allows two mails: one when it begins, and one when it ends. */
 function countMails(bill: Bill): Row {
-  const counted = new Set(bill.operatorMails);
+  const counted = new Set(
+    bill.operatorMails.filter(
+      ({ subject }) => CLAIMS.nightReport.test(subject) || !CLAIMS.warning.test(subject),
+    ),
+  );
   const alerts = bill.operatorMails.filter(
     (mail) => !CLAIMS.nightReport.test(mail.subject) && !bill.falseAlarms.includes(mail),
   );
@@ -167,14 +237,17 @@ function countMails(bill: Bill): Row {
   for (const failure of realFailures(bill))
     allowTwo(failure, [failure.subject!, failure.source ?? []].flat());
   for (const silence of bill.silences) allowTwo(silence, bill.hypervisors);
-  const days = [...Map.groupBy(counted, ({ at }) => dayOf(at)).values()];
+  const days = [
+    ...Map.groupBy(
+      counted,
+      ({ at, messageId = '' }) => `${dayOf(at)} ${OTHER_JOBS.exec(messageId)?.[0]}`,
+    ).values(),
+  ];
   const costs = days.flatMap(([first, ...others]) =>
     others.map(({ at, subject }) => ({ at, cause: `"${subject}", after "${first!.subject}"` })),
   );
-  return {
-    ...none('Mails to operators beyond one a day, besides real failures and silent hosts', costs),
-    how: `${bill.operatorMails.length} in all; at most ${Math.max(0, ...days.map(({ length }) => length))} counted in a day`,
-  };
+  const allowance = 'one a day from each job, besides failures, deadline warnings and silences';
+  return total('Mails to operators', bill.operatorMails.length, allowance, costs);
 }
 
 function countWords(what: string, texts: Bill['statuses'], most: number): Row {

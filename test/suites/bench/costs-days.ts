@@ -1,6 +1,6 @@
 /** Plays the weeks of the reference site, on which all four jobs run and operators only repair. */
 import { draw, type RandomState } from '../../../src/common/random.ts';
-import { DAY_MS, HOUR_MS } from '../../../src/common/time/duration.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/common/time/duration.ts';
 import { sum } from '../../../src/common/totals.ts';
 import { drawInt } from '../../../src/simulation/cloud/random.ts';
 import type { SimulatedServer } from '../../../src/simulation/cloud/state.ts';
@@ -37,6 +37,9 @@ export interface ReferencePlan {
 /** The share of the servers that power themselves off each day. */
 const DAILY_POWER_OFFS = 0.005;
 const LONGEST_OFF_MS = 3 * DAY_MS;
+const INSTALLATION_MS = 5 * MINUTE_MS;
+const FAILED_INSTALLATIONS = 1 / 500;
+const DAILY_CRASHES = 1 / 3650;
 
 /** Yields what there is to count after each morning. */
 export async function* playReferenceSite(
@@ -46,7 +49,7 @@ export async function* playReferenceSite(
   const { seed, size, weeks } = plan;
   const layout = { seed, hypervisors: size, gpuNodes: Math.ceil(size / 10), percentFull: PERCENT_FULL };
   await using site = await openSite(
-    { ...layout, repairs: 'nothing', hasAttentiveOperators: true },
+    { ...layout, repairs: 'nothing', hasAttentiveOperators: true, installationMs: INSTALLATION_MS },
     trace,
     referenceFleet(plan),
   );
@@ -62,15 +65,19 @@ export async function* playReferenceSite(
   const operators = new Repairers(site, agenda);
   const overloads = watchMemory(site);
   const statuses: { at: number; text: string }[] = [];
+  const heldNights: number[] = [];
   let unplaced: SimulatedServer[] = [];
   let mailsRead = 0;
 
   for (let day = 1; day <= weeks * 7; day += 1) {
     planPowerOffs(site, agenda, dice);
+    planHostFailures(site, agenda, dice);
     await agenda.passUntil(FIRST_MORNING + (day - 1) * DAY_MS);
     noteFailedReboots(site);
+    noteFailedInstallations(site);
     await operators.noteFailures();
     await checker.look();
+    if (await isHeldByBreaker(site)) heldNights.push(world.now);
     statuses.push({ at: world.now, text: await site.show(['status']) });
     if (day % 7 < 5) {
       const mails = relay.mails.slice(mailsRead, (mailsRead = relay.mails.length));
@@ -96,6 +103,8 @@ export async function* playReferenceSite(
       silences: history.during(SILENCES, 0, Infinity),
       falseAlarms: falseAlarms(site),
       overloads,
+      heldNights,
+      otherFailures: history.during(['installation fails', 'host reboots by itself'], 0, Infinity),
       statuses,
     };
   }
@@ -136,6 +145,42 @@ function planPowerOffs({ world, servers }: Site, agenda: Agenda, dice: RandomSta
     };
     agenda.add({ at, take: () => agenda.begin('guest powers off', turn) });
   }
+}
+
+/** A host is updated at most once a day, so a new draw each day gives each installation the same chance. */
+function planHostFailures({ world, hosts }: Site, agenda: Agenda, dice: RandomState): void {
+  for (const host of hosts()) {
+    const fault = draw(dice) < FAILED_INSTALLATIONS ? 'installation fails' : undefined;
+    host.packages = { ...host.packages, fault };
+    if (draw(dice) >= DAILY_CRASHES) continue;
+    const at = world.now + drawInt(dice, DAY_MS);
+    const turn = { dice: { chance: drawInt(dice, 1e6) }, until: at };
+    agenda.add({ at, take: () => agenda.begin('host reboots by itself', turn) });
+  }
+}
+
+function noteFailedInstallations(site: Site): void {
+  const { history, world } = site;
+  for (const { name, packages } of site.hosts()) {
+    const known = history.during(['installation fails'], Infinity).find(({ subject }) => subject === name);
+    if (known !== undefined && packages?.unfinished === undefined) known.until = world.now;
+    if (known !== undefined || packages?.unfinished === undefined) continue;
+    const from = logged(site, 'cordoned').findLast(({ hypervisor }) => hypervisor === name)!.at;
+    history.all.push({
+      what: 'installation fails',
+      subject: name,
+      from,
+      until: Infinity,
+      plannedUntil: Infinity,
+    });
+  }
+}
+
+async function isHeldByBreaker({ readJson }: Site): Promise<boolean> {
+  const { hypervisors } = await readJson<{ hypervisors: { obstacles?: { code: string }[] }[] }>(
+    '/hypervisors',
+  );
+  return hypervisors.some(({ obstacles = [] }) => obstacles.some(({ code }) => code === 'breaker-open'));
 }
 
 /** Returns a growing list of the moves after which the running guests of a host needed more memory than it has. */

@@ -74,20 +74,28 @@ describe('the table of costs', () => {
     commands: [],
     breakers: [],
     lostServers: [],
+    otherFailures: [],
+    heldNights: [],
     silences: [],
     falseAlarms: [],
     overloads: [],
     statuses: [{ at: night(1), text: 'word '.repeat(300) }],
   };
-  const missed = (change: Partial<Bill>) => countCosts({ ...FREE, ...change }).filter(({ met }) => !met);
+  const LATE = { rounds: [{ ...FREE.rounds[0]!, dueAt: night(1, 1) }] };
+  const missed = (change: Partial<Bill>) =>
+    countCosts({ ...FREE, ...change }).filter(({ met }) => met === false);
 
   it.each<[string, Partial<Bill>]>([
     ['an undisturbed round', {}],
     ['a repair and its breaker', { repairs: [REPAIR], breakers: [BREAKER], commands: [RESUME, RESET] }],
     ['a lost server', { lostServers: [{ ...REPAIR, subject: 'a' }], commands: [typed('hard reboot', 'a')] }],
-    ['a late host that was broken', { events: [], repairs: [{ ...REPAIR, subject: 'hv1' }] }],
-    ['a late host in a round that harm has stopped', { events: [], repairs: [REPAIR], breakers: [BREAKER] }],
-    ['a round that is not yet due', { events: [], endedAt: night(6) }],
+    ['a late host that was broken', { ...LATE, repairs: [{ ...REPAIR, subject: 'hv1' }] }],
+    ['a resize that an owner has left', { commands: [typed('resize confirm', 'a')] }],
+    [
+      'the mail of another job',
+      { operatorMails: [{ ...SILENT, messageId: '<patch-compliance~1>' }, REPORT] },
+    ],
+    ['a round that is not yet due', { events: [], endedAt: night(3) }],
     ['the restart of a GPU server', { restarts: [{ ...RESTART, hasGpu: true }] }],
     ['a silence and its all-clear', { operatorMails: [SILENT, BACK, REPORT], silences: [SILENCE] }],
     [
@@ -103,8 +111,14 @@ describe('the table of costs', () => {
     ['a second command for a repair', { repairs: [REPAIR], commands: [RESUME, RESUME] }, 'Commands'],
     ['a breaker without harm', { breakers: [BREAKER], commands: [RESET] }, 'Commands'],
     ['a false alarm', { falseAlarms: [mail(night(2), 'hv1 crashed')] }, 'Alarms'],
-    ['a late host while another is broken', { events: [], repairs: [REPAIR] }, 'Late'],
-    ['a late host behind a breaker without harm', { events: [], breakers: [BREAKER] }, 'Late'],
+    ['a late host while another is broken', { ...LATE, repairs: [REPAIR] }, 'Late'],
+    ['a late host behind a breaker without harm', { ...LATE, breakers: [BREAKER] }, 'Late'],
+    [
+      'a late host in a round that harm has stopped',
+      { ...LATE, repairs: [REPAIR], breakers: [BREAKER] },
+      'Late',
+    ],
+    ['a slow round', { events: [MOVE, REBOOT, { ...BOOT, at: night(5) }] }, 'Days'],
     ['an overloaded host', { overloads: [{ at: night(1), hypervisor: 'hv2', cause: '' }] }, 'Hosts'],
     ['the restart of an ordinary server', { restarts: [RESTART] }, 'Restarts'],
     ['a second move', { events: [MOVE, MOVE, REBOOT, BOOT] }, 'Migrations'],
@@ -119,6 +133,25 @@ describe('the table of costs', () => {
     ['a breach', { breaches: [{ promise: 1, check: '', at: night(1), fault: '' }] }, 'Checks'],
   ])('counts %s, with its cause', (_, change, row) => {
     expect(missed(change)).toMatchObject([{ what: expect.stringContaining(row), costs: [{}] }]);
+  });
+
+  it('gives totals, whatever the goals allow', () => {
+    const heldNights = [1, 2, 3, 4].map((day) => night(day));
+    const repairs = [REPAIR, { ...REPAIR, subject: 'hv1' }];
+
+    const [commands, , late, held] = countCosts({
+      ...FREE,
+      ...LATE,
+      repairs,
+      commands: [RESUME],
+      heldNights,
+    });
+
+    expect([commands, late, held]).toMatchObject([
+      { figure: '1', met: true },
+      { figure: '1', met: true },
+      { figure: '4', met: false },
+    ]);
   });
 
   it('misses the goal for morning mails if it recognises none', () => {

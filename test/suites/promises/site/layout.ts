@@ -14,6 +14,8 @@ export interface Layout {
   readonly ramRatio?: number;
   /** The hypervisors without GPUs have two host types, and each flavour is tied to one of them. */
   readonly hasHostTypes?: boolean;
+  /** How long the installation of a kernel takes. Default: no time. */
+  readonly installationMs?: number;
   /** What starts a guest again that has died. */
   readonly repairs: 'nothing' | 'guests resume' | 'Masakari';
   /** Operators follow their mails on every working day without a fault, instead of only at the end. */

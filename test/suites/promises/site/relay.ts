@@ -7,6 +7,7 @@ export interface DeliveredMail {
   readonly to: string;
   readonly subject: string;
   readonly text: string;
+  readonly messageId?: string | undefined;
 }
 
 export async function openRelay(trace: (line: string) => void) {
@@ -31,8 +32,9 @@ export async function openRelay(trace: (line: string) => void) {
     onData(stream, { envelope }, done) {
       simpleParser(stream, { skipHtmlToText: true, skipTextToHtml: true }, (error, mail) => {
         if (error) return done(error as Error);
-        const { subject = '', text = '' } = mail;
-        for (const { address: to } of envelope.rcptTo) mails.push({ at: Date.now(), to, subject, text });
+        const { subject = '', text = '', messageId } = mail;
+        for (const { address: to } of envelope.rcptTo)
+          mails.push({ at: Date.now(), to, subject, text, messageId });
         trace(
           `mail to ${envelope.rcptTo.map(({ address }) => address).join()}: ${subject}\n${text.trimEnd()}`,
         );

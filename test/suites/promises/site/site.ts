@@ -47,7 +47,7 @@ export async function openSite(
   }
   const relay = await openRelay(trace);
   const nova = openNova(simulator, folder);
-  const ssh = openSsh(simulator);
+  const ssh = openSsh(simulator, layout.installationMs);
   const archive = new Archive(START, layout.choices);
   const history = new History();
   const hosts = (): SimulatedHypervisor[] => Object.values(world.state.hypervisors);

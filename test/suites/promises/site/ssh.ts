@@ -5,7 +5,7 @@ import type { InProcessSimulator } from '../../../../src/simulation/cloud/simula
 import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
 import { asMember } from '../../../support/cluster-members.ts';
 
-export function openSsh({ inProcess }: InProcessSimulator) {
+export function openSsh({ inProcess, world }: InProcessSimulator, installationMs = 0) {
   const cuts = new Set<readonly SimulatedHypervisor[]>();
   const isCut = (name: string): boolean => cuts.values().some((cut) => cut.some((one) => one.name === name));
 
@@ -15,7 +15,10 @@ export function openSsh({ inProcess }: InProcessSimulator) {
       asMember(name, {
         async run(argv, options) {
           if (isCut(name)) throw sshError(`${name} cannot be reached`, false, 'connect ETIMEDOUT');
+          const newestKernel = () => installationMs > 0 && world.named(name).kernels.at(-1);
+          const before = newestKernel();
           const result = await inProcess.host(name).run(argv, options);
+          if (newestKernel() !== before) await world.sleep(installationMs);
           if (!isCut(name)) return result;
           const what = `\`${argv[0]}\` was sent to ${name}, but its outcome is unknown`;
           throw sshError(what, true, 'the connection broke');

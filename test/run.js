@@ -7,7 +7,7 @@
  *                          | platforms [vitest's arguments] | containers [vitest's arguments]
  *                          | lab[s] [vitest's arguments] | hypervisors [vitest's arguments]
  *                          | promises [its arguments] | mutations [its arguments] | bench NAME [its arguments]
- *                          | ci [PART...] | all [WORD...]
+ *                          | harms [its arguments] | ci [PART...] | all [WORD...]
  *
  * Plain JavaScript for Node 20 without packages, because it installs them. Exit codes: 0 success, 1 failure, 78 missing
  * requirement, 130 and 143 interrupted.
@@ -51,6 +51,7 @@ const LAB = join(ROOT, 'test', 'suites', 'lab', 'openstack', 'up');
 /** The script that adds Cinder and OVN to a lab, and the test file that needs them. */
 const CINDER_OVN = 'cinder-ovn';
 const LAB_RELEASES = ['zed', '2025.1', '2026.1'];
+const HARMS = 'harms/run.ts';
 const PROMISES = 'promises/run.ts';
 /** The pages from which the tests with real hosts take their sudo rules. */
 const SUDO_RULES = 'docs/(guides/credentials|guides/required-fixes|jobs/reboot-hypervisors).md';
@@ -410,7 +411,7 @@ async function ci(names) {
     bench: benchmarks,
     test: () => installed.then(() => test([])),
     system: () => system([]),
-    promises: () => suite(PROMISES, PROMISES_IN_CI),
+    promises: async () => addUp([await suite(PROMISES, PROMISES_IN_CI), await suite(HARMS, ['--choice'])]),
     crash: () => crash(IN_CI.crash),
     containers: () => containers(IN_CI.containers),
     lab: () => lab(IN_CI.lab),
@@ -446,6 +447,7 @@ function listSuites() {
     },
     { name: 'search', ownFiles: new RegExp(propertyTests().join('|')), run: () => search([]) },
     { name: 'promises --mutants', run: () => suite(PROMISES, ['--mutants']) },
+    { name: 'harms', run: () => suite(HARMS, []) },
     { name: 'fuzz', run: () => suite('fuzz/fuzz.ts', []) },
     {
       name: 'containers',
@@ -548,6 +550,7 @@ async function main() {
     search: () => search(args),
     fuzz: () => suite('fuzz/fuzz.ts', args),
     promises: () => suite(PROMISES, args),
+    harms: () => suite(HARMS, args),
     mutations: () => suite('mutations/run.ts', args),
     platforms: () => platforms(args),
     containers: () => containers(args),

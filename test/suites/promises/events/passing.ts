@@ -48,7 +48,7 @@ export const PASSING_EVENTS = {
 export const SILENCES = ['SSH away', 'message bus away', 'management network away', 'slow boot'] as const;
 
 /** Nova and Neutron hear nothing from these hosts, even if they boot meanwhile. Returns the end. */
-function cutBus({ world }: Site, hosts: readonly SimulatedHypervisor[]): () => void {
+export function cutBus({ world }: Site, hosts: readonly SimulatedHypervisor[]): () => void {
   /** The boot in which the agents of a host were last running. */
   const silenced = new Map<SimulatedHypervisor, string>();
   let isCut = true;

@@ -28,19 +28,36 @@ export type Breaker = Omit<BreakerRecord, 'since'> & {
   /** While it is open, it allows none of the exceptions that the breakers of its kind otherwise do. */
   readonly isStrict?: true;
   /** What keeps it open, if it closes by itself: each is a list of faults that is longer than a limit tolerates. */
-  readonly causes?: readonly { readonly faults: readonly string[]; readonly tolerated: number }[];
+  readonly causes?: readonly Cause[];
   /** When it closed by itself. That is no reset, so `since` is still the time of the last one, or 0. */
   readonly closedAt?: EpochMs;
   /** With `causes`: the reset from which failures count again once it has closed. */
   readonly lastReset?: { readonly since: EpochMs; readonly why: string; readonly by?: string };
 };
 
+type Cause = {
+  readonly faults: readonly string[];
+  readonly tolerated: number;
+  /** These faults speak against only this part of what the breaker can stop, such as one kind of host. */
+  readonly part?: string | undefined;
+};
+
+/** The one part that an open breaker stops. With causes in two parts, or a cause in none, it stops everything. */
+export function onlyPartOf({ causes = [] }: Breaker): string | undefined {
+  return new Set(causes.map(({ part }) => part)).size === 1 ? causes[0]?.part : undefined;
+}
+
+/** Whatever is not known to be in another part is stopped. */
+export function isOpenFor(breaker: Breaker | undefined, part: string | undefined): breaker is Breaker {
+  return breaker?.state === 'open' && (part === undefined || (onlyPartOf(breaker) ?? part) === part);
+}
+
 export type Breakers = Readonly<Record<string, Breaker>>;
 
 /** Why this breaker is open and the command that resets it; undefined while it is closed. */
-export function whyOpen(breakers: Breakers, name: string, zone: string): string | undefined {
+export function whyOpen(breakers: Breakers, name: string, zone: string, part?: string): string | undefined {
   const breaker = breakers[name];
-  if (breaker?.state !== 'open') return undefined;
+  if (!isOpenFor(breaker, part)) return undefined;
   return `${formatText(describeOpenBreaker(name, breaker), zone)}. To reset it, run: ${resetCommand(name)}`;
 }
 

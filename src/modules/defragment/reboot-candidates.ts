@@ -9,6 +9,7 @@ import { byUrgency, type Urgencies } from '../hypervisors/planner/urgency.ts';
 import { kernelToBoot, type RebootNeed } from '../hypervisors/tables/reboot-need.ts';
 import type { Fleet } from '../openstack/fleet/cloud.ts';
 import { domainsOf } from '../openstack/fleet/failure-domains.ts';
+import { kindOf } from '../openstack/fleet/host-kinds.ts';
 
 export interface RebootCandidatesInput {
   readonly rules: RebootSettings;
@@ -32,11 +33,12 @@ export function rebootCandidates({
   exclusions,
   startLimits,
 }: RebootCandidatesInput): RebootCandidates {
-  const ready = fleet.hypervisors.filter(({ name, up, disabled, aggregates }) => {
+  const ready = fleet.hypervisors.filter((host) => {
+    const { name, up, disabled, aggregates } = host;
     const need = needs[name];
     const obstacles = findHostReasons({ rules, need, aggregates, disabled, isServiceDown: !up, armed: true });
     if (obstacles.length > 0 || need?.need !== 'yes') return false;
-    return whyExcluded(exclusions, { name, kernel: kernelToBoot(need) }) === undefined;
+    return whyExcluded(exclusions, { name, kernel: kernelToBoot(need), kind: kindOf(host) }) === undefined;
   });
   const startRules = createStartRules(
     { fleet, needs, lost: [], exclusions, startLimits },

@@ -15,7 +15,8 @@ import { checkFleet } from '../../modules/hypervisors/campaign/planning/steps/ch
 import { computeForecast } from '../../modules/hypervisors/campaign/planning/steps/compute-forecast.ts';
 import { readPlannerInput } from '../../modules/hypervisors/campaign/planning/steps/read-planner-input.ts';
 import { CAMPAIGN_JOB } from '../../modules/hypervisors/names/jobs.ts';
-import { readSiteRules } from '../../modules/hypervisors/options/site-rules.ts';
+import { configuredRules, readSiteRules } from '../../modules/hypervisors/options/site-rules.ts';
+import { parseStopRules } from '../../modules/hypervisors/options/stop-rules.ts';
 import { describeAdvice } from '../../modules/hypervisors/outlook/advice/describe-advice.ts';
 import type { Suggestion } from '../../modules/hypervisors/outlook/advice/suggest-changes.ts';
 import type { BlockedHypervisor } from '../../modules/hypervisors/outlook/forecast/campaign-backlog.ts';
@@ -171,7 +172,8 @@ async function projectCampaign(
   // The search for advice is made only for hypervisors with a due date.
   const dueNames = input.wantsAdvice ? Object.keys(needs) : [];
   const dueDates = Object.fromEntries(dueNames.map((name) => [name, deadline ?? beforeFirstNight]));
-  const { maxFailed, customers, noticeHours } = options;
+  const { customers, noticeHours } = options;
+  const { maxFailed } = parseStopRules(configuredRules(ctx), planInput.fleet.hypervisors.length);
   const notBefore = customers && findRoundStart(undefined, starts[0] ?? from, noticeHours);
   const forecast = await computeForecast(scope, options, {
     plannerInput: planInput,

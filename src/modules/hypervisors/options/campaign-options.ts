@@ -51,6 +51,14 @@ export const campaignSettings = {
         .default(3)
         .describe('How many hypervisors must fail and stay disabled for the breaker to open'),
       days: z.number().positive().default(7).describe('Over how many days failures are counted'),
+      percent: z
+        .number()
+        .positive()
+        .max(100)
+        .optional()
+        .describe(
+          'The share of failed reboots on one kind of hardware that counts as bad luck, and stops only those hosts. Unless you set them, maxFailed is then 1 % of the fleet and at least 2, and failures is four times that',
+        ),
     })
     .prefault({})
     .describe(

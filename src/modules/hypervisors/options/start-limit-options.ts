@@ -1,6 +1,7 @@
 /** Job options that limit which hypervisors a campaign reboots tonight. */
 import { z } from 'zod';
 
+/** Each ring takes what earlier rings have left. */
 const Ring = z.union([
   z.strictObject({
     hypervisors: z.int().positive().describe('The number of hypervisors in this ring'),
@@ -8,8 +9,22 @@ const Ring = z.union([
   z.strictObject({
     aggregate: z.string().min(1).describe('The aggregate whose hypervisors form this ring'),
   }),
+  z.strictObject({
+    perKind: z
+      .int()
+      .positive()
+      .describe(
+        'How many hypervisors of each kind of hardware run a new kernel before the rest of their kind',
+      ),
+  }),
   z.literal('all'),
 ]);
+
+export type Ring = z.output<typeof Ring>;
+
+export function isRingOfKinds(ring: Ring): ring is { perKind: number } {
+  return ring !== 'all' && 'perKind' in ring;
+}
 
 const Budget = z.strictObject({
   per: z
@@ -21,9 +36,10 @@ const Budget = z.strictObject({
 export const startLimitSettings = {
   rings: z
     .array(Ring)
+    .refine((rings) => rings.filter(isRingOfKinds).length <= 1, 'can have only one ring with perKind')
     .default([])
     .describe(
-      'The rollout rings, which say which hypervisors get a new kernel first, such as [{ hypervisors: 1 }, { aggregate: canary }, all]. Without rings, any hypervisor can be first',
+      'The rollout rings, which say which hypervisors get a new kernel first, such as [{ hypervisors: 2 }, { perKind: 2 }, all]. Without rings, any hypervisor can be first',
     ),
   ringDays: z
     .number()

@@ -1,5 +1,6 @@
 /** The options of a campaign that say how many failures stop its work. */
 import { z } from 'zod';
+import { isMapping } from '../../../common/is-mapping.ts';
 import { campaignSettings } from './campaign-options.ts';
 
 const StopRulesSchema = z
@@ -7,7 +8,26 @@ const StopRulesSchema = z
   .pick({ maxFailed: true, breaker: true, rings: true, ringDays: true });
 export type StopRules = z.output<typeof StopRulesSchema>;
 
-/** `written` are the options as the site has written them, without their defaults. */
-export function parseStopRules(written: Readonly<Record<string, unknown>>): StopRules {
-  return StopRulesSchema.parse(written);
+type Written = Readonly<Record<string, unknown>>;
+
+/** `written` are the options without their defaults, because a limit that the site has written stays firm. */
+export function parseStopRules(written: Written, hypervisors: number): StopRules {
+  const rules = StopRulesSchema.parse(written);
+  if (rules.breaker.percent === undefined) return rules;
+  const eachNight = Math.max(2, Math.floor(hypervisors / 100));
+  const fixed = listFixedLimits(written);
+  return {
+    ...rules,
+    maxFailed: fixed.includes('maxFailed') ? rules.maxFailed : eachNight,
+    breaker: fixed.includes('breaker.failures')
+      ? rules.breaker
+      : { ...rules.breaker, failures: 4 * eachNight },
+  };
+}
+
+/** The limits that would grow with the fleet if the site had not written them. */
+export function listFixedLimits({ maxFailed, breaker }: Written): string[] {
+  if (!isMapping(breaker) || breaker.percent === undefined) return [];
+  const limits = Object.entries({ maxFailed, 'breaker.failures': breaker.failures });
+  return limits.flatMap(([name, value]) => (value === undefined ? [] : name));
 }

@@ -1,7 +1,7 @@
 /** Exclusions from rebooting: claims by people, open breakers and reboots known to be futile. */
 
 import { type EpochMs, toIso } from '../../../common/time/instant.ts';
-import { type Breakers, whyOpen } from '../../../core/breakers/breakers.ts';
+import { type Breakers, isOpenFor, whyOpen } from '../../../core/breakers/breakers.ts';
 import { kernelBreaker } from '../harm/breakers/reboot-breakers.ts';
 import { ALL_REBOOTS } from '../names/breakers.ts';
 import type { Reason } from '../names/reason.ts';
@@ -26,28 +26,35 @@ export interface Exclusions {
 /** Why this hypervisor must not be rebooted into `kernel`, regardless of its guests; undefined when it may be. */
 export function whyExcluded(
   exclusions: Exclusions,
-  { name, kernel }: { readonly name: string; readonly kernel?: string | undefined },
+  {
+    name,
+    kernel,
+    kind,
+  }: { readonly name: string; readonly kernel?: string | undefined; readonly kind?: string },
 ): Reason | undefined {
   const claim = currentClaim(exclusions.claims, name, exclusions.now);
   if (claim !== undefined)
     return { code: 'claimed', facts: { by: claim.by, until: toIso(claim.until), reason: claim.reason } };
-  return kernel === undefined ? undefined : whyBreakerIsOpen(exclusions, kernelBreaker(kernel));
+  return kernel === undefined ? undefined : whyBreakerIsOpen(exclusions, kernelBreaker(kernel), kind);
 }
 
-/** The breaker that keeps this hypervisor from an unattended reboot into `kernel`, if any. */
+/** The breaker that keeps a hypervisor of this kind from an unattended reboot into `kernel`, if any. */
 export function whyStopped(
   exclusions: Pick<Exclusions, 'breakers'>,
-  { kernel }: { readonly name: string; readonly kernel: string },
+  { kernel, kind }: { readonly kernel: string; readonly kind: string | undefined },
 ): Reason<'breaker-open'> | undefined {
-  return whyBreakerIsOpen(exclusions, kernelBreaker(kernel)) ?? whyBreakerIsOpen(exclusions, ALL_REBOOTS);
+  return (
+    whyBreakerIsOpen(exclusions, kernelBreaker(kernel), kind) ?? whyBreakerIsOpen(exclusions, ALL_REBOOTS)
+  );
 }
 
-export function whyBreakerIsOpen(
+function whyBreakerIsOpen(
   { breakers }: Pick<Exclusions, 'breakers'>,
   name: string,
+  kind?: string,
 ): Reason<'breaker-open'> | undefined {
   const breaker = breakers[name];
-  if (breaker?.state !== 'open') return undefined;
+  if (!isOpenFor(breaker, kind)) return undefined;
   const { since, why, causes } = breaker;
   return {
     code: 'breaker-open',

@@ -118,7 +118,7 @@ function applyStartLimits(input: RebootPlanInput, roomOrder: RoomOrder, { queue,
   const rules = createRulesFor(input, { queue, waits });
   const reboots = applyStartRules(queue, [...rules.all, roomOrder.limitByRoom(limit)], limit);
   const newWaits = waits.filter((wait) => !isUnderWay(wait));
-  const startingWaits = applyStartRules(newWaits, [rules.rings], waits.length);
+  const startingWaits = applyStartRules(newWaits, [rules.rings.forWaits], waits.length);
 
   const overLimits = [...reboots.held, ...startingWaits.held].map(({ name, code, why }) => {
     const held = withWhy([{ code, facts: { finding: why } }], exclusions.zone);

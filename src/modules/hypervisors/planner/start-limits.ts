@@ -10,7 +10,8 @@ import { SAME_RUN_MS } from '../options/timetable.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
 import { type Budget, limitByBudgets } from './budgets.ts';
 import type { Exclusions } from './exclusions.ts';
-import { limitByRings, type RingRule, type RingSettings } from './rings/rings.ts';
+import { limitByRollout, type RolloutRule } from './rings/kind-rings.ts';
+import { type RingSettings } from './rings/rings.ts';
 import type { RingInput } from './rings/rollout-progress.ts';
 import type { StartRule } from './start-rules.ts';
 
@@ -64,12 +65,12 @@ export function createStartRules(
   ready: readonly string[],
   tonight: Pick<RingInput, 'sources' | 'reach' | 'underWay'> = NO_OTHER_WORK,
 ): {
-  readonly rings: RingRule;
+  readonly rings: RolloutRule;
   readonly budget: StartRule<RuleCandidate>;
   readonly all: readonly StartRule<RuleCandidate>[];
 } {
   const { now, records } = exclusions;
-  const rings = limitByRings(startLimits, { ...exclusions, ...tonight, fleet, needs, lost, ready });
+  const rings = limitByRollout(startLimits, { ...exclusions, ...tonight, fleet, needs, lost, ready });
   const since = budgetStart(startLimits.window, now);
   const spent = fleet.hypervisors.flatMap((hypervisor) => {
     const record = records[hypervisor.name];

@@ -3,6 +3,7 @@
 import { memoizeWeakly } from '../../../common/memoize.ts';
 import { toIso } from '../../../common/time/instant.ts';
 import type { Fleet, Hypervisor, Server } from '../../openstack/fleet/cloud.ts';
+import { kindOf } from '../../openstack/fleet/host-kinds.ts';
 import type { Reason } from '../names/reason.ts';
 import { askedAgainAt, unexpiredRefusal, whyTooEarly } from '../notices/owner-notices.ts';
 import { findHostReasons } from '../obstacles/kinds/host-obstacles.ts';
@@ -42,7 +43,7 @@ export function whyLeftOut(
   const kernel = need !== undefined && need.need !== 'unclear' ? kernelToBoot(need) : undefined;
   return (
     hostReason ??
-    whyExcluded(exclusions, { name, kernel }) ??
+    whyExcluded(exclusions, { name, kernel, kind: kindOf(hypervisor) }) ??
     whyFutile(exclusions.futileReboots[name], need) ??
     whyNotAwaited(input, servers) ??
     whyServersAreUnlocated(fleet) ??

@@ -25,6 +25,8 @@ export type RebootRecord = {
   readonly kernel: string;
   /** The run has failed before it installed or booted `kernel`, which is therefore not to blame. */
   readonly isKernelUntried?: true;
+  /** Servers were shut down for the reboot that has failed. */
+  readonly hasStoppedServers?: true | undefined;
   /** False if a person has asked for this one reboot. Absent in rows of releases that did not store a failure's stops with it. */
   readonly isUnattended?: boolean;
   /** The step that has failed only because something did not answer. */

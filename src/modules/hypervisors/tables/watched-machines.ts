@@ -42,10 +42,22 @@ export type WatchedBoot = {
   /** The binaries of the compute service and the network agents that came back after the reboot. */
   readonly services: readonly string[];
   readonly guestsSince?: EpochMs;
+  /** Absent for controllers, at sites without rings, and in rows of earlier releases. */
+  readonly trial?: Trial | undefined;
   /** Oldest first. */
   readonly crashes: readonly Crash[];
   /** When the watch ended early, because Nightshift or an operator took the machine down or changed its kernel. */
   readonly endedAt?: EpochMs;
+};
+
+/** What the rings demanded of its kernel when the hypervisor was rebooted. */
+export type Trial = {
+  /** With `perKind`: only hosts of this kind count. */
+  readonly kind?: string | undefined;
+  /** So many hosts must pass their checks. */
+  readonly hosts: number;
+  /** One of them must have living guests for this long. */
+  readonly guestsMs: number;
 };
 
 /** `down`: it has stopped answering. `rebooted`: it was never seen down, but answers with another boot id. */

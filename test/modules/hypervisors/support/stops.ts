@@ -12,13 +12,17 @@ import type { RebootRecords } from '../../../../src/modules/hypervisors/tables/r
 export function openBreakers(
   stored: Breakers,
   records: RebootRecords,
-  { rule, ...facts }: { rule: Record<string, unknown> } & Pick<StopFacts, 'now' | 'machines'>,
+  {
+    rule,
+    hosts = new Map(),
+    ...facts
+  }: { rule: Record<string, unknown>; hosts?: StopFacts['hosts'] } & Pick<StopFacts, 'now' | 'machines'>,
 ): Breakers {
   const breakers = { ...stored };
   const reboots = Object.entries(records).map(([name, record]) => ({ ...record, name }));
-  const rules = parseStopRules(rule);
+  const rules = parseStopRules(rule, hosts.size);
   for (const { name } of reboots)
-    for (const { breaker, ...opening } of decideStops(name, { ...facts, rules, reboots, breakers }))
+    for (const { breaker, ...opening } of decideStops(name, { ...facts, rules, hosts, reboots, breakers }))
       breakers[breaker] = open(breakers[breaker], opening);
   return Object.fromEntries(Object.entries(breakers).filter(([, { state }]) => state === 'open'));
 }

@@ -224,11 +224,7 @@ export const HARM_GUARDS = [
     [['a controller is not watched', 'beginWatch(scope, name, {', 'void ({']],
   ),
   ...mutantsOf('src/modules/hypervisors/reboot/wait-for-servers/steps/wait-for-ring.ts', ROLLOUT, [
-    [
-      'a run that has waited ignores the rings',
-      'limitByRings(rules, ringInput).whyNot({ name })',
-      'undefined',
-    ],
+    ['a run that has waited ignores the rings', 'rollout.whyNot({ name })', 'undefined'],
     ['a run that has waited takes the place of a running campaign', 'return isRunning ?', 'return false ?'],
   ]),
   ...mutantsOf('src/modules/hypervisors/harm/breakers/decide-stops.ts', ROLLOUT, [

@@ -2,8 +2,10 @@
  * A breaker that harm has opened stays open until a person resets it. One that only a suspicion or a failed reboot has
  * opened lists these as its causes, and closes by itself once too few remain to open it.
  */
+
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import type { Breaker } from '../../../../core/breakers/breakers.ts';
+import { type Breaker, onlyPartOf } from '../../../../core/breakers/breakers.ts';
 
 /** Causes are stored, so never change their form. */
 export function silenceCause(machine: string): string {
@@ -21,8 +23,12 @@ export function kernelFailureCause(hypervisor: string, kernel: string): string {
 }
 
 /** The causes of a breaker that stays open while more than `tolerated` of these faults remain. */
-export function causedBy(faults: readonly string[], tolerated = 0): NonNullable<Breaker['causes']> {
-  return faults.length > tolerated ? [{ faults, tolerated }] : [];
+export function causedBy(
+  faults: readonly string[],
+  tolerated = 0,
+  part?: string,
+): NonNullable<Breaker['causes']> {
+  return faults.length > tolerated ? [{ faults, tolerated, ...(part && { part }) }] : [];
 }
 
 /** Without `causes`, it stays open until a person resets it. */
@@ -36,19 +42,25 @@ export function open(breaker: Breaker | undefined, opening: Opening): Breaker {
   }
   if (breaker.causes === undefined) return breaker;
   if (causes === undefined) return { state: 'open', since, why };
-  const byLimit = Map.groupBy([...breaker.causes, ...causes], ({ tolerated }) => tolerated);
-  const merged = [...byLimit].flatMap(([tolerated, alike]) =>
-    causedBy([...new Set(alike.flatMap(({ faults }) => faults))], tolerated),
+  const byLimit = Map.groupBy(
+    [...breaker.causes, ...causes],
+    ({ tolerated, part }) => `${tolerated} ${part}`,
   );
-  return { ...breaker, causes: merged };
+  const merged = [...byLimit.values()].map((alike) => ({
+    ...alike[0]!,
+    faults: [...new Set(alike.flatMap(({ faults }) => faults))],
+  }));
+  const hasWidened = onlyPartOf(breaker) !== onlyPartOf({ ...breaker, causes: merged });
+  return { ...breaker, why: hasWidened ? joinClauses(breaker.why, why) : breaker.why, causes: merged };
 }
 
 export function withoutCause(breaker: Breaker, cause: string, now: EpochMs): Breaker {
   if (!breaker.causes?.some(({ faults }) => faults.includes(cause))) return breaker;
-  const causes = breaker.causes.flatMap(({ faults, tolerated }) =>
+  const causes = breaker.causes.flatMap(({ faults, tolerated, part }) =>
     causedBy(
       faults.filter((other) => other !== cause),
       tolerated,
+      part,
     ),
   );
   const since = breaker.lastReset?.since ?? 0;

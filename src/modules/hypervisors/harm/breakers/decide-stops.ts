@@ -17,11 +17,13 @@ import type { WatchedMachines } from '../../tables/watched-machines.ts';
 import { isProven, isSinceLastReset } from '../crashed-machines/crashes.ts';
 import { causedBy, failureCause, kernelFailureCause, type Opening, withoutCauses } from './causes.ts';
 import { kernelBreaker } from './reboot-breakers.ts';
+import { findTrial, type KnownHosts } from './trials.ts';
 
 export interface StopFacts {
   readonly rules: StopRules;
   /** The latest reboot of each hypervisor, including the failure in question. */
   readonly reboots: readonly Reboot[];
+  readonly hosts: KnownHosts;
   readonly breakers: Breakers;
   readonly machines: WatchedMachines;
   readonly now: EpochMs;
@@ -33,6 +35,8 @@ export type Reboot = Omit<RebootRecord, 'why' | 'errors' | 'took'> & { readonly 
 export type Stop = Opening & { readonly breaker: string };
 
 const NAMES_SHOWN = 5;
+/** So many hosts of a kind must have booted a kernel before they speak for the others. */
+const ENOUGH_PASSES = 2;
 
 /** The hypervisor itself stays out of service in any case. */
 export function decideStops(hypervisor: string, facts: StopFacts): Stop[] {
@@ -102,10 +106,78 @@ function stopKernel(failure: Reboot, facts: StopFacts): Stop | undefined {
   const { name, kernel, at } = failure;
   const breaker = kernelBreaker(kernel);
   if (!listFailures(breaker, facts).includes(failure) || !accusesKernel(failure)) return undefined;
-  if (facts.rules.rings.length === 0 || isProven(kernel, facts.machines, at)) return undefined;
+  const { rules, machines, hosts } = facts;
+  const { percent } = rules.breaker;
+  if (percent === undefined) {
+    if (rules.rings.length === 0 || isProven(kernel, machines, at, findTrial(name, rules, hosts)))
+      return undefined;
+  } else if (!isInFirstRing(failure, facts)) return stopKind(failure, percent, facts);
   // How the hypervisor has failed is told once, in its own item.
   const why = `${name} failed during its update to this kernel`;
   return { breaker, since: at, why, causes: causedBy([kernelFailureCause(name, kernel)]) };
+}
+
+function isInFirstRing(failure: Reboot, facts: StopFacts): boolean {
+  const [ring = 'all'] = facts.rules.rings;
+  if (ring === 'all') return false;
+  if ('perKind' in ring) return compareWithKind(failure, facts).passes.length < ring.perKind;
+  if ('hypervisors' in ring) return listPasses(failure.kernel, facts).length < ring.hypervisors;
+  return facts.hosts.get(failure.name)?.aggregates.includes(ring.aggregate) ?? true;
+}
+
+function listPasses(kernel: string, { reboots }: StopFacts): Reboot[] {
+  return reboots.filter((reboot) => reboot.kernel === kernel && reboot.verdict === Verdict.rebooted);
+}
+
+/** How the kernel has fared on the hosts that are like this one. */
+function compareWithKind(
+  { name, kernel }: Pick<Reboot, 'name' | 'kernel'>,
+  facts: StopFacts,
+): { readonly kind: string | undefined; readonly passes: Reboot[]; readonly failures: Reboot[] } {
+  const kind = facts.hosts.get(name)?.kind;
+  const isAlike = (other: Reboot): boolean =>
+    other.kernel === kernel && facts.hosts.get(other.name)?.kind === kind;
+  const failures = listFailures(kernelBreaker(kernel), facts).filter(accusesKernel).filter(isAlike);
+  return { kind, passes: listPasses(kernel, facts).filter(isAlike), failures };
+}
+
+function stopKind(failure: Reboot, percent: number, facts: StopFacts): Stop | undefined {
+  const { kernel, at, hasStoppedServers } = failure;
+  const { kind, passes, failures } = compareWithKind(failure, facts);
+  const lastPassAt = Math.max(...passes.map((pass) => pass.at).filter((passedAt) => passedAt <= at));
+  const limits: [counted: Reboot[], tolerated: number][] =
+    passes.length < ENOUGH_PASSES
+      ? [
+          [failures, 1],
+          [hasStoppedServers ? [failure] : [], 0],
+        ]
+      : [
+          [failures, Math.ceil((passes.length * percent) / 100)],
+          [failures.filter((other) => other.at >= lastPassAt), 1],
+        ];
+  const causes = limits.flatMap(([counted, tolerated]) =>
+    causedBy(
+      namesOf(counted).map((name) => kernelFailureCause(name, kernel)),
+      tolerated,
+      kind,
+    ),
+  );
+  if (causes.length === 0) return undefined;
+  const names = formatList(namesOf(failures), NAMES_SHOWN);
+  const why = `${names} failed with this kernel, which ${passes.length || 'none'} of ${kind ? `the kind "${kind}"` : 'the others'} had passed`;
+  return { breaker: kernelBreaker(kernel), since: at, why, causes };
+}
+
+/**
+ * The kind whose hosts must boot the kernel one at a time, if this hypervisor is of it. That holds until two have passed,
+ * after a failure and for empty hosts, which no ring may be holding back.
+ */
+export function findDoubtedKind(
+  reboot: Pick<Reboot, 'name' | 'kernel'> & { readonly isEmpty: boolean },
+  facts: StopFacts,
+): string | undefined {
+  const { kind, passes, failures } = compareWithKind(reboot, facts);
+  return passes.length < ENOUGH_PASSES && (failures.length > 0 || reboot.isEmpty) ? kind : undefined;
 }
 
 function accusesKernel({ isKernelUntried, reason }: Reboot): boolean {

@@ -8,10 +8,12 @@ import type { Breaker } from '../../../../core/breakers/breakers.ts';
 import type {
   Crash,
   Silence,
+  Trial,
   WatchedBoot,
   WatchedMachine,
   WatchedMachines,
 } from '../../tables/watched-machines.ts';
+import { hasPassedTrial, timeWithGuests } from '../breakers/trials.ts';
 
 /** For this long after a reboot, harm on the machine is put down to its new kernel. */
 export const RECENT_REBOOT_MS = 7 * DAY_MS;
@@ -135,15 +137,25 @@ export function listOpenCrashes(
   });
 }
 
-export function isProven(kernel: string, machines: WatchedMachines, at: EpochMs): boolean {
-  const hasRunForADay = ({ guestsSince, crashes, endedAt }: WatchedBoot): boolean => {
-    const interruptions = [crashes[0]?.at, endedAt].flatMap((time) => time ?? []);
-    return guestsSince !== undefined && Math.min(at, ...interruptions) - guestsSince >= DAY_MS;
-  };
+/** With the `trial` of a host, the kernel must also have been tried on its kind. */
+export function isProven(kernel: string, machines: WatchedMachines, at: EpochMs, trial?: Trial): boolean {
+  if (trial?.kind !== undefined && !hasPassedTrial(kernel, trial, machines, at)) return false;
   const provingMachines = Object.values(machines).filter(
-    ({ boot }) => boot?.kernel === kernel && hasRunForADay(boot),
+    ({ boot }) => boot?.kernel === kernel && timeWithGuests(boot, at) >= DAY_MS,
   );
   return provingMachines.length >= PROVEN_BY;
+}
+
+/** Whether the rings are over for the kernel into which Nightshift has rebooted a machine, or it is proven. */
+export function isBootTried(
+  { kernel, trial }: Pick<WatchedBoot, 'kernel' | 'trial'>,
+  machines: WatchedMachines,
+  at: EpochMs,
+): boolean {
+  return (
+    (trial !== undefined && hasPassedTrial(kernel, trial, machines, at)) ||
+    isProven(kernel, machines, at, trial)
+  );
 }
 
 /** What happened before an operator closed the breaker no longer counts against it. */
@@ -157,7 +169,7 @@ export function isSinceLastReset(breaker: Breaker | undefined, at: EpochMs): boo
  * is held back for now, pass the `silences` too.
  */
 export function stopsRollout(
-  crash: Pick<MachineCrash, 'kernel' | 'at' | 'isShared'>,
+  crash: Pick<MachineCrash, 'kernel' | 'at' | 'isShared'> & { readonly name?: string },
   machines: WatchedMachines,
   breaker: Breaker | undefined,
   silences: readonly MachineSilence[] = [],
@@ -166,7 +178,7 @@ export function stopsRollout(
   if (breaker?.state === 'open') return true;
   const isSinceReset = ({ at }: Pick<Crash, 'at'>) => isSinceLastReset(breaker, at);
   if (!isSinceReset(crash)) return false;
-  if (!isProven(crash.kernel, machines, crash.at)) return true;
+  if (!isProven(crash.kernel, machines, crash.at, machines[crash.name ?? '']?.boot?.trial)) return true;
   const crashesWithinADay = [...listCrashes(machines), ...silences].filter(
     (other) =>
       other.kernel === crash.kernel &&

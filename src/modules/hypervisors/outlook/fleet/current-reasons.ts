@@ -4,8 +4,6 @@
  */
 
 import { formatInstants, toIso } from '../../../../common/time/instant.ts';
-import { kernelBreaker } from '../../harm/breakers/reboot-breakers.ts';
-import { ALL_REBOOTS } from '../../names/breakers.ts';
 import type { BlockingServer, Reason } from '../../names/reason.ts';
 import { startOfRestarts } from '../../names/reason-times.ts';
 import { whenNotified } from '../../notices/notice-records.ts';
@@ -13,7 +11,7 @@ import { findCommonRestartTime } from '../../notices/restart-dates/restart-time.
 import { endsByItself, isLaterTurn } from '../../obstacles/ends-by-itself.ts';
 import { findHostReasons } from '../../obstacles/kinds/host-obstacles.ts';
 import type { PlannedRestarts } from '../../obstacles/servers/describe-restarts.ts';
-import { whyBreakerIsOpen } from '../../planner/exclusions.ts';
+import { whyStopped } from '../../planner/exclusions.ts';
 import { kernelToBoot } from '../../tables/reboot-need.ts';
 import { failedDrainSinceBoot, hasFailedOnSeveralNights } from '../../tables/reboots.ts';
 import type { StoredFacts } from './stored-facts.ts';
@@ -150,12 +148,9 @@ function isExempt({ bar: prohibition }: BlockingServer): boolean {
   return prohibition?.code === 'exception';
 }
 
-function findOpenBreaker({ seen: { answer }, breakers = {} }: StoredFacts): Reason | undefined {
+function findOpenBreaker({ seen: { answer, kind }, breakers = {} }: StoredFacts): Reason | undefined {
   if (answer?.need !== 'yes') return undefined;
-  return (
-    whyBreakerIsOpen({ breakers }, kernelBreaker(kernelToBoot(answer))) ??
-    whyBreakerIsOpen({ breakers }, ALL_REBOOTS)
-  );
+  return whyStopped({ breakers }, { kernel: kernelToBoot(answer), kind });
 }
 
 function findFailedDrain({ seen, reboot }: StoredFacts): Reason[] {

@@ -22,6 +22,7 @@ import {
   notifiedAt,
 } from './restart-announcements.ts';
 import { RestartCalendar } from './restart-calendar.ts';
+import { RingDates } from './ring-dates.ts';
 
 export interface Postponement {
   /** The hypervisor waits until this time. If it has servers to restart, that is the time of their restart. */
@@ -48,6 +49,7 @@ export function postponeForRestarts(
     limit,
     hasWindow: startLimits.window !== undefined,
   });
+  const ringDates = new RingDates(input);
   const estimateWorkMs = createWorkEstimator(input);
 
   for (const [index, reboot] of queue.entries()) {
@@ -56,7 +58,10 @@ export function postponeForRestarts(
     const servers = [...listRestartedBlockingServers(input, serversByHost.get(name) ?? []), ...forRoom];
     const roomConflict = keptRoom.findConflict(name, roomOrder);
     const mayRestartAll = servers.every(({ id }) => mayRestartNow(lastResort.statuses[id], exclusions.now));
-    if (roomConflict === undefined && mayRestartAll) continue;
+    if (roomConflict === undefined && mayRestartAll) {
+      ringDates.book(name, exclusions.now, reboot.guests + servers.length > 0);
+      continue;
+    }
 
     if (roomConflict !== undefined && servers.length === 0) {
       postponed.set(name, {
@@ -82,10 +87,12 @@ export function postponeForRestarts(
       forRoom,
       toOlderCpu,
       calendar,
+      ringDates,
       mayBeLate,
       notBefore,
     });
     postponed.set(name, postponement);
+    ringDates.book(name, postponement.until, true);
 
     // Later hypervisors of the queue must not take the room that this one counts on, nor the time of its restarts.
     // A late restart keeps no room, because the hypervisors of a newer kernel would have to wait for days.
@@ -126,13 +133,14 @@ interface Restarts extends HypervisorRestarts {
   /** Whether the restarts may be put off until shortly before the due date. */
   readonly mayBeLate: () => boolean;
   readonly calendar: RestartCalendar;
+  readonly ringDates: RingDates;
 }
 
 function scheduleRestarts(input: LastResortInput, restarts: Restarts): Postponement {
   const { name, servers, forRoom } = restarts;
   const earliest = firstCommonTime(input, restarts);
   const lateTime = findLateTime(input, restarts, earliest);
-  const restartAt = lateTime ?? earliest;
+  const restartAt = afterRing(input, restarts, lateTime ?? earliest);
   // A server that has arrived since the first notices shares their date.
   const isLate = lateTime !== undefined || servers.some(({ id }) => isAnnouncedLate(input.lastResort, id));
   const announcements = listAnnouncements(input, restarts, restartAt).map((announcement) =>
@@ -155,6 +163,18 @@ function scheduleRestarts(input: LastResortInput, restarts: Restarts): Postponem
     announcements,
     lacksRoom: forRoom.length > 0 || undefined,
   };
+}
+
+function afterRing(
+  { lastResort, urgencies }: LastResortInput,
+  { name, servers, ringDates, calendar }: Restarts,
+  wanted: EpochMs,
+): EpochMs {
+  const isAnnounced = servers.every((server) => notifiedAt(lastResort, server, wanted) !== undefined);
+  const allowed = isAnnounced ? wanted : ringDates.adjust(name, wanted);
+  return allowed === wanted
+    ? wanted
+    : calendar.findFreeTime(allowed, lastNightBefore(lastResort.nights, urgencies[name]?.dueAt));
 }
 
 /** A date that an owner already has is kept. */

@@ -73,24 +73,41 @@ export class KernelGuests {
 
   /** Whether the kernel has no guests in sight, and another hypervisor is more likely to bring some than this one. */
   prefersAnotherTo(name: string): boolean {
-    if (this.since !== undefined || this.#areComing) return false;
+    if (!this.areMissing) return false;
     const chance = this.#chanceOfGuests(name);
     return chance < Chance.good && this.#sources.keys().some((other) => this.#chanceOfGuests(other) > chance);
   }
 
   /** Whether the kernel's first guests would migrate from this hypervisor. */
   firstMigrateFrom(name: string): boolean {
-    if (this.since !== undefined || this.#areComing) return false;
+    if (!this.areMissing) return false;
     return this.#bringsGuests(name) && !this.#sources.get(name)?.keepsGuests;
   }
 
+  /** Whether the kernel has neither guests nor any in sight. */
+  get areMissing(): boolean {
+    return this.since === undefined && !this.#areComing;
+  }
+
+  /** Whether the drain of `source` is likely to send guests to the kernel, or to `leader` once that has got it. */
+  wouldComeFrom(source: string, leader?: string): boolean {
+    return (
+      this.#chanceOfGuests(source, leader === undefined ? this.#targets : this.#afterDrain(leader)) ===
+      Chance.good
+    );
+  }
+
   take(name: string): void {
-    if (this.since !== undefined || this.#areComing) return;
+    if (!this.areMissing) return;
     this.#areComing = this.#bringsGuests(name);
-    const freed = { ...NOTHING, ramMb: this.#sources.get(name)?.ramMb ?? 0 };
+    this.#targets.push(...this.#afterDrain(name));
     this.#sources.delete(name);
+  }
+
+  #afterDrain(name: string): Hypervisor[] {
+    const freed = { ...NOTHING, ramMb: this.#sources.get(name)?.ramMb ?? 0 };
     const host = this.#input.fleet.hypervisors.find((hypervisor) => hypervisor.name === name);
-    if (host !== undefined) this.#targets.push({ ...host, used: minus(host.used, freed) });
+    return host === undefined ? [] : [{ ...host, used: minus(host.used, freed) }];
   }
 
   #bringsGuests(name: string): boolean {
@@ -98,17 +115,16 @@ export class KernelGuests {
   }
 
   /** Drains prefer the hypervisors that are already rebooted, but keep servers in their zone, of their host type and off newer CPUs. */
-  #chanceOfGuests(name: string): number {
+  #chanceOfGuests(name: string, withKernel = this.#targets): number {
     const source = this.#sources.get(name);
     if (source === undefined) return Chance.none;
-    if (source.after !== undefined && this.#targets.every((to) => to.name !== source.after))
-      return Chance.none;
+    if (source.after !== undefined && withKernel.every((to) => to.name !== source.after)) return Chance.none;
     if (source.keepsGuests) return Chance.good;
     const { fleet, reach } = this.#input;
     const from = fleet.hypervisors.find((hypervisor) => hypervisor.name === name)!;
     const servers = groupByHost(fleet.servers).get(name) ?? [];
     const types = listHostTypes(servers, from);
-    const targets = this.#targets.filter(
+    const targets = withKernel.filter(
       (to) =>
         to.zone === from.zone &&
         canMigrateTo(from, to, reach) &&

@@ -8,6 +8,7 @@ import { formatCount, formatDay, formatDuration } from '../../../../common/forma
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { stateOfMachine } from '../../harm/crashed-machines/crashes.ts';
+import type { Ring } from '../../options/start-limit-options.ts';
 import { currentClaim } from '../../tables/claims.ts';
 import {
   describeDisabled,
@@ -18,10 +19,9 @@ import { kernelToBoot } from '../../tables/reboot-need.ts';
 import type { WaitingHypervisor } from '../../tables/waiting-hypervisors.ts';
 import type { StartRule } from '../start-rules.ts';
 import {
-  pendingKernel,
-  type Ring,
   type RingInput,
   type Rollout,
+  type SharedRing,
   takePlace,
   traceRollout,
   type VerifiedHost,
@@ -36,12 +36,16 @@ export interface RingSettings {
 export interface RingRule extends StartRule<{ readonly name: string }> {
   /** Whether this hypervisor, which the rule has taken, is to send a ring the guests that the next ring waits for. */
   bringsFirstGuests(name: string): boolean;
+  /** Whether the hypervisor would take one of a limited number of places. */
+  competesForPlace(name: string): boolean;
+  /** Whether all rings but the last are complete for its kernel. */
+  isInLastRing(name: string): boolean;
 }
 
 /** One hypervisor alone stays empty after its reboot, so guests are expected from the second on. */
 const HYPERVISORS_NEEDED_FOR_GUESTS = 2;
 
-/** Leaves out the hypervisors of later rings. Without rings it leaves out none. */
+/** Leaves out the hypervisors of later rings, of those that all kinds share. Without rings it leaves out none. */
 export function limitByRings(rule: RingSettings, input: RingInput): RingRule {
   const rollouts = new Map<string, Rollout>();
   const firstSources = new Set<string>();
@@ -67,13 +71,9 @@ export function limitByRings(rule: RingSettings, input: RingInput): RingRule {
       takePlace(rollout, name);
     },
     bringsFirstGuests: (name) => firstSources.has(name),
+    isInLastRing: (name) => findRollout(name)?.ring === rule.rings.at(-1),
+    competesForPlace: (name) => Number.isFinite(findRollout(name)?.freePlaces),
   };
-}
-
-/** Whether the hypervisor would take one of a limited number of places. */
-export function competesForPlace({ rings }: RingSettings, input: RingInput, name: string): boolean {
-  const kernel = pendingKernel(input.needs[name]);
-  return kernel !== undefined && Number.isFinite(traceRollout(kernel, rings, input).freePlaces);
 }
 
 /** The hypervisors that a run has disabled for a reboot, unless that run has ended or is waiting for servers. */
@@ -133,7 +133,7 @@ function whyRingStartsLater(
   return `ring ${completed.length + 1} of kernel ${kernel} starts on ${formatDay(startsAt, zone)}, after ring ${completed.length} has run that kernel for ${days}`;
 }
 
-function whyGuestsComeFirst(rollout: Rollout, ring: Ring, name: string): string | undefined {
+function whyGuestsComeFirst(rollout: Rollout, ring: SharedRing, name: string): string | undefined {
   const { kernel, completed, freePlaces, guests, size } = rollout;
   // After rings that have stayed empty, one more hypervisor goes ahead to bring them guests.
   if (expectsGuests(rollout) && guests.areComing)
@@ -149,11 +149,11 @@ function expectsGuests({ completed }: Rollout): boolean {
   return completed.flat().length >= HYPERVISORS_NEEDED_FOR_GUESTS;
 }
 
-function takesAnyHypervisor(ring: Ring): ring is Exclude<Ring, { aggregate: string }> {
+function takesAnyHypervisor(ring: SharedRing): ring is Exclude<SharedRing, { aggregate: string }> {
   return ring === 'all' || 'hypervisors' in ring;
 }
 
-function belongsToRing(ring: Ring, fleet: Fleet, name: string): boolean {
+function belongsToRing(ring: SharedRing, fleet: Fleet, name: string): boolean {
   if (takesAnyHypervisor(ring)) return true;
   const hypervisor = fleet.hypervisors.find((host) => host.name === name);
   return hypervisor?.aggregates.includes(ring.aggregate) === true;
@@ -163,7 +163,7 @@ function belongsToRing(ring: Ring, fleet: Fleet, name: string): boolean {
  * Returns the first thing that has got worse since the hypervisor was verified. What an operator does with it does not
  * count, and after a crash or during a silence the breaker of the kernel decides.
  */
-function whyMemberFailed(
+export function whyMemberFailed(
   { hypervisor }: VerifiedHost,
   kernel: string,
   { fleet, needs, lost, machines, claims, now }: RingInput,
@@ -185,7 +185,7 @@ function whyMemberFailed(
   return lostServer && `${lostServer.name} was lost on ${name}, and is still in ERROR`;
 }
 
-function formatRing(ring: Ring): string {
+function formatRing(ring: SharedRing): string {
   if (ring === 'all') return 'all';
   return 'aggregate' in ring ? `aggregate ${ring.aggregate}` : formatCount(ring.hypervisors, 'hypervisor');
 }

@@ -2,17 +2,19 @@
 
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
+import { kindOf } from '../../../openstack/fleet/host-kinds.ts';
 import { isProven } from '../../harm/crashed-machines/crashes.ts';
 import { isFenced } from '../../harm/crashed-machines/judge-machines.ts';
 import { Verdict } from '../../names/verdict.ts';
+import { isRingOfKinds, type Ring } from '../../options/start-limit-options.ts';
 import type { Claims } from '../../tables/claims.ts';
 import { isOwnReason } from '../../tables/disable-reason.ts';
 import { kernelToBoot, type RebootNeed } from '../../tables/reboot-need.ts';
 import { failedDrainSinceBoot, type RebootRecord } from '../../tables/reboots.ts';
 import { type GuestInput, type GuestSource, KernelGuests } from './ring-guests.ts';
 
-/** A number of hypervisors, an aggregate, or all. Each ring takes what earlier rings have left. */
-export type Ring = { readonly hypervisors: number } | { readonly aggregate: string } | 'all';
+/** A ring that all kinds share. */
+export type SharedRing = Exclude<Ring, { perKind: number }>;
 
 export interface RingInput extends GuestInput {
   readonly needs: Readonly<Record<string, RebootNeed>>;
@@ -41,7 +43,7 @@ export interface Rollout {
   /** The members of each completed ring. */
   readonly completed: readonly (readonly VerifiedHost[])[];
   /** The current ring. Undefined once all are completed. */
-  readonly ring: Ring | undefined;
+  readonly ring: SharedRing | undefined;
   /** How many more hypervisors the current ring takes. */
   freePlaces: number;
   /** How many hypervisors have the kernel or get it tonight. */
@@ -65,6 +67,14 @@ export function traceRollout(kernel: string, rings: readonly Ring[], input: Ring
   let inNoRing = verified;
   const completed: (readonly VerifiedHost[])[] = [];
   for (const ring of rings) {
+    // Each kind passes this ring at its own pace, which `kind-rings.ts` follows.
+    if (isRingOfKinds(ring)) {
+      const byKind = Map.groupBy(verified, ({ hypervisor }) => kindOf(hypervisor));
+      const firstOfKinds = [...byKind.values()].flatMap((alike) => alike.slice(0, ring.perKind));
+      inNoRing = inNoRing.filter((candidate) => !firstOfKinds.includes(candidate));
+      completed.push([]);
+      continue;
+    }
     const members = listMembers(ring, inNoRing);
     const isLast = ring === rings.at(-1);
     // A hypervisor whose drain failed does not keep the next ring from starting.
@@ -121,7 +131,7 @@ function isSetAside({ name, up, disabled }: Hypervisor, { fleet, machines, lost 
   return !hasLostGuest && !machines[name]?.boot?.crashes.length;
 }
 
-function listMembers(ring: Ring, verified: readonly VerifiedHost[]): readonly VerifiedHost[] {
+function listMembers(ring: SharedRing, verified: readonly VerifiedHost[]): readonly VerifiedHost[] {
   if (ring === 'all') return verified;
   if ('hypervisors' in ring) return verified.slice(0, ring.hypervisors);
   return verified.filter(({ hypervisor }) => hypervisor.aggregates.includes(ring.aggregate));
@@ -132,7 +142,7 @@ function listMembers(ring: Ring, verified: readonly VerifiedHost[]): readonly Ve
  * hypervisors that are ready. If none is ready, one earlier success completes it.
  */
 function countFreePlaces(
-  ring: Ring,
+  ring: SharedRing,
   kernel: string,
   { fleet, needs, ready, members, records }: RingInput & { readonly members: readonly VerifiedHost[] },
 ): number {

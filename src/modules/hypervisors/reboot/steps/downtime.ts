@@ -45,7 +45,7 @@ export function beginDowntime({ ctx, name }: RebootWork, check: ReadyToDrain): D
     touched,
     settings: { ...ctx.options, agreed, avoid: [...avoid] },
     whyLate: (now, takesMs) => whyTooLateToReboot({ ctx, before }, now, takesMs),
-    whyFutile: (scope) => whyDrainIsFutile({ ctx, before }, scope),
+    whyFutile: (scope) => whyDrainIsFutile({ ctx, name, before }, scope),
     runChecksMovedServersLater: true,
     onProgress: (done, total) => ctx.progress(done, total, 'servers moved'),
   });
@@ -75,21 +75,21 @@ export function hasStoppedServers({ touched }: Downtime): boolean {
  * Breakers do not apply when a person has named this one hypervisor.
  */
 export async function whyNewKernelIsStopped(
-  { ctx, before }: Downtime,
+  { ctx, name, before }: Downtime,
   scope: StepScope,
   kernel: string,
 ): Promise<string | undefined> {
   if (ctx.options.askedBy === 'person' || kernel === before.next) return undefined;
-  return whyKernelIsStopped(ctx, scope, kernel);
+  return whyKernelIsStopped(ctx, scope, kernel, name);
 }
 
 /** Once its kernel is stopped, the reboot is off, and the remaining servers would be crowded onto unpatched hypervisors. */
 export async function whyDrainIsFutile(
-  { ctx, before: { intendedKernel } }: Pick<Downtime, 'ctx' | 'before'>,
+  { ctx, name, before: { intendedKernel } }: Pick<Downtime, 'ctx' | 'name' | 'before'>,
   scope: Pick<StepScope, 'table' | 'now'>,
 ): Promise<string | undefined> {
   if (ctx.options.askedBy === 'person' || intendedKernel === undefined) return undefined;
-  return whyKernelIsStopped(ctx, scope, intendedKernel);
+  return whyKernelIsStopped(ctx, scope, intendedKernel, name);
 }
 
 /** Why a reboot that begins `delayMs` after `now` would not end within the window, or undefined if it would. */

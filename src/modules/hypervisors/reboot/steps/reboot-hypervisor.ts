@@ -11,7 +11,7 @@ import { sendOutcomesOn } from '../../notices/outcomes/steps/send-outcomes.ts';
 import type { RebootBaseline } from '../boot-checks/steps/reboot-baseline.ts';
 import type { HypervisorResult } from '../reboot-outcome.ts';
 import { waitUntilDrainable } from '../wait-for-servers/steps/wait-until-drainable.ts';
-import { beginDowntime, type Downtime } from './downtime.ts';
+import { beginDowntime, type Downtime, hasStoppedServers } from './downtime.ts';
 import { emptyHypervisor } from './empty-hypervisor.ts';
 import { returnAfterReboot, returnWithoutReboot } from './end-downtime.ts';
 import { hypervisorAsMachine } from './hypervisor-machine.ts';
@@ -69,7 +69,11 @@ async function rebootIfNeeded(work: RebootWork, check: HypervisorCheck): Promise
 
   const downtime = beginDowntime(ready.work, ready);
   const result = await drainAndReboot(downtime);
-  const recorded = await recordResult(work, result, ready.before);
+  const recorded = await recordResult(
+    work,
+    { ...result, hasStoppedServers: hasStoppedServers(downtime) },
+    ready.before,
+  );
   // A run that has waited for the owners tells them in its report.
   if (!work.ctx.options.wait) await sendOutcomesOn(work.ctx, work.name);
   if (result.verdict === Verdict.failed) await recheckFixes(work);
@@ -107,7 +111,7 @@ async function drainAndReboot(downtime: Downtime): Promise<HypervisorResult> {
 /** Records the result for later campaigns, and tells the operators if they have to decide something. */
 async function recordResult(
   { ctx, name }: RebootWork,
-  result: HypervisorResult,
+  result: HypervisorResult & { readonly hasStoppedServers: boolean },
   before: RebootBaseline,
 ): Promise<Pick<HypervisorResult, 'awaitsSecondLook'>> {
   const recorded = await recordOutcome(ctx, name, result, { ...before, next: result.kernel ?? before.next });

@@ -22,7 +22,7 @@ import type { HypervisorResult } from '../reboot-outcome.ts';
 import { rebootEntry, rebootStory, selectStepsFor } from '../reboot-story.ts';
 import { deservesSecondLook } from '../second-look.ts';
 
-type WorkResult = Omit<HypervisorResult, 'name'>;
+type WorkResult = Omit<HypervisorResult, 'name'> & { readonly hasStoppedServers?: boolean };
 type StateBefore = Pick<RebootBaseline, 'bootId' | 'next' | 'errors'> &
   Partial<Pick<RebootBaseline, 'drainSeconds'>>;
 
@@ -66,6 +66,7 @@ export async function recordOutcome(
         reason,
         kernel,
         isKernelUntried: (verdict === Verdict.failed && !hasTriedKernel) || undefined,
+        hasStoppedServers: (verdict === Verdict.failed && result.hasStoppedServers) || undefined,
         isUnattended: ctx.options.askedBy !== 'person' && !scope.resumed,
         unansweredStep,
         awaitsSecondLook: deservesSecondLook(result, failure, scope) || undefined,

@@ -39,7 +39,12 @@ export async function takeOutOfService(
 
   // A hypervisor that has to wait for its servers joins the queue afterwards.
   const unhealthy =
-    check.kind === 'ready' ? await queueForDrain(work, { isEmpty: check.before.guests === 0 }) : undefined;
+    check.kind === 'ready'
+      ? await queueForDrain(work, {
+          isEmpty: check.before.guests === 0,
+          doubtedKind: check.before.doubtedKind,
+        })
+      : undefined;
   if (unhealthy !== undefined) return skipHypervisor(work, unhealthy);
 
   // The same step records that the hypervisor is waiting. Otherwise it would look as if it were being drained.

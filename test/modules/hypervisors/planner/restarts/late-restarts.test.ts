@@ -1,11 +1,11 @@
 /** How late the restart of a recently restarted server may be, and when such a date is brought forward. */
 import { expect, it } from 'vitest';
 import { HOUR_MS } from '../../../../../src/common/time/duration.ts';
+import type { Ring } from '../../../../../src/modules/hypervisors/options/start-limit-options.ts';
 import {
   isNoLongerSafe,
   lastSafeNight,
 } from '../../../../../src/modules/hypervisors/planner/restarts/late-restarts.ts';
-import type { Ring } from '../../../../../src/modules/hypervisors/planner/rings/rollout-progress.ts';
 
 const evening = (day: number): number => Date.UTC(2027, 0, day, 22, 30);
 const MONDAY_TO_THURSDAY = [11, 12, 13, 14, 18, 19, 20, 21, 25, 26, 27, 28];

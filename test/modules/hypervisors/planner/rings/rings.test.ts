@@ -2,11 +2,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toIso } from '../../../../../src/common/time/instant.ts';
+import type { Ring } from '../../../../../src/modules/hypervisors/options/start-limit-options.ts';
 import { limitByRings } from '../../../../../src/modules/hypervisors/planner/rings/rings.ts';
-import type {
-  Ring,
-  RingInput,
-} from '../../../../../src/modules/hypervisors/planner/rings/rollout-progress.ts';
+import type { RingInput } from '../../../../../src/modules/hypervisors/planner/rings/rollout-progress.ts';
 import { applyStartRules } from '../../../../../src/modules/hypervisors/planner/start-rules.ts';
 import type { RebootRecord } from '../../../../../src/modules/hypervisors/tables/reboots.ts';
 import type { Hypervisor, Server } from '../../../../../src/modules/openstack/fleet/cloud.ts';

@@ -1,6 +1,6 @@
 /** Applies the open breakers of kernels to the machines that are running or would boot them. For use inside a step. */
 
-import { BREAKERS, whyOpen } from '../../../../../core/breakers/breakers.ts';
+import { BREAKERS, isOpenFor, whyOpen } from '../../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import { CONTROLLERS } from '../../../tables/controllers.ts';
@@ -34,8 +34,8 @@ export async function readStoppedKernels(scope: Scope) {
 }
 
 async function readStoppedKernelsInUse({ table }: Scope): Promise<{ name: string; kernel: string }[]> {
-  const stopped = listStoppedKernels(await table(BREAKERS).all());
-  if (stopped.length === 0) return [];
+  const breakers = await table(BREAKERS).all();
+  if (listStoppedKernels(breakers).length === 0) return [];
   const lastSeen = await table(LAST_SEEN).all();
   const reboots = await table(REBOOTS).all();
   return [...new Set([...lastSeen.keys(), ...reboots.keys()])].flatMap((name) => {
@@ -44,16 +44,21 @@ async function readStoppedKernelsInUse({ table }: Scope): Promise<{ name: string
     const isRebootNewer =
       reboot?.verdict === Verdict.rebooted && (answer?.running === undefined || reboot.at >= answer.at);
     const kernel = isRebootNewer ? reboot.kernel : answer?.running;
-    return kernel !== undefined && stopped.includes(kernel) ? [{ name, kernel }] : [];
+    return kernel !== undefined && isOpenFor(breakers.get(kernelBreaker(kernel)), lastSeen.get(name)?.kind)
+      ? [{ name, kernel }]
+      : [];
   });
 }
 
+/** Without `hypervisor`, as for a controller, the stop of any kind counts. */
 export async function whyKernelIsStopped(
   { zone = 'UTC' }: Context<unknown>,
   { table }: Scope,
   kernel: string,
+  hypervisor?: string,
 ): Promise<string | undefined> {
-  return whyOpen(Object.fromEntries(await table(BREAKERS).all()), kernelBreaker(kernel), zone);
+  const seen = hypervisor === undefined ? undefined : await table(LAST_SEEN).get(hypervisor);
+  return whyOpen(Object.fromEntries(await table(BREAKERS).all()), kernelBreaker(kernel), zone, seen?.kind);
 }
 
 /** Call it after a check of all machines. */

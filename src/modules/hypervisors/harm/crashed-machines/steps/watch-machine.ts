@@ -70,7 +70,7 @@ export async function changeSilence(scope: Scope, name: string, change: Partial<
 export function beginWatch(
   scope: Scope,
   name: string,
-  boot: Pick<WatchedBoot, 'kind' | 'kernel' | 'bootId' | 'services' | 'run'>,
+  boot: Pick<WatchedBoot, 'kind' | 'kernel' | 'bootId' | 'services' | 'run' | 'trial'>,
 ): void {
   const needsFirstGuest = boot.kind === 'hypervisor';
   write(scope, name, {

@@ -1,5 +1,8 @@
 /** Records what a hypervisor is like before its drain. For use inside a step. */
 
+import type { StepScope } from '../../../../../core/context.ts';
+import { findDoubtedKind } from '../../../harm/breakers/decide-stops.ts';
+import { readRolloutRules, readStopFacts } from '../../../harm/breakers/steps/read-stop-facts.ts';
 import { longestBootTimeout } from '../../../options/boot-timeout.ts';
 import type { Exclusions } from '../../../planner/exclusions.ts';
 import { predictSeconds } from '../../../planner/prediction.ts';
@@ -25,6 +28,8 @@ export type RebootBaseline = Pick<KnownNeed, 'bootId' | 'next' | 'why' | 'firmwa
     readonly expectsNewKernel?: true;
     /** The kernel that it is expected to boot. Absent in journals of older versions. */
     readonly intendedKernel?: string;
+    /** No other hypervisor of this kind may try the kernel at the same time. */
+    readonly doubtedKind?: string | undefined;
   };
 
 interface Examination {
@@ -36,11 +41,13 @@ interface Examination {
 
 export async function readBaseline(
   work: RebootWork,
+  scope: StepScope,
   { need, planned, errors, exclusions }: Examination,
 ): Promise<RebootBaseline> {
   const { ctx, name } = work;
   const { bootId, next, why, firmware, roles } = need;
   const { drainSeconds, guests } = planned;
+  const { percent } = await readRolloutRules(ctx, scope);
   const bootOnly = { name, drainSeconds: 0, backSeconds: longestBootTimeout(ctx.options) * 60 };
   return {
     bootId,
@@ -56,6 +63,13 @@ export async function readBaseline(
     mayInstallFirst: mayInstallFirst(ctx.options),
     expectsNewKernel: expectsNewKernel(need) || undefined,
     intendedKernel: kernelToBoot(need),
+    doubtedKind:
+      percent === undefined
+        ? undefined
+        : findDoubtedKind(
+            { name, kernel: kernelToBoot(need), isEmpty: guests === 0 },
+            await readStopFacts(ctx, scope),
+          ),
     ...(await readServices(work)),
   };
 }

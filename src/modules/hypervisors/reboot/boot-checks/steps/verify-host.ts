@@ -4,6 +4,7 @@ import { messageOf } from '../../../../../common/errors.ts';
 import { parseInstants } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Json } from '../../../../../core/engine/job.ts';
+import { readTrial } from '../../../harm/breakers/steps/read-stop-facts.ts';
 import { beginWatch, resumeWatch } from '../../../harm/crashed-machines/steps/watch-machine.ts';
 import type { HostCheck } from '../../../machine/probes/check.ts';
 import type { HostBoot } from '../../../machine/probes/host-boot.ts';
@@ -68,13 +69,21 @@ function createInspector(
 
 /** A maintenance expects no new boot, so it begins no watch. */
 async function beginWatchingForCrashes(
-  { runId: run }: Context<unknown>,
+  ctx: Context<unknown>,
   scope: StepScope,
   { name, expected, boot }: { name: string; expected: ExpectedHost; boot: HostBoot },
 ): Promise<void> {
   if (expected.bootId === undefined) return resumeWatch(scope, name, boot.bootId);
   const services = ['nova-compute', ...(expected.agents ?? [])];
-  beginWatch(scope, name, { kind: 'hypervisor', kernel: boot.running, bootId: boot.bootId, services, run });
+  const trial = await readTrial(ctx, scope, name);
+  beginWatch(scope, name, {
+    kind: 'hypervisor',
+    kernel: boot.running,
+    bootId: boot.bootId,
+    services,
+    run: ctx.runId,
+    trial,
+  });
 }
 
 /**

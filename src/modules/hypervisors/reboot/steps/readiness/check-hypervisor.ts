@@ -150,7 +150,7 @@ async function examineHypervisor(
   const planned = drain.entry;
   return {
     kind: 'ready',
-    before: await readBaseline(work, { need, planned, errors, exclusions }),
+    before: await readBaseline(work, scope, { need, planned, errors, exclusions }),
     agreed: planned.restarts === undefined ? agreed : byNotice(planned.restarts),
     avoid: ctx.options.wait ? room.avoid : undefined,
   };

@@ -13,6 +13,11 @@ import type { RebootSettings } from '../../../options/reboot-options.ts';
 
 type QueueSettings = RebootSettings & AssignedSettings & AskedBy & { readonly isCheckedByCampaign?: boolean };
 
+interface QueuedHost {
+  readonly isEmpty?: boolean;
+  readonly doubtedKind?: string | undefined;
+}
+
 /**
  * Waits until no other run is draining or rebooting a hypervisor. The obstacle is a health check of the cloud that has
  * begun to fail since this run joined the queue. A run may join it for several turns, and replays one that `isPast`
@@ -20,10 +25,14 @@ type QueueSettings = RebootSettings & AssignedSettings & AskedBy & { readonly is
  */
 export async function queueForDrain(
   { ctx, name }: HypervisorWork<QueueSettings>,
-  { isEmpty = false, turn = 1, isPast = false } = {},
+  {
+    turn = 1,
+    isPast = false,
+    ...host
+  }: QueuedHost & { readonly turn?: number; readonly isPast?: boolean } = {},
 ): Promise<Reason<ObstacleCode> | undefined> {
   if (ctx.options.isCheckedByCampaign) {
-    await takeSlot(ctx, { isEmpty });
+    await takeSlot(ctx, host);
     return undefined;
   }
   const subject = turn === 1 ? name : `${name}, turn ${turn}`;
@@ -33,20 +42,19 @@ export async function queueForDrain(
   );
   if (!baseline.ok)
     return asReason('step-failed', joinClauses('nothing was started', messageOf(baseline.error)));
-  if (!isPast) await takeSlot(ctx, { isEmpty });
+  if (!isPast) await takeSlot(ctx, host);
   const { why } = await whyUnhealthy(ctx, name, baseline.value, `gate before ${subject}`);
   return why === null ? undefined : asReason('unhealthy', why);
 }
 
 /** A hypervisor goes alone, unless it is empty or its campaign has checked it against the other drains. */
-async function takeSlot(
-  ctx: Context<QueueSettings>,
-  { isEmpty }: { readonly isEmpty: boolean },
-): Promise<void> {
+async function takeSlot(ctx: Context<QueueSettings>, { isEmpty, doubtedKind }: QueuedHost): Promise<void> {
   const { atOnce } = ctx.options.parallelEmpty;
   const { hypervisors } = ctx.options.parallel;
   const isParallelDrain = ctx.options.assigned !== undefined;
   try {
+    if (doubtedKind !== undefined)
+      await ctx.slot(`trial on ${doubtedKind}`, 1, 'one hypervisor of a kind at a time tries the kernel');
     if (isParallelDrain)
       await ctx.slot('drain and reboot', hypervisors, `${hypervisors} hypervisors at a time`);
     else if (isEmpty && atOnce > 1)

@@ -16,12 +16,15 @@ import { asReason, type Reason } from '../../../names/reason.ts';
 import type { Agreements } from '../../../obstacles/servers/drain-policy.ts';
 import { longestBootTimeout } from '../../../options/boot-timeout.ts';
 import { readSiteRules } from '../../../options/site-rules.ts';
+import { isRingOfKinds } from '../../../options/start-limit-options.ts';
 import { readOpenNeeds } from '../../../outlook/fleet/steps/read-needs.ts';
 import { type Exclusions, whyStopped } from '../../../planner/exclusions.ts';
-import { competesForPlace, limitByRings, listUnderWay } from '../../../planner/rings/rings.ts';
+import { limitByRollout } from '../../../planner/rings/kind-rings.ts';
+import { listUnderWay } from '../../../planner/rings/rings.ts';
 import type { RingInput } from '../../../planner/rings/rollout-progress.ts';
 import { readExclusions } from '../../../planner/steps/read-exclusions.ts';
-import { kernelToBoot, type RebootNeed } from '../../../tables/reboot-need.ts';
+import { LAST_SEEN } from '../../../tables/last-seen.ts';
+import { type KnownNeed, kernelToBoot } from '../../../tables/reboot-need.ts';
 import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
 import { WAITING_HYPERVISORS } from '../../../tables/waiting-hypervisors.ts';
 import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
@@ -129,8 +132,16 @@ async function wasStoppedInQueue(work: RebootWork, turn: number): Promise<boolea
   return ctx.step(key, { effect: 'read', added: true, timeoutMs: CHECK_TIMEOUT_MS, label }, async (scope) => {
     const exclusions = await readExclusions(ctx, scope);
     const need = hasOpenBreaker(exclusions) ? await readOpenNeed(work, scope) : undefined;
-    return need !== undefined && whyStopped(exclusions, { name, kernel: kernelToBoot(need) }) !== undefined;
+    return need !== undefined && whyStopped(exclusions, await readSubject(scope, name, need)) !== undefined;
   });
+}
+
+async function readSubject(
+  { table }: StepScope,
+  name: string,
+  need: KnownNeed,
+): Promise<Parameters<typeof whyStopped>[1]> {
+  return { kernel: kernelToBoot(need), kind: (await table(LAST_SEEN).get(name))?.kind };
 }
 
 function hasOpenBreaker({ breakers }: Exclusions): boolean {
@@ -138,13 +149,10 @@ function hasOpenBreaker({ breakers }: Exclusions): boolean {
 }
 
 /** Undefined if the hypervisor is not going to be rebooted anyway. The check after the wait then says why. */
-async function readOpenNeed(
-  { ctx, name }: RebootWork,
-  scope: StepScope,
-): Promise<(RebootNeed & { need: 'yes' }) | undefined> {
+async function readOpenNeed({ ctx, name }: RebootWork, scope: StepScope): Promise<KnownNeed | undefined> {
   if ((await whyNotDisabledByUs(ctx, name)) !== undefined) return undefined;
   const need = await findNeedAgain(ctx, name, scope);
-  return need.need === 'yes' ? { ...need, need: 'yes' } : undefined;
+  return need.need === 'yes' ? need : undefined;
 }
 
 async function whyNoPlace(work: RebootWork, scope: StepScope): Promise<string | undefined> {
@@ -154,12 +162,15 @@ async function whyNoPlace(work: RebootWork, scope: StepScope): Promise<string | 
   const hasRings = rules.rings.length > 0 && ctx.options.askedBy === 'campaign';
   const need = hasRings || hasOpenBreaker(exclusions) ? await readOpenNeed(work, scope) : undefined;
   if (need === undefined) return undefined;
-  const stop = whyStopped(exclusions, { name, kernel: kernelToBoot(need) });
+  const stop = whyStopped(exclusions, await readSubject(scope, name, need));
   if (stop !== undefined || !hasRings) return stop && `the breaker "${stop.facts.name}" is open`;
 
   const fleet = await withRememberedKinds(scope, await ctx.cloud.trackedFleet());
   const waiting = Object.fromEntries(await scope.table(WAITING_HYPERVISORS).all());
   const underWay = listUnderWay(fleet, { ended: await readEndedRuns(scope, fleet), waiting });
+  const withGuests = [name, ...underWay].filter((host) =>
+    fleet.servers.some(({ hypervisor, status }) => hypervisor === host && status === 'ACTIVE'),
+  );
   const ringInput: RingInput = {
     ...exclusions,
     fleet,
@@ -167,11 +178,14 @@ async function whyNoPlace(work: RebootWork, scope: StepScope): Promise<string | 
     lost: [...(await scope.table(LOST_SERVERS).all()).keys()],
     ready: [name],
     underWay: underWay.filter((other) => other !== name),
-    sources: [],
+    sources: rules.rings.some(isRingOfKinds)
+      ? withGuests.map((host) => ({ name: host, keepsGuests: true }))
+      : [],
     reach: ANYWHERE,
   };
-  const why = limitByRings(rules, ringInput).whyNot({ name });
-  if (why !== undefined || !competesForPlace(rules, ringInput, name)) return why;
+  const rollout = limitByRollout(rules, ringInput);
+  const why = rollout.whyNot({ name });
+  if (why !== undefined || !rollout.competesForPlace(name)) return why;
   const { isRunning } = await scope.activityOf(CAMPAIGN_JOB);
   return isRunning ? 'a campaign is running, and may have given away the places of the ring' : undefined;
 }

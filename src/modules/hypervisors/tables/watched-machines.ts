@@ -12,7 +12,13 @@ export const WATCHED_MACHINES = defineConvertedTable<WatchedMachine>('untried-ho
   instants: {
     at: true,
     firstGuestAt: true,
-    boot: { since: true, guestsSince: true, endedAt: true, crashes: { at: true, noticedAt: true } },
+    boot: {
+      since: true,
+      guestsSince: true,
+      stalledAt: true,
+      endedAt: true,
+      crashes: { at: true, noticedAt: true },
+    },
     silence: { at: true, noticedAt: true, endedAt: true, guests: LOSS_INSTANTS },
   },
 });
@@ -44,6 +50,8 @@ export type WatchedBoot = {
   readonly guestsSince?: EpochMs;
   /** Absent for controllers, at sites without rings, and in rows of earlier releases. */
   readonly trial?: Trial | undefined;
+  /** When it last fell silent while the other machines kept answering. */
+  readonly stalledAt?: EpochMs | undefined;
   /** Oldest first. */
   readonly crashes: readonly Crash[];
   /** When the watch ended early, because Nightshift or an operator took the machine down or changed its kernel. */
@@ -69,6 +77,8 @@ export type Crash = Outage & {
   readonly isBlamed: boolean;
   /** Hypervisors on another kernel went down at the same time, so the cause is not the kernel. */
   readonly isShared?: true | undefined;
+  /** Some of those hypervisors, until they answer and show whether they really went down. */
+  readonly witnesses?: readonly string[] | undefined;
   /** The machine has crashed at least three times within a day. */
   readonly isRecurring?: true | undefined;
   readonly isReported?: true;
@@ -77,7 +87,9 @@ export type Crash = Outage & {
 };
 
 /** The machine answers neither Nova nor SSH. It may have crashed, or only have lost its management network. */
-export type Silence = Pick<Crash, 'at' | 'noticedAt' | 'isBlamed' | 'isShared'> & {
+export type Silence = Pick<Crash, 'at' | 'noticedAt' | 'isBlamed' | 'isShared' | 'witnesses'> & {
+  /** The machine has stalled before on its untried kernel, which therefore stays stopped. */
+  readonly isRepeated?: true | undefined;
   /** The run that has rebooted the machine, or has moved a server to it. */
   readonly run: string;
   /** Absent if Nightshift has not rebooted the machine. */

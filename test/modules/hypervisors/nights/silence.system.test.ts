@@ -194,3 +194,41 @@ it.for([
 
   expect([await site.openBreakers(), site.toOperators().length]).toEqual([breakers, breakers.length]);
 });
+
+describe('an untried kernel', () => {
+  it.for([
+    ['is stopped if its host falls silent twice by itself', true, [KERNEL_BREAKER]],
+    ['goes on if the whole network is away twice', false, []],
+  ] as const)('%s', async ([, isAlone, breakers]) => {
+    const site = await openAfterFirstNight();
+
+    for (const _ of [1, 2]) {
+      site.after(15 * MINUTE_MS, site.network.cut(isAlone ? [site.busy.name] : undefined));
+      await site.pass(40 * MINUTE_MS);
+    }
+
+    expect(await site.openBreakers()).toEqual(breakers);
+    expect(/stays\s+stopped/.test(site.mailsToOperators().at(-1)!.text)).toBe(isAlone);
+  });
+
+  it.for([
+    ['together with the others', 'reboots', 20],
+    ['before the others', 'reboots', 40],
+    ['never', 'freezes', 20],
+  ] as const)(
+    'is stopped if its host alone crashes in a network outage, and answers %s',
+    async ([, how, minutes]) => {
+      const site = await openAfterFirstNight();
+      const others = ['hv1', 'hv2', 'hv3', 'hv4'].filter((name) => name !== site.busy.name);
+      site.after(minutes * MINUTE_MS, site.network.cut(others));
+      crashHost(site.world, site.busy, 'freezes');
+      if (how === 'reboots') site.after(20 * MINUTE_MS, () => powerOn(site.world, site.busy));
+      await site.pass(15 * MINUTE_MS);
+      expect(await site.openBreakers()).toEqual([]);
+
+      await site.pass(45 * MINUTE_MS);
+
+      expect(await site.openBreakers()).toEqual([KERNEL_BREAKER]);
+    },
+  );
+});

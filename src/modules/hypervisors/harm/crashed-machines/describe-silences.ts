@@ -62,7 +62,9 @@ export function silenceMail(site: MailSite, silences: readonly MachineSilence[])
         : 'Check the network and the console of each machine. If a machine is down, repair it and power it on.',
     },
     ...held.map((kernel) => ({
-      text: `The rollout of kernel ${kernel} continues by itself if its machines come back without a reboot.`,
+      text:
+        describeStalls(silences.filter((silence) => silence.kernel === kernel)) ??
+        `The rollout of kernel ${kernel} continues by itself if its machines come back without a reboot.`,
       actions: [{ label: 'To continue without them, run', command: resetCommand(kernelBreaker(kernel)) }],
     })),
   ];
@@ -75,6 +77,12 @@ export function silenceMail(site: MailSite, silences: readonly MachineSilence[])
   });
 }
 
+function describeStalls(silences: readonly MachineSilence[]): string | undefined {
+  const repeated = silences.filter(({ isRepeated }) => isRepeated);
+  if (repeated.length === 0) return undefined;
+  return `${nameMachines(repeated)} fell silent before on kernel ${repeated[0]?.kernel}, which therefore stays stopped until you reset its breaker. Look for the cause in the kernel's log.`;
+}
+
 /** `closed` are the breakers that only these silences had kept open. */
 export function endOfSilenceMail(
   site: MailSite,
@@ -85,11 +93,13 @@ export function endOfSilenceMail(
   const withoutService = ended.filter(({ isServiceDown }) => isServiceDown).map(({ name }) => name);
   const subject = `${nameMachines(ended)} ${are} answering again${withoutService.length > 0 ? ' over SSH' : ''}`;
   const longestMs = Math.max(...ended.map(({ at, endedAt = at }) => endedAt - at));
+  const stalls = describeStalls(ended);
   const sentences = [
     `${subject}, after at most ${formatDuration(longestMs)}.`,
     withoutService.length === 0
-      ? `${they} not rebooted, so there is nothing to do.`
+      ? `${they} not rebooted${stalls === undefined ? ', so there is nothing to do' : ''}.`
       : `${they} not rebooted, but nova-compute on ${formatList(withoutService, MAX_LISTED)} does not report to Nova yet. Restart that service unless it reconnects within a few minutes.`,
+    ...(stalls === undefined ? [] : [stalls]),
     ...closed.map((name) => `The breaker "${name}" is closed again.`),
   ];
   return operatorMail(site, subject, { headline: sentences.join(' '), sections: [] });

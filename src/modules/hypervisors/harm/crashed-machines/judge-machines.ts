@@ -41,7 +41,7 @@ export function findNewOutage(
 }
 
 /** Whether the machine answers from the boot in which it fell silent. */
-export function hasStayedUp({ at, bootId }: Silence, answer: BootAnswer): boolean {
+export function hasStayedUp({ at, bootId }: Pick<Silence, 'at' | 'bootId'>, answer: BootAnswer): boolean {
   if (answer.kind !== 'answered') return false;
   if (bootId !== undefined) return answer.boot.bootId === bootId;
   return answer.bootedAt === undefined || answer.bootedAt < at - CLOCK_SKEW_MS;

@@ -6,7 +6,6 @@
 import { type EpochMs, parseInstants } from '../../../../../common/time/instant.ts';
 import type { Clients } from '../../../../../core/context.ts';
 import type { ServiceState } from '../../../../openstack/fleet/cloud.ts';
-import type { HostBoot } from '../../../machine/probes/host-boot.ts';
 import { judgeReach, type MachineReading } from '../../../machine/probes/reach.ts';
 import { probeMachines } from '../../../machine/probes/steps/probe-machines.ts';
 import { ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
@@ -17,33 +16,15 @@ import type { NoticedLoss } from '../../../tables/watched-servers.ts';
 import {
   findNewOutage,
   findOutage,
-  hasFailedTogether,
   hasStayedUp,
   isExpected,
   isFenced,
   isRunning,
 } from '../judge-machines.ts';
+import type { MachineChange } from '../machine-change.ts';
 import { askControllers, type MachineAskOptions } from './ask-controllers.ts';
 import { type InspectedServers, listVictims, wereGuestsShutDown } from './list-victims.ts';
-
-export type MachineChange = {
-  readonly name: string;
-  /** The run that has rebooted the machine, or has moved a server to it. */
-  readonly run: string;
-  /** What was recorded about the machine. `boot` is absent if Nightshift has not rebooted it. */
-  readonly boot: WatchedBoot | undefined;
-  readonly silence: Silence | undefined;
-  /** Absent if the machine does not answer. */
-  readonly presentBoot?: HostBoot | undefined;
-} & (
-  | { readonly kind: 'crashed'; readonly outage: Outage; readonly isShared?: true | undefined }
-  | ({ readonly kind: 'fell-silent'; readonly outage: Outage } & Pick<Silence, 'guests' | 'isShared'>)
-  /** It answers from the boot in which it fell silent. */
-  | ({ readonly kind: 'stayed-up' } & Pick<Silence, 'isServiceDown'>)
-  | { readonly kind: 'back-after-crash' }
-  /** Somebody has taken it down on purpose, or removed it from Nova. */
-  | { readonly kind: 'taken-down' }
-);
+import { markSharedOutages, reviewSharedOutages } from './shared-outages.ts';
 
 export interface MachineFindings {
   readonly changes: readonly MachineChange[];
@@ -133,7 +114,8 @@ export async function inspectHypervisors(
     for (const victim of hasGoneDown(evidence) ? evidence.victims.filter(isOurs) : [])
       losses.set(victim.id, victim);
   }
-  return { changes: await markSharedOutages(clients, changes, inspection), losses: [...losses.values()] };
+  const reviewed = await reviewSharedOutages(clients, changes, inspection);
+  return { changes: await markSharedOutages(clients, reviewed, inspection), losses: [...losses.values()] };
 }
 
 /** What is known about a machine that may have gone down. */
@@ -190,32 +172,6 @@ async function gatherEvidence(
   const isHarmVisible =
     isEvacuated || serverState.losses.some(({ id }) => found.some((one) => one.id === id));
   return { reading, outage, victims: [...victims.values()], isHarmVisible };
-}
-
-/** Hypervisors on different kernels that go down together have lost their power or their network. */
-async function markSharedOutages(
-  { cloud }: Clients,
-  changes: readonly MachineChange[],
-  { boots, readKernels }: MachineInspection,
-): Promise<readonly MachineChange[]> {
-  const isNewOutage = (
-    change: MachineChange,
-  ): change is MachineChange & { outage: Outage; boot: WatchedBoot } =>
-    'outage' in change && change.outage.kind === 'down' && change.boot !== undefined && !change.silence;
-  if (!changes.some(isNewOutage)) return changes;
-  const kernels = await readKernels();
-  const others = [...(await cloud.serviceStates([...kernels.keys()]))].map(([name, service]) => ({
-    ...parseInstants(service, { heardAt: true }),
-    kernel: boots.get(name)?.kernel ?? kernels.get(name),
-  }));
-  return changes.map((change) => {
-    if (!isNewOutage(change)) return change;
-    const onOtherKernels = others.filter(
-      ({ kernel }) => kernel !== undefined && kernel !== change.boot.kernel,
-    );
-    const isShared = onOtherKernels.some((other) => hasFailedTogether(change.outage, other));
-    return isShared ? { ...change, isShared } : change;
-  });
 }
 
 interface Candidates {
@@ -278,7 +234,7 @@ function judgeMachine(
     const isServiceDown = judgeReach(reading) === 'only-ssh' || undefined;
     if (outage === undefined) return { ...machine, kind: 'stayed-up', isServiceDown };
     return hasGoneDown(evidence)
-      ? { ...machine, kind: 'crashed', outage, isShared: silence.isShared }
+      ? { ...machine, kind: 'crashed', outage, isShared: silence.isShared, witnesses: silence.witnesses }
       : undefined;
   }
   if (isDownAfterCrash(name, inspection) && presentBoot !== undefined)

@@ -24,6 +24,8 @@ import { causedBy, silenceCause, withoutCauses } from '../../breakers/causes.ts'
 import { kernelBreaker } from '../../breakers/reboot-breakers.ts';
 import { endCause, openBreaker } from '../../breakers/steps/change-breakers.ts';
 import {
+  isBootTried,
+  isSinceLastReset,
   isWatched,
   keepsCrashing,
   listCrashes,
@@ -34,7 +36,7 @@ import {
 } from '../crashes.ts';
 import { describeCrashes } from '../describe-crashes.ts';
 import { describeSilences } from '../describe-silences.ts';
-import type { MachineChange } from './inspect-machines.ts';
+import type { MachineChange } from '../machine-change.ts';
 
 type Scope = Pick<StepScope, 'table' | 'now'>;
 
@@ -101,7 +103,10 @@ export async function recordChanges(
 ): Promise<MachineCrash[]> {
   const recorded: MachineChange[] = [];
   for (const change of changes) if (await recordMachineChange(scope, change)) recorded.push(change);
-  const crashed = recorded.filter(({ kind, boot }) => kind === 'crashed' && boot !== undefined);
+  const crashed = recorded.filter(
+    (change) =>
+      change.boot !== undefined && (change.kind === 'crashed' || (hasLostExcuse(change) && !change.silence)),
+  );
   const crashes = await judgeCrashes(
     scope,
     crashed.map(({ name }) => name),
@@ -113,8 +118,12 @@ export async function recordChanges(
   // The verdict on a crash replaces the suspicion.
   for (const { name, silence } of crashed)
     if (silence !== undefined) await endCause(scope, silenceCause(name));
-  if (recorded.some((change) => 'outage' in change)) await holdBackKernels(scope);
+  if (recorded.some((change) => 'outage' in change || hasLostExcuse(change))) await holdBackKernels(scope);
   return crashes;
+}
+
+function hasLostExcuse(change: MachineChange): boolean {
+  return change.kind === 'witnesses-answered' && !change.isShared;
 }
 
 /** Returns false if another run has recorded the change, or has begun a reboot, while the machines were being asked. */
@@ -132,9 +141,29 @@ async function recordMachineChange(scope: Scope, change: MachineChange): Promise
   if (isOvertaken) return false;
 
   if (change.kind === 'fell-silent') {
-    const { outage, guests, isShared } = change;
-    const suspicion = { at: outage.at, noticedAt, isBlamed: false, isShared, run, bootId: boot?.bootId };
+    const { outage, guests, isShared, witnesses, hasCompany } = change;
+    const suspicion = {
+      at: outage.at,
+      noticedAt,
+      isBlamed: false,
+      isShared,
+      witnesses,
+      run,
+      bootId: boot?.bootId,
+    };
     write(scope, name, { ...row, silence: { ...suspicion, guests, told: 'nobody' } });
+    if (boot !== undefined && !hasCompany) await recordStall(scope, name, boot);
+  } else if (change.kind === 'witnesses-answered') {
+    const verdict = { isShared: change.isShared, witnesses: undefined };
+    const crash = boot?.crashes.at(-1);
+    if (silence !== undefined) await changeSilence(scope, name, verdict);
+    // Operators were told that the kernel is not the cause.
+    else if (crash?.witnesses)
+      await changeCrash(
+        scope,
+        { ...crash, name },
+        { ...verdict, isReported: change.isShared && crash.isReported },
+      );
   } else if (change.kind === 'stayed-up') {
     await changeSilence(scope, name, { endedAt: noticedAt, isServiceDown: change.isServiceDown });
     if (change.isServiceDown) await recordHypervisorChange(scope, name, { up: false });
@@ -147,6 +176,20 @@ async function recordMachineChange(scope: Scope, change: MachineChange): Promise
   return true;
 }
 
+/** One silence may be the network's fault. The second of a machine whose neighbours answer stops an untried kernel. */
+async function recordStall(scope: Scope, name: string, boot: WatchedBoot): Promise<void> {
+  const now = scope.now().getTime();
+  const breaker = kernelBreaker(boot.kernel);
+  await changeBoot(scope, name, { stalledAt: now });
+  const lastDecision = withoutCauses(await scope.table(BREAKERS).get(breaker));
+  if (boot.stalledAt === undefined || !isSinceLastReset(lastDecision, boot.stalledAt)) return;
+  if (isBootTried(boot, await readMachines(scope), boot.stalledAt)) return;
+  await changeSilence(scope, name, { isRepeated: true });
+  await openBreaker(scope, breaker, {
+    why: `${name} has fallen silent twice on this kernel, while the other machines answered`,
+  });
+}
+
 function afterChange(boot: WatchedBoot, change: MachineChange, noticedAt: EpochMs): WatchedBoot {
   const { presentBoot } = change;
   const runsOtherKernel = presentBoot !== undefined && presentBoot.running !== boot.kernel;
@@ -154,7 +197,16 @@ function afterChange(boot: WatchedBoot, change: MachineChange, noticedAt: EpochM
   const isRecurring = keepsCrashing(boot.crashes, noticedAt) || undefined;
   const crash =
     change.kind === 'crashed'
-      ? [{ ...change.outage, noticedAt, isBlamed: false, isShared: change.isShared, isRecurring }]
+      ? [
+          {
+            ...change.outage,
+            noticedAt,
+            isBlamed: false,
+            isShared: change.isShared,
+            witnesses: change.witnesses,
+            isRecurring,
+          },
+        ]
       : [];
   return {
     ...boot,
@@ -200,7 +252,7 @@ async function judgeCrashes(scope: Scope, names: readonly string[]): Promise<Mac
 
 export async function changeCrash(
   scope: Scope,
-  { name, noticedAt }: MachineCrash,
+  { name, noticedAt }: Pick<MachineCrash, 'name' | 'noticedAt'>,
   change: Partial<Crash>,
 ): Promise<void> {
   const { crashes = [] } = (await scope.table(WATCHED_MACHINES).get(name))?.boot ?? {};

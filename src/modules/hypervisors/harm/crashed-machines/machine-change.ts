@@ -1,0 +1,30 @@
+/** What an inspection can find out about a watched machine. */
+import type { HostBoot } from '../../machine/probes/host-boot.ts';
+import type { Outage, Silence, WatchedBoot } from '../../tables/watched-machines.ts';
+
+type Sharing = Pick<Silence, 'isShared' | 'witnesses'>;
+
+export type MachineChange = {
+  readonly name: string;
+  /** The run that has rebooted the machine, or has moved a server to it. */
+  readonly run: string;
+  /** What was recorded about the machine. `boot` is absent if Nightshift has not rebooted it. */
+  readonly boot: WatchedBoot | undefined;
+  readonly silence: Silence | undefined;
+  /** Absent if the machine does not answer. */
+  readonly presentBoot?: HostBoot | undefined;
+} & (
+  | ({ readonly kind: 'crashed'; readonly outage: Outage } & Sharing)
+  | ({ readonly kind: 'fell-silent'; readonly outage: Outage; readonly hasCompany?: boolean } & Pick<
+      Silence,
+      'guests'
+    > &
+      Sharing)
+  /** The hypervisors that fell silent together with it answer again. */
+  | ({ readonly kind: 'witnesses-answered' } & Sharing)
+  /** It answers from the boot in which it fell silent. */
+  | ({ readonly kind: 'stayed-up' } & Pick<Silence, 'isServiceDown'>)
+  | { readonly kind: 'back-after-crash' }
+  /** Somebody has taken it down on purpose, or removed it from Nova. */
+  | { readonly kind: 'taken-down' }
+);

@@ -61,11 +61,20 @@ export function overviewItems(sections: readonly ReportSection[]): ReportItem[] 
   return sections.flatMap(({ key, items = [] }) => (key === OVERVIEW ? items : []));
 }
 
+/** If the list is too long to be shown whole, the needs that lift a stop come first. */
 export function withoutRepetitions<Need extends Pick<OperatorNeed, 'item' | 'remedy'>>(
   needs: readonly Need[],
 ): Need[] {
   const offered = needs.flatMap(({ item }) => item?.actions ?? []).map(({ command }) => command);
-  return needs.filter(({ remedy }) => remedy === undefined || !offered.includes(remedy));
+  const distinct = needs.filter(({ remedy }) => remedy === undefined || !offered.includes(remedy));
+  const remedies = new Set(needs.flatMap(({ remedy }) => remedy ?? []));
+  // Deleting makes only the first need with each remedy count.
+  const stops = distinct.filter(({ remedy, item }) =>
+    [remedy, ...(item?.actions ?? []).map(({ command }) => command)].some((command) =>
+      remedies.delete(command ?? ''),
+    ),
+  );
+  return distinct.length <= MAX_NEEDS ? distinct : [...new Set([...stops, ...distinct])];
 }
 
 /** `command`: the next step. */

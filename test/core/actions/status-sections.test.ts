@@ -28,3 +28,15 @@ it('leaves out a breaker whose reset another item offers, and keeps the others',
     {},
   ]);
 });
+
+it('never leaves a breaker among the items that are too many to show', () => {
+  const held = { item: { text: 'hv1 is held back.', actions: [{ label: 'Run', command: 'reset a' }] } };
+  const needs = [
+    ...Array.from({ length: 12 }, () => ({})),
+    held,
+    { remedy: 'reset a' },
+    { remedy: 'reset b' },
+  ];
+
+  expect(withoutRepetitions(needs).slice(0, 3)).toEqual([held, { remedy: 'reset b' }, {}]);
+});

@@ -14,6 +14,7 @@ import { describeTonight } from '../outlook/fleet/describe-tonight.ts';
 import { isWaitingForOthers } from '../outlook/fleet/fleet-outlook.ts';
 import type { FleetView } from '../outlook/fleet/fleet-view.ts';
 import { briefItem, groupObstructed, listObstacleItems } from '../outlook/fleet/obstructed.ts';
+import { summarizeRollout } from '../outlook/fleet/rollouts.ts';
 import { summarizeFix } from '../outlook/required-fixes/fix-report.ts';
 import { type NightEntry, nightOf, nightTable } from '../tables/nights.ts';
 
@@ -24,6 +25,7 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
     ...fixes.map((fix) => [fix.id, summarizeFix(fix, view)] as const),
     ['Last night', await describeLastNight(context, view)],
     ['Tonight', describeTonight(tonight, hasOnlyDryRuns(view.campaignTimetable))],
+    ['Rollout', summarizeRollout(view.rollouts ?? [])],
     ['Restarts', describeComingRestarts(view)],
     ['Last check', seenAt === undefined ? undefined : reportText`${{ at: seenAt }}.`],
   ];

@@ -66,14 +66,12 @@ jobs:
       install: all   # every update; hold the container engine, Ceph and Open vSwitch on the hosts
       removeOldKernels: true   # or apt fills /boot; the running and the previous kernel stay
       limit: 1000   # as many as fit into the window
-      rings: [{ hypervisors: 2 }, all]   # a new kernel goes to two hypervisors first
-      ringDays: 0.9   # the others follow in the next night
+      rings: [{ hypervisors: 2 }, { perKind: 2 }, all]   # two hosts first, then two of each kind
+      ringDays: 0.9   # each ring follows in the next night
       makeRoom: 10   # other servers that may move so that a drain has room
       maxWaiting: 4   # hypervisors that may wait for their servers at once
       allow: { locked: true }   # locked servers are live-migrated, and stay locked
-      # One broken host stops a kernel that is not yet proven, but not the site.
-      maxFailed: 2   # in one night
-      breaker: { failures: 8 }   # in one week, and not yet repaired
+      breaker: { percent: 5 }   # so many failed reboots among like hosts are bad luck
       # Harm to moved servers ends a night, but one unrelated dead host does not.
       gate: { errorServers: false, services: 4 }
       #monitor: { on: net1 }   # a host that pings servers as they move

@@ -36,6 +36,7 @@ import { type ControllerStatus, readControllers } from './controller-status.ts';
 import { HYPERVISOR_STATES, type HypervisorStatus } from './hypervisor-status.ts';
 import { hypervisorStatus } from './judge-hypervisor.ts';
 import { listMachines, type Machine } from './machines.ts';
+import { type KindProgress, listRollouts } from './rollouts.ts';
 import { type FactSource, readStoredFacts, type StoredFacts } from './stored-facts.ts';
 import { findCampaignDelay, planTonight, type TonightsPlan } from './tonight.ts';
 
@@ -62,6 +63,8 @@ export interface FleetView extends Present {
   readonly crashes: readonly OpenCrash[];
   /** The same for those that do not answer, and may have crashed. */
   readonly silences: readonly MachineSilence[];
+  /** Empty at a site without rings. */
+  readonly rollouts?: readonly KindProgress[];
   readonly forecast: ForecastRecord | undefined;
   /** The names of the servers that the forecast expects to be restarted, by hypervisor. */
   readonly expectedRestarts?: Readonly<Record<string, readonly string[]>>;
@@ -113,6 +116,10 @@ export async function readFleetView(
     controllers,
     restarts: listComingRestarts(names, facts),
     ...(await readOutages(source, observed, now)),
+    rollouts:
+      site.rules.rings.length === 0
+        ? []
+        : listRollouts(observed, Object.fromEntries(await source.rows(WATCHED_MACHINES)), now),
     isForecastOutdated: forecastChange === undefined ? hasNews() : isChangeOfOperator(forecastChange),
     expectedRestarts: forecast?.restarts,
     tonight: planTonight({ campaignTimetable, estimates, forecast, now }),

@@ -69,6 +69,7 @@ export const rulePage: PageHandler = async (visit) => {
     body: [
       heading(TITLE, { lead: headline, aside: buttons(jobButton(visit, CAMPAIGN_JOB, 'Check now')) }),
       deadlineChart(view, listUnpatchedPeriods(recent), rule.dueMachines, recent.from),
+      rolloutCard(view),
       card(
         'Machines',
         reportDetails(visit, {
@@ -79,6 +80,20 @@ export const rulePage: PageHandler = async (visit) => {
     ],
   };
 };
+
+function rolloutCard({ rollouts = [] }: FleetView): HtmlContent {
+  if (rollouts.length === 0) return undefined;
+  const rows = rollouts.map(({ kind, kernel, hosts, running, state }) => [
+    kind,
+    kernel,
+    `${running} of ${hosts}`,
+    capitalised(state),
+  ]);
+  return card(
+    captioned('Rollout', 'One row for each kind of hypervisor'),
+    table(['Kind', 'Kernel', 'Hosts that run it', 'State'], rows),
+  );
+}
 
 function listUnpatchedPeriods({ updates }: RuleEvidence): UnpatchedPeriod[] {
   return updates.flatMap(({ machine, state, firstSeen, runningSince }) =>

@@ -14,6 +14,8 @@ export interface AvoidedTargets {
   readonly lateChoices: readonly string[];
   /** By hypervisor. */
   readonly stoppedKernels: Readonly<Record<string, StoppedKernel>>;
+  /** Hypervisors whose kernel needs guests for its trial. Servers from their own kind go there first. */
+  readonly awaitingGuests?: readonly string[];
   /** The host types that Nova has recently refused to let a server leave. */
   readonly confirmedHostTypes: readonly string[];
 }

@@ -12,6 +12,7 @@ import {
   type Target,
 } from '../../../openstack/fleet/find-room.ts';
 import type { FleetDraft } from '../../../openstack/fleet/fleet-draft.ts';
+import { kindOf } from '../../../openstack/fleet/host-kinds.ts';
 import { listHostTypes } from '../../../openstack/fleet/host-types.ts';
 import {
   canMigrateTo,
@@ -51,6 +52,8 @@ export const Drawback = {
   pending: 2 ** 2,
   lacksBandwidth: 2 ** 1,
   needsUplinks: 2 ** 0,
+  /** The ring of the source's kind has no guests yet, and the rest of that kind waits until it has had some. */
+  leavesRingEmpty: 2 ** -1,
 } as const;
 
 /** The rank of a target that must not be used. */
@@ -129,12 +132,14 @@ function createRating(
     );
     return Drawback.newerCpu + (isNeeded ? Drawback.neededByNewer : 0);
   };
+  const emptyRing = listEmptyRing(draft, from, question);
   return (host) => {
     const { name, zone, physicalRamMb = Infinity } = host;
     const rank =
       (avoided.get(name) ?? 0) +
       (zone === from.zone ? 0 : Drawback.otherZone) +
       rankCpu(host) +
+      (emptyRing.length === 0 || emptyRing.includes(name) ? 0 : Drawback.leavesRingEmpty) +
       (rankFurther?.(host) ?? 0);
     return {
       host,
@@ -145,6 +150,17 @@ function createRating(
       isEmpty: draft.isEmpty(name),
     };
   };
+}
+
+function listEmptyRing(
+  draft: FleetDraft,
+  from: Hypervisor,
+  { awaitingGuests = [] }: AvoidedTargets,
+): string[] {
+  if (awaitingGuests.length === 0) return [];
+  return [...draft.hosts].flatMap((host) =>
+    awaitingGuests.includes(host.name) && kindOf(host) === kindOf(from) ? host.name : [],
+  );
 }
 
 function isNewer(to: Hypervisor, from: Hypervisor, rules: MigrationRules): boolean {

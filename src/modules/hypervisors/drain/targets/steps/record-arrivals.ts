@@ -5,6 +5,7 @@ import { defineConvertedTable } from '../../../../../core/engine/table-name.ts';
 import type { MailSite } from '../../../../../core/reports/operator-mail.ts';
 import type { Migration } from '../../../../openstack/fleet/cloud.ts';
 import { readStoppedKernels } from '../../../harm/breakers/steps/stopped-kernels.ts';
+import { readMachines } from '../../../harm/crashed-machines/steps/watch-machine.ts';
 import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
 import { readFailedDepartures } from '../../failed-migrations/steps/record-departures.ts';
 import type { Guest } from '../../steps/guest.ts';
@@ -16,6 +17,7 @@ import {
   keepsFailing,
   withFailedArrival,
 } from '../failing-targets.ts';
+import { findTrialTargets } from '../trial-targets.ts';
 import { readConfirmedHostTypes } from './confirm-host-types.ts';
 
 /** By target hypervisor. */
@@ -33,7 +35,7 @@ export async function readFailingTargets({
 }
 
 /**
- * The last choices are the hypervisors that migrations fail to reach, and those that have lost a server. Late
+ * The last choices are the hypervisors that migrations fail to reach, that have lost a server, or that are beyond a ring. Late
  * choices are those of `pending` that a server has failed to leave. Those are nearly empty, so Nova's scheduler
  * would fill them again.
  */
@@ -46,8 +48,10 @@ export async function readAvoidedTargets(
   const blamedTargets = lost
     .filter(({ isBlamed, work }) => isBlamed && work === 'moved')
     .map(({ hypervisor }) => hypervisor);
-  const lastChoices = [...(await readFailingTargets(scope)), ...blamedTargets];
+  const { awaitingGuests, beyondRing } = findTrialTargets(await readMachines(scope), scope.now().getTime());
+  const lastChoices = [...(await readFailingTargets(scope)), ...blamedTargets, ...beyondRing];
   return {
+    awaitingGuests,
     lastChoices,
     lateChoices: failedSources.filter((name) => pending.includes(name)),
     stoppedKernels: await readStoppedKernels(scope),

@@ -1,0 +1,122 @@
+/** What a failed reboot stops at a site with `breaker.percent`. */
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { type Breaker, isOpenFor } from '../../../../../src/core/breakers/breakers.ts';
+import { warnOfFixedLimits } from '../../../../../src/modules/hypervisors/check-config.ts';
+import {
+  failureCause,
+  kernelFailureCause,
+  open,
+  withoutCause,
+} from '../../../../../src/modules/hypervisors/harm/breakers/causes.ts';
+import {
+  decideStops,
+  findDoubtedKind,
+  type Reboot,
+} from '../../../../../src/modules/hypervisors/harm/breakers/decide-stops.ts';
+import { parseStopRules } from '../../../../../src/modules/hypervisors/options/stop-rules.ts';
+
+const NOW = Date.parse('2027-01-12T23:00Z');
+const INIT = { rings: [{ hypervisors: 2 }, { perKind: 2 }, 'all'], breaker: { percent: 5 } };
+
+/** Each word is the reboot of one more host: its kind, and `+` if it passed, `-` if it failed, or `!` if servers are down too. */
+function play(story: string, options: object = { maxFailed: 99 }) {
+  const words = story.split(' ');
+  const host = (kind: string) => ({ kind, up: true, aggregates: [] });
+  const hosts = new Map([
+    ...words.map((word, i) => [`hv${i}`, host(word[0]!)] as const),
+    ['next', host('b')],
+  ]);
+  const reboots: Reboot[] = [];
+  const breakers: Record<string, Breaker> = {};
+  const facts = {
+    rules: parseStopRules({ ...INIT, ...options }, hosts.size),
+    reboots,
+    hosts,
+    breakers,
+    machines: {},
+    now: NOW,
+  };
+  for (const [i, [, end]] of words.entries()) {
+    const name = `hv${i}`;
+    reboots.push({
+      name,
+      at: NOW + i,
+      kernel: 'k',
+      run: name,
+      isUnattended: true,
+      verdict: end === '+' ? 'done' : 'failed',
+      hasStoppedServers: end === '!' || undefined,
+    });
+    for (const { breaker, ...opening } of decideStops(name, facts))
+      breakers[breaker] = open(breakers[breaker], opening);
+  }
+  return facts;
+}
+
+const stoppedKinds = (breaker: Breaker | undefined) =>
+  ['a', 'b', 'c'].filter((kind) => isOpenFor(breaker, kind)).join('');
+
+it.each([
+  ['the first host of the first ring', 'a-', 'abc'],
+  ['the second host of the first ring', 'a+ a-', 'abc'],
+  ['one empty host of an untried kind', 'a+ a+ b-', ''],
+  ['two hosts of an untried kind', 'a+ a+ b- b+ b-', 'b'],
+  ['a host of an untried kind whose servers are down', 'a+ a+ b+ b!', 'b'],
+  ['two kinds', 'a+ a+ b! c!', 'abc'],
+  ['one host after two like ones have passed', 'a+ a+ a!', ''],
+  ['one host each of two kinds', 'a+ a+ b+ b+ a- b-', ''],
+  ['two hosts among 20 passes', `${'a+ '.repeat(19)}a- a+ a-`, 'a'],
+  ['two hosts among 21 passes', `${'a+ '.repeat(20)}a- a+ a-`, ''],
+  ['two hosts in a row', `${'a+ '.repeat(99)}a- b+ a-`, 'a'],
+])('the failure of %s', (_, story, kinds) => {
+  expect(stoppedKinds(play(story).breakers['kernel k'])).toBe(kinds);
+});
+
+it('narrows the stop again when one of two kinds is repaired', () => {
+  const breaker = play('a+ a+ b! c!').breakers['kernel k']!;
+
+  expect(stoppedKinds(withoutCause(breaker, kernelFailureCause('hv2', 'k'), NOW))).toBe('c');
+});
+
+it.each([
+  ['a+ a+ b-', false, 'b'],
+  ['a+ a+ b+', true, 'b'],
+  ['a+ a+ b+', false, undefined],
+  ['b+ b+ b-', true, undefined],
+])('after %s, a host (empty: %s) goes alone in the kind %s', (story, isEmpty, kind) => {
+  expect(findDoubtedKind({ name: 'next', kernel: 'k', isEmpty }, play(story))).toBe(kind);
+});
+
+it('stops all reboots at the third failure of a night, whichever runs have failed', () => {
+  expect(Object.keys(play('a+ a+ a- b-', {}).breakers)).toEqual([]);
+  expect(Object.keys(play('a+ a+ a- b- c-', {}).breakers)).toEqual(['reboot-hypervisors']);
+});
+
+it.each([
+  [{}, 700, [0, 3], 0],
+  [{ maxFailed: 2 }, 700, [2, 3], 0],
+  [INIT, 12, [2, 8], 0],
+  [INIT, 700, [7, 28], 0],
+  [{ ...INIT, maxFailed: 0 }, 700, [0, 28], 1],
+  [{ breaker: { percent: 5, failures: 3 } }, 700, [7, 3], 1],
+])('the limits of %j with %i hosts are %j', (options, hosts, limits, warnings) => {
+  const { maxFailed, breaker } = parseStopRules(options, hosts);
+
+  expect([maxFailed, breaker.failures]).toEqual(limits);
+  expect(warnOfFixedLimits({ jobs: { 'reboot-hypervisors': { options } } } as never)).toHaveLength(warnings);
+});
+
+it('stops any kind that fails twice in a row, and ends every stop with the repairs', () => {
+  const word = fc.constantFrom('a+', 'a+', 'b+', 'b+', 'c+', 'a-', 'b-', 'c!');
+  fc.assert(
+    fc.property(fc.array(word, { maxLength: 60, size: 'max' }), (words) => {
+      const { breakers, reboots } = play([...words, 'b-', 'b-'].join(' '), {});
+      const repairs = reboots.flatMap(({ name }) => [failureCause(name), kernelFailureCause(name, 'k')]);
+
+      expect(stoppedKinds(breakers['kernel k'])).toContain('b');
+      for (const breaker of Object.values(breakers))
+        expect(repairs.reduce((rest, cause) => withoutCause(rest, cause, NOW), breaker).state).toBe('closed');
+    }),
+  );
+});

@@ -1,0 +1,194 @@
+/** Each kind of hypervisor has a ring of its own. The first letter of a name is its kind, and capitals have no guests. */
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { DAY_MS, HOUR_MS } from '../../../../../src/common/time/duration.ts';
+import { toIso } from '../../../../../src/common/time/instant.ts';
+import { findTrialTargets } from '../../../../../src/modules/hypervisors/drain/targets/trial-targets.ts';
+import {
+  isBootTried,
+  isProven,
+} from '../../../../../src/modules/hypervisors/harm/crashed-machines/crashes.ts';
+import type { Ring } from '../../../../../src/modules/hypervisors/options/start-limit-options.ts';
+import {
+  listRollouts,
+  summarizeRollout,
+} from '../../../../../src/modules/hypervisors/outlook/fleet/rollouts.ts';
+import { RingDates } from '../../../../../src/modules/hypervisors/planner/restarts/ring-dates.ts';
+import { limitByRollout } from '../../../../../src/modules/hypervisors/planner/rings/kind-rings.ts';
+import { applyStartRules } from '../../../../../src/modules/hypervisors/planner/start-rules.ts';
+import { ANYWHERE } from '../../../../../src/modules/openstack/fleet/migration-compatibility.ts';
+import { hypervisor, needsNone, needsReboot, server } from '../../../../support/builders.ts';
+import { hoursAgo, KERNEL, NOW, watched, witnesses } from '../../support/watched-machines.ts';
+
+const RINGS: Ring[] = [{ hypervisors: 2 }, { perKind: 2 }, 'all'];
+const kindOf = (name: string) => name[0]!.toLowerCase();
+const hasGuests = (name: string) => name[0] === kindOf(name);
+
+/** `passed` says how many hours ago each host got the kernel. */
+function inputOf(queue: string, passed: Record<string, number> = {}) {
+  const ready = queue.split(' ');
+  const names = [...Object.keys(passed), ...ready];
+  const hypervisors = names.map((name) =>
+    hypervisor(name, {
+      zone: kindOf(name),
+      hardware: { model: kindOf(name), cpuTraits: 0, ramGib: 512, devices: [] },
+    }),
+  );
+  const servers = names.filter(hasGuests).map((name) => server(`vm-${name}`, name));
+  const record = { verdict: 'done', why: '', kernel: KERNEL, run: 'r', errors: 0, took: [] } as const;
+  return {
+    fleet: { takenAt: toIso(NOW), hypervisors, servers, groups: [] },
+    needs: Object.fromEntries(names.map((name) => [name, name in passed ? needsNone() : needsReboot()])),
+    records: Object.fromEntries(
+      Object.entries(passed).map(([name, hours]) => [name, { ...record, at: hoursAgo(hours) }]),
+    ),
+    sources: ready.filter(hasGuests).map((name) => ({ name, keepsGuests: false })),
+    ready,
+    lost: [],
+    underWay: [],
+    claims: {},
+    machines: {},
+    reach: ANYWHERE,
+    now: NOW,
+    zone: 'UTC',
+  };
+}
+
+function tonight(queue: string, passed?: Record<string, number>, rings = RINGS): string[] {
+  const input = inputOf(queue, passed);
+  const rule = limitByRollout({ rings, ringDays: 0.9 }, input);
+  return applyStartRules(
+    input.ready.map((name) => ({ name })),
+    [rule],
+    99,
+  ).order.map(({ name }) => name);
+}
+
+const FIRST_RING = { a1: 48, A2: 48 };
+
+it.each<[string, string, Record<string, number>, string]>([
+  ['the first ring is a pair of one kind', 'C1 a1 b1 a2 b2 a3', {}, 'a1 a2'],
+  ['the first ring fills even if no two hosts are alike', 'a1 b1 c1', {}, 'a1 b1'],
+  ['no kind begins while the first ring is on trial', 'a3 b1', { a1: 5, A2: 5 }, ''],
+  ['the tried kind follows, and two of each other', 'a3 a4 a5 b1 b2 b3 c1', FIRST_RING, 'a3 a4 a5 b1 b2 c1'],
+  ['the last place goes to a host that brings guests', 'B1 B2 b3 b4', FIRST_RING, 'B1 b3'],
+  ['a kind waits for the end of its trial', 'a3 b3', { ...FIRST_RING, b1: 5, B2: 5 }, 'a3'],
+  ['a kind follows after its trial', 'b3 b4 b5', { ...FIRST_RING, b1: 23, B2: 23 }, 'b3 b4 b5'],
+  ['one more host goes if the ring has stayed empty', 'b3 b4', { ...FIRST_RING, B1: 23, B2: 23 }, 'b3'],
+  ['a kind without guests waits only for the first ring', 'B1 B2 B3', FIRST_RING, 'B1 B2 B3'],
+])('%s', (_, queue, passed, expected) => {
+  expect(tonight(queue, passed).join(' ')).toBe(expected);
+});
+
+it('keeps the size of a ring that comes after those of the kinds', () => {
+  expect(tonight('a3 a4 b1 b2 b3', FIRST_RING, RINGS.toSpliced(2, 0, { hypervisors: 1 }))).toEqual([
+    'a3',
+    'b1',
+    'b2',
+  ]);
+});
+
+it('fills every ring in any order of the queue, and overfills none', () => {
+  fc.assert(
+    fc.property(
+      fc.array(fc.constantFrom(...'bBcCdD'.split('')), { minLength: 2, maxLength: 16 }),
+      (kinds) => {
+        const names = kinds.map((kind, i) => kind + i);
+        const second = tonight(names.join(' '), FIRST_RING);
+
+        expect(tonight(names.join(' '))).toHaveLength(2);
+        for (const [kind, alike] of Map.groupBy(names, kindOf))
+          expect(second.filter((name) => kindOf(name) === kind)).toHaveLength(
+            alike.some(hasGuests) ? Math.min(2, alike.length) : alike.length,
+          );
+      },
+    ),
+  );
+});
+
+it.each([
+  ['a night after its ring', 9, [1, 1, 2, 2]],
+  ['no date beyond its deadline', 1.5, [1, 1, 1, 1]],
+])('gives the rest of a kind with announced restarts %s', (_, dueInDays, expected) => {
+  const input = inputOf('b1 b2 b3 b4', FIRST_RING);
+  const nights = [1, 2, 3].map((day) => ({
+    start: NOW + day * DAY_MS,
+    end: NOW + day * DAY_MS + 6 * HOUR_MS,
+  }));
+  const urgencies = Object.fromEntries(
+    input.ready.map((name) => [name, { dueAt: NOW + dueInDays * DAY_MS }]),
+  );
+  const dates = new RingDates({
+    ...input,
+    exclusions: input,
+    rules: ANYWHERE,
+    urgencies,
+    lastResort: { nights },
+    startLimits: { rings: RINGS, ringDays: 0.9 },
+  } as never);
+
+  const days = input.ready.map((name) => {
+    const at = dates.adjust(name, NOW + DAY_MS);
+    dates.book(name, at, true);
+    return (at - NOW) / DAY_MS;
+  });
+
+  expect(days).toEqual(expected);
+});
+
+describe('a kernel on trial', () => {
+  const trial = { kind: 'b', hosts: 2, guestsMs: DAY_MS };
+  const member = (guestHours?: number) => watched({ trial, guestsSince: guestHours && hoursAgo(guestHours) });
+
+  it.each([
+    ['two hosts, one with guests for a day', { b1: member(25), b2: member() }, true],
+    ['guests for less than a day', { b1: member(23), b2: member(23) }, false],
+    ['one host', { b1: member(50) }, false],
+  ])('with %s is judged by its own kind alone', (_, ring, expected) => {
+    const machines = { ...witnesses(20), ...ring };
+
+    expect([
+      isBootTried({ kernel: KERNEL, trial }, machines, NOW),
+      isProven(KERNEL, machines, NOW, trial),
+    ]).toEqual([expected, expected]);
+  });
+
+  it.each([
+    [undefined, { awaitingGuests: ['b1', 'b2'], beyondRing: ['b3'] }],
+    [5, { awaitingGuests: [], beyondRing: ['b2'] }],
+    [25, { awaitingGuests: [], beyondRing: [] }],
+  ])('gets guests on only two hosts, after %s hours with guests', (hours, expected) => {
+    expect(findTrialTargets({ b1: member(), b2: member(), b3: member(hours) }, NOW)).toEqual(expected);
+  });
+
+  it('is shown with its state on each kind', () => {
+    const { fleet, records } = inputOf('a3 b2 c1 d1', { ...FIRST_RING, b1: 5 });
+    const ofA = watched({ trial: { ...trial, kind: 'a' }, guestsSince: hoursAgo(48) });
+    const breakers = {
+      [`kernel ${KERNEL}`]: { state: 'open', causes: [{ faults: ['x'], tolerated: 0, part: 'd' }] },
+    };
+    const observed = fleet.hypervisors.map(
+      ({ name }) =>
+        [
+          name,
+          {
+            seen: { kind: kindOf(name), answer: { ...needsReboot(), at: 0 } },
+            reboot: records[name],
+            breakers,
+          },
+        ] as const,
+    );
+
+    const rows = listRollouts(new Map(observed) as never, { a1: ofA, A2: ofA, b1: member(5) }, NOW);
+
+    expect(rows.map(({ kind, running, hosts, state }) => `${kind} ${running}/${hosts} ${state}`)).toEqual([
+      'a 2/3 tried',
+      'b 1/2 on trial',
+      'c 0/1 waiting',
+      'd 0/1 stopped',
+    ]);
+    expect(summarizeRollout(rows)).toBe(
+      `Kernel ${KERNEL} is tried on 1 kind of host, on trial on 1, waiting on 1 and stopped on 1.`,
+    );
+  });
+});

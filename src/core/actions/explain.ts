@@ -21,6 +21,8 @@ export interface ExplainContext {
   /** Set if `config` has only these few keys, and no jobs: the whole file, which has not been validated. */
   readonly raw?: { readonly config: unknown };
   readonly warn?: (text: string) => void;
+  /** Another module has recognized the subject. */
+  readonly isAnswered?: boolean;
 }
 
 /** Resolves with undefined if the module knows nothing about the subject. */
@@ -48,14 +50,14 @@ export async function listSubjects(engine: ExplainEngine, rawConfig: unknown): P
 export const explainSubject: Explain = async (engine, words, context) => {
   let known: SubjectNote | undefined;
   for (const explain of (await contributions('explain')).toReversed()) {
-    const answer = await explain(engine, words, context);
+    const answer = await explain(engine, words, { ...context, isAnswered: known !== undefined });
     known = known && answer ? mergeAnswers(known, answer, context.config.timezone) : (known ?? answer);
   }
   return known;
 };
 
 /** Puts the present state in `base` before that in `known`, if both are about the same kind of subject. */
-function mergeAnswers(known: SubjectNote, base: SubjectNote, zone: string): SubjectNote {
+export function mergeAnswers(known: SubjectNote, base: SubjectNote, zone: string): SubjectNote {
   const nounOf = ({ note }: SubjectNote) => note.subject.split(' ')[0];
   if (base.present === undefined || nounOf(known) !== nounOf(base)) return known;
   const [first, second] = [presentReport(base), presentReport(known)];

@@ -66,7 +66,7 @@ interface SubjectView {
   pageOf?(visit: Visit, name: string): string | undefined;
   /** The link back to the list of such subjects. */
   readonly trail?: Html;
-  buttons?(visit: Visit, name: string): HtmlContent;
+  buttons?(visit: Visit, name: string): HtmlContent | Promise<HtmlContent>;
   /** Shown below the latest note. */
   details?(name: string): HtmlContent;
 }

@@ -330,6 +330,8 @@ export interface StepScope {
   readonly signalParent: () => Promise<void>;
   /** Queues a mail that is sent once the end of the step is journalled, and not before. */
   mail(key: string, mail: Mail): void;
+  /** The Message-ID that `mail` gives to a mail with this key. */
+  messageId(key: string, mail: Pick<Mail, 'id'>): string;
   /** Withdraws a mail that an earlier step has queued with `atEnd`, once the end of this step is journalled. */
   withdrawEndMail(key: string): void;
 }

@@ -97,7 +97,7 @@ export function messageIdOf(run: string, key: string, host: string, resumes = 0)
 }
 
 /** `<id@host>`: for a mail with an id of its own, independent of the run. */
-function messageIdFor(id: string, host: string): string {
+export function messageIdFor(id: string, host: string): string {
   return `<${slugOf(id)}@${host}>`;
 }
 

@@ -43,6 +43,7 @@ export default defineModule({
   actions: () => import('./actions/index.ts'),
   commands: () => import('./commands/index.ts'),
   forms: () => import('./pages/hypervisor/hypervisor-forms.ts'),
+  servers: () => import('./actions/why/server-knowledge.ts'),
   explain: () => import('./actions/why/explain.ts'),
   endangered: () => import('./actions/endangered.ts'),
   subjects: () => import('./actions/subjects.ts'),

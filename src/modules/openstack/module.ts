@@ -13,6 +13,8 @@ export default defineModule({
   mailTemplates: () => import('./owners/mail-templates.ts'),
   yamlTargets: () => import('./yaml-targets.ts'),
   routes: () => import('./owners/pages/routes.ts'),
+  pages: () => import('./owners/pages/console-pages.ts'),
+  explain: () => import('./actions/explain.ts'),
   forms: () => import('./owners/pages/answer-for-owner.ts'),
   checkConfig: () => import('./clients/check-clouds.ts'),
   settingsFiles: () => import('./clients/settings-files.ts'),

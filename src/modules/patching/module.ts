@@ -23,6 +23,8 @@ export default defineModule({
   actions: () => import('./actions/index.ts'),
   commands: () => import('./commands/index.ts'),
   forms: () => import('./pages/compliance-forms.ts'),
+  servers: () => import('./actions/server-knowledge.ts'),
+  ownerList: () => import('./clients/owner-list.ts'),
   explain: () => import('./actions/explain.ts'),
   auditPhrases: () => import('./actions/audit-phrases.ts'),
   checkConfig: () => import('./config/check-feed.ts'),

@@ -37,7 +37,7 @@ export const KEV_ROW = 'catalog';
 export const PATCH_EPSS = defineTable<EpssScores>('patch-epss');
 /** CVE → its assessment, and when it was read. */
 export const PATCH_ASSESSMENTS = defineTable<AssessmentRow>('patch-assessments');
-/** Server id → `RecordedServer`, while it has open findings. */
+/** By server id: every server, so that `why` finds it on a site that runs no other job. */
 export const PATCH_SERVERS = defineTable<RecordedServer>('patch-servers');
 /** By `TOTALS_ROW`. */
 export const PATCH_TOTALS = defineTable<FindingTotals>('patch-totals');

@@ -20,7 +20,7 @@ type Release = Readonly<Record<'product' | 'version' | 'state' | 'since' | 'why'
 export const OPTIONAL_TABLES = {
   releases: defineTable<Release>('releases'),
   patchReceipts: defineTable<MailReceipt>('patch-receipts'),
-  patchServers: defineTable('patch-servers'),
+  patchCases: defineTable<{ readonly cases: readonly { readonly resolvedAt?: string }[] }>('patch-cases'),
 };
 
 /** A mail that asks about servers that cannot be migrated. */
@@ -74,7 +74,9 @@ export async function readDemoFacts(
     .map(({ server }) => server);
   return {
     nights: await Promise.all(nights),
-    unpatchedServers: (await control.rows(OPTIONAL_TABLES.patchServers)).size,
+    unpatchedServers: [...(await control.rows(OPTIONAL_TABLES.patchCases)).values()].filter(({ cases }) =>
+      cases.some(({ resolvedAt }) => resolvedAt === undefined),
+    ).length,
     notices: receipts.filter(({ state }) => state === 'accepted').map(({ at }) => Date.parse(at)),
     releases: [...(await control.rows(OPTIONAL_TABLES.releases)).values()],
     questions: questions.toSorted((a, b) => byName(a.servers.join(), b.servers.join())),

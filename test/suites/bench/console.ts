@@ -115,6 +115,7 @@ async function fill(): Promise<Record<string, string>> {
     ),
     '/search': '/search?q=hv0',
     '/why': '/why?subject=owner+alice@alpha.example',
+    '/owner-mails': '/owner-mails?owner=alice@alpha.example',
     '/compliance/notice': '/compliance/notice?owner=alice@alpha.example',
     'waiting runs': '/runs?state=waiting',
     'the campaign': `/runs/${id}`,

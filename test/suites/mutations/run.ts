@@ -29,6 +29,7 @@ import { FENCING } from './lists/fencing.ts';
 import { HARM_GUARDS } from './lists/harm.ts';
 import { HEALTH } from './lists/health.ts';
 import { NOTICES } from './lists/notices.ts';
+import { OWNERS } from './lists/owners.ts';
 import { PACKAGES } from './lists/packages.ts';
 import { PERMISSIONS } from './lists/permissions.ts';
 import { REBOOTS } from './lists/reboots.ts';
@@ -52,6 +53,7 @@ const LISTS = {
   health: HEALTH,
   permissions: PERMISSIONS,
   notices: NOTICES,
+  owners: OWNERS,
   fencing: FENCING,
 };
 const NOT_COPIED = new Set(['.git', 'node_modules', 'var']);

@@ -192,11 +192,12 @@ it.skipIf(!HAS_PAKITI)(
       .soft(truth.machines.filter(({ id }) => !truth.deadlines.has(id)).map(({ id }) => id))
       .toEqual(['up-to-date']);
     const closed = statements.flatMap(
-      ({ sentence }) => /^- (\S+, .+: (?:fixed|no longer listed|we no longer ask))/.exec(sentence)?.[1] ?? [],
+      ({ sentence }) =>
+        /^- (\S+, .+: (?:fixed|no longer listed|no longer requested))/.exec(sentence)?.[1] ?? [],
     );
     expect(closed.toSorted()).toEqual([
-      `definition-lost, ${CVE.git}: we no longer ask`,
-      `excepted, ${CVE.curl}: we no longer ask`,
+      `definition-lost, ${CVE.git}: no longer requested`,
+      `excepted, ${CVE.curl}: no longer requested`,
       `kernel, ${CVE.ssh}: fixed`,
       `kernel, ${CVE.kernel}: no longer listed`,
       `moved-then-patched, ${CVE.openssl}: no longer listed`,
@@ -205,9 +206,9 @@ it.skipIf(!HAS_PAKITI)(
       `relapsed, ${CVE.bash}: no longer listed`,
       'silent-then-back, missing reports: fixed',
       `silent-then-patched, ${CVE.openssl}, missing reports: no longer listed`,
-      'silent-then-stopped, missing reports: we no longer ask',
-      `untagged, ${CVE.sudo}: we no longer ask`,
-      `untagged-too, ${CVE.sudo}: we no longer ask`,
+      'silent-then-stopped, missing reports: no longer requested',
+      `untagged, ${CVE.sudo}: no longer requested`,
+      `untagged-too, ${CVE.sudo}: no longer requested`,
       `zone-3, ${CVE.openssl}: no longer listed`,
     ]);
   },

@@ -27,7 +27,7 @@ export const whyPage: PageHandler = async (visit) => {
   return {
     title,
     body: [
-      heading(title, { aside: view.buttons?.(visit, name), trail: view.trail }),
+      heading(title, { aside: await view.buttons?.(visit, name), trail: view.trail }),
       await noteCard(visit, known, known.report),
       events.length > 0 && card('History', eventList(visit, events)),
       view.details?.(name),

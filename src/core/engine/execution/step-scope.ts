@@ -2,7 +2,7 @@
 import type { Redis } from 'ioredis';
 import type { Clock } from '../clock.ts';
 import type { Answered, ChildEnd, Json, Mail, OpenTable, StepDisplay, StepScope } from '../job.ts';
-import { messageIdOf, type OutboxItem, toOutboxItems } from '../outbox.ts';
+import { messageIdFor, messageIdOf, type OutboxItem, toOutboxItems } from '../outbox.ts';
 import type { ScriptName, ScriptResult } from '../redis/scripts.ts';
 import type { RunLog } from '../runs/run-log.ts';
 import { type TableWrite, tableIn } from '../tables.ts';
@@ -110,6 +110,8 @@ export function scopeOf(
           host: mailHost,
         }).map((item, index) => ({ ...item, key: `${name} ${index}` })),
       ),
+    messageId: (name, { id }) =>
+      id === undefined ? messageIdOf(runId, name, mailHost, resumes) : messageIdFor(id, mailHost),
     withdrawEndMail: (name) => void mails.push({ key: `${name} 0` }),
     describe: (details) => {
       const clean = (_: string, value: unknown) => (typeof value === 'string' ? deps.sanitize(value) : value);

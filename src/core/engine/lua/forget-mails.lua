@@ -8,6 +8,7 @@ for _, id in ipairs(old) do
   if redis.call('SREM', key('outbox', 'of-no-run'), id) == 1 then
     redis.call('HDEL', key('outbox'), id)
     redis.call('HDEL', key('outbox', 'state'), id)
+    redis.call('HDEL', key('outbox', 'settled-at'), id)
   else
     -- The reply of a mail server may contain the recipient.
     local state = redis.call('HGET', key('outbox', 'state'), id) or ''

@@ -43,6 +43,7 @@ local function forget(run)
   for _, mail in ipairs(redis.call('SMEMBERS', hash .. ':mails')) do
     redis.call('HDEL', key('outbox'), mail)
     redis.call('HDEL', key('outbox', 'state'), mail)
+    redis.call('HDEL', key('outbox', 'settled-at'), mail)
     redis.call('ZREM', key('outbox', 'settled'), mail)
   end
   -- Its notes are deleted with it, unless another run has replaced them.

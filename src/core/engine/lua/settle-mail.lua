@@ -61,6 +61,7 @@ elseif args.retryMs then
 else
   redis.call('ZREM', due, args.id)
   redis.call('ZADD', key('outbox', 'settled'), now_ms, args.id)
+  redis.call('HSET', key('outbox', 'settled-at'), args.id, args.at)
   redis.call('HDEL', key('outbox', 'tries'), args.id)
   redis.call('HDEL', key('outbox', 'unknown'), args.id)
   redis.call('HDEL', key('outbox', 'done'), args.id)

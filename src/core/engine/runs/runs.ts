@@ -12,6 +12,7 @@ import {
 } from '../execution/journal.ts';
 import { describeConflict } from '../execution/replay-check.ts';
 import type { Json, Note, Report, Trigger } from '../job.ts';
+import { type MailDelivery, readDelivery } from '../mail-delivery.ts';
 import { readHashes } from '../redis/read-hashes.ts';
 import { isOutdated } from './outdated-run.ts';
 import {
@@ -199,6 +200,11 @@ export class Runs {
   async state(id: string): Promise<RunState | undefined> {
     const state = await this.#redis.hget(`${this.#prefix}:run:${id}`, 'state');
     return state === null ? undefined : knownState(state);
+  }
+
+  /** Undefined once the run that posted the mail has been deleted. */
+  delivery(messageId: string): Promise<MailDelivery | undefined> {
+    return readDelivery(this.#redis, this.#prefix, messageId);
   }
 
   /** The version of the job that has begun the run's latest step. */

@@ -3,7 +3,7 @@
 import type { Present } from '../../../common/time/instant.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
-import type { OwnerList } from '../../openstack/owners/owner-list.ts';
+import { type ListRequest, type OwnerList, serversBehindLink } from '../../openstack/owners/owner-list.ts';
 import { readLists } from '../notices/clients/read-lists.ts';
 import { describeList } from '../notices/mails/describe-list.ts';
 import { parseSite } from '../options/site.ts';
@@ -11,9 +11,11 @@ import { parseSite } from '../options/site.ts';
 export default async function readOwnerList(
   engine: Engine,
   address: string,
-  { now, zone, config }: Present & { readonly config?: unknown },
+  { now, zone, config, mail }: Present & Partial<ListRequest>,
 ): Promise<OwnerList> {
-  const isForThisOwner = (email: string): boolean => mailKey(email) === mailKey(address);
+  const mayShow = mail ? serversBehindLink(mail.question) : () => true;
+  const isForThisOwner = (email: string, id: string): boolean =>
+    mailKey(email) === mailKey(address) && mayShow(id);
   const list = await readLists(engine, isForThisOwner, now, parseSite(config, zone));
   const openRestarts = list.flatMap(({ entry, openRestart }) =>
     openRestart ? [[entry.server.id, openRestart] as const] : [],

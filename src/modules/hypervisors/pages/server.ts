@@ -22,18 +22,21 @@ import { timeBetween, when } from '../../../core/console/parts/times.ts';
 import type { ConsolePage, Visit } from '../../../core/console/visit.ts';
 import { Problem } from '../../../core/http/problem.ts';
 import { formatText } from '../../../core/reports/text.ts';
+import { type ListedServer, listServers } from '../../openstack/actions/server-subjects.ts';
 import { nameDevice } from '../../openstack/fleet/pinned.ts';
 import { answerButtons } from '../../openstack/owners/pages/answer-for-owner.ts';
 import { describePlanFor, findServers, type KnownServer } from '../actions/servers.ts';
-import { describeMove, SERVER_LISTS } from '../tables/servers.ts';
+import { describeMove } from '../tables/servers.ts';
 import { hypervisorLink } from './links.ts';
 import { formatMemoryInGib } from './moves-card.ts';
 
 const TONES = { live: 'done', cold: 'done', stop: 'held', failed: 'failed' } as const;
 
-export async function serverPage(visit: Visit): Promise<ConsolePage> {
+export async function serverPage(visit: Visit): Promise<ConsolePage | { redirect: string }> {
   const { id = '' } = visit.params;
   const [server] = (await findServers(visit.control, (candidate) => candidate.id === id, 1)).servers;
+  if (server === undefined && (await listServers(visit.control)).some((other) => other.id === id))
+    return { redirect: subjectPath(`server ${id}`) };
   if (server === undefined)
     throw new Problem(
       'not-found',
@@ -89,9 +92,9 @@ function describeLastMove(visit: Visit, { moves }: KnownServer): string {
 
 export async function searchProjects({ control }: Visit, text: string): Promise<SearchResults> {
   const matches = searchFor(text);
-  const servers = [...(await control.rows(SERVER_LISTS)).values()]
-    .flat()
-    .filter(({ project, projectId }) => projectId === text || matches(project));
+  const servers = (await listServers(control)).filter(
+    ({ project, projectId }) => projectId === text || matches(project),
+  );
   const items = Array.from(
     Map.groupBy(servers, ({ projectId }) => projectId),
     ([id, members]) => ({
@@ -105,16 +108,21 @@ export async function searchProjects({ control }: Visit, text: string): Promise<
 
 export async function searchServers(visit: Visit, text: string, limit: number): Promise<SearchResults> {
   const matches = searchFor(text);
-  const { servers, total } = await findServers(
-    visit.control,
-    ({ id, name, addresses = [] }) => id === text || matches(name) || addresses.includes(text),
-    limit,
-  );
+  const isWanted = ({ id, name, addresses = [] }: ListedServer): boolean =>
+    id === text || matches(name) || addresses.includes(text);
+  const { servers, total } = await findServers(visit.control, isWanted, limit);
+  const unplaced = (await listServers(visit.control))
+    .filter((server) => server.hypervisor === undefined && isWanted(server))
+    .map(({ id, name, projectId, project = projectId }) => ({
+      name,
+      href: subjectPath(`server ${id}`),
+      aside: `in project ${project}`,
+    }));
   const items = servers.map((server) => ({
     name: server.name,
     href: pathTo('servers', server.id),
     aside: `on ${server.hypervisor}, in project ${server.project ?? server.projectId}`,
     detail: describeLastMove(visit, server),
   }));
-  return { title: 'Servers', items, total };
+  return { title: 'Servers', items: [...items, ...unplaced].slice(0, limit), total: total + unplaced.length };
 }

@@ -17,6 +17,8 @@ declare module '../../../core/context.ts' {
     readonly cloud: Cloud;
     /** Signs the links in mails to owners. Absent without `http.publicUrl`. */
     readonly issueLinks?: IssueLinks;
+    /** `keep.mailsDays` of the configuration. */
+    readonly keepMailsDays?: number;
     /** Id of the OpenStack server on which Nightshift runs. Absent or unknown to Nova if it runs elsewhere. */
     readonly ownServer?: string;
   }
@@ -27,9 +29,12 @@ export default function openClients({ config, secrets, control }: ClientContext)
   const dryRunCloud = onDemand(once(() => openCloud(config, secrets, { inDryRun: true }).then(readOnly)));
   const own = ownServer();
   const { publicUrl } = config.http;
-  return ({ acting }: RunIdentity): Pick<Clients, 'cloud' | 'issueLinks' | 'ownServer'> => ({
+  return ({
+    acting,
+  }: RunIdentity): Pick<Clients, 'cloud' | 'issueLinks' | 'keepMailsDays' | 'ownServer'> => ({
     cloud: acting ? actingCloud : dryRunCloud,
     ...(publicUrl && control && { issueLinks: linkIssuer(control, publicUrl) }),
+    keepMailsDays: config.keep.mailsDays,
     ...(own !== undefined && { ownServer: own }),
   });
 }

@@ -1,4 +1,4 @@
-/** The stored record of a mail with links: the details for its verification page, and the question that it asks. */
+/** The stored record of a mail to an owner: its text for operators and for its verification page, and the question that it asks. */
 
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { MailLinks } from '../../../core/mail/owner-mail.ts';
@@ -18,10 +18,20 @@ export type AskedServer = {
   readonly restartAt?: string;
 };
 
-/** What is wrong with the servers of a mail, by their names. A group refers to its texts by their positions. */
+/**
+ * The words in which a mail has described its findings, of which only ids are stored otherwise. A group refers to its
+ * texts by their positions. Earlier releases stored neither `findings` nor `ids`.
+ */
 export type ProblemList = {
   readonly texts: readonly string[];
-  readonly groups: readonly { readonly servers: readonly string[]; readonly texts: readonly number[] }[];
+  /** For each text, the findings that it is about. */
+  readonly findings?: readonly (readonly string[])[];
+  readonly groups: readonly {
+    /** Their names. */
+    readonly servers: readonly string[];
+    readonly ids?: readonly string[];
+    readonly texts: readonly number[];
+  }[];
 };
 
 export type MailQuestion = {
@@ -29,6 +39,8 @@ export type MailQuestion = {
   readonly servers: readonly AskedServer[];
   /** For patches: the complete list, which the mail may have shortened. */
   readonly problems?: ProblemList;
+  /** For patches: the link shows all servers of its reader. Otherwise it shows only those of the mail. */
+  readonly showsAllServers?: boolean;
   /** For announced restarts: the job whose operators decide on exceptions. */
   readonly job?: string;
 };
@@ -38,6 +50,8 @@ export type LinkedMail = {
   readonly to: string;
   readonly subject: string;
   readonly at: string;
+  /** Earlier releases did not store it. */
+  readonly messageId?: string;
   /** The text without its links, so that an altered copy can be recognized. */
   readonly text?: string;
   /** The wordings that were sent instead if the mail was delayed, also without links. */

@@ -4,6 +4,7 @@ import type { RecordOf } from '../../../common/record-type.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { StepScope } from '../../../core/context.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
+import type { LinkedMail, MailQuestion } from './linked-mail.ts';
 
 const ListSectionSchema = z.strictObject({
   /** Such as `restart`, `request` or `running-again`. */
@@ -44,18 +45,48 @@ export const ListMailSchema = z.strictObject({
 });
 export type ListMailData = RecordOf<typeof ListMailSchema>;
 
+/** Servers that are in the same state, and have the same things to do. */
+export interface FindingSection extends ListSection {
+  readonly problems: readonly string[];
+}
+
+/** The present state of an owner's findings. */
+export interface FindingList {
+  readonly summary: string;
+  readonly sections: readonly FindingSection[];
+  /** The ids of the mail's servers that are still hers, and still have a finding that it was about. */
+  readonly stillAsked: ReadonlySet<string>;
+}
+
 export interface OwnerList {
+  /** Only behind the link of a patch notice. */
+  readonly findings?: FindingList | undefined;
   readonly sections: readonly ListSection[];
   /** By server id: the announced time of each restart that its owner can still reply to. */
   readonly openRestarts: ReadonlyMap<string, string>;
 }
 
-/** Returns the present state of what has been mailed to this address. `config` is the site's validated configuration. */
-type ReadOwnerList = (
-  engine: Engine,
-  address: string,
-  present: { readonly now: EpochMs; readonly zone: string; readonly config?: unknown },
-) => Promise<OwnerList>;
+export interface ListRequest {
+  readonly now: EpochMs;
+  readonly zone: string;
+  /** The site's validated configuration. */
+  readonly config?: unknown;
+  /** The mail whose link was opened. */
+  readonly mail: Required<Pick<LinkedMail, 'at' | 'question'>>;
+}
+
+/** Returns the present state of what has been mailed to this address. */
+type ReadOwnerList = (engine: Engine, address: string, request: ListRequest) => Promise<OwnerList>;
+
+/** Returns whether the link of a mail may show a server for which its reader is responsible. */
+export function serversBehindLink({
+  topic,
+  showsAllServers,
+  servers,
+}: MailQuestion): (id: string) => boolean {
+  const named = new Set(servers.map(({ id }) => id));
+  return (id) => topic === 'reboot' || showsAllServers === true || named.has(id);
+}
 
 /** A restart of a server that its owner has been told to expect. Without `until`, no last night was promised. */
 export interface AnnouncedRestart {

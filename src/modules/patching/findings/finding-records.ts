@@ -1,4 +1,4 @@
-/** What is stored for lists and reports: details of servers with open findings, and findings that were closed. */
+/** What is stored for lists and reports: details of servers, and findings that were closed. */
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import { type Exposure, formatExposure } from '../policy/exposure.ts';
 import type { FindingKind } from '../policy/policy.ts';
@@ -10,6 +10,7 @@ export type RecordedServer = {
   readonly projectId: string;
   readonly projectName?: string;
   readonly image?: string;
+  readonly addresses?: readonly string[];
   /** Absent if Neutron was not read. */
   readonly exposure?: Exposure['state'];
   /** Its open ports, or why its exposure is unknown. */
@@ -35,16 +36,12 @@ export type ServerSpans = Pick<RecordedServer, 'name' | 'projectId' | 'projectNa
 };
 
 export function recordedServer(
-  { name, projectId, image }: Server,
+  { name, projectId, image, addresses }: Server,
   projectName: string | undefined,
   exposure: Exposure | undefined,
 ): RecordedServer {
   const exposureDetail = exposure?.state === 'unknown' ? exposure.why : formatExposure(exposure);
-  return { name, projectId, projectName, image, exposure: exposure?.state, exposureDetail };
-}
-
-export function hasOpenFindings(row: ServerHistory | null | undefined): row is ServerHistory {
-  return row?.cases.some(({ resolvedAt }) => resolvedAt === undefined) ?? false;
+  return { name, projectId, projectName, image, addresses, exposure: exposure?.state, exposureDetail };
 }
 
 export function spanOf({ id, kind, since, reopenedAt, due }: EvaluatedFinding): FindingSpan {

@@ -1,5 +1,6 @@
 /** Schema of the data that the template of patch notices is filled with. */
 import { z } from 'zod';
+import { formatList } from '../../../common/format.ts';
 import { NOT_REPORTING, PENDING_UPDATES, REBOOT_REQUIRED, UNSUPPORTED_OS } from '../policy/policy.ts';
 import { NOTICE_KINDS } from './notice-log.ts';
 
@@ -122,6 +123,8 @@ const NoticeFacts = z.strictObject({
       outcome: z.enum(['fixed', 'unlisted', 'withdrawn']).default('unlisted'),
     }),
   ),
+  /** The same in one sentence, which also covers the servers that the list has no room for. */
+  closed: z.string().optional(),
   /** Findings that are exempt, and until when. */
   exempt: z.array(
     z.strictObject({ name: z.string(), finding: z.string(), until: Instant, reason: z.string() }),
@@ -156,6 +159,7 @@ export const PatchNoticeSchema = NoticeFacts.transform((facts) => {
   };
   return {
     ...facts,
+    closed: facts.closed ?? describeClosed(facts.resolved),
     aboutOthers: facts.aboutOthers ?? facts.kind === 'contact',
     mentioned: facts.mentioned ?? facts.count + facts.resolved.length,
     grouped: { groups: groups.map(withTasks), ...rest },
@@ -187,4 +191,32 @@ export function formatFindingIds(ids: string | readonly string[]): string {
     .flat()
     .map((id) => FINDING_WORDS.get(id) ?? id)
     .join(', ');
+}
+
+const OUTCOME_WORDS = {
+  fixed: 'fixed, thank you',
+  unlisted: 'no longer listed by our checks',
+  withdrawn: 'no longer requested, but perhaps not fixed',
+};
+/** The sentence about closed findings names this many sets of findings, and this many servers for each. */
+const MAX_CLOSED = 4;
+
+/** Empty if nothing was closed. */
+export function describeClosed(resolved: z.output<typeof NoticeFacts>['resolved']): string {
+  const entries = resolved.map(({ name, findings, more, outcome }) => ({
+    name,
+    outcome,
+    what: `${formatFindingIds(findings)}${more > 0 ? ` and ${more} more` : ''}`,
+  }));
+  const byFindings = Map.groupBy(entries, ({ what, outcome }) => `${outcome} ${what}`);
+  const isShort = byFindings.size <= MAX_CLOSED;
+  const groups = isShort ? byFindings : Map.groupBy(entries, ({ outcome }) => outcome);
+  const clauses = Array.from(groups.values(), (alike) => {
+    const { what, outcome } = alike[0]!;
+    return `${isShort ? what : 'earlier problems'} on ${formatList(
+      alike.map(({ name }) => name),
+      MAX_CLOSED,
+    )} (${OUTCOME_WORDS[outcome]})`;
+  });
+  return clauses.length === 0 ? '' : `We have closed our requests about ${clauses.join('; ')}.`;
 }

@@ -31,7 +31,7 @@ import { groupByProblem, MAX_DESCRIBED, MAX_NAMED_SERVERS } from './group-server
 import { noticeClock } from './notice-clock.ts';
 import { replyTo } from './notice-replies.ts';
 import type { NoticeFinding, NoticeRound, NoticeServer, PatchNotice } from './notice-types.ts';
-import type { PatchNoticeData } from './patch-notice-data.ts';
+import { describeClosed, type PatchNoticeData } from './patch-notice-data.ts';
 
 /** Findings listed of each server, for templates that do not use its tasks. */
 const MAX_FULL_FINDINGS = 4;
@@ -109,6 +109,7 @@ export function noticeData(
         .filter(({ resolved }) => resolved.length > 0)
         .slice(0, MAX_NAMED_SERVERS)
         .flatMap(resolvedFacts),
+      closed: describeClosed(servers.flatMap(resolvedFacts)),
       exempt: servers.flatMap(exemptFacts).slice(0, MAX_DESCRIBED),
       askedBy,
       late: askedBy !== '' && askedBy <= clock.at,
@@ -207,18 +208,22 @@ export function questionIn({ to, servers }: PatchNotice): MailQuestion | undefin
       findings: open.map(({ finding }) => finding.id),
     })),
     problems: listProblems(affected),
+    // The address of a project is often a mailing list.
+    showsAllServers: affected.every(({ owner }) => owner.by !== 'project'),
   };
 }
 
 /** Every task of every server. Each text is stored once, because many servers have the same. */
 function listProblems(servers: readonly NoticeServer[]): ProblemList {
   const tasksOf = cachedTasks();
-  const texts = new Map<string, number>();
+  const entries = new Map<string, { index: number; text: string; ids: string[] }>();
   const indexOf = memoize((task: Task) => {
     const { text, solution } = taskFacts(task);
     const whole = solution === '' ? text : `${text} The scanner advises: ${solution}`;
-    if (!texts.has(whole)) texts.set(whole, texts.size);
-    return texts.get(whole)!;
+    const ids = task.findings.map(({ id }) => id);
+    const key = `${ids.join()} ${whole}`;
+    if (!entries.has(key)) entries.set(key, { index: entries.size, text: whole, ids });
+    return entries.get(key)!.index;
   });
   const byTasks = Map.groupBy(servers, ({ open }) =>
     tasksOf(open.map(({ finding }) => finding))
@@ -227,9 +232,11 @@ function listProblems(servers: readonly NoticeServer[]): ProblemList {
   );
   const groups = Array.from(byTasks, ([indexes, alike]) => ({
     servers: alike.map(({ server }) => plainName(server.name)),
+    ids: alike.map(({ server }) => server.id),
     texts: indexes.split(',').map(Number),
   }));
-  return { texts: [...texts.keys()], groups };
+  const all = [...entries.values()];
+  return { texts: all.map(({ text }) => text), findings: all.map(({ ids }) => ids), groups };
 }
 
 /** Returns `groupIntoTasks` with a cache, so that servers with the same findings share their tasks. */

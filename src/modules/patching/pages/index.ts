@@ -9,6 +9,7 @@ import { subjectPath } from '../../../core/console/parts/run-lists.ts';
 import type { Visit } from '../../../core/console/visit.ts';
 import { onJobClock } from '../../../core/console/visit.ts';
 import { OWNER_KEY } from '../../openstack/fleet/owners.ts';
+import { answerButtons } from '../../openstack/owners/pages/answer-for-owner.ts';
 import { listFindings } from '../actions/findings.ts';
 import { listOwners } from '../actions/owners.ts';
 import { findingsPage } from './findings.ts';
@@ -42,6 +43,7 @@ export default {
     },
     server: {
       trail: link('/compliance/findings', 'Findings'),
+      buttons: async (visit, id) => buttons(...(await answerButtons(visit, id))),
       details: (name) => !name.includes(' ') && ownerCard(name),
     },
   },

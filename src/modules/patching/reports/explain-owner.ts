@@ -194,14 +194,14 @@ export function ownerRemarks({ standing: { by }, next, notices, mark }: KnownOwn
   const items: ReportItem[] = [
     { code: 'address', facts: { by }, text: `The address comes from ${source[by]}.` },
     sent.length === 0
-      ? { code: 'never-notified', text: 'No notice has been sent yet.' }
+      ? { code: 'never-notified', text: 'The owner has had no notice about an open finding.' }
       : { code: 'notified', text: `The owner was last sent ${formatList(sent)}.` },
   ];
   if (mark !== undefined && mark.state !== 'clear')
     items.push({ code: mark.state, text: `The address is marked as ${mark.state}. ${asSentence(mark.why)}` });
   if (next === undefined) return items;
   const at = { at: next.at.toISOString() };
-  const text = reportText`If the feed shows the findings on a running server, ${NOTICE_LABELS[next.kind]} is due on ${at}. The next real run from then on sends it.`;
+  const text = reportText`If nothing changes, ${NOTICE_LABELS[next.kind]} is due on ${at}. The next real run from then on sends it.`;
   return [...items, { code: 'next-notice', facts: { kind: next.kind, at }, text }];
 }
 

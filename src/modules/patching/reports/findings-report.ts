@@ -1,4 +1,4 @@
-/** What `nightshift why` shows about the findings of an owner or a server: whether anything is due, and by when. */
+/** What `nightshift why` shows about the findings of a server, an owner or a project: whether anything is due, and by when. */
 
 import { formatCount, formatInstant } from '../../../common/format.ts';
 import { plainName } from '../../../common/names.ts';
@@ -47,6 +47,18 @@ export function ownerReport(
   };
 }
 
+export function projectReport(
+  name: string,
+  servers: readonly KnownServer[],
+  view: LocalNow,
+): StructuredReport {
+  const open = servers.flatMap(({ findings }) => findings.filter(({ standing }) => standing === 'open'));
+  return {
+    headline: `The servers of ${plainName(name)} have ${open.length === 0 ? 'no open findings.' : describeOpen(open, view)}`,
+    sections: detailsOf(servers, { remarks: [] }, view),
+  };
+}
+
 function describeOpen(open: readonly EvaluatedFinding[], { now, zone }: LocalNow): string {
   const due = new Date(open.map((one) => one.due).toSorted()[0]!);
   const which = open.length === 1 ? 'which' : 'of which the first';
@@ -54,7 +66,7 @@ function describeOpen(open: readonly EvaluatedFinding[], { now, zone }: LocalNow
 }
 
 /** The findings that are not resolved, the earliest deadline first. */
-function detailsOf(servers: readonly KnownServer[], { remarks }: Noted, { now }: LocalNow) {
+function detailsOf(servers: readonly KnownServer[], { remarks }: Pick<Noted, 'remarks'>, { now }: LocalNow) {
   const all = servers.flatMap(({ name, findings }) => findings.map((finding) => ({ name, finding })));
   const unresolved = all
     .filter(({ finding }) => finding.standing !== 'resolved')
@@ -75,6 +87,7 @@ function detailsOf(servers: readonly KnownServer[], { remarks }: Noted, { now }:
   return [
     {
       key: 'findings',
+      title: 'Findings',
       sheet: createSheet({ server: 'server', finding: 'finding', state: 'state', due: 'due' }, rows),
     },
     { key: 'notices', items: [...textItems(omissions), ...remarks] },

@@ -11,6 +11,8 @@ export type OwnedServer = {
   readonly name: string;
   readonly projectId: string;
   readonly image?: string;
+  /** The time of its last report, if the latest poll has one. */
+  readonly reportedAt?: string;
 };
 
 export type OwnerStatus = {
@@ -54,7 +56,7 @@ export function ownerStatusAfter(
     email: to.email,
     ...(to.name !== undefined && { name: to.name }),
     by: to.by,
-    servers: owned.map(({ server }) => storedServer(server)),
+    servers: owned.map(storedServer),
     ...(held && { held }),
     at: now.toISOString(),
     run,
@@ -74,28 +76,34 @@ function heldBy(decision: NoticeDecision, acting: boolean): OwnerStatus['held'] 
   return verdict === undefined ? undefined : { verdict, why };
 }
 
-function storedServer({ id, name, projectId, image }: ServerWithOwner['server']): OwnedServer {
-  return { id, name, projectId, ...(image !== undefined && { image }) };
+function storedServer({
+  server: { id, name, projectId, image },
+  evaluated: { report },
+}: ServerWithOwner): OwnedServer {
+  return { id, name, projectId, image, reportedAt: report?.scanFailed ? undefined : report?.lastReport };
 }
 
-/** Rows that differ from the stored ones; null: to be deleted. `partial`: missing owners are kept. */
+/** Rows that differ from the stored ones; null: to be deleted. Without a new status, only an owner's servers change. */
 export function changedOwnerStatuses(
   known: ReadonlyMap<string, OwnerStatus>,
-  standings: readonly OwnerStatus[],
-  { partial }: { readonly partial: boolean },
+  statuses: readonly OwnerStatus[],
+  ownedBy: ReadonlyMap<string, readonly ServerWithOwner[]>,
 ): Map<string, OwnerStatus | null> {
-  const changed = new Map<string, OwnerStatus | null>();
-  for (const standing of standings) {
-    const before = known.get(mailKey(standing.email));
-    if (before === undefined || !isSameStatus(before, standing))
-      changed.set(mailKey(standing.email), standing);
+  const rows = new Map<string, OwnerStatus | null>(statuses.map((status) => [mailKey(status.email), status]));
+  for (const [key, before] of known) {
+    const status = rows.get(key);
+    if (status && !isSameStatus(before, status)) continue;
+    const servers = status?.servers ?? ownedBy.get(key)?.map(storedServer);
+    if (JSON.stringify(servers) === JSON.stringify(before.servers)) rows.delete(key);
+    else rows.set(key, servers ? { ...before, servers } : null);
   }
-  const there = new Set(standings.map(({ email }) => mailKey(email)));
-  if (!partial) for (const key of known.keys()) if (!there.has(key)) changed.set(key, null);
-  return changed;
+  return rows;
 }
 
-/** Equal apart from `at` and `run`. */
+/** A new report of a server does not change the status. */
 function isSameStatus(a: OwnerStatus, b: OwnerStatus): boolean {
-  return JSON.stringify({ ...a, at: '', run: '' }) === JSON.stringify({ ...b, at: '', run: '' });
+  const [first, second] = [a, b].map((status) =>
+    JSON.stringify({ ...status, servers: status.servers.map(({ id }) => id), at: '', run: '' }),
+  );
+  return first === second;
 }

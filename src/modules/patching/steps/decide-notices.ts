@@ -29,7 +29,7 @@ export interface DecidedNotices {
   readonly notices: PatchNotices;
   /** Notices still to send: owners first, the most urgent of them first. */
   readonly queue: NoticeToSend[];
-  /** The servers of each owner, by `ownerRow`. */
+  /** All servers of each owner, by `ownerRow`. */
   readonly ownedBy: ReadonlyMap<string, readonly ServerWithOwner[]>;
   /** Changed rows of people who get no mail now; null: to be deleted. */
   readonly rows: Map<string, NoticeRow | null>;
@@ -97,7 +97,7 @@ async function decide(ctx: Ctx, scope: StepScope, snapshot: PollSnapshot): Promi
     round,
     notices,
     queue: all.filter((one): one is NoticeToSend => 'send' in one),
-    ownedBy: Map.groupBy(owned, ({ owner }) => ownerRow(owner)),
+    ownedBy: Map.groupBy([...owned, ...recipients.leftOut], ({ owner }) => ownerRow(owner)),
     rows: new Map([...held, ...notices.spent]),
   };
 }

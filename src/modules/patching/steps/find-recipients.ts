@@ -16,6 +16,8 @@ import type { PatchSettings } from './patch-options.ts';
 export interface Recipients {
   /** Servers that this run may send mail about. */
   readonly owned: readonly ServerWithOwner[];
+  /** Those that its options leave out. */
+  readonly leftOut: readonly ServerWithOwner[];
   /** Servers with findings are missing from `owned`. */
   readonly partial: boolean;
   /** Servers without a reachable owner, including those that this run may not send mail about. */
@@ -52,7 +54,7 @@ export async function findRecipients(
 
   const owned: ServerWithOwner[] = [];
   const unowned: ComplianceDay['unowned'][number][] = [];
-  let partial = false;
+  const leftOut: ServerWithOwner[] = [];
   for (const [server, evaluated] of found) {
     const answer = recipientFor(server, { owners, contacts, unreachable, repliesOf }, policy.services);
     if ('nobody' in answer) unowned.push({ id: server.id, name: server.name, why: answer.nobody });
@@ -60,7 +62,7 @@ export async function findRecipients(
       (project !== undefined && !isCalled(server.projectId, project)) ||
       (only !== undefined && server.id !== only && mailKey(answer.owner.email) !== mailKey(only))
     )
-      partial = true;
+      leftOut.push({ server, evaluated, ...answer });
     else
       owned.push({
         server,
@@ -71,7 +73,7 @@ export async function findRecipients(
       });
   }
   const pilot = pilotOf(ctx, projectIds, isCalled);
-  return { owned, partial, unowned, contacts, projects, pilot };
+  return { owned, leftOut, partial: leftOut.length > 0, unowned, contacts, projects, pilot };
 }
 
 function pilotOf(

@@ -1,8 +1,7 @@
 /** The reply links of patch notices, and the mails that follow from replies. */
 import type { Context, StepScope } from '../../../core/context.ts';
-import type { RenderedMail } from '../../../core/mail/owner-mail.ts';
 import { mailReplies } from '../../openstack/owners/steps/mail-replies.ts';
-import { withLinks } from '../../openstack/owners/steps/owner-mail.ts';
+import { type PreparedMail, prepareOwnerMail } from '../../openstack/owners/steps/owner-mail.ts';
 import type { PatchNotice } from '../notices/notice-types.ts';
 import type { PatchNoticeData } from '../notices/patch-notice-data.ts';
 import { questionIn } from '../notices/patch-notice-view.ts';
@@ -15,13 +14,14 @@ export function renderNotice(
   scope: StepScope,
   notice: PatchNotice,
   facts: PatchNoticeData,
-): Promise<RenderedMail> {
+): Promise<PreparedMail> {
   const { to } = ctx.options;
   const asked = questionIn(notice);
-  const question = asked && to !== undefined ? { ...asked, servers: [] } : asked;
-  return withLinks(ctx, scope, { to: to ?? notice.to.email, question }, (links) =>
-    ctx.letter('patch-notice', facts, links),
-  );
+  const question = asked && to !== undefined ? { topic: asked.topic, servers: [] } : asked;
+  return prepareOwnerMail(ctx, scope, { to: [to ?? notice.to.email], question }, async (links) => {
+    const mail = await ctx.letter('patch-notice', facts, links);
+    return to === undefined ? mail : { ...mail, subject: `[for ${notice.to.email}] ${mail.subject}` };
+  });
 }
 
 /** Runs that write only to certain people leave the replies to the next full run. */

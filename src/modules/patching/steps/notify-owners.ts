@@ -2,8 +2,8 @@
 
 import { compareText } from '../../../common/text/compare-text.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
-import type { RenderedMail } from '../../../core/mail/owner-mail.ts';
 import { unmailedReplies } from '../../openstack/owners/steps/mail-replies.ts';
+import type { PreparedMail } from '../../openstack/owners/steps/owner-mail.ts';
 import { toIsoSeconds } from '../findings/finding-lifecycle.ts';
 import { contactRow, isContactRow, type NoticeRow } from '../notices/notice-log.ts';
 import type { Hold, NoticeDecision } from '../notices/notice-types.ts';
@@ -195,7 +195,8 @@ async function queueBatch(
     await scope.timers.pause(0, scope.signal);
     const mail = await renderNotice(ctx, scope, decision.send, factsOf(decision.send));
     if (testRecipient === undefined) await send(ctx, scope, { decided, decision, mail });
-    else redirect(scope, decision, { to: testRecipient, mail });
+    // A test copy lacks the id of the real notice, so that the owner can still get that.
+    else mail.send(decision.send.id);
   }
   return { sent: batch.map(sentOf), left: queue.length - batch.length };
 }
@@ -204,12 +205,12 @@ async function queueBatch(
 async function send(
   ctx: Ctx,
   scope: StepScope,
-  { decided, decision, mail }: { decided: DecidedNotices; decision: NoticeToSend; mail: RenderedMail },
+  { decided, decision, mail }: { decided: DecidedNotices; decision: NoticeToSend; mail: PreparedMail },
 ): Promise<void> {
   const { key, send: notice } = decision;
   const { id, thread, period, to } = notice;
   const postedAt = toIsoSeconds(decided.round.now);
-  scope.mail(id, { to: [to.email], ...mail, id, thread, receipt: { table: PATCH_RECEIPTS, key, postedAt } });
+  mail.send(id, { id, thread, receipt: { table: PATCH_RECEIPTS, key, postedAt } });
   scope.table(PATCH_RECEIPTS).set(key, { state: 'waiting', postedAt, at: postedAt });
   writeRow(scope, key, decision.row);
   writeRow(scope, contactRow(to), decision.contactRow);
@@ -218,27 +219,18 @@ async function send(
   if (!isContactRow(key)) scope.table(PATCH_OWNERS).set(key, ownerStatusOf(ctx, decision, decided));
 }
 
-/** Sends the notice to another address, without the id of the real one, so that the owner can still get that. */
-function redirect(
-  scope: StepScope,
-  { send: { id, to: owner } }: NoticeToSend,
-  { to, mail }: { readonly to: string; readonly mail: RenderedMail },
-): void {
-  scope.mail(id, { to: [to], ...mail, subject: `[for ${owner.email}] ${mail.subject}` });
-}
-
-/** Stores the status of owners. For those who get mail it is stored together with the mail. */
+/**
+ * Stores the status of owners. For those who get mail it is stored together with the mail. Every run corrects the servers
+ * of every owner, because they decide what her page shows.
+ */
 async function writeOwnerStatuses(ctx: Ctx, { table }: StepScope, decided: DecidedNotices): Promise<void> {
-  const isRedirectedTest = ctx.options.to !== undefined;
-  if (isRedirectedTest) return;
   const known = await table(PATCH_OWNERS).all();
-  const { notices, recipients } = decided;
-  const statuses = notices.owners.map((decision) => ownerStatusOf(ctx, decision, decided));
-  const queuedKeys = new Set(ctx.acting ? decided.queue.map(({ key }) => key) : []);
-  for (const [key, status] of changedOwnerStatuses(known, statuses, recipients)) {
+  const isRedirectedTest = ctx.options.to !== undefined;
+  const settled = decided.notices.owners.filter((one) => !isRedirectedTest && !(ctx.acting && 'send' in one));
+  const statuses = settled.map((decision) => ownerStatusOf(ctx, decision, decided));
+  for (const [key, status] of changedOwnerStatuses(known, statuses, decided.ownedBy))
     if (status === null) table(PATCH_OWNERS).delete(key);
-    else if (!queuedKeys.has(key)) table(PATCH_OWNERS).set(key, status);
-  }
+    else table(PATCH_OWNERS).set(key, status);
 }
 
 function ownerStatusOf(

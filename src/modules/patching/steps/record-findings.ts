@@ -15,7 +15,6 @@ import type {
 import { toIsoSeconds } from '../findings/finding-lifecycle.ts';
 import {
   closedBy,
-  hasOpenFindings,
   type RecordedServer,
   recordedServer,
   type ServerSpans,
@@ -64,16 +63,17 @@ export async function prepareRecords(
 ): Promise<{ records: PendingRecords; historiesToWrite: Map<string, ServerHistory | null> }> {
   const { input, before, evaluation } = changes;
   await writeTotals(scope, evaluation, input.zone);
-  const affected = input.servers.filter(({ id }) => before.has(id) || evaluation.next.has(id));
-  const projects = await cloud.projectNames([...new Set(affected.map(({ projectId }) => projectId))]);
+  const { names: projects } = await cloud.projects([
+    ...new Set(input.servers.map(({ projectId }) => projectId)),
+  ]);
   const storedRecords = await scope.table(PATCH_SERVERS).all();
   const freshRecords = new Map(
-    affected.map((server) => [
+    input.servers.map((server) => [
       server.id,
       recordedServer(server, projects[server.projectId], evaluation.servers.get(server.id)?.exposure),
     ]),
   );
-  const servers = await runCooperatively(scope, changedServers(changes, storedRecords, freshRecords));
+  const servers = await runCooperatively(scope, changedServers(storedRecords, freshRecords));
   const closed = await runCooperatively(scope, closedFindings(changes, storedRecords, freshRecords));
   const historiesToWrite = new Map(evaluation.next);
   // The batches are taken from the histories, so a changed record is written only if its history is listed too.
@@ -138,15 +138,13 @@ async function writeTotals(
 }
 
 function* changedServers(
-  { before: earlierHistories, evaluation: { next: changedHistories } }: PollChanges,
   storedRecords: ServerRecords,
   freshRecords: ServerRecords,
 ): Cooperative<PendingRecords['servers']> {
   const changed = new Map<string, RecordedServer | null>();
   for (const [n, id] of [...new Set([...freshRecords.keys(), ...storedRecords.keys()])].entries()) {
     if (n % BATCH_SIZE === 0) yield;
-    const history = changedHistories.has(id) ? changedHistories.get(id) : earlierHistories.get(id);
-    const wanted = hasOpenFindings(history) ? freshRecords.get(id) : undefined;
+    const wanted = freshRecords.get(id);
     const known = storedRecords.get(id);
     const hasChanged =
       known === undefined ? wanted !== undefined : JSON.stringify(wanted) !== JSON.stringify(known);

@@ -1,8 +1,7 @@
 /** What `why` says about a server that was lost after Nightshift had moved it. */
 import { expect, it } from 'vitest';
 import { formatInstant } from '../../../../src/common/format.ts';
-import { readView } from '../../../../src/modules/hypervisors/actions/read-view.ts';
-import { whyServer } from '../../../../src/modules/hypervisors/actions/why/explain-server.ts';
+import { explainSubject } from '../../../../src/core/actions/explain.ts';
 import { LOST_SERVERS } from '../../../../src/modules/hypervisors/tables/watched-servers.ts';
 import { openHarmSite } from '../../../support/campaigns/harm-site.ts';
 
@@ -16,8 +15,9 @@ it.for([
   const { id, name, hypervisor, symptom, noticedAt } = [...lost.values()][0]!;
   const unharmed = site.events('moved').find(({ server }) => !lost.has(server))!;
   const now = new Date(noticedAt);
-  const view = await readView(site.engine, { config: { timezone: 'UTC', jobs: {} }, now });
-  const explain = async (server: string) => (await whyServer(site.engine, server, view))?.present?.join(' ');
+  const context = { config: { timezone: 'UTC', jobs: {} }, now };
+  const explain = async (server: string) =>
+    (await explainSubject(site.engine, server, context))?.present?.join(' ');
 
   const time = formatInstant(new Date(symptom.kind === 'stopped' ? symptom.at! : noticedAt), 'UTC');
   expect(await explain(id)).toContain(

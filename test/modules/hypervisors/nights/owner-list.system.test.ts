@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Clients } from '../../../../src/context.ts';
+import { explainSubject } from '../../../../src/core/actions/explain.ts';
 import { readConfig } from '../../../../src/core/config/read-config.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { PAUSED_SCHEDULES } from '../../../../src/core/engine/schedule-pauses.ts';
@@ -10,8 +11,6 @@ import type { BackgroundContext } from '../../../../src/core/installation/backgr
 import { EXAMPLE_SITE } from '../../../../src/core/mail/mail-examples.ts';
 import { openTemplates, readTemplates } from '../../../../src/core/mail/mail-templates.ts';
 import { listHypervisors } from '../../../../src/modules/hypervisors/actions/hypervisors.ts';
-import { readView } from '../../../../src/modules/hypervisors/actions/read-view.ts';
-import { whyServer } from '../../../../src/modules/hypervisors/actions/why/explain-server.ts';
 import readOwnerList from '../../../../src/modules/hypervisors/clients/owner-list.ts';
 import { CLAIMS } from '../../../../src/modules/hypervisors/tables/claims.ts';
 import { keepWatch } from '../../../../src/modules/hypervisors/watch/watch-loop.ts';
@@ -86,12 +85,12 @@ it('shows the plan and then its outcome, to the owner alone', async () => {
   await site.passDays(4);
   expect(await site.page()).toEqual(['Running again']);
   const config = await readConfig({ env: {}, cwd: import.meta.dirname, jobs: {} });
-  const view = await readView(site.engine, {
+  const context = {
     config,
     raw: { config: undefined },
     now: new Date(site.world.now),
-  });
-  expect((await whyServer(site.engine, 'gpu1-s1', view))?.present?.join(' ')).toContain(
+  };
+  expect((await explainSubject(site.engine, 'gpu1-s1', context))?.present?.join(' ')).toContain(
     'Running again. It was down',
   );
   expect((await site.ownerMails()).slice(1)).toMatchObject([

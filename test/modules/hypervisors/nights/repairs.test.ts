@@ -1,11 +1,10 @@
 /** Drains for repairs: hypervisors that are disabled or dead, stopped servers, and requests that are refused. */
 
 import { describe, expect, it } from 'vitest';
+import { explainSubject } from '../../../../src/core/actions/explain.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { listHypervisors } from '../../../../src/modules/hypervisors/actions/hypervisors.ts';
 import { listMaintenances } from '../../../../src/modules/hypervisors/actions/maintenance.ts';
-import { readView } from '../../../../src/modules/hypervisors/actions/read-view.ts';
-import { whyServer } from '../../../../src/modules/hypervisors/actions/why/explain-server.ts';
 import { WAITING_HYPERVISORS } from '../../../../src/modules/hypervisors/tables/waiting-hypervisors.ts';
 import { beginColdMigration } from '../../../../src/simulation/cloud/cold-migration.ts';
 import { cordon } from '../../../../src/simulation/cloud/cordon.ts';
@@ -104,12 +103,12 @@ describe('a stopped server', () => {
 
     await drain({ moveStopped: true });
 
-    const view = await readView(engine, { config: { timezone: 'UTC', jobs: {} }, now: new Date() });
-    const known = await whyServer(engine, `server ${server.id}`, view);
+    const context = { config: { timezone: 'UTC', jobs: {} }, now: new Date() };
+    const known = await explainSubject(engine, `server ${server.id}`, context);
     expect(known?.history?.map(({ text }) => text)).toContainEqual(
       expect.stringContaining('while it was stopped, and did not start it.'),
     );
-    expect(await whyServer(engine, `server ${server.id.slice(0, 4)}…`, view)).toEqual(known);
+    expect(await explainSubject(engine, `server ${server.id.slice(0, 4)}…`, context)).toEqual(known);
   });
 
   it('refuses a drain with moveStopped if a stopped server is locked', async () => {

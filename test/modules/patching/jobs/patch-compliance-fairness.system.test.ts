@@ -109,7 +109,7 @@ it('has a checker that rejects an escalation without a warning, and a fix withou
   const checker = new NoticeChecker(machines);
   checker.scans.push(DAY_MS);
 
-  const text = 'Server vm0\n- vm0, CVE-2026-10000: fixed';
+  const text = 'Server vm0\nWe have closed our requests about CVE-2026-10000 on vm0 (fixed, thank you).';
   checker.readNotice({ to: [machines[0]!.owner], subject: 'Overdue', text }, 2 * DAY_MS);
 
   expect(checker.claims.map(({ isTrue }) => isTrue)).toEqual([false, false]);

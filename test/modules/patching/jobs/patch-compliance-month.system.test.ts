@@ -10,6 +10,7 @@ import { smtpTransport } from '../../../../src/core/mail/smtp-transport.ts';
 import { openFileFeed } from '../../../../src/modules/patching/feeds/files/feed.ts';
 import { openTestBed } from '../../../support/engine.ts';
 import { reply, startSmtp } from '../../../support/smtp.ts';
+import { withLinePerClosure } from '../support/closed-findings.ts';
 import { look, PatchedSite, rowsOf } from '../support/patching.ts';
 import { dayAfter } from '../support/polls.ts';
 
@@ -132,7 +133,9 @@ it.each([
       return SERVERS.flatMap(({ name, owner, patched, address }) => {
         const isAbout = text.includes(`${name} (${address})`);
         const said = {
-          fixed: new RegExp(`- ${name}, .*: fixed`).test(text) && { isTrue: patched <= written },
+          fixed: new RegExp(`- ${name}, .*: fixed`).test(withLinePerClosure(text)) && {
+            isTrue: patched <= written,
+          },
           vulnerable: isAbout && text.includes(OURS) && { isTrue: patched > written },
           escalated: isAbout &&
             (to.includes(LEAD) || subject.startsWith('Overdue')) && { isTrue: toldBefore(owner, written) },

@@ -1,7 +1,10 @@
 /** The text of patch notices, and their safety against malicious names. */
 import { describe, expect, it } from 'vitest';
 import { openTemplates, readTemplates } from '../../../../src/core/mail/mail-templates.ts';
-import { PatchNoticeSchema } from '../../../../src/modules/patching/notices/patch-notice-data.ts';
+import {
+  describeClosed,
+  PatchNoticeSchema,
+} from '../../../../src/modules/patching/notices/patch-notice-data.ts';
 import { noticeData } from '../../../../src/modules/patching/notices/patch-notice-view.ts';
 import { mergeFeedHosts } from '../../../../src/modules/patching/polls/merge-hosts.ts';
 import type { Finding } from '../../../../src/modules/patching/polls/patch-feed.ts';
@@ -144,8 +147,27 @@ describe('the text of a patch notice', () => {
     const { subject, text } = templates.write('patch-notice', facts!);
 
     expect(subject).toBe('Update on our security notice for 1 of your servers');
-    expect(text).toContain('web, CVE-2026-1234: no longer listed');
+    expect(text).toContain(
+      'We have closed our requests about CVE-2026-1234 on web (no longer listed by our checks).',
+    );
     expect(text).not.toContain('Please');
+  });
+
+  it.each([
+    ['pending reboot', () => 'reboot-required'],
+    ['earlier problems', (n: number) => `CVE-${n}`],
+  ])('sums up the %s of 120 servers in one sentence', (words, idOf) => {
+    const resolved = Array.from({ length: 120 }, (_, n) => ({
+      id: `${n}`,
+      name: `vm${n}`,
+      findings: [idOf(n)],
+      more: 0,
+      outcome: n === 0 ? ('withdrawn' as const) : ('fixed' as const),
+    }));
+
+    expect(describeClosed(resolved)).toBe(
+      `We have closed our requests about ${words} on vm0 (no longer requested, but perhaps not fixed); ${words} on vm1, vm2, vm3, vm4 and 115 more (fixed, thank you).`,
+    );
   });
 
   it('lists the most severe findings if many findings have the same due date', () => {

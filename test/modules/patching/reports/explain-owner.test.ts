@@ -42,7 +42,7 @@ describe('the explanation of an owner', () => {
       lines: [
         'The address comes from the Keystone user who created the server.',
         'The owner was last sent a first notice on Fri 20 Nov 2026.',
-        'If the feed shows the findings on a running server, a reminder is due on Fri 27 Nov 2026 09:00 GMT. The next real run from then on sends it.',
+        'If nothing changes, a reminder is due on Fri 27 Nov 2026 09:00 GMT. The next real run from then on sends it.',
       ],
     });
   });
@@ -54,7 +54,7 @@ describe('the explanation of an owner', () => {
       ...held,
       lines: [
         'The address comes from the Keystone user who created the server.',
-        'No notice has been sent yet.',
+        'The owner has had no notice about an open finding.',
       ],
     });
     expect(explainOwner({ standing: STANDING }, [web()], ZONE)).toMatchObject({ verdict: 'not told' });

@@ -1,5 +1,6 @@
 /** Compares the text of mails with what is true of the machines. It uses no code or data of the job. */
 import type { OutgoingMail } from '../../../../src/core/engine/outbox.ts';
+import { withLinePerClosure } from './closed-findings.ts';
 import { DAY_MS, type Machine, problemsAt, seenAt } from './scanned-cloud.ts';
 
 export interface Claim {
@@ -50,7 +51,7 @@ export class NoticeChecker {
       for (const title of titles) claim('has a problem', seen.includes(title));
       const isSilent = text.includes('package report');
       if (isSilent) claim('cannot be examined', scan >= machine.hiddenFrom);
-      for (const [, plugin] of text.matchAll(
+      for (const [, plugin] of withLinePerClosure(text).matchAll(
         /^- \S+, (?:CVE-2026-|nessus-)(\d{3}).*: (?:fixed|no longer listed)/gm,
       )) {
         const { fixedAt } = machine.problems.find((problem) => problem.plugin === Number(plugin))!;

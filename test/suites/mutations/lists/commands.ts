@@ -3,6 +3,11 @@ import { mutantsOf } from '../mutant.ts';
 
 export const COMMANDS = [
   ...mutantsOf(
+    'src/core/hosts/ssh/ssh.ts',
+    ['test/core/hosts/ssh/ssh.test.ts'],
+    [['a command without an answer counts as refused', 'if (hasOpenSession(connection))', 'if (true)']],
+  ),
+  ...mutantsOf(
     'src/core/hosts/ssh/login-command.ts',
     ['test/core/hosts/ssh/ssh.test.ts'],
     [['a banner becomes the output of `bash -c`', "'export SHLVL=2',", '']],

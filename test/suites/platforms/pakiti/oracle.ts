@@ -3,6 +3,7 @@
  * the job. A sentence that it does not know counts as false.
  */
 import type { OutgoingMail } from '../../../../src/core/engine/outbox.ts';
+import { withLinePerClosure } from '../../../modules/patching/support/closed-findings.ts';
 import { ADVISORIES, CVE, type Machine } from './machines.ts';
 
 export interface MonthTruth {
@@ -44,8 +45,7 @@ const NEUTRAL = [
   /^If (this is already fixed|its name or address has changed|their names or addresses have changed|in doubt),/,
   /^If it is not fixed( in time)?, our staff will review the case\.$/,
   /^Our policy is to inform your project's contact person/,
-  /^(Log in to the server and run|We have closed these requests):$/,
-  /^(Thank you|That does not mean that it was fixed)\.$/,
+  /^Log in to the server and run:$/,
   /^Check that the server is running and online, and that pakiti-client runs daily\.$/,
   /^(Questions\? |Is this mail genuine\? )/,
 ];
@@ -156,11 +156,11 @@ const RULES: readonly Rule[] = [
   [/^sudo (apt|dnf) /, ({ machine }, tool) => machine?.system === (tool === 'apt' ? 'debian' : 'rocky')],
   // Stricter than the words: in this month, only a server that is really patched may count as no longer listed.
   [
-    /^- (\S+), (.+): (?:fixed, according to the server's report|no longer listed by our checks)\.$/,
+    /^- (\S+), (.+): (?:fixed, thank you|no longer listed by our checks)\.$/,
     closedIf((machine, id) => (id === SILENCE ? machine.isReporting : !machine.holes.has(id))),
   ],
   [
-    /^- (\S+), (.+): we no longer ask you to act on this\.$/,
+    /^- (\S+), (.+): no longer requested, but perhaps not fixed\.$/,
     closedIf((machine, id, { checked, stopped }) =>
       id === SILENCE ? stopped.has(machine.id) : !checked.has(id),
     ),
@@ -182,7 +182,7 @@ export function checkMail(
   truth: MonthTruth,
   now: Date,
 ): { sentence: string; isTrue: boolean }[] {
-  const text = withSectionPerServer(grouped, truth);
+  const text = withSectionPerServer(withLinePerClosure(grouped), truth);
   const asked = truth.machines.filter(({ name }) => text.includes(`\nServer ${name} (`));
   const mentioned = truth.machines.filter((one) => asked.includes(one) || text.includes(`\n- ${one.name}, `));
   const reading: Reading = { ...truth, now: now.getTime(), to, text, asked, mentioned };

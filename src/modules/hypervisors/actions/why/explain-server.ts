@@ -1,6 +1,5 @@
 /** Answers `why` for a server: where it is, what is in its way, and what Nightshift has done to it. */
 
-import { isIP } from 'node:net';
 import { plainName } from '../../../../common/names.ts';
 import { compareText } from '../../../../common/text/compare-text.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
@@ -23,69 +22,13 @@ import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
 import { describeMove } from '../../tables/servers.ts';
 import { LOST_SERVERS } from '../../tables/watched-servers.ts';
-import { describePlanFor, findServers, type KnownServer } from '../servers.ts';
-
-const MAX_SERVERS_SHOWN = 10;
-/** The start of an id, as tables print it: `server b318…`. */
-const SHORT_ID = /^server\s+([\w-]{4,})…?$/;
-
-/** Answers `why` for the name, the address, the id or the short id of a server. Servers can share a name or an address. */
-export async function whyServer(
-  engine: ExplainEngine,
-  words: string,
-  view: FleetView,
-): Promise<SubjectNote | undefined> {
-  const matches = await matchServers(engine, words.trim());
-  const [server] = matches.servers;
-  if (server === undefined) return undefined;
-  return matches.total > 1 ? describeAmbiguity(server, matches) : explainServer(engine, server, view);
-}
-
-interface ServerMatches {
-  readonly servers: readonly KnownServer[];
-  readonly total: number;
-  /** Set if the servers were matched by the start of their id. */
-  readonly idPrefix?: string;
-  readonly address?: string;
-}
-
-async function matchServers({ control }: ExplainEngine, words: string): Promise<ServerMatches> {
-  const nameOrId = words.replace(/^server\s+/, '');
-  const exact = await findServers(
-    control,
-    ({ id, name, addresses = [] }) => id === nameOrId || name === nameOrId || addresses.includes(nameOrId),
-    MAX_SERVERS_SHOWN,
-  );
-  const idPrefix = SHORT_ID.exec(words)?.[1];
-  if (exact.total > 0 || idPrefix === undefined)
-    return { ...exact, ...(isIP(nameOrId) && { address: nameOrId }) };
-  return {
-    ...(await findServers(control, ({ id }) => id.startsWith(idPrefix), MAX_SERVERS_SHOWN)),
-    idPrefix,
-  };
-}
-
-function describeAmbiguity(
-  first: KnownServer,
-  { servers, total, idPrefix, address }: ServerMatches,
-): SubjectNote {
-  const name = plainName(first.name);
-  const exactly = address === undefined ? `are called ${name}` : `have the address ${address}`;
-  const shared = idPrefix === undefined ? exactly : `have an ID that starts with ${idPrefix}`;
-  const why = `${total} servers ${shared}. To ask about one of them, use its ID:`;
-  const locations = servers.map(
-    ({ id, project, projectId, hypervisor }) =>
-      `${id} is in project ${plainName(project ?? projectId)}, on ${hypervisor}.`,
-  );
-  const note = { subject: `server ${idPrefix ?? address ?? name}`, verdict: 'ambiguous', why };
-  return { ...noteOf(sourceOfNote(first), note), present: [why, ...locations] };
-}
+import { describePlanFor, type KnownServer } from '../servers.ts';
 
 function sourceOfNote({ moves, seenAt }: KnownServer): Pick<SubjectNote, 'run' | 'at'> {
   return { run: moves.at(-1)?.run ?? '', at: toIso(seenAt) ?? '' };
 }
 
-async function explainServer(
+export async function explainServer(
   engine: ExplainEngine,
   server: KnownServer,
   view: FleetView,

@@ -5,9 +5,7 @@ import { readView } from '../read-view.ts';
 import { whyController } from './explain-controller.ts';
 import { whyFix } from './explain-fix.ts';
 import { whyHypervisor } from './explain-hypervisor.ts';
-import { whyProject } from './explain-project.ts';
 import { whyRule } from './explain-rule.ts';
-import { whyServer } from './explain-server.ts';
 
 const explain: Explain = async (engine, words, context) => {
   const view = await readView(engine, context);
@@ -20,9 +18,7 @@ const explain: Explain = async (engine, words, context) => {
     (await whyHypervisor(engine, words, view)) ??
     (await whyController(engine, words, view)) ??
     whyRule(words, view, context.config.http?.publicUrl) ??
-    whyFix(words, view, context.config.http?.publicUrl) ??
-    (await whyServer(engine, words, view)) ??
-    whyProject(engine, words, view)
+    whyFix(words, view, context.config.http?.publicUrl)
   );
 };
 

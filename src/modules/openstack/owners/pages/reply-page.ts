@@ -1,6 +1,5 @@
 /** The page behind a reply link: the owner's list as it stands now, her answers, and a form for the servers of the mail. */
 
-import { formatList } from '../../../../common/format.ts';
 import type { LocalNow } from '../../../../common/time/parse-deadline.ts';
 import type { Engine } from '../../../../core/engine/engine.ts';
 import type { IdentifiedMail, RunControl } from '../../../../core/engine/runs/run-control.ts';
@@ -64,30 +63,27 @@ export async function replyPage(
   const { status, ...result }: Submission =
     submitted === undefined ? { status: 200 } : await submitReply(engine, mail, formOf(submitted), site);
   // The list is read after the answer has been stored, because the answer changes it.
-  const list = await readList(engine, mail.to, site);
+  const list = await readList(engine, mail, site);
   const { replies, open, closed } = await readSlots(engine, mail, list);
-  const answered = groupReplies(replies).map((group) => ({
+  const isCurrent = ({ server, answer }: OwnerReply): boolean =>
+    answer === 'not-mine' || (list.findings?.stillAsked.has(server.id) ?? true);
+  const answered = groupReplies(replies.filter(isCurrent)).map((group) => ({
     ...group.first,
     servers: formatServers(group, MAX_NAMED),
     summary: formatReply(group.first, site.zone),
     decided: formatDecision(group.first, site.zone),
   }));
   const emptyForm = formOf(new URLSearchParams());
-  const { texts = [], groups = [] } = mail.question.problems ?? {};
-  const problems = groups.map((group) => ({
-    servers: formatList(group.servers),
-    texts: group.texts.map((index) => texts[index]),
-  }));
   const data = {
     mail,
     sections: list.sections,
     announced: open.every(({ server }) => isAnnounced(server)),
     isChangeable: open.some(({ reply }) => reply !== undefined),
-    problems,
+    findings: list.findings,
     answered,
     open,
-    // The list says what has become of an announced restart.
-    closed: closed.filter(({ server }) => !isAnnounced(server)),
+    // The list says what has become of a finding or an announced restart.
+    closed: list.findings ? [] : closed.filter(({ server }) => !isAnnounced(server)),
     maxComment: MAX_COMMENT_LENGTH,
     form: emptyForm,
     ...result,
@@ -101,7 +97,7 @@ export async function readOpenSlots(
   mail: QuestionMail,
   site: ReplySite,
 ): Promise<ReplySlot[]> {
-  return (await readSlots(engine, mail, await readList(engine, mail.to, site))).open;
+  return (await readSlots(engine, mail, await readList(engine, mail, site))).open;
 }
 
 /** Whether the restart goes ahead without an answer. */
@@ -111,14 +107,15 @@ function isAnnounced({ restartAt }: AskedServer): boolean {
 
 async function readList(
   engine: Engine,
-  address: string,
+  mail: QuestionMail,
   { now, zone, config }: ReplySite,
 ): Promise<OwnerList> {
   const readers = await contributions('ownerList');
   const lists = await Promise.all(
-    readers.map((read) => read(engine, address, { now: now.getTime(), zone, config })),
+    readers.map((read) => read(engine, mail.to, { now: now.getTime(), zone, config, mail })),
   );
   return {
+    findings: lists.find(({ findings }) => findings)?.findings,
     sections: lists.flatMap(({ sections }) => sections),
     openRestarts: new Map(lists.flatMap(({ openRestarts }) => [...openRestarts])),
   };
@@ -130,7 +127,7 @@ export async function submitReply(
   form: ReplyForm,
   site: ReplySite,
 ): Promise<Submission> {
-  const list = await readList(engine, mail.to, site);
+  const list = await readList(engine, mail, site);
   const { open, slots } = await readSlots(engine, mail, list);
   if (isAlreadySaved(form, { mail, slots, open }, site)) return { status: 200, saved: true };
   if (open.length === 0)
@@ -244,10 +241,10 @@ function mayBeChanged({ topic, answer, decision }: OwnerReply): boolean {
 async function isStillAsked(
   { control, runs }: Engine,
   { id, run, restartAt }: AskedServer,
-  { openRestarts }: OwnerList,
+  { openRestarts, findings }: OwnerList,
 ): Promise<boolean> {
   if (restartAt !== undefined) return openRestarts.get(id) === restartAt;
-  if (run === undefined) return true;
+  if (run === undefined) return findings?.stillAsked.has(id) ?? true;
   const [question, runState, operatorAnswer] = await Promise.all([
     control.row(OWNER_QUESTIONS, id),
     runs.state(run),

@@ -1,9 +1,11 @@
-/** Mails to owners with signed links. What a link refers to is committed together with its mail. */
+/** Sends mails to owners with signed links. The record of a mail, to which its links refer, is committed together with it. */
+
+import { shortHash } from '../../../../common/text/short-hash.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Mail } from '../../../../core/engine/job.ts';
 import { type MailLinks, NO_LINKS } from '../../../../core/mail/owner-mail.ts';
-import type { MailQuestion } from '../linked-mail.ts';
+import type { LinkedMail, MailQuestion } from '../linked-mail.ts';
 import { type PlainMail, serviceNoticeOf } from '../service-notice.ts';
 import { LINK_EXPIRIES, LINK_STATE, LINKED_MAILS, OWNER_REPLIES, REPLIES_MAILED } from '../tables.ts';
 
@@ -15,42 +17,70 @@ const REPLY_DAYS = 180;
 const pruned = new WeakSet<StepScope>();
 
 interface LinkRequest {
-  readonly to: string;
+  readonly to: readonly string[];
   /** Without a question, the mail gets no reply link. */
   readonly question?: MailQuestion | undefined;
 }
 
-/** Renders a mail with its links, or without any if the site has no public URL. Send it in the same step. */
-export async function withLinks<Rendered extends PlainMail & Pick<Mail, 'revisions'>>(
-  { issueLinks }: Context<unknown>,
+type Wording = PlainMail & Pick<Mail, 'revisions'>;
+
+export interface PreparedMail {
+  readonly subject: string;
+  /** Queues and records the mail. Call it in the step that has prepared it. */
+  send(key: string, envelope?: Pick<Mail, 'id' | 'thread' | 'receipt'>): void;
+}
+
+/** Renders a mail with its links, or without any if the site has no public URL. */
+export async function prepareOwnerMail(
+  { issueLinks, keepMailsDays = LINK_DAYS }: Context<unknown>,
   scope: StepScope,
   { to, question }: LinkRequest,
-  render: (links: MailLinks) => Promise<Rendered>,
-): Promise<Rendered> {
-  if (issueLinks === undefined) return render(NO_LINKS);
+  render: (links: MailLinks) => Promise<Wording>,
+): Promise<PreparedMail> {
   const now = scope.now();
-  const expires = new Date(now.getTime() + LINK_DAYS * DAY_MS);
-  const { id, verify, reply } = await issueLinks(expires);
-  const mail = await render({ verify, reply: question === undefined ? '' : reply });
+  const expires = new Date(
+    now.getTime() + (issueLinks ? LINK_DAYS : Math.min(LINK_DAYS, keepMailsDays)) * DAY_MS,
+  );
+  const issued = await issueLinks?.(expires);
+  const links = issued ? { verify: issued.verify, reply: question ? issued.reply : '' } : NO_LINKS;
+  const mail = await render(links);
   if (!pruned.has(scope)) await pruneExpired(scope);
   pruned.add(scope);
-  scope.table(LINK_EXPIRIES).set(id, expires.getTime());
-  // Neither link may reveal the other.
-  const withoutLinks = ({ text }: PlainMail): string =>
-    [verify, reply].reduce((rest, link) => (link === '' ? rest : rest.replaceAll(link, '[link]')), text);
-  scope.table(LINKED_MAILS).set(id, {
-    to,
+  return {
     subject: mail.subject,
-    at: now.toISOString(),
-    text: withoutLinks(mail),
-    revisions: mail.revisions?.map((revision) => ({
-      ifSentFrom: revision.ifSentFrom,
-      subject: revision.subject,
-      text: withoutLinks(revision),
-    })),
-    ...(question && { question }),
+    send(key, envelope = {}) {
+      scope.mail(key, { to, ...mail, ...envelope });
+      const messageId = scope.messageId(key, envelope);
+      // A Message-ID may contain the address, which must not outlive the erasure of the row.
+      const id = issued?.id ?? `${shortHash(to.join())}-${shortHash(messageId)}`;
+      scope.table(LINK_EXPIRIES).set(id, expires.getTime());
+      scope.table(LINKED_MAILS).set(id, {
+        to: to.join(', '),
+        at: now.toISOString(),
+        messageId,
+        ...withoutLinks(mail, links),
+        question: issued && question,
+      });
+    },
+  };
+}
+
+/** Neither link may reveal the other, and an operator who may only read must not be able to answer. */
+function withoutLinks(
+  mail: Wording,
+  { verify, reply }: MailLinks,
+): Pick<LinkedMail, 'subject' | 'text' | 'revisions'> {
+  const strip = ({ subject, text }: PlainMail) => ({
+    subject,
+    text: [verify, reply].reduce(
+      (rest, link) => (link === '' ? rest : rest.replaceAll(link, '[link]')),
+      text,
+    ),
   });
-  return mail;
+  return {
+    ...strip(mail),
+    revisions: mail.revisions?.map((revision) => ({ ifSentFrom: revision.ifSentFrom, ...strip(revision) })),
+  };
 }
 
 /** Sends a text to users of the cloud, signed like all other mails to them. */
@@ -61,7 +91,7 @@ export async function sendServiceNotice(
   { to, id, ...mail }: PlainMail & Pick<Mail, 'to' | 'id'>,
 ): Promise<void> {
   const render = (links: MailLinks) => ctx.letter('service-notice', serviceNoticeOf(mail), links);
-  scope.mail(key, { to, ...(id && { id }), ...(await withLinks(ctx, scope, { to: to.join(', ') }, render)) });
+  (await prepareOwnerMail(ctx, scope, { to }, render)).send(key, { id });
 }
 
 /** Does its work once a day. "Not my server" is kept, because it holds for as long as the server exists. */

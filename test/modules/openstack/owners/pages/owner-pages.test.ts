@@ -1,9 +1,13 @@
 /** Replies by link from end to end: real jobs write the mails, and their links are opened over HTTP without a token. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import patchCompliance from '../../../../../jobs/patch-compliance.ts';
+import { formatInstant } from '../../../../../src/common/format.ts';
+import { explainSubject } from '../../../../../src/core/actions/explain.ts';
 import type { Json } from '../../../../../src/core/engine/job.ts';
 import type { OutgoingMail } from '../../../../../src/core/engine/outbox.ts';
 import { linkIssuer, readLink } from '../../../../../src/modules/openstack/clients/mail-links.ts';
+import { readRecentMails } from '../../../../../src/modules/openstack/owners/recent-mails.ts';
+import { LINKED_MAILS } from '../../../../../src/modules/openstack/owners/tables.ts';
 import type { ShownReply } from '../../../../../src/modules/patching/actions/replies.ts';
 import type { ReportedHost } from '../../../../../src/modules/patching/polls/patch-feed.ts';
 import { ConsoleClient } from '../../../../core/console/support/client.ts';
@@ -347,16 +351,7 @@ describe('the reply to a patch notice', () => {
   });
 
   it('mentions a restart that a campaign has announced, when it asks for a reboot', async () => {
-    Object.assign(cloud.servers.get('web')!, { metadata: { 'nightshift:drain': 'stop' } });
-    const options = { pollMs: 1, hosts: ['hv1'], allow: { stop: true }, owners: {} };
-    await work(
-      await api.engine.create({
-        job: 'reboot-hypervisors',
-        options,
-        trigger: { kind: 'cron' },
-        acting: true,
-      }),
-    );
+    await announceRestartOf('web');
     feed = feed.map((reported) => ({ ...reported, rebootRequired: true }));
     const mails = await patchRunOn(1);
 
@@ -569,5 +564,189 @@ describe('the reply to a request to stop a server', () => {
     expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1']);
     day = 41;
     expect(textTo(BOB, await work(await campaign()))).toContain('whether we may');
+  });
+});
+
+const KIM = { by: 'kim', why: 'a test' };
+const HOSTILE = '"><img src=x>';
+const change = (id: string, fields: object) => Object.assign(cloud.servers.get(id)!, fields);
+const wordsOn = async (link: string) => (await open(link)).text.replaceAll(/(?:<[^>]*>|\s)+/g, ' ');
+
+async function announceRestartOf(id: string): Promise<OutgoingMail[]> {
+  change(id, { metadata: { 'nightshift:drain': 'stop' } });
+  const options = { pollMs: 1, hosts: ['hv1'], allow: { stop: true }, owners: {} };
+  return work(
+    await api.engine.create({ job: 'reboot-hypervisors', options, trigger: { kind: 'cron' }, acting: true }),
+  );
+}
+
+describe('the page behind a patch notice', () => {
+  it('follows what is open, done and planned, and stops asking once all is done', async () => {
+    feed[0] = host('web', [finding('CVE-1', { package: 'curl' }), finding('CVE-2', { package: 'sudo' })]);
+    const link = linkTo(ALICE, await patchRunOn(0));
+    await announceRestartOf('web');
+    feed[0] = report('web', 1, ['CVE-2', 'CVE-3']);
+    await patchRunOn(1);
+    const partly = await wordsOn(link);
+    feed[0] = report('web', 2, []);
+    for (const n of [2, 3]) await patchRunOn(n);
+
+    expect(partly).toMatch(
+      /Please fix 1 server by .* sudo has .*CVE-3.*Not found by our latest check: CVE-1\./,
+    );
+    expect(partly).toContain(`last report ${formatInstant(timeOn(1), api.config.timezone)}`);
+    expect(partly).toMatch(/^(?!.*curl).*Maintenance of your servers/);
+    expect(await wordsOn(link)).toMatch(
+      /Nothing is left to do on 1 server web .*Fixed: CVE-1, CVE-2 and CVE-3/,
+    );
+    expect(await serversOnPage(link)).toEqual([]);
+  });
+
+  it.each<[string, (link: string) => Promise<unknown>]>([
+    ['a run has found its new owner', () => patchRunOn(1)],
+    ['a run for somebody else has', () => patchRunOn(1, { only: BOB })],
+    ['she has said that it is not hers', (link) => submit(link, { answer: 'not-mine' })],
+  ])("hides a server's findings from its former owner once %s", async (_, learn) => {
+    const link = linkTo(ALICE, await patchRunOn(0));
+    expect(await wordsOn(link)).toContain('CVE-1');
+    change('web', { userId: 'bob' });
+
+    await learn(link);
+
+    expect(await wordsOn(link)).toMatch(/^(?!.*CVE-1).*no longer asking you about 1 server/);
+  });
+
+  async function linkOfRelease7(): Promise<string> {
+    const link = linkTo(ALICE, await patchRunOn(0));
+    for (const [key, { to, subject, at, text, question }] of await api.engine.control.rows(LINKED_MAILS)) {
+      const { topic, servers, problems } = question!;
+      const groups = problems!.groups.map(({ servers, texts }) => ({ servers, texts }));
+      const value = {
+        to,
+        subject,
+        at,
+        text,
+        question: { topic, servers, problems: { texts: problems!.texts, groups } },
+      };
+      await api.engine.control.setRow({ table: LINKED_MAILS, key, value }, KIM);
+    }
+    return link;
+  }
+
+  async function linkOfContact(): Promise<string> {
+    cloud.users.delete('alice');
+    cloud.contacts.set('alpha', { email: LEAD, by: 'project' });
+    return linkTo(LEAD, await patchRunOn(0));
+  }
+
+  it.each<[string, string[], () => Promise<string>]>([
+    ['her notice', ['db', 'web'], async () => linkTo(ALICE, await patchRunOn(0))],
+    ['a notice of release 0.7.0', ['web'], linkOfRelease7],
+    ["a notice to the project's contact", ['web'], linkOfContact],
+    ['a test notice', [], async () => linkTo(ALICE, await patchRunOn(0, { to: ALICE }))],
+  ])('after its reader has got another server, the link of %s shows %j', async (_, shown, getLink) => {
+    const link = await getLink();
+    change('db', { userId: 'alice', projectId: 'alpha' });
+    await patchRunOn(1);
+    await announceRestartOf('db');
+
+    const words = await wordsOn(link);
+
+    expect(new Set(words.match(/\b(?:web|db)\b/g))).toEqual(new Set(shown));
+    expect(words.includes('a serious vulnerability (CVE-1)')).toBe(shown.length > 0);
+    expect((await submit(link, { answer: 'fixed' })).status).toBe(shown.length > 0 ? 200 : 409);
+  });
+
+  it('is the only page for owners that shows findings', async () => {
+    await patchRunOn(0);
+
+    expect(await wordsOn(linkTo(ALICE, await announceRestartOf('web')))).toMatch(/^(?!.*CVE-1).* web /);
+  });
+
+  it('describes a problem of 300 servers once, and folds their list', async () => {
+    const names = Array.from({ length: 300 }, (_, n) => `node-${n}`);
+    for (const server of servers(...names)) cloud.servers.set(server.id, server);
+    feed = names.map((name) => report(name, 0));
+    const link = linkTo(ALICE, await patchRunOn(0));
+    feed = names.map((name, n) => report(name, 1, n < 120 ? [] : ['CVE-1']));
+    await patchRunOn(1);
+
+    const unfolded = (await open(link)).text.replaceAll(/<details.*?<\/details>/gs, '');
+
+    expect(unfolded).toMatch(
+      /Please fix 180 servers.*Nothing is left to do on 120 servers.*All 180 servers/s,
+    );
+    expect(unfolded.match(/CVE-1|node-/g)).toEqual(['CVE-1']);
+  });
+});
+
+describe('what the service desk learns', () => {
+  const ask = (words: string) => explainSubject(api.engine, words, { config: api.config, now: timeOn(day) });
+  const why = async (words: string) =>
+    (await ask(words))?.present?.filter((line) => !line.startsWith('>')).join(' ');
+  const mailsOf = (owner: string) => readRecentMails(api.engine, owner);
+  beforeEach(() => void change('web', { addresses: ['172.16.0.5'] }));
+
+  it.each(['web', '172.16.0.5', 'alpha', ALICE])(
+    'about %s covers patches, and restarts once there are any',
+    async (words) => {
+      await patchRunOn(0);
+      expect(await why(words)).toMatch(/^(?!.*restart).*1 open finding/i);
+
+      await announceRestartOf('web');
+
+      expect((await why(words))?.split('Recent mails')[0]).toMatch(/1 open finding.*restart/i);
+    },
+  );
+
+  it('includes servers without findings, and their pages, on a site that runs only patch-compliance', async () => {
+    change('db', { addresses: ['172.16.0.6'] });
+    feed = [report('web', 0)];
+    await patchRunOn(0);
+    const [kim, lee] = [
+      await ConsoleClient.signedIn(api.url, OPERATE),
+      await ConsoleClient.signedIn(api.url, READ),
+    ];
+
+    expect(await why('172.16.0.6')).toContain('no findings and no planned work for the server db');
+    expect((await kim.open('/servers/web')).text).toContain('Answer for the owner about the patches');
+    expect((await (await lee.open('/search?q=172.16.0.5')).follow('web')).text).toMatch(
+      /^(?!.*Answer for).*CVE-1/s,
+    );
+  });
+
+  it("lists an owner's mails of every job without their links, until she is erased", async () => {
+    const sent = await announceRestartOf('web');
+    expect(await why(`owner ${ALICE}`)).toContain('The mail relay accepted it');
+    sent.push(...(await patchRunOn(1)));
+    const lee = await ConsoleClient.signedIn(api.url, READ);
+    const page = await (await lee.open(`/why?subject=owner+${ALICE}`)).follow('Read all 2 mails');
+
+    for (const shown of [page.html, JSON.stringify(await ask(ALICE))]) {
+      for (const { to, subject } of sent) if (to.includes(ALICE)) expect(shown).toContain(subject);
+      expect(shown).toContain('sudo apt update');
+      expect(shown).not.toMatch(/\/mail\/(?:reply|verify)\/|ID db/);
+    }
+    await api.post(`/api/v1/people/${ALICE}/erase`, { why: 'requested' });
+    expect(await ask(ALICE)).toBeUndefined();
+    expect(await mailsOf(BOB)).toHaveLength(1);
+  });
+
+  it('shows the names of servers and findings as text', async () => {
+    change('web', { name: `web${HOSTILE}\u001b[2J` });
+    feed = [{ ...report('web', 0, [HOSTILE]), serverId: 'web' }];
+    const link = linkTo(ALICE, await patchRunOn(0));
+    const lee = await ConsoleClient.signedIn(api.url, READ);
+    const pages = [(await open(link)).text];
+    for (const path of [
+      `/owner-mails?owner=${ALICE}`,
+      `/why?subject=owner+${ALICE}`,
+      '/why?subject=project+alpha',
+      '/search?q=172.16.0.5',
+    ])
+      pages.push((await lee.open(path)).html);
+
+    for (const html of pages) expect(html).toMatch(/^(?!.*<img src=x).*img src=x/s);
+    expect((await ask(ALICE))?.present?.join()).not.toContain('\u001b');
   });
 });

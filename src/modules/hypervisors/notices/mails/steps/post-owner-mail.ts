@@ -6,7 +6,7 @@ import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { MailLinks } from '../../../../../core/mail/owner-mail.ts';
 import { mailKey } from '../../../../openstack/fleet/owners.ts';
 import type { AskedServer } from '../../../../openstack/owners/linked-mail.ts';
-import { withLinks } from '../../../../openstack/owners/steps/owner-mail.ts';
+import { prepareOwnerMail } from '../../../../openstack/owners/steps/owner-mail.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
 import { ENTRY_INSTANTS, isPlannedEntry } from '../../../names/list-entry.ts';
 import { NOTICE_RECEIPTS } from '../../../tables/owner-notices.ts';
@@ -27,9 +27,9 @@ export async function postOwnerMail(
   // A mail about a round alone may go to a mailing list, so it gets no link to anybody's servers.
   const isOnlyAboutRound = news.length === 0;
   const question = isOnlyAboutRound ? undefined : ({ topic: 'reboot', servers, job: CAMPAIGN_JOB } as const);
-  const mail = { to: [to], ...(await withLinks(ctx, scope, { to, question }, render)) };
+  const mail = await prepareOwnerMail(ctx, scope, { to: [to], question }, render);
   if (isOnlyAboutRound) {
-    scope.mail(`round ${shortHash(mail.subject)} ${to}`, mail);
+    mail.send(`round ${shortHash(mail.subject)} ${to}`);
     return undefined;
   }
 
@@ -38,13 +38,10 @@ export async function postOwnerMail(
   const dependsOnDelivery = entries.some((entry) => isPlannedEntry(entry) || canWait(entry));
   if (dependsOnDelivery) {
     scope.table(NOTICE_RECEIPTS).set(key, { state: 'waiting', postedAt, at: postedAt });
-    scope.mail(`notice ${key}`, {
-      ...mail,
-      receipt: { table: NOTICE_RECEIPTS.name, key, postedAt: toIso(postedAt) },
-    });
+    mail.send(`notice ${key}`, { receipt: { table: NOTICE_RECEIPTS.name, key, postedAt: toIso(postedAt) } });
     return key;
   }
-  scope.mail(`outcome ${key}`, { ...mail, id: idOfOutcomeMail({ to, news, round }) });
+  mail.send(`outcome ${key}`, { id: idOfOutcomeMail({ to, news, round }) });
   return undefined;
 }
 

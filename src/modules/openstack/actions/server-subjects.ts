@@ -1,0 +1,111 @@
+/** Resolves the words of a question to servers, from what the modules have stored. It does not ask the cloud. */
+import { isIP } from 'node:net';
+import type { ExplainContext, ExplainEngine } from '../../../core/actions/explain.ts';
+import type { RunControl } from '../../../core/engine/runs/run-control.ts';
+import type { SubjectNote } from '../../../core/engine/runs/runs.ts';
+import { contributions } from '../../../core/module-api/contributions.ts';
+import { isAddress, mailKey } from '../fleet/owners.ts';
+
+export interface ListedServer {
+  readonly id: string;
+  readonly name: string;
+  readonly projectId: string;
+  readonly project?: string | undefined;
+  readonly addresses?: readonly string[] | undefined;
+  readonly image?: string | undefined;
+  readonly hypervisor?: string | undefined;
+  /** The mail address of its owner, if a job has had to find that. */
+  readonly owner?: string | undefined;
+}
+
+/** `name` is that of the project, or the address of the owner. An owner may have no known server. */
+export type ServerSubject =
+  | { readonly kind: 'server'; readonly server: ListedServer }
+  | { readonly kind: 'project' | 'owner'; readonly name: string; readonly servers: readonly ListedServer[] };
+
+export interface AmbiguousServers {
+  readonly kind: 'ambiguous';
+  readonly by: 'name' | 'address' | 'id';
+  readonly name: string;
+  readonly servers: readonly ListedServer[];
+}
+
+export interface ServerKnowledge {
+  list(control: RunControl): Promise<ListedServer[]>;
+  /** Undefined if the module has nothing to say. */
+  describe(
+    engine: ExplainEngine,
+    subject: ServerSubject,
+    context: ExplainContext,
+  ): Promise<SubjectNote | undefined>;
+}
+
+/** The start of an id, as tables print it: `server b318…`. */
+const SHORT_ID = /^server\s+([\w-]{4,})…?$/;
+
+/** Each server once. Where modules disagree, the later one counts. */
+export async function listServers(control: RunControl): Promise<ListedServer[]> {
+  const lists = await Promise.all((await contributions('servers')).map((module) => module.list(control)));
+  return Array.from(Map.groupBy(lists.flat(), ({ id }) => id).values(), (entries) =>
+    entries.reduce((earlier, later) => ({
+      ...later,
+      name: later.name || earlier.name,
+      projectId: later.projectId || earlier.projectId,
+      project: later.project ?? earlier.project,
+      addresses: later.addresses ?? earlier.addresses,
+      hypervisor: later.hypervisor ?? earlier.hypervisor,
+      owner: later.owner ?? earlier.owner,
+    })),
+  );
+}
+
+/** Without a noun, a mail address is an owner, and a server counts before a project of the same name. */
+export function resolveSubject(
+  words: string,
+  all: readonly ListedServer[],
+): ServerSubject | AmbiguousServers | undefined {
+  const [, noun, name = words] = /^(owner|server|project)\s+(.+)$/.exec(words) ?? [];
+  if (noun === 'project') return findProject(name, all);
+  if (noun === 'server') return findServer(name, all) ?? findByShortId(words, all);
+  const owned = all.filter(({ owner }) => owner !== undefined && mailKey(owner) === mailKey(name));
+  const owner = isAddress(name) ? ({ kind: 'owner', name, servers: owned } as const) : undefined;
+  if (noun === 'owner' || owned.length > 0) return owner;
+  // Some sites name personal projects after mail addresses.
+  return findServer(name, all) ?? findProject(name, all) ?? owner;
+}
+
+function findServer(
+  name: string,
+  all: readonly ListedServer[],
+): ServerSubject | AmbiguousServers | undefined {
+  const server = all.find(({ id }) => id === name);
+  if (server !== undefined) return { kind: 'server', server };
+  const servers = all.filter((one) => one.name === name || one.addresses?.includes(name));
+  return oneOf({ kind: 'ambiguous', by: isIP(name) ? 'address' : 'name', name, servers });
+}
+
+function findByShortId(
+  words: string,
+  all: readonly ListedServer[],
+): ServerSubject | AmbiguousServers | undefined {
+  const name = SHORT_ID.exec(words)?.[1];
+  if (name === undefined) return undefined;
+  return oneOf({ kind: 'ambiguous', by: 'id', name, servers: all.filter(({ id }) => id.startsWith(name)) });
+}
+
+function oneOf(matches: AmbiguousServers): ServerSubject | AmbiguousServers | undefined {
+  const [server, another] = matches.servers;
+  return another ? matches : server && { kind: 'server', server };
+}
+
+function findProject(name: string, all: readonly ListedServer[]): ServerSubject | undefined {
+  const servers = all.filter(({ project, projectId }) => project === name || projectId === name);
+  return servers[0] && { kind: 'project', name: servers[0].project ?? name, servers };
+}
+
+declare module '../../../core/module-api/define-module.ts' {
+  interface Contributions {
+    /** The servers that a module has stored, and its part of the answer of `why` about them. */
+    readonly servers: ServerKnowledge;
+  }
+}

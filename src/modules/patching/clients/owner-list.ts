@@ -1,0 +1,79 @@
+/** Reads the present findings of one owner, for the page behind the link of a patch notice. */
+import type { Engine } from '../../../core/engine/engine.ts';
+import type { RunControl } from '../../../core/engine/runs/run-control.ts';
+import { mailKey } from '../../openstack/fleet/owners.ts';
+import { type ListRequest, type OwnerList, serversBehindLink } from '../../openstack/owners/owner-list.ts';
+import { indexReplies, isDisowned } from '../../openstack/owners/replies.ts';
+import { OWNER_REPLIES } from '../../openstack/owners/tables.ts';
+import type { PolicySettings } from '../actions/owner-records.ts';
+import type { TrackedFinding } from '../findings/finding-history.ts';
+import { withTimeToAct } from '../notices/daily-limit.ts';
+import { noticeClock } from '../notices/notice-clock.ts';
+import { afterDelivery } from '../notices/notice-delivery.ts';
+import { noticeFindingFor } from '../notices/notice-draft.ts';
+import { findNoticeTimes, NO_ROW, type NoticeRow } from '../notices/notice-log.ts';
+import { PolicySchema } from '../policy/policy.ts';
+import { describeFindingList, type ServerOnPage } from '../reports/finding-list.ts';
+import type { OwnedServer } from '../reports/owner-status.ts';
+import { rowEvaluator } from '../reports/server-status.ts';
+import {
+  EXEMPTIONS,
+  PATCH_CASES,
+  PATCH_NOTICES,
+  PATCH_OWNERS,
+  PATCH_RECEIPTS,
+  PATCH_SERVERS,
+} from '../tables.ts';
+
+const NO_MAINTENANCE: OwnerList = { sections: [], openRestarts: new Map() };
+
+export default async function readOwnerList(
+  { control }: Engine,
+  address: string,
+  request: ListRequest,
+): Promise<OwnerList> {
+  const { question } = request.mail;
+  if (question.topic !== 'patch') return NO_MAINTENANCE;
+  const status = await control.row(PATCH_OWNERS, mailKey(address));
+  const repliesOf = indexReplies((await control.rows(OWNER_REPLIES)).values());
+  const mayShow = serversBehindLink(question);
+  const owned = (status?.servers ?? []).filter(({ id }) => mayShow(id) && !isDisowned(repliesOf(id, status)));
+  const servers = await readFindings(control, address, owned, request);
+  return { ...NO_MAINTENANCE, findings: describeFindingList(servers, request) };
+}
+
+async function readFindings(
+  control: RunControl,
+  address: string,
+  owned: readonly OwnedServer[],
+  request: ListRequest,
+): Promise<ServerOnPage[]> {
+  const [now, { zone }] = [new Date(request.now), request];
+  const config = request.config as PolicySettings | undefined;
+  const policy = PolicySchema.parse(config?.jobs['patch-compliance']?.options.policy ?? {});
+  const exemptions = [...(await control.rows(EXEMPTIONS)).values()].map(({ exemption }) => exemption);
+  const evaluate = rowEvaluator({ policy, exemptions, zone, now });
+  const clock = noticeClock(policy, zone, now);
+  const row = await readDeliveredNotices(control, mailKey(address), now);
+  return Promise.all(
+    owned.map(async (server) => {
+      const history = (await control.row(PATCH_CASES, server.id)) ?? { cases: [] };
+      const findings = evaluate(history, server).map((finding, index) => {
+        const extended = withTimeToAct(finding, { row, server: server.id }, clock);
+        const { askedBy } = noticeFindingFor(extended, findNoticeTimes(row, server.id, finding), clock);
+        return { ...finding, askedBy, isGone: isGone(history.cases[index]!) };
+      });
+      return { ...(await control.row(PATCH_SERVERS, server.id)), ...server, findings };
+    }),
+  );
+}
+
+async function readDeliveredNotices(control: RunControl, key: string, now: Date): Promise<NoticeRow> {
+  const row = (await control.row(PATCH_NOTICES, key)) ?? NO_ROW;
+  const receipt = await control.row(PATCH_RECEIPTS, key);
+  return receipt ? afterDelivery(new Map([[key, row]]), new Map([[key, receipt]]), now).log.get(key)! : row;
+}
+
+function isGone({ seenBy, missed }: TrackedFinding): boolean {
+  return seenBy.every((feed) => (missed?.[feed]?.polls ?? 0) > 0);
+}

@@ -1,0 +1,31 @@
+/** Bugs in the guards that keep owners from being blamed wrongly, and their servers from being shown to others. */
+import { mutantsOf } from '../mutant.ts';
+
+const SOURCE = 'src/modules/patching';
+const RENEWALS = ['test/modules/patching/findings/renewed-findings.test.ts'];
+const LIMIT = ['test/modules/patching/notices/daily-limit.test.ts'];
+const PAGES = ['test/modules/openstack/owners/pages/owner-pages.test.ts'];
+
+export const OWNERS = [
+  ...mutantsOf(`${SOURCE}/findings/renewed-findings.ts`, RENEWALS, [
+    ['a returning CVE gets a new deadline', '!isFlagOrCount(stored) || ', ''],
+    ['a gap in the feed gains time', "outcome === 'fixed' && ", ''],
+    ['an older kernel gains time', 'byName(present, earlier) > 0', 'present !== earlier'],
+    ['a reboot gains time for pending updates', 'stored.id === REBOOT_REQUIRED && ', ''],
+  ]),
+  ...mutantsOf(`${SOURCE}/notices/notice-log.ts`, RENEWALS, [
+    ['a notice about the previous update counts as a warning', ' && times.at >= renewedAt', ''],
+  ]),
+  ...mutantsOf(`${SOURCE}/notices/notice-decision.ts`, LIMIT, [
+    ['an escalation goes before a first notice', 'criticalWarning: 0', 'criticalWarning: 2'],
+    ['an owner is blamed for the daily limit', '{ ...row, heldAt: clock.at }', 'row'],
+  ]),
+  ...mutantsOf(`${SOURCE}/clients/owner-list.ts`, PAGES, [
+    ['a link shows findings beyond its mail', 'mayShow(id) && ', ''],
+    ['a restart notice shows findings', "if (question.topic !== 'patch') return NO_MAINTENANCE;", ''],
+    ['a disowned server is shown', ' && !isDisowned(repliesOf(id, status))', ''],
+  ]),
+  ...mutantsOf('src/modules/hypervisors/clients/owner-list.ts', PAGES, [
+    ['a link shows restarts beyond its mail', ' && mayShow(id)', ''],
+  ]),
+];

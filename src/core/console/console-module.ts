@@ -67,6 +67,8 @@ interface SubjectView {
   /** The link back to the list of such subjects. */
   readonly trail?: Html;
   buttons?(visit: Visit, name: string): HtmlContent | Promise<HtmlContent>;
+  /** The answer costs too much to repeat with every change. */
+  readonly isStatic?: true;
   /** Shown below the latest note. */
   details?(name: string): HtmlContent;
 }

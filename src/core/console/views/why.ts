@@ -26,6 +26,7 @@ export const whyPage: PageHandler = async (visit) => {
   const title = capitalised(known.note.subject);
   return {
     title,
+    isStatic: view.isStatic,
     body: [
       heading(title, { aside: await view.buttons?.(visit, name), trail: view.trail }),
       await noteCard(visit, known, known.report),

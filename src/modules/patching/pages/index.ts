@@ -33,7 +33,9 @@ export default {
   },
   sections: [{ path: '/compliance', title: 'Servers', icon: 'shield', shortcut: 'c' }],
   subjects: {
+    project: { isStatic: true },
     owner: {
+      isStatic: true,
       trail: link('/compliance/owners', 'Owners'),
       buttons: (visit, name) =>
         buttons(
@@ -42,6 +44,7 @@ export default {
         ),
     },
     server: {
+      isStatic: true,
       trail: link('/compliance/findings', 'Findings'),
       buttons: async (visit, id) => buttons(...(await answerButtons(visit, id))),
       details: (name) => !name.includes(' ') && ownerCard(name),

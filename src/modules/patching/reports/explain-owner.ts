@@ -201,7 +201,9 @@ export function ownerRemarks({ standing: { by }, next, notices, mark }: KnownOwn
     items.push({ code: mark.state, text: `The address is marked as ${mark.state}. ${asSentence(mark.why)}` });
   if (next === undefined) return items;
   const at = { at: next.at.toISOString() };
-  const text = reportText`If nothing changes, ${NOTICE_LABELS[next.kind]} is due on ${at}. The next real run from then on sends it.`;
+  const condition =
+    next.kind === 'resolved' ? 'nothing changes' : 'the feed shows the findings on a running server';
+  const text = reportText`If ${condition}, ${NOTICE_LABELS[next.kind]} is due on ${at}. The next real run from then on sends it.`;
   return [...items, { code: 'next-notice', facts: { kind: next.kind, at }, text }];
 }
 

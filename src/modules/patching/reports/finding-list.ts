@@ -9,6 +9,7 @@ import type { RecordedServer } from '../findings/finding-records.ts';
 import { describeTask, groupIntoTasks, nameOrQuote } from '../findings/tasks.ts';
 import { formatFindingIds } from '../notices/patch-notice-data.ts';
 import type { OwnedServer } from './owner-status.ts';
+import { latestTime } from './report-times.ts';
 
 interface FindingOnPage extends EvaluatedFinding {
   /** The owner's deadline. */
@@ -127,10 +128,8 @@ function describeProblems(server: ServerOnPage, { problems, servers }: MailQuest
 }
 
 function describeServer(server: ServerOnPage, zone: string): FindingSection['servers'][number] {
-  const { id, name, addresses, projectName, reportedAt = '', findings } = server;
-  const report = Number.isNaN(Date.parse(reportedAt))
-    ? 'time of the last report unknown'
-    : `last report ${formatInstant(new Date(reportedAt), zone)}`;
+  const { id, name, addresses, projectName, findings } = server;
+  const report = describeLastReport(server, zone);
   const byEnding = Map.groupBy(
     findings.filter(({ isGone }) => isGone),
     ({ outcome }) => ENDINGS[outcome ?? 'unconfirmed'],
@@ -152,4 +151,14 @@ function describeServer(server: ServerOnPage, zone: string): FindingSection['ser
     text: ended.join(' '),
     commands: [],
   };
+}
+
+/** A feed such as Pakiti says nothing more about a server once it is patched. */
+function describeLastReport({ reportedAt = '', findings }: ServerOnPage, zone: string): string {
+  if (!Number.isNaN(Date.parse(reportedAt)))
+    return `last report ${formatInstant(new Date(reportedAt), zone)}`;
+  const closedAt = latestTime(findings.map(({ resolvedAt }) => resolvedAt));
+  return closedAt === undefined
+    ? 'time of the last report unknown'
+    : `checked ${formatInstant(new Date(closedAt), zone)}`;
 }

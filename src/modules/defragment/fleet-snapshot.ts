@@ -6,6 +6,7 @@ import { type DrainPolicy, decideDrain } from '../hypervisors/obstacles/servers/
 import type { Fleet, Hypervisor, Resources, Server, ServerGroup } from '../openstack/fleet/cloud.ts';
 import type { FleetFile, FleetGroup, FleetHypervisor, FleetServer } from '../openstack/fleet/fleet-file.ts';
 import { STAYS_BY_PREFERENCE } from '../openstack/fleet/fleet-file.ts';
+import { hardwareOf } from '../openstack/fleet/host-kinds.ts';
 import { type HostType, hostTypeOf, listHostTypes } from '../openstack/fleet/host-types.ts';
 import {
   CPU_TRAIT,
@@ -123,6 +124,26 @@ export function withinCpuGenerations(fleet: FleetFile): FleetFile {
   const hypervisors = fleet.hypervisors.map((host) =>
     host.cpu.length === 0 ? host : { ...host, cpu: [...host.cpu, `exactly ${host.cpu.length} features`] },
   );
+  return { ...fleet, hypervisors };
+}
+
+/** Like `withinCpuGenerations`, for the models and features of `hosts` that no trait shows. */
+export function withinCpuModels(fleet: FleetFile, hosts: readonly Hypervisor[]): FleetFile {
+  const cpus = [...new Set(hosts.flatMap(({ cpuInfo }) => cpuInfo ?? []))];
+  const isCommon = (feature: string): boolean => cpus.every(({ features }) => features.includes(feature));
+  const rareFeatures = new Map(
+    cpus.map((cpu) => [cpu, cpu.features.filter((feature) => !isCommon(feature))]),
+  );
+  const needs = new Map(
+    hosts.map((host) => [
+      host.name,
+      host.cpuInfo && [`model ${hardwareOf(host).model}`, ...rareFeatures.get(host.cpuInfo)!],
+    ]),
+  );
+  const hypervisors = fleet.hypervisors.map((host) => ({
+    ...host,
+    cpu: [...host.cpu, ...(needs.get(host.name) ?? [])],
+  }));
   return { ...fleet, hypervisors };
 }
 

@@ -8,7 +8,7 @@
  * during the migration, and `crash` kills it after its arrival.
  */
 
-import { CPU_TRAIT } from '../../modules/openstack/fleet/migration-compatibility.ts';
+import { cpuOfGuest, cpuOfHost, hasCpu } from './cpus.ts';
 import { faultInMetadata, type MigrationFault } from './faults.ts';
 import { ailmentAfterMigration } from './guest-life.ts';
 import { shouldFail } from './inject-failure.ts';
@@ -213,8 +213,7 @@ function whyDestinationRefuses(
   const [source, destination] = [world.hypervisor(from), world.hypervisor(to)];
   if ((source.qemu ?? USUAL_QEMU) > (destination.qemu ?? USUAL_QEMU))
     return 'The instance requires a newer hypervisor version than has been provided.';
-  const isMissing = (trait: string) => trait.startsWith(CPU_TRAIT) && !destination.traits.includes(trait);
-  if (source.traits.some(isMissing)) return INCOMPATIBLE_CPU;
+  if (!world.state.skipsCpuCheck && !hasCpu(destination, cpuOfHost(source))) return INCOMPATIBLE_CPU;
   switch (shouldFail(world, 'arrival', { hypervisor: destination.name, server })?.what) {
     case 'CPU differs':
       return INCOMPATIBLE_CPU;
@@ -279,6 +278,8 @@ function run(world: World, { of: uuid }: Event): void {
     return;
   }
   enterStatus(world, migration, 'running');
+  if (!hasCpu(world.hypervisor(migration.to ?? ''), cpuOfGuest(world, server)))
+    return world.plan(stepMs(world), 'live fail', uuid);
   if (shouldFail(world, 'connection', { hypervisor: world.nameOf(migration.to ?? ''), server }))
     return world.plan(stepMs(world), 'live fail', uuid);
   const { ramMb, diskGb } = world.flavorOf(server);
@@ -312,7 +313,8 @@ function arrive(world: World, { of: uuid }: Event): void {
   if (server === undefined || migration.to === null) return;
   world.list(server, migration.to);
   const ailment = ailmentAfterMigration(world, server);
-  world.run(server, { host: migration.to, running: true, isMigrated: true, ailment });
+  const cpu = cpuOfGuest(world, server);
+  world.run(server, { host: migration.to, running: true, isMigrated: true, cpu, ailment });
   server.task = null;
   server.updatedAt = world.now;
   const [from, to] = [world.nameOf(migration.from), world.nameOf(migration.to)];

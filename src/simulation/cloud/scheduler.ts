@@ -84,6 +84,7 @@ function admits(world: World, hypervisor: SimulatedHypervisor, server: Simulated
     fits(world, hypervisor, flavor) &&
     hasTraits(hypervisor, flavor) &&
     aggregatesAdmit(world, host, flavor) &&
+    reservationsAdmit(world, host, server) &&
     hasFreeDevice(world, hypervisor, flavor) &&
     groupAdmits(world, host, server)
   );
@@ -111,6 +112,13 @@ function aggregatesAdmit(world: World, host: string, { aggregate }: SimulatedFla
   const isolated = world.isolatedOf(host);
   if (aggregate === undefined) return isolated.length === 0;
   return isolated.every((name) => name === aggregate) && world.isIn(host, aggregate);
+}
+
+function reservationsAdmit({ state }: World, host: string, { projectId }: SimulatedServer): boolean {
+  const reservations = state.aggregates.filter(
+    ({ reservedFor, hosts }) => reservedFor && hosts.includes(host),
+  );
+  return reservations.length === 0 || reservations.some(({ reservedFor }) => reservedFor === projectId);
 }
 
 function hasFreeDevice(world: World, { host, stock }: SimulatedHypervisor, flavor: SimulatedFlavor): boolean {

@@ -33,6 +33,8 @@ export interface SimulatorState {
   providers?: ChildProvider[];
   /** Nova's `resume_guests_state_on_host_boot`: guests that were running are started again, without any action. */
   resumesGuests?: boolean;
+  /** Nova's `skip_cpu_compare_on_dest`, which Kolla sets: only libvirt notices a lesser CPU, once the migration runs. */
+  skipsCpuCheck?: boolean;
   /** Absent if the cloud has no Masakari. */
   masakari?: SimulatedMasakari;
   /** Replaces the default network, which follows from the servers. */
@@ -319,6 +321,8 @@ export interface SimulatedServer {
     startedAt?: number;
     /** The guest has come by live migration, and has not booted here. */
     isMigrated?: true;
+    /** After a live migration: the CPU features of the host on which it booted. */
+    cpu?: readonly string[];
     ailment?: Ailment | undefined;
   } | null;
   /** Its guest has no driver for the memory balloon, and so no heartbeat. */
@@ -423,6 +427,8 @@ export interface Aggregate {
   readonly hosts: readonly string[];
   /** Accepts only servers whose flavor requires it. */
   readonly isolated?: true;
+  /** The id of the only project whose servers it accepts, as with `AggregateMultiTenancyIsolation`. */
+  reservedFor?: string;
   readonly createdAt: number;
 }
 

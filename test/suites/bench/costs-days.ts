@@ -22,7 +22,7 @@ import { openSite, type Site } from '../promises/site/site.ts';
 import { FIRST_MORNING, START } from '../promises/site/start.ts';
 import { drawWeeks, type Week } from './costs-calendar.ts';
 import type { Bill, Cost } from './costs-count.ts';
-import { PERCENT_FULL, referenceFleet } from './costs-fleet.ts';
+import { configureNova, PERCENT_FULL, referenceFleet } from './costs-fleet.ts';
 import { followDryRun, Repairers } from './costs-operators.ts';
 import { beginRound, deleteServers, describeFleet, observe } from './life-days.ts';
 import type { Round } from './life-figures.ts';
@@ -54,6 +54,7 @@ export async function* playReferenceSite(
     referenceFleet(plan),
   );
   const { world, relay, history } = site;
+  configureNova(world);
   world.state.faults.rules.push(...structuredClone(faultRules('usual')));
   const agenda = new Agenda(site);
   using _sources = await addOtherJobs(site, agenda);

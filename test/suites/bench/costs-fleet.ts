@@ -1,4 +1,5 @@
 /** The fleet of the reference site: four host types, each with flavours of its own, and guests for 75 % of the memory. */
+
 import type { RandomState } from '../../../src/common/random.ts';
 import type {
   FleetFile,
@@ -6,18 +7,29 @@ import type {
   FleetServer,
 } from '../../../src/modules/openstack/fleet/fleet-file.ts';
 import { drawInt, pick } from '../../../src/simulation/cloud/random.ts';
+import type { World } from '../../../src/simulation/cloud/world.ts';
 import { fleetFile } from '../../support/fleet-file.ts';
 import { drawGroups } from './full-fleet.ts';
 import { GPU, KERNEL, PROJECTS } from './life-fleet.ts';
 
-const OLDER_CPU = ['HW_CPU_X86_AVX2'];
-const NEWER_CPU = [...OLDER_CPU, 'HW_CPU_X86_AVX512F'];
+/** Nova has no trait for what Rome adds to Naples. */
+const NAPLES = { cpu: ['HW_CPU_X86_AVX2'], cpuInfo: { vendor: 'AMD', model: 'EPYC', features: ['avx2'] } };
+const ROME = {
+  ...NAPLES,
+  cpuInfo: { vendor: 'AMD', model: 'EPYC-Rome', features: ['avx2', 'clwb', 'rdpid'] },
+};
+const ICELAKE = {
+  cpu: ['HW_CPU_X86_AVX2', 'HW_CPU_X86_AVX512F'],
+  cpuInfo: { vendor: 'Intel', model: 'Icelake-Server', features: ['avx2', 'avx512f', 'clwb', 'rdpid'] },
+};
+/** The share of all hypervisors that are reserved for one project. They are the last of their type. */
+const RESERVED = { aggregate: 'reserved', type: 'shared', share: 0.03, project: 'lab' };
 /** `upTo`: the share of the hypervisors that have this type or an earlier one. */
 const HOST_TYPES = [
-  { type: 'general', upTo: 0.4, gib: 384, ramRatio: 1, cpus: [OLDER_CPU, NEWER_CPU] },
-  { type: 'shared', upTo: 0.7, gib: 256, ramRatio: 1.5, cpus: [OLDER_CPU] },
-  { type: 'highmem', upTo: 0.9, gib: 768, ramRatio: 1, cpus: [NEWER_CPU] },
-  { type: 'gpu', upTo: 1, gib: 512, ramRatio: 1, cpus: [NEWER_CPU] },
+  { type: 'general', upTo: 0.4, gib: 384, ramRatio: 1, cpus: [NAPLES, ROME] },
+  { type: 'shared', upTo: 0.7, gib: 256, ramRatio: 1.5, cpus: [NAPLES] },
+  { type: 'highmem', upTo: 0.9, gib: 768, ramRatio: 1, cpus: [ICELAKE] },
+  { type: 'gpu', upTo: 1, gib: 512, ramRatio: 1, cpus: [ICELAKE] },
 ];
 /** Sizes are counted in the smallest flavour, of which a host holds this many. */
 const WHOLE_HOST = 32;
@@ -47,6 +59,8 @@ export function referenceFleet({ seed, size }: { readonly seed: number; readonly
       name: `${type}${String(i + 1).padStart(2, '0')}`,
       used: 0,
     }));
+    const reservedCount = type === RESERVED.type ? Math.floor(size * RESERVED.share) : 0;
+    const reserved = new Set(hosts.slice(hosts.length - reservedCount).map(({ name }) => name));
     for (const [i, { name }] of hosts.entries())
       hypervisors[name] = {
         vcpus: gib / 4,
@@ -55,9 +69,9 @@ export function referenceFleet({ seed, size }: { readonly seed: number; readonly
         reservedRamMb: 0,
         diskGb: 4000,
         rack: `rack-${Math.floor(hostCount++ / HOSTS_IN_A_RACK)}`,
-        cpu: cpus[Math.floor((i * cpus.length) / hosts.length)]!,
+        ...cpus[Math.floor((i * cpus.length) / hosts.length)]!,
         kernel: KERNEL,
-        aggregates: [type],
+        aggregates: reserved.has(name) ? [type, RESERVED.aggregate] : [type],
       };
     const total = (hosts.length * WHOLE_HOST * PERCENT_FULL) / 100;
     const sizes = type === 'gpu' ? Array<number>(total / GPU_SIZE).fill(GPU_SIZE) : drawSizes(dice, total);
@@ -71,7 +85,7 @@ export function referenceFleet({ seed, size }: { readonly seed: number; readonly
       servers[`vm-${serverCount++}`] = {
         hypervisor: host.name,
         aggregate: type,
-        project: `p${drawInt(dice, PROJECTS)}`,
+        project: reserved.has(host.name) ? RESERVED.project : `p${drawInt(dice, PROJECTS)}`,
         vcpus: serverGib / 4,
         ramMb: serverGib * 1024,
         diskGb: 20,
@@ -80,6 +94,14 @@ export function referenceFleet({ seed, size }: { readonly seed: number; readonly
     }
   }
   return fleetFile({ name: 'reference', hypervisors, servers, groups: drawGroups(dice, servers) });
+}
+
+/** Adds what a fleet file does not hold: Nova compares no CPUs, as with Kolla's settings, and enforces the reservation. */
+export function configureNova({ state }: World): void {
+  state.skipsCpuCheck = true;
+  const aggregate = state.aggregates.find(({ name }) => name === RESERVED.aggregate);
+  if (aggregate !== undefined)
+    aggregate.reservedFor = state.projects.find(({ name }) => name === RESERVED.project)!.id;
 }
 
 /** The first servers are one of each flavour, so that a small fleet has the largest too. */

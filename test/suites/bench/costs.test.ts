@@ -28,6 +28,17 @@ describe.each([1, 2, 3])('the reference site of seed %i', (seed) => {
       expect(memoryOf(guests.filter(({ hypervisor }) => hypervisor === name))).toBeLessThanOrEqual(ramMb);
   });
 
+  it('has two CPU models with the same traits in one type, and three hosts for one project', () => {
+    const hostsIn = (name: string) => hypervisors.filter(({ aggregates }) => aggregates.includes(name));
+    const cpus = new Set(hostsIn('general').map(({ cpu, cpuInfo }) => `${cpuInfo?.model} ${cpu.join()}`));
+    const homes = new Set(
+      servers.filter(({ project }) => project === 'lab').map(({ hypervisor }) => hypervisor),
+    );
+
+    expect([...cpus]).toEqual(['EPYC HW_CPU_X86_AVX2', 'EPYC-Rome HW_CPU_X86_AVX2']);
+    expect(hostsIn('reserved').map(({ name }) => homes.has(name))).toEqual([true, true, true]);
+  });
+
   it('requires one of eight kernels, on a Friday, and gets no other until its deadline has passed', () => {
     const kernels = drawWeeks({ seed, size: 100, weeks: 8 }).map(({ kernel }) => kernel);
     const urgent = kernels.filter(({ isUrgent }) => isUrgent);

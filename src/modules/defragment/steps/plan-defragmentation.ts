@@ -16,10 +16,11 @@ import { readUrgencies } from '../../hypervisors/outlook/deadlines/steps/read-ur
 import { whyAllStopped } from '../../hypervisors/planner/exclusions.ts';
 import type { Urgencies } from '../../hypervisors/planner/urgency.ts';
 import type { RebootNeed } from '../../hypervisors/tables/reboot-need.ts';
+import { hasDevices } from '../../openstack/fleet/host-kinds.ts';
 import { describeArrivals, listMoves, listOvercommitting, type MemoryByHost } from '../arrivals.ts';
 import type { DefragmentPlan, DefragmentPolicy } from '../defragment-plan.ts';
 import { describeMoves, emptyingOf, type PlannedNight } from '../defragment-report.ts';
-import { withinCpuGenerations, withoutResting, withoutRoomOn } from '../fleet-snapshot.ts';
+import { withinCpuGenerations, withinCpuModels, withoutResting, withoutRoomOn } from '../fleet-snapshot.ts';
 import { checkPlan } from '../plan-check.ts';
 import { planUntilStopped } from '../planner-worker.ts';
 import { mostUrgent, rebootCandidates } from '../reboot-candidates.ts';
@@ -123,9 +124,9 @@ async function planStep(
   return ctx.step<NightPlan>(key, { effect: 'read', timeoutMs, label }, async (scope) => {
     const input = await readInput(scope);
     const { snapshot, aim, until } = input;
-    const file = withinCpuGenerations(withoutResting(snapshot.file));
+    const { file, lateChoices } = withPreferences(ctx, input);
     const policy = policyOf(ctx, input);
-    const plan = await planPreferringPatched(ctx, scope, { file, policy, aim });
+    const plan = await planAvoiding(ctx, scope, { file, policy, lateChoices });
     const { ok, violations } = checkPlan(file, plan, policy);
     if (!ok) throw new PermanentError(formatViolations(violations.map(({ why }) => why)));
     const memory = listOvercommitting(snapshot.fleet);
@@ -179,21 +180,41 @@ function clustersOf(
   return Object.fromEntries(clusters);
 }
 
-/** Uses targets that need a reboot only if more hypervisors can then be emptied. */
-async function planPreferringPatched(
+/**
+ * The preferences of drains, in the planner's terms. Servers keep their CPU. A campaign can drain a hypervisor itself,
+ * so emptying one for it is never worth the room of a GPU node.
+ */
+function withPreferences({ options }: DefragmentContext, { snapshot, aim }: PlanInput) {
+  const { hypervisors } = snapshot.fleet;
+  const byTraits = withinCpuGenerations(withoutResting(snapshot.file));
+  const file = options.cpuDirection ? withinCpuModels(byTraits, hypervisors) : byTraits;
+  const deviceHosts = hypervisors.every(hasDevices)
+    ? []
+    : hypervisors.filter(hasDevices).map(({ name }) => name);
+  return aim.pending === undefined
+    ? { file, lateChoices: deviceHosts }
+    : { file: withoutRoomOn(file, deviceHosts), lateChoices: aim.pending };
+}
+
+/** Uses the late choices as targets only if more hypervisors can then be emptied. */
+async function planAvoiding(
   ctx: DefragmentContext,
   scope: StepScope,
   {
     file,
     policy,
-    aim: { pending = [] },
-  }: { readonly file: FleetState['file']; readonly policy: DefragmentPolicy; readonly aim: Aim },
+    lateChoices,
+  }: {
+    readonly file: FleetState['file'];
+    readonly policy: DefragmentPolicy;
+    readonly lateChoices: readonly string[];
+  },
 ): Promise<DefragmentPlan> {
-  const isAnyPatched = file.hypervisors.some(({ name }) => !pending.includes(name));
+  const hasOthers = file.hypervisors.some(({ name }) => !lateChoices.includes(name));
   const plan = await runPlanner(ctx, scope, file, policy);
-  if (!isAnyPatched || !plan.waves.flat().some(({ to }) => pending.includes(to))) return plan;
-  const toPatched = await runPlanner(ctx, scope, withoutRoomOn(file, pending), policy);
-  return toPatched.emptyAfter >= plan.emptyAfter ? toPatched : plan;
+  if (!hasOthers || !plan.waves.flat().some(({ to }) => lateChoices.includes(to))) return plan;
+  const toOthers = await runPlanner(ctx, scope, withoutRoomOn(file, lateChoices), policy);
+  return toOthers.emptyAfter >= plan.emptyAfter ? toOthers : plan;
 }
 
 /** Stops after `planSeconds` with the best plan so far. */

@@ -14,6 +14,7 @@ import type { Exclusions } from '../../hypervisors/planner/exclusions.ts';
 import { readExclusions } from '../../hypervisors/planner/steps/read-exclusions.ts';
 import { whyClaimed } from '../../hypervisors/tables/claims.ts';
 import { isReserved, withoutReservations } from '../../hypervisors/tables/reservations.ts';
+import { withRememberedKinds } from '../../hypervisors/tables/steps/read-kinds.ts';
 import type { Fleet, Hypervisor } from '../../openstack/fleet/cloud.ts';
 import { tiedByAffinity } from '../../openstack/fleet/find-room.ts';
 import type { FleetFile } from '../../openstack/fleet/fleet-file.ts';
@@ -65,7 +66,7 @@ export async function readSnapshot(
   const ownReservations = Object.fromEntries(
     Object.entries(reservations).filter(([, { run }]) => run === ctx.runId),
   );
-  const fleet = withoutReservations(liveFleet, ownReservations);
+  const fleet = await withRememberedKinds(scope, withoutReservations(liveFleet, ownReservations));
   // A job that is not armed at all still plans for all hypervisors, to show what it would do.
   const isUnarmedDryRun = !ctx.acting && ctx.armed === false;
   const armed = isUnarmedDryRun ? true : ctx.armed;

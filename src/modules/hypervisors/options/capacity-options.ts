@@ -27,7 +27,7 @@ export const roomSettings = {
     .boolean()
     .default(true)
     .describe(
-      'Live-migrate servers only to hypervisors whose CPU has at least the same features, according to the HW_CPU_X86_* traits',
+      'Live-migrate servers only to hypervisors whose CPU has at least the same features, according to the HW_CPU_X86_* traits, and prefer the same model',
     ),
   cellPrefixes: z
     .array(z.string().min(1))
@@ -45,7 +45,7 @@ export const roomSettings = {
     .array(z.string().min(1))
     .default([])
     .describe(
-      'Aggregates that are reserved for servers that explicitly request them, such as GPU aggregates. You must list them because Nova does not report this restriction',
+      'Aggregates that are reserved for servers that explicitly request them, such as GPU aggregates. List those whose metadata does not show this',
     ),
 };
 

@@ -1,6 +1,8 @@
 /** Nova's host aggregates and server groups. */
+
 import { z } from 'zod';
 import type { Hypervisor, ServerGroup } from '../fleet/cloud.ts';
+import { PROJECT_KEY } from '../fleet/host-types.ts';
 import type { Session } from './session.ts';
 
 const AggregateList = z.object({
@@ -38,12 +40,14 @@ export async function listAggregates(session: Session): Promise<ReadonlyMap<stri
   );
 }
 
-/** Nova's filters split values at commas. The zone has a field of its own. */
+/** Nova's filters split values at commas, and allow a suffix on the key for projects. The zone has a field of its own. */
 function listProperties(metadata: Readonly<Record<string, string | null>>): string[] {
   return Object.entries(metadata).flatMap(([key, values]) =>
     key === 'availability_zone' || values === null
       ? []
-      : values.split(',').map((value) => `${key}=${value.trim()}`),
+      : values
+          .split(',')
+          .map((value) => `${key.startsWith(PROJECT_KEY) ? PROJECT_KEY : key}=${value.trim()}`),
   );
 }
 

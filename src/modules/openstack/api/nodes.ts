@@ -1,5 +1,7 @@
 /** Puts together what Nova and Placement know about each hypervisor. */
+
 import type { Hypervisor } from '../fleet/cloud.ts';
+import { withCloudReservations } from '../fleet/host-types.ts';
 import { readCapacities, readPhysicalMemory } from './capacities.ts';
 import { listAggregates, type Memberships } from './groups.ts';
 import { type KnownService, listNodes, type Node } from './hypervisors.ts';
@@ -39,7 +41,7 @@ export async function readNodes(session: Session, services: readonly KnownServic
     ),
   );
   return {
-    hypervisors: hypervisors.toSorted((a, b) => BY_NAME.compare(a.name, b.name)),
+    hypervisors: withCloudReservations(hypervisors).toSorted((a, b) => BY_NAME.compare(a.name, b.name)),
     records: new Map(nodes.map((node) => [node.name, node])),
   };
 }

@@ -32,6 +32,8 @@ export interface Hypervisor {
   readonly aggregates: readonly string[];
   /** The metadata of its aggregates, as `key=value`; absent if they have none. See `host-types.ts`. */
   readonly properties?: readonly string[];
+  /** The `properties` that reserve any hypervisor of its cloud for a project or a trait; absent if there are none. */
+  readonly cloudReservations?: readonly string[];
   /** Placement's floor((total - reserved) × allocation ratio). */
   readonly capacity: Resources;
   /** Placement's total - reserved of memory. Set only if the allocation ratio makes `capacity` larger. */

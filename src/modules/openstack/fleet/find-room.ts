@@ -4,7 +4,7 @@ import { formatCount, formatList } from '../../../common/format.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Fleet, Hypervisor, Resources, Server, ServerGroup } from './cloud.ts';
-import { type HostType, hostTypeOf, isBinding } from './host-types.ts';
+import { bindingTypeOf, type HostType, hostTypeOf } from './host-types.ts';
 import {
   ANYWHERE,
   canMigrateTo,
@@ -38,7 +38,9 @@ interface ServerToPlace {
   /** Hypervisors without a trait that its flavor requires, and those that Placement does not offer for it. */
   readonly unsuitable: ReadonlySet<string>;
   readonly hostType: HostType | undefined;
-  /** What a target of another type adds to its rank. Infinite if the guest may not leave its type. */
+  /** The part of its type that it must not leave. */
+  readonly bindingType: HostType | undefined;
+  /** What a target of another type adds to its rank. */
   readonly otherTypeRank: number;
   readonly groups: readonly HardGroup[];
 }
@@ -139,17 +141,15 @@ function prepareSearch(fleet: Fleet, from: Hypervisor, guests: readonly Server[]
   const candidates = (zone: (server: Server) => string | undefined, barred = coldOnly) =>
     withGroups(
       fleet,
-      guests.map((server) => {
-        const hostType = hostTypeOf(server, from);
-        return {
-          server,
-          zone: zone(server),
-          barred: cold.includes(server) ? NONE : barred,
-          unsuitable: unsuitableFor(server, fleet, from),
-          hostType,
-          otherTypeRank: hostType !== undefined && isBinding(hostType, reach) ? Infinity : otherTypeRank,
-        };
-      }),
+      guests.map((server) => ({
+        server,
+        zone: zone(server),
+        barred: cold.includes(server) ? NONE : barred,
+        unsuitable: unsuitableFor(server, fleet, from),
+        hostType: hostTypeOf(server, from),
+        bindingType: bindingTypeOf(server, from, reach),
+        otherTypeRank,
+      })),
     ).toSorted(hardestFirst);
   return { isNear, candidates, zoneOf: (server: Server) => requiredZone(server, from, reach) };
 }
@@ -373,8 +373,8 @@ function accepts(host: Hypervisor, guest: ServerToPlace): boolean {
   );
 }
 
-function isOfAllowedType(host: Hypervisor, { hostType, otherTypeRank }: ServerToPlace): boolean {
-  return otherTypeRank < Infinity || hostType?.includes(host) !== false;
+function isOfAllowedType(host: Hypervisor, { bindingType }: ServerToPlace): boolean {
+  return bindingType?.includes(host) !== false;
 }
 
 function isWithin(guest: ServerToPlace, zone: string | undefined): boolean {
@@ -460,7 +460,7 @@ function whyNowhere(guest: ServerToPlace, hosts: readonly Hypervisor[]): string 
   const group = guest.groups[0]?.group.name;
   const where =
     group === undefined ? 'no other hypervisor' : `no hypervisor allowed by server group ${group}`;
-  const ofType = guest.otherTypeRank === Infinity ? ` with ${guest.hostType?.name}` : '';
+  const ofType = guest.bindingType ? ` with ${guest.bindingType.name}` : '';
   return `${where}${ofType} has ${amounts(size)} free for ${name}`;
 }
 

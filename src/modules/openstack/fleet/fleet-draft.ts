@@ -1,7 +1,7 @@
 /** A fleet on which migrations can be tried out and undone. */
 
 import type { Fleet, Hypervisor, Resources, Server, ServerGroup } from './cloud.ts';
-import { hostTypeOf, isBinding } from './host-types.ts';
+import { bindingTypeOf } from './host-types.ts';
 import { canMigrateTo, type MigrationRules, missingTraits, requiredZone } from './migration-compatibility.ts';
 import { fits, freeOn, minus, plus } from './resources.ts';
 
@@ -76,7 +76,6 @@ export class FleetDraft {
   allows(server: Server, to: Hypervisor, reach: MigrationRules): boolean {
     const from = this.host(server.hypervisor);
     const zone = requiredZone(server, from, reach);
-    const type = hostTypeOf(server, from);
     return (
       to.name !== from.name &&
       to.up &&
@@ -84,7 +83,7 @@ export class FleetDraft {
       (zone === undefined || zone === to.zone) &&
       fits(server.size, to.capacity) &&
       canMigrateTo(from, to, reach) &&
-      (type === undefined || !isBinding(type, reach) || type.includes(to)) &&
+      bindingTypeOf(server, from, reach)?.includes(to) !== false &&
       !server.rejectedBy?.includes(to.name) &&
       missingTraits(server, { from, to }).length === 0 &&
       this.groupsOf(server.id).every((group) => this.#admits(group, to.name))

@@ -4,6 +4,7 @@
  */
 
 import { formatCount } from '../../../common/format.ts';
+import { memoizeWeakly } from '../../../common/memoize.ts';
 import type { Fleet, Hardware, Hypervisor, Server } from './cloud.ts';
 import { cpuOf } from './migration-compatibility.ts';
 import { listDevicesOf } from './pinned.ts';
@@ -18,7 +19,19 @@ export function kindOf(host: Hypervisor): string {
 
 /** Without `withKinds`, this is only what Nova and Placement show of the host at present. */
 export function hardwareOf(host: Hypervisor): Hardware {
-  return host.hardware ?? observeHardware(host, []);
+  return host.hardware ?? observeAlone(host);
+}
+
+const observeAlone = memoizeWeakly((host: Hypervisor) => observeHardware(host, []));
+
+/** False if it is unknown for either host. */
+export function differInCpu(a: Hypervisor, b: Hypervisor, what: 'model' | 'vendor'): boolean {
+  const ofA = hardwareOf(a)[what];
+  return ofA !== undefined && ofA !== (hardwareOf(b)[what] ?? ofA);
+}
+
+export function hasDevices({ hardware, deviceClasses = [] }: Hypervisor): boolean {
+  return (hardware?.devices ?? deviceClasses).length > 0;
 }
 
 /** The same fleet, in which each kind includes what the host's servers show, and what is `remembered` by its name. */

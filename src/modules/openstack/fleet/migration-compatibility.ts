@@ -2,7 +2,7 @@
 
 import { formatList } from '../../../common/format.ts';
 import { memoizeWeakly } from '../../../common/memoize.ts';
-import type { Hypervisor, Server } from './cloud.ts';
+import type { CpuInfo, Hypervisor, Server } from './cloud.ts';
 import type { HostTypeRules } from './host-types.ts';
 
 export interface MigrationRules extends HostTypeRules {
@@ -14,6 +14,8 @@ export interface MigrationRules extends HostTypeRules {
   readonly crossAzAttach: boolean;
   /** Aggregates that guests neither enter nor leave. Default: none. */
   readonly isolatedAggregates?: readonly string[];
+  /** Also rule out the targets of `mayFailOnCpu`, because the guests can wait for others or get room made. */
+  readonly avoidsCpuRisk?: boolean;
   /** Set by `whenCold`. */
   readonly isCold?: true;
 }
@@ -30,21 +32,30 @@ export function whenCold(rules: MigrationRules): MigrationRules {
 export const CPU_TRAIT = 'HW_CPU_X86_';
 const MAX_NAMED_FEATURES = 3;
 
-type HostTraits = Pick<Hypervisor, 'traits' | 'aggregates' | 'version'>;
+type HostTraits = Pick<Hypervisor, 'traits' | 'aggregates' | 'version' | 'cpuInfo'>;
 
 /** Whether guests can move between these hypervisors. A CPU whose traits are unknown counts as compatible. */
-export function canMigrateTo(
-  from: HostTraits,
-  to: HostTraits,
-  { cpuDirection, cellPrefixes, isolatedAggregates, isCold }: MigrationRules,
-): boolean {
+export function canMigrateTo(from: HostTraits, to: HostTraits, rules: MigrationRules): boolean {
+  const { cpuDirection, avoidsCpuRisk, cellPrefixes, isolatedAggregates, isCold } = rules;
   return (
     (isCold || !hasOlderQemu(to, from)) &&
     (!cpuDirection || !lacksCpuFeature(from, to)) &&
+    !(avoidsCpuRisk && mayFailOnCpu(from, to, rules)) &&
     sharesCell(from, to, cellPrefixes) &&
     isolationBetween(from, to, isolatedAggregates) === undefined
   );
 }
+
+/**
+ * Whether `to` lacks a feature in the `cpu_info` of `from`. Unless the site gives its guests a custom model, such a move
+ * fails. With `skip_cpu_compare_on_dest`, Nova does not notice that beforehand, and tries no other target.
+ */
+export function mayFailOnCpu(from: HostTraits, to: HostTraits, { cpuDirection }: MigrationRules): boolean {
+  if (!cpuDirection || from.cpuInfo === undefined || to.cpuInfo === undefined) return false;
+  return compareWith(featuresOf(from.cpuInfo))(featuresOf(to.cpuInfo));
+}
+
+const featuresOf = memoizeWeakly(({ features }: CpuInfo): Cpu => new Set(features));
 
 /** Nova refuses a live migration to an older QEMU. False if either version is unknown. */
 export function hasOlderQemu({ version }: HostTraits, than: HostTraits): boolean {

@@ -2,7 +2,7 @@
 
 import type { Fleet, Hypervisor, Resources, Server } from './cloud.ts';
 import type { RoomQuestion } from './find-room.ts';
-import { hostTypeOf, isBinding, listHostTypes } from './host-types.ts';
+import { bindingTypeOf, listHostTypes } from './host-types.ts';
 import type { MigrationRules } from './migration-compatibility.ts';
 import {
   canMigrateTo,
@@ -48,11 +48,12 @@ export function findShortage(
     { zone: from.zone, servers: zoneBound, hosts: others.filter(({ zone }) => zone === from.zone) },
     { zone: undefined, servers: guests, hosts: others },
   ];
-  const types = listHostTypes(guests, from).filter((type) => isBinding(type, question));
+  const typeOf = (server: Server) => bindingTypeOf(server, from, question);
+  const types = listHostTypes(guests, from, typeOf);
   const pools = areas.flatMap(({ zone, servers, hosts }) => [
     ...types.map(({ name, includes }) => ({
       zone,
-      servers: servers.filter((server) => hostTypeOf(server, from)?.name === name),
+      servers: servers.filter((server) => typeOf(server)?.name === name),
       hosts: hosts.filter(includes),
       aggregates: [...enclosures, name],
     })),

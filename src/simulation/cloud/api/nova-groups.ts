@@ -29,7 +29,7 @@ function listAggregates(world: World, call: NovaRequest): ServiceResponse {
 
 /** An aggregate that flavors name as their host type has the matching metadata. */
 function aggregateRow(
-  { number, uuid, name, zone, hosts, createdAt }: Aggregate,
+  { number, uuid, name, zone, hosts, reservedFor, createdAt }: Aggregate,
   hostTypes: ReadonlySet<unknown>,
 ): object {
   return {
@@ -39,6 +39,7 @@ function aggregateRow(
     hosts,
     metadata: {
       ...(hostTypes.has(name) && { hosttype: name }),
+      ...(reservedFor !== undefined && { filter_tenant_id: reservedFor }),
       ...(zone !== null && { availability_zone: zone }),
     },
     created_at: novaTime(createdAt),

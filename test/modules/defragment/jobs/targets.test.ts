@@ -45,3 +45,22 @@ it('prefers a patched target to one that fits more tightly', async () => {
 
   expect(site.events('moved').map(({ to }) => to)).toEqual(['hv3']);
 });
+
+it.each([
+  ['another CPU model', 'max'],
+  ['a GPU', 'max'],
+  ['a GPU', 'campaign'],
+])('passes over the tightest fit if that has %s (wanted: %s)', async (difference, wanted) => {
+  const site = await openSite(1, 3, 1);
+  const { hypervisors, servers } = site.world.state;
+  for (const host of Object.values(hypervisors)) host.cpuInfo = { model: 'EPYC', features: [] };
+  const unlike = site.world.named('hv2');
+  if (difference === 'a GPU') unlike.stock = { ...unlike.stock, gpus: 1 };
+  else unlike.cpuInfo = { model: 'EPYC-Rome', features: [] };
+  site.world.state.countsDevices = true;
+  for (const id of ['web-hv2-0', 'web-hv3-0']) servers[id]!.locked = true;
+
+  await site.play('defragment-hypervisors', { wanted });
+
+  expect(site.events('moved').map(({ to }) => to)).toEqual(['hv3']);
+});

@@ -1,4 +1,4 @@
-/** Rounds on a cloud whose flavors are tied to host types, with and without Nova's filter. */
+/** Rounds on a cloud with host types, reservations or several CPU models, with and without Nova's checks. */
 
 import { randomUUID } from 'node:crypto';
 import { expect, it, onTestFinished } from 'vitest';
@@ -110,4 +110,62 @@ it('advises once on each pool, also if another one in its zone becomes short lat
   const text = (await site.mails()).map((mail) => mail.text.replaceAll(/\s+/g, ' ')).join();
   const pools = Array.from(text.matchAll(/only because (.*?) has too little room/g), ([, pool]) => pool);
   expect(pools).toEqual([expect.stringMatching(/=a$/), expect.stringMatching(/=b$/)]);
+});
+
+const RINGS = { rings: [{ hypervisors: 2 }, 'all'], ringDays: 0.9, maxWaiting: 4 };
+const places = (...counts: number[]) => counts.map((count) => Array<number>(count).fill(32));
+
+/** The flavors name no type, and the first letter of a hypervisor is the project of its servers. */
+function untiedFleetOf(types: Parameters<typeof fleetOf>[0]): FleetFile {
+  const fleet = fleetOf(types);
+  return {
+    ...fleet,
+    servers: fleet.servers.map(({ aggregate, ...server }) => ({ ...server, project: aggregate! })),
+  };
+}
+
+/** The hosts n0… are newer than o0…, which no trait shows and Nova does not check. */
+async function openTwoModels(fleet: FleetFile, options: Record<string, Json>) {
+  const site = await openSite(fleet, options);
+  site.world.state.skipsCpuCheck = true;
+  for (const host of Object.values(site.world.state.hypervisors))
+    host.cpuInfo = host.name.startsWith('n')
+      ? { model: 'EPYC-Rome', features: ['avx2', 'clwb'] }
+      : { model: 'EPYC', features: ['avx2'] };
+  return { ...site, failures: () => site.count('migration asked') - site.count('moved') };
+}
+
+it.each([1, 3])(
+  'patches two CPU models with the same traits without a failure, %i at a time',
+  async (atOnce) => {
+    const fleet = untiedFleetOf({ n: [[192], ...places(4, 4, 3)], o: places(3, 3, 3, 0) });
+    const site = await openTwoModels(fleet, { ...RINGS, parallel: { hypervisors: atOnce, perZone: atOnce } });
+
+    await site.passDays(2);
+
+    expect([site.patched().size, site.failures()]).toEqual([8, 0]);
+  },
+);
+
+it('tries a like target after a failure on a lesser CPU, even beyond its physical memory', async () => {
+  const fleet = untiedFleetOf({ n: [[32], [192]], o: [[], []] });
+  const hypervisors = fleet.hypervisors.map((host) => ({ ...host, ramRatio: 1.5 }));
+  const site = await openTwoModels({ ...fleet, hypervisors }, { hosts: ['n0'], makeRoom: 0 });
+
+  await site.passDays(1);
+
+  expect([site.failures(), site.typesMovedTo()]).toEqual([1, ['n>n']]);
+});
+
+it.each([
+  ['have room', places(4, 4, 4), 0],
+  ['are too full', places(6, 5, 5), 1],
+])('keeps off hosts that are reserved for a project, when the others %s', async (_, g, refused) => {
+  const site = await openSite(untiedFleetOf({ g, r: places(1, 1, 0) }), RESTARTS);
+  site.world.state.aggregates.find(({ name }) => name === 'r')!.reservedFor =
+    site.world.server('r0-app0')!.projectId;
+
+  await site.passDays(refused === 0 ? 1 : 5);
+
+  expect([site.patched().size, site.refusedServers().size]).toEqual([6, refused]);
 });

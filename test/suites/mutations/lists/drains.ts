@@ -468,7 +468,19 @@ export const DRAINS = [
   ),
   ...mutantsOf('src/modules/hypervisors/planner/room/planned-fleet.ts', LAST_RESORT_PLANS, [
     ['a notice of a restart in place permits an older CPU', ' && !isAnnouncedInPlace', ''],
+    ['an older CPU may be of another vendor', " && !differInCpu(from, to, 'vendor')", ''],
   ]),
+  ...mutantsOf('src/modules/hypervisors/planner/waits/choose-waits.ts', TARGET_RULE, [
+    ['waiting hosts disable the last like targets of each other', 'atRisk.length === 0', 'true'],
+  ]),
+  ...mutantsOf('src/modules/openstack/fleet/migration-compatibility.ts', TARGET_RULE, [
+    ['a plan risks a lesser CPU although there is another way', '(avoidsCpuRisk && ', '(false && '],
+  ]),
+  ...mutantsOf(
+    'src/modules/hypervisors/drain/targets/steps/migration-target.ts',
+    ['test/modules/hypervisors/nights/host-types.system.test.ts'],
+    [['a server keeps failing without a try at a like target', 'isCpuSuspect ?', 'false ?']],
+  ),
   ...mutantsOf('src/modules/hypervisors/planner/restarts/restart-announcements.ts', LAST_RESORT_PLANS, [
     ['a short pool restarts its spares in place', 'toOlderCpu.length > 0', 'false'],
   ]),

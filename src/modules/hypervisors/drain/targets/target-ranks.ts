@@ -19,10 +19,13 @@ import {
   cpuOf,
   hasNewerCpu,
   type MigrationRules,
+  mayFailOnCpu,
+  whenCold,
 } from '../../../openstack/fleet/migration-compatibility.ts';
 import { fits, freeOn, memoryShareOf, physicalMbOf } from '../../../openstack/fleet/resources.ts';
 import { listPool } from '../../../openstack/fleet/shortage.ts';
 import { type AvoidedTargets, listBarredTargets, listLastChoices } from './avoided-targets.ts';
+import { hasOtherCpu, isLikeTarget, isMeantForOthers } from './likeness.ts';
 
 export interface TargetPreferences extends AvoidedTargets {
   /** Hypervisors that are still to be drained. Servers that are sent there move twice. */
@@ -37,18 +40,19 @@ type TargetQuestion = RoomQuestion & TargetPreferences;
 
 /** The drawbacks of a target, which add up to its rank. Each one outweighs all smaller ones together. */
 export const Drawback = {
-  lastChoice: 2 ** 11,
+  lastChoice: 2 ** 12,
   /** Nova probably refuses it, and otherwise the site has still meant the server to stay there. */
-  otherHostType: 2 ** 10,
-  beyondMemory: 2 ** 9,
+  otherHostType: 2 ** 11,
+  beyondMemory: 2 ** 10,
+  mayFailOnCpu: 2 ** 9,
   lateChoice: 2 ** 8,
   breaksMoveOnce: 2 ** 7,
   otherZone: 2 ** 6,
+  meantForOthers: 2 ** 5,
   /** Hypervisors with newer CPUs have few targets, which are kept free while one of them is still to be drained. */
-  neededByNewer: 2 ** 5,
-  otherLabels: 2 ** 4,
-  /** A server cannot return from a newer CPU, so it would use up that room for all later rounds. */
-  newerCpu: 2 ** 3,
+  neededByNewer: 2 ** 4,
+  /** A server may be unable to return from another CPU, so it would use up that room for all later rounds. */
+  otherCpu: 2 ** 3,
   pending: 2 ** 2,
   lacksBandwidth: 2 ** 1,
   needsUplinks: 2 ** 0,
@@ -90,11 +94,11 @@ function findPlacement(
     return placeOn(hosts, 2 ** Math.floor(Math.log2(found.worstRank))) ?? found;
   };
   // The good targets usually suffice, which spares a large cloud the rating of all others.
-  const alike = fleet.hypervisors.filter((to) => to.zone === from.zone && !hasNewerCpu(to, from, question));
+  const alike = fleet.hypervisors.filter((to) => to.zone === from.zone && isLikeTarget(from, to, question));
   const patched = alike.filter(({ name }) => !question.pending.has(name));
   return (
     placeOn(patched, Drawback.pending) ??
-    placeOn(alike, Drawback.newerCpu) ??
+    placeOn(alike, Drawback.otherCpu) ??
     placeOn(fleet.hypervisors, BARRED)
   );
 }
@@ -125,12 +129,19 @@ function createRating(
   const beyondMemory = hasAnotherWay && !isOvercommitted ? BARRED : Drawback.beyondMemory;
   let pendingNewer: readonly Hypervisor[] | undefined;
   const rankCpu = (to: Hypervisor): number => {
-    if (!isNewer(to, from, question)) return 0;
+    if (mayFailOnCpu(from, to, question)) return Drawback.mayFailOnCpu;
+    if (!isNewer(to, from, question)) return hasOtherCpu(from, to, question) ? Drawback.otherCpu : 0;
     pendingNewer ??= listPendingNewer(draft, from, question);
     const isNeeded = pendingNewer.some(
       (source) => source.zone === to.zone && canMigrateTo(source, to, question),
     );
-    return Drawback.newerCpu + (isNeeded ? Drawback.neededByNewer : 0);
+    return Drawback.otherCpu + (isNeeded ? Drawback.neededByNewer : 0);
+  };
+  const coldRules = whenCold(question);
+  const rankUnlikeness = (to: Hypervisor): number => {
+    if (isLikeTarget(from, to, question) || !canMigrateTo(from, to, coldRules)) return 0;
+    const cpuRank = canMigrateTo(from, to, question) ? rankCpu(to) : 0;
+    return cpuRank + (isMeantForOthers(from, to) ? Drawback.meantForOthers : 0);
   };
   const emptyRing = listEmptyRing(draft, from, question);
   return (host) => {
@@ -138,8 +149,8 @@ function createRating(
     const rank =
       (avoided.get(name) ?? 0) +
       (zone === from.zone ? 0 : Drawback.otherZone) +
-      rankCpu(host) +
       (emptyRing.length === 0 || emptyRing.includes(name) ? 0 : Drawback.leavesRingEmpty) +
+      rankUnlikeness(host) +
       (rankFurther?.(host) ?? 0);
     return {
       host,
@@ -213,6 +224,7 @@ export function mayLeaveToScheduler(
   const sizesMb = guests.map(({ size }) => size.ramMb);
   const couldChooseBadly =
     inService.some(({ rank }) => rank > Drawback.pending) ||
+    inService.some(({ host }) => mayFailOnCpu(from, host, preferences)) ||
     listHostTypes(guests, from).some(({ includes }) => inPool.some(({ host }) => !includes(host))) ||
     inPool.some(({ host, limitMb }) => host.used.ramMb + sum(sizesMb) > limitMb) ||
     (inService.some(({ host }) => isPending(host.name)) && !places.values().every(isPending));

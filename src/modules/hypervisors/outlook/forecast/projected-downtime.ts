@@ -19,8 +19,6 @@ export interface RunConditions {
   readonly overheadSeconds: number;
   /** How many parallel drains the cloud itself allows. */
   readonly possibleDrains: PossibleDrains;
-  /** By hypervisor. Parallel drains prefer targets of the same kind. */
-  readonly hardwareKinds: ReadonlyMap<string, string>;
 }
 
 /** The start of a run and the limits of its maintenance window. */

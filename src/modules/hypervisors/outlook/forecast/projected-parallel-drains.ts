@@ -2,7 +2,7 @@
 
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
-import { BARRED, Drawback } from '../../drain/targets/target-ranks.ts';
+import { BARRED } from '../../drain/targets/target-ranks.ts';
 import { MAX_PROPOSALS, whyTooManyOutOfService } from '../../planner/parallel/parallel-scheduler.ts';
 import { type PlannedReboot, whyDrainedAlone } from '../../planner/reboot-plan.ts';
 import {
@@ -62,7 +62,7 @@ function chooseNext(
     whyTooManyOutOfService(planned.domains, busyDomains, { limits }) === undefined;
   const candidates = queue.values().filter(mayStart).take(MAX_PROPOSALS);
   return candidates.find(
-    ({ name }) => !mustMoveOnce(state, run) || run.load.canDrain(name, describeOthers(name, state, run)),
+    ({ name }) => !mustMoveOnce(state, run) || run.load.canDrain(name, describeOthers(state, run)),
   );
 }
 
@@ -84,19 +84,17 @@ function mustMoveOnce({ outOfService }: ParallelState, { parallel }: ProjectedRu
 function startDrain(planned: PlannedReboot, state: ParallelState, run: ProjectedRun): ProjectedDowntime {
   const { name } = planned;
   const downtime = projectDowntime(planned, state.now, run);
-  const targets = run.load.drain(name, describeOthers(name, state, run));
+  const targets = run.load.drain(name, describeOthers(state, run));
   state.notStarted.delete(name);
   state.outOfService.set(name, { ...downtime, targets });
   return downtime;
 }
 
 /** What the other drains mean for the targets of this one. Network links are left out. */
-function describeOthers(source: string, state: ParallelState, run: ProjectedRun) {
+function describeOthers(state: ParallelState, run: ProjectedRun) {
   const { notStarted, outOfService } = state;
-  const rankFurther = ({ name }: Hypervisor): number => {
-    if (outOfService.has(name) || (mustMoveOnce(state, run) && notStarted.has(name))) return BARRED;
-    return run.hardwareKinds.get(name) === run.hardwareKinds.get(source) ? 0 : Drawback.otherLabels;
-  };
+  const rankFurther = ({ name }: Hypervisor): number =>
+    outOfService.has(name) || (mustMoveOnce(state, run) && notStarted.has(name)) ? BARRED : 0;
   return { pending: notStarted, rankFurther };
 }
 

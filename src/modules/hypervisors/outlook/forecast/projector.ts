@@ -6,7 +6,6 @@
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { comingNights } from '../../notices/restart-dates/restart-nights.ts';
 import { LONG_AGO } from '../../options/timetable.ts';
-import { schedulingLabelsOf } from '../../planner/parallel/choose-targets.ts';
 import { type AveragePace, averagePace } from '../../planner/prediction.ts';
 import type { RebootPlanInput } from '../../planner/reboot-plan.ts';
 import { NO_CHANGES, type Speedup } from '../advice/speedup.ts';
@@ -58,9 +57,6 @@ export function createProjector(input: ForecastInput): Projector {
   const { plannerInput, rules, overheadSeconds } = input;
   const { records } = plannerInput.exclusions;
   const paces = varyPace({ ...averagePace(records, input.fixedDrainSeconds), ...input.pace });
-  const hardwareKinds = new Map(
-    plannerInput.fleet.hypervisors.map((host) => [host.name, schedulingLabelsOf(host, rules)]),
-  );
   const cachedBacklog = createCache<Backlog>();
   const cachedDrains = createCache<PossibleDrains>();
   const cachedProjection = createCache<Projection>();
@@ -82,7 +78,6 @@ export function createProjector(input: ForecastInput): Projector {
     const conditions = {
       ...scenario,
       plannerInput,
-      hardwareKinds,
       pace: paces[assumption],
       overheadSeconds,
       possibleDrains,

@@ -7,7 +7,6 @@ import { noSafeTarget } from '../../drain/targets/avoided-targets.ts';
 import { BARRED, Drawback, placeGuests } from '../../drain/targets/target-ranks.ts';
 import { describeNoSafeTarget } from '../../obstacles/describe-room.ts';
 import { mustMoveOnce, type SchedulerInput } from './commitments.ts';
-import type { ParallelRules } from './parallel-state.ts';
 
 /** The links between two hypervisors, with the number of further migrations that each can carry. */
 export function listSpareLinks(
@@ -24,7 +23,6 @@ export function listSpareLinks(
 /** The drawbacks that a target has only beside other drains. Its network links must be able to carry a migration. */
 function createParallelRanking(from: Hypervisor, planning: SchedulerInput): (to: Hypervisor) => number {
   const { pending, limits } = planning;
-  const labels = schedulingLabelsOf(from, planning);
   // A migration that needs more links than one within the same rack crosses an uplink.
   const localLinks = linksBetween(from, from, limits).size;
   return (to) => {
@@ -33,7 +31,6 @@ function createParallelRanking(from: Hypervisor, planning: SchedulerInput): (to:
     if (spare.some((count) => count <= 0) || (movesTwice && mustMoveOnce(planning))) return BARRED;
     return (
       (movesTwice ? Drawback.breaksMoveOnce : 0) +
-      (schedulingLabelsOf(to, planning) === labels ? 0 : Drawback.otherLabels) +
       (spare.some((count) => count < limits.servers) ? Drawback.lacksBandwidth : 0) +
       (spare.length > localLinks ? Drawback.needsUplinks : 0)
     );
@@ -51,11 +48,14 @@ export function chooseParallelTargets(
   // A drain whose servers must leave their host type goes alone, because Nova will probably refuse it.
   const question = { ...reach, ...avoided, cold, pending, keepsAllHostTypes: true };
   const rankFurther = createParallelRanking(from, planning);
-  // One that would overfill a target lets others go first, and then goes alone, which allows it to make room.
-  const places = placeGuests(futureDraft, from, guests, { ...question, rankFurther, hasAnotherWay: true });
+  // One that would overfill a target or risk its CPU lets others go first, and then goes alone, so that it can make room.
+  const withinMemory = { ...question, rankFurther, hasAnotherWay: true };
+  const places = placeGuests(futureDraft, from, guests, { ...withinMemory, avoidsCpuRisk: true });
   if (places !== undefined) return { found: true, places };
 
   // The servers do not fit. The remaining searches only find out why.
+  if (placeGuests(futureDraft, from, guests, withinMemory) !== undefined)
+    return { found: false, why: 'its servers would have to move to a CPU with fewer features' };
   if (placeGuests(futureDraft, from, guests, { ...question, rankFurther }) !== undefined)
     return { found: false, why: 'its servers would fill other hypervisors beyond their physical memory' };
   const rebooted = futureFleet.hypervisors.filter(({ name }) => !pending.has(name));
@@ -74,16 +74,4 @@ export function chooseParallelTargets(
     ? 'the network links to its targets are in use'
     : describeNoSafeTarget(noSafeTarget(avoided.stoppedKernels, from.name).facts);
   return { found: false, why };
-}
-
-/** Returns a key made of the hypervisor's aggregates and custom traits, except those that only describe its location. */
-export function schedulingLabelsOf(
-  { aggregates, traits }: Hypervisor,
-  { rackPrefixes, limits }: Pick<ParallelRules, 'rackPrefixes' | 'limits'>,
-): string {
-  const locationPrefixes = [...rackPrefixes, ...limits.links.map(({ prefix }) => prefix)];
-  return [...aggregates, ...traits.filter((trait) => trait.startsWith('CUSTOM_'))]
-    .filter((label) => !locationPrefixes.some((prefix) => label.startsWith(prefix)))
-    .toSorted()
-    .join(' ');
 }

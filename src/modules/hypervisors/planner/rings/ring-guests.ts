@@ -2,16 +2,15 @@
  * A ring tests a kernel only with the guests that run on it, and a rebooted hypervisor is empty. This follows which
  * hypervisors have a kernel, and says whose drain would give it guests.
  */
+
 import { memoizeWeakly } from '../../../../common/memoize.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Fleet, Hypervisor } from '../../../openstack/fleet/cloud.ts';
+import { hasDevices, kindOf } from '../../../openstack/fleet/host-kinds.ts';
 import { listHostTypes } from '../../../openstack/fleet/host-types.ts';
-import {
-  canMigrateTo,
-  hasNewerCpu,
-  type MigrationRules,
-} from '../../../openstack/fleet/migration-compatibility.ts';
+import { canMigrateTo, type MigrationRules } from '../../../openstack/fleet/migration-compatibility.ts';
 import { minus, NOTHING, physicalMbOf } from '../../../openstack/fleet/resources.ts';
+import { isLikeTarget } from '../../drain/targets/likeness.ts';
 import type { RebootRecords } from '../../tables/reboots.ts';
 import type { WatchedMachines } from '../../tables/watched-machines.ts';
 
@@ -114,7 +113,7 @@ export class KernelGuests {
     return this.#chanceOfGuests(name) > Chance.none;
   }
 
-  /** Drains prefer the hypervisors that are already rebooted, but keep servers in their zone, of their host type and off newer CPUs. */
+  /** Drains prefer the hypervisors that are already rebooted, but keep servers in their zone, of their host type and on like hosts. */
   #chanceOfGuests(name: string, withKernel = this.#targets): number {
     const source = this.#sources.get(name);
     if (source === undefined) return Chance.none;
@@ -128,7 +127,7 @@ export class KernelGuests {
       (to) =>
         to.zone === from.zone &&
         canMigrateTo(from, to, reach) &&
-        !hasNewerCpu(to, from, reach) &&
+        (isLikeTarget(from, to, reach) || (hasDevices(to) && kindOf(to) === kindOf(from))) &&
         types.every(({ includes }) => includes(to)),
     );
     if (targets.length === 0) return Chance.none;

@@ -10,12 +10,14 @@ import type { Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
 import { findRoom } from '../../../openstack/fleet/find-room.ts';
 import { type DraftMove, FleetDraft } from '../../../openstack/fleet/fleet-draft.ts';
 import { whyNoHeadroom } from '../../../openstack/fleet/headroom.ts';
-import { isBinding, listHostTypes } from '../../../openstack/fleet/host-types.ts';
+import { differInCpu } from '../../../openstack/fleet/host-kinds.ts';
+import { isBinding, listTies } from '../../../openstack/fleet/host-types.ts';
 import { makeRoom } from '../../../openstack/fleet/make-room.ts';
 import {
   cpuOf,
   enclosuresOf,
   hasNewerCpu,
+  mayFailOnCpu,
   whenCold,
 } from '../../../openstack/fleet/migration-compatibility.ts';
 import { fits, physicalMbOf } from '../../../openstack/fleet/resources.ts';
@@ -64,11 +66,15 @@ export interface PlannedDrain {
   readonly restarts?: readonly Server[];
   /** Those of `restarts` that are in `places` all the same, because they are migrated cold to an older CPU. */
   readonly toOlderCpu?: ReadonlyMap<string, string>;
-  /** Some guests exceed the physical memory of their targets, or go to another host type, which Nova may refuse. */
+  /** Some guests exceed the physical memory of their targets, or go to another host type or a lesser CPU, which may fail. */
   readonly exceedsLimits?: true;
 }
 
-type TargetLimits = { readonly keepsAllHostTypes?: boolean; readonly hasAnotherWay?: boolean };
+type TargetLimits = {
+  readonly keepsAllHostTypes?: boolean;
+  readonly hasAnotherWay?: boolean;
+  readonly avoidsCpuRisk?: boolean;
+};
 type DrainLimits = TargetLimits & { readonly maxMoves: number };
 
 /** The largest value of `makeRoom` that a report suggests. */
@@ -109,9 +115,9 @@ export class PlannedFleet {
     return this.findDrainWithinLimits(name, this.#input.rules.makeRoom) ?? this.findDrainBeyondLimits(name);
   }
 
-  /** Like `findDrain`, but every server keeps its host type, and at most `maxMoves` other servers move. */
+  /** Like `findDrain`, but every server keeps its host type and CPU features, and at most `maxMoves` other servers move. */
   findDrainWithinTypes(name: string, maxMoves: number): PlannedDrain | undefined {
-    return this.#planDrain(name, { maxMoves, keepsAllHostTypes: true });
+    return this.#planDrain(name, { maxMoves, keepsAllHostTypes: true, avoidsCpuRisk: true });
   }
 
   /** Like `findDrainWithinTypes`, but no target is filled beyond its physical memory. */
@@ -119,19 +125,25 @@ export class PlannedFleet {
     return this.#planDrain(name, {
       maxMoves,
       keepsAllHostTypes: true,
+      avoidsCpuRisk: true,
       hasAnotherWay: this.#allowsOvercommit,
     });
   }
 
   /**
-   * For a hypervisor that has no other way: its guests exceed the physical memory of their targets, or else leave the host
-   * types that Nova is not known to enforce.
+   * For a hypervisor that has no other way: its guests try a CPU with fewer features, exceed the physical memory of their
+   * targets, or else leave the host types that Nova is not known to enforce.
    */
   findDrainBeyondLimits(name: string): PlannedDrain | undefined {
     const { makeRoom: maxMoves } = this.#input.rules;
-    const types = listHostTypes(this.#draft.serversOn(name), this.#draft.host(name));
-    let drain = this.#allowsOvercommit ? this.findDrainWithinTypes(name, maxMoves) : undefined;
-    if (types.some((type) => !isBinding(type, this.#avoided)))
+    const from = this.#draft.host(name);
+    const ties = this.#draft.serversOn(name).flatMap((server) => listTies(server, from));
+    const withinTypes = { maxMoves, keepsAllHostTypes: true };
+    let drain: PlannedDrain | undefined;
+    if (this.hypervisors.some((to) => mayFailOnCpu(from, to, this.#input.rules)))
+      drain = this.#planDrain(name, { ...withinTypes, hasAnotherWay: this.#allowsOvercommit });
+    if (this.#allowsOvercommit) drain ??= this.#planDrain(name, withinTypes);
+    if (ties.some((tie) => !isBinding(tie, this.#avoided)))
       drain ??= this.#planDrain(name, { maxMoves, keepsAllHostTypes: false });
     return drain && { ...drain, exceedsLimits: true };
   }
@@ -193,12 +205,14 @@ export class PlannedFleet {
     const { from, guests, rules } = this.#describeDrain(name, { keepsAllHostTypes: true });
     if (listPool(this.hypervisors, from, guests, rules).length < 2) return targets;
 
-    const older = this.hypervisors.filter((to) => hasNewerCpu(from, to, rules));
+    const isOlder = (to: Hypervisor): boolean =>
+      hasNewerCpu(from, to, rules) && !differInCpu(from, to, 'vendor');
+    const older = this.hypervisors.filter(isOlder);
     const fewestFeatures = Math.min(...older.map((to) => cpuOf(to).size));
     // The servers of the oldest CPUs can go anywhere, so their room is the least scarce.
     const rankFurther = (to: Hypervisor): number => {
-      if (!hasNewerCpu(from, to, rules)) return BARRED;
-      return cpuOf(to).size === fewestFeatures ? 0 : Drawback.newerCpu;
+      if (!isOlder(to)) return BARRED;
+      return cpuOf(to).size === fewestFeatures ? 0 : Drawback.otherCpu;
     };
     const mark = this.#draft.mark();
     for (const [id, to] of places) this.#draft.move({ id }, to);
@@ -295,7 +309,10 @@ export class PlannedFleet {
     return { code: 'room-in-pieces', facts };
   }
 
-  #describeDrain(name: string, { keepsAllHostTypes = false, hasAnotherWay = false }: TargetLimits = {}) {
+  #describeDrain(
+    name: string,
+    { keepsAllHostTypes = false, hasAnotherWay = false, avoidsCpuRisk = false }: TargetLimits = {},
+  ) {
     const { policy } = this.#input;
     const { reach } = roomRules(this.#input.rules);
     const guests = listMigratingServers(this.#draft.serversOn(name), policy);
@@ -305,6 +322,7 @@ export class PlannedFleet {
       ...this.#avoided,
       keepsAllHostTypes,
       hasAnotherWay,
+      avoidsCpuRisk,
       cold,
       pending: this.#awaitingReboot,
     };
@@ -357,6 +375,7 @@ export class PlannedFleet {
     const largestMb = Math.max(...guests.map(({ size }) => size.ramMb));
     const kind = JSON.stringify([
       [...cpuOf(from)],
+      from.cpuInfo?.model,
       from.version,
       enclosures,
       from.properties,

@@ -49,12 +49,13 @@ export function chooseWaits(input: RebootPlanInput, waits: readonly PlannedWait[
   const newWaits = inOrder.filter((wait) => !isUnderWay(wait));
   const freeSlots = Math.max(0, maxWaiting - waitsUnderWay.length);
   const leavesRoom = createRoomTest(input, waitsUnderWay, newWaits.slice(0, freeSlots));
+  const leavesLikeTargets = createLikeTargetTest(input, newWaits);
   const chosen = [...waitsUnderWay];
   const tooMany: PlannedWait[] = [];
   const neededAsTargets: PlannedWait[] = [];
   for (const wait of newWaits) {
     if (chosen.length >= maxWaiting) tooMany.push(wait);
-    else if (leavesRoom([wait, ...chosen])) chosen.push(wait);
+    else if (leavesRoom([wait, ...chosen]) && leavesLikeTargets([wait, ...chosen])) chosen.push(wait);
     else neededAsTargets.push(wait);
   }
   const leaveOut = (refused: readonly PlannedWait[], reason: Reason) =>
@@ -94,6 +95,33 @@ function createRoomTest(
   return (waits) => {
     const fleet = fleetDuring(waits);
     return waits.every((wait) => alreadyWithoutRoom.has(wait) || fleet.findDrain(wait.name) !== undefined);
+  };
+}
+
+/**
+ * Room is not enough if it is on a CPU that the servers may fail to reach, and servers that keep failing need targets
+ * for their nightly tries. Returns a test of whether each waiting hypervisor that has such targets would keep them.
+ */
+function createLikeTargetTest(
+  input: RebootPlanInput,
+  newWaits: readonly PlannedWait[],
+): (waits: readonly PlannedWait[]) => boolean {
+  const namesWith = (waits: readonly PlannedWait[]) =>
+    new Set([...Object.keys(input.waiting), ...waits.map(({ name }) => name)]);
+  const all = namesWith(newWaits);
+  if (newWaits.length === 0 || all.size < 2) return () => true;
+  const hopeful = { ...input, policy: { ...input.policy, serversThatKeepFailing: [] } };
+  const hasTargets = (fleet: PlannedFleet, name: string): boolean =>
+    fleet.findDrainWithinTypes(name, input.rules.makeRoom) !== undefined;
+  const [present, ifAllWait] = [new PlannedFleet(hopeful), fleetWithDisabled(hopeful, all)];
+  const atRisk = input.fleet.hypervisors.filter(
+    ({ name }) => all.has(name) && !hasTargets(ifAllWait, name) && hasTargets(present, name),
+  );
+  if (atRisk.length === 0) return () => true;
+  return (waits) => {
+    const waiting = namesWith(waits);
+    const fleet = fleetWithDisabled(hopeful, waiting);
+    return atRisk.every(({ name }) => !waiting.has(name) || hasTargets(fleet, name));
   };
 }
 

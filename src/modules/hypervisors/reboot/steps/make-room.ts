@@ -14,6 +14,7 @@ import { decideDrain } from '../../obstacles/servers/drain-policy.ts';
 import { asRoomMove, type RoomMove } from '../../planner/reboot-plan.ts';
 import { PlannedFleet } from '../../planner/room/planned-fleet.ts';
 import { readExclusions } from '../../planner/steps/read-exclusions.ts';
+import { withRememberedKinds } from '../../tables/steps/read-kinds.ts';
 import type { Downtime } from './downtime.ts';
 import { carryOutMoves } from './move-for-room.ts';
 
@@ -69,7 +70,7 @@ async function planRoom(
   const policy = { ...options, agreed };
   const fleet = await withCandidates(
     cloud,
-    await cloud.trackedFleet([name]),
+    await withRememberedKinds(scope, await cloud.trackedFleet([name])),
     (server) => server.hypervisor === name,
   );
   if (attempt === 1) {

@@ -15,6 +15,7 @@ import { planReboots } from '../../../../../src/modules/hypervisors/planner/rebo
 import type { RebootPlanInput } from '../../../../../src/modules/hypervisors/planner/reboot-plan.ts';
 import { PlannedFleet } from '../../../../../src/modules/hypervisors/planner/room/planned-fleet.ts';
 import type { Hypervisor } from '../../../../../src/modules/openstack/fleet/cloud.ts';
+import { withCloudReservations } from '../../../../../src/modules/openstack/fleet/host-types.ts';
 import { needsReboot } from '../../../../support/builders.ts';
 import { NONE_AVOIDED, rulesWith } from '../../../../support/plan-input.ts';
 import { upTo } from '../../../../support/property-runs.ts';
@@ -29,6 +30,11 @@ function withRatio(ratio: number): Partial<Hypervisor> {
 }
 
 const OVERCOMMITS = withRatio(1.5);
+
+const epyc = (model: string, ...features: string[]) => ({
+  cpuInfo: { model, features: ['avx2', ...features] },
+});
+const [NAPLES, ROME, MILAN] = [epyc('EPYC'), epyc('EPYC-Rome', 'clwb'), epyc('EPYC-Milan', 'clwb', 'pku')];
 
 function stopped(hasHarmedArrivals: boolean, ...names: string[]): Site {
   const stoppedKernels = Object.fromEntries(
@@ -61,6 +67,49 @@ describe('the target of a server of 32 GiB', () => {
           from: { ...OVERCOMMITS, ...OLD },
           a: { ...OVERCOMMITS, ...OLD },
           b: { ...OVERCOMMITS, ...NEW },
+        },
+      },
+    ],
+    [
+      'has the same model, rather than being patched',
+      [8, 64],
+      { avoid: ['b'], hosts: { from: ROME, a: MILAN, b: ROME } },
+    ],
+    [
+      'has a greater CPU, rather than a lesser one',
+      [8, 64],
+      { avoid: ['b'], hosts: { from: ROME, a: NAPLES, b: MILAN } },
+    ],
+    [
+      'has all features, whatever its model is called',
+      [8, 64],
+      { hosts: { from: ROME, a: epyc('EPYC-Rome'), b: ROME } },
+    ],
+    [
+      'is patched, even if that has added a feature',
+      [8, 64],
+      { avoid: ['a'], hosts: { from: NAPLES, a: NAPLES, b: epyc('EPYC-IBPB', 'ibpb') } },
+    ],
+    ['has a lesser CPU if no other has room', [120, 64], { hosts: { from: ROME, a: ROME, b: NAPLES } }],
+    [
+      'has no GPU, rather than being patched',
+      [8, 64],
+      { avoid: ['b'], hosts: { a: { deviceClasses: ['VGPU'] } } },
+    ],
+    ['has a GPU if no other has room', [120, 64], { hosts: { b: { deviceClasses: ['VGPU'] } } }],
+    [
+      'is not set aside by metadata',
+      [8, 64],
+      { avoid: ['b'], hosts: { a: { properties: ['os_distro=windows'] } } },
+    ],
+    [
+      'may be in another rack',
+      [64, 8],
+      {
+        hosts: {
+          from: { properties: ['rack=1'] },
+          a: { properties: ['rack=1'] },
+          b: { properties: ['rack=2'] },
         },
       },
     ],
@@ -207,6 +256,51 @@ describe('host types', () => {
 
     expect(new PlannedFleet(asked).findDrain('b1')?.places.get('web')).toBe('b2');
   });
+});
+
+describe('reservations', () => {
+  const [FOR_LAB, FOR_SSD] = ['filter_tenant_id=lab', 'trait:CUSTOM_SSD=required'];
+  const CONFIRMED = ['no reservation for projects', 'no reservation for traits'];
+
+  it.each([
+    ['take any server until Nova has refused one', FOR_LAB, {}, [], 'b'],
+    ['then keep other projects out', FOR_LAB, {}, CONFIRMED, undefined],
+    ['still take their own project', FOR_LAB, { projectId: 'lab' }, CONFIRMED, 'b'],
+    ['keep flavors without their trait out', FOR_SSD, {}, CONFIRMED, undefined],
+    ['still take flavors with their trait', FOR_SSD, { requiredTraits: ['CUSTOM_SSD'] }, CONFIRMED, 'b'],
+    ['are not confirmed by the refusal of another filter', FOR_SSD, {}, CONFIRMED.slice(0, 1), 'b'],
+  ])('%s', (_, property, web, confirmedHostTypes, target) => {
+    const asked = question(
+      { from: { web: 32 }, b: {} },
+      {
+        hosts: { b: { properties: [property] } },
+        servers: { web },
+        avoided: { ...NONE_AVOIDED, confirmedHostTypes },
+      },
+    );
+    const fleet = { ...asked.fleet, hypervisors: withCloudReservations(asked.fleet.hypervisors) };
+
+    expect(new PlannedFleet({ ...asked, fleet }).findDrain('from')?.places.get('web')).toBe(target);
+  });
+});
+
+it('waits for room on its own CPU model, rather than trying a lesser one', () => {
+  const load = { n1: { large: 70 }, n2: { a: 40, b: 40 }, n3: { c: 80 }, n4: { d: 80 }, old: {} };
+  const hosts = { n1: ROME, n2: ROME, n3: ROME, n4: ROME, old: NAPLES };
+
+  const { order } = planReboots(question(load, { hosts, needs: { n1: needsReboot(), n2: needsReboot() } }));
+
+  expect(order).toMatchObject([{ name: 'n2' }, { name: 'n1', after: 'n2' }]);
+});
+
+it.each([
+  ['one of two hosts wait, if each is the last like target of the other', NAPLES, 1],
+  ['both hosts wait, if a third is like them', ROME, 2],
+])('lets %s', (_, third, count) => {
+  const asked = question({ n1: { a: 8 }, n2: { b: 8 }, third: {} }, { hosts: { n1: ROME, n2: ROME, third } });
+  const policy = { ...asked.policy, serversThatKeepFailing: ['a', 'b'] };
+
+  expect(planReboots({ ...asked, policy, maxWaiting: 4 }).waits).toHaveLength(count);
 });
 
 describe('a round', () => {

@@ -336,6 +336,28 @@ describe('a lack of room', () => {
     expect([restartsTonight(planned), planned.announcements, planned.held]).toEqual([[id], [], []]);
   });
 
+  it.each([
+    ['Intel', ['a']],
+    ['AMD', ['a', 'b']],
+  ])('moves a server from Intel to an older CPU only if that is from Intel too: %s', (vendor, restarted) => {
+    const intel = { ...NEW, cpuInfo: { vendor: 'Intel', model: 'newer', features: [] } };
+    const hosts = {
+      new1: intel,
+      new2: intel,
+      old: { ...OLD, cpuInfo: { vendor, model: 'older', features: [] } },
+    };
+    const policy = { ...POLICY, allow: { ...POLICY.allow, olderCpu: true } };
+    const notice = { ...TONIGHT, olderCpu: true } as const;
+
+    const planned = plan(
+      { new1: { a: 100 }, new2: { b: 100 }, old: {} },
+      { hosts, policy },
+      { a: notice, b: notice },
+    );
+
+    expect(restartsTonight(planned)).toEqual(restarted);
+  });
+
   it('is explained by its pool, with what must stay free there and the cures that need no hardware', () => {
     const cloud = { new1: { a: 100 }, new2: { b: 100 }, old: { c: 8 } };
 

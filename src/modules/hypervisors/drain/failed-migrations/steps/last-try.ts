@@ -4,6 +4,7 @@
  */
 
 import type { Context, StepScope } from '../../../../../core/context.ts';
+import { hostTypeOf } from '../../../../openstack/fleet/host-types.ts';
 import { decideDrain, findOlderTarget } from '../../../obstacles/servers/drain-policy.ts';
 import type { Guest } from '../../steps/guest.ts';
 import type { DrainStepSettings } from '../../steps/read-guests.ts';
@@ -29,10 +30,11 @@ export async function withLastTry(
   const server = await ctx.cloud.server(guest.id);
   if (server === undefined || decideDrain(server, forLastTry({ by: 'live' }, settings)).does !== 'live')
     return guest;
+  const home = (await ctx.cloud.trackedFleet()).hypervisors.find(({ name }) => name === from);
+  const isTied = home !== undefined && hostTypeOf(server, home) !== undefined;
   // Nova is not asked again to let a server leave a host type that it enforces.
   const mayMove =
-    server.hostNeeds === undefined ||
-    (await chooseAnother(ctx, scope, { guest, from, settings }, { tried: [] })) !== undefined;
+    !isTied || (await chooseAnother(ctx, scope, { guest, from, settings }, { tried: [] })) !== undefined;
   return mayMove ? { ...guest, by: 'live', isLastTry: true } : guest;
 }
 

@@ -1,4 +1,5 @@
 /** Finds targets for cold migrations of servers with devices, from Placement's current inventory. */
+
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Cloud, DeviceStock, Server } from '../../../../openstack/fleet/cloud.ts';
 import {
@@ -6,6 +7,7 @@ import {
   type DrainPolicy,
   needsDeviceElsewhere,
 } from '../../../obstacles/servers/drain-policy.ts';
+import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
 import type { TargetSettings } from '../../migrate-settings.ts';
 import { findColdTargets } from '../free-devices.ts';
 import { readPreferences } from './migration-target.ts';
@@ -20,7 +22,7 @@ export async function readColdTargets(
   const needingDevice = servers.filter((server) => needsDeviceElsewhere(server, settings));
   if (needingDevice.length === 0) return undefined;
   const devices = await cloud.devices();
-  const fleet = await cloud.trackedFleet();
+  const fleet = await withRememberedKinds(scope, await cloud.trackedFleet());
   const from = fleet.hypervisors.find((hypervisor) => hypervisor.name === name);
   const preferences = await readPreferences(scope, { settings });
   return from && findColdTargets({ fleet, devices, from, reach: settings, preferences }, needingDevice);

@@ -4,7 +4,7 @@ import { DAY_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { defineConvertedTable } from '../../../../../core/engine/table-name.ts';
-import { hostTypeOf } from '../../../../openstack/fleet/host-types.ts';
+import { listTies } from '../../../../openstack/fleet/host-types.ts';
 import type { GuestMove } from '../../steps/guest.ts';
 
 /** When Nova last refused to let a server leave it, by the name of the host type. */
@@ -29,11 +29,11 @@ export async function confirmHostType(
   { guest, from }: GuestMove,
 ): Promise<void> {
   const server = guest.target === null ? undefined : await cloud.server(guest.id);
-  if (server?.hostNeeds === undefined) return;
+  if (server === undefined) return;
   const { hypervisors } = await cloud.trackedFleet();
   const [source, target] = [from, guest.target].map((name) => hypervisors.find((host) => host.name === name));
-  const type = source && hostTypeOf(server, source);
-  if (type === undefined || target === undefined || type.includes(target)) return;
+  const type = source && target && listTies(server, source).find(({ includes }) => !includes(target));
+  if (type === undefined) return;
   table(REFUSALS).set(type.name, { at: now().getTime() });
   log.info(
     `Nova keeps ${guest.name} on hypervisors with ${type.name}, so plans now do the same for all such servers.`,

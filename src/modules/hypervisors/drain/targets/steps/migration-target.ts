@@ -6,11 +6,12 @@
 import { PermanentError } from '../../../../../common/errors.ts';
 import type { Context } from '../../../../../core/context.ts';
 import { withCandidates } from '../../../../openstack/fleet/candidates.ts';
-import type { Hypervisor } from '../../../../openstack/fleet/cloud.ts';
+import type { Fleet, Hypervisor } from '../../../../openstack/fleet/cloud.ts';
 import { FleetDraft } from '../../../../openstack/fleet/fleet-draft.ts';
-import type { MigrationRules } from '../../../../openstack/fleet/migration-compatibility.ts';
+import { type MigrationRules, mayFailOnCpu } from '../../../../openstack/fleet/migration-compatibility.ts';
 import { readStoppedKernels } from '../../../harm/breakers/steps/stopped-kernels.ts';
 import { describeNoSafeTarget } from '../../../obstacles/describe-room.ts';
+import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
 import type { TargetSettings } from '../../migrate-settings.ts';
 import { groupsByServer } from '../../migration-queues.ts';
 import type { Guest, GuestMove, MoveScope } from '../../steps/guest.ts';
@@ -57,7 +58,7 @@ export async function withTargets(
   const avoided = listAvoided(preferences);
   const targets = assigned
     ? new Map(Object.entries(assigned.moves))
-    : await chooseTargets(ctx, liveIds, source, preferences);
+    : await chooseTargets(ctx, scope, { ...source, ids: liveIds }, preferences);
   const isParallel = guests.length > 1 && migrationsAtOnce(source.settings) > 1;
   const groups = isParallel ? groupsByServer({ groups: await ctx.cloud.serverGroups() }) : undefined;
   return guests.map((guest) => {
@@ -140,13 +141,13 @@ export async function readPreferences(
 
 /** Targets by server id, chosen for all guests together. Empty if the scheduler chooses. Reads the fleet at most once. */
 async function chooseTargets(
-  { cloud }: Context<unknown>,
-  ids: readonly string[],
-  { from, settings }: Source,
+  ctx: Context<unknown>,
+  scope: Scope,
+  { from, settings, ids }: Source & { readonly ids: readonly string[] },
   preferences: TargetPreferences & MigrationRules,
 ): Promise<ReadonlyMap<string, string>> {
   if (ids.length === 0) return new Map();
-  const fleet = await withCandidates(cloud, await cloud.trackedFleet(), ({ id }) => ids.includes(id));
+  const fleet = await readFleetFor(ctx, scope, ids);
   const source = fleet.hypervisors.find(({ name }) => name === from);
   const guests = fleet.servers.filter(({ id }) => ids.includes(id));
   const draft = new FleetDraft(fleet);
@@ -165,7 +166,14 @@ export async function chooseAnother(
   choice: Choice,
 ): Promise<string | undefined> {
   const found = await readSingleMove(ctx, scope, move, choice);
-  return found && placeGuests(found.draft, found.source, [found.server], found.question)?.get(move.guest.id);
+  if (found === undefined) return undefined;
+  const { draft, source, server, question } = found;
+  const place = (avoidsCpuRisk: boolean) =>
+    placeGuests(draft, source, [server], { ...question, avoidsCpuRisk })?.get(server.id);
+  // Failures to reach lesser CPUs say nothing about the server, so it gets a try without that risk, whatever the drawbacks.
+  const failed = [...draft.hosts].filter(({ name }) => choice.tried.includes(name));
+  const isCpuSuspect = failed.length > 0 && failed.every((to) => mayFailOnCpu(source, to, question));
+  return (isCpuSuspect ? place(true) : undefined) ?? place(false);
 }
 
 /**
@@ -191,12 +199,12 @@ type SingleMove = Pick<GuestMove, 'guest' | 'from' | 'settings'>;
 type Choice = Pick<Source, 'lastChoices'> & { readonly tried: readonly string[] };
 
 async function readSingleMove(
-  { cloud }: Context<unknown>,
+  ctx: Context<unknown>,
   scope: Scope,
   { guest: { id }, from, settings }: SingleMove,
   { tried, lastChoices }: Choice,
 ) {
-  const fleet = await withCandidates(cloud, await cloud.trackedFleet(), (server) => server.id === id);
+  const fleet = await readFleetFor(ctx, scope, [id]);
   const source = fleet.hypervisors.find(({ name }) => name === from);
   const server = fleet.servers.find((one) => one.id === id);
   if (source === undefined || server === undefined) return undefined;
@@ -204,4 +212,13 @@ async function readSingleMove(
   const preferences = await readPreferences(scope, { settings, lastChoices });
   const rankFurther = ({ name }: Hypervisor): number => (excluded.has(name) ? BARRED : 0);
   return { draft: new FleetDraft(fleet), source, server, question: { ...preferences, rankFurther } };
+}
+
+async function readFleetFor(
+  { cloud }: Context<unknown>,
+  scope: Scope,
+  ids: readonly string[],
+): Promise<Fleet> {
+  const fleet = await withRememberedKinds(scope, await cloud.trackedFleet());
+  return withCandidates(cloud, fleet, ({ id }) => ids.includes(id));
 }

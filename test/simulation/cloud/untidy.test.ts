@@ -113,7 +113,11 @@ it.each([1.1, 1.5])('keeps physical memory and a ratio of %d in a fleet file', a
 
 it('keeps the kinds of hosts in an anonymised export, but not the names that the site gave its devices', async () => {
   const rome = { ramMb: 500_000, cpuInfo: { vendor: 'AMD', model: 'EPYC-Rome', features: ['clwb'] } };
-  const hypervisors = { hv1: rome, hv2: { ...rome, devices: ['SECRET'] }, hv3: { ramMb: 190_000 } };
+  const hypervisors = {
+    hv1: rome,
+    hv2: { ...rome, devices: ['SECRET', 'RESERVATION_1'] },
+    hv3: { ramMb: 190_000 },
+  };
   const { cloud } = openCloud(fleetFile({ hypervisors, servers: { a: { pinned: 'GPU', hasDevice: true } } }));
 
   const { fleet } = await readFleetFile(cloud, 'main', snapshotRules(z.object(defragmentSettings).parse({})));

@@ -5,7 +5,7 @@
  *   node test/suites/bench/campaign.ts [--json]
  *     [--only life | simulator | sequential | parallel | load | memory | dry-run | planning | rehearsal | recommend]
  *     [--hypervisors 200] [--servers 2000] [--large] [--seed 7001] [--against CHECKOUT_OF_0.6.0]
- *     [--fleets 5] [--fleet-size 24] [--weeks 26] [--defragment] [--settings JSON]
+ *     [--fleets 5] [--fleet-size 24] [--percent-full 75] [--weeks 26] [--defragment] [--settings JSON]
  *
  * The last line is for `life`, which plays months of operation. `--defragment` adds a second run with defragmentation.
  * Its fleets use the seeds from `--seed` on, and `--settings` changes the options of their campaigns.
@@ -33,6 +33,7 @@ const { values } = parseArgs({
     seed: { type: 'string', default: '7001' },
     fleets: { type: 'string', default: sized({ full: '5', tiny: '1' }) },
     'fleet-size': { type: 'string', default: sized({ full: '24', tiny: '2' }) },
+    'percent-full': { type: 'string' },
     weeks: { type: 'string', default: sized({ full: '26', tiny: '1' }) },
     defragment: { type: 'boolean', default: false },
     settings: { type: 'string' },
@@ -51,6 +52,7 @@ const parts: Readonly<Record<string, () => Promise<Figure[]>>> = {
     measureLife({
       seeds,
       size: Number(values['fleet-size']),
+      percentFull: Number(values['percent-full']) || undefined,
       weeks: Number(values.weeks),
       compares: values.defragment,
       options: settings,

@@ -10,6 +10,8 @@ interface LifeOptions extends Pick<LifePlan, 'size' | 'weeks' | 'options'> {
   readonly seeds: readonly number[];
   /** Also play each fleet with defragmentation. */
   readonly compares: boolean;
+  /** By default, the seed chooses. */
+  readonly percentFull?: number;
 }
 
 /** The seed chooses one, so five consecutive seeds have all of them. */
@@ -18,7 +20,7 @@ const PERCENT_FULL = [75, 79, 83, 87, 91];
 export async function measureLife({ seeds, compares, ...shared }: LifeOptions): Promise<Figure[]> {
   const figures: Figure[] = [];
   for (const seed of seeds) {
-    const percentFull = PERCENT_FULL[seed % PERCENT_FULL.length]!;
+    const percentFull = shared.percentFull ?? PERCENT_FULL[seed % PERCENT_FULL.length]!;
     let control: Life | undefined;
     for (const defragments of compares ? [false, true] : [false]) {
       const life = await playApart({ ...shared, seed, percentFull, defragments });

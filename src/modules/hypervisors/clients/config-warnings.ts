@@ -1,7 +1,9 @@
 /** The warnings of `check-config` about hypervisors. */
+
 import type { Config } from '../../../core/config/read-config.ts';
 import { ownServer } from '../../openstack/clients/own-server.ts';
 import warnOfDeadlines, { warnOfFixedLimits } from '../check-config.ts';
+import { warnOfReplacedClasses } from './check-classes.ts';
 import { warnIfOwnServersUnknown } from './check-own-servers.ts';
 
 export default function listWarnings(config: Config): string[] {
@@ -9,5 +11,6 @@ export default function listWarnings(config: Config): string[] {
     ...warnOfDeadlines(config),
     ...warnOfFixedLimits(config),
     ...warnIfOwnServersUnknown(config, ownServer()),
+    ...warnOfReplacedClasses(config),
   ];
 }

@@ -47,6 +47,8 @@ const ServerClassSchema = z.strictObject({
     .describe('The metadata keys that the server must have, each with a pattern for its value'),
   project: z.string().optional().describe('The name or ID of the project that the server must belong to'),
   tag: z.string().optional().describe("A pattern that one of a server's tags must match"),
+  flavor: z.string().min(1).optional().describe("A pattern for the name of the server's flavor"),
+  minVcpus: z.int().positive().optional().describe('The least number of vCPUs'),
   oneAtATime: z
     .union([z.literal(true), z.string().min(1)])
     .optional()

@@ -1,4 +1,4 @@
-/** The projects, aggregates and hypervisors that the options of this module's jobs name. */
+/** The projects, flavors, aggregates and hypervisors that the options of this module's jobs name. */
 
 import type { ReportSection } from '../../../core/reports/report.ts';
 import type { Cloud } from '../../openstack/fleet/cloud.ts';
@@ -23,8 +23,10 @@ export function referencesOfRules(rules: RulesWithCloudNames): Reference[] {
   const ringAggregates = rings.flatMap((ring) =>
     ring !== 'all' && 'aggregate' in ring ? ring.aggregate : [],
   );
+  const flavors = rules.classes?.flatMap(({ flavor }) => flavor ?? []) ?? [];
   return [
     ...projectReferences(rules),
+    ...flavors.map((name) => ({ setting: 'options.classes', kind: 'flavor', name }) as const),
     ...isolatedAggregates.map(aggregate('isolatedAggregates')),
     ...ringAggregates.map(aggregate('rings')),
     ...pools.map(aggregate('pools')),

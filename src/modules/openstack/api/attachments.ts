@@ -19,7 +19,7 @@ export type ReadAttachments = (
 const PARALLEL = 8;
 
 /** Blazar's reservations are on child providers as well, but are not devices. */
-const CUSTOM_CLASS = /^CUSTOM_(?!RESERVATION_)/;
+export const CUSTOM_CLASS = /^CUSTOM_(?!RESERVATION_)/;
 
 /** Looks up only what a server may have, and caches it. */
 export function openAttachments(session: Session): ReadAttachments {

@@ -2,7 +2,8 @@
 
 import { z } from 'zod';
 import { mapWithLimit } from '../../../common/concurrency-limit.ts';
-import { DEVICE } from './devices.ts';
+import { STANDARD_DEVICES } from '../fleet/pinned.ts';
+import { CUSTOM_CLASS } from './attachments.ts';
 import { OpenStackError } from './error.ts';
 import { type HypervisorResources, readResources, readUnreservedMemory, toResources } from './placement.ts';
 import type { Session } from './session.ts';
@@ -96,11 +97,12 @@ async function readSummaries(
 
 /** By root provider. Nova puts devices below the root, whose own custom classes are things like licences. */
 function findDeviceClasses(answer: z.infer<typeof Summaries>): ReadonlyMap<string, readonly string[]> {
+  const isDevice = (name: string): boolean => STANDARD_DEVICES.has(name) || CUSTOM_CLASS.test(name);
   const found = new Map<string, readonly string[]>();
   for (const [id, { resources, root_provider_uuid: root = id }] of Object.entries(
     answer.provider_summaries,
   )) {
-    const classes = root === id ? [] : Object.keys(resources).filter((name) => DEVICE.test(name));
+    const classes = root === id ? [] : Object.keys(resources).filter(isDevice);
     if (classes.length > 0) found.set(root, [...new Set([...(found.get(root) ?? []), ...classes])]);
   }
   return found;

@@ -7,7 +7,7 @@ import { Allocations, capacityOfClass, Inventories, Traits, Trees } from './plac
 import type { Session } from './session.ts';
 
 /** Resource classes of devices: those of Nova, and custom ones of sites and drivers. */
-export const DEVICE = /^(VGPU|PGPU|PCI_DEVICE|FPGA|SRIOV_NET_VF|CUSTOM_.+)$/;
+const DEVICE = /^(VGPU|PGPU|PCI_DEVICE|FPGA|SRIOV_NET_VF|CUSTOM_.+)$/;
 
 /** Number of providers to query at once. */
 const PARALLEL = 8;

@@ -5,6 +5,7 @@ import type { ExtraRequest, Resources } from '../fleet/cloud.ts';
 import { dedicated, PCPU } from '../fleet/resources.ts';
 
 export const Flavor = z.object({
+  original_name: z.string().nullish(),
   vcpus: z.number(),
   /** MiB. */
   ram: z.number(),

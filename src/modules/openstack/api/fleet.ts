@@ -133,6 +133,7 @@ function openSharing(): (server: Server) => Server {
     userId: shared(server.userId),
     size: shared(server.size),
     metadata: shared(server.metadata),
+    ...(server.flavor && { flavor: shared(server.flavor) }),
     ...(server.hostNeeds && { hostNeeds: shared(server.hostNeeds) }),
     ...(server.image && { image: shared(server.image) }),
   });

@@ -88,6 +88,8 @@ export interface Server {
   /** Only for status ACTIVE: its hypervisor last reported that its domain is paused. Nova does nothing about that. */
   readonly isGuestPaused?: true;
   readonly size: Resources;
+  /** As it was when the server got it. `vcpus` are those that the guest sees. Absent while its cell is down. */
+  readonly flavor?: { readonly name: string; readonly vcpus: number };
   /**
    * Why it cannot be live-migrated, with ` and ` between several reasons; absent when it can. The names of the reasons
    * are stored in fleet files and as keys of lifetime statistics, so never reword them.

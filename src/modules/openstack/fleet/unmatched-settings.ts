@@ -1,15 +1,18 @@
-/** Finds the projects, aggregates and hypervisors that settings name in vain, so that no rule is ignored in silence. */
+/** Finds the projects, flavors, aggregates and hypervisors that settings name in vain, so that no rule is ignored in silence. */
 
 import type { Armed } from '../../../common/dry-run.ts';
 import { formatList } from '../../../common/format.ts';
 import { plainName, shortName } from '../../../common/names.ts';
 import { didYouMean } from '../../../common/text/did-you-mean.ts';
+import { matchesWildcard } from '../../../common/text/wildcard.ts';
 import type { Cloud, Hypervisor, ProjectDirectory } from './cloud.ts';
 import { projectsCalled } from './projects.ts';
 
 /** A name in a setting. `setting` is its path below the job: `armed`, `options.projects`. */
 export type Reference = { readonly setting: string; readonly name: string } & (
   | { readonly kind: 'aggregate' }
+  /** Its name is a pattern. */
+  | { readonly kind: 'flavor' }
   | { readonly kind: 'hypervisor'; readonly mayBeShort?: true }
   /** `ifShared` says to which projects the setting applies if several have this name. */
   | { readonly kind: 'project'; readonly ifShared: 'all' | 'none' }
@@ -17,7 +20,7 @@ export type Reference = { readonly setting: string; readonly name: string } & (
 
 export interface Mismatch {
   readonly reference: Reference;
-  /** False if the setting applies, but perhaps to more than its author meant. */
+  /** False if the setting applies, but perhaps to more than its author meant, or only to future servers. */
   readonly isIgnored: boolean;
   readonly text: string;
 }
@@ -25,6 +28,8 @@ export interface Mismatch {
 interface CloudNames {
   readonly hypervisors: readonly Pick<Hypervisor, 'name' | 'aggregates'>[];
   readonly projects: ProjectDirectory;
+  /** Those that servers have. */
+  readonly flavors?: readonly string[];
 }
 
 export function referencesOfArmed(armed: Armed): Reference[] {
@@ -42,7 +47,9 @@ export async function readMismatches(
 ): Promise<Mismatch[]> {
   const projects = references.flatMap(({ kind, name }) => (kind === 'project' ? [name] : []));
   const hasOthers = projects.length < references.length;
+  const servers = references.some(({ kind }) => kind === 'flavor') ? await cloud.trackedServers() : [];
   return findMismatches(references, {
+    flavors: [...new Set(servers.flatMap(({ flavor }) => flavor?.name ?? []))],
     hypervisors: hypervisors ?? (hasOthers ? await cloud.hypervisors() : []),
     projects: projects.length > 0 ? await cloud.projects(projects) : { names: {}, isComplete: false },
   });
@@ -66,7 +73,10 @@ interface Problem {
   readonly clause: string;
 }
 
-function findProblem(reference: Reference, { hypervisors, projects }: CloudNames): Problem | undefined {
+function findProblem(
+  reference: Reference,
+  { hypervisors, projects, flavors = [] }: CloudNames,
+): Problem | undefined {
   const { name } = reference;
   const unlessAmong = (known: readonly string[], clause: string): Problem | undefined => {
     if (known.includes(name)) return undefined;
@@ -80,6 +90,11 @@ function findProblem(reference: Reference, { hypervisors, projects }: CloudNames
         hypervisors.flatMap(({ aggregates }) => aggregates),
         'but no hypervisor is in an aggregate of that name.',
       );
+    case 'flavor': {
+      if (flavors.some((flavor) => matchesWildcard(flavor, name))) return undefined;
+      const problem = unlessAmong(flavors, 'but no server has such a flavor at present.');
+      return problem && { ...problem, isIgnored: false };
+    }
     case 'hypervisor': {
       const names = hypervisors.map((hypervisor) => hypervisor.name);
       const accepted = reference.mayBeShort ? [...names, ...names.map(shortName)] : names;

@@ -83,6 +83,7 @@ describe('reading the hypervisors and servers of a cloud', () => {
     expect(servers.find(({ id }) => id === VM06)).toEqual({
       id: VM06,
       name: 'vm06',
+      flavor: { name: 'm1.small', vcpus: 1 },
       projectId: 'bab5b858f7ef4a28b6a439ba220a362b',
       userId: '73f6f1450824436e932b5e07f5f42910',
       hypervisor: HV01,

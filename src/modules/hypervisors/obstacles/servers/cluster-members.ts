@@ -12,14 +12,25 @@ import type { ServerCause } from '../../names/server-cause.ts';
 import type { ClusterRule } from '../../options/drain-options.ts';
 import { ruleEffectOf } from '../../options/rule-references.ts';
 
-type ClusterServer = Pick<Server, 'name' | 'metadata' | 'tags'> & InProject;
+type ClusterServer = Pick<Server, 'name' | 'metadata' | 'tags' | 'flavor'> & InProject;
 
 export function classOf(server: ClusterServer, classes: readonly ClusterRule[]): ClusterRule | undefined {
   return classes.find((rule) => matchesRule(server, rule));
 }
 
+/** A drain policy for a flavor or a size does not take a server out of its cluster. */
+function clusterClassOf(server: ClusterServer, classes: readonly ClusterRule[]): ClusterRule | undefined {
+  return classes.find((rule) => !isPolicyBySize(rule) && matchesRule(server, rule));
+}
+
+function isPolicyBySize({ flavor, minVcpus, oneAtATime }: ClusterRule): boolean {
+  return oneAtATime === undefined && (flavor ?? minVcpus) !== undefined;
+}
+
 function matchesRule(server: ClusterServer, rule: ClusterRule): boolean {
-  const { name, metadata = {}, project, tag } = rule;
+  const { name, metadata = {}, project, tag, flavor, minVcpus = 0 } = rule;
+  if (flavor !== undefined && !(server.flavor && matchesWildcard(server.flavor.name, flavor))) return false;
+  if ((server.flavor?.vcpus ?? 0) < minVcpus) return false;
   if (name !== undefined && !matchesWildcard(server.name, name)) return false;
   if (project !== undefined && !isInProject(server, project, ruleEffectOf(rule.drain))) return false;
   if (tag !== undefined && !server.tags?.some((serverTag) => matchesWildcard(serverTag, tag))) return false;
@@ -46,7 +57,7 @@ export function clusterOf(
   classes: readonly ClusterRule[],
   project = server.projectId,
 ): string | undefined {
-  const rule = classOf(server, classes);
+  const rule = clusterClassOf(server, classes);
   const grouping = groupingOf(rule);
   if (rule === undefined || grouping.kind === 'none') return undefined;
   if (grouping.kind === 'whole-class') return `${rule.class} of project ${project}`;
@@ -88,7 +99,7 @@ export function membersToWaitFor(
 
 /** If a whole class counts as one cluster, its stopped members are probably unrelated. */
 function needsAllOthersRunning(server: Server, classes: readonly ClusterRule[]): boolean {
-  return groupingOf(classOf(server, classes)).kind !== 'whole-class';
+  return groupingOf(clusterClassOf(server, classes)).kind !== 'whole-class';
 }
 
 function listOtherMembers(

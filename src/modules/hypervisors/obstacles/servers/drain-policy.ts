@@ -85,7 +85,7 @@ export type PolicySubject = Pick<
   Server,
   'status' | 'task' | 'poweredOff' | 'locked' | 'pinned' | 'pinnedBy' | 'coldMigration'
 > &
-  Partial<Pick<Server, 'id' | 'metadata' | 'name' | 'tags'> & InProject>;
+  Partial<Pick<Server, 'id' | 'metadata' | 'name' | 'tags' | 'flavor'> & InProject>;
 
 /**
  * A lock counts as the owner's veto, although Nova lets administrators move and stop locked servers. Servers that are not
@@ -348,13 +348,21 @@ export function isCoveredByConsent(
 
 /** The server's own preference comes before that of its class, and that before its project's. Undefined if there is none. */
 export function preferenceOf(
-  { name = '', projectId = '', projectName, isProjectNameShared, metadata = {}, tags = [] }: PolicySubject,
+  {
+    name = '',
+    projectId = '',
+    projectName,
+    isProjectNameShared,
+    metadata = {},
+    tags = [],
+    flavor,
+  }: PolicySubject,
   { projects, classes }: DrainPolicy,
 ): StatedPreference | undefined {
   const own = ownPreferenceOf({ metadata, tags });
   if (own !== undefined) return own;
   const project = { projectId, projectName, isProjectNameShared };
-  const serverClass = classOf({ ...project, name, metadata, tags }, classes);
+  const serverClass = classOf({ ...project, name, metadata, tags, flavor }, classes);
   if (serverClass?.drain !== undefined)
     return { preference: serverClass.drain, says: `class ${serverClass.class}: ${serverClass.drain}` };
   const matching = Object.entries(projects).filter(([key, value]) =>

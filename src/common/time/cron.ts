@@ -10,11 +10,10 @@
  */
 
 import { didYouMeanMessage } from '../validation-messages.ts';
-import { WEEKDAYS } from './window.ts';
+import { DAY_NAMES, indexOfName, MONTH_NAMES } from './spellings.ts';
 
 /** Listing every value of every field takes less than half of this. */
 const MAX_LENGTH = 1000;
-const MONTHS = ['jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec'];
 /** In a leap year. */
 const LONGEST = [31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
 
@@ -49,8 +48,8 @@ const FIELDS: readonly CronField[] = [
   { name: 'minute', min: 0, max: 59, words: [] },
   { name: 'hour', min: 0, max: 23, words: [] },
   { name: 'day of month', min: 1, max: 31, words: [] },
-  { name: 'month', min: 1, max: 12, words: MONTHS },
-  { name: 'day of week', min: 0, max: 7, words: WEEKDAYS },
+  { name: 'month', min: 1, max: 12, words: MONTH_NAMES },
+  { name: 'day of week', min: 0, max: 7, words: DAY_NAMES },
 ];
 
 const NAMED: Readonly<Record<string, string>> = {
@@ -133,7 +132,10 @@ function readItem(item: string, field: CronField): number[] | string {
   const { name, min, max, words } = field;
   if (field === FIELDS[2] && /^l$/i.test(item)) return [-1];
   const [, from = '', to, step] = /^([a-z0-9]+|\*)(?:-([a-z0-9]+))?(?:\/(\d+))?$/i.exec(item) ?? [];
-  const limits = words.length === 0 ? `${min}–${max}` : `${min}–${max} or ${words[0]}–${words.at(-1)}`;
+  const limits =
+    words.length === 0
+      ? `${min}–${max}`
+      : `${min}–${max} or ${words[0]?.slice(0, 3)}–${words.at(-1)?.slice(0, 3)}`;
   const fault = `"${item}" is not a valid ${name} (${limits})`;
 
   const first = from === '*' ? min : valueOf(from, field);
@@ -149,7 +151,7 @@ function readItem(item: string, field: CronField): number[] | string {
 }
 
 function valueOf(text: string, { min, max, words }: CronField): number | undefined {
-  const word = words.indexOf(text.toLowerCase());
+  const word = indexOfName(text, words);
   if (word < 0 && !/^\d+$/.test(text)) return undefined;
   const value = word >= 0 ? word + min : Number(text);
   return value >= min && value <= max ? value : undefined;

@@ -1,5 +1,7 @@
 /** Units of time, and the one way in which durations are written in settings, jobs and commands. */
+
 import { quoteValue } from '../validation-messages.ts';
+import { becauseAmbiguous, withShortUnits } from './spellings.ts';
 
 export const SECOND_MS = 1000;
 export const MINUTE_MS = 60 * SECOND_MS;
@@ -11,8 +13,9 @@ const UNITS_MS = { s: SECOND_MS, m: MINUTE_MS, h: HOUR_MS, d: DAY_MS, w: 7 * DAY
 const DURATION = /^\d+\s*[smhdw](?:\s*\d+\s*[smhdw])*$/;
 const PART = /(\d+)\s*([smhdw])/g;
 
-/** Converts `30s`, `5m`, `12h`, `7d`, `2w` or a sum such as `1h 30m` to milliseconds. Undefined for any other text. */
-export function parseDuration(text: string): number | undefined {
+/** Converts `30s`, `5m`, `12h`, `7d`, `2 weeks` or a sum such as `1h 30m` to milliseconds. Undefined for any other text. */
+export function parseDuration(typed: string): number | undefined {
+  const text = withShortUnits(typed);
   if (!DURATION.test(text)) return undefined;
   let ms = 0;
   for (const [, count, unit] of text.matchAll(PART))
@@ -34,5 +37,5 @@ export function durationFault(text: string): string | undefined {
 
 /** The error message for a value that stands where a duration is expected. */
 export function notADuration(given: unknown): string {
-  return `${quoteValue(given)} is not a valid duration (30s, 5m, 12h, 7d or 2w)`;
+  return `${quoteValue(given)} is not a valid duration (30s, 5m, 12h, 7d or 2w)${becauseAmbiguous(given)}`;
 }

@@ -1,15 +1,35 @@
 /** Parses deadlines as people write them. */
 
-import { formatInstant } from '../format.ts';
-import { DAY_MS, parseDuration } from './duration.ts';
+import { formatInstant, zoneName } from '../format.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS, parseDuration } from './duration.ts';
 import { instantOf, instantsOf, offsetsIn, wallClockAt } from './local-time.ts';
+import { becauseAmbiguous, DAY_NAMES, indexOfName, withIsoDate, withPaddedHour } from './spellings.ts';
 
 /** Later instants have no four-digit year, so they would not sort as texts. */
 const LATEST_MS = Date.parse('9999-12-31T00:00Z');
 
-const DATE_AND_TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(:\d\d(?:\.\d{3})?)?(Z|[+-]\d\d:\d\d)?)?$/;
+const DATE_AND_TIME =
+  /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(:\d\d(?:\.\d{3})?)?(Z|[+-]\d\d:\d\d| [a-z]{3,4}[+\d:-]*)?)?$/i;
 
-const DAY_NAMES = ['sunday', 'monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday'];
+/** Hours ahead of UTC. Other names, such as CST, have several meanings, and count only in a zone that goes by them. */
+const ZONE_HOURS: Readonly<Record<string, number>> = {
+  Z: 0,
+  UTC: 0,
+  GMT: 0,
+  BST: 1,
+  WET: 0,
+  WEST: 1,
+  CET: 1,
+  CEST: 2,
+  EET: 2,
+  EEST: 3,
+  EST: -5,
+  EDT: -4,
+  MST: -7,
+  MDT: -6,
+  PST: -8,
+  PDT: -7,
+};
 
 /** The formats that `parseDeadline` accepts, for people. */
 export const DEADLINE_FORMATS =
@@ -26,20 +46,20 @@ export interface LocalNow {
 /** Like `parseDeadline`, but the deadline must be in the future. Returns the error otherwise. */
 export function deadlineFrom(text: string, { now, zone }: LocalNow): Date | { readonly fault: string } {
   const end = parseDeadline(text, zone, now);
-  if (end === undefined) return { fault: `"${text}" is not a valid time; write ${DEADLINE_FORMATS}` };
+  if (end === undefined)
+    return { fault: `"${text}" is not a valid time${becauseAmbiguous(text)}; write ${DEADLINE_FORMATS}` };
   return end > now ? end : { fault: `${formatInstant(end, zone)} is in the past` };
 }
 
 /**
  * Accepts a day (meaning its last minute), a time of a day in `zone`, an instant (`…T17:00Z`, `…T17:00+01:00`), or a
- * duration from `now`. The day may be `today` or `tomorrow`; a weekday or a time alone is its next occurrence.
+ * duration from `now`. The day may be in words, `today` or `tomorrow`; a weekday or a time alone is its next occurrence.
  * Undefined for anything else, including dates that do not exist.
  */
 export function parseDeadline(text: string, zone: string, now: Date): Date | undefined {
   const ms = parseDuration(text);
   if (ms !== undefined) return now.getTime() + ms > LATEST_MS ? undefined : new Date(now.getTime() + ms);
-  // An hour may have one digit.
-  const padded = text.replace(/(?<=^|[T ])(?=\d:\d\d)/, '0');
+  const padded = withPaddedHour(withIsoDate(text, now));
   const [, day, time = '23:59', seconds = ':00', offset] =
     DATE_AND_TIME.exec(withDate(padded, zone, now)) ?? [];
   if (day === undefined) return undefined;
@@ -47,8 +67,34 @@ export function parseDeadline(text: string, zone: string, now: Date): Date | und
   // Date.parse accepts 31 November as 1 December.
   if (Number.isNaN(wall) || !new Date(wall).toISOString().startsWith(day)) return undefined;
   const instant =
-    offset === undefined ? nextInstantOf(wall, zone, now) : Date.parse(`${day}T${time}${seconds}${offset}`);
+    offset === undefined
+      ? nextInstantOf(wall, zone, now)
+      : instantWithOffset(wall, offset.trim().toUpperCase(), zone);
   return Number.isNaN(instant) ? undefined : new Date(instant);
+}
+
+/** Like `parseDeadline`, for a text that is read again on other days, and so needs a date with its year. */
+export function parseFixedDeadline(text: string, zone: string): Date | undefined {
+  return /^\d{4}-/.test(withIsoDate(text)) ? parseDeadline(text, zone, new Date(0)) : undefined;
+}
+
+/** For schemas, which have no clock. `Mon 18 Jan` is valid in some years, and the calendar repeats after 28. */
+export function mayBeDeadline(text: string): boolean {
+  const years = Array.from({ length: 28 }, (_, index) => new Date(Date.UTC(2000 + index, 6)));
+  return years.some((now) => parseDeadline(text, 'UTC', now) !== undefined);
+}
+
+/** `offset` is `+01:00`, `GMT+5:30` or `CET`. NaN if it is unknown. */
+function instantWithOffset(wall: number, offset: string, zone: string): number {
+  const [, sign, hours, minutes = 0] =
+    /^(?:GMT|UTC)?([+-])([01]?\d|2[0-3])(?::([0-5]\d))?$/.exec(offset) ?? [];
+  if (sign !== undefined)
+    return wall - Number(`${sign}1`) * (Number(hours) * HOUR_MS + Number(minutes) * MINUTE_MS);
+  const local = instantsOf(wall, offsetsIn(zone, wall - DAY_MS, wall + DAY_MS));
+  return (
+    local.find((instant) => zoneName(instant, zone) === offset) ??
+    wall - (ZONE_HOURS[offset] ?? Number.NaN) * HOUR_MS
+  );
 }
 
 /** When the clocks go back, a time occurs twice. The second one counts once the first has passed. */
@@ -65,11 +111,11 @@ function withDate(text: string, zone: string, now: Date): string {
     nextInstantOf(Date.parse(`${today}T${time}Z`), zone, now) > now.getTime();
   if (/^([01]\d|2[0-3]):[0-5]\d$/.test(text)) return `${comesToday(text) ? today : tomorrow} ${text}`;
   const [, name = '', time = '23:59'] = /^([a-z]{3,})(?: (\d\d:\d\d))?$/.exec(text.toLowerCase()) ?? [];
-  const weekday = name === '' ? -1 : DAY_NAMES.findIndex((day) => day.startsWith(name));
+  const weekday = indexOfName(name, DAY_NAMES);
   if (weekday >= 0) {
     const days = (weekday - new Date(today).getUTCDay() + 7) % 7;
     const isPast = days === 0 && time <= inDays(0).slice(11, 16);
     return `${inDays(isPast ? 7 : days).slice(0, 10)} ${time}`;
   }
-  return text.replace(/^today/, today).replace(/^tomorrow/, tomorrow);
+  return text.replace(/^today/i, today).replace(/^tomorrow/i, tomorrow);
 }

@@ -2,9 +2,11 @@
  * Validates and parses settings for time: times of day, days and time zones. Each `…Fault`
  * function returns the error, or undefined if the text is valid.
  */
+
 import { didYouMean } from '../text/did-you-mean.ts';
 import { quoteValue } from '../validation-messages.ts';
 import { isZone } from './local-time.ts';
+import { becauseAmbiguous, withIsoDate, withPaddedHour } from './spellings.ts';
 import type { DayRange } from './window.ts';
 
 /**
@@ -34,8 +36,9 @@ export function zoneFault(zone: string): string | undefined {
   return `${quoteValue(zone)} ${problem}; use a name such as Europe/London`;
 }
 
+/** Store the time `withPaddedHour`, because times of day are compared as texts. */
 export function timeFault(time: string): string | undefined {
-  if (/^([01]\d|2[0-3]):[0-5]\d$/.test(time)) return undefined;
+  if (/^([01]\d|2[0-3]):[0-5]\d$/.test(withPaddedHour(time))) return undefined;
   return `${quoteValue(time)} is not a valid time of day (00:00–23:59)`;
 }
 
@@ -43,13 +46,13 @@ export function timeFault(time: string): string | undefined {
 export function daysFault(range: string): string | undefined {
   const { from, to } = parseDays(range);
   if (!isDay(from) || !isDay(to)) {
-    return `${quoteValue(range)} is not a valid day or range of days (2026-12-24 or 2026-12-24..2027-01-02)`;
+    return `${quoteValue(range)} is not a valid day or range of days (2026-12-24 or 2026-12-24..2027-01-02)${becauseAmbiguous(range)}`;
   }
   return from <= to ? undefined : `${quoteValue(range)} ends before it begins`;
 }
 
 export function parseDays(range: string): DayRange {
-  const [from = '', to = from] = range.split('..');
+  const [from = '', to = from] = range.split('..').map((day) => withIsoDate(day.trim()));
   return { from, to };
 }
 

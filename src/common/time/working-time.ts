@@ -3,6 +3,7 @@
 import { quoteValue } from '../validation-messages.ts';
 import { DAY_MS, MINUTE_MS } from './duration.ts';
 import { instantOf, type WallClock, wallClockAt } from './local-time.ts';
+import { becauseAmbiguous, withShortUnits } from './spellings.ts';
 import { type DayRange, minutesOf, WEEKDAYS } from './window.ts';
 
 export interface WorkingTime {
@@ -29,12 +30,12 @@ export function graceFault(text: string): string | undefined {
   const { count } = parseGrace(text) ?? { count: 0 };
   return count > 0
     ? undefined
-    : `${quoteValue(text)} is not a valid number of days (7d, 2w, or 5wd for working days)`;
+    : `${quoteValue(text)} is not a valid number of days (7d, 2w, or 5wd for working days)${becauseAmbiguous(text)}`;
 }
 
 /** `7d`, `2w`, `5wd`; undefined for anything else. */
 export function parseGrace(text: string): Days | undefined {
-  const [, amount, unit] = /^(\d{1,3})(d|w|wd)$/.exec(text) ?? [];
+  const [, amount, unit] = /^(\d{1,3})(d|w|wd)$/.exec(withShortUnits(text)) ?? [];
   if (amount === undefined) return undefined;
   return { count: Number(amount) * (unit === 'w' ? 7 : 1), working: unit === 'wd' };
 }

@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
+import { asMeant } from '../../common/as-meant.ts';
 import { isMapping } from '../../common/is-mapping.ts';
 import { parseYamlValue } from '../../common/yaml-documents.ts';
 import type { Json } from '../engine/job.ts';
@@ -19,7 +20,7 @@ export function valuesOf(typed: RawOptions, schema: z.ZodType): Record<string, J
     const items = schemas.flatMap(({ items }) => schemasOf(items));
     return [name, texts.map((text) => valueOf(text, items.length === 0 ? schemas : items))];
   });
-  return Object.fromEntries(entries);
+  return asMeant(schema, Object.fromEntries(entries));
 }
 
 const jsonSchemas = new WeakMap<z.ZodType, z.core.JSONSchema.BaseSchema>();

@@ -8,6 +8,7 @@ import { formatInstant } from '../../common/format.ts';
 import { shorten } from '../../common/text/shorten.ts';
 import { parseDuration } from '../../common/time/duration.ts';
 import { parseDeadline, START_FORMATS } from '../../common/time/parse-deadline.ts';
+import { becauseAmbiguous } from '../../common/time/spellings.ts';
 import { UserError } from '../../common/user-error.ts';
 import type { StartedBy } from '../config/access.ts';
 import { optionFaults } from '../config/options.ts';
@@ -80,7 +81,10 @@ export function parseStartTime(text: string, now: Date, zone: string): Date {
   const isExact = text.includes(':') || parseDuration(text) !== undefined;
   const at = isExact ? parseDeadline(text, zone, now) : undefined;
   if (at === undefined)
-    throw new InvalidField('at', `"${text}" is not a valid start time; write ${START_FORMATS}`);
+    throw new InvalidField(
+      'at',
+      `"${text}" is not a valid start time${becauseAmbiguous(text)}; write ${START_FORMATS}`,
+    );
   if (at <= now) throw new InvalidField('at', `${formatInstant(at, zone)} is in the past`);
   return at;
 }

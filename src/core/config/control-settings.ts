@@ -2,7 +2,9 @@
  * Settings of commands that need only Redis. They can be read from a configuration that has errors elsewhere,
  * but are never guessed: if it is not certain which Redis is meant, reading fails.
  */
+
 import type { z } from 'zod';
+import { asMeant } from '../../common/as-meant.ts';
 import { didYouMean } from '../../common/text/did-you-mean.ts';
 import { type Fault, formatPath, issuesOf, zodMessage } from '../../common/validation-messages.ts';
 import type { Json } from '../engine/job.ts';
@@ -110,7 +112,7 @@ async function parse<Output>(
   schema: z.ZodType<Output>,
   data: unknown,
 ): Promise<{ readonly value: Output | undefined; readonly faults: readonly Fault[] }> {
-  const { data: value, error } = await schema.safeParseAsync(data, { error: zodMessage });
+  const { data: value, error } = await schema.safeParseAsync(asMeant(schema, data), { error: zodMessage });
   return { value, faults: issuesOf(error) };
 }
 

@@ -3,6 +3,7 @@
 import { readFile } from 'node:fs/promises';
 import { join, relative, resolve } from 'node:path';
 import type { z } from 'zod';
+import { asMeant } from '../../common/as-meant.ts';
 import { messageOf, readingFault } from '../../common/errors.ts';
 import { compareText } from '../../common/text/compare-text.ts';
 import { decodeText } from '../../common/text/decode-text.ts';
@@ -120,7 +121,9 @@ async function readWith<Settings extends { readonly mailTemplates?: string | und
     mailboxes: namesIn(data, 'mailboxes'),
     stateDir: state?.path,
   });
-  const parsed = broken ? undefined : await schema.safeParseAsync(data, { error: zodMessage });
+  const parsed = broken
+    ? undefined
+    : await schema.safeParseAsync(asMeant(schema, data), { error: zodMessage });
   const found = [...ownJobs.faults, ...issuesOf(parsed?.error)];
   if (forDaemon && state?.conflicting !== undefined)
     found.push({ path: ['stateDir'], message: formatConflict(state.path, state.conflicting) });

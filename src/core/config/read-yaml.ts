@@ -1,5 +1,7 @@
 /** Reads a YAML file and validates it with a schema. */
+
 import type { z } from 'zod';
+import { asMeant } from '../../common/as-meant.ts';
 import { DataFileError } from '../../common/data-file.ts';
 import { type Fault, issuesOf, zodMessage } from '../../common/validation-messages.ts';
 import { parseYaml } from '../config/yaml.ts';
@@ -15,7 +17,7 @@ export async function readYaml<Schema extends z.ZodType>(
     const empty: Fault = { path: [], message: 'the file is empty' };
     throw new DataFileError(path, yaml.faults.length > 0 ? yaml.faults.map(atLine) : [empty]);
   }
-  const parsed = schema.safeParse(yaml.data, { error: zodMessage });
+  const parsed = schema.safeParse(asMeant(schema, yaml.data), { error: zodMessage });
   const found = issuesOf(parsed.error).map((fault) => ({
     ...yaml.asWritten(fault),
     line: yaml.lineOf(fault.path) ?? 1,

@@ -1,5 +1,7 @@
 /** Parses and validates the definition of a YAML job. Reports all errors at once. */
+
 import { z } from 'zod';
+import { asMeant } from '../../common/as-meant.ts';
 import {
   didYouMeanMessage,
   type Fault,
@@ -88,7 +90,7 @@ export function readDefinition(
     };
   const faults: Fault[] = [];
   const parse = <T>(schema: z.ZodType<T>, input: unknown, path: readonly PropertyKey[]): T | undefined => {
-    const { data, error } = schema.safeParse(input, { error: zodMessage });
+    const { data, error } = schema.safeParse(asMeant(schema, input), { error: zodMessage });
     faults.push(...under(path, issuesOf(error)));
     return data;
   };
@@ -181,7 +183,7 @@ function readOption(name: string, raw: unknown): { option?: Option; faults: read
         );
   }
   const schema: z.ZodType<Option> = OPTION_TYPES[type as keyof typeof OPTION_TYPES];
-  const { data, error } = schema.safeParse(raw, { error: zodMessage });
+  const { data, error } = schema.safeParse(asMeant(schema, raw), { error: zodMessage });
   if (data === undefined) return { faults: issuesOf(error) };
   const message = optionFault(data);
   return message === undefined ? { option: data, faults: [] } : fault(['default'], message);

@@ -1,6 +1,7 @@
 /** Parses the steps of a job and their error handlers. Reports all errors at once. */
 
 import { z } from 'zod';
+import { asMeant } from '../../common/as-meant.ts';
 import { didYouMean } from '../../common/text/did-you-mean.ts';
 import { didYouMeanMessage, type Fault, issuesOf, zodMessage } from '../../common/validation-messages.ts';
 import type { PositionedStep, YamlStep } from './definition.ts';
@@ -73,7 +74,9 @@ function readStep(raw: RawStep, { all: rawSteps, hasTargets, parent }: ReadConte
   const keysWithoutHandler = parsedHandler
     ? { ...keys, onError: parsedHandler.data?.onError.continue ? 'continue' : 'fail' }
     : keys;
-  const { data, error } = stepType.schema.safeParse(keysWithoutHandler, { error: zodMessage });
+  const { data, error } = stepType.schema.safeParse(asMeant(stepType.schema, keysWithoutHandler), {
+    error: zodMessage,
+  });
   if (error || parsedHandler?.error) return invalid([...issuesOf(error), ...issuesOf(parsedHandler?.error)]);
 
   const { name, on, when, forEach, onError } = data as CommonKeys;

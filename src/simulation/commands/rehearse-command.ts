@@ -7,6 +7,7 @@ import { formatCount, formatInstant } from '../../common/format.ts';
 import { toSingleLine } from '../../common/text/strip-control-chars.ts';
 import { DAY_MS } from '../../common/time/duration.ts';
 import { instantOf } from '../../common/time/local-time.ts';
+import { withIsoDate } from '../../common/time/spellings.ts';
 import { UserError } from '../../common/user-error.ts';
 import { type GlobalOptions, terminalFor } from '../../core/cli/command-context.ts';
 import { EXIT } from '../../core/cli/exit-codes.ts';
@@ -197,7 +198,8 @@ function listOf(typed: string): string[] {
   return typed.split(',').map((name) => name.trim());
 }
 
-function dayOf(typed: string): string {
+function dayOf(text: string): string {
+  const typed = withIsoDate(text);
   const isDay = /^\d{4}-\d{2}-\d{2}$/.test(typed) && !Number.isNaN(Date.parse(typed));
   if (isDay && new Date(typed).toISOString().startsWith(typed)) return typed;
   throw new InvalidArgumentError('Must be a date such as 2026-11-24.');

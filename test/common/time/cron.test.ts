@@ -30,7 +30,7 @@ describe('cronFault', () => {
     ['60 * * * *', '"60" is not a valid minute (0–59)'],
     ['0 24 * * *', '"24" is not a valid hour (0–23)'],
     ['0 0 0 * *', '"0" is not a valid day of month (1–31)'],
-    ['0 0 * janu *', '"janu" is not a valid month (1–12 or jan–dec)'],
+    ['0 0 * janx *', '"janx" is not a valid month (1–12 or jan–dec)'],
     ['0 0 * * mon-fry', '"mon-fry" is not a valid day of week (0–7 or sun–sat)'],
     ['0 0 * * fri-mon', 'the day of week range "fri-mon" ends before it begins'],
     ['*/0 * * * *', 'the step in "*/0" must be greater than 0 (minute)'],

@@ -14,6 +14,10 @@ describe('a duration', () => {
     ['12h', 43_200_000],
     ['7d', 604_800_000],
     ['2w', 1_209_600_000],
+    ['2 weeks', 1_209_600_000],
+    ['1H', 3_600_000],
+    ['5min', 300_000],
+    ['1 day 12 Hours', 129_600_000],
     ['5 m', 300_000],
     ['007s', 7000],
     ['86400s', 86_400_000],
@@ -25,7 +29,7 @@ describe('a duration', () => {
     expect(parseDeadline(text, 'UTC', NOW)).toEqual(new Date(NOW.getTime() + ms));
   });
 
-  it.each(['', '7', 'd', '-1h', '1.5h', '1y', '1H', '5ms', '5min', '1h 30', ' 1h', '1h ', '5wd'])(
+  it.each(['', '7', 'd', '-1h', '1.5h', '1y', '1 hourly', '5ms', '5 mi', '1h 30', ' 1h', '1h ', '5wd'])(
     'rejects the duration %j in settings, YAML jobs and deadlines',
     (text) => {
       const message = `"${text}" is not a valid duration (30s, 5m, 12h, 7d or 2w)`;

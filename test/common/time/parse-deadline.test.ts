@@ -1,6 +1,11 @@
 /** Deadlines as people type them, read in the local time zone and across clock changes. */
+
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { formatDay, formatInstant } from '../../../src/common/format.ts';
+import { localDay } from '../../../src/common/time/local-time.ts';
 import { deadlineFrom, parseDeadline } from '../../../src/common/time/parse-deadline.ts';
+import { upTo } from '../../support/property-runs.ts';
 
 const NOW = new Date('2026-11-24T22:41:00Z');
 
@@ -15,6 +20,12 @@ it.each([
   { text: 'monday', means: '2026-11-30T22:59:00.000Z' },
   { text: 'Tue 23:42', means: '2026-11-24T22:42:00.000Z' },
   { text: 'Tue 23:41', means: '2026-12-01T22:41:00.000Z' },
+  { text: '3 days', means: '2026-11-27T22:41:00.000Z' },
+  { text: 'Tomorrow 9:00', means: '2026-11-25T08:00:00.000Z' },
+  { text: '3 Feb 2027', means: '2027-02-03T22:59:00.000Z' },
+  { text: 'February 3rd, 2027 at 9:00', means: '2027-02-03T08:00:00.000Z' },
+  { text: 'Wed 3 Feb 2027 17:00 UTC', means: '2027-02-03T17:00:00.000Z' },
+  { text: '23 Nov', means: '2026-11-23T22:59:00.000Z' },
   { text: '8h', means: '2026-11-25T06:41:00.000Z' },
   { text: '3d', means: '2026-11-27T22:41:00.000Z' },
   { text: '2w', means: '2026-12-08T22:41:00.000Z' },
@@ -32,7 +43,10 @@ it.each([
   '2026-13-01',
   '2026-11-27T25:00',
   '27.11.2026',
-  '3 days',
+  '30 Feb 2027',
+  '3 Feb 27',
+  '3 Feb 2027 17:00 CST',
+  'Tue 18 Jan',
   '-3d',
   'd',
 ])('rejects the deadline "%s"', (text) => {
@@ -81,3 +95,29 @@ it.each(['02:30', '2026-10-25T02:30'])(
     expect(parseDeadline(text, 'Europe/Prague', now)?.toISOString()).toBe('2026-10-25T01:30:00.000Z');
   },
 );
+
+it.each([
+  ['03/02/2027', 'whether the day or the month comes first'],
+  ['1M', 'M could mean minutes or months'],
+  ['Thu 3 Feb 2027', 'that date is on another weekday'],
+])('refuses "%s", and says why', (text, reason) => {
+  expect(deadlineFrom(text, { now: NOW, zone: 'UTC' })).toEqual({ fault: expect.stringContaining(reason) });
+});
+
+it('reads back the times and days that Nightshift prints, in every time zone', () => {
+  const minutesFromNow = fc.integer({ min: -500_000, max: 500_000 });
+  const zones = fc.constantFrom('UTC', ...Intl.supportedValuesOf('timeZone'));
+  const repeatedHour = (Date.parse('2027-11-07T07:30Z') - NOW.getTime()) / 60_000;
+
+  fc.assert(
+    fc.property(minutesFromNow, zones, fc.boolean(), (minutes, zone, isBrief) => {
+      const at = NOW.getTime() + minutes * 60_000;
+      const readBack = (format: typeof formatDay) =>
+        parseDeadline(format(at, zone, isBrief ? NOW : undefined), zone, NOW)?.getTime();
+
+      expect(readBack(formatInstant)).toBe(at);
+      expect(localDay(readBack(formatDay)!, zone)).toBe(localDay(at, zone));
+    }),
+    { numRuns: upTo(2500), examples: [[repeatedHour, 'America/Chicago', false]] },
+  );
+});

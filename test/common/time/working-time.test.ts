@@ -154,7 +154,7 @@ describe('numbers of days in a patch policy', () => {
     expect(graceFault(text)).toBeUndefined();
   });
 
-  it.each(['', '0d', '0wd', '7', 'd', '-7d', '1.5d', '7 d', '1000d', '7D', '7days'])(
+  it.each(['', '0d', '0wd', '7', 'd', '-7d', '1.5d', '7 m', '1000d', '1M', '7 working'])(
     'rejects the grace period "%s"',
     (text) => {
       expect(graceFault(text)).toContain(`${JSON.stringify(text)} is not a valid number of days`);
@@ -165,6 +165,8 @@ describe('numbers of days in a patch policy', () => {
     { text: 'daily', days: { count: 1, working: false } },
     { text: 'weekly', days: { count: 7, working: false } },
     { text: '2wd', days: { count: 2, working: true } },
+    { text: '2 working days', days: { count: 2, working: true } },
+    { text: '2 Weeks', days: { count: 14, working: false } },
     { text: 'never', days: undefined },
   ])('accepts the reminder interval $text', ({ text, days }) => {
     expect(remindFault(text)).toBeUndefined();

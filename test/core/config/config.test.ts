@@ -363,12 +363,25 @@ feeds:
     expect(config.ssh?.knownHosts).toEqual(['/home/ops/.ssh/known_hosts', '/etc/ssh/ssh_known_hosts']);
   });
 
+  it('understands other spellings that have only one meaning', async () => {
+    const config = await read(`
+operators: { mail: ops@example.org }
+windows: { w: { open: 9:00, startBy: 10:00, backBy: 11:00, days: Monday, except: 3 Feb 2027 } }
+jobs: { reboot-hypervisors: { armed: { aggregates: gpu }, schedule: 0 9 * * monday, options: { reason: test } } }`);
+
+    expect(config).toMatchObject({
+      operators: { mail: ['ops@example.org'] },
+      windows: { w: { open: '09:00', days: ['mon'], except: [{ from: '2027-02-03', to: '2027-02-03' }] } },
+      jobs: { 'reboot-hypervisors': { armed: { aggregates: ['gpu'] } } },
+    });
+  });
+
   it('supports YAML anchors, and reports an error in an alias at the line of the anchor', async () => {
-    const yaml = 'windows:\n  a: &a\n    open: "22:00"\n    startBy: "04:00"\n    backBy: "5:00"\n  b: *a\n';
+    const yaml = 'windows:\n  a: &a\n    open: "22:00"\n    startBy: "04:00"\n    backBy: "5:60"\n  b: *a\n';
 
     expect(await faultsIn(yaml)).toEqual([
-      'line 5 windows.a.backBy: "5:00" is not a valid time of day (00:00–23:59)',
-      'line 5 windows.b.backBy: "5:00" is not a valid time of day (00:00–23:59)',
+      'line 5 windows.a.backBy: "5:60" is not a valid time of day (00:00–23:59)',
+      'line 5 windows.b.backBy: "5:60" is not a valid time of day (00:00–23:59)',
     ]);
   });
 });
@@ -467,9 +480,9 @@ jobs:
       'line 1 ssh.port: 65536 is too large: it must be at most 65535',
     ],
     [
-      'a string instead of a list',
-      'operators: { mail: ops@example.org }',
-      'line 1 operators.mail: "ops@example.org" is not a list',
+      'several values without the brackets of a list',
+      'operators: { mail: a@example.org b@example.org }',
+      'line 1 operators.mail: "a@example.org b@example.org" is not a list',
     ],
     [
       'an invalid item in a list',

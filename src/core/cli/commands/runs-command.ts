@@ -1,7 +1,9 @@
 /** `nightshift runs`: lists runs. It has a file of its own, so that it loads no more than it needs. */
+
 import { type Command, Option } from 'commander';
 import { parseDuration } from '../../../common/time/duration.ts';
-import { type LocalNow, parseDeadline } from '../../../common/time/parse-deadline.ts';
+import { type LocalNow, parseFixedDeadline } from '../../../common/time/parse-deadline.ts';
+import { withIsoDate } from '../../../common/time/spellings.ts';
 import { findJob } from '../../actions/find-job.ts';
 import { NO_DAEMON, unlessDaemonLives } from '../../actions/no-daemon.ts';
 import { parseCount } from '../../actions/parse-value.ts';
@@ -65,7 +67,7 @@ async function runs(
 function parseSince(text: string, { now, zone }: LocalNow): Date {
   const ms = parseDuration(text);
   if (ms !== undefined) return new Date(Math.max(0, now.getTime() - ms));
-  const time = /^\d{4}-/.test(text) && parseDeadline(text.includes(':') ? text : `${text}T00:00`, zone, now);
+  const time = parseFixedDeadline(withIsoDate(text.includes(':') ? text : `${text} 00:00`, now), zone);
   if (time) return time;
   throw new Error('Write 12h, 3d, 2026-11-24 or 2026-11-24T22:00.');
 }

@@ -1,6 +1,7 @@
 /** Schema of the section `jobs`: when each job runs, where it may act, and its options. */
 
 import { z } from 'zod';
+import { asMeant } from '../../../common/as-meant.ts';
 import type { RecordOf } from '../../../common/record-type.ts';
 import { cronFault } from '../../../common/time/cron.ts';
 import { didYouMeanMessage, quoteValue, unknownKeys } from '../../../common/validation-messages.ts';
@@ -136,10 +137,13 @@ function requireOptions(
 /** Options of a job. Required ones may be missing, because they can still be given when a run is started. */
 export function configuredOptionsSchema(options: z.ZodType) {
   const json: z.ZodType<Json> = z.json();
-  return z.record(z.string(), json).superRefine((configured, ctx) => {
-    const faults = optionFaults(options, configured).filter(
-      ({ path: [name] }) => name === undefined || Object.hasOwn(configured, name),
-    );
-    for (const { path, message } of faults) ctx.addIssue({ code: 'custom', path: [...path], message });
-  });
+  return z
+    .record(z.string(), json)
+    .overwrite((configured) => asMeant(options, configured))
+    .superRefine((configured, ctx) => {
+      const faults = optionFaults(options, configured).filter(
+        ({ path: [name] }) => name === undefined || Object.hasOwn(configured, name),
+      );
+      for (const { path, message } of faults) ctx.addIssue({ code: 'custom', path: [...path], message });
+    });
 }

@@ -1,11 +1,12 @@
 /** Schema of a maintenance window. */
 
 import { z } from 'zod';
+import { withPaddedHour } from '../../../common/time/spellings.ts';
 import { WEEKDAYS, windowFault } from '../../../common/time/window.ts';
 import * as form from '../forms.ts';
 import { text } from '../schema-parts.ts';
 
-const TimeOfDay = text(form.timeFault);
+const TimeOfDay = text(form.timeFault).overwrite(withPaddedHour);
 
 export const WindowSchema = z
   .strictObject({

@@ -1,13 +1,15 @@
 /** The option `by`: a date, or a security advisory that states one. */
+
 import { z } from 'zod';
-import { DEADLINE_FORMATS, parseDeadline } from '../../../common/time/parse-deadline.ts';
+import { DEADLINE_FORMATS, mayBeDeadline } from '../../../common/time/parse-deadline.ts';
+import { becauseAmbiguous } from '../../../common/time/spellings.ts';
 
 const FORMATS = `an advisory (EGI-SVG-2026-30, or its URL), ${DEADLINE_FORMATS}`;
 
 export const DeadlineOption = z
   .string()
-  .refine((text) => (advisoryAddress(text) ?? parseDeadline(text, 'UTC', new Date(0))) !== undefined, {
-    error: `must be ${FORMATS}`,
+  .refine((text) => advisoryAddress(text) !== undefined || mayBeDeadline(text), {
+    error: ({ input }) => `must be ${FORMATS}${becauseAmbiguous(input)}`,
   })
   .describe(`The deadline for all reboots, about which operators get a daily forecast. Give ${FORMATS}`);
 

@@ -1,7 +1,9 @@
 /** The section `fixes` of the configuration: the vulnerabilities that every hypervisor must be protected against. */
+
 import { z } from 'zod';
 import type { EpochMs } from '../../../common/time/instant.ts';
-import { parseDeadline } from '../../../common/time/parse-deadline.ts';
+import { parseFixedDeadline } from '../../../common/time/parse-deadline.ts';
+import { becauseAmbiguous } from '../../../common/time/spellings.ts';
 
 /** The name that stands for the running kernel, whatever its package is called. */
 export const KERNEL = 'kernel';
@@ -32,8 +34,9 @@ const FixSchema = z
   .strictObject({
     by: z
       .string()
-      .refine((text) => /^\d{4}-/.test(text) && parseDeadline(text, 'UTC', new Date(0)) !== undefined, {
-        error: 'must be a date such as 2026-12-01 (that day included), or a time such as 2026-12-01T17:00',
+      .refine((text) => parseFixedDeadline(text, 'UTC') !== undefined, {
+        error: ({ input }) =>
+          `must be a date such as 2026-12-01 (that day included), or a time such as 2026-12-01T17:00${becauseAmbiguous(input)}`,
       })
       .describe(
         'The deadline, as a date such as 2026-12-01 (that day included) or a time such as 2026-12-01T17:00',
@@ -79,7 +82,7 @@ export type RequiredFix = z.output<typeof FixSchema>;
 export type RequiredFixes = Readonly<Record<string, RequiredFix>>;
 
 export function fixDeadline({ by }: RequiredFix, zone: string): EpochMs {
-  return parseDeadline(by, zone, new Date(0))?.getTime() ?? 0;
+  return parseFixedDeadline(by, zone)?.getTime() ?? 0;
 }
 
 /** The versions as a host reports them, from the forms in which advisories print them. */

@@ -1,6 +1,7 @@
 /** The part of the present configuration against which observations are judged. */
 
 import { z } from 'zod';
+import { asMeant } from '../../../common/as-meant.ts';
 import type { Armed } from '../../../common/dry-run.ts';
 import { durationMs } from '../../../common/time/duration.ts';
 import { jobSchema } from '../../../core/config/schemas/jobs.ts';
@@ -70,7 +71,7 @@ const ControllerJobOptions = z.object({
 function readControllerJobSettings({ optionsOf, scheduleOf }: SiteSource): ControllerJobSettings {
   const options = optionsOf?.(ROLL_SERVICES_JOB);
   const { armed, cron } = scheduleOf?.(ROLL_SERVICES_JOB) ?? {};
-  const parsed = ControllerJobOptions.safeParse(options).data ?? {};
+  const parsed = ControllerJobOptions.safeParse(asMeant(ControllerJobOptions, options)).data ?? {};
   const { install, update, restartsOnly } = parsed;
   return {
     options,
@@ -98,12 +99,23 @@ const ConfigSchema = z.object({
 
 const OptionsSchema = z.object(campaignSettings);
 
+/** What `ConfigSchema` leaves open, but `asMeant` must know to read a raw file as the daemon does. */
+const TypedParts = z.object({
+  windows: z.record(z.string(), WindowSchema),
+  jobs: z.object({
+    [CAMPAIGN_JOB]: z.object({
+      options: OptionsSchema,
+      schedules: z.record(z.string(), z.object({ options: OptionsSchema })),
+    }),
+  }),
+});
+
 /**
  * `config` is the validated configuration, or the raw file for a command that must also work with a faulty one. With a
  * fault in these sections, the configuration counts as unknown, and nothing is said about fixes or deadlines.
  */
 export function parseSite(config: unknown, zone: string): SiteSettings {
-  const { data } = ConfigSchema.safeParse(config);
+  const { data } = ConfigSchema.safeParse(asMeant(ConfigSchema, asMeant(TypedParts, config)));
   if (data === undefined || !OptionsSchema.safeParse(data.jobs[CAMPAIGN_JOB].options).success)
     return readConfiguredSite({ zone });
   const { dryRun, jobs, windows, ...requirements } = data;

@@ -1,6 +1,7 @@
 /** Controllers: the members of the clusters of `roll-services` that are not hypervisors. They are checked, but never drained. */
 
 import { z } from 'zod';
+import { asMeant } from '../../../common/as-meant.ts';
 import { mayBeSameHost } from '../../../common/names.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Json } from '../../../core/engine/job.ts';
@@ -38,7 +39,7 @@ const Members = z.object({ clusters: z.record(z.string(), z.object({ members: z.
 
 /** `options` are those of `roll-services`, as the site wrote them. */
 export function controllersOf(options: unknown, hypervisors: readonly string[]): string[] {
-  const { clusters = {} } = Members.safeParse(options).data ?? {};
+  const { clusters = {} } = Members.safeParse(asMeant(Members, options)).data ?? {};
   const members = new Set(Object.values(clusters).flatMap((cluster) => cluster.members));
   return [...members].filter((member) => !hypervisors.some((name) => mayBeSameHost(member, name)));
 }

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { asTyped } from '../../../common/text/shell-quote.ts';
-import { DEADLINE_FORMATS, parseDeadline } from '../../../common/time/parse-deadline.ts';
+import { DEADLINE_FORMATS, mayBeDeadline } from '../../../common/time/parse-deadline.ts';
 import { wordsOf } from '../../../core/yaml-jobs/run-command.ts';
 import { Command, Duration } from '../../../core/yaml-jobs/schemas.ts';
 import {
@@ -15,11 +15,9 @@ import { fillString } from '../../../core/yaml-jobs/template.ts';
 import { DRAIN_JOB } from '../names/jobs.ts';
 import { MaintenanceOptions } from '../options/maintenance-options.ts';
 
-const Until = z
-  .string()
-  .refine((text) => text.includes('{{') || parseDeadline(text, 'UTC', new Date(0)) !== undefined, {
-    error: `is not a valid time; write ${DEADLINE_FORMATS}`,
-  });
+const Until = z.string().refine((text) => text.includes('{{') || mayBeDeadline(text), {
+  error: `is not a valid time; write ${DEADLINE_FORMATS}`,
+});
 
 const WhileEmpty = z.strictObject({
   ssh: Command.describe('A command, as a list of arguments'),

@@ -2,7 +2,8 @@
 
 import { z } from 'zod';
 import { DAY_MS } from '../../../common/time/duration.ts';
-import { parseDeadline } from '../../../common/time/parse-deadline.ts';
+import { parseFixedDeadline } from '../../../common/time/parse-deadline.ts';
+import { becauseAmbiguous } from '../../../common/time/spellings.ts';
 import { quoteValue } from '../../../common/validation-messages.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import { canonicalFindingId } from '../polls/patch-feed.ts';
@@ -38,7 +39,7 @@ export const ExemptionSchema = z
         if (endOf(until, 'UTC') === undefined)
           ctx.addIssue({
             code: 'custom',
-            message: `${quoteValue(until)} is not a valid end date; use ${END_FORMS}`,
+            message: `${quoteValue(until)} is not a valid end date${becauseAmbiguous(until)}; use ${END_FORMS}`,
           });
       })
       .describe(
@@ -118,6 +119,5 @@ export function endingsOf(exemptions: readonly Exemption[], zone: string): Exemp
 
 /** Undefined if the text is not a valid end. */
 function endOf(until: string, zone: string): Date | undefined {
-  if (!/^\d{4}-/.test(until)) return undefined;
-  return parseDeadline(until.replace(/(T\d\d:\d\d):\d\d(\.\d+)?Z$/, '$1Z'), zone, new Date(0));
+  return parseFixedDeadline(until.replace(/(T\d\d:\d\d):\d\d(\.\d+)?Z$/, '$1Z'), zone);
 }

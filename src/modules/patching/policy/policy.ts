@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { durationMs } from '../../../common/time/duration.ts';
+import { withPaddedHour } from '../../../common/time/spellings.ts';
 import { daysFault, parseDays, timeFault, zoneFault } from '../../../common/time/time-forms.ts';
 import { WEEKDAYS } from '../../../common/time/window.ts';
 import { offsetFault, type WorkingTime, workdayFault } from '../../../common/time/working-time.ts';
@@ -33,7 +34,7 @@ export const UNSUPPORTED_OS = 'unsupported-os';
 
 const WORKWEEK = ['mon', 'tue', 'wed', 'thu', 'fri'] as const;
 const Weekdays = z.array(z.enum(WEEKDAYS)).min(1);
-const TimeOfDay = form(timeFault);
+const TimeOfDay = form(timeFault).overwrite(withPaddedHour);
 
 const EscalationSchema = z.strictObject({
   at: form(offsetFault).describe(

@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { durationFault } from '../../../common/time/duration.ts';
+import { withShortUnits } from '../../../common/time/spellings.ts';
 import { graceFault, remindFault } from '../../../common/time/working-time.ts';
 
 /** Most severe first. */
@@ -111,7 +112,7 @@ export const RuleSchema = z.strictObject({
 
 /** The number in `12h`; undefined for a grace period in days. */
 export function graceHours(grace: string): number | undefined {
-  return /^[1-9]\d{0,2}h$/.test(grace) ? Number.parseInt(grace, 10) : undefined;
+  return /^[1-9]\d{0,2}h$/.test(withShortUnits(grace)) ? Number.parseInt(grace, 10) : undefined;
 }
 
 /** Schema of a text that `faultOf` accepts. A number is checked as if it were quoted. */

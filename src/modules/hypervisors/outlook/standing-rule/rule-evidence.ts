@@ -1,10 +1,12 @@
 /** The evidence that `patchWithin` was met in a period, with one row for each machine and update. */
+
 import { z } from 'zod';
 import { byName } from '../../../../common/names.ts';
 import { type RecordOf, Timestamp } from '../../../../common/record-type.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import { type EpochMs, formatInstants, type Present, toIso } from '../../../../common/time/instant.ts';
 import { endOfDay, instantOf, localDay } from '../../../../common/time/local-time.ts';
+import { withIsoDate } from '../../../../common/time/spellings.ts';
 import { APPLIED_INSTANTS, type AppliedUpdate, appliedUpdatesTable } from '../../tables/security-updates.ts';
 import { dueDate } from '../../updates/clocks/update-clocks.ts';
 import type { FactSource } from '../fleet/stored-facts.ts';
@@ -14,7 +16,11 @@ import { type MachineUnderRule, RULE_STATES, type RuleStatus } from './rule-stat
 
 const DEFAULT_DAYS = 30;
 
-const Day = z.iso.date().refine((day) => day >= '2020', { error: 'must not be before 2020' });
+const Day = z
+  .string()
+  .overwrite((day) => withIsoDate(day))
+  .check(z.iso.date())
+  .refine((day) => day >= '2020', { error: 'must not be before 2020' });
 
 export const PeriodSchema = z
   .object({

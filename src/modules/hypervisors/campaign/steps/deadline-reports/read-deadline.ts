@@ -14,7 +14,11 @@ export function readDeadline(ctx: Context<unknown>, by: string): Promise<EpochMs
   return ctx.step('read the deadline', { effect: 'read', label: 'Read the deadline' }, async (scope) => {
     const url = advisoryAddress(by);
     const deadline =
-      url === undefined ? parseDeadline(by, zone, scope.now())! : await fromAdvisory(ctx, url, scope);
+      url === undefined ? parseDeadline(by, zone, scope.now()) : await fromAdvisory(ctx, url, scope);
+    if (deadline === undefined)
+      throw new PermanentError(
+        `there is no ${by} within half a year of today; give the deadline with its year`,
+      );
     if (deadline > scope.now()) return deadline.setUTCSeconds(0, 0);
     throw new PermanentError(
       `the deadline ${by} has passed (${formatInstant(deadline, zone)}); give a later date`,

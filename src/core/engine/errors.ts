@@ -59,6 +59,8 @@ export class StepFailed extends PermanentError {
   readonly step: string;
   /** Only if the step ran a command. */
   readonly output: LastOutput | undefined;
+  /** It has failed before its point of no return. */
+  readonly isBeforePoint: boolean;
   /** Takes the failure as the journal keeps it. Only failures that an earlier release recorded have no code. */
   constructor(
     step: string,
@@ -67,16 +69,19 @@ export class StepFailed extends PermanentError {
       code,
       output,
       isUnanswered,
+      isBeforePoint = false,
     }: {
       readonly why?: string;
       readonly code?: string;
       readonly output?: LastOutput;
       readonly isUnanswered?: true;
+      readonly isBeforePoint?: boolean;
     },
   ) {
     super(why, { code, isUnanswered });
     this.step = step;
     this.output = output;
+    this.isBeforePoint = isBeforePoint;
   }
 }
 

@@ -116,6 +116,11 @@ export interface StepOptions<T> extends StepDisplay {
    * with the code `frozen` and without beginning, so that the job can clean up.
    */
   readonly failsIfFrozen?: boolean;
+  /**
+   * For a disruptive step that begins with checks: it calls `pointOfNoReturn`, and does nothing before that which could
+   * not be repeated. If it is interrupted earlier, it runs again without a question, whatever its effect.
+   */
+  readonly hasPointOfNoReturn?: boolean;
   /** While `verify` gets no answer, the run waits and tries again for this long after the step began. Then it asks a person. */
   readonly patienceMs?: number | undefined;
   /**
@@ -270,7 +275,7 @@ export interface StepScope {
   readonly revoked: AbortSignal;
   /** The same for every try of this step, in every process. Use it to name remote effects. */
   readonly idempotencyKey: string;
-  /** 1 for the first try, counted across all owners. */
+  /** 1 for the first try, counted across all owners. One that was interrupted before `pointOfNoReturn` does not count. */
   readonly attempt: number;
   /** When the step first began, under any owner. */
   readonly since: Date;
@@ -311,6 +316,12 @@ export interface StepScope {
    * then proves nothing.
    */
   readonly markUntraced: () => Promise<void>;
+  /**
+   * Call it directly before each request of a step with `hasPointOfNoReturn`. In one atomic call, it checks for a freeze,
+   * a halt and a cancellation, and journals that the effect may happen from now on. A refusal ends the try, with the same
+   * consequences as before a disruptive step. `failsIfFrozen` is for a step that learns only now that it must not wait.
+   */
+  readonly pointOfNoReturn: (options?: { readonly failsIfFrozen?: boolean | undefined }) => Promise<void>;
   /** The steps of this run so far, in the order in which they began. For reports, not for decisions. */
   journal(): JournalEntry[];
   /**

@@ -54,6 +54,7 @@ const IDLE_TURNS = 4;
 /** Scripts that never make another run due. */
 const STEP_SCRIPTS: ReadonlySet<ScriptName> = new Set([
   'begin-step',
+  'pass-point',
   'finish-step',
   'update-run-status',
   'renew-run',

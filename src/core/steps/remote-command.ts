@@ -27,6 +27,8 @@ export interface RemoteCommand extends StepDisplay {
   readonly after?: (scope: StepScope) => Promise<string | undefined>;
   /** Returns why the command must no longer be started. It is called just before the start. */
   readonly whyNot?: (scope: StepScope) => Promise<string | undefined> | string | undefined;
+  /** A freeze or a cancellation during `after` and `whyNot` still holds it back. Not together with `notStarted`. */
+  readonly hasPointOfNoReturn?: boolean;
   /** Undoes what `whyNot` has prepared, if the command is not started after all. */
   readonly notStarted?: (scope: StepScope) => Promise<void>;
   readonly withinMinutes: number;
@@ -98,6 +100,7 @@ export async function runRemotely(
       phase,
       effect: 'verify',
       disruptive,
+      hasPointOfNoReturn: command.hasPointOfNoReturn,
       inputs: { host, argv: called ?? argv },
       timeoutMs,
       verifyTimeoutMs: timeoutMs,
@@ -154,6 +157,7 @@ export function remoteStep(ctx: Context<unknown>, command: RemoteCommand): Remot
         await command.notStarted?.(scope);
         throw new PermanentError(joinClauses(`${formatCommandOn(command)} was not started`, refusal));
       }
+      if (command.hasPointOfNoReturn) await scope.pointOfNoReturn();
       const outcome = await follow(ctx, command, { scope, begin: true });
       if (outcome.exit === 0) return outcome.lastLines.slice(-KEPT_LINES);
       lastOutcome = outcome;

@@ -53,6 +53,7 @@ export class KillSwitch {
       const result = await call(script, args, blob);
       if (script === 'acquire-run') this.#living.add(`${run} ${String(result.rest[0])}`);
       if (script === 'begin-step') pass('after the start of the step was journalled');
+      if (script === 'pass-point') pass('after its point of no return was journalled');
       if (script === 'finish-step') pass('after the end of the step was journalled');
       return result;
     };

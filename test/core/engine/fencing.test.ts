@@ -12,6 +12,7 @@ const STEP = { key: 'step', record: '{}', timeoutMs: 1000 };
 /** The scripts that only the owner of a run may call, with arguments that they would accept from it. */
 const OWNERS_SCRIPTS: readonly [ScriptName, object][] = [
   ['begin-step', STEP],
+  ['pass-point', STEP],
   ['finish-step', STEP],
   ['renew-run', { leaseMs: HOUR_MS }],
   ['update-run-status', { progress: '{}' }],

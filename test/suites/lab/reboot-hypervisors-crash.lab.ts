@@ -25,6 +25,9 @@ const OWN = '"$LAB_DIR/hosts/$LAB_HOST"';
 /** A hypervisor with one of these files waits at that point. */
 const BEFORE_LISTING = 'hold-listing';
 const BEFORE_REBOOT = 'hold-reboot';
+/** The request that meets this file writes into it, waits, and then has no effect. */
+const ON_THE_WAY = 'lose-request';
+const LOSE_REQUEST = `file=${OWN}/${ON_THE_WAY}; if [ -e "$file" ]; then echo lost >"$file"; while [ -e "$file" ]; do sleep 0.1; done; exit; fi`;
 
 let site: Site;
 let servers: Record<'web-1' | 'web-2' | 'web-3' | 'web-4', string>;
@@ -42,14 +45,15 @@ beforeAll(async () => {
   });
   setMigrations({ [servers['web-1']]: 3 });
   hold(HV02, BEFORE_LISTING);
+  hold(HV02, ON_THE_WAY);
   hold(HV03, BEFORE_REBOOT);
   site = new Site({
     options: {
       stopWithinSeconds: 8,
       // The fleet check lists the guests too. Only the last check before the reboot finds none.
       listDomains: `while [ -e ${OWN}/${BEFORE_LISTING} ] && [ -z "$(virsh list --name)" ]; do sleep 0.1; done; virsh list --name`,
-      // Every request adds a line, even one that arrives too late.
-      reboot: `echo asked >> ${OWN}/reboots; while [ -e ${OWN}/${BEFORE_REBOOT} ]; do sleep 0.1; done; systemctl reboot`,
+      // Every other request adds a line, even one that arrives too late.
+      reboot: `${LOSE_REQUEST}; echo asked >> ${OWN}/reboots; while [ -e ${OWN}/${BEFORE_REBOOT} ]; do sleep 0.1; done; systemctl reboot`,
     },
   });
   watching = await watch();
@@ -57,7 +61,8 @@ beforeAll(async () => {
   campaign = await site.start('--option', `hosts=${TARGETS.join(',')}`);
 });
 afterAll(async () => {
-  for (const name of TARGETS) for (const file of [BEFORE_LISTING, BEFORE_REBOOT]) goOn(name, file);
+  for (const name of TARGETS)
+    for (const file of [BEFORE_LISTING, ON_THE_WAY, BEFORE_REBOOT]) goOn(name, file);
   await watching.stop();
   await site.close();
 });
@@ -104,10 +109,16 @@ it('continues to monitor a running migration after the daemon was killed during 
   expect(watching.seen().rebooted).toEqual([HV01]);
 });
 
-it('asks an operator if the daemon was killed during the reboot step and the host has not rebooted', async () => {
+it('goes on without a question if the daemon was killed during the last checks before a reboot', async () => {
   await site.logged(run(HV02), `reboot ${HV02}`, 'begins');
 
   await takeOver(HV02, 'in a reboot, before the request', () => goOn(HV02, BEFORE_LISTING));
+
+  await until(() => expect(readFileSync(fileOf(HV02, ON_THE_WAY), 'utf8')).toContain('lost'));
+});
+
+it('asks an operator if the daemon was killed during the request and the host has not rebooted', async () => {
+  await takeOver(HV02, 'in a reboot, during the request', () => goOn(HV02, ON_THE_WAY));
 
   await site.reached(run(HV02), 'needs-decision');
   expect(requests(HV02)).toBe(0);

@@ -6,7 +6,7 @@
  * engine waits for that. To *stop* it abandons the step at once. See `StepScope.revoked` and `StepScope.signal`.
  */
 
-import { isPermanent } from '../../../common/errors.ts';
+import { isPermanent, PermanentError } from '../../../common/errors.ts';
 import { guarded } from '../../../common/step-guard.ts';
 import { withoutNoReason } from '../../../common/text/no-reason.ts';
 import { backoffMs, withJitter } from '../../../common/time/backoff.ts';
@@ -23,6 +23,7 @@ import {
   TimedOut,
 } from '../errors.ts';
 import type { Json, Retry, StepOptions, StepScope } from '../job.ts';
+import type { ScriptResult } from '../redis/scripts.ts';
 import type { RunningCommand } from '../runs/records.ts';
 import { rebase, type TableWrite } from '../tables.ts';
 import { displayOf, pack, type StepRecord } from './journal.ts';
@@ -42,11 +43,13 @@ export interface Attempt<T> {
   /** The position of the step in the journal. */
   readonly n: number;
   /** When it first began, under any owner. */
-  readonly startedAt: string;
+  startedAt: string;
   tries: number;
   details?: Json;
   /** See `StepScope.untraced`. */
   untraced: boolean;
+  /** It has a point of no return, which no try has reached. */
+  isBeforePoint: boolean;
   /** Its command is being stopped, which nothing may interrupt. */
   isStopping?: true;
 }
@@ -145,8 +148,8 @@ export class Attempts {
   }
 
   /** The command of a step as the journal keeps it while it may be running. */
-  runningOf<T>({ options: { command } }: Attempt<T>): { readonly running?: RunningCommand } {
-    if (command === undefined) return {};
+  runningOf<T>({ options: { command }, isBeforePoint }: Attempt<T>): { readonly running?: RunningCommand } {
+    if (command === undefined || isBeforePoint) return {};
     const { stop: _stop, onSettled: _onSettled, lastOutput: _lastOutput, text, ...others } = command;
     return { running: { ...others, text: this.#deps.sanitize(text) } };
   }
@@ -157,8 +160,8 @@ export class Attempts {
 
   handOver(): void {
     this.#handingOver.abort();
-    for (const [scope, { options }] of this.#runningTries) {
-      if (options.effect !== 'once') scope.stop.abort(new Blocked(HANDED_OVER));
+    for (const [scope, attempt] of this.#runningTries) {
+      if (mayBeAbandoned(attempt)) scope.stop.abort(new Blocked(HANDED_OVER));
     }
   }
 
@@ -191,8 +194,8 @@ export class Attempts {
     if (this.#cancelled !== undefined && isRefusedAfterCancel(options)) throw this.cancellation();
     if (options.disruptive && this.#deps.isRetry)
       return this.#refuse(attempt, { why: 'an outage has interrupted the work', code: NOT_IN_RETRY });
-    const record = recordOf(attempt, { state: 'begun', ...this.runningOf(attempt) });
-    const { verdict, rest } = await this.#deps.call('begin-step', {
+    const record = this.#begunRecord(attempt);
+    const reply = await this.#deps.call('begin-step', {
       key,
       record: JSON.stringify(record),
       timeoutMs: overdueAfterMs(options),
@@ -200,28 +203,44 @@ export class Attempts {
       ...(options.disruptive ? { disruptive: true } : {}),
       ...(options.cleanup && { extendsGrace: true }),
     });
-    if (verdict === 'CANCELLED') throw new Cancelled(`cancelled by ${String(rest[0])}`);
-    if (verdict === 'FROZEN' && options.failsIfFrozen) {
-      const why = `a freeze was set by ${withoutNoReason(String(rest[0]))}`;
-      return this.#refuse(attempt, { why, code: FROZEN });
-    }
-    if (verdict === 'FROZEN') {
-      throw new Blocked({
-        state: 'waiting',
-        why: `the end of the freeze. It was set by ${withoutNoReason(String(rest[0]))}`,
-        frozen: true,
-      });
-    }
+    const refusal = toRefusal(reply, options.failsIfFrozen);
+    if (refusal instanceof FailedByFreeze)
+      return this.#refuse(attempt, { why: refusal.message, code: FROZEN });
+    if (refusal !== undefined) throw refusal;
     this.#deps.journal.set(key, record);
     // A handover during the call found nothing to stop. A `once` step has begun, so it is completed.
-    if (this.#handingOver.signal.aborted && options.effect !== 'once') throw new Blocked(HANDED_OVER);
+    if (this.#handingOver.signal.aborted && mayBeAbandoned(attempt)) throw new Blocked(HANDED_OVER);
     if (options.effect !== 'read')
       this.#deps.runLog.forStep(key, attempt.tries, { label: options.label, soon: true }).info('begins');
   }
 
+  /** See `StepScope.pointOfNoReturn`. */
+  async #passPoint<T>(attempt: Attempt<T>, stop: AbortController, failsIfFrozen = false): Promise<void> {
+    const { key, options, isBeforePoint } = attempt;
+    stop.signal.throwIfAborted();
+    const recordBefore = JSON.stringify(this.#begunRecord(attempt));
+    // Already now, so that no handover abandons a step whose intent Redis is writing.
+    attempt.isBeforePoint = false;
+    const record = this.#begunRecord(attempt);
+    const reply = await this.#deps.call('pass-point', { key, record: JSON.stringify(record), recordBefore });
+    stop.signal.throwIfAborted();
+    const refusal = toRefusal(reply, failsIfFrozen || options.failsIfFrozen);
+    if (refusal !== undefined) {
+      attempt.isBeforePoint = isBeforePoint;
+      // This ends the try even if the step catches the error.
+      stop.abort(refusal);
+      throw refusal;
+    }
+    this.#deps.journal.set(key, record);
+  }
+
+  #begunRecord<T>(attempt: Attempt<T>): StepRecord {
+    return recordOf(attempt, { state: 'begun', ...this.runningOf(attempt) });
+  }
+
   async #refuse<T>(attempt: Attempt<T>, failure: { why: string; code: string }): Promise<never> {
     await this.finish(attempt, { state: 'failed', ...failure });
-    throw new StepFailed(attempt.key, failure);
+    throw new StepFailed(attempt.key, { ...failure, isBeforePoint: attempt.isBeforePoint });
   }
 
   /**
@@ -358,6 +377,7 @@ export class Attempts {
       cancelled: this.#cancelled,
       untraced: attempt.untraced,
       markUntraced: () => this.#markUntraced(attempt, signal),
+      pointOfNoReturn: (options) => this.#passPoint(attempt, stop, options?.failsIfFrozen),
     });
   }
 
@@ -366,7 +386,7 @@ export class Attempts {
     signal.throwIfAborted();
     attempt.untraced = true;
     const { key, options } = attempt;
-    const record = recordOf(attempt, { state: 'begun', ...this.runningOf(attempt) });
+    const record = this.#begunRecord(attempt);
     await this.#deps.call('begin-step', {
       key,
       record: JSON.stringify(record),
@@ -386,6 +406,24 @@ function overdueAfterMs<T>(options: StepOptions<T>): number {
   return timeoutMs + maxMs + (verify === undefined ? 0 : tries * (verifyTimeoutMs + maxMs));
 }
 
+class FailedByFreeze extends PermanentError {
+  override readonly code = FROZEN;
+}
+
+/** What ends a try if Redis has refused its disruption. */
+function toRefusal({ verdict, rest }: ScriptResult, failsIfFrozen = false): Error | undefined {
+  if (verdict === 'CANCELLED') return new Cancelled(`cancelled by ${String(rest[0])}`);
+  if (verdict !== 'FROZEN') return undefined;
+  const by = withoutNoReason(String(rest[0]));
+  if (failsIfFrozen) return new FailedByFreeze(`a freeze was set by ${by}`);
+  return new Blocked({ state: 'waiting', why: `the end of the freeze. It was set by ${by}`, frozen: true });
+}
+
+/** Whether the next owner can go on with the step without asking a person. */
+function mayBeAbandoned<T>({ options, isBeforePoint }: Attempt<T>): boolean {
+  return options.effect !== 'once' || isBeforePoint;
+}
+
 function isRefusedAfterCancel<T>({ disruptive = false, command }: StepOptions<T>): boolean {
   return disruptive || (command !== undefined && !command.protected);
 }
@@ -397,7 +435,8 @@ function whyOf({ why }: AttemptEnd): { why?: string } {
 export const HANDED_OVER = { state: 'queued', why: 'another daemon to take over' } as const;
 
 function recordOf<T>(attempt: Attempt<T>, ending: AttemptEnd & Pick<StepRecord, 'endedAt'>): StepRecord {
-  const { n, tries, inputs, options, startedAt, details, untraced } = attempt;
+  const { n, tries, inputs, options, startedAt, details, untraced, isBeforePoint } = attempt;
+  const isUnfinished = ending.state === 'begun' || ending.state === 'failed';
   return {
     n,
     effect: options.effect,
@@ -407,6 +446,7 @@ function recordOf<T>(attempt: Attempt<T>, ending: AttemptEnd & Pick<StepRecord, 
     startedAt,
     ...(options.leavesTrace ? { leavesTrace: true } : {}),
     ...(untraced && { untraced }),
+    ...(isBeforePoint && isUnfinished && { isBeforePoint }),
     machine: options.machine,
     details: details ?? options.details,
     ...ending,

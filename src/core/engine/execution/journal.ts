@@ -49,6 +49,10 @@ export interface StepRecord extends StepDisplay {
   readonly leavesTrace?: true;
   /** See `StepScope.untraced`. */
   readonly untraced?: true;
+  /** Only for a step that has begun or failed: it has a point of no return, and has not reached it. */
+  readonly isBeforePoint?: true;
+  /** Its outcome was unknown, and the daemon is verifying it again. A person may still decide on it. */
+  readonly isRechecked?: true;
   /** See `StepOptions.machine`. */
   readonly machine?: string;
   /** See `StepOptions.command`. Present until the command is known to have ended, or a person has decided. */
@@ -102,7 +106,7 @@ export const INTERRUPTED = 'interrupted';
 
 /** The record after a person has decided on it, which releases the run from waiting for its command. */
 export function asDecided(record: StepRecord): StepRecord {
-  const { running: _, interrupted: __, ...decided } = record;
+  const { running: _, interrupted: __, isRechecked: ___, ...decided } = record;
   return decided;
 }
 

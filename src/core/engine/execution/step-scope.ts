@@ -73,7 +73,10 @@ export function scopeOf(
     details?: Json;
   },
   deps: StepDependencies,
-  given: Pick<AttemptScope, 'stop' | 'signal' | 'timers' | 'cancelled' | 'untraced' | 'markUntraced'>,
+  given: Pick<
+    AttemptScope,
+    'stop' | 'signal' | 'timers' | 'cancelled' | 'untraced' | 'markUntraced' | 'pointOfNoReturn'
+  >,
 ): AttemptScope {
   const { key, tries, startedAt } = attempt;
   const { redis, prefix, mailHost, runLog, runId, resumes, retries, clock } = deps;

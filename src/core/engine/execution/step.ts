@@ -6,6 +6,7 @@
  *     failed          The stored error is thrown.
  *     begun           Its owner stopped midway. `verify`, if there is one, checks whether the step took effect. Without
  *                     one, a `read` or `idempotent` step is tried again, and a `once` step becomes unknown.
+ *                     Any step is tried again if it has a point of no return, and had not reached it.
  *     unknown         The run waits for an operator's decision.
  *
  * If an operator has asked to repeat the step (`record.again`), it is tried whatever its state.
@@ -140,17 +141,20 @@ export class Steps {
       startedAt: record?.state === 'begun' ? record.startedAt : this.#deps.clock.now().toISOString(),
       tries: record?.tries ?? 0,
       untraced: record?.untraced === true,
+      isBeforePoint: startsBeforePoint(options, record),
     };
     const { command } = options;
-    if (command === undefined) return this.#continue(attempt, record);
     try {
       return await this.#continue(attempt, record);
     } catch (error) {
       if (!(error instanceof Cancelled) || journal.get(key)?.state !== 'begun') throw error;
+      if (attempt.isBeforePoint)
+        return await this.#recordInterruption(attempt, this.#deps.sanitize(error.message));
+      if (command === undefined) throw error;
       return await this.#stopCommand(attempt, command, error);
     } finally {
       const wasOnlyReplayed = journal.get(key) === record;
-      if (!wasOnlyReplayed) this.#reportIfSettled(attempt, command);
+      if (command !== undefined && !wasOnlyReplayed) this.#reportIfSettled(attempt, command);
     }
   }
 
@@ -260,16 +264,25 @@ export class Steps {
       case 'yes':
         return this.#attempts.done(attempt, verdict.value, verdict);
       case 'no':
+        if (attempt.isBeforePoint) return this.#startAfresh(attempt);
         if (effect !== 'once') return this.#try(attempt);
         return this.#recordUnknown(attempt, {
           evidence: 'the step started and its process stopped, but there is no sign that it took effect',
           ended: true,
         });
       case 'unclear':
+        if (attempt.isBeforePoint) return this.#try(attempt);
         // The effect always leaves a trace and none was found, so the step never began and may run now.
         if (verdict.begun === false && alwaysLeavesTrace) return this.#try(attempt);
         return this.#recordUnknown(attempt, verdict);
     }
+  }
+
+  /** The interrupted try has done nothing, so neither it nor the time since then counts. */
+  #startAfresh<T>(attempt: Attempt<T>): Promise<T> {
+    attempt.tries -= 1;
+    attempt.startedAt = this.#deps.clock.now().toISOString();
+    return this.#try(attempt);
   }
 
   async #try<T>(attempt: Attempt<T>): Promise<T> {
@@ -303,8 +316,8 @@ export class Steps {
     if (error instanceof Halted)
       throw new Blocked({ state: 'waiting', why: joinClauses('the end of the halt', why), frozen: true });
     if (error instanceof Cancelled) {
-      // A step with a command ends only when that has been stopped.
-      if (attempt.options.command === undefined)
+      // A step with a command ends only when that has been stopped. `run` also ends one that is before its point.
+      if (attempt.options.command === undefined && !attempt.isBeforePoint)
         await this.#attempts.finish(attempt, { state: 'failed', why, code: error.code });
       throw error;
     }
@@ -314,7 +327,8 @@ export class Steps {
         return { kind: 'done', value: await this.#attempts.done(attempt, verdict.value, verdict) };
       const isUnclear = verdict.happened === 'unclear';
       // A `once` step is never retried automatically. Other steps go to an operator only after their last try.
-      if (attempt.options.effect === 'once' || (isUnclear && isLastTry)) {
+      const needsDecision = attempt.options.effect === 'once' || (isUnclear && isLastTry);
+      if (needsDecision && !attempt.isBeforePoint) {
         const noSign = {
           evidence: `${why}; there is no sign that the step took effect`,
           ended: true,
@@ -341,7 +355,7 @@ export class Steps {
     const output = attempt.options.command?.lastOutput?.();
     const failure = { why, code, output, isUnanswered: hadNoAnswer || undefined } as const;
     await this.#attempts.finish(attempt, { state: 'failed', ...failure });
-    throw new StepFailed(attempt.key, failure);
+    throw new StepFailed(attempt.key, { ...failure, isBeforePoint: attempt.isBeforePoint });
   }
 
   /**
@@ -356,6 +370,8 @@ export class Steps {
   ): Promise<StepOutcome<T>> {
     const { effect, verify, command, retry: stepRetry, verifyTimeoutMs = STEP_TIMEOUT_MS } = attempt.options;
     if (effect === 'read' || (effect === 'idempotent' && verify === undefined)) return { happened: 'no' };
+    // A patient step is verified all the same, because that is how it sits out an outage.
+    if (attempt.isBeforePoint && attempt.options.patienceMs === undefined) return { happened: 'no' };
     if (verify === undefined) return { happened: 'unclear', evidence: known };
     const retry: Retry = { ...RETRY, ...stepRetry };
     // Only disruptive steps are revoked, and `verifyStops` asks that `verify` is revoked like the step itself.
@@ -467,6 +483,17 @@ export class Steps {
       throw new MisuseError(`step "${key}" would change something in a dry run`);
     }
   }
+}
+
+/** A record without the mark may have acted, for example under an earlier release. */
+function startsBeforePoint<T>(
+  { hasPointOfNoReturn, effect }: StepOptions<T>,
+  record: StepRecord | undefined,
+): boolean {
+  if (!hasPointOfNoReturn) return false;
+  // Other steps may join what an earlier try has left running, without passing the point again.
+  const isRepeatedOnRequest = effect === 'once' && record?.again === true;
+  return record === undefined || record.isBeforePoint === true || isRepeatedOnRequest;
 }
 
 function blockedBy(conflict: StepConflict): Blocked {

@@ -2,12 +2,8 @@
 local stop = fenced(args.run)
 if stop then return { stop } end
 local hash = run_key(args.run)
-if args.disruptive then
-  local cancel = redis.call('HGET', hash, 'cancel')
-  if cancel then return { 'CANCELLED', 0, cancel } end
-  local mode = redis.call('HMGET', key('meta'), 'mode', 'modeWhy')
-  if mode[1] and mode[1] ~= '' then return { 'FROZEN', 0, mode[2] or '' } end
-end
+local refusal = args.disruptive and refuse_disruption(args.run)
+if refusal then return refusal end
 local is_new = redis.call('HSET', hash .. ':journal', args.key, args.record) == 1
 -- From now on the journal has steps of another version of the job than the one that the run began with.
 if is_new and args.changedTo then

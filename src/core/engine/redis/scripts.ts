@@ -58,6 +58,7 @@ export type ScriptName =
   | 'set-mode'
   | 'signal-parent'
   | 'park-run'
+  | 'pass-point'
   | 'post-mails'
   | 'record-orphans'
   | 'release-lease'
@@ -95,6 +96,7 @@ const STARTS_WORK: ReadonlySet<ScriptName> = new Set([
   'fire-schedule',
   'acquire-run',
   'begin-step',
+  'pass-point',
   'take-mail',
 ]);
 const RETRY_MS = 250;

@@ -137,7 +137,10 @@ export class RunControl {
     return rest[0] as string[];
   }
 
-  /** Records a person's decision on a step whose outcome is unknown; the run continues. */
+  /**
+   * Records a person's decision on a step whose outcome is unknown; the run continues. It overrules a `retry` that is
+   * verifying the step, and ends the restrictions of any retry.
+   */
   async decide(id: string, { step, happened, value, by, why }: Decision): Promise<void> {
     const { state, steps, outdated } = await this.#get(id);
     if (outdated)
@@ -160,7 +163,7 @@ export class RunControl {
     const undecidedKeys = steps
       .filter((candidate) => candidate.state === 'unknown')
       .map(({ key }) => `"${key}"`);
-    if (record?.state !== 'unknown') {
+    if (record?.state !== 'unknown' && !record?.isRechecked) {
       const hint =
         undecidedKeys.length === 0
           ? 'none of its steps needs a decision'
@@ -177,7 +180,7 @@ export class RunControl {
         endedAt: new Date().toISOString(),
         ...(value === undefined ? {} : { value }),
       },
-      no: { ...plain, why: reason, again: true },
+      no: { ...plain, state: 'unknown', why: reason, again: true },
       failed: { ...plain, state: 'failed', why: reason, code: FAILED },
     };
     await this.#amend(id, fence, {
@@ -185,6 +188,7 @@ export class RunControl {
       by,
       why,
       records: { [step]: JSON.stringify(decided[happened]) },
+      overrules: record.isRechecked && step,
     });
   }
 
@@ -251,7 +255,7 @@ export class RunControl {
       retriedFor,
       ...(hasFailed
         ? rewind(journal, step)
-        : { records: serialized([[step, { ...record, state: 'begun' }]]) }),
+        : { records: serialized([[step, { ...record, state: 'begun', isRechecked: true }]]) }),
     });
   }
 

@@ -17,6 +17,7 @@ import {
 } from '../../../core/actions/action.ts';
 import { RefusedError } from '../../../core/engine/errors.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
+import { isOver } from '../../../core/engine/runs/runs.ts';
 import { openReadOnlyCloud } from '../../openstack/clients/open-cloud.ts';
 import {
   CLAIM_INSTANTS,
@@ -26,6 +27,7 @@ import {
   hasClaimEnded,
   listClaimsOnUnknownHosts,
 } from '../tables/claims.ts';
+import { LAST_SEEN } from '../tables/last-seen.ts';
 import nameEndangeredDeadline from './endangered.ts';
 
 export interface ClaimRequest {
@@ -36,7 +38,14 @@ export interface ClaimRequest {
 }
 
 const NamedClaim = z
-  .object({ hypervisor: z.string(), ...ClaimSchema.shape })
+  .object({
+    hypervisor: z.string(),
+    ...ClaimSchema.shape,
+    runUnderWay: z
+      .string()
+      .optional()
+      .describe('Only for a new claim: the run that has already begun to work on the hypervisor'),
+  })
   .meta({ id: 'Claim', description: 'A reservation that makes jobs skip a hypervisor until a given time' });
 export type ShownClaim = RecordOf<typeof NamedClaim>;
 
@@ -53,12 +62,17 @@ export const CLAIM_HYPERVISOR = defineAction({
     ),
   }),
   result: NamedClaim,
-  run: ({ until, ...input }, context) =>
-    claim(context.control, { ...input, by: context.by, until: parseUntil(until, context) }, context.now),
+  async run({ until, ...input }, context) {
+    const request = { ...input, by: context.by, until: parseUntil(until, context) };
+    const newClaim = await claim(context.control, request, context.now);
+    // In this order, a run either sees the claim or is named.
+    return { ...newClaim, runUnderWay: await findRunUnderWay(input.hypervisor, context) };
+  },
   description:
     'Reserves a hypervisor so that jobs skip it until the given time. Work that has already started on the hypervisor continues. You can give its full or short hostname.',
-  print: ({ hypervisor, by, until, reason }, { zone }) => [
+  print: ({ hypervisor, by, until, reason, runUnderWay }, { zone }) => [
     `${quoteReason(`${hypervisor} is claimed by ${by} until ${formatInstant(new Date(until), zone)}`, reason)}. Jobs will skip it until then.`,
+    ...(runUnderWay === undefined ? [] : [describeRunUnderWay(runUnderWay)]),
   ],
   warn: async (newClaim, context) =>
     (await warnOfUnknownHypervisor(newClaim, context)) ??
@@ -90,6 +104,22 @@ export const LIST_CLAIMS = defineAction({
     return [{ columns: ['hypervisor', 'by', 'until', 'why'], rows }];
   },
 });
+
+export function describeRunUnderWay(run: string): string {
+  return `However, a run has already begun to work on it, and may still drain or reboot it. To stop that, run: nightshift cancel ${run}`;
+}
+
+async function findRunUnderWay(
+  claimed: string,
+  { control, engine: { runs } }: ActionContext,
+): Promise<string | undefined> {
+  const fullNames = [...(await control.rows(LAST_SEEN)).keys()].filter((name) => shortName(name) === claimed);
+  for (const id of await runs.holders([claimed, ...fullNames].map((name) => `hypervisor ${name}`))) {
+    const run = id === undefined ? undefined : await runs.get(id);
+    if (run?.acting && !isOver(run.state) && !run.cancel) return id;
+  }
+  return undefined;
+}
 
 /** Claims that are valid at `now`, in natural order of hypervisors. */
 export async function listClaims(control: RunControl, now: EpochMs): Promise<readonly ShownClaim[]> {

@@ -151,7 +151,13 @@ async function takeTurn(ctx: Ctx, action: MachineAction, turnNumber: number): Pr
     const { updateWithinMinutes: withinMinutes, pollSeconds } = ctx.options;
     await removeOldKernels(ctx, name, ` in turn ${turnNumber}`);
     const command = { label: `Update ${name}`, host: name, ...(await updateCommand(ctx, name, key)) };
-    await runRemotely(ctx, key, { ...command, whyNot, withinMinutes, pollMs: pollSeconds * 1000 });
+    await runRemotely(ctx, key, {
+      ...command,
+      whyNot,
+      hasPointOfNoReturn: true,
+      withinMinutes,
+      pollMs: pollSeconds * 1000,
+    });
   }
   const options = {
     effect: 'idempotent',

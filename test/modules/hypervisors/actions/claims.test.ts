@@ -1,6 +1,9 @@
 /** Claims on hypervisors in the API: each change needs an operator and is audited. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { CLAIM_HYPERVISOR } from '../../../../src/modules/hypervisors/actions/claims.ts';
 import { openTestServer, READ, type TestServer } from '../../../core/http/support/server.ts';
+import { FIXED_KERNEL } from '../../../support/campaigns/fix-site.ts';
+import { KIM, openWatchedSite } from '../support/watched-site.ts';
 
 let testServer: TestServer;
 beforeAll(async () => {
@@ -56,4 +59,25 @@ it('the API for hypervisor claims rejects read-only tokens, and refuses to remov
   expect(read.status).toBe(403);
   expect(none.status).toBe(409);
   expect(none.json.detail).toContain('hv13 is not claimed');
+});
+
+it('names the run that has already begun on a claimed hypervisor, and how to cancel it', async () => {
+  const site = await openWatchedSite();
+  site.offer(FIXED_KERNEL);
+  await site.engine.control.setMode('freeze', KIM);
+  const options = { hypervisor: 'hv1', install: 'needed', outsideWindow: true };
+  const id = await site.engine.create({
+    job: 'reboot-hypervisor',
+    options,
+    acting: true,
+    trigger: { kind: 'cli' },
+  });
+  await site.pass(60_000);
+  const claim = async (hypervisor: string) => {
+    const [input, context] = [{ ...BODY, hypervisor }, site.context()];
+    return CLAIM_HYPERVISOR.print(await CLAIM_HYPERVISOR.run(input, context), context, input).slice(1);
+  };
+
+  expect(await claim('hv1')).toEqual([expect.stringContaining(`nightshift cancel ${id}`)]);
+  expect(await claim('hv2')).toEqual([]);
 });

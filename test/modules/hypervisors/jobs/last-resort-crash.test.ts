@@ -66,7 +66,7 @@ it('notifies the owner once and restarts each server once, wherever the daemon c
   const others = await everywhere(whole.boundaries.keys(), AT_ONCE, async (boundary) => {
     const { end } = await announceAndRestart(`crash-${boundary}`, boundary);
     // A request that may or may not have been sent is not repeated, so the servers are started without a reboot.
-    const isRequestInDoubt = whole.boundaries[boundary] === 'after begin-step reboot hv1';
+    const isRequestInDoubt = whole.boundaries[boundary] === 'after pass-point reboot hv1';
     if (isRequestInDoubt) {
       expect(end.calls).toEqual(RESTARTED.filter((call) => !/^(reboot|uncordon)/.test(call)));
       return undefined;

@@ -26,6 +26,7 @@ const BOUNDARIES = new Set([
   'create-run',
   'acquire-run',
   'begin-step',
+  'pass-point',
   'finish-step',
   'acquire-lease',
   'acquire-slot',
@@ -95,7 +96,7 @@ it('a reboot with a package update and a canary server has the same result if th
   const others = await everywhere(whole.boundaries.keys(), AT_ONCE, async (boundary) => {
     const { boundaries, asked, end } = await way(`boundary-${boundary}`, { boundary });
     const died = boundaries[boundary];
-    const doubt = died === 'after begin-step reboot hv1' ? ['reboot hv1'] : [];
+    const doubt = died === 'after pass-point reboot hv1' ? ['reboot hv1'] : [];
     if (!isDeepStrictEqual(end, whole.end) || !isDeepStrictEqual(asked, doubt)) return { died, asked, end };
     return undefined;
   });

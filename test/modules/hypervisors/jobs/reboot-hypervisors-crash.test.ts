@@ -23,6 +23,7 @@ const BOUNDARIES = new Set([
   'create-run',
   'acquire-run',
   'begin-step',
+  'pass-point',
   'finish-step',
   'acquire-lease',
   'acquire-slot',
@@ -127,7 +128,7 @@ async function decide({ engine }: Process, id: string, { calls }: FakeCloud): Pr
 
 /** Only a person can tell whether a reboot without visible effects has started. */
 function doubtAfter(boundary: string | undefined): string[] {
-  const [, step] = /^after begin-step (reboot .+)/.exec(boundary ?? '') ?? [];
+  const [, step] = /^after pass-point (reboot .+)/.exec(boundary ?? '') ?? [];
   return step === undefined ? [] : [step];
 }
 
@@ -149,7 +150,7 @@ it('a reboot campaign has the same result if the daemon crashes at any step', as
   // No server stays off while a person is asked, so the stopped one is started without a reboot.
   const calls = whole.end.calls.filter((call) => call !== 'reboot hv1' && call !== 'uncordon hv1');
   expect(others).toMatchObject([
-    { boundary: 'after begin-step reboot hv1', asked: [], violations: [], end: { calls } },
+    { boundary: 'after pass-point reboot hv1', asked: [], violations: [], end: { calls } },
   ]);
   expect(whole.boundaries.length).toBeGreaterThan(80);
   expect(whole.end.mails).toBe(1);
@@ -219,7 +220,7 @@ it('does not reboot a hypervisor on which a guest was started after the drain', 
 it('when a run is cancelled, does not enable a hypervisor that may be about to reboot', async () => {
   const { end } = await night({
     place: 'in doubt',
-    boundary: 'after begin-step reboot hv1',
+    boundary: 'after pass-point reboot hv1',
     cancelled: true,
   });
 

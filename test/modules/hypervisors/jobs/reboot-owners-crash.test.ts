@@ -25,6 +25,7 @@ const BOUNDARIES = new Set([
   'create-run',
   'acquire-run',
   'begin-step',
+  'pass-point',
   'finish-step',
   'acquire-lease',
   'acquire-slot',
@@ -108,7 +109,7 @@ it('a reboot that needs the consent of server owners has the same result if the 
   const calls = ['cordon hv1', 'stop gpu-a', 'stop gpu-b', 'start gpu-a', 'start gpu-b'];
   expect(others).toMatchObject([
     {
-      boundary: 'after begin-step reboot hv1',
+      boundary: 'after pass-point reboot hv1',
       end: { state: 'failed', calls, violations: [], mails: whole.end.mails },
     },
   ]);

@@ -35,7 +35,9 @@ async function play([options, fault]: Scene, nth?: number) {
   const world = { cloud, handback: new Map<string, readonly string[]>(), armed: true };
   const points: string[] = [];
   const deathAt = ({ script, when, key }: DeathPoint): boolean => {
-    const isAroundWork = ['after begin-step', 'before finish-step'].includes(`${when} ${script}`);
+    const isAroundWork = ['after begin-step', 'after pass-point', 'before finish-step'].includes(
+      `${when} ${script}`,
+    );
     if (!isAroundWork || (points.length === 0 && key !== 'guests of hv1, look 1')) return false;
     return points.push(`${when} ${script} ${key}`) - 1 === nth;
   };

@@ -87,7 +87,7 @@ describe('a failure before the host has gone down', () => {
 
   it('does not wait for a person with the servers off if the daemon has died just before its request to reboot', async () => {
     run.deathAt = ({ script, when, key }) =>
-      script === 'begin-step' && when === 'after' && key === 'reboot hv1';
+      script === 'pass-point' && when === 'after' && key === 'reboot hv1';
 
     await reboot();
     await eventually('the takeover', async () => (await run.work()).state !== 'running');

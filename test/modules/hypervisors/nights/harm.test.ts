@@ -207,11 +207,13 @@ it('does not try another target for a failed migration during a freeze', async (
       frozen ??= site.control.setMode('freeze', { by: 'kim', why: 'a test' });
   });
 
-  const { notes } = await site.play('reboot-hypervisor', { hypervisor: 'hv1' });
+  const { id, state } = await site.play('reboot-hypervisor', { hypervisor: 'hv1' });
   await frozen;
+  expect([site.events('migration asked').length, state]).toEqual([1, 'waiting']);
 
-  expect([site.events('migration asked').length, site.disabled()]).toEqual([1, []]);
-  expect(JSON.stringify(notes)).toMatch(/work is frozen/);
+  await site.control.setMode('', { by: 'kim', why: 'a test' });
+  await site.goOn(id);
+  expect([site.events('moved').length, site.events('booted').length, site.disabled()]).toEqual([1, 1, []]);
 });
 
 it('closes the breaker of a kernel that a newer one has replaced', async () => {

@@ -8,13 +8,14 @@ import { SERVER_MOVES } from '../../../../src/modules/hypervisors/tables/servers
 import { LOST_SERVERS, WATCHED_SERVERS } from '../../../../src/modules/hypervisors/tables/watched-servers.ts';
 import { unknownMoveWatch } from '../../../../src/modules/hypervisors/watch/verify-after-outage.ts';
 import { keepWatch } from '../../../../src/modules/hypervisors/watch/watch-loop.ts';
+import { openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
 import { openPatchSite, smallFleet } from '../../../support/campaigns/patch-site.ts';
 
 const KIM = { by: 'kim', why: 'test' };
 
 /** Nova goes away when the first of two servers has moved. The run has lost its patience when this returns, and Nova is back. */
 async function openInterruptedDrain(policy = 'live') {
-  const options = { allow: { cold: true, stop: true }, hosts: ['hv1'] };
+  const options = { allow: { cold: true }, hosts: ['hv1'] };
   const site = await openPatchSite(smallFleet({ hypervisors: 2, each: 2 }), options);
   onTestFinished(site.close);
   const { world, engine, cloud } = site;
@@ -22,8 +23,7 @@ async function openInterruptedDrain(policy = 'live') {
   for (const server of Object.values(world.state.servers)) server.metadata['nightshift:drain'] = policy;
   let hasGoneAway = false;
   world.watch(() => {
-    const isStopping = Object.values(world.state.servers).some(({ task }) => task === 'powering-off');
-    if (hasGoneAway || (site.moves().length === 0 && !isStopping)) return;
+    if (hasGoneAway || site.moves().length === 0) return;
     hasGoneAway = true;
     apiFaults.push({ service: 'compute', answer: 503 });
   });
@@ -69,14 +69,32 @@ it.for(['live', 'cold'])(
   },
 );
 
-it('starts a server again whose shutdown the outage has interrupted', async () => {
-  const site = await openInterruptedDrain('stop');
+it.for([1, 4, 9])(
+  'starts a server again whose shutdown an outage of %i h has interrupted, and asks nobody',
+  async (hours) => {
+    const options = { allow: { stop: true }, hosts: ['hv1'] };
+    const campaign = { armed: true, schedule: '30 22 * * *', window: 'nightly', options };
+    const site = await openDaemonSite({
+      hosts: 2,
+      serversPerHost: 2,
+      jobs: { 'reboot-hypervisors': campaign },
+    });
+    const { faults, servers } = site.world.state;
+    const countOff = () => Object.values(servers).filter(({ vmState }) => vmState !== 'active').length;
+    for (const server of Object.values(servers)) server.metadata['nightshift:drain'] = 'stop';
+    site.beforeStep(/^stop .* off /, () =>
+      site.beforeStep(/^stop .* off /, () => faults.api.push({ service: 'compute', answer: 503 })),
+    );
+    await site.skip((hours + 0.5) * HOUR_MS);
+    expect(countOff()).toBe(1);
+    expect((await site.engine.runs.open()).map(({ state }) => state)).not.toContain('needs-decision');
 
-  await site.watchOnce();
+    faults.api.splice(0);
+    await site.pass(HOUR_MS);
 
-  expect(await site.run()).toMatchObject({ state: 'succeeded' });
-  expect(Object.values(site.world.state.servers).filter(({ vmState }) => vmState !== 'active')).toEqual([]);
-});
+    expect([countOff(), site.disabled()]).toEqual([0, []]);
+  },
+);
 
 it('dates the move and its watch from the arrival, and not from the end of the outage', async () => {
   const { engine, firstMove, watchOnce } = await openInterruptedDrain();

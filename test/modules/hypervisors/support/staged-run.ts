@@ -35,6 +35,12 @@ export class StagedRun extends ConvergedSite {
   clients: Partial<Clients> = {};
   /** If this is set, a daemon that dies at this point begins the run. */
   deathAt?: (point: DeathPoint) => boolean;
+  /** Awaited before each request to the cloud or to a host. */
+  beforeRequest?: (...args: unknown[]) => Promise<unknown>;
+  /** Nobody has asked for the run. */
+  isScheduled = false;
+  /** Ends the daemon that `deathAt` has started. */
+  kill = (): void => {};
   readonly #changes = new Map<string, () => unknown>();
   readonly #deadlines = new Map<AbortController, number>();
   readonly #alarms = new Map<string, number>();
@@ -77,9 +83,11 @@ export class StagedRun extends ConvergedSite {
   /** Starts the job at 22:30, in a window that closes at 05:00, and works it as far as it goes. */
   async start(job: keyof typeof JOBS, options: Record<string, Json>): Promise<RunRecord> {
     this.#engine ??= (await this.#openEngine()).engine;
-    this.#id = await this.#engine.create({ job, options, trigger: { kind: 'cli', by: 'kim' }, acting: true });
+    const trigger = { kind: this.isScheduled ? 'cron' : 'cli', by: 'kim' } as const;
+    this.#id = await this.#engine.create({ job, options, trigger, acting: true });
     if (this.deathAt !== undefined) {
-      const { engine, died } = await this.#openEngine(this.deathAt);
+      const { engine, died, die } = await this.#openEngine(this.deathAt);
+      this.kill = die;
       void engine.workRunTree(this.#id);
       await died;
     }
@@ -106,15 +114,32 @@ export class StagedRun extends ConvergedSite {
     return (await engine.runs.get(this.#id))!;
   }
 
+  async close(): Promise<void> {
+    await this.#testBed?.close();
+    this.#testBed = undefined;
+  }
+
+  #intercept<Client extends object>(client: Client): Client {
+    const { beforeRequest } = this;
+    if (beforeRequest === undefined) return client;
+    return new Proxy(client, {
+      get(target, name) {
+        const member: unknown = Reflect.get(target, name);
+        if (typeof member !== 'function') return member;
+        return (...args: unknown[]) => beforeRequest(...args).then(() => member.apply(target, args));
+      },
+    });
+  }
+
   async #openEngine(deathAt?: (point: DeathPoint) => boolean): Promise<TestEngine<Clients>> {
-    if (this.#testBed === undefined) onTestFinished(() => this.#testBed?.close());
+    if (this.#testBed === undefined) onTestFinished(() => this.close());
     this.#testBed ??= await openTestBed();
     const { cloud, machines, handback, world } = this;
     const clients = clientsOver({
       ...world.clients,
       ...this.clients,
-      cloud,
-      host: (name) => machines.get(name) ?? cloud.host(name),
+      cloud: this.#intercept(cloud),
+      host: (name) => this.#intercept(machines.get(name) ?? cloud.host(name)),
       armed: true,
       window: NIGHTLY,
       handback: {

@@ -1,6 +1,8 @@
 /** Bugs in the guards that keep a former owner of a run, or a run during a freeze, from acting. */
 import { mutantsOf } from '../mutant.ts';
 
+const POINT = 'test/core/engine/point-of-no-return.test.ts';
+const LAST_CHECKS = 'test/modules/hypervisors/jobs/point-of-no-return.test.ts';
 const FENCING_TESTS = 'test/core/engine/fencing.test.ts';
 const DATA_LOSS_TESTS = 'test/core/engine/redis-trouble.test.ts';
 
@@ -33,7 +35,7 @@ export const FENCING = [
     [['one data loss is accepted twice', 'await trust.check(redis);', '']],
   ),
   ...mutantsOf(
-    'src/core/engine/lua/begin-step.lua',
+    'src/core/engine/lua/prelude/ownership.lua',
     [FENCING_TESTS],
     [
       ['a disruptive step begins during a halt', "mode[1] and mode[1] ~= ''", "mode[1] == 'freeze'"],
@@ -44,6 +46,54 @@ export const FENCING = [
     'src/core/engine/execution/step.ts',
     ['test/core/yaml-jobs/acting-command.test.ts'],
     [['a command that its host could not record is repeated', 'record?.untraced === true', 'false']],
+  ),
+  ...mutantsOf(
+    'src/core/engine/lua/pass-point.lua',
+    [POINT],
+    [['a step passes its point of no return during a freeze', 'refuse_disruption(args.run)', 'nil']],
+  ),
+  ...mutantsOf(
+    'src/core/engine/execution/step.ts',
+    [POINT],
+    [['a step is repeated after its point of no return', 'record.isBeforePoint === true', 'true']],
+  ),
+  ...mutantsOf(
+    'src/core/engine/lua/amend-journal.lua',
+    [POINT],
+    [["a second look refuses a person's decision", 'cjson.decode(overruled).isRechecked', 'false']],
+  ),
+  ...(
+    [
+      ['reboot/steps/reboot.ts', 'a reboot ignores a late freeze', 'await scope.pointOfNoReturn()'],
+      ['reboot/steps/reboot.ts', 'a reboot ignores a late breaker', 'await guard.whyStopped(scope)'],
+      [
+        'updates/install/steps/guard-update.ts',
+        'an update ignores a late breaker',
+        'await whyStopped?.(scope, kernel)',
+      ],
+      [
+        'drain/migration/steps/follow-live-migration.ts',
+        'a migration ignores a late freeze',
+        'await this.#scope.pointOfNoReturn()',
+      ],
+      [
+        'drain/migration/steps/cold-migrate.ts',
+        'a cold migration ignores a late freeze',
+        'await scope.pointOfNoReturn()',
+      ],
+      [
+        'drain/stop-and-start/steps/stop-guest.ts',
+        'a shutdown ignores a late breaker',
+        'await this.#move.whyFutile?.(this.#scope)',
+      ],
+      [
+        'drain/stop-and-start/steps/stop-guest.ts',
+        'a server stays off during a late freeze',
+        'this.#move.isAnotherStopping?.()',
+      ],
+    ] as const
+  ).flatMap(([file, bug, guard]) =>
+    mutantsOf(`src/modules/hypervisors/${file}`, [LAST_CHECKS], [[bug, guard, 'undefined']]),
   ),
   ...mutantsOf(
     'src/core/engine/lua/finish-step.lua',

@@ -25,7 +25,11 @@ export const ROLES = [
     'src/modules/hypervisors/reboot/steps/controllers/guard-controller-reboot.ts',
     [CONTROLLERS],
     [
-      ['a controller boots a kernel that has just crashed another', '(await whyNotFirst(scope)) ??', ''],
+      [
+        'a controller boots a kernel that has just crashed another',
+        'whyStopped,',
+        'whyStopped: async () => undefined,',
+      ],
       ['the quorum is not checked again before the reboot', ' ?? (await reboot.whyNot(scope))', ''],
       [
         'an enabled hypervisor is rebooted without a drain',

@@ -7,7 +7,13 @@ import type { CallScript, ScriptName } from '../../../../src/core/engine/redis/s
 import type { TableWrite } from '../../../../src/core/engine/tables.ts';
 
 /** These scripts change no tables except those in their argument `writes`. */
-const PLAIN_SCRIPTS: readonly ScriptName[] = ['begin-step', 'finish-step', 'update-run-status', 'take-mail'];
+const PLAIN_SCRIPTS: readonly ScriptName[] = [
+  'begin-step',
+  'pass-point',
+  'finish-step',
+  'update-run-status',
+  'take-mail',
+];
 
 const START = '{nightshift}:table:';
 

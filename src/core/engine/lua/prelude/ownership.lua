@@ -40,6 +40,14 @@ local function fenced(run)
   return nil, losses
 end
 
+-- Returns nil if the run may begin a disruption, otherwise the reply that tells its owner why not.
+local function refuse_disruption(run)
+  local cancel = redis.call('HGET', run_key(run), 'cancel')
+  if cancel then return { 'CANCELLED', 0, cancel } end
+  local mode = redis.call('HMGET', key('meta'), 'mode', 'modeWhy')
+  if mode[1] and mode[1] ~= '' then return { 'FROZEN', 0, mode[2] or '' } end
+end
+
 -- Starts or renews the lease of a run's owner. The lease ends when the run is due again.
 local function extend_lease(run)
   redis.call('HSET', run_key(run), 'leaseUntil', now_ms + args.leaseMs)

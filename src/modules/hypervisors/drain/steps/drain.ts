@@ -138,7 +138,8 @@ export class Drain {
 
     const isAnotherServerOff = guest.by === 'stop' && this.#stopping.length > 0;
     const ctx = isAnotherServerOff ? failingInsteadOfWaiting(this.#ctx) : this.#ctx;
-    const migrated = await tryStep(async () => MOVE_FUNCTIONS[guest.by](ctx, move));
+    const isAnotherStopping = () => touched.values().some(({ id, by }) => by === 'stop' && id !== guest.id);
+    const migrated = await tryStep(async () => MOVE_FUNCTIONS[guest.by](ctx, { ...move, isAnotherStopping }));
     if (!migrated.ok) return this.#handleFailure(move, migrated.error);
     const result = migrated.value;
     if (result?.how === 'late') return asReason('drain-stopped', formatLate(result.why));

@@ -4,7 +4,6 @@ import { formatDuration } from '../../../../common/format.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { allowedMs } from '../../../openstack/fleet/bandwidth.ts';
 import { whyHarmStopsRun } from '../../harm/steps/find-harm.ts';
-import { REBOOT_JOB } from '../../names/jobs.ts';
 import type { MigrateSettings } from '../migrate-settings.ts';
 
 /** Journals store this, so its fields keep their names. */
@@ -54,8 +53,10 @@ export interface GuestMove {
    * a wait may have outlasted the maintenance window. `takesMs`: how long the request will take.
    */
   readonly whyLate: (now: Date, takesMs?: number) => string | undefined;
-  /** Why the work for which the guest moves can no longer be done. It is asked before each migration. */
+  /** Why the work for which the guest moves can no longer be done. It is asked before each request. */
   readonly whyFutile?: ((scope: MoveScope) => Promise<string | undefined>) | undefined;
+  /** Whether another server is being shut down too, which must not stay off until a freeze has ended. */
+  readonly isAnotherStopping?: () => boolean;
   readonly settings: MigrateSettings;
   /** Move it to its target or not at all. */
   readonly mustUsePlannedTarget?: true;
@@ -89,7 +90,8 @@ export type MoveScope = Pick<
   | 'table'
   | 'mail'
   | 'journal'
-  | 'activityOf'
+  | 'resumed'
+  | 'pointOfNoReturn'
 >;
 
 /** Call it immediately before the guest is disturbed. It returns undefined if that is still permitted. */
@@ -103,14 +105,6 @@ export function refuseIfNoTimeToMigrate(move: GuestMove, scope: Pick<MoveScope, 
   const { ramMb, mbPerSecond } = move.guest;
   const why = move.whyLate(scope.now(), (ramMb / mbPerSecond) * 1000);
   return why === undefined ? undefined : { how: 'late', why };
-}
-
-/** A freeze holds a run only before a step. Call this before a request that follows a wait or a failure within its step. */
-export async function refuseIfFrozen(scope: MoveScope): Promise<TooLate | undefined> {
-  const { stoppedBy } = await scope.activityOf(REBOOT_JOB);
-  return stoppedBy.some(({ kind }) => kind === 'freeze')
-    ? { how: 'late', why: 'all work is frozen' }
-    : undefined;
 }
 
 /** Call it immediately before a migration starts. It returns undefined unless harm has stopped the work. */

@@ -26,7 +26,10 @@ type StepResult = {
 /** Nobody is watching a scheduled run, so it sits out an outage of OpenStack before it asks what has become of a server. */
 const PATIENCE_MS = 3 * HOUR_MS;
 
-/** Like `ctx.step`, for the step that moves or stops a guest. Adds what it did to the history of the server. */
+/**
+ * Like `ctx.step`, for the step that moves or stops a guest. Adds what it did to the history of the server. `act` must
+ * call `pointOfNoReturn` before each request.
+ */
 export function moveStep<Result extends StepResult>(
   ctx: Context<unknown>,
   move: GuestMove,
@@ -46,7 +49,8 @@ export function moveStep<Result extends StepResult>(
     details: moveDetails(move),
   };
   const patienceMs = SCHEDULED_RUN.test(topRunOf(ctx.runId)) ? PATIENCE_MS : undefined;
-  return ctx.step<Result>(move.key, { ...options, ...display, verify, patienceMs }, async (scope) =>
+  const stepOptions = { ...options, ...display, verify, patienceMs, hasPointOfNoReturn: true };
+  return ctx.step<Result>(move.key, stepOptions, async (scope) =>
     recordResult(ctx, scope, move, { result: await act(scope) }),
   );
 }

@@ -13,7 +13,12 @@ import { pathTo } from '../../../../core/console/parts/links.ts';
 import { when } from '../../../../core/console/parts/times.ts';
 import { describeOrphanedChange } from '../../../../core/orphans/describe-orphans.ts';
 import { recordedOrphans } from '../../../../core/orphans/find-orphans.ts';
-import { CLAIM_HYPERVISOR, listClaims, UNCLAIM_HYPERVISOR } from '../../actions/claims.ts';
+import {
+  CLAIM_HYPERVISOR,
+  describeRunUnderWay,
+  listClaims,
+  UNCLAIM_HYPERVISOR,
+} from '../../actions/claims.ts';
 import nameEndangeredDeadline from '../../actions/endangered.ts';
 import { listMaintenances, UNDRAIN_HYPERVISOR } from '../../actions/maintenance.ts';
 import { RETURN_ORPHAN } from '../../actions/orphans.ts';
@@ -43,7 +48,9 @@ const forms: ConsoleForms = {
             params: { hypervisor },
             body: { until, reason },
           });
-          const text = `You have claimed ${hypervisor} until ${when(claim.until, visit)}.`;
+          const underWay =
+            claim.runUnderWay === undefined ? '' : ` ${describeRunUnderWay(claim.runUnderWay)}`;
+          const text = `You have claimed ${hypervisor} until ${when(claim.until, visit)}.${underWay}`;
           const undo = existingClaim ? undefined : { form: 'unclaim', subject: { hypervisor } };
           return withWarning({ text, undo }, await nameEndangeredDeadline(stop, visit));
         },

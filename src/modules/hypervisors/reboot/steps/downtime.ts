@@ -1,11 +1,13 @@
 /** The working state of one reboot, from the start of the drain until the hypervisor is back in service. */
 
+import { BREAKERS, whyOpen } from '../../../../core/breakers/breakers.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { whyTooLate } from '../../../../core/steps/maintenance-window.ts';
 import { Drain } from '../../drain/steps/drain.ts';
 import { whyKernelIsStopped } from '../../harm/breakers/steps/stopped-kernels.ts';
 import { scheduleOverdueMail } from '../../machine/compute-service/steps/overdue-mail.ts';
 import { RolePrecautions } from '../../machine/roles/steps/role-precautions.ts';
+import { ALL_REBOOTS } from '../../names/breakers.ts';
 import type { MovedServer } from '../../names/moved-server.ts';
 import type { Agreements } from '../../obstacles/servers/drain-policy.ts';
 import { longestBootTimeout } from '../../options/boot-timeout.ts';
@@ -45,7 +47,7 @@ export function beginDowntime({ ctx, name }: RebootWork, check: ReadyToDrain): D
     touched,
     settings: { ...ctx.options, agreed, avoid: [...avoid] },
     whyLate: (now, takesMs) => whyTooLateToReboot({ ctx, before }, now, takesMs),
-    whyFutile: (scope) => whyDrainIsFutile({ ctx, name, before }, scope),
+    whyFutile: (scope) => whyBreakerForbids({ ctx, name, before }, scope),
     runChecksMovedServersLater: true,
     onProgress: (done, total) => ctx.progress(done, total, 'servers moved'),
   });
@@ -71,25 +73,19 @@ export function hasStoppedServers({ touched }: Downtime): boolean {
 }
 
 /**
- * The check before the drain cannot always know which kernel the update will bring, so its breaker is read again.
- * Breakers do not apply when a person has named this one hypervisor.
+ * Each migration, shutdown, installation and reboot asks this last before its point of no return. Pass `kernel` once it is
+ * known, because the update may bring another one than was intended. Breakers do not apply when a person has named this
+ * one hypervisor, and only that of the kernel applies to a run that a person has resumed.
  */
-export async function whyNewKernelIsStopped(
-  { ctx, name, before }: Downtime,
-  scope: StepScope,
-  kernel: string,
+export async function whyBreakerForbids(
+  { ctx, name, before }: Pick<Downtime, 'ctx' | 'name' | 'before'>,
+  scope: Pick<StepScope, 'table' | 'now' | 'resumed'>,
+  kernel = before.intendedKernel,
 ): Promise<string | undefined> {
-  if (ctx.options.askedBy === 'person' || kernel === before.next) return undefined;
-  return whyKernelIsStopped(ctx, scope, kernel, name);
-}
-
-/** Once its kernel is stopped, the reboot is off, and the remaining servers would be crowded onto unpatched hypervisors. */
-export async function whyDrainIsFutile(
-  { ctx, name, before: { intendedKernel } }: Pick<Downtime, 'ctx' | 'name' | 'before'>,
-  scope: Pick<StepScope, 'table' | 'now'>,
-): Promise<string | undefined> {
-  if (ctx.options.askedBy === 'person' || intendedKernel === undefined) return undefined;
-  return whyKernelIsStopped(ctx, scope, intendedKernel, name);
+  if (ctx.options.askedBy === 'person') return undefined;
+  const whyKernel = kernel === undefined ? undefined : await whyKernelIsStopped(ctx, scope, kernel, name);
+  if (whyKernel !== undefined || scope.resumed) return whyKernel;
+  return whyOpen(Object.fromEntries(await scope.table(BREAKERS).all()), ALL_REBOOTS, ctx.zone ?? 'UTC');
 }
 
 /** Why a reboot that begins `delayMs` after `now` would not end within the window, or undefined if it would. */

@@ -9,7 +9,7 @@ import {
 import { asReason } from '../../names/reason.ts';
 import { type ReadyToBoot, updateBesideGuests } from '../../updates/install/steps/update-host.ts';
 import type { ExpectedHost } from '../boot-checks/post-reboot-checks.ts';
-import type { Downtime } from './downtime.ts';
+import { type Downtime, whyBreakerForbids } from './downtime.ts';
 import { stopRemainingServers } from './prepare-for-reboot.ts';
 import { confirmRebootIsPossible } from './readiness/confirm-reboot.ts';
 import { recordUuid } from './recovery/check-reset.ts';
@@ -56,7 +56,13 @@ async function updateBeforeShutdowns(downtime: Downtime): Promise<EarlyUpdate | 
   const units = await tryStep(() => recordFaultyUnits(ctx, name));
   if (!units.ok) return notRebooted(asReason('step-failed', units.error.message));
 
-  const tried = await tryStep(() => updateBesideGuests(ctx, { ...before, name }));
+  const tried = await tryStep(() =>
+    updateBesideGuests(ctx, {
+      ...before,
+      name,
+      whyStopped: (scope, kernel) => whyBreakerForbids(downtime, scope, kernel),
+    }),
+  );
   if (!tried.ok) return toSetback('update', tried.error);
   if (tried.value === 'needs-empty-host') return { kind: 'left-for-later' };
   const updated = judgeUpdate({ ok: true, value: tried.value });

@@ -6,7 +6,7 @@ import { bootTimeoutOf } from '../../options/boot-timeout.ts';
 import type { ReadyToBoot } from '../../updates/install/steps/update-host.ts';
 import { verifyHost } from '../boot-checks/steps/verify-host.ts';
 import { renewPauses } from '../hold-off/steps/pause-other-systems.ts';
-import { type Downtime, hasStoppedServers, whyNewKernelIsStopped, whyTooLateToReboot } from './downtime.ts';
+import { type Downtime, hasStoppedServers, whyBreakerForbids, whyTooLateToReboot } from './downtime.ts';
 import type { Emptied } from './empty-hypervisor.ts';
 import { guardHypervisorReboot } from './guard-hypervisor-reboot.ts';
 import { recordEmptyReboot } from './recovery/check-reset.ts';
@@ -33,14 +33,16 @@ export function hypervisorAsMachine(downtime: Downtime, emptied: Emptied): Machi
         ? ((await paused.roles.whyNotNow(scope)) ?? renewPauses(ctx, name, { paused, scope }))
         : undefined,
 
+    whyStopped: (scope, kernel = emptied.update?.next) => whyBreakerForbids(downtime, scope, kernel),
+
     guardReboot: (update) =>
       guardHypervisorReboot(ctx, {
         name,
         expected: expectedAfter(update),
         backWithinMinutes,
         hasStoppedServers: hasStoppedServers(downtime),
-        whyNotNow: async (scope) =>
-          (await whyNewKernelIsStopped(downtime, scope, update.next)) ?? whyNotNow(downtime, scope),
+        whyNotNow: (scope) => whyNotNow(downtime, scope),
+        whyStopped: (scope) => whyBreakerForbids(downtime, scope, update.next),
       }),
 
     async awaitBoot({ firmware = before.firmware }) {

@@ -8,7 +8,7 @@ import { endWatch } from '../../harm/crashed-machines/steps/watch-machine.ts';
 import { containHarm } from '../../harm/steps/contain-harm.ts';
 import { COUNT_GUESTS } from '../../machine/probes/host-guests.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
-import { type Reason, type StoredReason, storeReason } from '../../names/reason.ts';
+import { asReason, type Reason, type StoredReason, storeReason } from '../../names/reason.ts';
 import { rebootKey } from '../../names/step-keys.ts';
 
 type Ctx = Context<{ readonly reboot: string }>;
@@ -29,6 +29,8 @@ export interface RebootGuard {
   /** The last checks before the request. */
   readonly findObstacle: (scope: StepScope) => Promise<Reason<ObstacleCode> | undefined>;
   readonly beforeRequest?: () => Promise<void>;
+  /** The very last check, for the breakers that another run may have opened during the others. */
+  readonly whyStopped: (scope: StepScope) => Promise<string | undefined>;
   /** A check or the machine has refused. Returns the result of the step, or throws to fail it. */
   readonly onRefusal: (refusal: StoredReason, scope: StepScope) => Promise<RebootRequestResult>;
 }
@@ -65,6 +67,7 @@ export async function rebootMachine(
     label: `Reboot ${name}`,
     phase: 'reboot',
     disruptive: true,
+    hasPointOfNoReturn: true,
     timeoutMs: 15 * MINUTE_MS,
     ...guard.stepOptions,
   };
@@ -73,6 +76,10 @@ export async function rebootMachine(
     if (obstacle !== undefined) return guard.onRefusal(storeReason(obstacle), scope);
 
     await guard.beforeRequest?.();
+    const stop = asReason('not-ready', await guard.whyStopped(scope));
+    if (stop !== undefined) return guard.onRefusal(storeReason(stop), scope);
+
+    await scope.pointOfNoReturn();
     scope.log.info('Rebooting.');
     const request = await requestReboot(ctx, boot, scope);
     if (!request.asked) return guard.onRefusal(request, scope);

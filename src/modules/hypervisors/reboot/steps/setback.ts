@@ -6,6 +6,7 @@ import { FROZEN, NOT_IN_RETRY } from '../../../../core/engine/errors.ts';
 import type { TriedStep } from '../../../../core/steps/try-step.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
+import { UPDATE_STOPPED } from '../../updates/install/steps/guard-update.ts';
 import type { ReadyToBoot, UpdateResult } from '../../updates/install/steps/update-host.ts';
 
 /** The machine was not rebooted, and can return to service. If that fails, the run is resumed at the step of `error`. */
@@ -34,10 +35,11 @@ export function failedReboot(error: Error): FailedReboot {
   return { kind: 'failed', during: 'reboot', error };
 }
 
-/** A step that was refused during a freeze or a second look has not touched the machine. */
+/** A step that was refused by a breaker, or during a freeze or a second look, has not touched the machine. */
 export function toSetback(during: FailedReboot['during'], error: Error): Setback {
   const code = codeOf(error);
-  if (code === FROZEN || code === NOT_IN_RETRY) return notRebooted(asReason('not-ready', error.message));
+  if (code === FROZEN || code === UPDATE_STOPPED || code === NOT_IN_RETRY)
+    return notRebooted(asReason('not-ready', error.message));
   return { kind: 'failed', during, error };
 }
 

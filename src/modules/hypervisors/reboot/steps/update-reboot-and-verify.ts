@@ -2,6 +2,7 @@
 
 import { codeOf } from '../../../../common/errors.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
+import { StepFailed } from '../../../../core/engine/errors.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { failingInsteadOfWaiting } from '../../drain/stop-and-start/steps/without-waiting.ts';
 import type { HostCheck } from '../../machine/probes/check.ts';
@@ -91,8 +92,10 @@ async function rebootIfReady(ctx: Ctx, machine: Machine, update: ReadyToBoot): P
 
   const { error } = request;
   const code = codeOf(error) || codeOfEarlierObstacle(error.message);
-  const isUntouched = code === 'records-unreadable';
-  return isUntouched ? notRebooted(asReason(code, error.message), error) : toSetback('reboot', error);
+  if (code === 'records-unreadable') return notRebooted(asReason(code, error.message), error);
+  const setback = toSetback('reboot', error);
+  const hasCheckFailed = setback.kind === 'failed' && error instanceof StepFailed && error.isBeforePoint;
+  return hasCheckFailed ? notRebooted(asReason('step-failed', error.message), error) : setback;
 }
 
 async function verifyReboot(

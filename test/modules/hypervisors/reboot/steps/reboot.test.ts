@@ -95,6 +95,7 @@ describe('a reboot request with an unknown outcome', () => {
         backWithinMinutes: 0.001,
         hasStoppedServers: false,
         whyNotNow: async () => undefined,
+        whyStopped: async () => undefined,
       });
 
       await rebootMachine(runCtx, { name: 'hv1', bootId: 'boot-1' }, guard);

@@ -16,7 +16,6 @@ import {
   logArrival,
   type MigrationOutcome,
   refuseAfterHarm,
-  refuseIfFrozen,
   refuseIfNoTimeToMigrate,
   timeLimitMs,
 } from '../../steps/guest.ts';
@@ -64,7 +63,6 @@ class ColdMigration {
   readonly #whyClusterNotReady: ReturnType<typeof createClusterCheck>;
   readonly #guard: InterruptionGuard;
   #isRequested = false;
-  #turnsToRequest = 0;
   #isConfirmed = false;
   /** Made once for each request, if the drain has planned no target. Without a `target`, Nova's scheduler chooses. */
   #choice: { readonly target: string | undefined } | undefined;
@@ -147,7 +145,6 @@ class ColdMigration {
   async #request(server: Server): Promise<MigrationOutcome | undefined> {
     const [ctx, move, scope] = [this.#ctx, this.#move, this.#scope];
     const { id, name, isStopped } = move.guest;
-    this.#turnsToRequest += 1;
     const planned = move.guest.target ?? (await this.#chooseTarget());
     scope.revoked.throwIfAborted();
 
@@ -156,10 +153,12 @@ class ColdMigration {
     const refusal = (await refuseAfterHarm(ctx, move, scope)) ?? refuseIfNoTimeToMigrate(move, scope);
     if (refusal !== undefined) return refusal;
     if (whyWaiting !== undefined) return undefined;
-    const frozen = this.#turnsToRequest > 1 ? await refuseIfFrozen(scope) : undefined;
-    if (frozen !== undefined) return frozen;
 
     const target = await avoidStoppedKernels(ctx, scope, move, { target: planned });
+    // Choosing another target takes time, in which a breaker may have opened.
+    const stop = await refuseAfterHarm(ctx, move, scope);
+    if (stop !== undefined) return stop;
+    await scope.pointOfNoReturn();
     await ctx.cloud.coldMigrate(id, target);
     this.#isRequested = true;
     const message = isStopped

@@ -17,7 +17,6 @@ import {
   type MigrationOutcome,
   type MoveScope,
   refuseAfterHarm,
-  refuseIfFrozen,
   refuseIfNoTimeToMigrate,
   refuseIfTooLate,
 } from '../../steps/guest.ts';
@@ -46,7 +45,6 @@ export class LiveMigration {
   /** Aborted when the step ends, or when an operator stops the run. */
   readonly #signal: AbortSignal;
   #isRequested = false;
-  #turnsToRequest = 0;
   /** Made once for each attempt, and kept while its request has to wait. Without a `target`, Nova's scheduler chooses. */
   #choice: { readonly target: string | undefined } | undefined;
   readonly #whyClusterNotReady: ReturnType<typeof createClusterCheck>;
@@ -136,7 +134,6 @@ export class LiveMigration {
   /** Requests the migration, unless it must wait or is no longer permitted. */
   async #request(): Promise<MigrationOutcome | undefined> {
     const { guest } = this.#move;
-    this.#turnsToRequest += 1;
     const harm = await this.#refuseAfterHarm();
     if (harm !== undefined) return harm;
     const whyWaiting = (await this.#whyClusterNotReady()) ?? (await this.#chooseTarget());
@@ -150,9 +147,7 @@ export class LiveMigration {
       this.#whyPending = whyWaiting;
       return undefined;
     }
-    const isLaterTurn = this.#turnsToRequest > 1 || this.#attempts.ended.length > 0;
-    const frozen = isLaterTurn ? await refuseIfFrozen(this.#scope) : undefined;
-    if (frozen !== undefined) return frozen;
+    await this.#scope.pointOfNoReturn();
     await this.#ctx.cloud.liveMigrate(guest.id, target);
     this.#isRequested = true;
     this.#whyPending = NOT_STARTED;

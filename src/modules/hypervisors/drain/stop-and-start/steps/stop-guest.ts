@@ -8,13 +8,7 @@ import type { Server } from '../../../../openstack/fleet/cloud.ts';
 import { decideDrain } from '../../../obstacles/servers/drain-policy.ts';
 import { undoInstructionsFor } from '../../../tables/hand-back.ts';
 import { shutdownKey } from '../../../tables/journaled-moves.ts';
-import {
-  type GuestMove,
-  refuseIfFrozen,
-  refuseIfTooLate,
-  type TooLate,
-  timeLimitMs,
-} from '../../steps/guest.ts';
+import { type GuestMove, refuseIfTooLate, type TooLate, timeLimitMs } from '../../steps/guest.ts';
 import { moveStep } from '../../steps/record-move.ts';
 import { actionSinceStop } from '../acted-since-stop.ts';
 import { createInterruptionGuard, type InterruptionGuard } from './interruption-guards.ts';
@@ -111,20 +105,26 @@ class StopRequest {
     const server = await this.#ctx.cloud.server(this.#move.guest.id);
     const down = asDown(server);
     if (server === undefined || down !== undefined) return down;
+    // A halt or a cancellation need not wait for the checks: the point refuses at once.
+    if (this.#scope.revoked.aborted) await this.#passPoint();
     this.#scope.revoked.throwIfAborted();
     const needsPreparation = PREPARATIONS.has(server.status);
     if (needsPreparation && this.#isPrepared) return undefined;
 
-    const hasWaited = this.#whyPending !== undefined && !this.#isPrepared;
     this.#whyPending = await this.#guard(server);
     const late = refuseIfTooLate(this.#move, this.#scope);
     if (late !== undefined) return late;
     if (this.#whyPending !== undefined) return undefined;
-    const frozen = hasWaited ? await refuseIfFrozen(this.#scope) : undefined;
-    if (frozen !== undefined) return frozen;
+    const futility = await this.#move.whyFutile?.(this.#scope);
+    if (futility !== undefined) return { how: 'late', why: futility };
+    await this.#passPoint();
     if (!needsPreparation) return this.#stop();
     await this.#prepare(server.status);
     return undefined;
+  }
+
+  #passPoint(): Promise<void> {
+    return this.#scope.pointOfNoReturn({ failsIfFrozen: this.#move.isAnotherStopping?.() });
   }
 
   async #prepare(status: string): Promise<void> {

@@ -26,16 +26,18 @@ export interface ControllerReboot extends RunningBoot {
 export function guardControllerReboot(
   ctx: Context<unknown>,
   reboot: ControllerReboot,
-  whyNotFirst: ControllerReboot['whyNot'],
+  whyStopped: RebootGuard['whyStopped'],
 ): RebootGuard {
   const { name } = reboot;
   return {
     stepOptions: { effect: 'idempotent' },
 
     async findObstacle(scope) {
-      const why = (await whyNotFirst(scope)) ?? (await whyInNova(ctx, name)) ?? (await reboot.whyNot(scope));
+      const why = (await whyInNova(ctx, name)) ?? (await reboot.whyNot(scope));
       return asReason('not-ready', why);
     },
+
+    whyStopped,
 
     async onRefusal({ why }, scope) {
       const wasInterrupted = scope.attempt > 1 && !scope.resumed;

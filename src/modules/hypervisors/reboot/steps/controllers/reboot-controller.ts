@@ -109,7 +109,8 @@ async function prepareAndReboot(ctx: Ctx, controller: CheckedController): Promis
     ...machine,
     update: await replayEarlierUpdate(ctx, machine),
   });
-  if (reboot.kind === 'not-rebooted') return notRebootedError(name, reboot.obstacle.facts.finding);
+  if (reboot.kind === 'not-rebooted')
+    return reboot.error ?? notRebootedError(name, reboot.obstacle.facts.finding);
   if (reboot.kind === 'failed') return reboot.error;
   return roles.awaitRecovery();
 }

@@ -33,6 +33,7 @@ export async function resetHost(
       phase: 'reboot',
       effect: 'once',
       disruptive: true,
+      hasPointOfNoReturn: true,
       verifyTimeoutMs: waitTimeoutOf(backWithinMinutes),
       verify: async (scope) =>
         (await answersInTime(ctx, name, backWithinMinutes, scope))
@@ -52,6 +53,7 @@ export async function resetHost(
       const check = await checkReset(ctx, name, { run, armed: ctx.armed }, scope);
       if (check.kind === 'refused') throw notResetError(check.why);
       const { bmc, power, isIdentified } = check;
+      await scope.pointOfNoReturn();
       scope.log.warn('resetting the host through its BMC', {
         power,
         uuid: isIdentified ? 'matches' : 'not compared',

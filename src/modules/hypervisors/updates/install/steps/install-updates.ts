@@ -15,6 +15,7 @@ import { PACKAGE_PROBE_MS } from '../../package-managers/steps/ask-packages.ts';
 import { checkPackages } from '../../patched/steps/check-packages.ts';
 import { whyNoRoomForKernel } from '../old-kernels.ts';
 import { fetchUpdates } from './fetch-updates.ts';
+import { guardUpdate } from './guard-update.ts';
 import type { HostToUpdate, InstallSettings } from './list-packages.ts';
 import { removeOldKernels } from './remove-old-kernels.ts';
 
@@ -91,13 +92,14 @@ export function installCommand({ manager, updates }: PlannedInstall): Pick<Remot
 
 export async function installUpdates(
   ctx: Context<InstallSettings>,
-  { name, whyNotInstall: whyNot }: Pick<HostToUpdate, 'name' | 'whyNotInstall'>,
-  installation: PlannedInstall,
+  { name, ...checks }: Omit<HostToUpdate, 'bootId' | 'next'>,
+  installation: PlannedInstall & { readonly kernel?: string },
 ): Promise<void> {
   const { updateWithinMinutes: withinMinutes = 60 } = ctx.options;
   const command = { host: name, ...installCommand(installation), withinMinutes, pollMs: POLL_MS };
   const label = `Install the updates on ${name}`;
-  await runRemotely(ctx, `install updates on ${name}`, { ...command, whyNot, label, phase: 'reboot' });
+  const guard = guardUpdate(checks, installation.kernel);
+  await runRemotely(ctx, `install updates on ${name}`, { ...command, ...guard, label, phase: 'reboot' });
 }
 
 /** Throws a permanent error unless the host has these versions now, whatever the package manager has claimed. */

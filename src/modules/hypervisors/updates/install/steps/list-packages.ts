@@ -20,6 +20,8 @@ export interface HostToUpdate {
   readonly next: string;
   /** Called just before an installation, which is not started if this returns a reason. */
   readonly whyNotInstall?: (scope: StepScope) => Promise<string | undefined>;
+  /** Why a breaker forbids an update that brings this kernel, or the one that was expected. */
+  readonly whyStopped?: (scope: StepScope, kernel?: string) => Promise<string | undefined>;
 }
 
 export const LIST_PACKAGES = { effect: 'read', timeoutMs: 6 * PACKAGE_PROBE_MS } as const;

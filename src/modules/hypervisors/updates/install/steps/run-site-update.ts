@@ -3,8 +3,9 @@
 import { PermanentError } from '../../../../../common/errors.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { remoteStep, timeFor } from '../../../../../core/steps/remote-command.ts';
+import { guardUpdate } from './guard-update.ts';
 import { POLL_MS } from './install-updates.ts';
-import type { InstallSettings } from './list-packages.ts';
+import type { HostToUpdate, InstallSettings } from './list-packages.ts';
 
 type Ctx = Context<HostUpdateSettings>;
 
@@ -13,7 +14,11 @@ const PROBE_MS = 120_000;
 const LAST_LINES = 3;
 
 /** Runs the command in the option `update`, unless `updateProbe` reports that there is nothing to do. */
-export async function runSiteUpdate(ctx: Ctx, name: string, command: string): Promise<void> {
+export async function runSiteUpdate(
+  ctx: Ctx,
+  { name, whyStopped }: HostToUpdate,
+  command: string,
+): Promise<void> {
   const { updateProbe, updateWithinMinutes: withinMinutes = 60 } = ctx.options;
   const argv = ['sh', '-c', command];
   const remote = remoteStep(ctx, {
@@ -23,6 +28,7 @@ export async function runSiteUpdate(ctx: Ctx, name: string, command: string): Pr
     withinMinutes,
     pollMs: POLL_MS,
     orPlainly: true,
+    ...guardUpdate({ whyStopped }),
   });
   const timeoutMs = timeFor({ withinMinutes }) + 2 * PROBE_MS;
   const whyStillPending = async ({ signal }: StepScope): Promise<string | undefined> => {
@@ -38,6 +44,7 @@ export async function runSiteUpdate(ctx: Ctx, name: string, command: string): Pr
       // Without a probe, an update with an unknown outcome is left for a person to decide.
       effect: updateProbe === undefined ? 'once' : 'verify',
       disruptive: true,
+      hasPointOfNoReturn: true,
       command: remote.command,
       timeoutMs,
       verifyTimeoutMs: timeoutMs,

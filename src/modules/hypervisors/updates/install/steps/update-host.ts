@@ -89,7 +89,7 @@ async function installUpdateGoal(
   const { fixes = [], unfetched } = goal ?? {};
   if (!changesPackages && fixes.length === 0) return { next: host.next, unfetched };
 
-  if (siteCommand !== undefined) await runSiteUpdate(ctx, host.name, siteCommand);
+  if (siteCommand !== undefined) await runSiteUpdate(ctx, host, siteCommand);
   else if (hasUpdates) await installUpdates(ctx, host, goal);
   const changes = goal === null ? [] : await finishUpdate(ctx, host, goal);
   const boot = await recordNextBoot(ctx, host, { changesPackages, hasUpdates });

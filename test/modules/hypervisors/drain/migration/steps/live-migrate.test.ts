@@ -41,7 +41,7 @@ it('identifies a live migration step by its server and its target', async () => 
         timers: REAL_TIMERS,
         now: () => new Date(0),
         table,
-        activityOf: async () => ({ isRunning: true, stoppedBy: [] }),
+        pointOfNoReturn: async () => {},
       }),
   } as unknown as Context<MigrateSettings>;
   const guest: Guest = {

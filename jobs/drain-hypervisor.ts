@@ -5,6 +5,7 @@ import { joinClauses } from '../src/common/text/sentence.ts';
 import { defineJob } from '../src/context.ts';
 import { toSentences } from '../src/core/reports/text.ts';
 import { REFUSED } from '../src/core/steps/refused.ts';
+import { judgeStartTry } from '../src/modules/hypervisors/drain/stop-and-start/steps/start-again.ts';
 import { Verdict } from '../src/modules/hypervisors/names/verdict.ts';
 import { MaintenanceOptions } from '../src/modules/hypervisors/options/maintenance-options.ts';
 import { warnOfMismatches } from '../src/modules/hypervisors/options/steps/warn-of-mismatches.ts';
@@ -47,7 +48,9 @@ export default defineJob({
     const report = { headline: `${headline}.`, sections };
     ctx.report({ ...report, ...(verdict === Verdict.notStarted && { code: REFUSED }) });
     // Only a maintenance with an end has been announced. Failures are always worth a mail.
-    if (verdict === Verdict.maintained ? maintenance.until !== null : verdict !== Verdict.notStarted)
+    const isWorthMail =
+      verdict === Verdict.maintained ? maintenance.until !== null : verdict !== Verdict.notStarted;
+    if ((await judgeStartTry(ctx))?.isNews ?? isWorthMail)
       await notifyOperators(ctx, 'result', report, { reportsFailure: verdict !== Verdict.maintained });
     if (error !== undefined) throw error;
     if (verdict !== Verdict.maintained) throw new PermanentError(joinClauses(headline, why));

@@ -72,7 +72,7 @@ export default defineJob({
     const servers =
       ctx.acting && !ctx.options.gated ? await reviewServers(ctx, { depth: 'quick' }) : undefined;
     if (ctx.options.wait) await reportEndOfWait(ctx, result);
-    const { error, evidence, oldLists, leftOut, unansweredStep: _, ...outcome } = result;
+    const { error, evidence, oldLists, leftOut, unansweredStep: _, way: __, ...outcome } = result;
     if (ctx.options.wait) await forecastAfterWait(ctx, error);
     const verdict = outcome.verdict === Verdict.failed ? 'needs you' : outcome.verdict;
 

@@ -427,6 +427,8 @@ export interface EngineContext<Options> {
   predates(key: string, next: string): boolean;
   /** Whether the journal has the step. For branches whose order depends on timing: a replay must start the same ones. */
   hasBegun(key: string): boolean;
+  /** How often the run has been resumed. A `read` step with this number in its key looks afresh after each resume. */
+  readonly resumes: number;
   /**
    * Acquires the exclusive lease `name`. Parks the run while another run holds it; first come, first served.
    * Kept until `release` or the end of the run. A replay does not acquire again what the run has released

@@ -294,6 +294,7 @@ export class Execution<Clients extends object> {
           () => steps.run(key, options, fn),
           ({ state }) => state === 'needs-decision' && options.onUnknown?.(),
         ),
+      resumes: this.#run.resumes,
       hasBegun: (key) => journal.has(key),
       predates: (key, next) => !journal.has(key) && journal.has(next),
       waitUntil: (key, wait, look) => this.#waiting(() => this.#waits.until(key, wait, look)),

@@ -37,6 +37,11 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
     readonly run: string;
     readonly awaitsServers?: true;
     readonly awaitsSecondLook?: true | undefined;
+    readonly retriesStart?: true | undefined;
+    /** It passes the checks that it had failed. */
+    readonly isHealed?: true | undefined;
+    /** A person has enabled it since. */
+    readonly isEnabled?: true | undefined;
   };
   readonly 'in-maintenance': { readonly by: string; readonly reason: string; readonly until?: string };
   /** The run has rebooted a controller, and has ended before the controller passed its checks. */

@@ -24,3 +24,18 @@ export function enableKey(hypervisor: string): string {
 export function startKey({ id, hypervisor }: { readonly id: string; readonly hypervisor: string }): string {
   return `start ${id} on ${hypervisor}`;
 }
+
+/** The step that records the result for a hypervisor. A resume at any of its steps repeats this one too. */
+export function outcomeKey(hypervisor: string): string {
+  return `remember ${hypervisor}`;
+}
+
+/** The step that records the devices and services of an empty machine. */
+export function stateKey(machine: string): string {
+  return `state of ${machine}`;
+}
+
+/** The step that records the faulty units of a hypervisor that is updated beside its guests. */
+export function unitsKey(hypervisor: string): string {
+  return `units of ${hypervisor} before its update`;
+}

@@ -3,7 +3,9 @@
 import { formatDuration } from '../../../common/format.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { formatChanges } from '../names/package-changes.ts';
-import type { OutcomeCode, Reason } from '../names/reason.ts';
+import { CHECKS_FAILED, type OutcomeCode, type Reason } from '../names/reason.ts';
+import type { RebootRecord } from '../tables/reboots.ts';
+import type { RepairCheck } from '../tables/repair-checks.ts';
 
 const CHANGES_SHOWN = 3;
 
@@ -36,4 +38,22 @@ export function explainOutcome({
   readonly why: string;
 }): string {
   return reason === undefined ? why : describeOutcomeReason(reason);
+}
+
+/** The result of a repeated check takes the place of the first one. Any other failure keeps its words. */
+export function explainFailure(failure: RebootRecord, check: RepairCheck | undefined): string {
+  const { reason } = failure;
+  const first = explainOutcome(failure);
+  if (check === undefined || check.kind === 'answers') return first;
+  // This names the servers that are still off.
+  const before = reason?.code === CHECKS_FAILED ? reason.facts.before : undefined;
+  if (check.kind === 'healed') return joinClauses('it passes its checks now', before);
+  if (reason?.code !== CHECKS_FAILED) return first;
+  if (check.kind === 'fell-back')
+    return joinClauses(
+      before,
+      `it passes its checks on kernel ${check.kernel}, but has not booted ${failure.kernel}`,
+    );
+  const isStillAway = check.kind === 'away' && failure.unansweredStep !== undefined;
+  return isStillAway ? first : joinClauses(before, check.why);
 }

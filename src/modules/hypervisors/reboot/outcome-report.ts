@@ -1,7 +1,7 @@
 /** The report of the run that has worked on one hypervisor. */
 
 import { asSentence } from '../../../common/text/sentence.ts';
-import type { StructuredReport } from '../../../core/reports/report.ts';
+import type { ReportItem, StructuredReport } from '../../../core/reports/report.ts';
 import { resumeAction } from '../../../core/reports/run-actions.ts';
 import { CHECKS_FAILED, SERVERS_DOWN } from '../names/reason.ts';
 import { Verdict } from '../names/verdict.ts';
@@ -17,17 +17,25 @@ const ENDS = {
 
 /** Lists of runs show only the headline, so it has the reason too. */
 export function describeOutcome(outcome: RebootOutcome): StructuredReport {
-  const { name, verdict, reason, run, cancelled } = outcome;
+  const { name, verdict, reason, cancelled, failedAgainAfter } = outcome;
   const why = asSentence(explainOutcome(outcome));
   if (verdict !== Verdict.failed)
     return { headline: `${name} ${ENDS[verdict]}. ${why}`, code: verdict, sections: [] };
-  const next =
-    reason?.code === SERVERS_DOWN
-      ? { text: REPAIR_SERVERS }
-      : { text: '', actions: [resumeAction(run, 'Resume it after the fix')] };
+  const state = failedAgainAfter === 'enabling' ? 'still counts as failed' : 'is still disabled';
   return {
-    headline: `${why} ${reason?.code === CHECKS_FAILED ? 'It' : name} is still disabled.`,
+    headline: `${why} ${reason?.code === CHECKS_FAILED ? 'It' : name} ${state}.`,
     code: verdict,
-    sections: [{ key: 'next', items: cancelled ? [] : [next] }],
+    sections: [{ key: 'next', items: cancelled ? [] : [adviseAfterFailure(outcome)] }],
+  };
+}
+
+/** Never advises what has just been tried. */
+function adviseAfterFailure({ name, reason, run, failedAgainAfter }: RebootOutcome): ReportItem {
+  if (reason?.code === SERVERS_DOWN) return { text: REPAIR_SERVERS };
+  if (failedAgainAfter !== 'resume')
+    return { text: '', actions: [resumeAction(run, 'Resume it after the fix')] };
+  return {
+    text: 'Remove that cause first.',
+    actions: [{ label: 'For its present state and the next step, run', command: `nightshift why ${name}` }],
   };
 }

@@ -5,6 +5,7 @@ import type { PackageChange } from '../names/package-changes.ts';
 import type { OutcomeCode, Reason } from '../names/reason.ts';
 import type { Verdict } from '../names/verdict.ts';
 import type { LeftOut, OldLists } from '../tables/reboot-need.ts';
+import type { WayBack } from './repair/ways-back.ts';
 
 /** What the job `reboot-hypervisor` returns. */
 interface JobResult {
@@ -15,6 +16,8 @@ interface JobResult {
   readonly reason?: Reason<OutcomeCode>;
   /** It has failed because something did not answer, and the daemon will look again. */
   readonly awaitsSecondLook?: true | undefined;
+  /** It has failed again, after a person had resumed its run or enabled it. */
+  readonly failedAgainAfter?: 'resume' | 'enabling' | undefined;
   /** The kind of obstacle that ended the work on it. */
   readonly code?: ObstacleCode;
   /** Duration of its drain, if there was one. */
@@ -35,6 +38,8 @@ interface JobResult {
 export interface HypervisorResult extends JobResult {
   /** One line for each check after the reboot, and for each updated package. */
   readonly evidence?: string;
+  /** Set if it was found sound after an earlier failure. */
+  readonly way?: WayBack;
   readonly oldLists?: OldLists;
   readonly leftOut?: LeftOut;
   /** Ends the run: a failed step, from which it can be resumed, or the cancellation. */

@@ -30,7 +30,7 @@ export function rebootStory(
   const inPhase = (name: PhaseName | 'preparation' | 'fixes') => steps.filter(({ phase }) => phase === name);
   // Once the hypervisor is being enabled, none of the earlier phases can start or continue.
   const isOver = hasRunEnded || inPhase('enable').length > 0;
-  const verification = inPhase('checks').at(0);
+  const verification = inPhase('checks').at(-1);
   const boot = bootPhases(listRebootSteps(steps), verification, isOver);
   // The required fixes are checked in a step of their own, after the other checks have passed.
   const fixes = inPhase('fixes').at(0);

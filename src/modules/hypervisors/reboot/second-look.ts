@@ -2,7 +2,6 @@
  * Decides whether the daemon may resume a failed reboot by itself. The run then repeats the step that got no answer, and
  * goes on with its checks and its cleanup. The engine lets it start no drain, installation or reboot.
  */
-import { DAY_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { StepScope } from '../../../core/context.ts';
 import { StepFailed } from '../../../core/engine/errors.ts';
@@ -12,13 +11,11 @@ import { ONLY_SERVERS } from '../names/reason.ts';
 import { checksKey, rebootKey, startKey } from '../names/step-keys.ts';
 import { type RebootRecord, SLOWEST_BOOT_MS } from '../tables/reboots.ts';
 
-type Failure = Pick<RebootRecord, 'unansweredStep' | 'reason'>;
+type Failure = Pick<RebootRecord, 'unansweredStep' | 'reason' | 'failedStart'>;
 
-/** `fault-ended`: everything answers again. `enabled`: it does, and the hypervisor is enabled. */
-export type Occasion = 'fault-ended' | 'enabled';
+/** Begins the key of the retry that follows a person's enabling. */
+export const ENABLED = 'enabled since';
 
-/** After this time, the host has probably had further updates, and would fail the checks for that reason alone. */
-const LATEST_REPAIR_MS = 7 * DAY_MS;
 const PASSING_CODES = new Set([CLOUD_UNAVAILABLE, CREDENTIAL_REFUSED, ONLY_SERVERS]);
 
 /** The step of this error, if its failure says nothing against the host. */
@@ -29,11 +26,13 @@ export function findUnansweredStep(error: unknown): string | undefined {
 
 /** A run that fails twice at the same step is left to a person, and so is one that a person has resumed. */
 export function deservesSecondLook(
-  { unansweredStep, reason }: Failure,
+  { unansweredStep, reason, failedStart }: Failure,
   previous: Failure | undefined,
   { resumed }: Pick<StepScope, 'resumed'>,
 ): boolean {
   if (unansweredStep === undefined || resumed) return false;
+  // A start has further tries of its own.
+  if (unansweredStep === failedStart) return true;
   return unansweredStep !== previous?.unansweredStep || reason?.code === ONLY_SERVERS;
 }
 
@@ -46,21 +45,21 @@ interface FailedRun {
   readonly serversOff?: readonly string[];
 }
 
-/** The step at which the run is resumed on each occasion. */
-export function listOccasions(
-  record: Failure & Pick<RebootRecord, 'at' | 'awaitsSecondLook'>,
+/** The step at which the daemon resumes the run once everything answers. */
+export function findStepToRepeat(
+  record: Failure & Pick<RebootRecord, 'awaitsSecondLook'>,
   run: FailedRun,
-  now: EpochMs,
-): Record<Occasion, string | undefined> {
-  const { unansweredStep, awaitsSecondLook, at } = record;
-  const { hypervisor, failedStep } = run;
-  const step = isOutageOfEarlierRelease(record) ? failedStep : unansweredStep;
-  const checks = failedStep === checksKey(hypervisor) ? failedStep : undefined;
-  return {
-    'fault-ended':
-      awaitsSecondLook || (isOutageOfEarlierRelease(record) && areServersWaiting(run)) ? step : undefined,
-    enabled: now - at < LATEST_REPAIR_MS ? (step ?? checks) : undefined,
-  };
+): string | undefined {
+  if (record.awaitsSecondLook) return record.unansweredStep;
+  return isOutageOfEarlierRelease(record) && areServersWaiting(run) ? run.failedStep : undefined;
+}
+
+/** For a run that has been resumed. Undefined if that was the daemon's own idea. */
+export function whatPersonHasTried({
+  retriedFor,
+}: Pick<StepScope, 'retriedFor'>): 'resume' | 'enabling' | undefined {
+  if (retriedFor === undefined) return 'resume';
+  return retriedFor.includes(ENABLED) ? 'enabling' : undefined;
 }
 
 export function isOutageOfEarlierRelease({ unansweredStep, reason }: Failure): boolean {
@@ -84,13 +83,15 @@ function areServersWaiting({ hypervisor, failedStep, resumes, serversOff = [] }:
 export function isOurBoot(
   hypervisor: string,
   bootedAt: EpochMs | undefined,
-  journal: readonly Pick<JournalEntry, 'key' | 'state' | 'startedAt' | 'endedAt'>[],
+  journal: readonly Pick<JournalEntry, 'key' | 'phase' | 'state' | 'startedAt' | 'endedAt'>[],
 ): boolean {
   const reboot = journal.find(({ key }) => key === rebootKey(hypervisor));
-  if (reboot?.state !== 'done' && reboot?.state !== 'unknown') return true;
-  const checks = journal.find(({ key, state }) => key === checksKey(hypervisor) && state === 'done');
-  const latest = checks?.endedAt
-    ? Date.parse(checks.endedAt)
-    : Date.parse(reboot.startedAt) + SLOWEST_BOOT_MS;
+  const checks = journal.findLast(
+    ({ key, phase, state }) => (key === checksKey(hypervisor) || phase === 'checks') && state === 'done',
+  );
+  const isRequested = reboot?.state === 'done' || reboot?.state === 'unknown';
+  const slowest = isRequested ? Date.parse(reboot.startedAt) + SLOWEST_BOOT_MS : undefined;
+  const latest = checks?.endedAt ? Date.parse(checks.endedAt) : slowest;
+  if (latest === undefined) return true;
   return bootedAt !== undefined && bootedAt <= latest;
 }

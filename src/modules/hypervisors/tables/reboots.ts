@@ -33,6 +33,8 @@ export type RebootRecord = {
   readonly unansweredStep?: string;
   /** The daemon repeats that step once everything answers. Otherwise a person has to act. */
   readonly awaitsSecondLook?: true;
+  /** The first step that has failed to start a stopped server. The daemon tries again from there. */
+  readonly failedStart?: string;
   readonly run: string;
   /** Number of its servers in ERROR before anything was done. Only daemons of earlier releases read it. */
   readonly errors: number;

@@ -1,120 +1,202 @@
 /**
- * A run fails if its host or OpenStack does not answer for long, so that operators hear of it. The daemon looks again, and
- * resumes the run once everything answers, or once a person has enabled the hypervisor. A claim or a take-over always wins.
+ * Keeps looking at the hypervisors whose reboots have failed. The daemon repeats their checks, and resumes a run once a
+ * fault has passed, a start is due for another try, or a person has enabled the host. A claim or a take-over always wins.
  */
 
+import { shortName } from '../../../common/names.ts';
+import { timestampForId } from '../../../common/run-names.ts';
 import { MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
-import type { Clients } from '../../../core/context.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
-import type { RunBrief } from '../../../core/engine/runs/runs.ts';
+import { isOver, type RunBrief } from '../../../core/engine/runs/runs.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
+import { findFailedStart, nameStartTry } from '../drain/stop-and-start/start-tries.ts';
 import { isStillDown } from '../harm/lost-servers/still-down.ts';
-import { parseBootTime } from '../machine/probes/host-boot.ts';
-import { readBoot } from '../machine/probes/steps/ask-host.ts';
-import { REBOOT_JOB } from '../names/jobs.ts';
+import { judgeReach, type MachineReading } from '../machine/probes/reach.ts';
+import { probeHypervisors, unlessCloudIsAway } from '../machine/probes/steps/probe-machines.ts';
+import { DRAIN_JOB, REBOOT_JOB, RETURN_JOB } from '../names/jobs.ts';
 import { ONLY_SERVERS, SERVERS_DOWN } from '../names/reason.ts';
 import { Verdict } from '../names/verdict.ts';
-import { isOurBoot, isOutageOfEarlierRelease, listOccasions, type Occasion } from '../reboot/second-look.ts';
+import { selectStepsFor } from '../reboot/reboot-story.ts';
+import type { FailedWork } from '../reboot/repair/failed-work.ts';
+import { ENABLED, findStepToRepeat, isOurBoot, isOutageOfEarlierRelease } from '../reboot/second-look.ts';
 import { CLAIMS, currentClaim } from '../tables/claims.ts';
 import { runIdInReason } from '../tables/disable-reason.ts';
 import { REBOOTS, type RebootRecord } from '../tables/reboots.ts';
+import { currentRepairCheck, REPAIR_CHECKS, type RepairCheck } from '../tables/repair-checks.ts';
 import { isLeftOffBy, SERVER_MOVES } from '../tables/servers.ts';
 import { LOST_SERVERS, type LostServer } from '../tables/watched-servers.ts';
 import { mayFollowUp } from './arming.ts';
+import { repeatChecks } from './repeat-checks.ts';
 import type { Due, Watch } from './watch-loop.ts';
-
-const WHY = {
-  'fault-ended': 'the hypervisor and OpenStack are answering again',
-  enabled: 'the hypervisor is enabled and answers',
-} satisfies Record<Occasion, string>;
 
 /** Earlier versions of the job have left an unknown outcome to a person, who may be working on the host. */
 const FIRST_VERSION_THAT_LOOKS_AGAIN = 5;
 
+const FIRST_MAINTENANCE_THAT_RETRIES = 5;
+const ANOTHER_START = 'a stopped server gets another try';
+
+/** A reason to resume a run at `step`. Each key does that once, and `why` goes into the audit log. */
+type Retry = Pick<Due & { kind: 'retry' }, 'key' | 'step' | 'why'>;
+
 interface StoppedRun {
   readonly run: RunBrief;
   readonly hypervisor: string;
-  /** The step at which the run is resumed on each occasion. */
-  readonly steps: Partial<Record<Occasion, string | undefined>>;
-  /** For the audit log. By default, it follows from the occasion. */
-  readonly why?: string;
+  readonly retries: readonly Retry[];
 }
 
 export function failedRebootWatch({ config, clientsOf, engine }: BackgroundContext): Watch {
   async function* findDue(now: EpochMs): AsyncIterable<Due> {
-    for (const stopped of [...(await listFailed(engine(), now)), ...(await listInDoubt(engine()))]) {
-      const due = await lookAgain(stopped, now);
-      if (due !== undefined) yield due;
+    const { control } = engine();
+    const [records, checks] = [await control.rows(REBOOTS), await control.rows(REPAIR_CHECKS)];
+    for (const hypervisor of checks.keys())
+      if (records.get(hypervisor)?.verdict !== Verdict.failed) yield { kind: 'repair-check', hypervisor };
+    const errors: unknown[] = [];
+    for (const [name, record] of records) {
+      if (record.verdict !== Verdict.failed) continue;
+      try {
+        yield* lookAtFailure(name, record, currentRepairCheck(record, checks.get(name)), now);
+      } catch (error) {
+        // One hypervisor that cannot be checked must not keep the servers of the others off.
+        errors.push(error);
+      }
     }
+    for (const stopped of [
+      ...(await listInDoubt(engine())),
+      ...(await listMaintenancesToRetry(engine(), now)),
+    ]) {
+      const reading = await probeUnlessTaken(stopped.hypervisor, stopped.run.id, now);
+      if (reading?.service?.disabled !== undefined) yield* resumeIfDue(stopped, reading);
+    }
+    if (errors.length > 0) throw errors[0];
   }
 
-  async function lookAgain(
-    { run, hypervisor, steps, why }: StoppedRun,
+  async function* lookAtFailure(
+    name: string,
+    record: RebootRecord,
+    earlier: RepairCheck | undefined,
     now: EpochMs,
-  ): Promise<Due | undefined> {
+  ): AsyncIterable<Due> {
+    const [run] = await engine().runs.briefs([record.run]);
+    if (run !== undefined && !isOver(run.state)) return;
+    const reading = await probeUnlessTaken(name, record.run, now);
+    if (reading === undefined) return;
+    const check = await unlessCloudIsAway(() =>
+      repeatChecks(engine(), clientsOf(REBOOT_JOB), { name, record, reading, earlier }),
+    );
+    if (check === undefined) return;
+    if (JSON.stringify(check) !== JSON.stringify(earlier))
+      yield { kind: 'repair-check', hypervisor: name, check };
+
+    // A YAML job would go on to its next target, so it is resumed only for the sake of its stopped servers.
+    const isResumable =
+      run?.state === 'failed' &&
+      (run.job === REBOOT_JOB || (await listStoppedServers(engine(), run.id)).length > 0);
+    if (isResumable) {
+      const retries = await listRetries(engine(), { run, hypervisor: name, record, check }, now);
+      yield* resumeIfDue({ run, hypervisor: name, retries }, reading);
+    } else if (check.isEnabled && canEndWithoutRun(check) && (await mayEnable(record.run)))
+      yield {
+        kind: 'new-run',
+        job: RETURN_JOB,
+        key: `${timestampForId(new Date(check.since))}-${shortName(name)}`,
+        options: { hypervisor: name },
+        trigger: { kind: 'run', by: record.run },
+      };
+  }
+
+  /** Undefined if OpenStack is away, or if the hypervisor has been claimed, taken over or removed. */
+  async function probeUnlessTaken(
+    hypervisor: string,
+    run: string,
+    now: EpochMs,
+  ): Promise<MachineReading | undefined> {
+    const claims = Object.fromEntries(await engine().control.rows(CLAIMS));
+    if (currentClaim(claims, hypervisor, now) !== undefined) return undefined;
+    const reading = (await probeHypervisors(clientsOf(REBOOT_JOB), [hypervisor]))?.get(hypervisor);
+    if (reading?.service === undefined) return undefined;
+    const { disabled } = reading.service;
+    return disabled === undefined || runIdInReason(disabled) === run ? reading : undefined;
+  }
+
+  async function mayEnable(run: string): Promise<boolean> {
+    return mayFollowUp(config, run) && (await engine().control.mode()).mode === '';
+  }
+
+  async function* resumeIfDue(
+    { run: { id }, hypervisor, retries }: StoppedRun,
+    reading: MachineReading,
+  ): AsyncIterable<Due> {
     const { control, runs } = engine();
-    const { id } = run;
-    if (currentClaim(Object.fromEntries(await control.rows(CLAIMS)), hypervisor, now) !== undefined)
-      return undefined;
-    const mayEnable = mayFollowUp(config, id) && (await control.mode()).mode === '';
-    // Servers that we have shut down never wait. A YAML job would go on to its next target.
-    const mayChangeMore = mayEnable && run.job === REBOOT_JOB;
-    if (!mayChangeMore && (await listStoppedServers(engine(), id)).length === 0) return undefined;
+    const { answer, service } = reading;
+    if (answer.kind !== 'answered' || judgeReach(reading) !== 'answers') return;
+    const isHeld = !(await mayEnable(id));
+    // Servers that we have shut down never wait.
+    if (isHeld && (await listStoppedServers(engine(), id)).length === 0) return;
 
     const usedKeys = await control.retriedFor(id);
-    const keyOf = (occasion: string) =>
-      `${mayEnable ? '' : `${ONLY_SERVERS} `}${occasion}: ${steps[occasion as Occasion]}`;
-    const isOpen = ([occasion, step]: [string, string | undefined]) =>
-      step !== undefined && !usedKeys.includes(keyOf(occasion));
-    if (!Object.entries(steps).some(isOpen)) return undefined;
-    const present = await askEverything(clientsOf(run.job), hypervisor);
-    if (present === undefined) return undefined;
-
-    const occasion = present.disabled === undefined ? 'enabled' : 'fault-ended';
-    const step = steps[occasion];
-    const isLeftToUs =
-      runIdInReason(present.disabled ?? '') === id &&
-      isOurBoot(hypervisor, present.bootedAt, await runs.journal(id));
-    if (step === undefined || (occasion === 'fault-ended' && !isLeftToUs)) return undefined;
-    return { kind: 'retry', run: id, step, key: keyOf(occasion), why: why ?? WHY[occasion] };
+    const retry = retries
+      .map((one) => (isHeld ? { ...one, key: `${ONLY_SERVERS} ${one.key}` } : one))
+      .find(({ key }) => !usedKeys.includes(key));
+    if (retry === undefined) return;
+    const steps = selectStepsFor(hypervisor, await runs.journal(id));
+    if (service?.disabled !== undefined && !isOurBoot(hypervisor, answer.bootedAt, steps)) return;
+    // The checks need Neutron too, and each key has only one retry.
+    if (await unlessCloudIsAway(() => clientsOf(REBOOT_JOB).cloud.agents(hypervisor)))
+      yield { kind: 'retry', run: id, ...retry };
   }
 
   return { what: 'look again at the reboots that have failed', everyMs: 5 * MINUTE_MS, findDue };
 }
 
-async function listFailed(engine: Engine, now: EpochMs): Promise<StoppedRun[]> {
-  const { control, runs } = engine;
-  const failed = [...(await control.rows(REBOOTS))].filter(([, { verdict }]) => verdict === Verdict.failed);
-  if (failed.length === 0) return [];
-  const briefs = await runs.briefs(failed.map(([, { run }]) => run));
-  const losses = [...(await control.rows(LOST_SERVERS)).values()];
-  const found: StoppedRun[] = [];
-  for (const [hypervisor, record] of failed) {
-    const run = briefs.find(({ id }) => id === record.run);
-    if (run?.state !== 'failed') continue;
-    const { id, failedStep } = run;
-    if (areServersRepaired(record, losses)) {
-      const steps = { 'fault-ended': failedStep, enabled: failedStep };
-      found.push({ run, hypervisor, steps, why: 'its lost servers have been repaired' });
-      continue;
-    }
-    const earlier = isOutageOfEarlierRelease(record) && {
-      resumes: (await runs.getWithoutChildren(id))?.resumes,
-      serversOff: await listStoppedServers(engine, id),
-    };
-    found.push({
-      run,
-      hypervisor,
-      steps: listOccasions(record, { hypervisor, failedStep, ...earlier }, now),
-    });
-  }
-  return found;
+/** Only its own run can repeat what has failed after the checks, such as a test server. */
+function canEndWithoutRun({ kind, work }: RepairCheck): boolean {
+  return kind !== 'away' && kind !== 'broken' && work !== undefined && !(work as FailedWork).hasPassedChecks;
 }
 
-/** Whether only lost servers have kept the hypervisor disabled, and none of them is down any more. */
-function areServersRepaired({ reason, run }: RebootRecord, allLosses: readonly LostServer[]): boolean {
-  if (reason?.code !== SERVERS_DOWN) return false;
+function afterFault(step: string, why = 'the hypervisor and OpenStack are answering again'): Retry {
+  return { key: `fault-ended: ${step}`, step, why };
+}
+
+async function listRetries(
+  engine: Engine,
+  failure: Omit<StoppedRun, 'retries'> & { readonly record: RebootRecord; readonly check: RepairCheck },
+  now: EpochMs,
+): Promise<Retry[]> {
+  const { run, hypervisor, record, check } = failure;
+  const { id, failedStep } = run;
+  if (record.reason?.code === SERVERS_DOWN) {
+    const isRepaired = areServersRepaired(record, [...(await engine.control.rows(LOST_SERVERS)).values()]);
+    return isRepaired && failedStep !== undefined
+      ? [afterFault(failedStep, 'its lost servers have been repaired')]
+      : [];
+  }
+  const retries: Retry[] = [];
+  const firstStep = record.unansweredStep ?? failedStep;
+  if (check.isEnabled && firstStep !== undefined)
+    retries.push({
+      key: `${ENABLED} ${check.since}`,
+      step: firstStep,
+      why: 'the hypervisor is enabled and answers',
+    });
+
+  const { failedStart } = record;
+  if (failedStart !== undefined) {
+    // A host that has not gone down was running these servers before, whatever has become of its update.
+    if (check.kind === 'broken' && (check.work as FailedWork | undefined)?.stage === 'reboot') return retries;
+    const key = nameStartTry(record, now);
+    if (key !== undefined) retries.push({ key, step: failedStart, why: ANOTHER_START });
+  }
+
+  const earlier = isOutageOfEarlierRelease(record) && {
+    resumes: (await engine.runs.getWithoutChildren(id))?.resumes,
+    serversOff: await listStoppedServers(engine, id),
+  };
+  const step = findStepToRepeat(record, { hypervisor, failedStep, ...earlier });
+  return step === undefined ? retries : [...retries, afterFault(step)];
+}
+
+function areServersRepaired({ run }: RebootRecord, allLosses: readonly LostServer[]): boolean {
   const losses = allLosses.filter((loss) => loss.run === run);
   return losses.length > 0 && !losses.some(isStillDown);
 }
@@ -132,7 +214,28 @@ async function listInDoubt({ runs }: Engine): Promise<StoppedRun[]> {
       ({ state, phase, running }) => state === 'unknown' && (phase === 'reboot' || running !== undefined),
     );
     if (step !== undefined && hypervisor !== undefined)
-      found.push({ run, hypervisor, steps: { 'fault-ended': step.key } });
+      found.push({ run, hypervisor, retries: [afterFault(step.key)] });
+  }
+  return found;
+}
+
+/** The maintenances whose host has passed its checks, but whose servers did not start. */
+async function listMaintenancesToRetry(engine: Engine, now: EpochMs): Promise<StoppedRun[]> {
+  const { runs } = engine;
+  const { open = [] } = (await engine.failures()).find(({ job }) => job === DRAIN_JOB) ?? {};
+  const found: StoppedRun[] = [];
+  for (const run of await runs.briefs(open.map((failure) => failure.run))) {
+    if ((await runs.jobVersion(run.id)) < FIRST_MAINTENANCE_THAT_RETRIES) continue;
+    const journal = await runs.journal(run.id);
+    const failedStart = findFailedStart(journal);
+    const checks = journal.findLast(({ phase, state }) => phase === 'checks' && state === 'done');
+    if (failedStart === undefined || checks?.endedAt === undefined) continue;
+    const key = nameStartTry({ at: Date.parse(checks.endedAt), failedStart }, now);
+    if (key === undefined) continue;
+    const moves = [...(await engine.control.rows(SERVER_MOVES)).values()];
+    const hypervisor = moves.find((ofServer) => isLeftOffBy(run.id, ofServer))?.at(-1)?.from;
+    if (hypervisor !== undefined)
+      found.push({ run, hypervisor, retries: [{ key, step: failedStart, why: ANOTHER_START }] });
   }
   return found;
 }
@@ -141,18 +244,4 @@ async function listStoppedServers({ control }: Engine, run: string): Promise<str
   return [...(await control.rows(SERVER_MOVES))].flatMap(([id, moves]) =>
     isLeftOffBy(run, moves) ? id : [],
   );
-}
-
-/** Undefined unless Nova, Neutron and the host all answer, so that the run's one retry is not wasted. */
-async function askEverything(clients: Clients, hypervisor: string) {
-  try {
-    const { up, disabled } = await clients.cloud.service(hypervisor);
-    if (!up) return undefined;
-    await clients.cloud.agents(hypervisor);
-    const boot = await readBoot(clients, hypervisor, new AbortController().signal);
-    return boot && { disabled, bootedAt: parseBootTime(boot) };
-  } catch {
-    // Operators already have this error, in the report of the run.
-    return undefined;
-  }
 }

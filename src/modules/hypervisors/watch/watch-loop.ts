@@ -13,6 +13,7 @@ import type { PeriodicTask } from '../../../core/engine/upkeep/periodic-tasks.ts
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
 import { handbackDir, handbackIn } from '../../../core/installation/handback.ts';
 import { writeHowToEnable } from '../tables/disable-reason.ts';
+import { REPAIR_CHECKS, type RepairCheck } from '../tables/repair-checks.ts';
 
 export interface Watch extends Omit<PeriodicTask, 'work'> {
   /** The most urgent first. A new run deals with all that its watch has seen, so the loop then asks no further. */
@@ -38,6 +39,8 @@ export type Due =
     }
   /** The failure of a run needs no attention any more. */
   | { readonly kind: 'dismiss'; readonly run: string; readonly why: string }
+  /** What a failed hypervisor shows now. Without `check`, its failure is over. */
+  | { readonly kind: 'repair-check'; readonly hypervisor: string; readonly check?: RepairCheck }
   /** Hand-back files belong to a machine, so each daemon corrects its own. */
   | {
       readonly kind: 'write-file';
@@ -107,6 +110,11 @@ function listRunIds({ job, key, repeatAfterMs }: DueRun, now: EpochMs): string[]
 /** Doing any of this twice is harmless. The engine changes a journal only if nobody else has since it was read. */
 async function followUp({ config, engine }: BackgroundContext, due: Exclude<Due, DueRun>): Promise<void> {
   const { control } = engine();
+  if (due.kind === 'repair-check')
+    return control.setRow(
+      { table: REPAIR_CHECKS, key: due.hypervisor, value: due.check },
+      { by: '', why: '' },
+    );
   const { run } = due;
   if (due.kind === 'write-file' || due.kind === 'delete-file') {
     const files = handbackIn(handbackDir(config.stateDir), run);

@@ -140,8 +140,11 @@ it('says which servers are still down after a failed reboot, and after a resume 
   const failed = `${OPERATORS}: [nightshift] hv1 needs attention after its wait, and 1 server is down`;
 
   const first = await finish();
+  const readService = cloud.service.bind(cloud);
+  cloud.service = async (name) => ({ ...(await readService(name)), id: 'another' });
   await process.engine.control.resume(ID, KIM);
   const second = await finish();
+  cloud.service = readService;
   cloud.hosts.get('hv1')!.kernel = '6.1.0-28';
   await process.engine.control.resume(ID, KIM);
   const third = await finish();

@@ -167,3 +167,24 @@ describe('an orphan', () => {
     expect((await site.status()).needs).toEqual([]);
   });
 });
+
+it('a server that does not start after a maintenance gets further tries, and operators hear only of the end', async () => {
+  const { site, needs } = await openMaintenance({ stopServers: true });
+  const { faults } = site.world.state;
+  faults.starts = { [SERVER]: 'Connection to cinder host failed' };
+  await site.skip(HOUR_MS);
+  const earlier = site.mailsToOperators().length;
+  await site.pass(15 * MINUTE_MS);
+  expect([site.disabled(), site.events('guest started')]).toEqual([['hv1'], []]);
+
+  faults.starts = {};
+  await site.pass(10 * MINUTE_MS);
+
+  expect([await needs(), site.disabled(), site.events('guest started').length]).toEqual([[], [], 1]);
+  expect(
+    site
+      .mailsToOperators()
+      .slice(earlier)
+      .map(({ subject }) => subject),
+  ).toEqual(['[nightshift] The maintenance of hv1 is over']);
+});

@@ -1,16 +1,15 @@
 /** Which failed reboots the daemon resumes by itself. */
 import { expect, it } from 'vitest';
-import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
+import { HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { StepFailed } from '../../../../src/core/engine/errors.ts';
 import { startKey } from '../../../../src/modules/hypervisors/names/step-keys.ts';
 import {
   deservesSecondLook,
+  findStepToRepeat,
   findUnansweredStep,
   isOurBoot,
-  listOccasions,
 } from '../../../../src/modules/hypervisors/reboot/second-look.ts';
 
-const NOW = 30 * DAY_MS;
 const CHECKS = 'prove hv1';
 const reasonOf = (code: 'cloud-unavailable' | 'only-servers') => ({ code, facts: { finding: '' } });
 
@@ -43,21 +42,13 @@ it('looks again however often a freeze has kept it from enabling the host', () =
 const SILENT = { unansweredStep: CHECKS, awaitsSecondLook: true } as const;
 
 it.for([
-  ['its host did not answer', SILENT, CHECKS, [CHECKS, CHECKS]],
-  ['its host came back different', {}, CHECKS, [undefined, CHECKS]],
-  ['it is left to a person', { unansweredStep: CHECKS }, CHECKS, [undefined, CHECKS]],
-  [
-    'its host has been silent for over a week',
-    { ...SILENT, at: NOW - 8 * DAY_MS },
-    CHECKS,
-    [CHECKS, undefined],
-  ],
-  ['a person would resume it at a later step', SILENT, 'leave hv1 to an operator', [CHECKS, CHECKS]],
-  ['its installation has failed', {}, 'install updates on hv1', [undefined, undefined]],
-] as const)('decides when and where a run is resumed if %s', ([, record, failedStep, expected]) => {
-  const steps = listOccasions({ at: NOW - HOUR_MS, ...record }, { hypervisor: 'hv1', failedStep }, NOW);
-
-  expect([steps['fault-ended'], steps.enabled]).toEqual(expected);
+  ['its host did not answer', SILENT, CHECKS, CHECKS],
+  ['its host came back different', {}, CHECKS, undefined],
+  ['it is left to a person', { unansweredStep: CHECKS }, CHECKS, undefined],
+  ['a person would resume it at a later step', SILENT, 'leave hv1 to an operator', CHECKS],
+  ['its installation has failed', {}, 'install updates on hv1', undefined],
+] as const)('decides where a run is resumed without a person if %s', ([, record, failedStep, expected]) => {
+  expect(findStepToRepeat(record, { hypervisor: 'hv1', failedStep })).toBe(expected);
 });
 
 it.for([
@@ -71,9 +62,9 @@ it.for([
   ([, facts, isResumed]) => {
     const run = { hypervisor: 'hv1', failedStep: CHECKS, resumes: 0, serversOff: ['a'], ...facts };
 
-    const steps = listOccasions({ at: NOW - HOUR_MS, reason: reasonOf('cloud-unavailable') }, run, NOW);
+    const step = findStepToRepeat({ reason: reasonOf('cloud-unavailable') }, run);
 
-    expect(steps).toEqual({ 'fault-ended': isResumed ? run.failedStep : undefined, enabled: run.failedStep });
+    expect(step).toBe(isResumed ? run.failedStep : undefined);
   },
 );
 

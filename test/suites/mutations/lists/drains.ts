@@ -263,8 +263,8 @@ export const DRAINS = [
     [
       [
         'a server that keeps stopping is started again and again',
-        'sinceStop.isStartedAgain && !this.#mayRepeat',
-        'false',
+        'sinceStop.isStartedAgain && ',
+        'false && ',
       ],
     ],
   ),

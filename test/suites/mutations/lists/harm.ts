@@ -118,13 +118,17 @@ export const HARM_GUARDS = [
   ...mutantsOf(`${SOURCE}/watch/watch-failed-reboots.ts`, SECOND_LOOK, [
     [
       'a freeze does not keep a hypervisor from being enabled',
-      '!mayChangeMore && (await listStoppedServers(engine(), id)).length === 0',
+      'isHeld && (await listStoppedServers(engine(), id)).length === 0',
       'false',
     ],
     ['a claimed hypervisor is enabled', 'hypervisor, now) !== undefined', 'hypervisor, now) === null'],
-    ['a retry that starts servers also enables the host in a freeze', "mayEnable ? ''", "true ? ''"],
-    ['a run is resumed while Neutron is away', 'await clients.cloud.agents(hypervisor);', ''],
-    ["another's hypervisor is enabled", "runIdInReason(present.disabled ?? '') === id", 'true'],
+    ['a retry that starts servers also enables the host in a freeze', '(isHeld ? {', '(false ? {'],
+    [
+      'a run is resumed while Neutron is away',
+      'clientsOf(REBOOT_JOB).cloud.agents(hypervisor)',
+      'Promise.resolve([])',
+    ],
+    ["another's hypervisor is enabled", 'runIdInReason(disabled) === run', 'true'],
   ]),
   ...mutantsOf('src/core/engine/execution/attempt.ts', SECOND_LOOK, [
     ['a second look installs and reboots', 'options.disruptive && this.#deps.isRetry', 'false'],
@@ -139,7 +143,7 @@ export const HARM_GUARDS = [
     ['test/modules/hypervisors/reboot/second-look.test.ts'],
     [
       ['a run is resumed again and again', 'unansweredStep !== previous?.unansweredStep', 'true'],
-      ['a boot since the checks goes unnoticed', 'checks?.endedAt\n', 'false\n'],
+      ['a boot since the checks goes unnoticed', 'checks?.endedAt ?', 'false ?'],
       ["a technician's boot passes for ours", 'bootedAt <= latest', 'true'],
       ["a run that has failed after a person's resume is resumed again", ' || resumed)', ')'],
     ],

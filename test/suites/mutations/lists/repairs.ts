@@ -4,6 +4,7 @@ import { mutantsOf } from '../mutant.ts';
 const SOURCE = 'src/modules/hypervisors';
 const TESTS = 'test/modules/hypervisors';
 const INTERRUPTED = [`${TESTS}/nights/interrupted-night.system.test.ts`];
+const WAY_BACK = [`${TESTS}/nights/way-back.system.test.ts`];
 
 export const REPAIR_GUARDS = [
   ...mutantsOf(
@@ -30,4 +31,32 @@ export const REPAIR_GUARDS = [
       ['a fault passes while most hosts are away', 'readings.size / 2', 'readings.size'],
     ],
   ),
+  ...mutantsOf(
+    `${SOURCE}/reboot/repair/ways-back.ts`,
+    [`${TESTS}/reboot/repair/ways-back.test.ts`],
+    [
+      ['an old kernel counts as the update', 'byName(kernel, intended) >= 0', 'true'],
+      ['a host that falls back after its resume is enabled unseen', 'if (isRebootNew) return false;', ''],
+      ['the daemon returns a host that somebody has rebooted', "if (by === 'daemon') return false;", ''],
+    ],
+  ),
+  ...mutantsOf(`${SOURCE}/reboot/repair/steps/end-failure.ts`, WAY_BACK, [
+    ['a host that fell back clears the kernel', 'WAYS_BACK[way].clearsKernel', 'true'],
+    ['a site without rings loses its stop', 'closed.length > 0 && ', 'false && '],
+    [
+      'a resume ignores a crash on the kernel',
+      "now().getTime()).state !== 'open'",
+      'now().getTime()) !== undefined',
+    ],
+  ]),
+  ...mutantsOf(`${SOURCE}/reboot/repair/steps/judge-failed-host.ts`, WAY_BACK, [
+    ['a host returns on a stopped kernel', 'ok: !isStopped', 'ok: true'],
+    ['a broken installation counts as repaired', "host.stage === 'update'", 'false'],
+  ]),
+  ...mutantsOf(`${SOURCE}/reboot/repair/steps/return-failed-host.ts`, WAY_BACK, [
+    ['the daemon enables a host that fell back', 'WAYS_BACK[host.way].needsPerson', 'false'],
+  ]),
+  ...mutantsOf(`${SOURCE}/drain/stop-and-start/start-tries.ts`, WAY_BACK, [
+    ['a server is started days later', 'now - failure.at < DAY_MS', 'true'],
+  ]),
 ];

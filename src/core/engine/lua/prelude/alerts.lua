@@ -21,7 +21,9 @@ local function alert_failure(alert, news)
   local state, since, due, thread = unpack(redis.call('HMGET', series, 'state', 'since', 'remindAt', 'thread'))
   alert.failures = redis.call('HINCRBY', series, 'failures', 1)
   redis.call('HSET', series, 'run', alert.run, 'error', alert.why or '')
-  local is_first_unreported = not alert.isReported and redis.call('HDEL', series, 'reported') == 1
+  -- The daemon's retry of a run fails for a reason that the run has reported before.
+  local is_retry = redis.call('HEXISTS', run_key(alert.run), 'isRetry') == 1
+  local is_first_unreported = not alert.isReported and not is_retry and redis.call('HDEL', series, 'reported') == 1
   if state ~= 'failing' then
     alert.since = now_ms
     if alert.isReported then redis.call('HSET', series, 'reported', '1') end

@@ -17,17 +17,19 @@ export const RECORDED_OBSTACLES = {
   'reboot-failed': {
     label: 'blocked',
     describe: ({ why }) => why,
-    advise({ run, awaitsServers, awaitsSecondLook }, name) {
+    advise({ run, awaitsServers, awaitsSecondLook, retriesStart, isHealed, isEnabled }, name) {
+      const state = isEnabled ? 'Somebody has enabled it.' : 'It is still disabled.';
+      const tries = retriesStart ? ' Nightshift keeps trying to start its servers for a day.' : '';
+      if (isHealed && isEnabled)
+        return byItself(`${state} Nightshift ends its failure unless work is frozen or disarmed.`);
       if (awaitsSecondLook)
-        return byItself(
-          'It is still disabled. Nightshift checks it again by itself once everything answers.',
-        );
+        return byItself(state + (tries || ' Nightshift checks it again by itself once everything answers.'));
       const path = withQuery('/do/resume', { run });
       const resume = { label: 'After fixing it, run', command: `nightshift resume ${name}`, path };
       const enable = { label: 'Or enable it yourself', command: enableCommand(name) };
-      return awaitsServers
-        ? byOperator(REPAIR_SERVERS, enable)
-        : byOperator('It is still disabled.', resume, enable);
+      if (isHealed) return byOperator(state, { ...resume, label: 'To return it to service, run' });
+      if (isEnabled) return byOperator(`${state} Nova may place new servers on it.${tries}`, resume);
+      return awaitsServers ? byOperator(REPAIR_SERVERS, enable) : byOperator(state + tries, resume, enable);
     },
   },
   'drain-failed': {

@@ -7,7 +7,7 @@ import { toIso } from '../../../../common/time/instant.ts';
 import { type Reason, SERVERS_DOWN } from '../../names/reason.ts';
 import { formatRoles } from '../../names/roles.ts';
 import { Verdict } from '../../names/verdict.ts';
-import { explainOutcome } from '../../obstacles/describe-outcome.ts';
+import { explainFailure, explainOutcome } from '../../obstacles/describe-outcome.ts';
 import { withWhy } from '../../obstacles/describe-reason.ts';
 import {
   describeDisabled,
@@ -92,8 +92,12 @@ function judgeState(facts: StoredFacts): ExplainedState {
 
   const rebootSinceAnswer = findRebootSinceAnswer(facts);
   const isStillDisabled = disabled !== undefined && runIdInReason(disabled) === reboot?.run;
-  if (reboot?.verdict === Verdict.failed && (rebootSinceAnswer !== undefined || isStillDisabled))
-    return { state: 'failed', why: explainOutcome(reboot), run: reboot.run };
+  const isEnabledUnrepaired = disabled === undefined && facts.repairCheck?.kind === 'broken';
+  if (
+    reboot?.verdict === Verdict.failed &&
+    (rebootSinceAnswer !== undefined || isStillDisabled || isEnabledUnrepaired)
+  )
+    return { state: 'failed', why: explainFailure(reboot, facts.repairCheck), run: reboot.run };
   if (claim !== undefined) return { state: 'claimed', why: quoteReason(claim.by, claim.reason) };
   if (disabled !== undefined) return { state: 'disabled', why: describeDisabled(disabled) };
 
@@ -119,12 +123,23 @@ function judgeMaintenance({ by, reason, problem, run }: Maintenance): ExplainedS
 function findReasons({ state, why }: ExplainedState, facts: StoredFacts): Reason[] {
   const { seen, reboot, activeRun, maintenance } = facts;
   if (state === 'failed' && maintenance === undefined && reboot !== undefined) {
-    const { awaitsSecondLook } = facts;
+    const { awaitsSecondLook, retriesStart, repairCheck } = facts;
+    const isHealed = repairCheck?.kind === 'healed' || undefined;
+    const isEnabled = repairCheck?.isEnabled || undefined;
     const awaitsServers = reboot.reason?.code === SERVERS_DOWN || undefined;
     return [
       {
         code: 'reboot-failed',
-        facts: { at: toIso(reboot.at), why, run: reboot.run, awaitsServers, awaitsSecondLook },
+        facts: {
+          at: toIso(reboot.at),
+          why,
+          run: reboot.run,
+          awaitsServers,
+          awaitsSecondLook,
+          retriesStart,
+          isHealed,
+          isEnabled,
+        },
       },
     ];
   }

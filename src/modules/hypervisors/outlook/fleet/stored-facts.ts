@@ -7,6 +7,7 @@ import type { Json } from '../../../../core/engine/job.ts';
 import type { JobActivity } from '../../../../core/engine/job-activity.ts';
 import type { DeclaredTable } from '../../../../core/engine/table-name.ts';
 import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
+import { hasStartTriesLeft } from '../../drain/stop-and-start/start-tries.ts';
 import { withoutPassingFailures } from '../../harm/breakers/reboot-breakers.ts';
 import { type MachineState, stateOfMachine } from '../../harm/crashed-machines/crashes.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
@@ -25,6 +26,7 @@ import {
   type PlanObstacles,
 } from '../../tables/plan-obstacles.ts';
 import { isLeftToDaemon, REBOOTS, type RebootRecord } from '../../tables/reboots.ts';
+import { currentRepairCheck, REPAIR_CHECKS, type RepairCheck } from '../../tables/repair-checks.ts';
 import { isReserved, RESERVATIONS } from '../../tables/reservations.ts';
 import { HYPERVISOR_LOADS, LAST_MOVES } from '../../tables/servers.ts';
 import { WAITING_HYPERVISORS, type WaitingHypervisor } from '../../tables/waiting-hypervisors.ts';
@@ -52,6 +54,10 @@ export interface StoredFacts extends ObstacleFacts {
   readonly evidence: HostEvidence;
   readonly patchVerdict: PatchVerdict;
   readonly reboot?: RebootRecord;
+  /** What it has shown since its reboot failed. */
+  readonly repairCheck?: RepairCheck | undefined;
+  /** A server that did not start gets further tries. */
+  readonly retriesStart?: true | undefined;
   /** Its reboot has failed, but nobody has to act yet. */
   readonly awaitsSecondLook?: true | undefined;
   /** The servers are counted again at the end of a night, so this can be newer than `seen`. */
@@ -102,11 +108,12 @@ export async function readStoredFacts(
     source.rows(HYPERVISOR_LOADS),
     source.rows(LAST_MOVES),
   ]);
-  const [plans, forecasts, obstacleAges, waits] = await Promise.all([
+  const [plans, forecasts, obstacleAges, waits, repairChecks] = await Promise.all([
     source.rows(PLAN_OBSTACLES),
     source.rows(FORECASTS),
     source.rows(OBSTACLE_AGES),
     source.rows(WAITING_HYPERVISORS),
+    source.rows(REPAIR_CHECKS),
   ]);
   const claims = Object.fromEntries(
     Array.from(await source.rows(CLAIMS), ([key, claim]) => [key, { ...claim, key }]),
@@ -139,6 +146,8 @@ export async function readStoredFacts(
       evidence: hostEvidence,
       patchVerdict: judgePatched(hostEvidence, site.patchWithinMs, now),
       reboot: reboots.get(name),
+      repairCheck: currentRepairCheck(reboots.get(name), repairChecks.get(name)),
+      retriesStart: hasStartTriesLeft(reboots.get(name), now) || undefined,
       awaitsSecondLook: leftToDaemon.has(name) || undefined,
       load: loads.get(name),
       lastMove: lastMoves.get(name),

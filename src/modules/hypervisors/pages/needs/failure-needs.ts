@@ -16,6 +16,8 @@ import { failedChecks } from '../../reboot/reboot-story.ts';
 import { CLAIMS, type Claim, currentClaim } from '../../tables/claims.ts';
 import type { listOrphanedChanges } from '../../tables/hand-back.ts';
 import type { MaintenanceRecord } from '../../tables/maintenances.ts';
+import { REBOOTS } from '../../tables/reboots.ts';
+import { currentRepairCheck, REPAIR_CHECKS, type RepairCheck } from '../../tables/repair-checks.ts';
 
 export async function failedRebootNeeds(
   { runs, control, clock }: Engine,
@@ -27,7 +29,17 @@ export async function failedRebootNeeds(
   const needs = failed.map(async (status) => {
     const run = briefs.find(({ id }) => id === status.run);
     const checks = run === undefined ? [] : failedChecks(await runs.journal(run.id));
-    return failedRebootNeed(status, { run, checks, claim: currentClaim(claims, status.name, now), now });
+    const repair = currentRepairCheck(
+      await control.row(REBOOTS, status.name),
+      await control.row(REPAIR_CHECKS, status.name),
+    );
+    return failedRebootNeed(status, {
+      run,
+      checks,
+      repair,
+      claim: currentClaim(claims, status.name, now),
+      now,
+    });
   });
   return Promise.all(needs);
 }
@@ -36,22 +48,30 @@ interface FailedReboot {
   /** Undefined if the run has been deleted. */
   readonly run: RunBrief | undefined;
   readonly checks: ReturnType<typeof failedChecks>;
+  readonly repair: RepairCheck | undefined;
   readonly claim: Claim | undefined;
   readonly now: EpochMs;
 }
 
-function failedRebootNeed(status: HypervisorStatus, { run, checks, claim, now }: FailedReboot): OperatorNeed {
+function failedRebootNeed(
+  status: HypervisorStatus,
+  { run, checks, repair, claim, now }: FailedReboot,
+): OperatorNeed {
   const { name, why } = status;
   const item = obstructedItem({ ...status, names: [name] }, now);
   const claimSentence = claim ? `${quoteReason(`${claim.by} has claimed it`, claim.reason)}.` : '';
   const claimForm = { form: 'claim', label: 'Claim', subject: { hypervisor: name } };
+  const [isEnabled, isHealed] = [repair?.isEnabled, repair?.kind === 'healed'];
+  const place = isEnabled ? 'has been enabled' : 'is out of service';
   return {
     tone: 'failed',
-    headline: `${name} failed and is out of service`,
+    headline: `${name} ${isHealed ? 'is sound again' : 'failed'} and ${place}`,
     lines: claim ? [why, quoteReason(`Claimed by ${claim.by}`, claim.reason)] : [why],
     // The console merges the cards that have the same cause.
-    cause: checks.length === 0 ? why : JSON.stringify([claim?.by, checks]),
-    otherwise: `${name} will stay disabled, and no new servers will be placed on it.`,
+    cause: checks.length === 0 || isHealed ? why : JSON.stringify([claim?.by, checks, isEnabled]),
+    otherwise: isEnabled
+      ? `The breakers that ${name} has opened will stay open.`
+      : `${name} will stay disabled, and no new servers will be placed on it.`,
     since: run?.endedAt,
     run: status.run ?? '',
     command: `nightshift why ${name}`,

@@ -13,6 +13,7 @@ import type { Agreements } from '../../obstacles/servers/drain-policy.ts';
 import { longestBootTimeout } from '../../options/boot-timeout.ts';
 import type { RebootBaseline } from '../boot-checks/steps/reboot-baseline.ts';
 import type { PausedSystems } from '../hold-off/steps/pause-other-systems.ts';
+import { isStoppedOnlyBy } from '../repair/steps/end-failure.ts';
 import type { ReadyToDrain } from './readiness/check-result.ts';
 import type { RebootWork } from './reboot-work.ts';
 
@@ -83,6 +84,7 @@ export async function whyBreakerForbids(
   kernel = before.intendedKernel,
 ): Promise<string | undefined> {
   if (ctx.options.askedBy === 'person') return undefined;
+  if (scope.resumed && kernel !== undefined && (await isStoppedOnlyBy(scope, name, kernel))) return undefined;
   const whyKernel = kernel === undefined ? undefined : await whyKernelIsStopped(ctx, scope, kernel, name);
   if (whyKernel !== undefined || scope.resumed) return whyKernel;
   return whyOpen(Object.fromEntries(await scope.table(BREAKERS).all()), ALL_REBOOTS, ctx.zone ?? 'UTC');

@@ -39,10 +39,14 @@ export async function returnWithoutReboot(
   return { ...result, code, error: firstError };
 }
 
-/** Enables the verified hypervisor once its roles have recovered and everything that was paused is running again. */
+/**
+ * Enables the verified hypervisor once its roles have recovered and everything that was paused is running again. With
+ * `whyNotUpdated`, its boot does not count as the reboot that it needed.
+ */
 export async function returnAfterReboot(
   downtime: Downtime,
   reboot: VerifiedReboot,
+  whyNotUpdated?: string,
 ): Promise<HypervisorResult> {
   const { ctx, name, before, touched, paused, startedAt, drainedAt, updateMs } = downtime;
   const moved = [...touched.values()];
@@ -58,6 +62,12 @@ export async function returnAfterReboot(
   if (unpauseError !== undefined)
     return startServersAfterFailure(ctx, failedResult(name, unpauseError, VERIFIED), moved);
 
+  if (whyNotUpdated !== undefined) {
+    const returned = await returnToService(ctx, name, { why: whyNotUpdated, moved });
+    return returned.verdict === Verdict.rebooted
+      ? { ...returned, verdict: Verdict.returnedToService }
+      : returned;
+  }
   const reason = summariseReboot(reboot);
   const why = withRoles({ why: describeOutcomeReason(reason), roles: before.roles });
   const result = await returnToService(ctx, name, { why, reason, moved }, () =>

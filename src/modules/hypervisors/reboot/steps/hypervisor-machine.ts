@@ -2,6 +2,7 @@
 
 import type { StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
+import { whyNotDisabledByUs } from '../../machine/compute-service/steps/disable-and-enable.ts';
 import { bootTimeoutOf } from '../../options/boot-timeout.ts';
 import type { ReadyToBoot } from '../../updates/install/steps/update-host.ts';
 import { verifyHost } from '../boot-checks/steps/verify-host.ts';
@@ -30,7 +31,9 @@ export function hypervisorAsMachine(downtime: Downtime, emptied: Emptied): Machi
     // An update may restart Ceph or Open vSwitch, and the failure of a run has lifted its precautions.
     whyNotInstall: async (scope) =>
       scope.resumed
-        ? ((await paused.roles.whyNotNow(scope)) ?? renewPauses(ctx, name, { paused, scope }))
+        ? ((await whyNotDisabledByUs(ctx, name))?.facts.finding ??
+          (await paused.roles.whyNotNow(scope)) ??
+          renewPauses(ctx, name, { paused, scope }))
         : undefined,
 
     whyStopped: (scope, kernel = emptied.update?.next) => whyBreakerForbids(downtime, scope, kernel),

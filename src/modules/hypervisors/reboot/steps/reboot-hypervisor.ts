@@ -10,6 +10,7 @@ import { Verdict } from '../../names/verdict.ts';
 import { sendOutcomesOn } from '../../notices/outcomes/steps/send-outcomes.ts';
 import type { RebootBaseline } from '../boot-checks/steps/reboot-baseline.ts';
 import type { HypervisorResult } from '../reboot-outcome.ts';
+import { type Attempt, returnFailedHost } from '../repair/steps/return-failed-host.ts';
 import { waitUntilDrainable } from '../wait-for-servers/steps/wait-until-drainable.ts';
 import { beginDowntime, type Downtime, hasStoppedServers } from './downtime.ts';
 import { emptyHypervisor } from './empty-hypervisor.ts';
@@ -25,6 +26,7 @@ import { keepDisabled } from './recovery/keep-disabled.ts';
 import { recheckFixes } from './recovery/recheck-fixes.ts';
 import { requestDecision } from './request-decision.ts';
 import { skipHypervisor } from './return-to-service.ts';
+import { notRebooted } from './setback.ts';
 import { takeOutOfService } from './take-out-of-service.ts';
 import { notifyOfShutdowns } from './tell-owners/notify-of-plan.ts';
 import { updateRebootAndVerify } from './update-reboot-and-verify.ts';
@@ -89,15 +91,9 @@ function describeDryRun(check: ReadyToDrain | MustWait): string {
 
 async function drainAndReboot(downtime: Downtime): Promise<HypervisorResult> {
   try {
-    const obstacle = await prepareForReboot(downtime);
-    if (obstacle !== undefined) return await returnWithoutReboot(downtime, obstacle);
-
-    // From here on, a failure leaves the hypervisor disabled until an operator decides.
-    const emptied = await emptyHypervisor(downtime);
-    const reboot =
-      emptied.kind === 'empty'
-        ? await updateRebootAndVerify(downtime.ctx, hypervisorAsMachine(downtime, emptied))
-        : emptied;
+    const reboot = await attemptReboot(downtime);
+    const afterFailure = await returnFailedHost(downtime, reboot);
+    if (afterFailure !== undefined) return afterFailure;
     if (reboot.kind === 'not-rebooted')
       return await returnWithoutReboot(downtime, reboot.obstacle, reboot.error);
     if (reboot.kind === 'failed') return await keepDisabled(downtime, reboot);
@@ -108,13 +104,23 @@ async function drainAndReboot(downtime: Downtime): Promise<HypervisorResult> {
   }
 }
 
+async function attemptReboot(downtime: Downtime): Promise<Attempt> {
+  const obstacle = await prepareForReboot(downtime);
+  if (obstacle !== undefined) return notRebooted(obstacle);
+
+  // From here on, a failure leaves the hypervisor disabled until an operator decides.
+  const emptied = await emptyHypervisor(downtime);
+  if (emptied.kind !== 'empty') return emptied;
+  return updateRebootAndVerify(downtime.ctx, hypervisorAsMachine(downtime, emptied));
+}
+
 /** Records the result for later campaigns, and tells the operators if they have to decide something. */
 async function recordResult(
   { ctx, name }: RebootWork,
   result: HypervisorResult & { readonly hasStoppedServers: boolean },
   before: RebootBaseline,
-): Promise<Pick<HypervisorResult, 'awaitsSecondLook'>> {
-  const recorded = await recordOutcome(ctx, name, result, { ...before, next: result.kernel ?? before.next });
+): Promise<Pick<HypervisorResult, 'awaitsSecondLook' | 'failedAgainAfter'>> {
+  const recorded = await recordOutcome(ctx, name, result, before);
   await requestDecision(ctx, name, { why: result.why, code: result.code, bootId: before.bootId });
   return recorded;
 }

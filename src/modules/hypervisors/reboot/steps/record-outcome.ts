@@ -4,11 +4,12 @@ import { asSentence } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Mail } from '../../../../core/engine/job.ts';
 import { operatorMail } from '../../../../core/reports/operator-mail.ts';
-import { failureCause, kernelFailureCause } from '../../harm/breakers/causes.ts';
+import { findFailedStart, isFutileStartTry } from '../../drain/stop-and-start/start-tries.ts';
+import { kernelFailureCause } from '../../harm/breakers/causes.ts';
 import { endCause } from '../../harm/breakers/steps/change-breakers.ts';
 import { storeStops } from '../../harm/breakers/steps/store-stops.ts';
 import type { AskedBy } from '../../names/hypervisor-work.ts';
-import { rebootKey } from '../../names/step-keys.ts';
+import { outcomeKey, rebootKey } from '../../names/step-keys.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { countNight } from '../../outlook/fleet/steps/count-night.ts';
 import { NIGHTS, nightOf, nightTable, type RebootEntry } from '../../tables/nights.ts';
@@ -20,7 +21,9 @@ import type { RebootBaseline } from '../boot-checks/steps/reboot-baseline.ts';
 import { describeOutcome } from '../outcome-report.ts';
 import type { HypervisorResult } from '../reboot-outcome.ts';
 import { rebootEntry, rebootStory, selectStepsFor } from '../reboot-story.ts';
-import { deservesSecondLook } from '../second-look.ts';
+import { backInServiceMail, endFailure } from '../repair/steps/end-failure.ts';
+import { isSameOrNewer, type WayBack } from '../repair/ways-back.ts';
+import { deservesSecondLook, whatPersonHasTried } from '../second-look.ts';
 
 type WorkResult = Omit<HypervisorResult, 'name'> & { readonly hasStoppedServers?: boolean };
 type StateBefore = Pick<RebootBaseline, 'bootId' | 'next' | 'errors'> &
@@ -35,17 +38,18 @@ export async function recordOutcome(
   name: string,
   result: WorkResult & { readonly isOnlyFailure?: boolean },
   before: StateBefore,
-): Promise<{ readonly awaitsSecondLook?: true | undefined }> {
+): Promise<Pick<HypervisorResult, 'awaitsSecondLook' | 'failedAgainAfter'>> {
   const { why, reason, unansweredStep, isOnlyFailure = false } = result;
   const verdict =
     result.verdict === Verdict.rebooted || result.verdict === Verdict.returnedToService
       ? result.verdict
       : Verdict.failed;
-  // A cancellation says nothing against the hypervisor.
-  const hasDrainFailed = verdict === Verdict.returnedToService && result.error === undefined;
+  // A cancellation says nothing against the hypervisor, and a repaired one must not go last.
+  const hasDrainFailed =
+    verdict === Verdict.returnedToService && result.error === undefined && result.way === undefined;
   const label = `Save the result for ${name}`;
   const recorded = await ctx.step(
-    `remember ${name}`,
+    outcomeKey(name),
     { effect: 'idempotent', added: true, label },
     async (scope) => {
       const { table, now } = scope;
@@ -55,11 +59,12 @@ export async function recordOutcome(
         previous?.run === ctx.runId && previous.verdict === Verdict.failed ? previous : undefined;
       if (isOnlyFailure && verdict !== Verdict.failed && failure === undefined) return {};
       const updated = await table(UPDATED_HOSTS).get(name);
-      const kernel = updated?.run === ctx.runId ? updated.kernel : before.next;
+      const kernel = result.kernel ?? (updated?.run === ctx.runId ? updated.kernel : before.next);
       const hasTriedKernel =
         kernel !== before.next || scope.journal().some(({ key }) => key === rebootKey(name));
       const isSecondLook = scope.retriedFor !== undefined;
       const isSameFailure = isSecondLook && failure !== undefined && verdict === Verdict.failed;
+      const failedStart = findFailedStart(selectStepsFor(name, scope.journal()));
       const latest = {
         verdict,
         why,
@@ -69,7 +74,8 @@ export async function recordOutcome(
         hasStoppedServers: (verdict === Verdict.failed && result.hasStoppedServers) || undefined,
         isUnattended: ctx.options.askedBy !== 'person' && !scope.resumed,
         unansweredStep,
-        awaitsSecondLook: deservesSecondLook(result, failure, scope) || undefined,
+        failedStart,
+        awaitsSecondLook: deservesSecondLook({ ...result, failedStart }, failure, scope) || undefined,
         errors: before.errors,
         // The times of a resumed run include the wait for the operator.
         took: scope.resumed || isSecondLook ? undefined : measureDurations(result, before),
@@ -81,6 +87,7 @@ export async function recordOutcome(
       records.set(name, nextRebootRecord(previous, latest));
       if (verdict === Verdict.failed) await storeStops(ctx, scope, name);
       const closed: string[] = [];
+      const way = result.way ?? findWayBack(latest, previous);
       // Nobody knows which fixes the host is running now.
       if (verdict === Verdict.failed)
         (await beginCheck(ctx, scope, name)).recordFailure({
@@ -89,15 +96,22 @@ export async function recordOutcome(
           afterReboot: true,
         });
       else {
-        closed.push(...(await endCause(scope, failureCause(name))));
-        // An outage during the update says nothing against its kernel.
-        if (verdict === Verdict.rebooted || failure?.unansweredStep !== undefined)
+        closed.push(...(await endFailure(scope, name, previous ?? latest, way)));
+        if (verdict === Verdict.rebooted)
           closed.push(...(await endCause(scope, kernelFailureCause(name, kernel))));
       }
-      if (isSecondLook && !latest.awaitsSecondLook && (await mustTellOperators(ctx, scope, failure)))
-        scope.mail(`second look at ${name}`, secondLookMail(ctx, { name, verdict, why }, closed));
+      const failedAgainAfter = verdict === Verdict.failed && failure ? whatPersonHasTried(scope) : undefined;
+      const isNews = !latest.awaitsSecondLook && !isFutileStartTry(scope);
+      if (isSecondLook && isNews && (await mustTellOperators(ctx, scope, failure))) {
+        const outcome = { name, verdict, why, way, failedAgainAfter };
+        const mail =
+          verdict === Verdict.failed
+            ? failedAgainMail(ctx, outcome)
+            : backInServiceMail(ctx, outcome, closed);
+        scope.mail(`second look at ${name}`, mail);
+      }
       await addToNight(ctx, scope, { name, verdict, why });
-      return { awaitsSecondLook: latest.awaitsSecondLook };
+      return { awaitsSecondLook: latest.awaitsSecondLook, failedAgainAfter };
     },
   );
   // Earlier releases stored no value.
@@ -117,27 +131,22 @@ async function mustTellOperators(
   return failure === undefined || trigger.kind !== 'run' || hasEnded(trigger.by ?? '');
 }
 
-/** `closed` are the breakers that the failure alone had opened. */
-function secondLookMail(
-  ctx: Context<unknown>,
-  outcome: Pick<HypervisorResult, 'name' | 'verdict' | 'why'>,
-  closed: readonly string[],
-): Mail {
-  const { name, verdict, why } = outcome;
-  if (verdict === Verdict.failed) {
-    const { sections } = describeOutcome({ ...outcome, run: ctx.runId });
-    const report = {
-      headline: `Nightshift has checked ${name} again, and it has failed. ${asSentence(why)}`,
-      sections,
-    };
-    return { ...operatorMail(ctx, `${name} needs attention`, report), reportsFailure: true };
-  }
-  const sentences = [
-    `${name} is back in service, so there is nothing to do. Nightshift has checked it again after its failure.`,
-    verdict === Verdict.rebooted ? asSentence(why) : 'It was not rebooted, so a later campaign will do that.',
-    ...closed.map((breaker) => `The breaker "${breaker}" is closed again.`),
-  ];
-  return operatorMail(ctx, `${name} is back in service`, { headline: sentences.join(' '), sections: [] });
+/** For a hypervisor that needed no judgement of its own. Undefined if it has shown nothing about the earlier kernel. */
+function findWayBack(
+  { verdict, kernel, run }: Pick<RebootRecord, 'verdict' | 'kernel' | 'run'>,
+  previous: RebootRecord | undefined,
+): WayBack | undefined {
+  if (verdict === Verdict.rebooted)
+    return isSameOrNewer(kernel, previous?.kernel ?? kernel) ? 'updated' : undefined;
+  // An outage during the update says nothing against its kernel.
+  return previous?.run === run && previous.unansweredStep !== undefined ? 'not-rebooted' : undefined;
+}
+
+function failedAgainMail(ctx: Context<unknown>, outcome: HypervisorResult): Mail {
+  const { name, why } = outcome;
+  const { sections } = describeOutcome({ ...outcome, run: ctx.runId });
+  const headline = `Nightshift has checked ${name} again, and it has failed. ${asSentence(why)}`;
+  return { ...operatorMail(ctx, `${name} needs attention`, { headline, sections }), reportsFailure: true };
 }
 
 function measureDurations(

@@ -14,6 +14,8 @@ interface NotRebooted {
   readonly kind: 'not-rebooted';
   readonly obstacle: Reason<ObstacleCode>;
   readonly error?: Error;
+  /** The only obstacle is that the daemon has resumed the run. */
+  readonly isSecondLook?: boolean;
 }
 
 /** The machine is in an unknown state. */
@@ -39,7 +41,7 @@ export function failedReboot(error: Error): FailedReboot {
 export function toSetback(during: FailedReboot['during'], error: Error): Setback {
   const code = codeOf(error);
   if (code === FROZEN || code === UPDATE_STOPPED || code === NOT_IN_RETRY)
-    return notRebooted(asReason('not-ready', error.message));
+    return { ...notRebooted(asReason('not-ready', error.message)), isSecondLook: code === NOT_IN_RETRY };
   return { kind: 'failed', during, error };
 }
 

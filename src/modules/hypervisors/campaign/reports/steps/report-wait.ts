@@ -8,6 +8,7 @@ import { toIso } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { operatorMail } from '../../../../../core/reports/operator-mail.ts';
 import { isCancelled, tryStep } from '../../../../../core/steps/try-step.ts';
+import { isFutileStartTry } from '../../../drain/stop-and-start/start-tries.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import { writeToOwners } from '../../../notices/mails/steps/write-to-owners.ts';
 import { judgeShutdown, listShutdowns } from '../../../notices/outcomes/shutdowns.ts';
@@ -39,6 +40,7 @@ export async function reportEndOfWait(ctx: Context<OwnerSettings>, result: Hyper
   await tryStep(() =>
     ctx.step(`tell operators about the wait for ${name}`, { ...options, formerly, label }, async (scope) => {
       if (ctx.operators.length === 0) return scope.skipped('no operators are configured');
+      if (isFutileStartTry(scope)) return scope.skipped('the operators have already been notified');
       const { subject, ...report } = describeEndOfWait({
         outcome: { ...result, run: ctx.runId, cancelled: isCancelled(error) },
         since: scope.journal().find(({ key }) => key === `begin to wait for ${name}`)?.startedAt,

@@ -2,13 +2,15 @@
 
 import { PermanentError } from '../../../../../common/errors.ts';
 import { formatCount, formatList } from '../../../../../common/format.ts';
-import type { Context } from '../../../../../core/context.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
 import { poll } from '../../../../../core/steps/pause.ts';
 import { CLEANUP, tryStep } from '../../../../../core/steps/try-step.ts';
 import { watchServer } from '../../../harm/steps/find-harm.ts';
 import type { MovedServer } from '../../../names/moved-server.ts';
 import { startKey } from '../../../names/step-keys.ts';
+import { SERVER_MOVES } from '../../../tables/servers.ts';
 import { type EndOfStop, recordEndOfStop } from '../../steps/record-move.ts';
+import { isFutileStartTry, isStartTry } from '../start-tries.ts';
 import { StartAttempt, type StartResult, type ToStart } from './start-attempt.ts';
 
 type Ctx = Context<{ readonly pollMs: number }>;
@@ -67,6 +69,7 @@ async function startAgain(ctx: Ctx, guest: ToStart): Promise<void> {
   };
   const whyNotStarted = await ctx.step<string | null>(startKey(guest), options, async (scope) => {
     const { signal, timers } = scope;
+    if (await wasSeenRunning(scope, guest)) return null;
     const start = new StartAttempt(ctx, scope, guest);
     const ended = await poll(() => start.advance(), {
       everyMs: ctx.options.pollMs,
@@ -95,6 +98,15 @@ async function startAgain(ctx: Ctx, guest: ToStart): Promise<void> {
   });
 }
 
+/** Another try for one server repeats the steps of those after it, whose owners may have switched them off since. */
+async function wasSeenRunning(
+  { table }: StepScope,
+  { id, hypervisor, stoppedBy }: ToStart,
+): Promise<boolean> {
+  const stop = (await table(SERVER_MOVES).get(id))?.findLast(({ how }) => how === 'stop');
+  return stop?.run === stoppedBy && stop.from === hypervisor && stop.runningAt !== undefined;
+}
+
 function toEndOfStop(ended: StartResult): EndOfStop {
   if (ended.kind === 'left' && !ended.isRunning) return { kind: 'left', why: ended.why };
   return { kind: ended.kind === 'never stopped' ? ended.kind : 'running' };
@@ -118,4 +130,13 @@ export function formatStopped(touched: ReadonlyMap<string, MovedServer>): string
 
 export function stoppedServerSubject({ name, id }: { readonly name: string; readonly id: string }): string {
   return `server ${name} ${id}`;
+}
+
+/** Null unless the daemon has resumed the run to try a start again. A try that has failed too is no news. */
+export async function judgeStartTry(ctx: Context<unknown>): Promise<{ readonly isNews: boolean } | null> {
+  if (ctx.resumes === 0) return null;
+  const options = { effect: 'read', label: 'Check whether there is news for the operators' } as const;
+  return ctx.step('judge the further start', options, async (scope) =>
+    isStartTry(scope) ? { isNews: !isFutileStartTry(scope) } : null,
+  );
 }

@@ -6,9 +6,12 @@ import { PermanentError } from '../../../../../common/errors.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Server } from '../../../../openstack/fleet/cloud.ts';
+import { CLOUD_UNAVAILABLE } from '../../../../openstack/fleet/no-cloud.ts';
 import type { MovedServer } from '../../../names/moved-server.ts';
 import { describeDisabled, ownReason, runIdInReason } from '../../../tables/disable-reason.ts';
+import { SERVER_MOVES } from '../../../tables/servers.ts';
 import { actionSinceStop } from '../acted-since-stop.ts';
+import { isStorageOutage } from '../start-tries.ts';
 
 /** A server that the run `stoppedBy` has stopped, or may have. */
 export interface ToStart extends MovedServer {
@@ -27,14 +30,14 @@ export class StartAttempt {
   readonly #ctx: Context<unknown>;
   readonly #scope: StepScope;
   readonly #guest: ToStart;
-  /** A start that has failed is requested once more when an operator resumes the run. */
+  /** A start that has failed is requested once more each time that the run is resumed. */
   #mayRepeat: boolean;
 
   constructor(ctx: Context<unknown>, scope: StepScope, guest: ToStart) {
     this.#ctx = ctx;
     this.#scope = scope;
     this.#guest = guest;
-    this.#mayRepeat = (scope.resumed || scope.retriedFor !== undefined) && scope.attempt > 1;
+    this.#mayRepeat = scope.resumed || scope.retriedFor !== undefined;
   }
 
   /** Requests the start if it is due. Returns undefined to be called again. */
@@ -53,16 +56,28 @@ export class StartAttempt {
       return leave(`somebody has acted on it since (${sinceStop.action}), so Nightshift did not start it`);
     if (isRunning) return { kind: sinceStop.isStartedAgain ? 'started' : 'never stopped' };
 
-    const isOffDespiteStart = sinceStop.isStartedAgain && !this.#mayRepeat;
+    const isOffDespiteStart =
+      sinceStop.isStartedAgain && !(this.#mayRepeat && (await this.#hasFailedBefore()));
     const hasFailed = isOffDespiteStart || server.status !== 'SHUTOFF';
     if (hasFailed && wasInError) return leave('it was in ERROR before, and does not start');
-    if (hasFailed) throw new PermanentError(await this.#explainFailure(server));
+    if (hasFailed) {
+      const why = await this.#explainFailure(server);
+      throw new PermanentError(why, isStorageOutage(why) ? { code: CLOUD_UNAVAILABLE } : {});
+    }
 
     await this.#assertNotHeldByAnotherRun();
     await cloud.start(id);
     this.#mayRepeat = false;
     this.#scope.log.info(`Starting ${name} again.`, { server: name });
     return undefined;
+  }
+
+  /** A resume counts the attempts of the first failed step only, so the other servers are known by their history. */
+  async #hasFailedBefore(): Promise<boolean> {
+    const { attempt, table } = this.#scope;
+    return (
+      attempt > 1 || (await table(SERVER_MOVES).get(this.#guest.id))?.at(-1)?.notStarted?.kind === 'failed'
+    );
   }
 
   /** After a failed start, Nova leaves a server SHUTOFF. Only the events of the action tell that from a crash. */

@@ -2,11 +2,20 @@
 import { shortName } from '../../../../../common/names.ts';
 import { shellQuote } from '../../../../../common/text/shell-quote.ts';
 import type { StepScope } from '../../../../../core/context.ts';
+import type { Json } from '../../../../../core/engine/job.ts';
+import type { DeclaredTable } from '../../../../../core/engine/table-name.ts';
 import { ACCEPTED_DIFFERENCES } from '../../../tables/accepted-differences.ts';
 
 type Scope = Pick<StepScope, 'table'>;
 
-export async function readAccepted({ table }: Scope, name: string): Promise<readonly string[]> {
+/** The daemon's watches can read tables too, but only a step can write them. */
+export interface RowReader {
+  readonly table: <Row extends Json>(
+    table: DeclaredTable<Row>,
+  ) => { get(key: string): Promise<Row | undefined> };
+}
+
+export async function readAccepted({ table }: RowReader, name: string): Promise<readonly string[]> {
   const rows = await Promise.all(listAcceptanceKeys(name).map((key) => table(ACCEPTED_DIFFERENCES).get(key)));
   return rows.flatMap((row) => row?.differences ?? []);
 }

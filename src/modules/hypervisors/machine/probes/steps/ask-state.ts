@@ -4,6 +4,7 @@ import { messageOf, PermanentError } from '../../../../../common/errors.ts';
 import type { Settings } from '../../../../../common/record-type.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { Clients, Context, StepScope } from '../../../../../core/context.ts';
+import { stateKey, unitsKey } from '../../../names/step-keys.ts';
 import { shellCommand } from '../../../options/site-command.ts';
 import type { verificationSettings } from '../../../options/verification-options.ts';
 import type { HostCheck } from '../check.ts';
@@ -25,7 +26,7 @@ export async function recordStateBeforeReboot(
   recordMore?: (scope: StepScope) => Promise<void>,
 ): Promise<StateBeforeReboot> {
   const label = `Record the devices and services of ${name}`;
-  return ctx.step(`state of ${name}`, { effect: 'read', label, phase: 'preparation' }, async (scope) => {
+  return ctx.step(stateKey(name), { effect: 'read', label, phase: 'preparation' }, async (scope) => {
     const state = await askState(ctx, name, scope.signal);
     if ('unknown' in state) throw new PermanentError(state.unknown);
     forgetAccepted(scope, name);
@@ -40,7 +41,7 @@ export type FaultyUnits = Pick<HostState, 'failedUnits' | 'restartingUnits'>;
 /** For an update that comes before `recordStateBeforeReboot`. A unit that the update breaks must not count as having failed before. */
 export function recordFaultyUnits(ctx: Context<unknown>, name: string): Promise<FaultyUnits> {
   const label = `Record the services of ${name}`;
-  return ctx.step(`units of ${name} before its update`, { effect: 'read', label }, async ({ signal }) => {
+  return ctx.step(unitsKey(name), { effect: 'read', label }, async ({ signal }) => {
     // The site's command `devices` may fail while guests have the devices.
     const state = await askState({ ...ctx, options: {} }, name, signal);
     if ('unknown' in state) throw new PermanentError(state.unknown);
@@ -66,7 +67,7 @@ export async function askState(
 
 /** Runs the site's checks one after the other, to spare a host that has just booted. */
 export async function askChecks(
-  ctx: Context<StateSettings>,
+  ctx: Clients & { readonly options: StateSettings },
   host: string,
   signal: AbortSignal,
 ): Promise<readonly HostCheck[]> {

@@ -60,7 +60,8 @@ async function disableUnhealthy(
   const label = `Disable ${name} again`;
   await ctx.step(`take ${name} out after its soak`, { effect: 'idempotent', label }, async (scope) => {
     const { disabled } = await ctx.cloud.service(name);
-    const isResumed = disabled === ownReason(ctx) || (scope.resumed && scope.attempt > 1);
+    const isResumed =
+      disabled === ownReason(ctx) || ((scope.resumed || scope.retriedFor !== undefined) && scope.attempt > 1);
     const health = isResumed ? await checkHealth(ctx, name, knownErrors) : found;
     if (health.is !== Health.unhealthy) {
       scope.skipped('the hypervisor is healthy again');

@@ -37,6 +37,8 @@ interface Verification {
   readonly expected: ExpectedBoot;
   readonly backWithinMinutes: number;
   readonly key?: string | undefined;
+  /** The error says how to accept a difference. By default only after a reboot, because a maintenance has its own advice. */
+  readonly advisesAccept?: boolean;
   /** Returns the function that runs all checks once. It may remember its earlier calls in this attempt. */
   readonly inspector: (scope: StepScope) => (boot: BootReply) => Promise<Inspection>;
   readonly onPassed: (scope: StepScope, boot: HostBoot) => Promise<void> | void;
@@ -137,7 +139,10 @@ async function followBoot(
   return progress;
 }
 
-function toFailure({ name, expected }: Verification, { last, boots, whyHopeless }: BootProgress): Error {
+function toFailure(
+  { name, expected, advisesAccept = expected.bootId !== undefined }: Verification,
+  { last, boots, whyHopeless }: BootProgress,
+): Error {
   if (last?.outage !== undefined) {
     const unverified = `${name} is responding, but OpenStack did not answer during its checks`;
     return new PermanentError(joinClauses(unverified, last.outage), { code: CLOUD_UNAVAILABLE });
@@ -145,7 +150,7 @@ function toFailure({ name, expected }: Verification, { last, boots, whyHopeless 
   const failed = last?.checks.filter(({ ok }) => !ok) ?? [];
   const faults = new Set(failed.map(({ saw }) => saw));
   if (boots.size > 1) faults.add(`the host has booted ${boots.size} times during the checks`);
-  const why = whyHopeless ?? joinClauses(...faults, howToAccept(name, expected, failed));
+  const why = whyHopeless ?? joinClauses(...faults, advisesAccept ? howToAccept(name, failed) : '');
   const lacksOnlyBus = failed.length > 0 && failed.every((check) => HEARTBEAT_CHECKS.has(check.name));
   return new PermanentError(describeFailedChecks(name, expected, last, why), {
     code: CHECKS_FAILED,
@@ -154,10 +159,8 @@ function toFailure({ name, expected }: Verification, { last, boots, whyHopeless 
 }
 
 /** Says how to accept the differences that the checks have found. Returns '' unless that would make all checks pass. */
-function howToAccept(name: string, { bootId }: ExpectedBoot, failed: readonly HostCheck[]): string {
+export function howToAccept(name: string, failed: readonly HostCheck[]): string {
   const ids = failed.flatMap(({ acceptable = [] }) => acceptable);
-  // A maintenance expects no new boot, and its report has its own advice.
-  const isMaintenance = bootId === undefined;
-  if (isMaintenance || ids.length === 0 || failed.some(({ acceptable }) => !acceptable)) return '';
+  if (ids.length === 0 || failed.some(({ acceptable }) => !acceptable)) return '';
   return `If that is intended, run \`${acceptCommand(name, ids)}\` and resume the run`;
 }

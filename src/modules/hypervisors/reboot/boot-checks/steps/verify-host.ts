@@ -2,7 +2,7 @@
 
 import { messageOf } from '../../../../../common/errors.ts';
 import { parseInstants } from '../../../../../common/time/instant.ts';
-import type { Context, StepScope } from '../../../../../core/context.ts';
+import type { Clients, Context, StepScope } from '../../../../../core/context.ts';
 import type { Json } from '../../../../../core/engine/job.ts';
 import { readTrial } from '../../../harm/breakers/steps/read-stop-facts.ts';
 import { beginWatch, resumeWatch } from '../../../harm/crashed-machines/steps/watch-machine.ts';
@@ -10,7 +10,7 @@ import type { HostCheck } from '../../../machine/probes/check.ts';
 import type { HostBoot } from '../../../machine/probes/host-boot.ts';
 import { checkLibvirt } from '../../../machine/probes/host-capacity.ts';
 import { checkState } from '../../../machine/probes/host-state.ts';
-import { readAccepted } from '../../../machine/probes/steps/accepted-differences.ts';
+import { type RowReader, readAccepted } from '../../../machine/probes/steps/accepted-differences.ts';
 import { askGuests } from '../../../machine/probes/steps/ask-host.ts';
 import { askChecks, askState } from '../../../machine/probes/steps/ask-state.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
@@ -47,17 +47,25 @@ export function verifyHost(
   });
 }
 
-function createInspector(
-  ctx: Context<RebootSettings>,
+export type CheckingClients = Clients & { readonly options: RebootSettings };
+
+export interface CheckingScope extends RowReader, Pick<StepScope, 'signal'> {
+  /** Absent if the checks run only once. */
+  readonly timers?: StepScope['timers'];
+}
+
+/** Returns the function that runs all checks once. It remembers the heartbeats that its earlier calls have seen. */
+export function createInspector(
+  ctx: CheckingClients,
   { name, expected }: { name: string; expected: ExpectedHost },
-  scope: StepScope,
+  scope: CheckingScope,
 ): (boot: BootReply) => Promise<Inspection> {
   const { pollMs } = ctx.options;
   // Each inspection asks Nova, so the polls are slowed to at most three times their interval.
   const extraPauseMs = Math.max(0, Math.min(3 * pollMs, ASK_NOVA_EVERY_MS) - pollMs);
   let seen: BootObservation | undefined;
   return async (boot) => {
-    if (seen !== undefined) await scope.timers.pause(extraPauseMs, scope.signal);
+    if (seen !== undefined) await scope.timers?.pause(extraPauseMs, scope.signal);
     seen = await observeCloud(ctx, { name, expected, previous: seen, boot });
     const ofHost = hasRebooted(expected, boot) ? await checkHost(ctx, { name, expected }, scope) : [];
     return {
@@ -68,7 +76,7 @@ function createInspector(
 }
 
 /** A maintenance expects no new boot, so it begins no watch. */
-async function beginWatchingForCrashes(
+export async function beginWatchingForCrashes(
   ctx: Context<unknown>,
   scope: StepScope,
   { name, expected, boot }: { name: string; expected: ExpectedHost; boot: HostBoot },
@@ -107,7 +115,7 @@ function readBootId(boot: BootReply): string | undefined {
 
 /** Reads what Nova and Neutron report about the host, given its current boot. */
 async function observeCloud(
-  ctx: Context<RebootSettings>,
+  ctx: Clients,
   {
     name,
     expected,
@@ -142,7 +150,7 @@ async function observeCloud(
 }
 
 async function readAgents(
-  { cloud }: Context<unknown>,
+  { cloud }: Clients,
   name: string,
   { agents = [] }: ExpectedHost,
 ): Promise<BootObservation['agents']> {
@@ -151,9 +159,9 @@ async function readAgents(
 }
 
 async function checkHost(
-  ctx: Context<RebootSettings>,
+  ctx: CheckingClients,
   { name, expected: { state, accepted = [] } }: { name: string; expected: ExpectedHost },
-  scope: Pick<StepScope, 'signal' | 'table'>,
+  scope: CheckingScope,
 ): Promise<readonly HostCheck[]> {
   const { signal } = scope;
   const after = state && (await askState(ctx, name, signal));

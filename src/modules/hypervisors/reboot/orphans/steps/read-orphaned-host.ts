@@ -2,16 +2,21 @@
 
 import { PermanentError } from '../../../../../common/errors.ts';
 import { rootJobOf } from '../../../../../common/run-names.ts';
-import type { Context } from '../../../../../core/context.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
 import { ORPHANS } from '../../../../../core/engine/runs/orphan.ts';
 import { DRAINING_JOBS } from '../../../../openstack/fleet/may-drain.ts';
 import { noneWithoutCloud } from '../../../../openstack/fleet/no-cloud.ts';
 import { findService } from '../../../machine/compute-service/steps/find-service.ts';
 import { ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
 import type { MovedServer } from '../../../names/moved-server.ts';
+import { Verdict } from '../../../names/verdict.ts';
 import { configuredRules, type HypervisorRules, parseStoredRules } from '../../../options/site-rules.ts';
 import { describeDisabled, runIdInReason } from '../../../tables/disable-reason.ts';
 import { listOrphanedChanges, type OrphanedChange } from '../../../tables/hand-back.ts';
+import { REBOOTS } from '../../../tables/reboots.ts';
+import { currentRepairCheck, REPAIR_CHECKS } from '../../../tables/repair-checks.ts';
+import { isLeftOffBy, SERVER_MOVES } from '../../../tables/servers.ts';
+import type { FailedWork } from '../../repair/failed-work.ts';
 
 export interface OrphanedHost {
   /** The changes that the lost run has not undone. */
@@ -29,7 +34,16 @@ export interface DrainedState {
   readonly agents: readonly string[];
   /** Servers that the lost run may still be migrating. */
   readonly moving: readonly MovedServer[];
+  readonly failure: RecordedFailure | undefined;
 }
+
+/** A failed reboot that its own run can no longer end. */
+type RecordedFailure = {
+  readonly run: string;
+  readonly work: FailedWork | undefined;
+  /** The servers that it has left off, unless they are among the orphans. */
+  readonly stopped: readonly MovedServer[];
+};
 
 /** An `OrphanedHost` as journals store it. `orphans` and `rules` are JSON. */
 type StoredHost = {
@@ -40,17 +54,21 @@ type StoredHost = {
   readonly agents: readonly string[];
   readonly moving: readonly MovedServer[];
   readonly isRemoved?: boolean;
+  readonly failure?: RecordedFailure | undefined;
 };
 
 export async function readOrphanedHost(ctx: Context<unknown>, name: string): Promise<OrphanedHost> {
-  const { orphans, rules, reason, serviceId, agents, moving, isRemoved } = await readInStep(ctx, name);
+  const { orphans, rules, reason, serviceId, agents, moving, isRemoved, failure } = await readInStep(
+    ctx,
+    name,
+  );
   return {
     orphans: JSON.parse(orphans) as OrphanedChange[],
     rules: parseStoredRules(rules),
     state:
       serviceId === null
         ? { kind: isRemoved ? 'removed-from-nova' : 'only-roles-prepared' }
-        : { kind: 'drained', disableReason: reason ?? undefined, serviceId, agents, moving },
+        : { kind: 'drained', disableReason: reason ?? undefined, serviceId, agents, moving, failure },
   };
 }
 
@@ -58,12 +76,13 @@ function readInStep(ctx: Context<unknown>, name: string): Promise<StoredHost> {
   return ctx.step<StoredHost>('find the orphans', { effect: 'read' }, async ({ table }) => {
     const rows = await table(ORPHANS).all();
     const orphans = listOrphanedChanges(rows.values()).filter(({ hypervisor }) => hypervisor === name);
-    if (orphans.length === 0)
+    const failure = await readFailure(ctx, table, name, orphans);
+    if (orphans.length === 0 && failure === undefined)
       throw new PermanentError(
         `no lost or killed run has left changes on ${name}. To list the orphaned hypervisors, run: nightshift orphan list`,
       );
     const rules = JSON.stringify(configuredRules(ctx));
-    const isUndrained = await wasNeverDrained(ctx, name, orphans);
+    const isUndrained = failure === undefined && (await wasNeverDrained(ctx, name, orphans));
     const service = isUndrained ? undefined : await findService(ctx.cloud, name);
     if (service === undefined)
       return {
@@ -85,6 +104,7 @@ function readInStep(ctx: Context<unknown>, name: string): Promise<StoredHost> {
       rules,
       reason: disabled ?? null,
       serviceId,
+      failure,
       // Which agents were alive before is not known any more, so all of them must be.
       agents: (await ctx.cloud.agents(name)).map(({ binary }) => binary),
       moving: servers
@@ -92,6 +112,28 @@ function readInStep(ctx: Context<unknown>, name: string): Promise<StoredHost> {
         .map((server) => ({ id: server.id, name: server.name, by: 'live', action: null })),
     };
   });
+}
+
+/** The daemon names the failed run in its trigger, once a person has enabled a hypervisor whose run cannot be resumed. */
+async function readFailure(
+  ctx: Context<unknown>,
+  table: StepScope['table'],
+  name: string,
+  orphans: readonly OrphanedChange[],
+): Promise<RecordedFailure | undefined> {
+  const record = await table(REBOOTS).get(name);
+  if (record?.verdict !== Verdict.failed) return undefined;
+  const { run } = record;
+  if (ctx.trigger.by !== run && orphans.every((orphan) => orphan.run !== run)) return undefined;
+  const stopped: MovedServer[] = [];
+  for (const [id, moves] of await table(SERVER_MOVES).all()) {
+    const stop = moves.at(-1);
+    const isOrphan = orphans.some(({ hold }) => hold.kind === 'stopped server' && hold.id === id);
+    if (stop?.from === name && isLeftOffBy(run, moves) && !isOrphan)
+      stopped.push({ id, name: stop.name, by: 'stop', action: await findActionBeforeStop(ctx, id) });
+  }
+  const check = currentRepairCheck(record, await table(REPAIR_CHECKS).get(name));
+  return { run, stopped, work: check?.work as FailedWork | undefined };
 }
 
 /** `roll-services` only prepares roles, and only on machines that Nova does not know or an operator has disabled. */
@@ -110,14 +152,14 @@ async function wasNeverDrained(
  * A stopped server is started only if nobody else has acted on it since, which needs the id of its last action before
  * the stop. If the file lacks that id, it is taken from Nova, where only the newest action can be our stop.
  */
-async function withActionBeforeStop(
-  { cloud }: Context<unknown>,
-  orphan: OrphanedChange,
-): Promise<OrphanedChange> {
+async function withActionBeforeStop(ctx: Context<unknown>, orphan: OrphanedChange): Promise<OrphanedChange> {
   const { hold: change } = orphan;
   if (change.kind !== 'stopped server' || change.action !== undefined) return orphan;
-  if ((await cloud.server(change.id)) === undefined) return orphan;
-  const [newest, before] = await cloud.actions(change.id);
-  const action = newest?.ours && newest.action === 'stop' ? before : newest;
-  return { ...orphan, hold: { ...change, action: action?.id ?? null } };
+  return { ...orphan, hold: { ...change, action: await findActionBeforeStop(ctx, change.id) } };
+}
+
+async function findActionBeforeStop({ cloud }: Context<unknown>, id: string): Promise<string | null> {
+  if ((await cloud.server(id)) === undefined) return null;
+  const [newest, before] = await cloud.actions(id);
+  return (newest?.ours && newest.action === 'stop' ? before : newest)?.id ?? null;
 }

@@ -1,6 +1,7 @@
 /**
  * Checks a hypervisor whose run was lost or killed, undoes the changes of that run, and enables it. Each such change is
  * an "orphan", and is known from the hand-back file that the run wrote before making it. A freeze does not stop this.
+ * It also ends a failed reboot whose run cannot be resumed.
  */
 
 import { PermanentError } from '../../../../../common/errors.ts';
@@ -12,17 +13,21 @@ import { describeOrphanedChange } from '../../../../../core/orphans/describe-orp
 import { startAllAgain } from '../../../drain/stop-and-start/steps/start-again.ts';
 import { assertServersUnharmed } from '../../../machine/compute-service/steps/assert-unharmed.ts';
 import { enableInNova } from '../../../machine/compute-service/steps/disable-and-enable.ts';
-import { askBoot } from '../../../machine/probes/steps/ask-host.ts';
 import { RolePrecautions } from '../../../machine/roles/steps/role-precautions.ts';
 import { ReleasedTo } from '../../../names/released-to.ts';
+import { outcomeKey } from '../../../names/step-keys.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import type { HypervisorRules } from '../../../options/site-rules.ts';
 import { ownReason } from '../../../tables/disable-reason.ts';
 import type { OrphanedChange } from '../../../tables/hand-back.ts';
+import { nextRebootRecord, REBOOTS } from '../../../tables/reboots.ts';
 import type { ExpectedHost } from '../../boot-checks/post-reboot-checks.ts';
-import { verifyHost } from '../../boot-checks/steps/verify-host.ts';
 import { endSilences } from '../../hold-off/steps/silences.ts';
 import { undoHoldOffCommand } from '../../hold-off/steps/undo-hold-off.ts';
+import type { FailedWork } from '../../repair/failed-work.ts';
+import { backInServiceMail, endFailure } from '../../repair/steps/end-failure.ts';
+import { judgeFailedHost, type SoundHost } from '../../repair/steps/judge-failed-host.ts';
+import { describeSoundHost } from '../../repair/ways-back.ts';
 import { type DrainedState, readOrphanedHost } from './read-orphaned-host.ts';
 
 type Ctx = Context<HypervisorRules> & { readonly disableReason: string };
@@ -69,16 +74,19 @@ async function checkAndEnable(
   ctx: Ctx,
   name: string,
   orphans: readonly OrphanedChange[],
-  { serviceId, agents, moving }: DrainedState,
+  state: DrainedState,
 ): Promise<string> {
+  const { moving, failure } = state;
   const { pollMs } = ctx.options;
   await ctx.step('wait for migrations', { effect: 'read', timeoutMs: HOUR_MS }, (scope) =>
     assertServersUnharmed(ctx, { moved: moving, pollMs }, scope),
   );
-  const expected = (await expectedByLostRun(ctx, name, orphans)) ?? { serviceId, agents };
-  const checks = await verifyHost(ctx, name, expected, { key: `check ${name}` });
+  const work = failure?.work ?? readLostWork(orphans, state);
+  const host = await judgeFailedHost(ctx, `check ${name}`, { ...work, name });
   await restoreRoles(ctx, name, orphans);
   for (const orphan of orphans) await undoOrphan(ctx, orphan);
+  const startError = failure && (await startAllAgain(ctx, name, failure.stopped, failure.run));
+  if (startError !== undefined) throw startError;
   const enabling = await enableInNova(ctx, name, { moved: [], reason: ctx.disableReason, pollMs });
   await closeOrphans(ctx, orphans);
   if (enabling.to !== ReleasedTo.service)
@@ -88,7 +96,28 @@ async function checkAndEnable(
         `It is ${enabling.why}`,
       ),
     );
-  return `all ${checks.length} checks passed`;
+  if (failure !== undefined) await recordRepair(ctx, name, failure.run, host);
+  const hasFallenBack = host.way === 'fell-back' && host.bootId !== work.expected.bootId;
+  return hasFallenBack ? describeSoundHost(host) : `all ${host.checks.length} checks passed`;
+}
+
+async function recordRepair(ctx: Ctx, name: string, failedRun: string, host: SoundHost): Promise<void> {
+  const { way } = host;
+  const options = { effect: 'idempotent', added: true, label: `Save the result for ${name}` } as const;
+  await ctx.step(outcomeKey(name), options, async (scope) => {
+    const failure = await scope.table(REBOOTS).get(name);
+    if (failure?.run !== failedRun || failure.verdict !== Verdict.failed) return;
+    const outcome =
+      way === 'updated'
+        ? { verdict: Verdict.rebooted, kernel: host.kernel }
+        : { verdict: Verdict.returnedToService, kernel: failure.kernel };
+    const why = describeSoundHost(host);
+    const latest = { ...outcome, why, errors: failure.errors, run: ctx.runId, at: scope.now().getTime() };
+    scope.table(REBOOTS).set(name, nextRebootRecord(failure, latest));
+    const closed = await endFailure(scope, name, failure, way);
+    if (ctx.trigger.kind === 'run' && ctx.operators.length > 0)
+      scope.mail('repair', backInServiceMail(ctx, { name, why, way }, closed));
+  });
 }
 
 async function closeOrphans(ctx: Ctx, orphans: readonly OrphanedChange[]): Promise<void> {
@@ -100,23 +129,13 @@ async function closeOrphans(ctx: Ctx, orphans: readonly OrphanedChange[]): Promi
   });
 }
 
-/** Undefined if the run was lost before it could change the host. A reboot that never happened is not waited for. */
-async function expectedByLostRun(
-  ctx: Ctx,
-  name: string,
-  orphans: readonly OrphanedChange[],
-): Promise<ExpectedHost | undefined> {
+/** A run adds the expected state to its hand-back file just before the host may go down. */
+function readLostWork(orphans: readonly OrphanedChange[], { serviceId, agents }: DrainedState): FailedWork {
   const [recorded] = orphans.flatMap(({ hold: change }) =>
     change.kind === 'disabled' ? [change.expected] : [],
   );
-  const expected = recorded as ExpectedHost | undefined;
-  if (expected?.bootId === undefined) return expected;
-  const { bootId, next: _, ...withoutReboot } = expected;
-  const isSameBoot = await ctx.step(`boot of ${name}`, { effect: 'read' }, async ({ signal }) => {
-    const boot = await askBoot(ctx, name, signal);
-    return !('away' in boot) && boot.bootId === bootId;
-  });
-  return isSameBoot ? withoutReboot : expected;
+  const expected = (recorded as ExpectedHost | undefined) ?? { serviceId, agents };
+  return { stage: expected.bootId === undefined ? 'drain' : 'reboot', expected };
 }
 
 async function restoreRoles(

@@ -13,15 +13,22 @@ import type { Downtime } from '../downtime.ts';
 import { enableWithoutReboot, failedResult, withRemarks } from '../return-to-service.ts';
 import type { FailedReboot } from '../setback.ts';
 
-/** Stopped servers are started again, unless the host has gone down: then it cannot be trusted to run them. */
-export async function keepDisabled(downtime: Downtime, failure: FailedReboot): Promise<HypervisorResult> {
+/**
+ * Stopped servers are started again, unless the host has gone down: then it cannot be trusted to run them. `isSound` is
+ * set if the host has been judged since its failure.
+ */
+export async function keepDisabled(
+  downtime: Downtime,
+  failure: FailedReboot,
+  { isSound }: { readonly isSound?: boolean } = {},
+): Promise<HypervisorResult> {
   const { ctx, name, touched, paused } = downtime;
   const { during, error, wasReset } = failure;
   const unpauseError = await resumeOtherSystems(ctx, name, paused);
   const stoppedRemark = formatStopped(touched);
   const hasServersToStart = stoppedRemark !== undefined;
-  if (hasServersToStart && (during === 'update' || (await hasStayedUp(downtime))))
-    return startServersAndFail(downtime, failure, unpauseError);
+  if (hasServersToStart && (isSound || during === 'update' || (await hasStayedUp(downtime))))
+    return startServersAndFail(downtime, { ...failure, isSound }, unpauseError);
 
   const resetRemark = wasReset ? 'the host hung and was reset through its BMC' : undefined;
   return failedResult(name, error, joinClauses(resetRemark, stoppedRemark, unpauseError?.message));
@@ -29,7 +36,7 @@ export async function keepDisabled(downtime: Downtime, failure: FailedReboot): P
 
 async function startServersAndFail(
   downtime: Downtime,
-  { during, error }: FailedReboot,
+  { during, error, isSound }: FailedReboot & { readonly isSound: boolean | undefined },
   unpauseError: Error | undefined,
 ): Promise<HypervisorResult> {
   const { ctx, name, touched } = downtime;
@@ -43,7 +50,7 @@ async function startServersAndFail(
   if (!wouldResumeRepeatUpdate) return result;
   const cleanupError = startError ?? unpauseError;
   return cleanupError === undefined
-    ? enableOnceRepaired(downtime, result)
+    ? enableOnceRepaired(downtime, result, { isBroken: isSound === false })
     : { ...result, error: cleanupError };
 }
 
@@ -65,12 +72,13 @@ async function hasStayedUp({ ctx, name, before }: Downtime): Promise<boolean> {
 async function enableOnceRepaired(
   { ctx, name, touched }: Downtime,
   result: HypervisorResult,
+  { isBroken }: { readonly isBroken: boolean },
 ): Promise<HypervisorResult> {
   const options = { effect: 'read', label: `Leave ${name} to an operator` } as const;
   const repaired = await tryStep(() =>
     ctx.step(`leave ${name} to an operator`, options, async ({ resumed, attempt }) => {
       const isResumedHere = resumed && attempt > 1;
-      if (!isResumedHere) throw new PermanentError(result.why);
+      if (!isResumedHere || isBroken) throw new PermanentError(result.why);
     }),
   );
   if (!repaired.ok) return { ...result, error: repaired.error };

@@ -1,0 +1,75 @@
+/** Ends the stops that the failure of a hypervisor has caused, once it is back in service. For use inside a step. */
+
+import { asSentence } from '../../../../../common/text/sentence.ts';
+import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
+import type { StepScope } from '../../../../../core/context.ts';
+import type { Mail } from '../../../../../core/engine/job.ts';
+import { type MailSite, operatorMail } from '../../../../../core/reports/operator-mail.ts';
+import {
+  causedBy,
+  failureCause,
+  kernelFailureCause,
+  withoutCause,
+  withoutCauses,
+} from '../../../harm/breakers/causes.ts';
+import { kernelBreaker } from '../../../harm/breakers/reboot-breakers.ts';
+import { endCause, openBreaker } from '../../../harm/breakers/steps/change-breakers.ts';
+import { isSinceLastReset } from '../../../harm/crashed-machines/crashes.ts';
+import type { RebootRecord } from '../../../tables/reboots.ts';
+import { WAYS_BACK, type WayBack } from '../ways-back.ts';
+
+/** `kernel` is the one that the failed run was to bring. Returns the breakers that this has closed. */
+export async function endFailure(
+  scope: StepScope,
+  name: string,
+  { kernel, at }: Pick<RebootRecord, 'kernel' | 'at'>,
+  way: WayBack | undefined,
+): Promise<string[]> {
+  const cause = kernelFailureCause(name, kernel);
+  const closed = await endCause(scope, failureCause(name));
+  if (way === undefined) return closed;
+  if (WAYS_BACK[way].clearsKernel) return [...closed, ...(await endCause(scope, cause))];
+
+  // At a site without rings, only the breaker for all reboots has kept other hosts from this kernel.
+  const breakers = await scope.table(BREAKERS).all();
+  const isHeld = breakers.values().some(({ causes }) => causes?.some(({ faults }) => faults.includes(cause)));
+  const breaker = kernelBreaker(kernel);
+  if (closed.length > 0 && !isHeld && isSinceLastReset(withoutCauses(breakers.get(breaker)), at))
+    await openBreaker(scope, breaker, {
+      why: `${name} did not come up with this kernel`,
+      causes: causedBy([cause]),
+    });
+  return closed;
+}
+
+/** Such a stop must not keep a person from finishing the update that would end it. */
+export async function isStoppedOnlyBy(
+  { table, now }: Pick<StepScope, 'table' | 'now'>,
+  name: string,
+  kernel: string,
+): Promise<boolean> {
+  const breaker = await table(BREAKERS).get(kernelBreaker(kernel));
+  return (
+    breaker?.state === 'open' &&
+    withoutCause(breaker, kernelFailureCause(name, kernel), now().getTime()).state !== 'open'
+  );
+}
+
+/** Whoever was told of the failure is told of its end. */
+export function backInServiceMail(
+  site: MailSite,
+  { name, why, way }: { readonly name: string; readonly why: string; readonly way: WayBack | undefined },
+  closed: readonly string[],
+): Mail {
+  const sentences = [
+    `${name} is back in service${way === 'fell-back' ? '' : ', so there is nothing to do'}.`,
+    'Nightshift has checked it again after its failure.',
+    way === 'updated' || way === 'fell-back'
+      ? asSentence(why)
+      : 'It was not rebooted, so a later campaign will do that.',
+    ...closed.map((breaker) => `The breaker "${breaker}" is closed again.`),
+  ];
+  const actions = [{ label: 'To see what keeps it from its update, run', command: `nightshift why ${name}` }];
+  const sections = way === 'fell-back' ? [{ key: 'next', items: [{ text: '', actions }] }] : [];
+  return operatorMail(site, `${name} is back in service`, { headline: sentences.join(' '), sections });
+}

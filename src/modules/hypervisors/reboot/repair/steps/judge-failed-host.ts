@@ -1,0 +1,175 @@
+/**
+ * The one judgement of a failed hypervisor, which `resume`, a person's enabling, the daemon's second look and the return of
+ * an orphan share. It has the checks that follow a reboot, but expects no particular boot.
+ */
+
+import { CallError } from '../../../../../common/errors.ts';
+import { joinClauses } from '../../../../../common/text/sentence.ts';
+import { BREAKERS, isOpenFor } from '../../../../../core/breakers/breakers.ts';
+import type { Context } from '../../../../../core/context.ts';
+import { kernelBreaker } from '../../../harm/breakers/reboot-breakers.ts';
+import { resumeWatch } from '../../../harm/crashed-machines/steps/watch-machine.ts';
+import { askNextKernel } from '../../../machine/next-boot/steps/check-kernel.ts';
+import type { HostCheck } from '../../../machine/probes/check.ts';
+import type { HostBoot } from '../../../machine/probes/host-boot.ts';
+import { unlessCloudIsAway } from '../../../machine/probes/steps/probe-machines.ts';
+import { bootTimeoutOf } from '../../../options/boot-timeout.ts';
+import type { RebootSettings } from '../../../options/reboot-options.ts';
+import { LAST_SEEN } from '../../../tables/last-seen.ts';
+import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
+import { PACKAGE_MANAGERS } from '../../../updates/package-managers/package-managers.ts';
+import { askPackages } from '../../../updates/package-managers/steps/ask-packages.ts';
+import { describeNextBootProblem } from '../../../updates/reboot-need/next-boot.ts';
+import { type BootReply, describeFailedChecks } from '../../boot-checks/post-reboot-checks.ts';
+import { howToAccept, type Inspection, verifyBoot } from '../../boot-checks/steps/verify-boot.ts';
+import {
+  beginWatchingForCrashes,
+  type CheckingClients,
+  type CheckingScope,
+  createInspector,
+} from '../../boot-checks/steps/verify-host.ts';
+import type { FailedWork } from '../failed-work.ts';
+import { chooseWayBack, isSameOrNewer, type WayBack } from '../ways-back.ts';
+
+export interface SoundHost {
+  readonly way: WayBack;
+  readonly kernel: string;
+  readonly bootId: string;
+  readonly checks: readonly HostCheck[];
+}
+
+interface FailedHost extends FailedWork {
+  readonly name: string;
+}
+
+type KernelCheck = HostCheck & Partial<Pick<SoundHost, 'way' | 'bootId'>>;
+
+/** A device that a guest is using has another driver, and the host's own tools no longer list it. */
+const CHANGED_BY_GUESTS = ['driver:*', 'device:*', 'mdev-type:*'];
+
+/** Runs as the step `key`. Throws a permanent error with the present reason unless the host is sound. */
+export async function judgeFailedHost(
+  ctx: Context<RebootSettings>,
+  key: string,
+  host: FailedHost,
+): Promise<SoundHost> {
+  const { name, expected } = host;
+  const checks: readonly KernelCheck[] = await verifyBoot(ctx, {
+    name,
+    key,
+    expected: {},
+    advisesAccept: expected.bootId !== undefined,
+    backWithinMinutes: bootTimeoutOf(ctx.options, expected.state?.model ?? null),
+    inspector: (scope) => createRepairInspector(ctx, scope, host),
+    async onPassed(scope, boot) {
+      const watched = (await scope.table(WATCHED_MACHINES).get(name))?.boot;
+      // A new watch would forget the crashes.
+      if (watched?.kernel === boot.running && watched.crashes.length > 0) return;
+      if (chooseWayBack(host, boot) === 'updated')
+        await beginWatchingForCrashes(ctx, scope, { name, expected, boot });
+      else await resumeWatch(scope, name, boot.bootId);
+    },
+  });
+  // Earlier releases have stored no way in the return of an orphan.
+  const {
+    way = 'not-rebooted',
+    saw: kernel = '',
+    bootId = '',
+  } = checks.find((check) => check.name === 'kernel') ?? {};
+  return { way, kernel, bootId, checks };
+}
+
+/** One round of the same checks, which does not wait for heartbeats. Undefined if they pass. */
+export async function whyStillBroken(
+  ctx: CheckingClients,
+  scope: CheckingScope,
+  host: FailedHost,
+  boot: HostBoot,
+): Promise<string | undefined> {
+  const { name, expected } = host;
+  const { checks, outage } = await createRepairInspector(ctx, scope, host)(boot);
+  if (outage !== undefined) throw new CallError(outage, { retryable: true, sent: true });
+  const agents = await ctx.cloud.agents(name);
+  const dead = (expected.agents ?? []).filter(
+    (binary) => !agents.some((agent) => agent.binary === binary && agent.alive),
+  );
+  const failed = [
+    ...checks.filter((check) => !check.ok && check.name !== 'heartbeat' && check.name !== 'network agents'),
+    ...dead.map((binary) => ({ name: binary, ok: false, saw: `the network agent ${binary} is not alive` })),
+  ];
+  if (failed.length === 0) return undefined;
+  const faults = joinClauses(...new Set(failed.map(({ saw }) => saw)), howToAccept(name, failed));
+  return describeFailedChecks(name, {}, undefined, faults);
+}
+
+function createRepairInspector(
+  ctx: CheckingClients,
+  scope: CheckingScope,
+  host: FailedHost,
+): (boot: BootReply) => Promise<Inspection> {
+  let inspect: ReturnType<typeof createInspector> | undefined;
+  return async (boot) => {
+    inspect ??= await createHostInspector(ctx, scope, host);
+    const inspection = await inspect(boot);
+    if ('away' in boot) return inspection;
+    const own = [await checkKernel(scope, host, boot)];
+    const whyUnfinished =
+      host.stage === 'update' ? await whyUpdateIsUnfinished(ctx, host, scope.signal) : undefined;
+    if (whyUnfinished !== undefined) own.push({ name: 'packages', ok: false, saw: whyUnfinished });
+    const outage = own.every(({ ok }) => ok) ? inspection.outage : undefined;
+    return { checks: [...inspection.checks, ...own], outage };
+  };
+}
+
+/** The state was recorded on the empty host, which may have guests again. */
+async function createHostInspector(
+  ctx: CheckingClients,
+  scope: CheckingScope,
+  { name, expected }: FailedHost,
+) {
+  const inAnyBoot = { ...expected, bootId: undefined, next: undefined };
+  if (!(await unlessCloudIsAway(() => areDevicesInUse(ctx, name))))
+    return createInspector(ctx, { name, expected: inAnyBoot }, scope);
+  const options = { ...ctx.options, devices: undefined };
+  return createInspector(
+    { ...ctx, options },
+    { name, expected: { ...inAnyBoot, accepted: CHANGED_BY_GUESTS } },
+    scope,
+  );
+}
+
+async function areDevicesInUse({ cloud }: CheckingClients, name: string): Promise<boolean> {
+  for (const { id, status } of (await cloud.occupancy(name)).servers)
+    if (status === 'ACTIVE' && (await cloud.server(id))?.pinned !== undefined) return true;
+  return false;
+}
+
+/** The intended kernel may be stopped by this very failure. */
+async function checkKernel({ table }: CheckingScope, host: FailedHost, boot: HostBoot): Promise<KernelCheck> {
+  const { running, bootId } = boot;
+  const way = chooseWayBack(host, boot);
+  const isNewer = way === 'updated' && running !== host.expected.next;
+  const { kind } = (await table(LAST_SEEN).get(host.name)) ?? {};
+  const isStopped = isNewer && isOpenFor(await table(BREAKERS).get(kernelBreaker(running)), kind);
+  const saw = isStopped ? `the host is running kernel ${running}, whose breaker is open` : running;
+  return { name: 'kernel', ok: !isStopped, saw, way, bootId };
+}
+
+async function whyUpdateIsUnfinished(
+  ctx: CheckingClients,
+  { name, expected }: FailedHost,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const answer = await askPackages(ctx, name, { names: [], checks: [], refresh: false }, signal);
+  if (answer.kind === 'unknown' && !answer.hasNoManager) return answer.why;
+  const host = answer.kind === 'unknown' ? undefined : answer.packages;
+  if (host !== undefined && host.unfinished.length > 0) {
+    const { repair } = PACKAGE_MANAGERS[host.manager];
+    return describeNextBootProblem({ kind: 'unfinished', packages: host.unfinished, repair });
+  }
+  const boot = await askNextKernel(ctx.host(name), ctx.options, signal);
+  if ('unfit' in boot) return boot.unfit;
+  const intended = host?.kernels.find(({ release }) => release === expected.next)?.release;
+  if (intended === undefined || isSameOrNewer(boot.next, intended)) return undefined;
+  return `kernel ${intended} is installed, but the boot loader still starts ${boot.next}`;
+}

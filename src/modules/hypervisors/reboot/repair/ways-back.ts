@@ -1,0 +1,78 @@
+/**
+ * The ways out of a failed reboot. A hypervisor is judged by what it shows now, wherever and however long ago its run has
+ * ended. One that does not answer or fails a check has no way out. That of a sound one follows from its kernel.
+ */
+
+import { byName } from '../../../../common/names.ts';
+import type { HostBoot } from '../../machine/probes/host-boot.ts';
+import type { ExpectedBoot } from '../boot-checks/post-reboot-checks.ts';
+import type { FailedWork } from './failed-work.ts';
+
+export const WAYS_BACK = {
+  /** It has booted the intended kernel, or a newer one. */
+  updated: { needsPerson: false, clearsKernel: true },
+  /** Its reboot was never requested, so it has shown nothing against the kernel. A later campaign updates it. */
+  'not-rebooted': { needsPerson: true, clearsKernel: true },
+  /** It fell back to its old kernel, or was taken back. Its servers start even without a person. */
+  'fell-back': { needsPerson: true, clearsKernel: false },
+} as const;
+
+export type WayBack = keyof typeof WAYS_BACK;
+
+export function chooseWayBack(
+  { stage, expected }: { readonly stage: FailedWork['stage']; readonly expected: ExpectedBoot },
+  { bootId, running }: HostBoot,
+): WayBack {
+  if (bootId !== expected.bootId && expected.next !== undefined && isSameOrNewer(running, expected.next))
+    return 'updated';
+  return stage === 'reboot' ? 'fell-back' : 'not-rebooted';
+}
+
+/** A kernel of another flavour, such as `-rt-amd64`, does not take the place of the intended one. */
+export function isSameOrNewer(kernel: string, intended: string): boolean {
+  const flavourOf = (release: string) => release.replaceAll(/[^a-z]/gi, '');
+  return flavourOf(kernel) === flavourOf(intended) && byName(kernel, intended) >= 0;
+}
+
+export function describeSoundHost({
+  way,
+  kernel,
+}: {
+  readonly way: WayBack;
+  readonly kernel: string;
+}): string {
+  const passed = `it has passed its checks on kernel ${kernel}`;
+  return way === 'fell-back' ? `${passed}, but has not booted the intended kernel` : passed;
+}
+
+/** Where a resumed run stands once it has repeated its failed step. */
+export interface Resumption {
+  readonly by: 'resume' | 'enabling' | 'daemon';
+  readonly ended: 'verified' | 'not-rebooted' | 'update failed' | 'reboot failed';
+  /** Undefined if the host does not answer. */
+  readonly boot: HostBoot | undefined;
+  /** The boot in which the host has passed the checks of this run. */
+  readonly verifiedBootId?: string | undefined;
+  /** The run has requested the reboot only since its failure, so nobody has seen the result yet. */
+  readonly isRebootNew?: boolean;
+  /** Such a run does not repeat a failed update, because it has started these servers again. */
+  readonly hasStoppedServers?: boolean;
+}
+
+/** False if the host is unchanged, or if the repeated step has just shown its present state. */
+export function needsJudgement(work: Parameters<typeof chooseWayBack>[0], resumption: Resumption): boolean {
+  const { by, ended, boot, verifiedBootId, isRebootNew, hasStoppedServers } = resumption;
+  if (isRebootNew) return false;
+  if (ended === 'verified') return boot === undefined || boot.bootId !== verifiedBootId;
+  const isNewBoot = boot !== undefined && boot.bootId !== work.expected.bootId;
+  if (ended === 'reboot failed') {
+    if (isNewBoot) return boot.running !== work.expected.next;
+    return boot !== undefined && (by === 'enabling' || (by === 'resume' && work.stage === 'reboot'));
+  }
+  // The daemon returns only a host that has stayed up, which the run checks anyway.
+  if (by === 'daemon') return false;
+  if (ended === 'not-rebooted') return work.stage !== 'drain' || boot === undefined || isNewBoot;
+  return (
+    by === 'enabling' || hasStoppedServers === true || (isNewBoot && chooseWayBack(work, boot) === 'updated')
+  );
+}

@@ -1,0 +1,38 @@
+/** What the daemon sees when it repeats the checks of a failed hypervisor. */
+
+import type { EpochMs } from '../../../common/time/instant.ts';
+import type { Json } from '../../../core/engine/job.ts';
+import { defineTable } from '../../../core/engine/table-name.ts';
+import { Verdict } from '../names/verdict.ts';
+import type { RebootRecord } from './reboots.ts';
+
+/** By hypervisor. It is apart from the record of the reboot, which only runs write. */
+export const REPAIR_CHECKS = defineTable<RepairCheck>('repair-checks');
+
+export type RepairFinding =
+  /** `away`: it cannot be reached over SSH. */
+  | { readonly kind: 'away' | 'broken'; readonly why: string }
+  /** It passes its checks, but has not booted the intended kernel. */
+  | { readonly kind: 'fell-back'; readonly kernel: string }
+  /** It passes the checks that it had failed. */
+  | { readonly kind: 'healed' }
+  /** It answers and fails no check, but that does not show that the cause of its failure has gone. */
+  | { readonly kind: 'answers' };
+
+export type RepairCheck = RepairFinding & {
+  /** The time of the failure that the row belongs to. */
+  readonly failedAt: EpochMs;
+  readonly isEnabled: boolean;
+  /** When `kind` or `isEnabled` last changed. */
+  readonly since: EpochMs;
+  /** What the host is compared with. It is kept here, because a failure may outlast the journal of its run. */
+  readonly work?: Json | undefined;
+};
+
+/** Undefined unless the check is about the present failure of the hypervisor. */
+export function currentRepairCheck(
+  record: RebootRecord | undefined,
+  check: RepairCheck | undefined,
+): RepairCheck | undefined {
+  return record?.verdict === Verdict.failed && check?.failedAt === record.at ? check : undefined;
+}

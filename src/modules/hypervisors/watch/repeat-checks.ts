@@ -1,0 +1,77 @@
+/** Repeats the checks of a failed hypervisor, so that the views can say how it is now. It changes nothing. */
+
+import { isMapping } from '../../../common/is-mapping.ts';
+import type { Clients } from '../../../core/context.ts';
+import type { Engine } from '../../../core/engine/engine.ts';
+import { judgeReach, type MachineReading } from '../machine/probes/reach.ts';
+import { REBOOT_JOB } from '../names/jobs.ts';
+import { CHECKS_FAILED } from '../names/reason.ts';
+import { configuredRules, parseStoredRules } from '../options/site-rules.ts';
+import type { CheckingScope } from '../reboot/boot-checks/steps/verify-host.ts';
+import { type FailedWork, readFailedWork } from '../reboot/repair/failed-work.ts';
+import { whyStillBroken } from '../reboot/repair/steps/judge-failed-host.ts';
+import { chooseWayBack } from '../reboot/repair/ways-back.ts';
+import type { RebootRecord } from '../tables/reboots.ts';
+import type { RepairCheck, RepairFinding } from '../tables/repair-checks.ts';
+
+interface FailedHypervisor {
+  readonly name: string;
+  readonly record: RebootRecord;
+  readonly reading: MachineReading;
+  readonly earlier: RepairCheck | undefined;
+}
+
+export async function repeatChecks(
+  engine: Engine,
+  clients: Clients,
+  failed: FailedHypervisor,
+): Promise<RepairCheck> {
+  const { name, record, reading, earlier } = failed;
+  const work =
+    readFailedWork(name, record, await engine.runs.journal(record.run)) ??
+    (earlier?.work as FailedWork | undefined);
+  const finding = await findState(engine, clients, failed, work);
+  const isEnabled = reading.service?.disabled === undefined;
+  const isUnchanged = earlier?.kind === finding.kind && earlier.isEnabled === isEnabled;
+  const since = isUnchanged ? earlier.since : engine.clock.now().getTime();
+  return { ...finding, failedAt: record.at, isEnabled, since, work };
+}
+
+async function findState(
+  { control, runs }: Engine,
+  clients: Clients,
+  { name, record, reading, earlier }: FailedHypervisor,
+  work: FailedWork | undefined,
+): Promise<RepairFinding> {
+  const { answer, service } = reading;
+  if (answer.kind !== 'answered')
+    return {
+      kind: 'away',
+      why: `${name} ${service?.up ? 'reports to Nova, but cannot be reached over SSH' : 'answers neither Nova nor SSH'}`,
+    };
+  if (judgeReach(reading) === 'only-ssh')
+    return {
+      kind: 'broken',
+      why: `${name} answers over SSH, but its compute service does not report to Nova`,
+    };
+  if (work === undefined || work.stage === 'drain') return { kind: 'answers' };
+
+  const run = await runs.getWithoutChildren(record.run);
+  const ownOptions = run?.job === REBOOT_JOB && isMapping(run.options) ? run.options : {};
+  const options = parseStoredRules(JSON.stringify({ ...configuredRules(clients), ...ownOptions }));
+  const scope: CheckingScope = {
+    signal: new AbortController().signal,
+    table: (table) => ({ get: (key) => control.row(table, key) }),
+  };
+  const why = await whyStillBroken({ ...clients, options }, scope, { ...work, name }, answer.boot);
+  if (why !== undefined) return { kind: 'broken', why };
+
+  // A step of a YAML job may have checks of its own, which are not known here.
+  const areChecksKnown = run === undefined || run.job === REBOOT_JOB;
+  const hadFailedThem =
+    record.reason?.code === CHECKS_FAILED || (earlier !== undefined && earlier.kind !== 'answers');
+  const isHealed = areChecksKnown && hadFailedThem && !work.hasPassedChecks;
+  if (chooseWayBack(work, answer.boot) === 'fell-back')
+    return { kind: 'fell-back', kernel: answer.boot.running };
+  return { kind: isHealed ? 'healed' : 'answers' };
+}

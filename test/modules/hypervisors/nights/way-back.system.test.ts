@@ -1,0 +1,190 @@
+/** A repair ends a failure, and nothing else does. `way-back-crash.test.ts` plays the whole table of repairs. */
+import { describe, expect, it } from 'vitest';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
+import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
+import {
+  KERNEL,
+  KIM,
+  NEWER_KERNEL,
+  openFailedSite,
+  openRepairSite,
+  playRepair,
+  REPAIRS,
+  STORY_TITLE,
+  type Story,
+} from '../support/repair-stories.ts';
+
+it.for<Story>([
+  ['does not boot', 'is mended after eight days', 'enable'],
+  ['does not boot', 'is given a newer kernel', 'resume'],
+  ['loses memory', 'is taken back', 'resume'],
+  ['fails in dpkg', 'is not repaired', 'enable'],
+  ['fails in dpkg', 'is mended', 'enable'],
+  ['fails in dpkg', 'is rebooted by hand', 'resume'],
+  ['keeps its default kernel', 'is not repaired', 'enable'],
+])(STORY_TITLE, (story) => playRepair(story));
+
+function stopKernel({ engine, world }: Awaited<ReturnType<typeof openRepairSite>>, kernel: string) {
+  const value = { state: 'open', since: world.now, why: 'hv9 has crashed' } as const;
+  return engine.control.setRow({ table: BREAKERS, key: `kernel ${kernel}`, value }, KIM);
+}
+
+it.for([
+  ['only its own failure', false, 1],
+  ['a crash', true, 0],
+] as const)(
+  'decides whether a resume finishes an update whose kernel %s has stopped',
+  async ([, hasCrashed, reboots]) => {
+    const site = await openFailedSite('fails in dpkg');
+    REPAIRS['is mended'](site);
+    if (hasCrashed) await stopKernel(site, KERNEL);
+
+    await site.resume();
+    await site.skip(HOUR_MS);
+
+    expect([site.events('reboot asked').length, site.disabled()]).toEqual([reboots, []]);
+    expect(await site.openBreakers()).toEqual(hasCrashed ? [`kernel ${KERNEL}`] : []);
+  },
+);
+
+it('refuses a host on a newer kernel that is stopped, and does not advise the same command', async () => {
+  const site = await openFailedSite('loses memory');
+  await REPAIRS['is given a newer kernel'](site);
+  await stopKernel(site, NEWER_KERNEL);
+
+  await site.resume();
+  await site.skip(HOUR_MS);
+
+  const report = JSON.stringify((await site.run()).report);
+  expect([site.disabled(), site.countRunning()]).toEqual([['hv1'], 0]);
+  expect(report).toContain(`${NEWER_KERNEL}, whose breaker is open`);
+  expect(report).not.toContain('nightshift resume');
+});
+
+it('keeps a kernel stopped at a site without rings, once the host that fell back has returned', async () => {
+  const site = await openFailedSite('boots its old kernel', { rings: [] });
+  expect(await site.openBreakers()).toEqual(['reboot-hypervisors']);
+
+  await site.resume();
+  await site.skip(HOUR_MS);
+
+  expect([site.disabled(), await site.openBreakers()]).toEqual([[], [`kernel ${KERNEL}`]]);
+});
+
+it('starts the servers of a slow host that has fallen back, and leaves the host to a person', async () => {
+  const site = await openRepairSite();
+  site.world.state.faults.reboots.hv1 = 'never back';
+  await site.skip(80 * MINUTE_MS);
+
+  site.boot('old kernel');
+  await site.pass(30 * MINUTE_MS);
+
+  expect([site.disabled(), site.countRunning()]).toEqual([['hv1'], 2]);
+  expect(await site.openBreakers()).toContain(`kernel ${KERNEL}`);
+});
+
+it('ends the failure of an enabled host once it is repaired, even if its run has been deleted', async () => {
+  const site = await openFailedSite('loses memory');
+  const redis = site.redis.connect();
+  await redis.del(await redis.keys(`*:run:${(await site.run()).parent}*`));
+  redis.disconnect();
+  await site.enable();
+  await site.pass(10 * MINUTE_MS);
+  expect(await site.statusText()).toContain('hv1 failed and has been enabled');
+  expect(site.countRunning()).toBe(0);
+
+  site.boot();
+  await site.pass(25 * MINUTE_MS);
+
+  expect([await site.openBreakers(), site.countRunning(), (await site.status()).needs]).toEqual([[], 2, []]);
+});
+
+it('shows the present reason of a failed host, and then that it is sound, but does not enable it', async () => {
+  const site = await openFailedSite('does not boot');
+  site.boot('failed unit');
+  await site.pass(15 * MINUTE_MS);
+  expect(await site.statusText()).toMatch(/unit \S+ has failed/);
+
+  site.hv1.boot = { ...site.hv1.boot, fault: undefined };
+  await site.pass(10 * MINUTE_MS);
+
+  expect(await site.statusText()).toMatch(/passes its checks now.*nightshift resume hv1/);
+  expect(await site.statusText()).not.toMatch(/unit \S+ has failed|After fixing/);
+  expect(site.disabled()).toEqual(['hv1']);
+  await site.resume();
+  await site.pass(10 * MINUTE_MS);
+  expect([site.disabled(), site.countRunning(), (await site.status()).needs]).toEqual([[], 2, []]);
+});
+
+describe('servers that do not start after the reboot', () => {
+  const NO_CINDER = 'Connection to cinder host failed: 503 Service Unavailable';
+  const NO_DEVICE = 'libvirtError';
+
+  async function failStarts(fault: string) {
+    const site = await openRepairSite({ owners: {} });
+    const { faults, actions = [] } = site.world.state;
+    faults.starts = Object.fromEntries(site.servers.map(({ id }) => [id, fault]));
+    await site.skip(50 * MINUTE_MS);
+    // The owner gets her notice first.
+    for (let day = 0; day < 9 && site.events('booted').length === 0; day++) await site.skip(DAY_MS);
+    expect([site.events('booted').length, site.countRunning()]).toEqual([1, 0]);
+    return Object.assign(site, {
+      cure: () => Object.assign(faults, { starts: {} }),
+      countTries: () =>
+        site.servers.map(
+          ({ id }) => actions.filter(({ server, action }) => server === id && action === 'start').length,
+        ),
+      countMails: () => [site.mailsToOperators().length, site.mailsToOwners().length],
+    });
+  }
+
+  it('run again once Cinder is back, and do not accuse the kernel', async () => {
+    const site = await failStarts(NO_CINDER);
+    expect(site.mailsToOperators().at(-1)?.text).toContain('cinder');
+    expect(site.mailsToOwners().at(-1)?.subject).toMatch(/not|down/);
+    await site.pass(15 * MINUTE_MS);
+    expect(await site.openBreakers()).not.toContain(`kernel ${KERNEL}`);
+
+    site.cure();
+    await site.pass(30 * MINUTE_MS);
+
+    expect([
+      site.countRunning(),
+      site.disabled(),
+      await site.openBreakers(),
+      (await site.status()).needs,
+    ]).toEqual([2, [], [], []]);
+    expect(site.mailsToOwners().at(-1)?.subject).toContain('running again');
+  });
+
+  it('are each tried again without further mails, but not after a day', async () => {
+    const site = await failStarts(NO_DEVICE);
+    await site.pass(10 * MINUTE_MS);
+    const mails = site.countMails();
+    await site.pass(65 * MINUTE_MS);
+    expect([site.countTries(), site.countMails()]).toEqual([[5, 5], mails]);
+    expect(await site.openBreakers()).toContain(`kernel ${KERNEL}`);
+
+    await site.skip(DAY_MS);
+    await site.pass(10 * MINUTE_MS);
+
+    expect(site.countTries()).toEqual([5, 5]);
+  });
+
+  it('wait while their host fails a check, and stay off if their owner has acted', async () => {
+    const site = await failStarts(NO_DEVICE);
+    site.cure();
+    site.hv1.boot = { ...site.hv1.boot, fault: 'failed unit' };
+    for (const action of ['start', 'stop'] as const) {
+      actAsOwner(site.world, 'web-hv1-0', action);
+      await site.pass(10 * MINUTE_MS);
+    }
+    expect(site.countRunning()).toBe(0);
+
+    site.hv1.boot = { ...site.hv1.boot, fault: undefined };
+    await site.pass(15 * MINUTE_MS);
+
+    expect(site.servers.map(({ domain }) => domain?.running === true)).toEqual([false, true]);
+  });
+});

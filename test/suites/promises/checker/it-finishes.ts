@@ -2,6 +2,7 @@
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import type { EventName } from '../events/index.ts';
 import { SILENCES } from '../events/passing.ts';
+import type { Occurrence } from '../site/history.ts';
 import type { DeliveredMail } from '../site/relay.ts';
 import type { Site } from '../site/site.ts';
 import { textOf, type Views } from '../views.ts';
@@ -101,7 +102,7 @@ export const IT_FINISHES: Checks = {
       const at = Date.parse(since);
       if (state === 'open')
         yield {
-          isKept: hasFailed(site, at - FAILURE_COUNTS_FOR_MS, at),
+          isKept: listFailures(site, at - FAILURE_COUNTS_FOR_MS, at).length > 0,
           fault: `nothing has failed, but the breaker "${name}" opened on ${stamp(at)}: ${why}`,
         };
     }
@@ -109,15 +110,25 @@ export const IT_FINISHES: Checks = {
 
   *'after faults that end by themselves, patching finishes with no command'(look) {
     const { site, statuses } = look;
-    for (const { what, subject, from: at } of site.history.during(RESCUES, look.since, look.now)) {
+    /** When each repair was used as the excuse for a command on one machine, breaker or run. */
+    const usedAt = new Map<string, number>();
+    const machineIn = (text = '') =>
+      site.machines().find(({ name }) => new RegExp(`\\b${name}\\b`).test(text))?.name;
+    for (const { what, subject, from: at } of site.history.during(RESCUES, 0, look.now)) {
       const calmAt = statuses.findLast((one) => one.at < at && !one.hasNeeds)?.at ?? 0;
       const from = calmAt - FAILURE_COUNTS_FOR_MS;
+      const machine = machineIn(subject);
+      // Operators who are offered two ways take both at once.
+      const excuse = [...listFailures(site, from, at), ...site.history.during(INTERRUPTIONS, from, at)]
+        .filter((cause) => machine === undefined || (machineIn(cause.subject) ?? machine) === machine)
+        .map((cause) => `${cause.what} ${cause.subject} ${cause.from}: ${machine ?? subject}`)
+        .find((key) => (usedAt.get(key) ?? at) === at);
+      if (excuse !== undefined) usedAt.set(excuse, at);
+      if (at < look.since) continue;
       yield {
         isKept:
-          hasFailed(site, from, at) ||
-          (what === 'advised enable' && isDisabledSinceCrash(site, subject, at)) ||
-          site.history.during(INTERRUPTIONS, from, at).length > 0,
-        fault: `nothing has failed for good, but on ${stamp(at)} operators needed: ${what.replace('advised ', '')} ${subject}`,
+          excuse !== undefined || (what === 'advised enable' && isDisabledSinceCrash(site, subject, at)),
+        fault: `each repair has had its command, but on ${stamp(at)} operators needed: ${what.replace('advised ', '')} ${subject}`,
       };
     }
   },
@@ -152,24 +163,30 @@ function isDisabledSinceCrash(site: Site, name: string | undefined, at: number):
   return crash?.what === 'crashed' && cordon?.what === 'cordoned' && cordon.at - crash.at < NOTICED_WITHIN_MS;
 }
 
-/** Whether work can have failed in this period, or something that Nightshift had touched has died in it. */
-function hasFailed(site: Site, from: number, until: number): boolean {
+/** What can have failed work in this period, and the deaths in it of what Nightshift had touched. */
+function listFailures(
+  site: Site,
+  from: number,
+  until: number,
+): Pick<Occurrence, 'what' | 'subject' | 'from'>[] {
   const reboots = logged(site, 'reboot asked');
-  const hasDeath = logged(site, 'guest died', 'crashed')
+  const deaths = logged(site, 'guest died', 'crashed')
     .filter(({ at }) => from <= at && at <= until)
-    .some(
+    .filter(
       ({ at, hypervisor, ...event }) =>
         reboots.some((one) => one.hypervisor === hypervisor && one.at < at) ||
         site.nova.actions.some((one) => 'server' in event && one.server === event.server && one.at < at),
     );
   // A mirror is down for days. That fails the switch to a new snapshot, and the roll of a cluster.
-  const hasFailedUpdate = site.history
+  const failedUpdates = site.history
     .during(['mirror down'], from, until)
-    .some(
+    .filter(
       ({ subject }) =>
         site.layout.choices?.usesSnapshots || site.controllers.some(({ name }) => name === subject),
     );
-  return (
-    hasDeath || hasFailedUpdate || site.history.during([...FAILURES, 'server fails'], from, until).length > 0
-  );
+  return [
+    ...deaths.map(({ at, hypervisor }) => ({ what: 'death', subject: hypervisor, from: at })),
+    ...failedUpdates,
+    ...site.history.during([...FAILURES, 'server fails'], from, until),
+  ];
 }

@@ -81,7 +81,8 @@ export function createServerLike(world: World, old: SimulatedServer): boolean {
   const host = chooseHost(world, { ...old, host: null }, { wanted: null });
   if (host === undefined) return false;
   const { projectId, userId, flavor, zone, group } = old;
-  const name = `vm-${world.nextNumber()}`;
+  // The servers with which a site begins have the numbers below that.
+  const name = `vm-${100_000 + world.nextNumber()}`;
   settleOn(
     world,
     newServer(world, { name, projectId, userId, flavor, zone, group, metadata: {} }, name),

@@ -24,7 +24,15 @@ const HTTP_LIMITS = { perMinute: 1e6, anonymousPerMinute: 1e6, silenceMs: 600_00
 export async function startDaemon(
   path: string,
   world: World,
-  { cloud, host, log }: Pick<Clients, 'cloud' | 'host'> & { readonly log: (line: string) => void },
+  {
+    cloud,
+    host,
+    log,
+    apiMs = 0,
+  }: Pick<Clients, 'cloud' | 'host'> & {
+    readonly log: (line: string) => void;
+    readonly apiMs?: number | undefined;
+  },
 ) {
   let cache!: ReturnType<typeof cacheTables>;
   let redis!: Redis;
@@ -51,6 +59,15 @@ export async function startDaemon(
     await virtual.keepHouse();
   }
 
+  /** The daemon's own checks cannot wait for simulated time, so all slow requests are answered before this returns. */
+  async function play(upTo: number, when: () => boolean): Promise<void> {
+    if (apiMs === 0 || upTo - world.now <= apiMs) return void (await virtual.play({ upTo, when }));
+    Object.assign(world.state.pace, { apiMs });
+    await virtual.play({ upTo: upTo - apiMs, when });
+    Object.assign(world.state.pace, { apiMs: 0 });
+    await virtual.play({ upTo: world.now + apiMs });
+  }
+
   return {
     url: server.url,
     engine,
@@ -65,7 +82,7 @@ export async function startDaemon(
         const pause = isWatchful ? WATCHFUL_PAUSE_MS : CALM_PAUSE_MS;
         const nextEvent = isWatchful ? Infinity : (world.state.events[0]?.at ?? Infinity);
         const upTo = Math.min(end, nextEvent, (Math.floor(world.now / pause) + 1) * pause);
-        await virtual.play({ upTo, when: () => !isWatchful && world.log.length > seen });
+        await play(upTo, () => !isWatchful && world.log.length > seen);
         await keepHouse();
         if (world.log.length > seen || upTo === nextEvent) watchfulUntil = world.now + WATCHFUL_FOR_MS;
       }

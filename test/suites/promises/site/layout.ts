@@ -16,6 +16,8 @@ export interface Layout {
   readonly hasHostTypes?: boolean;
   /** How long the installation of a kernel takes. Default: no time. */
   readonly installationMs?: number;
+  /** How long OpenStack takes to answer a run. Default: no time. */
+  readonly apiMs?: number;
   /** What starts a guest again that has died. */
   readonly repairs: 'nothing' | 'guests resume' | 'Masakari';
   /** Operators follow their mails on every working day without a fault, instead of only at the end. */
@@ -32,6 +34,8 @@ export interface Choices {
   readonly install: 'needed' | 'all';
   readonly hasRings: boolean;
   readonly drainsInParallel: boolean;
+  /** How many hypervisors it then drains at once. Default: 2. */
+  readonly drainsAtOnce?: number;
   readonly defragments: boolean;
   readonly usesSnapshots: boolean;
   readonly movesLockedServers: boolean;
@@ -87,7 +91,14 @@ export function drawLayout(dice: RandomState, seed: number): Layout {
     hasControllers: chance(0.4),
     lacksRule: chance(0.2),
   };
-  return { ...cloud, choices };
+  const isBusy = hypervisors >= 9 && seed % 3 === 2;
+  if (!isBusy) return { ...cloud, choices };
+  return {
+    ...cloud,
+    gpuNodes: 4,
+    apiMs: 400,
+    choices: { ...choices, drainsInParallel: true, drainsAtOnce: 4 },
+  };
 }
 
 /** Debian 12's kernel with this ABI number, as `uname -r` prints it. */

@@ -89,7 +89,9 @@ function applyChoices(settings: Settings, choices: Choices, { ownServer, snapsho
   options.rings = choices.hasRings ? [{ hypervisors: 2 }, 'all'] : undefined;
   if (choices.owners === 'not mailed') options.owners = undefined;
   if (choices.owners === 'asked') options.owners = { ask: true };
-  if (choices.drainsInParallel) options.parallel = { hypervisors: 2, servers: 2, perZone: 2 };
+  const { drainsAtOnce = 2 } = choices;
+  if (choices.drainsInParallel)
+    options.parallel = { hypervisors: drainsAtOnce, servers: 2, perZone: drainsAtOnce };
   if (choices.runsInTheCloud) options.self = ownServer;
   if (choices.usesSnapshots) {
     options.snapshot = snapshot;

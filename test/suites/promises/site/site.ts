@@ -30,7 +30,7 @@ export async function openSite(
   startVirtualTime(START);
   const folder = mkdtempSync(join(tmpdir(), 'ns-site-'));
   const file = join(folder, 'nightshift.yaml');
-  // The API answers at once, because the daemon's own checks cannot wait for simulated time.
+  // The daemon slows the API down while its runs are working.
   const pace = { ...REHEARSED_PACE, apiMs: 0, rowMs: 0 };
   const simulator = openFleetSimulator(fleet, { seed: layout.seed, at: START, pace });
   const { world } = simulator;
@@ -74,6 +74,7 @@ export async function openSite(
       cloud: nova.connect(),
       host: ssh.connect,
       log,
+      apiMs: layout.apiMs,
     });
     await daemon.keepHouse();
   }

@@ -75,6 +75,8 @@ export function falseAlarms(site: Site, since = 0): DeliveredMail[] {
     if (mail.at < since || !tellsOfHarm(mail)) return false;
     const harmed = new Set(victims.filter(({ at }) => at <= mail.at).map(({ name }) => name));
     const text = flatText(mail);
+    if (CLAIMS.lossOnHost.test(text))
+      for (const { at, hypervisor } of logged(site, 'guest died')) if (at <= mail.at) harmed.add(hypervisor);
     if (mail.to === OPERATORS) return !harmed.values().some((name) => mentions(text, name));
     return readNews(mail).some(({ kind, server }) => kind === 'harmed' && !harmed.has(server));
   });

@@ -54,12 +54,24 @@ function fixTopic(fix: FixStatus, view: FleetView, lastReport: DeadlineReport | 
   );
   // A fix that was reported as met is not opened again by patched machines that have merely missed a check.
   const staysMet = fix.dueMachines.length === 0 && lastReport?.situation === metSituation(key);
-  if (!isMet(fix) && !staysMet)
+  if (!isMet(fix) && !staysMet) {
+    const risk = assessRisk(`${id} is`, fix.dueMachines, view);
+    const latecomers = listLatecomers(fix, view);
+    const remarks =
+      latecomers.length === 0
+        ? []
+        : [
+            {
+              text: `Since the deadline, ${formatList(latecomers, 5)} turned out to need a reboot for it too.`,
+            },
+          ];
     return {
       id,
-      ...assessRisk(`${id} is`, fix.dueMachines, view),
-      section: { ...section, text: '', items: [{ text, actions }, ...items] },
+      ...risk,
+      situation: [risk.situation, ...latecomers].join(', '),
+      section: { ...section, text: '', items: [{ text, actions }, ...remarks, ...items] },
     };
+  }
   const sectionWithEvidence = {
     ...section,
     text: `${text}${describeLateHosts(fix)} The evidence is attached to the mail.`,
@@ -72,6 +84,14 @@ function fixTopic(fix: FixStatus, view: FleetView, lastReport: DeadlineReport | 
     isFinished: true,
     attachments: Object.values(evidenceFiles(fix)),
   };
+}
+
+/** A host that is added or reinstalled after the deadline is late at once. Among other late hosts, nobody would notice. */
+function listLatecomers({ dueMachines }: FixStatus, { observed }: FleetView): string[] {
+  const latecomers = dueMachines.filter(
+    ({ name, dueAt }) => (observed.get(name)?.seen.unpatched?.since ?? 0) > dueAt,
+  );
+  return latecomers.length === dueMachines.length ? [] : latecomers.map(({ name }) => name);
 }
 
 /** The report of the night already names the hypervisors that have failed or do not answer. */

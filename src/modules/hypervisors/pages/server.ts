@@ -22,7 +22,7 @@ import { timeBetween, when } from '../../../core/console/parts/times.ts';
 import type { ConsolePage, Visit } from '../../../core/console/visit.ts';
 import { Problem } from '../../../core/http/problem.ts';
 import { formatText } from '../../../core/reports/text.ts';
-import { type ListedServer, listServers } from '../../openstack/actions/server-subjects.ts';
+import { type ListedServer, listStoredServers } from '../../openstack/actions/server-subjects.ts';
 import { nameDevice } from '../../openstack/fleet/pinned.ts';
 import { answerButtons } from '../../openstack/owners/pages/answer-for-owner.ts';
 import { describePlanFor, findServers, type KnownServer } from '../actions/servers.ts';
@@ -35,7 +35,7 @@ const TONES = { live: 'done', cold: 'done', stop: 'held', failed: 'failed' } as 
 export async function serverPage(visit: Visit): Promise<ConsolePage | { redirect: string }> {
   const { id = '' } = visit.params;
   const [server] = (await findServers(visit.control, (candidate) => candidate.id === id, 1)).servers;
-  if (server === undefined && (await listServers(visit.control)).some((other) => other.id === id))
+  if (server === undefined && (await listStoredServers(visit.control)).some((other) => other.id === id))
     return { redirect: subjectPath(`server ${id}`) };
   if (server === undefined)
     throw new Problem(
@@ -92,7 +92,7 @@ function describeLastMove(visit: Visit, { moves }: KnownServer): string {
 
 export async function searchProjects({ control }: Visit, text: string): Promise<SearchResults> {
   const matches = searchFor(text);
-  const servers = (await listServers(control)).filter(
+  const servers = (await listStoredServers(control)).filter(
     ({ project, projectId }) => projectId === text || matches(project),
   );
   const items = Array.from(
@@ -111,7 +111,7 @@ export async function searchServers(visit: Visit, text: string, limit: number): 
   const isWanted = ({ id, name, addresses = [] }: ListedServer): boolean =>
     id === text || matches(name) || addresses.includes(text);
   const { servers, total } = await findServers(visit.control, isWanted, limit);
-  const unplaced = (await listServers(visit.control))
+  const unplaced = (await listStoredServers(visit.control))
     .filter((server) => server.hypervisor === undefined && isWanted(server))
     .map(({ id, name, projectId, project = projectId }) => ({
       name,

@@ -15,11 +15,11 @@ import type { SubjectNote } from '../../../core/engine/runs/runs.ts';
 import { contributions } from '../../../core/module-api/contributions.ts';
 import { addSections, type ReportSection } from '../../../core/reports/report.ts';
 import { reportText } from '../../../core/reports/text.ts';
-import { describeDelivery, type RecentMail, readRecentMails } from '../owners/recent-mails.ts';
+import { describeMailDelivery, type RecentMail, readRecentMails } from '../owners/recent-mails.ts';
 import {
   type AmbiguousServers,
   type ListedServer,
-  listServers,
+  listStoredServers,
   resolveSubject,
   type ServerSubject,
 } from './server-subjects.ts';
@@ -33,7 +33,7 @@ export default async function explainServers(
   context: ExplainContext,
 ): Promise<SubjectNote | undefined> {
   if (context.isAnswered) return undefined;
-  const subject = resolveSubject(words.trim(), await listServers(engine.control));
+  const subject = resolveSubject(words.trim(), await listStoredServers(engine.control));
   if (subject === undefined) return undefined;
   if (subject.kind === 'ambiguous') return describeAmbiguity(subject, context);
   const known = await askModules(engine, subject, context);
@@ -101,7 +101,7 @@ function mailSections(owner: string, mails: readonly RecentMail[]): ReportSectio
   const items = mails.map((mail) => ({
     code: mail.delivery,
     facts: { at: { at: mail.at }, subject: mail.subject, text: mail.text },
-    text: reportText`${{ at: mail.at }}: "${mail.subject}". ${describeDelivery(mail)}`,
+    text: reportText`${{ at: mail.at }}: "${mail.subject}". ${describeMailDelivery(mail)}`,
   }));
   const readAll = {
     label: `Read all ${formatCount(mails.length, 'mail')}`,

@@ -44,7 +44,7 @@ export interface ServerKnowledge {
 const SHORT_ID = /^server\s+([\w-]{4,})…?$/;
 
 /** Each server once. Where modules disagree, the later one counts. */
-export async function listServers(control: RunControl): Promise<ListedServer[]> {
+export async function listStoredServers(control: RunControl): Promise<ListedServer[]> {
   const lists = await Promise.all((await contributions('servers')).map((module) => module.list(control)));
   return Array.from(Map.groupBy(lists.flat(), ({ id }) => id).values(), (entries) =>
     entries.reduce((earlier, later) => ({

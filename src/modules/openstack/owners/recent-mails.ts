@@ -69,7 +69,7 @@ function asSent(mail: LinkedMail, delivery: MailDelivery | undefined): RecentMai
   };
 }
 
-export function describeDelivery({ delivery, settledAt, why }: RecentMail): ReportText {
+export function describeMailDelivery({ delivery, settledAt, why }: RecentMail): ReportText {
   const time = settledAt === undefined ? '' : reportText` on ${{ at: settledAt }}`;
   const reason = why === undefined ? '' : `: "${plainName(why, MAX_REASON_LENGTH)}"`;
   return reportText`${DELIVERIES[delivery]}${time}${reason}.`;

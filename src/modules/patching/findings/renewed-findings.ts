@@ -15,7 +15,7 @@ export function isFlagOrCount({ id }: TrackedFinding): boolean {
 }
 
 /** Whether the owner has done what the stored finding asked for, although the poll at `takenAt` shows its id. */
-export function isSuperseded(stored: TrackedFinding, takenAt: string, kernels: Kernels): boolean {
+export function standsForNewUpdate(stored: TrackedFinding, takenAt: string, kernels: Kernels): boolean {
   if (!isFlagOrCount(stored) || takenAt <= stored.since) return false;
   return wasSeenFixed(stored, takenAt) || (stored.id === REBOOT_REQUIRED && runsNewerKernel(kernels));
 }

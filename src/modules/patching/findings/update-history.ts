@@ -17,7 +17,7 @@ import {
   toIsoSeconds,
 } from './finding-lifecycle.ts';
 import { isOpenReboot, keepTimeForReboot, pauseDeadlines } from './postponed-deadlines.ts';
-import { isSuperseded, newestKernel } from './renewed-findings.ts';
+import { newestKernel, standsForNewUpdate } from './renewed-findings.ts';
 
 /** How long resolved findings are kept, so that their owners can be notified. */
 const KEPT_MS = 7 * DAY_MS;
@@ -48,7 +48,7 @@ export function nextHistory(
   const { takenAt } = pollContext;
   const kernels = { before: before?.kernel, running: evidence.host?.kernel };
   const renewed = oldFindings.filter(
-    (old) => polled.shown.has(old.id) && isSuperseded(old, takenAt, kernels),
+    (old) => polled.shown.has(old.id) && standsForNewUpdate(old, takenAt, kernels),
   );
   const continued = oldFindings.filter((old) => !renewed.includes(old));
   const updated = keepTimeForReboot(

@@ -2,7 +2,10 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { formatText } from '../../../../src/core/reports/text.ts';
 import { ADDRESSES } from '../../../../src/modules/openstack/owners/delivery-problems.ts';
-import { describeDelivery, readRecentMails } from '../../../../src/modules/openstack/owners/recent-mails.ts';
+import {
+  describeMailDelivery,
+  readRecentMails,
+} from '../../../../src/modules/openstack/owners/recent-mails.ts';
 import { LINKED_MAILS } from '../../../../src/modules/openstack/owners/tables.ts';
 import { KIM } from '../../../core/engine/support/jobs.ts';
 import { openTestBed } from '../../../support/engine.ts';
@@ -38,7 +41,7 @@ it.each([
 ])('says: %s', async (sentence, failure) => {
   const { read } = await sendNotice(failure);
 
-  expect(formatText(describeDelivery(await read()), 'UTC')).toBe(sentence);
+  expect(formatText(describeMailDelivery(await read()), 'UTC')).toBe(sentence);
 });
 
 it('knows that an accepted mail has bounced', async () => {

@@ -19,7 +19,7 @@ import { describePlanFor, type KnownServer } from '../servers.ts';
 const MAX_ITEMS = 10;
 const MAX_NAMES = 5;
 
-export async function explainProject(
+export async function whyProject(
   engine: ExplainEngine,
   servers: readonly KnownServer[],
   view: FleetView,
@@ -43,7 +43,7 @@ export async function explainProject(
 }
 
 /** Undefined if nothing is planned for her servers, and nothing has happened to them. */
-export async function explainOwner(
+export async function whyOwner(
   engine: ExplainEngine,
   address: string,
   servers: readonly KnownServer[],

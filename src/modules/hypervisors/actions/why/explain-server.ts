@@ -28,7 +28,7 @@ function sourceOfNote({ moves, seenAt }: KnownServer): Pick<SubjectNote, 'run' |
   return { run: moves.at(-1)?.run ?? '', at: toIso(seenAt) ?? '' };
 }
 
-export async function explainServer(
+export async function whyServer(
   engine: ExplainEngine,
   server: KnownServer,
   view: FleetView,

@@ -4,8 +4,8 @@ import { OWNER_NOTICES } from '../../tables/owner-notices.ts';
 import { SERVER_LISTS } from '../../tables/servers.ts';
 import { readView } from '../read-view.ts';
 import { findServers } from '../servers.ts';
-import { explainServer } from './explain-server.ts';
-import { explainOwner, explainProject } from './explain-server-group.ts';
+import { whyServer } from './explain-server.ts';
+import { whyOwner, whyProject } from './explain-server-group.ts';
 
 export default {
   async list(control) {
@@ -19,9 +19,9 @@ export default {
     const ids = new Set((subject.kind === 'server' ? [subject.server] : subject.servers).map(({ id }) => id));
     const { servers } = await findServers(engine.control, ({ id }) => ids.has(id), Infinity);
     const view = await readView(engine, context);
-    if (subject.kind === 'owner') return explainOwner(engine, subject.name, servers, view);
+    if (subject.kind === 'owner') return whyOwner(engine, subject.name, servers, view);
     return subject.kind === 'project'
-      ? explainProject(engine, servers, view)
-      : servers[0] && explainServer(engine, servers[0], view);
+      ? whyProject(engine, servers, view)
+      : servers[0] && whyServer(engine, servers[0], view);
   },
 } satisfies ServerKnowledge;

@@ -5,7 +5,7 @@ import { html } from '../../../../core/console/parts/html.ts';
 import { subjectPath } from '../../../../core/console/parts/run-lists.ts';
 import type { ConsolePage, Visit } from '../../../../core/console/visit.ts';
 import { formatText, reportText } from '../../../../core/reports/text.ts';
-import { describeDelivery, readRecentMails } from '../recent-mails.ts';
+import { describeMailDelivery, readRecentMails } from '../recent-mails.ts';
 
 export default { pages: { '/owner-mails': mailsPage } } satisfies ConsoleModule;
 
@@ -14,7 +14,10 @@ async function mailsPage({ engine, zone, query: { owner = '' } }: Visit): Promis
   const cards = (await readRecentMails(engine, owner)).map((mail) =>
     card(mail.subject, [
       remark(
-        formatText(reportText`This mail was written on ${{ at: mail.at }}. ${describeDelivery(mail)}`, zone),
+        formatText(
+          reportText`This mail was written on ${{ at: mail.at }}. ${describeMailDelivery(mail)}`,
+          zone,
+        ),
       ),
       html`<p class="body lines">${mail.text}</p>`,
     ]),

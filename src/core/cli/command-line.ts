@@ -3,11 +3,11 @@ import { Command, CommanderError, Help } from 'commander';
 import { didYouMean } from '../../common/text/did-you-mean.ts';
 import { actionLists } from '../actions/all-actions.ts';
 import { type ActionEntry, type CatalogueEntry, NOUNS, type Noun } from '../actions/catalogue.ts';
-import { findConfigFile } from '../config/config-file.ts';
+import { explainMissingConfig, findConfigFile, missingConfig } from '../config/config-file.ts';
 import { readEnvironmentFile } from '../config/environment-file.ts';
 import { version } from '../installation/version.ts';
 import { contributions } from '../module-api/contributions.ts';
-import type { GlobalOptions } from './command-context.ts';
+import { type GlobalOptions, terminalFor } from './command-context.ts';
 import type { DefineCommand } from './command-list.ts';
 import coreCommands from './commands/index.ts';
 import { EXIT } from './exit-codes.ts';
@@ -16,6 +16,9 @@ import { formatOverview } from './help.ts';
 
 type CommandEntry = CatalogueEntry<DefineCommand>;
 type GroupedEntry = CommandEntry & { readonly group: Noun | 'top' };
+
+/** The exit codes that a missing configuration can explain. */
+const FAILURES = new Set<unknown>([EXIT.failed, EXIT.badInput, EXIT.away, EXIT.configuration]);
 
 /** With `words`, only the commands among them get their flags and handlers; the others are only listed. */
 export async function commandLine(words?: readonly string[]): Promise<Command> {
@@ -124,6 +127,11 @@ function loadEnvironment({ config }: GlobalOptions): void {
 /** Runs the command that the arguments name. Resolves once `process.exitCode` is set; never rejects. */
 export async function runCommandLine(args: readonly string[]): Promise<void> {
   let program: Command | undefined;
+  let lacksConfig = false;
+  const noteMissingConfig = (): void => {
+    lacksConfig = true;
+  };
+  missingConfig.subscribe(noteMissingConfig);
   try {
     program = await commandLine(args);
     await program.parseAsync(args, { from: 'user' });
@@ -138,6 +146,9 @@ export async function runCommandLine(args: readonly string[]): Promise<void> {
       });
     }
   } finally {
+    missingConfig.unsubscribe(noteMissingConfig);
     restoreSignals();
   }
+  if (lacksConfig && FAILURES.has(process.exitCode))
+    terminalFor({}).warn(...explainMissingConfig({ env: process.env, cwd: process.cwd() }));
 }

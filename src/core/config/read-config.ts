@@ -8,7 +8,7 @@ import { messageOf, readingFault } from '../../common/errors.ts';
 import { compareText } from '../../common/text/compare-text.ts';
 import { decodeText } from '../../common/text/decode-text.ts';
 import { type Fault, issuesOf, zodMessage } from '../../common/validation-messages.ts';
-import { findConfigFile } from './config-file.ts';
+import { findConfigFile, missingConfig } from './config-file.ts';
 import { formatFileFaults, JobFilesError } from './job-files.ts';
 import { listNamedJobs } from './named-jobs.ts';
 import { type Bases, basesOf } from './places.ts';
@@ -155,7 +155,10 @@ export async function readFirst({ path, env, cwd }: Pick<ConfigOptions, 'path' |
   readonly text: string;
 }> {
   const file = findConfigFile(path, { env, cwd });
-  if (file === undefined) return { file, place: 'configuration', text: '' };
+  if (file === undefined) {
+    missingConfig.publish(undefined);
+    return { file, place: 'configuration', text: '' };
+  }
   const place = placeOf(file, cwd);
   try {
     return { file, place, text: decodeText(await readFile(file)) };

@@ -187,6 +187,19 @@ describe('commands in an installation that has no state yet', () => {
     expect(readdirSync(cwd)).toEqual([]);
   });
 
+  it('says where it has looked for a configuration if a command fails, and names an unread one', async () => {
+    const cwd = folder();
+    const without = await inFolder(cwd, 'freeze');
+    writeFileSync(join(cwd, 'nightshift.yaml'), 'dryRun: true\n');
+
+    const unread = await inFolder(cwd, 'run', 'hello');
+    const named = await inFolder(cwd, '-c', 'nightshift.yaml', 'run', 'hello');
+
+    expect(without.err).toContain('looked for ./config/nightshift.yaml and /etc/nightshift/nightshift.yaml');
+    expect(unread.err).toContain('./nightshift.yaml was not read. To use it, add: -c nightshift.yaml');
+    expect(named).toMatchObject({ exit: 2, err: expect.not.stringContaining('No configuration') });
+  });
+
   it('refuses a freeze in an installation that has no state yet, because the freeze would have no effect', async () => {
     const cwd = folder();
 

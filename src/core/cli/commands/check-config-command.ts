@@ -5,6 +5,7 @@ import { formatArmed } from '../../../common/dry-run.ts';
 import { formatCount, formatInstant, formatList } from '../../../common/format.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
 import { stripControlChars } from '../../../common/text/strip-control-chars.ts';
+import { explainMissingConfig } from '../../config/config-file.ts';
 import { listSchedules } from '../../config/job-schedules.ts';
 import type { Config } from '../../config/read-config.ts';
 import { configWarnings } from '../../config/warnings.ts';
@@ -67,8 +68,8 @@ async function check(options: CheckOptions): Promise<number> {
     terminal.warn(`A daemon cannot start on this machine. ${asSentence(unwritable)}`);
   if (file === null)
     terminal.print(
-      'No configuration file was found, so the defaults apply. They allow only dry runs.',
-      'To create one: nightshift init',
+      ...explainMissingConfig({ env: process.env, cwd: process.cwd() }),
+      'The defaults allow only dry runs.',
     );
   else terminal.print(`${file} is valid.`, ...summarize(config, new Date()));
   const result = { file, faults: [], ...(outdated.length > 0 && { outdatedDaemons: outdated }) };

@@ -23,7 +23,7 @@ const examples = ['README.md', ...pages].flatMap((page) =>
     },
   ),
 );
-const jobs = examples.filter(({ file = '' }) => /^jobs\/[\w-]+\.yaml$/.test(file));
+const jobs = examples.filter(({ file = '' }) => /^(my-)?jobs\/[\w-]+\.yaml$/.test(file));
 const configurations = examples.filter(({ file = '' }) => basename(file) === 'nightshift.yaml');
 
 const folder = mkdtempSync(join(tmpdir(), 'nightshift-manual-'));
@@ -32,7 +32,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 /** The built-in jobs, the example jobs, and the jobs that the manual defines. */
 const knownJobs = (async () => {
   mkdirSync(join(folder, 'jobs'));
-  for (const { file, text } of jobs) writeFileSync(join(folder, file!), text);
+  for (const { file, text } of jobs) writeFileSync(join(folder, 'jobs', basename(file!)), text);
   return {
     ...(await availableJobs(join(ROOT, 'config/jobs'))),
     ...(await availableJobs(join(folder, 'jobs'))),

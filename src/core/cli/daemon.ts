@@ -18,7 +18,7 @@ import {
 } from '../config/settings-files.ts';
 import { unmonitored } from '../config/warnings.ts';
 import { forgetSiteModules } from '../engine/site-modules.ts';
-import { type OpenServer, openServer } from '../http/server.ts';
+import { type OpenServer, openServer, type ServerOptions } from '../http/server.ts';
 import { reportBrokenJobs } from '../installation/broken-jobs.ts';
 import { checkByModules } from '../installation/check-by-modules.ts';
 import { keepCheckedJobs } from '../installation/checked-jobs.ts';
@@ -29,8 +29,10 @@ import { releaseMemory } from './release-memory.ts';
 const COMPARE_EVERY_MS = 10_000;
 const PUBLISH_EVERY_MS = 1000;
 
+type DaemonOptions = OpenOptions & Pick<ServerOptions, 'demoToken'>;
+
 /** An installation, with the state of the files that it was read from. Its `close` may be called repeatedly. */
-interface Generation extends Installation {
+interface Generation extends Installation, Pick<ServerOptions, 'demoToken'> {
   readonly settings: SettingsSnapshot;
   /** The content of the configuration file. */
   readonly text: string;
@@ -40,7 +42,7 @@ interface Generation extends Installation {
 }
 
 export class Daemon {
-  readonly #options: OpenOptions;
+  readonly #options: DaemonOptions;
   /** Earlier generations that are still finishing a step. */
   readonly #retiring = new Set<Generation>();
   #current: Generation;
@@ -53,14 +55,14 @@ export class Daemon {
   #reportedChanges = '';
   #isClosed = false;
 
-  private constructor(options: OpenOptions, first: Generation) {
+  private constructor(options: DaemonOptions, first: Generation) {
     // A reload must not fall back to another file, or to the defaults, if this one is deleted.
     this.#options = { ...options, path: first.config.file };
     this.#current = first;
   }
 
   /** Throws like `openInstallation`. */
-  static async open(options: OpenOptions): Promise<Daemon> {
+  static async open(options: DaemonOptions): Promise<Daemon> {
     return new Daemon(options, await openGeneration(options));
   }
 
@@ -68,7 +70,8 @@ export class Daemon {
     return this.#current;
   }
 
-  async start(): Promise<void> {
+  /** Resolves with the URL of the console. */
+  async start(): Promise<string> {
     const { engine, log } = this.#current;
     this.#logSettings('nightshift is starting');
     this.#server = await openServer(this.#current);
@@ -87,6 +90,7 @@ export class Daemon {
         ? 'nightshift is ready'
         : 'nightshift starts no jobs until an operator runs: nightshift accept-redis',
     );
+    return this.#server.url;
   }
 
   /** Applies the files as they are now, or logs why not. One call at a time. Rejects only if the daemon cannot go on. */
@@ -100,7 +104,10 @@ export class Daemon {
       next = await openGeneration({
         ...this.#options,
         isReload: true,
-        check: (config) => checkReloadable(config, old),
+        check: async (config) => {
+          await this.#options.check?.(config);
+          await checkReloadable(config, old);
+        },
       });
       this.#server = await openServer({ ...next, beforeListen: () => this.#closeServer() });
     } catch (cause) {
@@ -197,7 +204,7 @@ export class Daemon {
   }
 }
 
-async function openGeneration(options: OpenOptions): Promise<Generation> {
+async function openGeneration(options: DaemonOptions): Promise<Generation> {
   const readAt = Date.now();
   const { text } = await readFirst({ path: options.path, env: process.env, cwd: process.cwd() });
   const installation = await openInstallation({ ...options, isDaemon: true });
@@ -205,6 +212,7 @@ async function openGeneration(options: OpenOptions): Promise<Generation> {
   return {
     ...installation,
     close: once(() => installation.close()),
+    demoToken: options.demoToken,
     text,
     settings: await takeSettingsSnapshot(config, readAt),
     environment: await environmentVersionOf(config.file),

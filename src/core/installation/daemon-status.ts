@@ -17,8 +17,6 @@ export interface DaemonStatus {
   readonly settings: SettingsSnapshot;
   /** `beganAt`: ms since 1970. `error`: why it was refused. */
   readonly reload?: { readonly beganAt: number; readonly error?: string };
-  /** Set by a daemon that cannot reload: what to do instead, in whole sentences. */
-  readonly insteadOfReload?: string;
   /** Its name in Redis. */
   readonly node?: string;
   /** Commands cannot learn these from Redis if the daemon cannot reach it, or reaches another server. */
@@ -28,13 +26,12 @@ export interface DaemonStatus {
 export interface OutdatedDaemon {
   readonly pid: number;
   readonly changed: readonly string[];
-  readonly insteadOfReload?: string | undefined;
 }
 
 /** Writes the status of this process, and removes those of dead ones. */
 export function writeStatus(
   stateDir: string,
-  status: Pick<DaemonStatus, 'settings' | 'reload' | 'insteadOfReload' | 'node' | 'faults'>,
+  status: Pick<DaemonStatus, 'settings' | 'reload' | 'node' | 'faults'>,
 ): void {
   const { pid } = process;
   const file = fileOf(stateDir, pid);
@@ -57,17 +54,15 @@ export function localDaemons(stateDir: string): DaemonStatus[] {
 
 /** The daemons on this machine whose settings differ from the files. */
 export async function outdatedDaemons(stateDir: string): Promise<OutdatedDaemon[]> {
-  const all = localDaemons(stateDir).map(async ({ pid, settings, insteadOfReload }) => ({
+  const all = localDaemons(stateDir).map(async ({ pid, settings }) => ({
     pid,
-    insteadOfReload,
     changed: await findChangedSettingsFiles(settings),
   }));
   return (await Promise.all(all)).filter(({ changed }) => changed.length > 0);
 }
 
-export function formatOutdated({ pid, changed, insteadOfReload }: OutdatedDaemon): string {
-  const advice = insteadOfReload ?? 'To apply the changes, run: nightshift reload';
-  return `The daemon (pid ${pid}) is running with old settings: ${formatList(changed, 3)} changed. ${advice}`;
+export function formatOutdated({ pid, changed }: OutdatedDaemon): string {
+  return `The daemon (pid ${pid}) is running with old settings: ${formatList(changed, 3)} changed. To apply the changes, run: nightshift reload`;
 }
 
 function readAll(stateDir: string): DaemonStatus[] {

@@ -20,6 +20,7 @@ export default defineModule({
   routes: () => import('./pages/routes.ts'),
   metrics: () => import('./metrics.ts'),
   testDoubles: () => import('./clients/test-doubles.ts'),
+  readPatchList: () => import('./clients/demo-list.ts'),
   actions: () => import('./actions/index.ts'),
   commands: () => import('./commands/index.ts'),
   forms: () => import('./pages/compliance-forms.ts'),

@@ -26,6 +26,8 @@ export interface SimulatorOptions extends Omit<Seed, 'at'> {
    * File to save the cloud in. If it exists, the cloud continues from it and the seed is ignored. Tokens are not saved.
    */
   readonly keepIn?: string;
+  /** Saves only on closing, instead of after every change. A large cloud is then much faster, but survives no crash. */
+  readonly savesOnlyAtEnd?: boolean;
   /** The cloud to simulate, in place of a generated one. */
   readonly fleet?: FleetFile;
 }
@@ -53,6 +55,7 @@ export async function openSimulator({
   clock,
   port = 0,
   keepIn,
+  savesOnlyAtEnd = false,
   fleet,
   ...seed
 }: SimulatorOptions): Promise<Simulator> {
@@ -68,7 +71,8 @@ export async function openSimulator({
     world.advance(clock.now());
     hosts?.settle();
   };
-  const after = stateSaver(world, keepIn, keys);
+  const save = stateSaver(world, keepIn, keys);
+  const after = savesOnlyAtEnd ? () => {} : save;
   const hooks = { before, after };
 
   const handle = openServices(world, hooks);
@@ -90,6 +94,7 @@ export async function openSimulator({
     faults: world.state.faults,
     async close() {
       clearInterval(ticking);
+      if (savesOnlyAtEnd) save();
       world.letGo();
       await Promise.all([http.close(), hosts?.close()]);
     },

@@ -15,6 +15,8 @@ export interface SimulatorState {
   readonly lifetimes?: Lifetimes;
   /** By service host. */
   readonly hypervisors: Record<string, SimulatedHypervisor>;
+  /** Machines that answer SSH, but that Nova does not know. */
+  otherMachines?: readonly SimulatedHypervisor[];
   /** By id, without deleted ones. */
   readonly servers: Record<string, SimulatedServer>;
   readonly migrations: SimulatedMigration[];
@@ -134,6 +136,8 @@ export interface SimulatedHypervisor {
   /** The installed kernel whose initramfs was cut off. */
   truncatedInitramfs?: string;
   setup?: HostSetup;
+  /** Further systemd services, which do nothing but start and stop. */
+  readonly units?: Record<string, 'active' | 'inactive'>;
   packages?: SimulatedPackages;
   /** Ceph's flag that keeps its OSD in the cluster while it is down. */
   noout?: boolean;

@@ -63,6 +63,7 @@ export class World {
     const hypervisors = Object.values(state.hypervisors);
     this.#byName = new Map(hypervisors.map((each) => [each.name, each]));
     this.#byId = new Map(hypervisors.map((each) => [each.id, each]));
+    for (const machine of state.otherMachines ?? []) this.addController(machine);
     this.#flavors = new Map(state.flavors.map((flavor) => [flavor.name, flavor]));
     for (const { host } of hypervisors)
       this.#booked.set(host, { consumers: new Set(), sum: { vcpus: 0, ramMb: 0, diskGb: 0 } });

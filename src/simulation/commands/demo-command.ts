@@ -1,5 +1,5 @@
 /** Options and help of `nightshift demo`. The demo is a program of its own, which the entry point starts. */
-import { Command, InvalidArgumentError } from 'commander';
+import { Command, InvalidArgumentError, Option } from 'commander';
 import { UserError } from '../../common/user-error.ts';
 
 export interface DemoOptions {
@@ -12,6 +12,9 @@ export interface DemoOptions {
   readonly fresh: boolean;
   /** A folder with jobs to try instead of the examples. */
   readonly jobs?: string;
+  /** A patch list or a fleet file to try instead of the two days. */
+  readonly feed?: string;
+  readonly fleet?: string;
 }
 
 /** A reboot takes five seconds. */
@@ -31,7 +34,7 @@ export function defineDemo(command: Command): void {
 function withOptions(command: Command): Command {
   return command
     .description(
-      'Plays two days of the four main jobs on a simulated cloud, which takes about a minute. In a terminal, it then serves the console.',
+      'Plays two days of the four main jobs on a simulated cloud, which takes about a minute. In a terminal, it then runs the daemon, whose configuration you can edit and reload. With --feed or --fleet, it works on your file instead. Mails are only written to a folder.',
     )
     .option('--seed <n>', 'random seed; the same seed gives the same cloud', integerFrom(0), 7)
     .option('--hypervisors <n>', 'number of hypervisors', integerFrom(MIN_HYPERVISORS, 99), 24)
@@ -43,20 +46,27 @@ function withOptions(command: Command): Command {
       DEFAULT_PACE,
     )
     .option('--new', 'start a new demo instead of continuing an interrupted one', false)
-    .option('--jobs <dir>', 'folder with your own jobs, to try them on the simulated cloud');
+    .option('--jobs <dir>', 'folder with your own jobs, to try them on the simulated cloud')
+    .addOption(
+      new Option(
+        '--feed <file>',
+        'your patch list or scanner export, to see the mails that owners would get',
+      ).conflicts(['fleet', 'hypervisors', 'servers']),
+    )
+    .addOption(
+      new Option(
+        '--fleet <file>',
+        'your fleet file, to defragment and patch a copy of that cloud for a night',
+      ).conflicts(['hypervisors', 'servers']),
+    );
 }
 
 /** Throws commander's `CommanderError` after printing the message; also for --help. */
 export function parseDemoOptions(args: readonly string[]): DemoOptions {
   const command = withOptions(new Command('nightshift demo')).exitOverride();
-  const parsed = command.parse(args, { from: 'user' }).opts<{
-    seed: number;
-    hypervisors: number;
-    servers?: number;
-    pace: number;
-    new: boolean;
-    jobs?: string;
-  }>();
+  const parsed = command
+    .parse(args, { from: 'user' })
+    .opts<Omit<DemoOptions, 'servers' | 'fresh'> & { servers?: number; new: boolean }>();
   const { new: fresh, servers = defaultServers(parsed.hypervisors), ...others } = parsed;
   return { ...others, servers, fresh };
 }

@@ -1,6 +1,6 @@
 /** The jobs that the demo offers besides the four of its story. */
 
-import { copyFileSync, mkdirSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { siteJobs as loadSiteJobs, ownJobs } from '../../core/installation/jobs.ts';
 import type { Folder } from './folder.ts';
@@ -33,12 +33,15 @@ export interface SiteJobs {
   readonly hidden: readonly string[];
 }
 
-/** The jobs in `given`, or else copies of the examples. Throws if a job is invalid. */
+/** The jobs in `given`, or else those in the demo's folder, which gets the examples that it lacks. Throws if a job is invalid. */
 export async function readSiteJobs(demo: Folder, given: string | undefined): Promise<SiteJobs> {
   const folder = given === undefined ? demo.at('jobs') : resolve(given);
   if (given === undefined) {
     mkdirSync(folder, { recursive: true });
-    for (const file of EXAMPLES) copyFileSync(join(ROOT, file), join(folder, basename(file)));
+    for (const file of EXAMPLES) {
+      const copy = join(folder, basename(file));
+      if (!existsSync(copy)) copyFileSync(join(ROOT, file), copy);
+    }
   }
   return {
     folder,

@@ -2,7 +2,9 @@
 
 import { DAY_MS } from '../../common/time/duration.ts';
 import type { EpochMs } from '../../common/time/instant.ts';
+import type { FleetFile } from '../../modules/openstack/fleet/fleet-file.ts';
 import { HANDLERS } from '../cloud/event-handlers.ts';
+import { worldOf } from '../cloud/from-fleet.ts';
 import { NEW_KERNEL, OLD_KERNEL, seedWorld } from '../cloud/seed.ts';
 import type { SimulatedHypervisor, SimulatedServer, SimulatorState } from '../cloud/state.ts';
 import { PACE, type SimulatedTimings } from '../cloud/timings.ts';
@@ -16,6 +18,8 @@ export interface FleetOptions {
 
 /** The demo leaves this hypervisor for its visitor to patch. As in the tutorial, it is in the aggregate `canary`. */
 export const PRACTICE_HOST = 'hv01';
+
+const WEB_SERVERS = 4;
 
 /** Physical machines on a busy network. The APIs answer at once, so that the daemon's own checks need no time. */
 const MACHINES = { stopMs: 5000, awayMs: 285_000, agentMs: 10_000, mbPerSecond: 600, tokenMs: 30 * DAY_MS };
@@ -39,6 +43,22 @@ export function seedFleet(options: FleetOptions): SimulatorState {
   // Three hypervisors also run Ceph, so that their reboots show how Nightshift handles it.
   for (const host of hosts.slice(0, 3)) host.setup = { services: ['ceph-osd'] };
   return state;
+}
+
+/** A copy of the visitor's cloud, whose migrations are as fast as the file says. */
+export function copyFleet(fleet: FleetFile, { seed, at }: Pick<FleetOptions, 'seed' | 'at'>): SimulatorState {
+  const { mbPerSecond: _, ...pace } = MACHINES;
+  return worldOf(fleet, { seed, at, pace }, HANDLERS).state;
+}
+
+/** Adds machines with nginx, for jobs that work on an inventory. */
+export function withWebServers(state: SimulatorState): SimulatorState {
+  const blank = seedWorld({ seed: 0, hypervisors: WEB_SERVERS, servers: 0, at: state.at }, HANDLERS);
+  const otherMachines = Object.values(blank.state.hypervisors).map((machine): SimulatedHypervisor => {
+    const name = `web0${machine.number}.example.org`;
+    return { ...machine, name, host: name, networkAgents: [], units: { nginx: 'active' } };
+  });
+  return { ...state, otherMachines };
 }
 
 /** Puts the new kernel on the mirror of every hypervisor. */

@@ -5,7 +5,6 @@ import {
   existsSync,
   mkdirSync,
   openSync,
-  readdirSync,
   readFileSync,
   renameSync,
   rmSync,
@@ -31,7 +30,11 @@ export interface DemoSettings {
   readonly timesFaster: number;
   /** The port of the console, to which the mails link. */
   readonly apiPort: number;
+  readonly input?: OwnInput | undefined;
 }
+
+/** The visitor's file that takes the place of the two days. `feed` is an entry of `feeds` in the configuration. */
+export type OwnInput = { readonly kind: 'fleet' } | { readonly kind: 'feed'; readonly feed: object };
 
 /** The moment at which the demo has killed the daemon, and the migration that was under way. */
 export interface StagedCrash {
@@ -55,10 +58,13 @@ const NIGHT = 'night.json';
 const CLOUD = 'cloud.json';
 const OVER = 'over';
 const STATE = 'state';
-const PRACTICE_STATE = 'practice-state';
 const CRASH = 'crash.json';
 /** An empty file whose modification time is the simulated time, because that can be set cheaply and atomically. */
 const CLOCK = 'clock';
+export const MAIL_FOLDER = 'mail';
+export const DAEMON_LOG = 'daemon.log';
+/** What a new demo deletes. The cloud comes first, because a folder without it has no night. */
+const RESULTS = [CLOUD, NIGHT, OVER, STATE, CRASH, CLOCK, MAIL_FOLDER, DAEMON_LOG];
 const CONTINUES_WITHIN_MS = 4 * HOUR_MS;
 
 /** The folder of the demo with this number. */
@@ -102,27 +108,18 @@ export function stateDir(folder: Folder): string {
   return folder.at(STATE);
 }
 
-/** The state directory of the installation with which a visitor practises. */
-export function practiceStateDir(folder: Folder): string {
-  return folder.at(PRACTICE_STATE);
-}
-
-/** The interrupted night in this folder, unless it was begun hours ago. */
+/** The interrupted night in this folder, unless it was begun hours ago, or with a file of the visitor. */
 export function findInterruptedNight(folder: Folder, now: number): DemoSettings | undefined {
   if (existsSync(folder.at(OVER)) || !existsSync(cloudFile(folder)) || !existsSync(folder.at(CLOCK)))
     return undefined;
   const night = readDemoSettings(folder);
-  return now - night.fleet.at < CONTINUES_WITHIN_MS ? night : undefined;
+  return night.input === undefined && now - night.fleet.at < CONTINUES_WITHIN_MS ? night : undefined;
 }
 
-/** Returns false, and changes nothing, if a Redis of the previous demo is still in use. */
-export async function emptyFolder(folder: Folder): Promise<boolean> {
-  for (const dir of [stateDir(folder), practiceStateDir(folder)])
-    if (!(await leavePrivateRedis({ stateDir: dir }))) return false;
-  // The cloud is deleted first, because a folder without it counts as empty.
-  rmSync(cloudFile(folder), { force: true });
-  for (const file of readdirSync(folder.at('.')))
-    if (file !== LOCK) rmSync(folder.at(file), { recursive: true, force: true });
+/** Keeps the visitor's files. Returns false, and changes nothing, if the Redis of the previous demo is still in use. */
+export async function deleteResults(folder: Folder): Promise<boolean> {
+  if (!(await leavePrivateRedis({ stateDir: stateDir(folder) }))) return false;
+  for (const file of RESULTS) rmSync(folder.at(file), { recursive: true, force: true });
   return true;
 }
 

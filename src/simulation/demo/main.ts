@@ -1,12 +1,10 @@
 /**
- * The demo: two days of the four jobs on a simulated cloud, executed by the real daemon.
+ * The demo: two days of the four jobs on a simulated cloud, or the visitor's own file, executed by the real daemon.
  *
- * Exit codes: 0 the days are over, or were stopped at a terminal · 1 something failed · 2 invalid options · 3 a run
- * needs a decision · 128 + n stopped by a signal.
+ * Exit codes: 0 the days are over, or were stopped at a terminal · 1 something failed · 2 invalid input · 3 a run
+ * needs a decision · 78 the edited configuration is invalid · 128 + n stopped by a signal.
  */
 
-import { constants } from 'node:os';
-import { isatty } from 'node:tty';
 import { CommanderError } from 'commander';
 import { PermanentError } from '../../common/errors.ts';
 import { formatList } from '../../common/format.ts';
@@ -20,33 +18,35 @@ import { wrap } from '../../core/reports/text-width.ts';
 import { type DemoOptions, parseDemoOptions } from '../commands/demo-command.ts';
 import type { Demo } from './environment.ts';
 import { readSiteJobs } from './extra-jobs.ts';
-import { seedFleet } from './fleet.ts';
+import { seedFleet, withWebServers } from './fleet.ts';
 import {
   beginNight,
   type DemoSettings,
-  emptyFolder,
+  deleteResults,
   endNight,
   type Folder,
   findInterruptedNight,
   folderOf,
   lock,
+  MAIL_FOLDER,
   stateDir,
 } from './folder.ts';
+import { findReplyPath } from './mails.ts';
 import { openNarrator } from './narrator.ts';
-import { findReplyPath } from './owner.ts';
+import { type OwnCloud, readOwnCloud } from './own-input.ts';
 import { playPast } from './past.ts';
 import { choosePort, usualPort } from './ports.ts';
-import { followVisitor, openPresent, type Present, readDemoOutcome, showAsDaemon } from './present.ts';
+import { followVisitor, openPresent, type Present, readDemoOutcome } from './present.ts';
+import { remindOwners } from './remind-owners.ts';
 import { demoTimes } from './scenario.ts';
 import { openScreen } from './screen.ts';
-import { MAIL_FOLDER, PRACTICE_FILE } from './site.ts';
+import { handleSignals } from './signals.ts';
 import { tellStory } from './story.ts';
 import { type DemoOutcome, formatIntroduction, formatOutcome, unexpectedErrors } from './summary.ts';
 import { prepareRelease } from './vendor.ts';
+import { CONFIG_FILE } from './visitor-config.ts';
 
 const MAX_DEMOS = 20;
-/** The terminal and npm may both forward the same Ctrl-C. */
-const SAME_SIGNAL_MS = 500;
 
 const screen = openScreen(process.stdout);
 const otherRedis = process.env['REDIS_URL'] !== undefined;
@@ -56,37 +56,46 @@ const demoCommand = byNpm ? 'npm run demo' : `${program} demo`;
 
 async function main(): Promise<number> {
   const { jobs, ...options } = parseDemoOptions(process.argv.slice(3));
-  const stop = handleSignals();
+  const at = Date.now();
+  // A bad file must not cost the results of the previous demo.
+  const own = await readOwnCloud(options, at);
+  const signals = handleSignals();
   // The demo never uses the Redis that this machine is configured for.
   delete process.env['REDIS_URL'];
-  const { folder, interrupted } = await chooseFolder(options.fresh);
+  const { folder, interrupted } = await chooseFolder(options.fresh || own !== undefined);
   const siteJobs = await readSiteJobs(folder, jobs);
-  const night = interrupted ?? (await prepareNight(folder, options));
+  const night = interrupted ?? (await prepareNight(folder, { ...options, at }, own));
   const demo = { folder, night, siteJobs, program };
   const startOver = interrupted && `${demoCommand}${byNpm ? ' --' : ''} --new`;
-  printLines(formatIntroduction({ version: version(), hypervisors: night.fleet.hypervisors, startOver }));
+  printLines(
+    own?.introduction ??
+      formatIntroduction({ version: version(), hypervisors: night.fleet.hypervisors, startOver }),
+  );
   const narrator = openNarrator(screen, demoTimes(night.fleet.at).zone);
+  const hasPatchList = own?.input.kind === 'feed';
   try {
-    await playPast(demo, narrator, stop.signal);
+    if (!hasPatchList) await playPast(demo, narrator, signals.stop);
   } finally {
     screen.show([]);
     // A daemon that was killed has left its Redis running.
     await leavePrivateRedis({ stateDir: stateDir(folder) });
   }
-  if (stop.signal.aborted) {
-    printLines([`The demo has stopped. To continue this night, run: ${demoCommand}`]);
-    return exitCodeAfter(stop);
-  }
+  const reportStop = (): number => {
+    printLines([`The demo has stopped.${own ? '' : ` To continue this night, run: ${demoCommand}`}`]);
+    return screen.interactive ? 0 : signals.exitCode();
+  };
+  if (signals.stop.aborted) return reportStop();
 
   await using present = await openPresent(demo);
-  if (screen.interactive) stop.onReload = await showAsDaemon(present.installation);
-  narrator.tell(tellStory(present.facts));
+  if (hasPatchList) screen.print(await remindOwners(present.daemon.installation, signals.stop));
+  else narrator.tell(tellStory(present.facts));
+  if (signals.stop.aborted) return reportStop();
   const outcome = await readDemoOutcome(present);
   const needsDecision = outcome.runs.some(({ state }) => state === 'needs-decision');
   if (!needsDecision) endNight(folder);
   await handOver(demo, present, outcome);
   if (screen.interactive) {
-    await followVisitor(present.installation, narrator, stop.signal);
+    await followVisitor(present.daemon, narrator, signals);
     screen.print(['']);
     return 0;
   }
@@ -94,7 +103,7 @@ async function main(): Promise<number> {
   return unexpectedErrors(outcome) > 0 ? 1 : 0;
 }
 
-/** The first folder that no other demo is using. It is emptied, unless it has a night to continue. */
+/** The first folder that no other demo is using. Its results are deleted, unless it has a night to continue. */
 async function chooseFolder(
   fresh: boolean,
 ): Promise<{ folder: Folder; interrupted: DemoSettings | undefined }> {
@@ -102,7 +111,7 @@ async function chooseFolder(
     const folder = folderOf(number, process.env);
     if (lock(folder)) {
       const interrupted = fresh ? undefined : findInterruptedNight(folder, Date.now());
-      if (interrupted !== undefined || (await emptyFolder(folder))) return { folder, interrupted };
+      if (interrupted !== undefined || (await deleteResults(folder))) return { folder, interrupted };
     }
     printLines([`Another demo is running in ${folder.name}; this one uses its own folder.`]);
   }
@@ -111,30 +120,38 @@ async function chooseFolder(
 
 async function prepareNight(
   folder: Folder,
-  { pace, seed, hypervisors, servers }: Omit<DemoOptions, 'jobs'>,
+  { pace, seed, hypervisors, servers, at }: DemoOptions & { readonly at: number },
+  own: OwnCloud | undefined,
 ): Promise<DemoSettings> {
-  const fleet = { seed, hypervisors, servers, at: Date.now() };
-  const night = { fleet, timesFaster: pace, apiPort: await choosePort(usualPort('api', folder)) };
+  const fleet = { seed, hypervisors, servers, at };
+  const night = {
+    fleet,
+    input: own?.input,
+    timesFaster: pace,
+    apiPort: await choosePort(usualPort('api', folder)),
+  };
   const { start } = demoTimes(fleet.at);
   await prepareRelease(folder, start);
-  beginNight(folder, night, seedFleet({ ...fleet, at: start }));
+  beginNight(folder, night, withWebServers(own?.state ?? seedFleet({ ...fleet, at: start })));
   return night;
 }
 
 /** Says how things stand, and where the result of each job is. On a terminal, the visitor can go on from there. */
 async function handOver(
-  { folder }: Demo,
+  { folder, night }: Demo,
   { consoleUrl, facts }: Present,
   outcome: DemoOutcome,
 ): Promise<void> {
   const { interactive: staysOpen, width } = screen;
   const [question] = facts.questions;
   const path = staysOpen && question ? await findReplyPath(folder.at(MAIL_FOLDER), question) : undefined;
+  const configFile = `${folder.name}/${CONFIG_FILE}`;
   const lines = formatOutcome(outcome, {
     width,
-    nightshift: `${otherRedis ? 'env -u REDIS_URL ' : ''}${program} -c ${asTyped([`${folder.name}/nightshift.yaml`])}`,
+    nightshift: `${otherRedis ? 'env -u REDIS_URL ' : ''}${program} -c ${asTyped([configFile])}`,
     mailFolder: `${folder.name}/${MAIL_FOLDER}`,
-    practiceFile: `${folder.name}/${PRACTICE_FILE}`,
+    configFile,
+    input: night.input?.kind,
     consoleUrl,
     staysOpen,
     reply: question && path ? { server: formatList(question.servers, 2), path } : undefined,
@@ -142,39 +159,9 @@ async function handOver(
   screen.print(lines);
 }
 
-function exitCodeAfter(stop: StopSignal): number {
-  return screen.interactive ? 0 : 128 + constants.signals[stop.by];
-}
-
 /** Prints sentences, wrapped to the width of the terminal. */
 function printLines(lines: readonly string[]): void {
   screen.print(lines.flatMap((line) => wrap(line, { width: screen.width, hang: 2 })));
-}
-
-interface StopSignal {
-  readonly signal: AbortSignal;
-  by: NodeJS.Signals;
-  /** Answers `nightshift reload`, which sends SIGHUP while the terminal is still open. */
-  onReload?: () => void;
-}
-
-/** Aborts on the first signal; the second one exits immediately. */
-function handleSignals(): StopSignal {
-  const controller = new AbortController();
-  const stop: StopSignal = { signal: controller.signal, by: 'SIGTERM' };
-  let at = 0;
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
-    process.on(signal, () => {
-      if (signal === 'SIGHUP' && stop.onReload && isatty(1)) return stop.onReload();
-      const again = controller.signal.aborted && performance.now() - at > SAME_SIGNAL_MS;
-      if (again) process.exit(128 + constants.signals[signal]);
-      at = performance.now();
-      stop.by = signal;
-      controller.abort();
-    });
-  // The output was closed.
-  process.stdout.on('error', () => controller.abort());
-  return stop;
 }
 
 try {

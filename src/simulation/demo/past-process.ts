@@ -1,12 +1,14 @@
 /**
- * The process that plays the demo's two days in simulated time, up to the present. It can be killed at any moment, and
- * the next one continues from Redis and from the saved cloud.
+ * The process that plays the demo's two days, or one night of the visitor's fleet, in simulated time. It can be killed at
+ * any moment of the two days, and the next one continues from Redis and from the saved cloud.
  */
+import { writeFileSync } from 'node:fs';
+import { stringify } from 'yaml';
 import { HOUR_MS, MINUTE_MS } from '../../common/time/duration.ts';
 import type { EpochMs } from '../../common/time/instant.ts';
 import type { CallScript } from '../../core/engine/redis/scripts.ts';
 import { followedByDate, startVirtualTime } from '../../core/engine/virtual-time.ts';
-import type { Installation } from '../../core/installation/installation.ts';
+import { type Installation, openInstallation } from '../../core/installation/installation.ts';
 import { claim } from '../../modules/hypervisors/actions/claims.ts';
 import { decideAsOperator } from '../cloud/operator-answers.ts';
 import type { World } from '../cloud/world.ts';
@@ -26,7 +28,7 @@ import type { PastMessage, PastOrder } from './past.ts';
 import { demoTimes } from './scenario.ts';
 import { openSimulatedDaemon } from './simulated-daemon.ts';
 import { readStatusLines } from './status-lines.ts';
-import { type StoryEvent, tellStory } from './story.ts';
+import { type StoryEvent, tellEachReboot, tellStory } from './story.ts';
 import { deliverAnnouncement } from './vendor.ts';
 
 /** How long a supervisor such as systemd takes to start the daemon again. */
@@ -60,23 +62,30 @@ async function playToThePresent({ number, siteJobs, program, width }: PastOrder)
   const { world } = simulator;
   world.advance(Date.now());
   saveSimulatedTime(folder, world.now);
+  // The visitor's edits are for the real clock: a schedule of theirs must not run two days' worth in a minute.
+  const { settings, options } = outside.configure(night.apiPort);
+  const path = folder.at('past.yaml');
+  writeFileSync(path, stringify(settings, { aliasDuplicateObjects: false }));
   const daemon = await openSimulatedDaemon({
     world: followedByDate(world, (now) => saveSimulatedTime(folder, now)),
     cloud: connectInProcess(simulator, folder.at('state')),
     host: (name) => simulator.inProcess.host(name),
     adaptEngine: () => ({ around: withShortLeases }),
-    install: (surroundings) => outside.install(night.apiPort, surroundings),
+    install: (surroundings) => openInstallation({ ...options, path, surroundings }),
   });
   const { installation } = daemon;
-  if (world.now < times.kernel) {
+  const isStaged = night.input === undefined;
+  if (isStaged && world.now < times.kernel) {
     const practice = { hypervisor: PRACTICE_HOST, by: 'the demo', reason: 'for you to practise on' };
-    await claim(installation.engine.control, { ...practice, until: new Date(times.tonight) }, new Date());
+    await claim(installation.engine.control, { ...practice, until: new Date(times.morning) }, new Date());
   }
-  const findCrash = () => (crash === undefined ? findMomentToCrash(world, times.lastNight) : undefined);
+  const findCrash = () =>
+    isStaged && crash === undefined ? findMomentToCrash(world, times.lastNight) : undefined;
 
   for (let isBusy = true; world.now < realNow() - RESTART_MS; ) {
-    if (world.now >= times.announcement) deliverAnnouncement(folder, times.announcement - MINUTE_MS);
-    if (world.now >= times.kernel) publishKernel(world.state);
+    if (isStaged && world.now >= times.announcement)
+      deliverAnnouncement(folder, times.announcement - MINUTE_MS);
+    if (isStaged && world.now >= times.kernel) publishKernel(world.state);
     const stride: number = isBusy ? GLANCE_MS : CHAPTER_MS;
     const stops = [
       realNow(),
@@ -93,7 +102,8 @@ async function playToThePresent({ number, siteJobs, program, width }: PastOrder)
     const facts = await readDemoFacts(installation.engine, { times, crash, cloud: world.state });
     const status = await readStatusLines(installation.engine, width);
     isBusy = status.length > 0;
-    await send({ kind: 'progress', at: world.now, events: [...decisions, ...tellStory(facts)], status });
+    const story = tellStory(facts, isStaged ? [] : tellEachReboot(facts));
+    await send({ kind: 'progress', at: world.now, events: [...decisions, ...story], status });
   }
   await installation.close();
 }

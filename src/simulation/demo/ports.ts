@@ -6,7 +6,7 @@ import { messageOf } from '../../common/errors.ts';
 import type { Folder } from './folder.ts';
 
 /** Ports of the first demo; further demos use higher ones. */
-const PORTS = { api: 7460, cloud: 7461, practice: 7462 };
+const PORTS = { api: 7460, cloud: 7461 };
 const PORT_STEP = 10;
 
 export function usualPort(of: keyof typeof PORTS, { number }: Folder): number {

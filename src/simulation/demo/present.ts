@@ -1,12 +1,11 @@
-/** The demo's daemon on the real clock: it takes over from the simulated days, and serves the console. */
+/** Hands the simulated cloud over to the ordinary daemon, on the real clock and with the visitor's configuration. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { actionContext } from '../../core/actions/action.ts';
 import { SHOW_STATUS } from '../../core/actions/status.ts';
-import { takeSettingsSnapshot } from '../../core/config/settings-files.ts';
-import { openServer } from '../../core/http/server.ts';
-import { writeStatus } from '../../core/installation/daemon-status.ts';
-import type { Installation } from '../../core/installation/installation.ts';
+import { Daemon } from '../../core/cli/daemon.ts';
+import { type Config, ConfigError } from '../../core/config/read-config.ts';
+import type { OpenOptions } from '../../core/installation/installation.ts';
 import { readView } from '../../modules/hypervisors/actions/read-view.ts';
 import { summarizeRule } from '../../modules/hypervisors/outlook/standing-rule/rule-report.ts';
 import { type Demo, openOutsideWorld } from './environment.ts';
@@ -16,6 +15,7 @@ import { readCrash } from './folder.ts';
 import type { Narrator } from './narrator.ts';
 import { onFreePort } from './ports.ts';
 import { demoTimes } from './scenario.ts';
+import type { Signals } from './signals.ts';
 import { wakeOpenRuns } from './simulated-daemon.ts';
 import { TOKEN } from './site.ts';
 import { readStatusLines } from './status-lines.ts';
@@ -25,11 +25,9 @@ import type { DemoOutcome } from './summary.ts';
 const POLL_MS = 500;
 const MAX_RUNS = 1000;
 const LATEST_RUNS = 20;
-const CANNOT_RELOAD =
-  'The demo cannot reload its settings. To try your own jobs, restart it with --jobs DIR.';
 
 export interface Present extends AsyncDisposable {
-  readonly installation: Installation;
+  readonly daemon: Daemon;
   readonly consoleUrl: string;
   readonly facts: DemoFacts;
 }
@@ -41,39 +39,37 @@ export async function openPresent(demo: Demo): Promise<Present> {
   const outside = cleanup.use(await openOutsideWorld(demo));
   const { state } = outside.simulator.world;
   Object.assign(state.pace, fasterMachines(night.timesFaster));
-  const { installation, server } = await onFreePort(night.apiPort, async (port) =>
-    serve(await outside.install(port)),
+  const check = night.input?.kind === 'feed' ? refuseRelay : undefined;
+  const { daemon, consoleUrl } = await onFreePort(night.apiPort, (port) =>
+    startDaemon({ ...outside.configure(port).options, check }),
   );
-  cleanup.defer(() => installation.close());
-  cleanup.defer(() => server.close());
+  cleanup.defer(() => daemon.close());
   const staging = { times: demoTimes(night.fleet.at), crash: readCrash(folder), cloud: state };
-  const facts = await readDemoFacts(installation.engine, staging);
-  await wakeOpenRuns(installation);
-  await installation.engine.start();
+  const facts = await readDemoFacts(daemon.installation.engine, staging);
   const opened = cleanup.move();
-  return { installation, consoleUrl: server.url, facts, [Symbol.asyncDispose]: () => opened.disposeAsync() };
+  return { daemon, consoleUrl, facts, [Symbol.asyncDispose]: () => opened.disposeAsync() };
 }
 
-async function serve(installation: Installation) {
-  const { engine, config, log } = installation;
+async function startDaemon(options: OpenOptions): Promise<Pick<Present, 'daemon' | 'consoleUrl'>> {
+  const daemon = await Daemon.open({ ...options, demoToken: TOKEN });
   try {
-    return { installation, server: await openServer({ engine, config, log, demoToken: TOKEN }) };
+    await wakeOpenRuns(daemon.installation);
+    return { daemon, consoleUrl: await daemon.start() };
   } catch (error) {
-    await installation.close();
+    await daemon.close();
     throw error;
   }
 }
 
-/** Lets commands such as `check-config` find the demo's daemon. Returns the function that refuses a reload. */
-export async function showAsDaemon({ config }: Installation): Promise<() => void> {
-  const settings = await takeSettingsSnapshot(config, Date.now());
-  const status = { settings, insteadOfReload: CANNOT_RELOAD };
-  writeStatus(config.stateDir, status);
-  return () =>
-    writeStatus(config.stateDir, { ...status, reload: { beganAt: Date.now(), error: CANNOT_RELOAD } });
+/** The visitor may have added a relay in an earlier demo, whose owners did not exist. */
+async function refuseRelay({ file = 'configuration', mail }: Config): Promise<void> {
+  if (mail === undefined || 'folder' in mail) return;
+  const message =
+    'cannot be used with --feed, because the people in your list would get the mails; use mail.folder';
+  throw new ConfigError(file, [{ path: ['mail', 'smtp'], message }]);
 }
 
-export async function readDemoOutcome({ installation, facts }: Present): Promise<DemoOutcome> {
+export async function readDemoOutcome({ daemon: { installation }, facts }: Present): Promise<DemoOutcome> {
   const { engine, config } = installation;
   const context = actionContext(installation, 'the demo', 'cli');
   const view = await readView(engine, { config, now: context.now });
@@ -90,15 +86,14 @@ export async function readDemoOutcome({ installation, facts }: Present): Promise
   };
 }
 
-/** Continues the story with the results of the visitor's own runs, until `stop` aborts. */
-export async function followVisitor(
-  { engine }: Installation,
-  narrator: Narrator,
-  stop: AbortSignal,
-): Promise<void> {
+/** Continues the story with the results of the visitor's own runs, and reloads on request, until the demo is stopped. */
+export async function followVisitor(daemon: Daemon, narrator: Narrator, signals: Signals): Promise<void> {
+  const { stop } = signals;
   const since = new Date().toISOString();
   const told = new Set<string>();
   while (!stop.aborted) {
+    if (signals.takeReload()) await daemon.reload();
+    const { engine } = daemon.installation;
     const runs = await engine.runs.list({ topLevel: true, limit: LATEST_RUNS });
     for (const { id, state, createdAt, trigger } of runs.toReversed()) {
       const isNews = createdAt >= since && trigger.kind !== 'cron' && !told.has(`${id} ${state}`);

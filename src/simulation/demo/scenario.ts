@@ -20,8 +20,8 @@ export interface DemoTimes {
   readonly kernel: EpochMs;
   /** When the window of the second night opens. */
   readonly lastNight: EpochMs;
-  /** When the window of the coming night opens. */
-  readonly tonight: EpochMs;
+  /** Today at 09:00. */
+  readonly morning: EpochMs;
 }
 
 /** The timetable of a demo that is started at `at`. */
@@ -34,7 +34,7 @@ export function demoTimes(at: EpochMs): DemoTimes {
     announcement: local(2, 13.5),
     kernel: local(2, 22.25),
     lastNight: local(1, 22),
-    tonight: local(0, 22),
+    morning: local(0, 9),
   };
 }
 

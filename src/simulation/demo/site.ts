@@ -1,4 +1,4 @@
-/** The two configurations of the demo, both made from what `nightshift init` writes: its own, and one to practise with. */
+/** The settings that the demo proposes, made from what `nightshift init` writes, and the files that they name. */
 
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
@@ -7,13 +7,13 @@ import { CAMPAIGN_JOB } from '../../modules/hypervisors/names/jobs.ts';
 import { formatStarterConfig } from '../../modules/hypervisors/setup/starter.ts';
 import type { Simulator } from '../cloud/simulator.ts';
 import { ROOT, type SiteJobs } from './extra-jobs.ts';
-import { type Folder, practiceStateDir, stateDir } from './folder.ts';
-import { usualPort } from './ports.ts';
+import { type Folder, MAIL_FOLDER, type OwnInput, stateDir } from './folder.ts';
 
 /** The bearer token of the demo's API. */
 export const TOKEN = 'demo';
-export const MAIL_FOLDER = 'mail';
-export const PRACTICE_FILE = 'practice.yaml';
+export const COMPLIANCE_JOB = 'patch-compliance';
+export const DEFRAGMENT_JOB = 'defragment-hypervisors';
+export const INVENTORY_FILE = 'hosts.yaml';
 
 interface SiteOptions {
   readonly simulator: Pick<Simulator, 'env' | 'ssh'>;
@@ -23,29 +23,37 @@ interface SiteOptions {
   /** The section `announcements`. */
   readonly announcements: object;
   readonly siteJobs: SiteJobs;
+  readonly input: OwnInput | undefined;
 }
 
 /** The keys of the first configuration that the demo adds to. */
 interface FirstConfig {
   readonly http: object;
   readonly ssh: object;
+  readonly feeds: object;
   readonly mail: { readonly from: string; readonly folder?: string };
-  readonly jobs: Record<string, { readonly schedule: string; readonly options?: object }>;
+  readonly jobs: Record<string, { readonly schedule?: string; readonly options?: object }>;
 }
 
 const COMMENTED_SETTING = /^( *)#(?=\w| {2}\w)/gm;
 
 const NOTE = 'Overwritten by the demo at every start';
 
-/** Contents of the files that must be in the folder before the installation is opened, by name. */
-export function siteFiles(folder: Folder, site: SiteOptions): Readonly<Record<string, string>> {
-  const first = firstConfig(folder, site);
-  const format = (config: object): string => stringify(config, { aliasDuplicateObjects: false });
-  return {
-    'nightshift.yaml': `# ${NOTE}. The settings of nightshift init, armed, and for every day of the week.\n${format(demoConfig(first, folder, site))}`,
-    [PRACTICE_FILE]: `# ${NOTE}. Follow docs/getting-started.md with it, from step 3.\n${format(practiceConfig(first, folder))}`,
-    ...accessFiles(site.simulator),
-  };
+export function proposeSettings(folder: Folder, site: SiteOptions): object {
+  return demoConfig(adaptToInput(firstConfig(folder, site), site), folder, site);
+}
+
+/** All simulated machines, in the groups `hypervisors` and `web`. */
+export function formatInventory({ ssh, world }: Simulator): string {
+  const web = new Set(world.state.otherMachines?.map(({ name }) => name));
+  const hosts = Object.entries(ssh.addresses).map(([name, endpoint]) => {
+    const [address, port] = endpoint.split(':');
+    return [
+      name,
+      { address, port: Number(port), jump: 'none', groups: [web.has(name) ? 'web' : 'hypervisors'] },
+    ];
+  });
+  return `# ${NOTE}.\n${stringify({ hosts: Object.fromEntries(hosts) })}`;
 }
 
 /** The credentials for the simulated cloud, which is called `demo`, and for its hosts. */
@@ -60,7 +68,7 @@ export function accessFiles({ env, ssh }: SiteOptions['simulator']): Readonly<Re
 /** The first configuration with every line uncommented, and connected to the simulated world. */
 function firstConfig(folder: Folder, site: SiteOptions): FirstConfig & Record<string, unknown> {
   const { simulator, zone, pakitiUrl, announcements } = site;
-  const { user, addresses } = simulator.ssh;
+  const { user } = simulator.ssh;
   const text = formatStarterConfig({
     reference: join(ROOT, 'config/nightshift.example.yaml'),
     timezone: zone,
@@ -75,7 +83,7 @@ function firstConfig(folder: Folder, site: SiteOptions): FirstConfig & Record<st
   const options = { ...campaign.options, monitor: undefined, self: [] };
   return {
     ...first,
-    ssh: { ...first.ssh, addresses },
+    inventories: { demo: { file: folder.at(INVENTORY_FILE) } },
     mail: { folder: folder.at(MAIL_FOLDER), from: first.mail.from },
     feeds: { pakiti: { pakiti: { url: pakitiUrl } } },
     announcements,
@@ -98,14 +106,29 @@ function demoConfig(first: FirstConfig, folder: Folder, { apiPort, siteJobs }: S
   };
 }
 
-/** A second installation on the same cloud, in which nothing is armed or scheduled yet. */
-function practiceConfig(first: FirstConfig, folder: Folder): object {
-  const jobs = Object.entries(first.jobs).map(([name, job]) => [name, { ...job, schedule: undefined }]);
+/** With a file of the visitor, only the jobs that work on it have a schedule. */
+function adaptToInput(first: FirstConfig, { input, simulator }: SiteOptions): FirstConfig {
+  if (input === undefined) return first;
+  // The file has real names and addresses. A simulated jump host forwards nothing, so no job can log in to them.
+  const ssh = { ...first.ssh, jump: Object.values(simulator.ssh.addresses)[0] };
+  const withJobs = (changes: Readonly<Record<string, object>>): FirstConfig => {
+    const jobs = Object.entries(first.jobs).map(([name, job]) => [
+      name,
+      name in changes
+        ? { ...job, options: { ...job.options, ...changes[name] } }
+        : { ...job, schedule: undefined },
+    ]);
+    return { ...first, ssh, jobs: Object.fromEntries(jobs) };
+  };
+  if (input.kind === 'fleet')
+    return withJobs({ [DEFRAGMENT_JOB]: {}, [CAMPAIGN_JOB]: { rings: undefined, ringDays: undefined } });
+  const policy = {
+    preset: 'recommended',
+    digest: { days: ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] },
+  };
   return {
-    ...first,
-    stateDir: practiceStateDir(folder),
-    http: { ...first.http, listen: `127.0.0.1:${usualPort('practice', folder)}` },
-    jobs: Object.fromEntries(jobs),
+    ...withJobs({ [COMPLIANCE_JOB]: { feed: 'mine', policy } }),
+    feeds: { ...first.feeds, mine: input.feed },
   };
 }
 
@@ -115,7 +138,7 @@ function armJobs(jobs: FirstConfig['jobs']): object {
   return Object.fromEntries(
     Object.entries(jobs).map(([name, job]) => {
       const options = name === CAMPAIGN_JOB ? { ...job.options, ...forGpuServers } : job.options;
-      return [name, { ...job, armed: true, schedule: job.schedule.replace(/\S+$/, '*'), options }];
+      return [name, { ...job, armed: true, schedule: job.schedule?.replace(/\S+$/, '*'), options }];
     }),
   );
 }

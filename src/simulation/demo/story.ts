@@ -20,8 +20,9 @@ export interface StoryEvent {
 const NAMES_SHOWN = 2;
 
 /** Oldest first. */
-export function tellStory(facts: DemoFacts): StoryEvent[] {
+export function tellStory(facts: DemoFacts, details: readonly StoryEvent[] = []): StoryEvent[] {
   return [
+    ...details,
     ...tellNotices(facts),
     ...tellReleases(facts),
     ...tellQuestions(facts),
@@ -32,6 +33,16 @@ export function tellStory(facts: DemoFacts): StoryEvent[] {
       ...tellCampaign(night),
     ]),
   ].toSorted((a, b) => a.at - b.at);
+}
+
+/** The progress of a night whose length is not known. */
+export function tellEachReboot({ nights }: DemoFacts): StoryEvent[] {
+  const rebooted = nights.flatMap(listReboots).filter(({ verdict }) => verdict === Verdict.rebooted);
+  return rebooted.map((reboot) => {
+    const moved = countMigrations(reboot.moves);
+    const text = `${reboot.name} is back in service${moved === 0 ? '' : `, after ${formatCount(moved, 'migration')}`}.`;
+    return { key: reboot.run, at: endOf(reboot), text };
+  });
 }
 
 function tellNotices({ unpatchedServers, notices }: DemoFacts): StoryEvent[] {

@@ -5,8 +5,8 @@ import { isOver, type RunSummary } from '../../core/engine/runs/runs.ts';
 import { wrap } from '../../core/reports/text-width.ts';
 import { CAMPAIGN_JOB } from '../../modules/hypervisors/names/jobs.ts';
 import type { DemoFacts } from './facts.ts';
-import { PRACTICE_HOST } from './fleet.ts';
-import { TOKEN } from './site.ts';
+import type { OwnInput } from './folder.ts';
+import { COMPLIANCE_JOB, DEFRAGMENT_JOB, TOKEN } from './site.ts';
 
 export interface Introduction {
   readonly version: string;
@@ -42,7 +42,8 @@ export interface OutcomeView {
   /** How a command for this demo begins, such as `npx nightshift -c var/demo/nightshift.yaml`. */
   readonly nightshift: string;
   readonly mailFolder: string;
-  readonly practiceFile: string;
+  readonly configFile: string;
+  readonly input: OwnInput['kind'] | undefined;
   readonly consoleUrl: string;
   /** The daemon and the cloud keep running. */
   readonly staysOpen: boolean;
@@ -51,24 +52,29 @@ export interface OutcomeView {
 }
 
 type Row = readonly [label: string, target: string];
+/** Where to see a result: in the console, or with a command that needs no daemon. */
+type Result = readonly [label: string, page: string, command: string];
 
-const DEFRAGMENT_JOB = 'defragment-hypervisors';
 const LABEL_WIDTH = 15;
 
 /** Commands and links are never broken, because people copy them. */
 export function formatOutcome(outcome: DemoOutcome, view: OutcomeView): string[] {
   const { rule, needs, leftOut } = outcome;
-  const { width, nightshift, mailFolder, consoleUrl, staysOpen, reply } = view;
+  const { width, nightshift, mailFolder, consoleUrl, staysOpen, reply, input, configFile } = view;
   const errors = unexpectedErrors(outcome);
   const sentences = (...texts: readonly (string | false)[]): string[] =>
     texts.flatMap((text) => (text ? wrap(text, { width, hang: 0 }) : []));
+  const attention = needs.length === 0 ? 'Nothing needs attention.' : `Needs attention: ${needs.join('; ')}.`;
   const rows: Row[] = [
-    ...(staysOpen ? listPages(outcome, view) : listCommands(outcome, view)),
+    ...listResults(outcome, view).map(
+      ([label, page, command]): Row => [label, staysOpen ? consoleUrl + page : `${nightshift} ${command}`],
+    ),
     ['The status', `${nightshift} status`],
+    ...(staysOpen ? [['Your settings', `${configFile}; edit it, and run reload`] as const] : []),
   ];
   return [
     ...sentences(
-      `${rule} ${needs.length === 0 ? 'Nothing needs attention.' : `Needs attention: ${needs.join('; ')}.`}`,
+      input === 'feed' ? attention : `${rule} ${attention}`,
       ...leftOut,
       errors > 0 && `${formatCount(errors, 'run')} failed unexpectedly.`,
     ),
@@ -81,30 +87,20 @@ export function formatOutcome(outcome: DemoOutcome, view: OutcomeView): string[]
         : 'The demo has stopped. In a terminal, it keeps serving its console, and you can start a job over HTTP:',
     ),
     `  curl -H 'Authorization: Bearer ${TOKEN}' -H 'Content-Type: application/json' \\`,
-    `    -d '{}' ${consoleUrl}/api/v1/jobs/${CAMPAIGN_JOB}/runs`,
+    `    -d '{}' ${consoleUrl}/api/v1/jobs/${input === 'feed' ? COMPLIANCE_JOB : CAMPAIGN_JOB}/runs`,
   ];
 }
 
-function listPages({ facts }: DemoOutcome, { consoleUrl, practiceFile }: OutcomeView): Row[] {
-  const pages: Row[] = [
-    ['Last night', `/nights/${facts.nights.at(-1)?.date}`],
-    ['Defragmentation', `/jobs/${DEFRAGMENT_JOB}`],
-    ['Mailed owners', '/compliance/owners'],
-    ['The bundle', '/releases'],
+function listResults({ facts }: DemoOutcome, { input }: OutcomeView): Result[] {
+  const owners: Result = ['Mailed owners', '/compliance/owners', 'findings'];
+  if (input === 'feed') return [owners, ['The report', `/jobs/${COMPLIANCE_JOB}`, `show ${COMPLIANCE_JOB}`]];
+  const night: Result[] = [
+    ['Last night', `/nights/${facts.nights.at(-1)?.date}`, `show ${CAMPAIGN_JOB}`],
+    ['Defragmentation', `/jobs/${DEFRAGMENT_JOB}`, `show ${DEFRAGMENT_JOB}`],
   ];
-  return [
-    ...pages.map(([label, path]): Row => [label, consoleUrl + path]),
-    [`Patch ${PRACTICE_HOST}`, `docs/getting-started.md, with -c ${practiceFile}`],
-  ];
-}
-
-/** These commands work without the daemon. */
-function listCommands({ facts }: DemoOutcome, { nightshift }: OutcomeView): Row[] {
-  const commands: Row[] = [
-    ['Last night', `show ${CAMPAIGN_JOB}`],
-    ['Defragmentation', `show ${DEFRAGMENT_JOB}`],
-    ['Mailed owners', 'findings'],
-    ...facts.releases.map(({ version }): Row => ['The bundle', `why release ${version}`]),
-  ];
-  return commands.map(([label, command]) => [label, `${nightshift} ${command}`]);
+  if (input === 'fleet') return night;
+  const bundles = facts.releases.map(
+    ({ version }): Result => ['The bundle', '/releases', `why release ${version}`],
+  );
+  return [...night, owners, ...bundles];
 }

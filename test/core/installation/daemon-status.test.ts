@@ -9,16 +9,15 @@ import {
   writeStatus,
 } from '../../../src/core/installation/daemon-status.ts';
 
-it.each([
-  ['is advised to reload', undefined, /changed\. To apply the changes, run: nightshift reload$/],
-  ['that cannot reload gives its own advice', 'Restart the demo.', /changed\. Restart the demo\.$/],
-])('a daemon with old settings %s', async (_, insteadOfReload, advice) => {
+it('a daemon with old settings is advised to reload', async () => {
   const stateDir = mkdtempSync(join(tmpdir(), 'nightshift-status-'));
   onTestFinished(() => rmSync(stateDir, { recursive: true }));
   const file = join(stateDir, 'nightshift.yaml');
-  writeStatus(stateDir, { settings: { roots: [file], versions: {} }, insteadOfReload });
+  writeStatus(stateDir, { settings: { roots: [file], versions: {} } });
 
   writeFileSync(file, 'dryRun: false\n');
 
-  expect((await outdatedDaemons(stateDir)).map(formatOutdated)).toEqual([expect.stringMatching(advice)]);
+  expect((await outdatedDaemons(stateDir)).map(formatOutdated)).toEqual([
+    expect.stringMatching(/changed\. To apply the changes, run: nightshift reload$/),
+  ]);
 });

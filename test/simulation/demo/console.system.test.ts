@@ -1,6 +1,6 @@
 /** The questions of a new operator, each answered in the demo's console in at most three clicks from the start page. */
 
-import { appendFileSync, existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { simpleParser } from 'mailparser';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -135,18 +135,5 @@ describe.skipIf(!existsSync('/usr/bin/script'))("in the demo's console, a new op
     await expect
       .poll(async () => (await operator.open(retry.path)).text, { interval: 500 })
       .toMatch(/Check services, [^,]*Succeeded.*Hosts 2/);
-  });
-
-  it('after editing the settings, is not advised to reload them, because the demo refuses that', async () => {
-    const config = join(home, 'demo/nightshift.yaml');
-    const nightshift = (command: string) =>
-      runCommand({ args: ['-c', config, command], cwd: ROOT, env: { PATH: process.env.PATH, HOME: home } });
-    appendFileSync(config, '# An edit.\n');
-
-    const [status, reload] = [await nightshift('status'), await nightshift('reload')];
-
-    expect(status.err).toMatch(/old settings.*The demo cannot reload/s);
-    expect(status.err).not.toContain('nightshift reload');
-    expect(reload.err).toContain('The demo cannot reload');
   });
 });

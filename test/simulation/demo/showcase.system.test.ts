@@ -77,12 +77,14 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
     expect(new Set(ages.filter((days) => days < 14).map(Math.floor))).toEqual(new Set([0, 1]));
   });
 
-  it('a visitor can patch hv01 with the file for practice, as the tutorial says', async () => {
-    const file = join(home, 'demo/practice.yaml');
-    const settings = parseDocument(readFileSync(file, 'utf8'));
+  it('a visitor can patch hv01 as the tutorial says', async () => {
+    const file = join(home, 'demo/nightshift.yaml');
+    const original = readFileSync(file, 'utf8');
+    const settings = parseDocument(original);
     settings.set('dryRun', false);
     settings.setIn(['jobs', 'reboot-hypervisors', 'armed'], { aggregates: ['canary'] });
     writeFileSync(file, settings.toString());
+    expect(await nightshift('reload')).toMatchObject({ exit: 0 });
     const options = ['outsideWindow=true', 'pollMs=20', 'watchSeconds=1'].flatMap((one) => ['-o', one]);
     const kernel = () => loadState(join(home, 'demo/cloud.json'))!.state.hypervisors['hv01']!.boot.kernel;
     expect(kernel()).toBe(OLD_KERNEL);
@@ -91,6 +93,9 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
     const { exit, out } = await runCommand({ args, cwd: ROOT, env });
 
     expect([exit, kernel()], out).toEqual([0, NEW_KERNEL]);
+    expect((await nightshift('why', 'hv01')).out).toContain('hv01 is patched');
+    writeFileSync(file, original);
+    await nightshift('reload');
   });
 
   it('the demo prints only commands that work, and its curl command starts a job', async () => {

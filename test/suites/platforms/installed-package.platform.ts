@@ -53,6 +53,12 @@ it('the installed package can run the demo and the commands that the demo prints
     expect(await run('sh', '-c', command)).toMatch(/hv\d\d|CVE-2026-1234|2\.4\.0|No servers/);
 }, 900_000);
 
+it("the installed package shows the mails for a visitor's patch list", async () => {
+  writeFileSync(join(home, 'patches.csv'), 'host,owner,cve\nlims-web,maria@lab.example,CVE-2024-6387\n');
+
+  expect(await run('nightshift', 'demo', '--feed', 'patches.csv')).toContain('To: maria@lab.example');
+}, 900_000);
+
 it('the installed package runs a custom TypeScript job, including in a worker thread', async () => {
   expect(await run('nightshift', '-c', 'site.yaml', 'run', 'square', '-o', 'number=12')).toContain(
     'It is 144',

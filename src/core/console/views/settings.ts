@@ -32,9 +32,7 @@ export const THEMES = ['system', 'light', 'dark'];
 const RESULT_TONES = { ok: 'done', failed: 'failed', skipped: 'held' } as const;
 
 export async function settingsPage(visit: Visit): Promise<ConsolePage> {
-  const lead =
-    visit.demoToken === undefined &&
-    html`To change settings, edit the configuration file and run <code>nightshift reload</code>.`;
+  const lead = html`To change settings, edit the configuration file and run <code>nightshift reload</code>.`;
   const main = [connectionsCard(visit), await breakersCard(visit), await sessionsCard(visit)];
   const side = [await installationCard(visit), browserCard(visit)];
   return {

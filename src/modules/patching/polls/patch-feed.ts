@@ -61,6 +61,8 @@ export interface ReportedHost {
   readonly kernel?: string;
   /** Number of pending security updates; absent if unknown. */
   readonly securityUpdates?: number;
+  /** The columns or keys that mean nothing to Nightshift. A poll never has them; see `LineReader.keepsUnread`. */
+  readonly unread?: readonly (readonly [name: string, value: unknown])[];
 }
 
 export interface Poll {

@@ -59,7 +59,7 @@ export async function openHosts(
   keys: SshKeys,
   { before, after }: { before: () => void; after: () => void },
 ): Promise<Hosts> {
-  const hypervisors = Object.values(world.state.hypervisors);
+  const hypervisors = [...Object.values(world.state.hypervisors), ...(world.state.otherMachines ?? [])];
   const listeners = new Map(
     hypervisors.map((each) => [each.host, new Listener(world, each, { keys, before, after })]),
   );

@@ -23,6 +23,7 @@ export function machineOf(
   onChange?: OnMachineChange,
 ): SimulatedMachine {
   const networkAgent = (name: string) => networkAgents(hypervisor).find(({ binary }) => binary === name);
+  const { units = {} } = hypervisor;
   const domains = () =>
     world.aboard(hypervisor.host).map((server) => ({
       name: domainName(server),
@@ -79,6 +80,7 @@ export function machineOf(
     qemuLogs: () => hypervisor.qemuLogs ?? {},
     failedUnits: () => (hypervisor.boot.fault === 'failed unit' ? ['openvswitch-switch.service'] : []),
     service: (name) => {
+      if (Object.hasOwn(units, name)) return units[name];
       if (name === 'sshd') return 'active';
       if (name === 'libvirtd') return hypervisor.boot.fault === 'no libvirt' ? 'inactive' : 'active';
       const process = name === 'nova-compute' ? hypervisor.agent : networkAgent(name);
@@ -87,12 +89,14 @@ export function machineOf(
     start: (name) => {
       onChange?.('service');
       const agent = networkAgent(name);
+      if (Object.hasOwn(units, name)) units[name] = 'active';
       if (name === 'nova-compute') startAgent(world, hypervisor);
       if (agent !== undefined) startNetworkAgent(world, agent);
     },
     stop: (name) => {
       onChange?.('service');
       const agent = networkAgent(name);
+      if (Object.hasOwn(units, name)) units[name] = 'inactive';
       if (name === 'nova-compute') stopAgent(world, hypervisor);
       if (agent !== undefined) stopNetworkAgent(world, agent);
     },

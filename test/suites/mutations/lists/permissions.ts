@@ -11,6 +11,16 @@ export const PERMISSIONS = [
     ],
   ),
   ...mutantsOf(
+    'src/simulation/demo/present.ts',
+    ['test/simulation/demo/readme.system.test.ts'],
+    [['the demo mails the people in a real patch list', '? refuseRelay :', '? undefined :']],
+  ),
+  ...mutantsOf(
+    'src/simulation/demo/site.ts',
+    ['test/simulation/demo/readme.system.test.ts'],
+    [['the demo logs in to the machines in a real file', '...first, ssh, jobs', '...first, jobs']],
+  ),
+  ...mutantsOf(
     'src/core/hosts/address-book.ts',
     ['test/core/hosts/address-book.test.ts'],
     [['a command goes to the namesake of a hypervisor', 'return agrees;', 'return true;']],

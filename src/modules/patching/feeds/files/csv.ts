@@ -62,14 +62,18 @@ type TakeRow = (cells: readonly string[], row: number) => void;
 
 function ownRows(header: CsvHeader, collector: LineCollector): TakeRow {
   const { names, fields } = header;
-  for (const [at, name] of names.entries())
-    if (fields[at] === undefined && name.trim() !== '') collector.ignore(name);
+  const unknown = [...names.entries()].filter(([at, name]) => fields[at] === undefined && name.trim() !== '');
+  for (const [, name] of unknown) collector.ignore(name);
   const [hostOf, findingOf] = [valuesReader(HOST_FIELDS, header), valuesReader(FINDING_FIELDS, header)];
   return (cells, row) => {
     if (!isData(cells, row, header)) return;
     const fault = row < header.row ? 'is above the header' : faultIn(cells, header);
     if (fault === undefined)
-      collector.take(`row ${row}`, { host: hostOf(cells), findings: [findingOf(cells)] });
+      collector.take(`row ${row}`, {
+        host: hostOf(cells),
+        findings: [findingOf(cells)],
+        unread: unknown.map(([at, name]) => [name, cells[at]]),
+      });
     else collector.fault(`row ${row}`, fault);
   };
 }

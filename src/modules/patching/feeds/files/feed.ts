@@ -46,7 +46,7 @@ export interface FileFeedSettings extends HttpSettings {
   readonly now?: (() => Date) | undefined;
 }
 
-type SourceSettings = Omit<FileFeedSettings, 'complete' | 'staleMs'>;
+type SourceSettings = Omit<FileFeedSettings, 'complete' | 'staleMs'> & Pick<LineReader, 'keepsUnread'>;
 
 const MAX_ERROR_LENGTH = 1000;
 /** Without this error, all machines would count as silent. */
@@ -105,9 +105,17 @@ export async function readSource(
   signal: AbortSignal,
   listedClean?: boolean,
 ): Promise<FeedContent> {
-  const { place, timezone: zone, tags: order = USUAL_TAGS, dateOrder, layout, scanLogsIn } = settings;
+  const {
+    place,
+    timezone: zone,
+    tags: order = USUAL_TAGS,
+    dateOrder,
+    layout,
+    scanLogsIn,
+    keepsUnread,
+  } = settings;
   const layouts = layout === undefined ? LAYOUTS : [layout, ...LAYOUTS];
-  const reader: LineReader = { zone, dateOrder, order, layouts, scanLogsIn, listedClean };
+  const reader: LineReader = { zone, dateOrder, order, layouts, scanLogsIn, listedClean, keepsUnread };
   try {
     if ('machineFiles' in place) return await readMachineFiles(place.machineFiles, signal);
     return 'file' in place

@@ -38,6 +38,8 @@ export interface LineReader {
   readonly scanLogsIn?: boolean;
   /** An earlier file had hosts without findings. On a bad day there are none, but it is still that kind of list. */
   readonly listedClean?: boolean;
+  /** Keeps the unknown columns of Nightshift's own format, in which the demo looks for owners. */
+  readonly keepsUnread?: boolean;
   /** The file that is being read, unless the list comes from a URL. The time is ISO 8601. */
   readonly file?: { readonly name: string; readonly writtenAt: string };
 }
@@ -53,7 +55,7 @@ const MAX_IGNORED = 100;
 
 /** `format`: the layout of a scanner, or one of the two forms of Nightshift's own format. */
 export function lineCollector(
-  { zone, dateOrder, order: tagOrder, listedClean = false }: LineReader,
+  { zone, dateOrder, order: tagOrder, listedClean = false, keepsUnread }: LineReader,
   format: Layout | 'CSV' | 'NDJSON',
 ) {
   const isOwnFormat = typeof format === 'string';
@@ -91,7 +93,7 @@ export function lineCollector(
     const isClean = host.findings.length === 0 && !host.rebootRequired && !host.securityUpdates;
     const isWholeLine = lost.length === 0 && findings.length === record.findings.length;
     if (isOwnFormat && isClean && isWholeLine) listsClean = true;
-    collected.add(host);
+    collected.add(keepsUnread ? { ...host, unread: record.unread } : host);
   }
 
   return {

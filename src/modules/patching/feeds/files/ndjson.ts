@@ -78,7 +78,7 @@ function recordOf(line: unknown, ignore: (key: string) => void): HostRecord | { 
     else ignore(key);
   }
   const [fault] = faults;
-  return fault === undefined ? { host, findings } : { fault };
+  return fault === undefined ? { host, findings, unread: unknown } : { fault };
 }
 
 /** Python writes a missing number as `NaN`, which is not JSON. That loses the value, not the line. */

@@ -33,6 +33,7 @@ export type FieldValues = Readonly<Record<string, unknown>>;
 export interface HostRecord {
   readonly host: FieldValues;
   readonly findings: readonly FieldValues[];
+  readonly unread?: ReportedHost['unread'];
 }
 
 interface ValueParsers {

@@ -1,0 +1,82 @@
+/** Reads the file that the visitor has brought, and makes the simulated cloud for it. */
+import { resolve } from 'node:path';
+import { formatCount } from '../../common/format.ts';
+import { asSentence } from '../../common/text/sentence.ts';
+import { MINUTE_MS } from '../../common/time/duration.ts';
+import type { EpochMs } from '../../common/time/instant.ts';
+import { UserError } from '../../common/user-error.ts';
+import { readDataFile } from '../../core/installation/data-files.ts';
+import { contributions } from '../../core/module-api/contributions.ts';
+import { parseFleet } from '../../modules/openstack/fleet/fleet-file.ts';
+import type { SimulatorState } from '../cloud/state.ts';
+import type { DemoOptions } from '../commands/demo-command.ts';
+import { copyFleet } from './fleet.ts';
+import type { OwnInput } from './folder.ts';
+import { type ListedHost, seedListedCloud } from './listed-cloud.ts';
+import { demoTimes } from './scenario.ts';
+
+declare module '../../core/module-api/define-module.ts' {
+  interface Contributions {
+    /** Reads the file of `nightshift demo --feed`. Throws `UserError` if it is not a patch list. */
+    readonly readPatchList: (path: string, timezone: string) => Promise<PatchList>;
+  }
+}
+
+interface PatchList {
+  /** The entry of `feeds` that reads the same file. */
+  readonly feed: object;
+  readonly hosts: readonly ListedHost[];
+  /** What could not be read. */
+  readonly faults: readonly string[];
+}
+
+export interface OwnCloud {
+  readonly input: OwnInput;
+  readonly state: SimulatorState;
+  /** Tells the visitor what was made of the file. */
+  readonly introduction: readonly string[];
+}
+
+/** Undefined if the options name no file. */
+export async function readOwnCloud(
+  { feed, fleet, seed }: Pick<DemoOptions, 'feed' | 'fleet' | 'seed'>,
+  now: EpochMs,
+): Promise<OwnCloud | undefined> {
+  if (feed !== undefined) return readFeed(feed, seed, now);
+  return fleet === undefined ? undefined : readFleet(fleet, seed, now);
+}
+
+async function readFleet(file: string, seed: number, now: EpochMs): Promise<OwnCloud> {
+  const fleet = parseFleet(await readDataFile(file), file);
+  const { hypervisors, servers } = fleet;
+  if (hypervisors.length === 0)
+    throw new UserError(`${file} has no hypervisors, so there is nothing to patch.`);
+  return {
+    input: { kind: 'fleet' },
+    state: copyFleet(fleet, { seed, at: demoTimes(now).lastNight - 5 * MINUTE_MS }),
+    introduction: [
+      `Nightshift plays last night on a copy of ${file}, with ${formatCount(hypervisors.length, 'hypervisor')} and ${formatCount(servers.length, 'server')}.`,
+      'A real round would first try the kernel on two hypervisors for a day.',
+    ],
+  };
+}
+
+async function readFeed(file: string, seed: number, now: EpochMs): Promise<OwnCloud> {
+  const [readPatchList] = await contributions('readPatchList');
+  if (readPatchList === undefined)
+    throw new UserError('--feed needs the module patching, which is not installed.');
+  const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
+  const { feed, hosts, faults } = await readPatchList(resolve(file), timeZone);
+  if (hosts.length === 0) throw new UserError(`${file} lists no hosts, so nobody would get a mail.`);
+  const state = seedListedCloud(hosts, { seed, at: now });
+  const source = hosts.some(({ owner }) => owner !== undefined) ? 'from the file' : 'made up';
+  return {
+    input: { kind: 'feed', feed },
+    state,
+    introduction: [
+      `Nightshift has made ${formatCount(Object.keys(state.servers).length, 'simulated server')} for the hosts in ${file}.`,
+      `The owners are ${source}. In a real cloud, they come from OpenStack.`,
+      ...faults.map((fault) => `Warning: ${asSentence(fault)}`),
+    ],
+  };
+}

@@ -1,0 +1,130 @@
+/** The README's examples, as they are printed, against the demo. The tests follow one visitor through several starts. */
+import { execFile } from 'node:child_process';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { parseDocument } from 'yaml';
+import { loadState } from '../../../src/simulation/cloud/persistence.ts';
+import { listenLocally } from '../../../src/simulation/demo/ports.ts';
+import { runCommand } from '../../support/command-hosts.ts';
+import { type Demo, demos, ROOT } from './demos.ts';
+
+const README = readFileSync(join(ROOT, 'README.md'), 'utf8');
+const ANNOUNCEMENT = `From: release@vendor.example
+List-Id: <ai-factory-announce.lists.vendor.example>
+Subject: AI Factory 3.1.0 released
+
+AI Factory 3.1.0 is available: https://files.vendor.example/ai-factory-3.1.0.tar.gz
+`;
+const { home, demo, demoOnTerminal } = demos();
+const config = join(home, 'demo/nightshift.yaml');
+const nightshift = (...args: string[]) =>
+  runCommand({ args, cwd: home, env: { PATH: process.env.PATH, HOME: home } });
+
+function save(file: string, text: string): void {
+  mkdirSync(dirname(join(home, file)), { recursive: true });
+  writeFileSync(join(home, file), text);
+}
+
+/** The arguments of the README's command that has this word, with its files in the folder of the test. */
+function printed(word: string): string[] {
+  const commands = README.match(/(?<=npm run demo -- |npx nightshift )[^`\n]+/g)!.map((line) =>
+    line.split(' '),
+  );
+  return commands
+    .find((args) => args.includes(word))!
+    .map((arg) => {
+      const path = join(home, arg.replace(/^var\//, ''));
+      return existsSync(path) ? path : arg;
+    });
+}
+
+function editAndReload(path: readonly string[], value: unknown) {
+  const settings = parseDocument(readFileSync(config, 'utf8'));
+  settings.setIn(path, value);
+  writeFileSync(config, settings.toString());
+  return nightshift('-c', config, 'reload');
+}
+
+beforeAll(() => {
+  for (const block of [/^cat > (\S+) <<END\n(.*?)^END$/gms, /^```yaml\n# (\S+)\n(.*?)^```/gms])
+    for (const [, file, text] of README.matchAll(block)) save(file!, text!);
+});
+
+it('the announcement is understood with the channel file of the README', async () => {
+  save('release.eml', ANNOUNCEMENT);
+
+  const { out } = await nightshift(...printed('announcement'));
+
+  expect(out).toMatch(/download +https:\/\/files\.vendor\.example\/ai-factory-3\.1\.0\.tar\.gz/);
+});
+
+describe.skipIf(!existsSync('/usr/bin/script'))('a visitor with the files of the README', () => {
+  let running: Demo;
+  let url: string;
+
+  beforeAll(async () => {
+    running = demoOnTerminal(...printed('--feed'), ...printed('--jobs'));
+    [, url = ''] = await running.says(/(http:[\d/.:]+)\/api\/v1\/jobs\/[^]*\[J/);
+  });
+
+  it('sees the mail that the owner in the patch list would get', () => {
+    expect(running.screen().join('\n')).toMatch(/To: maria@lab\.example.*lims-web.*CVE-2024-6387/s);
+  });
+
+  it('runs the job from the command line and over HTTP', async () => {
+    const curl = /^curl .*\n.*/m.exec(README)![0].replace('http://127.0.0.1:7460', url);
+
+    const { exit, out } = await nightshift(...printed('restart-nginx'));
+    await promisify(execFile)('sh', ['-c', curl], { env: { PATH: process.env.PATH } });
+
+    expect(exit, out).toBe(0);
+    await running.says(/restart-nginx: .*4 hosts/);
+    await running.says(/restart-nginx \(dry run\): /);
+  });
+
+  it('edits the configuration and reloads it, and can still sign in', async () => {
+    const { exit, err } = await editAndReload(['operators', 'mail'], ['night@lab.example']);
+
+    expect({ exit, err }).toEqual({ exit: 0, err: '' });
+    expect(await (await fetch(`${url}/sign-in`)).text()).toContain('already filled in');
+  });
+
+  it('reaches no real machine, neither with a relay nor over SSH', async () => {
+    let connections = 0;
+    using real = await listenLocally(createServer().on('connection', () => (connections += 1)));
+    const settings = readFileSync(config, 'utf8');
+    save('real.yaml', `hosts: { real: { address: 127.0.0.1, port: ${real.port} } }`);
+
+    await editAndReload(['inventories', 'real', 'file'], join(home, 'real.yaml'));
+    const login = await nightshift('-c', config, 'hosts', 'real');
+    const relay = await editAndReload(['mail'], {
+      smtp: `smtp://127.0.0.1:${real.port}`,
+      from: 'a@lab.example',
+    });
+    writeFileSync(config, settings);
+
+    expect(login.out + login.err).toContain('jump host');
+    expect(relay).toMatchObject({ exit: 78, err: expect.stringContaining('cannot be used with --feed') });
+    expect(connections).toBe(0);
+  });
+
+  it('has the fleet patched by a new start, which keeps the edits and the jobs', async () => {
+    await running.interrupt();
+    const job = readFileSync(join(home, 'my-jobs/restart-nginx.yaml'), 'utf8');
+    save('demo/jobs/check-services.yaml', job);
+
+    const { exit, out, err } = await demo(...printed('--fleet')).ended;
+
+    expect({ exit, err }, out).toEqual({ exit: 0, err: '' });
+    expect(out).toMatch(/node1 is back in service.*2 of 2 hypervisors are patched/s);
+    expect(loadState(join(home, 'demo/cloud.json'))!.state.hypervisors).toMatchObject({
+      node1: { boots: 1 },
+      node2: { boots: 1 },
+    });
+    expect(readFileSync(join(home, 'demo/practice.yaml'), 'utf8')).toContain('night@lab.example');
+    expect(readFileSync(join(home, 'demo/jobs/check-services.yaml'), 'utf8')).toBe(job);
+  });
+});

@@ -1,5 +1,6 @@
 /** The hypervisors on the start page: a tile for each, and a bar with the share of each state. */
 
+import { formatCount, formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
 import { type BadgeCount, card, countBadges, link, shareBar } from '../../../core/console/parts/blocks.ts';
 import { type Html, type HtmlContent, html } from '../../../core/console/parts/html.ts';
@@ -11,17 +12,27 @@ const DOTS_PER_LINE = 50;
 export function fleetCard(tiles: readonly FleetTile[]): HtmlContent {
   if (tiles.length === 0) return undefined;
   const map = tiles.length <= MAX_TILES ? tileGrid(tiles) : dotGrid(tiles);
+  const shares = countBadges(tiles).map(withPluralVerb);
+  const bar = shareBar(
+    shares,
+    shares.filter(({ word }) => word !== 'patched'),
+  );
   return card(
     html`Hypervisors <small>${tiles.length}</small>`,
-    html`<div class="body section">${map}${shareBar(countBadges(tiles).map(withPluralVerb))}${describePatchedOthers(tiles)}</div>`,
+    html`<div class="body section">${map}${bar}${describePatched(tiles)}</div>`,
     link('/hypervisors', 'View the map'),
   );
 }
 
-/** Makes the legend add up to the number of patched hypervisors, which includes a disabled one, for example. */
-function describePatchedOthers(tiles: readonly FleetTile[]): HtmlContent {
-  const count = countPatchedTiles(tiles.filter(({ word }) => word !== 'patched'));
-  return count > 0 && html`<small>Of the others, ${count} ${count === 1 ? 'is' : 'are'} patched too.</small>`;
+/** Not a part of the legend, because a patched hypervisor can be in another state too. */
+function describePatched(tiles: readonly FleetTile[]): HtmlContent {
+  const total = countPatchedTiles(tiles);
+  const others = countBadges(tiles.filter(({ patched, word }) => patched && word !== 'patched'));
+  const including = formatList(others.map(({ count, word }) => `${count} ${word}`));
+  return (
+    total > 0 &&
+    html`<small>${formatCount(total, 'is', 'are')} patched${others.length > 0 && `, including ${including}`}.</small>`
+  );
 }
 
 /** The legend of the bar has the same in words. */

@@ -78,7 +78,7 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
     (tile) => (!zone || tile.zone === zone) && (!aggregate || tile.aggregates.includes(aggregate)),
   );
   const wantedState = state && (EARLIER_NAMES[state] ?? state);
-  const shown = tilesInGroup.filter(({ word }) => !wantedState || word === wantedState);
+  const shown = wantedState ? filterByState(tilesInGroup, wantedState) : tilesInGroup;
   const runs = new Set(tilesInGroup.flatMap(({ run }) => run ?? []));
   const updatedAt = fleet.find(({ load }) => load)?.load?.at ?? fleet[0].seenAt;
   const facts = definitions('facts', {
@@ -114,10 +114,16 @@ function countLine(tiles: readonly FleetTile[], group: string | undefined): Html
   return html`<strong>${count}${group && ` in ${group}`} ${tiles.length === 1 ? 'is' : 'are'} patched.</strong>`;
 }
 
+/** A patched hypervisor counts as such even if its tile shows another state, such as disabled. */
+function filterByState<Tile extends FleetTile>(tiles: readonly Tile[], state: string): Tile[] {
+  return tiles.filter(({ word, patched }) => (state === 'patched' ? patched : word === state));
+}
+
 /** The filters by state, each with its count. */
 function stateChips(visit: Visit, tiles: readonly FleetTile[]): HtmlContent {
   const states = countBadges(tiles).map(
-    ({ tone, word, count }) => [word, html`${icon(tone)} ${capitalised(word)} <b>${count}</b>`] as const,
+    ({ tone, word }) =>
+      [word, html`${icon(tone)} ${capitalised(word)} <b>${filterByState(tiles, word).length}</b>`] as const,
   );
   return chips(visit, 'state', [['', html`All <b>${tiles.length}</b>`], ...states]);
 }

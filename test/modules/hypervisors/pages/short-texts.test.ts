@@ -149,7 +149,7 @@ describe.each([1, 8])('on day %i of a round', (days) => {
   });
 });
 
-it('the legend of the map adds up to the tile, also if a patched hypervisor is disabled', async () => {
+it('each page has one count of patched hypervisors, also if a patched hypervisor is disabled', async () => {
   const site = await openTestServer({ jobs: REBOOT_JOBS, settings: LARGE_SITE });
   onTestFinished(() => site.close());
   const { control } = site.engine;
@@ -157,10 +157,13 @@ it('the legend of the map adds up to the tile, also if a patched hypervisor is d
   const value = { ...(await control.row(LAST_SEEN, 'hv0'))!, disabled: 'disk swap' };
   await control.setRow({ table: LAST_SEEN, key: 'hv0', value }, { by: 'kim', why: 'a test' });
 
-  const { text } = await (await ConsoleClient.signedIn(site.url, OPERATE)).open('/');
+  const operator = await ConsoleClient.signedIn(site.url, OPERATE);
+  const { text } = await operator.open('/');
 
   expect(text).toContain('2 of 700 patched');
-  expect(text).toMatch(/ 1 disabled.* 1 patched ?Of the others, 1 is patched too/);
+  expect(text).toContain('2 are patched, including 1 disabled.');
+  expect(text).not.toContain(' 1 patched');
+  expect((await operator.open('/hypervisors')).text).toMatch(/2 of 700 hypervisors are patched.*Patched 2/);
 });
 
 it('the morning mail of a night with failures tells their cause and the other ways to go on only once', () => {

@@ -88,6 +88,17 @@ describe.skipIf(!existsSync('/usr/bin/script'))("in the demo's console, a new op
     expect(await open('The bundle')).toMatch(/2\.4\.0.*Verified.*signed by PGP/);
   });
 
+  it('sees the takeover on the timeline, and in the one run that the crash has hit', async () => {
+    const [, hit = ''] = /kill -9.* leaves (hv\d+)/.exec(screen.join('\n')) ?? [];
+    const night = await start.follow('View the night');
+    const args = ['-c', join(home, 'demo/nightshift.yaml'), 'show', hit];
+
+    const { out } = await runCommand({ args, cwd: ROOT, env: { PATH: process.env.PATH, HOME: home } });
+
+    expect(night.text.match(/took over after a crash/g)).toHaveLength(1);
+    for (const text of [out, (await night.follow(hit)).text]) expect(text).toMatch(/Recovered.*had crashed/);
+  });
+
   it('can open every link in the mails', async () => {
     const texts = (await readMails()).map(({ text, html }) =>
       `${text} ${html}`.replaceAll(/&(amp|#38);/g, '&'),

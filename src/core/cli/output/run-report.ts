@@ -134,7 +134,7 @@ function isOfferedInReport({ id, report }: RunRecord, { actions = [] }: ReportIt
 }
 
 function detailsOf(run: RunRecord, { now, verbose, schema }: RunView): ReportItem[] {
-  const { id, createdAt, startedAt, endedAt, progress, waiting, owner, resumes, steps } = run;
+  const { id, createdAt, startedAt, endedAt, progress, waiting, owner, recoveredAt, resumes, steps } = run;
   const began = reportText`${{ at: startedAt ?? createdAt }} by ${formatStarter(run)}`;
   const options = formatOptions(nonDefaultOptions(run.options, schema));
   const details = [
@@ -153,6 +153,10 @@ function detailsOf(run: RunRecord, { now, verbose, schema }: RunView): ReportIte
         text: reportText`since ${{ at: waiting.since }}`,
       },
     endedAt === undefined && progress && { subject: 'Progress', text: formatProgress(progress) },
+    recoveredAt !== undefined && {
+      subject: 'Recovered',
+      text: reportText`${{ at: recoveredAt }}, after its process had crashed or hung`,
+    },
     resumes > 0 && { subject: 'Resumed', text: formatCount(resumes, 'time') },
     ...(verbose
       ? details

@@ -212,6 +212,8 @@ function aboutCard(visit: Visit, run: RunDetails, withError: boolean): Html {
     Error: withError && asSentence(run.error ?? ''),
     Finished: run.endedAt && when(run.endedAt, visit),
     Duration: formatRuntime(run, now),
+    Recovered:
+      run.recoveredAt && html`${when(run.recoveredAt, visit)}, after its process had crashed or hung`,
     Resumed: run.resumes > 0 && formatCount(run.resumes, 'time'),
     Daemon: run.owner,
   });

@@ -58,6 +58,7 @@ if state == 'running' and not (args.cutOff and owner == args.node) then
     audit(args.run, 'quarantined', args.node, '')
     return { 'QUARANTINED', next_seq() }
   end
+  redis.call('HSET', hash, 'recoveredAt', now_ms)
 end
 -- Every new owner of a run that exceeded its time limit gets the full time to clean up.
 local expired = expire(args.run)

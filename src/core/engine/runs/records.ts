@@ -112,6 +112,9 @@ const summary = {
     .describe(
       'Whether Redis has lost data since the run was created. Such a run neither continues nor cleans up. Resuming it starts a new run',
     ),
+  recoveredAt: Timestamp.optional().describe(
+    'When the run was last taken over from a process that had crashed or stopped responding',
+  ),
   cancel: z.string().optional().describe('Who cancelled the run, and why'),
   error: z.string().optional(),
   failedStep: z.string().optional(),

@@ -72,7 +72,7 @@ const CHILD_FIELDS = [
 const FILTER_FIELDS = ['state', 'parent', 'acting', 'questions'];
 const BRIEF_FIELDS = [
   ...CHILD_FIELDS,
-  ...'job trigger acting parent progress report questions cancel killed outdated lostData error failedStep owner'.split(
+  ...'job trigger acting parent progress report questions cancel killed outdated lostData error failedStep owner recoveredAt'.split(
     ' ',
   ),
 ];
@@ -499,6 +499,7 @@ function summaryOf(id: string, fields: Record<string, string>): RunSummary {
     }),
     ...(parent === undefined ? {} : { parent }),
     ...(fields.report === undefined ? {} : headlineOf(JSON.parse(fields.report) as Report)),
+    ...(fields.recoveredAt !== undefined && { recoveredAt: iso(fields.recoveredAt) }),
     ...(fields.killed === '1' && { killed: true }),
     ...(isOutdated(fields) && { outdated: true }),
     ...(cancel === undefined ? {} : { cancel }),

@@ -18,6 +18,7 @@ const MARK_LABELS = {
   [BarMark.reboot]: 'Reboot',
   [BarMark.checks]: 'Checks',
   [BarMark.failedRebootOrChecks]: 'Failed reboot or checks',
+  [BarMark.takeover]: 'Takeover after a crash',
 };
 
 /** In pixels. */
@@ -28,6 +29,7 @@ const BAR_HEIGHTS: Readonly<Record<BarMark, number>> = {
   [BarMark.reboot]: 18,
   [BarMark.checks]: 18,
   [BarMark.failedRebootOrChecks]: 18,
+  [BarMark.takeover]: 28,
 };
 
 /** `rows` must not be empty. If they would need several pages, they are grouped as on the map of the fleet. */

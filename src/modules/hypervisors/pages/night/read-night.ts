@@ -40,7 +40,7 @@ export async function readNight(visit: Visit, date: string): Promise<Night> {
   const entries = [...byRun.values()];
   const rebootsAndDefragmentations = entries.filter((entry) => entry.kind !== 'campaign');
   const storedRuns = await engine.runs.briefs(rebootsAndDefragmentations.map(({ run }) => run));
-  const runsWithPage = new Set(storedRuns.map(({ id }) => id));
+  const runs = new Map(storedRuns.map((run) => [run.id, run]));
   const campaigns = entries
     .filter((entry) => entry.kind === 'campaign')
     .toSorted((a, b) => b.endedAt - a.endedAt);
@@ -48,7 +48,7 @@ export async function readNight(visit: Visit, date: string): Promise<Night> {
   return {
     entries,
     summary: summariseNight(entries),
-    timeline: timelineRows(rebootsAndDefragmentations, { now: now.getTime(), runsWithPage }),
+    timeline: timelineRows(rebootsAndDefragmentations, { now: now.getTime(), runs }),
     campaigns,
     window,
   };

@@ -6,6 +6,7 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Badge } from '../../../../core/console/parts/blocks.ts';
 import { byTone } from '../../../../core/console/parts/icons.ts';
 import { pathTo } from '../../../../core/console/parts/links.ts';
+import type { RunBrief } from '../../../../core/engine/runs/runs.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { hasMoved } from '../../tables/journaled-moves.ts';
 import type { DefragmentEntry, MoveSpan, Phase, RebootEntry } from '../../tables/nights.ts';
@@ -29,6 +30,7 @@ export const BarMark = {
   reboot: 'reboot',
   checks: 'check',
   failedRebootOrChecks: 'check-failed',
+  takeover: 'takeover',
 } as const;
 
 export type BarMark = (typeof BarMark)[keyof typeof BarMark];
@@ -53,10 +55,10 @@ export interface TimelineRow extends Badge {
   readonly bars: readonly Bar[];
 }
 
-/** Returns the rows in the order in which their work began. Only the runs in `runsWithPage` still have a page. */
+/** Returns the rows in the order in which their work began. `runs` has those that are still stored. */
 export function timelineRows(
   entries: readonly (RebootEntry | DefragmentEntry)[],
-  { now, runsWithPage }: { readonly now: EpochMs; readonly runsWithPage: ReadonlySet<string> },
+  { now, runs }: { readonly now: EpochMs; readonly runs: ReadonlyMap<string, Pick<RunBrief, 'recoveredAt'>> },
 ): TimelineRow[] {
   const rows = entries.flatMap((entry): TimelineRow[] => {
     const bars = listBars(entry, now);
@@ -65,15 +67,16 @@ export function timelineRows(
       entry.kind === 'reboot'
         ? { name: shortName(entry.name), ...BADGES[entry.verdict], hasBadge: true, reboot: entry }
         : ({ name: 'Defragmentation', tone: 'done', word: 'finished', hasBadge: false } as const);
-    const href = runsWithPage.has(entry.run) ? pathTo('runs', entry.run) : undefined;
+    const takeover = markTakeover(runs.get(entry.run)?.recoveredAt, overallSpan(bars));
+    const href = runs.has(entry.run) ? pathTo('runs', entry.run) : undefined;
     return [
       {
         ...label,
         href,
-        note: describeRow(entry),
+        note: describeRow(entry) ?? (takeover && 'A daemon took over after a crash'),
         moved: countMoved(entry.moves),
         ...overallSpan(bars),
-        bars,
+        bars: takeover ? [...bars, takeover] : bars,
       },
     ];
   });
@@ -83,6 +86,16 @@ export function timelineRows(
 /** The time from the first start to the last end. */
 export function overallSpan(parts: readonly Pick<Bar, 'from' | 'to'>[]): Pick<Bar, 'from' | 'to'> {
   return { from: Math.min(...parts.map(({ from }) => from)), to: Math.max(...parts.map(({ to }) => to)) };
+}
+
+/** A run may have waited for days, so a takeover outside its work is not part of this night. */
+function markTakeover(
+  recoveredAt: string | undefined,
+  { from, to }: Pick<Bar, 'from' | 'to'>,
+): Bar | undefined {
+  if (recoveredAt === undefined) return undefined;
+  const at = Date.parse(recoveredAt);
+  return at >= from && at <= to ? { mark: BarMark.takeover, from: at, to: at } : undefined;
 }
 
 function listBars(entry: RebootEntry | DefragmentEntry, now: EpochMs): Bar[] {

@@ -1,5 +1,5 @@
 /**
- * `npm run screenshots`: starts the demo, waits for its night, and writes the manual's pictures of the console to
+ * `npm run screenshots`: starts the demo, waits for its night, and writes the manual's pictures to
  * docs/images. It needs Debian's Chromium and takes a few minutes. Install fonts-inter to get the same typeface.
  */
 
@@ -11,9 +11,11 @@ import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { chromium, type Page } from 'playwright-core';
 import { failServiceCheck } from './simulation/demo/failed-check.ts';
+import { FONT, takeDayPictures } from './support/day-pictures.ts';
 
 const ROOT = join(import.meta.dirname, '..');
 const WIDTH = 1280;
+const fileOf = (name: string): string => join(ROOT, 'docs/images', `${name}.png`);
 
 interface Picture {
   /** The links that lead to its page from the start page. */
@@ -64,12 +66,12 @@ async function takePicture(page: Page, name: string, { links, lastCard }: Pictur
     has: page.getByRole('heading', { name: new RegExp(`^${lastCard}`) }),
   });
   await card.waitFor();
-  await page.addStyleTag({ content: 'body { font-family: Inter, system-ui, sans-serif; }' });
+  await page.addStyleTag({ content: FONT });
   await page.evaluate('scrollTo(0, 0)');
   const { y, height } = (await card.boundingBox())!;
   await page.setViewportSize({ width: WIDTH, height: Math.ceil(y + height) + 20 });
   await page.mouse.move(0, 0);
-  await page.screenshot({ path: join(ROOT, 'docs/images', `${name}.png`) });
+  await page.screenshot({ path: fileOf(name) });
   console.log(`Wrote docs/images/${name}.png`);
 }
 
@@ -86,6 +88,10 @@ await page.goto('/sign-in');
 await page.getByRole('button', { name: 'Sign in' }).click();
 await page.locator('#content').waitFor();
 for (const [name, picture] of Object.entries(PICTURES)) await takePicture(page, name, picture);
+await page.goto('/');
+await page.getByRole('link', { name: 'View the night' }).click();
+await page.locator('.gantt').waitFor();
+await takeDayPictures(page, demoHome, fileOf);
 // This comes last, so that the other pictures show the demo as a visitor finds it.
 await failServiceCheck(demoHome, (args) =>
   spawnSync(process.execPath, ['src/nightshift.js', ...args], { cwd: ROOT }),

@@ -18,6 +18,11 @@ export function isDeviceServer({ status, pinned, hasDevice }: FleetServer): bool
   return hasDevice ?? !(BY_PREFERENCE.test(pinned) || BY_STATE.test(pinned));
 }
 
+/** A file that a person has written may have any name as an id, but ids appear in URLs and on command lines. */
+export function simulatedIdOf({ id }: FleetServer): string {
+  return id.replaceAll(/[^\w.-]/gu, (character) => `_${character.codePointAt(0)}_`);
+}
+
 export function metadataOf(server: FleetServer): SimulatedServer['metadata'] {
   const drain = server.drain ?? (staysByPreference(server) ? 'never' : undefined);
   return drain === undefined ? {} : { 'nightshift:drain': drain };
@@ -32,7 +37,7 @@ function staysByPreference({ movable, pinned = '', hasDevice, locked, status }: 
 export function addObstacles(world: World, { hypervisors, servers }: FleetFile): void {
   const unlisted = new Map(hypervisors.map((row) => [row.name, releaseUnlisted(world, row)]));
   for (const row of servers) {
-    const server = world.server(row.id)!;
+    const server = world.server(simulatedIdOf(row))!;
     if (row.status === 'ERROR') putInError(world, server, row.guest ?? 'shut off');
     if (row.status === 'RESCUE') putInRescue(world, server);
     if (row.status !== 'VERIFY_RESIZE') continue;

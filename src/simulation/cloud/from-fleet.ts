@@ -8,7 +8,7 @@ import { DAY_MS } from '../../common/time/duration.ts';
 import type { FleetFile, FleetHypervisor, FleetServer } from '../../modules/openstack/fleet/fleet-file.ts';
 import { dedicated, PCPU } from '../../modules/openstack/fleet/resources.ts';
 import { noFaults } from './faults.ts';
-import { addObstacles, isDeviceServer, metadataOf } from './fleet-obstacles.ts';
+import { addObstacles, isDeviceServer, metadataOf, simulatedIdOf } from './fleet-obstacles.ts';
 import { drawLifeMs, lifetimesOf, scheduleEnd } from './lifetimes.ts';
 import { SIMULATOR_PASSWORD } from './password.ts';
 import { drawHex, drawInt, drawUuid } from './random.ts';
@@ -75,7 +75,7 @@ export function worldOf(fleet: FleetFile, { seed, at, pace }: FleetSeed, handler
     const createdAt =
       each.createdAt === undefined ? at - ageOf(each) : Math.min(at, Date.parse(each.createdAt));
     return {
-      id: each.id,
+      id: simulatedIdOf(each),
       number: index + 1,
       name: each.id,
       projectId,

@@ -70,7 +70,7 @@ function tellQuestions({ questions }: DemoFacts): StoryEvent[] {
 function tellDefragmentation({ entries }: Night): StoryEvent[] {
   return entries
     .filter((entry) => entry.kind === 'defragment')
-    .filter(({ moves }) => moves.length > 0)
+    .filter(({ moves }) => countMigrations(moves) > 0)
     .map(({ run, emptied, moves }) => ({
       key: run,
       at: Math.max(...moves.map(([from, to]) => to ?? from)),

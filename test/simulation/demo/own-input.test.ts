@@ -37,6 +37,16 @@ it('a server has the ids and the address of its host, and is older than its repo
   expect(state.servers['s1']!.createdAt).toBeLessThan(Date.UTC(2019, 11));
 });
 
+it('a server of a fleet keeps its name, and gets an id that fits into a URL', async () => {
+  const size = { vcpus: 1, ramMb: 1, diskGb: 1 };
+  const servers = [{ id: 'café 1/2', hypervisor: 'a', status: 'ERROR', ...size }];
+  const fleet = { format: 'fleet/1', name: 'lab', hypervisors: [{ name: 'a', ...size }], servers };
+
+  const [server] = Object.values((await read('fleet', JSON.stringify(fleet))).state.servers);
+
+  expect(server).toMatchObject({ name: 'café 1/2', id: encodeURIComponent(server!.id), vmState: 'error' });
+});
+
 it('a row that cannot be read is named, and the others are used', async () => {
   const { introduction } = await read('feed', 'host,cve\na,CVE-2026-1234\n,CVE-2026-1235\n');
 

@@ -56,17 +56,17 @@ function headlineOf(forecast: Forecast, zone: string): string {
         : `The rehearsal rebooted ${only.done} in ${formatCount(only.nights, 'night')}`;
     const unfinishedCount = only.unfinished.length;
     if (isCutShort(only))
-      return `${needSentence} ${doneClause}, which leaves ${unfinishedCount - only.blocked} to do. At this pace, the campaign ${finish}.${describeRemaining(only.blocked, courses)}`;
-    return `${needSentence} ${doneClause}. The campaign ${finish}.${describeRemaining(unfinishedCount, courses)}`;
+      return `${needSentence} ${doneClause}, which leaves ${unfinishedCount - only.blocked} to do. At this pace, the campaign ${finish}${describeRemaining(only.blocked, courses)}.`;
+    return `${needSentence} ${doneClause}. The campaign ${finish}${describeRemaining(unfinishedCount, courses)}.`;
   }
-  const basis = `The figures are the median and the 90th percentile of ${courses.length} rehearsals.`;
+  const basis = `In ${courses.length} rehearsals`;
   const duration = `${formatRange(nights)} ${nights.p90 === 1 ? 'night' : 'nights'}`;
   if (courses.some(isCutShort)) {
     const toDo = spreadOf(courses.map(({ unfinished, blocked }) => unfinished.length - blocked));
     const blocked = spreadOf(courses.map((rehearsal) => rehearsal.blocked)).p90;
-    return `${needSentence} After ${duration}, the campaign still has ${formatRange(toDo)} to do. At this pace, it ${finish}.${describeRemaining(blocked, courses)} ${basis}`;
+    return `${needSentence} ${basis}, the campaign still has ${formatRange(toDo)} to do after ${duration}. At this pace, it ${finish}${describeRemaining(blocked, courses)}.`;
   }
-  return `${needSentence} The campaign runs for ${duration} and ${finish}.${describeRemaining(left.p90, courses)} ${basis}`;
+  return `${needSentence} ${basis}, the campaign runs for ${duration} and ${finish}${describeRemaining(left.p90, courses)}.`;
 }
 
 /** Whether the nights ran out while there were hypervisors that the campaign would still have reached. */
@@ -92,7 +92,7 @@ function describeRemaining(count: number, courses: readonly RehearsalOutcome[]):
   if (count === 0) return '';
   const states = new Set(courses.flatMap(({ unfinished }) => unfinished.flatMap(({ state }) => state ?? [])));
   const state = states.size === 0 ? 'unpatched' : [...states].toSorted(compareText).join(' or ');
-  return ` ${formatCount(count, 'hypervisor remains', 'hypervisors remain')} ${state}.`;
+  return `, but ${formatCount(count, 'hypervisor remains', 'hypervisors remain')} ${state}`;
 }
 
 function sheetOf(forecast: Forecast, zone: string, several: boolean): ForecastTable {

@@ -49,7 +49,7 @@ describe('nightshift rehearse', () => {
     expect(out).toContain(
       'three: 3 hypervisors, 2 servers; from Mon 23 Nov 2026 00:00 UTC; faults: none; seed 1\n' +
         '  reboot-hypervisors  30 22 * * mon-thu (UTC)\n\n' +
-        '3 hypervisors need a reboot. The rehearsal rebooted 2 in 1 night. The campaign finishes on Mon 23 Nov 2026. 1 hypervisor remains disabled.\n',
+        '3 hypervisors need a reboot. The rehearsal rebooted 2 in 1 night. The campaign finishes on Mon 23 Nov 2026, but 1 hypervisor remains disabled.\n',
     );
     expect(out).toMatch(/\nGiB moved +\d+\n/);
     expect(out).toMatch(/\nhv3 +Disabled by somebody else: "disk swap"/);

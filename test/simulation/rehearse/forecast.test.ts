@@ -109,7 +109,7 @@ describe('the report', () => {
       what: 'a campaign that cannot reboot some hypervisors',
       courses: [{ end: 'nothing changes', done: 8, unfinished: left('a', 'b') }],
       headline:
-        '10 hypervisors need a reboot. The rehearsal rebooted 8 in 6 nights. The campaign finishes on Wed 2 Dec 2026. 2 hypervisors remain unpatched.',
+        '10 hypervisors need a reboot. The rehearsal rebooted 8 in 6 nights. The campaign finishes on Wed 2 Dec 2026, but 2 hypervisors remain unpatched.',
     },
     {
       what: 'a rehearsal with too few nights',
@@ -129,7 +129,7 @@ describe('the report', () => {
       what: 'a rehearsal whose nights ran out when only blocked hypervisors were left',
       courses: [{ end: 'no more nights', done: 8, unfinished: left('a', 'b'), blocked: 2 }],
       headline:
-        '10 hypervisors need a reboot. The rehearsal rebooted 8 in 6 nights. The campaign finishes on Wed 2 Dec 2026. 2 hypervisors remain unpatched.',
+        '10 hypervisors need a reboot. The rehearsal rebooted 8 in 6 nights. The campaign finishes on Wed 2 Dec 2026, but 2 hypervisors remain unpatched.',
     },
     {
       what: 'several rehearsals',
@@ -138,7 +138,7 @@ describe('the report', () => {
         { lastBackAt: '2026-12-03T01:00:00.000Z' },
       ],
       headline:
-        '10 hypervisors need a reboot. The campaign runs for 5 to 6 nights and finishes between 1 and 3 Dec 2026. The figures are the median and the 90th percentile of 2 rehearsals.',
+        '10 hypervisors need a reboot. In 2 rehearsals, the campaign runs for 5 to 6 nights and finishes between 1 and 3 Dec 2026.',
     },
     {
       what: 'several rehearsals with too few nights',
@@ -150,7 +150,7 @@ describe('the report', () => {
         unfinished: left('a', 'b', 'c', 'd', 'e', 'f').slice(0, 10 - done),
       })),
       headline:
-        '10 hypervisors need a reboot. After 2 nights, the campaign still has 5 to 6 to do. At this pace, it finishes between 27 and 28 Nov 2026. The figures are the median and the 90th percentile of 2 rehearsals.',
+        '10 hypervisors need a reboot. In 2 rehearsals, the campaign still has 5 to 6 to do after 2 nights. At this pace, it finishes between 27 and 28 Nov 2026.',
     },
     {
       what: 'a fleet in which no hypervisor needs a reboot',

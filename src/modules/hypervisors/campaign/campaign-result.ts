@@ -3,7 +3,7 @@
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { MemoryLoad } from '../../openstack/fleet/memory-load.ts';
 import type { ServerReview } from '../harm/describe-harm.ts';
-import type { Obstructed } from '../outlook/fleet/obstructed.ts';
+import type { NextTurns, Obstructed } from '../outlook/fleet/obstructed.ts';
 import type { RebootPlan, RebootPlanInput } from '../planner/reboot-plan.ts';
 import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
 import { findUpToDate } from './campaign-progress.ts';
@@ -62,6 +62,7 @@ export interface CampaignResult extends CampaignStop {
   readonly zone: string;
   /** When the remaining hypervisors will be done. */
   readonly forecast?: string | null;
+  readonly turns?: NextTurns;
   readonly at: EpochMs;
 }
 

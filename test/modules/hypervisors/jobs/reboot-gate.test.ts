@@ -95,13 +95,15 @@ describe('the health check before each hypervisor', () => {
     [
       'warns',
       'exit 1',
-      /^A real run would not start now, because the health check "backups" failed.*\. 2 hypervisors need/,
+      /^This plan has 1 warning\. 2 hypervisors need.* A real run would not start now, because the health check "backups" failed/,
     ],
     ['does not warn', 'exit 0', /^2 hypervisors need/],
-  ])("a dry run %s if the site's own check ends with %s", async (_, script, headline) => {
+  ])("a dry run %s if the site's own check ends with %s", async (_, script, text) => {
     const commands = [{ name: 'backups', on: 'hv3', run: ['sh', '-c', script] }];
 
-    expect((await night({ commands }, { acting: false })).run.report?.headline).toMatch(headline);
+    const { report } = (await night({ commands }, { acting: false })).run;
+
+    expect(`${report?.headline} ${report?.lines?.join(' ')}`).toMatch(text);
   });
 
   it('starts no further reboot if a server has gone into ERROR, and names the server in all reports', async () => {

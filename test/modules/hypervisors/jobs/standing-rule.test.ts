@@ -56,21 +56,25 @@ it('patches in time, mails only on the mornings after work, and keeps the eviden
 it.each([
   [
     { install: 'needed' },
-    'This round would take 1 night, no live migrations and no restarts of servers. ',
-    'The deadline of Mon 18 Jan should be met. 2 hypervisors should be done by Mon 11 Jan. 2 hypervisors need a reboot. 2 would be rebooted in this run.',
+    'This round would take 1 night, no live migrations and no restarts of servers. 2 hypervisors need a reboot. 2 would be rebooted in this run.',
+    'The deadline of Mon 18 Jan should be met. 2 hypervisors should be done by Mon 11 Jan.',
   ],
   [
     {},
-    '',
-    'The deadline of Mon 18 Jan will be missed for hv1 and hv2 unless somebody acts. Nightshift installs no updates until you add `install: needed` to the options of reboot-hypervisors. No hypervisor can be patched by a reboot alone.',
+    'No hypervisor can be patched by a reboot alone.',
+    'The deadline of Mon 18 Jan will be missed for hv1 and hv2 unless somebody acts. Nightshift installs no updates until you add `install: needed` to the options of reboot-hypervisors.',
   ],
-])('leads the first dry run with its cost and the state of the rule (%j)', async (options, cost, rest) => {
-  await using site = await openWithUpdate({ top: { patchWithin: '7d' }, options });
+])(
+  'leads the first dry run with its cost and the state of the rule (%j)',
+  async (options, headline, rest) => {
+    await using site = await openWithUpdate({ top: { patchWithin: '7d' }, options });
 
-  const { report } = await site.dryRun();
+    const { report } = await site.dryRun();
 
-  expect(report?.headline).toBe(`${cost}0 of 2 hypervisors are patched. 2 are due. ${rest}`);
-});
+    expect(report?.headline).toBe(headline);
+    expect(report?.sections?.[0]?.text).toBe(`0 of 2 hypervisors are patched. 2 are due. ${rest}`);
+  },
+);
 
 it('says the same as status about a hypervisor that a run of another installation has disabled', async () => {
   await using site = await openWithUpdate({ top: { patchWithin: '7d' }, options: { install: 'needed' } }, 1);
@@ -81,7 +85,7 @@ it('says the same as status about a hypervisor that a run of another installatio
 
   const { facts } = await SHOW_STATUS.run({}, site.context());
   expect(facts[0]?.text).toContain('will be missed for hv1 unless somebody acts');
-  expect(report?.headline).toContain(facts[0]?.text);
+  expect(report?.sections?.[0]?.text).toContain(facts[0]?.text);
   expect(report?.headline).toMatch(/^hv1 cannot be patched until somebody acts/);
 });
 
@@ -105,6 +109,7 @@ it('says nothing about the rule in a dry run that tries other options', async ()
   const { report } = await site.dryRun({ install: 'needed' });
 
   expect(report?.headline).toMatch(/^This round would take [^.]*\. 2 hypervisors need a reboot/);
+  expect(report?.sections?.map(({ key }) => key)).not.toContain('rule');
 });
 
 it('reports an update that nothing installs once, again when it is overdue, and then weekly', async () => {

@@ -74,6 +74,7 @@ it('patches three types that are three quarters full in one night after the firs
 
   await site.passDays(1);
   expect(site.count('booted')).toBe(2);
+  expect((await site.mails())[0]?.subject).toContain('2 hypervisors rebooted, 10 follow tomorrow');
   await site.passDays(1);
 
   expect([site.count('booted'), site.refusedServers().size]).toEqual([12, 0]);

@@ -1,4 +1,5 @@
 /** The morning report as a mail: the result of the campaign, with its migrations and a link to the night's page. */
+
 import { formatCount, formatList } from '../../../../common/format.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
 import type { Mail } from '../../../../core/engine/job.ts';
@@ -14,9 +15,10 @@ import { describeStoppingHarm } from '../../harm/describe-harm.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { DeadlineNews } from '../../outlook/deadlines/deadline-news.ts';
 import { needsSomebody } from '../../outlook/fleet/obstacles.ts';
-import { daysUnpatched, namesIn, namesInItem } from '../../outlook/fleet/obstructed.ts';
+import { daysUnpatched, isObstructedSection, namesIn, namesInItem } from '../../outlook/fleet/obstructed.ts';
 import { listNeedingSomebody, type MailReason } from '../../outlook/fleet/reminders.ts';
 import type { CampaignResult } from '../campaign-result.ts';
+import { withGroupedEntries } from './group-entries.ts';
 import { describeNight, hasNews } from './night-report.ts';
 import { nightSubject } from './night-subject.ts';
 import type { NightSummary } from './night-summary.ts';
@@ -73,14 +75,14 @@ export function nightMail(
           ? describeNightMoves(moves ?? {}, defragmented, drainedByOthers)
           : asSentence(harmToServers),
     },
-    ...failures,
+    ...failures.map(withGroupedEntries),
     ...decisions,
     ...(deadlines?.sections ?? []),
     ...listUnreportedObstacles(result, deadlines),
     ...(deadlines?.olderKernels ? [deadlines.olderKernels] : []),
     { key: 'other-jobs', title: 'Other jobs', items: otherJobs },
-    // These lists of hypervisors can fill several screens.
-    ...routine,
+    // These lists of hypervisors can fill several screens. Obstacles are grouped already.
+    ...routine.map((section) => (isObstructedSection(section) ? section : withGroupedEntries(section))),
   ];
   return {
     ...operatorMail({ ...site, zone: result.zone }, subject, { headline, sections: mailSections }, details),

@@ -11,7 +11,7 @@ import { mismatchSection } from '../../options/rule-references.ts';
 import { countObstructed, namesIn, obstructedSections } from '../../outlook/fleet/obstructed.ts';
 import type { RebootOutcome } from '../../reboot/reboot-outcome.ts';
 import { leftOutSection } from '../../updates/install/left-out.ts';
-import type { CampaignResult, ReportedPlan } from '../campaign-result.ts';
+import type { CampaignResult } from '../campaign-result.ts';
 import { loadSection } from './load-section.ts';
 import { missingRoomSection } from './missing-room.ts';
 import { type NightTally, tallyNight, WHY_CLEARED } from './night-tally.ts';
@@ -77,7 +77,7 @@ export function describeNight(night: CampaignResult): StructuredReport {
     mismatchSection(plan.warnings),
     { key: 'forecast', title: 'Forecast', text: night.forecast ?? '' },
   ];
-  return { headline: formatNightHeadline(tally, plan, isUnderWay), sections };
+  return { headline: formatNightHeadline(tally, night, isUnderWay), sections };
 }
 
 function findHarmAfterReboot({ servers }: CampaignResult, name: string): string | undefined {
@@ -109,7 +109,11 @@ function newlyDisabled({ nowWaiting = [], outcomes }: CampaignResult): string[] 
   return [...nowWaiting, ...listNames(outcomes.filter(({ isWaiting }) => isWaiting))];
 }
 
-function formatNightHeadline(tally: NightTally, { needs }: ReportedPlan, isUnderWay: boolean): string {
+function formatNightHeadline(
+  tally: NightTally,
+  { plan: { needs }, turns }: CampaignResult,
+  isUnderWay: boolean,
+): string {
   const { rebooted, failed, drainFailed, upToDate, unreached, obstructed } = tally;
   const { failedEarlier, others } = separateEarlierFailures(withoutOwnSentence(obstructed));
   const toDo = isUnderWay ? unreached : [];
@@ -128,7 +132,7 @@ function formatNightHeadline(tally: NightTally, { needs }: ReportedPlan, isUnder
       'were returned to service without a reboot',
     ],
     [upToDate.length, 'no longer needed a reboot'],
-    ...countObstructed(others),
+    ...countObstructed(others, turns),
     [tally.byOthers.inProgress.length, 'is in progress', 'are in progress'],
     [toDo.length, 'is still to do', 'are still to do'],
     [postponed.length, 'was postponed', 'were postponed'],

@@ -16,7 +16,7 @@ export function nightSubject(night: CampaignResult, date: string): string {
     [rebooted.length + byOthers.rebooted.length, 'rebooted'],
     [failed.length + failedEarlier, 'needs attention', 'need attention'],
     [drainFailed.length, 'could not be drained'],
-    ...countObstructed(others, 'brief'),
+    ...countObstructed(others, night.turns, 'brief'),
   ];
   const lost = night.servers?.lost.length ?? 0;
   const parts: string[] = [];

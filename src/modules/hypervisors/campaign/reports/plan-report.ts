@@ -1,11 +1,21 @@
 /** The report on the plan of a campaign, as a dry run shows it. */
 
-import { formatEstimate } from '../../../../common/format.ts';
+import { formatCount, formatEstimate } from '../../../../common/format.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import type { StructuredReport } from '../../../../core/reports/report.ts';
+import {
+  type ReportSection,
+  type StructuredReport,
+  textItems,
+  withoutEmptySections,
+} from '../../../../core/reports/report.ts';
 import { createSheet } from '../../../../core/reports/sheet.ts';
 import { withRoles } from '../../machine/roles/host-roles.ts';
-import { countObstructed, namesIn, obstructedSections } from '../../outlook/fleet/obstructed.ts';
+import {
+  countObstructed,
+  type NextTurns,
+  namesIn,
+  obstructedSections,
+} from '../../outlook/fleet/obstructed.ts';
 import { hasFailedDrain, type PlannedReboot } from '../../planner/reboot-plan.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import { leftOutSection } from '../../updates/install/left-out.ts';
@@ -25,20 +35,29 @@ const PLAN_COLUMNS = {
   gibToMove: 'GiB to move',
 };
 
-interface PlanFacts {
+/** What a dry run adds to its plan. */
+export interface PlanOutlook {
+  /** How many reboots the forecast expects to fit into one run. */
+  readonly fitting?: number;
+  readonly turns?: NextTurns;
+  /** Single sentences about the whole round, the weightiest first. */
+  readonly round?: readonly string[];
+  /** These have the advice, which would get lost below the obstacles of a large cloud. */
+  readonly firstSections?: readonly ReportSection[];
+}
+
+interface PlanFacts extends PlanOutlook {
   readonly limit: number;
   readonly acting: boolean;
   readonly now: EpochMs;
-  /** How many reboots the forecast expects to fit into one run. */
-  readonly fitting?: number;
 }
 
 /** The plan, as shown before anything is done. */
 export function describePlan(
   plan: ReportedPlan,
-  { limit, acting, now, fitting }: PlanFacts,
+  { limit, acting, now, fitting, turns, round = [], firstSections = [] }: PlanFacts,
 ): StructuredReport {
-  const { order } = plan;
+  const { order, warnings = [] } = plan;
   const obstructed = listObstructed(plan, now);
   const obstructedNames = new Set(namesIn(obstructed));
   const overLimit = plan.later.filter((name) => !obstructedNames.has(name));
@@ -46,15 +65,26 @@ export function describePlan(
   const tonightCount = fitting ? Math.min(plannedCount, fitting) : plannedCount;
   // A hypervisor that another run has disabled has no obstacle, but a dry run must not say that none needs a reboot.
   const listsNothing = !acting && order.length + overLimit.length + obstructed.length === 0;
-  const headline = formatHeadline('need', { obstructed, needs: plan.needs }, [
+  const counts = formatHeadline('need', { obstructed, needs: plan.needs }, [
     [listsNothing ? splitHeldHypervisors(plan).held.length : 0, 'cannot be rebooted in this run'],
     [tonightCount, `${acting ? 'will' : 'would'} be rebooted in this run`],
     [plannedCount - tonightCount, 'would probably not fit into the window'],
-    ...countObstructed(withoutOwnSentence(obstructed)),
+    ...countObstructed(withoutOwnSentence(obstructed), turns),
     [overLimit.length, `is over the limit of ${limit}`, `are over the limit of ${limit}`],
   ]);
+  // The headline has at most three sentences, of which the counts take two or all.
+  const hasRoom = withoutOwnSentence(obstructed).length === obstructed.length;
+  const weightiest =
+    warnings.length > 0 ? `This plan has ${formatCount(warnings.length, 'warning')}.` : round[0];
+  const lead = hasRoom ? weightiest : undefined;
+  const headline = lead === undefined ? counts : `${lead} ${counts}`;
   const rows = order.map((planned, index) => [index + 1, ...planCells(planned, plan)]);
   const sections = [
+    ...withoutEmptySections([
+      { key: 'warnings', title: 'Warnings', items: textItems(warnings) },
+      { key: 'round', title: 'This round', text: round.filter((sentence) => sentence !== lead).join(' ') },
+      ...firstSections,
+    ]),
     campaignSection('room', plannedRoomItems(order, acting)),
     ...obstructedSections(obstructed, now),
     campaignSection('postponed', overLimitItems(overLimit, limit)),

@@ -8,7 +8,7 @@ import { countStates, type StateCount } from './report-parts.ts';
 
 /**
  * Returns the headline, such as "3 hypervisors needed a reboot. 2 were rebooted and 1 is blocked." Hypervisors that
- * could not be checked or updated, or that failed with their new kernel running, get sentences of their own.
+ * could not be checked or updated, or that failed with their new kernel running, share a third sentence.
  */
 export function formatHeadline(
   tense: 'need' | 'needed',
@@ -20,14 +20,13 @@ export function formatHeadline(
   const unchecked = namesIn(obstructed.filter(isUnchecked)).length;
   const failed = namesIn(obstructed.filter(hasFailedWhilePatched)).length;
   const notUpdated = namesIn(obstructed.filter(({ label }) => label === 'needs-update')).length;
-  const remarks = [
-    notUpdated > 0 && ` ${notUpdated} cannot be updated.`,
+  const clauses = [
+    notUpdated > 0 && `${notUpdated} cannot be updated`,
     failed > 0 &&
-      ` ${formatCount(failed, 'hypervisor')} failed earlier and still ${failed === 1 ? 'needs' : 'need'} attention.`,
-    unchecked > 0 && ` ${unchecked} could not be checked.`,
-  ]
-    .filter((sentence) => sentence !== false)
-    .join('');
+      `${formatCount(failed, 'hypervisor')} failed earlier and still ${failed === 1 ? 'needs' : 'need'} attention`,
+    unchecked > 0 && `${unchecked} could not be checked`,
+  ].filter((clause) => clause !== false);
+  const remarks = clauses.length === 0 ? '' : ` ${clauses.join(', and ')}.`;
   if (total === 0 && Object.values(needs).some(lacksUpdate))
     return `No hypervisor ${tense === 'need' ? 'can be' : 'could be'} patched by a reboot alone.${remarks}`;
   if (total === 0)

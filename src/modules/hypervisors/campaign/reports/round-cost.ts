@@ -33,11 +33,10 @@ export function describeRoundCost(
       ? 'no restarts of servers'
       : formatCount(restarted, 'restart of a server', 'restarts of servers'),
   ];
+  const leftOut =
+    undated.length === 0 ? '' : `, not counting ${formatCount(undated.length, 'hypervisor')} without a date`;
   return [
-    nights > 0 && `This round would take ${formatList(costs)}.`,
-    nights > 0 &&
-      undated.length > 0 &&
-      `That leaves out ${formatCount(undated.length, 'hypervisor')} without a date.`,
+    nights > 0 && `This round would take ${formatList(costs)}${leftOut}.`,
     stuck.length > 0 && `${formatList(stuck, 3)} cannot be patched until somebody acts, as described below.`,
   ].filter((sentence) => sentence !== false);
 }

@@ -3,7 +3,8 @@
 import { formatCount, formatList } from '../../../../common/format.ts';
 import { byName } from '../../../../common/names.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
-import { type EpochMs, type Formatted, toIso } from '../../../../common/time/instant.ts';
+import { type EpochMs, type Formatted, type Present, toIso } from '../../../../common/time/instant.ts';
+import { localDay } from '../../../../common/time/local-time.ts';
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
 import { formatText, joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
 import { verdictName } from '../../../../core/reports/verdicts.ts';
@@ -103,16 +104,46 @@ export function namesIn(groups: readonly Pick<Obstructed, 'names'>[]): string[] 
   return groups.flatMap(({ names }) => names);
 }
 
-/** Returns the count of each state, with its words for one hypervisor and for several. The style `brief` has no verbs. */
+/** The hypervisors that the forecast expects in the coming nights. */
+export type NextTurns = Readonly<Record<string, 'tonight' | 'tomorrow'>>;
+
+export function findNextTurns(dates: Readonly<Record<string, EpochMs>>, { now, zone }: Present): NextTurns {
+  const today = Date.parse(localDay(now, zone));
+  const turns = Object.entries(dates).flatMap(([name, at]) => {
+    const turn = (['tonight', 'tomorrow'] as const)[(Date.parse(nightOf(at, zone)) - today) / DAY_MS];
+    return turn === undefined ? [] : [[name, turn] as const];
+  });
+  return Object.fromEntries(turns);
+}
+
+/** Returns the count of each state, with its words for one hypervisor and for several. The style `brief` has few verbs. */
 export function countObstructed(
   groups: readonly Obstructed[],
+  turns: NextTurns = {},
   style?: 'brief',
 ): (readonly [number, string, string])[] {
-  return LABELS.map((label) => {
-    const count = namesIn(withLabel(groups, label)).length;
+  const others = groups.filter((group) => !awaitsRing(group));
+  const byLabel = LABELS.map((label): [number, string, string] => {
+    const count = namesIn(withLabel(others, label)).length;
     const { state, is, are } = SECTIONS[label];
     return style === 'brief' ? [count, verdictName(state), verdictName(state)] : [count, is, are];
   });
+  const {
+    tonight = [],
+    tomorrow = [],
+    later = [],
+  } = Object.groupBy(namesIn(groups.filter(awaitsRing)), (name) => turns[name] ?? 'later');
+  return [
+    ...byLabel,
+    [tonight.length, 'follows tonight', 'follow tonight'],
+    [tomorrow.length, 'follows tomorrow', 'follow tomorrow'],
+    [later.length, 'is waiting for its ring', 'are waiting for their ring'],
+  ];
+}
+
+/** JSON calls these skipped, but nothing is wrong with them. */
+function awaitsRing({ label, obstacles }: Obstructed): boolean {
+  return label === 'skipped' && obstacles.every(({ code }) => code === 'ring');
 }
 
 /** Returns a headline such as `hv07 and hv09 are blocked`. */
@@ -129,7 +160,14 @@ export function obstructedSections(
 ): ReportSection[] {
   return LABELS.map((label) => {
     const { key, state } = SECTIONS[label];
-    return { key, state, ...listObstacleItems(withLabel(groups, label), { now, zone }) };
+    const members = withLabel(groups, label);
+    const title = members.every(awaitsRing) ? 'Waiting for their ring' : 'Skipped, or waiting for their ring';
+    return {
+      key,
+      state,
+      ...(members.some(awaitsRing) && { title }),
+      ...listObstacleItems(members, { now, zone }),
+    };
   });
 }
 

@@ -8,7 +8,11 @@ import type { CampaignResult } from '../../../../../src/modules/hypervisors/camp
 import { nightMail } from '../../../../../src/modules/hypervisors/campaign/reports/night-mail.ts';
 import { describeNight } from '../../../../../src/modules/hypervisors/campaign/reports/night-report.ts';
 import { describePlan } from '../../../../../src/modules/hypervisors/campaign/reports/plan-report.ts';
-import { groupObstructed } from '../../../../../src/modules/hypervisors/outlook/fleet/obstructed.ts';
+import { Verdict } from '../../../../../src/modules/hypervisors/names/verdict.ts';
+import {
+  findNextTurns,
+  groupObstructed,
+} from '../../../../../src/modules/hypervisors/outlook/fleet/obstructed.ts';
 import type { RebootPlan } from '../../../../../src/modules/hypervisors/planner/reboot-plan.ts';
 import { CLAIM, NEEDS_REBOOT, statusFromRows } from '../../support/stored-facts.ts';
 
@@ -101,6 +105,67 @@ it('does not speak of the longest drain if only one hypervisor was rebooted', ()
   const lines = linesOf(describeNight({ ...night, outcomes: night.outcomes.slice(1) }));
 
   expect(lines).toContain('  hv07 is back in service. Its drain took 11 min.');
+});
+
+describe('the morning mail about 55 hypervisors with one cause', () => {
+  type Outcome = CampaignResult['outcomes'][number];
+  const names = Array.from({ length: 55 }, (_, i) => `node${i + 10}`);
+  const each = (more: (name: string) => Partial<Outcome>) => ({
+    outcomes: names.map(
+      (name): Outcome => ({
+        name,
+        verdict: Verdict.notStarted,
+        why: `${name} did not answer in time`,
+        run: RUN,
+        ...more(name),
+      }),
+    ),
+  });
+  const textOf = (changes: Partial<CampaignResult>) =>
+    nightMail(
+      { ...night, ...changes },
+      { date: '2026-11-24', operators: ['ops@example.org'] },
+    )!.text.replaceAll(/\s+/g, ' ');
+
+  it.each<[string, Partial<CampaignResult>]>([
+    ['refused starts', { ...each(() => ({})), isUnhealthy: true }],
+    ['failures', each(() => ({ verdict: Verdict.failed }))],
+    [
+      'failed drains',
+      each((name) => ({
+        verdict: Verdict.returnedToService,
+        code: 'drain-stopped',
+        why: `vm${name.slice(4)} stayed`,
+      })),
+    ],
+    [
+      'moves that made room',
+      each((name) => ({ verdict: Verdict.rebooted, movedForRoom: [`vm${name.slice(4)}`] })),
+    ],
+    ['waits that did not start', { notWaiting: names.map((name) => ({ name, why: 'Nova is away' })) }],
+  ])('stays short for %s', (_, changes) => {
+    const text = textOf(changes);
+
+    expect(text.split(' ').length).toBeLessThan(200);
+    expect(text).toMatch(/(same applies to|similar entries for) node11, node12/);
+  });
+
+  it('names every host that needs a command, and shows a rare cause in full', () => {
+    const text = textOf(
+      each((name) => ({ verdict: Verdict.failed, ...(name === 'node40' && { why: 'its GPU is missing' }) })),
+    );
+
+    expect(names.filter((name) => !text.includes(name))).toEqual([]);
+    expect(text).toContain('GPU is missing');
+  });
+});
+
+it.each([
+  ['2026-11-24T23:30Z', '2026-11-26T01:00Z', 'tomorrow'],
+  ['2026-11-25T03:00Z', '2026-11-25T23:00Z', 'tonight'],
+  ['2026-11-26T23:30Z', '2026-11-30T23:00Z', undefined],
+])('at %s, says of a reboot at %s that it follows: %s', (now, at, turn) => {
+  expect(findNextTurns({ hv1: Date.parse(at) }, { now: Date.parse(now), zone: 'UTC' }).hv1).toBe(turn);
 });
 
 describe('describePlan', () => {

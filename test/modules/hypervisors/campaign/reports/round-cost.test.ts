@@ -21,15 +21,13 @@ it.each<[Record<string, number>, string[]]>([
   [
     { hv3: EVENING },
     [
-      'This round would take 1 night, no live migrations and no restarts of servers.',
-      'That leaves out 3 hypervisors without a date.',
+      'This round would take 1 night, no live migrations and no restarts of servers, not counting 3 hypervisors without a date.',
     ],
   ],
   [
     { hv1: EVENING, hv2: MORNING, hv3: NEXT_EVENING },
     [
-      'This round would take 2 nights, at least 11 live migrations and 2 restarts of servers.',
-      'That leaves out 1 hypervisor without a date.',
+      'This round would take 2 nights, at least 11 live migrations and 2 restarts of servers, not counting 1 hypervisor without a date.',
     ],
   ],
 ])('counts only the hypervisors with the dates %j', (dates, sentences) => {

@@ -23,7 +23,7 @@ import { listClaimsOnUnknownHosts } from '../../../tables/claims.ts';
 import { awaitImminentRestarts } from '../../announcements/steps/announce-restarts.ts';
 import type { ReportedPlan } from '../../campaign-result.ts';
 import { loadSection } from '../../reports/load-section.ts';
-import { describePlan } from '../../reports/plan-report.ts';
+import { describePlan, type PlanOutlook } from '../../reports/plan-report.ts';
 import { settingsHints } from '../../reports/settings-hints.ts';
 import { splitHeldHypervisors } from '../plan-obstacles.ts';
 import { checkFleet } from './check-fleet.ts';
@@ -133,17 +133,13 @@ function noteDecisions(ctx: CampaignContext, plan: CampaignPlan): void {
     ctx.note({ subject: `hypervisor ${name}`, verdict: 'waits', why });
 }
 
-/**
- * Returns the report on the plan. A dry run also points out settings that slow the campaign down. `fitting` is the
- * number of reboots that the forecast expects to fit into one run.
- */
-export function reportOnPlan(ctx: CampaignContext, plan: CampaignPlan, fitting?: number) {
+/** Returns the report on the plan. A dry run also points out settings that slow the campaign down. */
+export function reportOnPlan(ctx: CampaignContext, plan: CampaignPlan, outlook?: PlanOutlook) {
   const { options, acting } = ctx;
-  const report = describePlan(plan, { limit: options.limit, acting, now: ctx.now().getTime(), fitting });
+  const report = describePlan(plan, { limit: options.limit, acting, now: ctx.now().getTime(), ...outlook });
   const hints = acting ? [] : settingsHints(plan, options);
-  const headline = [...(plan.warnings ?? []), report.headline].join(' ');
   return addSections(
-    { ...report, headline },
+    report,
     loadSection(plan.loadBefore, plan.plannedLoad, 'planned'),
     ...(plan.fixes ?? []),
     {

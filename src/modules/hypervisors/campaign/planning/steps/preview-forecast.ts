@@ -6,7 +6,7 @@ import { toSentences } from '../../../../../core/reports/text.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
 import { overridesSiteOptions } from '../../../options/settings-fingerprints.ts';
-import { isObstructedSection } from '../../../outlook/fleet/obstructed.ts';
+import { findNextTurns, isObstructedSection } from '../../../outlook/fleet/obstructed.ts';
 import { readViewInStep } from '../../../outlook/fleet/steps/read-view.ts';
 import { describeMissingInstall, summarizeRule } from '../../../outlook/standing-rule/rule-report.ts';
 import type { ForecastRecord } from '../../../tables/forecasts.ts';
@@ -33,15 +33,17 @@ export async function previewForecast(
     }),
   );
   const sections = result.ok ? forecastSections(result.value) : [failureSection(result.error)];
-  const countFittingWindow = result.ok && ctx.window !== undefined ? result.value.firstRun : undefined;
-  const report = reportOnPlan(ctx, plan, countFittingWindow);
-  const cost = result.ok ? describeRoundCost(plan, result.value, ctx.zone ?? ctx.window?.zone) : [];
-  ctx.report({
-    ...report,
-    headline: [...cost, ...(await describeStandingRule(ctx)), report.headline].join(' '),
-    // The forecast has the advice, which would get lost below the obstacles of a large cloud.
-    sections: [...sections, ...report.sections],
-  });
+  const forecast = result.ok ? result.value : undefined;
+  const zone = ctx.zone ?? ctx.window?.zone ?? 'UTC';
+  const rule = { key: 'rule', title: 'Security updates', text: (await describeStandingRule(ctx)).join(' ') };
+  ctx.report(
+    reportOnPlan(ctx, plan, {
+      fitting: ctx.window && forecast?.firstRun,
+      turns: findNextTurns(forecast?.dates ?? {}, { now: ctx.now().getTime(), zone }),
+      round: forecast && describeRoundCost(plan, forecast, zone),
+      firstSections: [rule, ...sections],
+    }),
+  );
 }
 
 /** Whether an operator is trying other options than those of the configuration. */

@@ -8,8 +8,10 @@ import type { CampaignContext } from '../../../options/campaign-options.ts';
 import { overridesSiteOptions } from '../../../options/settings-fingerprints.ts';
 import { readCampaignSite } from '../../../options/site-rules.ts';
 import {
+  findNextTurns,
   groupObstructed,
   keepObstructed,
+  type NextTurns,
   namesIn,
   OBSTRUCTED_INSTANTS,
   type StoredObstructed,
@@ -31,7 +33,11 @@ const FORECAST_STEP = {
 type Renewal =
   | string
   | null
-  | { readonly headline: string; readonly outOfReach: readonly StoredObstructed[] };
+  | {
+      readonly headline: string;
+      readonly outOfReach: readonly StoredObstructed[];
+      readonly turns?: NextTurns;
+    };
 
 /**
  * Returns what the new forecast adds to the report of the night: its headline, unless no work is left or a person has
@@ -40,7 +46,7 @@ type Renewal =
 export async function forecastAfterRun(
   ctx: CampaignContext,
   night?: CampaignResult,
-): Promise<Pick<CampaignResult, 'forecast' | 'obstructed'>> {
+): Promise<Pick<CampaignResult, 'forecast' | 'obstructed' | 'turns'>> {
   const isScheduled = ctx.trigger.kind === 'cron';
   const isCancelledManualRun = !isScheduled && night?.cancelled;
   if (ctx.scheduleOf === undefined || isCancelledManualRun) return { forecast: null };
@@ -54,6 +60,7 @@ export async function forecastAfterRun(
   const names = new Set(namesIn(outOfReach));
   return {
     forecast: isScheduled ? found.headline : null,
+    turns: found.turns,
     obstructed: [...keepObstructed(night?.obstructed ?? [], (name) => !names.has(name)), ...outOfReach],
   };
 }
@@ -67,14 +74,15 @@ async function renewAfterRun(
   const obstructed = groupObstructed((await readViewInStep(ctx, scope)).hypervisors);
   const forecast = await renewForecast(ctx, scope, { obstructed, waitingRunIds: night?.waitingRunIds });
   if (forecast.remaining === 0) return null;
-  const { headline } = forecast;
+  const { headline, dates = {} } = forecast;
+  const turns = findNextTurns(dates, { now: scope.now().getTime(), zone: ctx.zone ?? 'UTC' });
   if (forecast.outOfReach === undefined || overridesSiteOptions(ctx, ctx.options, 'plan'))
-    return { headline, outOfReach: [] };
+    return { headline, turns, outOfReach: [] };
   const outOfReach = (await readViewInStep(ctx, scope)).hypervisors.filter(
     ({ name, obstacles }) =>
       night?.plan.needs?.[name] && obstacles.some(({ code }) => code === 'out-of-reach'),
   );
-  return { headline, outOfReach: formatInstants(groupObstructed(outOfReach), OBSTRUCTED_INSTANTS) };
+  return { headline, turns, outOfReach: formatInstants(groupObstructed(outOfReach), OBSTRUCTED_INSTANTS) };
 }
 
 /**

@@ -23,7 +23,7 @@ import { readDeadlineNews, recordDeadlineNews } from './report-deadlines.ts';
 export async function reportNight(
   ctx: CampaignContext,
   finished: CampaignResult,
-  forecast: Pick<CampaignResult, 'forecast' | 'obstructed'>,
+  forecast: Pick<CampaignResult, 'forecast' | 'obstructed' | 'turns'>,
 ): Promise<void> {
   const result = { ...finished, ...forecast, at: ctx.now().getTime() };
   publishResult(ctx, result);

@@ -11,6 +11,7 @@ import { describeCrashes } from '../src/modules/hypervisors/harm/crashed-machine
 import { describeSilences } from '../src/modules/hypervisors/harm/crashed-machines/describe-silences.ts';
 import { reviewSections } from '../src/modules/hypervisors/harm/describe-harm.ts';
 import { describeLosses } from '../src/modules/hypervisors/harm/lost-servers/describe-losses.ts';
+import { describeSuspects } from '../src/modules/hypervisors/harm/signs/describe-signs.ts';
 import { reviewMachines, reviewServers } from '../src/modules/hypervisors/harm/steps/review-servers.ts';
 import { findOutcomes } from '../src/modules/hypervisors/notices/outcomes/steps/find-outcomes.ts';
 import { sendOwnerNews } from '../src/modules/hypervisors/notices/outcomes/steps/send-outcomes.ts';
@@ -43,11 +44,12 @@ export default defineJob({
     const review = await reviewServers(checking);
     await sendOwnerNews(checking, 'tell owners the outcome', (scope) => findOutcomes(ctx, scope));
     if (review.whyUnknown !== undefined) throw new PermanentError(review.whyUnknown);
-    const { lost, crashes = [], silences = [] } = review;
+    const { lost, crashes = [], silences = [], suspects = [] } = review;
     const harm = joinClauses(
       crashes.length > 0 ? describeCrashes(crashes) : undefined,
       silences.length > 0 ? describeSilences(silences) : undefined,
       lost.length > 0 ? describeLosses(lost) : undefined,
+      suspects.length > 0 ? describeSuspects(suspects) : undefined,
     );
     ctx.report({
       headline:

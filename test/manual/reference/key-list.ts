@@ -52,6 +52,8 @@ function typeOf(schema: Schema): string {
     return [type ?? []].flat().map((name) => (name === 'integer' ? 'number' : name));
   });
   const types = [...new Set(names)];
+  // By itself, `false` would read as the default.
+  if (types.join() === 'false') return 'map or false';
   return types.join() === 'string' ? '' : types.join(' or ');
 }
 

@@ -35,6 +35,7 @@ import { PERMISSIONS } from './lists/permissions.ts';
 import { REBOOTS } from './lists/reboots.ts';
 import { REPAIR_GUARDS } from './lists/repairs.ts';
 import { ROLES } from './lists/roles.ts';
+import { SIGN_GUARDS } from './lists/signs.ts';
 import { VIEWS } from './lists/views.ts';
 import { WINDOWS } from './lists/windows.ts';
 import { applyMutant, type Mutant } from './mutant.ts';
@@ -44,6 +45,7 @@ const LISTS = {
   commands: COMMANDS,
   drains: DRAINS,
   harm: HARM_GUARDS,
+  signs: SIGN_GUARDS,
   repairs: REPAIR_GUARDS,
   packages: PACKAGES,
   reboots: REBOOTS,

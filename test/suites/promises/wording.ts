@@ -69,7 +69,7 @@ const HEADINGS = [
   ['restart', /^(?:Possible r|R)estart (?:after|on|postponed until)/],
   ['question', /^Please tell us/],
   ['withdrawn', /^Restart (?:postponed|called off)/],
-  ['running', /^Running again/],
+  ['running', /^(?:Running|Started) again/],
   ['down', /^(?:Still down|Not running|Down for)/],
   ['silent', /^We cannot reach its machine/],
   ['reachable', /^We can reach its machine again/],

@@ -177,7 +177,7 @@ async function checkWithAdvice(
   return { ...checked, ...advice };
 }
 
-function howToAllow({ user }: HypervisorLogin, answers: readonly SudoAnswer[]): string {
+export function howToAllow({ user }: HypervisorLogin, answers: readonly SudoAnswer[]): string {
   const rules = answers.map(({ rule }) => rule).join(', ');
   return `Add this line to /etc/sudoers.d/nightshift on each hypervisor: ${user} ALL=(root) NOPASSWD: ${rules}`;
 }

@@ -13,7 +13,7 @@ export function checkCommandHosts(
   { monitor, holdOff, before }: SiteRules,
 ): Promise<Connection[]> {
   const uses = [
-    ...(monitor === undefined ? [] : [{ option: 'monitor', host: monitor.on }]),
+    ...(monitor ? [{ option: 'monitor', host: monitor.on }] : []),
     ...holdOff.map(({ on }) => ({ option: 'holdOff', host: on })),
     ...before.map(({ on }) => ({ option: 'before', host: on })),
   ];

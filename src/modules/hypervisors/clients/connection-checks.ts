@@ -19,6 +19,7 @@ import { checkAccess } from './check-access.ts';
 import { checkCommandHosts } from './check-command-hosts.ts';
 import { checkOwnServers } from './check-own-servers.ts';
 import { tryReadiness } from './check-readiness.ts';
+import { checkSigns } from './check-signs.ts';
 
 const COMMAND_MS = 30_000;
 /** The built-in jobs that never log in to a hypervisor. */
@@ -32,8 +33,10 @@ export default async function checkConnections(context: CheckContext): Promise<C
   const hostChecks = await checkHypervisor(config, clients, name);
   // The readiness check would only repeat such a failure, with less advice.
   const hasFailure = [...cloudChecks, ...hostChecks].some(({ result }) => result === 'failed');
-  if (name !== undefined && config.ssh !== undefined && !hasFailure)
-    hostChecks.push(await tryReadiness(clients, name));
+  if (name !== undefined && config.ssh !== undefined && !hasFailure) {
+    const login = { name, user: config.ssh.user, host: clients.host(name), options: readSiteRules(clients) };
+    hostChecks.push(await checkSigns(clients.cloud, login), await tryReadiness(clients, name));
+  }
   if (config.ssh !== undefined)
     hostChecks.push(...(await checkCommandHosts(clients, readSiteRules(clients))));
   return [

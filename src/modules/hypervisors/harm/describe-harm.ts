@@ -9,13 +9,15 @@ import { resetCommand } from '../../../core/breakers/breakers.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
 import { ALL_REBOOTS } from '../names/breakers.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
-import type { LostServer, WatchedServer } from '../tables/watched-servers.ts';
+import type { LostServer, Suspect, WatchedServer } from '../tables/watched-servers.ts';
 import { isHostFailure } from '../tables/watched-servers.ts';
 import { kernelBreaker } from './breakers/reboot-breakers.ts';
 import type { MachineCrash, MachineSilence } from './crashed-machines/crashes.ts';
 import { crashSection, describeCrashes } from './crashed-machines/describe-crashes.ts';
 import { silenceSection } from './crashed-machines/describe-silences.ts';
 import { describeLosses, lossSection } from './lost-servers/describe-losses.ts';
+import { suspectSection } from './signs/describe-signs.ts';
+import type { SignCounts } from './signs/suspects.ts';
 
 /** What has become of the servers that a run has moved or restarted. */
 export type ServerReview = {
@@ -27,6 +29,12 @@ export type ServerReview = {
   readonly silences?: readonly MachineSilence[];
   /** A mail about the start or the end of a silence is due. */
   readonly hasNewsOfSilence?: boolean;
+  /** The servers whose signs of life went missing during this run, and still are. */
+  readonly suspects?: readonly Suspect[];
+  /** A mail about the start or the end of a suspicion is due. */
+  readonly hasNewsOfSigns?: boolean;
+  /** Of the servers that are `well` in Nova. */
+  readonly signs?: SignCounts;
   /** How many servers were deleted afterwards. */
   readonly deleted?: number;
   /** How many servers show no harm. */
@@ -56,6 +64,7 @@ export function reviewSections(review: ServerReview | undefined): ReportSection[
     crashSection(review.crashes ?? []),
     silenceSection(review.silences ?? []),
     lossSection(review.lost),
+    suspectSection(review.suspects ?? []),
     { key: 'opened-breakers', title: 'Circuit breakers', items: describeOpenedBreakers(review) },
     {
       key: 'volumes',
@@ -100,13 +109,20 @@ function volumeItems({ id, name, staleVolumes = [] }: WatchedServer): ReportItem
   }));
 }
 
-function describeWellServers({ well, responded, whyUnknown }: ServerReview): string {
+function describeWellServers({ well, responded, signs, whyUnknown }: ServerReview): string {
   if (whyUnknown !== undefined) return `The servers could not be checked. ${asSentence(whyUnknown)}`;
   if (well === 0) return '';
-  const inNova = `Nova shows no harm to ${formatCount(well, 'server')} that this run moved or restarted.`;
-  if (responded === 0) return `${inNova} Reachability was not checked; see the option monitor.`;
-  const others = responded < well ? ' The reachability of the others was not checked.' : '';
-  return `${inNova} ${responded} responded over the network.${others}`;
+  const { alive, missing } = signs ?? { alive: responded, missing: 0 };
+  const servers = `${formatCount(well, 'server')} that this run moved or restarted`;
+  if (alive + missing === 0) return `Nova shows no harm to ${servers}. No signs of life could be read.`;
+  const unread = well - alive - missing;
+  const clauses = [
+    `${alive} of ${servers} showed signs of life`,
+    responded > 0 && `${responded} responded over the network`,
+    missing > 0 && `${formatCount(missing, 'is', 'are')} missing a sign`,
+    unread > 0 && `${formatCount(unread, 'has', 'have')} none that Nightshift can read`,
+  ];
+  return `${clauses.filter(Boolean).join('; ')}.`;
 }
 
 function describeDeleted({ deleted = 0 }: ServerReview): string {

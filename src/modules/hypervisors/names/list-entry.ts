@@ -61,7 +61,16 @@ export type PlannedEntry =
 type Request = { readonly kind: 'request'; readonly cause: ServerCause['code']; readonly by?: EpochMs };
 
 export type OutcomeEntry =
-  | { readonly kind: 'running-again'; readonly downFrom: EpochMs; readonly downUntil?: EpochMs }
+  /** `isUnconfirmed`: it was started, but nothing shows that its guest has booted. */
+  | {
+      readonly kind: 'running-again';
+      readonly downFrom: EpochMs;
+      readonly downUntil?: EpochMs;
+      readonly isUnconfirmed?: true | undefined;
+    }
+  /** Its signs of life are missing. Unless it `seemsToHang`, it has lost its network. */
+  | { readonly kind: 'suspected'; readonly noticedAt: EpochMs; readonly seemsToHang: boolean }
+  | { readonly kind: 'not-booted' | 'alive-again' | 'no-longer-suspected' }
   /** `down`: the work is in progress. `left-down`: somebody else has acted on the server since its shutdown. */
   | { readonly kind: 'down' | 'still-down' | 'left-down'; readonly downFrom: EpochMs }
   | { readonly kind: 'harmed'; readonly noticedAt: EpochMs; readonly isRecurring?: true | undefined }

@@ -58,7 +58,7 @@ function describeInterruption(move: ServerMove): OutcomeEntry {
   const [downFrom, downUntil] = [move.startedAt, endOfInterruption(move)];
   return downUntil === undefined
     ? { kind: 'down', downFrom }
-    : { kind: 'running-again', downFrom, downUntil };
+    : { kind: 'running-again', downFrom, downUntil, isUnconfirmed: move.hasBooted ? undefined : true };
 }
 
 /** Moves an announced restart to the time that its owner has chosen. A time after the announced nights needs a new notice. */

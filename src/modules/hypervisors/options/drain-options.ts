@@ -148,7 +148,10 @@ export const drainSettings = {
     .positive()
     .default(DEFAULT_ABORT_LIMITS.mostRewrites)
     .describe("Abort a live migration that has copied the server's memory this many times"),
-  monitor: Monitor.optional(),
+  monitor: z
+    .union([Monitor, z.literal(false)])
+    .optional()
+    .describe(`${Monitor.description}. false also turns off the signs of life that need no setting`),
   watchSeconds: z
     .number()
     .nonnegative()

@@ -4,6 +4,7 @@ import type { EpochMs } from '../../../common/time/instant.ts';
 import { defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
 import type { Resources } from '../../openstack/fleet/cloud.ts';
 import type { Life } from '../../openstack/fleet/server-lifetimes.ts';
+import type { Sign } from './signs-of-life.ts';
 
 /** The load of each hypervisor. The table is small enough to be read as a whole for every page. */
 export const HYPERVISOR_LOADS = defineConvertedTable<HypervisorLoad>('hypervisor-loads', {
@@ -55,6 +56,10 @@ export type ServerMove = {
   readonly run: string;
   /** After a stop: when the server was seen running again. Earlier releases did not record this. */
   readonly runningAt?: EpochMs;
+  /** Of a stop: the signs of life that the guest must show again after its start. */
+  readonly signsBefore?: readonly Sign[] | undefined;
+  /** After a stop or a cold migration: the guest has sent packets, and has its signs of life again. */
+  readonly hasBooted?: true;
   /** After a stop: the start has failed, or the server was left alone because somebody else had acted on it. */
   readonly notStarted?: { readonly at: EpochMs; readonly kind: 'failed' | 'left'; readonly why: string };
 };

@@ -2,12 +2,18 @@
 
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { defineConvertedTable } from '../../../core/engine/table-name.ts';
+import { SIGN_INSTANTS, type SignCheck, type Suspicion } from './signs-of-life.ts';
 
-export const LOSS_INSTANTS = { since: true, noticedAt: true, symptom: { at: true } } as const;
+export const LOSS_INSTANTS = {
+  since: true,
+  noticedAt: true,
+  symptom: { at: true },
+  ...SIGN_INSTANTS,
+} as const;
 
 /** The servers that were recently moved or restarted, by id. */
 export const WATCHED_SERVERS = defineConvertedTable<WatchedServer>('watched-servers', {
-  instants: { since: true },
+  instants: { since: true, ...SIGN_INSTANTS },
 });
 /** The servers that were recently lost, by id. */
 export const LOST_SERVERS = defineConvertedTable<LostServer>('lost-servers', { instants: LOSS_INSTANTS });
@@ -29,6 +35,10 @@ export type WatchedServer = {
   readonly hasResponded?: true;
   /** It was deleted afterwards, so nothing says whether it was well. */
   readonly isDeleted?: true;
+  /** Absent if it had no sign of life that could be read. */
+  readonly signs?: SignCheck | undefined;
+  /** The latest time that its signs were missing. */
+  readonly suspicion?: Suspicion | undefined;
 };
 
 export type Symptom =
@@ -75,4 +85,15 @@ export function isHostFailure({ symptom }: NoticedLoss): boolean {
 /** Other losses may be the owner's own doing, such as `poweroff` in the guest. */
 export function isOurHarm(loss: LostServer): boolean {
   return loss.isBlamed || isHostFailure(loss);
+}
+
+/** A server whose signs of life are missing, or have been. */
+export type Suspect = WatchedServer & { readonly suspicion: Suspicion };
+
+export function isSuspect(server: WatchedServer | undefined): server is Suspect {
+  return server?.suspicion !== undefined && server.suspicion.end === undefined;
+}
+
+export function hasNotBooted(server: WatchedServer | undefined): server is Suspect {
+  return isSuspect(server) && server.suspicion.kind === 'not-booted';
 }

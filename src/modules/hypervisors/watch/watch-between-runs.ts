@@ -3,6 +3,7 @@
  * nothing. If it finds harm or a recovery, it starts a run, which records that, opens the breakers and mails the
  * operators.
  */
+
 import { HOUR_MS, MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
@@ -10,11 +11,13 @@ import { listCrashes, listUntoldSilences, stateOfMachine } from '../harm/crashed
 import { judgeLosses } from '../harm/lost-servers/blame-losses.ts';
 import { WATCHED_FOR_MS } from '../harm/lost-servers/judge-servers.ts';
 import { isStillDown } from '../harm/lost-servers/still-down.ts';
+import { changesSuspicion } from '../harm/signs/steps/record-signs.ts';
+import { listUntoldSuspects } from '../harm/signs/suspects.ts';
 import { InspectionCache, type InspectionDepth, inspectForHarm } from '../harm/steps/inspect.ts';
 import { CHECK_JOB } from '../names/jobs.ts';
 import { readSiteRules } from '../options/site-rules.ts';
 import { WATCHED_MACHINES } from '../tables/watched-machines.ts';
-import { isHostFailure, LOST_SERVERS, WATCHED_SERVERS } from '../tables/watched-servers.ts';
+import { isHostFailure, isSuspect, LOST_SERVERS, WATCHED_SERVERS } from '../tables/watched-servers.ts';
 import { mayFollowUp } from './arming.ts';
 import type { Due, Watch } from './watch-loop.ts';
 
@@ -37,10 +40,15 @@ export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Wat
   async function* findDue(now: EpochMs): AsyncIterable<Due> {
     const { control } = engine();
     const machines = Object.fromEntries(await control.rows(WATCHED_MACHINES));
+    const servers = [...(await control.rows(WATCHED_SERVERS)).values()];
     // A drain records a crash that does not stop it, and goes on.
     const unreported = listCrashes(machines).filter(({ isReported }) => !isReported);
     yield* checkFor([
       ...unreported.map(({ name, run }) => ({ key: `unreported ${name}`, run })),
+      ...listUntoldSuspects(servers, now).map(({ id, suspicion, run }) => ({
+        key: `told ${suspicion.told} of ${id}`,
+        run,
+      })),
       ...listUntoldSilences(machines, now).map(({ name, told, run }) => ({
         key: `told ${told} of ${name}`,
         run,
@@ -49,7 +57,7 @@ export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Wat
     const isAnythingWatched =
       Object.values(machines).some((machine) => stateOfMachine(machine, now) !== 'unwatched') ||
       (await control.rows(LOST_SERVERS)).values().some(isStillDown) ||
-      (await control.rows(WATCHED_SERVERS)).values().some(({ since }) => now - since < WATCHED_FOR_MS);
+      servers.some((server) => now - server.since < WATCHED_FOR_MS || isSuspect(server));
     if (!isAnythingWatched) return;
     // The controllers come first, because Nova may have failed with one of them.
     yield* inspect(now, 'controllers');
@@ -59,7 +67,7 @@ export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Wat
   async function* inspect(now: EpochMs, depth: InspectionDepth): AsyncIterable<Due> {
     const { control } = engine();
     const clients = clientsOf(CHECK_JOB);
-    const { changes, losses, updatedLosses, watchedCount } = await inspectForHarm(clients, {
+    const { changes, losses, updatedLosses, checked, watchedCount } = await inspectForHarm(clients, {
       rows: (table) => control.rows(table),
       signal: new AbortController().signal,
       // The run asks again.
@@ -74,6 +82,7 @@ export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Wat
         key: `${kind} ${name} ${boot?.crashes.length}`,
         run,
       })),
+      ...checked.filter(changesSuspicion).map(({ id, signs, run }) => ({ key: `${signs.state} ${id}`, run })),
       ...losses.filter(isHostFailure).map(({ hypervisor, run }) => ({ key: `outage ${hypervisor}`, run })),
     ]);
     yield* checkFor(

@@ -363,5 +363,5 @@ it('does not count a deleted server as unharmed', async () => {
 
   const { report } = await site.campaign({ limit: 1 });
 
-  expect(report?.lines?.join(' ')).toMatch(/no harm to 1 server that.* 1 server was deleted after the work/);
+  expect(report?.lines?.join(' ')).toMatch(/1 of 1 server that.* 1 server was deleted after the work/);
 });

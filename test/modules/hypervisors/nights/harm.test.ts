@@ -132,7 +132,7 @@ it('raises no alarm for what owners do to their servers after a move', async () 
   const { report } = await site.campaign({ gate: { errorServers: false } });
 
   expect([actions, site.events('booted').length, await site.openBreakers()]).toEqual([[], 3, []]);
-  expect(report?.lines?.join()).toContain('Reachability was not checked');
+  expect(report?.lines?.join()).toContain('showed signs of life');
 });
 
 it.for(['live', 'cold'])(

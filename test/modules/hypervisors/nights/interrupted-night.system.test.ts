@@ -70,7 +70,7 @@ it('goes on after a failed reboot has recovered, with what is left of its limit'
   expect([site.patched().length, site.disabled(), await site.openBreakers()]).toEqual([2, [], []]);
   const moved = site.events('moved').map(({ server }) => server);
   expect(lastMail(site)).toContain(
-    `${moved.length} live migrations succeeded. No server was shut down. Servers afterwards Nova shows no harm to ${new Set(moved).size} servers`,
+    `${moved.length} live migrations succeeded. No server was shut down. Servers afterwards ${new Set(moved).size} of ${new Set(moved).size} servers`,
   );
 });
 

@@ -27,6 +27,8 @@ export function nightSubject(night: CampaignResult, date: string): string {
   const silences = night.servers?.silences ?? [];
   if (silences.length > 0) parts.push(describeSilences(silences));
   if (lost > 0) parts.push(`${formatCount(lost, 'server')} lost`);
+  const suspected = night.servers?.suspects?.length ?? 0;
+  if (suspected > 0) parts.push(`${formatCount(suspected, 'server')} missing signs of life`);
   const shown = counts.filter(([count]) => count > 0);
   for (const [index, [count, singular, plural = singular]] of shown.entries()) {
     // Only the first count has the noun.

@@ -41,7 +41,7 @@ function describeShutdown({ fate, status, stoppedAt = '' }: ServerOutcome): Repo
   const stopped = reportText`It was shut down on ${{ at: stoppedAt }}`;
   switch (fate) {
     case 'restarted':
-      return reportText`${stopped}, and is running again.`;
+      return reportText`${stopped}, and was started again.`;
     case 'still-down':
       return reportText`${stopped}, and is not running again. Its status is ${status}.`;
     case 'left-down':

@@ -3,6 +3,9 @@
 import { formatCount } from '../../../../common/format.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { watchMs } from '../../harm/lost-servers/judge-servers.ts';
+import { LONGEST_CHECK_MS } from '../../harm/signs/judge-signs.ts';
+import { awaitSigns } from '../../harm/signs/steps/check-signs.ts';
+import { whySuspectsMustStay } from '../../harm/signs/steps/handle-suspects.ts';
 import { whyHarmStopsRun } from '../../harm/steps/find-harm.ts';
 import { checkAfterWatchPeriod } from '../../harm/steps/review-servers.ts';
 import { whyNotDisabledByUs } from '../../machine/compute-service/steps/disable-and-enable.ts';
@@ -13,6 +16,7 @@ import { STALE_RECORDS } from '../../tables/stale-records.ts';
 import { withLastTry } from '../failed-migrations/steps/last-try.ts';
 import { withFailedTargets } from '../failed-migrations/steps/record-departures.ts';
 import { withTargets } from '../targets/steps/migration-target.ts';
+import { putFirstGuestsFirst } from './first-guests-first.ts';
 import type { Guest } from './guest.ts';
 import { type GuestsFound, loadGuestsFound, storeGuestsFound } from './guests-found.ts';
 import { selectLeastHarmful } from './least-harmful-first.ts';
@@ -42,7 +46,7 @@ export async function findGuests(
 ): Promise<GuestsFound> {
   const { checkNumber, settings, wasEmpty, runChecksMovedServersLater } = check;
   const { pollMs, migrateAtLeastSeconds } = settings;
-  const timeoutMs = migrateAtLeastSeconds * 1000 + watchMs(settings) + SLOW_ANSWERS_MS;
+  const timeoutMs = migrateAtLeastSeconds * 1000 + watchMs(settings) + LONGEST_CHECK_MS + SLOW_ANSWERS_MS;
   const label = checkNumber === 1 ? `List the servers on ${name}` : `Check for remaining servers on ${name}`;
   const options = { effect: 'read', timeoutMs, label, phase: 'drain' } as const;
   const stored = await ctx.step(`guests of ${name}, look ${checkNumber}`, options, async (scope) => {
@@ -68,6 +72,15 @@ async function checkAndListGuests(
 
   const { leaving, blocked } = await awaitIdleGuests(ctx, scope, name, settings);
   if (blocked.length > 0) return { kind: 'blocked', why: describeBlockingServers(blocked) };
+  // A server that has only just arrived may still turn out to be harmed.
+  await awaitSigns(
+    ctx,
+    scope,
+    settings,
+    leaving.map(({ id }) => id),
+  );
+  const suspicion = await whySuspectsMustStay(scope, leaving);
+  if (suspicion !== undefined) return { kind: 'blocked', why: suspicion };
   // Later checks skip this, because the host may still show guests that have just left.
   if (checkNumber === 1 && leaving.length > 0) {
     const { listDomains } = settings;
@@ -98,11 +111,12 @@ async function chooseNextGuests(
 
   // A server with a device has only one place to go, so the others leave that room to it.
   const coldTargets = remaining.flatMap(({ by, target }) => (by === 'cold' ? (target ?? []) : []));
-  const guests = await withTargets(ctx, scope, next, {
+  const placed = await withTargets(ctx, scope, next, {
     from: name,
     settings,
     lateChoices: coldTargets,
   });
+  const guests = settings.monitor === false ? placed : await putFirstGuestsFirst(ctx, scope, placed);
   if (guests.length > 0) scope.log.info(describeNextMoves(guests));
 
   // The links and the server groups of an empty hypervisor are free, so its campaign may start another parallel drain.

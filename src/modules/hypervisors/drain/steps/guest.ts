@@ -3,6 +3,7 @@
 import { formatDuration } from '../../../../common/format.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { allowedMs } from '../../../openstack/fleet/bandwidth.ts';
+import { whySuspectsMustStay } from '../../harm/signs/steps/handle-suspects.ts';
 import { whyHarmStopsRun } from '../../harm/steps/find-harm.ts';
 import type { MigrateSettings } from '../migrate-settings.ts';
 
@@ -69,7 +70,7 @@ export type TooLate = { readonly how: 'late'; readonly why: string };
 
 /** How the server left the hypervisor, or why it stayed. */
 export type MigrationOutcome =
-  /** `needsWatch`: it is the first guest of a rebooted hypervisor, or has arrived paused. */
+  /** `needsWatch`: it is the first guest of a rebooted hypervisor, has arrived paused, or must show its signs first. */
   | { readonly how: 'moved'; readonly to: string; readonly inError?: true; readonly needsWatch?: true }
   /** This server or another one was lost, so that no further server may move. */
   | { readonly how: 'halted'; readonly why: string }
@@ -110,12 +111,12 @@ export function refuseIfNoTimeToMigrate(move: GuestMove, scope: Pick<MoveScope, 
 /** Call it immediately before a migration starts. It returns undefined unless harm has stopped the work. */
 export async function refuseAfterHarm(
   ctx: Context<unknown>,
-  { settings, whyFutile }: GuestMove,
+  { guest, settings, whyFutile }: GuestMove,
   scope: MoveScope,
 ): Promise<MigrationOutcome | undefined> {
   const why = await whyHarmStopsRun(ctx, scope, settings);
   if (why !== undefined) return { how: 'halted', why };
-  const futility = await whyFutile?.(scope);
+  const futility = (await whySuspectsMustStay(scope, [guest])) ?? (await whyFutile?.(scope));
   return futility === undefined ? undefined : { how: 'late', why: futility };
 }
 

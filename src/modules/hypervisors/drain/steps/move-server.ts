@@ -40,7 +40,8 @@ async function migrateAndCheck(ctx: Ctx, move: GuestMove): Promise<MoveResult> {
   if (probe === undefined && !needsCheck) return ended;
 
   const finding = await checkMovedServer(ctx, move, probe);
-  if (finding.kind === 'no harm') return ended;
+  if (finding.kind === 'suspected') await containHarm(ctx, move.key);
+  if (finding.kind === 'no harm' || finding.kind === 'suspected') return ended;
   if (finding.kind === 'lost on target') return { how: 'halted', why: finding.why };
   return { how: 'lost', why: `${guest.name} ${finding.symptom} after its migration` };
 }
@@ -55,7 +56,7 @@ async function checkAfterFailure(
   const checked = await tryStep(() => checkMovedServer(ctx, move, probe));
   if (!checked.ok) throw error;
   const finding = checked.value;
-  if (finding.kind === 'no harm') throw error;
+  if (finding.kind === 'no harm' || finding.kind === 'suspected') throw error;
   if (finding.kind === 'lost on target') return { how: 'halted', why: finding.why };
 
   const why = probe ? `${error.message}; it ${finding.symptom}` : error.message;

@@ -1,4 +1,5 @@
 /** Adds each move or stop of a server to its history, and begins to watch a server that has moved. */
+
 import { SCHEDULED_RUN, topRunOf } from '../../../../common/run-names.ts';
 import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
@@ -6,9 +7,12 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import type { StepOptions } from '../../../../core/engine/job.ts';
 import { describeStaleVolume } from '../../harm/describe-harm.ts';
 import { recordFirstGuest } from '../../harm/lost-servers/steps/first-guest.ts';
+import { beginSignCheck } from '../../harm/signs/steps/check-signs.ts';
+import { readSignsBeforeWork } from '../../harm/signs/steps/read-signs.ts';
 import { watchServer } from '../../harm/steps/find-harm.ts';
 import type { MoveDetails } from '../../tables/journaled-moves.ts';
 import { LAST_MOVES, SERVER_MOVES, type ServerMove, withMove } from '../../tables/servers.ts';
+import type { Sign } from '../../tables/signs-of-life.ts';
 import type { GuestMove } from './guest.ts';
 
 const VERBS = { live: 'Live-migrate', cold: 'Cold-migrate', stop: 'Shut down' };
@@ -21,7 +25,16 @@ type StepResult = {
   readonly how: string;
   /** The hypervisor on which the server has arrived. */
   readonly to?: string;
+  readonly inError?: true;
+  readonly needsWatch?: true;
 };
+
+interface EndOfStep<Result> {
+  readonly result: Result;
+  readonly arrivedAt?: EpochMs | undefined;
+  /** Unknown if the step was interrupted. */
+  readonly signsBefore?: readonly Sign[];
+}
 
 /** Nobody is watching a scheduled run, so it sits out an outage of OpenStack before it asks what has become of a server. */
 const PATIENCE_MS = 3 * HOUR_MS;
@@ -50,9 +63,12 @@ export function moveStep<Result extends StepResult>(
   };
   const patienceMs = SCHEDULED_RUN.test(topRunOf(ctx.runId)) ? PATIENCE_MS : undefined;
   const stepOptions = { ...options, ...display, verify, patienceMs, hasPointOfNoReturn: true };
-  return ctx.step<Result>(move.key, stepOptions, async (scope) =>
-    recordResult(ctx, scope, move, { result: await act(scope) }),
-  );
+  return ctx.step<Result>(move.key, stepOptions, async (scope) => {
+    const { guest, settings } = move;
+    const signsBefore =
+      settings.monitor === false || guest.isStopped ? [] : await readSignsBeforeWork(ctx, scope, guest.id);
+    return recordResult(ctx, scope, move, { result: await act(scope), signsBefore });
+  });
 }
 
 /** After an interruption, the server may have arrived hours ago. Its watch has to cover what has happened to it since. */
@@ -67,17 +83,18 @@ async function readArrivalTime(
   return Math.min(Math.max(Date.parse(latest.updatedAt), since.getTime()), now().getTime());
 }
 
-/** Returns the result, with `needsWatch` set if the server is the first one on a rebooted hypervisor. */
+/** Returns the result, with `needsWatch` set if the server must prove to be well before others follow it. */
 async function recordResult<Result extends StepResult>(
   ctx: Context<unknown>,
   scope: StepScope,
   move: GuestMove,
-  { result, arrivedAt }: { readonly result: Result; readonly arrivedAt?: EpochMs | undefined },
+  { result, arrivedAt, signsBefore = [] }: EndOfStep<Result>,
 ): Promise<Result> {
   const { id, name, by, isStopped, wasPaused } = move.guest;
   const { how, to } = result;
   const isAsIntended = by === 'stop' ? how === 'stopping' || how === 'stopped' : how === 'moved';
-  if (isAsIntended) await recordMove(ctx, scope, move, { how: by, to, endedAt: arrivedAt });
+  const ofStop = by === 'stop' ? { signsBefore } : {};
+  if (isAsIntended) await recordMove(ctx, scope, move, { how: by, to, endedAt: arrivedAt, ...ofStop });
   const hasArrivedRunning = to !== undefined && !isStopped;
   if (!hasArrivedRunning) return result;
 
@@ -86,7 +103,10 @@ async function recordResult<Result extends StepResult>(
   for (const volume of staleVolumes) scope.log.warn(describeStaleVolume(volume, name), { server: name });
   watchServer(ctx, scope, { id, name, work: 'moved', hypervisor: to, wasPaused, staleVolumes }, arrivedAt);
   const isFirstGuest = await recordFirstGuest(scope, to);
-  return isFirstGuest ? { ...result, needsWatch: true } : result;
+  const isRunning = !result.inError && !result.needsWatch && arrivedAt === undefined;
+  const arrival = { id, isRestart: by === 'cold', isRunning, before: signsBefore };
+  const mustAwaitSigns = await beginSignCheck(ctx, scope, move.settings, arrival);
+  return isFirstGuest || mustAwaitSigns ? { ...result, needsWatch: true } : result;
 }
 
 /** For use inside a step. */
@@ -94,7 +114,10 @@ export async function recordMove(
   { runId: run }: Context<unknown>,
   { table, since, now }: Pick<StepScope, 'table' | 'since' | 'now'>,
   { guest: { id, name, isStopped }, from }: GuestMove,
-  { endedAt, ...result }: Pick<ServerMove, 'how' | 'to'> & { readonly endedAt?: EpochMs | undefined },
+  {
+    endedAt,
+    ...result
+  }: Pick<ServerMove, 'how' | 'to' | 'signsBefore'> & { readonly endedAt?: EpochMs | undefined },
 ): Promise<void> {
   const times = { startedAt: since.getTime(), endedAt: endedAt ?? now().getTime() };
   if (result.to !== undefined)

@@ -2,10 +2,16 @@
 
 import { resetCommand } from '../../../../core/breakers/breakers.ts';
 import { kernelBreaker } from '../../harm/breakers/reboot-breakers.ts';
+import { targetOfBreaker } from '../../names/breakers.ts';
 import type { Reason, ReasonFacts } from '../../names/reason.ts';
 
 /** The kernel that a hypervisor is running, if its breaker is open. */
-type StoppedKernel = { readonly kernel: string; readonly hasHarmedArrivals: boolean };
+type StoppedKernel = {
+  readonly kernel: string;
+  readonly hasHarmedArrivals: boolean;
+  /** Set if another breaker than that of the kernel bars the hypervisor. */
+  readonly breaker?: string;
+};
 
 export interface AvoidedTargets {
   /** Hypervisors that get servers only if no other has room. */
@@ -54,10 +60,13 @@ export function noSafeTarget(
   from: string,
 ): Reason<'no-safe-target'> {
   const hypervisors = listBarredTargets(stopped, from);
-  const breakers = [...new Set(hypervisors.map((name) => kernelBreaker(stopped[name]!.kernel)))];
+  const breakers = [
+    ...new Set(hypervisors.map((name) => stopped[name]!.breaker ?? kernelBreaker(stopped[name]!.kernel))),
+  ];
   return { code: 'no-safe-target', facts: { breakers, hypervisors } };
 }
 
 export function formatHowToReset({ breakers }: ReasonFacts['no-safe-target']): string {
-  return `If the kernel is not at fault, run: ${breakers.map(resetCommand).join(' && ')}`;
+  const suspect = breakers.some(targetOfBreaker) ? 'hypervisor' : 'kernel';
+  return `If the ${suspect} is not at fault, run: ${breakers.map(resetCommand).join(' && ')}`;
 }

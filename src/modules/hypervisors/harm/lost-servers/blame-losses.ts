@@ -64,7 +64,12 @@ export function isBlamedOnWork(
   const lossesThatDay = knownLosses.filter(
     (other) => Math.abs(timeOfLoss(other) - timeOfLoss(loss)) < DAY_MS,
   );
-  return lossesThatDay.length > Math.max(1, NORMAL_SHUTDOWN_SHARE * watchedCount);
+  return lossesThatDay.length > countNormalLosses(watchedCount);
+}
+
+/** How many late losses within a day chance can explain. */
+export function countNormalLosses(watchedCount: number): number {
+  return Math.max(1, Math.floor(NORMAL_SHUTDOWN_SHARE * watchedCount));
 }
 
 /**

@@ -13,13 +13,19 @@ const SIMULATION_POLL_MS = 100;
 export interface WatchSettings {
   readonly watchSeconds?: number;
   readonly pollMs: number;
+  /** `false` turns all signs of life off. */
+  readonly monitor?: object | false;
 }
 
 /** How long a server must stay well before anything is concluded from that. */
 export function watchMs({ watchSeconds, pollMs }: WatchSettings): number {
   if (watchSeconds !== undefined) return watchSeconds * 1000;
-  const msPerSecond = pollMs <= SIMULATION_POLL_MS ? pollMs : 1000;
-  return DEFAULT_WATCH_SECONDS * msPerSecond;
+  return scaledMs(DEFAULT_WATCH_SECONDS, { pollMs });
+}
+
+/** How long so many seconds of the cloud's time take. */
+export function scaledMs(seconds: number, { pollMs }: WatchSettings): number {
+  return seconds * (pollMs <= SIMULATION_POLL_MS ? pollMs : 1000);
 }
 
 type SeenServer = Pick<Server, 'hypervisor' | 'status' | 'task' | 'isGuestPaused'>;

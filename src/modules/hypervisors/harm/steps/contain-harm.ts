@@ -30,6 +30,7 @@ import { changeCrash, changeSilence, readMachines } from '../crashed-machines/st
 import { lossMail } from '../loss-mail.ts';
 import { stopsMigrations } from '../lost-servers/blame-losses.ts';
 import { lossSection, type OwnersOfLosses } from '../lost-servers/describe-losses.ts';
+import { reportSuspects } from '../signs/steps/handle-suspects.ts';
 
 /** The daemon's check sets `mayOnlyReport` while the job that did the work is not armed. */
 type Ctx = Context<unknown> & { readonly mayOnlyReport?: boolean };
@@ -52,7 +53,9 @@ async function raiseAlarm(ctx: Ctx, scope: StepScope): Promise<void> {
   const hadNewCrashes = await reportCrashes(ctx, scope);
   const hadNewLosses = await reportLosses(ctx, scope);
   const hadNewSilences = await reportSilences(ctx, scope);
-  if (!hadNewCrashes && !hadNewLosses && !hadNewSilences) scope.skipped('it has already been reported');
+  const hadNewSuspects = await reportSuspects(ctx, scope);
+  if (!hadNewCrashes && !hadNewLosses && !hadNewSilences && !hadNewSuspects)
+    scope.skipped('it has already been reported');
 }
 
 /** A crashed hypervisor is not disabled, so that one reset of a breaker is enough after an unrelated fault. */

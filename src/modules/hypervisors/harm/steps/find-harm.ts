@@ -9,12 +9,14 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import { BREAKERS } from '../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Cloud } from '../../../openstack/fleet/cloud.ts';
-import { ALL_REBOOTS } from '../../names/breakers.ts';
+import { ALL_REBOOTS, targetBreaker } from '../../names/breakers.ts';
 import { readRunStart } from '../../options/steps/run-start.ts';
 import {
+  isSuspect,
   LOST_SERVERS,
   type LostServer,
   type NoticedLoss,
+  type Suspect,
   WATCHED_SERVERS,
   type WatchedServer,
 } from '../../tables/watched-servers.ts';
@@ -31,6 +33,9 @@ import { readMachines } from '../crashed-machines/steps/watch-machine.ts';
 import { stopsMigrations } from '../lost-servers/blame-losses.ts';
 import { describeLosses } from '../lost-servers/describe-losses.ts';
 import { type WatchSettings, watchMs } from '../lost-servers/judge-servers.ts';
+import { describeSuspects } from '../signs/describe-signs.ts';
+import { changesSuspicion, readWatchedServers } from '../signs/steps/record-signs.ts';
+import { listHeldBreakers } from '../signs/suspects.ts';
 import {
   type Inspection,
   InspectionCache,
@@ -82,6 +87,10 @@ export async function whyHarmStopsRun(
     isBlamed && breakers.get(kernelBreaker(kernel))?.state === 'open';
   const crashes = (await readCrashesOfRun(scope)).filter(stopsKernel);
   if (crashes.length > 0) return describeCrashes(crashes);
+  const suspects = (await readSuspectsOfRun(scope)).filter((suspect) =>
+    listHeldBreakers(suspect, breakers).some((name) => name !== targetBreaker(suspect.hypervisor)),
+  );
+  if (suspects.length > 0) return describeSuspects(suspects);
   const silences = (await readSilencesOfRun(scope)).filter(stopsKernel);
   return silences.length === 0 ? undefined : describeSilences(silences);
 }
@@ -105,6 +114,11 @@ export async function readSilencesOfRun(scope: Scope): Promise<MachineSilence[]>
   return sinceStartOfRun(scope, listSilences(await readMachines(scope), scope.now().getTime()));
 }
 
+export async function readSuspectsOfRun(scope: Scope): Promise<Suspect[]> {
+  const suspects = (await readWatchedServers(scope)).filter(isSuspect);
+  return suspects.filter(({ suspicion }) => suspicion.noticedAt >= readRunStart(scope));
+}
+
 function sinceStartOfRun<Harm extends { readonly noticedAt: EpochMs }>(scope: Scope, all: Harm[]): Harm[] {
   if (all.length === 0) return [];
   const runStartedAt = readRunStart(scope);
@@ -125,6 +139,7 @@ export async function findAndRecordHarm(
   const findings = await inspectForHarm(ctx, inspection);
   await recordFindings(scope, findings);
   const hasSeenServers = depth !== 'controllers' && findings.watchedCount > 0;
+  if (findings.checked.some(changesSuspicion)) return;
   if (hasSeenServers && findings.losses.length === 0) lastCheckWithoutLoss.set(ctx.cloud, inspection.now);
 }
 

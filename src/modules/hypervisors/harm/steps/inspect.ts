@@ -2,6 +2,7 @@
  * Checks the recently moved servers and rebooted machines for harm, and changes nothing. Runs use it, and so does the
  * daemon between runs.
  */
+
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Clients } from '../../../../core/context.ts';
@@ -33,6 +34,7 @@ import {
   type ServerFindings,
 } from '../lost-servers/steps/inspect-servers.ts';
 import { readServersToInspect } from '../lost-servers/steps/read-servers.ts';
+import { type CheckedServer, inspectSigns, type KnownChecks } from '../signs/steps/inspect-signs.ts';
 
 const NO_MACHINES = { afterMs: 0, atMost: 0 };
 const ALL_MACHINES = { afterMs: 0, atMost: Infinity, includesSilent: true };
@@ -60,6 +62,7 @@ export type InspectionDepth = keyof typeof DEPTHS;
 /** Saves the next inspection the requests whose answers cannot have changed. */
 export class InspectionCache {
   readonly histories: KnownHistories = new Map();
+  readonly checks: KnownChecks = new Map();
   readonly askedAt = new Map<string, EpochMs>();
 }
 
@@ -78,6 +81,8 @@ export interface Findings extends ServerFindings, MachineFindings {
   readonly guestsSince: ReadonlyMap<string, EpochMs>;
   /** The servers that were lost earlier, and have now been found down or running again. */
   readonly updatedLosses: readonly LostServer[];
+  /** The servers whose signs of life have been read. */
+  readonly checked: readonly CheckedServer[];
 }
 
 export const NO_FINDINGS: Findings = {
@@ -88,6 +93,7 @@ export const NO_FINDINGS: Findings = {
   watchedCount: 0,
   guestsSince: new Map(),
   updatedLosses: [],
+  checked: [],
 };
 
 export async function inspectForHarm(clients: Clients, inspection: Inspection): Promise<Findings> {
@@ -122,6 +128,11 @@ async function inspectCloud(
       signal,
     })),
     updatedLosses: await inspectLostServers(clients.cloud, lost, servers),
+    checked: await inspectSigns(clients, watchList.values(), {
+      ...inspection,
+      known: memory.checks,
+      statusOf: async (id) => servers.find((server) => server.id === id),
+    }),
     watchedCount: watchList.size,
   };
   if (machines === undefined && ofServers.losses.length === 0) return ofServers;
@@ -200,6 +211,7 @@ function findNewlyOccupied(
     const { id, hypervisor, createdAt } = server;
     const boot = boots.get(hypervisor);
     if (boot === undefined || boot.guestsSince !== undefined || !isRunning(server)) continue;
+    if (boot.lacksLivingGuests) continue;
     const watched = watchList.get(id);
     const cameAt = watched?.hypervisor === hypervisor ? watched.since : createdAt;
     // Nobody knows when an older server has come that Nightshift has not brought.

@@ -1,4 +1,5 @@
 /** Stores what an inspection has found, and opens the breakers if Nightshift's work is blamed. For use inside a step. */
+
 import { BREAKERS } from '../../../../core/breakers/breakers.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { ALL_REBOOTS } from '../../names/breakers.ts';
@@ -6,17 +7,20 @@ import { Verdict } from '../../names/verdict.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
 import {
   isHostFailure,
+  isSuspect,
   LOST_SERVERS,
   type LostServer,
   type NoticedLoss,
   WATCHED_SERVERS,
 } from '../../tables/watched-servers.ts';
 import { kernelBreaker } from '../breakers/reboot-breakers.ts';
-import { openBreaker } from '../breakers/steps/change-breakers.ts';
+import { endCause, openBreaker } from '../breakers/steps/change-breakers.ts';
 import { type MachineCrash, RECENT_REBOOT_MS } from '../crashed-machines/crashes.ts';
 import { changeBoot, recordChanges } from '../crashed-machines/steps/watch-machine.ts';
 import { judgeLosses } from '../lost-servers/blame-losses.ts';
 import { describeLosses } from '../lost-servers/describe-losses.ts';
+import { recordSigns } from '../signs/steps/record-signs.ts';
+import { suspectCause } from '../signs/suspects.ts';
 import type { Findings } from './inspect.ts';
 
 type Scope = Pick<StepScope, 'table' | 'now' | 'log'>;
@@ -24,7 +28,11 @@ type Scope = Pick<StepScope, 'table' | 'now' | 'log'>;
 /** Returns the new losses with their verdicts. */
 export async function recordFindings(scope: Scope, findings: Findings): Promise<LostServer[]> {
   const watchList = scope.table(WATCHED_SERVERS);
-  for (const id of findings.changedByUsers) watchList.delete(id);
+  for (const id of findings.changedByUsers) {
+    // Whoever has heard of a suspicion must first hear of its end.
+    const { told = 'end' } = (await watchList.get(id))?.suspicion ?? {};
+    if (told === 'end') watchList.delete(id);
+  }
   for (const id of findings.deleted) {
     const watched = await watchList.get(id);
     if (watched !== undefined) watchList.set(id, { ...watched, isDeleted: true });
@@ -32,6 +40,7 @@ export async function recordFindings(scope: Scope, findings: Findings): Promise<
   for (const loss of findings.updatedLosses) scope.table(LOST_SERVERS).set(loss.id, loss);
   const crashes = await recordChanges(scope, findings.changes);
   for (const [name, guestsSince] of findings.guestsSince) await changeBoot(scope, name, { guestsSince });
+  await recordSigns(scope, findings.checked);
   return findings.losses.length === 0 ? [] : recordLosses(scope, findings, crashes);
 }
 
@@ -52,6 +61,8 @@ async function recordLosses(
         ? stored
         : await withKernel(scope, judged, { crashes, stored });
     lost.push(loss);
+    // The verdict on the loss replaces a suspicion.
+    if (isSuspect(await table(WATCHED_SERVERS).get(loss.id))) await endCause(scope, suspectCause(loss));
     table(WATCHED_SERVERS).delete(loss.id);
     if (stored?.since !== loss.since) table(LOST_SERVERS).set(loss.id, loss);
   }

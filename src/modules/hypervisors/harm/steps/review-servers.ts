@@ -1,12 +1,16 @@
 /** Checks that moved servers and rebooted machines are unharmed. A run does so before it plans, and before it reports. */
+
 import { PermanentError } from '../../../../common/errors.ts';
 import { isInTree } from '../../../../common/run-names.ts';
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import { formatInstants, type Instants, parseInstants } from '../../../../common/time/instant.ts';
+import { BREAKERS } from '../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { rootOfReport } from '../../names/continued-night.ts';
+import { SIGN_INSTANTS } from '../../tables/signs-of-life.ts';
 import {
+  isSuspect,
   LOSS_INSTANTS,
   LOST_SERVERS,
   WATCHED_SERVERS,
@@ -16,8 +20,17 @@ import { listCrashes, listSilences, listUntoldSilences } from '../crashed-machin
 import { readMachines } from '../crashed-machines/steps/watch-machine.ts';
 import { describeStoppingHarm, type ServerReview } from '../describe-harm.ts';
 import { WATCHED_FOR_MS, type WatchSettings, watchMs } from '../lost-servers/judge-servers.ts';
+import { awaitSigns, endKernelTrials, repeatSignChecks } from '../signs/steps/check-signs.ts';
+import { readWatchedServers, recordLivingGuests } from '../signs/steps/record-signs.ts';
+import { countSigns, listHeldBreakers, listUntoldSuspects } from '../signs/suspects.ts';
 import { containHarm } from './contain-harm.ts';
-import { findAndRecordHarm, readCrashesOfRun, readLossesOfRun, readSilencesOfRun } from './find-harm.ts';
+import {
+  findAndRecordHarm,
+  readCrashesOfRun,
+  readLossesOfRun,
+  readSilencesOfRun,
+  readSuspectsOfRun,
+} from './find-harm.ts';
 import type { InspectionDepth } from './inspect.ts';
 
 type Ctx = Context<WatchSettings>;
@@ -28,7 +41,8 @@ const REVIEW_INSTANTS = {
   lost: LOSS_INSTANTS,
   crashes: { at: true, noticedAt: true, rebootedAt: true },
   silences: { at: true, noticedAt: true, guests: LOSS_INSTANTS },
-  stillAttached: { since: true },
+  stillAttached: { since: true, ...SIGN_INSTANTS },
+  suspects: { since: true, ...SIGN_INSTANTS },
 } as const satisfies Instants<ServerReview>;
 
 /** Call it before the step `plan`, which obeys the breakers that a loss opens. */
@@ -53,14 +67,15 @@ export async function reviewServers(
   );
   if (!step.ok) return { lost: [], well: 0, responded: 0, whyUnknown: step.error.message };
   const review = parseInstants(step.value, REVIEW_INSTANTS);
-  const { lost, crashes = [], hasNewsOfSilence } = review;
-  if (hasNewsOfSilence || [...lost, ...crashes].some(({ isReported }) => !isReported))
+  const { lost, crashes = [], hasNewsOfSilence, hasNewsOfSigns } = review;
+  if (hasNewsOfSilence || hasNewsOfSigns || [...lost, ...crashes].some(({ isReported }) => !isReported))
     await containHarm(ctx, key);
   return review;
 }
 
 async function makeReview(ctx: Ctx, scope: StepScope, depth: InspectionDepth): Promise<ServerReview> {
   await checkAfterWatchPeriod(ctx, scope, ctx.options, depth);
+  await endKernelTrials(scope);
   const watched = await readWatchedByRun(ctx, scope);
   const silent = listSilences(await readMachines(scope), scope.now().getTime()).map(({ name }) => name);
   const unharmed = watched.filter(({ isDeleted, hypervisor }) => !isDeleted && !silent.includes(hypervisor));
@@ -69,11 +84,15 @@ async function makeReview(ctx: Ctx, scope: StepScope, depth: InspectionDepth): P
   const lost = (await readLossesOfRun(scope)).filter(isStillOpen);
   const crashes = (await readCrashesOfRun(scope)).filter(isStillOpen);
   await deleteOldRows(scope);
+  await recordLivingGuests(scope);
   return {
     lost,
     crashes,
     silences: await readSilencesOfRun(scope),
     hasNewsOfSilence: await hasUntoldSilence(scope),
+    suspects: await readSuspectsOfRun(scope),
+    hasNewsOfSigns: listUntoldSuspects(await readWatchedServers(scope), scope.now().getTime()).length > 0,
+    signs: countSigns(unharmed),
     well: unharmed.length,
     deleted: watched.filter(({ isDeleted }) => isDeleted).length,
     responded: unharmed.filter(({ hasResponded }) => hasResponded).length,
@@ -112,7 +131,7 @@ export function assertNoneLost(review: ServerReview | undefined): void {
   if (harm !== undefined) throw new PermanentError(harm);
 }
 
-/** Waits until Nova would show harm to the run's last server, and then looks for losses. For use inside a step. */
+/** Waits until Nova would show harm to the run's last server, looks for losses, and awaits the signs of life. For use inside a step. */
 export async function checkAfterWatchPeriod(
   ctx: Context<unknown>,
   scope: StepScope,
@@ -123,7 +142,24 @@ export async function checkAfterWatchPeriod(
   const lastArrivalAt = watched.reduce((latest, { since }) => Math.max(latest, since), -Infinity);
   const leftMs = watchMs(settings) - Math.max(0, scope.now().getTime() - lastArrivalAt);
   if (leftMs > 0 && scope.cancelled === undefined) await scope.timers.pause(leftMs, scope.signal);
+  if (depth !== 'servers') await repeatSignChecks(ctx, scope);
   await findAndRecordHarm(ctx, scope, settings, depth);
+  // An alarm must not wait for other guests.
+  if (await isAlarmDue(scope)) return;
+  const awaited = (await readWatchedServers(scope)).filter(
+    ({ signs, run }) => signs?.state === 'awaited' && (signs.isRepeat || isInTree(run, rootOfReport(ctx))),
+  );
+  await awaitSigns(
+    ctx,
+    scope,
+    settings,
+    awaited.map(({ id }) => id),
+  );
+}
+
+async function isAlarmDue(scope: StepScope): Promise<boolean> {
+  const harm = [...(await readCrashesOfRun(scope)), ...(await readLossesOfRun(scope))];
+  return harm.some(({ isBlamed, isReported }) => isBlamed && !isReported) || hasUntoldSilence(scope);
 }
 
 async function readWatchedByRun(ctx: Context<unknown>, { table }: StepScope): Promise<WatchedServer[]> {
@@ -134,8 +170,13 @@ async function readWatchedByRun(ctx: Context<unknown>, { table }: StepScope): Pr
 
 async function deleteOldRows({ table, now }: StepScope): Promise<void> {
   const oldest = now().getTime() - WATCHED_FOR_MS;
-  for (const [id, { since }] of await table(WATCHED_SERVERS).all())
-    if (since < oldest) table(WATCHED_SERVERS).delete(id);
+  const breakers = await table(BREAKERS).all();
+  const isStillNeeded = (server: WatchedServer): boolean =>
+    isSuspect(server)
+      ? listHeldBreakers(server, breakers).length > 0
+      : (server.suspicion?.told ?? 'end') !== 'end';
+  for (const [id, server] of await table(WATCHED_SERVERS).all())
+    if (server.since < oldest && !isStillNeeded(server)) table(WATCHED_SERVERS).delete(id);
   for (const [id, { noticedAt }] of await table(LOST_SERVERS).all())
     if (noticedAt < oldest) table(LOST_SERVERS).delete(id);
 }

@@ -10,6 +10,8 @@ import { isCertainRestart } from '../outcomes/judge-outcome.ts';
 /** The order of the sections: bad news, what the owner has to do, what is planned, and what is over. */
 const ORDER: readonly ListEntry['kind'][] = [
   'harmed',
+  'suspected',
+  'not-booted',
   'unreachable',
   'still-down',
   'left-down',
@@ -21,6 +23,8 @@ const ORDER: readonly ListEntry['kind'][] = [
   'cold-move',
   'running-again',
   'reachable',
+  'alive-again',
+  'no-longer-suspected',
   'delayed',
   'postponed',
   'called-off',
@@ -125,13 +129,13 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
     case 'running-again': {
       const { downFrom, downUntil } = entry;
       return {
-        heading: 'Running again',
+        heading: entry.isUnconfirmed ? 'Started again' : 'Running again',
         sentences: [
           downUntil
             ? `It was down from ${at(downFrom)} to ${at(downUntil)}.`
             : `We shut it down on ${at(downFrom)}.`,
         ],
-        textForAll: 'Please check that your services have started.',
+        textForAll: `${entry.isUnconfirmed ? 'We cannot see whether the boot has succeeded. ' : ''}Please check that your services have started.`,
       };
     }
     case 'down':
@@ -147,6 +151,36 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
         ],
         textForAll:
           'We are sorry, because our work may be the cause. Please check each server and its services, and contact us if you cannot start it.',
+      };
+    case 'suspected':
+      return {
+        heading: 'May not be working after our maintenance',
+        sentences: [
+          `We noticed on ${at(entry.noticedAt)} that it seems to ${entry.seemsToHang ? 'hang' : 'have lost its network'}.`,
+          entry.seemsToHang
+            ? 'If it does not respond, it needs a hard reboot.'
+            : 'A restart will probably not help.',
+        ],
+        textForAll:
+          'Our work may be the cause. Please check each server. We will write again when we see a change.',
+      };
+    case 'not-booted':
+      return {
+        heading: 'Started, but seems not to have booted',
+        commands: [`openstack console log show ${entry.server.id}`],
+        textForAll:
+          'We restarted each server for our maintenance, and saw no activity in the next ten minutes. Its console log shows how far it has got. Please contact us if you need help.',
+      };
+    case 'alive-again':
+      return {
+        heading: 'Showing signs of life again',
+        textForAll: 'Please check that your services are working.',
+      };
+    case 'no-longer-suspected':
+      return {
+        heading: 'Our warning no longer applies',
+        textForAll:
+          'Somebody has stopped, restarted or moved each server since. Please contact us if one still does not work.',
       };
     case 'unreachable':
       return {

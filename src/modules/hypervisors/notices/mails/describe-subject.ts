@@ -38,7 +38,17 @@ function summarise(alike: readonly ListEntry[], zone: string): string {
     case 'request':
       return `${servers} ${alike.length === 1 ? 'needs' : 'need'} your attention${first.by ? ` by ${day(first.by)}` : ''}`;
     case 'running-again':
+      if (alike.some((entry) => entry.kind === 'running-again' && entry.isUnconfirmed))
+        return `${servers} ${alike.length === 1 ? 'was' : 'were'} started again`;
       return `${servers} ${are} running again`;
+    case 'suspected':
+      return `${servers} may not be working after our maintenance`;
+    case 'not-booted':
+      return `${servers} ${alike.length === 1 ? 'seems' : 'seem'} not to have booted`;
+    case 'alive-again':
+      return `${servers} ${are} showing signs of life again`;
+    case 'no-longer-suspected':
+      return `our warning about ${servers} no longer applies`;
     case 'down':
     case 'still-down':
       return `${servers} ${are} still down`;

@@ -15,6 +15,7 @@ import { fixNeeds } from './fix-needs.ts';
 import { lostArgumentNeeds } from './lost-argument-needs.ts';
 import { lostServerNeeds } from './lost-server-needs.ts';
 import { obstructedControllerNeeds, obstructedHypervisorNeeds } from './obstacle-needs.ts';
+import { suspectNeeds } from './suspect-needs.ts';
 
 export async function readHypervisorNeeds(engine: Engine, view: FleetView): Promise<OperatorNeed[]> {
   const { hypervisors, fixes, crashes, silences } = view;
@@ -34,6 +35,7 @@ export async function readHypervisorNeeds(engine: Engine, view: FleetView): Prom
     ...crashNeeds(view),
     ...silenceNeeds(view),
     ...(await lostServerNeeds(engine)),
+    ...(await suspectNeeds(engine)),
     ...(await lostArgumentNeeds(engine, view)),
     ...maintenances.map(maintenanceNeed),
     ...orphanedHypervisorNeeds(orphans),

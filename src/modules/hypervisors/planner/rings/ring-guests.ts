@@ -54,7 +54,7 @@ export class KernelGuests {
       fleet.servers.flatMap(({ status, hypervisor }) => (status === 'ACTIVE' ? [hypervisor] : [])),
     );
     const times = verified
-      .filter(({ name, up }) => up && occupied.has(name))
+      .filter(({ name, up }) => up && occupied.has(name) && !machines[name]?.boot?.lacksLivingGuests)
       .map(({ name }) => {
         const { crashes = [], guestsSince = records[name]!.at } = machines[name]?.boot ?? {};
         return Math.max(guestsSince, ...crashes.map(({ noticedAt }) => noticedAt));

@@ -7,7 +7,6 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import { isCancelled } from '../../../../core/steps/try-step.ts';
 import { asReason } from '../../names/reason.ts';
 import { Verdict } from '../../names/verdict.ts';
-import { sendOutcomesOn } from '../../notices/outcomes/steps/send-outcomes.ts';
 import type { RebootBaseline } from '../boot-checks/steps/reboot-baseline.ts';
 import type { HypervisorResult } from '../reboot-outcome.ts';
 import { type Attempt, returnFailedHost } from '../repair/steps/return-failed-host.ts';
@@ -29,6 +28,7 @@ import { skipHypervisor } from './return-to-service.ts';
 import { notRebooted } from './setback.ts';
 import { takeOutOfService } from './take-out-of-service.ts';
 import { notifyOfShutdowns } from './tell-owners/notify-of-plan.ts';
+import { sendOutcomesOn } from './tell-owners-outcomes.ts';
 import { updateRebootAndVerify } from './update-reboot-and-verify.ts';
 
 /**

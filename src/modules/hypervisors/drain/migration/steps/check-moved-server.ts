@@ -1,14 +1,21 @@
-/** The step that checks whether a migration has harmed its server, in Nova and with the probe of the option `monitor`. */
+/** The step that checks whether a migration has harmed its server, in Nova, by its signs of life and with the probe of the option `monitor`. */
 
 import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { pollUntil } from '../../../../../core/steps/pause.ts';
 import { describeLosses, describeSymptom } from '../../../harm/lost-servers/describe-losses.ts';
 import { findSymptom, type WatchSettings, watchMs } from '../../../harm/lost-servers/judge-servers.ts';
-import { isUntried, markHostTried } from '../../../harm/lost-servers/steps/first-guest.ts';
+import { holdTarget, isUntried, markHostTried } from '../../../harm/lost-servers/steps/first-guest.ts';
 import { judgeHistory, readServerHistory } from '../../../harm/lost-servers/steps/inspect-servers.ts';
+import { LONGEST_CHECK_MS } from '../../../harm/signs/judge-signs.ts';
+import { awaitSigns } from '../../../harm/signs/steps/check-signs.ts';
 import { recordLoss } from '../../../harm/steps/find-harm.ts';
-import { type Symptom, WATCHED_SERVERS, type WatchedServer } from '../../../tables/watched-servers.ts';
+import {
+  isSuspect,
+  type Symptom,
+  WATCHED_SERVERS,
+  type WatchedServer,
+} from '../../../tables/watched-servers.ts';
 import { type GuestMove, isOnOtherHypervisor } from '../../steps/guest.ts';
 import { loadFinding, type MoveFinding, NO_HARM, storeFinding } from './move-finding.ts';
 import { type Probe, respondsInTime } from './probe-server.ts';
@@ -40,7 +47,8 @@ export async function checkMovedServer(
   move: GuestMove,
   probe: Probe | undefined,
 ): Promise<MoveFinding> {
-  const timeoutMs = watchMs(move.settings) + (probe?.lostAfterSeconds ?? 0) * 1000 + SLOW_ANSWERS_MS;
+  const timeoutMs =
+    watchMs(move.settings) + (probe?.lostAfterSeconds ?? 0) * 1000 + LONGEST_CHECK_MS + SLOW_ANSWERS_MS;
   const label = `Check ${move.guest.name} after its migration`;
   const options = { effect: 'read', timeoutMs, label } as const;
   const stored = await ctx.step(`check after ${move.key}`, options, async (scope) =>
@@ -65,6 +73,8 @@ async function checkForHarm(
   // A guest may have died and been repaired or deleted between two sightings.
   const symptom = judgeHistory(watched, presentSymptom, await readServerHistory(ctx, watched, scope.signal));
   if (symptom === undefined) {
+    if (health.kind === 'well' && hasLeft && (await lacksSigns(ctx, scope, settings, watched)))
+      return { kind: 'suspected' };
     if (health.kind === 'well' && hasLeft) await recordSafeArrival(scope, watched, probe);
     return NO_HARM;
   }
@@ -79,6 +89,16 @@ async function checkForHarm(
   return hasLeft
     ? { kind: 'lost on target', why: describeLosses(lost) }
     : { kind: 'lost on source', symptom: describeSymptom(symptom) };
+}
+
+async function lacksSigns(
+  ctx: Ctx,
+  scope: StepScope,
+  settings: WatchSettings,
+  watched: WatchedServer,
+): Promise<boolean> {
+  await holdTarget(ctx.cloud, watched, () => awaitSigns(ctx, scope, settings, [watched.id]));
+  return isSuspect(await scope.table(WATCHED_SERVERS).get(watched.id));
 }
 
 async function recordSafeArrival(

@@ -29,7 +29,7 @@ export async function findProbe(
   { guest: { id, name, by }, key, settings }: GuestMove,
 ): Promise<Probe | undefined> {
   const { monitor } = settings;
-  if (monitor === undefined || ctx.predates(`probe before ${key}`, key)) return undefined;
+  if (!monitor || ctx.predates(`probe before ${key}`, key)) return undefined;
   const label = `Check that ${name} responds before its migration`;
   const address = await ctx.step(`probe before ${key}`, { effect: 'read', label }, async (scope) => {
     const addresses = (await ctx.cloud.server(id))?.addresses ?? [];

@@ -5,6 +5,7 @@ import { formatCount, formatList } from '../../../../../common/format.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { poll } from '../../../../../core/steps/pause.ts';
 import { CLEANUP, tryStep } from '../../../../../core/steps/try-step.ts';
+import { beginBootCheck } from '../../../harm/signs/steps/check-signs.ts';
 import { watchServer } from '../../../harm/steps/find-harm.ts';
 import type { MovedServer } from '../../../names/moved-server.ts';
 import { startKey } from '../../../names/step-keys.ts';
@@ -85,6 +86,7 @@ async function startAgain(ctx: Ctx, guest: ToStart): Promise<void> {
     await recordEndOfStop(scope, guest, toEndOfStop(ended));
     if (ended.kind === 'started') {
       if (!guest.wasInError) watchServer(ctx, scope, { id, name, work: 'restarted', hypervisor });
+      if (!guest.wasInError) await beginBootCheck(ctx, scope, id);
       return null;
     }
     const why = ended.kind === 'left' ? ended.why : 'it has not shut down';

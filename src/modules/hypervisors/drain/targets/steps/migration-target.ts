@@ -9,7 +9,7 @@ import { withCandidates } from '../../../../openstack/fleet/candidates.ts';
 import type { Fleet, Hypervisor } from '../../../../openstack/fleet/cloud.ts';
 import { FleetDraft } from '../../../../openstack/fleet/fleet-draft.ts';
 import { type MigrationRules, mayFailOnCpu } from '../../../../openstack/fleet/migration-compatibility.ts';
-import { readStoppedKernels } from '../../../harm/breakers/steps/stopped-kernels.ts';
+import { readStoppedTargets } from '../../../harm/breakers/steps/stopped-kernels.ts';
 import { describeNoSafeTarget } from '../../../obstacles/describe-room.ts';
 import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
 import type { TargetSettings } from '../../migrate-settings.ts';
@@ -105,7 +105,7 @@ export async function avoidStoppedKernels(
   { target, tried = [] }: { readonly target?: string; readonly tried?: readonly string[] },
 ): Promise<string | undefined> {
   const { guest, from, mustUsePlannedTarget } = move;
-  const stopped = await readStoppedKernels(scope);
+  const stopped = await readStoppedTargets(scope);
   const barred = listBarredTargets(stopped, from);
   const isSafe =
     target === undefined ? Object.keys(stopped).every((name) => name === from) : !barred.includes(target);

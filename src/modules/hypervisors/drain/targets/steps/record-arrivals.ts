@@ -4,7 +4,7 @@ import type { StepScope } from '../../../../../core/context.ts';
 import { defineConvertedTable } from '../../../../../core/engine/table-name.ts';
 import type { MailSite } from '../../../../../core/reports/operator-mail.ts';
 import type { Migration } from '../../../../openstack/fleet/cloud.ts';
-import { readStoppedKernels } from '../../../harm/breakers/steps/stopped-kernels.ts';
+import { readStoppedTargets } from '../../../harm/breakers/steps/stopped-kernels.ts';
 import { readMachines } from '../../../harm/crashed-machines/steps/watch-machine.ts';
 import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
 import { readFailedDepartures } from '../../failed-migrations/steps/record-departures.ts';
@@ -54,7 +54,7 @@ export async function readAvoidedTargets(
     awaitingGuests,
     lastChoices,
     lateChoices: failedSources.filter((name) => pending.includes(name)),
-    stoppedKernels: await readStoppedKernels(scope),
+    stoppedKernels: await readStoppedTargets(scope),
     confirmedHostTypes: await readConfirmedHostTypes(scope),
   };
 }

@@ -2,6 +2,7 @@
 
 import { BREAKERS, isOpenFor, whyOpen } from '../../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
+import { targetOfBreaker } from '../../../names/breakers.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import { CONTROLLERS } from '../../../tables/controllers.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
@@ -82,4 +83,16 @@ export async function closeSupersededBreakers(
       by: 'nightshift',
     });
   }
+}
+
+/** As `readStoppedKernels`, together with the hypervisors that a breaker of their own keeps all servers off. */
+export async function readStoppedTargets(scope: Scope) {
+  const stopped = await readStoppedKernels(scope);
+  const held = [...(await scope.table(BREAKERS).all())].flatMap(([breaker, { state }]) => {
+    const name = state === 'open' ? targetOfBreaker(breaker) : undefined;
+    return name === undefined
+      ? []
+      : [[name, { kernel: stopped[name]?.kernel ?? '', hasHarmedArrivals: true, breaker }] as const];
+  });
+  return { ...stopped, ...Object.fromEntries(held) };
 }

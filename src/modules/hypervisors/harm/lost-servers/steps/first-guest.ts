@@ -3,11 +3,13 @@
  * migrated there in the meantime. All of this is for use inside a step.
  */
 
+import { memoizeWeakly } from '../../../../../common/memoize.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Cloud, Migration } from '../../../../openstack/fleet/cloud.ts';
 import { outlastsDrain } from '../../../machine/is-empty.ts';
 import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
+import type { WatchedServer } from '../../../tables/watched-servers.ts';
 import { changeMachine } from '../../crashed-machines/steps/watch-machine.ts';
 import { type WatchSettings, watchMs } from '../judge-servers.ts';
 
@@ -27,6 +29,19 @@ type TargetBooking = { readonly target: string; readonly at: EpochMs };
  * so the migrations of one process agree here. A booking expires unless its migration renews it.
  */
 const bookingsByCloud = new WeakMap<Cloud, Map<string, TargetBooking>>();
+
+/** The servers of this process whose signs of life are awaited before others may follow them. */
+const awaitedArrivals = memoizeWeakly((_: Cloud) => new Set<WatchedServer>());
+
+/** Makes further migrations to the hypervisor of this server wait until `work` has ended. */
+export async function holdTarget(
+  cloud: Cloud,
+  arrival: WatchedServer,
+  work: () => Promise<void>,
+): Promise<void> {
+  awaitedArrivals(cloud).add(arrival);
+  await work().finally(() => awaitedArrivals(cloud).delete(arrival));
+}
 
 /** The wait for a first guest ends after this time. It outlasts the watch, but must end even if the run that watches was killed. */
 export function firstGuestTimeoutMs(settings: WatchSettings): number {
@@ -57,6 +72,10 @@ export async function bookTarget(
   const possibleTargets = untried.keys().filter((name) => target === undefined || name === target);
   const hostWithFirstGuest = possibleTargets.find(hasFirstGuest);
   if (hostWithFirstGuest !== undefined) return describeFirstGuestRule(hostWithFirstGuest);
+  const awaited = awaitedArrivals(cloud)
+    .values()
+    .find(({ hypervisor }) => target === undefined || hypervisor === target);
+  if (awaited !== undefined) return `${awaited.name} must first show signs of life on ${awaited.hypervisor}`;
 
   const isFirstGuest = target !== undefined && untried.has(target);
   return isFirstGuest ? bookUnlessTaken(cloud, id, { target, at: now }) : undefined;

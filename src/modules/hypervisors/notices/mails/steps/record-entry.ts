@@ -13,6 +13,10 @@ import type { EntryToMail } from './entry-to-mail.ts';
 
 const TOPICS: Partial<Record<ListEntry['kind'], NewsTopic>> = {
   harmed: 'harm',
+  suspected: 'harm',
+  'not-booted': 'harm',
+  'alive-again': 'harm',
+  'no-longer-suspected': 'harm',
   unreachable: 'silence',
   reachable: 'silence',
   request: 'request',

@@ -18,6 +18,7 @@ import { isInDeliveredRevision } from '../../restart-dates/late-notices.ts';
 import { SAME_NIGHT_MS } from '../../restart-dates/revised-dates.ts';
 import { trackNotice } from '../../steps/read-notices.ts';
 import { isRebootedSince } from '../judge-outcome.ts';
+import { findSuspicions } from './find-suspicions.ts';
 import { judgeInterruption } from './judge-interruption.ts';
 import { judgeOpenNotice } from './judge-open-notice.ts';
 import { isInterrupted, type Occasion, readOpenRecords, type ServerRecords } from './read-server-records.ts';
@@ -56,6 +57,7 @@ export async function findOutcomes(
 export async function findHarm(ctx: Context<unknown>, scope: StepScope): Promise<EntryToMail[]> {
   return [
     ...(await findLosses(ctx, scope)),
+    ...(await findSuspicions(ctx, scope)),
     ...(await findLongSilences(ctx, scope)),
     ...(await findEndedSilences(scope)),
   ];

@@ -4,9 +4,17 @@ import { HOUR_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Server } from '../../../../openstack/fleet/cloud.ts';
+import { isGuestRunning } from '../../../../openstack/fleet/running-guest.ts';
 import type { OutcomeEntry } from '../../../names/list-entry.ts';
+import { readSiteRules } from '../../../options/site-rules.ts';
 import type { ServerMove } from '../../../tables/servers.ts';
-import { isOurHarm, LOST_SERVERS } from '../../../tables/watched-servers.ts';
+import {
+  hasNotBooted,
+  isOurHarm,
+  isSuspect,
+  LOST_SERVERS,
+  WATCHED_SERVERS,
+} from '../../../tables/watched-servers.ts';
 import { endOfInterruption } from '../judge-outcome.ts';
 import { judgeShutdown } from '../shutdowns.ts';
 import type { ServerRecords } from './read-server-records.ts';
@@ -18,9 +26,10 @@ export async function judgeInterruption(
   ctx: Context<unknown>,
   scope: StepScope,
   records: ServerRecords,
-  { status }: Server,
+  server: Server,
 ): Promise<OutcomeEntry | undefined> {
   const { id, notice, shutdown } = records;
+  const { status } = server;
   const downtime = findDowntime(records);
   if (await isLeftToOtherRun(ctx, scope, records, downtime)) return undefined;
   if (await isLostSince(scope, id, downtime.since)) return undefined;
@@ -35,11 +44,27 @@ export async function judgeInterruption(
   // A site without a notice period announces nothing, so its owners hear only of failures and of their end.
   const expectsNews = notice !== undefined || downtime.wasReportedDown;
   if (result !== 'restarted' || !expectsNews) return undefined;
+  const watched = await scope.table(WATCHED_SERVERS).get(id);
+  // Its owner hears of that instead.
+  if (hasNotBooted(watched)) return undefined;
+  const isConfirmed =
+    !isSuspect(watched) && (downtime.move?.hasBooted ?? (await hasSentPackets(ctx, server)));
   return {
     kind: 'running-again',
+    isUnconfirmed: isConfirmed ? undefined : true,
     downFrom,
     downUntil: downtime.move && endOfInterruption(downtime.move),
   };
+}
+
+/** For a server whose start Nightshift has not followed, such as one that an operator has started. */
+async function hasSentPackets(
+  ctx: Context<unknown>,
+
+  server: Server,
+): Promise<boolean> {
+  if (readSiteRules(ctx).monitor === false || !isGuestRunning(server)) return false;
+  return (await ctx.cloud.diagnostics(server.id).catch(() => undefined))?.hasSentPackets === true;
 }
 
 interface ServerDowntime {

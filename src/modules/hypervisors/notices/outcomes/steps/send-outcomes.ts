@@ -1,5 +1,6 @@
 /** The steps that tell owners what has happened to their servers. A failure is noted, and changes no run's result. */
-import { DAY_MS } from '../../../../../common/time/duration.ts';
+
+import { DAY_MS, MINUTE_MS } from '../../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { OwnerSettings } from '../../../options/owner-options.ts';
@@ -7,8 +8,11 @@ import { NOTICE_RECEIPTS, newsKey, OWNER_NEWS, OWNER_NOTICES } from '../../../ta
 import type { EntryToMail } from '../../mails/steps/entry-to-mail.ts';
 import { writeToOwners } from '../../mails/steps/write-to-owners.ts';
 import { hasExpired } from '../../owner-notices.ts';
-import { findHarm, findOutcomes } from './find-outcomes.ts';
+import { findHarm } from './find-outcomes.ts';
 import { selectOutcomesToSendNow } from './gather-outcomes.ts';
+
+/** Finding the news may include a wait for servers to boot. */
+const TIMEOUT_MS = 30 * MINUTE_MS;
 
 /** Sites without the option `owners` send nothing. */
 export async function sendOwnerNews(
@@ -17,7 +21,12 @@ export async function sendOwnerNews(
   findNews: (scope: StepScope) => Promise<readonly EntryToMail[]>,
 ): Promise<void> {
   if (!ctx.acting || ctx.options.owners === undefined) return;
-  const options = { effect: 'idempotent', added: true, label: 'Tell owners what has happened' } as const;
+  const options = {
+    effect: 'idempotent',
+    added: true,
+    timeoutMs: TIMEOUT_MS,
+    label: 'Tell owners what has happened',
+  } as const;
   const sent = await tryStep(() =>
     ctx.step(key, options, async (scope) => {
       const written = await writeToOwners(
@@ -29,21 +38,6 @@ export async function sendOwnerNews(
     }),
   );
   if (!sent.ok) ctx.note({ subject: 'owners', verdict: 'not told', why: sent.error.message });
-}
-
-/** A campaign tells each owner about its whole night, so its runs write only about servers that stay down. */
-export function sendOutcomesOn(ctx: Context<OwnerSettings>, hypervisor: string): Promise<void> {
-  return sendOwnerNews(ctx, `tell owners the outcome on ${hypervisor}`, async (scope) => {
-    const { kind, by: parentRun = '' } = ctx.trigger;
-    const news = await findOutcomes(ctx, scope, { hypervisor });
-    const isInRunningCampaign = kind === 'run' && !(await scope.hasEnded(parentRun));
-    if (!isInRunningCampaign) return news;
-    // News that follows no notice would not be found again by the campaign.
-    return news.filter(
-      ({ entry, follows }) =>
-        entry.kind === 'still-down' || entry.kind === 'left-down' || follows === undefined,
-    );
-  });
 }
 
 export function sendNewsOfHarm(ctx: Context<OwnerSettings>, stepKey: string): Promise<void> {

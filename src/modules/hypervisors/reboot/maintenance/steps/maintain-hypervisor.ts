@@ -12,7 +12,6 @@ import { disableInNova } from '../../../machine/compute-service/steps/disable-an
 import { RolePrecautions } from '../../../machine/roles/steps/role-precautions.ts';
 import { whoHasStarted } from '../../../names/hypervisor-work.ts';
 import { Verdict } from '../../../names/verdict.ts';
-import { sendOutcomesOn } from '../../../notices/outcomes/steps/send-outcomes.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import type { Maintenance } from '../../../tables/maintenances.ts';
 import type { HypervisorResult } from '../../reboot-outcome.ts';
@@ -20,6 +19,7 @@ import { assertConfigured } from '../../steps/readiness/assert-configured.ts';
 import { queueForDrain } from '../../steps/readiness/queue-for-drain.ts';
 import { abandonDrain, enableWithoutReboot, skipHypervisor } from '../../steps/return-to-service.ts';
 import { notifyOfPlan } from '../../steps/tell-owners/notify-of-plan.ts';
+import { sendOutcomesOn } from '../../steps/tell-owners-outcomes.ts';
 import { describePreview, describeRefusedDrain } from '../maintenance-report.ts';
 import { awaitEndOfMaintenance } from './await-end.ts';
 import {

@@ -1,0 +1,140 @@
+/** Puts missing signs of life into words: for a breaker, a report, and the mails about the start and the end of a suspicion. */
+
+import { formatCount, formatList } from '../../../../common/format.ts';
+import { resetCommand } from '../../../../core/breakers/breakers.ts';
+import type { Mail } from '../../../../core/engine/job.ts';
+import { type MailSite, operatorMail } from '../../../../core/reports/operator-mail.ts';
+import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
+import { LIST_TUNNELS } from '../../machine/probes/tunnels.ts';
+import { ALL_REBOOTS, targetBreaker } from '../../names/breakers.ts';
+import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
+import type { Sign } from '../../tables/signs-of-life.ts';
+import type { Suspect } from '../../tables/watched-servers.ts';
+import { MAX_NAMED } from '../lost-servers/describe-losses.ts';
+
+const MAX_LISTED = 20;
+
+interface SignInWords {
+  /** Completes a sentence about the server. */
+  readonly finding: string;
+  readonly observation: string;
+  readonly label: string;
+  readonly command: (id: string) => string;
+}
+
+const CONSOLE_LOG = {
+  label: 'To read its console log, run',
+  command: (id: string) => `openstack console log show ${id}`,
+};
+
+const WORDS: Readonly<Record<Sign, SignInWords>> = {
+  packets: {
+    finding: 'seems not to have booted',
+    observation: 'It has sent no packet since its start. The cause may be a change that its owner has made.',
+    ...CONSOLE_LOG,
+  },
+  heartbeat: {
+    finding: 'seems to hang',
+    observation:
+      'Its kernel has stopped reporting to the memory balloon. If it does hang, it needs a hard reboot.',
+    ...CONSOLE_LOG,
+  },
+  ports: {
+    finding: 'has a port that is down',
+    observation:
+      "Its ports were ACTIVE before. Check the hypervisor's network agent before you restart anything.",
+    label: 'To see its ports, run',
+    command: (id) => `openstack port list --server ${id}`,
+  },
+  tunnels: {
+    finding: 'seems to be cut off',
+    observation:
+      "None of the hypervisor's tunnels is up. Check its network and its firewall, because a restart of the server will not help.",
+    label: 'To see the tunnels, run this on the hypervisor',
+    command: () => `sudo ${LIST_TUNNELS.join(' ')}`,
+  },
+};
+
+function describeSuspect({ name, work, hypervisor, suspicion }: Suspect): string {
+  const after = work === 'moved' ? 'its migration to' : 'its restart on';
+  return `${name} ${WORDS[suspicion.missing[0]!].finding} after ${after} ${hypervisor}`;
+}
+
+function nameServers(suspects: readonly Suspect[]): string {
+  return suspects.length > MAX_NAMED
+    ? formatCount(suspects.length, 'server')
+    : formatList(suspects.map(({ name }) => name));
+}
+
+export function describeSuspects(suspects: readonly Suspect[]): string {
+  if (suspects.length === 1) return describeSuspect(suspects[0]!);
+  const hosts = formatList([...new Set(suspects.map(({ hypervisor }) => hypervisor))], MAX_NAMED);
+  return `${nameServers(suspects)} are missing signs of life on ${hosts}`;
+}
+
+export function suspectItem(suspect: Suspect) {
+  const { id, hypervisor, suspicion } = suspect;
+  // A guest that has not booted cannot have its other signs.
+  const words = suspicion.missing.includes('packets')
+    ? [WORDS.packets]
+    : suspicion.missing.map((sign) => WORDS[sign]);
+  return {
+    code: 'signs-missing',
+    facts: { server: id, hypervisor, signs: suspicion.missing },
+    text: [`${describeSuspect(suspect)}.`, ...words.map(({ observation }) => observation)].join(' '),
+    actions: words.map(({ label, command }) => ({ label, command: command(id) })),
+  } satisfies ReportItem;
+}
+
+export function suspectSection(suspects: readonly Suspect[]): ReportSection {
+  const items: ReportItem[] = suspects.slice(0, MAX_LISTED).map(suspectItem);
+  const more = suspects.slice(MAX_LISTED).map(({ name }) => name);
+  if (more.length > 0) items.push({ text: `The others are ${formatList(more, 100)}.` });
+  return { key: 'suspected', title: 'Missing signs of life', state: NEEDS_ATTENTION, items };
+}
+
+/** `held` are the breakers that the suspects keep open. */
+export function suspicionMail(site: MailSite, suspects: readonly Suspect[], held: readonly string[]): Mail {
+  const subject = describeSuspects(suspects);
+  const consequence =
+    held.length === 0 ? 'This has stopped no work' : 'The stops below end by themselves if the signs return';
+  const items = held.map((breaker) => ({
+    text: describeStop(breaker, suspects),
+    actions: [{ label: 'To go on anyway, run', command: resetCommand(breaker) }],
+  }));
+  return operatorMail(site, subject, {
+    headline: `${subject}, although Nova shows no fault. ${consequence}. Nightshift keeps looking, and will write again if that changes.`,
+    sections: [suspectSection(suspects), { key: 'stops', title: 'What has stopped', items }],
+  });
+}
+
+function describeStop(breaker: string, suspects: readonly Suspect[]): string {
+  if (breaker === ALL_REBOOTS) return 'Reboots and defragmentation are stopped.';
+  const host = suspects.find(({ hypervisor }) => targetBreaker(hypervisor) === breaker)?.hypervisor;
+  if (host === undefined) return `The rollout of ${breaker} is on hold.`;
+  return `Nightshift migrates no server to ${host}, but Nova may still place new ones there.`;
+}
+
+export function endOfSuspicionMail(site: MailSite, ended: readonly Suspect[], held: readonly string[]): Mail {
+  const are = ended.length === 1 ? 'is' : 'are';
+  const haveReturned = ended.every(({ suspicion }) => suspicion.end === 'returned');
+  const subject = `${nameServers(ended)} ${are} ${haveReturned ? 'showing signs of life again' : 'no longer suspected'}`;
+  const voided = ended.filter(({ suspicion }) => suspicion.end === 'void');
+  const sentences = [
+    `${subject}.`,
+    ...(haveReturned
+      ? []
+      : [
+          `${nameServers(voided)} ${voided.length === 1 ? 'was' : 'were'} stopped, restarted, moved or deleted.`,
+        ]),
+    ...(held.length === 0 ? ['This no longer holds any work back.'] : []),
+  ];
+  const items = held.map((breaker) => ({
+    text: `The breaker "${breaker}" stays open, because the cause is still unknown.`,
+    actions: [{ label: 'If it is safe to go on, run', command: resetCommand(breaker) }],
+  }));
+  return operatorMail(site, subject, {
+    headline: sentences.join(' '),
+    sections: [{ key: 'attention', title: 'What to do', state: NEEDS_ATTENTION, items }],
+  });
+}

@@ -1,0 +1,55 @@
+/** Tells the operators of suspected servers, and keeps runs from disturbing them. For use inside a step. */
+
+import { joinClauses } from '../../../../../common/text/sentence.ts';
+import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import { isSuspect, type Suspect, WATCHED_SERVERS } from '../../../tables/watched-servers.ts';
+import { describeSuspects, endOfSuspicionMail, suspicionMail } from '../describe-signs.ts';
+import { listHeldBreakers, listUntoldSuspects, mayBeHarmed, whoShouldHear } from '../suspects.ts';
+import { openStops, readWatchedServers } from './record-signs.ts';
+
+/** Operators hear of the end of a suspicion only if they have heard of its start. Returns whether anything was due. */
+export async function reportSuspects(ctx: Context<unknown>, scope: StepScope): Promise<boolean> {
+  const now = scope.now().getTime();
+  const untold = listUntoldSuspects(await readWatchedServers(scope), now);
+  for (const { id, suspicion } of untold) {
+    const told = whoShouldHear(suspicion, now);
+    await scope
+      .table(WATCHED_SERVERS)
+      .update(id, (row) => (row?.suspicion ? { ...row, suspicion: { ...row.suspicion, told } } : row));
+  }
+  // Steps that ran side by side have each seen only their own suspect.
+  if (untold.some(({ suspicion }) => suspicion.told === 'nobody')) await openStops(scope);
+  const breakers = await scope.table(BREAKERS).all();
+  const send = (key: string, suspects: readonly Suspect[], write: typeof suspicionMail): void => {
+    // Runs that notice the same suspects at the same moment send one mail.
+    const [first] = suspects.map(({ id, suspicion }) => `${id}.${suspicion.noticedAt}`).toSorted();
+    if (first === undefined || ctx.operators.length === 0) return;
+    const held = new Set(suspects.flatMap((suspect) => listHeldBreakers(suspect, breakers)));
+    scope.mail(key, {
+      ...write(ctx, suspects, [...held].toSorted()),
+      id: `${key}.${first}.${suspects.length}`,
+    });
+  };
+  const begun = untold.filter(({ suspicion: { told, end } }) => told === 'nobody' && end === undefined);
+  const ended = untold.filter(({ suspicion: { told, end } }) => told !== 'nobody' && end !== undefined);
+  send('suspicion', begun, suspicionMail);
+  send('end-of-suspicion', ended, endOfSuspicionMail);
+  return untold.length > 0;
+}
+
+/** A move or a restart would destroy the evidence, and perhaps what is left of the guest's work. */
+export async function whySuspectsMustStay(
+  { table }: Pick<StepScope, 'table'>,
+  guests: readonly { readonly id: string }[],
+): Promise<string | undefined> {
+  const rows = await Promise.all(guests.map(({ id }) => table(WATCHED_SERVERS).get(id)));
+  if (!rows.some(isSuspect)) return undefined;
+  const breakers = await table(BREAKERS).all();
+  const suspects = rows.filter((row) => mayBeHarmed(row, breakers));
+  if (suspects.length === 0) return undefined;
+  return joinClauses(
+    describeSuspects(suspects),
+    'Nightshift does not move or restart such a server, so the drain has to wait for its repair',
+  );
+}

@@ -1,0 +1,8 @@
+/** Whether a server's guest is really running, so that Nova can be asked for its diagnostics. */
+import type { Server } from './cloud.ts';
+
+export type GuestStatus = Pick<Server, 'hypervisor' | 'status' | 'task' | 'isGuestPaused'>;
+
+export function isGuestRunning(server: GuestStatus | undefined): server is GuestStatus {
+  return server?.status === 'ACTIVE' && server.task === undefined && !server.isGuestPaused;
+}

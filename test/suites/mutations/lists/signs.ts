@@ -1,0 +1,44 @@
+/** Bugs in the guards that notice guests without signs of life. */
+import { mutantsOf } from '../mutant.ts';
+
+const SOURCE = 'src/modules/hypervisors';
+const RULES = ['test/modules/hypervisors/harm/signs'];
+const NIGHTS = ['test/modules/hypervisors/nights/signs-of-life.system.test.ts'];
+
+export const SIGN_GUARDS = [
+  ...mutantsOf(`${SOURCE}/harm/signs/judge-signs.ts`, RULES, [
+    ['a heartbeat that stands still counts', ' || seconds === earlier.seconds', ''],
+    ['a sign that cannot be read is missing', 'presence[sign] === false', '!presence[sign]'],
+    ['a sign that was never there is missing', 'absent.filter((sign) => expected.includes(sign))', 'absent'],
+  ]),
+  ...mutantsOf(`${SOURCE}/harm/signs/sign-stops.ts`, RULES, [
+    ['one guest stops a tried kernel', 'suspect.signs?.isKernelUntried ?', 'true ?'],
+    ['two harmful moves stop only their hosts', "'not-back', 1,", "'not-back', 2,"],
+    ['a failed boot beside a good one stops the kernel', 'guests.every(', 'guests.some('],
+  ]),
+  ...mutantsOf(`${SOURCE}/harm/signs/steps/check-signs.ts`, NIGHTS, [
+    ['guests keep moving while a heartbeat is late', ' || isAnyGuestLate(scope, settings)', ''],
+    ['guests follow each other to an untried kernel without a verdict', 'isInRing || isCutOff', 'isCutOff'],
+    ['a ring ends without another look at its guests', '(signs.isKernelUntried || isInTree', '(isInTree'],
+  ]),
+  ...mutantsOf(
+    `${SOURCE}/harm/signs/steps/inspect-signs.ts`,
+    ['test/modules/hypervisors/nights/silence.system.test.ts'],
+    [['the guests of a dead host stop the whole site', 'if (isNewlyMissing &&', 'if (false &&']],
+  ),
+  ...mutantsOf(`${SOURCE}/harm/signs/steps/record-signs.ts`, NIGHTS, [
+    ['a restart acquits the kernel', "if (signs.state === 'alive') await endCause", 'await endCause'],
+  ]),
+  ...mutantsOf(`${SOURCE}/harm/signs/steps/handle-suspects.ts`, NIGHTS, [
+    ['a suspected server is moved', '!rows.some(isSuspect)', 'true'],
+  ]),
+  ...mutantsOf(`${SOURCE}/harm/breakers/steps/stopped-kernels.ts`, NIGHTS, [
+    ['the host of a suspected server gets more', ', ...Object.fromEntries(held)', ''],
+  ]),
+  ...mutantsOf(`${SOURCE}/drain/steps/first-guests-first.ts`, NIGHTS, [
+    ['the first guest of a host has no heartbeat', 'arrivals.length < 2', 'true'],
+  ]),
+  ...mutantsOf(`${SOURCE}/notices/outcomes/steps/judge-interruption.ts`, NIGHTS, [
+    ['a server is called running without evidence', 'isConfirmed ? undefined : true', 'undefined'],
+  ]),
+];

@@ -2,6 +2,7 @@
  * The table of harms: plays each harm with each reach and each way in, and prints the hosts and guests that it has harmed.
  *
  *   npm run test:harms -- [--choice] [PATTERN...]
+ *   npm run test:harms -- --many-kinds
  *
  * A cell is played if its name matches all patterns. `var/bench/` gets the events and mails of each.
  */
@@ -9,6 +10,7 @@ import '../../../src/use-modules.ts';
 import { parseArgs } from 'node:util';
 import { openLog } from '../bench/life-log.ts';
 import { HARMS } from './harms.ts';
+import { playManyKinds } from './many-kinds.ts';
 import { type Cell, play, REACHES } from './play.ts';
 import { WAYS_IN } from './ways-in.ts';
 
@@ -38,9 +40,16 @@ function nameOf({ harm, reach, way }: Cell): string {
 }
 
 const { values, positionals } = parseArgs({
-  options: { choice: { type: 'boolean' } },
+  options: { choice: { type: 'boolean' }, 'many-kinds': { type: 'boolean' } },
   allowPositionals: true,
 });
+if (values['many-kinds']) {
+  const log = openLog('harms-many-kinds');
+  console.log(`${log.stem}.log will have every event and mail.`);
+  const { days, isInTime } = await playManyKinds(log.trace).finally(() => log.close());
+  console.log(`The kernels took ${days.map((taken) => taken.toFixed(1)).join(', ')} days.`);
+  process.exit(isInTime ? 0 : 1);
+}
 const cells = (values.choice ? CHOICE : listCells()).filter((cell) =>
   positionals.every((pattern) => new RegExp(pattern).test(nameOf(cell))),
 );

@@ -30,7 +30,7 @@ export function describeOutcome(outcome: RebootOutcome): StructuredReport {
 }
 
 /** Never advises what has just been tried. */
-function adviseAfterFailure({ name, reason, run, failedAgainAfter }: RebootOutcome): ReportItem {
+export function adviseAfterFailure({ name, reason, run, failedAgainAfter }: RebootOutcome): ReportItem {
   if (reason?.code === SERVERS_DOWN) return { text: REPAIR_SERVERS };
   if (failedAgainAfter !== 'resume')
     return { text: '', actions: [resumeAction(run, 'Resume it after the fix')] };

@@ -36,3 +36,7 @@ export function currentRepairCheck(
 ): RepairCheck | undefined {
   return record?.verdict === Verdict.failed && check?.failedAt === record.at ? check : undefined;
 }
+
+export function isUnrepaired(check: RepairCheck | undefined): boolean {
+  return check?.kind === 'away' || check?.kind === 'broken';
+}

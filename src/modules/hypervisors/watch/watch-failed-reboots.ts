@@ -11,9 +11,11 @@ import type { Engine } from '../../../core/engine/engine.ts';
 import { isOver, type RunBrief } from '../../../core/engine/runs/runs.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
 import { findFailedStart, nameStartTry } from '../drain/stop-and-start/start-tries.ts';
+import { failureCause } from '../harm/breakers/causes.ts';
 import { isStillDown } from '../harm/lost-servers/still-down.ts';
 import { judgeReach, type MachineReading } from '../machine/probes/reach.ts';
 import { probeHypervisors, unlessCloudIsAway } from '../machine/probes/steps/probe-machines.ts';
+import { targetBreaker } from '../names/breakers.ts';
 import { DRAIN_JOB, REBOOT_JOB, RETURN_JOB } from '../names/jobs.ts';
 import { ONLY_SERVERS, SERVERS_DOWN } from '../names/reason.ts';
 import { Verdict } from '../names/verdict.ts';
@@ -23,7 +25,12 @@ import { ENABLED, findStepToRepeat, isOurBoot, isOutageOfEarlierRelease } from '
 import { CLAIMS, currentClaim } from '../tables/claims.ts';
 import { runIdInReason } from '../tables/disable-reason.ts';
 import { REBOOTS, type RebootRecord } from '../tables/reboots.ts';
-import { currentRepairCheck, REPAIR_CHECKS, type RepairCheck } from '../tables/repair-checks.ts';
+import {
+  currentRepairCheck,
+  isUnrepaired,
+  REPAIR_CHECKS,
+  type RepairCheck,
+} from '../tables/repair-checks.ts';
 import { isLeftOffBy, SERVER_MOVES } from '../tables/servers.ts';
 import { LOST_SERVERS, type LostServer } from '../tables/watched-servers.ts';
 import { mayFollowUp } from './arming.ts';
@@ -85,6 +92,11 @@ export function failedRebootWatch({ config, clientsOf, engine }: BackgroundConte
       repeatChecks(engine(), clientsOf(REBOOT_JOB), { name, record, reading, earlier }),
     );
     if (check === undefined) return;
+    // Only a change opens the breaker, so that a person's reset lasts.
+    if (check.isEnabled && check.kind === 'broken' && check.since !== earlier?.since) {
+      const why = `${name} has been enabled, but still fails its checks`;
+      yield { kind: 'stop', run: record.run, breaker: targetBreaker(name), why, cause: failureCause(name) };
+    }
     if (JSON.stringify(check) !== JSON.stringify(earlier))
       yield { kind: 'repair-check', hypervisor: name, check };
 
@@ -150,8 +162,9 @@ export function failedRebootWatch({ config, clientsOf, engine }: BackgroundConte
 }
 
 /** Only its own run can repeat what has failed after the checks, such as a test server. */
-function canEndWithoutRun({ kind, work }: RepairCheck): boolean {
-  return kind !== 'away' && kind !== 'broken' && work !== undefined && !(work as FailedWork).hasPassedChecks;
+function canEndWithoutRun(check: RepairCheck): boolean {
+  const work = check.work as FailedWork | undefined;
+  return !isUnrepaired(check) && work !== undefined && !work.hasPassedChecks;
 }
 
 function afterFault(step: string, why = 'the hypervisor and OpenStack are answering again'): Retry {

@@ -152,6 +152,7 @@ it('says which servers are still down after a failed reboot, and after a resume 
   expect(first.subjects).toEqual([`${ALICE}: Your server gpu-a is still down`, failed]);
   expect(first.textTo(OPERATORS)).toContain('nightshift resume');
   expect(second.subjects).toEqual([failed]);
+  expect(second.textTo(OPERATORS)).not.toContain('nightshift resume');
   expect(third.subjects).toEqual([
     `${ALICE}: Your server gpu-a is running again`,
     `${OPERATORS}: [nightshift] hv1 was rebooted after its wait`,

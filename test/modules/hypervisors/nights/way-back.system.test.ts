@@ -16,11 +16,11 @@ import {
 } from '../support/repair-stories.ts';
 
 it.for<Story>([
-  ['does not boot', 'is mended after eight days', 'enable'],
+  ['does not boot', 'is mended', 'enable'],
   ['does not boot', 'is given a newer kernel', 'resume'],
   ['loses memory', 'is taken back', 'resume'],
   ['fails in dpkg', 'is not repaired', 'enable'],
-  ['fails in dpkg', 'is mended', 'enable'],
+  ['fails in dpkg', 'is mended after eight days', 'enable'],
   ['fails in dpkg', 'is rebooted by hand', 'resume'],
   ['keeps its default kernel', 'is not repaired', 'enable'],
 ])(STORY_TITLE, (story) => playRepair(story));
@@ -98,6 +98,20 @@ it('ends the failure of an enabled host once it is repaired, even if its run has
   await site.pass(25 * MINUTE_MS);
 
   expect([await site.openBreakers(), site.countRunning(), (await site.status()).needs]).toEqual([[], 2, []]);
+});
+
+it('moves no server to a host that was enabled without a repair, until it is repaired', async () => {
+  const site = await openFailedSite('loses memory', { rings: [], maxFailed: 2 });
+  await site.enable();
+  await site.pass(5 * MINUTE_MS);
+  await site.skip(DAY_MS);
+  expect(site.events('moved')).toEqual([]);
+
+  site.boot();
+  await site.pass(20 * MINUTE_MS);
+  await site.skip(DAY_MS);
+
+  expect([await site.openBreakers(), site.hv2.boot.kernel]).toEqual([[], KERNEL]);
 });
 
 it('shows the present reason of a failed host, and then that it is sound, but does not enable it', async () => {

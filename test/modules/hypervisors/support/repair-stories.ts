@@ -160,7 +160,8 @@ export async function playRepair([failure, repair, act]: Story, killPoint?: Kill
   expect([site.disabled(), await site.openBreakers()]).toEqual([['hv1'], stops]);
 
   // A kill just before the request for a reboot rightly needs a person. The runs of the next night are spared too.
-  if (killPoint) site.killAtEachStep(killPoint, new RegExp(`"reboot hv1"|^(?!..${(await site.run()).id}")`));
+  const killedAt =
+    killPoint && site.killAtEachStep(killPoint, new RegExp(`"reboot hv1"|^(?!..${(await site.run()).id}")`));
   const actedAt = world.now;
   await site[act]();
   await site.pass(5 * MINUTE_MS);
@@ -180,6 +181,7 @@ export async function playRepair([failure, repair, act]: Story, killPoint?: Kill
     expect(needs.map(({ headline }) => headline).join()).toContain('hv1 failed');
   } else {
     const kernel = repair === 'is given a newer kernel' ? NEWER_KERNEL : KERNEL;
+    if (killedAt) expect([...killedAt].join()).toMatch(/uncordon hv1.*remember hv1/);
     expect([after, needs]).toEqual([[[], [], 2], []]);
     expect([hv1.boot.kernel, hv2.boot.kernel]).toEqual([kernel, kernel]);
   }

@@ -42,7 +42,7 @@ export const REPAIR_GUARDS = [
   ),
   ...mutantsOf(`${SOURCE}/reboot/repair/steps/end-failure.ts`, WAY_BACK, [
     ['a host that fell back clears the kernel', 'WAYS_BACK[way].clearsKernel', 'true'],
-    ['a site without rings loses its stop', 'closed.length > 0 && ', 'false && '],
+    ['a site without rings loses its stop', 'closed.includes(ALL_REBOOTS)', 'false'],
     [
       'a resume ignores a crash on the kernel',
       "now().getTime()).state !== 'open'",
@@ -58,5 +58,8 @@ export const REPAIR_GUARDS = [
   ]),
   ...mutantsOf(`${SOURCE}/drain/stop-and-start/start-tries.ts`, WAY_BACK, [
     ['a server is started days later', 'now - failure.at < DAY_MS', 'true'],
+  ]),
+  ...mutantsOf(`${SOURCE}/watch/watch-failed-reboots.ts`, WAY_BACK, [
+    ['a broken host that somebody has enabled gets servers', 'check.since !== earlier?.since', 'false'],
   ]),
 ];

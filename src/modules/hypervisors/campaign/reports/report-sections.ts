@@ -10,6 +10,7 @@ import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { SERVERS_DOWN } from '../../names/reason.ts';
 import { REPAIR_SERVERS } from '../../obstacles/describe-outcome.ts';
 import type { PlannedReboot } from '../../planner/reboot-plan.ts';
+import { adviseAfterFailure } from '../../reboot/outcome-report.ts';
 import type { RebootOutcome } from '../../reboot/reboot-outcome.ts';
 import { enableCommand } from '../../tables/disable-reason.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
@@ -93,6 +94,8 @@ export function failureItem(failure: RebootOutcome): ReportItem {
     };
   if (failure.reason?.code === SERVERS_DOWN)
     return { ...item, text: reportText`${item.text} ${REPAIR_SERVERS}`, actions: [show] };
+  if (failure.failedAgainAfter !== undefined)
+    return { ...item, actions: [show, ...(adviseAfterFailure(failure).actions ?? [])] };
   if (failure.awaitsSecondLook)
     return {
       ...item,

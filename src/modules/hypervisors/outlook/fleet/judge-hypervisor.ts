@@ -16,6 +16,7 @@ import {
   runIdInReason,
 } from '../../tables/disable-reason.ts';
 import type { Maintenance } from '../../tables/maintenances.ts';
+import { isUnrepaired } from '../../tables/repair-checks.ts';
 import { describeUpdates } from '../../updates/patched/describe-updates.ts';
 import { isPatched } from '../../updates/patched/patch-verdict.ts';
 import { whyNoUpdates } from '../../updates/patched/update-rules.ts';
@@ -92,7 +93,7 @@ function judgeState(facts: StoredFacts): ExplainedState {
 
   const rebootSinceAnswer = findRebootSinceAnswer(facts);
   const isStillDisabled = disabled !== undefined && runIdInReason(disabled) === reboot?.run;
-  const isEnabledUnrepaired = disabled === undefined && facts.repairCheck?.kind === 'broken';
+  const isEnabledUnrepaired = disabled === undefined && isUnrepaired(facts.repairCheck);
   if (
     reboot?.verdict === Verdict.failed &&
     (rebootSinceAnswer !== undefined || isStillDisabled || isEnabledUnrepaired)

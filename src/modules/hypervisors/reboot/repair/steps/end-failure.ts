@@ -15,6 +15,7 @@ import {
 import { kernelBreaker } from '../../../harm/breakers/reboot-breakers.ts';
 import { endCause, openBreaker } from '../../../harm/breakers/steps/change-breakers.ts';
 import { isSinceLastReset } from '../../../harm/crashed-machines/crashes.ts';
+import { ALL_REBOOTS } from '../../../names/breakers.ts';
 import type { RebootRecord } from '../../../tables/reboots.ts';
 import { WAYS_BACK, type WayBack } from '../ways-back.ts';
 
@@ -34,7 +35,7 @@ export async function endFailure(
   const breakers = await scope.table(BREAKERS).all();
   const isHeld = breakers.values().some(({ causes }) => causes?.some(({ faults }) => faults.includes(cause)));
   const breaker = kernelBreaker(kernel);
-  if (closed.length > 0 && !isHeld && isSinceLastReset(withoutCauses(breakers.get(breaker)), at))
+  if (closed.includes(ALL_REBOOTS) && !isHeld && isSinceLastReset(withoutCauses(breakers.get(breaker)), at))
     await openBreaker(scope, breaker, {
       why: `${name} did not come up with this kernel`,
       causes: causedBy([cause]),

@@ -6,7 +6,7 @@
 import { CallError } from '../../../../../common/errors.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import { BREAKERS, isOpenFor } from '../../../../../core/breakers/breakers.ts';
-import type { Context } from '../../../../../core/context.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
 import { kernelBreaker } from '../../../harm/breakers/reboot-breakers.ts';
 import { resumeWatch } from '../../../harm/crashed-machines/steps/watch-machine.ts';
 import { askNextKernel } from '../../../machine/next-boot/steps/check-kernel.ts';
@@ -16,10 +16,12 @@ import { unlessCloudIsAway } from '../../../machine/probes/steps/probe-machines.
 import { bootTimeoutOf } from '../../../options/boot-timeout.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
+import { withAnswer } from '../../../tables/merge-last-seen.ts';
 import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
 import { PACKAGE_MANAGERS } from '../../../updates/package-managers/package-managers.ts';
 import { askPackages } from '../../../updates/package-managers/steps/ask-packages.ts';
 import { describeNextBootProblem } from '../../../updates/reboot-need/next-boot.ts';
+import { findNeed } from '../../../updates/reboot-need/steps/find-need.ts';
 import { type BootReply, describeFailedChecks } from '../../boot-checks/post-reboot-checks.ts';
 import { howToAccept, type Inspection, verifyBoot } from '../../boot-checks/steps/verify-boot.ts';
 import {
@@ -67,7 +69,10 @@ export async function judgeFailedHost(
       if (watched?.kernel === boot.running && watched.crashes.length > 0) return;
       if (chooseWayBack(host, boot) === 'updated')
         await beginWatchingForCrashes(ctx, scope, { name, expected, boot });
-      else await resumeWatch(scope, name, boot.bootId);
+      else {
+        await resumeWatch(scope, name, boot.bootId);
+        await renewAnswer(ctx, scope, name);
+      }
     },
   });
   // Earlier releases have stored no way in the return of an orphan.
@@ -77,6 +82,15 @@ export async function judgeFailedHost(
     bootId = '',
   } = checks.find((check) => check.name === 'kernel') ?? {};
   return { way, kernel, bootId, checks };
+}
+
+/** What a campaign has found while the host was broken would stay in every view until the next one. */
+async function renewAnswer(ctx: Context<RebootSettings>, scope: StepScope, name: string): Promise<void> {
+  const rows = scope.table(LAST_SEEN);
+  if ((await rows.get(name))?.answer?.need !== 'unclear') return;
+  const at = scope.now().getTime();
+  const need = await findNeed(ctx, name, scope, { settings: ctx.options });
+  await rows.update(name, (seen) => seen && withAnswer(seen, need, at));
 }
 
 /** One round of the same checks, which does not wait for heartbeats. Undefined if they pass. */

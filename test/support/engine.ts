@@ -26,7 +26,7 @@ export interface TestEngine<Clients extends object> {
   /** Resolves when it has died at its death point. */
   readonly died: Promise<void>;
   /** Discards everything it writes from now on, as if the process were gone. */
-  die(): void;
+  readonly die: () => void;
 }
 
 export interface TestBed {

@@ -16,7 +16,7 @@ async function openRun() {
     hasPointOfNoReturn: true,
     retry: { firstMs: 1 },
   };
-  const step = { options, check: async (_: StepScope): Promise<unknown> => undefined };
+  const step = { options, check: async (_scope: StepScope): Promise<unknown> => undefined };
   /** The number of each try that has acted. */
   const acts: number[] = [];
   const job: Job<z.ZodType, object> = {

@@ -32,6 +32,7 @@ import {
 import { sortForReboot } from './reboot-sort-order.ts';
 import { allowsLastResort } from './restarts/last-resort.ts';
 import { type Postponement, postponeForRestarts } from './restarts/restart-dates.ts';
+import { withRingsFirst } from './rings/kind-rings.ts';
 import type { GuestSource } from './rings/ring-guests.ts';
 import { listUnderWay } from './rings/rings.ts';
 import { applyRoom, markScarceRoom, withRestarts, withRoom } from './room/apply-room.ts';
@@ -113,8 +114,10 @@ interface Candidates {
 }
 
 /** Stores tonight's drains in `roomOrder`. Of all the rules, only the rings apply to new waits. */
-function applyStartLimits(input: RebootPlanInput, roomOrder: RoomOrder, { queue, waits }: Candidates) {
-  const { limit, exclusions } = input;
+function applyStartLimits(input: RebootPlanInput, roomOrder: RoomOrder, candidates: Candidates) {
+  const { limit, exclusions, startLimits } = input;
+  const { waits } = candidates;
+  const queue = withRingsFirst(candidates.queue, createRulesFor(input, candidates).rings);
   const rules = createRulesFor(input, { queue, waits });
   const reboots = applyStartRules(queue, [...rules.all, roomOrder.limitByRoom(limit)], limit);
   const newWaits = waits.filter((wait) => !isUnderWay(wait));
@@ -124,7 +127,15 @@ function applyStartLimits(input: RebootPlanInput, roomOrder: RoomOrder, { queue,
     const held = withWhy([{ code, facts: { finding: why } }], exclusions.zone);
     // The servers that block a hypervisor will still be there when its ring begins.
     const blocking = newWaits.find((wait) => wait.name === name)?.reasons ?? [];
-    return { name, ...held, reasons: [...held.reasons, ...blocking] };
+    const followsAt = rules.rings.followsAt(name);
+    const followsTonight =
+      followsAt !== undefined && isTonight(followsAt, startLimits.window, exclusions.now);
+    return {
+      name,
+      ...held,
+      reasons: [...held.reasons, ...blocking],
+      ...(followsTonight && { laterTonight: toIso(followsAt) }),
+    };
   });
   const allowedWaits = [...waits.filter(isUnderWay), ...startingWaits.order];
   const tonight = reboots.order.map(({ name }) => ({

@@ -150,7 +150,7 @@ export type LeftOutHypervisor = {
   readonly isBlocked?: true;
   /** Set if it is left out only for lack of room, so that the campaign asks again after its reboots. */
   readonly lacksRoom?: true;
-  /** Set if its only obstacle is a notice period that ends at this time of the same night. */
+  /** Set if its only obstacle is a notice period or the trial of its kind, which ends at this time of the same night. */
   readonly laterTonight?: string;
 };
 

@@ -6,11 +6,12 @@
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { type SiteWindow, windowAt } from '../../../../common/time/window.ts';
 import { Verdict } from '../../names/verdict.ts';
-import { SAME_RUN_MS } from '../../options/timetable.ts';
+import { LONG_AGO, SAME_RUN_MS } from '../../options/timetable.ts';
 import { ENOUGH_OF_FLEET, predictorFor } from '../../planner/prediction.ts';
 import { listGuestSources } from '../../planner/reboot-order.ts';
 import type { PlannedReboot, RebootPlanInput } from '../../planner/reboot-plan.ts';
 import { sortForReboot } from '../../planner/reboot-sort-order.ts';
+import { withRingsFirst } from '../../planner/rings/kind-rings.ts';
 import { createStartRules, endOfEarlyNight } from '../../planner/start-limits.ts';
 import { kernelToBoot, type RebootNeed } from '../../tables/reboot-need.ts';
 import { nextRebootRecord, type RebootRecord } from '../../tables/reboots.ts';
@@ -114,10 +115,14 @@ class ProjectedCampaign {
     }
   }
 
+  /** A run waits for a notice period or a trial that ends within its window. Without a window, it waits only briefly. */
+  #lastStart({ start, startBy }: RunTimes): EpochMs {
+    return this.#conditions.window === undefined ? start + SAME_RUN_MS : startBy;
+  }
+
   /** Returns the hypervisors that no claim or notice period keeps out of this run, in the run's order. */
   #listReady(times: RunTimes, predictSeconds: (planned: PlannedReboot) => number): PlannedReboot[] {
-    // A run waits for a notice period that ends within its window. Without a window, it waits only briefly.
-    const lastStart = this.#conditions.window === undefined ? times.start + SAME_RUN_MS : times.startBy;
+    const lastStart = this.#lastStart(times);
     const ready = [...this.#remaining.values()]
       .filter(({ availableFrom, notBefore }) => availableFrom <= times.start && notBefore < lastStart)
       .map((planned) => asSeenAt(times.start, planned))
@@ -127,23 +132,31 @@ class ProjectedCampaign {
   }
 
   /** Returns the hypervisors that the limit, the window, the budgets and the rings allow in this run. */
-  #applyStartRules(queue: readonly PlannedReboot[], times: RunTimes): PlannedReboot[] {
+  #applyStartRules(ready: readonly PlannedReboot[], times: RunTimes): PlannedReboot[] {
     const allowed = new Map<string, PlannedReboot>();
     const isStillToReboot = (name: string) => name in this.#needs && !allowed.has(name);
     const waitsForRoom = ({ after: hypervisorThatFreesRoom }: PlannedReboot) =>
       hypervisorThatFreesRoom !== undefined && isStillToReboot(hypervisorThatFreesRoom);
-    const withRoom = queue.filter((planned) => !waitsForRoom(planned)).map(({ name }) => name);
     const work = {
-      sources: listGuestSources(queue),
+      sources: listGuestSources(ready),
       reach: this.#conditions.plannerInput.rules,
       underWay: [],
     };
-    const { rings, budget } = createStartRules(this.#stateAt(times.start), withRoom, work);
+    const state = this.#stateAt(times.start);
+    const createRules = (order: readonly PlannedReboot[]) =>
+      createStartRules(
+        state,
+        order.filter((planned) => !waitsForRoom(planned)).map(({ name }) => name),
+        work,
+      );
+    const queue = withRingsFirst(ready, createRules(ready).rings);
+    const { rings, budget } = createRules(queue);
     const whyRefused = (planned: PlannedReboot): string | undefined => {
       if (waitsForRoom(planned)) return `its servers fit elsewhere only after the reboot of ${planned.after}`;
       if (!fitsWindow(planned.needSeconds, times.start, times))
         return 'its drain and reboot may take longer than the window';
-      return budget.whyNot(planned) ?? rings.whyNot(planned);
+      const followsTonight = (rings.followsAt(planned.name) ?? Infinity) < this.#lastStart(times);
+      return budget.whyNot(planned) ?? (followsTonight ? undefined : rings.whyNot(planned));
     };
 
     this.#whyLeftOut.clear();
@@ -158,6 +171,7 @@ class ProjectedCampaign {
       budget.take(planned);
       allowed.set(planned.name, {
         ...planned,
+        notBefore: Math.max(planned.notBefore ?? LONG_AGO, rings.followsAt(planned.name) ?? LONG_AGO),
         bringsFirstGuests: rings.bringsFirstGuests(planned.name) || undefined,
       });
     }

@@ -26,6 +26,10 @@ type FindRollout = (hypervisor: string) => KindRollout | undefined;
 export interface RolloutRule extends RingRule {
   /** For hypervisors that begin to wait for their servers. They take their places in their kind's ring afterwards. */
   readonly forWaits: RingRule;
+  /** When the hypervisor may follow, if only the trial of its kind holds it back. */
+  followsAt(name: string): EpochMs | undefined;
+  /** Whether the trial of its kind still needs members or guests. */
+  isAwaited(name: string): boolean;
 }
 
 /** All rings of the site as one rule. */
@@ -33,7 +37,8 @@ export function limitByRollout(settings: RingSettings, input: RingInput): Rollou
   const { rings, ringDays } = settings;
   const shared = limitByRings(settings, input);
   const ring = rings.find(isRingOfKinds);
-  if (ring === undefined) return { ...shared, forWaits: shared };
+  if (ring === undefined)
+    return { ...shared, forWaits: shared, followsAt: () => undefined, isAwaited: () => false };
 
   const earlierRings = rings.slice(0, rings.indexOf(ring));
   const earlier = limitByRings({ ringDays, rings: [...earlierRings, 'all'] }, input);
@@ -49,6 +54,17 @@ export function limitByRollout(settings: RingSettings, input: RingInput): Rollou
   return {
     ...shared,
     forWaits: earlier,
+    followsAt(name) {
+      const rollout = findRollout(name);
+      const triedAt = (rollout && endOfTrial(rollout, ringDays)) ?? input.now;
+      return triedAt > input.now && !isEarly(name) && shared.whyNot({ name }) === undefined
+        ? triedAt
+        : undefined;
+    },
+    isAwaited(name) {
+      const rollout = findRollout(name);
+      return rollout?.hasServers === true && (hasPlace(rollout) || rollout.guests.areMissing);
+    },
     whyNot({ name }) {
       const rollout = findRollout(name);
       const whyTooEarly = earlier.whyNot({ name });
@@ -75,6 +91,25 @@ export function limitByRollout(settings: RingSettings, input: RingInput): Rollou
     bringsFirstGuests: (name) => firstSources.has(name) || earlier.bringsFirstGuests(name),
     competesForPlace: (name) => shared.competesForPlace(name) || findRollout(name)?.completed.length === 0,
   };
+}
+
+/**
+ * Moves the members of the kinds' rings to the front of the queue, behind announced restarts. A full night would otherwise
+ * never reach them. This uses up `rule`.
+ */
+export function withRingsFirst<
+  Host extends { readonly name: string; readonly isAnnounced?: boolean; readonly after?: string | undefined },
+>(queue: readonly Host[], rule: RolloutRule): readonly Host[] {
+  const members = new Set<Host>();
+  for (const host of queue) {
+    if (host.after !== undefined || !rule.isAwaited(host.name) || rule.whyNot(host) !== undefined) continue;
+    rule.take(host);
+    members.add(host);
+  }
+  if (members.size === 0) return queue;
+  const goesFirst = (host: Host): boolean =>
+    members.has(host) || (host.isAnnounced === true && host.after === undefined);
+  return [...queue.filter(goesFirst), ...queue.filter((host) => !goesFirst(host))];
 }
 
 /** The function returns one object for all hypervisors of a kind that need the same kernel. */

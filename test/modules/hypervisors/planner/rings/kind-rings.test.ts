@@ -14,7 +14,10 @@ import {
   summarizeRollout,
 } from '../../../../../src/modules/hypervisors/outlook/fleet/rollouts.ts';
 import { RingDates } from '../../../../../src/modules/hypervisors/planner/restarts/ring-dates.ts';
-import { limitByRollout } from '../../../../../src/modules/hypervisors/planner/rings/kind-rings.ts';
+import {
+  limitByRollout,
+  withRingsFirst,
+} from '../../../../../src/modules/hypervisors/planner/rings/kind-rings.ts';
 import { applyStartRules } from '../../../../../src/modules/hypervisors/planner/start-rules.ts';
 import { ANYWHERE } from '../../../../../src/modules/openstack/fleet/migration-compatibility.ts';
 import { hypervisor, needsNone, needsReboot, server } from '../../../../support/builders.ts';
@@ -78,6 +81,23 @@ it.each<[string, string, Record<string, number>, string]>([
   ['a kind without guests waits only for the first ring', 'B1 B2 B3', FIRST_RING, 'B1 B2 B3'],
 ])('%s', (_, queue, passed, expected) => {
   expect(tonight(queue, passed).join(' ')).toBe(expected);
+});
+
+it('begins the night with the rings, and knows when a kind on trial may follow', () => {
+  const input = inputOf('a3 c3 B1 a4 b2 b3', { ...FIRST_RING, c1: 20, C2: 20 });
+  const rule = limitByRollout({ rings: RINGS, ringDays: 1 }, input);
+
+  const queue = withRingsFirst(
+    input.ready.map((name) => ({ name })),
+    rule,
+  );
+
+  expect(queue.map(({ name }) => name).join(' ')).toBe('B1 b2 a3 c3 a4 b3');
+  expect(['a3', 'b3', 'c3'].map((name) => rule.followsAt(name))).toEqual([
+    undefined,
+    undefined,
+    hoursAgo(-4),
+  ]);
 });
 
 it('keeps the size of a ring that comes after those of the kinds', () => {

@@ -1,4 +1,4 @@
-/** Gives hypervisors a turn later in the night, once the notice period for their servers has ended. */
+/** Gives hypervisors a turn later in the night, once the notice period for their servers or the trial of their kind has ended. */
 import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
 import type { PlannedReboot } from '../../../planner/reboot-plan.ts';
@@ -18,9 +18,9 @@ export async function awaitEndOfNotice(
 ): Promise<readonly PlannedReboot[]> {
   const { held } = night.plan;
   if (turnsLeft(ctx, night) <= 0 || held.every(({ laterTonight }) => laterTonight !== at)) return [];
-  const label = 'Wait for the notice period to end';
+  const label = 'Wait for a notice period or a trial to end';
   const wait = {
-    why: 'the end of a notice period',
+    why: "the end of a notice period or of a kernel's trial",
     withinMs: Number.POSITIVE_INFINITY,
     everyMs: MINUTE_MS,
     label,

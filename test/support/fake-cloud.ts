@@ -494,6 +494,11 @@ export class FakeCloud extends FakeHostServices implements Cloud {
     return { hasSentPackets: true };
   }
 
+  /** It has no libvirt. */
+  async domainName(): Promise<string | undefined> {
+    return undefined;
+  }
+
   /** Its servers have no ports. */
   async arePortsActive(): Promise<boolean | undefined> {
     return undefined;

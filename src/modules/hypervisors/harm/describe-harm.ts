@@ -50,7 +50,7 @@ export type ServerReview = {
 /** The harm that has opened a breaker; undefined if there is none. */
 export function describeStoppingHarm(review: ServerReview | undefined): string | undefined {
   const crashes = review?.crashes?.filter(({ isBlamed }) => isBlamed) ?? [];
-  const lost = review?.lost.filter(({ isBlamed }) => isBlamed) ?? [];
+  const lost = review?.lost.filter(({ isBlamed, isTolerated }) => isBlamed && !isTolerated) ?? [];
   if (crashes.length + lost.length === 0) return undefined;
   return joinClauses(
     crashes.length > 0 ? describeCrashes(crashes) : undefined,
@@ -81,7 +81,7 @@ export function reviewSections(review: ServerReview | undefined): ReportSection[
 }
 
 function describeOpenedBreakers({ lost, crashes = [] }: ServerReview): ReportItem[] {
-  const stopsAllReboots = lost.some((loss) => loss.isBlamed && !isHostFailure(loss));
+  const stopsAllReboots = lost.some((loss) => loss.isBlamed && !isHostFailure(loss) && !loss.isTolerated);
   const kernels = [...lost, ...crashes].flatMap(({ isBlamed, kernel }) => (isBlamed && kernel) || []);
   const breakers = [...(stopsAllReboots ? [ALL_REBOOTS] : []), ...new Set(kernels.map(kernelBreaker))];
   if (breakers.length === 0) return [];

@@ -11,7 +11,7 @@ import { enableCommand } from '../tables/disable-reason.ts';
 import type { LostServer } from '../tables/watched-servers.ts';
 import { isHostFailure } from '../tables/watched-servers.ts';
 import { kernelBreaker } from './breakers/reboot-breakers.ts';
-import { lossSection, MAX_NAMED, type OwnersOfLosses } from './lost-servers/describe-losses.ts';
+import { lossSection, MAX_NAMED, nameHarm, type OwnersOfLosses } from './lost-servers/describe-losses.ts';
 
 interface Alarm {
   readonly lost: readonly LostServer[];
@@ -25,14 +25,10 @@ interface Alarm {
 export function lossMail(site: MailSite, alarm: Alarm): Mail {
   const { lost, owners } = alarm;
   const hosts = formatList([...new Set(lost.map(({ hypervisor }) => hypervisor))], MAX_NAMED);
-  const subject = `${formatCount(lost.length, 'server was', 'servers were')} lost on ${hosts}`;
-  const blamed = lost.filter(({ isBlamed }) => isBlamed);
-  const until = blamed.length > 0 ? 'until you reset the breaker' : 'until its next run';
-  const consequence = lost.every(isHostFailure)
-    ? 'The cause is a failure of the hypervisor, so find out why it went down.'
-    : `Nightshift has stopped migrating servers ${until}.`;
+  const subject = `${formatCount(lost.length, 'server was', 'servers were')} ${nameHarm(lost)} on ${hosts}`;
+  const blamed = lost.filter(({ isBlamed, isTolerated }) => isBlamed && !isTolerated);
   return operatorMail(site, subject, {
-    headline: `${subject}. ${consequence}`,
+    headline: `${subject}. ${describeConsequence(lost, blamed)}`,
     sections: [
       lossSection(lost, owners),
       {
@@ -43,6 +39,14 @@ export function lossMail(site: MailSite, alarm: Alarm): Mail {
       },
     ],
   });
+}
+
+function describeConsequence(lost: readonly LostServer[], blamed: readonly LostServer[]): string {
+  if (lost.every(isHostFailure))
+    return 'The cause is a failure of the hypervisor, so find out why it went down.';
+  if (lost.every(({ isTolerated }) => isTolerated))
+    return 'That hypervisor cannot be drained until you have corrected the state in Nova.';
+  return `Nightshift has stopped migrating servers ${blamed.length > 0 ? 'until you reset the breaker' : 'until its next run'}.`;
 }
 
 function listRecoverySteps(blamed: readonly LostServer[], { disabled, onSameKernel }: Alarm): ReportItem[] {

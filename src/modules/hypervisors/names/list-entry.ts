@@ -73,7 +73,12 @@ export type OutcomeEntry =
   | { readonly kind: 'not-booted' | 'alive-again' | 'no-longer-suspected' }
   /** `down`: the work is in progress. `left-down`: somebody else has acted on the server since its shutdown. */
   | { readonly kind: 'down' | 'still-down' | 'left-down'; readonly downFrom: EpochMs }
-  | { readonly kind: 'harmed'; readonly noticedAt: EpochMs; readonly isRecurring?: true | undefined }
+  | {
+      readonly kind: 'harmed';
+      readonly noticedAt: EpochMs;
+      readonly stillRuns?: true | undefined;
+      readonly isRecurring?: true | undefined;
+    }
   /** Its hypervisor has been silent since `noticedAt`, or has answered again without a reboot. */
   | { readonly kind: 'unreachable' | 'reachable'; readonly noticedAt: EpochMs }
   /** The restart has moved to another of the nights that were announced. */

@@ -9,8 +9,7 @@ import type { RepairCheck } from '../tables/repair-checks.ts';
 
 const CHANGES_SHOWN = 3;
 
-export const REPAIR_SERVERS =
-  'Repair or delete the lost servers, and Nightshift enables the hypervisor again.';
+export const REPAIR_SERVERS = 'Repair or delete those servers, and Nightshift enables the hypervisor again.';
 
 export function describeOutcomeReason({ code, facts, remarks = [] }: Reason<OutcomeCode>): string {
   if (code !== 'rebooted') return joinClauses(facts.before, facts.finding, ...remarks);

@@ -70,9 +70,19 @@ export type LostServer = Omit<WatchedServer, 'work'> & {
   readonly kernel?: string;
   /** It has died again with a hypervisor that keeps crashing. */
   readonly isRecurring?: true | undefined;
+  /** Only Nova's record is in ERROR: libvirt has shown the guest on its source alone, and no sign of life was missing. */
+  readonly stillRuns?: FailedMove | undefined;
+  /** It still runs, and the site's `breaker.percent` counts that as one failed hypervisor. */
+  readonly isTolerated?: true | undefined;
   readonly isReported?: true;
   /** What a later look has shown. `settled`: it has run again, or somebody has deleted it or chosen to leave it off. */
   readonly fate?: 'down' | 'settled' | undefined;
+};
+
+/** `untriedKernel` is that of the target. Nova may have failed before it chose one. */
+export type FailedMove = {
+  readonly target?: string | undefined;
+  readonly untriedKernel?: string | undefined;
 };
 
 export type NoticedLoss = Omit<LostServer, 'isBlamed'>;

@@ -12,7 +12,7 @@ import { mayHaveEncryptedVolume } from './encrypted-volumes.ts';
 import { OpenStackError } from './error.ts';
 import { openFleetReader } from './fleet.ts';
 import { listServerGroups } from './groups.ts';
-import { arePortsActive, readDiagnostics } from './guest-signs.ts';
+import { arePortsActive, readDiagnostics, readDomainName } from './guest-signs.ts';
 import { readCloudHealth, readRemainingFaults } from './health.ts';
 import {
   listAllNodes,
@@ -158,6 +158,7 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
     whyStartFailed: (serverId) => readWhyActionFailed(session, serverId, ['start']),
     abortMigration: (serverId, migrationId) => abort(session, serverId, migrationId),
     diagnostics: (serverId) => readDiagnostics(session, serverId),
+    domainName: (serverId) => readDomainName(session, serverId),
     arePortsActive: (serverId) => arePortsActive(session, serverId),
     volumesAttachedTwice: (serverId) => listVolumesAttachedTwice(session, serverId),
     allocatedOn: (consumer) => listProvidersOf(session, consumer),

@@ -36,3 +36,11 @@ export async function arePortsActive(session: Session, serverId: string): Promis
   const enabled = ports.filter((port) => port.admin_state_up);
   return enabled.length === 0 ? undefined : enabled.every(({ status }) => status === 'ACTIVE');
 }
+
+const WithDomain = z.object({ server: z.object({ 'OS-EXT-SRV-ATTR:instance_name': z.string().optional() }) });
+
+/** See `Cloud.domainName`. */
+export async function readDomainName(session: Session, serverId: string): Promise<string | undefined> {
+  const call = { service: 'compute', method: 'GET', path: `/servers/${serverId}`, once: true } as const;
+  return (await session(call, WithDomain)).server['OS-EXT-SRV-ATTR:instance_name'];
+}

@@ -426,6 +426,8 @@ export interface Cloud extends HostServices {
   actions(serverId: string): Promise<readonly ServerAction[]>;
   /** Ask only about a running guest. For any other, Nova refuses, and stores a fault with the server. */
   diagnostics(serverId: string): Promise<GuestDiagnostics>;
+  /** The name under which libvirt knows the guest. Undefined if the role may not see it. */
+  domainName(serverId: string): Promise<string | undefined>;
   /** Ports that their owner has disabled do not count. Undefined if Neutron shows no other. */
   arePortsActive(serverId: string): Promise<boolean | undefined>;
   /** Ids of the server's volumes with a second attachment, which a migration leaves if the source cannot be detached. */

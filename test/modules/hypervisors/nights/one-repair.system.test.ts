@@ -3,9 +3,12 @@ import { expect, it } from 'vitest';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { uncordon } from '../../../../src/simulation/cloud/cordon.ts';
+import { crashGuest } from '../../../../src/simulation/cloud/crashes.ts';
+import { afflictGuest } from '../../../../src/simulation/cloud/guest-life.ts';
 import { powerOn } from '../../../../src/simulation/cloud/power.ts';
 import { startServer } from '../../../../src/simulation/cloud/servers.ts';
-import { openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
+import type { SimulatedServer } from '../../../../src/simulation/cloud/state.ts';
+import { NEW_KERNEL, openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
 
 function openSite(options: Record<string, Json>) {
   const campaign = { armed: true, schedule: '30 22 * * *', options: { pollMs: 30_000, ...options } };
@@ -37,7 +40,7 @@ it('a host whose drain has left a server in ERROR is enabled by the repair of th
     (await site.status()).sections,
     site.mailsToOperators().map(({ text }) => text),
   ]);
-  expect(advice).toContain('openstack server reboot --hard web-hv1-0');
+  expect(advice).toContain('openstack server set --state active web-hv1-0');
   expect(advice).not.toContain('nightshift resume');
   expect(site.disabled()).toEqual(['hv1']);
 
@@ -45,4 +48,53 @@ it('a host whose drain has left a server in ERROR is enabled by the repair of th
   await site.pass(20 * MINUTE_MS);
 
   expect([site.disabled(), await site.openBreakers()]).toEqual([[], ['reboot-hypervisors']]);
+});
+
+it('with breaker.percent, a server that still runs in ERROR stops only its own host, and is not called failed', async () => {
+  const site = await openSite({ breaker: { percent: 5 }, gate: { errorServers: false }, owners: {} });
+  site.world.state.faults.migrations['web-hv1-0'] = 'left in ERROR';
+
+  await site.pass(2 * HOUR_MS);
+
+  expect([site.patched(), site.disabled(), await site.openBreakers()]).toEqual([
+    ['hv2', 'hv3', 'hv4'],
+    ['hv1'],
+    [],
+  ]);
+  expect(site.mailsToOperators()[0]?.subject).toContain('1 server was left in ERROR on hv1');
+  expect(site.mailsToOwners()).toMatchObject([{ subject: expect.stringContaining('still running') }]);
+  const told = JSON.stringify([await site.status(), site.mailsToOperators().map(({ text }) => text)]);
+  expect(told).not.toMatch(/(was|server) lost|lost server|still down|--hard/i);
+  expect(site.world.server('web-hv1-0')?.vmState).toBe('error');
+});
+
+type Harm = (site: Awaited<ReturnType<typeof openSite>>, server: SimulatedServer) => unknown;
+
+it.for<[string, Harm]>([
+  ['is gone from its source', ({ world }, server) => crashGuest(world, server)],
+  ['hangs', ({ world }, server) => afflictGuest(world, server, { what: 'guests hang' })],
+  ['is paused', (_, server) => (server.power = 3)],
+  ['may also be on a target that does not answer', ({ network }) => network.cutSsh(['hv2', 'hv3', 'hv4'])],
+])('a server in ERROR that %s stops all reboots', async ([, harm]) => {
+  const site = await openSite({ breaker: { percent: 5 }, gate: { errorServers: false } });
+  site.world.state.faults.migrations['web-hv1-0'] = 'left in ERROR';
+  site.beforeStep(/^check after/, () => harm(site, site.world.server('web-hv1-0')!));
+
+  await site.skip(HOUR_MS);
+
+  expect([site.patched(), await site.openBreakers()]).toEqual([[], ['reboot-hypervisors']]);
+});
+
+it('a second error with one target stops that target and its untried kernel, until the repair', async () => {
+  const site = await openSite({ breaker: { percent: 5 }, gate: { errorServers: false } });
+  const { world } = site;
+  site.onEvent('booted', () => world.state.faults.rules.push({ what: 'left in ERROR' }));
+  await site.pass(2 * HOUR_MS);
+  expect(await site.openBreakers()).toEqual([`kernel ${NEW_KERNEL}`, 'migrations to hv1']);
+
+  for (const server of Object.values(world.state.servers))
+    Object.assign(server, { vmState: 'active', updatedAt: world.now });
+  await site.pass(30 * MINUTE_MS);
+
+  expect([site.disabled(), await site.openBreakers()]).toEqual([[], []]);
 });

@@ -12,6 +12,7 @@ const SERVER_ACTIONS: Readonly<Record<string, string>> = {
 };
 const ON_SERVERS = /openstack server (unlock|start|stop|resize confirm)((?: vm-\d+)+)/g;
 const HARD_REBOOT = /openstack server reboot --hard (vm-\d+)/g;
+const RESET_STATE = /openstack server set --state active (vm-\d+)/g;
 const SET_POLICY = /openstack server set --property nightshift:drain=(\w+) (vm-\d+)/g;
 const ENABLE = /openstack compute service set --enable "\$\(openstack hypervisor show (\S+)/g;
 
@@ -24,7 +25,13 @@ export async function runServerCommands(site: Site, user: User, text: string): P
     server.updatedAt = site.world.now;
     site.note('advised drain policy', id);
   }
-  // The simulated API has no reboots.
+  // The simulated API has neither resets of a state nor reboots.
+  for (const [, id = ''] of text.matchAll(RESET_STATE)) {
+    const server = site.world.server(id);
+    if (server?.vmState !== 'error') continue;
+    Object.assign(server, { vmState: 'active', updatedAt: site.world.now });
+    site.note('advised reset of the state', id);
+  }
   for (const [, id = ''] of text.matchAll(HARD_REBOOT)) {
     const server = site.world.server(id);
     if (server?.vmState !== 'error' || server.task !== null) continue;

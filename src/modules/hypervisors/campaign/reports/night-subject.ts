@@ -2,6 +2,7 @@
 
 import { formatCount } from '../../../../common/format.ts';
 import { describeSilences } from '../../harm/crashed-machines/describe-silences.ts';
+import { nameHarm } from '../../harm/lost-servers/describe-losses.ts';
 import { countObstructed } from '../../outlook/fleet/obstructed.ts';
 import type { CampaignResult } from '../campaign-result.ts';
 import { tallyNight } from './night-tally.ts';
@@ -26,7 +27,7 @@ export function nightSubject(night: CampaignResult, date: string): string {
   if (crashed.size > 0) parts.push(`${formatCount(crashed.size, 'machine')} crashed`);
   const silences = night.servers?.silences ?? [];
   if (silences.length > 0) parts.push(describeSilences(silences));
-  if (lost > 0) parts.push(`${formatCount(lost, 'server')} lost`);
+  if (lost > 0) parts.push(`${formatCount(lost, 'server')} ${nameHarm(night.servers?.lost ?? [])}`);
   const suspected = night.servers?.suspects?.length ?? 0;
   if (suspected > 0) parts.push(`${formatCount(suspected, 'server')} missing signs of life`);
   const shown = counts.filter(([count]) => count > 0);

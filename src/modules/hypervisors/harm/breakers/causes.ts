@@ -22,6 +22,11 @@ export function kernelFailureCause(hypervisor: string, kernel: string): string {
   return `failure ${hypervisor} ${kernel}`;
 }
 
+/** It ends when the server has left the state ERROR. */
+export function errorCause(serverId: string): string {
+  return `error ${serverId}`;
+}
+
 /** The causes of a breaker that stays open while more than `tolerated` of these faults remain. */
 export function causedBy(
   faults: readonly string[],

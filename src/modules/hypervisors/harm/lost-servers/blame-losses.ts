@@ -77,7 +77,7 @@ export function countNormalLosses(watchedCount: number): number {
  * that may be a coincidence, because it may also be the first of many.
  */
 export function stopsMigrations(loss: LostServer, breaker: Breaker | undefined, now: EpochMs): boolean {
-  if (isHostFailure(loss)) return false;
+  if (isHostFailure(loss) || loss.isTolerated) return false;
   const isAcknowledged = breaker?.state === 'closed' && breaker.since >= loss.noticedAt;
   return !isAcknowledged && (loss.isBlamed || now - timeOfLoss(loss) < SOON_MS);
 }

@@ -46,11 +46,20 @@ function describeLoss(loss: LostServer): string {
     restarted: 'its restart on',
     stayed: 'its failed migration off',
   };
-  return `${name} ${describeSymptom(symptom)} after ${after[work]} ${hypervisor}`;
+  return `${name} ${describeSymptom(symptom)} after ${after[work]} ${hypervisor}${loss.stillRuns ? ', but is still running there' : ''}`;
+}
+
+/** Completes "3 servers were". A server that still runs is not called lost. */
+export function nameHarm(lost: readonly LostServer[]): string {
+  return lost.every(({ stillRuns }) => stillRuns) ? 'left in ERROR' : 'lost';
+}
+
+export function resetStateCommand(serverId: string): string {
+  return `openstack server set --state active ${serverId}`;
 }
 
 export function describeLosses(lost: readonly LostServer[]): string {
-  const count = lost.length === 1 ? 'a server was lost' : `${lost.length} servers were lost`;
+  const count = `${lost.length === 1 ? 'a server was' : `${lost.length} servers were`} ${nameHarm(lost)}`;
   return joinClauses(count, ...lost.slice(0, MAX_NAMED).map(describeLoss));
 }
 
@@ -71,7 +80,9 @@ function lossItem(loss: LostServer, remark?: string): ReportItem {
   };
 }
 
-function restartAction({ id, hypervisor, symptom }: LostServer) {
+function restartAction({ id, hypervisor, symptom, stillRuns }: LostServer) {
+  if (stillRuns)
+    return { label: 'Check its volumes and ports, and then run', command: resetStateCommand(id) };
   const isStopped = symptom.kind === 'stopped' || symptom.kind === 'host-crashed';
   return {
     label: `If it is still down once ${hypervisor} is repaired, run`,
@@ -100,7 +111,7 @@ export function lossSection(lost: readonly LostServer[], owners?: OwnersOfLosses
   };
   return {
     key: 'lost',
-    title: 'Lost servers',
+    title: lost.every(({ stillRuns }) => stillRuns) ? 'Servers in ERROR' : 'Lost servers',
     state: NEEDS_ATTENTION,
     items: others > 0 ? [...items, rest] : items,
   };
@@ -112,7 +123,7 @@ export function datedLossItem(loss: LostServer): ReportItem {
   const when =
     'at' in symptom && symptom.at !== undefined
       ? reportText`This server was lost on ${{ at: symptom.at }}.`
-      : reportText`Nightshift noticed the loss of this server on ${{ at: noticedAt }}.`;
+      : reportText`Nightshift noticed the ${loss.stillRuns ? 'error' : 'loss'} of this server on ${{ at: noticedAt }}.`;
   const item = lossItem(loss);
   return { ...item, text: joinSentences([when, item.text]) };
 }

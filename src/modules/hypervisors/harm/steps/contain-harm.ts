@@ -114,7 +114,9 @@ async function reportLosses(ctx: Ctx, scope: StepScope): Promise<boolean> {
   const hasDiedWithOtherHost = (loss: LostServer): boolean =>
     isHostFailure(loss) && !wasRebooted(loss.hypervisor);
   const lost = [...(await rows.all()).values()].filter(
-    (loss) => !loss.isReported && (hasDiedWithOtherHost(loss) || stopsMigrations(loss, undefined, now)),
+    (loss) =>
+      !loss.isReported &&
+      (hasDiedWithOtherHost(loss) || loss.isTolerated || stopsMigrations(loss, undefined, now)),
   );
   if (lost.length === 0) return false;
   const disabled = ctx.mayOnlyReport ? [] : await disableRebooted(ctx, scope, lost);

@@ -13,12 +13,14 @@ import {
   type NoticedLoss,
   WATCHED_SERVERS,
 } from '../../tables/watched-servers.ts';
+import { errorCause } from '../breakers/causes.ts';
 import { kernelBreaker } from '../breakers/reboot-breakers.ts';
 import { endCause, openBreaker } from '../breakers/steps/change-breakers.ts';
 import { type MachineCrash, RECENT_REBOOT_MS } from '../crashed-machines/crashes.ts';
 import { changeBoot, recordChanges } from '../crashed-machines/steps/watch-machine.ts';
 import { judgeLosses } from '../lost-servers/blame-losses.ts';
 import { describeLosses } from '../lost-servers/describe-losses.ts';
+import { isStillDown } from '../lost-servers/still-down.ts';
 import { recordSigns } from '../signs/steps/record-signs.ts';
 import { suspectCause } from '../signs/suspects.ts';
 import type { Findings } from './inspect.ts';
@@ -37,7 +39,10 @@ export async function recordFindings(scope: Scope, findings: Findings): Promise<
     const watched = await watchList.get(id);
     if (watched !== undefined) watchList.set(id, { ...watched, isDeleted: true });
   }
-  for (const loss of findings.updatedLosses) scope.table(LOST_SERVERS).set(loss.id, loss);
+  for (const loss of findings.updatedLosses) {
+    scope.table(LOST_SERVERS).set(loss.id, loss);
+    if (loss.isTolerated && !isStillDown(loss)) await endCause(scope, errorCause(loss.id));
+  }
   const crashes = await recordChanges(scope, findings.changes);
   for (const [name, guestsSince] of findings.guestsSince) await changeBoot(scope, name, { guestsSince });
   await recordSigns(scope, findings.checked);
@@ -67,7 +72,7 @@ async function recordLosses(
     if (stored?.since !== loss.since) table(LOST_SERVERS).set(loss.id, loss);
   }
   log.warn(describeLosses(lost));
-  const blamed = lost.filter((loss) => loss.isBlamed && !isHostFailure(loss));
+  const blamed = lost.filter((loss) => loss.isBlamed && !isHostFailure(loss) && !loss.isTolerated);
   if (blamed.length > 0) await openBreaker(scope, ALL_REBOOTS, { why: describeLosses(blamed) });
   for (const [kernel, ofKernel] of Map.groupBy(blamed, (loss) => loss.kernel)) {
     if (kernel === undefined) continue;

@@ -143,6 +143,14 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
     case 'left-down':
       return { ...NOT_RUNNING[entry.kind], sentences: [`We shut it down on ${at(entry.downFrom)}.`] };
     case 'harmed':
+      if (entry.stillRuns)
+        return {
+          heading: 'Still running, but shown in ERROR',
+          sentences: [
+            `We tried to move it to another machine on ${at(entry.noticedAt)}, and that did not work.`,
+          ],
+          textForAll: 'Our operators will correct the status. You do not need to restart anything.',
+        };
       return {
         heading: 'Failed after our maintenance',
         sentences: [

@@ -55,7 +55,9 @@ function summarise(alike: readonly ListEntry[], zone: string): string {
     case 'left-down':
       return `${servers} ${are} not running after our maintenance`;
     case 'harmed':
-      return `${servers} failed after our maintenance`;
+      return alike.every((entry) => entry.kind === 'harmed' && entry.stillRuns)
+        ? `${servers} ${are} still running, but shown in ERROR`
+        : `${servers} failed after our maintenance`;
     case 'unreachable':
       return `we cannot reach the machine of ${servers}`;
     case 'reachable':

@@ -5,6 +5,7 @@ import { toIso } from '../../../../common/time/instant.ts';
 import type { OperatorNeed } from '../../../../core/console/needs.ts';
 import { pathTo } from '../../../../core/console/parts/links.ts';
 import type { Engine } from '../../../../core/engine/engine.ts';
+import { resetStateCommand } from '../../harm/lost-servers/describe-losses.ts';
 import { isStillDown } from '../../harm/lost-servers/still-down.ts';
 import { LOST_SERVERS, type LostServer } from '../../tables/watched-servers.ts';
 
@@ -12,16 +13,21 @@ const NAMES_SHOWN = 5;
 
 export async function lostServerNeeds({ control }: Pick<Engine, 'control'>): Promise<OperatorNeed[]> {
   const down = [...(await control.rows(LOST_SERVERS)).values()].filter(isStillDown);
-  return [...Map.groupBy(down, ({ hypervisor }) => hypervisor)].map(([hypervisor, lost]) => {
+  const groups = Map.groupBy(down, ({ hypervisor, stillRuns }) => `${hypervisor} ${stillRuns === undefined}`);
+  return [...groups.values()].map((lost) => {
+    const { hypervisor, stillRuns } = lost[0]!;
+    const state = stillRuns ? 'in ERROR' : 'down';
     const names = formatList(lost.map(({ name }) => name).toSorted(), NAMES_SHOWN);
     const [subject, verb, pronoun] = lost.length === 1 ? ['server', 'is', 'it'] : ['servers', 'are', 'them'];
-    const text = `The lost ${subject} ${names} ${verb} still down. Nightshift does not start ${pronoun}.`;
-    const commands = listCommands(lost);
+    const text = stillRuns
+      ? `The ${subject} ${names} kept running after a failed migration, but ${verb} in ERROR in Nova.`
+      : `The lost ${subject} ${names} ${verb} still down. Nightshift does not start ${pronoun}.`;
+    const commands = stillRuns ? lost.map(({ id }) => resetStateCommand(id)) : listCommands(lost);
     return {
       tone: 'failed',
-      headline: `${names} ${verb} still down`,
+      headline: `${names} ${verb} still ${state}`,
       lines: [text],
-      otherwise: `${names} will stay down.`,
+      otherwise: `${names} will stay ${state}.`,
       since: toIso(Math.min(...lost.map(({ noticedAt }) => noticedAt))),
       command: commands[0]!,
       item: {
@@ -29,7 +35,10 @@ export async function lostServerNeeds({ control }: Pick<Engine, 'control'>): Pro
         subject: hypervisor,
         facts: { hypervisor, servers: lost.map(({ id }) => id) },
         text,
-        actions: commands.map((command) => ({ label: `To start ${pronoun}`, command })),
+        actions: commands.map((command) => ({
+          label: stillRuns ? 'After checking volumes and ports' : `To start ${pronoun}`,
+          command,
+        })),
       },
       source: [hypervisor, pathTo('hypervisors', hypervisor)],
       forms: [],

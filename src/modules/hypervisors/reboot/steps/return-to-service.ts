@@ -29,6 +29,7 @@ import {
 import { Verdict } from '../../names/verdict.ts';
 import { describeOutcomeReason } from '../../obstacles/describe-outcome.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
+import { LOST_SERVERS } from '../../tables/watched-servers.ts';
 import { runCanary } from '../boot-checks/steps/canary.ts';
 import { soak } from '../boot-checks/steps/soak.ts';
 import { type PausedSystems, resumeOtherSystems } from '../hold-off/steps/pause-other-systems.ts';
@@ -101,6 +102,9 @@ async function stopCampaignsIfLost(ctx: Ctx, name: string, moved: readonly Moved
     `open the breaker after ${name}`,
     { effect: 'idempotent', added: true, label: `Open the breaker after ${name}` },
     async ({ table, now }) => {
+      const known = await table(LOST_SERVERS).all();
+      // The check of a server that still runs has stored what that stops.
+      if (moved.every(({ id, lost }) => lost === undefined || known.get(id)?.stillRuns)) return;
       const why = `a server was lost in the drain of ${name} (${formatList(losses, 3)})`;
       table(BREAKERS).set(ALL_REBOOTS, { state: 'open', since: now().getTime(), why });
     },

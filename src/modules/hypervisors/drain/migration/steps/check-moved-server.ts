@@ -3,6 +3,8 @@
 import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { pollUntil } from '../../../../../core/steps/pause.ts';
+import { readRolloutRules } from '../../../harm/breakers/steps/read-stop-facts.ts';
+import { storeErrorStops } from '../../../harm/breakers/steps/store-stops.ts';
 import { describeLosses, describeSymptom } from '../../../harm/lost-servers/describe-losses.ts';
 import { findSymptom, type WatchSettings, watchMs } from '../../../harm/lost-servers/judge-servers.ts';
 import { holdTarget, isUntried, markHostTried } from '../../../harm/lost-servers/steps/first-guest.ts';
@@ -19,6 +21,7 @@ import {
 import { type GuestMove, isOnOtherHypervisor } from '../../steps/guest.ts';
 import { loadFinding, type MoveFinding, NO_HARM, storeFinding } from './move-finding.ts';
 import { type Probe, respondsInTime } from './probe-server.ts';
+import { findStillRunning } from './still-running.ts';
 
 type Ctx = Context<unknown>;
 
@@ -81,11 +84,19 @@ async function checkForHarm(
   // A server that is being deleted stops responding.
   if (symptom === presentSymptom && (await ctx.cloud.server(watched.id)) === undefined) return NO_HARM;
 
+  const mayStillRun = !hasLeft && symptom.kind === 'error';
+  const stillRuns = mayStillRun
+    ? await findStillRunning(ctx, scope, move, probe).catch(() => undefined)
+    : undefined;
+  const isTolerated = (stillRuns && (await readRolloutRules(ctx, scope)).percent !== undefined) || undefined;
   const lost = await recordLoss(ctx, scope, settings, {
     ...watched,
     symptom,
+    stillRuns,
+    isTolerated,
     noticedAt: scope.now().getTime(),
   });
+  if (isTolerated) await storeErrorStops(ctx, scope);
   return hasLeft
     ? { kind: 'lost on target', why: describeLosses(lost) }
     : { kind: 'lost on source', symptom: describeSymptom(symptom) };

@@ -114,8 +114,14 @@ async function findLosses(ctx: Context<unknown>, scope: StepScope): Promise<Entr
     scope,
     unmailed.map(({ server }) => server),
   );
-  return unmailed.map(({ loss: { noticedAt, hypervisor, isRecurring }, server }) => ({
-    entry: { kind: 'harmed', server: listServer(server), noticedAt, isRecurring },
+  return unmailed.map(({ loss: { noticedAt, hypervisor, isRecurring, stillRuns }, server }) => ({
+    entry: {
+      kind: 'harmed',
+      server: listServer(server),
+      noticedAt,
+      isRecurring,
+      stillRuns: stillRuns && true,
+    },
     owner: owners[server.id],
     work: { kind: 'reboot', hypervisor },
   }));

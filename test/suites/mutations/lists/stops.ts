@@ -1,0 +1,41 @@
+/** Mutants of what a failure stops, and of the rings of the kinds. */
+import { type Mutant, mutantsOf } from '../mutant.ts';
+
+const SOURCE = 'src/modules/hypervisors';
+const TESTS = 'test/modules/hypervisors';
+const DECISIONS = [`${TESTS}/harm/breakers/decide-stops.test.ts`];
+const RINGS = [`${TESTS}/planner/rings/kind-rings.test.ts`];
+const ENTRY_POINTS = [`${TESTS}/nights/every-entry-point.system.test.ts`];
+const SILENCES = [`${TESTS}/nights/silence.system.test.ts`];
+const ERRORS = [`${TESTS}/nights/one-repair.system.test.ts`];
+
+export const STOPS: readonly Mutant[] = [
+  ...mutantsOf(`${SOURCE}/harm/breakers/decide-stops.ts`, DECISIONS, [
+    ['a failure in the first ring is bad luck', '!isInFirstRing(failure, facts)', 'true'],
+    ['another host is tried while servers are down', 'hasStoppedServers ? [failure] : []', '[]'],
+    ['two failures in a row stop nothing', 'other.at >= lastPassAt', 'false'],
+    ['other kinds speak for a host', 'facts.hosts.get(other.name)?.kind === kind', 'true'],
+  ]),
+  ...mutantsOf(`${SOURCE}/planner/rings/kind-rings.ts`, RINGS, [
+    ['a kind follows before the end of its trial', 'triedAt <= input.now', 'true'],
+    ['a kind follows a ring that has had no guests', 'ringDays > 0 && guests.areComing', 'false'],
+  ]),
+  ...mutantsOf(`${SOURCE}/reboot/steps/record-outcome.ts`, ENTRY_POINTS, [
+    ['only a campaign stores a stop', 'await storeStops(ctx, scope, name)', '{}'],
+  ]),
+  ...mutantsOf('src/core/installation/installation.ts', ENTRY_POINTS, [
+    ['an upgrade lifts a stop that was never stored', 'await upgradeData();', ''],
+  ]),
+  ...mutantsOf(`${SOURCE}/harm/crashed-machines/steps/watch-machine.ts`, SILENCES, [
+    ['a canary may keep stalling', '&& !hasCompany', '&& false'],
+    [
+      'a shared outage excuses a lone crash',
+      "change.kind === 'witnesses-answered' && !change.isShared",
+      'false',
+    ],
+  ]),
+  ...mutantsOf(`${SOURCE}/drain/migration/steps/still-running.ts`, ERRORS, [
+    ['a guest may also be running on its target', '(await hasDomain(target)) !== false', 'false'],
+    ['a hung guest in ERROR is called running', 'settings.monitor !== false', 'false'],
+  ]),
+];

@@ -1,5 +1,5 @@
 /** What a new start of the demo does to a configuration that the visitor has edited. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { mergeSettings } from '../../../src/simulation/demo/visitor-config.ts';

@@ -18,6 +18,9 @@ interface Victim {
   readonly count: () => void;
 }
 
+/** `migrations` are those to the one host. */
+type Stop = 'kernel' | 'migrations' | 'site';
+
 export interface Harm {
   readonly comesWith: 'the reboot' | 'the first guest' | 'each guest' | 'each restarted guest';
   strike(victim: Victim): void;
@@ -26,7 +29,8 @@ export interface Harm {
   /** From the harm until Nightshift must know of it. */
   readonly showsAfterMs: number;
   /** The breakers that one case opens for good, on a kernel that is tried but not proven. */
-  readonly aloneStops: readonly ('kernel' | 'site')[];
+  readonly aloneStops: readonly Stop[];
+  readonly afterRestartStops?: readonly Stop[];
 }
 
 const LOOK_MS = 9 * MINUTE_MS;
@@ -109,6 +113,8 @@ function unseenByNova(what: GuestFault['what']): Harm {
     },
     showsOn: 1,
     showsAfterMs: 10 * MINUTE_MS + LOOK_MS,
-    aloneStops: [],
+    aloneStops: ['migrations'],
+    // A guest that hangs as it starts has not booted, which its owner may have caused.
+    afterRestartStops: what === 'guests lose port' ? ['migrations'] : [],
   };
 }

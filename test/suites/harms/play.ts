@@ -77,7 +77,7 @@ export async function play(cell: Cell, trace: Parameters<typeof openSite>[1]): P
   const counts = {
     hosts: [...new Set(hits.map(({ host }) => host))],
     guests: [...new Set(hits.flatMap(({ guests }) => guests))],
-    stops: open.map(({ name }) => (name === CAMPAIGN ? 'site' : 'kernel')).toSorted(),
+    stops: open.map(({ name }) => (name === CAMPAIGN ? 'site' : name.split(' ')[0]!)).toSorted(),
   };
   if (hits.length === 0) return { ...counts, faults: ['the harm has not occurred'] };
   const faults =
@@ -175,12 +175,13 @@ function* judgeBadKernel(
 }
 
 function* judgeBadLuck(site: Site, cell: Cell, { hosts, stops }: Omit<Outcome, 'faults'>): Generator<string> {
-  const { aloneStops }: Harm = HARMS[cell.harm];
+  const { aloneStops: afterMove, afterRestartStops = afterMove }: Harm = HARMS[cell.harm];
+  const aloneStops = WAYS_IN[cell.way].kind === 'gpu' ? afterRestartStops : afterMove;
   const { only = site.machines().map(({ name }) => name) }: WayIn = WAYS_IN[cell.way];
   if (stops.join() !== aloneStops.join())
     yield `it should have stopped ${aloneStops.join(' and ') || 'nothing'}`;
   const left = only.filter((name) => !hosts.includes(name) && !isPatched(site, name));
-  if (aloneStops.length === 0 && left.length > 0) yield `${left.join(', ')} stayed unpatched`;
+  if (!aloneStops.includes('kernel') && left.length > 0) yield `${left.join(', ')} stayed unpatched`;
 }
 
 function isPatched({ world }: Site, name: string): boolean {

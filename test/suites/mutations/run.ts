@@ -36,6 +36,7 @@ import { REBOOTS } from './lists/reboots.ts';
 import { REPAIR_GUARDS } from './lists/repairs.ts';
 import { ROLES } from './lists/roles.ts';
 import { SIGN_GUARDS } from './lists/signs.ts';
+import { STOPS } from './lists/stops.ts';
 import { VIEWS } from './lists/views.ts';
 import { WINDOWS } from './lists/windows.ts';
 import { applyMutant, type Mutant } from './mutant.ts';
@@ -46,6 +47,7 @@ const LISTS = {
   drains: DRAINS,
   harm: HARM_GUARDS,
   signs: SIGN_GUARDS,
+  stops: STOPS,
   repairs: REPAIR_GUARDS,
   packages: PACKAGES,
   reboots: REBOOTS,

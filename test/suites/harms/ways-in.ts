@@ -32,12 +32,13 @@ export const WAYS_IN = {
   },
   'hosts that have waited': {
     kind: 'gpu',
-    days: 9,
-    prepare({ options }) {
-      options.owners = { ask: true };
+    days: 6,
+    prepare(site) {
+      workEveryNight(site);
+      Object.assign(site.options, { owners: { ask: true }, waitPollSeconds: 3600 });
     },
   },
-  'announced restarts': { kind: 'gpu', days: 9, prepare() {} },
+  'announced restarts': { kind: 'gpu', days: 6, prepare: workEveryNight },
   'a scheduled single reboot': {
     kind: 'zen',
     only: BY_HAND.flat(),
@@ -101,6 +102,11 @@ export const WAYS_IN = {
     },
   },
 } satisfies Record<string, WayIn>;
+
+/** Notices take some days, and a weekend would only make the story longer. */
+function workEveryNight({ settings }: Site): void {
+  settings.jobs[CAMPAIGN].schedule = '30 22 * * *';
+}
 
 function withoutCampaigns({ settings }: Site): Site['settings'] {
   Object.assign(settings.jobs[CAMPAIGN], { schedule: undefined });

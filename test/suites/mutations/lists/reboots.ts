@@ -82,9 +82,9 @@ export const REBOOTS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/wait-for-servers/steps/wait-until-drainable.ts',
+    'src/modules/hypervisors/reboot/wait-for-servers/steps/wait-for-ring.ts',
     [SECOND_LOOKS],
-    [['the health check is skipped after a wait', ' ?? (await queueForDrain(work))', '']],
+    [['the health check is skipped after a wait', 'return queueForDrain(work)', 'return undefined']],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/reboot/steps/end-downtime.ts',

@@ -164,7 +164,7 @@ function stopKind(failure: Reboot, percent: number, facts: StopFacts): Stop | un
   );
   if (causes.length === 0) return undefined;
   const names = formatList(namesOf(failures), NAMES_SHOWN);
-  const why = `${names} failed with this kernel, which ${passes.length || 'none'} of ${kind ? `the kind "${kind}"` : 'the others'} had passed`;
+  const why = `${names} failed during the update to this kernel${kind ? `, which stops it on the kind "${kind}"` : ''}`;
   return { breaker: kernelBreaker(kernel), since: at, why, causes };
 }
 

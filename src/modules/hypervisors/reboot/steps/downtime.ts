@@ -1,13 +1,11 @@
 /** The working state of one reboot, from the start of the drain until the hypervisor is back in service. */
 
-import { BREAKERS, whyOpen } from '../../../../core/breakers/breakers.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { whyTooLate } from '../../../../core/steps/maintenance-window.ts';
 import { Drain } from '../../drain/steps/drain.ts';
-import { whyKernelIsStopped } from '../../harm/breakers/steps/stopped-kernels.ts';
+import { whyKernelIsStopped, whySiteIsStopped } from '../../harm/breakers/steps/stopped-kernels.ts';
 import { scheduleOverdueMail } from '../../machine/compute-service/steps/overdue-mail.ts';
 import { RolePrecautions } from '../../machine/roles/steps/role-precautions.ts';
-import { ALL_REBOOTS } from '../../names/breakers.ts';
 import type { MovedServer } from '../../names/moved-server.ts';
 import type { Agreements } from '../../obstacles/servers/drain-policy.ts';
 import { longestBootTimeout } from '../../options/boot-timeout.ts';
@@ -87,7 +85,7 @@ export async function whyBreakerForbids(
   if (scope.resumed && kernel !== undefined && (await isStoppedOnlyBy(scope, name, kernel))) return undefined;
   const whyKernel = kernel === undefined ? undefined : await whyKernelIsStopped(ctx, scope, kernel, name);
   if (whyKernel !== undefined || scope.resumed) return whyKernel;
-  return whyOpen(Object.fromEntries(await scope.table(BREAKERS).all()), ALL_REBOOTS, ctx.zone ?? 'UTC');
+  return whySiteIsStopped(ctx, scope);
 }
 
 /** Why a reboot that begins `delayMs` after `now` would not end within the window, or undefined if it would. */

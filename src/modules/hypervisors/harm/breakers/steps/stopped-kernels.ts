@@ -1,8 +1,8 @@
-/** Applies the open breakers of kernels to the machines that are running or would boot them. For use inside a step. */
+/** Applies the open breakers to the machines that are running or would boot a kernel. For use inside a step. */
 
 import { BREAKERS, isOpenFor, whyOpen } from '../../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
-import { targetOfBreaker } from '../../../names/breakers.ts';
+import { ALL_REBOOTS, targetOfBreaker } from '../../../names/breakers.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import { CONTROLLERS } from '../../../tables/controllers.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
@@ -60,6 +60,13 @@ export async function whyKernelIsStopped(
 ): Promise<string | undefined> {
   const seen = hypervisor === undefined ? undefined : await table(LAST_SEEN).get(hypervisor);
   return whyOpen(Object.fromEntries(await table(BREAKERS).all()), kernelBreaker(kernel), zone, seen?.kind);
+}
+
+export async function whySiteIsStopped(
+  { zone = 'UTC' }: Context<unknown>,
+  { table }: Scope,
+): Promise<string | undefined> {
+  return whyOpen(Object.fromEntries(await table(BREAKERS).all()), ALL_REBOOTS, zone);
 }
 
 /** Call it after a check of all machines. */

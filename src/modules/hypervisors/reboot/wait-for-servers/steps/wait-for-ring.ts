@@ -5,6 +5,7 @@
 
 import { DAY_MS, MINUTE_MS } from '../../../../../common/time/duration.ts';
 import { whyNotNow } from '../../../../../common/time/window.ts';
+import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import { ANYWHERE } from '../../../../openstack/fleet/migration-compatibility.ts';
@@ -67,7 +68,11 @@ export async function waitForRing(
         everyMs: LOOK_EVERY_MS,
       };
       const hasPlace = async (scope: StepScope) =>
-        isWindowOpen(work, scope) && (await whyNoPlace(work, scope)) === undefined ? true : undefined;
+        isWindowOpen(work, scope) &&
+        !(await isStillStopped(work, scope)) &&
+        (await whyNoPlace(work, scope)) === undefined
+          ? true
+          : undefined;
       await ctx.waitUntil(`ring of ${name}, round ${attempt}`, wait, (scope) =>
         unlessLockedOut(scope, hasPlace(scope)),
       );
@@ -142,6 +147,17 @@ async function readSubject(
   need: KnownNeed,
 ): Promise<Parameters<typeof whyStopped>[1]> {
   return { kernel: kernelToBoot(need), kind: (await table(LAST_SEEN).get(name))?.kind };
+}
+
+/** A stop can last for days. The latest check of the fleet shows a newer kernel, so the host is left alone meanwhile. */
+async function isStillStopped({ ctx, name }: RebootWork, scope: StepScope): Promise<boolean> {
+  const { answer, kind } = (await scope.table(LAST_SEEN).get(name)) ?? {};
+  if (answer?.need !== 'yes' || scope.now().getTime() - answer.at > DAY_MS) return false;
+  const breakers = Object.fromEntries(await scope.table(BREAKERS).all());
+  return (
+    whyStopped({ breakers }, { kernel: kernelToBoot(answer), kind }) !== undefined &&
+    (await whyNotDisabledByUs(ctx, name)) === undefined
+  );
 }
 
 function hasOpenBreaker({ breakers }: Exclusions): boolean {

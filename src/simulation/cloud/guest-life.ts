@@ -20,7 +20,7 @@ export function afflictGuest(world: World, server: SimulatedServer, fault: Guest
 }
 
 /** What the guest is suffering from now. */
-export function ailmentOf({ now }: World, { domain }: SimulatedServer): Ailment | undefined {
+function ailmentOf({ now }: World, { domain }: SimulatedServer): Ailment | undefined {
   const ailment = domain?.running ? domain.ailment : undefined;
   return ailment && ailment.from <= now && now < (ailment.until ?? Infinity) ? ailment : undefined;
 }

@@ -14,6 +14,7 @@ import { nameDevice } from '../../../openstack/fleet/pinned.ts';
 import { formatReply, newestFirst } from '../../../openstack/owners/replies.ts';
 import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
 import { datedLossItem } from '../../harm/lost-servers/describe-losses.ts';
+import { suspectItem } from '../../harm/signs/describe-signs.ts';
 import { readLists } from '../../notices/clients/read-lists.ts';
 import { describeList } from '../../notices/mails/describe-list.ts';
 import { describePatchDelay } from '../../outlook/deadlines/describe-delays.ts';
@@ -21,7 +22,7 @@ import { isPending } from '../../outlook/fleet/fleet-outlook.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
 import { describeMove } from '../../tables/servers.ts';
-import { LOST_SERVERS } from '../../tables/watched-servers.ts';
+import { isSuspect, LOST_SERVERS, WATCHED_SERVERS } from '../../tables/watched-servers.ts';
 import { describePlanFor, type KnownServer } from '../servers.ts';
 
 function sourceOfNote({ moves, seenAt }: KnownServer): Pick<SubjectNote, 'run' | 'at'> {
@@ -46,8 +47,10 @@ export async function whyServer(
   const why = `${name} was last seen on ${server.hypervisor}${isInTheWay ? ', where it is in the way of a reboot' : ''}.`;
   // A reply about any server of the hypervisor may change the date of all of them.
   const renewal = isInTheWay ? undefined : status?.obstacles.find(({ code }) => code === 'new-reply');
+  const watched = await control.row(WATCHED_SERVERS, server.id);
   const outage = await control.row(LOST_SERVERS, server.id);
   const sections = [
+    ...(isSuspect(watched) ? [{ key: 'suspected', items: [suspectItem(watched)] }] : []),
     ...(outage ? [{ key: 'lost', items: [datedLossItem(outage)] }] : []),
     { key: 'obstacles', items: obstacles },
     { key: 'reply', text: await describeLatestReply(engine, server.id, view) },

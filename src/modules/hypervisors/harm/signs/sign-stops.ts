@@ -36,7 +36,7 @@ interface Accusation {
   readonly tolerated: number;
 }
 
-export type SignStop = Pick<Accusation, 'breaker' | 'suspects'> & Pick<Breaker, 'causes'>;
+type SignStop = Pick<Accusation, 'breaker' | 'suspects'> & Pick<Breaker, 'causes'>;
 
 export function decideSignStops(evidence: SignEvidence): SignStop[] {
   const { servers, breakers } = evidence;

@@ -76,9 +76,9 @@ async function checkForHarm(
   // A guest may have died and been repaired or deleted between two sightings.
   const symptom = judgeHistory(watched, presentSymptom, await readServerHistory(ctx, watched, scope.signal));
   if (symptom === undefined) {
-    if (health.kind === 'well' && hasLeft && (await lacksSigns(ctx, scope, settings, watched)))
-      return { kind: 'suspected' };
-    if (health.kind === 'well' && hasLeft) await recordSafeArrival(scope, watched, probe);
+    const seemsWell = health.kind === 'well' && hasLeft;
+    if (seemsWell && (await lacksSigns(ctx, scope, settings, watched))) return { kind: 'suspected' };
+    if (seemsWell) await recordSafeArrival(scope, watched, probe);
     return NO_HARM;
   }
   // A server that is being deleted stops responding.

@@ -31,7 +31,7 @@ type TargetBooking = { readonly target: string; readonly at: EpochMs };
 const bookingsByCloud = new WeakMap<Cloud, Map<string, TargetBooking>>();
 
 /** The servers of this process whose signs of life are awaited before others may follow them. */
-const awaitedArrivals = memoizeWeakly((_: Cloud) => new Set<WatchedServer>());
+const awaitedArrivals = memoizeWeakly((_cloud: Cloud) => new Set<WatchedServer>());
 
 /** Makes further migrations to the hypervisor of this server wait until `work` has ended. */
 export async function holdTarget(

@@ -36,7 +36,7 @@ const SOURCES: readonly SignSource[] = [
 ];
 
 /** Most hypervisors that show no tunnel never will, so they are left alone until these times. */
-const tunnelsIgnoredUntil = memoizeWeakly((_: Cloud) => new Map<string, EpochMs>());
+const tunnelsIgnoredUntil = memoizeWeakly((_cloud: Cloud) => new Map<string, EpochMs>());
 
 /** The guest must be running. A source that refuses or does not answer leaves its fields undefined. */
 export async function readSigns(

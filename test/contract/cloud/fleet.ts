@@ -137,6 +137,7 @@ export function fleetContract(open: () => CloudBench, api?: () => Bench): void {
       hypervisor: bench.hv[0],
       status: 'ACTIVE',
       size: { vcpus: 1, ramMb: 2048, diskGb: 10 },
+      flavor: { name: 'm1.small', vcpus: 1 },
       ...(bench.side.newestMinor >= 96 && { zone: null }),
       locked: false,
       metadata: { 'lab:migrate': '1' },

@@ -109,6 +109,8 @@ function unseenByNova(what: GuestFault['what']): Harm {
     comesWith: 'each guest',
     strike({ site: { world }, server, count }) {
       count();
+      // The simulator logs a start before it creates the domain.
+      (world.state.faults.guests ??= {})[server!.id] = { what };
       afflictGuest(world, server!, { what });
     },
     showsOn: 1,

@@ -27,8 +27,8 @@ import {
   hasClaimEnded,
   listClaimsOnUnknownHosts,
 } from '../tables/claims.ts';
-import { LAST_SEEN } from '../tables/last-seen.ts';
 import nameEndangeredDeadline from './endangered.ts';
+import { readHypervisorNames } from './subjects.ts';
 
 export interface ClaimRequest {
   readonly hypervisor: string;
@@ -113,7 +113,7 @@ async function findRunUnderWay(
   claimed: string,
   { control, engine: { runs } }: ActionContext,
 ): Promise<string | undefined> {
-  const fullNames = [...(await control.rows(LAST_SEEN)).keys()].filter((name) => shortName(name) === claimed);
+  const fullNames = (await readHypervisorNames(control)).filter((name) => shortName(name) === claimed);
   for (const id of await runs.holders([claimed, ...fullNames].map((name) => `hypervisor ${name}`))) {
     const run = id === undefined ? undefined : await runs.get(id);
     if (run?.acting && !isOver(run.state) && !run.cancel) return id;

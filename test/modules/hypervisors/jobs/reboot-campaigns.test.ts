@@ -35,15 +35,14 @@ describe('a parallel campaign', () => {
     expect(await seededCampaign(2)).toMatchObject({ atOnce: 3, violations: [] });
   });
 
-  it('after a failure, a parallel campaign finishes the reboots in progress and starts no new ones', async () => {
+  it('after a failure, a parallel campaign ends the drain in progress and reboots nothing more', async () => {
     const site = await openTwoZones({ parallel });
     site.world.state.faults.reboots.hv01 = 'old kernel';
 
     const { report } = await site.run();
 
-    expect(report?.headline).toBe(
-      '6 hypervisors needed a reboot. 1 was rebooted, 1 needs attention and 4 are skipped.',
-    );
+    expect(report?.headline).toBe('6 hypervisors needed a reboot. 1 needs attention and 5 are skipped.');
+    expect(site.world.log.filter(({ what }) => what === 'cordoned')).toHaveLength(2);
     expect(site.disabled()).toEqual(['hv01']);
   });
 

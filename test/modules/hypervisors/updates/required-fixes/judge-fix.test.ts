@@ -176,6 +176,7 @@ describe('the evidence', () => {
       const answer = check(HOST, now - days * DAY_MS);
       const status = statusWith({ answer, failure: { kind: 'no-answer' } });
       const view = {
+        observed: new Map(),
         fixes: [status],
         controllers: [],
         manualDeadlines: [],
@@ -207,6 +208,7 @@ describe('the evidence', () => {
       const dueMachines = status.dueMachines.map((machine) => ({ ...machine, dueAt: now - DAY_MS }));
       const fixes = [{ ...status, dueMachines }];
       const view = {
+        observed: new Map(),
         fixes,
         controllers: [],
         manualDeadlines: [],

@@ -14,6 +14,7 @@ import { probeHypervisors } from '../machine/probes/steps/probe-machines.ts';
 import { CAMPAIGN_JOB, DEFRAGMENT_JOB, WATCH_JOB } from '../names/jobs.ts';
 import { findUnansweredStep } from '../reboot/second-look.ts';
 import { LAST_SEEN } from '../tables/last-seen.ts';
+import { WATCHED_MACHINES } from '../tables/watched-machines.ts';
 import { isCampaignScheduled } from './arming.ts';
 import type { Due, Watch } from './watch-loop.ts';
 
@@ -25,7 +26,8 @@ export function outdatedCheckWatch({ config, clientsOf, engine }: BackgroundCont
     if (!isCampaignScheduled(config)) return;
     if ((await readActivity(engine(), CAMPAIGN_JOB, new Date(now))).isRunning) return;
     yield* findOutdatedFailure(CAMPAIGN_JOB);
-    const outdatedCheckAt = (await findOutdatedCheck()) ?? (await findUnfinishedCheck());
+    const outdatedCheckAt =
+      (await findOutdatedCheck()) ?? (await findCheckDuringSilence()) ?? (await findUnfinishedCheck());
     if (outdatedCheckAt === undefined) return;
     const key = `${timestampForId(new Date(outdatedCheckAt))}-again`;
     yield { kind: 'new-run', job: WATCH_JOB, key, options: {}, trigger: { kind: 'cron' } };
@@ -61,6 +63,17 @@ export function outdatedCheckWatch({ config, clientsOf, engine }: BackgroundCont
     if (down.length === 0) return undefined;
     const services = await clientsOf(WATCH_JOB).cloud.serviceStates(down.map(([name]) => name));
     return down.find(([name]) => services.get(name)?.up)?.[1].at;
+  }
+
+  /** The time of the latest check, if it got no answer from a hypervisor whose silence has ended since. */
+  async function findCheckDuringSilence(): Promise<EpochMs | undefined> {
+    const { control } = engine();
+    for (const [name, { silence }] of await control.rows(WATCHED_MACHINES)) {
+      if (silence?.endedAt === undefined) continue;
+      const { answer } = (await control.row(LAST_SEEN, name)) ?? {};
+      if (answer?.need === 'unclear' && answer.at < silence.endedAt) return answer.at;
+    }
+    return undefined;
   }
 
   /** The time of the latest check, if a hypervisor gave no answer about its updates after its reboot, and answers now. */

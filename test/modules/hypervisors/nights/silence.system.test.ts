@@ -64,13 +64,20 @@ describe('a rebooted hypervisor that stops answering', () => {
     const reconnectBus = site.network.cutBus([name]);
     site.after(15 * MINUTE_MS, site.network.cutSsh([name]));
     const isShownUp = async () => (await site.engine.control.row(LAST_SEEN, name))?.up;
+    await site.pass(10 * MINUTE_MS);
+    await site.engine.create({
+      job: 'reboot-hypervisors',
+      options: {},
+      trigger: { kind: 'cli' },
+      acting: false,
+    });
 
     await site.pass(HOUR_MS);
 
     expect(site.toOperators().slice(1)).toEqual([`${name} is answering again over SSH`]);
     expect(site.mailsToOperators().at(-1)?.text).toMatch(/nova-compute.*Restart/s);
     expect([site.toOwners(), await site.openBreakers(), await isShownUp()]).toEqual([[], [], false]);
-    expect(JSON.stringify(await site.status())).not.toMatch(/does not answer|power it on/);
+    expect(JSON.stringify(await site.status())).not.toMatch(/does not answer|did not respond|power it on/);
     reconnectBus();
     await site.pass(15 * MINUTE_MS);
     expect([await isShownUp(), await site.needs()]).toEqual([true, []]);

@@ -47,7 +47,7 @@ export async function openRepairSite(more: Record<string, Json> = {}) {
     statusText: async () => JSON.stringify(await site.status()),
     resume: async () => void (await site.engine.control.resume((await run()).id, KIM)),
     enable: async () => uncordon(world, hv1),
-    boot(fault?: RebootFault): void {
+    boot(this: void, fault?: RebootFault): void {
       if (fault === undefined) delete world.state.faults.reboots.hv1;
       else world.state.faults.reboots.hv1 = fault;
       if (hv1.power === 'on') cutPower(world, hv1);

@@ -40,7 +40,7 @@ export function explainOutcome({
 }
 
 /** The result of a repeated check takes the place of the first one. Any other failure keeps its words. */
-export function explainFailure(failure: RebootRecord, check: RepairCheck | undefined): string {
+export function explainPresentFailure(failure: RebootRecord, check: RepairCheck | undefined): string {
   const { reason } = failure;
   const first = explainOutcome(failure);
   if (check === undefined || check.kind === 'answers') return first;

@@ -7,7 +7,7 @@ import { toIso } from '../../../../common/time/instant.ts';
 import { type Reason, SERVERS_DOWN } from '../../names/reason.ts';
 import { formatRoles } from '../../names/roles.ts';
 import { Verdict } from '../../names/verdict.ts';
-import { explainFailure, explainOutcome } from '../../obstacles/describe-outcome.ts';
+import { explainOutcome, explainPresentFailure } from '../../obstacles/describe-outcome.ts';
 import { withWhy } from '../../obstacles/describe-reason.ts';
 import {
   describeDisabled,
@@ -98,7 +98,7 @@ function judgeState(facts: StoredFacts): ExplainedState {
     reboot?.verdict === Verdict.failed &&
     (rebootSinceAnswer !== undefined || isStillDisabled || isEnabledUnrepaired)
   )
-    return { state: 'failed', why: explainFailure(reboot, facts.repairCheck), run: reboot.run };
+    return { state: 'failed', why: explainPresentFailure(reboot, facts.repairCheck), run: reboot.run };
   if (claim !== undefined) return { state: 'claimed', why: quoteReason(claim.by, claim.reason) };
   if (disabled !== undefined) return { state: 'disabled', why: describeDisabled(disabled) };
 

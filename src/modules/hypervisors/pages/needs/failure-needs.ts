@@ -16,8 +16,7 @@ import { failedChecks } from '../../reboot/reboot-story.ts';
 import { CLAIMS, type Claim, currentClaim } from '../../tables/claims.ts';
 import type { listOrphanedChanges } from '../../tables/hand-back.ts';
 import type { MaintenanceRecord } from '../../tables/maintenances.ts';
-import { REBOOTS } from '../../tables/reboots.ts';
-import { currentRepairCheck, REPAIR_CHECKS, type RepairCheck } from '../../tables/repair-checks.ts';
+import { REPAIR_CHECKS, type RepairCheck } from '../../tables/repair-checks.ts';
 
 export async function failedRebootNeeds(
   { runs, control, clock }: Engine,
@@ -29,10 +28,7 @@ export async function failedRebootNeeds(
   const needs = failed.map(async (status) => {
     const run = briefs.find(({ id }) => id === status.run);
     const checks = run === undefined ? [] : failedChecks(await runs.journal(run.id));
-    const repair = currentRepairCheck(
-      await control.row(REBOOTS, status.name),
-      await control.row(REPAIR_CHECKS, status.name),
-    );
+    const repair = await control.row(REPAIR_CHECKS, status.name);
     return failedRebootNeed(status, {
       run,
       checks,
@@ -65,7 +61,7 @@ function failedRebootNeed(
   const place = isEnabled ? 'has been enabled' : 'is out of service';
   return {
     tone: 'failed',
-    headline: `${name} ${isHealed ? 'is sound again' : 'failed'} and ${place}`,
+    headline: `${name} failed and ${place}`,
     lines: claim ? [why, quoteReason(`Claimed by ${claim.by}`, claim.reason)] : [why],
     // The console merges the cards that have the same cause.
     cause: checks.length === 0 || isHealed ? why : JSON.stringify([claim?.by, checks, isEnabled]),

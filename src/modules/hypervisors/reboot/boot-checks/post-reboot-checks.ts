@@ -230,6 +230,6 @@ function whyNotHeard([onlyHeartbeat]: readonly EpochMs[], period: string): strin
     : `only one heartbeat of its compute service was seen ${period}, and an edit of the service record can look like a heartbeat`;
 }
 
-function describeWrongKernel(running: string, next: string): string {
+export function describeWrongKernel(running: string, next: string): string {
   return `the host is running kernel ${running} instead of ${next}`;
 }

@@ -1,12 +1,11 @@
 /** Reads from the journal of a failed run how far it has got with a hypervisor, and what that was like before. */
 
 import type { JournalEntry } from '../../../../core/engine/execution/journal.ts';
-import type { FaultyUnits, StateBeforeReboot } from '../../machine/probes/steps/ask-state.ts';
+import type { HostState } from '../../machine/probes/host-state.ts';
 import { upgradeEarlierStep } from '../../names/earlier-steps.ts';
 import { rebootKey, stateKey, unitsKey } from '../../names/step-keys.ts';
 import type { RebootRecord } from '../../tables/reboots.ts';
 import type { ExpectedHost } from '../boot-checks/post-reboot-checks.ts';
-import type { RebootBaseline } from '../boot-checks/steps/reboot-baseline.ts';
 import { selectStepsFor } from '../reboot-story.ts';
 
 export type FailedWork = {
@@ -27,15 +26,17 @@ export function readFailedWork(
   const steps = selectStepsFor(name, journal).map(upgradeEarlierStep);
   const done = (key: string) => steps.find((step) => step.key === key && step.state === 'done');
   const check = done(`look at ${name} after the wait`) ?? done(`look at ${name}`);
-  const { before } = (check?.value ?? {}) as { readonly before?: Partial<RebootBaseline> };
-  const recorded = done(stateKey(name))?.value as StateBeforeReboot | undefined;
+  const { before } = (check?.value ?? {}) as { readonly before?: Partial<ExpectedHost> };
+  const recorded = done(stateKey(name))?.value as
+    | Required<Pick<ExpectedHost, 'state' | 'hypervisorId'>>
+    | undefined;
   const wasRebootRequested = done(rebootKey(name)) !== undefined;
   if (before?.serviceId === undefined || (wasRebootRequested && recorded === undefined)) return undefined;
 
   const { bootId, serviceId, agents } = before;
   const state = recorded && {
     ...recorded.state,
-    ...(done(unitsKey(name))?.value as FaultyUnits | undefined),
+    ...(done(unitsKey(name))?.value as Pick<HostState, 'failedUnits' | 'restartingUnits'> | undefined),
   };
   const stageBeforeReboot = steps.some(({ phase }) => phase === 'reboot') ? 'update' : 'drain';
   const stage = wasRebootRequested ? 'reboot' : stageBeforeReboot;

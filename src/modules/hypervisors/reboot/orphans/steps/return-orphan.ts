@@ -82,7 +82,11 @@ async function checkAndEnable(
     assertServersUnharmed(ctx, { moved: moving, pollMs }, scope),
   );
   const work = failure?.work ?? readLostWork(orphans, state);
-  const host = await judgeFailedHost(ctx, `check ${name}`, { ...work, name });
+  const host = await judgeFailedHost(ctx, `check ${name}`, {
+    ...work,
+    name,
+    isUnrecorded: failure === undefined,
+  });
   await restoreRoles(ctx, name, orphans);
   for (const orphan of orphans) await undoOrphan(ctx, orphan);
   const startError = failure && (await startAllAgain(ctx, name, failure.stopped, failure.run));

@@ -22,7 +22,11 @@ import { PACKAGE_MANAGERS } from '../../../updates/package-managers/package-mana
 import { askPackages } from '../../../updates/package-managers/steps/ask-packages.ts';
 import { describeNextBootProblem } from '../../../updates/reboot-need/next-boot.ts';
 import { findNeed } from '../../../updates/reboot-need/steps/find-need.ts';
-import { type BootReply, describeFailedChecks } from '../../boot-checks/post-reboot-checks.ts';
+import {
+  type BootReply,
+  describeFailedChecks,
+  describeWrongKernel,
+} from '../../boot-checks/post-reboot-checks.ts';
 import { howToAccept, type Inspection, verifyBoot } from '../../boot-checks/steps/verify-boot.ts';
 import {
   beginWatchingForCrashes,
@@ -42,6 +46,8 @@ export interface SoundHost {
 
 interface FailedHost extends FailedWork {
   readonly name: string;
+  /** No failure is on record. If the host has fallen back, nobody has heard of that, and no breaker holds the kernel. */
+  readonly isUnrecorded?: boolean;
 }
 
 type KernelCheck = HostCheck & Partial<Pick<SoundHost, 'way' | 'bootId'>>;
@@ -162,6 +168,13 @@ async function areDevicesInUse({ cloud }: CheckingClients, name: string): Promis
 async function checkKernel({ table }: CheckingScope, host: FailedHost, boot: HostBoot): Promise<KernelCheck> {
   const { running, bootId } = boot;
   const way = chooseWayBack(host, boot);
+  if (
+    host.isUnrecorded &&
+    way === 'fell-back' &&
+    bootId !== host.expected.bootId &&
+    host.expected.next !== undefined
+  )
+    return { name: 'kernel', ok: false, saw: describeWrongKernel(running, host.expected.next) };
   const isNewer = way === 'updated' && running !== host.expected.next;
   const { kind } = (await table(LAST_SEEN).get(host.name)) ?? {};
   const isStopped = isNewer && isOpenFor(await table(BREAKERS).get(kernelBreaker(running)), kind);

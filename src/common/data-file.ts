@@ -1,6 +1,7 @@
 /** Errors in data files supplied by users. All errors are reported at once, with their position. */
-import { messageOf } from './errors.ts';
+
 import { formatCount } from './format.ts';
+import { describeJsonSyntaxError } from './json-syntax-error.ts';
 import { type Fault, formatPath } from './validation-messages.ts';
 
 /** Maximum number of errors listed, because a generated file may have one in each row. */
@@ -30,6 +31,8 @@ export function parseJson(text: string, place: string): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {
-    throw new DataFileError(place, [{ path: [], message: `is not valid JSON: ${messageOf(error)}` }]);
+    throw new DataFileError(place, [
+      { path: [], message: `is not valid JSON: ${describeJsonSyntaxError(text, error)}` },
+    ]);
   }
 }

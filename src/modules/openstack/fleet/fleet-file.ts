@@ -1,6 +1,7 @@
 /** File format `fleet/1`: a snapshot of a fleet, with its schema and validation. */
 import { z } from 'zod';
 import { DataFileError, parseJson } from '../../../common/data-file.ts';
+import { withJsonLines } from '../../../common/json-fault-lines.ts';
 import type { RecordOf } from '../../../common/record-type.ts';
 import { issuesOf, zodMessage } from '../../../common/validation-messages.ts';
 import { referenceFaults } from './fleet-references.ts';
@@ -154,7 +155,7 @@ export function parseFleet(text: string, place: string): FleetFile {
   const given = parseJson(text, place);
   const { data, error } = File.safeParse(given, { error: zodMessage });
   const faults = [...issuesOf(error), ...referenceFaults(given)];
-  if (data === undefined || faults.length > 0) throw new DataFileError(place, faults);
+  if (data === undefined || faults.length > 0) throw new DataFileError(place, withJsonLines(text, faults));
   const noExtra = data.extraResources.map(() => 0);
   return {
     ...data,

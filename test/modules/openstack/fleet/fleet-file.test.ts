@@ -225,6 +225,19 @@ describe('reading a fleet file', () => {
     expect(refusal(data)).toEqual(['small.json', `  ${fault}`, '1 error; nothing was done.']);
   });
 
+  it.each([
+    ['a wrong value', '"vcpus": 64', '"vcpus": "many"', 7],
+    ['a missing field', '"vcpus": 64,', '', 5],
+    ['a missing comma', '"vcpus": 64,', '"vcpus": 64', 8],
+    ['a word without quotes', '"hv1"', 'hv1', 6],
+    ['a comma at the end of a list', '"small"', '[1,\n]', 4],
+    ['an early end', /64.*/s, '\n', 7],
+  ])('names the line of %s', (_, right, wrong, line) => {
+    const text = JSON.stringify(whole, undefined, '\t').replace(right, wrong);
+
+    expect(refusal(text)[1]).toMatch(new RegExp(String.raw`\(line ${line}\b`));
+  });
+
   it('rejects a fleet file that is not valid JSON', () => {
     expect(refusal('{"format":')).toEqual([
       'small.json',

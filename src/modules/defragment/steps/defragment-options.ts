@@ -30,7 +30,7 @@ export const defragmentSettings = {
     .nonnegative()
     .default(1)
     .describe(
-      'How many hypervisors may fail in each pool (an availability zone or a listed aggregate) with enough capacity left for their servers after the run',
+      'How many hypervisors may fail in each availability zone or listed aggregate with enough capacity left for their servers after the run',
     ),
   pools: z
     .array(z.string().min(1))

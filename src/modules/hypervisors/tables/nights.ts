@@ -50,6 +50,8 @@ export type NotRebooted = {
   readonly names: readonly string[];
   /** postponed: there was no time or place for them in this night. */
   readonly state: 'failed' | 'returned' | 'blocked' | 'disabled' | 'skipped' | 'postponed' | 'unknown';
+  /** They are skipped only because their ring has not begun. */
+  readonly awaitsRing?: true;
   readonly why: string;
 };
 

@@ -3,6 +3,7 @@
 import { toIso } from '../../../../common/time/instant.ts';
 import { noteOf, withReport } from '../../../../core/actions/explain.ts';
 import type { SubjectNote } from '../../../../core/engine/runs/records.ts';
+import { withShortHeadline } from '../../../../core/reports/short-headline.ts';
 import { adviceSections } from '../../outlook/advice/deadline-advice.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import { groupObstructed, namesIn, nameWithState, type Obstructed } from '../../outlook/fleet/obstructed.ts';
@@ -33,7 +34,11 @@ export function whyFix(words: string, view: FleetView, consoleUrl = ''): Subject
       { key: 'download', text: whereToDownload },
     ],
   };
-  return withReport(noteOf({ run: view.forecast?.run ?? '', at: lastCheckedAt }, note), report, zone);
+  return withReport(
+    noteOf({ run: view.forecast?.run ?? '', at: lastCheckedAt }, note),
+    withShortHeadline(report),
+    zone,
+  );
 }
 
 /** Names the unpatched hypervisors that have an obstacle, grouped by their state. Empty if there are none. */

@@ -4,6 +4,7 @@ import { toIso } from '../../../../common/time/instant.ts';
 import { noteOf, withReport } from '../../../../core/actions/explain.ts';
 import type { SubjectNote } from '../../../../core/engine/runs/records.ts';
 import { addSections } from '../../../../core/reports/report.ts';
+import { withShortHeadline } from '../../../../core/reports/short-headline.ts';
 import { adviceSections } from '../../outlook/advice/deadline-advice.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import { describeRule, RULE_PATH } from '../../outlook/standing-rule/rule-report.ts';
@@ -19,5 +20,5 @@ export function whyRule(words: string, view: FleetView, consoleUrl = ''): Subjec
   const isDone = rule.machines.length > 0 && rule.machines.every(({ state }) => state === 'up-to-date');
   const source = { run: forecast?.run ?? '', at: toIso(hypervisors[0]?.seenAt ?? now) };
   const note = { subject: 'rule patching', verdict: isDone ? 'done' : 'open', why: report.headline };
-  return withReport(noteOf(source, note), report, zone);
+  return withReport(noteOf(source, note), withShortHeadline(report), zone);
 }

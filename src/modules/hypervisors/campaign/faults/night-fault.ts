@@ -9,7 +9,7 @@ import type { StoredResult } from '../../harm/cloud-health/stored-results.ts';
 import { describeSilences } from '../../harm/crashed-machines/describe-silences.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { describeNightMoves } from '../reports/night-mail.ts';
-import { type NightSummary, NOT_REBOOTED_WORDS, nightHeadline } from '../reports/night-summary.ts';
+import { type NightSummary, nameNotRebooted, nightHeadline } from '../reports/night-summary.ts';
 
 export type NightFault = {
   readonly noticedAt: EpochMs;
@@ -96,7 +96,7 @@ export function firstPartMail(site: MailSite, night: NightSummary, why: string):
   const failure = `${asSentence(why)} The next scheduled campaign plans afresh.`;
   const others = notRebooted.map((group) => ({
     subject: formatList(group.names, NAMES_SHOWN),
-    text: `${NOT_REBOOTED_WORDS[group.state]}. ${asSentence(group.why)}`,
+    text: `${nameNotRebooted(group)}. ${asSentence(group.why)}`,
   }));
   const mail = operatorMail(site, subject, {
     headline: `A fault interrupted the night, and the rest of it could not be planned. ${nightHeadline(night)}`,

@@ -24,7 +24,7 @@ export type NightSummary = {
 };
 
 /** The names of the states, the most urgent first. */
-export const NOT_REBOOTED_WORDS: Readonly<Record<NotRebooted['state'], string>> = {
+const NOT_REBOOTED_WORDS: Readonly<Record<NotRebooted['state'], string>> = {
   failed: 'Failed',
   returned: 'Returned to service',
   blocked: 'Blocked',
@@ -35,6 +35,11 @@ export const NOT_REBOOTED_WORDS: Readonly<Record<NotRebooted['state'], string>> 
 };
 const STATES_BY_URGENCY = Object.keys(NOT_REBOOTED_WORDS);
 const RECENT_NIGHTS = 3;
+
+export function nameNotRebooted({ names, state, awaitsRing }: NotRebooted): string {
+  if (!awaitsRing) return NOT_REBOOTED_WORDS[state];
+  return `Waiting for ${names.length === 1 ? 'its' : 'their'} ring`;
+}
 
 /** Each hypervisor counts once: by its latest reboot if it had one, and otherwise by the latest campaign that names it. */
 export function summariseNight(entries: readonly NightEntry[]): NightSummary {

@@ -142,7 +142,7 @@ export function countObstructed(
 }
 
 /** JSON calls these skipped, but nothing is wrong with them. */
-function awaitsRing({ label, obstacles }: Obstructed): boolean {
+export function awaitsRing({ label, obstacles }: Obstructed): boolean {
   return label === 'skipped' && obstacles.every(({ code }) => code === 'ring');
 }
 

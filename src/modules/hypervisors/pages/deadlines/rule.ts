@@ -20,6 +20,7 @@ import { reportDetails } from '../../../../core/console/parts/report.ts';
 import type { PageHandler, Visit } from '../../../../core/console/visit.ts';
 import { Problem } from '../../../../core/http/problem.ts';
 import { withoutEmptySections } from '../../../../core/reports/report.ts';
+import { withShortHeadline } from '../../../../core/reports/short-headline.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import { adviceSections } from '../../outlook/advice/deadline-advice.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
@@ -63,7 +64,7 @@ export const rulePage: PageHandler = async (visit) => {
   const recent = await findEvidence(control, view, {});
   const hasChosenPeriod = query.from || query.to;
   const evidence = hasChosenPeriod ? await findEvidence(control, view, query) : recent;
-  const { headline, sections } = describeRule(rule, view);
+  const { headline, sections } = withShortHeadline(describeRule(rule, view));
   return {
     title: TITLE,
     body: [

@@ -8,7 +8,7 @@ import type { Tone } from '../../../../core/console/parts/icons.ts';
 import { paged } from '../../../../core/console/parts/lists.ts';
 import { richText } from '../../../../core/console/parts/report-lines.ts';
 import type { Visit } from '../../../../core/console/visit.ts';
-import { NOT_REBOOTED_WORDS } from '../../campaign/reports/night-summary.ts';
+import { nameNotRebooted } from '../../campaign/reports/night-summary.ts';
 import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
 import type { NotRebooted } from '../../tables/nights.ts';
 import { readNextSteps } from '../hypervisor/next-step.ts';
@@ -44,11 +44,12 @@ export async function notRebootedCard(
   const splitGroups = groups.flatMap((group) =>
     [...Map.groupBy(group.names, nextStepKey).values()].map((names) => ({ ...group, names })),
   );
-  const row = ({ names, state, why }: NotRebooted): HtmlContent[] => {
+  const row = (group: NotRebooted): HtmlContent[] => {
+    const { names, state, why, awaitsRing } = group;
     const status = currentStatuses.get(names[0] ?? '');
     return [
       hypervisorLinks(names),
-      badge({ tone: TONES[state], word: NOT_REBOOTED_WORDS[state] }),
+      badge({ tone: awaitsRing ? 'next' : TONES[state], word: nameNotRebooted(group) }),
       richText(asSentence(shortened(why, 600))),
       status && describeNextStep(status),
     ];

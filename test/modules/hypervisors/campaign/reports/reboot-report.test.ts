@@ -7,6 +7,8 @@ import { type StructuredReport, withoutEmptySections } from '../../../../../src/
 import type { CampaignResult } from '../../../../../src/modules/hypervisors/campaign/campaign-result.ts';
 import { nightMail } from '../../../../../src/modules/hypervisors/campaign/reports/night-mail.ts';
 import { describeNight } from '../../../../../src/modules/hypervisors/campaign/reports/night-report.ts';
+import { nameNotRebooted } from '../../../../../src/modules/hypervisors/campaign/reports/night-summary.ts';
+import { listNotRebooted } from '../../../../../src/modules/hypervisors/campaign/reports/not-rebooted.ts';
 import { describePlan } from '../../../../../src/modules/hypervisors/campaign/reports/plan-report.ts';
 import { Verdict } from '../../../../../src/modules/hypervisors/names/verdict.ts';
 import {
@@ -166,6 +168,22 @@ it.each([
   ['2026-11-26T23:30Z', '2026-11-30T23:00Z', undefined],
 ])('at %s, says of a reboot at %s that it follows: %s', (now, at, turn) => {
   expect(findNextTurns({ hv1: Date.parse(at) }, { now: Date.parse(now), zone: 'UTC' }).hv1).toBe(turn);
+});
+
+it.each([
+  ['ring', 'Waiting for their ring'],
+  ['claimed', 'Skipped'],
+] as const)('records hosts with the obstacle %s as skipped, and shows them as "%s"', (code, word) => {
+  const seen = { at: night.at, up: true, aggregates: [], servers: 0, answer: NEEDS_REBOOT };
+  const obstacles = statusFromRows('hv31', { seen, claim: CLAIM }).obstacles.map((one) => ({
+    ...one,
+    code,
+  }));
+  const obstructed = [{ names: ['hv31', 'hv32'], label: 'skipped' as const, obstacles }];
+
+  const group = listNotRebooted({ ...night, obstructed }).find(({ names }) => names.includes('hv31'))!;
+
+  expect([group.state, nameNotRebooted(group)]).toEqual(['skipped', word]);
 });
 
 describe('describePlan', () => {

@@ -10,6 +10,7 @@ import {
   type ReportSection,
   type StructuredReport,
 } from '../../../../../core/reports/report.ts';
+import { withShortHeadline } from '../../../../../core/reports/short-headline.ts';
 import { toSentences } from '../../../../../core/reports/text.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { CampaignSite } from '../../../options/campaign-options.ts';
@@ -97,7 +98,7 @@ function reportProgress(
   { fix, view, day }: { readonly fix: FixStatus; readonly view: FleetView; readonly day: number },
 ): StructuredReport {
   const report = addSections(
-    describeFix(fix, view),
+    withShortHeadline(describeFix(fix, view)),
     isMet(fix) ? evidenceSection(fix, view.now, view.zone) : forecastSection(fix, view),
   );
   if (!ctx.acting) return report;

@@ -11,7 +11,12 @@ import { defineTable } from '../../../src/core/engine/table-name.ts';
 import { formatText } from '../../../src/core/reports/text.ts';
 import { RELEASES } from '../../../src/modules/ai-factory/releases/release-record.ts';
 import { nightOf } from '../../../src/modules/hypervisors/tables/nights.ts';
-import { PATCH_DAILY_COUNTS, PATCH_ESCALATED, PATCH_TOTALS } from '../../../src/modules/patching/tables.ts';
+import {
+  PATCH_DAILY_COUNTS,
+  PATCH_ESCALATED,
+  PATCH_FEEDS,
+  PATCH_TOTALS,
+} from '../../../src/modules/patching/tables.ts';
 import { pastNights } from '../../modules/hypervisors/support/past-nights.ts';
 import { KIM } from '../engine/support/jobs.ts';
 import { OPERATE, openTestServer, READ, type TestServer } from '../http/support/server.ts';
@@ -92,6 +97,16 @@ it('shows each number alike in status, on the pages and in the morning mail', as
     new RegExp(`Hypervisors rebooted ?${rebooted} of.*Live migrations ?${migrations}`),
   );
 });
+
+it.each([true, false])(
+  'shows the share of unknown servers only if the feed lists clean ones: %s',
+  async (listsClean) => {
+    await store(PATCH_FEEDS, 'pakiti', { hosts: 9, listsClean, tail: [], unmatched: [], renamed: {} });
+    const kim = await ConsoleClient.signedIn(site.url, OPERATE);
+
+    expect((await kim.open('/compliance')).text.includes('301 unknown')).toBe(listsClean);
+  },
+);
 
 it('has one item for escalated servers, which stays dismissed until another server is escalated', async () => {
   await escalate('web', HOSTILE);

@@ -9,6 +9,7 @@ import type { ConsolePage, Visit } from '../../../core/console/visit.ts';
 import { readFindingCounts } from '../actions/findings.ts';
 import type { ComplianceState } from '../policy/policy.ts';
 import { summarizeServers } from '../summary.ts';
+import { PATCH_FEEDS } from '../tables.ts';
 
 export const FINDINGS_PATH = '/compliance/findings';
 
@@ -41,6 +42,10 @@ export async function complianceTab(visit: Visit, title: string, content: HtmlCo
     config: visit.config,
     now: visit.now.getTime(),
   });
+  // If no feed lists clean hosts, nearly all of the bar would be unknown servers.
+  const feeds = [...(await visit.control.rows(PATCH_FEEDS)).values()];
+  const hasBar =
+    counts !== undefined && (feeds.length === 0 || feeds.some(({ listsClean }) => listsClean !== false));
   const lead = html`<strong>${headline}</strong> ${note}`;
   const body = [
     heading('Servers', { lead, aside: buttons(jobButton(visit, 'patch-compliance', 'Check now')) }),
@@ -50,7 +55,7 @@ export async function complianceTab(visit: Visit, title: string, content: HtmlCo
         ({ source }) => source?.[1].startsWith('/compliance') && source[1] !== visit.path,
       ),
     ),
-    counts && html`<div class="section">${shareBar(parts.toSorted((a, b) => b.count - a.count))}</div>`,
+    hasBar && html`<div class="section">${shareBar(parts.toSorted((a, b) => b.count - a.count))}</div>`,
     subNavigation('Servers', TABS, visit.path),
     content,
   ];

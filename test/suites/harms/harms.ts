@@ -116,7 +116,7 @@ function unseenByNova(what: GuestFault['what']): Harm {
     showsOn: 1,
     showsAfterMs: 10 * MINUTE_MS + LOOK_MS,
     aloneStops: ['migrations'],
-    // A guest that hangs as it starts has not booted, which its owner may have caused.
-    afterRestartStops: what === 'guests lose port' ? ['migrations'] : [],
+    // The host is stopped only after a move. What goes wrong in one restart may be the owner's doing.
+    afterRestartStops: [],
   };
 }

@@ -46,7 +46,8 @@ const { values, positionals } = parseArgs({
 if (values['many-kinds']) {
   const log = openLog('harms-many-kinds');
   console.log(`${log.stem}.log will have every event and mail.`);
-  const { days, isInTime } = await playManyKinds(log.trace).finally(() => log.close());
+  const { days, isInTime } = await playManyKinds(log.trace);
+  await log.close();
   console.log(`The kernels took ${days.map((taken) => taken.toFixed(1)).join(', ')} days.`);
   process.exit(isInTime ? 0 : 1);
 }
@@ -59,7 +60,8 @@ console.log(
 );
 for (const cell of cells) {
   const log = openLog(`harms-${nameOf(cell).replaceAll(/\W+/g, '-')}`);
-  const { hosts, guests, stops, faults } = await play(cell, log.trace).finally(() => log.close());
+  const { hosts, guests, stops, faults } = await play(cell, log.trace);
+  await log.close();
   if (faults.length > 0) failed += 1;
   console.log(
     `| ${nameOf(cell)} | ${hosts.join(' ')} | ${guests.join(' ')} | ${stops.join(', ')} | ${faults.join('; ')} |`,

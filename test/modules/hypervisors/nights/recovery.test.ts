@@ -248,7 +248,9 @@ describe('the monitoring of a server during its migration', () => {
       const { report } = await play('reboot-hypervisors', { maxFailed: 5, gate: { errorServers: false } });
 
       expect(report?.headline).toBe(`2 hypervisors needed a reboot. ${outcome}.`);
-      expect(report?.lines?.join()).toContain('A server was lost');
+      expect(report?.lines?.join()).toContain(
+        `A server was ${where === 'source' ? 'left in ERROR' : 'lost'}`,
+      );
     },
   );
 });

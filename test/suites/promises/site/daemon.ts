@@ -61,7 +61,7 @@ export async function startDaemon(
 
   /** The daemon's own checks cannot wait for simulated time, so all slow requests are answered before this returns. */
   async function play(upTo: number, when: () => boolean): Promise<void> {
-    if (apiMs === 0 || upTo - world.now <= apiMs) return void (await virtual.play({ upTo, when }));
+    if (apiMs === 0 || upTo - world.now <= apiMs) return virtual.play({ upTo, when });
     Object.assign(world.state.pace, { apiMs });
     await virtual.play({ upTo: upTo - apiMs, when });
     Object.assign(world.state.pace, { apiMs: 0 });

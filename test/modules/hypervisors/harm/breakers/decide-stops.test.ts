@@ -1,5 +1,5 @@
 /** What a failed reboot stops at a site with `breaker.percent`. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type Breaker, isOpenFor } from '../../../../../src/core/breakers/breakers.ts';
 import { warnOfFixedLimits } from '../../../../../src/modules/hypervisors/check-config.ts';

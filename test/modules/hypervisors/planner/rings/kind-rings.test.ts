@@ -1,5 +1,5 @@
 /** Each kind of hypervisor has a ring of its own. The first letter of a name is its kind, and capitals have no guests. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS } from '../../../../../src/common/time/duration.ts';
 import { toIso } from '../../../../../src/common/time/instant.ts';

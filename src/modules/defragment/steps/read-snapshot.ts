@@ -8,7 +8,9 @@ import { PermanentError } from '../../../common/errors.ts';
 import { formatCount } from '../../../common/format.ts';
 import type { StepScope } from '../../../core/context.ts';
 import { readFailingTargets } from '../../hypervisors/drain/targets/steps/record-arrivals.ts';
-import { readHostsOnStoppedKernels } from '../../hypervisors/harm/breakers/steps/stopped-kernels.ts';
+import { findTrialTargets } from '../../hypervisors/drain/targets/trial-targets.ts';
+import { readStoppedTargets } from '../../hypervisors/harm/breakers/steps/stopped-kernels.ts';
+import { readMachines } from '../../hypervisors/harm/crashed-machines/steps/watch-machine.ts';
 import { readReservations } from '../../hypervisors/machine/compute-service/steps/reserve.ts';
 import type { Exclusions } from '../../hypervisors/planner/exclusions.ts';
 import { readExclusions } from '../../hypervisors/planner/steps/read-exclusions.ts';
@@ -77,7 +79,7 @@ export async function readSnapshot(
   const rules = snapshotRules(ctx.options);
   const failing = ctx.options.coolDownHours > 0 ? await readFailingTargets(scope) : [];
   const learned = learnConstraints(pastMoves, { ...rules, hypervisors: liveFleet.hypervisors, failing });
-  const onStoppedKernel = new Set(await readHostsOnStoppedKernels(scope));
+  const held = await readHeldByRollout(scope);
   // A site that asks for a number of empty hypervisors, or for the most, gets them packed up to Placement's limit.
   const limitedFleet = ctx.options.wanted === 'campaign' ? withinPhysicalMemory(datedFleet) : datedFleet;
   const { fleet: file } = snapshotOf(limitedFleet, 'fleet', {
@@ -86,11 +88,21 @@ export async function readSnapshot(
     whyLeft: ({ name, aggregates }) =>
       whyNotArmed(armed, aggregates) ??
       whyClaimed(exclusions.claims, name, exclusions) ??
-      (onStoppedKernel.has(name) ? 'the breaker of its kernel is open' : learned.closed[name]),
+      held.get(name) ??
+      learned.closed[name],
     lastMoved: Object.fromEntries(successfulMoves.map(({ server, at }) => [server, at])),
     stay: { ...tiedByAffinity(liveFleet), ...learned.stay, ...stay },
   });
   return { fleet, file, exclusions, keptByOthers: reservedByOthers.length, avoided: avoidedBy(learned) };
+}
+
+/** The hypervisors that must get no further servers because of what they have done or may do, each with the reason. */
+async function readHeldByRollout(scope: Pick<StepScope, 'now' | 'table'>): Promise<Map<string, string>> {
+  const { beyondRing } = findTrialTargets(await readMachines(scope), scope.now().getTime());
+  const held = new Map(beyondRing.map((name) => [name, 'its kernel is still on trial on other hypervisors']));
+  for (const [name, stop] of Object.entries(await readStoppedTargets(scope)))
+    held.set(name, `the breaker ${'breaker' in stop ? `"${stop.breaker}"` : 'of its kernel'} is open`);
+  return held;
 }
 
 function avoidedBy({ isolated, closed }: LearnedConstraints): Avoided[] {

@@ -1,6 +1,7 @@
 /** Where defragmentation puts servers, and what it reports about that, on the simulated cloud. */
 
 import { expect, it } from 'vitest';
+import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
 import { purgeServer } from '../../../../src/simulation/cloud/servers.ts';
 import { NEW_KERNEL, openHarmSite } from '../../../support/campaigns/harm-site.ts';
 
@@ -42,6 +43,21 @@ it('prefers a patched target to one that fits more tightly', async () => {
   site.world.state.servers['web-hv2-0']!.locked = true;
 
   await site.play('defragment-hypervisors', {});
+
+  expect(site.events('moved').map(({ to }) => to)).toEqual(['hv3']);
+});
+
+it('plans no move to a host whose breaker for migrations is open', async () => {
+  const site = await openSite(1, 3, 1);
+  for (const id of ['web-hv2-0', 'web-hv3-0']) site.world.state.servers[id]!.locked = true;
+  const since = new Date(site.world.now).toISOString();
+  const value = { state: 'open', since, why: 'a guest died' };
+  await site.control.setRow(
+    { table: BREAKERS.name, key: 'migrations to hv2', value },
+    { by: 'kim', why: 'test' },
+  );
+
+  await site.play('defragment-hypervisors', { wanted: 'max' });
 
   expect(site.events('moved').map(({ to }) => to)).toEqual(['hv3']);
 });

@@ -209,7 +209,7 @@ function summarize(day: ComplianceDay): ReportText {
   const { servers, states } = evaluation.counts;
   const affected = countAffected(day);
   const parts = [
-    ...countClause(states.compliant, 'was examined and is patched', 'were examined and are patched'),
+    ...countClause(states.compliant, 'was examined and meets the terms', 'were examined and meet the terms'),
     ...countClause(affected, 'has open findings', 'have open findings'),
     ...(states.unknown > 0 ? [`the state of ${states.unknown} is unknown`] : []),
   ];

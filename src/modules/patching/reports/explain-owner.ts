@@ -95,7 +95,8 @@ function judgeServer({ findings }: KnownServer, zone: string): Verdict {
   const { open, exempt } = Object.groupBy(findings, ({ standing }) => standing);
   const exemptions = exempt ? `, ${exempt.length} exempt` : '';
   if (open) return { verdict: 'not patched', why: describeOpen(open, zone) + exemptions };
-  if (exempt) return { verdict: 'exempt', why: `${exempt.length} exempt` };
+  if (exempt)
+    return { verdict: 'exempt', why: `${formatCount(exempt.length, 'finding is', 'findings are')} exempt` };
   return findings.every(({ outcome }) => outcome === 'fixed')
     ? { verdict: 'patched', why: 'all findings are resolved' }
     : { verdict: 'unknown', why: 'all findings are closed, but no scan has shown that they were fixed' };
@@ -202,7 +203,9 @@ export function ownerRemarks({ standing: { by }, next, notices, mark }: KnownOwn
   if (next === undefined) return items;
   const at = { at: next.at.toISOString() };
   const condition =
-    next.kind === 'resolved' ? 'nothing changes' : 'the feed shows the findings on a running server';
+    next.kind === 'resolved'
+      ? 'nothing changes'
+      : 'the feed shows findings on any running server of the owner';
   const text = reportText`If ${condition}, ${NOTICE_LABELS[next.kind]} is due on ${at}. The next real run from then on sends it.`;
   return [...items, { code: 'next-notice', facts: { kind: next.kind, at }, text }];
 }

@@ -63,7 +63,7 @@ describe('the patch compliance report', () => {
       '5 servers are overdue (4 of them despite a warning) and 1 server needs a new scan.',
     );
     expect(lines[1]).toBe(
-      'Of 8 servers, 1 was examined and is patched, 5 have open findings and the state of 2 is unknown. The latest scan is from Tue 24 Nov 2026 09:00 GMT, 6 days ago.',
+      'Of 8 servers, 1 was examined and meets the terms, 5 have open findings and the state of 2 is unknown. The latest scan is from Tue 24 Nov 2026 09:00 GMT, 6 days ago.',
     );
   });
 

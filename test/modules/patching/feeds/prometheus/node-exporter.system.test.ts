@@ -65,7 +65,7 @@ it.skipIf(!HAS_PROMETHEUS || !HAS_NODE_EXPORTER)(
     await look(await site.process(testBed));
 
     const report = mailsAt(testBed, site.place).reports[0]?.text.replaceAll(/\s+/g, ' ');
-    expect(report).toContain('Of 3 servers, 1 was examined and is patched');
+    expect(report).toContain('Of 3 servers, 1 was examined and meets the terms');
   },
 );
 

@@ -51,12 +51,15 @@ export function copyFleet(fleet: FleetFile, { seed, at }: Pick<FleetOptions, 'se
   return worldOf(fleet, { seed, at, pace }, HANDLERS).state;
 }
 
-/** Adds machines with nginx, for jobs that work on an inventory. */
+const WEB_SERVICES = ['nginx', 'apache2', 'chrony', 'cron', 'docker', 'haproxy', 'postfix', 'rsyslog'];
+
+/** Adds machines with common services, for jobs that work on an inventory. */
 export function withWebServers(state: SimulatorState): SimulatorState {
   const blank = seedWorld({ seed: 0, hypervisors: WEB_SERVERS, servers: 0, at: state.at }, HANDLERS);
   const otherMachines = Object.values(blank.state.hypervisors).map((machine): SimulatedHypervisor => {
     const name = `web0${machine.number}.example.org`;
-    return { ...machine, name, host: name, networkAgents: [], units: { nginx: 'active' } };
+    const units = Object.fromEntries(WEB_SERVICES.map((service) => [service, 'active'] as const));
+    return { ...machine, name, host: name, networkAgents: [], units };
   });
   return { ...state, otherMachines };
 }

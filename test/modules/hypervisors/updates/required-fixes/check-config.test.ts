@@ -55,6 +55,10 @@ test('warns if no job patches the controllers', () => {
   ]);
 });
 
-test.each([14, '14', '14 days', '0d', '3m', '400d'])('refuses the period %j', (period) => {
+test('accepts a period in words', () => {
+  expect(PatchWithinSchema.safeParse('14 days').error).toBeUndefined();
+});
+
+test.each([14, '14', '0d', '3m', '400d'])('refuses the period %j', (period) => {
   expect(PatchWithinSchema.safeParse(period).error?.issues[0]?.message).toContain('such as 14d');
 });

@@ -16,7 +16,7 @@ const AT_ONCE = 32;
 export async function probeHypervisors(
   clients: Clients,
   names: readonly string[],
-  signal = new AbortController().signal,
+  signal: AbortSignal = new AbortController().signal,
 ): Promise<Readings> {
   const services = await unlessCloudIsAway(async () => {
     // Without names, the next question would not reach Nova.

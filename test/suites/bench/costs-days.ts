@@ -2,6 +2,7 @@
 import { draw, type RandomState } from '../../../src/common/random.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/common/time/duration.ts';
 import { sum } from '../../../src/common/totals.ts';
+import { afflictGuest } from '../../../src/simulation/cloud/guest-life.ts';
 import { drawInt } from '../../../src/simulation/cloud/random.ts';
 import type { SimulatedServer } from '../../../src/simulation/cloud/state.ts';
 import { openPakitiSite } from '../../../src/simulation/demo/pakiti-site.ts';
@@ -37,6 +38,8 @@ export interface ReferencePlan {
 /** The share of the servers that power themselves off each day. */
 const DAILY_POWER_OFFS = 0.005;
 const LONGEST_OFF_MS = 3 * DAY_MS;
+const DAILY_GUEST_REBOOTS = 0.01;
+const GUEST_REBOOT_SECONDS = 70;
 const INSTALLATION_MS = 5 * MINUTE_MS;
 const FAILED_INSTALLATIONS = 1 / 500;
 const DAILY_CRASHES = 1 / 3650;
@@ -71,6 +74,8 @@ export async function* playReferenceSite(
   let mailsRead = 0;
 
   for (let day = 1; day <= weeks * 7; day += 1) {
+    for (const server of site.servers()) server.lacksBalloon = server.number % 5 === 0;
+    planGuestReboots(site, agenda, dice);
     planPowerOffs(site, agenda, dice);
     planHostFailures(site, agenda, dice);
     await agenda.passUntil(FIRST_MORNING + (day - 1) * DAY_MS);
@@ -135,6 +140,15 @@ function planWeek(site: Site, agenda: Agenda, { week, rounds }: { week: Week; ro
     },
   });
   for (const fault of faults) agenda.add({ at: from, take: () => agenda.aimAtWork(fault) });
+}
+
+/** Nova does not notice a reboot from within, but the guest has no heartbeat meanwhile. */
+function planGuestReboots({ world, servers }: Site, agenda: Agenda, dice: RandomState): void {
+  for (const server of servers().filter(() => draw(dice) < DAILY_GUEST_REBOOTS))
+    agenda.add({
+      at: world.now + drawInt(dice, DAY_MS),
+      take: () => afflictGuest(world, server, { what: 'guests hang', forSeconds: GUEST_REBOOT_SECONDS }),
+    });
 }
 
 function planPowerOffs({ world, servers }: Site, agenda: Agenda, dice: RandomState): void {

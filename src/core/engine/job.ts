@@ -322,6 +322,11 @@ export interface StepScope {
    * consequences as before a disruptive step. `failsIfFrozen` is for a step that learns only now that it must not wait.
    */
   readonly pointOfNoReturn: (options?: { readonly failsIfFrozen?: boolean | undefined }) => Promise<void>;
+  /**
+   * Reads what the effect is about to change. `pointOfNoReturn` journals the value, so that later tries and `verify` get
+   * it instead of a new reading. A step has one such value, which must not contain a secret.
+   */
+  baseline<Value extends Json>(read: () => Promise<Value>): Promise<Value>;
   /** The steps of this run so far, in the order in which they began. For reports, not for decisions. */
   journal(): JournalEntry[];
   /**

@@ -62,6 +62,19 @@ it.each([
   expect([await work(), acts]).toEqual([outcome, expected]);
 });
 
+it.each([
+  ['before pass-point', [1, 2]],
+  ['after pass-point', [1, 1]],
+])('after a crash %s, the two tries have the baselines %j', async (point, expected) => {
+  const { dieAt, work, step } = await openRun();
+  const seen: number[] = [];
+  step.options = { ...step.options, effect: 'idempotent' };
+  step.check = async (scope) => seen.push(await scope.baseline(async () => seen.length + 1));
+  await dieAt(point);
+
+  expect([await work(), seen]).toEqual(['succeeded', expected]);
+});
+
 it('asks about a step that began before it had a point of no return', async () => {
   const { dieAt, work, step } = await openRun();
   const { options } = step;

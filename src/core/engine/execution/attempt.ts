@@ -46,6 +46,8 @@ export interface Attempt<T> {
   startedAt: string;
   tries: number;
   details?: Json;
+  /** See `StepScope.baseline`. */
+  baseline?: Json | undefined;
   /** See `StepScope.untraced`. */
   untraced: boolean;
   /** It has a point of no return, which no try has reached. */
@@ -435,7 +437,7 @@ function whyOf({ why }: AttemptEnd): { why?: string } {
 export const HANDED_OVER = { state: 'queued', why: 'another daemon to take over' } as const;
 
 function recordOf<T>(attempt: Attempt<T>, ending: AttemptEnd & Pick<StepRecord, 'endedAt'>): StepRecord {
-  const { n, tries, inputs, options, startedAt, details, untraced, isBeforePoint } = attempt;
+  const { n, tries, inputs, options, startedAt, details, baseline, untraced, isBeforePoint } = attempt;
   const isUnfinished = ending.state === 'begun' || ending.state === 'failed';
   return {
     n,
@@ -447,6 +449,7 @@ function recordOf<T>(attempt: Attempt<T>, ending: AttemptEnd & Pick<StepRecord, 
     ...(options.leavesTrace ? { leavesTrace: true } : {}),
     ...(untraced && { untraced }),
     ...(isBeforePoint && isUnfinished && { isBeforePoint }),
+    ...(ending.state === 'begun' && baseline !== undefined && { baseline }),
     machine: options.machine,
     details: details ?? options.details,
     ...ending,

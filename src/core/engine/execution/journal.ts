@@ -37,6 +37,8 @@ export interface StepRecord extends StepDisplay {
   readonly blob?: { readonly sha256: string; readonly bytes: number };
   /** See `StepScope.describe`. */
   readonly details?: Json;
+  /** See `StepScope.baseline`. It is kept only while the step is under way. */
+  readonly baseline?: Json;
   /** Why it failed or was skipped, or what is known about an unknown outcome. */
   readonly why?: string;
   /** The kind of failure: the code of the error, or `FAILED`. Earlier releases wrote none and ignore it. */

@@ -71,6 +71,8 @@ export function scopeOf(
     readonly startedAt: string;
     readonly options: StepDisplay;
     details?: Json;
+    baseline?: Json | undefined;
+    readonly isBeforePoint?: boolean;
   },
   deps: StepDependencies,
   given: Pick<
@@ -119,6 +121,10 @@ export function scopeOf(
     describe: (details) => {
       const clean = (_: string, value: unknown) => (typeof value === 'string' ? deps.sanitize(value) : value);
       attempt.details = JSON.parse(JSON.stringify(details, clean)) as Json;
+    },
+    baseline: async <Value extends Json>(read: () => Promise<Value>) => {
+      if (attempt.isBeforePoint || attempt.baseline === undefined) attempt.baseline = await read();
+      return attempt.baseline as Value;
     },
     journal: () => entriesOf(deps.journal),
     skipped: (why) => {

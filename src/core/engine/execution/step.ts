@@ -141,6 +141,7 @@ export class Steps {
       startedAt: record?.state === 'begun' ? record.startedAt : this.#deps.clock.now().toISOString(),
       tries: record?.tries ?? 0,
       untraced: record?.untraced === true,
+      baseline: record?.baseline,
       isBeforePoint: startsBeforePoint(options, record),
     };
     const { command } = options;

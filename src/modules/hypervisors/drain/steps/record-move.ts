@@ -32,8 +32,7 @@ type StepResult = {
 interface EndOfStep<Result> {
   readonly result: Result;
   readonly arrivedAt?: EpochMs | undefined;
-  /** Unknown if the step was interrupted. */
-  readonly signsBefore?: readonly Sign[];
+  readonly signsBefore: readonly Sign[];
 }
 
 /** Nobody is watching a scheduled run, so it sits out an outage of OpenStack before it asks what has become of a server. */
@@ -54,7 +53,8 @@ export function moveStep<Result extends StepResult>(
     if (verdict.happened !== 'yes') return verdict;
     const result = verdict.value;
     const arrivedAt = result.to === undefined ? undefined : await readArrivalTime(ctx, scope, move);
-    return { ...verdict, value: await recordResult(ctx, scope, move, { result, arrivedAt }) };
+    const signsBefore = await scope.baseline<Sign[]>(async () => []);
+    return { ...verdict, value: await recordResult(ctx, scope, move, { result, arrivedAt, signsBefore }) };
   };
   const display = {
     label: `${VERBS[move.guest.by]} ${move.guest.name}`,
@@ -65,8 +65,9 @@ export function moveStep<Result extends StepResult>(
   const stepOptions = { ...options, ...display, verify, patienceMs, hasPointOfNoReturn: true };
   return ctx.step<Result>(move.key, stepOptions, async (scope) => {
     const { guest, settings } = move;
-    const signsBefore =
-      settings.monitor === false || guest.isStopped ? [] : await readSignsBeforeWork(ctx, scope, guest.id);
+    const signsBefore = await scope.baseline(async () =>
+      settings.monitor === false || guest.isStopped ? [] : readSignsBeforeWork(ctx, scope, guest.id),
+    );
     return recordResult(ctx, scope, move, { result: await act(scope), signsBefore });
   });
 }
@@ -88,7 +89,7 @@ async function recordResult<Result extends StepResult>(
   ctx: Context<unknown>,
   scope: StepScope,
   move: GuestMove,
-  { result, arrivedAt, signsBefore = [] }: EndOfStep<Result>,
+  { result, arrivedAt, signsBefore }: EndOfStep<Result>,
 ): Promise<Result> {
   const { id, name, by, isStopped, wasPaused } = move.guest;
   const { how, to } = result;

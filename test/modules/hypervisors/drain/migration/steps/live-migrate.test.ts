@@ -42,6 +42,7 @@ it('identifies a live migration step by its server and its target', async () => 
         now: () => new Date(0),
         table,
         pointOfNoReturn: async () => {},
+        baseline: (read: () => unknown) => read(),
       }),
   } as unknown as Context<MigrateSettings>;
   const guest: Guest = {

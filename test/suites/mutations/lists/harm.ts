@@ -46,7 +46,7 @@ export const HARM_GUARDS = [
   ...mutantsOf(
     `${SOURCE}/drain/migration/steps/check-moved-server.ts`,
     ['test/modules/hypervisors/nights/poweroff.system.test.ts'],
-    [['a first guest that no longer runs proves its host', "health.kind === 'well' && hasLeft)", 'hasLeft)']],
+    [['a first guest that no longer runs proves its host', "health.kind === 'well' && hasLeft;", 'hasLeft;']],
   ),
   ...mutantsOf(
     `${SOURCE}/harm/breakers/causes.ts`,

@@ -34,6 +34,8 @@ export interface Clients {
    */
   readonly secret?: (name: string) => Promise<string>;
   readonly redact?: (text: string) => string;
+  /** Only in the demo: why its host cannot run this command, or undefined if it can. Asking changes nothing. */
+  readonly whyNotSimulated?: (host: string, argv: readonly string[]) => Promise<string | undefined>;
   /** How much output of each command is kept. */
   readonly outputBytes?: number;
   /** The address of the web console, without a final slash. Absent unless `http.publicUrl` is set. */

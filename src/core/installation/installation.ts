@@ -66,7 +66,7 @@ export interface OpenOptions {
   /** The command does no work, so the modules' watches are not loaded. */
   readonly onlyReads?: boolean;
   /** Default: the real clock and the configured connections. */
-  readonly surroundings?: Surroundings;
+  readonly surroundings?: Partial<Surroundings>;
 }
 
 /** What a simulation replaces, so that it can play the whole installation in its own time and cloud. */
@@ -94,8 +94,9 @@ export async function openInstallation({
   standIn,
   builtInJobs,
   onlyReads = false,
-  surroundings = REAL_SURROUNDINGS,
+  surroundings: replaced,
 }: OpenOptions = {}): Promise<Installation> {
+  const surroundings = { ...REAL_SURROUNDINGS, ...replaced };
   const config: Config = {
     ...(await checkConfig(path, {
       forDaemon: isDaemon,

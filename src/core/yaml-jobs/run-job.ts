@@ -92,6 +92,7 @@ class JobExecution {
       values: new Map(values),
       targets: chosen.order,
       isCleanup: false,
+      leftOut: ctx.whyNotSimulated && new Map(),
       onFailedCommand: (command) => void this.#failedCommands.push(command),
       report: () => describeTargets(this.#results),
     };
@@ -127,6 +128,7 @@ class JobExecution {
       heldBack: this.#heldBack,
       failedSteps: this.#failedSteps,
       failedCommands: this.#failedCommands,
+      leftOut: [...(this.#environment.leftOut ?? [])],
       stoppedAt: this.#stoppedAt,
       remarks: [...warnings, ...this.#failures.map(({ why }) => why), ...this.#remarks],
     };

@@ -8,6 +8,7 @@ import { isCancelled } from '../steps/try-step.ts';
 import type { YamlStep } from './definition.ts';
 import { whyUnmet } from './expectation.ts';
 import { type FailureText, handlerFailure, stepFailure, toleratedFailure } from './failure-texts.ts';
+import { type LeftOutSteps, whyLeftOut, whyLeftOutToo } from './left-out-steps.ts';
 import { outputsOfFailure, type StepOutputs } from './outputs.ts';
 import { PROBE_TIMEOUT_MS, runProbe } from './run-command.ts';
 import { stepKey } from './step-key.ts';
@@ -25,6 +26,8 @@ export type StepEnvironment = Omit<StepContext, 'key' | 'host' | 'wanted' | 'val
   readonly sharesTargets?: boolean;
   /** Not called for a failure that the job tolerates. */
   readonly onFailedCommand?: (command: FailedCommand) => void;
+  /** Only in the demo. */
+  readonly leftOut?: LeftOutSteps | undefined;
 };
 
 /** The step's key in the journal: `restart-agents hv07`. */
@@ -81,7 +84,11 @@ export async function runStep(
       environment.values.set(`steps.${step.label}.${name}`, value);
   };
   try {
-    const end = await runForEachItem(step, environment);
+    const end = await runForEachItem(step, environment).catch((error: unknown) => {
+      const why = whyLeftOutToo(error, environment.leftOut);
+      if (why === undefined) throw error;
+      return leaveOut(step, environment, why);
+    });
     publish({ ...end.outputs, outcome: end.verdict, error: '', failedStdout: '' });
     return end;
   } catch (error) {
@@ -128,6 +135,8 @@ function linesOf(text: string): string[] {
 }
 
 async function runIfNeeded(step: YamlStep, environment: StepEnvironment): Promise<StepEnd> {
+  const gap = environment.leftOut && (await whyLeftOut(step, environment));
+  if (gap !== undefined) return leaveOut(step, environment, gap);
   const why = await whyNotNeeded(step, environment);
   if (why !== undefined) return { verdict: 'skipped', why };
   const at = {
@@ -141,6 +150,21 @@ async function runIfNeeded(step: YamlStep, environment: StepEnvironment): Promis
   return step.action.usesChildRun
     ? withoutLease(environment, () => step.action.work(at))
     : step.action.work(at);
+}
+
+async function leaveOut(step: YamlStep, environment: StepEnvironment, reason: string): Promise<StepEnd> {
+  const { ctx, target, leftOut } = environment;
+  const key = keyOf(step, environment);
+  const options = {
+    effect: 'read',
+    label: key,
+    name: step.label,
+    target: target?.name,
+    cleanup: environment.isCleanup,
+  } as const;
+  await ctx.step<void>(`leave out ${key}`, options, async (scope) => scope.skipped(reason));
+  leftOut?.set(step.label, reason);
+  return { verdict: 'skipped', why: `the demo left out the step ${step.label}` };
 }
 
 /**

@@ -52,7 +52,8 @@ export class TargetRun {
       try {
         const end = await runStep(step, environment, (text) => void this.#remarks.push(text));
         if (end.verdict === 'held') return this.unfinished(end);
-        if (end.verdict === 'skipped') this.#skipReasons.push(end.why);
+        if (end.verdict === 'skipped' && environment.leftOut?.has(step.label)) this.#remarks.push(end);
+        else if (end.verdict === 'skipped') this.#skipReasons.push(end.why);
         else if (changes(step)) this.#whereWorkStopped = `the work stopped after the step ${step.label}`;
       } catch (error) {
         if (isCancelled(error)) {

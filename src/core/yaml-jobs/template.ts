@@ -45,6 +45,16 @@ export class UnusableValue extends PermanentError {
   override readonly name = 'UnusableValue';
 }
 
+/** A template names an output that this step has not given. */
+export class MissingOutput extends UnusableValue {
+  readonly step: string;
+
+  constructor(message: string, step: string) {
+    super(message);
+    this.step = step;
+  }
+}
+
 /** Whether the text contains opening braces that do not form a template. */
 export function isBroken(text: string): boolean {
   return withoutTemplates(text).includes('{{');
@@ -98,12 +108,13 @@ function fillText(text: string, values: Values): Json {
 function valueOf(name: string, values: Values): Json {
   const value = known(name, values);
   if (value !== undefined) return value;
-  throw new UnusableValue(joinClauses(`{{ ${name.trim()} }} has no value`, whyMissing(name.trim(), values)));
+  const [root, step = ''] = name.trim().split('.');
+  const fault = `{{ ${name.trim()} }} has no value`;
+  if (root !== 'steps') throw new UnusableValue(joinClauses(fault, 'it is not set for this target'));
+  throw new MissingOutput(joinClauses(fault, whyMissing(step, values)), step);
 }
 
-function whyMissing(name: string, values: Values): string {
-  const [root, step] = name.split('.');
-  if (root !== 'steps') return 'it is not set for this target';
+function whyMissing(step: string, values: Values): string {
   const outcome = values.get(`steps.${step}.outcome`);
   if (outcome === undefined) return `${step} has not run`;
   if (outcome === 'skipped') return `${step} was skipped`;

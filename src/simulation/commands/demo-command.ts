@@ -10,7 +10,7 @@ export interface DemoOptions {
   readonly pace: number;
   /** Begin a new night even if an interrupted one could be continued. */
   readonly fresh: boolean;
-  /** A folder with jobs to try instead of the examples. */
+  /** A folder with jobs to try instead of the examples and the two days. */
   readonly jobs?: string;
   /** A patch list or a fleet file to try instead of the two days. */
   readonly feed?: string;
@@ -34,7 +34,7 @@ export function defineDemo(command: Command): void {
 function withOptions(command: Command): Command {
   return command
     .description(
-      'Plays two days of the four main jobs on a simulated cloud, which takes about a minute. In a terminal, it then runs the daemon, whose configuration you can edit and reload. With --feed or --fleet, it works on your file instead. Mails are only written to a folder.',
+      'Plays two days of the four main jobs on a simulated cloud, which takes about a minute. In a terminal, it then runs the daemon, whose configuration you can edit and reload. With --feed, --fleet or --jobs, it works on your files instead. Mails are only written to a folder.',
     )
     .option('--seed <n>', 'random seed; the same seed gives the same cloud', integerFrom(0), 7)
     .option('--hypervisors <n>', 'number of hypervisors', integerFrom(MIN_HYPERVISORS, 99), 24)

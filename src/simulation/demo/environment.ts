@@ -45,7 +45,7 @@ export async function openOutsideWorld({ folder, night, siteJobs, program }: Dem
   cleanup.defer(() => simulator.close());
   const { url: pakitiUrl } = cleanup.use(await openPakitiSite(simulator.world, times));
   const { announcements } = cleanup.use(await openDownloadSite(folder));
-  const files = { ...accessFiles(simulator), [INVENTORY_FILE]: formatInventory(simulator) };
+  const files = { ...accessFiles(simulator), [INVENTORY_FILE]: formatInventory(simulator, siteJobs) };
   for (const [name, text] of Object.entries(files)) writeFileSync(folder.at(name), text, { mode: 0o600 });
   const opened = cleanup.move();
   return {

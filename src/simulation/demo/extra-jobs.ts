@@ -1,9 +1,11 @@
 /** The jobs that the demo offers besides the four of its story. */
 
-import { copyFileSync, existsSync, mkdirSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
+import { UserError } from '../../common/user-error.ts';
 import { siteJobs as loadSiteJobs, ownJobs } from '../../core/installation/jobs.ts';
 import type { Folder } from './folder.ts';
+import { type DemoHost, inventHosts } from './inventory.ts';
 
 export const ROOT = resolve(import.meta.dirname, '../../..');
 const EXAMPLES = [
@@ -29,23 +31,34 @@ const LISTED = [
 export interface SiteJobs {
   readonly folder: string;
   readonly names: readonly string[];
+  readonly hosts: readonly DemoHost[];
   /** The built-in jobs that are not listed. */
   readonly hidden: readonly string[];
 }
 
-/** The jobs in `given`, or else those in the demo's folder, which gets the examples that it lacks. Throws if a job is invalid. */
-export async function readSiteJobs(demo: Folder, given: string | undefined): Promise<SiteJobs> {
-  const folder = given === undefined ? demo.at('jobs') : resolve(given);
-  if (given === undefined) {
-    mkdirSync(folder, { recursive: true });
-    for (const file of EXAMPLES) {
-      const copy = join(folder, basename(file));
-      if (!existsSync(copy)) copyFileSync(join(ROOT, file), copy);
-    }
+/** Gives the demo's own folder of jobs the examples that it lacks, and returns its path. */
+export function copyExamples(demo: Folder): string {
+  const folder = demo.at('jobs');
+  mkdirSync(folder, { recursive: true });
+  for (const file of EXAMPLES) {
+    const copy = join(folder, basename(file));
+    if (!existsSync(copy)) copyFileSync(join(ROOT, file), copy);
   }
+  return folder;
+}
+
+/** Throws if a job is invalid. */
+export async function readSiteJobs(path: string): Promise<SiteJobs> {
+  const folder = resolve(path);
+  if (statSync(folder, { throwIfNoEntry: false })?.isFile())
+    throw new UserError(
+      `${path} is a file. Put it in a folder that has only jobs, and give that folder to --jobs.`,
+    );
+  const jobs = await loadSiteJobs(folder);
   return {
     folder,
-    names: [...(await loadSiteJobs(folder)).keys()],
+    names: [...jobs.keys()],
+    hosts: inventHosts([...jobs.values()].flatMap(({ source }) => source ?? [])),
     hidden: [...(await ownJobs()).keys()].filter((name) => !LISTED.includes(name)),
   };
 }

@@ -19,8 +19,6 @@ export interface FleetOptions {
 /** The demo leaves this hypervisor for its visitor to patch. As in the tutorial, it is in the aggregate `canary`. */
 export const PRACTICE_HOST = 'hv01';
 
-const WEB_SERVERS = 4;
-
 /** Physical machines on a busy network. The APIs answer at once, so that the daemon's own checks need no time. */
 const MACHINES = { stopMs: 5000, awayMs: 285_000, agentMs: 10_000, mbPerSecond: 600, tokenMs: 30 * DAY_MS };
 
@@ -51,14 +49,36 @@ export function copyFleet(fleet: FleetFile, { seed, at }: Pick<FleetOptions, 'se
   return worldOf(fleet, { seed, at, pace }, HANDLERS).state;
 }
 
-const WEB_SERVICES = ['nginx', 'apache2', 'chrony', 'cron', 'docker', 'haproxy', 'postfix', 'rsyslog'];
+const SERVICES = [
+  'nginx',
+  'apache2',
+  'chrony',
+  'cron',
+  'docker',
+  'haproxy',
+  'postfix',
+  'rsyslog',
+  'ssh',
+  'chronyd',
+  'httpd',
+  'mariadb',
+  'mysql',
+  'postgresql',
+  'memcached',
+  'redis-server',
+];
 
 /** Adds machines with common services, for jobs that work on an inventory. */
-export function withWebServers(state: SimulatorState): SimulatorState {
-  const blank = seedWorld({ seed: 0, hypervisors: WEB_SERVERS, servers: 0, at: state.at }, HANDLERS);
-  const otherMachines = Object.values(blank.state.hypervisors).map((machine): SimulatedHypervisor => {
-    const name = `web0${machine.number}.example.org`;
-    const units = Object.fromEntries(WEB_SERVICES.map((service) => [service, 'active'] as const));
+export function withHosts(
+  state: SimulatorState,
+  hosts: readonly { readonly name: string }[],
+): SimulatorState {
+  const taken = new Set(Object.values(state.hypervisors).map(({ name }) => name));
+  const added = hosts.filter(({ name }) => !taken.has(name));
+  const blank = seedWorld({ seed: 0, hypervisors: added.length, servers: 0, at: state.at }, HANDLERS);
+  const otherMachines = Object.values(blank.state.hypervisors).map((machine, index): SimulatedHypervisor => {
+    const { name } = added[index]!;
+    const units = Object.fromEntries(SERVICES.map((service) => [service, 'active'] as const));
     return { ...machine, name, host: name, networkAgents: [], units };
   });
   return { ...state, otherMachines };

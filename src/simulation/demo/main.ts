@@ -17,8 +17,8 @@ import { version } from '../../core/installation/version.ts';
 import { wrap } from '../../core/reports/text-width.ts';
 import { type DemoOptions, parseDemoOptions } from '../commands/demo-command.ts';
 import type { Demo } from './environment.ts';
-import { readSiteJobs } from './extra-jobs.ts';
-import { seedFleet, withWebServers } from './fleet.ts';
+import { copyExamples, readSiteJobs, type SiteJobs } from './extra-jobs.ts';
+import { seedFleet, withHosts } from './fleet.ts';
 import {
   beginNight,
   type DemoSettings,
@@ -33,7 +33,7 @@ import {
 } from './folder.ts';
 import { findReplyPath } from './mails.ts';
 import { openNarrator } from './narrator.ts';
-import { type OwnCloud, readOwnCloud } from './own-input.ts';
+import { cloudForJobs, type OwnCloud, readOwnCloud } from './own-input.ts';
 import { playPast } from './past.ts';
 import { choosePort, usualPort } from './ports.ts';
 import { followVisitor, openPresent, type Present, readDemoOutcome } from './present.ts';
@@ -58,13 +58,17 @@ async function main(): Promise<number> {
   const { jobs, ...options } = parseDemoOptions(process.argv.slice(3));
   const at = Date.now();
   // A bad file must not cost the results of the previous demo.
-  const own = await readOwnCloud(options, at);
+  const ownJobs = jobs === undefined ? undefined : await readSiteJobs(jobs);
+  const { seed, hypervisors, servers } = options;
+  const own =
+    (await readOwnCloud(options, at)) ??
+    (ownJobs && cloudForJobs(ownJobs, { seed, hypervisors, servers, at }));
   const signals = handleSignals();
   // The demo never uses the Redis that this machine is configured for.
   delete process.env['REDIS_URL'];
   const { folder, interrupted } = await chooseFolder(options.fresh || own !== undefined);
-  const siteJobs = await readSiteJobs(folder, jobs);
-  const night = interrupted ?? (await prepareNight(folder, { ...options, at }, own));
+  const siteJobs = ownJobs ?? (await readSiteJobs(copyExamples(folder)));
+  const night = interrupted ?? (await prepareNight(folder, { ...options, at }, own, siteJobs));
   const demo = { folder, night, siteJobs, program };
   const startOver = interrupted && `${demoCommand}${byNpm ? ' --' : ''} --new`;
   printLines(
@@ -74,7 +78,7 @@ async function main(): Promise<number> {
   const narrator = openNarrator(screen, demoTimes(night.fleet.at).zone);
   const hasPatchList = own?.input.kind === 'feed';
   try {
-    if (!hasPatchList) await playPast(demo, narrator, signals.stop);
+    if (own === undefined || own.input.kind === 'fleet') await playPast(demo, narrator, signals.stop);
   } finally {
     screen.show([]);
     // A daemon that was killed has left its Redis running.
@@ -93,7 +97,7 @@ async function main(): Promise<number> {
   const outcome = await readDemoOutcome(present);
   const needsDecision = outcome.runs.some(({ state }) => state === 'needs-decision');
   if (!needsDecision) endNight(folder);
-  await handOver(demo, present, outcome);
+  await handOver(demo, present, outcome, ownJobs?.names);
   if (screen.interactive) {
     await followVisitor(present.daemon, narrator, signals);
     screen.print(['']);
@@ -122,6 +126,7 @@ async function prepareNight(
   folder: Folder,
   { pace, seed, hypervisors, servers, at }: DemoOptions & { readonly at: number },
   own: OwnCloud | undefined,
+  { hosts }: SiteJobs,
 ): Promise<DemoSettings> {
   const fleet = { seed, hypervisors, servers, at };
   const night = {
@@ -132,7 +137,7 @@ async function prepareNight(
   };
   const { start } = demoTimes(fleet.at);
   await prepareRelease(folder, start);
-  beginNight(folder, night, withWebServers(own?.state ?? seedFleet({ ...fleet, at: start })));
+  beginNight(folder, night, withHosts(own?.state ?? seedFleet({ ...fleet, at: start }), hosts));
   return night;
 }
 
@@ -141,6 +146,7 @@ async function handOver(
   { folder, night }: Demo,
   { consoleUrl, facts }: Present,
   outcome: DemoOutcome,
+  ownJobs: readonly string[] | undefined,
 ): Promise<void> {
   const { interactive: staysOpen, width } = screen;
   const [question] = facts.questions;
@@ -152,6 +158,7 @@ async function handOver(
     mailFolder: `${folder.name}/${MAIL_FOLDER}`,
     configFile,
     input: night.input?.kind,
+    ownJobs,
     consoleUrl,
     staysOpen,
     reply: question && path ? { server: formatList(question.servers, 2), path } : undefined,

@@ -1,6 +1,7 @@
 /** Reads the file that the visitor has brought, and makes the simulated cloud for it. */
+
 import { resolve } from 'node:path';
-import { formatCount } from '../../common/format.ts';
+import { formatCount, formatList } from '../../common/format.ts';
 import { asSentence } from '../../common/text/sentence.ts';
 import { MINUTE_MS } from '../../common/time/duration.ts';
 import type { EpochMs } from '../../common/time/instant.ts';
@@ -10,7 +11,8 @@ import { contributions } from '../../core/module-api/contributions.ts';
 import { parseFleet } from '../../modules/openstack/fleet/fleet-file.ts';
 import type { SimulatorState } from '../cloud/state.ts';
 import type { DemoOptions } from '../commands/demo-command.ts';
-import { copyFleet } from './fleet.ts';
+import type { SiteJobs } from './extra-jobs.ts';
+import { copyFleet, type FleetOptions, publishKernel, seedFleet } from './fleet.ts';
 import type { OwnInput } from './folder.ts';
 import { type ListedHost, seedListedCloud } from './listed-cloud.ts';
 import { demoTimes } from './scenario.ts';
@@ -26,7 +28,7 @@ interface PatchList {
   /** The entry of `feeds` that reads the same file. */
   readonly feed: object;
   readonly hosts: readonly ListedHost[];
-  /** What could not be read. */
+  /** What could not be read, or looks like a mistake. */
   readonly faults: readonly string[];
 }
 
@@ -44,6 +46,24 @@ export async function readOwnCloud(
 ): Promise<OwnCloud | undefined> {
   if (feed !== undefined) return readFeed(feed, seed, now);
   return fleet === undefined ? undefined : readFleet(fleet, seed, now);
+}
+
+/** The demo's own cloud, for a visitor who brings only jobs. */
+export function cloudForJobs({ folder, names, hosts }: SiteJobs, options: FleetOptions): OwnCloud {
+  if (names.length === 0)
+    throw new UserError(`${folder} has no jobs. A job is a file such as restart-nginx.yaml.`);
+  const state = seedFleet(options);
+  publishKernel(state);
+  const groups = [...new Set(hosts.flatMap((host) => host.groups))];
+  return {
+    input: { kind: 'jobs' },
+    state,
+    introduction: [
+      `Nightshift has loaded ${formatList(names, 10)}.`,
+      `It simulates ${options.hypervisors} hypervisors, and ${hosts.length} other hosts in the ${groups.length === 1 ? 'group' : 'groups'} ${formatList(groups, 10)}.`,
+      'If they cannot simulate a YAML step, the run leaves it out and says so.',
+    ],
+  };
 }
 
 async function readFleet(file: string, seed: number, now: EpochMs): Promise<OwnCloud> {
@@ -75,7 +95,7 @@ async function readFeed(file: string, seed: number, now: EpochMs): Promise<OwnCl
     state,
     introduction: [
       `Nightshift has made ${formatCount(Object.keys(state.servers).length, 'simulated server')} for the hosts in ${file}.`,
-      `The owners are ${source}. In a real cloud, they come from OpenStack.`,
+      `The owners in this cloud are ${source}. A real cloud has its own, in OpenStack.`,
       ...faults.map((fault) => `Warning: ${asSentence(fault)}`),
     ],
   };

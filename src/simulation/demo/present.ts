@@ -5,7 +5,7 @@ import { actionContext } from '../../core/actions/action.ts';
 import { SHOW_STATUS } from '../../core/actions/status.ts';
 import { Daemon } from '../../core/cli/daemon.ts';
 import { type Config, ConfigError } from '../../core/config/read-config.ts';
-import type { OpenOptions } from '../../core/installation/installation.ts';
+import type { OpenOptions, Surroundings } from '../../core/installation/installation.ts';
 import { readView } from '../../modules/hypervisors/actions/read-view.ts';
 import { summarizeRule } from '../../modules/hypervisors/outlook/standing-rule/rule-report.ts';
 import { type Demo, openOutsideWorld } from './environment.ts';
@@ -21,6 +21,7 @@ import { TOKEN } from './site.ts';
 import { readStatusLines } from './status-lines.ts';
 import { tellRun } from './story.ts';
 import type { DemoOutcome } from './summary.ts';
+import { whyNotSimulated } from './try-command.ts';
 
 const POLL_MS = 500;
 const MAX_RUNS = 1000;
@@ -37,11 +38,19 @@ export async function openPresent(demo: Demo): Promise<Present> {
   const { folder, night } = demo;
   await using cleanup = new AsyncDisposableStack();
   const outside = cleanup.use(await openOutsideWorld(demo));
-  const { state } = outside.simulator.world;
+  const { world } = outside.simulator;
+  const { state } = world;
   Object.assign(state.pace, fasterMachines(night.timesFaster));
   const check = night.input?.kind === 'feed' ? refuseRelay : undefined;
+  const adaptClients: Surroundings['adaptClients'] = (clients) => ({
+    ...clients,
+    forRun: (run) => ({
+      ...clients.forRun(run),
+      whyNotSimulated: (host, argv) => whyNotSimulated(world, host, argv),
+    }),
+  });
   const { daemon, consoleUrl } = await onFreePort(night.apiPort, (port) =>
-    startDaemon({ ...outside.configure(port).options, check }),
+    startDaemon({ ...outside.configure(port).options, check, surroundings: { adaptClients } }),
   );
   cleanup.defer(() => daemon.close());
   const staging = { times: demoTimes(night.fleet.at), crash: readCrash(folder), cloud: state };

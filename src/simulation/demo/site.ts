@@ -43,15 +43,12 @@ export function proposeSettings(folder: Folder, site: SiteOptions): object {
   return demoConfig(adaptToInput(firstConfig(folder, site), site), folder, site);
 }
 
-/** All simulated machines, in the groups `hypervisors` and `web`. */
-export function formatInventory({ ssh, world }: Simulator): string {
-  const web = new Set(world.state.otherMachines?.map(({ name }) => name));
+/** All simulated machines, with the hypervisors in a group of that name. */
+export function formatInventory({ ssh }: Simulator, siteJobs: SiteJobs): string {
   const hosts = Object.entries(ssh.addresses).map(([name, endpoint]) => {
     const [address, port] = endpoint.split(':');
-    return [
-      name,
-      { address, port: Number(port), jump: 'none', groups: [web.has(name) ? 'web' : 'hypervisors'] },
-    ];
+    const { groups = ['hypervisors'], tags, vars } = siteJobs.hosts.find((host) => host.name === name) ?? {};
+    return [name, { address, port: Number(port), jump: 'none', groups, tags, vars }];
   });
   return `# ${NOTE}.\n${stringify({ hosts: Object.fromEntries(hosts) })}`;
 }
@@ -120,6 +117,7 @@ function adaptToInput(first: FirstConfig, { input, simulator }: SiteOptions): Fi
     ]);
     return { ...first, ssh, jobs: Object.fromEntries(jobs) };
   };
+  if (input.kind === 'jobs') return withJobs({});
   if (input.kind === 'fleet')
     return withJobs({ [DEFRAGMENT_JOB]: {}, [CAMPAIGN_JOB]: { rings: undefined, ringDays: undefined } });
   const policy = {

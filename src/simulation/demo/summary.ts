@@ -44,6 +44,8 @@ export interface OutcomeView {
   readonly mailFolder: string;
   readonly configFile: string;
   readonly input: OwnInput['kind'] | undefined;
+  /** The names of the jobs in the folder of `--jobs`. */
+  readonly ownJobs?: readonly string[] | undefined;
   readonly consoleUrl: string;
   /** The daemon and the cloud keep running. */
   readonly staysOpen: boolean;
@@ -56,11 +58,23 @@ type Row = readonly [label: string, target: string];
 type Result = readonly [label: string, page: string, command: string];
 
 const LABEL_WIDTH = 15;
+const JOBS_SHOWN = 3;
 
 /** Commands and links are never broken, because people copy them. */
 export function formatOutcome(outcome: DemoOutcome, view: OutcomeView): string[] {
   const { rule, needs, leftOut } = outcome;
-  const { width, nightshift, mailFolder, consoleUrl, staysOpen, reply, input, configFile } = view;
+  const {
+    width,
+    nightshift,
+    mailFolder,
+    consoleUrl,
+    staysOpen,
+    reply,
+    input,
+    configFile,
+    ownJobs = [],
+  } = view;
+  const [job = input === 'feed' ? COMPLIANCE_JOB : CAMPAIGN_JOB] = ownJobs;
   const errors = unexpectedErrors(outcome);
   const sentences = (...texts: readonly (string | false)[]): string[] =>
     texts.flatMap((text) => (text ? wrap(text, { width, hang: 0 }) : []));
@@ -74,24 +88,27 @@ export function formatOutcome(outcome: DemoOutcome, view: OutcomeView): string[]
   ];
   return [
     ...sentences(
-      input === 'feed' ? attention : `${rule} ${attention}`,
+      input === 'feed' || input === 'jobs' ? attention : `${rule} ${attention}`,
       ...leftOut,
       errors > 0 && `${formatCount(errors, 'run')} failed unexpectedly.`,
     ),
     ...rows.map(([label, target]) => `  ${label.padEnd(LABEL_WIDTH)}  ${target}`),
     `All mails are in ${mailFolder}.${reply ? ` To answer as the owner of ${reply.server}:` : ''}`,
     ...(reply ? [`  ${consoleUrl}${reply.path}`] : []),
+    ...sentences(ownJobs.length > 0 && 'To run your job while the demo is open, type in a second terminal:'),
+    ...ownJobs.slice(0, JOBS_SHOWN).map((name) => `  ${nightshift} run ${name} --go --follow`),
     ...sentences(
       staysOpen
         ? 'The daemon keeps running, and Ctrl-C stops it. To start a job over HTTP:'
         : 'The demo has stopped. In a terminal, it keeps serving its console, and you can start a job over HTTP:',
     ),
     `  curl -H 'Authorization: Bearer ${TOKEN}' -H 'Content-Type: application/json' \\`,
-    `    -d '{}' ${consoleUrl}/api/v1/jobs/${input === 'feed' ? COMPLIANCE_JOB : CAMPAIGN_JOB}/runs`,
+    `    -d '{}' ${consoleUrl}/api/v1/jobs/${job}/runs`,
   ];
 }
 
 function listResults({ facts }: DemoOutcome, { input }: OutcomeView): Result[] {
+  if (input === 'jobs') return [['Your jobs', '/jobs', 'jobs']];
   const owners: Result = ['Mailed owners', '/compliance/owners', 'findings'];
   if (input === 'feed') return [owners, ['The report', `/jobs/${COMPLIANCE_JOB}`, `show ${COMPLIANCE_JOB}`]];
   const night: Result[] = [

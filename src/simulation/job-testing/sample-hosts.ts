@@ -4,8 +4,12 @@ import type { InventoryHost } from '../../core/hosts/host-inventory.ts';
 import { fillWords, namesUnder } from '../../core/yaml-jobs/template.ts';
 import { restoreDefinition } from '../../core/yaml-jobs/yaml-job.ts';
 
-/** `source`: the stored definition; undefined for a job in TypeScript. */
-export function sampleHosts(source: string | undefined, options: unknown): InventoryHost[] {
+/** `source`: the stored definition; undefined for a job in TypeScript. `fillers` replace the * in names. */
+export function sampleHosts(
+  source: string | undefined,
+  options: unknown,
+  fillers: readonly string[] = ['host1', 'host2'],
+): InventoryHost[] {
   const where = source === undefined ? undefined : restoreDefinition(source).targets?.where;
   const values = new Map(
     Object.entries(options as Record<string, Json>).map(([name, value]) => [`options.${name}`, value]),
@@ -16,7 +20,7 @@ export function sampleHosts(source: string | undefined, options: unknown): Inven
       .filter((word) => !word.startsWith('!'))
       .flatMap((word) => fillWords(word.replace(/^&/, ''), values));
   const [pattern = '*'] = wanted(where?.name);
-  const names = new Set(['host1', 'host2'].map((name) => pattern.replaceAll('*', name)));
+  const names = new Set(fillers.map((name) => pattern.replaceAll('*', name)));
   return [...names].map((name) => ({
     name,
     inventories: wanted(where?.inventory),

@@ -63,3 +63,16 @@ it.each([
 
   expect([codeOfError(error), String(error)]).toEqual([2, expect.stringMatching(message)]);
 });
+
+it.each([
+  ['a,ann-at-x,lims,CVE-2026-1234,high', [/no valid mail address.*"a"/]],
+  ['a,ann@x.example,lims,CVE-24,hihg', [/not recognized.*"hihg"/, /no valid CVE.*"CVE-24"/]],
+  ['a,ann@x.example', [/without a finding: "a"/]],
+  ['a,ann@x.example,lims,CVE-2026-1234,high', []],
+])('the row %s gets a warning for each slip, and no other', async (row, warnings) => {
+  const { introduction } = await read('feed', `host,Owner,Project,cve,severity\n${row}\n`);
+
+  expect(introduction.filter((line) => line.startsWith('Warning'))).toEqual(
+    warnings.map((text) => expect.stringMatching(text)),
+  );
+});

@@ -96,7 +96,8 @@ export function checkCommandStep(step: Settings, ctx: z.RefinementCtx): void {
 
 export function commandAction(settings: Settings, program: Program): StepAction {
   const { effect = DEFAULT_EFFECT, unless, capture } = settings;
-  const { isLocal = false, says } = program;
+  const { isLocal = false, says, words } = program;
+  const step = { ...settings, ...program };
   return {
     says: [...buildSudoPrefix(settings), says].join(' '),
     effect,
@@ -104,8 +105,14 @@ export function commandAction(settings: Settings, program: Program): StepAction 
     isLocal,
     outputs: [...COMMAND_OUTPUTS, ...Object.keys(capture)],
     unless,
-    work: (at) => runCommandStep({ ...settings, ...program }, at),
+    command: [...buildSudoPrefix(settings), ...words],
+    needsRealWorld: takesInput(step) ? 'input' : undefined,
+    work: (at) => runCommandStep(step, at),
   };
+}
+
+function takesInput({ upload, env, stdin, cwd }: CommandStep): boolean {
+  return [upload, env, stdin, cwd].some((part) => part !== undefined);
 }
 
 function buildSudoPrefix({ sudo }: Settings): string[] {
@@ -117,7 +124,7 @@ async function runCommandStep(step: CommandStep, at: StepContext): Promise<StepE
   const { ctx, key, values, host = '', isCleanup } = at;
   const { effect = DEFAULT_EFFECT, retry, timeout: timeoutMs = DEFAULT_TIMEOUT_MS } = step;
   const words = wordsOf(step.words, values);
-  const hasInput = [step.upload, step.env, step.stdin, step.cwd].some((part) => part !== undefined);
+  const hasInput = takesInput(step);
   const argv = [...buildSudoPrefix(step), ...(hasInput ? withLoader(words) : words)];
   const makesChanges = effect !== 'read';
   const onlyOnce = effect === 'once';

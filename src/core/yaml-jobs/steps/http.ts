@@ -138,6 +138,7 @@ export const http = stepType({
     says: `${step.http.method} ${step.http.url}`,
     effect: effectOf(step),
     needsHost: false,
+    needsRealWorld: 'http',
     outputs: ['status', 'body', 'json'],
     work: (at) => work(step, at),
   }),

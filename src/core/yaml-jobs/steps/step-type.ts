@@ -74,6 +74,9 @@ export interface StepAction {
   readonly usesChildRun?: true;
   /** Probe that runs first: if it matches, the step is skipped. */
   readonly unless?: ProbeSpec;
+  /** For the demo: the command that the job itself gives, with its templates, and what no simulation offers. */
+  readonly command?: readonly string[];
+  readonly needsRealWorld?: 'http' | 'input';
   /** Throws if the step fails; see `isFailure`. */
   work(at: StepContext): Promise<StepEnd>;
 }

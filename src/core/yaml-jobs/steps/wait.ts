@@ -82,6 +82,7 @@ export const wait = stepType({
       : {
           says: `wait up to ${formatDuration(wait.within)} until ${'http' in wait ? wait.http : `"${formatCommand(wait.ssh)}"`} returns the expected result`,
           needsHost: 'ssh' in wait,
+          ...('ssh' in wait ? { command: wait.ssh } : { needsRealWorld: 'http' }),
           work: (at) => (at.isCleanup ? waitHere(wait, at) : waitParked(wait, at)),
         },
 });

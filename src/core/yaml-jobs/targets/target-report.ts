@@ -24,23 +24,34 @@ const OUTCOMES = [
   { verdict: 'undecided', one: 'is waiting for a decision', many: 'are waiting for a decision' },
 ] as const;
 
+/** A target on which the demo has left steps out has not succeeded. */
+const REACHED_END = { one: 'reached the end of the job', many: 'reached the end of the job' };
+
 export function describeTargets(results: TargetResults): StructuredReport {
-  const { ends, heldBack, remarks, failedSteps = [] } = results;
+  const { ends, heldBack, remarks, failedSteps = [], leftOut = [] } = results;
   const listItems = (verdict: Verdict): ReportItem[] =>
     filterByVerdict(ends, verdict).map(({ name, why }) => ({ subject: name, text: asSentence(why) }));
   const done = filterByVerdict(ends, 'done').map(({ name }) => name);
   const reasons = results.total === 0 && heldBack !== undefined ? [heldBack] : [];
+  const gaps = leftOut.map(([step, why]) => `The step ${step} was not run, because ${why}`);
   const failureCode = failedSteps.length > 0 ? 'step-failed' : undefined;
   return {
     headline: writeHeadline(results),
     code: heldBack === undefined ? failureCode : 'held-back',
     sections: [
-      { key: 'remarks', items: [...reasons, ...remarks].map((text) => ({ text: asSentence(text) })) },
+      {
+        key: 'remarks',
+        items: [...reasons, ...gaps, ...remarks].map((text) => ({ text: asSentence(text) })),
+      },
       { key: 'failed', state: 'failed', items: listItems('failed') },
       { key: 'interrupted', state: 'interrupted', items: listItems('interrupted') },
       { key: 'undecided', state: 'needs you', items: listItems('undecided') },
       ...outputSections(results.failedCommands ?? []),
-      { key: 'succeeded', state: 'succeeded', text: done.length === 0 ? '' : formatList(done, MAX_NAMES) },
+      {
+        key: 'succeeded',
+        ...(gaps.length > 0 ? { title: 'Reached the end' } : { state: 'succeeded' }),
+        text: done.length === 0 ? '' : formatList(done, MAX_NAMES),
+      },
       {
         key: 'unchanged',
         title: 'No change was needed',
@@ -57,26 +68,39 @@ export function skippedSection(held: readonly Pick<TargetEnd, 'name' | 'why'>[])
 
 /** What went wrong with the run as a whole comes first, because all targets may have succeeded. */
 function writeHeadline(results: TargetResults): string {
-  const { failedSteps = [], stoppedAt, total } = results;
+  const { failedSteps = [], leftOut = [], stoppedAt, total } = results;
   const sentences: string[] = [];
   if (stoppedAt !== undefined) sentences.push(`The run was stopped at the step ${stoppedAt}.`);
   if (failedSteps.length > 0)
     sentences.push(
       `The ${failedSteps.length === 1 ? 'step' : 'steps'} ${formatList(failedSteps, MAX_REASONS)} failed.`,
     );
+  if (leftOut.length > 0) {
+    const names = formatList(
+      leftOut.map(([step]) => step),
+      MAX_REASONS,
+    );
+    sentences.push(
+      `The demo left out the ${leftOut.length === 1 ? 'step' : 'steps'} ${names}, which it cannot simulate.`,
+    );
+  }
   if (total > 0 || sentences.length === 0) sentences.push(summarize(results));
   return sentences.join(' ');
 }
 
 /** Counts every target once; those without a result are still to come. */
-function summarize({ ends, noun, total, where, heldBack, remarks }: TargetResults): string {
+function summarize({ ends, noun, total, where, heldBack, remarks, leftOut }: TargetResults): string {
   if (total === 0) {
     if (where !== undefined) return `No ${noun} is ${where}.`;
     if (heldBack !== undefined) return 'The remaining steps were skipped.';
     return remarks.length === 0 ? 'All steps succeeded.' : 'Not all steps succeeded.';
   }
   const parts = [
-    ...OUTCOMES.map((words) => ({ ...words, count: filterByVerdict(ends, words.verdict).length })),
+    ...OUTCOMES.map((words) => ({
+      ...words,
+      ...(words.verdict === 'done' && leftOut?.length ? REACHED_END : {}),
+      count: filterByVerdict(ends, words.verdict).length,
+    })),
     { count: total - ends.length, one: 'is still to do', many: 'are still to do' },
   ]
     .filter(({ count }) => count > 0)

@@ -31,6 +31,8 @@ export interface TargetResults {
   /** The steps that run once and have failed. */
   readonly failedSteps?: readonly string[];
   readonly failedCommands?: readonly FailedCommand[];
+  /** The steps that the demo could not simulate. */
+  readonly leftOut?: readonly (readonly [step: string, why: string])[];
   /** The step that runs once, at which the run was cancelled or reached its time limit. */
   readonly stoppedAt?: string;
   /** Problems outside of the targets, such as failed cleanup. */

@@ -1,33 +1,58 @@
 /** Reads a patch list for `nightshift demo --feed`, with the owners and projects that it names. */
+
 import { readdir } from 'node:fs/promises';
 import { messageOf } from '../../../common/errors.ts';
+import { formatList } from '../../../common/format.ts';
 import { UserError } from '../../../common/user-error.ts';
+import { quoteValue } from '../../../common/validation-messages.ts';
 import type { Contributions } from '../../../core/module-api/define-module.ts';
+import { ownerByUser } from '../../openstack/fleet/owners.ts';
 import { cleanCell, isBlank } from '../feeds/files/cells.ts';
+import { OWNER_COLUMN, PROJECT_COLUMN } from '../feeds/files/columns.ts';
 import { readSource } from '../feeds/files/feed.ts';
 import { hostName } from '../polls/feed-match.ts';
 import type { ReportedHost } from '../polls/patch-feed.ts';
 
-const OWNER_COLUMN = /owner|contact|mail/i;
-const PROJECT_COLUMN = /project|tenant/i;
+const BROKEN_CVE = /^CVE(?!-\d{4}-\d{4,}\b)/i;
 
 const readPatchList: Contributions['readPatchList'] = async (path, timezone) => {
   const place = (await hasMachineFiles(path)) ? { machineFiles: path } : { file: path };
   const reading = readSource({ place, timezone, keepsUnread: true }, new AbortController().signal);
-  const { hosts, faults } = await reading.catch((error: unknown) => {
+  const { hosts, faults, notes } = await reading.catch((error: unknown) => {
     throw new UserError(messageOf(error));
+  });
+  const listed = hosts.map((host) => {
+    const owners = readCells(host, OWNER_COLUMN);
+    const owner = owners.find((cell) => cell.includes('@')) ?? owners[0];
+    return { ...host, name: hostName(host), owner, project: readCells(host, PROJECT_COLUMN)[0] };
   });
   return {
     // An old export is good enough for a trial.
     feed: { drop: { ...place, timezone, staleAfter: '520w' } },
-    faults,
-    hosts: hosts.map((host) => {
-      const owners = readCells(host, OWNER_COLUMN);
-      const owner = owners.find((cell) => cell.includes('@')) ?? owners[0];
-      return { ...host, name: hostName(host), owner, project: readCells(host, PROJECT_COLUMN)[0] };
-    }),
+    faults: [...faults, ...notes, ...listDoubts(listed)],
+    hosts: listed,
   };
 };
+
+/** What a feed accepts, but is probably a slip in a list that somebody has typed. */
+function listDoubts(hosts: readonly (ReportedHost & { readonly owner: string | undefined })[]): string[] {
+  const namesOwners = hosts.some(({ owner }) => owner !== undefined);
+  const doubts = {
+    'these hosts have no valid mail address, so the demo makes one up': hosts
+      .filter(({ owner }) => namesOwners && ownerByUser({ name: owner ?? '', email: owner }) === undefined)
+      .map(hostName),
+    'these findings are used as written, but are no valid CVE numbers': hosts
+      .flatMap(({ findings }) => findings.map(({ id }) => id))
+      .filter((id) => BROKEN_CVE.test(id)),
+    'these hosts are listed without a finding': hosts
+      .filter((host) => host.findings.length === 0 && !host.rebootRequired && !host.securityUpdates)
+      .map(hostName),
+  };
+  return Object.entries(doubts).flatMap(([doubt, values]) => {
+    const quoted = Array.from(new Set(values), (value) => quoteValue(value));
+    return quoted.length === 0 ? [] : [`${doubt}: ${formatList(quoted, 5)}`];
+  });
+}
 
 async function hasMachineFiles(path: string): Promise<boolean> {
   const names = (await readdir(path).catch(() => [])).filter((name) => !name.startsWith('.'));

@@ -1,4 +1,5 @@
 /** Programs of the simulated hypervisors, each with the options that scripts use. */
+
 import { lsinitramfs } from './boot-loader.ts';
 import { disableNestedKvm, selectSnapshot, stat } from './package-programs.ts';
 import { kernelVersion } from './packages.ts';
@@ -9,21 +10,20 @@ import {
   type ShellStreams,
   writeOut,
 } from './program.ts';
+import { STATUS_PROGRAMS } from './status-programs.ts';
 import { TEXT_PROGRAMS, unlines } from './text-programs.ts';
 
 export const PROGRAMS: Readonly<Record<string, ShellProgram>> = {
   ...TEXT_PROGRAMS,
+  ...STATUS_PROGRAMS,
   ':': () => 0,
-  '[': ({ machine, args }) => test(machine.files(), args.slice(0, -1)),
-  date: ({ args, machine, streams }) =>
-    args[0] === '+%s'
-      ? writeOut(streams, `${Math.floor(machine.now / 1000)}\n`)
-      : rejectArguments(streams, 'date', args),
-  df,
+  '[': (session) => test(session, session.args.slice(0, -1)),
   'disable-nested-kvm': disableNestedKvm,
   false: () => 1,
   hostname: ({ args, machine, streams }) =>
-    writeOut(streams, `${args[0] === '-s' ? machine.name.split('.')[0] : machine.name}\n`),
+    !/^(?:-[sf]|--fqdn)?$/.test(args.join(' '))
+      ? rejectArguments(streams, 'hostname', args)
+      : writeOut(streams, `${args[0] === '-s' ? machine.name.split('.')[0] : machine.name}\n`),
   id: ({ args, user, streams }) =>
     writeOut(streams, `${args.includes('-u') && !args.includes('-n') ? user.id : user.name}\n`),
   ls,
@@ -38,18 +38,14 @@ export const PROGRAMS: Readonly<Record<string, ShellProgram>> = {
     args.join(' ') === 'show -p NTPSynchronized --value'
       ? writeOut(streams, 'yes\n')
       : rejectArguments(streams, 'timedatectl', args),
-  test: ({ machine, args }) => test(machine.files(), args),
+  test: (session) => test(session, session.args),
   true: () => 0,
   uname: ({ args, machine, streams }) => writeOut(streams, `${unameOf(args, machine)}\n`),
-  uptime: ({ args, machine, streams }) =>
-    args[0] === '-s'
-      ? writeOut(streams, `${since(machine.bootedAt)}\n`)
-      : rejectArguments(streams, 'uptime', args),
+  whoami: ({ user, streams }) => writeOut(streams, `${user.name}\n`),
 };
 
-function since(at: number): string {
-  return new Date(at).toISOString().slice(0, 19).replace('T', ' ');
-}
+/** The simulation decides which of these a host runs. Any other service might exist on a real host. */
+const NETWORK_AGENT = /^(?:ovn|neutron)-/;
 
 function unameOf(args: readonly string[], { kernel, name }: ShellSession['machine']): string {
   const build = `#1 SMP PREEMPT_DYNAMIC Debian ${kernelVersion(kernel)} (2026-07-16)`;
@@ -57,14 +53,6 @@ function unameOf(args: readonly string[], { kernel, name }: ShellSession['machin
   const asked = args.join('').replaceAll('-', '') || 's';
   const shown = Object.entries(all).filter(([letter]) => asked.includes(letter) || asked === 'a');
   return shown.map(([, value]) => value).join(' ');
-}
-
-function df({ args, machine, streams }: ShellSession): number {
-  if (args[0] !== '-Pk' || args[1]?.startsWith('/boot') !== true) return rejectArguments(streams, 'df', args);
-  const head = 'Filesystem     1024-blocks   Used Available Capacity Mounted on';
-  const space =
-    machine.packages.state.fault === 'boot full' ? '427120     35840      93%' : '211468    251492      46%';
-  return writeOut(streams, unlines([head, `/dev/sda2           499656 ${space} /boot`]));
 }
 
 function ls({ args, machine, streams }: ShellSession): number {
@@ -78,6 +66,7 @@ function ls({ args, machine, streams }: ShellSession): number {
     if (files.includes(path)) writeOut(streams, `${path}\n`);
     else if (entries.size > 0) writeOut(streams, unlines([...entries].toSorted()));
     else {
+      streams.lacks?.(`the file ${path}`);
       streams.err(`ls: cannot access '${path}': No such file or directory\n`);
       status = 2;
     }
@@ -85,12 +74,15 @@ function ls({ args, machine, streams }: ShellSession): number {
   return status;
 }
 
-function test(files: ReadonlyMap<string, string>, args: readonly string[]): number {
-  if (args[0] === '!') return Number(test(files, args.slice(1)) === 0);
+function test(session: ShellSession, args: readonly string[]): number {
+  if (args[0] === '!') return Number(test(session, args.slice(1)) === 0);
   const [left = '', operator = '', right = ''] = args;
   if (args.length <= 1) return Number(left === '');
   if (args.length === 2) {
+    const files = session.machine.files();
     const isThere = [...files.keys()].some((file) => file === operator || file.startsWith(`${operator}/`));
+    if (!isThere && !/^-[nz]$/.test(left) && operator !== '/run/reboot-required')
+      session.streams.lacks?.(`the file ${operator}`);
     const answers: Record<string, boolean> = {
       '-e': isThere,
       '-f': files.has(operator),
@@ -115,14 +107,15 @@ function test(files: ReadonlyMap<string, string>, args: readonly string[]): numb
   return operator in compared ? Number(!compared[operator]) : 2;
 }
 
-async function sleep({ args: [seconds = '0'], machine, signal }: ShellSession): Promise<number> {
+async function sleep({ args: [seconds = '0'], machine, streams, signal }: ShellSession): Promise<number> {
+  if (Number.isNaN(Number(seconds))) return rejectArguments(streams, 'sleep', [seconds]);
   await machine.sleep(Number(seconds) * 1000, signal);
   return 0;
 }
 
 function systemctl(session: ShellSession): number {
   const { args, user, machine, streams } = session;
-  const [verb = '', unit = ''] = args.filter((arg) => !arg.startsWith('-'));
+  const [verb = '', unit = '', ...otherUnits] = args.filter((arg) => !arg.startsWith('-'));
   if (verb === 'reboot') return power(session);
   if (verb === 'list-units') return listFailed(session);
   if (verb === 'is-system-running') {
@@ -130,18 +123,22 @@ function systemctl(session: ShellSession): number {
     writeOut(streams, failed ? 'degraded\n' : 'running\n');
     return Number(failed);
   }
+  if (!['is-active', 'start', 'stop', 'restart', 'reload'].includes(verb))
+    return rejectArguments(streams, 'systemctl', args);
+  if (otherUnits.length > 0) streams.lacks?.('a systemctl for several services at once');
   const service = unit.replace(/\.service$/, '');
   const state = machine.service(service);
+  if (state === undefined && !NETWORK_AGENT.test(service)) streams.lacks?.(`the service ${service}`);
   if (verb === 'is-active') {
     writeOut(streams, `${state ?? 'inactive'}\n`);
     return state === 'active' ? 0 : 3;
   }
-  if (!['start', 'stop', 'restart'].includes(verb)) return rejectArguments(streams, 'systemctl', args);
   if (user.id !== 0) return denied(streams, `Failed to ${verb} ${unit}`);
   if (state === undefined) {
     streams.err(`Failed to ${verb} ${unit}: Unit ${unit} not found.\n`);
     return 5;
   }
+  if (verb === 'reload') return Number(state !== 'active');
   if (verb !== 'start') machine.stop(service);
   if (verb !== 'stop') machine.start(service);
   return 0;

@@ -87,6 +87,7 @@ function aptGet(session: ShellSession): number {
   const unreachable = `Failed to fetch ${MIRROR}  Could not connect to mirror.example.org:80`;
   if (args.includes('update'))
     return packages.refresh() || !args.includes('--error-on=any') ? 0 : fail(unreachable);
+  if (args.slice(1).some((arg) => /^\w[^=]*$/.test(arg))) streams.lacks?.('these packages');
   if (args[0] === 'purge') {
     packages.removeKernels(args);
     return 0;

@@ -7,6 +7,8 @@ export interface ShellStreams {
   readonly in: string;
   readonly out: (text: string) => void;
   readonly err: (text: string) => void;
+  /** Told what the simulation lacks and a real host might have, even if the script discards its errors. */
+  readonly lacks?: (what: string) => void;
 }
 
 export interface ShellSession {
@@ -31,6 +33,7 @@ export function writeOut(streams: ShellStreams, text: string): number {
 
 /** Reports unsupported options as an error instead of guessing the output. */
 export function rejectArguments(streams: ShellStreams, program: string, args: readonly string[]): number {
+  streams.lacks?.(`the command "${[program, ...args].join(' ')}"`);
   streams.err(`${program}: ${args.join(' ')}: not supported by the simulated host\n`);
   return 2;
 }

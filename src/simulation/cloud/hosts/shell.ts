@@ -49,6 +49,7 @@ export async function runShell(session: ShellSession, text: string): Promise<num
     return await runSubshell({ ...session, shell: { variables: new Map(), status: 0 } }, script);
   } catch (error) {
     if (!(error instanceof SyntaxFault)) throw error;
+    session.streams.lacks?.(`this shell syntax (${error.message})`);
     session.streams.err(`sh: syntax error: ${error.message}\n`);
     return 2;
   }
@@ -175,6 +176,7 @@ export async function runProgram(session: ShellSession, argv: readonly string[])
       if (script === DETACHED && session.detached !== undefined)
         return runDetached(session, session.detached, rest.slice(1));
       if (flag === '-c' && script !== undefined) return runShell({ ...session, args: rest }, script);
+      streams.lacks?.('that way to call sh');
       streams.err('sh: only `sh -c SCRIPT` is supported\n');
       return 2;
     }
@@ -184,6 +186,7 @@ export async function runProgram(session: ShellSession, argv: readonly string[])
       return args[0] === '-v' ? whichProgram(session, args.slice(1)) : runProgram(session, args);
   }
   if (program === undefined) {
+    streams.lacks?.(name.startsWith('-') ? `the option ${name}` : `the program ${name}`);
     streams.err(`sh: ${name}: not found\n`);
     return 127;
   }
@@ -243,6 +246,7 @@ async function redirected(
     if (fd === 0) {
       const content = file === '/dev/null' ? '' : scope.machine.files().get(file);
       if (content === undefined) {
+        streams.lacks?.(`the file ${file}`);
         scope.streams.err(`sh: cannot open ${file}: No such file\n`);
         return undefined;
       }
@@ -250,6 +254,7 @@ async function redirected(
     } else if (file === '/dev/null') {
       streams[fd === 1 ? 'out' : 'err'] = () => undefined;
     } else {
+      streams.lacks?.('a writable disk');
       scope.streams.err(`sh: cannot create ${file}: Read-only file system\n`);
       return undefined;
     }

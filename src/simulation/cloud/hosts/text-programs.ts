@@ -9,14 +9,14 @@ export const TEXT_PROGRAMS: Readonly<Record<string, ShellProgram>> = {
   echo: ({ args, streams }) =>
     writeOut(streams, args[0] === '-n' ? args.slice(1).join(' ') : `${args.join(' ')}\n`),
   grep,
-  head: ({ args, streams }) => writeOut(streams, unlines(lines(streams.in).slice(0, count(args)))),
+  head: (session) => takeLines(session, 'head'),
   printf,
   sed,
   sort,
-  tail: ({ args, streams }) => writeOut(streams, unlines(lines(streams.in).slice(-count(args)))),
+  tail: (session) => takeLines(session, 'tail'),
   tr,
   wc: ({ args, streams }) =>
-    args[0] === '-l'
+    args.join(' ') === '-l'
       ? writeOut(streams, `${lines(streams.in).length}\n`)
       : rejectArguments(streams, 'wc', args),
 };
@@ -29,9 +29,12 @@ export function unlines(rows: readonly string[]): string {
   return rows.map((row) => `${row}\n`).join('');
 }
 
-/** `-n 3`, `-n3` or `-3`. */
-function count(args: readonly string[]): number {
-  return Number(/\d+/.exec(args.join(' '))?.[0] ?? 10);
+/** Reads standard input, with `-n 3`, `-n3` or `-3`. */
+function takeLines({ args, streams }: ShellSession, program: 'head' | 'tail'): number {
+  const match = /^(?:-(?:n ?)?(\d+))?$/.exec(args.join(' '));
+  if (match === null) return rejectArguments(streams, program, args);
+  const [rows, count] = [lines(streams.in), Number(match[1] ?? 10)];
+  return writeOut(streams, unlines(program === 'head' ? rows.slice(0, count) : rows.slice(-count)));
 }
 
 function cat({ args, machine, streams }: ShellSession): number {
@@ -42,6 +45,7 @@ function cat({ args, machine, streams }: ShellSession): number {
     const content = files.get(file);
     if (content !== undefined) writeOut(streams, content);
     else {
+      streams.lacks?.(`the file ${file}`);
       streams.err(`cat: ${file}: No such file or directory\n`);
       status = 1;
     }
@@ -145,6 +149,7 @@ function sort({ args, machine, streams }: ShellSession): number {
   const files = args.filter((arg) => !arg.startsWith('-'));
   const missing = files.find((file) => !machine.files().has(file));
   if (missing !== undefined) {
+    streams.lacks?.(`the file ${missing}`);
     streams.err(`sort: cannot read: ${missing}: No such file or directory\n`);
     return 2;
   }

@@ -25,6 +25,10 @@ export const FINDING_FIELDS = [
   'status',
 ];
 
+/** A poll does not read these, but the demo makes its cloud from them. */
+export const OWNER_COLUMN = /owner|contact|mail/i;
+export const PROJECT_COLUMN = /project|tenant/i;
+
 const ALIASES: Readonly<Record<string, readonly string[]>> = {
   host: ['hostname'],
   addresses: ['address', 'ip', 'ipaddress'],

@@ -8,6 +8,7 @@ import { mergeFeedHosts } from '../../polls/merge-hosts.ts';
 import type { Poll, ReportedHost } from '../../polls/patch-feed.ts';
 import { isEarlierReport, latestTime } from '../../reports/report-times.ts';
 import { worstTagFirst } from '../parse-feed-values.ts';
+import { OWNER_COLUMN, PROJECT_COLUMN } from './columns.ts';
 import { type DateOrder, dateReader, orderIn } from './dates.ts';
 import { DropError } from './error.ts';
 import type { Layout } from './layouts/layout.ts';
@@ -121,7 +122,6 @@ export function lineCollector(
         throw new DropError(`no line of the file can be read: ${omittedLines.examples.join('; ')}`, {
           retryable: false,
         });
-      const names = Array.from(ignoredFields, (name) => quoteValue(name));
       return {
         hosts,
         listsClean: listsClean ? true : undefined,
@@ -132,11 +132,26 @@ export function lineCollector(
           ...omittedDetails.summary(),
           ...notes,
           ...noteUnknownRatings(hosts),
-          ...(names.length === 0 ? [] : [`unknown fields are ignored: ${formatList(names, 5)}`]),
+          ...noteUnreadFields(ignoredFields, keepsUnread),
         ],
       };
     },
   };
+}
+
+function noteUnreadFields(names: Iterable<string>, areKept = false): string[] {
+  const { ofCloud, unknown } = Object.groupBy(
+    Array.from(names, (name) => quoteValue(name)),
+    (name) => (OWNER_COLUMN.test(name) || PROJECT_COLUMN.test(name) ? 'ofCloud' : 'unknown'),
+  );
+  return [
+    ...(unknown ? [`unknown fields are ignored: ${formatList(unknown, 5)}`] : []),
+    ...(ofCloud && !areKept
+      ? [
+          `the job asks the cloud for owners and projects, so a real site's list does not need ${formatList(ofCloud, 5)}`,
+        ]
+      : []),
+  ];
 }
 
 function noteUnknownRatings(hosts: Poll['hosts']): string[] {

@@ -33,7 +33,7 @@ export async function load(place: Place, release: string, name: string): Promise
   const runs = await redis.zrange(`${PREFIX}:runs`, '0', '-1');
   redis.disconnect();
   loadFolder(place.stateDir, read('state.jsonl'));
-  const sent = settled.flatMap(([id, state]) => (state === 'sent' ? [id] : []));
+  const sent = settled.flatMap(([id, state]) => (state === 'sent' || state === 'folder' ? [id] : []));
   return { site: read('site.jsonl'), runs, mails: { sent, unsent } };
 }
 

@@ -37,6 +37,7 @@ export async function findSubject(engine: ExplainEngine, words: string, rawConfi
   const known = await listSubjects(engine, rawConfig);
   const names = known.map(nameIn);
   const near =
+    names.find((name) => name.toLowerCase().startsWith(`${nameIn(words).toLowerCase()}.`)) ??
     didYouMean(words, known) ??
     didYouMean(words, names) ??
     names.find((name) => name.toLowerCase().startsWith(words.toLowerCase()));

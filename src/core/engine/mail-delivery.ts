@@ -2,15 +2,15 @@
 import type { Redis } from 'ioredis';
 
 export interface MailDelivery {
-  /** `unknown`: the relay did not answer after it had received the mail. */
-  readonly state: 'waiting' | 'sent' | 'refused' | 'unknown';
+  /** `folder`: it was only written to a file. `unknown`: the relay did not answer after it had received the mail. */
+  readonly state: 'waiting' | 'sent' | 'folder' | 'refused' | 'unknown';
   /** Why the latest try failed. */
   readonly why?: string | undefined;
   /** When it reached its final state, ISO 8601 in UTC. */
   readonly settledAt?: string | undefined;
 }
 
-const FINAL_STATES = ['sent', 'refused', 'unknown'] as const;
+const FINAL_STATES = ['sent', 'folder', 'refused', 'unknown'] as const;
 
 export async function readDelivery(
   redis: Redis,

@@ -19,9 +19,9 @@ export interface OutgoingMail extends Omit<Mail, 'id' | 'thread' | 'reportsFailu
  * Delivers a mail to all of its recipients except those in `done`, who received it or were permanently
  * refused at an earlier try. May be called twice with the same mail, identical to the byte unless a revision has
  * become due. Throws unless all of them have it: with `retryable` if another try may succeed, and with any details of
- * a `DeliveryFailure`.
+ * a `DeliveryFailure`. Resolves with `folder` if the mail was only written to one.
  */
-export type Deliver = (mail: OutgoingMail, done: readonly string[]) => Promise<void>;
+export type Deliver = (mail: OutgoingMail, done: readonly string[]) => Promise<void | 'folder'>;
 
 /** Details that the error of a delivery may contain. */
 export interface DeliveryFailure {
@@ -293,7 +293,7 @@ async function sendBatches(
       }
       const settlement = await send(outbox, mail);
       inBackground(settle(outbox, queue, { id: mail.id, settlement }));
-      if (settlement.state === 'sent') sent += 1;
+      if (isSent(settlement.state)) sent += 1;
       isQueuePaused = settlement.closedMs !== undefined;
     }
     await Promise.all(pendingWrites);
@@ -326,7 +326,7 @@ async function send({ deliver, refusals, now }: Outbox, mail: TakenMail): Promis
   const { id, body, tries, unknowns, done, place } = mail;
   const { receipt, ...outgoing } = JSON.parse(body) as OutgoingMail;
   const settlement = await deliver(asOf(outgoing, now()), done).then(
-    (): Settlement => ({ state: 'sent', isAccepted: true }),
+    (destination): Settlement => ({ state: destination === 'folder' ? 'folder' : 'sent', isAccepted: true }),
     (error: unknown): Settlement => ({
       ...afterFailure(error, tries, unknowns),
       ...recipientResults(error, { id, done, refusals }),
@@ -339,6 +339,10 @@ async function send({ deliver, refusals, now }: Outbox, mail: TakenMail): Promis
   return { ...settlement, receipt: { table, key, value: JSON.stringify(row) } };
 }
 
+function isSent(state: string): boolean {
+  return state === 'sent' || state === 'folder';
+}
+
 /** Returns the mail in the wording that is true at this time. */
 function asOf({ revisions, ...mail }: OutgoingMail, now: Date): OutgoingMail {
   const revision = revisions?.findLast(({ ifSentFrom }) => ifSentFrom <= now.toISOString());
@@ -349,7 +353,7 @@ function asOf({ revisions, ...mail }: OutgoingMail, now: Date): OutgoingMail {
 
 /** The stored state of a mail is a code and its reason, as in `refused: …`. Earlier releases read it too. */
 function outcomeOf({ state, retryMs, closedMs }: Settlement): Pick<MailReceipt, 'state' | 'why'> {
-  if (state === 'sent') return { state: 'accepted' };
+  if (isSent(state)) return { state: 'accepted' };
   const isFinal = retryMs === undefined && closedMs === undefined;
   return { state: isFinal ? 'refused' : 'waiting', why: state.replace(/^\w+: /, '') };
 }
@@ -361,7 +365,7 @@ async function settle(
 ): Promise<void> {
   await call('settle-mail', { id, at: now().toISOString(), ...queue, ...settlement });
   const { state, retryMs, closedMs, blocked } = settlement;
-  if (state === 'sent') return;
+  if (isSent(state)) return;
   if (closedMs !== undefined)
     log.error('mail delivery is paused, because the server is not accepting any mail', {
       messageId: id,
@@ -377,7 +381,7 @@ async function settle(
 }
 
 interface Settlement {
-  /** `sent`, or a text for people that says what happened. */
+  /** `sent`, `folder`, or a text for people that says what happened. */
   readonly state: string;
   /** Delay until the next try; absent if there is none. */
   readonly retryMs?: number;

@@ -66,6 +66,10 @@ export async function openClients(
     closing.push(() => opened.close());
     return opened;
   });
+  const sendMail: Deliver = async (mail, done) => {
+    await (await sink()).send(mail, done);
+    return config.mail && 'smtp' in config.mail ? undefined : 'folder';
+  };
   const sending = new AbortController();
   closing.push(() => sending.abort());
   const mailTemplates = once(async () => {
@@ -112,7 +116,7 @@ export async function openClients(
         (await import('../console/job-summaries.ts')).summarizeInStep(config, scope),
       handback: handbackIn(handbackDir(config.stateDir), id),
     }),
-    deliver: deliveryOf(config, async (mail, done) => (await sink()).send(mail, done), sending.signal),
+    deliver: deliveryOf(config, sendMail, sending.signal),
     close: () => {
       for (const close of closing) close();
     },

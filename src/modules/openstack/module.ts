@@ -15,6 +15,7 @@ export default defineModule({
   routes: () => import('./owners/pages/routes.ts'),
   pages: () => import('./owners/pages/console-pages.ts'),
   explain: () => import('./actions/explain.ts'),
+  subjects: () => import('./actions/subjects.ts'),
   forms: () => import('./owners/pages/answer-for-owner.ts'),
   checkConfig: () => import('./clients/check-clouds.ts'),
   settingsFiles: () => import('./clients/settings-files.ts'),

@@ -18,6 +18,18 @@ Subject: AI Factory 3.1.0 released
 
 AI Factory 3.1.0 is available: https://files.vendor.example/ai-factory-3.1.0.tar.gz
 `;
+const ownJob = (url: string): string => `summary: Back up the databases
+targets: { from: hosts, where: { group: db, tag: prod }, batch: 4 }
+steps:
+  - { name: dump, ssh: [pg_dump, app] }
+  - { name: show, ssh: [echo, "{{ steps.dump.stdout }}"] }
+  - { name: ready, wait: { ssh: [pg_isready], stdout: ok, within: 1h } }
+  - { name: disk, ssh: [df, -h], effect: read }
+  - { name: ping, http: { method: GET, url: "${url}" } }
+  - { name: health, wait: { http: "${url}", within: 1s } }
+finally:
+  - { name: tidy, script: rm /tmp/dump }
+`;
 const { home, demo, demoOnTerminal } = demos();
 const config = join(home, 'demo/nightshift.yaml');
 const nightshift = (...args: string[]) =>
@@ -74,6 +86,12 @@ describe.skipIf(!existsSync('/usr/bin/script'))('a visitor with the files of the
     expect(running.screen().join('\n')).toMatch(/To: maria@lab\.example.*lims-web.*CVE-2024-6387/s);
   });
 
+  it('is told that this mail has only gone to a folder', async () => {
+    const { out } = await nightshift('-c', config, 'why', 'maria@lab.example');
+
+    expect(out).toContain('It was not sent, but written to the mail folder');
+  });
+
   it('runs the job from the command line and over HTTP', async () => {
     const curl = /^curl .*\n.*/m.exec(README)![0].replace('http://127.0.0.1:7460', url);
 
@@ -109,6 +127,30 @@ describe.skipIf(!existsSync('/usr/bin/script'))('a visitor with the files of the
     expect(login.out + login.err).toContain('jump host');
     expect(relay).toMatchObject({ exit: 78, err: expect.stringContaining('cannot be used with --feed') });
     expect(connections).toBe(0);
+  });
+
+  it('runs a job of her own at once, and is told which steps were left out', async () => {
+    let connections = 0;
+    using real = await listenLocally(createServer().on('connection', () => (connections += 1)));
+    save('own/backup.yaml', ownJob(`http://127.0.0.1:${real.port}/`));
+    await running.interrupt();
+    running = demoOnTerminal('--jobs', join(home, 'own'));
+    await running.says(/run backup --go --follow[^]*jobs\/backup\/runs/);
+
+    const { exit, out } = await nightshift('-c', config, 'run', 'backup', '--go', '--follow');
+
+    expect({ exit, connections }, out).toEqual({ exit: 0, connections: 0 });
+    expect(running.screen().join('\n')).not.toContain('Pakiti');
+    expect(out).toMatch(/disk db04\.example\.org .*\/dev\/sda3.*4 hosts reached the end/s);
+    expect(out).not.toMatch(/succeeded/i);
+    expect(out.match(/(?<=The step )\w+(?= was not run)/g)?.toSorted()).toEqual([
+      'dump',
+      'health',
+      'ping',
+      'ready',
+      'show',
+      'tidy',
+    ]);
   });
 
   it('has the fleet patched by a new start, which keeps the edits and the jobs', async () => {

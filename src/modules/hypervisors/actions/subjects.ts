@@ -4,7 +4,6 @@ import type { ListSubjects } from '../../../core/actions/explain.ts';
 import { valueIn } from '../../../core/config/read-config.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
 import { LAST_SEEN } from '../tables/last-seen.ts';
-import { SERVER_LISTS } from '../tables/servers.ts';
 
 /** Unlike the view of the fleet, this is quick, and works with a faulty configuration. */
 export async function readHypervisorNames(control: Pick<RunControl, 'rows'>): Promise<string[]> {
@@ -12,11 +11,10 @@ export async function readHypervisorNames(control: Pick<RunControl, 'rows'>): Pr
 }
 
 const listSubjects: ListSubjects = async ({ control }, rawConfig) => {
-  const [hypervisors, lists] = await Promise.all([readHypervisorNames(control), control.rows(SERVER_LISTS)]);
+  const hypervisors = await readHypervisorNames(control);
   return [
     ...Object.keys(valueIn(rawConfig, 'fixes') ?? {}).map((id) => `vulnerability ${id}`),
     ...hypervisors.map((name) => `hypervisor ${name}`),
-    ...[...lists.values()].flat().map(({ name }) => `server ${name}`),
   ];
 };
 

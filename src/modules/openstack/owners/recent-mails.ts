@@ -23,6 +23,7 @@ export interface RecentMail {
 
 const DELIVERIES = {
   sent: 'The mail relay accepted it',
+  folder: 'It was not sent, but written to the mail folder',
   waiting: 'It is still waiting in the outbox',
   refused: 'The mail relay refused it',
   unknown: 'The mail relay did not confirm it',

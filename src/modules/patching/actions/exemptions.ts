@@ -18,7 +18,7 @@ import {
   isEnded,
   type Nameable,
 } from '../policy/exempting.ts';
-import { EXEMPTIONS, PATCH_CASES, PATCH_OWNERS } from '../tables.ts';
+import { EXEMPTIONS, PATCH_CASES, PATCH_OWNERS, PATCH_SERVERS } from '../tables.ts';
 
 const Id = z.string().min(1).max(300);
 
@@ -26,6 +26,7 @@ const ExemptionSchema = z
   .object({
     key: z.string().describe('The key to use when ending the exemption'),
     server: z.string().optional(),
+    serverName: z.string().optional().describe('The name of the server, if the patch job has seen it'),
     project: z.string().optional(),
     image: z.string().optional(),
     cve: z.string().optional(),
@@ -87,7 +88,7 @@ export const EXEMPT = defineAction({
     const { control, by, now } = context;
     const note = await whyWithoutEffect(control, subject);
     const made = await exempt(control, { subject, until: parseUntil(until, context), reason, by }, now);
-    return { ...made, note };
+    return { ...(await withServerName(control, made)), note };
   },
   description:
     'Suspends patch notices for a server, project, image or finding (CVE) until the given time. If you give several of these, all of them must match. You can refer to a server by name if it has findings. If a name is ambiguous, prefix it with server:, project:, image: or cve:. You are recorded as the approver.',
@@ -104,8 +105,8 @@ export const EXEMPT = defineAction({
     if ('faults' in subject || faults.length > 0) throw new UserError(faults.join('\n'));
     return { ...subject, until, reason };
   },
-  print: ({ key, until, reason, approvedBy, note }, { zone }) => [
-    `Exempt until ${formatInstant(new Date(until), zone)}: ${key} (${reason}; approved by ${approvedBy}). Owners will not receive notices about it until then.`,
+  print: ({ key, serverName, until, reason, approvedBy, note }, { zone }) => [
+    `Exempt until ${formatInstant(new Date(until), zone)}: ${formatSubject(key, serverName)} (${reason}; approved by ${approvedBy}). Owners will not receive notices about it until then.`,
     ...(note === undefined ? [] : [`Note: ${note}.`]),
     `To end the exemption earlier, run: nightshift unexempt ${key}`,
   ],
@@ -117,7 +118,8 @@ export const UNEXEMPT = defineAction({
   params: z.object({ key: z.string().min(1) }),
   body: ReasonBody,
   result: ExemptionSchema,
-  run: (input, { control, by, now }) => unexempt(control, { ...input, by }, now),
+  run: async (input, { control, by, now }) =>
+    withServerName(control, await unexempt(control, { ...input, by }, now)),
   description:
     "Ends an exemption now, regardless of who created it. The time during which the exemption applied does not count towards the owner's deadline.",
   async resolve(words, { why }, { control }) {
@@ -125,8 +127,8 @@ export const UNEXEMPT = defineAction({
     const subject = exemptSubjectFrom(words, await listNamedServers(control));
     return { key: 'faults' in subject ? words.join(' ') : exemptionKey(subject), why };
   },
-  print: ({ key, approvedBy, reason }) => [
-    `No longer exempt: ${key} (${reason}; approved by ${approvedBy}).`,
+  print: ({ key, serverName, approvedBy, reason }) => [
+    `No longer exempt: ${formatSubject(key, serverName)} (${reason}; approved by ${approvedBy}).`,
   ],
 });
 
@@ -134,18 +136,20 @@ export const LIST_EXEMPTIONS = defineAction({
   id: 'exemptions',
   route: ['GET', '/exemptions', 'List current exemptions, sorted by end date'],
   result: z.array(ExemptionSchema),
-  run: (_, { control, now }) => listExemptions(control, now),
+  run: async (_, { control, now }) =>
+    Promise.all((await listExemptions(control, now)).map((one) => withServerName(control, one))),
   description:
     'Lists the current exemptions that were created with `nightshift exempt`, the web console or the API. Exemptions in the configuration file are not listed.',
   print(exemptions) {
     if (exemptions.length === 0) return ['There are no exemptions.'];
-    const rows = exemptions.map(({ key, until, approvedBy, reason }) => [
+    const rows = exemptions.map(({ key, serverName = '', until, approvedBy, reason }) => [
       key,
+      serverName && plainName(serverName),
       { at: until },
       approvedBy,
       reason,
     ]);
-    return [{ columns: ['exempt', 'until', 'approved by', 'why'], rows }];
+    return [{ columns: ['exempt', 'server name', 'until', 'approved by', 'why'], rows }];
   },
 });
 
@@ -214,6 +218,16 @@ async function whyWithoutEffect(
 async function listNamedServers(control: RunControl): Promise<readonly Nameable[]> {
   const rows = await control.rows(PATCH_OWNERS);
   return [...rows.values()].flatMap(({ servers }) => servers);
+}
+
+async function withServerName(control: RunControl, exemption: ShownExemption): Promise<ShownExemption> {
+  const server = exemption.server && (await control.row(PATCH_SERVERS, exemption.server));
+  return server ? { ...exemption, serverName: server.name } : exemption;
+}
+
+/** The key, with the server's name in place of its ID. */
+function formatSubject(key: string, serverName: string | undefined): string {
+  return serverName ? key.replace(/^server \S+/, () => `server ${plainName(serverName)}`) : key;
 }
 
 function showExemption([key, { exemption, ...rest }]: readonly [string, ExemptionRow]): ShownExemption {

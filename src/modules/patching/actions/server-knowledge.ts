@@ -1,10 +1,13 @@
 /** The servers that `patch-compliance` has seen, and what `why` says about their findings. */
+
 import { plainName } from '../../../common/names.ts';
 import { type ExplainEngine, noteOf, withReport, withRunNote } from '../../../core/actions/explain.ts';
 import type { SubjectNote } from '../../../core/engine/runs/runs.ts';
 import { describeVerdict } from '../../../core/reports/verdicts.ts';
 import type { ListedServer, ServerKnowledge } from '../../openstack/actions/server-subjects.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
+import { newestFirst } from '../../openstack/owners/replies.ts';
+import { OWNER_REPLIES } from '../../openstack/owners/tables.ts';
 import {
   explainOwner,
   explainServer,
@@ -62,7 +65,10 @@ async function describeOwner(address: string, sources: Sources): Promise<Subject
 
 async function describeServer(listed: ListedServer, sources: Sources): Promise<SubjectNote | undefined> {
   const { control, runs, zone } = sources;
-  const server = withFindings(listed, sources);
+  const [reply] = [...(await control.rows(OWNER_REPLIES)).values()]
+    .filter(({ topic, server }) => topic === 'patch' && server.id === listed.id)
+    .toSorted(newestFirst);
+  const server = { ...withFindings(listed, sources), reply };
   if (server.findings.length === 0) return undefined;
   const row = await control.row(PATCH_OWNERS, mailKey(listed.owner ?? ''));
   const status = row?.servers.some(({ id }) => id === server.id) ? row : undefined;
@@ -70,7 +76,7 @@ async function describeServer(listed: ListedServer, sources: Sources): Promise<S
   const note = explainServer(server, owner, zone);
   const ofRun = await runs.why(`server ${server.name}`);
   const remarks = [
-    ...serverRemarks(server, owner),
+    ...serverRemarks(server, owner, zone),
     ...(ofRun ? [{ text: describeVerdict(ofRun.note) }] : []),
   ];
   const report = serverReport(server, { ...note, remarks }, sources);

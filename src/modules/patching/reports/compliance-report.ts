@@ -200,17 +200,19 @@ function describeOpenFindings(day: ComplianceDay): string {
     : `${formatCount(affected, 'server has', 'servers have')} open findings`;
 }
 
-function countAffected({ evaluation: { counts } }: ComplianceDay): number {
-  return counts.servers - counts.states.compliant - counts.states.unknown;
+function countAffected({ evaluation, round }: ComplianceDay): number {
+  return countServers(evaluation.servers.values(), round.now).open;
 }
 
 function summarize(day: ComplianceDay): ReportText {
   const { poll, scannedAt, round, evaluation } = day;
   const { servers, states } = evaluation.counts;
   const affected = countAffected(day);
+  const exempt = servers - states.compliant - states.unknown - affected;
   const parts = [
     ...countClause(states.compliant, 'was examined and meets the terms', 'were examined and meet the terms'),
     ...countClause(affected, 'has open findings', 'have open findings'),
+    ...countClause(exempt, 'is exempt', 'are exempt'),
     ...(states.unknown > 0 ? [`the state of ${states.unknown} is unknown`] : []),
   ];
   const counts =

@@ -8,6 +8,7 @@ import type { Sheet } from '../../../core/reports/sheet.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
 import { formatText, reportText } from '../../../core/reports/text.ts';
 import type { DeliveryProblem } from '../../openstack/owners/delivery-problems.ts';
+import { formatReply, type OwnerReply } from '../../openstack/owners/replies.ts';
 import type { EvaluatedFinding } from '../findings/finding-history.ts';
 import { findNoticeTimes, type NoticeKind, type NoticeRow } from '../notices/notice-log.ts';
 import type { OwnerStatus } from './owner-status.ts';
@@ -16,6 +17,8 @@ export interface KnownServer {
   readonly id: string;
   readonly name: string;
   readonly findings: readonly EvaluatedFinding[];
+  /** The latest answer to a patch notice about it. */
+  readonly reply?: OwnerReply | undefined;
 }
 
 /** What is known about an owner; unknown fields are absent. */
@@ -48,6 +51,7 @@ const COLUMNS = {
   lastNotified: 'last notified',
 };
 const MAX_ROWS = 200;
+const MAX_COMMENT_LENGTH = 300;
 const NOTICE_LABELS: Readonly<Record<NoticeKind, string>> = {
   first: 'a first notice',
   reminder: 'a reminder',
@@ -87,7 +91,7 @@ export function explainServer(
     subject: `server ${server.name === '' ? server.id : serverName(server)}`,
     ...judgeServer(server, zone),
     sheet: createSheet(COLUMNS, rows.slice(0, MAX_ROWS)),
-    lines: [...describeOmittedRows(rows.length), ...renderLines(serverRemarks(server, owner), zone)],
+    lines: [...describeOmittedRows(rows.length), ...renderLines(serverRemarks(server, owner, zone), zone)],
   };
 }
 
@@ -130,14 +134,27 @@ function judgeOwner(
   return since === undefined ? { verdict: 'not told', why } : { verdict: 'told', why, since };
 }
 
-/** The exemptions of a server, and what its owner has been notified of. */
-export function serverRemarks(server: KnownServer, owner: KnownOwner | undefined): ReportItem[] {
-  const exemptions = server.findings.flatMap(({ id, standing, exempt: exemption }): ReportItem[] => {
-    if (standing !== 'exempt') return [];
-    const approval =
-      exemption === undefined ? '' : ` ${exemption.approvedBy} approved that: "${exemption.reason}".`;
-    return [{ code: 'exempt', facts: { finding: id }, text: `${plainName(id)} is exempt.${approval}` }];
-  });
+/** The exemptions of a server, and what its owner has been notified of and has answered. */
+export function serverRemarks(
+  server: KnownServer,
+  owner: KnownOwner | undefined,
+  zone: string,
+): ReportItem[] {
+  const exemptions = server.findings.flatMap(
+    ({ id, standing, exempt: exemption, exemptUntil }): ReportItem[] => {
+      if (standing !== 'exempt') return [];
+      const approval =
+        exemption === undefined ? '' : ` ${exemption.approvedBy} approved that: "${exemption.reason}".`;
+      const end = exemptUntil === undefined ? '' : reportText` until ${{ at: exemptUntil }}`;
+      return [
+        {
+          code: 'exempt',
+          facts: { finding: id },
+          text: reportText`${plainName(id)} is exempt${end}.${approval}`,
+        },
+      ];
+    },
+  );
   // Without an open finding, the next notice is about the other servers of the owner.
   const hasOpenFindings = server.findings.some(({ standing }) => standing === 'open');
   const isRelevant = ({ code }: ReportItem): boolean => hasOpenFindings || code !== 'next-notice';
@@ -145,7 +162,19 @@ export function serverRemarks(server: KnownServer, owner: KnownOwner | undefined
     owner === undefined
       ? [{ code: 'no-owner', text: 'No notices are sent about this server, because its owner is unknown.' }]
       : [ownerItem(owner, server), ...ownerRemarks(owner).filter(isRelevant)];
-  return [...exemptions, ...aboutOwner];
+  return [...exemptions, ...(server.reply ? [replyItem(server.reply, zone)] : []), ...aboutOwner];
+}
+
+function replyItem(reply: OwnerReply, zone: string): ReportItem {
+  const { id, from, answer, comment, decision } = reply;
+  const at = new Date(reply.at).toISOString();
+  const remark = comment === '' ? '' : ` The comment was: "${plainName(comment, MAX_COMMENT_LENGTH)}".`;
+  const verdict = decision === undefined ? '' : ` ${decision.by} has ${decision.verdict} that.`;
+  return {
+    code: 'reply',
+    facts: { id, answer },
+    text: reportText`${from} replied on ${{ at }}: "${formatReply(reply, zone)}".${remark}${verdict}`,
+  };
 }
 
 function ownerItem(

@@ -134,23 +134,31 @@ function describeServer(server: ServerOnPage, zone: string): FindingSection['ser
     findings.filter(({ isGone }) => isGone),
     ({ outcome }) => ENDINGS[outcome ?? 'unconfirmed'],
   );
-  const ended = Array.from(
-    byEnding,
-    ([ending, some]) =>
-      `${ending}: ${formatList(
-        some.map((one) => formatFindingIds(nameOrQuote(one.id))),
-        MAX_NAMED,
-      )}.`,
-  );
+  const ended = Array.from(byEnding, ([ending, some]) => `${ending}: ${nameFindings(some)}.`);
   return {
     id,
     name: plainName(name),
     details: [addresses?.[0], projectName && `project ${plainName(projectName)}`, report]
       .filter(Boolean)
       .join(', '),
-    text: ended.join(' '),
+    text: [...describeExemptions(server, zone), ...ended].join(' '),
     commands: [],
   };
+}
+
+function describeExemptions(server: ServerOnPage, zone: string): string[] {
+  return [...Map.groupBy(openOn(server), ({ exemptUntil }) => exemptUntil)].flatMap(([until, findings]) =>
+    until === undefined
+      ? []
+      : `You have an exemption for ${nameFindings(findings)} until ${formatInstant(new Date(until), zone)}.`,
+  );
+}
+
+function nameFindings(findings: readonly FindingOnPage[]): string {
+  return formatList(
+    findings.map(({ id }) => formatFindingIds(nameOrQuote(id))),
+    MAX_NAMED,
+  );
 }
 
 /** A feed such as Pakiti says nothing more about a server once it is patched. */

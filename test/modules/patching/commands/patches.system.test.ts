@@ -39,12 +39,12 @@ it('creates, lists and ends an exemption with `exempt`, `exemptions` and `unexem
   const after = await site.nightshift('exemptions');
   const audit = JSON.stringify(await site.redis.xrange('{nightshift}:audit', '-', '+'));
 
-  expect(made.out).toMatch(/^Exempt until .* server id-of-web cve CVE-2026-1 \(Friday; approved by kim\)/);
-  expect(listed.out).toMatch(/server id-of-web cve CVE-2026-1\s.*\skim\s+Friday/);
+  expect(made.out).toMatch(/^Exempt until .* server web cve CVE-2026-1 \(Friday; approved by kim\)/);
+  expect(listed.out).toMatch(/server id-of-web cve CVE-2026-1\s+web\s.*\skim\s+Friday/);
   expect(why.out).toMatch(/web.*exempt/);
-  expect(why.out).toContain('CVE-2026-1 is exempt. kim approved that: "Friday".');
-  expect(ended.out).toContain('No longer exempt: server id-of-web cve CVE-2026-1');
-  expect(asTyped.out).toContain('No longer exempt: server id-of-web (a freeze; approved by kim)');
+  expect(why.out).toMatch(/CVE-2026-1 is exempt until \w{3} \d.*\. kim approved that: "Friday"\./);
+  expect(ended.out).toContain('No longer exempt: server web cve CVE-2026-1');
+  expect(asTyped.out).toContain('No longer exempt: server web (a freeze; approved by kim)');
   expect(after.out).toBe('There are no exemptions.\n');
   await site.nightshift('exempt', 'web', 'cve-2026-1', '--until', '2w', '--reason', 'again');
   expect((await site.nightshift('unexempt', 'web', 'cve-2026-1')).out).toBe(

@@ -16,6 +16,16 @@ export const PERMISSIONS = [
     [['the demo mails the people in a real patch list', '? refuseRelay :', '? undefined :']],
   ),
   ...mutantsOf(
+    'src/core/yaml-jobs/left-out-steps.ts',
+    ['test/simulation/demo/readme.system.test.ts'],
+    [["the demo sends the requests of a visitor's job", "needsRealWorld === 'http'", 'false']],
+  ),
+  ...mutantsOf(
+    'src/simulation/demo/try-command.ts',
+    ['test/simulation/demo/try-command.test.ts'],
+    [['the demo runs a command twice', 'structuredClone(original)', 'original']],
+  ),
+  ...mutantsOf(
     'src/simulation/demo/site.ts',
     ['test/simulation/demo/readme.system.test.ts'],
     [['the demo logs in to the machines in a real file', '...first, ssh, jobs', '...first, jobs']],

@@ -1,8 +1,10 @@
 /** Replies by link from end to end: real jobs write the mails, and their links are opened over HTTP without a token. */
+
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import patchCompliance from '../../../../../jobs/patch-compliance.ts';
 import { formatInstant } from '../../../../../src/common/format.ts';
 import { explainSubject } from '../../../../../src/core/actions/explain.ts';
+import { findSubject } from '../../../../../src/core/actions/resolve-name.ts';
 import type { Json } from '../../../../../src/core/engine/job.ts';
 import type { OutgoingMail } from '../../../../../src/core/engine/outbox.ts';
 import { linkIssuer, readLink } from '../../../../../src/modules/openstack/clients/mail-links.ts';
@@ -730,6 +732,29 @@ describe('what the service desk learns', () => {
     await api.post(`/api/v1/people/${ALICE}/erase`, { why: 'requested' });
     expect(await ask(ALICE)).toBeUndefined();
     expect(await mailsOf(BOB)).toHaveLength(1);
+  });
+
+  it("includes the owner's reply and an exemption, which her page and the report show too", async () => {
+    feed = [report('web', 0)];
+    const link = linkTo(ALICE, await patchRunOn(0));
+    await submit(link, { answer: 'fixed', comment: 'by hand' });
+    await api.post('/api/v1/exemptions', { server: 'web', until: '2w', reason: 'a release' });
+    await patchRunOn(1);
+    const [latest] = await api.engine.runs.list({ job: 'patch-compliance', limit: 1 });
+
+    expect(await why('web')).toMatch(/CVE-1 is exempt until .* replied on .*"I have fixed it".*"by hand"/);
+    expect((await open(link)).text).toContain('You have an exemption for CVE-1 until');
+    expect(JSON.stringify((await api.engine.runs.get(latest!.id))?.report)).toMatch(
+      /^(?!.*has open findings).*1 is exempt/,
+    );
+  });
+
+  it('includes the full name of a server whose domain was left out', async () => {
+    change('db', { name: 'web2.alpha.example' });
+    await patchRunOn(0);
+
+    for (const words of ['web2', 'server web2'])
+      await expect(findSubject(api.engine, words, {})).rejects.toThrow('did you mean "web2.alpha.example"?');
   });
 
   it('shows the names of servers and findings as text', async () => {

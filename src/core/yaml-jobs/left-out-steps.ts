@@ -12,7 +12,7 @@ export type LeftOutSteps = Map<string, string>;
 type Place = Pick<StepContext, 'ctx' | 'target' | 'values'>;
 
 /** Undefined if the step can run, or if its condition skips it anyway. */
-export async function whyLeftOut(step: YamlStep, place: Place): Promise<string | undefined> {
+export async function whyStepIsLeftOut(step: YamlStep, place: Place): Promise<string | undefined> {
   const { ctx, values } = place;
   const { command, unless, needsRealWorld, isLocal } = step.action;
   // The visitor has allowed local commands in the configuration.

@@ -8,7 +8,7 @@ import { isCancelled } from '../steps/try-step.ts';
 import type { YamlStep } from './definition.ts';
 import { whyUnmet } from './expectation.ts';
 import { type FailureText, handlerFailure, stepFailure, toleratedFailure } from './failure-texts.ts';
-import { type LeftOutSteps, whyLeftOut, whyLeftOutToo } from './left-out-steps.ts';
+import { type LeftOutSteps, whyLeftOutToo, whyStepIsLeftOut } from './left-out-steps.ts';
 import { outputsOfFailure, type StepOutputs } from './outputs.ts';
 import { PROBE_TIMEOUT_MS, runProbe } from './run-command.ts';
 import { stepKey } from './step-key.ts';
@@ -135,7 +135,7 @@ function linesOf(text: string): string[] {
 }
 
 async function runIfNeeded(step: YamlStep, environment: StepEnvironment): Promise<StepEnd> {
-  const gap = environment.leftOut && (await whyLeftOut(step, environment));
+  const gap = environment.leftOut && (await whyStepIsLeftOut(step, environment));
   if (gap !== undefined) return leaveOut(step, environment, gap);
   const why = await whyNotNeeded(step, environment);
   if (why !== undefined) return { verdict: 'skipped', why };

@@ -18,7 +18,7 @@ import {
   isEnded,
   type Nameable,
 } from '../policy/exempting.ts';
-import { EXEMPTIONS, PATCH_CASES, PATCH_OWNERS, PATCH_SERVERS } from '../tables.ts';
+import { EXEMPTIONS, PATCH_CASES, PATCH_OWNERS } from '../tables.ts';
 
 const Id = z.string().min(1).max(300);
 
@@ -26,7 +26,7 @@ const ExemptionSchema = z
   .object({
     key: z.string().describe('The key to use when ending the exemption'),
     server: z.string().optional(),
-    serverName: z.string().optional().describe('The name of the server, if the patch job has seen it'),
+    serverName: z.string().optional().describe('The name of the server, if it has findings'),
     project: z.string().optional(),
     image: z.string().optional(),
     cve: z.string().optional(),
@@ -88,7 +88,7 @@ export const EXEMPT = defineAction({
     const { control, by, now } = context;
     const note = await whyWithoutEffect(control, subject);
     const made = await exempt(control, { subject, until: parseUntil(until, context), reason, by }, now);
-    return { ...(await withServerName(control, made)), note };
+    return { ...withServerName(made, await listNamedServers(control)), note };
   },
   description:
     'Suspends patch notices for a server, project, image or finding (CVE) until the given time. If you give several of these, all of them must match. You can refer to a server by name if it has findings. If a name is ambiguous, prefix it with server:, project:, image: or cve:. You are recorded as the approver.',
@@ -119,7 +119,7 @@ export const UNEXEMPT = defineAction({
   body: ReasonBody,
   result: ExemptionSchema,
   run: async (input, { control, by, now }) =>
-    withServerName(control, await unexempt(control, { ...input, by }, now)),
+    withServerName(await unexempt(control, { ...input, by }, now), await listNamedServers(control)),
   description:
     "Ends an exemption now, regardless of who created it. The time during which the exemption applied does not count towards the owner's deadline.",
   async resolve(words, { why }, { control }) {
@@ -136,8 +136,10 @@ export const LIST_EXEMPTIONS = defineAction({
   id: 'exemptions',
   route: ['GET', '/exemptions', 'List current exemptions, sorted by end date'],
   result: z.array(ExemptionSchema),
-  run: async (_, { control, now }) =>
-    Promise.all((await listExemptions(control, now)).map((one) => withServerName(control, one))),
+  async run(_, { control, now }) {
+    const servers = await listNamedServers(control);
+    return (await listExemptions(control, now)).map((one) => withServerName(one, servers));
+  },
   description:
     'Lists the current exemptions that were created with `nightshift exempt`, the web console or the API. Exemptions in the configuration file are not listed.',
   print(exemptions) {
@@ -220,9 +222,8 @@ async function listNamedServers(control: RunControl): Promise<readonly Nameable[
   return [...rows.values()].flatMap(({ servers }) => servers);
 }
 
-async function withServerName(control: RunControl, exemption: ShownExemption): Promise<ShownExemption> {
-  const server = exemption.server && (await control.row(PATCH_SERVERS, exemption.server));
-  return server ? { ...exemption, serverName: server.name } : exemption;
+function withServerName(exemption: ShownExemption, servers: readonly Nameable[]): ShownExemption {
+  return { ...exemption, serverName: servers.find(({ id }) => id === exemption.server)?.name };
 }
 
 /** The key, with the server's name in place of its ID. */

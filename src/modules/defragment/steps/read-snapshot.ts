@@ -7,6 +7,7 @@ import { whyNotArmed } from '../../../common/dry-run.ts';
 import { PermanentError } from '../../../common/errors.ts';
 import { formatCount } from '../../../common/format.ts';
 import type { StepScope } from '../../../core/context.ts';
+import { keepEnabled } from '../../hypervisors/drain/targets/avoided-targets.ts';
 import { readFailingTargets } from '../../hypervisors/drain/targets/steps/record-arrivals.ts';
 import { findTrialTargets } from '../../hypervisors/drain/targets/trial-targets.ts';
 import { readStoppedTargets } from '../../hypervisors/harm/breakers/steps/stopped-kernels.ts';
@@ -17,6 +18,7 @@ import { readExclusions } from '../../hypervisors/planner/steps/read-exclusions.
 import { whyClaimed } from '../../hypervisors/tables/claims.ts';
 import { isReserved, withoutReservations } from '../../hypervisors/tables/reservations.ts';
 import { withRememberedKinds } from '../../hypervisors/tables/steps/read-kinds.ts';
+import { readUnrepaired } from '../../hypervisors/tables/steps/read-unrepaired.ts';
 import type { Fleet, Hypervisor } from '../../openstack/fleet/cloud.ts';
 import { tiedByAffinity } from '../../openstack/fleet/find-room.ts';
 import type { FleetFile } from '../../openstack/fleet/fleet-file.ts';
@@ -79,7 +81,7 @@ export async function readSnapshot(
   const rules = snapshotRules(ctx.options);
   const failing = ctx.options.coolDownHours > 0 ? await readFailingTargets(scope) : [];
   const learned = learnConstraints(pastMoves, { ...rules, hypervisors: liveFleet.hypervisors, failing });
-  const held = await readHeldByRollout(scope);
+  const held = await readHeldByRollout(scope, fleet);
   // A site that asks for a number of empty hypervisors, or for the most, gets them packed up to Placement's limit.
   const limitedFleet = ctx.options.wanted === 'campaign' ? withinPhysicalMemory(datedFleet) : datedFleet;
   const { fleet: file } = snapshotOf(limitedFleet, 'fleet', {
@@ -97,11 +99,16 @@ export async function readSnapshot(
 }
 
 /** The hypervisors that must get no further servers because of what they have done or may do, each with the reason. */
-async function readHeldByRollout(scope: Pick<StepScope, 'now' | 'table'>): Promise<Map<string, string>> {
+async function readHeldByRollout(
+  scope: Pick<StepScope, 'now' | 'table'>,
+  { hypervisors }: Fleet,
+): Promise<Map<string, string>> {
   const { beyondRing } = findTrialTargets(await readMachines(scope), scope.now().getTime());
   const held = new Map(beyondRing.map((name) => [name, 'its kernel is still on trial on other hypervisors']));
   for (const [name, stop] of Object.entries(await readStoppedTargets(scope)))
     held.set(name, `the breaker ${'breaker' in stop ? `"${stop.breaker}"` : 'of its kernel'} is open`);
+  for (const name of keepEnabled(await readUnrepaired(scope), hypervisors))
+    held.set(name, 'it has failed, and its checks have not shown a repair');
   return held;
 }
 

@@ -81,6 +81,8 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
   readonly 'no-safe-target': {
     readonly breakers: readonly string[];
     readonly hypervisors: readonly string[];
+    /** Further hypervisors, which somebody has enabled after a failure. */
+    readonly unrepaired?: readonly string[];
   };
   /** `until` is absent while an owner has yet to be notified. */
   readonly 'notice-period': {

@@ -73,8 +73,19 @@ export function describeFragmentedRoom({
   return joinClauses('the free capacity is enough, but it is in pieces', problem, help);
 }
 
-export function describeNoSafeTarget({ breakers, hypervisors }: ReasonFacts['no-safe-target']): string {
+export function describeNoSafeTarget({
+  breakers,
+  hypervisors,
+  unrepaired,
+}: ReasonFacts['no-safe-target']): string {
   const names = formatList(breakers.map((name) => `"${name}"`));
   const open = breakers.length === 1 ? `The breaker ${names} is open` : `The breakers ${names} are open`;
-  return `there is no safe target. ${open}, so no server is migrated to ${formatList(hypervisors, SHOWN)}`;
+  return joinClauses(
+    'there is no safe target',
+    breakers.length > 0
+      ? `${open}, so no server is migrated to ${formatList(hypervisors, SHOWN)}`
+      : undefined,
+    unrepaired &&
+      `No server is migrated to ${formatList(unrepaired, SHOWN)}, which failed, until the checks show a repair`,
+  );
 }

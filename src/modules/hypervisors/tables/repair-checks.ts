@@ -40,3 +40,21 @@ export function currentRepairCheck(
 export function isUnrepaired(check: RepairCheck | undefined): boolean {
   return check?.kind === 'away' || check?.kind === 'broken';
 }
+
+/** Only its own run can repeat what has failed after the checks, such as a test server. */
+export function isSoundInService(check: RepairCheck | undefined): boolean {
+  const { hasPassedChecks } = (check?.work ?? {}) as { readonly hasPassedChecks?: boolean };
+  return check?.isEnabled === true && !isUnrepaired(check) && !hasPassedChecks;
+}
+
+/** The failed hypervisors that must get no server. Disabled ones are among them, because anybody may enable them at any time. */
+export function listUnrepaired(
+  records: ReadonlyMap<string, RebootRecord>,
+  checks: ReadonlyMap<string, RepairCheck>,
+): string[] {
+  return [...records].flatMap(([name, record]) =>
+    record.verdict === Verdict.failed && !isSoundInService(currentRepairCheck(record, checks.get(name)))
+      ? name
+      : [],
+  );
+}

@@ -11,11 +11,9 @@ import type { Engine } from '../../../core/engine/engine.ts';
 import { isOver, type RunBrief } from '../../../core/engine/runs/runs.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
 import { findFailedStart, nameStartTry } from '../drain/stop-and-start/start-tries.ts';
-import { failureCause } from '../harm/breakers/causes.ts';
 import { isStillDown } from '../harm/lost-servers/still-down.ts';
 import { judgeReach, type MachineReading } from '../machine/probes/reach.ts';
 import { probeHypervisors, unlessCloudIsAway } from '../machine/probes/steps/probe-machines.ts';
-import { targetBreaker } from '../names/breakers.ts';
 import { DRAIN_JOB, REBOOT_JOB, RETURN_JOB } from '../names/jobs.ts';
 import { ONLY_SERVERS, SERVERS_DOWN } from '../names/reason.ts';
 import { Verdict } from '../names/verdict.ts';
@@ -27,7 +25,7 @@ import { runIdInReason } from '../tables/disable-reason.ts';
 import { REBOOTS, type RebootRecord } from '../tables/reboots.ts';
 import {
   currentRepairCheck,
-  isUnrepaired,
+  isSoundInService,
   REPAIR_CHECKS,
   type RepairCheck,
 } from '../tables/repair-checks.ts';
@@ -92,11 +90,6 @@ export function failedRebootWatch({ config, clientsOf, engine }: BackgroundConte
       repeatChecks(engine(), clientsOf(REBOOT_JOB), { name, record, reading, earlier }),
     );
     if (check === undefined) return;
-    // Only a change opens the breaker, so that a person's reset lasts.
-    if (check.isEnabled && check.kind === 'broken' && check.since !== earlier?.since) {
-      const why = `${name} has been enabled, but still fails its checks`;
-      yield { kind: 'stop', run: record.run, breaker: targetBreaker(name), why, cause: failureCause(name) };
-    }
     if (JSON.stringify(check) !== JSON.stringify(earlier))
       yield { kind: 'repair-check', hypervisor: name, check };
 
@@ -107,7 +100,7 @@ export function failedRebootWatch({ config, clientsOf, engine }: BackgroundConte
     if (isResumable) {
       const retries = await listRetries(engine(), { run, hypervisor: name, record, check }, now);
       yield* resumeIfDue({ run, hypervisor: name, retries }, reading);
-    } else if (check.isEnabled && canEndWithoutRun(check) && (await mayEnable(record.run)))
+    } else if (isSoundInService(check) && check.work !== undefined && (await mayEnable(record.run)))
       yield {
         kind: 'new-run',
         job: RETURN_JOB,
@@ -159,12 +152,6 @@ export function failedRebootWatch({ config, clientsOf, engine }: BackgroundConte
   }
 
   return { what: 'look again at the reboots that have failed', everyMs: 5 * MINUTE_MS, findDue };
-}
-
-/** Only its own run can repeat what has failed after the checks, such as a test server. */
-function canEndWithoutRun(check: RepairCheck): boolean {
-  const work = check.work as FailedWork | undefined;
-  return !isUnrepaired(check) && work !== undefined && !work.hasPassedChecks;
 }
 
 function afterFault(step: string, why = 'the hypervisor and OpenStack are answering again'): Retry {

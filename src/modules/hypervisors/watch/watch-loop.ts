@@ -6,14 +6,12 @@ import { createHash } from 'node:crypto';
 import { idPrefix, timestampForId } from '../../../common/run-names.ts';
 import { MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
-import { BREAKERS } from '../../../core/breakers/breakers.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
 import type { Json, Trigger } from '../../../core/engine/job.ts';
 import { DISMISSED_FAILURES } from '../../../core/engine/open-failures.ts';
 import type { PeriodicTask } from '../../../core/engine/upkeep/periodic-tasks.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
 import { handbackDir, handbackIn } from '../../../core/installation/handback.ts';
-import { causedBy, open } from '../harm/breakers/causes.ts';
 import { writeHowToEnable } from '../tables/disable-reason.ts';
 import { REPAIR_CHECKS, type RepairCheck } from '../tables/repair-checks.ts';
 
@@ -43,14 +41,6 @@ export type Due =
   | { readonly kind: 'dismiss'; readonly run: string; readonly why: string }
   /** What a failed hypervisor shows now. Without `check`, its failure is over. */
   | { readonly kind: 'repair-check'; readonly hypervisor: string; readonly check?: RepairCheck }
-  /** Opens a breaker because of what this run has left behind. */
-  | {
-      readonly kind: 'stop';
-      readonly run: string;
-      readonly breaker: string;
-      readonly why: string;
-      readonly cause: string;
-    }
   /** Hand-back files belong to a machine, so each daemon corrects its own. */
   | {
       readonly kind: 'write-file';
@@ -136,10 +126,6 @@ async function followUp({ config, engine }: BackgroundContext, due: Exclude<Due,
   if (due.kind === 'dismiss')
     await control.addRow({ table: DISMISSED_FAILURES, key: run, value: run }, actor);
   else if (config.dryRun) return;
-  else if (due.kind === 'stop') {
-    const opening = { since: engine().clock.now().getTime(), why: due.why, causes: causedBy([due.cause]) };
-    const value = open(await control.row(BREAKERS, due.breaker), opening);
-    await control.setRow({ table: BREAKERS, key: due.breaker, value }, actor);
-  } else if (due.kind === 'retry') await control.retry(run, due, actor);
+  else if (due.kind === 'retry') await control.retry(run, due, actor);
   else await control.verifyAgain(run, due.steps, actor);
 }

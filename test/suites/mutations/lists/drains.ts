@@ -515,11 +515,7 @@ export const DRAINS = [
     [['a last try takes the room of other servers', 'mayTry && ', '']],
   ),
   ...mutantsOf('src/modules/hypervisors/planner/room/planned-fleet.ts', TARGET_RULE, [
-    [
-      'a stopped kernel is taken for a lack of room',
-      'listBarredTargets(rules.stoppedKernels, name).length === 0',
-      'true',
-    ],
+    ['a stopped kernel is taken for a lack of room', 'listBarredTargets(rules, name).length === 0', 'true'],
   ]),
   ...mutantsOf('src/modules/hypervisors/drain/targets/avoided-targets.ts', STOPPED_KERNELS, [
     [
@@ -530,7 +526,7 @@ export const DRAINS = [
     ['a guest moves to a kernel that has harmed arriving guests', ' || target.hasHarmedArrivals', ''],
   ]),
   ...mutantsOf('src/modules/hypervisors/drain/targets/steps/migration-target.ts', STOPPED_KERNELS, [
-    ['a guest is sent to a kernel that was stopped after the plan', 'isSafe || guest.isStopped', 'true'],
+    ['a guest is sent to a kernel that was stopped after the plan', 'if (isSafe)', 'if (true)'],
   ]),
   ...mutantsOf(
     'src/modules/hypervisors/drain/targets/steps/migration-target.ts',

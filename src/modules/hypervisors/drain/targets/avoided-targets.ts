@@ -1,6 +1,7 @@
 /** The hypervisors that earlier failures have made poor targets, or forbidden ones. */
 
 import { resetCommand } from '../../../../core/breakers/breakers.ts';
+import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { kernelBreaker } from '../../harm/breakers/reboot-breakers.ts';
 import { targetOfBreaker } from '../../names/breakers.ts';
 import type { Reason, ReasonFacts } from '../../names/reason.ts';
@@ -20,11 +21,17 @@ export interface AvoidedTargets {
   readonly lateChoices: readonly string[];
   /** By hypervisor. */
   readonly stoppedKernels: Readonly<Record<string, StoppedKernel>>;
+  /** Failed hypervisors that have not shown a repair. They get no server, even if somebody has enabled them. */
+  readonly unrepaired?: readonly string[];
   /** Hypervisors whose kernel needs guests for its trial. Servers from their own kind go there first. */
   readonly awaitingGuests?: readonly string[];
   /** The host types that Nova has recently refused to let a server leave. */
   readonly confirmedHostTypes: readonly string[];
 }
+
+type Bars = Pick<AvoidedTargets, 'stoppedKernels' | 'unrepaired'>;
+
+export const NO_BARS: Bars = { stoppedKernels: {}, unrepaired: [] };
 
 /** All hypervisors that a drain would rather not use. */
 export function listAvoided(avoided: AvoidedTargets): string[] {
@@ -36,37 +43,56 @@ export function listLastChoices({ lastChoices, stoppedKernels }: AvoidedTargets)
 }
 
 /**
- * Whether a stopped kernel forbids the move even if no other target has room. A guest is no worse off on the kernel
+ * Whether the move is forbidden even if no other target has room. A guest is no worse off on the stopped kernel
  * that it is leaving, unless that has harmed arriving guests, and a corrected kernel needs an empty hypervisor.
  */
-export function isBarred(stopped: AvoidedTargets['stoppedKernels'], from: string, to: string): boolean {
+export function isBarred({ stoppedKernels: stopped, unrepaired }: Bars, from: string, to: string): boolean {
+  if (unrepaired?.includes(to)) return true;
   const target = stopped[to];
   return target !== undefined && (target.kernel !== stopped[from]?.kernel || target.hasHarmedArrivals);
 }
 
-export function listBarredTargets(stopped: AvoidedTargets['stoppedKernels'], from: string): string[] {
-  return Object.keys(stopped).filter((to) => to !== from && isBarred(stopped, from, to));
+export function listBarredTargets(bars: Bars, from: string): string[] {
+  const names = new Set([...Object.keys(bars.stoppedKernels), ...(bars.unrepaired ?? [])]);
+  return [...names].filter((to) => to !== from && isBarred(bars, from, to));
+}
+
+/** A failed hypervisor that is still disabled, or has left Nova, gets no server anyway. */
+export function keepEnabled(
+  names: readonly string[],
+  hypervisors: readonly Pick<Hypervisor, 'name' | 'disabled'>[],
+): string[] {
+  return names.filter((name) =>
+    hypervisors.some((host) => host.name === name && host.disabled === undefined),
+  );
 }
 
 /** The same targets once the hypervisor has been rebooted, which is never into a stopped kernel. */
 export function afterReboot(avoided: AvoidedTargets, name: string): AvoidedTargets {
   const { [name]: left, ...stoppedKernels } = avoided.stoppedKernels;
-  return left === undefined ? avoided : { ...avoided, stoppedKernels };
+  if (left === undefined && !avoided.unrepaired?.includes(name)) return avoided;
+  return { ...avoided, stoppedKernels, unrepaired: avoided.unrepaired?.filter((other) => other !== name) };
 }
 
-/** Names the breakers that keep the guests of `from` off other hypervisors. */
+/** Names the breakers and the failures that keep the guests of `from` off other hypervisors. */
 export function noSafeTarget(
-  stopped: AvoidedTargets['stoppedKernels'],
+  { stoppedKernels: stopped, unrepaired: failed = [] }: Bars,
   from: string,
+  fleet: Parameters<typeof keepEnabled>[1],
 ): Reason<'no-safe-target'> {
-  const hypervisors = listBarredTargets(stopped, from);
+  const hypervisors = listBarredTargets({ stoppedKernels: stopped }, from);
+  const unrepaired = keepEnabled(failed, fleet).filter((name) => name !== from);
   const breakers = [
     ...new Set(hypervisors.map((name) => stopped[name]!.breaker ?? kernelBreaker(stopped[name]!.kernel))),
   ];
-  return { code: 'no-safe-target', facts: { breakers, hypervisors } };
+  return {
+    code: 'no-safe-target',
+    facts: { breakers, hypervisors, ...(unrepaired.length > 0 && { unrepaired }) },
+  };
 }
 
-export function formatHowToReset({ breakers }: ReasonFacts['no-safe-target']): string {
+export function formatHowToReset({ breakers, unrepaired }: ReasonFacts['no-safe-target']): string {
+  if (unrepaired) return `To see what needs a repair, run: nightshift why ${unrepaired[0]}`;
   const suspect = breakers.some(targetOfBreaker) ? 'hypervisor' : 'kernel';
   return `If the ${suspect} is not at fault, run: ${breakers.map(resetCommand).join(' && ')}`;
 }

@@ -117,11 +117,11 @@ function createRating(
   from: Hypervisor,
   question: TargetPreferences & MigrationRules,
 ): (host: Hypervisor) => Target {
-  const { pending, stoppedKernels, rankFurther, hasAnotherWay = false } = question;
+  const { pending, rankFurther, hasAnotherWay = false } = question;
   const avoided = new Map([
     ...question.lateChoices.map((name) => [name, Drawback.lateChoice] as const),
     ...listLastChoices(question).map((name) => [name, Drawback.lastChoice] as const),
-    ...listBarredTargets(stoppedKernels, from.name).map((name) => [name, BARRED] as const),
+    ...listBarredTargets(question, from.name).map((name) => [name, BARRED] as const),
   ]);
   // Where memory is overcommitted throughout, no target should get fuller than the source was.
   const isOvercommitted = isPoolOvercommitted(draft, from, question);

@@ -126,11 +126,19 @@ export const PLANNED_OBSTACLES = {
   'no-safe-target': {
     label: 'blocked',
     describe: describeNoSafeTarget,
-    advise: ({ breakers }) =>
-      byOperator(
-        'Shut down the servers of one of these hypervisors, so that it can be rebooted into another kernel and take the servers of the next.',
-        ...breakers.map((name) => ({ label: 'If the kernel is not at fault', command: resetCommand(name) })),
-      ),
+    advise: ({ breakers, unrepaired }) =>
+      unrepaired
+        ? byOperator('Repair what has failed.', {
+            label: 'To see what that is',
+            command: `nightshift why ${unrepaired[0]}`,
+          })
+        : byOperator(
+            'Shut down the servers of one of these hypervisors, so that it can be rebooted into another kernel and take the servers of the next.',
+            ...breakers.map((name) => ({
+              label: 'If the kernel is not at fault',
+              command: resetCommand(name),
+            })),
+          ),
   },
   unexplained: {
     label: 'blocked',

@@ -99,9 +99,13 @@ function findPlannedReasons(facts: StoredFacts, observed: readonly Reason[]): Re
     .flatMap((reason) => applyNewReplies(withPresentRestarts(reason, facts), facts));
 }
 
-/** Whether the breakers that the plan names have been closed since. */
-function isLifted({ code, facts }: Reason, { breakers = {} }: StoredFacts): boolean {
-  return code === 'no-safe-target' && facts.breakers.every((name) => breakers[name]?.state !== 'open');
+/** Whether the breakers that the plan names have been closed since, and its failed hypervisors repaired. */
+function isLifted({ code, facts }: Reason, { breakers = {}, unrepaired = [] }: StoredFacts): boolean {
+  return (
+    code === 'no-safe-target' &&
+    facts.breakers.every((name) => breakers[name]?.state !== 'open') &&
+    !facts.unrepaired?.some((name) => unrepaired.includes(name))
+  );
 }
 
 function withPresentRestarts(reason: Reason, facts: StoredFacts): Reason {

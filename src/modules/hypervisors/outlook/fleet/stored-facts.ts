@@ -26,7 +26,12 @@ import {
   type PlanObstacles,
 } from '../../tables/plan-obstacles.ts';
 import { isLeftToDaemon, REBOOTS, type RebootRecord } from '../../tables/reboots.ts';
-import { currentRepairCheck, REPAIR_CHECKS, type RepairCheck } from '../../tables/repair-checks.ts';
+import {
+  currentRepairCheck,
+  listUnrepaired,
+  REPAIR_CHECKS,
+  type RepairCheck,
+} from '../../tables/repair-checks.ts';
 import { isReserved, RESERVATIONS } from '../../tables/reservations.ts';
 import { HYPERVISOR_LOADS, LAST_MOVES } from '../../tables/servers.ts';
 import { WAITING_HYPERVISORS, type WaitingHypervisor } from '../../tables/waiting-hypervisors.ts';
@@ -80,6 +85,8 @@ export interface StoredFacts extends ObstacleFacts {
   readonly machineState?: MachineState;
   /** The circuit breakers that are open, unless a second look is expected to close them. */
   readonly breakers?: Breakers;
+  /** All failed hypervisors that get no server. */
+  readonly unrepaired?: readonly string[];
   /** Why no scheduled campaign will get to the hypervisor, according to the forecast. */
   readonly whyOutOfReach?: string;
 }
@@ -129,6 +136,7 @@ export async function readStoredFacts(
     ),
   );
   const breakers = withoutPassingFailures(Object.fromEntries(await source.rows(BREAKERS)), leftToDaemon, now);
+  const unrepaired = listUnrepaired(reboots, repairChecks);
 
   // Sorting by code units first spares callers most of the slow comparisons of the natural order.
   const hypervisors = [...lastSeen].toSorted(([a], [b]) => compareText(a, b));
@@ -166,6 +174,7 @@ export async function readStoredFacts(
       restartTerms: restartTermsOf(site, now),
       machineState: stateOfMachine(watchedMachines[name], now),
       breakers,
+      unrepaired,
     });
   }
   return facts;

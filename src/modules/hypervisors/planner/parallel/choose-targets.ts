@@ -72,6 +72,6 @@ export function chooseParallelTargets(
   const hasSafeTargets = placeGuests(futureDraft, from, guests, question) !== undefined;
   const why = hasSafeTargets
     ? 'the network links to its targets are in use'
-    : describeNoSafeTarget(noSafeTarget(avoided.stoppedKernels, from.name).facts);
+    : describeNoSafeTarget(noSafeTarget(avoided, from.name, futureFleet.hypervisors).facts);
   return { found: false, why };
 }

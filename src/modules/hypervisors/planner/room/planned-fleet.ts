@@ -27,6 +27,7 @@ import {
   afterReboot,
   isBarred,
   listBarredTargets,
+  NO_BARS,
   noSafeTarget,
 } from '../../drain/targets/avoided-targets.ts';
 import { BARRED, Drawback, placeGuests, rankTargets } from '../../drain/targets/target-ranks.ts';
@@ -276,7 +277,7 @@ export class PlannedFleet {
     if (this.findDrain(name) !== undefined) return undefined;
     const places = this.#findPlaces(name);
     if (places !== undefined) return asReason('no-room', this.#whyNoHeadroom(name, places));
-    if (this.#lacksOnlySafeTargets(name)) return noSafeTarget(this.#avoided.stoppedKernels, name);
+    if (this.#lacksOnlySafeTargets(name)) return noSafeTarget(this.#avoided, name, [...this.#draft.hosts]);
 
     const { from, guests, rules } = this.#describeDrain(name);
     const { fleet } = this.#draft;
@@ -338,11 +339,11 @@ export class PlannedFleet {
     return leaving.length === 0 ? new Map() : placeGuests(this.#draft, from, leaving, rules);
   }
 
-  /** For guests that have found no places: whether they would, if no kernel were stopped. */
+  /** For guests that have found no places: whether they would, if no target were barred. */
   #lacksOnlySafeTargets(name: string): boolean {
     const { from, guests, rules } = this.#describeDrain(name);
-    if (listBarredTargets(rules.stoppedKernels, name).length === 0) return false;
-    return placeGuests(this.#draft, from, guests, { ...rules, stoppedKernels: {} }) !== undefined;
+    if (listBarredTargets(rules, name).length === 0) return false;
+    return placeGuests(this.#draft, from, guests, { ...rules, ...NO_BARS }) !== undefined;
   }
 
   #whyNoHeadroom(name: string, places: ReadonlyMap<string, string>): string | undefined {
@@ -361,7 +362,7 @@ export class PlannedFleet {
       ...rules,
       most: limits.maxMoves,
       targets: rankTargets(this.#draft, from, rules),
-      mayTravel: (source, to) => !isBarred(rules.stoppedKernels, source, to),
+      mayTravel: (source, to) => !isBarred(rules, source, to),
       mayMove: (server) => this.#mayMove(server),
       mayUse: (host) => this.#mayUse(host),
     });

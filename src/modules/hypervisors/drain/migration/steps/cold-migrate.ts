@@ -25,7 +25,7 @@ import {
   createInterruptionGuard,
   type InterruptionGuard,
 } from '../../stop-and-start/steps/interruption-guards.ts';
-import { avoidStoppedKernels, keepWithinMemory } from '../../targets/steps/migration-target.ts';
+import { avoidBarredTargets, keepWithinMemory } from '../../targets/steps/migration-target.ts';
 import { isRefusal } from './migration-attempts.ts';
 import { explainFailure, notSettledError, readMoveStatus, type Settling, verifyMove } from './move-status.ts';
 
@@ -154,7 +154,7 @@ class ColdMigration {
     if (refusal !== undefined) return refusal;
     if (whyWaiting !== undefined) return undefined;
 
-    const target = await avoidStoppedKernels(ctx, scope, move, { target: planned });
+    const target = await avoidBarredTargets(ctx, scope, move, { target: planned });
     // Choosing another target takes time, in which a breaker may have opened.
     const stop = await refuseAfterHarm(ctx, move, scope);
     if (stop !== undefined) return stop;

@@ -7,7 +7,7 @@ import type { Guest, GuestMove, MoveScope } from '../../steps/guest.ts';
 import { listAvoided } from '../../targets/avoided-targets.ts';
 import { hasFailedAfterStart } from '../../targets/failing-targets.ts';
 import {
-  avoidStoppedKernels,
+  avoidBarredTargets,
   chooseAnother,
   fallbackTarget,
   keepWithinMemory,
@@ -92,7 +92,7 @@ export class MigrationAttempts {
     const tried = [...this.#triedTargets, ...this.#named];
     if (preferred !== undefined) this.#named.push(preferred);
     const target = preferred ?? (await fallbackTarget(this.#ctx, this.#scope, this.#move, tried));
-    return avoidStoppedKernels(this.#ctx, this.#scope, this.#move, { target, tried });
+    return avoidBarredTargets(this.#ctx, this.#scope, this.#move, { target, tried });
   }
 
   /** The target that was chosen for all guests together, unless there is a reason to choose again. */

@@ -12,6 +12,7 @@ import { type MigrationRules, mayFailOnCpu } from '../../../../openstack/fleet/m
 import { readStoppedTargets } from '../../../harm/breakers/steps/stopped-kernels.ts';
 import { describeNoSafeTarget } from '../../../obstacles/describe-room.ts';
 import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
+import { readUnrepaired } from '../../../tables/steps/read-unrepaired.ts';
 import type { TargetSettings } from '../../migrate-settings.ts';
 import { groupsByServer } from '../../migration-queues.ts';
 import type { Guest, GuestMove, MoveScope } from '../../steps/guest.ts';
@@ -21,7 +22,13 @@ import {
   listBeyondReservedLinks,
   migrationsAtOnce,
 } from '../../steps/parallel-settings.ts';
-import { formatHowToReset, listAvoided, listBarredTargets, noSafeTarget } from '../avoided-targets.ts';
+import {
+  formatHowToReset,
+  keepEnabled,
+  listAvoided,
+  listBarredTargets,
+  noSafeTarget,
+} from '../avoided-targets.ts';
 import {
   BARRED,
   couldExceedMemory,
@@ -95,29 +102,41 @@ export async function fallbackTarget(
 }
 
 /**
- * A breaker may have opened since the targets were chosen. Returns `target`, unless a stopped kernel bars it, or Nova's
- * scheduler could choose such a kernel. Then it returns another target, or throws a permanent error if there is none.
+ * A breaker may have opened since the targets were chosen, or a failed hypervisor been enabled. Returns `target`, unless that
+ * is barred, or Nova's scheduler could choose such a host. Then it returns another target, or throws a permanent error
+ * if there is none.
  */
-export async function avoidStoppedKernels(
+export async function avoidBarredTargets(
   ctx: Context<unknown>,
   scope: Scope,
   move: GuestMove,
   { target, tried = [] }: { readonly target?: string; readonly tried?: readonly string[] },
 ): Promise<string | undefined> {
   const { guest, from, mustUsePlannedTarget } = move;
-  const stopped = await readStoppedTargets(scope);
-  const barred = listBarredTargets(stopped, from);
+  // A kernel cannot harm a server that is off.
+  const stopped = guest.isStopped ? {} : await readStoppedTargets(scope);
+  const failed = (await readUnrepaired(scope)).filter((name) => name !== from && name === (target ?? name));
+  const hosts = await readServices(ctx, failed);
+  const bars = { stoppedKernels: stopped, unrepaired: keepEnabled(failed, hosts) };
+  const barred = listBarredTargets(bars, from);
   const isSafe =
-    target === undefined ? Object.keys(stopped).every((name) => name === from) : !barred.includes(target);
-  if (isSafe || guest.isStopped) return target;
+    target === undefined
+      ? [...Object.keys(stopped), ...barred].every((name) => name === from)
+      : !barred.includes(target);
+  if (isSafe) return target;
   // The target of a cold migration may have been chosen for its free device.
   const isTargetFixed = mustUsePlannedTarget || (guest.by === 'cold' && target !== undefined);
   const other = isTargetFixed ? undefined : await chooseAnother(ctx, scope, move, { tried });
   if (other !== undefined || barred.length === 0) return other;
-  const { facts } = noSafeTarget(stopped, from);
+  const { facts } = noSafeTarget(bars, from, hosts);
   throw new PermanentError(
     `${guest.name} did not leave ${from}, because ${describeNoSafeTarget(facts)}. ${formatHowToReset(facts)}`,
   );
+}
+
+async function readServices({ cloud }: Context<unknown>, names: readonly string[]) {
+  if (names.length === 0) return [];
+  return Array.from(await cloud.serviceStates(names), ([name, { disabled }]) => ({ name, disabled }));
 }
 
 export async function readPreferences(

@@ -6,6 +6,7 @@ import type { MailSite } from '../../../../../core/reports/operator-mail.ts';
 import type { Migration } from '../../../../openstack/fleet/cloud.ts';
 import { readStoppedTargets } from '../../../harm/breakers/steps/stopped-kernels.ts';
 import { readMachines } from '../../../harm/crashed-machines/steps/watch-machine.ts';
+import { readUnrepaired } from '../../../tables/steps/read-unrepaired.ts';
 import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
 import { readFailedDepartures } from '../../failed-migrations/steps/record-departures.ts';
 import type { Guest } from '../../steps/guest.ts';
@@ -55,6 +56,7 @@ export async function readAvoidedTargets(
     lastChoices,
     lateChoices: failedSources.filter((name) => pending.includes(name)),
     stoppedKernels: await readStoppedTargets(scope),
+    unrepaired: await readUnrepaired(scope),
     confirmedHostTypes: await readConfirmedHostTypes(scope),
   };
 }

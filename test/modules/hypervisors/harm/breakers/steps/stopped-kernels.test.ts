@@ -9,7 +9,7 @@ import {
   listAvoided,
   listBarredTargets,
 } from '../../../../../../src/modules/hypervisors/drain/targets/avoided-targets.ts';
-import { avoidStoppedKernels } from '../../../../../../src/modules/hypervisors/drain/targets/steps/migration-target.ts';
+import { avoidBarredTargets } from '../../../../../../src/modules/hypervisors/drain/targets/steps/migration-target.ts';
 import { readAvoidedTargets } from '../../../../../../src/modules/hypervisors/drain/targets/steps/record-arrivals.ts';
 import {
   closeSupersededBreakers,
@@ -94,14 +94,14 @@ it.for<[string, StoredRow[], string[]]>([
 ])('decides whether a stopped kernel is barred to the guests of %s', async ([, rows, barred]) => {
   const { scope } = memoryScope(day(14), [OPEN, seen(BAD), ...rows]);
 
-  expect(listBarredTargets(await readStoppedKernels(scope), 'hv2')).toEqual(barred);
+  expect(listBarredTargets({ stoppedKernels: await readStoppedKernels(scope) }, 'hv2')).toEqual(barred);
 });
 
 it('refuses a planned target whose kernel has been stopped since', async () => {
   const { scope } = memoryScope(day(14), [OPEN, seen(BAD), source(OLD)]);
   const move = { guest: { name: 'web' }, from: 'hv2', mustUsePlannedTarget: true } as GuestMove;
 
-  await expect(avoidStoppedKernels({} as Context<unknown>, scope, move, { target: 'hv1' })).rejects.toThrow(
+  await expect(avoidBarredTargets({} as Context<unknown>, scope, move, { target: 'hv1' })).rejects.toThrow(
     /^web did not leave hv2, because there is no safe target\..* to hv1\..*reset-breaker 'kernel 6\.1\.0-28'/,
   );
 });

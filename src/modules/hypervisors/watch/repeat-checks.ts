@@ -3,13 +3,13 @@
 import { isMapping } from '../../../common/is-mapping.ts';
 import type { Clients } from '../../../core/context.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
-import { judgeReach, type MachineReading } from '../machine/probes/reach.ts';
+import type { MachineReading } from '../machine/probes/reach.ts';
 import { REBOOT_JOB } from '../names/jobs.ts';
 import { CHECKS_FAILED } from '../names/reason.ts';
 import { configuredRules, parseStoredRules } from '../options/site-rules.ts';
 import type { CheckingScope } from '../reboot/boot-checks/steps/verify-host.ts';
 import { type FailedWork, readFailedWork } from '../reboot/repair/failed-work.ts';
-import { whyStillBroken } from '../reboot/repair/steps/judge-failed-host.ts';
+import { findPresentState } from '../reboot/repair/steps/judge-failed-host.ts';
 import { chooseWayBack } from '../reboot/repair/ways-back.ts';
 import type { RebootRecord } from '../tables/reboots.ts';
 import type { RepairCheck, RepairFinding } from '../tables/repair-checks.ts';
@@ -41,21 +41,8 @@ async function findState(
   { control, runs }: Engine,
   clients: Clients,
   { name, record, reading, earlier }: FailedHypervisor,
-  work: FailedWork | undefined,
+  recorded: FailedWork | undefined,
 ): Promise<RepairFinding> {
-  const { answer, service } = reading;
-  if (answer.kind !== 'answered')
-    return {
-      kind: 'away',
-      why: `${name} ${service?.up ? 'reports to Nova, but cannot be reached over SSH' : 'answers neither Nova nor SSH'}`,
-    };
-  if (judgeReach(reading) === 'only-ssh')
-    return {
-      kind: 'broken',
-      why: `${name} answers over SSH, but its compute service does not report to Nova`,
-    };
-  if (work === undefined || work.stage === 'drain') return { kind: 'answers' };
-
   const run = await runs.getWithoutChildren(record.run);
   const ownOptions = run?.job === REBOOT_JOB && isMapping(run.options) ? run.options : {};
   const options = parseStoredRules(JSON.stringify({ ...configuredRules(clients), ...ownOptions }));
@@ -63,15 +50,17 @@ async function findState(
     signal: new AbortController().signal,
     table: (table) => ({ get: (key) => control.row(table, key) }),
   };
-  const why = await whyStillBroken({ ...clients, options }, scope, { ...work, name }, answer.boot);
-  if (why !== undefined) return { kind: 'broken', why };
+  const work = recorded?.stage === 'drain' ? undefined : recorded;
+  const state = await findPresentState({ ...clients, options }, scope, { name, work }, reading);
+  if (state.kind !== 'sound') return state;
+  if (work === undefined) return { kind: 'answers' };
 
   // A step of a YAML job may have checks of its own, which are not known here.
   const areChecksKnown = run === undefined || run.job === REBOOT_JOB;
   const hadFailedThem =
     record.reason?.code === CHECKS_FAILED || (earlier !== undefined && earlier.kind !== 'answers');
   const isHealed = areChecksKnown && hadFailedThem && !work.hasPassedChecks;
-  if (chooseWayBack(work, answer.boot) === 'fell-back')
-    return { kind: 'fell-back', kernel: answer.boot.running };
+  if (chooseWayBack(work, state.boot) === 'fell-back')
+    return { kind: 'fell-back', kernel: state.boot.running };
   return { kind: isHealed ? 'healed' : 'answers' };
 }

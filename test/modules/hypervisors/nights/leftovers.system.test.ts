@@ -84,6 +84,24 @@ describe('a maintenance whose host is off at its end', () => {
     expect(site.disabled()).toEqual([]);
   });
 
+  it('shows what is wrong with a host that comes back broken, and tells operators once that it is sound', async () => {
+    const { site, hv1 } = await openLateMaintenance();
+    const mailsBefore = site.mailsToOperators().length;
+    site.world.state.faults.reboots.hv1 = 'failed unit';
+    powerOn(site.world, hv1);
+    await site.skip(20 * MINUTE_MS);
+
+    for (const fault of ['failed unit', undefined, 'failed unit', undefined] as const) {
+      hv1.boot = { ...hv1.boot, fault };
+      await site.skip(20 * MINUTE_MS);
+      expect(JSON.stringify((await site.status()).needs)).toMatch(
+        fault ? /unit \S+ has failed/ : /passes them.*nightshift undrain hv1/,
+      );
+    }
+
+    expect([site.disabled(), site.mailsToOperators().length - mailsBefore]).toEqual([['hv1'], 1]);
+  });
+
   it('needs attention after its cancellation until somebody enables the host', async () => {
     const { site, run, hv1, needs, files } = await openLateMaintenance();
     await site.engine.control.cancel(run, KIM);

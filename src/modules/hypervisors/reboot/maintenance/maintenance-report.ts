@@ -119,3 +119,11 @@ export function describeReminder(maintenance: Maintenance, zone: string): Struct
 function describeEnd(until: EpochMs | null): ReportText {
   return until === null ? 'the commands have finished' : [{ at: toIso(until) }];
 }
+
+/** Takes the place of the failure, once the hypervisor passes the checks that it had failed. */
+export function describeRecovery(name: string, { wasAway }: { readonly wasAway: boolean }): string {
+  const change = wasAway
+    ? 'was too late for its checks, but is answering again and passes them'
+    : 'failed its checks, but passes them now';
+  return `the hypervisor ${change}. It stays disabled in case somebody is still working on it. Once it is ready, run: nightshift undrain ${name}`;
+}

@@ -57,7 +57,7 @@ export function hypervisorAsMachine(downtime: Downtime, emptied: Emptied): Machi
       return reset.ok ? { kind: 'booted', wasReset: reset.value } : failedReboot(reset.error);
     },
 
-    runChecks: (update) => verifyHost(ctx, name, expectedAfter(update), { backWithinMinutes }),
+    runChecks: (update) => verifyHost(ctx, name, expectedAfter(update), backWithinMinutes),
   };
 }
 

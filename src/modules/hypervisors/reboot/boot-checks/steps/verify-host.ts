@@ -5,7 +5,7 @@ import { parseInstants } from '../../../../../common/time/instant.ts';
 import type { Clients, Context, StepScope } from '../../../../../core/context.ts';
 import type { Json } from '../../../../../core/engine/job.ts';
 import { readTrial } from '../../../harm/breakers/steps/read-stop-facts.ts';
-import { beginWatch, resumeWatch } from '../../../harm/crashed-machines/steps/watch-machine.ts';
+import { beginWatch } from '../../../harm/crashed-machines/steps/watch-machine.ts';
 import type { HostCheck } from '../../../machine/probes/check.ts';
 import type { HostBoot } from '../../../machine/probes/host-boot.ts';
 import { checkLibvirt } from '../../../machine/probes/host-capacity.ts';
@@ -35,12 +35,11 @@ export function verifyHost(
   ctx: Context<RebootSettings>,
   name: string,
   expected: ExpectedHost,
-  { key, backWithinMinutes = ctx.options.backWithinMinutes }: { key?: string; backWithinMinutes?: number },
+  backWithinMinutes: number,
 ): Promise<readonly HostCheck[]> {
   return verifyBoot(ctx, {
     name,
     expected,
-    key,
     backWithinMinutes,
     inspector: (scope) => createInspector(ctx, { name, expected }, scope),
     onPassed: (scope, boot) => beginWatchingForCrashes(ctx, scope, { name, expected, boot }),
@@ -75,13 +74,11 @@ export function createInspector(
   };
 }
 
-/** A maintenance expects no new boot, so it begins no watch. */
 export async function beginWatchingForCrashes(
   ctx: Context<unknown>,
   scope: StepScope,
   { name, expected, boot }: { name: string; expected: ExpectedHost; boot: HostBoot },
 ): Promise<void> {
-  if (expected.bootId === undefined) return resumeWatch(scope, name, boot.bootId);
   const services = ['nova-compute', ...(expected.agents ?? [])];
   const trial = await readTrial(ctx, scope, name);
   beginWatch(scope, name, {

@@ -1,17 +1,18 @@
 /**
  * The part of a maintenance in which the hypervisor is empty. It ends when the hypervisor passes its checks, which run
- * at the set time or on request. After a failed command or check, only a person's request starts them.
+ * at the set time or on request. After a failed command or check, only a person's request ends it.
  */
 
 import { PermanentError } from '../../../../../common/errors.ts';
 import { formatList } from '../../../../../common/format.ts';
 import { serverName } from '../../../../../common/names.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
-import { parseInstants } from '../../../../../common/time/instant.ts';
+import { MINUTE_MS } from '../../../../../common/time/duration.ts';
+import { type EpochMs, parseInstants } from '../../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import { whyNotDisabledByUs } from '../../../machine/compute-service/steps/disable-and-enable.ts';
-import { askBoot } from '../../../machine/probes/steps/ask-host.ts';
+import { probeHypervisors } from '../../../machine/probes/steps/probe-machines.ts';
 import { NEEDS_ATTENTION } from '../../../names/needs-attention.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import { enableCommand } from '../../../tables/disable-reason.ts';
@@ -21,11 +22,12 @@ import {
   type MaintenanceChange,
 } from '../../../tables/maintenances.ts';
 import type { ExpectedHost } from '../../boot-checks/post-reboot-checks.ts';
-import { verifyHost } from '../../boot-checks/steps/verify-host.ts';
 import { extendPauses, type PausedSystems } from '../../hold-off/steps/pause-other-systems.ts';
 import { failedChecks } from '../../reboot-story.ts';
+import type { FailedWork } from '../../repair/failed-work.ts';
+import { findPresentState, judgeFailedHost } from '../../repair/steps/judge-failed-host.ts';
 import { listMaintenanceEvents, type MaintenanceEvent } from '../maintenance-events.ts';
-import { describeMaintenance, describeReminder } from '../maintenance-report.ts';
+import { describeMaintenance, describeRecovery, describeReminder } from '../maintenance-report.ts';
 import { notifyOperators, publishMaintenanceStatus } from './maintenance-status.ts';
 
 export type MaintenanceEnd =
@@ -44,7 +46,14 @@ type Wakeup =
   | { readonly change: MaintenanceChange }
   | { readonly takenOver: string }
   | { readonly problem: string }
+  | Finding
   | { readonly cancelledBy: string };
+
+/** What a hypervisor that has failed its checks shows now. */
+type Finding = { readonly finding: string; readonly isSound: boolean };
+
+/** Each finding delays the next look by this much more, so that a check whose output varies cannot fill the journal. */
+const FINDING_DELAY_MS = MINUTE_MS;
 
 interface Emptied {
   readonly expected: ExpectedHost;
@@ -69,8 +78,8 @@ class OpenMaintenance {
   #maintenance: Maintenance;
   #events: MaintenanceEvent[] = [];
   #lastChange: MaintenanceChange | undefined;
-  /** Whether the present status is the failure of the latest checks. */
-  #haveChecksJustFailed = false;
+  /** Set while the failure of the latest checks keeps the maintenance open. */
+  #failure: { readonly findings: readonly Finding[]; readonly nextLookAt: EpochMs } | undefined;
   #stepCount = 0;
 
   constructor(ctx: Ctx, maintenance: Maintenance, emptied: Emptied) {
@@ -100,6 +109,7 @@ class OpenMaintenance {
     if (wakeup === undefined) return STILL_OPEN;
     if ('cancelledBy' in wakeup) return this.#cancel(`cancelled by ${wakeup.cancelledBy}`);
     if ('takenOver' in wakeup) return { kind: 'taken-over', why: wakeup.takenOver };
+    if ('finding' in wakeup) return this.#showFinding(wakeup);
     if ('problem' in wakeup)
       return this.#stayOpen({ state: NEEDS_ATTENTION, until: this.#maintenance.until, ...wakeup });
     if ('change' in wakeup) {
@@ -146,7 +156,9 @@ class OpenMaintenance {
         if (change?.run === ctx.runId && change.id !== this.#lastChange?.id) return { change };
         const due = this.#events.findLast(({ at }) => at <= now().getTime());
         if (due !== undefined) return { due: due.what };
-        return this.#haveChecksJustFailed ? this.#findReturn(scope) : this.#findStartedServers();
+        if (this.#failure === undefined) return this.#findStartedServers();
+        if (now().getTime() < this.#failure.nextLookAt) return undefined;
+        return this.#repeatChecks(scope).catch(() => undefined);
       }),
     );
     return waited.ok ? waited.value : undefined;
@@ -163,14 +175,41 @@ class OpenMaintenance {
     };
   }
 
-  /** Somebody may still be working on a host that is late, so its return only replaces the failure of its checks. */
-  async #findReturn(scope: StepScope): Promise<Wakeup | undefined> {
-    const checks = scope.journal().findLast(({ phase }) => phase === 'checks');
-    const wasAway = checks !== undefined && failedChecks([checks]).includes('answers');
-    if (!wasAway || 'away' in (await askBoot(this.#ctx, this.#name, scope.signal))) return undefined;
-    return {
-      problem: `the hypervisor was too late for its checks, but is answering again. It stays disabled in case somebody is still working on it. Once it is ready, run: nightshift undrain ${this.#name}`,
-    };
+  /** Returns only news. Somebody may still be working on the host, so even a sound one waits for a person. */
+  async #repeatChecks({ journal, table, signal }: StepScope): Promise<Finding | undefined> {
+    const name = this.#name;
+    const failed = failedChecks(
+      journal()
+        .filter(({ phase }) => phase === 'checks')
+        .slice(-1),
+    );
+    // Passing the checks again would say nothing about a role that has not recovered.
+    if (failed.length === 0) return undefined;
+    const reading = (await probeHypervisors(this.#ctx, [name], signal))?.get(name);
+    if (reading === undefined) return undefined;
+    const state = await findPresentState(this.#ctx, { table, signal }, { name, work: this.#work }, reading);
+    const wasAway = failed.includes('answers');
+    if (state.kind === 'away' && wasAway && this.#failure?.findings.length === 0) return undefined;
+    const isSound = state.kind === 'sound';
+    const finding = isSound ? describeRecovery(name, { wasAway }) : state.why;
+    return finding === this.#maintenance.problem ? undefined : { finding, isSound };
+  }
+
+  /** Operators get a mail only when the host is sound for the first time. */
+  async #showFinding(latest: Finding): Promise<typeof STILL_OPEN> {
+    const earlier = this.#failure?.findings ?? [];
+    const status = { state: NEEDS_ATTENTION, until: null, problem: latest.finding } as const;
+    if (latest.isSound && !earlier.some(({ isSound }) => isSound)) await this.#stayOpen(status);
+    else await this.#setStatus(status);
+    const nextLookAt = this.#ctx.now().getTime() + earlier.length * FINDING_DELAY_MS;
+    this.#failure = { findings: [...earlier, latest], nextLookAt };
+    return STILL_OPEN;
+  }
+
+  /** A maintenance expects neither a reboot nor a particular kernel. */
+  get #work(): FailedWork {
+    const accepted = this.#lastChange?.acceptChanges ? ['*'] : [];
+    return { stage: 'drain', expected: { ...this.#emptied.expected, accepted } };
   }
 
   async #cancel(cause: string): Promise<MaintenanceEnd> {
@@ -184,22 +223,19 @@ class OpenMaintenance {
     const end = await this.#check(cause);
     if (end.kind !== 'failed') return end;
     await this.#stayOpen({ state: NEEDS_ATTENTION, until: null, problem: end.error.message });
-    this.#haveChecksJustFailed = true;
+    this.#failure = { findings: [], nextLookAt: 0 };
     return STILL_OPEN;
   }
 
   async #check(cause: string): Promise<MaintenanceEnd> {
     await this.#setStatus({ state: 'checking', problem: null });
-    const { expected } = this.#emptied;
-    const compared = this.#lastChange?.acceptChanges ? { ...expected, accepted: ['*'] } : expected;
-    const checks = await tryStep(() =>
-      verifyHost(this.#ctx, this.#name, compared, { key: this.#numberedKey(`check ${this.#name}`) }),
-    );
-    if (!checks.ok) return { kind: 'failed', error: checks.error };
+    const key = this.#numberedKey(`check ${this.#name}`);
+    const judged = await tryStep(() => judgeFailedHost(this.#ctx, key, { ...this.#work, name: this.#name }));
+    if (!judged.ok) return { kind: 'failed', error: judged.error };
     const stepKeySuffix = ` (${this.#stepCount})`;
     const error = await this.#emptied.paused.roles.awaitRecovery(stepKeySuffix);
     if (error !== undefined) return { kind: 'failed', error };
-    return { kind: 'passed', why: `${cause}, all ${checks.value.length} checks passed` };
+    return { kind: 'passed', why: `${cause}, all ${judged.value.checks.length} checks passed` };
   }
 
   /** Stores the new status, schedules its reminder and its end, and tells the operators. */
@@ -214,7 +250,7 @@ class OpenMaintenance {
   async #setStatus(status: Partial<Maintenance> & Pick<Maintenance, 'state'>): Promise<void> {
     const ctx = this.#ctx;
     this.#maintenance = { ...this.#maintenance, ...status };
-    this.#haveChecksJustFailed = false;
+    this.#failure = undefined;
     await ctx.step(this.#numberedKey(`status: ${status.state}`), { effect: 'idempotent' }, async (scope) => {
       publishMaintenanceStatus(ctx, this.#maintenance, scope);
       if (!status.until) return;

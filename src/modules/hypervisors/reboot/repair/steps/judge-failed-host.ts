@@ -1,6 +1,6 @@
 /**
- * The one judgement of a failed hypervisor, which `resume`, a person's enabling, the daemon's second look and the return of
- * an orphan share. It has the checks that follow a reboot, but expects no particular boot.
+ * The one judgement of a hypervisor that is out of service, which `resume`, a person's enabling, the daemon's second look,
+ * `undrain` and the return of an orphan share. It has the checks that follow a reboot, but expects no particular boot.
  */
 
 import { CallError } from '../../../../../common/errors.ts';
@@ -12,6 +12,7 @@ import { resumeWatch } from '../../../harm/crashed-machines/steps/watch-machine.
 import { askNextKernel } from '../../../machine/next-boot/steps/check-kernel.ts';
 import type { HostCheck } from '../../../machine/probes/check.ts';
 import type { HostBoot } from '../../../machine/probes/host-boot.ts';
+import { judgeReach, type MachineReading } from '../../../machine/probes/reach.ts';
 import { unlessCloudIsAway } from '../../../machine/probes/steps/probe-machines.ts';
 import { bootTimeoutOf } from '../../../options/boot-timeout.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
@@ -71,8 +72,9 @@ export async function judgeFailedHost(
     inspector: (scope) => createRepairInspector(ctx, scope, host),
     async onPassed(scope, boot) {
       const watched = (await scope.table(WATCHED_MACHINES).get(name))?.boot;
-      // A new watch would forget the crashes.
-      if (watched?.kernel === boot.running && watched.crashes.length > 0) return;
+      // A new watch would forget the crashes. A maintenance begins none, and its reboot must not count as one more.
+      const hasCrashed = watched?.kernel === boot.running && watched.crashes.length > 0;
+      if (hasCrashed && expected.bootId !== undefined) return;
       if (chooseWayBack(host, boot) === 'updated')
         await beginWatchingForCrashes(ctx, scope, { name, expected, boot });
       else {
@@ -99,8 +101,31 @@ async function renewAnswer(ctx: Context<RebootSettings>, scope: StepScope, name:
   await rows.update(name, (seen) => seen && withAnswer(seen, need, at));
 }
 
-/** One round of the same checks, which does not wait for heartbeats. Undefined if they pass. */
-export async function whyStillBroken(
+type PresentState =
+  | { readonly kind: 'away' | 'broken'; readonly why: string }
+  | { readonly kind: 'sound'; readonly boot: HostBoot };
+
+/** One round of the same checks, which changes nothing and awaits no heartbeats. Without `work`, the host need only answer. */
+export async function findPresentState(
+  ctx: CheckingClients,
+  scope: CheckingScope,
+  { name, work }: { readonly name: string; readonly work: FailedWork | undefined },
+  reading: MachineReading,
+): Promise<PresentState> {
+  const { answer, service } = reading;
+  if (answer.kind !== 'answered')
+    return {
+      kind: 'away',
+      why: `${name} ${service?.up ? 'reports to Nova, but cannot be reached over SSH' : 'answers neither Nova nor SSH'}`,
+    };
+  const why =
+    judgeReach(reading) === 'only-ssh'
+      ? `${name} answers over SSH, but its compute service does not report to Nova`
+      : work && (await whyStillBroken(ctx, scope, { ...work, name }, answer.boot));
+  return why === undefined ? { kind: 'sound', boot: answer.boot } : { kind: 'broken', why };
+}
+
+async function whyStillBroken(
   ctx: CheckingClients,
   scope: CheckingScope,
   host: FailedHost,
@@ -118,7 +143,8 @@ export async function whyStillBroken(
     ...dead.map((binary) => ({ name: binary, ok: false, saw: `the network agent ${binary} is not alive` })),
   ];
   if (failed.length === 0) return undefined;
-  const faults = joinClauses(...new Set(failed.map(({ saw }) => saw)), howToAccept(name, failed));
+  const advice = expected.bootId === undefined ? undefined : howToAccept(name, failed);
+  const faults = joinClauses(...new Set(failed.map(({ saw }) => saw)), advice);
   return describeFailedChecks(name, {}, undefined, faults);
 }
 
@@ -153,7 +179,7 @@ async function createHostInspector(
   const options = { ...ctx.options, devices: undefined };
   return createInspector(
     { ...ctx, options },
-    { name, expected: { ...inAnyBoot, accepted: CHANGED_BY_GUESTS } },
+    { name, expected: { ...inAnyBoot, accepted: [...(expected.accepted ?? []), ...CHANGED_BY_GUESTS] } },
     scope,
   );
 }

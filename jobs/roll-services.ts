@@ -13,14 +13,15 @@ import { addSections, type Report, textItems } from '../src/core/reports/report.
 import { whyOutside } from '../src/core/steps/maintenance-window.ts';
 import { SHARED_LAYOUT } from '../src/modules/hypervisors/options/option-layout.ts';
 import { isForOneMachine } from '../src/modules/hypervisors/options/snapshot-options.ts';
+import { leftOutSection } from '../src/modules/hypervisors/updates/install/left-out.ts';
 import { oldListsSection } from '../src/modules/hypervisors/updates/patched/old-lists.ts';
 import { RollOptions, type RollSettings } from '../src/modules/rolling-updates/roll-options.ts';
 import { describeRollingPlan } from '../src/modules/rolling-updates/rolling-report.ts';
 import { awaitHealthyClusters } from '../src/modules/rolling-updates/steps/await-clusters.ts';
 import { concludeRolling } from '../src/modules/rolling-updates/steps/conclude-rolling.ts';
-import { refreshPackageLists } from '../src/modules/rolling-updates/steps/install-packages.ts';
 import { offerToAll } from '../src/modules/rolling-updates/steps/offer-packages.ts';
 import { planServices } from '../src/modules/rolling-updates/steps/plan-services.ts';
+import { preparePackages } from '../src/modules/rolling-updates/steps/prepare-packages.ts';
 import { rollServices } from '../src/modules/rolling-updates/steps/roll-services.ts';
 
 type Ctx = Context<RollSettings>;
@@ -51,9 +52,9 @@ export default defineJob({
       await awaitHealthyClusters(ctx, 'clusters outside the window');
       return ctx.report({ headline: `Nothing was done. ${asSentence(late)}` });
     }
-    await refreshPackageLists(ctx);
-    const starts = await offerToAll(ctx);
-    await concludeRolling(ctx, await rollServices(ctx, starts));
+    const run = { ...ctx, ...(await preparePackages(ctx)) };
+    const starts = await offerToAll(run);
+    await concludeRolling(run, await rollServices(run, starts));
   },
 });
 
@@ -68,7 +69,7 @@ async function preview(ctx: Ctx): Promise<void> {
     const { plan: planned, observed } = await planServices(ctx, scope);
     const { restartsOnly } = ctx.options;
     const report = describeRollingPlan(planned, { offersToAll: toAll.length > 0, restartsOnly });
-    return addSections(report, oldListsSection(observed.needs));
+    return addSections(report, leftOutSection(observed.needs), oldListsSection(observed.needs));
   });
   const first = toAll.map(({ on, run }) => `First, this command runs on ${on}: ${asTyped(run)}`);
   ctx.report({ ...plan, sections: [{ key: 'first', items: textItems([...first, ...lines]) }, ...sections] });

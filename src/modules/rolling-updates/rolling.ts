@@ -8,7 +8,7 @@ import { joinClauses } from '../../common/text/sentence.ts';
 import type { MemberState, SystemdUnit } from '../hypervisors/machine/roles/clusters/cluster-member-probe.ts';
 import type { ClusteredService } from '../hypervisors/machine/roles/clusters/cluster-schema.ts';
 import { type Cluster, whyClustersNeed } from '../hypervisors/machine/roles/clusters/quorum.ts';
-import type { OldLists } from '../hypervisors/tables/reboot-need.ts';
+import type { LeftOut, OldLists } from '../hypervisors/tables/reboot-need.ts';
 import { signsOfEarlierAction } from './earlier-releases.ts';
 import { type HeldMachine, rollingOrder, withRecovered } from './rolling-order.ts';
 
@@ -27,6 +27,7 @@ export interface MachineNeed {
   /** Why it must not get the update or the reboot that it needs. */
   readonly obstacle?: string;
   readonly oldLists?: OldLists;
+  readonly leftOut?: LeftOut;
   /** Changes with every boot; absent if the machine does not answer. */
   readonly bootId?: string;
 }

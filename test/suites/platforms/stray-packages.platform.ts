@@ -1,9 +1,17 @@
 /** With `install: all`, no package that the rule does not cover keeps a host from its kernel. */
+
 import { describe, expect, it } from 'vitest';
 import { askPackagesOf } from '../../support/package-contract.ts';
 import { AptRoot, type Built, DnfRoot } from '../../support/package-roots.ts';
+import { sectionItems } from '../../support/report-sections.ts';
 import { STARTER_OPTIONS as INIT } from '../../support/starter-options.ts';
-import { openPackageHost, provideRoot, rockyKernel, ubuntuKernel } from './support/package-host.ts';
+import {
+  openPackageHost,
+  provideRoot,
+  rockyKernel,
+  rollAsMember,
+  ubuntuKernel,
+} from './support/package-host.ts';
 
 type PackageHost = Awaited<ReturnType<typeof openPackageHost>>;
 
@@ -111,6 +119,22 @@ describe.skipIf(process.getuid?.() !== 0 || !DnfRoot.isInstalled).each([
       expect(await listUpdated(host)).toEqual(['vim']);
       expect(await host.asRoot('uname -r')).toMatch(/611\.9\.1|-35-/);
       await expectFailure(host, 'otherFailure');
+    });
+
+    it('loses only the same packages as a member of a cluster', async () => {
+      const host = await open();
+      await addVanishedRepository(host, plain('2-1', 'tool'));
+      host.mirror.publish(...plain('2-1', 'htop', 'vim'));
+      host.mirror.shell("find srv/repository -name 'htop?2*' -delete");
+
+      const { error, report } = await rollAsMember(host.user, { install: 'all' });
+
+      expect([error, await listUpdated(host), sectionItems(report, 'skipped')]).toEqual([
+        undefined,
+        ['vim'],
+        [],
+      ]);
+      expect(sectionItems(report, 'leftOut').join()).toMatch(/not download htop.*cannot read a repository/);
     });
 
     it('cannot be called patched if the vanished repository supplies a covered package', async () => {

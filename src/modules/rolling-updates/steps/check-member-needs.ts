@@ -13,14 +13,15 @@ import {
 import { whyNotWithoutDrain } from '../../hypervisors/reboot/steps/controllers/reboot-controller.ts';
 import { examineMachines } from '../../hypervisors/reboot/steps/readiness/readiness.ts';
 import type { KnownNeed, RebootNeed } from '../../hypervisors/tables/reboot-need.ts';
+import { findLeftOut } from '../../hypervisors/updates/install/left-out.ts';
 import { describeUpdates } from '../../hypervisors/updates/patched/describe-updates.ts';
 import { findOldLists } from '../../hypervisors/updates/patched/old-lists.ts';
 import type { RollSettings } from '../roll-options.ts';
 import { type ClusterState, findUnhealthy, type MachineNeed } from '../rolling.ts';
 import { isUpdated, mapByName } from './inspect-clusters.ts';
-import { askUpdates, type MachineUpdates } from './install-packages.ts';
+import { askUpdates, chooseRefresh, type MachineUpdates, type WithPrepared } from './install-packages.ts';
 
-type Ctx = Context<RollSettings>;
+type Ctx = Context<RollSettings> & WithPrepared;
 
 /**
  * Checks the named machines that are responding, and returns `observed` with their needs. Whether they need a reboot is
@@ -40,22 +41,13 @@ export async function checkMemberNeeds(
     // While a member is unhealthy, the callers repeat this every few seconds, so slow checks are left out.
     isPolling: findUnhealthy(clusters, observed).length > 0,
   };
-  // A real run has refreshed the machines' own package lists.
-  const refresh = install !== undefined && !ctx.acting && 'private';
   const rebootNeeds = restartsOnly
     ? {}
-    : await examineMachines(ctx, scope, { names, settings, refreshOf: () => refresh });
+    : await examineMachines(ctx, scope, { names, settings, refreshOf: (name) => chooseRefresh(ctx, name) });
   const machineNeeds = await mapByName(names, async (name): Promise<MachineNeed> => {
     const rebootNeed = rebootNeeds[name];
-    const pending = install === undefined ? undefined : await askUpdates(ctx, name, scope.signal, refresh);
-    const whyUpdateFails =
-      pending?.kind === 'known' && pending.updates.length > 0
-        ? await foreseeControllerUpdate(ctx, scope, {
-            name,
-            settings: ctx.options,
-            packages: pending.packages,
-          })
-        : undefined;
+    const pending = install === undefined ? undefined : await askUpdates(ctx, name, scope.signal);
+    const whyUpdateFails = await foreseeUpdate(ctx, scope, name, pending);
     if (rebootNeed !== undefined && hasConfiguredOptions(ctx))
       await recordController(scope, { name, need: rebootNeed, at, whyUpdateFails });
     const machineNeed =
@@ -63,11 +55,26 @@ export async function checkMemberNeeds(
     return {
       ...machineNeed,
       obstacle: machineNeed.obstacle ?? whyUpdateFails,
-      oldLists: pending?.kind === 'known' ? findOldLists(pending.packages) : undefined,
+      ...(pending?.kind === 'known' && {
+        oldLists: findOldLists(pending.packages),
+        leftOut: findLeftOut(pending.packages, ctx.options),
+      }),
       bootId: observed.needs[name]?.bootId,
     };
   });
   return { ...observed, needs: { ...observed.needs, ...machineNeeds } };
+}
+
+/** Returns why the update would fail. */
+async function foreseeUpdate(
+  ctx: Ctx,
+  scope: StepScope,
+  name: string,
+  pending: MachineUpdates | undefined,
+): Promise<string | undefined> {
+  if (pending?.kind !== 'known' || pending.updates.length === 0) return undefined;
+  const update = { name, settings: ctx.options, packages: pending.packages };
+  return (await foreseeControllerUpdate(ctx, scope, update)) ?? ctx.prepared?.[name]?.whyUnprepared;
 }
 
 /** Returns undefined if this job has nothing to install on the machine. `pending` is absent without the option `install`. */

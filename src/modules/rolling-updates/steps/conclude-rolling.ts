@@ -6,20 +6,22 @@ import { reasonsByName } from '../../../common/text/reasons-by-name.ts';
 import type { Context } from '../../../core/context.ts';
 import { defineTable } from '../../../core/engine/table-name.ts';
 import { operatorMail } from '../../../core/reports/operator-mail.ts';
-import type { StructuredReport } from '../../../core/reports/report.ts';
+import { addSections, type StructuredReport } from '../../../core/reports/report.ts';
 import { whyMailIsDue } from '../../hypervisors/outlook/fleet/reminders.ts';
 import { nightOf } from '../../hypervisors/tables/nights.ts';
+import { leftOutSection } from '../../hypervisors/updates/install/left-out.ts';
 import { selectedSnapshot, whyNotOn } from '../../hypervisors/updates/snapshots/package-snapshot.ts';
 import type { RollSettings } from '../roll-options.ts';
 import { listClusterMembers, type SkippedMachine } from '../rolling.ts';
 import type { HeldMachine } from '../rolling-order.ts';
 import { describeRolled, describeSkippedWork } from '../rolling-report.ts';
 import { inspectSnapshots } from './inspect-packages.ts';
+import type { WithPrepared } from './install-packages.ts';
 import { assertNoneOverdue } from './late-machines.ts';
 import { readClaims } from './plan-services.ts';
 import type { Rolled } from './roll-services.ts';
 
-type Ctx = Context<RollSettings>;
+type Ctx = Context<RollSettings> & WithPrepared;
 
 /** By machine that stays unpatched: the latest night whose mail named it, as in `2026-11-24`. */
 const REPORTED_MACHINES = defineTable<string>('reported-machines');
@@ -30,7 +32,12 @@ export async function concludeRolling(ctx: Ctx, rolled: Rolled): Promise<void> {
   const { late = [] } = plan;
   const onWrongSnapshot = await findOnWrongSnapshot(ctx, rolled);
   const lacking = [...new Set([...late, ...onWrongSnapshot].map(({ name }) => name))];
-  const report = describeRolled({ done, plan, lacking, stopped });
+  const { prepared = {} } = ctx;
+  const downloads = Object.entries(prepared).map(([name, { unfetched }]) => ({ name, unfetched }));
+  const report = addSections(
+    describeRolled({ done, plan, lacking, stopped }),
+    leftOutSection(prepared, downloads),
+  );
   ctx.report(report);
   assertNoneOverdue(late);
   if (onWrongSnapshot.length > 0)

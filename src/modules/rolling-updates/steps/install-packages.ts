@@ -4,36 +4,57 @@ import { PermanentError } from '../../../common/errors.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context } from '../../../core/context.ts';
 import type { NeedSettings } from '../../hypervisors/options/need-options.ts';
+import { hasOwnUpdateCommands } from '../../hypervisors/options/own-update-commands.ts';
+import type { LeftOut } from '../../hypervisors/tables/reboot-need.ts';
 import {
   installCommand,
   type PlannedInstall,
 } from '../../hypervisors/updates/install/steps/install-updates.ts';
-import type { HostPackages } from '../../hypervisors/updates/package-managers/host-packages.ts';
+import type {
+  HostPackages,
+  PendingUpdate,
+} from '../../hypervisors/updates/package-managers/host-packages.ts';
 import type { Refresh } from '../../hypervisors/updates/package-managers/package-probe.ts';
 import {
   askPackages,
   PACKAGE_PROBE_MS,
 } from '../../hypervisors/updates/package-managers/steps/ask-packages.ts';
-import { selectUpdates } from '../../hypervisors/updates/patched/update-rules.ts';
+import { selectRequired, selectUpdates } from '../../hypervisors/updates/patched/update-rules.ts';
 import {
   describeNextBootProblem,
   findNextBootProblem,
 } from '../../hypervisors/updates/reboot-need/next-boot.ts';
 import { buildPackageQuestion } from '../../hypervisors/updates/reboot-need/plan-updates.ts';
 import { refreshFailed } from '../../hypervisors/updates/required-fixes/missing-fix.ts';
-import { type ClusteredServices, listClusterMembers } from '../rolling.ts';
 
-type Ctx = Context<NeedSettings & { readonly clusters: ClusteredServices }>;
+/** What a real run has learned about a machine before its first turn. */
+export type PreparedMachine = {
+  readonly leftOut?: LeftOut | undefined;
+  /** The updates that could not be downloaded, and are not needed. */
+  readonly unfetched?: readonly string[] | undefined;
+  /** Set if a needed update could not be downloaded. */
+  readonly whyUnprepared?: string;
+};
+
+export type WithPrepared = { readonly prepared?: Readonly<Record<string, PreparedMachine>> };
+
+type Ctx = Context<NeedSettings> & WithPrepared;
 
 export type MachineUpdates =
   | ({ readonly kind: 'known'; readonly packages: HostPackages } & PlannedInstall)
   | { readonly kind: 'unknown'; readonly why: string };
 
+/** A real run has refreshed the machines' own lists. They keep no trace of a failure, so only another refresh shows that. */
+export function chooseRefresh({ options, acting, prepared }: Ctx, name: string): Refresh {
+  if (options.install === undefined) return false;
+  return acting ? prepared?.[name]?.leftOut?.repository !== undefined : 'private';
+}
+
 export async function askUpdates(
   ctx: Ctx,
   name: string,
   signal: AbortSignal,
-  refresh: Refresh = false,
+  refresh: Refresh = chooseRefresh(ctx, name),
 ): Promise<MachineUpdates> {
   const question = { ...buildPackageQuestion(ctx.fixes), refresh, install: ctx.options.install };
   const answer = await askPackages(ctx, name, question, signal);
@@ -42,31 +63,21 @@ export async function askUpdates(
   const { repositories, manager, unfinished } = packages;
   if (repositories.kind === 'unknown') return repositories;
   const failure = repositories.refreshFailure ?? repositories.otherFailure;
-  if (failure !== undefined) return { kind: 'unknown', why: refreshFailed(failure) };
+  // Nobody knows what the site's own commands need from that repository.
+  if (failure !== undefined && hasOwnUpdateCommands(ctx.options))
+    return { kind: 'unknown', why: refreshFailed(failure) };
   const shortfall = unfinished.length > 0 && findNextBootProblem({ ...packages, nextKernel: '' }, {});
   if (shortfall) return { kind: 'unknown', why: describeNextBootProblem(shortfall) };
-  return {
-    kind: 'known',
-    packages,
-    manager,
-    updates: selectUpdates(packages, { ...ctx.options, fixes: ctx.fixes }),
-  };
-}
-
-/** Throws a permanent error before anything is installed if a machine cannot read its repositories. */
-export async function refreshPackageLists(ctx: Ctx): Promise<void> {
-  if (ctx.options.install === undefined) return;
-  await ctx.step(
-    'refresh the package lists',
-    { effect: 'idempotent', timeoutMs: 2 * PACKAGE_PROBE_MS },
-    async ({ signal }) => {
-      await Promise.all(
-        listClusterMembers(ctx.options.clusters).map(async (name) =>
-          requireKnown(name, await askUpdates(ctx, name, signal, true)),
-        ),
-      );
-    },
+  const rules = { ...ctx.options, fixes: ctx.fixes };
+  const required = selectRequired(packages, rules);
+  const { unfetched = [] } = ctx.prepared?.[name] ?? {};
+  // New packages come with the updates that depend on them.
+  const isLeftOut = (update: PendingUpdate) =>
+    update.isNew ? unfetched.length > 0 : unfetched.includes(update.name);
+  const updates = selectUpdates(packages, rules).filter(
+    (update) => required.includes(update) || !isLeftOut(update),
   );
+  return { kind: 'known', packages, manager, updates };
 }
 
 /** The site's own command, or else the one that installs the machine's pending updates. */
@@ -80,13 +91,14 @@ export async function updateCommand(
   const label = `List the updates of ${name}`;
   const options = { effect: 'read', timeoutMs: 2 * PACKAGE_PROBE_MS, label } as const;
   return installCommand(
-    await ctx.step(`list packages to ${key}`, options, async ({ signal }) =>
-      requireKnown(name, await askUpdates(ctx, name, signal)),
-    ),
+    await ctx.step(`list packages to ${key}`, options, async ({ signal }) => {
+      const { manager, updates } = requireKnown(name, await askUpdates(ctx, name, signal));
+      return { manager, updates };
+    }),
   );
 }
 
-function requireKnown(name: string, found: MachineUpdates): PlannedInstall {
-  if (found.kind === 'known') return { manager: found.manager, updates: found.updates };
+export function requireKnown(name: string, found: MachineUpdates): MachineUpdates & { kind: 'known' } {
+  if (found.kind === 'known') return found;
   throw new PermanentError(joinClauses(`the updates of ${name} are unknown`, found.why));
 }

@@ -30,12 +30,12 @@ import { awaitHealthyClusters, pollClusters, whyUnexpectedRestarts } from './awa
 import { checkMemberNeeds } from './check-member-needs.ts';
 import { guardAgain, knowsWhenInstalled } from './guard-services.ts';
 import { inspectClusters } from './inspect-clusters.ts';
-import { updateCommand } from './install-packages.ts';
+import { updateCommand, type WithPrepared } from './install-packages.ts';
 import { awaitLateMachines, updateGuards } from './late-machines.ts';
 import { offerMinutes, offerTo } from './offer-packages.ts';
 import { FUTILE_ACTIONS, planServices, readClaims, type ServicePlan } from './plan-services.ts';
 
-type Ctx = Context<RollSettings>;
+type Ctx = Context<RollSettings> & WithPrepared;
 
 export interface Rolled {
   readonly done: readonly MachineAction[];

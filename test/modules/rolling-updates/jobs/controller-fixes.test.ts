@@ -1,6 +1,6 @@
 /** Pending updates, required fixes and reminders for a simulated controller beside a simulated cloud. */
 
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import rollServices from '../../../../jobs/roll-services.ts';
 import watchDeadline from '../../../../jobs/watch-deadline.ts';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
@@ -296,4 +296,43 @@ it('does not store the answers of a run that tries out other options', async () 
   await site.roll({ nextKernel: 'false' });
 
   expect((await site.control.rows(CONTROLLERS)).get('hv02')?.answer?.need).toBe('no');
+});
+
+it.for([
+  ['has nothing', {}, /Failed to fetch/],
+  ['has a kernel', { kernel: FIXED_KERNEL }, /could not be downloaded/],
+] as const)(
+  'skips a controller whose dead mirror %s to offer, and does not call it patched',
+  async ([, offers, why]) => {
+    const site = await openSite(undefined, undefined, '14d');
+    site.controller.packages = {
+      mirror: offers,
+      lists: { at: site.simulator.world.now, offers },
+      fault: 'mirror down',
+    };
+
+    const { state, report } = await site.roll({ install: 'all' });
+
+    expect([state, sectionItems(report, 'skipped')]).toEqual(['succeeded', [expect.stringMatching(why)]]);
+    expect(sectionCodes(report, 'leftOut')).toEqual(['repository-unreadable']);
+  },
+);
+
+it('gives a controller its kernel although another update cannot be downloaded', async () => {
+  const site = await openSite();
+  site.controller.packages = { mirror: { kernel: FIXED_KERNEL, libssl3: '3.0.18-1' } };
+  const { inProcess } = site.simulator;
+  const host = inProcess.host('hv02');
+  const stderr = 'E: Failed to fetch copy:/srv/libssl3_3.0.18-1_all.deb  Failed to stat';
+  vi.spyOn(inProcess, 'host').mockReturnValue({
+    run: async (argv, options) =>
+      argv.includes('libssl3=3.0.18-1') && !argv.includes('--simulate')
+        ? { exit: 100, stdout: '', stderr }
+        : host.run(argv, options),
+  });
+
+  const { state, report } = await site.roll({ install: 'all' });
+
+  expect([state, site.controller.boot.kernel]).toEqual(['succeeded', FIXED_KERNEL]);
+  expect(sectionItems(report, 'leftOut')).toEqual(['Nightshift could not download libssl3 on hv02.']);
 });

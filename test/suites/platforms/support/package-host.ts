@@ -2,12 +2,14 @@
  * A host with the real sshd, sudo, and apt or dnf, which Nightshift reaches as an ordinary user with the sudo rules of the
  * manual. Its packages are empty.
  */
+
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { z } from 'zod';
+import rollServices from '../../../../jobs/roll-services.ts';
 import { type Clients, type Context, defineJob } from '../../../../src/context.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import type { Host } from '../../../../src/core/hosts/host.ts';
@@ -26,6 +28,7 @@ import type { Refresh } from '../../../../src/modules/hypervisors/updates/packag
 import { whyNextBootIsUnsafe } from '../../../../src/modules/hypervisors/updates/reboot-need/steps/check-next-boot.ts';
 import { findNeed } from '../../../../src/modules/hypervisors/updates/reboot-need/steps/find-need.ts';
 import { verifyFixes } from '../../../../src/modules/hypervisors/updates/required-fixes/steps/verify-fixes.ts';
+import { asMember, proxyCluster } from '../../../support/cluster-members.ts';
 import { openTestBed } from '../../../support/engine.ts';
 import { AptRoot, type Built, DnfRoot } from '../../../support/package-roots.ts';
 import { startSshd } from '../../../support/sshd.ts';
@@ -145,6 +148,22 @@ async function openJobRunner(host: Host) {
     await engine.workRunTree(id);
     return (await engine.runs.get(id))?.error ?? current.result;
   };
+}
+
+/** Runs the whole job `roll-services`, with the host as the only member of a cluster. */
+export async function rollAsMember(host: Host, options: Options) {
+  const testBed = await openTestBed();
+  onTestFinished(() => testBed.close());
+  const clients: Partial<Clients> = { host: () => asMember(NAME, host), armed: true, operators: [] };
+  const { engine } = await testBed.engine({ 'roll-services': rollServices }, { clients: clients as Clients });
+  const id = await engine.create({
+    job: 'roll-services',
+    options: { ...proxyCluster([NAME]), nextKernel: 'cat /kernel/default', pollSeconds: 1, ...options },
+    trigger: { kind: 'cli', by: 'test' },
+    acting: true,
+  });
+  await engine.workRunTree(id);
+  return (await engine.runs.get(id))!;
 }
 
 function survey(ctx: Context<HostUpdateSettings>, refresh: Refresh): Promise<RebootNeed> {

@@ -25,7 +25,7 @@ export function findLeftOut(host: HostPackages, { install }: UpdateRules): LeftO
 }
 
 export function leftOutSection(
-  machines: Readonly<Record<string, { readonly why: string; readonly leftOut?: LeftOut }>>,
+  machines: Readonly<Record<string, { readonly why?: string; readonly leftOut?: LeftOut }>>,
   outcomes: readonly { readonly name: string; readonly unfetched?: readonly string[] }[] = [],
 ): ReportSection {
   const hosts = Object.entries(machines).map(([name, { leftOut }]) => ({ name, ...leftOut }));

@@ -10,6 +10,7 @@ import { describeSharedCause } from '../../../machine/probes/steps/ask-host.ts';
 import { ClusterSchema } from '../../../machine/roles/clusters/cluster-schema.ts';
 import { ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
 import { type NeedSettings, needSettings } from '../../../options/need-options.ts';
+import { hasOwnUpdateCommands } from '../../../options/own-update-commands.ts';
 import { LIST_DOMAINS, rebootSettings } from '../../../options/reboot-options.ts';
 import { storeControllerForecast } from '../../../outlook/forecast/steps/forecast-controllers.ts';
 import { CONTROLLERS } from '../../../tables/controllers.ts';
@@ -96,13 +97,12 @@ export async function foreseeControllerUpdate(
   { name, settings, packages }: ControllerUpdate,
 ): Promise<string | undefined> {
   const { otherFailure } = packages.repositories.kind === 'known' ? packages.repositories : {};
-  if (otherFailure !== undefined) return refreshFailed(otherFailure);
+  if (otherFailure !== undefined && hasOwnUpdateCommands(settings)) return refreshFailed(otherFailure);
   try {
     const boot = await askNextKernel(ctx.host(name), { nextKernel: settings.nextKernel }, scope.signal);
     const host = { ...packages, nextKernel: 'next' in boot ? boot.next : '' };
     const plan = planUpdates(host, { ...settings, fixes: ctx.fixes });
-    // No download precedes the update of a controller, so nothing can be left out later.
-    const checked = { kind: 'known', host, plan: { ...plan, required: plan.selected } } as const;
+    const checked = { kind: 'known', host, plan } as const;
     return await whyUpdateWouldFail(ctx, scope, { name, settings, checked, resolves: true });
   } catch (error) {
     scope.signal.throwIfAborted();

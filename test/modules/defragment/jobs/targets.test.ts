@@ -2,6 +2,8 @@
 
 import { expect, it } from 'vitest';
 import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
+import { Verdict } from '../../../../src/modules/hypervisors/names/verdict.ts';
+import { REBOOTS } from '../../../../src/modules/hypervisors/tables/reboots.ts';
 import { purgeServer } from '../../../../src/simulation/cloud/servers.ts';
 import { NEW_KERNEL, openHarmSite } from '../../../support/campaigns/harm-site.ts';
 
@@ -60,6 +62,18 @@ it('plans no move to a host whose breaker for migrations is open', async () => {
   await site.play('defragment-hypervisors', { wanted: 'max' });
 
   expect(site.events('moved').map(({ to }) => to)).toEqual(['hv3']);
+});
+
+it('plans no move to a failed host that somebody has enabled', async () => {
+  const site = await openSite(1, 3, 1);
+  for (const id of ['web-hv2-0', 'web-hv3-0']) site.world.state.servers[id]!.locked = true;
+  const value = { verdict: Verdict.failed, at: 1, why: '', kernel: '6.1', run: 'gone', errors: 0, took: [] };
+  await site.control.setRow({ table: REBOOTS, key: 'hv2', value }, { by: 'kim', why: 'test' });
+
+  const { report } = await site.play('defragment-hypervisors', { wanted: 'max' });
+
+  expect(site.events('moved').map(({ to }) => to)).toEqual(['hv3']);
+  expect(JSON.stringify(report)).not.toContain('no safe target');
 });
 
 it.each([

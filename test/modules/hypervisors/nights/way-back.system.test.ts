@@ -1,7 +1,9 @@
 /** A repair ends a failure, and nothing else does. `way-back-crash.test.ts` plays the whole table of repairs. */
+
 import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
+import { listHypervisors } from '../../../../src/modules/hypervisors/actions/hypervisors.ts';
 import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
 import {
   KERNEL,
@@ -106,9 +108,13 @@ it('moves no server to a host that was enabled without a repair, until it is rep
   await site.pass(5 * MINUTE_MS);
   await site.skip(DAY_MS);
   expect(site.events('moved')).toEqual([]);
+  const readReasons = async () =>
+    JSON.stringify(await listHypervisors(site.engine, new Date(site.world.now)));
+  expect(await readReasons()).toContain('No server is migrated to hv1');
 
   site.boot();
   await site.pass(20 * MINUTE_MS);
+  expect(await readReasons()).not.toContain('No server is migrated to hv1');
   await site.skip(DAY_MS);
 
   expect([await site.openBreakers(), site.hv2.boot.kernel]).toEqual([[], KERNEL]);

@@ -5,6 +5,8 @@ const SOURCE = 'src/modules/hypervisors';
 const TESTS = 'test/modules/hypervisors';
 const INTERRUPTED = [`${TESTS}/nights/interrupted-night.system.test.ts`];
 const WAY_BACK = [`${TESTS}/nights/way-back.system.test.ts`];
+const UNREPAIRED = [`${TESTS}/drain/targets/unrepaired-targets.test.ts`];
+const CONTROLLERS = ['test/modules/rolling-updates/jobs/controller-fixes.test.ts'];
 
 export const REPAIR_GUARDS = [
   ...mutantsOf(
@@ -59,7 +61,38 @@ export const REPAIR_GUARDS = [
   ...mutantsOf(`${SOURCE}/drain/stop-and-start/start-tries.ts`, WAY_BACK, [
     ['a server is started days later', 'now - failure.at < DAY_MS', 'true'],
   ]),
-  ...mutantsOf(`${SOURCE}/watch/watch-failed-reboots.ts`, WAY_BACK, [
-    ['a broken host that somebody has enabled gets servers', 'check.since !== earlier?.since', 'false'],
+  ...mutantsOf(`${SOURCE}/tables/repair-checks.ts`, UNREPAIRED, [
+    ['a broken host that somebody has enabled gets servers', ' && !isUnrepaired(check)', ''],
+  ]),
+  ...mutantsOf(`${SOURCE}/drain/targets/steps/record-arrivals.ts`, UNREPAIRED, [
+    ['a drain counts on the room of a failed host', 'await readUnrepaired(scope)', '[]'],
+  ]),
+  ...mutantsOf(`${SOURCE}/drain/targets/steps/migration-target.ts`, UNREPAIRED, [
+    ['a failed host that is enabled during a drain gets servers', 'keepEnabled(failed, hosts)', '[]'],
+    ['a failed host gets stopped servers', 'if (isSafe)', 'if (isSafe || guest.isStopped)'],
+  ]),
+  ...mutantsOf(
+    'src/modules/defragment/steps/read-snapshot.ts',
+    ['test/modules/defragment/jobs/targets.test.ts'],
+    [['defragmentation counts on the room of a failed host', 'await readUnrepaired(scope)', '[]']],
+  ),
+  ...mutantsOf(
+    `${SOURCE}/reboot/maintenance/steps/await-end.ts`,
+    [`${TESTS}/nights/leftovers.system.test.ts`],
+    [['a broken host in maintenance is called sound', "state.kind === 'sound'", "state.kind !== 'away'"]],
+  ),
+  ...mutantsOf('src/modules/rolling-updates/steps/install-packages.ts', CONTROLLERS, [
+    [
+      'a controller counts as patched without its mirror',
+      'prepared?.[name]?.leftOut?.repository !== undefined',
+      'false',
+    ],
+  ]),
+  ...mutantsOf('src/modules/rolling-updates/steps/check-member-needs.ts', CONTROLLERS, [
+    [
+      'a controller is updated although its kernel cannot be fetched',
+      ' ?? ctx.prepared?.[name]?.whyUnprepared',
+      '',
+    ],
   ]),
 ];

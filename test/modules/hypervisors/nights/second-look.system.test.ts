@@ -95,10 +95,7 @@ describe('a host that a technician boots hours later', () => {
     uncordon(site.world, site.hv1);
     await site.pass(45 * MINUTE_MS);
 
-    expect([await site.state(), site.isServerRunning()]).toEqual([
-      [[], [...BOTH_BREAKERS, 'migrations to hv1'].toSorted(), 1],
-      false,
-    ]);
+    expect([await site.state(), site.isServerRunning()]).toEqual([[[], BOTH_BREAKERS, 1], false]);
     expect(site.mailsToOperators().at(-1)?.subject).toBe('[nightshift] hv1 needs attention');
   });
 

@@ -65,15 +65,16 @@ it('plans no move to a host whose breaker for migrations is open', async () => {
 });
 
 it('plans no move to a failed host that somebody has enabled', async () => {
-  const site = await openSite(1, 3, 1);
-  for (const id of ['web-hv2-0', 'web-hv3-0']) site.world.state.servers[id]!.locked = true;
+  const site = await openSite(1, 3);
+  site.world.state.servers['web-hv2-0']!.locked = true;
+  const preview = async () =>
+    (await site.play('defragment-hypervisors', { wanted: 'max' }, false)).report?.headline;
+  expect(await preview()).toMatch(/\b1 (live migration|move)/);
+
   const value = { verdict: Verdict.failed, at: 1, why: '', kernel: '6.1', run: 'gone', errors: 0, took: [] };
   await site.control.setRow({ table: REBOOTS, key: 'hv2', value }, { by: 'kim', why: 'test' });
 
-  const { report } = await site.play('defragment-hypervisors', { wanted: 'max' });
-
-  expect(site.events('moved').map(({ to }) => to)).toEqual(['hv3']);
-  expect(JSON.stringify(report)).not.toContain('no safe target');
+  expect(await preview()).not.toMatch(/\b1 (live migration|move)/);
 });
 
 it.each([

@@ -8,8 +8,8 @@ import {
 } from '../../../../../src/modules/hypervisors/tables/repair-checks.ts';
 import { cordon, uncordon } from '../../../../../src/simulation/cloud/cordon.ts';
 import { deleteServer } from '../../../../../src/simulation/cloud/servers.ts';
-import { openScene } from '../../../../support/on-demand.ts';
-import { guestsOn, hv, setRunning } from '../../../../support/play-night.ts';
+import { openHarmSite } from '../../../../support/campaigns/harm-site.ts';
+import { guestsOn, setRunning } from '../../../../support/play-night.ts';
 
 const FAILURE = {
   verdict: Verdict.failed,
@@ -21,7 +21,7 @@ const FAILURE = {
   took: [],
 };
 const HEALED = { kind: 'healed', failedAt: 1, since: 2, isEnabled: true } as const;
-const DRAIN = { hypervisor: 'hv01', reason: 'disk swap', until: '4h', moveStopped: true };
+const DRAIN = { hypervisor: 'hv1', reason: 'disk swap', until: '1h', moveStopped: true };
 
 it.for<[string, boolean, RepairCheck | undefined]>([
   ['has not been checked', true, undefined],
@@ -37,55 +37,48 @@ it.for<[string, boolean, RepairCheck | undefined]>([
   expect(barred).toEqual(isBarred ? ['hv1'] : []);
 });
 
-/** hv03 has failed. It is empty, so Nova's scheduler prefers it. */
+/** hv3 has failed. It is empty, so Nova's scheduler prefers it. */
 async function openSite() {
-  const scene = await openScene({
-    hypervisors: 6,
-    site: () => ({ optionsOf: () => ({ pollMs: 20_000 }) }),
-  });
-  for (const server of guestsOn(scene.world, 'hv03')) deleteServer(scene.world, server);
-  await scene.engine.control.setRow({ table: REBOOTS, key: 'hv03', value: FAILURE }, { by: 'test', why: '' });
-  for (const name of ['hv04', 'hv05', 'hv06']) cordon(scene.world, hv(scene.world, name), 'another zone');
-  return scene;
+  const site = await openHarmSite({ serversPerHost: 3 });
+  for (const server of guestsOn(site.world, 'hv3')) deleteServer(site.world, server);
+  await site.control.setRow({ table: REBOOTS, key: 'hv3', value: FAILURE }, { by: 'test', why: '' });
+  return { ...site, targets: () => site.events('moved').map(({ to }) => to) };
 }
 
 it('a host that is enabled during a drain gets no server', async () => {
-  const { world, engine, wait, show } = await openSite();
-  const guests = guestsOn(world, 'hv01');
-  cordon(world, hv(world, 'hv03'), 'failed');
-  const run = await engine.create({
+  const { world, engine, pass, events, targets } = await openSite();
+  cordon(world, world.named('hv3'), 'failed');
+  await engine.create({
     job: 'drain-hypervisor',
     options: DRAIN,
     acting: true,
     trigger: { kind: 'cli', by: 'kim' },
   });
-  while (guests.every(({ task, host }) => task === null && host === 'hv01')) {
-    expect((await show(run)).error).toBeUndefined();
-    await wait(0.1);
-  }
+  await pass(1000);
+  expect(events('migration began')).toHaveLength(1);
 
-  uncordon(world, hv(world, 'hv03'));
-  await wait(60);
+  uncordon(world, world.named('hv3'));
+  await pass(30 * 60_000);
 
-  expect(new Set(guests.map(({ host }) => host))).toEqual(new Set(['hv02']));
+  expect(targets()).toEqual(['hv2', 'hv2', 'hv2']);
 });
 
 it('an enabled host gets no stopped server either', async () => {
-  const { world, start } = await openSite();
-  const guests = guestsOn(world, 'hv01');
-  for (const server of guests) setRunning(server, false);
+  const site = await openSite();
+  for (const server of guestsOn(site.world, 'hv1')) setRunning(server, false);
 
-  await start('drain-hypervisor', DRAIN);
+  await site.play('drain-hypervisor', DRAIN);
 
-  expect(new Set(guests.map(({ host }) => host))).toEqual(new Set(['hv02']));
+  expect(site.targets()).toEqual(['hv2', 'hv2', 'hv2']);
 });
 
 it('refuses a drain whose only target has failed, and says which', async () => {
-  const { world, start, show } = await openSite();
-  cordon(world, hv(world, 'hv02'), 'ECC errors');
+  const site = await openSite();
+  cordon(site.world, site.world.named('hv2'), 'ECC errors');
 
-  const { error } = await show(await start('drain-hypervisor', DRAIN));
+  const { error } = await site.play('drain-hypervisor', DRAIN);
 
-  expect(error).toMatch(/No server is migrated to hv03, which failed.*nightshift why hv03/);
+  expect(error).toMatch(/No server is migrated to hv3, which failed.*nightshift why hv3/);
   expect(error).not.toMatch(/breaker|did not leave/);
+  expect(site.events('cordoned').map(({ hypervisor }) => hypervisor)).toEqual(['hv2']);
 });

@@ -176,10 +176,12 @@ class OpenMaintenance {
   }
 
   /** Returns only news. Somebody may still be working on the host, so even a sound one waits for a person. */
-  async #repeatChecks({ journal, table, signal }: StepScope): Promise<Finding | undefined> {
+  async #repeatChecks(scope: StepScope): Promise<Finding | undefined> {
+    const { table, signal } = scope;
     const name = this.#name;
     const failed = failedChecks(
-      journal()
+      scope
+        .journal()
         .filter(({ phase }) => phase === 'checks')
         .slice(-1),
     );

@@ -117,11 +117,21 @@ function breakersOfRealHarm(bill: Bill): Bill['breakers'] {
   );
 }
 
+/** Each server that has gone down with a crashed host needs a repair of its own. */
+function crashedServers({ events, otherFailures }: Bill): Failure[] {
+  return events
+    .filter((event) => event.what === 'guest died')
+    .filter(({ at, hypervisor }) =>
+      otherFailures.some(({ subject, from }) => subject === hypervisor && from === at),
+    )
+    .map(({ at, server }) => ({ subject: server, from: at, until: at }));
+}
+
 /** A repair that has been made allows one command on its account, and a breaker of real harm allows its reset. */
 function countCommands(bill: Bill): Row {
-  const failures = new Set(realFailures(bill));
+  const failures = new Set([...realFailures(bill), ...crashedServers(bill)]);
   const breakers = new Set(breakersOfRealHarm(bill));
-  const how = `${failures.size} real failures, which opened ${breakers.size} breakers`;
+  const how = `${realFailures(bill).length} real failures, which opened ${breakers.size} breakers`;
   const costs = bill.commands.flatMap(({ what, subject = '', from: at }) => {
     const cause = `${what.replace('advised ', '')} ${subject}`;
     if (FOR_AN_OWNER.test(what)) return [];

@@ -93,6 +93,10 @@ describe('the table of costs', () => {
     statuses: [{ at: night(1), text: 'word '.repeat(300) }],
   };
   const LATE = { rounds: [{ ...FREE.rounds[0]!, dueAt: night(1, 1) }] };
+  const DIED = {
+    events: [...FREE.events, { what: 'guest died', at: night(1), server: 'a', hypervisor: 'hv2' } as const],
+    commands: [typed('start', 'a')],
+  };
   const missed = (change: Partial<Bill>) =>
     countCosts({ ...FREE, ...change }).filter(({ met }) => met === false);
 
@@ -100,6 +104,7 @@ describe('the table of costs', () => {
     ['an undisturbed round', {}],
     ['a repair and its breaker', { repairs: [REPAIR], breakers: [BREAKER], commands: [RESUME, RESET] }],
     ['a lost server', { lostServers: [{ ...REPAIR, subject: 'a' }], commands: [typed('hard reboot', 'a')] }],
+    ['a server that went down in a crash', { ...DIED, otherFailures: [REPAIR] }],
     ['a late host that was broken', { ...LATE, repairs: [{ ...REPAIR, subject: 'hv1' }] }],
     ['a resize that an owner has left', { commands: [typed('resize confirm', 'a')] }],
     [
@@ -121,6 +126,7 @@ describe('the table of costs', () => {
     ['a command without a repair', { commands: [RESUME] }, 'Commands'],
     ['a second command for a repair', { repairs: [REPAIR], commands: [RESUME, RESUME] }, 'Commands'],
     ['a breaker without harm', { breakers: [BREAKER], commands: [RESET] }, 'Commands'],
+    ['a server that went down without a crash', DIED, 'Commands'],
     ['a false alarm', { falseAlarms: [mail(night(2), 'hv1 crashed')] }, 'Alarms'],
     ['a late host while another is broken', { ...LATE, repairs: [REPAIR] }, 'Late'],
     ['a late host behind a breaker without harm', { ...LATE, breakers: [BREAKER] }, 'Late'],

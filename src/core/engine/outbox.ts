@@ -323,12 +323,12 @@ async function take(
 
 /** Sends a mail and returns what happens to it next. */
 async function send({ deliver, refusals, now }: Outbox, mail: TakenMail): Promise<Settlement> {
-  const { id, body, tries, unknowns, done, place } = mail;
+  const { id, body, done, place } = mail;
   const { receipt, ...outgoing } = JSON.parse(body) as OutgoingMail;
   const settlement = await deliver(asOf(outgoing, now()), done).then(
     (destination): Settlement => ({ state: destination === 'folder' ? 'folder' : 'sent', isAccepted: true }),
     (error: unknown): Settlement => ({
-      ...afterFailure(error, tries, unknowns),
+      ...afterFailure(error, mail),
       ...recipientResults(error, { id, done, refusals }),
       ...((error as DeliveryFailure).isUnseen && { place }),
     }),
@@ -389,7 +389,12 @@ interface Settlement {
   /** The server has accepted the mail for at least one recipient. */
   readonly isAccepted?: boolean;
   /** See `DeliveryFailure.blocked`. The pause replaces `retryMs` while the refusal may be an outage. */
-  readonly blocked?: { readonly to: readonly string[]; readonly firstMs: number; readonly maxMs: number };
+  readonly blocked?: {
+    readonly to: readonly string[];
+    readonly place: string;
+    readonly firstMs: number;
+    readonly maxMs: number;
+  };
   /** Pauses the whole queue for this long at first, doubling up to `mostClosedMs`. */
   readonly closedMs?: number;
   readonly mostClosedMs?: number;
@@ -407,7 +412,7 @@ interface Settlement {
  * Decides what happens to a mail after its `tries`-th try failed; `unknowns` earlier tries had an unknown
  * outcome.
  */
-function afterFailure(error: unknown, tries: number, unknowns: number): Settlement {
+function afterFailure(error: unknown, { tries, unknowns, place }: TakenMail): Settlement {
   const why = messageOf(error);
   const { outcome, forAll, blocked = [] } = error as DeliveryFailure;
   const unknown = outcome === 'unknown';
@@ -423,7 +428,7 @@ function afterFailure(error: unknown, tries: number, unknowns: number): Settleme
   if (!isRetryable(error) || tries >= MAX_TRIES) return { state: `refused: ${why}` };
   const pauseMs = backoffMs({ firstMs: FIRST_PAUSE_MS, maxMs: LONGEST_PAUSE_MS }, tries);
   if (blocked.length > 0) {
-    return { state: `waiting: ${why}`, retryMs: pauseMs, blocked: { to: blocked, ...OUTAGE_PAUSES } };
+    return { state: `waiting: ${why}`, retryMs: pauseMs, blocked: { to: blocked, place, ...OUTAGE_PAUSES } };
   }
   if (!unknown) return { state: `waiting: ${why}`, retryMs: pauseMs };
   return { state: `waiting: ${why}`, retryMs: Math.max(pauseMs, UNKNOWN_PAUSE_MS), unknown };

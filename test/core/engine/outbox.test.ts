@@ -351,6 +351,29 @@ describe('a mail in the outbox', () => {
       expect(await redis.exists('{nightshift}:outbox:delayed', '{nightshift}:outbox:trouble')).toBe(0);
     });
 
+    it('stays behind the earlier mails, which have been waiting for longer', async () => {
+      const sent: string[] = [];
+      let isDenied = true;
+      const engine = await sender(async ({ messageId }) => {
+        if (isDenied) throw denied;
+        sent.push(messageId);
+      });
+      const due = '{nightshift}:outbox:due';
+      // Redis sorts equal scores by the ID, which must not pass for the right order.
+      const queue = (await post(engine, 3)).toReversed();
+      for (const [place, id] of queue.entries()) await redis.zadd(due, place, id);
+      await redis.hset('{nightshift}:outbox:delayed', queue[0]!, JSON.stringify({ blockedMs: 0 }));
+      await redis.hset('{nightshift}:outbox:trouble', queue[0]!, '{}');
+      await engine.sendMails();
+
+      isDenied = false;
+      for (const id of queue) await redis.zincrby(due, -3_600_000, id);
+      await redis.decrby('{nightshift}:outbox:blocked-until', 3_600_000);
+      await engine.sendMails();
+
+      expect(sent).toEqual(queue);
+    });
+
     it('holds up no other mail, and is treated as deferred once the relay has accepted one', async () => {
       const engine = await sender(({ subject }) =>
         subject === 'No. 0' ? Promise.reject(denied) : Promise.resolve(),

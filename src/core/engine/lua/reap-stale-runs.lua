@@ -35,7 +35,7 @@ local function follow_clock(jump_ms)
     for _, due in ipairs({ key('outbox', 'due'), key('outbox', 'due', 'channels') }) do
       for _, mail in ipairs(redis.call('ZRANGE', due, 0, -1)) do redis.call('ZINCRBY', due, jump_ms, mail) end
     end
-    redis.call('DEL', key('outbox', 'pace'), key('outbox', 'closed'), key('outbox', 'closed', 'channels'))
+    redis.call('DEL', key('outbox', 'pace'), key('outbox', 'blocked-until'), key('outbox', 'closed'), key('outbox', 'closed', 'channels'))
   end
   audit('', 'follow the clock', args.node, text(jump_ms) .. ' ms')
 end

@@ -27,6 +27,7 @@ if args.done then redis.call('HSET', key('outbox', 'done'), args.id, args.done) 
 -- `delayed` has the first failure of each waiting mail. `trouble` has the failures since the server last accepted a
 -- mail that may affect every mail: one entry for the server itself, and one for each mail that it has blocked.
 local delayed, trouble = key('outbox', 'delayed'), key('outbox', 'trouble', args.way)
+local blocked_until = key('outbox', 'blocked-until', args.way)
 local function note_trouble(field, to)
   local known = redis.call('HGET', trouble, field)
   local since = known and cjson.decode(known).since or args.at
@@ -39,6 +40,10 @@ if args.blocked and not args.isAccepted and (not delay.blockedMs or redis.call('
   note_trouble(args.id, args.blocked.to)
   redis.call('HINCRBY', key('outbox', 'tries'), args.id, -1)
   args.retryMs = math.min(math.max(now_ms - (delay.blockedMs or now_ms), args.blocked.firstMs), args.blocked.maxMs)
+  -- All such mails wait for one moment, at which take-mail puts them back into their places.
+  redis.call('SET', blocked_until, text(now_ms + args.retryMs), 'NX')
+  args.retryMs = tonumber(redis.call('GET', blocked_until)) - now_ms
+  delay.place = args.blocked.place
 elseif args.isAccepted then
   redis.call('DEL', trouble)
 elseif not args.closedMs then

@@ -4,6 +4,18 @@
 local doubt = distrust()
 if doubt then return { doubt } end
 local due, pace, closed = key('outbox', 'due', args.way), key('outbox', 'pace', args.way), key('outbox', 'closed', args.way)
+
+-- A later mail may replace what an earlier one says, so the mails that the server has blocked keep their order.
+local blocked_until = key('outbox', 'blocked-until', args.way)
+local retry_at = redis.call('GET', blocked_until)
+if retry_at and tonumber(retry_at) <= now_ms then
+  for _, id in ipairs(redis.call('ZRANGEBYSCORE', due, retry_at, retry_at)) do
+    local place = cjson.decode(redis.call('HGET', key('outbox', 'delayed'), id) or '{}').place
+    if place then redis.call('ZADD', due, 'LT', place, id) end
+  end
+  redis.call('DEL', blocked_until)
+end
+
 local waiting = redis.call('ZCOUNT', due, '-inf', now_ms)
 if waiting == 0 then return { 'NONE' } end
 local count = math.min(args.most, math.ceil(waiting / args.lines))

@@ -34,19 +34,20 @@ export interface TargetPreferences extends AvoidedTargets {
   readonly rankFurther?: (to: Hypervisor) => number;
   /** The guests can do without these targets, such as by waiting for other drains, and so must not exceed their memory. */
   readonly hasAnotherWay?: boolean;
+  /** The drain would rather wait than use a pending target. */
+  readonly mustMoveOnce?: boolean;
 }
 
 type TargetQuestion = RoomQuestion & TargetPreferences;
 
 /** The drawbacks of a target, which add up to its rank. Each one outweighs all smaller ones together. */
 export const Drawback = {
-  lastChoice: 2 ** 12,
+  lastChoice: 2 ** 11,
   /** Nova probably refuses it, and otherwise the site has still meant the server to stay there. */
-  otherHostType: 2 ** 11,
-  beyondMemory: 2 ** 10,
-  mayFailOnCpu: 2 ** 9,
-  lateChoice: 2 ** 8,
-  breaksMoveOnce: 2 ** 7,
+  otherHostType: 2 ** 10,
+  beyondMemory: 2 ** 9,
+  mayFailOnCpu: 2 ** 8,
+  lateChoice: 2 ** 7,
   otherZone: 2 ** 6,
   meantForOthers: 2 ** 5,
   /** Hypervisors with newer CPUs have few targets, which are kept free while one of them is still to be drained. */
@@ -71,11 +72,21 @@ export function placeGuests(
   question: TargetQuestion,
 ): ReadonlyMap<string, string> | undefined {
   const placement = findPlacement(draft, from, guests, question);
-  if (placement === undefined || !question.hasAnotherWay || placement.worstRank < Drawback.lastChoice)
-    return placement?.places;
+  if (placement === undefined) return undefined;
+  const worst = worstDrawback(placement);
+  const isBetterWith = (change: Partial<TargetQuestion>): boolean =>
+    (findPlacement(draft, from, guests, { ...question, ...change }) ?? placement).worstRank < worst;
+  // Moving once is no reason to accept a weightier drawback, such as another CPU.
+  if (question.mustMoveOnce && worst > Drawback.pending && isBetterWith({ mustMoveOnce: false }))
+    return undefined;
   // Sparing memory is no reason to use a last choice.
-  const unlimited = findPlacement(draft, from, guests, { ...question, hasAnotherWay: false });
-  return (unlimited ?? placement).worstRank < Drawback.lastChoice ? undefined : placement.places;
+  if (question.hasAnotherWay && worst >= Drawback.lastChoice && isBetterWith({ hasAnotherWay: false }))
+    return undefined;
+  return placement.places;
+}
+
+function worstDrawback({ worstRank }: Placement): number {
+  return 2 ** Math.floor(Math.log2(worstRank));
 }
 
 function findPlacement(
@@ -91,7 +102,7 @@ function findPlacement(
     const found = place(hosts.map(rate), belowRank);
     if (found === undefined || found.worstRank === 0) return found;
     // Each guest has taken the best target that was left, so another arrangement may do without the worst drawback.
-    return placeOn(hosts, 2 ** Math.floor(Math.log2(found.worstRank))) ?? found;
+    return placeOn(hosts, worstDrawback(found)) ?? found;
   };
   // The good targets usually suffice, which spares a large cloud the rating of all others.
   const alike = fleet.hypervisors.filter((to) => to.zone === from.zone && isLikeTarget(from, to, question));
@@ -150,6 +161,7 @@ function createRating(
       (avoided.get(name) ?? 0) +
       (zone === from.zone ? 0 : Drawback.otherZone) +
       (emptyRing.length === 0 || emptyRing.includes(name) ? 0 : Drawback.leavesRingEmpty) +
+      (question.mustMoveOnce && pending.has(name) ? BARRED : 0) +
       rankUnlikeness(host) +
       (rankFurther?.(host) ?? 0);
     return {

@@ -93,9 +93,8 @@ function startDrain(planned: PlannedReboot, state: ParallelState, run: Projected
 /** What the other drains mean for the targets of this one. Network links are left out. */
 function describeOthers(state: ParallelState, run: ProjectedRun) {
   const { notStarted, outOfService } = state;
-  const rankFurther = ({ name }: Hypervisor): number =>
-    outOfService.has(name) || (mustMoveOnce(state, run) && notStarted.has(name)) ? BARRED : 0;
-  return { pending: notStarted, rankFurther };
+  const rankFurther = ({ name }: Hypervisor): number => (outOfService.has(name) ? BARRED : 0);
+  return { pending: notStarted, rankFurther, mustMoveOnce: mustMoveOnce(state, run) };
 }
 
 /** Advances the time to the next end of a drain or a reboot. */

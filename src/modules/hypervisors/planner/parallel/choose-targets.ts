@@ -22,15 +22,13 @@ export function listSpareLinks(
 
 /** The drawbacks that a target has only beside other drains. Its network links must be able to carry a migration. */
 function createParallelRanking(from: Hypervisor, planning: SchedulerInput): (to: Hypervisor) => number {
-  const { pending, limits } = planning;
+  const { limits } = planning;
   // A migration that needs more links than one within the same rack crosses an uplink.
   const localLinks = linksBetween(from, from, limits).size;
   return (to) => {
     const spare = listSpareLinks(from, to, planning).map(([, count]) => count);
-    const movesTwice = limits.moveOnce === true && pending.has(to.name);
-    if (spare.some((count) => count <= 0) || (movesTwice && mustMoveOnce(planning))) return BARRED;
+    if (spare.some((count) => count <= 0)) return BARRED;
     return (
-      (movesTwice ? Drawback.breaksMoveOnce : 0) +
       (spare.some((count) => count < limits.servers) ? Drawback.lacksBandwidth : 0) +
       (spare.length > localLinks ? Drawback.needsUplinks : 0)
     );
@@ -47,25 +45,22 @@ export function chooseParallelTargets(
   if (guests.length === 0) return { found: true, places: new Map() };
   // A drain whose servers must leave their host type goes alone, because Nova will probably refuse it.
   const question = { ...reach, ...avoided, cold, pending, keepsAllHostTypes: true };
-  const rankFurther = createParallelRanking(from, planning);
+  const onFreeLinks = { ...question, rankFurther: createParallelRanking(from, planning) };
+  const besideOthers = { ...onFreeLinks, mustMoveOnce: mustMoveOnce(planning) };
   // One that would overfill a target or risk its CPU lets others go first, and then goes alone, so that it can make room.
-  const withinMemory = { ...question, rankFurther, hasAnotherWay: true };
+  const withinMemory = { ...besideOthers, hasAnotherWay: true };
   const places = placeGuests(futureDraft, from, guests, { ...withinMemory, avoidsCpuRisk: true });
   if (places !== undefined) return { found: true, places };
 
   // The servers do not fit. The remaining searches only find out why.
   if (placeGuests(futureDraft, from, guests, withinMemory) !== undefined)
     return { found: false, why: 'its servers would have to move to a CPU with fewer features' };
-  if (placeGuests(futureDraft, from, guests, { ...question, rankFurther }) !== undefined)
+  if (placeGuests(futureDraft, from, guests, besideOthers) !== undefined)
     return { found: false, why: 'its servers would fill other hypervisors beyond their physical memory' };
-  const rebooted = futureFleet.hypervisors.filter(({ name }) => !pending.has(name));
-  if (
-    mustMoveOnce(planning) &&
-    !findRoom({ ...futureFleet, hypervisors: rebooted }, from, guests, question).found
-  )
+  if (besideOthers.mustMoveOnce && placeGuests(futureDraft, from, guests, onFreeLinks) !== undefined)
     return {
       found: false,
-      why: 'its servers do not fit on the hypervisors that need no reboot (parallel.moveOnce)',
+      why: 'its servers do not fit on suitable hypervisors that need no reboot (parallel.moveOnce)',
     };
   const anywhere = findRoom(futureFleet, from, guests, question);
   if (!anywhere.found) return anywhere;

@@ -167,6 +167,18 @@ describe('spare capacity on hypervisors with a newer CPU', () => {
   });
 
   it.each([
+    ['beside another drain, it waits', [FIRST], { is: 'wait', why: expect.stringContaining('moveOnce') }],
+    ['alone, it moves the server twice', [], { drain: { moves: { b: 'old' } } }],
+  ])('does not take it just to move once: %s', (_, underWay, next) => {
+    const hosts = { hv1: { ...NEW, up: false }, hv2: OLD, room: NEW, old: OLD };
+    const state = { underWay, pending: new Set(['hv2', 'old']) };
+
+    expect(nextDrain(['hv2'], ...situation({ hosts, state, parallel: { moveOnce: true } }))).toMatchObject(
+      next,
+    );
+  });
+
+  it.each([
     ['nova', 'wait'],
     ['far', 'parallel'],
   ])(

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { resetBreaker } from '../../../../src/core/actions/breakers.ts';
 import { claim } from '../../../../src/modules/hypervisors/actions/claims.ts';
-import { lostServerNeeds } from '../../../../src/modules/hypervisors/pages/needs/lost-server-needs.ts';
+import { withLostServerNeeds } from '../../../../src/modules/hypervisors/pages/needs/lost-server-needs.ts';
 import { LOST_SERVERS } from '../../../../src/modules/hypervisors/tables/watched-servers.ts';
 import { cordon } from '../../../../src/simulation/cloud/cordon.ts';
 import { crashGuest, crashHost } from '../../../../src/simulation/cloud/crashes.ts';
@@ -113,7 +113,7 @@ it('says what has crashed, what it has stopped, and how to continue', async () =
 
 it('lists the servers of a crashed host while they are down, once the host is back', async () => {
   const site = await openAfterFirstNight();
-  const listDown = async () => (await lostServerNeeds(site)).map(({ command }) => command);
+  const listDown = async () => (await withLostServerNeeds(site, [])).map(({ command }) => command);
   const guests = site.world.listedOn(site.hv1.host);
   crashHost(site.world, site.hv1, 'reboots');
   await site.watchFor(HOUR_MS);

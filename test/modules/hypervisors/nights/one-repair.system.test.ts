@@ -63,6 +63,15 @@ it('with breaker.percent, a server that still runs in ERROR stops only its own h
   ]);
   expect(site.mailsToOperators()[0]?.subject).toContain('1 server was left in ERROR on hv1');
   expect(site.mailsToOwners()).toMatchObject([{ subject: expect.stringContaining('still running') }]);
+  const items = (await site.status()).sections.flatMap((section) => section.items ?? []);
+  expect(items.filter(({ subject }) => subject === 'hv1')).toMatchObject([
+    {
+      actions: [
+        { command: 'openstack server set --state active web-hv1-0' },
+        { command: 'nightshift why hv1' },
+      ],
+    },
+  ]);
   const told = JSON.stringify([await site.status(), site.mailsToOperators().map(({ text }) => text)]);
   expect(told).not.toMatch(/(was|server) lost|lost server|still down|--hard/i);
   expect(site.world.server('web-hv1-0')?.vmState).toBe('error');

@@ -2,16 +2,50 @@
 
 import { formatList } from '../../../../common/format.ts';
 import { toIso } from '../../../../common/time/instant.ts';
-import type { OperatorNeed } from '../../../../core/console/needs.ts';
+import { eachNeed, type OperatorNeed } from '../../../../core/console/needs.ts';
 import { pathTo } from '../../../../core/console/parts/links.ts';
 import type { Engine } from '../../../../core/engine/engine.ts';
+import { joinSentences } from '../../../../core/reports/text.ts';
 import { resetStateCommand } from '../../harm/lost-servers/describe-losses.ts';
 import { isStillDown } from '../../harm/lost-servers/still-down.ts';
+import { SERVERS_DOWN } from '../../names/reason.ts';
+import { REBOOTS } from '../../tables/reboots.ts';
 import { LOST_SERVERS, type LostServer } from '../../tables/watched-servers.ts';
 
 const NAMES_SHOWN = 5;
 
-export async function lostServerNeeds({ control }: Pick<Engine, 'control'>): Promise<OperatorNeed[]> {
+/** Adds the lost servers to the failed hypervisors. A hypervisor that is waiting only for its servers shares their item. */
+export async function withLostServerNeeds(
+  engine: Pick<Engine, 'control'>,
+  failures: readonly OperatorNeed[],
+): Promise<OperatorNeed[]> {
+  const lost = await Promise.all(
+    (await lostServerNeeds(engine)).map(async (need) => {
+      const [hypervisor] = need.source!;
+      const failure = failures.find(({ source }) => source?.[0] === hypervisor);
+      const reboot = failure && (await engine.control.row(REBOOTS, hypervisor));
+      return failure && reboot?.reason?.code === SERVERS_DOWN ? withWaitingHost(need, failure) : need;
+    }),
+  );
+  const shared = new Set(eachNeed(lost));
+  return [...failures.filter((failure) => !shared.has(failure)), ...lost];
+}
+
+function withWaitingHost(lost: OperatorNeed, failure: OperatorNeed): OperatorNeed {
+  const { text, actions = [], ...item } = lost.item!;
+  return {
+    ...failure,
+    lines: [...lost.lines, ...failure.lines],
+    item: {
+      ...item,
+      text: joinSentences([text, 'The hypervisor returns to service after the repair.']),
+      actions: [...actions, { label: 'To see the cause', command: failure.command! }],
+    },
+    standsFor: [failure, lost],
+  };
+}
+
+async function lostServerNeeds({ control }: Pick<Engine, 'control'>): Promise<OperatorNeed[]> {
   const down = [...(await control.rows(LOST_SERVERS)).values()].filter(isStillDown);
   const groups = Map.groupBy(down, ({ hypervisor, stillRuns }) => `${hypervisor} ${stillRuns === undefined}`);
   return [...groups.values()].map((lost) => {

@@ -13,7 +13,7 @@ import { delayNeeds } from './delay-needs.ts';
 import { failedRebootNeeds, maintenanceNeed, orphanedHypervisorNeeds } from './failure-needs.ts';
 import { fixNeeds } from './fix-needs.ts';
 import { lostArgumentNeeds } from './lost-argument-needs.ts';
-import { lostServerNeeds } from './lost-server-needs.ts';
+import { withLostServerNeeds } from './lost-server-needs.ts';
 import { obstructedControllerNeeds, obstructedHypervisorNeeds } from './obstacle-needs.ts';
 import { suspectNeeds } from './suspect-needs.ts';
 
@@ -31,10 +31,9 @@ export async function readHypervisorNeeds(engine: Engine, view: FleetView): Prom
   ]);
   const others = hypervisors.filter(({ name }) => !withOwnCard.has(name));
   return [
-    ...(await failedRebootNeeds(engine, failedReboots)),
+    ...(await withLostServerNeeds(engine, await failedRebootNeeds(engine, failedReboots))),
     ...crashNeeds(view),
     ...silenceNeeds(view),
-    ...(await lostServerNeeds(engine)),
     ...(await suspectNeeds(engine)),
     ...(await lostArgumentNeeds(engine, view)),
     ...maintenances.map(maintenanceNeed),

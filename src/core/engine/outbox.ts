@@ -227,9 +227,10 @@ async function sendQueue(outbox: Outbox, queue: QueueRef, pace: MailRate): Promi
   const counts: number[] = [];
   let failed: { readonly error: unknown } | undefined;
   const senders = new Set<Promise<void>>();
+  const takeTurn = createTurns();
   const addSender = (): void => {
     if (senders.size >= pace.atOnce || failed !== undefined) return;
-    const sender = sendBatches(outbox, queue, { pace, addSender })
+    const sender = sendBatches(outbox, queue, { pace, addSender, takeTurn })
       .then(
         (sent) => void counts.push(sent),
         (error: unknown) => void (failed ??= { error }),
@@ -241,6 +242,28 @@ async function sendQueue(outbox: Outbox, queue: QueueRef, pace: MailRate): Promi
   while (senders.size > 0) await Promise.all(senders);
   if (failed !== undefined) throw failed.error;
   return counts.reduce((sum, count) => sum + count, 0);
+}
+
+/** Resolves when the batch may be sent. Dispose of the result afterwards. */
+type TakeTurn = (batch: readonly TakenMail[]) => Promise<Disposable>;
+
+/** A batch waits for the earlier ones with the same recipients, so that a second connection does not overtake the first. */
+function createTurns(): TakeTurn {
+  const lastBatches = new Map<string, Promise<void>>();
+  return async (batch) => {
+    const recipients = batch.map(({ body }) => (JSON.parse(body) as OutgoingMail).to.join());
+    const earlier = recipients.flatMap((to) => lastBatches.get(to) ?? []);
+    const { promise, resolve } = Promise.withResolvers<void>();
+    for (const to of recipients) lastBatches.set(to, promise);
+    await Promise.all(earlier);
+    return { [Symbol.dispose]: resolve };
+  };
+}
+
+interface Senders {
+  readonly pace: MailRate;
+  readonly addSender: () => void;
+  readonly takeTurn: TakeTurn;
 }
 
 /** A mail taken from the queue, hidden from other senders. */
@@ -263,7 +286,7 @@ interface TakenMail {
 async function sendBatches(
   outbox: Outbox,
   queue: QueueRef,
-  { pace, addSender }: { readonly pace: MailRate; readonly addSender: () => void },
+  { pace, addSender, takeTurn }: Senders,
 ): Promise<number> {
   let sent = 0;
   for (;;) {
@@ -271,6 +294,7 @@ async function sendBatches(
     const mails = await take(outbox, queue, pace);
     if (mails.length === 0) return sent;
     addSender();
+    using _turn = await takeTurn(mails);
     const pendingWrites: Promise<unknown>[] = [];
     const inBackground = (settled: Promise<unknown>): void => {
       // Awaited at the end of the batch.

@@ -244,7 +244,11 @@ describe('a mail in the outbox', () => {
       await rest.passed;
       underWay -= 1;
     };
-    const { engine } = await testBed.engine({ mail: job }, { deliver, mailPace: { atOnce: 3 } });
+    const toMany = jobOf(async (ctx) => {
+      for (let i = 0; i < 10; i += 1)
+        await ctx.mail(`mail ${i}`, { to: [`owner-${i}@example.org`], subject: 'News', text: 'Hello' });
+    });
+    const { engine } = await testBed.engine({ mail: toMany }, { deliver, mailPace: { atOnce: 3 } });
     await post(engine, 10);
 
     const sending = engine.sendMails();
@@ -253,6 +257,20 @@ describe('a mail in the outbox', () => {
 
     expect(await sending).toBe(10);
     expect(most).toBe(3);
+  });
+
+  it('keeps the order of the mails to one recipient on several connections', async () => {
+    const sent: string[] = [];
+    const deliver: Deliver = async ({ messageId }) => {
+      await redis.ping();
+      sent.push(messageId);
+    };
+    const { engine } = await testBed.engine({ mail: job }, { deliver, mailPace: { atOnce: 3 } });
+    const queue = await post(engine, 30);
+
+    await engine.sendMails();
+
+    expect(sent).toEqual(queue);
   });
 
   it('keeps mails in the outbox without blocking the process when the rate limit is reached', async () => {

@@ -2,6 +2,7 @@
 import { DAY_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Site } from '../site/site.ts';
 import { flatText, mentions } from '../wording.ts';
+import { isBadLuck } from './bad-luck.ts';
 import { type Checks, isNew, logged, operatorMails, stamp } from './check.ts';
 import { CANNOT_REPORT, CANNOT_SEE } from './excuses.ts';
 import { type Harm, harmAfterReboots, NOTICED_WITHIN_MS, startOfTrouble } from './harm.ts';
@@ -14,7 +15,8 @@ const MAILED_WITHIN_MS = NOTICED_WITHIN_MS + 20 * MINUTE_MS;
 export const A_BAD_UPDATE_STOPS: Checks = {
   *'no further host gets a kernel that has done harm'(look) {
     const { site } = look;
-    for (const harm of firstHarms(site)) {
+    const harms = harmAfterReboots(site).filter((harm, _, all) => !isBadLuck(harm, all, site.world.log));
+    for (const harm of firstHarms(site, harms)) {
       const knownAt = site.history.afterQuiet(CANNOT_SEE, harm.at, NOTICED_WITHIN_MS);
       if (knownAt > look.now || overruledAt(site, harm.at) < look.since) continue;
       const victim = rebootsInto(site, harm.kernel).find(
@@ -120,8 +122,8 @@ export const A_BAD_UPDATE_STOPS: Checks = {
 };
 
 /** The first harm of each kernel, and the first after each time that an operator has let the rollout continue. */
-function firstHarms(site: Site): Harm[] {
-  return harmAfterReboots(site).filter(
+function firstHarms(site: Site, harms = harmAfterReboots(site)): Harm[] {
+  return harms.filter(
     (harm, i, all) =>
       !all.slice(0, i).some(({ kernel, at }) => kernel === harm.kernel && overruledAt(site, at) > harm.at),
   );

@@ -5,7 +5,7 @@ import { type Connection, skipped } from '../../../core/connections/check.ts';
 import type { Cloud, Server } from '../../openstack/fleet/cloud.ts';
 import { isGuestRunning } from '../../openstack/fleet/running-guest.ts';
 import { NO_SUDO_RULE } from '../machine/probes/libvirt-places.ts';
-import { isAnyTunnelUp, LIST_TUNNELS, NO_OPEN_VSWITCH, TUNNELS_PROBE } from '../machine/probes/tunnels.ts';
+import { findTunnelsCommand, isAnyTunnelUp, TUNNELS_PROBE } from '../machine/probes/tunnels.ts';
 import { askSudo } from '../updates/install/steps/ask-rights.ts';
 import { type HypervisorLogin, howToAllow } from './check-access.ts';
 
@@ -69,9 +69,10 @@ async function tryTunnels(login: HypervisorLogin): Promise<Gap | undefined> {
   const answer = await host.run(TUNNELS_PROBE, { signal, timeoutMs: COMMAND_MS });
   if (isAnyTunnelUp(answer) !== undefined) return undefined;
   const cannot = 'tunnels cannot be read, because';
-  if (answer.exit === NO_OPEN_VSWITCH) return { why: `${cannot} ${name} has no ovs-vsctl` };
+  const command = findTunnelsCommand(answer);
+  if (command === undefined) return { why: `${cannot} ${name} has no ovs-vsctl` };
   if (answer.exit !== NO_SUDO_RULE) return { why: `${cannot} ovs-vsctl shows none with BFD` };
-  const sudo = await askSudo(host, LIST_TUNNELS, signal);
+  const sudo = await askSudo(host, command, signal);
   return {
     why: `${cannot} sudo does not allow it`,
     fix: howToAllow(login, [{ ...sudo, rule: sudo.rule.replaceAll('=', '\\=') }]),

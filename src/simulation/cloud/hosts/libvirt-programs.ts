@@ -8,8 +8,8 @@ const POD_CONTAINER = '4dccb216c4adb7f1a3c5e0d9b8a7f6e5d4c3b2a1908f7e6d5c4b3a291
 
 const PROGRAMS_BY_PLACE: Record<NonNullable<HostSetup['libvirt']>, Readonly<Record<string, ShellProgram>>> = {
   host: { virsh },
-  docker: { docker: (session) => runIn('docker', 'nova_libvirt', session) },
-  podman: { podman: (session) => runIn('podman', 'nova_libvirt', session) },
+  docker: { docker: (session) => runInKolla('docker', session) },
+  podman: { podman: (session) => runInKolla('podman', session) },
   snap: { [SNAP_VIRSH]: virsh },
   pod: { crictl },
 };
@@ -39,6 +39,18 @@ function virsh({ args, user, machine, streams }: ShellSession): number {
     ({ name, running }, index) => ` ${index + 1}    ${name}   ${running ? 'running' : 'shut off'}`,
   );
   return writeOut(streams, unlines([' Id   Name   State', '---', ...rows, '']));
+}
+
+export function isKolla({ libvirt }: HostSetup = {}): boolean {
+  return libvirt === 'docker' || libvirt === 'podman';
+}
+
+/** Kolla also keeps Open vSwitch in a container. */
+function runInKolla(engine: string, session: ShellSession): ReturnType<ShellProgram> {
+  const { args, machine } = session;
+  return machine.ovsVsctl && args.slice(0, 3).join(' ') === 'exec openvswitch_vswitchd ovs-vsctl'
+    ? machine.ovsVsctl({ ...session, args: args.slice(3) })
+    : runIn(engine, 'nova_libvirt', session);
 }
 
 /** `ENGINE exec CONTAINER PROGRAM …`, which only root may run. */

@@ -8,7 +8,7 @@ import { memoize } from '../../../common/memoize.ts';
 import { DETACHED } from '../../../core/steps/detached-script.ts';
 import type { SimulatedDetached } from '../../job-testing/simulated-detached.ts';
 import { PROGRAMS } from './host-programs.ts';
-import { libvirtPrograms } from './libvirt-programs.ts';
+import { isKolla, libvirtPrograms } from './libvirt-programs.ts';
 import { APT_PROGRAMS, DNF_PROGRAMS } from './package-programs.ts';
 import { glob, literal } from './patterns.ts';
 import type { ShellProgram, ShellSession, ShellStreams } from './program.ts';
@@ -217,7 +217,7 @@ async function runDetached(
 function findProgram({ machine }: ShellSession, path: string): ShellProgram | undefined {
   const name = path.replace(/^(?:\/usr)?\/s?bin\//, '');
   if (name === 'ceph') return machine.ceph;
-  if (name === 'ovs-vsctl') return machine.ovsVsctl;
+  if (name === 'ovs-vsctl') return isKolla(machine.setup) ? undefined : machine.ovsVsctl;
   const packagePrograms = machine.packages.usesRpm ? DNF_PROGRAMS : APT_PROGRAMS;
   return PROGRAMS[name] ?? packagePrograms[name] ?? libvirtPrograms(machine.setup)[name];
 }

@@ -5,7 +5,7 @@ import { resetCommand } from '../../../../core/breakers/breakers.ts';
 import type { Mail } from '../../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../../core/reports/operator-mail.ts';
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
-import { LIST_TUNNELS } from '../../machine/probes/tunnels.ts';
+import { KOLLA_CONTAINER, LIST_TUNNELS } from '../../machine/probes/tunnels.ts';
 import { ALL_REBOOTS, targetBreaker } from '../../names/breakers.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import type { Sign } from '../../tables/signs-of-life.ts';
@@ -50,7 +50,7 @@ const WORDS: Readonly<Record<Sign, SignInWords>> = {
     finding: 'seems to be cut off',
     observation:
       "None of the hypervisor's tunnels is up. Check its network and its firewall, because a restart of the server will not help.",
-    label: 'To see the tunnels, run this on the hypervisor',
+    label: `To see the tunnels, run this on the hypervisor (with Kolla, in ${KOLLA_CONTAINER})`,
     command: () => `sudo ${LIST_TUNNELS.join(' ')}`,
   },
 };

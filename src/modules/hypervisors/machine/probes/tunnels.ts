@@ -1,7 +1,8 @@
 /** Asks Open vSwitch whether a hypervisor reaches others through its tunnels. */
 
 import type { CommandResult } from '../../../../core/hosts/host.ts';
-import { AS_ROOT } from './libvirt-places.ts';
+import { parseLines } from './host-boot.ts';
+import { AS_ROOT, LIBVIRT_PLACES } from './libvirt-places.ts';
 import type { SudoCommand } from './sudo-rules.ts';
 
 export const LIST_TUNNELS: SudoCommand = [
@@ -9,13 +10,28 @@ export const LIST_TUNNELS: SudoCommand = [
   '--timeout=5 --columns=bfd_status find interface type=geneve',
 ];
 
-export const NO_OPEN_VSWITCH = 127;
+export const KOLLA_CONTAINER = 'openvswitch_vswitchd';
+const IN_CONTAINER = `exec ${KOLLA_CONTAINER} ${LIST_TUNNELS.join(' ')}`;
 
-export const TUNNELS_PROBE = [
-  'sh',
-  '-c',
-  `command -v ovs-vsctl >/dev/null || exit ${NO_OPEN_VSWITCH}; ${AS_ROOT} ${LIST_TUNNELS.join(' ')}`,
+/** They are tried in this order. Kolla runs Open vSwitch with the same engine as libvirt. */
+const PLACES: readonly { readonly isThere: string; readonly command: SudoCommand }[] = [
+  { isThere: 'command -v ovs-vsctl >/dev/null', command: LIST_TUNNELS },
+  { isThere: LIBVIRT_PLACES.podman.isThere, command: ['podman', IN_CONTAINER] },
+  { isThere: LIBVIRT_PLACES.docker.isThere, command: ['docker', IN_CONTAINER] },
 ];
+
+const BRANCHES = PLACES.map(
+  ({ isThere, command }) =>
+    `${isThere}; then\n  echo program=${command[0]}; ${AS_ROOT} ${command.join(' ')}\n`,
+);
+
+export const TUNNELS_PROBE = ['sh', '-c', `if ${BRANCHES.join('elif ')}fi`];
+
+/** The command that the probe has tried to run as root. Undefined if it has found no Open vSwitch. */
+export function findTunnelsCommand({ stdout }: CommandResult): SudoCommand | undefined {
+  const program = parseLines(stdout).get('program');
+  return PLACES.find(({ command }) => command[0] === program)?.command;
+}
 
 /** A healthy host shows its tunnel to a broken one as down, so one is enough. Undefined if BFD watches none. */
 export function isAnyTunnelUp({ exit, stdout }: Pick<CommandResult, 'exit' | 'stdout'>): boolean | undefined {

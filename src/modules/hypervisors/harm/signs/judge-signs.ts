@@ -8,6 +8,9 @@ import { scaledMs, type WatchSettings, watchMs } from '../lost-servers/judge-ser
 
 /** A field is undefined if it could not be read. */
 export interface SignReading extends GuestDiagnostics {
+  /** Nova refuses the diagnostics of a guest that is paused or off. */
+  readonly isRunning?: boolean;
+  readonly responds?: boolean;
   readonly arePortsActive?: boolean | undefined;
   readonly isAnyTunnelUp?: boolean | undefined;
 }

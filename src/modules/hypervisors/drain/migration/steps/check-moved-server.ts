@@ -51,7 +51,10 @@ export async function checkMovedServer(
   probe: Probe | undefined,
 ): Promise<MoveFinding> {
   const timeoutMs =
-    watchMs(move.settings) + (probe?.lostAfterSeconds ?? 0) * 1000 + LONGEST_CHECK_MS + SLOW_ANSWERS_MS;
+    watchMs(move.settings) +
+    (probe?.monitor.lostAfterSeconds ?? 0) * 1000 +
+    LONGEST_CHECK_MS +
+    SLOW_ANSWERS_MS;
   const label = `Check ${move.guest.name} after its migration`;
   const options = { effect: 'read', timeoutMs, label } as const;
   const stored = await ctx.step(`check after ${move.key}`, options, async (scope) =>
@@ -146,7 +149,7 @@ async function observeHealth(ctx: Ctx, scope: StepScope, observation: Observatio
   if (sighting.kind === 'deleted') return { kind: 'not running' };
   if (sighting.kind === 'harmed') return sighting;
   if (probe && !(await respondsInTime(ctx, probe, { everyMs: settings.pollMs, signal, timers })))
-    return { kind: 'harmed', symptom: { kind: 'silent', address: probe.address } };
+    return { kind: 'harmed', symptom: { kind: 'silent', address: probe.monitor.address } };
   return sighting.isRunning ? { kind: 'well' } : { kind: 'not running' };
 }
 

@@ -3,13 +3,13 @@ import type { Context, StepScope } from '../../../../../core/context.ts';
 import { isBootTried, isWatched } from '../../../harm/crashed-machines/crashes.ts';
 import { readMachines } from '../../../harm/crashed-machines/steps/watch-machine.ts';
 import { beatMs } from '../../../harm/signs/judge-signs.ts';
+import { readSigns } from '../../../harm/signs/steps/read-signs.ts';
+import type { ObservedGuest } from '../../../harm/signs/steps/sign-sources.ts';
 import { askGuests } from '../../../machine/probes/steps/ask-host.ts';
 import { readSiteRules } from '../../../options/site-rules.ts';
 import type { FailedMove } from '../../../tables/watched-servers.ts';
 import type { GuestMove } from '../../steps/guest.ts';
 import { type Probe, respondsInTime } from './probe-server.ts';
-
-const NOT_RUNNING = 409;
 
 /** Undefined unless both hypervisors show that, and no sign of life is missing. */
 export async function findStillRunning(
@@ -30,7 +30,10 @@ export async function findStillRunning(
   };
   if ((await hasDomain(from)) !== true) return undefined;
   if (target !== undefined && (await hasDomain(target)) !== false) return undefined;
-  if (settings.monitor !== false && (await lacksSign(ctx, scope, guest.id, beatMs(settings))))
+  if (
+    settings.monitor !== false &&
+    (await lacksSign(ctx, scope, { id: guest.id, hypervisor: from }, beatMs(settings)))
+  )
     return undefined;
   if (probe && !(await respondsInTime(ctx, probe, { everyMs: settings.pollMs, signal, timers })))
     return undefined;
@@ -45,18 +48,15 @@ export async function findStillRunning(
 
 /** libvirt also lists a guest that is paused, but Nova refuses its diagnostics. */
 async function lacksSign(
-  { cloud }: Context<unknown>,
+  ctx: Context<unknown>,
   { timers, signal }: StepScope,
-  id: string,
+  guest: ObservedGuest,
   beatEveryMs: number,
 ): Promise<boolean> {
-  if ((await cloud.arePortsActive(id).catch(() => undefined)) === false) return true;
-  try {
-    const { heartbeatSeconds } = await cloud.diagnostics(id);
-    if (!heartbeatSeconds) return false;
-    await timers.pause(2 * beatEveryMs, signal);
-    return (await cloud.diagnostics(id)).heartbeatSeconds === heartbeatSeconds;
-  } catch (error) {
-    return error instanceof Error && 'status' in error && error.status === NOT_RUNNING;
-  }
+  const first = await readSigns(ctx, guest, ['heartbeat', 'ports'], signal);
+  if (first.isRunning === false || first.arePortsActive === false) return true;
+  if (!first.heartbeatSeconds) return false;
+  await timers.pause(2 * beatEveryMs, signal);
+  const second = await readSigns(ctx, guest, ['heartbeat'], signal);
+  return second.isRunning === false || second.heartbeatSeconds === first.heartbeatSeconds;
 }

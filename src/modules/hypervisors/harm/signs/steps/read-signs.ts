@@ -1,4 +1,4 @@
-/** Reads the signs of life of a guest from Nova, Neutron and its hypervisor. Nothing is sent to the guest. */
+/** Reads the signs of life of a guest from their sources. */
 
 import { memoizeWeakly } from '../../../../../common/memoize.ts';
 import { HOUR_MS } from '../../../../../common/time/duration.ts';
@@ -6,48 +6,29 @@ import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Clients, StepScope } from '../../../../../core/context.ts';
 import type { Cloud } from '../../../../openstack/fleet/cloud.ts';
 import { isGuestRunning } from '../../../../openstack/fleet/running-guest.ts';
-import { isAnyTunnelUp, TUNNELS_PROBE } from '../../../machine/probes/tunnels.ts';
 import type { Sign } from '../../../tables/signs-of-life.ts';
-import type { WatchedServer } from '../../../tables/watched-servers.ts';
 import { listPresentSigns, type SignReading } from '../judge-signs.ts';
-
-type Located = Pick<WatchedServer, 'id' | 'hypervisor'>;
-
-interface SignSource {
-  readonly signs: readonly Sign[];
-  read(clients: Clients, guest: Located, signal: AbortSignal): Promise<SignReading>;
-}
-
-const PROBE_MS = 15_000;
-
-const SOURCES: readonly SignSource[] = [
-  { signs: ['heartbeat', 'packets'], read: ({ cloud }, { id }) => cloud.diagnostics(id) },
-  {
-    signs: ['ports'],
-    read: async ({ cloud }, { id }) => ({ arePortsActive: await cloud.arePortsActive(id) }),
-  },
-  {
-    signs: ['tunnels'],
-    async read(clients, { hypervisor }, signal) {
-      const answer = await clients.host(hypervisor).run(TUNNELS_PROBE, { timeoutMs: PROBE_MS, signal });
-      return { isAnyTunnelUp: isAnyTunnelUp(answer) };
-    },
-  },
-];
+import { type AnySign, type ObservedGuest, SIGN_SOURCES } from './sign-sources.ts';
 
 /** Most hypervisors that show no tunnel never will, so they are left alone until these times. */
 const tunnelsIgnoredUntil = memoizeWeakly((_cloud: Cloud) => new Map<string, EpochMs>());
 
-/** The guest must be running. A source that refuses or does not answer leaves its fields undefined. */
+/** The guest must be running. An optional source that refuses or does not answer leaves its fields undefined. */
 export async function readSigns(
   clients: Clients,
-  guest: Located,
-  wanted: readonly Sign[],
+  guest: ObservedGuest,
+  wanted: readonly AnySign[],
   signal: AbortSignal,
 ): Promise<SignReading> {
   const reading: SignReading = {};
-  for (const source of SOURCES.filter(({ signs }) => signs.some((sign) => wanted.includes(sign))))
-    Object.assign(reading, await source.read(clients, guest, signal).catch(() => signal.throwIfAborted()));
+  for (const source of SIGN_SOURCES.filter(({ signs }) => signs.some((sign) => wanted.includes(sign)))) {
+    try {
+      Object.assign(reading, await source.read(clients, guest, signal));
+    } catch (error) {
+      if (source.isRequired) throw error;
+      signal.throwIfAborted();
+    }
+  }
   return reading;
 }
 

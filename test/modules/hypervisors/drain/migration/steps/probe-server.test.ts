@@ -18,5 +18,5 @@ it.for([
   } as unknown as Context<unknown>;
   const move = { guest: { id: 'a' }, settings: { monitor: Monitor.parse({ on: 'net1' }) } } as GuestMove;
 
-  expect((await findProbe(ctx, move))?.address).toBe(address);
+  expect((await findProbe(ctx, move))?.monitor.address).toBe(address);
 });

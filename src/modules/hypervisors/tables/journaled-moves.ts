@@ -16,6 +16,9 @@ export type MoveDetails = {
   readonly attempts?: readonly { readonly to?: string | undefined; readonly status: string }[];
 };
 
+/** The code of a step that has failed before it asked Nova for a migration. */
+export const NOT_REQUESTED = 'migration-not-requested';
+
 export interface JournaledMove extends Partial<MoveDetails> {
   readonly id: string;
   readonly name: string;
@@ -108,11 +111,11 @@ type MoveEnding =
   | 'refused';
 
 function judgeMove(
-  { state, value, details }: JournalEntry,
+  { state, value, details, code }: JournalEntry,
   by: MoveDetails['by'],
   isDrainOver: boolean,
 ): MoveOutcome {
-  if (state === 'failed') return 'failed';
+  if (state === 'failed') return code === NOT_REQUESTED ? 'stayed' : 'failed';
   if (state === 'begun' || state === 'unknown') return isDrainOver ? 'failed' : 'running';
   // A step that an operator has declared done has no value.
   const intended = by === 'stop' ? 'stopped' : 'moved';

@@ -68,6 +68,22 @@ describe('a kernel that harms arriving guests', () => {
     await site.pass(HOUR_MS);
 
     expect(site.arrivals()).toHaveLength(1);
+    // The next server had no safe target, so Nova was never asked to move it.
+    expect(site.report()).toContain('3 live migrations succeeded. No server');
+  });
+
+  it.for([
+    ['guests hang', 'has a heartbeat'],
+    ['tunnels break', 'has no balloon'],
+  ] as const)('is not tried with a paused guest if %s, but with one that %s', async ([what, other]) => {
+    const site = await openSite({ what }, RINGS, { hosts: 2, serversPerHost: 2 });
+    for (const server of Object.values(site.world.state.servers))
+      if (server.id === 'web-hv2-1') server.lacksBalloon = other === 'has no balloon';
+      else Object.assign(server, { vmState: 'paused', power: 3 });
+
+    await site.pass(HOUR_MS);
+
+    expect(site.arrivals().map(({ server }) => server)).toEqual(['web-hv2-1']);
   });
 
   it('gets no third guest while the second shows no sign', async () => {

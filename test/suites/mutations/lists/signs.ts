@@ -37,6 +37,7 @@ export const SIGN_GUARDS = [
   ]),
   ...mutantsOf(`${SOURCE}/drain/steps/first-guests-first.ts`, NIGHTS, [
     ['the first guest of a host has no heartbeat', 'arrivals.length < 2', 'true'],
+    ['the first guest of a host is paused', '!isGuestRunning(server)', 'server === undefined'],
   ]),
   ...mutantsOf(`${SOURCE}/notices/outcomes/steps/judge-interruption.ts`, NIGHTS, [
     ['a server is called running without evidence', 'isConfirmed ? undefined : true', 'undefined'],

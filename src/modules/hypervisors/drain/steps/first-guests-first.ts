@@ -1,9 +1,11 @@
 /** The first guest of a rebooted hypervisor tests it for all others, so it should be one with a heartbeat. */
 
 import type { Context, StepScope } from '../../../../core/context.ts';
+import { isGuestRunning } from '../../../openstack/fleet/running-guest.ts';
 import { readMachines } from '../../harm/crashed-machines/steps/watch-machine.ts';
 import { isUntried } from '../../harm/lost-servers/steps/first-guest.ts';
 import { listPresentSigns } from '../../harm/signs/judge-signs.ts';
+import { readSigns } from '../../harm/signs/steps/read-signs.ts';
 import type { Guest } from './guest.ts';
 
 /** Bounds the requests in a cloud whose guests have none. */
@@ -16,10 +18,10 @@ export async function putFirstGuestsFirst(
   guests: readonly Guest[],
 ): Promise<Guest[]> {
   const ordered = [...guests];
-  const running = guests.filter(({ by, wasPaused }) => by === 'live' && !wasPaused);
-  for (const [target, arrivals] of Map.groupBy(running, (guest) => guest.target)) {
+  const live = guests.filter(({ by }) => by === 'live');
+  for (const [target, arrivals] of Map.groupBy(live, (guest) => guest.target)) {
     if (arrivals.length < 2 || !(await mayAwaitFirstGuest(scope, target))) continue;
-    const first = await findBeating(ctx, scope, arrivals.slice(0, MAX_ASKED_PER_TARGET));
+    const first = await findMostTelling(ctx, scope, arrivals);
     if (first !== undefined && first !== arrivals[0])
       ordered.unshift(...ordered.splice(ordered.indexOf(first), 1));
   }
@@ -32,15 +34,21 @@ async function mayAwaitFirstGuest(scope: StepScope, target: string | null): Prom
   return Object.values(await readMachines(scope)).some(({ isTried }) => !isTried);
 }
 
-async function findBeating(
-  { cloud }: Context<unknown>,
-  { now }: StepScope,
+/** Without a heartbeat, a running guest still tests the network. Nova stores a fault if it is asked about a paused one. */
+async function findMostTelling(
+  ctx: Context<unknown>,
+  { now, signal }: StepScope,
   guests: readonly Guest[],
 ): Promise<Guest | undefined> {
+  const running: Guest[] = [];
   for (const guest of guests) {
-    const reading = await cloud.diagnostics(guest.id).catch(() => undefined);
-    if (reading === undefined) return undefined;
+    const server = await ctx.cloud.server(guest.id);
+    if (!isGuestRunning(server)) continue;
+    const reading = await readSigns(ctx, server, ['heartbeat'], signal);
     if (listPresentSigns(reading, now().getTime()).includes('heartbeat')) return guest;
+    running.push(guest);
+    const isUnreadable = reading.isRunning === undefined;
+    if (isUnreadable || running.length === MAX_ASKED_PER_TARGET) break;
   }
-  return undefined;
+  return running[0];
 }

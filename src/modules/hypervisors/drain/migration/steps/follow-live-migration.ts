@@ -21,7 +21,6 @@ import {
   refuseIfTooLate,
 } from '../../steps/guest.ts';
 import { createClusterCheck } from '../../steps/watch-cluster.ts';
-import { avoidBarredTargets } from '../../targets/steps/migration-target.ts';
 import { nextActionForStuckMigration } from '../stuck-migration.ts';
 import { type AbortResult, abortMigration } from './abort-migration.ts';
 import { isRefusal, type MigrationAttempts } from './migration-attempts.ts';
@@ -161,7 +160,7 @@ export class LiveMigration {
   async #chooseTarget(): Promise<string | undefined> {
     const { guest, settings } = this.#move;
     // The verdict for which the guest has been waiting may have barred its target.
-    this.#choice &&= { target: await avoidBarredTargets(this.#ctx, this.#scope, this.#move, this.#choice) };
+    this.#choice &&= { target: await this.#attempts.keepIfSafe(this.#choice.target) };
     this.#choice ??= { target: await this.#attempts.nextTarget() };
     const why = await bookTarget(this.#ctx, this.#scope, {
       id: guest.id,

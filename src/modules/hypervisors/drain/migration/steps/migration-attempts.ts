@@ -95,6 +95,11 @@ export class MigrationAttempts {
     return avoidBarredTargets(this.#ctx, this.#scope, this.#move, { target, tried });
   }
 
+  /** For a request that has had to wait. Returns another target if this one has been barred meanwhile. */
+  keepIfSafe(target: string | undefined): Promise<string | undefined> {
+    return avoidBarredTargets(this.#ctx, this.#scope, this.#move, { target, tried: this.#triedTargets });
+  }
+
   /** The target that was chosen for all guests together, unless there is a reason to choose again. */
   async #preferredTarget(): Promise<string | undefined> {
     const { guest, mustUsePlannedTarget } = this.#move;

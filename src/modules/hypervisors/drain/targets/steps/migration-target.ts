@@ -11,6 +11,7 @@ import { FleetDraft } from '../../../../openstack/fleet/fleet-draft.ts';
 import { type MigrationRules, mayFailOnCpu } from '../../../../openstack/fleet/migration-compatibility.ts';
 import { readStoppedTargets } from '../../../harm/breakers/steps/stopped-kernels.ts';
 import { describeNoSafeTarget } from '../../../obstacles/describe-room.ts';
+import { NOT_REQUESTED } from '../../../tables/journaled-moves.ts';
 import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
 import { readUnrepaired } from '../../../tables/steps/read-unrepaired.ts';
 import type { TargetSettings } from '../../migrate-settings.ts';
@@ -131,6 +132,7 @@ export async function avoidBarredTargets(
   const { facts } = noSafeTarget(bars, from, hosts);
   throw new PermanentError(
     `${guest.name} did not leave ${from}, because ${describeNoSafeTarget(facts)}. ${formatHowToReset(facts)}`,
+    { code: tried.length === 0 ? NOT_REQUESTED : undefined },
   );
 }
 

@@ -3,7 +3,7 @@
  * time, of months of patching, of rehearsals, and of the start time of a large simulated cloud.
  *
  *   node test/suites/bench/campaign.ts [--json]
- *     [--only life | simulator | sequential | parallel | load | memory | dry-run | planning | rehearsal | recommend]
+ *     [--only life | simulator | sequential | parallel | load | signs | memory | dry-run | planning | rehearsal | recommend]
  *     [--hypervisors 200] [--servers 2000] [--large] [--seed 7001] [--against CHECKOUT_OF_0.6.0]
  *     [--fleets 5] [--fleet-size 24] [--percent-full 75] [--weeks 26] [--defragment] [--settings JSON]
  *
@@ -21,6 +21,7 @@ import { type Figure, machineWith, renderMeasured } from './figures.ts';
 import { measureLife } from './life.ts';
 import { measurePlanning } from './planning-time.ts';
 import { measureRecommending, measureRehearsals } from './rehearsal-cost.ts';
+import { measureSigns } from './signs-cost.ts';
 import { measureSimulator } from './simulator-size.ts';
 import { exitCodeOf, sized } from './size.ts';
 
@@ -71,6 +72,7 @@ const parts: Readonly<Record<string, () => Promise<Figure[]>>> = {
       perTarget: 4,
     }),
   load: measureCloudLoad,
+  signs: measureSigns,
   memory: measureDaemonMemory,
   'dry-run': () => measureDryRun(values.against),
   planning: measurePlanning,

@@ -94,6 +94,7 @@ export async function countLoad({
       bytesOf,
       rebooted: reboots.length,
       started: runs.length,
+      log: simulator.world.log,
       lastBootAt: reboots.at(-1)?.at,
     };
   } finally {

@@ -55,11 +55,11 @@ const HARMS = 'harms/run.ts';
 const PROMISES = 'promises/run.ts';
 /** The pages from which the tests with real hosts take their sudo rules. */
 const SUDO_RULES = 'docs/(guides/credentials|guides/required-fixes|jobs/reboot-hypervisors).md';
-const WHOLE_CLOUD = 'whole-cloud';
-/** The scripts that run a command next to a cloud with real hypervisors. */
-const WITH_CLOUD = {
-  [WHOLE_CLOUD]: join(ROOT, 'test', 'suites', 'real-hypervisors', WHOLE_CLOUD, 'bin', 'with-cloud'),
-  hypervisors: join(ROOT, 'test', 'suites', 'real-hypervisors', 'machines', 'with-cloud'),
+/** The clouds with real hypervisors: the folder of their tests, and the script in it that runs a command next to them. */
+const REAL_CLOUDS = {
+  'whole-cloud': { folder: 'suites/real-hypervisors/whole-cloud', script: 'bin/with-cloud' },
+  'guest-network': { folder: 'suites/real-hypervisors/guest-network', script: 'bin/with-cloud' },
+  hypervisors: { folder: 'suites/real-hypervisors', script: 'machines/with-cloud' },
 };
 
 /** @returns {Promise<Tally>} */
@@ -303,12 +303,13 @@ async function onNewLabs(args, release, hasCinderAndOvn) {
 }
 
 /**
- * Runs the stories on the whole cloud, and then the tests of single hosts. Arguments choose one of the two.
+ * Runs the tests of each cloud with real hypervisors in turn. Arguments choose one cloud.
  *
  * @param {readonly string[]} args
  */
 async function hypervisors(args) {
-  const suite = args.some((arg) => arg.includes(WHOLE_CLOUD)) ? WHOLE_CLOUD : 'hypervisors';
+  const clouds = /** @type {(keyof typeof REAL_CLOUDS)[]} */ (Object.keys(REAL_CLOUDS));
+  const suite = clouds.find((name) => args.some((arg) => arg.includes(name))) ?? 'hypervisors';
   if (process.env.LAB_DIR) return await vitest(suite, args, environment());
   const obstacle = whyNoLab();
   if (obstacle) throw new Missing(obstacle);
@@ -316,20 +317,27 @@ async function hypervisors(args) {
   await installPrograms(LAB_PROGRAMS, TEST_RUN);
 
   if (args.length > 0) return await onNewHypervisors(suite, args);
-  const stories = await onNewHypervisors(WHOLE_CLOUD, []);
-  // The next cloud would replace the logs of this one.
-  if (stories.failed > 0 || interruption()) return stories;
-  return addUp([stories, await onNewHypervisors('hypervisors', [])]);
+  const results = [];
+  for (const name of clouds) {
+    results.push(await onNewHypervisors(name, []));
+    // The next cloud would replace the logs of this one.
+    if (addUp(results).failed > 0 || interruption()) break;
+  }
+  return addUp(results);
 }
 
 /**
- * @param {keyof typeof WITH_CLOUD} suite
+ * @param {keyof typeof REAL_CLOUDS} suite
  * @param {readonly string[]} args
  */
 async function onNewHypervisors(suite, args) {
+  const { folder, script } = REAL_CLOUDS[suite];
   const dir = mkdtempSync(join(tmpdir(), 'nightshift-hypervisors-'));
   try {
-    return keepLogs([dir], await vitest(suite, args, environment(), [WITH_CLOUD[suite], dir]));
+    return keepLogs(
+      [dir],
+      await vitest(suite, args, environment(), [join(ROOT, 'test', folder, script), dir]),
+    );
   } finally {
     rmSync(dir, { recursive: true, force: true });
   }
@@ -361,18 +369,14 @@ function keepLogs(dirs, result) {
 }
 
 /**
- * @param {'test' | 'system' | 'crash' | 'platforms' | 'containers' | 'lab' | keyof typeof WITH_CLOUD} name
+ * @param {'test' | 'system' | 'crash' | 'platforms' | 'containers' | 'lab' | keyof typeof REAL_CLOUDS} name
  * @param {readonly string[]} args
  * @param {NodeJS.ProcessEnv} env
  * @param {readonly string[]} wrapper a command that runs vitest as its last arguments
  */
 async function vitest(name, args, env, wrapper = []) {
-  const folders = new Map([
-    ['lab', 'suites/lab'],
-    ['hypervisors', 'suites/real-hypervisors'],
-    [WHOLE_CLOUD, `suites/real-hypervisors/${WHOLE_CLOUD}`],
-  ]);
-  const config = join('test', folders.get(name) ?? '', 'vitest.config.ts');
+  const suites = new Map(Object.entries({ ...REAL_CLOUDS, lab: { folder: 'suites/lab' } }));
+  const config = join('test', suites.get(name)?.folder ?? '', 'vitest.config.ts');
   const report = join(RESULTS, `${name}.json`);
   mkdirSync(RESULTS, { recursive: true });
   rmSync(report, { force: true });

@@ -5,7 +5,7 @@ import { createReadStream, existsSync, readFileSync, statSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { labDir } from '../../lab/support/lab.ts';
-import { note } from './diary.ts';
+import { note } from '../support/diary.ts';
 
 /** Each has a kernel, and the second also has a new QEMU. They are the folders that `bin/make-files` creates. */
 const SETS = { 'what is installed': '0', 'a new kernel and QEMU': '1', 'another kernel': '2' };

@@ -1,23 +1,16 @@
 /** Servers that run Linux, and what they experience by their own account. */
-import { execFileSync, spawn } from 'node:child_process';
-import { randomUUID } from 'node:crypto';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { z } from 'zod';
-import { openSession } from '../../../../src/modules/openstack/api/session.ts';
-import { readOpenStackSettings } from '../../../../src/modules/openstack/api/settings/settings.ts';
-import { cloud, openstack, session } from '../../lab/support/cloud.ts';
-import { labDir, openrc, serviceHost } from '../../lab/support/lab.ts';
-import { note, waitUntil } from './diary.ts';
+import { cloud, session } from '../../lab/support/cloud.ts';
+import { labDir, serviceHost } from '../../lab/support/lab.ts';
+import { note, waitUntil } from '../support/diary.ts';
+import { create, createFlavor, createImage, type Owner } from '../support/tenants.ts';
 import type { Machine } from './machines.ts';
-
-/** Users of the lab's Keystone. */
-export const ALICE = { user: 'alice', project: 'alpha', email: 'alice@alpha.example' };
-export const BOB = { user: 'bob', project: 'beta', email: 'bob@beta.example' };
-type Owner = typeof ALICE;
 
 const NETWORK = '33333333-3333-4333-8333-333333333330';
 const REPORT_PORT = 7000;
@@ -40,7 +33,7 @@ export interface Guest {
 
 /** Registers the guests' image and flavor, and listens for their reports. */
 export async function openGuests() {
-  const [imageRef, flavorRef] = [createImage(), await createFlavor()];
+  const [imageRef, flavorRef] = [createImage({ os_command_line: KERNEL_OPTIONS }), await createFlavor(64)];
   const reports = new Map<string, number[]>();
   const timesOf = (report: string): number[] =>
     reports.get(report) ?? reports.set(report, []).get(report) ?? [];
@@ -91,11 +84,6 @@ export async function openGuests() {
   return { create: createGuest, close };
 }
 
-/** Servers in this group must share a hypervisor, so Nova refuses to migrate them. */
-export async function createAffinityGroup(owner: Owner): Promise<string> {
-  return await create(owner, '/os-server-groups', { server_group: { name: 'together', policy: 'affinity' } });
-}
-
 /** The longest time between two replies, or since the last one, in milliseconds. */
 export function longestSilence({ replies }: Guest, until: number): number {
   const times = [...replies.filter((at) => at < until), until];
@@ -131,35 +119,4 @@ function keepPinging(address: string, signal: AbortSignal): number[] {
     if (seconds !== undefined) replies.push(Math.round(Number(seconds) * 1000));
   });
   return replies;
-}
-
-/** Creates something in Nova as its owner, and returns its id. */
-async function create({ user, project }: Owner, path: string, body: object): Promise<string> {
-  const env = { ...openrc(), OS_USERNAME: user, OS_PROJECT_NAME: project };
-  const asOwner = openSession(readOpenStackSettings({ env, cwd: labDir, home: labDir }));
-  const made = await asOwner(
-    { service: 'compute', method: 'POST', path, body },
-    z.record(z.string(), z.object({ id: z.string() })),
-  );
-  return Object.values(made)[0]?.id ?? '';
-}
-
-async function createFlavor(): Promise<string> {
-  const id = randomUUID();
-  const flavor = { id, name: id, vcpus: 1, ram: 64, disk: 1 };
-  await session({ service: 'compute', method: 'POST', path: '/flavors', body: { flavor } }, z.unknown());
-  return id;
-}
-
-/** Nova hands the kernel and the initramfs to QEMU, so the disk stays empty. */
-function createImage(): string {
-  const [image, kernel, ramdisk] = [randomUUID(), randomUUID(), randomUUID()];
-  const disk = join(labDir, 'empty.raw');
-  execFileSync('truncate', ['--size=1M', disk]);
-  openstack(`cd ${join(labDir, 'guest')}
-    openstack image create --public --id ${kernel} --file kernel kernel
-    openstack image create --public --id ${ramdisk} --file initramfs initramfs
-    openstack image create --public --id ${image} --file ${disk} --property kernel_id=${kernel} \\
-      --property ramdisk_id=${ramdisk} --property os_command_line='${KERNEL_OPTIONS}' --property hw_video_model=none linux`);
-  return image;
 }

@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cloud } from '../../lab/support/cloud.ts';
 import { labDir, serviceHost } from '../../lab/support/lab.ts';
+import { note, waitUntil } from '../support/diary.ts';
 import { runAsRoot } from '../support/hosts.ts';
-import { note, waitUntil } from './diary.ts';
 
 export const HV1 = 'hv1.lab.example';
 export const HV2 = 'hv2.lab.example';

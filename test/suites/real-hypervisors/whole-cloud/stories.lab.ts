@@ -8,19 +8,23 @@ import type { HypervisorStatus } from '../../../../src/modules/hypervisors/outlo
 import type { RuleEvidence } from '../../../../src/modules/hypervisors/outlook/standing-rule/rule-evidence.ts';
 import { cloud, disabled, standing } from '../../lab/support/cloud.ts';
 import { CLAIMS, flatText } from '../../promises/wording.ts';
+import {
+  campaignOn,
+  lastRunOn,
+  NOTICE_HOURS,
+  nextCampaign,
+  OPERATORS,
+  RING_DAYS,
+  type Run,
+  type Site,
+  setUpSite,
+} from '../support/daemon-site.ts';
+import { note, waitUntil } from '../support/diary.ts';
 import { migrationsOf } from '../support/guests.ts';
 import { runAsRoot } from '../support/hosts.ts';
+import { ALICE, BOB, createAffinityGroup } from '../support/tenants.ts';
 import { type Offer, openArchive } from './archive.ts';
-import { note, waitUntil } from './diary.ts';
-import {
-  ALICE,
-  BOB,
-  createAffinityGroup,
-  type Guest,
-  longestSilence,
-  openGuests,
-  readActions,
-} from './guests.ts';
+import { type Guest, longestSilence, openGuests, readActions } from './guests.ts';
 import {
   commission,
   cutManagementNetwork,
@@ -32,7 +36,6 @@ import {
   type MachineFacts,
   readFacts,
 } from './machines.ts';
-import { NOTICE_HOURS, OPERATORS, RING_DAYS, type Run, type Site, setUpSite } from './site.ts';
 
 const STORY_MS = 90 * MINUTE_MS;
 /** The default of `monitor.abortAfterSeconds`. */
@@ -63,9 +66,15 @@ beforeAll(async () => {
     guests.create(BOB, 'db1', HV2, group),
     guests.create(BOB, 'db2', HV2, group),
   ]);
-  site = await setUpSite();
+  site = await setUpSite({
+    machines: MACHINES,
+    monitor: 'net1',
+    hasNeutron: false,
+    // The first ring of `init` has two hypervisors, which would be the whole cloud.
+    edits: { 'jobs.reboot-hypervisors.options.rings': [{ hypervisors: 1 }, 'all'] },
+  });
   await site.startDaemon();
-  await nextCampaign();
+  await nextCampaign(site);
 }, STORY_MS);
 
 afterAll(async () => {
@@ -93,7 +102,7 @@ describe('a new kernel and a new QEMU appear in the archive', () => {
       ),
     );
     await killDaemon();
-    await campaignOn(HV2);
+    await campaignOn(site, HV2);
     await waitUntil('the report has arrived', () =>
       site.mailsTo(OPERATORS).some((mail) => flatText(mail).includes(`${HV2} is back in service`)),
     );
@@ -113,7 +122,7 @@ describe('a new kernel and a new QEMU appear in the archive', () => {
         installations: 1,
         boots: 2,
       });
-      const run = await site.get<Run>(`/runs/${lastRunOn(machine)}`);
+      const run = await site.get<Run>(`/runs/${lastRunOn(site, machine)}`);
       expect(run.state).toBe('succeeded');
       expect(run.claims).toBeGreaterThan(1);
     }
@@ -185,7 +194,9 @@ describe('a new kernel and a new QEMU appear in the archive', () => {
       'completed to hv1.lab.example',
     ]);
     for (const machine of MACHINES) {
-      const probe = site.logOf(lastRunOn(machine)).findLast(({ step }) => step?.startsWith('probe before'));
+      const probe = site
+        .logOf(lastRunOn(site, machine))
+        .findLast(({ step }) => step?.startsWith('probe before'));
       expect(probe?.message).toBe('done');
     }
     expect([web.boots.length, web.shutdowns.length]).toEqual([1, 0]);
@@ -254,8 +265,8 @@ describe('a machine loses its management network for eight minutes, while the ot
     await runAsRoot(HV2, 'touch /run/reboot-required');
     await waitUntil('operators get the all-clear', () => findMail(`${HV1} is answering again`));
     await waitUntil('hv2 is asked to reboot', () => (timeOf(HV2, 'Rebooting.') ?? 0) > cutAt);
-    await campaignOn(HV2);
-    await nextCampaign();
+    await campaignOn(site, HV2);
+    await nextCampaign(site);
     status = await site.nightshift('status');
   }, STORY_MS);
 
@@ -284,7 +295,7 @@ describe('the first machine with the next kernel hangs after it has received a g
   beforeAll(async () => {
     // hv2 is empty and goes first, and hv1 has no server that could hold it back.
     before = await readFacts(HV1);
-    await nextCampaign();
+    await nextCampaign(site);
     offer = archive.publish('another kernel');
 
     await waitUntil('web has arrived on hv2', async () => {
@@ -294,8 +305,8 @@ describe('the first machine with the next kernel hangs after it has received a g
     hungOn = await readFacts(HV2);
     hang(HV2);
     hungAt = Date.now();
-    await campaignOn(HV1);
-    await nextCampaign();
+    await campaignOn(site, HV1);
+    await nextCampaign(site);
 
     status = await site.nightshift('status');
     await site.nightshift('why', HV1);
@@ -346,7 +357,7 @@ describe('the first machine with the next kernel hangs after it has received a g
     const { obstacles = [] } = hypervisors.find(({ name }) => name === HV1) ?? {};
     expect.soft(obstacles.map(({ code }) => code)).toEqual(['breaker-open']);
 
-    await nextCampaign();
+    await nextCampaign(site);
     await site.stopDaemon('SIGTERM');
     await site.nightshift('reset-breaker', `kernel ${offer.kernel}`, '--reason', 'test');
 
@@ -361,37 +372,16 @@ async function killDaemon(): Promise<void> {
   await site.startDaemon();
 }
 
-function hasEnded({ state }: Run): boolean {
-  return ['succeeded', 'failed', 'cancelled'].includes(state);
-}
-
-/** Waits for the end of a scheduled campaign that had not ended yet. */
-async function nextCampaign(): Promise<void> {
-  const lastEnded = async () => (await site.campaigns()).find(hasEnded)?.id;
-  const earlier = await lastEnded();
-  await waitUntil('a campaign has ended', async () => (await lastEnded()) !== earlier);
-}
-
-/** Waits for the end of the campaign that has last worked on the machine. */
-async function campaignOn(machine: Machine): Promise<void> {
-  const campaign = lastRunOn(machine).replace(`~${machine}`, '');
-  await waitUntil(`${campaign} has ended`, async () => hasEnded(await site.get<Run>(`/runs/${campaign}`)));
-}
-
-function lastRunOn(machine: Machine): string {
-  return site.runsOn(machine).at(-1) ?? '';
-}
-
 /** When the latest run on the machine has logged this message. */
 function timeOf(machine: Machine, message: string, step?: string): number | undefined {
-  const lines = site.runsOn(machine).length === 0 ? [] : site.logOf(lastRunOn(machine));
+  const lines = site.runsOn(machine).length === 0 ? [] : site.logOf(lastRunOn(site, machine));
   const line = lines.find((one) => one.message === message && (step === undefined || one.step === step));
   return line && Date.parse(line.time);
 }
 
 /** From the moment at which one machine had passed its checks until the work on the other began. */
 async function delayAfter(first: Machine, second: Machine): Promise<number> {
-  const { createdAt } = await site.get<Run>(`/runs/${lastRunOn(second)}`);
+  const { createdAt } = await site.get<Run>(`/runs/${lastRunOn(site, second)}`);
   return Date.parse(createdAt) - (timeOf(first, 'done', `prove ${first}`) ?? Number.NaN);
 }
 

@@ -1,4 +1,4 @@
-/** A site's installation: the packed and installed Nightshift, set up as in the tutorial, with its daemon and its relay. */
+/** A site's installation: the Nightshift in the cloud's folder `installed`, set up as in the tutorial, with its daemon and its relay. */
 import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
@@ -18,13 +18,11 @@ import { labDir, openrc } from '../../lab/support/lab.ts';
 import type { LogLine } from '../../lab/support/site.ts';
 import { openRelay } from '../../promises/site/relay.ts';
 import { note, waitUntil } from './diary.ts';
-import { MACHINES, type Machine } from './machines.ts';
 
 export const OPERATORS = 'cloud-ops@example.org';
 export const NOTICE_HOURS = 0.05;
 export const RING_DAYS = 0.0005;
 const CAMPAIGN = 'reboot-hypervisors';
-const MONITOR = 'net1';
 const CONSOLE = 'http://127.0.0.1:7460';
 
 export interface Run {
@@ -35,10 +33,20 @@ export interface Run {
   readonly createdAt: string;
 }
 
+interface SitePlan {
+  readonly machines: readonly string[];
+  /** The host that pings the guests for the option `monitor`. */
+  readonly monitor?: string;
+  /** A stub of Neutron has no agents, so Nightshift must not ask it. */
+  readonly hasNeutron: boolean;
+  /** Further changes to the configuration, by path. */
+  readonly edits?: Readonly<Record<string, unknown>>;
+}
+
 export type Site = Awaited<ReturnType<typeof setUpSite>>;
 
 /** Follows the tutorial up to the start of the daemon, without its canary. */
-export async function setUpSite() {
+export async function setUpSite(plan: SitePlan) {
   const home = mkdtempSync(join(labDir, 'site-'));
   const config = join(home, 'nightshift.yaml');
   const logs = join(home, 'state/logs');
@@ -57,13 +65,14 @@ export async function setUpSite() {
     );
   }
 
-  giveCredentials(home);
+  giveCredentials(home, plan);
   const [token] = /(?<=only once\):\s+)\S+/.exec(await nightshift('init', '--ssh-user', 'nightshift')) ?? [];
-  editConfig(config, relay.port);
+  editConfig(config, relay.port, plan);
   const hostKey = join(labDir, 'ssh/host_key.pub');
   const keyInfo = execFileSync('ssh-keygen', ['-lf', hostKey], { encoding: 'utf8' });
-  await nightshift('hosts', ...MACHINES, '--fingerprint', keyInfo.split(' ')[1] ?? '');
-  appendFileSync(join(home, '.ssh/known_hosts'), `${MONITOR} ${readFileSync(hostKey, 'utf8')}`);
+  await nightshift('hosts', ...plan.machines, '--fingerprint', keyInfo.split(' ')[1] ?? '');
+  if (plan.monitor !== undefined)
+    appendFileSync(join(home, '.ssh/known_hosts'), `${plan.monitor} ${readFileSync(hostKey, 'utf8')}`);
   await nightshift('check-config', '--connect');
 
   async function get<T>(path: string): Promise<T> {
@@ -91,7 +100,7 @@ export async function setUpSite() {
   }
 
   /** The ids of the runs that have worked on the machine, the oldest first. */
-  function runsOn(machine: Machine): string[] {
+  function runsOn(machine: string): string[] {
     const files = existsSync(logs) ? readdirSync(logs).toSorted() : [];
     return files.filter((file) => file.endsWith(`~${machine}.ndjson`)).map((file) => file.slice(0, -7));
   }
@@ -112,8 +121,29 @@ export async function setUpSite() {
   return { nightshift, get, campaigns, startDaemon, stopDaemon, runsOn, logOf, mailsTo, handback, close };
 }
 
+export function hasEnded({ state }: Run): boolean {
+  return ['succeeded', 'failed', 'cancelled'].includes(state);
+}
+
+/** Waits for the end of a scheduled campaign that had not ended yet. */
+export async function nextCampaign(site: Site): Promise<void> {
+  const lastEnded = async () => (await site.campaigns()).find(hasEnded)?.id;
+  const earlier = await lastEnded();
+  await waitUntil('a campaign has ended', async () => (await lastEnded()) !== earlier);
+}
+
+/** Waits for the end of the campaign that has last worked on the machine. */
+export async function campaignOn(site: Site, machine: string): Promise<void> {
+  const campaign = lastRunOn(site, machine).replace(`~${machine}`, '');
+  await waitUntil(`${campaign} has ended`, async () => hasEnded(await site.get<Run>(`/runs/${campaign}`)));
+}
+
+export function lastRunOn(site: Site, machine: string): string {
+  return site.runsOn(machine).at(-1) ?? '';
+}
+
 /** What the tutorial expects an operator to have: an SSH key and a `clouds.yaml`. */
-function giveCredentials(home: string): void {
+function giveCredentials(home: string, { hasNeutron }: SitePlan): void {
   cpSync(join(labDir, 'ssh/id_ed25519'), join(home, '.ssh/id_ed25519'));
   const { OS_AUTH_URL, OS_USERNAME, OS_PASSWORD, OS_PROJECT_NAME } = openrc();
   const auth = {
@@ -124,12 +154,14 @@ function giveCredentials(home: string): void {
     user_domain_id: 'default',
     project_domain_id: 'default',
   };
-  // The stub of Neutron has no agents.
-  writeFileSync(join(home, 'clouds.yaml'), JSON.stringify({ clouds: { lab: { auth, has_network: false } } }));
+  writeFileSync(
+    join(home, 'clouds.yaml'),
+    JSON.stringify({ clouds: { lab: { auth, has_network: hasNeutron } } }),
+  );
 }
 
 /** Makes the tutorial's edits to what `init` has written, and turns its nights into minutes. */
-function editConfig(file: string, relayPort: number): void {
+function editConfig(file: string, relayPort: number, plan: SitePlan): void {
   const document = parseDocument(readFileSync(file, 'utf8'));
   const { open, startBy, backBy } = openAround(new Date());
   const edits = {
@@ -139,14 +171,13 @@ function editConfig(file: string, relayPort: number): void {
     'windows.nightly': { open, startBy, backBy },
     [`jobs.${CAMPAIGN}.armed`]: true,
     [`jobs.${CAMPAIGN}.schedule`]: '* * * * *',
-    [`jobs.${CAMPAIGN}.options.monitor`]: { on: MONITOR },
-    // The first ring of `init` has two hypervisors, which would be the whole cloud.
-    [`jobs.${CAMPAIGN}.options.rings`]: [{ hypervisors: 1 }, 'all'],
     [`jobs.${CAMPAIGN}.options.ringDays`]: RING_DAYS,
     // From the guide to servers that cannot move.
     site: { name: 'Example Cloud', contact: 'support@example.org' },
     'http.publicUrl': CONSOLE,
     [`jobs.${CAMPAIGN}.options.owners`]: { ask: true, otherwise: 'restart', noticeHours: NOTICE_HOURS },
+    ...(plan.monitor && { [`jobs.${CAMPAIGN}.options.monitor`]: { on: plan.monitor } }),
+    ...plan.edits,
   };
   for (const [path, value] of Object.entries(edits)) document.setIn(path.split('.'), value);
   writeFileSync(file, String(document));

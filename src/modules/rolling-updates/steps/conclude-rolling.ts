@@ -44,7 +44,19 @@ export async function concludeRolling(ctx: Ctx, rolled: Rolled): Promise<void> {
     throw new PermanentError(
       `${reasonsByName((names) => `the requested snapshot ${ctx.options.snapshot} is not in use on ${names}`, onWrongSnapshot)}. Check \`snapshotProbe\` and the report of this run, then start a new run`,
     );
+  assertNoneCutOff(plan.held, prepared);
   await remindOperators(ctx, plan.held, report);
+}
+
+/** The other machines have had their turns, but a script must not take a dead mirror for a success. */
+function assertNoneCutOff(skipped: readonly SkippedMachine[], prepared: NonNullable<Ctx['prepared']>): void {
+  const names = skipped
+    .map(({ name }) => name)
+    .filter((name) => (prepared[name]?.whyUnprepared ?? prepared[name]?.leftOut?.repository) !== undefined);
+  if (names.length > 0)
+    throw new PermanentError(
+      `${formatList(names)} could not get all updates. Repair the repository that the report names, then start a new run`,
+    );
 }
 
 /** Operators hear of a machine that stays unpatched when that begins, and then every week. They know of their own claims. */

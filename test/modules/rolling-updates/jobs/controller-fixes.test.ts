@@ -302,7 +302,7 @@ it.for([
   ['has nothing', {}, /Failed to fetch/],
   ['has a kernel', { kernel: FIXED_KERNEL }, /could not be downloaded/],
 ] as const)(
-  'skips a controller whose dead mirror %s to offer, and does not call it patched',
+  'skips a controller whose dead mirror %s to offer, and fails at the end',
   async ([, offers, why]) => {
     const site = await openSite(undefined, undefined, '14d');
     site.controller.packages = {
@@ -313,7 +313,7 @@ it.for([
 
     const { state, report } = await site.roll({ install: 'all' });
 
-    expect([state, sectionItems(report, 'skipped')]).toEqual(['succeeded', [expect.stringMatching(why)]]);
+    expect([state, sectionItems(report, 'skipped')]).toEqual(['failed', [expect.stringMatching(why)]]);
     expect(sectionCodes(report, 'leftOut')).toEqual(['repository-unreadable']);
   },
 );

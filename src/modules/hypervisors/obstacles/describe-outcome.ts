@@ -39,7 +39,7 @@ export function explainOutcome({
   return reason === undefined ? why : describeOutcomeReason(reason);
 }
 
-/** The result of a repeated check takes the place of the first one. Any other failure keeps its words. */
+/** The result of a repeated check takes the place of the first one. Any other failure keeps its words, followed by what is still broken. */
 export function explainPresentFailure(failure: RebootRecord, check: RepairCheck | undefined): string {
   const { reason } = failure;
   const first = explainOutcome(failure);
@@ -47,7 +47,7 @@ export function explainPresentFailure(failure: RebootRecord, check: RepairCheck 
   // This names the servers that are still off.
   const before = reason?.code === CHECKS_FAILED ? reason.facts.before : undefined;
   if (check.kind === 'healed') return joinClauses('it passes its checks now', before);
-  if (reason?.code !== CHECKS_FAILED) return first;
+  if (reason?.code !== CHECKS_FAILED) return check.kind === 'broken' ? joinClauses(first, check.why) : first;
   if (check.kind === 'fell-back')
     return joinClauses(
       before,

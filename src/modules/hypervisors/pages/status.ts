@@ -35,7 +35,7 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
 
 export function waitingSection(view: FleetView): ReportSection {
   const waiting = groupObstructed(view.hypervisors).filter((group) => isWaitingForOthers(group, view.now));
-  return { key: 'others', title: 'Waiting for others', ...listObstacleItems(waiting, view, briefItem) };
+  return { key: 'others', title: 'Waiting for others', ...listObstacleItems(waiting, view.now, briefItem) };
 }
 
 async function describeLastNight(context: ActionContext, view: FleetView): Promise<string | undefined> {

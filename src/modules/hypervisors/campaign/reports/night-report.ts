@@ -36,7 +36,7 @@ export function describeNight(night: CampaignResult): StructuredReport {
   const { unreached, byOthers } = tally;
   const isUnderWay = stopped === undefined && unreached.length > 0;
   // The first section has the hypervisors that failed on earlier nights. They join tonight's failures.
-  const [earlierFailures, ...obstacleSections] = obstructedSections(tally.obstructed, at, night.zone);
+  const [earlierFailures, ...obstacleSections] = obstructedSections(tally.obstructed, at);
   const harmAfter = ({ name }: RebootOutcome) => findHarmAfterReboot(night, name);
   const sections = [
     campaignSection('attention', [

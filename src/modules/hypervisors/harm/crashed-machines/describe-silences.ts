@@ -102,5 +102,8 @@ export function endOfSilenceMail(
     ...(stalls === undefined ? [] : [stalls]),
     ...closed.map((name) => `The breaker "${name}" is closed again.`),
   ];
-  return operatorMail(site, subject, { headline: sentences.join(' '), sections: [] });
+  const names = formatList(ended.map(({ name }) => name).toSorted(), ended.length);
+  const sections =
+    ended.length > MAX_NAMED ? [{ key: 'machines', title: 'Answering again', text: names }] : [];
+  return operatorMail(site, subject, { headline: sentences.join(' '), sections });
 }

@@ -152,12 +152,7 @@ export function nameWithState({ names, label }: Obstructed): string {
   return `${formatList(names, 3)} ${names.length === 1 ? is : are}`;
 }
 
-/** `zone` says which planned restarts belong to the same night. */
-export function obstructedSections(
-  groups: readonly Obstructed[],
-  now: EpochMs,
-  zone?: string,
-): ReportSection[] {
+export function obstructedSections(groups: readonly Obstructed[], now: EpochMs): ReportSection[] {
   return LABELS.map((label) => {
     const { key, state } = SECTIONS[label];
     const members = withLabel(groups, label);
@@ -166,7 +161,7 @@ export function obstructedSections(
       key,
       state,
       ...(members.some(awaitsRing) && { title }),
-      ...listObstacleItems(members, { now, zone }),
+      ...listObstacleItems(members, now),
     };
   });
 }
@@ -174,11 +169,11 @@ export function obstructedSections(
 /** An item for each group, and a summary if many hypervisors have the same cause. */
 export function listObstacleItems(
   groups: readonly Obstructed[],
-  { now, zone }: { readonly now: EpochMs; readonly zone: string | undefined },
+  now: EpochMs,
   toItem = obstructedItem,
 ): Pick<ReportSection, 'items' | 'summary'> {
   const items = groups.map((group) => toItem(group, now));
-  const { common, others } = findCommonCauses(groups, zone);
+  const { common, others } = findCommonCauses(groups);
   if (common.length === 0) return { items };
   const summary = [
     ...others.map((group) => toItem(group, now)),
@@ -193,12 +188,12 @@ export interface CommonCause extends Obstructed {
 }
 
 /** A hypervisor counts for each of its causes. `others` are the groups that have a rare cause, too. */
-export function findCommonCauses(
-  groups: readonly Obstructed[],
-  zone: string | undefined,
-): { readonly common: CommonCause[]; readonly others: Obstructed[] } {
+export function findCommonCauses(groups: readonly Obstructed[]): {
+  readonly common: CommonCause[];
+  readonly others: Obstructed[];
+} {
   const cases = groups.flatMap((group) => listDecisive(group).map((obstacle) => ({ group, obstacle })));
-  const byCause = Map.groupBy(cases, ({ group, obstacle }) => `${group.label} ${causeKey(obstacle, zone)}`);
+  const byCause = Map.groupBy(cases, ({ group, obstacle }) => `${group.label} ${causeKey(obstacle)}`);
   const causes = Array.from(byCause.values(), (alike): CommonCause => {
     const oldestFirst = alike.toSorted((a, b) => byAge(a.group.unpatchedSince, b.group.unpatchedSince));
     const members = [...new Set(oldestFirst.map(({ group }) => group))];
@@ -215,9 +210,9 @@ function listDecisive({ obstacles }: Obstructed): readonly HypervisorObstacle[] 
   return lasting.length > 0 ? lasting : obstacles;
 }
 
-function causeKey(obstacle: HypervisorObstacle, zone: string | undefined): string {
+function causeKey(obstacle: HypervisorObstacle): string {
   const { code, who, restarts, sharedProblem, sharedCause } = obstacle;
-  if (restarts !== undefined) return `restarts ${nightOf(restarts.from, zone)} ${restarts.lacksRoom}`;
+  if (restarts !== undefined) return `restarts ${restarts.lacksRoom}`;
   return JSON.stringify([code, who, sharedProblem ?? sharedCause]);
 }
 
@@ -266,9 +261,10 @@ function describeRestarts(names: readonly string[], obstacles: readonly Hypervis
   const restarts = obstacles.flatMap((one) => one.restarts ?? []).toSorted((a, b) => a.from - b.from);
   const total = (key: 'servers' | 'unnotified'): number => restarts.reduce((sum, one) => sum + one[key], 0);
   const { from, lacksRoom } = restarts[0]!;
+  const restarted = restarts.every((one) => one.from === from) ? 'restarted' : 'restarted, the first';
   const cause = lacksRoom ? 'there is too little room elsewhere' : 'they cannot be moved';
   return [
-    reportText`${total('servers')} servers on ${names.length} hypervisors will be restarted after ${{ at: from }}, because ${cause}.`,
+    reportText`${total('servers')} servers on ${names.length} hypervisors will be ${restarted} after ${{ at: from }}, because ${cause}.`,
     total('unnotified') === 0
       ? ''
       : `The notice for ${formatCount(total('unnotified'), 'server')} has yet to be delivered.`,

@@ -45,7 +45,7 @@ export function applyForecastToFleet(stored: ParsedForecast, fleet: CurrentFleet
   const sections = withoutEmptySections([
     delaySection(dueMachines, fleet.now),
     ...advice.filter(({ key }) => key !== 'basis'),
-    ...obstructedSections(needingSomebody, fleet.now, fleet.zone),
+    ...obstructedSections(needingSomebody, fleet.now),
     ...advice.filter(({ key }) => key === 'basis'),
   ]);
   const outOfReach = stored.outOfReach?.filter(({ names }) =>

@@ -50,7 +50,7 @@ export function describeCampaignForecast(
     ...describeAdvice(forecast, facts),
     ...describeUnmovableOutlook(forecast.unmovableServers, facts.options),
     ...ownerSections(forecast, facts.owners, facts),
-    ...obstructedSections(needingSomebody, now, zone),
+    ...obstructedSections(needingSomebody, now),
     {
       key: OUT_OF_REACH,
       title: 'No date',

@@ -24,11 +24,11 @@ import { manualOnObstacle } from '../obstacle-manual.ts';
 
 export function obstructedHypervisorNeeds(
   hypervisors: readonly HypervisorStatus[],
-  { now, zone }: Present,
+  { now }: Present,
 ): OperatorNeed[] {
   const urgent = groupObstructed(hypervisors).filter((group) => mustOperatorsAct(group, now));
   const needs = new Map(urgent.map((group) => [group, obstructedNeed(group, now)]));
-  const { common, others } = findCommonCauses(urgent, zone);
+  const { common, others } = findCommonCauses(urgent);
   const summaries = common.map((cause) => ({
     ...obstructedNeed(cause, now),
     lines: describeCause(cause).filter(({ length }) => length > 0),

@@ -34,11 +34,11 @@ function restartsAt(names: string, from: string, lacksRoom: boolean): Obstructed
 }
 
 function summarize(...groups: Obstructed[][]): string[] {
-  const { items = [], summary = items } = listObstacleItems(groups.flat(), { now: SINCE, zone: 'UTC' });
+  const { items = [], summary = items } = listObstacleItems(groups.flat(), SINCE);
   return summary.map(({ subject, text }) => `${subject}: ${formatText(text, 'UTC')}`);
 }
 
-it('gives one line for each night and cause of restarts', () => {
+it('gives one line for each cause of restarts, however many nights they take', () => {
   expect(
     summarize(
       restartsAt('hv1 hv2', '2027-01-14T01:00:00Z', true),
@@ -47,9 +47,8 @@ it('gives one line for each night and cause of restarts', () => {
       restartsAt('hv4 hv5 hv6 hv7', '2027-01-14T22:30:00Z', true),
     ),
   ).toEqual([
-    'hv1, hv2 and hv3: 6 servers on 3 hypervisors will be restarted after Wed 13 Jan 2027 22:30 UTC, because there is too little room elsewhere.',
+    'hv1, hv2, hv3 and 4 more: 14 servers on 7 hypervisors will be restarted, the first after Wed 13 Jan 2027 22:30 UTC, because there is too little room elsewhere.',
     'gpu1, gpu2 and gpu3: 6 servers on 3 hypervisors will be restarted after Wed 13 Jan 2027 22:30 UTC, because they cannot be moved.',
-    'hv4, hv5, hv6 and hv7: 8 servers on 4 hypervisors will be restarted after Thu 14 Jan 2027 22:30 UTC, because there is too little room elsewhere.',
   ]);
 });
 

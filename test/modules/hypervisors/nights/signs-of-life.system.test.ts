@@ -135,6 +135,15 @@ describe('a suspicion', () => {
     expect([site.patched().length, await site.openBreakers()]).toEqual([3, []]);
   });
 
+  it('that blocks a drain asks for a repair of its host, and not for a shutdown of servers', async () => {
+    const site = await openSite(undefined, { hosts: ['hv1'] }, { hosts: 2, serversPerHost: 2 });
+    site.world.state.faults.brokenTunnels = ['hv2'];
+
+    await site.pass(HOUR_MS);
+
+    expect(site.report()).toContain('Find and repair the cause on hv2.');
+  });
+
   it.for(['reboot', 'stop', 'delete'] as const)(
     'frees only the host after a %s of the server',
     async (action) => {

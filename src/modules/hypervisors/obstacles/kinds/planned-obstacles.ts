@@ -1,10 +1,11 @@
 /** The words and next steps for the obstacles that only a plan can find, because they depend on the rest of the cloud. */
 
-import { formatCount } from '../../../../common/format.ts';
+import { formatCount, formatList } from '../../../../common/format.ts';
 import { beginSentence, joinClauses } from '../../../../common/text/sentence.ts';
 import { resetCommand } from '../../../../core/breakers/breakers.ts';
 import { reportText } from '../../../../core/reports/text.ts';
 import { formatExcess, formatHowToRaise } from '../../../openstack/fleet/above-capacity.ts';
+import { targetOfBreaker } from '../../names/breakers.ts';
 import { CAMPAIGN_JOB, REBOOT_JOB } from '../../names/jobs.ts';
 import {
   adviseOnShortage,
@@ -132,13 +133,7 @@ export const PLANNED_OBSTACLES = {
             label: 'To see what that is',
             command: `nightshift why ${unrepaired[0]}`,
           })
-        : byOperator(
-            'Shut down the servers of one of these hypervisors, so that it can be rebooted into another kernel and take the servers of the next.',
-            ...breakers.map((name) => ({
-              label: 'If the kernel is not at fault',
-              command: resetCommand(name),
-            })),
-          ),
+        : adviseOnStoppedTargets(breakers),
   },
   unexplained: {
     label: 'blocked',
@@ -146,3 +141,17 @@ export const PLANNED_OBSTACLES = {
     advise: () => byOperator('To see what would help, start a dry run.'),
   },
 } satisfies ObstacleKinds;
+
+/** Another kernel is no cure for a hypervisor that has a breaker of its own, as for a broken tunnel. */
+function adviseOnStoppedTargets(breakers: readonly string[]) {
+  const suspected = breakers.flatMap((name) => targetOfBreaker(name) ?? []);
+  const resets = breakers.map((name) => ({
+    label: `If ${targetOfBreaker(name) ?? 'the kernel'} is not at fault`,
+    command: resetCommand(name),
+  }));
+  const text =
+    suspected.length > 0
+      ? `Find and repair the cause on ${formatList(suspected, 3)}.`
+      : 'Shut down the servers of one of these hypervisors, so that it can be rebooted into another kernel and take the servers of the next.';
+  return byOperator(text, ...resets);
+}

@@ -109,13 +109,6 @@ it('raises no alarm in thirty further migrations', async () => {
   await expectAllWell();
 });
 
-it('has made Nova store no fault of the paused guest, which works when it is resumed', async () => {
-  expect(sql(`select message from nova.instance_faults where instance_uuid = '${paused.id}';`)).toBe('');
-  await act(paused.id, 'unpause', 'ACTIVE');
-  expect(await listSilent([paused])).toEqual([]);
-  await act(paused.id, 'pause', 'PAUSED');
-});
-
 it('does not call a guest running that stays in its initramfs, and does not keep its host out of service', async () => {
   const group = await createAffinityGroup(BOB);
   const { sound, stuck } = await createGuests(BOB, ['sound', 'stuck'], { host: empty, group });
@@ -159,7 +152,16 @@ async function expectStopAfterOneGuest(fault: HiddenFault, finding: string): Pro
   return victim;
 }
 
+/** Call it after each move of the paused guest. QEMU 7.2 crashes if that migrates again without having run in between. */
+async function expectPausedGuestWell(): Promise<void> {
+  expect(sql(`select message from nova.instance_faults where instance_uuid = '${paused.id}';`)).toBe('');
+  await act(paused.id, 'unpause', 'ACTIVE');
+  expect(await listSilent([paused])).toEqual([]);
+  await act(paused.id, 'pause', 'PAUSED');
+}
+
 async function expectAllWell(): Promise<void> {
+  await expectPausedGuestWell();
   expect([await listSilent(running), await disabled(), site.mailsTo(ALICE.email)]).toEqual([[], {}, []]);
   expect(await site.nightshift('status')).toMatch(CLAIMS.allIsWell);
 }
@@ -172,6 +174,7 @@ async function drain(host: Host): Promise<void> {
     return latest !== undefined && hasEnded(latest) && latest;
   });
   expect(state).toBe('succeeded');
+  await expectPausedGuestWell();
 }
 
 async function requireReboot(host: Host): Promise<void> {

@@ -63,7 +63,7 @@ describe('a kernel that harms arriving guests', () => {
   it('is tried with a guest that has a heartbeat', async () => {
     const site = await openSite({ what: 'guests hang' }, RINGS, { hosts: 2, serversPerHost: 2 });
     for (const server of Object.values(site.world.state.servers))
-      server.lacksBalloon = server.id !== 'web-hv2-1';
+      server.lacksBalloon = server.id !== 'web-hv1-0';
 
     await site.pass(HOUR_MS);
 
@@ -78,12 +78,12 @@ describe('a kernel that harms arriving guests', () => {
   ] as const)('is not tried with a paused guest if %s, but with one that %s', async ([what, other]) => {
     const site = await openSite({ what }, RINGS, { hosts: 2, serversPerHost: 2 });
     for (const server of Object.values(site.world.state.servers))
-      if (server.id === 'web-hv2-1') server.lacksBalloon = other === 'has no balloon';
+      if (server.id === 'web-hv1-0') server.lacksBalloon = other === 'has no balloon';
       else Object.assign(server, { vmState: 'paused', power: 3 });
 
     await site.pass(HOUR_MS);
 
-    expect(site.arrivals().map(({ server }) => server)).toEqual(['web-hv2-1']);
+    expect(site.arrivals().map(({ server }) => server)).toEqual(['web-hv1-0']);
   });
 
   it('gets no third guest while the second shows no sign', async () => {

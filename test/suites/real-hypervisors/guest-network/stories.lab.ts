@@ -36,7 +36,12 @@ beforeAll(async () => {
     hasNeutron: true,
     edits: {
       'jobs.drain-hypervisor': { armed: true },
-      'jobs.reboot-hypervisors.options.owners': { ask: true, otherwise: 'restart', noticeHours: 0.01 },
+      'jobs.reboot-hypervisors.options.owners': {
+        ask: true,
+        otherwise: 'restart',
+        noticeHours: 0.01,
+        gatherMinutes: 0,
+      },
     },
   });
 });
@@ -115,6 +120,11 @@ it('does not call a guest running that stays in its initramfs, and does not keep
   await tell(stuck, 'spoil the next boot');
 
   await requireReboot(empty);
+  // No security update sets a deadline here, so the restart needs consent.
+  for (const { name } of [sound, stuck])
+    await waitUntil(`${name} may be restarted`, () =>
+      site.nightshift('approve', empty, name, '--answer', 'yes'),
+    );
   await waitForConsole(stuck, 'Cannot use the disk');
   await waitUntil(`${empty} is enabled`, async () => !(empty in (await disabled())));
   expect(site.mailsTo(BOB.email).map(flatText).join()).not.toContain('not to have booted');

@@ -36,6 +36,7 @@ beforeAll(async () => {
     hasNeutron: true,
     edits: {
       'jobs.drain-hypervisor': { armed: true },
+      'jobs.reboot-hypervisors.options.waitPollSeconds': 15,
       'jobs.reboot-hypervisors.options.owners': {
         ask: true,
         otherwise: 'restart',

@@ -197,7 +197,10 @@ async function needsReboot(host: Host): Promise<boolean> {
 }
 
 async function waitForReboot(host: Host): Promise<void> {
-  await waitForMail(OPERATORS, new RegExp(`${host} (is|are|and \\w+ are) back in service`));
+  await waitForMail(
+    OPERATORS,
+    new RegExp(`${host} (is|was rebooted and is|are|and \\w+ are) back in service`),
+  );
   expect(await needsReboot(host)).toBe(false);
 }
 

@@ -37,7 +37,12 @@ function withOptions(command: Command): Command {
       'Plays two days of the four main jobs on a simulated cloud, which takes about a minute. In a terminal, it then runs the daemon, whose configuration you can edit and reload. With --feed, --fleet or --jobs, it works on your files instead. Mails are only written to a folder.',
     )
     .option('--seed <n>', 'random seed; the same seed gives the same cloud', integerFrom(0), 7)
-    .option('--hypervisors <n>', 'number of hypervisors', integerFrom(MIN_HYPERVISORS, 99), 24)
+    .option(
+      '--hypervisors <n>',
+      `number of hypervisors, from ${MIN_HYPERVISORS} to 99`,
+      integerFrom(MIN_HYPERVISORS, 99),
+      24,
+    )
     .option('--servers <n>', 'number of servers (default: 13 per hypervisor)', integerFrom(0))
     .option(
       '--pace <n>',

@@ -80,6 +80,6 @@ it("renews the plan after an owner's reply, without waiting for the next campaig
   const [before, atOnce, later] = (await play('an owner replies')).views.map(({ status }) => status);
 
   expect(before).toContain('2 servers will be restarted, starting on Wed 13 Jan');
-  expect(atOnce).toContain('There is no plan yet for hv05');
+  expect(atOnce).toContain('There is no date yet for hv05');
   expect(later).toMatch(/should be done by Mon 18 Jan.*2 servers will be restarted, starting on Mon 18 Jan/);
 });

@@ -35,7 +35,7 @@ function describePlannedRun({ start, hypervisors, undated }: PlannedRun, isDryRu
         ? `No server ${verb} be restarted${undated.length > 0 ? ' there' : ''}.`
         : `${formatCount(servers.length, 'server')} ${verb} be restarted: ${formatList(servers, NAMES_SHOWN)}.`,
     );
-  if (undated.length > 0) sentences.push(`There is no plan yet for ${formatList(undated, NAMES_SHOWN)}.`);
+  if (undated.length > 0) sentences.push(`There is no date yet for ${formatList(undated, NAMES_SHOWN)}.`);
   else if (names.length === 0) sentences.push('The remaining hypervisors are planned for later nights.');
   return joinSentences(sentences);
 }

@@ -113,7 +113,8 @@ it('says what has crashed, what it has stopped, and how to continue', async () =
 
 it('lists the servers of a crashed host while they are down, once the host is back', async () => {
   const site = await openAfterFirstNight();
-  const listDown = async () => (await withLostServerNeeds(site, [])).map(({ command }) => command);
+  const listDown = async () =>
+    (await withLostServerNeeds(site, [], { observed: new Map() })).map(({ command }) => command);
   const guests = site.world.listedOn(site.hv1.host);
   crashHost(site.world, site.hv1, 'reboots');
   await site.watchFor(HOUR_MS);

@@ -9,7 +9,7 @@ import { joinSentences } from '../../../../core/reports/text.ts';
 import { resetStateCommand } from '../../harm/lost-servers/describe-losses.ts';
 import { isStillDown } from '../../harm/lost-servers/still-down.ts';
 import { SERVERS_DOWN } from '../../names/reason.ts';
-import { REBOOTS } from '../../tables/reboots.ts';
+import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import { LOST_SERVERS, type LostServer } from '../../tables/watched-servers.ts';
 
 const NAMES_SHOWN = 5;
@@ -18,15 +18,14 @@ const NAMES_SHOWN = 5;
 export async function withLostServerNeeds(
   engine: Pick<Engine, 'control'>,
   failures: readonly OperatorNeed[],
+  { observed }: Pick<FleetView, 'observed'>,
 ): Promise<OperatorNeed[]> {
-  const lost = await Promise.all(
-    (await lostServerNeeds(engine)).map(async (need) => {
-      const [hypervisor] = need.source!;
-      const failure = failures.find(({ source }) => source?.[0] === hypervisor);
-      const reboot = failure && (await engine.control.row(REBOOTS, hypervisor));
-      return failure && reboot?.reason?.code === SERVERS_DOWN ? withWaitingHost(need, failure) : need;
-    }),
-  );
+  const lost = (await lostServerNeeds(engine)).map((need) => {
+    const [hypervisor] = need.source!;
+    const failure = failures.find(({ source }) => source?.[0] === hypervisor);
+    const isWaitingForServers = observed.get(hypervisor)?.reboot?.reason?.code === SERVERS_DOWN;
+    return failure && isWaitingForServers ? withWaitingHost(need, failure) : need;
+  });
   const shared = new Set(eachNeed(lost));
   return [...failures.filter((failure) => !shared.has(failure)), ...lost];
 }

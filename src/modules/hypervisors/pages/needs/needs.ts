@@ -31,7 +31,7 @@ export async function readHypervisorNeeds(engine: Engine, view: FleetView): Prom
   ]);
   const others = hypervisors.filter(({ name }) => !withOwnCard.has(name));
   return [
-    ...(await withLostServerNeeds(engine, await failedRebootNeeds(engine, failedReboots))),
+    ...(await withLostServerNeeds(engine, await failedRebootNeeds(engine, failedReboots), view)),
     ...crashNeeds(view),
     ...silenceNeeds(view),
     ...(await suspectNeeds(engine)),

@@ -306,15 +306,27 @@ function run(world: World, { of: uuid }: Event): void {
   else if (canComplete) world.plan(totalMs, 'live arrive', uuid);
 }
 
+/** An older QEMU aborts when it hands over disks that it has never activated. */
+const QEMU_10 = 10_000_000;
+
 /** As in Nova, the server is shown on the destination while the migration is still running. */
 function arrive(world: World, { of: uuid }: Event): void {
   const migration = world.migration(uuid);
   const server = world.server(migration.server);
   if (server === undefined || migration.to === null) return;
+  if (server.domain?.hasInactiveDisks && (world.hypervisor(migration.from).qemu ?? USUAL_QEMU) < QEMU_10)
+    return lose(world, { of: uuid });
   world.list(server, migration.to);
   const ailment = ailmentAfterMigration(world, server);
   const cpu = cpuOfGuest(world, server);
-  world.run(server, { host: migration.to, running: true, isMigrated: true, cpu, ailment });
+  world.run(server, {
+    host: migration.to,
+    running: true,
+    isMigrated: true,
+    cpu,
+    ailment,
+    ...(server.vmState === 'paused' && { hasInactiveDisks: true }),
+  });
   server.task = null;
   server.updatedAt = world.now;
   const [from, to] = [world.nameOf(migration.from), world.nameOf(migration.to)];
@@ -346,7 +358,7 @@ function finish(world: World, { of: uuid }: Event): void {
 }
 
 /** The guest has died and runs on neither host. */
-function lose(world: World, { of: uuid }: Event): void {
+function lose(world: World, { of: uuid }: Pick<Event, 'of'>): void {
   const migration = world.migration(uuid);
   const server = world.server(migration.server);
   if (server?.domain == null) return;

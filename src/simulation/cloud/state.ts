@@ -325,6 +325,8 @@ export interface SimulatedServer {
     startedAt?: number;
     /** The guest has come by live migration, and has not booted here. */
     isMigrated?: true;
+    /** It was paused when it came, and has not run since. */
+    hasInactiveDisks?: true;
     /** After a live migration: the CPU features of the host on which it booted. */
     cpu?: readonly string[];
     ailment?: Ailment | undefined;

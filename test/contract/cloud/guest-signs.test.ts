@@ -31,6 +31,10 @@ guestSignsContract(async () => {
     },
     removeBalloon: async () => void Object.assign(guest, { lacksBalloon: true }),
     pause: async () => void Object.assign(guest, { vmState: 'paused', power: 3 }),
+    async moveUntil() {
+      beginLiveMigration(world, guest, null);
+      await pass();
+    },
     runOn: (host, argv) =>
       inProcess.host(host).run(argv, { timeoutMs: MINUTE_MS, signal: new AbortController().signal }),
   };

@@ -18,6 +18,8 @@ export interface GuestSide {
   restartIntoInitramfs(): Promise<void>;
   removeBalloon(): Promise<void>;
   pause(): Promise<void>;
+  /** Live-migrates it to any host, until it has this status. */
+  moveUntil(status: string): Promise<void>;
   /** Lets so much of the cloud's time pass. */
   pass(ms: number): Promise<void>;
   runOn(hypervisor: string, argv: readonly string[]): Promise<Pick<CommandResult, 'exit' | 'stdout'>>;
@@ -70,6 +72,20 @@ export function guestSignsContract(open: () => Promise<GuestSide>): void {
     await side.pause();
     expect(await side.cloud.arePortsActive(side.id)).toBe(true);
     await expect(side.cloud.diagnostics(side.id)).rejects.toMatchObject({ status: 409 });
+  });
+
+  it('a paused guest survives one live migration, which its record shows, and is lost in the second', async () => {
+    const side = await open();
+    const read = () => side.cloud.server(side.id);
+    await side.pause();
+    expect(await read()).not.toHaveProperty('wasMovedWhilePaused');
+
+    await side.moveUntil('PAUSED');
+    expect(await read()).toMatchObject({ status: 'PAUSED', wasMovedWhilePaused: true });
+
+    await side.pass(BEAT_MS);
+    await side.moveUntil('ERROR');
+    expect(await read()).toMatchObject({ status: 'ERROR' });
   });
 }
 

@@ -13,6 +13,8 @@ export type ServerCause =
   | { readonly code: 'unconfirmed-resize' }
   /** It would have to be stopped or migrated cold, and Nova refuses both for a paused server. */
   | { readonly code: 'paused'; readonly way: Interruption; readonly says: string }
+  /** QEMU activates the disks of a migrated guest only when it runs. Before version 10, it aborts if they move again first. */
+  | { readonly code: 'moved-while-paused' }
   /** `devices` are those of `Server.pinned`. `noColdMigration`: why the cold migration that it asks for is impossible. */
   | { readonly code: 'device'; readonly devices: readonly string[]; readonly noColdMigration?: string }
   /** Its server group allows no other hypervisor, however much room there is. */
@@ -56,3 +58,6 @@ export const KEEPS_FAILING = 'live migration keeps failing';
 
 /** With this text in the option `movable`, a site says that Nightshift's user can read these secrets. Never reword it. */
 export const VTPM_SECRET = 'secret of a vTPM';
+
+/** With this text in the option `movable`, a site says that its QEMU survives a further move. Never reword it. */
+export const MOVED_WHILE_PAUSED = 'paused since its last migration';

@@ -44,6 +44,7 @@ const CODES_BY_PLACE: Readonly<Record<ManualPlace, readonly ObstacleCode[]>> = {
     'unconfirmed-resize',
     'resized-away',
     'paused',
+    'moved-while-paused',
     'group',
   ],
   'docs/guides/gpu-nodes.md#live-migrations-that-fail': ['keeps-failing', 'drain-failed', 'no-departures'],

@@ -1,7 +1,7 @@
 /** Nova's record of a server's actions: who requested them, and why a migration or a start failed. */
 import { z } from 'zod';
 import type { ServerAction } from '../fleet/cloud.ts';
-import { unlessGone } from './error.ts';
+import { OpenStackError, unlessGone } from './error.ts';
 import type { Session } from './session.ts';
 import { utc } from './time.ts';
 
@@ -12,6 +12,8 @@ const Actions = z.object({
       request_id: z.string(),
       user_id: z.string().nullish(),
       start_time: z.string().nullish(),
+      /** `Error` if the action has failed. */
+      message: z.string().nullish(),
     }),
   ),
 });
@@ -30,12 +32,19 @@ const Action = z.object({
   }),
 });
 
+type ActionRows = z.infer<typeof Actions>['instanceActions'];
+
 /** Newest first. Empty if Nova has no record of the server. */
-export async function listActions(session: Session, serverId: string): Promise<ServerAction[]> {
+async function listRows(session: Session, serverId: string): Promise<ActionRows> {
   const path = `/servers/${serverId}/os-instance-actions`;
   const all = await unlessGone(session({ service: 'compute', method: 'GET', path }, Actions));
+  return all?.instanceActions ?? [];
+}
+
+export async function listActions(session: Session, serverId: string): Promise<ServerAction[]> {
+  const rows = await listRows(session, serverId);
   const self = await session.userId();
-  return (all?.instanceActions ?? []).map(({ action, request_id: id, user_id: by, start_time: at }) => ({
+  return rows.map(({ action, request_id: id, user_id: by, start_time: at }) => ({
     id,
     action,
     ours: self !== undefined && by === self,
@@ -50,15 +59,25 @@ export async function readWhyActionFailed(
   serverId: string,
   kinds: readonly string[],
 ): Promise<string | undefined> {
-  const path = `/servers/${serverId}/os-instance-actions`;
-  // Newest first.
-  const all = await unlessGone(session({ service: 'compute', method: 'GET', path }, Actions));
-  const latest = all?.instanceActions.find(({ action }) => kinds.includes(action));
+  const latest = (await listRows(session, serverId)).find(({ action }) => kinds.includes(action));
   if (latest === undefined) return undefined;
-  const of = `${path}/${latest.request_id}`;
-  const found = await unlessGone(session({ service: 'compute', method: 'GET', path: of }, Action));
+  const path = `/servers/${serverId}/os-instance-actions/${latest.request_id}`;
+  const found = await unlessGone(session({ service: 'compute', method: 'GET', path }, Action));
   // Newest first, so the innermost error comes first. The conductor's, which comes last, says little.
   const events = found?.instanceAction.events ?? [];
   const cause = events.find(({ result, details }) => result === 'Error' && details);
   return cause?.details?.trim();
+}
+
+/** Whether a paused server has been live-migrated since its pause. Without the right to see that, it may have been. */
+export async function wasMovedWhilePaused(session: Session, serverId: string): Promise<boolean> {
+  try {
+    const latest = (await listRows(session, serverId)).find(
+      ({ action, message }) => !message && (action === 'pause' || action === 'live-migration'),
+    );
+    return latest?.action === 'live-migration';
+  } catch (error) {
+    if (error instanceof OpenStackError && error.status === 403) return true;
+    throw error;
+  }
 }

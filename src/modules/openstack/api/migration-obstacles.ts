@@ -9,6 +9,7 @@ export interface Attachments {
   /** Custom resource classes in its flavor that stand for devices. */
   readonly deviceClasses?: readonly string[];
   readonly hasShares?: boolean;
+  readonly wasMovedWhilePaused?: true;
   /** From Glance, or from Cinder for a boot volume. */
   readonly image?: ImageProperties;
 }

@@ -87,6 +87,8 @@ export interface Server {
   readonly poweredOff?: true;
   /** Only for status ACTIVE: its hypervisor last reported that its domain is paused. Nova does nothing about that. */
   readonly isGuestPaused?: true;
+  /** Only for status PAUSED: it has not run since its last live migration. */
+  readonly wasMovedWhilePaused?: true;
   readonly size: Resources;
   /** As it was when the server got it. `vcpus` are those that the guest sees. Absent while its cell is down. */
   readonly flavor?: { readonly name: string; readonly vcpus: number };

@@ -1,6 +1,8 @@
 /** A drain gets past each kind of server that cannot be live-migrated, with the real clients on the simulator. */
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Json } from '../../../../src/core/engine/job.ts';
+import { beginLiveMigration } from '../../../../src/simulation/cloud/live-migration.ts';
+import { unpauseServer } from '../../../../src/simulation/cloud/servers.ts';
 import type { SimulatedServer } from '../../../../src/simulation/cloud/state.ts';
 import { leaveResizeUnconfirmed, putInError, putInRescue } from '../../../../src/simulation/cloud/untidy.ts';
 import type { World } from '../../../../src/simulation/cloud/world.ts';
@@ -179,5 +181,40 @@ describe('a hypervisor above its capacity', () => {
     site.raise(ratio);
     site.world.server('locked')!.locked = false;
     expect([await site.campaign(), site.locateServer('a')]).toEqual([undefined, 'active on hv2']);
+  });
+});
+
+describe('a server that has been paused since its last migration', () => {
+  async function openWithPausedServer() {
+    const site = await openSite({ nap: () => {} });
+    const nap = site.world.server('nap')!;
+    for (const vmState of ['active', 'paused']) {
+      beginLiveMigration(site.world, Object.assign(nap, { vmState }), null);
+      await site.pass(HOUR_MS / 4);
+    }
+    return { ...site, nap };
+  }
+
+  it('stays where it is until its owner has unpaused it', async () => {
+    const site = await openWithPausedServer();
+
+    await site.ask();
+    const mail = (await site.mails()).find(({ to }) => to.includes(OWNER));
+    expect(site.locateServer('nap')).toBe('paused on hv1');
+    expect(mail?.text).toContain('openstack server unpause nap');
+    unpauseServer(site.world, site.nap);
+
+    expect(await site.finish()).toMatchObject({ verdict: 'done' });
+    expect(site.locateServer('nap')).toBe('active on hv2');
+  });
+
+  it('moves at a site that vouches for its QEMU', async () => {
+    const site = await openWithPausedServer();
+    for (const host of Object.values(site.world.state.hypervisors)) host.qemu = 10_000_000;
+
+    await site.start({ movable: ['paused since its last migration'] });
+    await site.finish();
+
+    expect(site.locateServer('nap')).toBe('paused on hv2');
   });
 });

@@ -119,6 +119,11 @@ export const DRAINS = [
   ),
   ...mutantsOf(
     'src/modules/hypervisors/obstacles/servers/drain-policy.ts',
+    ['test/modules/hypervisors/nights/ways-out.test.ts'],
+    [['a paused server is moved twice', 'server.wasMovedWhilePaused &&', 'false &&']],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/obstacles/servers/drain-policy.ts',
     ['test/modules/hypervisors/nights/repairs.test.ts'],
     [['a locked server is moved because it is stopped', "if (server.locked) return 'is locked';", '']],
   ),

@@ -33,6 +33,7 @@ guestSignsContract(async () => {
     },
     removeBalloon: () => tell(guest, 'remove the balloon'),
     pause: () => act(guest.id, 'pause', 'PAUSED'),
+    moveUntil: (status) => act(guest.id, 'os-migrateLive', status, { host: null, block_migration: 'auto' }),
     runOn: async (host, argv) => ({ exit: 0, stdout: await runAsRoot(host, argv.map(shellQuote).join(' ')) }),
   };
 });

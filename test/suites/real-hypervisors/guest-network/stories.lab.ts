@@ -81,7 +81,14 @@ it('reboots both hosts with no alarm, and counts the guests whose signs it has s
   expect(report).toMatch(/5 of 6 servers .* showed signs of life; 1 has none/);
   expect(await listGuestsOn(full)).toEqual([]);
   expect(listAlarms()).toEqual([]);
+});
+
+it('does not move the paused guest again until it has run', async () => {
+  const answer = await site.nightshift('drain', full, '--reason', 'test').catch(String);
+
+  expect(answer.replaceAll(/\s+/g, ' ')).toContain('paused since its last migration');
   await expectAllWell();
+  expect(await cloud.server(paused.id)).not.toHaveProperty('wasMovedWhilePaused');
 });
 
 it.for([
@@ -163,7 +170,7 @@ async function expectStopAfterOneGuest(fault: HiddenFault, finding: string): Pro
   return victim;
 }
 
-/** Call it after each move of the paused guest. QEMU 7.2 crashes if that migrates again without having run in between. */
+/** Its owner lets the paused guest run for a moment, which Nightshift asks for before it moves that guest again. */
 async function expectPausedGuestWell(): Promise<void> {
   expect(sql(`select message from nova.instance_faults where instance_uuid = '${paused.id}';`)).toBe('');
   await act(paused.id, 'unpause', 'ACTIVE');

@@ -249,6 +249,7 @@ const WHY_RESTARTED: ReadonlyMap<string, string> = new Map([
   ['device', 'It has a GPU or a similar device.'],
   ['group', 'Its server group forbids moving it.'],
   ['keeps-failing', 'Our attempts to move it have failed.'],
+  ['moved-while-paused', 'We cannot move it again unless you unpause it.'],
   ['above-capacity', 'Its machine is overbooked.'],
   ['no-room', 'We have no room for it elsewhere.'],
   ['spare', 'Only if we run out of room.'],

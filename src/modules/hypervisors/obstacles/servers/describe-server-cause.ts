@@ -3,7 +3,12 @@
 import { formatList } from '../../../../common/format.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import { formatObstacles, nameDevice } from '../../../openstack/fleet/pinned.ts';
-import { KEEPS_FAILING, type ServerCause, VTPM_SECRET } from '../../names/server-cause.ts';
+import {
+  KEEPS_FAILING,
+  MOVED_WHILE_PAUSED,
+  type ServerCause,
+  VTPM_SECRET,
+} from '../../names/server-cause.ts';
 
 interface CauseInWords {
   /** Continues the name of the server: "is locked". */
@@ -73,6 +78,15 @@ export function describeServerCause(cause: ServerCause): CauseInWords {
         who: 'owner',
         nextStep: 'Unpause the server.',
         command: 'openstack server unpause',
+      };
+    case 'moved-while-paused':
+      return {
+        problem: 'has been paused since its last migration, so another one could crash it',
+        label: MOVED_WHILE_PAUSED,
+        who: 'owner',
+        nextStep: 'Unpause the server. It can be paused again at once.',
+        command: 'openstack server unpause',
+        setting: `With QEMU 10 or newer, add "${MOVED_WHILE_PAUSED}" to the option movable instead.`,
       };
     case 'device': {
       const devices = formatList(cause.devices.map(withArticle));

@@ -10,6 +10,7 @@ import { type InProject, isInProject } from '../../../openstack/fleet/projects.t
 import {
   type BlockingFacts,
   KEEPS_FAILING,
+  MOVED_WHILE_PAUSED,
   type ServerCause,
   VTPM_SECRET,
 } from '../../names/server-cause.ts';
@@ -83,7 +84,14 @@ export type DrainDecision =
 /** What the policy reads of a server. `metadata`, `projectId`, `name` and `tags` determine the owner's preference. Without them there is none. */
 export type PolicySubject = Pick<
   Server,
-  'status' | 'task' | 'poweredOff' | 'locked' | 'pinned' | 'pinnedBy' | 'coldMigration'
+  | 'status'
+  | 'task'
+  | 'poweredOff'
+  | 'wasMovedWhilePaused'
+  | 'locked'
+  | 'pinned'
+  | 'pinnedBy'
+  | 'coldMigration'
 > &
   Partial<Pick<Server, 'id' | 'metadata' | 'name' | 'tags' | 'flavor'> & InProject>;
 
@@ -244,8 +252,8 @@ function whyNotCold(
 }
 
 /**
- * Returns what ties the server to its hypervisor, whatever its state and its drain policy are: a device, a server
- * group, or a live migration that keeps failing.
+ * Returns what ties the server to its hypervisor, whatever its drain policy is: a device, a server group, or a live
+ * migration that would crash it or keeps failing.
  */
 export function findTie(server: PolicySubject, policy: DrainPolicy): ServerCause | undefined {
   const { serversThatKeepFailing = [], groupTies = {} } = policy;
@@ -254,6 +262,8 @@ export function findTie(server: PolicySubject, policy: DrainPolicy): ServerCause
   if (devices.length > 0) return { code: 'device', devices };
   const tie = groupTies[id];
   if (tie !== undefined) return { code: 'group', ...tie };
+  if (server.wasMovedWhilePaused && appliesAtSite(MOVED_WHILE_PAUSED, policy))
+    return { code: 'moved-while-paused' };
   const keepsFailing = serversThatKeepFailing.includes(id) && appliesAtSite(KEEPS_FAILING, policy);
   return keepsFailing ? { code: 'keeps-failing', message: policy.failures?.[id]?.message } : undefined;
 }

@@ -56,6 +56,11 @@ const REQUESTS: Partial<Record<ServerCause['code'], Request>> = {
     subcommands: ['unrescue'],
   },
   paused: { action: 'unpause', text: 'We cannot shut down a paused server.', subcommands: ['unpause'] },
+  'moved-while-paused': {
+    action: 'unpause',
+    text: 'We can safely move a paused server only once, unless it runs in between. You can pause it again at once.',
+    subcommands: ['unpause'],
+  },
   'policy-ask': ALLOW_MOVE,
   'policy-invalid': ALLOW_MOVE,
   device: SHUTDOWN,

@@ -152,6 +152,7 @@ const OWNER_CAN_FIX: ReadonlySet<ServerCause['code']> = new Set([
   'in-error',
   'in-rescue',
   'unconfirmed-resize',
+  'moved-while-paused',
   'policy-ask',
 ]);
 

@@ -84,9 +84,9 @@ it('reboots both hosts with no alarm, and counts the guests whose signs it has s
 });
 
 it('does not move the paused guest again until it has run', async () => {
-  const answer = await site.nightshift('drain', full, '--reason', 'test').catch(String);
+  const answer = await site.nightshift('drain', full, '--reason', 'test', '--exec', 'true').catch(String);
 
-  expect(answer.replaceAll(/\s+/g, ' ')).toContain('paused since its last migration');
+  expect.soft(answer.replaceAll(/\s+/g, ' ')).toContain('paused since its last migration');
   await expectAllWell();
   expect(await cloud.server(paused.id)).not.toHaveProperty('wasMovedWhilePaused');
 });

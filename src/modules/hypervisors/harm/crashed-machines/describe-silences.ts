@@ -10,6 +10,8 @@ import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { kernelBreaker } from '../breakers/reboot-breakers.ts';
 import type { MachineSilence } from './crashes.ts';
 
+/** Enough for the hosts behind one switch. */
+const MAX_IN_ALL_CLEAR = 50;
 const MAX_NAMED = 3;
 const MAX_LISTED = 20;
 
@@ -102,7 +104,7 @@ export function endOfSilenceMail(
     ...(stalls === undefined ? [] : [stalls]),
     ...closed.map((name) => `The breaker "${name}" is closed again.`),
   ];
-  const names = formatList(ended.map(({ name }) => name).toSorted(), ended.length);
+  const names = formatList(ended.map(({ name }) => name).toSorted(), MAX_IN_ALL_CLEAR);
   const sections =
     ended.length > MAX_NAMED ? [{ key: 'machines', title: 'Answering again', text: names }] : [];
   return operatorMail(site, subject, { headline: sentences.join(' '), sections });

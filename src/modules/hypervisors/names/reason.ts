@@ -94,9 +94,10 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
   readonly 'updates-unknown': { readonly finding: string };
   /** Its boot loader starts this kernel, although a newer one is installed. */
   readonly 'kernel-pinned': { readonly kernel: string };
-  /** A hold, a version lock or `exclude` keeps its new kernel back. */
-  /** With `drivers`, only these packages are held back, and not the kernel itself. */
+  /** A hold, a version lock or `exclude` keeps its new kernel back, or only these `drivers`. */
   readonly 'kernel-held': { readonly drivers?: readonly string[] | undefined };
+  /** The same for other components that a reboot puts into effect, such as QEMU. */
+  readonly 'update-held': { readonly components: readonly string[] };
   /** Its updates belong to a later minor release of its distribution, to which campaigns may not upgrade it. */
   readonly 'new-release': { readonly release: string };
   /** These servers cannot leave, and will be restarted in place because its deadline is near. */

@@ -13,7 +13,12 @@ const CODES_BY_PLACE: Readonly<Record<ManualPlace, readonly ObstacleCode[]>> = {
   'docs/concepts.md#dry-runs-and-arming': ['not-armed'],
   'docs/concepts.md#windows-and-schedules': ['window'],
   'docs/normal-week.md#how-do-i-drain-a-hypervisor-to-swap-a-disk': ['in-maintenance'],
-  'docs/jobs/reboot-hypervisors.md#install-updates': ['updates-unknown', 'kernel-held', 'new-release'],
+  'docs/jobs/reboot-hypervisors.md#install-updates': [
+    'updates-unknown',
+    'kernel-held',
+    'update-held',
+    'new-release',
+  ],
   'docs/jobs/reboot-hypervisors.md#will-the-deadline-be-met': ['out-of-reach'],
   'docs/guides/troubleshoot.md#a-hypervisor-is-still-disabled': ['reboot-failed'],
   'docs/guides/troubleshoot.md#a-campaign-makes-plans-but-changes-nothing': [

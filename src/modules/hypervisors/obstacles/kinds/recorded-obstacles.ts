@@ -106,6 +106,12 @@ export const RECORDED_OBSTACLES = {
         `Remove the hold, pin, exclude or version lock${drivers ? '' : ', or install the metapackage of the kernel'}.`,
       ),
   },
+  'update-held': {
+    label: 'blocked',
+    describe: ({ components }) =>
+      `its package manager is holding an update of ${formatList(components)} back`,
+    advise: () => byOperator('Remove the hold, pin, exclude or version lock.'),
+  },
   'new-release': {
     label: 'blocked',
     describe: ({ release }) =>

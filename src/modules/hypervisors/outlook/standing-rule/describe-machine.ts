@@ -25,7 +25,9 @@ export function describeMachine(machine: MachineUnderRule, dueDates: readonly Du
     ...describeDeadlineOf(update, machine, dueDates),
   ]);
   // These obstacles only repeat what has been said about the update.
-  const others = obstacles.filter(({ code }) => code !== 'kernel-held' && code !== 'kernel-pinned');
+  const others = obstacles.filter(
+    ({ code }) => !['kernel-held', 'update-held', 'kernel-pinned'].includes(code),
+  );
   sentences.push(...describeObstacles(others));
   if (isController && obstacles.length === 0 && openUpdates.some(({ comesWithReboot }) => comesWithReboot))
     sentences.push(`The job ${ROLL_SERVICES_JOB} updates and reboots controllers.`);

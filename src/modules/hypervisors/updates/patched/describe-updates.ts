@@ -7,7 +7,7 @@ import type { PackageRole, UpdateStatus } from '../../tables/updates.ts';
 import { FRESH_LISTS_SECONDS, refreshFailed } from '../required-fixes/missing-fix.ts';
 import { isStale } from './compare-with-offer.ts';
 
-const ROLE_NAMES: Readonly<Record<PackageRole, string>> = {
+export const ROLE_NAMES: Readonly<Record<PackageRole, string>> = {
   kernel: 'the kernel',
   qemu: 'QEMU',
   libvirt: 'libvirt',

@@ -17,6 +17,7 @@ import { roleOn } from '../package-managers/package-roles.ts';
 import { packagesNamed } from '../required-fixes/advisory-packages.ts';
 import { listRequiredVersions } from '../required-fixes/judge-fix.ts';
 import { refreshFailed } from '../required-fixes/missing-fix.ts';
+import { ROLE_NAMES } from './describe-updates.ts';
 
 /**
  * The updates that the option `install` installs. Held packages, and kernels that are not allowed, are left out. So are
@@ -101,5 +102,7 @@ export function whyNoUpdates(status: UpdateStatus, rules: UpdateRules): Reason |
   if (heldBackRoles.includes('kernel'))
     return { code: 'kernel-held', facts: { drivers: status.heldDrivers } };
   const finding = whyNotListed ?? (refreshFailure && refreshFailed(refreshFailure));
-  return finding ? { code: 'updates-unknown', facts: { finding } } : undefined;
+  if (finding) return { code: 'updates-unknown', facts: { finding } };
+  const components = heldBackRoles.map((role) => ROLE_NAMES[role]);
+  return components.length > 0 ? { code: 'update-held', facts: { components } } : undefined;
 }

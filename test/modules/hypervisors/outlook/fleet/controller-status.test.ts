@@ -73,6 +73,12 @@ it.each<[string, Changes, string, string]>([
   ['Ceph cannot spare', { answer: { blockedByRole: 'Ceph is degraded' } }, 'blocked', 'host-role'],
   ['holds its kernel back', { answer: pending({ held: ['kernel'] }) }, 'needs-update', 'kernel-held'],
   [
+    'holds its microcode back',
+    { answer: pending({ roles: ['microcode'], held: ['microcode'] }) },
+    'needs-update',
+    'update-held',
+  ],
+  [
     'gets no updates',
     { answer: pending(), options: { install: undefined } },
     'needs-update',

@@ -27,7 +27,12 @@ import { openNetwork } from './network.ts';
 
 type Settings = Readonly<Record<string, Json>>;
 
+const THIS_VERSION = { openInstallation, openSimulatedDaemon };
+export type Product = typeof THIS_VERSION;
+
 interface Layout {
+  /** It runs the site until the first `reload`. */
+  readonly earlierRelease?: Product | undefined;
   readonly hosts?: number;
   readonly serversPerHost?: number;
   /** The times of the window `nightly`. */
@@ -50,7 +55,8 @@ const START = Date.UTC(2027, 0, 12, 22);
 const TURN_MS = 5 * MINUTE_MS;
 
 /** The hypervisors are hv1, hv2 and so on, and the servers of hv1 are web-hv1-0, web-hv1-1 and so on. */
-export async function openDaemonSite({ hosts = 4, serversPerHost = 1, window, jobs, ownJobs = {} }: Layout) {
+export async function openDaemonSite(layout: Layout) {
+  const { hosts = 4, serversPerHost = 1, window, jobs, ownJobs = {} } = layout;
   const testBed = await openTestBed({ durable: true });
   const redis = testBed.redis.connect();
   // No machine loses its power here, and waiting for the disk would take most of the time.
@@ -103,16 +109,16 @@ export async function openDaemonSite({ hosts = 4, serversPerHost = 1, window, jo
     mails.push({ ...mail, at: world.now });
   }
 
-  async function startDaemon() {
+  async function startDaemon(product = THIS_VERSION) {
     const path = join(stateDir, 'nightshift.yaml');
     writeFileSync(path, JSON.stringify(settings));
-    const { installation, ...daemon } = await openSimulatedDaemon({
+    const { installation, ...daemon } = await product.openSimulatedDaemon({
       world,
       cloud,
       host: network.host,
       adaptEngine: () => ({ around, mostLosses: 1000 }),
       install: (surroundings) =>
-        openInstallation({
+        product.openInstallation({
           path,
           logTo: { write: () => {} },
           surroundings: {
@@ -124,7 +130,7 @@ export async function openDaemonSite({ hosts = 4, serversPerHost = 1, window, jo
     return { ...installation, ...daemon };
   }
 
-  let daemon = await startDaemon();
+  let daemon = await startDaemon(layout.earlierRelease);
   onTestFinished(async () => {
     await daemon.close();
     await testBed.close();

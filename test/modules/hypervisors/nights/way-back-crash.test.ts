@@ -10,5 +10,5 @@ const POINTS: readonly KillPoint[] = [
 ];
 
 it.for(ALL_STORIES)(STORY_TITLE, (story) =>
-  playRepair(story, POINTS[ALL_STORIES.indexOf(story) % POINTS.length]),
+  playRepair(story, { killPoint: POINTS[ALL_STORIES.indexOf(story) % POINTS.length] }),
 );

@@ -7,14 +7,14 @@ import { uncordon } from '../../../../src/simulation/cloud/cordon.ts';
 import type { RebootFault } from '../../../../src/simulation/cloud/faults.ts';
 import { HostPackageState } from '../../../../src/simulation/cloud/hosts/packages.ts';
 import { cutPower, powerOn } from '../../../../src/simulation/cloud/power.ts';
-import { type KillPoint, openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
+import { type KillPoint, openDaemonSite, type Product } from '../../../support/campaigns/daemon-site.ts';
 
 export const KERNEL = '6.1.0-30-amd64';
 export const NEWER_KERNEL = '6.1.0-31-amd64';
 export const KIM = { by: 'kim', why: 'repaired' };
 
 /** The campaign at 22:30 is to install `KERNEL` on hv1, whose servers cannot move. */
-export async function openRepairSite(more: Record<string, Json> = {}) {
+export async function openRepairSite(more: Record<string, Json> = {}, earlierRelease?: Product) {
   const options = {
     install: 'needed',
     allow: { stop: true },
@@ -25,7 +25,7 @@ export async function openRepairSite(more: Record<string, Json> = {}) {
   const jobsFor = (hosts: string[]) => ({
     'reboot-hypervisors': { armed: true, schedule: '30 22 * * *', options: { ...options, hosts } },
   });
-  const site = await openDaemonSite({ hosts: 2, serversPerHost: 2, jobs: jobsFor(['hv1']) });
+  const site = await openDaemonSite({ hosts: 2, serversPerHost: 2, jobs: jobsFor(['hv1']), earlierRelease });
   const { world } = site;
   const [hv1, hv2] = [world.named('hv1'), world.named('hv2')];
   const offer = (kernel: string) => {
@@ -140,9 +140,13 @@ export const ALL_STORIES = [
 
 export const STORY_TITLE = 'a host that %s and %s, followed by %s';
 
-/** Returns on the morning after the failure. */
-export async function openFailedSite(failure: Story[0], options?: Record<string, Json>): Promise<RepairSite> {
-  const site = await openRepairSite(options);
+/** Returns on the morning after the failure, when an `earlierRelease` has been upgraded. */
+export async function openFailedSite(
+  failure: Story[0],
+  options?: Record<string, Json>,
+  earlierRelease?: Product,
+): Promise<RepairSite> {
+  const site = await openRepairSite(options, earlierRelease);
   FAILURES[failure](site);
   await site.skip(11 * HOUR_MS);
   await site.includeAllHosts();
@@ -150,8 +154,11 @@ export async function openFailedSite(failure: Story[0], options?: Record<string,
   return site;
 }
 
-export async function playRepair([failure, repair, act]: Story, killPoint?: KillPoint): Promise<void> {
-  const site = await openFailedSite(failure);
+export async function playRepair(
+  [failure, repair, act]: Story,
+  { killPoint, earlierRelease }: { killPoint?: KillPoint; earlierRelease?: Product } = {},
+): Promise<void> {
+  const site = await openFailedSite(failure, {}, earlierRelease);
   const { hv1, hv2, world } = site;
   const stops = [`kernel ${KERNEL}`, 'reboot-hypervisors'];
   const [oldKernel, runningBefore] = [hv2.boot.kernel, site.countRunning()];

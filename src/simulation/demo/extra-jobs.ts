@@ -57,7 +57,7 @@ export async function readSiteJobs(path: string): Promise<SiteJobs> {
   const jobs = await loadSiteJobs(folder);
   return {
     folder,
-    names: [...jobs.keys()],
+    names: [...jobs.keys()].toSorted(),
     hosts: inventHosts([...jobs.values()].flatMap(({ source }) => source ?? [])),
     hidden: [...(await ownJobs()).keys()].filter((name) => !LISTED.includes(name)),
   };

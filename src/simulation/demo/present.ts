@@ -1,6 +1,7 @@
 /** Hands the simulated cloud over to the ordinary daemon, on the real clock and with the visitor's configuration. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { PermanentError } from '../../common/errors.ts';
 import { actionContext } from '../../core/actions/action.ts';
 import { SHOW_STATUS } from '../../core/actions/status.ts';
 import { Daemon } from '../../core/cli/daemon.ts';
@@ -46,6 +47,7 @@ export async function openPresent(demo: Demo): Promise<Present> {
     ...clients,
     forRun: (run) => ({
       ...clients.forRun(run),
+      http: refuseHttp,
       whyNotSimulated: (host, argv) => whyNotSimulated(world, host, argv),
     }),
   });
@@ -68,6 +70,13 @@ async function startDaemon(options: OpenOptions): Promise<Pick<Present, 'daemon'
     await daemon.close();
     throw error;
   }
+}
+
+/** A job in TypeScript needs the answer, so its request cannot be left out like a step in YAML. */
+async function refuseHttp(): Promise<never> {
+  throw new PermanentError(
+    'the demo sends no HTTP requests, so try this job in a job test or with your own configuration',
+  );
 }
 
 /** The visitor may have added a relay in an earlier demo, whose owners did not exist. */

@@ -30,6 +30,15 @@ steps:
 finally:
   - { name: tidy, script: rm /tmp/dump }
 `;
+const CALLING_JOB = `import { defineJob, z } from 'nightshift';
+export default defineJob({
+  summary: 'Call a service',
+  options: z.object({ url: z.string() }),
+  async run(ctx) {
+    const call = { method: 'GET', url: ctx.options.url };
+    await ctx.step('call', { effect: 'read' }, ({ signal }) => ctx.http(call, { signal, timeoutMs: 5000 }));
+  },
+});`;
 const { home, demo, demoOnTerminal } = demos();
 const config = join(home, 'demo/nightshift.yaml');
 const nightshift = (...args: string[]) =>
@@ -133,6 +142,7 @@ describe.skipIf(!existsSync('/usr/bin/script'))('a visitor with the files of the
     let connections = 0;
     using real = await listenLocally(createServer().on('connection', () => (connections += 1)));
     save('own/backup.yaml', ownJob(`http://127.0.0.1:${real.port}/`));
+    save('own/call.ts', CALLING_JOB);
     await running.interrupt();
     running = demoOnTerminal('--jobs', join(home, 'own'));
     await running.says(/run backup --go --follow[^]*jobs\/backup\/runs/);
@@ -151,6 +161,13 @@ describe.skipIf(!existsSync('/usr/bin/script'))('a visitor with the files of the
       'show',
       'tidy',
     ]);
+  });
+
+  it('sends no request from a job in TypeScript either', async () => {
+    const { exit, out } = await nightshift('-c', config, 'run', 'call', '-o', `url=${url}`, '--follow');
+
+    expect(exit, out).toBe(1);
+    expect(out).toContain('demo sends no HTTP requests');
   });
 
   it('has the fleet patched by a new start, which keeps the edits and the jobs', async () => {

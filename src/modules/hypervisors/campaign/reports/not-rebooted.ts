@@ -3,7 +3,8 @@
 import { formatCount } from '../../../../common/format.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import { formatText, joinSentences } from '../../../../core/reports/text.ts';
-import { awaitsRing, type Obstructed } from '../../outlook/fleet/obstructed.ts';
+import { awaitsRing } from '../../outlook/fleet/hypervisor-status.ts';
+import type { Obstructed } from '../../outlook/fleet/obstructed.ts';
 import type { NotRebooted } from '../../tables/nights.ts';
 import type { CampaignResult } from '../campaign-result.ts';
 import { tallyNight, WHY_CLEARED } from './night-tally.ts';
@@ -31,7 +32,7 @@ export function listNotRebooted(night: CampaignResult): NotRebooted[] {
     ...obstructed.map(({ names, label, obstacles }) => ({
       names,
       state: STATES[label] ?? 'skipped',
-      ...(awaitsRing({ names, label, obstacles }) && { awaitsRing: true as const }),
+      ...(awaitsRing({ label, obstacles }) && { awaitsRing: true as const }),
       why: formatText(joinSentences(obstacles.map(({ cause }) => cause)), zone),
     })),
     ...byReason('postponed', refusedByCheck),

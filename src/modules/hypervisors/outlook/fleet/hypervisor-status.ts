@@ -103,7 +103,7 @@ export type MachineStatus = Pick<
 >;
 
 type LabelledStatus = Pick<HypervisorStatus, 'label'> &
-  Partial<Pick<HypervisorStatus, 'patched' | 'otherUpdates' | 'plannedFor'>>;
+  Partial<Pick<HypervisorStatus, 'patched' | 'otherUpdates' | 'plannedFor' | 'obstacles'>>;
 
 /** The label as the verdict of a note, such as `needs reboot`. */
 export function stateAsNoteVerdict({ label }: LabelledStatus): string {
@@ -122,8 +122,14 @@ export function isPlanned({ label, plannedFor }: LabelledStatus): boolean {
   return plannedFor !== undefined && (label === 'needs-reboot' || label === 'skipped');
 }
 
+/** JSON calls these skipped, but nothing is wrong with them. */
+export function awaitsRing({ label, obstacles = [] }: LabelledStatus): boolean {
+  return label === 'skipped' && obstacles.length > 0 && obstacles.every(({ code }) => code === 'ring');
+}
+
 /** The label whose name people see. A hypervisor is called patched only if it is counted as patched. */
 export function displayedLabel(status: LabelledStatus): HypervisorStatus['label'] {
+  if (awaitsRing(status)) return 'needs-reboot';
   if (!needsNoWork(status)) return status.label;
   if (status.patched === false) return 'unknown';
   return status.label === 'rebooted' ? 'rebooted' : 'up-to-date';

@@ -12,6 +12,7 @@ import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { type HypervisorObstacle, OBSTACLE_INSTANTS } from '../../obstacles/obstacle-types.ts';
 import { nightOf } from '../../tables/nights.ts';
 import type { MachineStatus } from './hypervisor-status.ts';
+import { awaitsRing } from './hypervisor-status.ts';
 
 /** A group of hypervisors with the same state and obstacles. It has the times of the one that has waited longest. */
 export type Obstructed = {
@@ -139,11 +140,6 @@ export function countObstructed(
     [tomorrow.length, 'follows tomorrow', 'follow tomorrow'],
     [later.length, 'is waiting for its ring', 'are waiting for their ring'],
   ];
-}
-
-/** JSON calls these skipped, but nothing is wrong with them. */
-export function awaitsRing({ label, obstacles }: Obstructed): boolean {
-  return label === 'skipped' && obstacles.every(({ code }) => code === 'ring');
 }
 
 /** Returns a headline such as `hv07 and hv09 are blocked`. */

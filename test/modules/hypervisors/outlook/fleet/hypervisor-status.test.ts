@@ -1,6 +1,7 @@
 /** A hypervisor's displayed status, derived from its last fleet check and its last reboot. */
 import { expect, it } from 'vitest';
 import { type EpochMs, toIso } from '../../../../../src/common/time/instant.ts';
+import { stateName } from '../../../../../src/modules/hypervisors/outlook/fleet/hypervisor-status.ts';
 import { rebootReason } from '../../../../../src/modules/hypervisors/tables/disable-reason.ts';
 import { CLAIM, statusFromRows } from '../../support/stored-facts.ts';
 
@@ -120,4 +121,12 @@ it.each([
   ],
 ] as const)('gives the correct state label to a hypervisor that %s', (_, facts, label) => {
   expect(statusFromRows('hv01', facts).label).toBe(label);
+});
+
+it.each([
+  [['ring'], 'needs reboot'],
+  [['ring', 'claimed'], 'skipped'],
+  [[], 'skipped'],
+])('calls a skipped hypervisor without a date and with the obstacles %j "%s"', (codes, name) => {
+  expect(stateName({ label: 'skipped', obstacles: codes.map((code) => ({ code })) as never })).toBe(name);
 });

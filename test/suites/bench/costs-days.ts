@@ -33,6 +33,8 @@ export interface ReferencePlan {
   readonly seed: number;
   readonly size: number;
   readonly weeks: number;
+  /** Only the first week has a kernel. */
+  readonly isOneRound?: boolean;
 }
 
 /** The share of the servers that power themselves off each day. */
@@ -62,7 +64,10 @@ export async function* playReferenceSite(
   const agenda = new Agenda(site);
   using _sources = await addOtherJobs(site, agenda);
   const rounds: Round[] = [];
-  for (const week of drawWeeks(plan)) planWeek(site, agenda, { week, rounds });
+  for (const [week, { from, kernel, faults }] of drawWeeks(plan).entries()) {
+    if (week === 0 || !plan.isOneRound) planRound(site, agenda, kernel, rounds);
+    for (const fault of faults) agenda.add({ at: from, take: () => agenda.aimAtWork(fault) });
+  }
   const dice = { chance: seed + 1 };
   const fleet = describeFleet(site);
   const checker = new Checker(site);
@@ -130,8 +135,7 @@ async function addOtherJobs(site: Site, agenda: Agenda): Promise<Disposable> {
   return sources;
 }
 
-function planWeek(site: Site, agenda: Agenda, { week, rounds }: { week: Week; rounds: Round[] }): void {
-  const { from, kernel, faults } = week;
+function planRound(site: Site, agenda: Agenda, kernel: Week['kernel'], rounds: Round[]): void {
   agenda.add({
     at: kernel.at,
     async take() {
@@ -139,7 +143,6 @@ function planWeek(site: Site, agenda: Agenda, { week, rounds }: { week: Week; ro
       if (rounds.length === 1 || kernel.isUrgent) await followDryRun(site);
     },
   });
-  for (const fault of faults) agenda.add({ at: from, take: () => agenda.aimAtWork(fault) });
 }
 
 /** Nova does not notice a reboot from within, but the guest has no heartbeat meanwhile. */

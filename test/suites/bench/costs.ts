@@ -1,7 +1,7 @@
 /**
  * The main benchmark: what do weeks of Nightshift cost the operators and the users of the reference site?
  *
- *   node test/suites/bench/costs.ts [--json] [--seed 1] [--size 100] [--weeks 8]
+ *   node test/suites/bench/costs.ts [--json] [--seed 1] [--size 100] [--weeks 8] [--one-round]
  *
  * It shows its progress each day. `var/bench/` gets a log of every event, mail and command, and a second one with the
  * cause of each cost so far. Exit codes: 0 all goals are met, 1 one is missed, 2 the arguments are wrong.
@@ -19,6 +19,7 @@ import { exitCodeOf, sized } from './size.ts';
 
 const { values } = parseArgs({
   options: {
+    'one-round': { type: 'boolean', default: false },
     json: { type: 'boolean' },
     seed: { type: 'string', default: '1' },
     size: { type: 'string', default: sized({ full: '100', tiny: `${FEWEST_HYPERVISORS}` }) },
@@ -40,6 +41,7 @@ const plan = {
   seed: wholeNumber('seed', 0),
   size: wholeNumber('size', FEWEST_HYPERVISORS),
   weeks: wholeNumber('weeks', 1),
+  isOneRound: values['one-round'],
 };
 const log = openLog(`costs-${plan.seed}-${plan.size}x${plan.weeks}`);
 const causesFile = `${log.stem}-causes.log`;

@@ -106,7 +106,7 @@ export const LIST_CLAIMS = defineAction({
 });
 
 export function describeRunUnderWay(run: string): string {
-  return `However, a run has already begun to work on it, and may still drain or reboot it. To stop that, run: nightshift cancel ${run}`;
+  return `However, a run has already begun to work on it, and may still drain or reboot it. Once its reboot has begun, it is also checked and enabled. To stop the run before that: nightshift cancel ${run}`;
 }
 
 async function findRunUnderWay(

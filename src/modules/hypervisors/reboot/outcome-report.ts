@@ -21,7 +21,8 @@ export function describeOutcome(outcome: RebootOutcome): StructuredReport {
   const why = asSentence(explainOutcome(outcome));
   if (verdict !== Verdict.failed)
     return { headline: `${name} ${ENDS[verdict]}. ${why}`, code: verdict, sections: [] };
-  const state = failedAgainAfter === 'enabling' ? 'still counts as failed' : 'is still disabled';
+  // Somebody may have enabled the hypervisor before resuming its run.
+  const state = failedAgainAfter === undefined ? 'is still disabled' : 'still counts as failed';
   return {
     headline: `${why} ${reason?.code === CHECKS_FAILED ? 'It' : name} ${state}.`,
     code: verdict,

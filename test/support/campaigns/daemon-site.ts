@@ -148,6 +148,8 @@ export async function openDaemonSite(layout: Layout) {
     } while (world.now < upTo);
   }
 
+  const asOperator = () => ({ ...actionContext(daemon, 'kim', 'cli'), now: new Date(world.now) });
+
   return {
     world,
     network,
@@ -201,7 +203,8 @@ export async function openDaemonSite(layout: Layout) {
       };
     },
     after: (ms: number, act: () => void) => void timers.add({ at: world.now + ms, act }),
-    status: () => SHOW_STATUS.run({}, { ...actionContext(daemon, 'kim', 'cli'), now: new Date(world.now) }),
+    asOperator,
+    status: () => SHOW_STATUS.run({}, asOperator()),
     patched: () =>
       Object.values(world.state.hypervisors).flatMap(({ name, boot }) =>
         boot.kernel === NEW_KERNEL ? [name] : [],

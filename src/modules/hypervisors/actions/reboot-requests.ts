@@ -15,11 +15,15 @@ import {
 } from '../../../core/actions/action.ts';
 import { RefusedError } from '../../../core/engine/errors.ts';
 import { openReadOnlyCloud } from '../../openstack/clients/open-cloud.ts';
+import { isAccepted } from '../machine/probes/differences.ts';
+import { listAcceptanceKeys } from '../machine/probes/steps/accepted-differences.ts';
 import { findHypervisor } from '../names/find-hypervisor.ts';
 import { ROLL_SERVICES_JOB } from '../names/jobs.ts';
+import { rebootStory } from '../reboot/reboot-story.ts';
 import { ACCEPTED_DIFFERENCES, type Acceptance, AcceptanceSchema } from '../tables/accepted-differences.ts';
 import { controllersOf } from '../tables/controllers.ts';
 import { REBOOT_REQUESTS, type RebootRequest, RebootRequestSchema } from '../tables/reboot-requests.ts';
+import { readView } from './read-view.ts';
 
 const params = z.object({ hypervisor: z.string().min(1) });
 const NamedRequest = z
@@ -134,8 +138,27 @@ export const ACCEPT_DIFFERENCES = defineAction({
     `Accepted for the current reboot of ${hypervisor}: ${formatList(differences, 10)}.`,
     `If the run that rebooted the hypervisor has already failed, resume it. To find the run: nightshift why ${hypervisor}`,
   ],
-  warn: warnOfUnknownMachine,
+  warn: async (acceptance, context) =>
+    (await warnOfUnknownMachine(acceptance, context)) ?? warnOfOtherDifferences(acceptance, context),
 });
+
+/** A mistyped name would otherwise show only when the resumed run fails again. */
+async function warnOfOtherDifferences(
+  { hypervisor, differences }: { readonly hypervisor: string; readonly differences: readonly string[] },
+  context: ActionContext,
+): Promise<string | undefined> {
+  const { engine } = context;
+  const { hypervisors } = await readView(engine, context);
+  const { state, run } = hypervisors.find(({ name }) => listAcceptanceKeys(name).includes(hypervisor)) ?? {};
+  if (state !== 'failed' || run === undefined) return undefined;
+  const { checks } = rebootStory(await engine.runs.journal(run), { hasRunEnded: true });
+  const others = checks
+    .flatMap(({ acceptable = [] }) => acceptable)
+    .filter((id) => !isAccepted(id, differences));
+  return others.length === 0
+    ? undefined
+    : `This does not accept ${formatList(others, 10)}, which the failed checks have named.`;
+}
 
 /** There is no warning if the cloud cannot be reached. */
 async function warnOfUnknownMachine(

@@ -224,7 +224,7 @@ describe('the checks after a reboot', () => {
     const worked = await reboot({ checks: { ceph: 'exit 1' }, backWithinMinutes: 1 / 60 });
 
     expect(outcomeOf(worked)).toBe(
-      'needs you: hv1 failed its checks. The check ceph failed (exit 1): exit 1',
+      "needs you: hv1 failed its checks. The check ceph failed (exit 1): exit 1. If the check itself is wrong, run `nightshift reboot accept hv1 --difference 'check:ceph'` and resume the run",
     );
     expect(hv1().disabled).toContain('nightshift');
   });

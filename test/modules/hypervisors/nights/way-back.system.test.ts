@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
 import { listHypervisors } from '../../../../src/modules/hypervisors/actions/hypervisors.ts';
+import { ACCEPT_DIFFERENCES } from '../../../../src/modules/hypervisors/actions/reboot-requests.ts';
 import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
 import {
   KERNEL,
@@ -135,6 +136,29 @@ it('shows the present reason of a failed host, and then that it is sound, but do
   await site.resume();
   await site.pass(10 * MINUTE_MS);
   expect([site.disabled(), site.countRunning(), (await site.status()).needs]).toEqual([[], 2, []]);
+});
+
+it('gets past a wrong check of the site only once an operator has accepted it by its name', async () => {
+  const site = await openRepairSite({ checks: { multipath: 'false' } });
+  async function acceptAndResume(...differences: string[]) {
+    const accepted = await ACCEPT_DIFFERENCES.run(
+      { hypervisor: 'hv1', differences, why: '' },
+      site.asOperator(),
+    );
+    const warning = await ACCEPT_DIFFERENCES.warn?.(accepted, site.asOperator());
+    await site.resume();
+    await site.skip(2 * HOUR_MS);
+    return [warning, site.disabled()];
+  }
+  await site.skip(2 * HOUR_MS);
+  expect(await site.statusText()).toContain("reboot accept hv1 --difference 'check:multipath'");
+
+  expect(await acceptAndResume('multipath', '*')).toEqual([
+    expect.stringContaining('check:multipath'),
+    ['hv1'],
+  ]);
+  expect(await acceptAndResume('check:multipath')).toEqual([undefined, []]);
+  expect([await site.openBreakers(), site.countRunning()]).toEqual([[], 2]);
 });
 
 describe('servers that do not start after the reboot', () => {

@@ -34,7 +34,12 @@ export function judgeDifferences(
   };
 }
 
+/** Begins the name under which an operator can accept the failure of one of the site's checks. */
+export const OWN_CHECK = 'check:';
+
+/** A wildcard is meant for changes to the host, and never turns off one of the site's checks. */
 export function isAccepted(id: Difference['id'], accepted: readonly string[]): boolean {
+  if (id.startsWith(OWN_CHECK)) return accepted.includes(id);
   return accepted.some((pattern) => matchesWildcard(id, pattern));
 }
 

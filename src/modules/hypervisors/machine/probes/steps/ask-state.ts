@@ -8,6 +8,7 @@ import { stateKey, unitsKey } from '../../../names/step-keys.ts';
 import { shellCommand } from '../../../options/site-command.ts';
 import type { verificationSettings } from '../../../options/verification-options.ts';
 import type { HostCheck } from '../check.ts';
+import { isAccepted, OWN_CHECK } from '../differences.ts';
 import { type HostState, parseState, stateProbe } from '../host-state.ts';
 import { forgetAccepted } from './accepted-differences.ts';
 import { runSiteCommand } from './run-site-command.ts';
@@ -65,28 +66,44 @@ export async function askState(
   }
 }
 
-/** Runs the site's checks one after the other, to spare a host that has just booted. */
+/**
+ * Runs the site's checks one after the other, to spare a host that has just booted. A run keeps its checks, so a wrong one
+ * must be `accepted`.
+ */
 export async function askChecks(
   ctx: Clients & { readonly options: StateSettings },
   host: string,
+  accepted: readonly string[],
   signal: AbortSignal,
 ): Promise<readonly HostCheck[]> {
   const results: HostCheck[] = [];
   for (const [check, command] of Object.entries(ctx.options.checks ?? {})) {
-    const name = `check ${check}`;
-    try {
-      const options = { timeoutMs: PROBE_MS, signal };
-      const { exit, stdout, stderr } = await runSiteCommand(ctx, shellCommand(host, command), options);
-      const lastLine = `${stdout}\n${stderr}`.trim().split('\n').at(-1) || 'no output';
-      results.push({
-        name,
-        ok: exit === 0,
-        saw: exit === 0 ? lastLine : `the ${name} failed (exit ${exit}): ${lastLine}`,
-      });
-    } catch (error) {
-      signal.throwIfAborted();
-      results.push({ name, ok: false, saw: joinClauses(`the ${name} could not be run`, messageOf(error)) });
-    }
+    const id = `${OWN_CHECK}${check}`;
+    const result = await runCheck(ctx, host, { name: `check ${check}`, command }, signal);
+    if (result.ok) results.push(result);
+    else if (isAccepted(id, accepted)) results.push({ ...result, ok: true, saw: `${result.saw} (accepted)` });
+    else results.push({ ...result, acceptable: [id] });
   }
   return results;
+}
+
+async function runCheck(
+  ctx: Clients,
+  host: string,
+  { name, command }: { readonly name: string; readonly command: string },
+  signal: AbortSignal,
+): Promise<HostCheck> {
+  try {
+    const options = { timeoutMs: PROBE_MS, signal };
+    const { exit, stdout, stderr } = await runSiteCommand(ctx, shellCommand(host, command), options);
+    const lastLine = `${stdout}\n${stderr}`.trim().split('\n').at(-1) || 'no output';
+    return {
+      name,
+      ok: exit === 0,
+      saw: exit === 0 ? lastLine : `the ${name} failed (exit ${exit}): ${lastLine}`,
+    };
+  } catch (error) {
+    signal.throwIfAborted();
+    return { name, ok: false, saw: joinClauses(`the ${name} could not be run`, messageOf(error)) };
+  }
 }

@@ -8,6 +8,7 @@ import type { Context, StepScope } from '../../../../../core/context.ts';
 import { pollUntil } from '../../../../../core/steps/pause.ts';
 import { CLOUD_UNAVAILABLE } from '../../../../openstack/fleet/no-cloud.ts';
 import type { HostCheck } from '../../../machine/probes/check.ts';
+import { OWN_CHECK } from '../../../machine/probes/differences.ts';
 import type { HostBoot } from '../../../machine/probes/host-boot.ts';
 import { acceptCommand } from '../../../machine/probes/steps/accepted-differences.ts';
 import { askBoot } from '../../../machine/probes/steps/ask-host.ts';
@@ -162,5 +163,8 @@ function toFailure(
 export function howToAccept(name: string, failed: readonly HostCheck[]): string {
   const ids = failed.flatMap(({ acceptable = [] }) => acceptable);
   if (ids.length === 0 || failed.some(({ acceptable }) => !acceptable)) return '';
-  return `If that is intended, run \`${acceptCommand(name, ids)}\` and resume the run`;
+  const condition = ids.every((id) => id.startsWith(OWN_CHECK))
+    ? 'the check itself is wrong'
+    : 'that is intended';
+  return `If ${condition}, run \`${acceptCommand(name, ids)}\` and resume the run`;
 }

@@ -167,6 +167,6 @@ async function checkHost(
   return [
     ...checkLibvirt(await askGuests(ctx, name, ctx.options.listDomains, signal), state?.capacity, capacity),
     ...(state && after ? checkState(state, after, patterns) : []),
-    ...(await askChecks(ctx, name, signal)),
+    ...(await askChecks(ctx, name, patterns, signal)),
   ];
 }

@@ -500,7 +500,7 @@ export class FakeCloud extends FakeHostServices implements Cloud {
   }
 
   /** Its servers have no ports. */
-  async arePortsActive(): Promise<boolean | undefined> {
+  async inactivePorts(): Promise<string[] | undefined> {
     return undefined;
   }
 

@@ -56,5 +56,9 @@ export function countSentPackets(world: World, server: SimulatedServer): number 
 }
 
 export function isPortActive(world: World, server: SimulatedServer): boolean {
+  return isPortConnected(world, server) && !server.domain?.hasStalePortStatus;
+}
+
+export function isPortConnected(world: World, server: SimulatedServer): boolean {
   return server.domain?.running === true && ailmentOf(world, server)?.what !== 'guests lose port';
 }

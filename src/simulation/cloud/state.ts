@@ -327,6 +327,8 @@ export interface SimulatedServer {
     isMigrated?: true;
     /** It was paused when it came, and has not run since. */
     hasInactiveDisks?: true;
+    /** Neutron has missed that its port came up here, and shows it as DOWN. */
+    hasStalePortStatus?: true;
     /** After a live migration: the CPU features of the host on which it booted. */
     cpu?: readonly string[];
     ailment?: Ailment | undefined;

@@ -29,6 +29,7 @@ guestSignsContract(async () => {
       startServer(world, guest);
       await pass();
     },
+    spoilPortStatus: () => void Object.assign(guest.domain!, { hasStalePortStatus: true }),
     removeBalloon: async () => void Object.assign(guest, { lacksBalloon: true }),
     pause: async () => void Object.assign(guest, { vmState: 'paused', power: 3 }),
     async moveUntil() {

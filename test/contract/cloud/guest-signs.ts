@@ -4,7 +4,11 @@
  */
 import { expect, it } from 'vitest';
 import type { CommandResult } from '../../../src/core/hosts/host.ts';
-import { isAnyTunnelUp, TUNNELS_PROBE } from '../../../src/modules/hypervisors/machine/probes/tunnels.ts';
+import {
+  isAnyTunnelUp,
+  listConnectedPorts,
+  SWITCH_PROBE,
+} from '../../../src/modules/hypervisors/machine/probes/open-vswitch.ts';
 import type { Cloud } from '../../../src/modules/openstack/fleet/cloud.ts';
 
 export type HiddenFault = 'guests hang' | 'guests lose port' | 'tunnels break';
@@ -16,6 +20,8 @@ export interface GuestSide {
   /** Live-migrates it to a host with this fault. */
   move(fault: HiddenFault | 'none'): Promise<void>;
   restartIntoInitramfs(): Promise<void>;
+  /** Leaves the port DOWN in Neutron, as a race with OVN does after some healthy migrations. */
+  spoilPortStatus(): void;
   removeBalloon(): Promise<void>;
   pause(): Promise<void>;
   /** Live-migrates it to any host, until it has this status. */
@@ -38,7 +44,7 @@ export function guestSignsContract(open: () => Promise<GuestSide>): void {
     await side.move('none');
 
     expect(await observe(side)).toEqual(WELL);
-    expect(isAnyTunnelUp(await side.runOn(source, TUNNELS_PROBE))).toBeUndefined();
+    expect(isAnyTunnelUp(await side.runOn(source, SWITCH_PROBE))).toBeUndefined();
   });
 
   it.for([
@@ -51,6 +57,15 @@ export function guestSignsContract(open: () => Promise<GuestSide>): void {
     await side.move(fault);
 
     expect(await observe(side)).toEqual({ ...WELL, ...signs });
+  });
+
+  it('a working port that Neutron shows as DOWN is connected in Open vSwitch', async () => {
+    const side = await open();
+
+    side.spoilPortStatus();
+
+    expect(await side.cloud.inactivePorts(side.id)).toHaveLength(1);
+    expect(await observe(side)).toEqual(WELL);
   });
 
   it('a guest in its initramfs has sent nothing, until QEMU does so in its name after a move', async () => {
@@ -70,7 +85,7 @@ export function guestSignsContract(open: () => Promise<GuestSide>): void {
     expect(await observe(side)).toEqual({ ...WELL, beats: false });
 
     await side.pause();
-    expect(await side.cloud.arePortsActive(side.id)).toBe(true);
+    expect(await side.cloud.inactivePorts(side.id)).toEqual([]);
     await expect(side.cloud.diagnostics(side.id)).rejects.toMatchObject({ status: 409 });
   });
 
@@ -95,11 +110,13 @@ async function observe(side: GuestSide) {
   await side.pass(BEAT_MS);
   const { heartbeatSeconds, hasSentPackets } = await cloud.diagnostics(id);
   const { status, hypervisor } = (await cloud.server(id))!;
+  const inactive = await cloud.inactivePorts(id);
+  const ofSwitch = await side.runOn(hypervisor, SWITCH_PROBE);
   return {
     status,
     beats: heartbeatSeconds !== first.heartbeatSeconds,
     hasSentPackets,
-    hasPort: await cloud.arePortsActive(id),
-    hasTunnel: isAnyTunnelUp(await side.runOn(hypervisor, TUNNELS_PROBE)),
+    hasPort: inactive?.every((port) => listConnectedPorts(ofSwitch).includes(port)),
+    hasTunnel: isAnyTunnelUp(ofSwitch),
   };
 }

@@ -26,7 +26,12 @@ function openCloud() {
       settle();
       const { heartbeatSeconds, hasSentPackets } = await cloud.diagnostics(guest.id);
       const beats = heartbeatSeconds !== first.heartbeatSeconds;
-      return { state: guest.vmState, beats, hasSentPackets, hasPort: await cloud.arePortsActive(guest.id) };
+      return {
+        state: guest.vmState,
+        beats,
+        hasSentPackets,
+        hasPort: (await cloud.inactivePorts(guest.id))?.length === 0,
+      };
     },
   };
 }

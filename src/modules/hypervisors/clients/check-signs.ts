@@ -5,7 +5,7 @@ import { type Connection, skipped } from '../../../core/connections/check.ts';
 import type { Cloud, Server } from '../../openstack/fleet/cloud.ts';
 import { isGuestRunning } from '../../openstack/fleet/running-guest.ts';
 import { NO_SUDO_RULE } from '../machine/probes/libvirt-places.ts';
-import { findTunnelsCommand, isAnyTunnelUp, TUNNELS_PROBE } from '../machine/probes/tunnels.ts';
+import { findSwitchCommand, isAnyTunnelUp, SWITCH_PROBE } from '../machine/probes/open-vswitch.ts';
 import { askSudo } from '../updates/install/steps/ask-rights.ts';
 import { type HypervisorLogin, howToAllow } from './check-access.ts';
 
@@ -56,7 +56,7 @@ async function tryDiagnostics(cloud: Cloud, { id, name }: Server): Promise<Gap |
 }
 
 async function tryPorts(cloud: Cloud, { id, name }: Server): Promise<Gap | undefined> {
-  if ((await cloud.arePortsActive(id).catch(() => undefined)) !== undefined) return undefined;
+  if ((await cloud.inactivePorts(id).catch(() => undefined)) !== undefined) return undefined;
   return {
     why: `Neutron shows no port of ${name}`,
     fix: `If ${name} has a port, allow get_port in Neutron's policy, as config/policy/neutron-drainer.yaml does.`,
@@ -66,10 +66,10 @@ async function tryPorts(cloud: Cloud, { id, name }: Server): Promise<Gap | undef
 async function tryTunnels(login: HypervisorLogin): Promise<Gap | undefined> {
   const { name, host } = login;
   const signal = AbortSignal.timeout(2 * COMMAND_MS);
-  const answer = await host.run(TUNNELS_PROBE, { signal, timeoutMs: COMMAND_MS });
+  const answer = await host.run(SWITCH_PROBE, { signal, timeoutMs: COMMAND_MS });
   if (isAnyTunnelUp(answer) !== undefined) return undefined;
   const cannot = 'tunnels cannot be read, because';
-  const command = findTunnelsCommand(answer);
+  const command = findSwitchCommand(answer);
   if (command === undefined) return { why: `${cannot} ${name} has no ovs-vsctl` };
   if (answer.exit !== NO_SUDO_RULE) return { why: `${cannot} ovs-vsctl shows none with BFD` };
   const sudo = await askSudo(host, command, signal);

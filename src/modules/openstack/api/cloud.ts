@@ -12,7 +12,7 @@ import { mayHaveEncryptedVolume } from './encrypted-volumes.ts';
 import { OpenStackError } from './error.ts';
 import { openFleetReader } from './fleet.ts';
 import { listServerGroups } from './groups.ts';
-import { arePortsActive, readDiagnostics, readDomainName } from './guest-signs.ts';
+import { listInactivePorts, readDiagnostics, readDomainName } from './guest-signs.ts';
 import { readCloudHealth, readRemainingFaults } from './health.ts';
 import {
   listAllNodes,
@@ -159,7 +159,7 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
     abortMigration: (serverId, migrationId) => abort(session, serverId, migrationId),
     diagnostics: (serverId) => readDiagnostics(session, serverId),
     domainName: (serverId) => readDomainName(session, serverId),
-    arePortsActive: (serverId) => arePortsActive(session, serverId),
+    inactivePorts: (serverId) => listInactivePorts(session, serverId),
     volumesAttachedTwice: (serverId) => listVolumesAttachedTwice(session, serverId),
     allocatedOn: (consumer) => listProvidersOf(session, consumer),
     candidates: (shapes) => listCandidates(session, shapes),

@@ -8,7 +8,9 @@ const DRIVER_FORMAT = { 'openstack-api-version': 'compute 2.47' };
 
 /** Each driver has its own keys, and libvirt's begin with the names of the devices. */
 const Diagnostics = z.looseObject({ 'memory-last_update': z.number().optional() });
-const PortList = z.object({ ports: z.array(z.object({ status: z.string(), admin_state_up: z.boolean() })) });
+const PortList = z.object({
+  ports: z.array(z.object({ id: z.string(), status: z.string(), admin_state_up: z.boolean() })),
+});
 
 /** See `Cloud.diagnostics`. */
 export async function readDiagnostics(session: Session, serverId: string): Promise<GuestDiagnostics> {
@@ -25,8 +27,8 @@ export async function readDiagnostics(session: Session, serverId: string): Promi
   };
 }
 
-/** See `Cloud.arePortsActive`. */
-export async function arePortsActive(session: Session, serverId: string): Promise<boolean | undefined> {
+/** See `Cloud.inactivePorts`. */
+export async function listInactivePorts(session: Session, serverId: string): Promise<string[] | undefined> {
   if (!(await session.hasNetwork())) return undefined;
   const query = { device_id: serverId };
   const { ports } = await session(
@@ -34,7 +36,9 @@ export async function arePortsActive(session: Session, serverId: string): Promis
     PortList,
   );
   const enabled = ports.filter((port) => port.admin_state_up);
-  return enabled.length === 0 ? undefined : enabled.every(({ status }) => status === 'ACTIVE');
+  return enabled.length === 0
+    ? undefined
+    : enabled.filter(({ status }) => status !== 'ACTIVE').map(({ id }) => id);
 }
 
 const WithDomain = z.object({ server: z.object({ 'OS-EXT-SRV-ATTR:instance_name': z.string().optional() }) });

@@ -430,8 +430,8 @@ export interface Cloud extends HostServices {
   diagnostics(serverId: string): Promise<GuestDiagnostics>;
   /** The name under which libvirt knows the guest. Undefined if the role may not see it. */
   domainName(serverId: string): Promise<string | undefined>;
-  /** Ports that their owner has disabled do not count. Undefined if Neutron shows no other. */
-  arePortsActive(serverId: string): Promise<boolean | undefined>;
+  /** Their ids. Ports that their owner has disabled do not count. Undefined if Neutron shows no other. */
+  inactivePorts(serverId: string): Promise<readonly string[] | undefined>;
   /** Ids of the server's volumes with a second attachment, which a migration leaves if the source cannot be detached. */
   volumesAttachedTwice(serverId: string): Promise<readonly string[]>;
   /** Hypervisors on which this consumer has allocations in Placement. */

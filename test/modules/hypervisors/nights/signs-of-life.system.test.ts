@@ -39,6 +39,27 @@ async function openSite(
   });
 }
 
+it.for([
+  ['shows it as connected', true, 0],
+  ['cannot be asked', false, 1],
+] as const)(
+  'judges a working port that stays DOWN in Neutron, if Open vSwitch %s',
+  async ([, hasBfd, alarms]) => {
+    const site = await openSite(undefined, {}, { hosts: 2, serversPerHost: 1 });
+    for (const host of Object.values(site.world.state.hypervisors)) host.setup = { hasBfd };
+    site.onEvent('moved', ({ server }) =>
+      Object.assign(site.world.server(server)!.domain!, { hasStalePortStatus: true }),
+    );
+
+    await site.pass(HOUR_MS);
+
+    expect(site.toOperators().filter((subject) => subject.includes('port that is down'))).toHaveLength(
+      alarms,
+    );
+    expect(site.patched().length === 2).toBe(alarms === 0);
+  },
+);
+
 describe('a kernel that harms arriving guests', () => {
   it.for([
     ['guests hang', {}, 'seems to hang', 'openstack console log show'],
@@ -76,7 +97,12 @@ describe('a kernel that harms arriving guests', () => {
     ['guests hang', 'has a heartbeat'],
     ['tunnels break', 'has no balloon'],
   ] as const)('is not tried with a paused guest if %s, but with one that %s', async ([what, other]) => {
-    const site = await openSite({ what }, RINGS, { hosts: 2, serversPerHost: 2 });
+    const site = await openSite(
+      { what },
+      { ...RINGS, movable: ['paused since its last migration'] },
+      { hosts: 2, serversPerHost: 2 },
+    );
+    for (const host of Object.values(site.world.state.hypervisors)) host.qemu = 10_000_000;
     for (const server of Object.values(site.world.state.servers))
       if (server.id === 'web-hv1-0') server.lacksBalloon = other === 'has no balloon';
       else Object.assign(server, { vmState: 'paused', power: 3 });

@@ -1,7 +1,7 @@
 /** `samples/diagnostics.json` is the answer of Nova Zed with libvirt 9.0 about a Linux guest. */
 import { expect, it } from 'vitest';
 import type { z } from 'zod';
-import { arePortsActive, readDiagnostics } from '../../../../src/modules/openstack/api/guest-signs.ts';
+import { listInactivePorts, readDiagnostics } from '../../../../src/modules/openstack/api/guest-signs.ts';
 import type { Session } from '../../../../src/modules/openstack/api/session.ts';
 import recorded from './samples/diagnostics.json' with { type: 'json' };
 
@@ -19,12 +19,12 @@ it.for([
   expect(await readDiagnostics(answering(body), 'id')).toEqual(expected);
 });
 
-const ACTIVE = { status: 'ACTIVE', admin_state_up: true };
+const ACTIVE = { id: 'a', status: 'ACTIVE', admin_state_up: true };
 
 it.for([
-  ['one of two is down', [ACTIVE, { status: 'DOWN', admin_state_up: true }], false],
-  ['the owner has disabled one', [ACTIVE, { status: 'DOWN', admin_state_up: false }], true],
+  ['one of two is down', [ACTIVE, { id: 'b', status: 'DOWN', admin_state_up: true }], ['b']],
+  ['the owner has disabled one', [ACTIVE, { id: 'b', status: 'DOWN', admin_state_up: false }], []],
   ['Neutron shows none', [], undefined],
 ] as const)('judges the ports if %s', async ([, ports, expected]) => {
-  expect(await arePortsActive(answering({ ports }), 'id')).toBe(expected);
+  expect(await listInactivePorts(answering({ ports }), 'id')).toEqual(expected);
 });

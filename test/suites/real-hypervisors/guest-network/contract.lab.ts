@@ -3,6 +3,7 @@ import { setTimeout } from 'node:timers/promises';
 import { afterEach } from 'vitest';
 import { shellQuote } from '../../../../src/common/text/shell-quote.ts';
 import { guestSignsContract } from '../../../contract/cloud/guest-signs.ts';
+import { sql } from '../../lab/support/cell.ts';
 import { act, cloud } from '../../lab/support/cloud.ts';
 import { deleteGuests } from '../support/guests.ts';
 import { runAsRoot } from '../support/hosts.ts';
@@ -31,6 +32,8 @@ guestSignsContract(async () => {
       await act(guest.id, 'reboot', 'ACTIVE', { type: 'HARD' });
       await waitForConsole(guest, 'Cannot use the disk');
     },
+    spoilPortStatus: () =>
+      void sql(`update neutron.ports set status = 'DOWN' where device_id = '${guest.id}';`),
     removeBalloon: () => tell(guest, 'remove the balloon'),
     pause: () => act(guest.id, 'pause', 'PAUSED'),
     moveUntil: (status) => act(guest.id, 'os-migrateLive', status, { host: null, block_migration: 'auto' }),

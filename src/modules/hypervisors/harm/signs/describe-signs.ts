@@ -5,7 +5,7 @@ import { resetCommand } from '../../../../core/breakers/breakers.ts';
 import type { Mail } from '../../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../../core/reports/operator-mail.ts';
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
-import { KOLLA_CONTAINER, LIST_TUNNELS } from '../../machine/probes/tunnels.ts';
+import { KOLLA_CONTAINER, LIST_TUNNELS } from '../../machine/probes/open-vswitch.ts';
 import { ALL_REBOOTS, targetBreaker } from '../../names/breakers.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import type { Sign } from '../../tables/signs-of-life.ts';

@@ -8,7 +8,10 @@ import {
   type SignReading,
   toSuspicion,
 } from '../../../../../src/modules/hypervisors/harm/signs/judge-signs.ts';
-import { isAnyTunnelUp } from '../../../../../src/modules/hypervisors/machine/probes/tunnels.ts';
+import {
+  isAnyTunnelUp,
+  listConnectedPorts,
+} from '../../../../../src/modules/hypervisors/machine/probes/open-vswitch.ts';
 import type { Sign } from '../../../../../src/modules/hypervisors/tables/signs-of-life.ts';
 
 const START = 1_800_000_000;
@@ -127,4 +130,18 @@ it.for([
   const stdout = tunnels.map((status) => `bfd_status          : {${status}}\n`).join('\n');
 
   expect(isAnyTunnelUp({ exit: 0, stdout })).toBe(expected);
+});
+
+it.for([
+  ['is running', 'bfd_status          : {}', ['35ab-1', 'ee91-2']],
+  ['has been stopped', '', []],
+] as const)('lists the connected ports of a host whose ovn-controller %s', ([, tunnels, expected]) => {
+  const ports = [
+    'iface-id="35ab-1", iface-status=active, ovn-installed="true", ovn-installed-ts="1798891477009"',
+    'iface-id=ee91-2, ovn-installed="true"',
+    'iface-id="79c2-3", iface-status=active',
+    'iface-status=active, ovn-installed="true"',
+  ].map((ids) => `external_ids        : {${ids}}`);
+
+  expect(listConnectedPorts({ exit: 0, stdout: [tunnels, ...ports].join('\n\n') })).toEqual(expected);
 });

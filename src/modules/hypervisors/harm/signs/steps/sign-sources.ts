@@ -2,9 +2,10 @@
 
 import { PermanentError } from '../../../../../common/errors.ts';
 import type { Clients } from '../../../../../core/context.ts';
+import type { CommandResult } from '../../../../../core/hosts/host.ts';
+import { isAnyTunnelUp, listConnectedPorts, SWITCH_PROBE } from '../../../machine/probes/open-vswitch.ts';
 import { HIGHEST_ORDINARY_EXIT } from '../../../machine/probes/reboot-need.ts';
 import { runSiteCommand } from '../../../machine/probes/steps/run-site-command.ts';
-import { isAnyTunnelUp, TUNNELS_PROBE } from '../../../machine/probes/tunnels.ts';
 import type { MonitorRules } from '../../../options/monitor-options.ts';
 import { fillCommand } from '../../../options/site-command.ts';
 import type { Sign } from '../../../tables/signs-of-life.ts';
@@ -47,8 +48,14 @@ async function askNova({ cloud }: Clients, { id }: ObservedGuest): Promise<SignR
   }
 }
 
-async function askNeutron({ cloud }: Clients, { id }: ObservedGuest): Promise<SignReading> {
-  return { arePortsActive: await cloud.arePortsActive(id) };
+/** Neutron can miss that OVN has moved a port, which then stays DOWN although it works. So the hypervisor is asked too. */
+async function askNeutron(clients: Clients, guest: ObservedGuest, signal: AbortSignal): Promise<SignReading> {
+  const inactive = await clients.cloud.inactivePorts(guest.id);
+  if (inactive === undefined) return {};
+  if (inactive.length === 0) return { arePortsActive: true };
+  const connected = await probeSwitch(clients, guest, signal).then(listConnectedPorts, (): string[] => []);
+  signal.throwIfAborted();
+  return { arePortsActive: inactive.every((id) => connected.includes(id)) };
 }
 
 async function askOpenVswitch(
@@ -56,8 +63,15 @@ async function askOpenVswitch(
   guest: ObservedGuest,
   signal: AbortSignal,
 ): Promise<SignReading> {
-  const answer = await clients.host(guest.hypervisor).run(TUNNELS_PROBE, { timeoutMs: PROBE_MS, signal });
-  return { isAnyTunnelUp: isAnyTunnelUp(answer) };
+  return { isAnyTunnelUp: isAnyTunnelUp(await probeSwitch(clients, guest, signal)) };
+}
+
+async function probeSwitch(
+  clients: Clients,
+  { hypervisor }: ObservedGuest,
+  signal: AbortSignal,
+): Promise<CommandResult> {
+  return clients.host(hypervisor).run(SWITCH_PROBE, { timeoutMs: PROBE_MS, signal });
 }
 
 async function askGuest(

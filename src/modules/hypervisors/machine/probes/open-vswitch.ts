@@ -1,4 +1,4 @@
-/** Asks Open vSwitch whether a hypervisor reaches others through its tunnels. */
+/** Asks Open vSwitch whether a hypervisor reaches others through its tunnels, and which ports OVN has connected. */
 
 import type { CommandResult } from '../../../../core/hosts/host.ts';
 import { parseLines } from './host-boot.ts';
@@ -10,12 +10,15 @@ export const LIST_TUNNELS: SudoCommand = [
   '--timeout=5 --columns=bfd_status find interface type=geneve',
 ];
 
+/** It is one command, so that one sudo rule is enough. */
+const LIST_ALL: SudoCommand = ['ovs-vsctl', `${LIST_TUNNELS[1]} -- --columns=external_ids list interface`];
+
 export const KOLLA_CONTAINER = 'openvswitch_vswitchd';
-const IN_CONTAINER = `exec ${KOLLA_CONTAINER} ${LIST_TUNNELS.join(' ')}`;
+const IN_CONTAINER = `exec ${KOLLA_CONTAINER} ${LIST_ALL.join(' ')}`;
 
 /** They are tried in this order. Kolla runs Open vSwitch with the same engine as libvirt. */
 const PLACES: readonly { readonly isThere: string; readonly command: SudoCommand }[] = [
-  { isThere: 'command -v ovs-vsctl >/dev/null', command: LIST_TUNNELS },
+  { isThere: 'command -v ovs-vsctl >/dev/null', command: LIST_ALL },
   { isThere: LIBVIRT_PLACES.podman.isThere, command: ['podman', IN_CONTAINER] },
   { isThere: LIBVIRT_PLACES.docker.isThere, command: ['docker', IN_CONTAINER] },
 ];
@@ -25,16 +28,23 @@ const BRANCHES = PLACES.map(
     `${isThere}; then\n  echo program=${command[0]}; ${AS_ROOT} ${command.join(' ')}\n`,
 );
 
-export const TUNNELS_PROBE = ['sh', '-c', `if ${BRANCHES.join('elif ')}fi`];
+export const SWITCH_PROBE = ['sh', '-c', `if ${BRANCHES.join('elif ')}fi`];
 
 /** The command that the probe has tried to run as root. Undefined if it has found no Open vSwitch. */
-export function findTunnelsCommand({ stdout }: CommandResult): SudoCommand | undefined {
+export function findSwitchCommand({ stdout }: CommandResult): SudoCommand | undefined {
   const program = parseLines(stdout).get('program');
   return PLACES.find(({ command }) => command[0] === program)?.command;
 }
 
 /** A healthy host shows its tunnel to a broken one as down, so one is enough. Undefined if BFD watches none. */
 export function isAnyTunnelUp({ exit, stdout }: Pick<CommandResult, 'exit' | 'stdout'>): boolean | undefined {
-  const states = Array.from(stdout.matchAll(/\bstate=(\w+)/g), ([, state]) => state);
+  const states = Array.from(stdout.matchAll(/^bfd_status .*\bstate=(\w+)/gm), ([, state]) => state);
   return exit !== 0 || states.length === 0 ? undefined : states.includes('up');
+}
+
+/** The ids of Neutron's ports. An ovn-controller that is stopped removes its tunnels, but leaves its marks on the ports. */
+export function listConnectedPorts({ exit, stdout }: Pick<CommandResult, 'exit' | 'stdout'>): string[] {
+  const hasTunnels = exit === 0 && /^bfd_status /m.test(stdout);
+  const installed = stdout.matchAll(/\biface-id="?([\w-]+).*\bovn-installed="true"/g);
+  return hasTunnels ? Array.from(installed, ([, id]) => id!) : [];
 }

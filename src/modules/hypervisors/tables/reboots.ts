@@ -11,12 +11,14 @@ import type { RebootNeed } from './reboot-need.ts';
 /** Records, by hypervisor. */
 export const REBOOTS = defineConvertedTable<RebootRecord>('reboots', {
   storedAs: { failedDrain: 'givenBack' },
-  instants: { at: true, failedDrain: { at: true, firstAt: true } },
+  instants: { at: true, requestedAt: true, failedDrain: { at: true, firstAt: true } },
 });
 
 export type RebootRecord = {
   /** When the reboot ended. */
   readonly at: EpochMs;
+  /** Absent if the host was never told to reboot, and in rows of earlier releases. */
+  readonly requestedAt?: EpochMs | undefined;
   readonly verdict: StartedVerdict;
   readonly why: string;
   /** The facts behind `why`. Absent if it returned to service without a reboot, and in rows of earlier releases. */

@@ -13,7 +13,8 @@ export const STOPS: readonly Mutant[] = [
   ...mutantsOf(`${SOURCE}/harm/breakers/decide-stops.ts`, DECISIONS, [
     ['a failure in the first ring is bad luck', '!isInFirstRing(failure, facts)', 'true'],
     ['another host is tried while servers are down', 'hasStoppedServers ? [failure] : []', '[]'],
-    ['two failures in a row stop nothing', 'other.at >= lastPassAt', 'false'],
+    ['two failures in a row stop nothing', 'areInARow(failure, other, passes)', 'false'],
+    ['a slow failure is taken for a later one', 'requestedAt ?? at', 'at'],
     ['other kinds speak for a host', 'facts.hosts.get(other.name)?.kind === kind', 'true'],
   ]),
   ...mutantsOf(`${SOURCE}/planner/rings/kind-rings.ts`, RINGS, [

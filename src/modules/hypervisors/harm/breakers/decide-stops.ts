@@ -144,7 +144,6 @@ function compareWithKind(
 function stopKind(failure: Reboot, percent: number, facts: StopFacts): Stop | undefined {
   const { kernel, at, hasStoppedServers } = failure;
   const { kind, passes, failures } = compareWithKind(failure, facts);
-  const lastPassAt = Math.max(...passes.map((pass) => pass.at).filter((passedAt) => passedAt <= at));
   const limits: [counted: Reboot[], tolerated: number][] =
     passes.length < ENOUGH_PASSES
       ? [
@@ -153,7 +152,7 @@ function stopKind(failure: Reboot, percent: number, facts: StopFacts): Stop | un
         ]
       : [
           [failures, Math.ceil((passes.length * percent) / 100)],
-          [failures.filter((other) => other.at >= lastPassAt), 1],
+          [failures.filter((other) => areInARow(failure, other, passes)), 1],
         ];
   const causes = limits.flatMap(([counted, tolerated]) =>
     causedBy(
@@ -166,6 +165,13 @@ function stopKind(failure: Reboot, percent: number, facts: StopFacts): Stop | un
   const names = formatList(namesOf(failures), NAMES_SHOWN);
   const why = `${names} failed during the update to this kernel${kind ? `, which stops it on the kind "${kind}"` : ''}`;
   return { breaker: kernelBreaker(kernel), since: at, why, causes };
+}
+
+/** A failure takes longer to show than a pass, so the last ones of a parallel night would always end in a row. */
+function areInARow(one: Reboot, other: Reboot, passes: readonly Reboot[]): boolean {
+  const turnOf = ({ requestedAt, at }: Reboot): EpochMs => requestedAt ?? at;
+  const turns = [one, other].map(turnOf);
+  return !passes.map(turnOf).some((turn) => Math.min(...turns) < turn && turn < Math.max(...turns));
 }
 
 /**

@@ -60,8 +60,8 @@ export async function recordOutcome(
       if (isOnlyFailure && verdict !== Verdict.failed && failure === undefined) return {};
       const updated = await table(UPDATED_HOSTS).get(name);
       const kernel = result.kernel ?? (updated?.run === ctx.runId ? updated.kernel : before.next);
-      const hasTriedKernel =
-        kernel !== before.next || scope.journal().some(({ key }) => key === rebootKey(name));
+      const request = scope.journal().find(({ key }) => key === rebootKey(name));
+      const hasTriedKernel = kernel !== before.next || request !== undefined;
       const isSecondLook = scope.retriedFor !== undefined;
       const isSameFailure = isSecondLook && failure !== undefined && verdict === Verdict.failed;
       const failedStart = findFailedStart(selectStepsFor(name, scope.journal()));
@@ -82,6 +82,7 @@ export async function recordOutcome(
         drainFailedInBoot: hasDrainFailed && !isSecondLook && !isOnlyFailure ? before.bootId : undefined,
         // The daemon's second look at a failure is no new failure, which would undo a reset of the breakers.
         at: isSameFailure ? failure.at : now().getTime(),
+        requestedAt: request && Date.parse(request.startedAt),
         run: ctx.runId,
       } as const;
       records.set(name, nextRebootRecord(previous, latest));

@@ -73,6 +73,23 @@ it.each([
   expect(stoppedKinds(play(story).breakers['kernel k'])).toBe(kinds);
 });
 
+it.each([
+  ['a- a+ a-', 0],
+  ['a- a- a+', 1],
+])(
+  'takes the parallel reboots %s in the order of their requests, although the failures end last',
+  (story, stops) => {
+    const facts = play(`${'a+ '.repeat(99)}${story}`);
+    const reboots = facts.reboots.map((reboot) => ({
+      ...reboot,
+      requestedAt: reboot.at,
+      at: reboot.at + (reboot.verdict === 'failed' ? 1_800_000 : 300_000),
+    }));
+
+    expect(decideStops('hv99', { ...facts, reboots, breakers: {} })).toHaveLength(stops);
+  },
+);
+
 it('narrows the stop again when one of two kinds is repaired', () => {
   const breaker = play('a+ a+ b! c!').breakers['kernel k']!;
 

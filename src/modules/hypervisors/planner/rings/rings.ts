@@ -164,7 +164,7 @@ function belongsToRing(ring: SharedRing, fleet: Fleet, name: string): boolean {
  * count, and after a crash or during a silence the breaker of the kernel decides.
  */
 export function whyMemberFailed(
-  { hypervisor }: VerifiedHost,
+  { hypervisor, record }: VerifiedHost,
   kernel: string,
   { fleet, needs, lost, machines, claims, now }: RingInput,
 ): string | undefined {
@@ -174,7 +174,9 @@ export function whyMemberFailed(
   const hasOutage = machines[name]?.boot?.crashes.length || stateOfMachine(machines[name], now) === 'silent';
   if (isWithOperator || hasOutage) return undefined;
   if (!up) return `the compute service of ${name} is down`;
-  if (disabled !== undefined) return `${name} is ${describeDisabled(disabled)}`;
+  // A member that needs another reboot would otherwise wait for the ring that its own wait has paused.
+  const awaitsNextReboot = (rebootRunIdInReason(disabled ?? '') ?? record.run) !== record.run;
+  if (disabled !== undefined && !awaitsNextReboot) return `${name} is ${describeDisabled(disabled)}`;
   const need = needs[name];
   if (need !== undefined && need.need !== 'unclear' && need.running !== kernel)
     return `${name} is now running a different kernel, ${need.running}`;

@@ -6,6 +6,7 @@ import type { Ring } from '../../../../../src/modules/hypervisors/options/start-
 import { limitByRings } from '../../../../../src/modules/hypervisors/planner/rings/rings.ts';
 import type { RingInput } from '../../../../../src/modules/hypervisors/planner/rings/rollout-progress.ts';
 import { applyStartRules } from '../../../../../src/modules/hypervisors/planner/start-rules.ts';
+import { rebootReason } from '../../../../../src/modules/hypervisors/tables/disable-reason.ts';
 import type { RebootRecord } from '../../../../../src/modules/hypervisors/tables/reboots.ts';
 import type { Hypervisor, Server } from '../../../../../src/modules/openstack/fleet/cloud.ts';
 import { ANYWHERE } from '../../../../../src/modules/openstack/fleet/migration-compatibility.ts';
@@ -190,6 +191,12 @@ describe('rollout rings', () => {
       expect(why.hv2).toBe(`ring 2 of kernel ${K} is paused, because ${sick}`);
     },
   );
+
+  it('goes on while a member is disabled for its next reboot', () => {
+    const { go } = tonight({ is: { hv1: { disabled: rebootReason('later') } }, verified: { hv1: 9 } });
+
+    expect(go).toEqual(['hv2', 'hv3']);
+  });
 
   it('gives the place of a healthy member that somebody has disabled to another hypervisor', () => {
     const { go } = tonight({ is: { hv1: { disabled: 'kept free for a course' } }, verified: { hv1: 9 } });

@@ -1,6 +1,6 @@
 /** Runs the contract of the signs of life against real guests. */
 import { setTimeout } from 'node:timers/promises';
-import { afterEach } from 'vitest';
+import { afterEach, expect } from 'vitest';
 import { shellQuote } from '../../../../src/common/text/shell-quote.ts';
 import { guestSignsContract } from '../../../contract/cloud/guest-signs.ts';
 import { sql } from '../../lab/support/cell.ts';
@@ -8,7 +8,7 @@ import { act, cloud } from '../../lab/support/cloud.ts';
 import { deleteGuests } from '../support/guests.ts';
 import { runAsRoot } from '../support/hosts.ts';
 import { ALICE } from '../support/tenants.ts';
-import { createGuests, tell, waitForConsole } from './guests.ts';
+import { createGuests, hostOf, tell, waitForConsole } from './guests.ts';
 import { setFault } from './network.ts';
 
 afterEach(async () => {
@@ -25,6 +25,7 @@ guestSignsContract(async () => {
     async move(fault) {
       await setFault('kv2', fault);
       await act(guest.id, 'os-migrateLive', 'ACTIVE', { host: 'kv2', block_migration: 'auto' });
+      expect(await hostOf(guest)).toBe('kv2');
       if (fault === 'guests hang') await waitForConsole(guest, 'System halted');
     },
     async restartIntoInitramfs() {

@@ -14,7 +14,7 @@ export function describeTonight(plan: TonightsPlan, isDryRun: boolean): ReportTe
   if (plan.kind === 'delayed')
     return plan.delay.kind === 'failures'
       ? 'There is no plan, because the latest campaigns have failed.'
-      : joinSentences(['Nothing will be rebooted.', describePatchDelay(plan.delay)]);
+      : joinSentences(['No new reboot will start.', describePatchDelay(plan.delay)]);
   return describePlannedRun(plan, isDryRun);
 }
 

@@ -47,7 +47,8 @@ const MOST_HELD_NIGHTS = 3;
 const MOST_DAYS = 4;
 /** What operators type for an owner who has not finished her resize. */
 const FOR_AN_OWNER = /^advised resize /;
-const OTHER_JOBS = /defragment-hypervisors|patch-compliance|watch-announcements/;
+/** A Message-ID names the job, except that of a release's mail, which names the release. */
+const OTHER_JOBS = /defragment-hypervisors|patch-compliance|watch-announcements|^<release\./;
 const MOST_WORDS = { status: 300, mail: 500 };
 /** Nightshift gives up on a migration or a boot within this time, and reports that. */
 const REPORTED_WITHIN_MS = 3 * HOUR_MS;

@@ -111,6 +111,10 @@ describe('the table of costs', () => {
       'the mail of another job',
       { operatorMails: [{ ...SILENT, messageId: '<patch-compliance~1>' }, REPORT] },
     ],
+    [
+      'the mail of a release',
+      { operatorMails: [{ ...SILENT, messageId: '<release.ai-factory.2.4.0>' }, REPORT] },
+    ],
     ['a round that is not yet due', { events: [], endedAt: night(3) }],
     ['the restart of a GPU server', { restarts: [{ ...RESTART, hasGpu: true }] }],
     ['a silence and its all-clear', { operatorMails: [SILENT, BACK, REPORT], silences: [SILENCE] }],

@@ -14,6 +14,7 @@ import { readStoppedTargets } from '../../hypervisors/harm/breakers/steps/stoppe
 import { readMachines } from '../../hypervisors/harm/crashed-machines/steps/watch-machine.ts';
 import { readReservations } from '../../hypervisors/machine/compute-service/steps/reserve.ts';
 import type { Exclusions } from '../../hypervisors/planner/exclusions.ts';
+import { listTrialGuests } from '../../hypervisors/planner/rings/trial-guests.ts';
 import { readExclusions } from '../../hypervisors/planner/steps/read-exclusions.ts';
 import { whyClaimed } from '../../hypervisors/tables/claims.ts';
 import { isReserved, withoutReservations } from '../../hypervisors/tables/reservations.ts';
@@ -82,6 +83,7 @@ export async function readSnapshot(
   const failing = ctx.options.coolDownHours > 0 ? await readFailingTargets(scope) : [];
   const learned = learnConstraints(pastMoves, { ...rules, hypervisors: liveFleet.hypervisors, failing });
   const held = await readHeldByRollout(scope, fleet);
+  const keptForTrial = await readKeptForTrial(scope, fleet);
   // A site that asks for a number of empty hypervisors, or for the most, gets them packed up to Placement's limit.
   const limitedFleet = ctx.options.wanted === 'campaign' ? withinPhysicalMemory(datedFleet) : datedFleet;
   const { fleet: file } = snapshotOf(limitedFleet, 'fleet', {
@@ -93,7 +95,7 @@ export async function readSnapshot(
       held.get(name) ??
       learned.closed[name],
     lastMoved: Object.fromEntries(successfulMoves.map(({ server, at }) => [server, at])),
-    stay: { ...tiedByAffinity(liveFleet), ...learned.stay, ...stay },
+    stay: { ...tiedByAffinity(liveFleet), ...learned.stay, ...keptForTrial, ...stay },
   });
   return { fleet, file, exclusions, keptByOthers: reservedByOthers.length, avoided: avoidedBy(learned) };
 }
@@ -110,6 +112,16 @@ async function readHeldByRollout(
   for (const name of keepEnabled(await readUnrepaired(scope), hypervisors))
     held.set(name, 'it has failed, and its checks have not shown a repair');
   return held;
+}
+
+async function readKeptForTrial(
+  scope: Pick<StepScope, 'now' | 'table'>,
+  fleet: Fleet,
+): Promise<Record<string, string>> {
+  const guests = listTrialGuests(fleet, await readMachines(scope), scope.now().getTime());
+  return Object.fromEntries(
+    guests.map(({ id }) => [id, 'the trial of a new kernel needs it on its hypervisor']),
+  );
 }
 
 function avoidedBy({ isolated, closed }: LearnedConstraints): Avoided[] {

@@ -147,3 +147,31 @@ describe('a failed reboot outside a campaign', () => {
     expect(site.patched()).toEqual(['hv2']);
   });
 });
+
+it('defragmentation leaves a ring its guests, so that the other hosts follow in the next night', async () => {
+  const nightly = { armed: true, window: 'nightly' };
+  const rings = { limit: 4, rings: [{ hypervisors: 2 }, 'all'], ringDays: 0.9 };
+  const site = await openDaemonSite({
+    jobs: {
+      'reboot-hypervisors': { ...nightly, schedule: '30 22 * * *', options: rings },
+      'defragment-hypervisors': {
+        ...nightly,
+        schedule: '0 22 * * wed',
+        options: { wanted: 'max', iterations: 100 },
+      },
+    },
+  });
+
+  await site.skip(4 * HOUR_MS);
+  // Only the guests of the ring can move while the cloud is defragmented.
+  const others = Object.values(site.world.state.servers).filter(
+    ({ id }) => !site.events('moved').some(({ server, to }) => server === id && site.patched().includes(to)),
+  );
+  for (const server of others) server.locked = true;
+  await site.skip(20.4 * HOUR_MS);
+  for (const server of others) server.locked = false;
+
+  await site.skip(2 * HOUR_MS);
+
+  expect(site.patched()).toHaveLength(4);
+});

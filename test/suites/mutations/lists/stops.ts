@@ -24,6 +24,9 @@ export const STOPS: readonly Mutant[] = [
   ...mutantsOf(`${SOURCE}/reboot/steps/record-outcome.ts`, ENTRY_POINTS, [
     ['only a campaign stores a stop', 'await storeStops(ctx, scope, name)', '{}'],
   ]),
+  ...mutantsOf('src/modules/defragment/steps/read-snapshot.ts', ENTRY_POINTS, [
+    ['defragmentation takes the guests of a ring', '...keptForTrial,', ''],
+  ]),
   ...mutantsOf('src/core/installation/installation.ts', ENTRY_POINTS, [
     ['an upgrade lifts a stop that was never stored', 'await upgradeData();', ''],
   ]),

@@ -1,0 +1,33 @@
+/**
+ * The guests that show that a new kernel works. A ring counts from the hypervisor that has had guests the longest, so
+ * emptying that hypervisor would begin the trial again.
+ */
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import type { Fleet, Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
+import { isWatched } from '../../harm/crashed-machines/crashes.ts';
+import type { WatchedBoot, WatchedMachines } from '../../tables/watched-machines.ts';
+
+/** The running servers of one hypervisor for each kernel and kind, while other hypervisors still wait for that kernel. */
+export function listTrialGuests(
+  { hypervisors, servers }: Pick<Fleet, 'hypervisors' | 'servers'>,
+  machines: WatchedMachines,
+  now: EpochMs,
+): Server[] {
+  const running = servers.filter(({ status }) => status === 'ACTIVE');
+  const hosts = [...Map.groupBy(running, ({ hypervisor }) => hypervisor ?? '')].flatMap(([name, guests]) => {
+    const { boot, firstGuestAt = now } = machines[name] ?? {};
+    if (!isWatched(boot, now) || !boot.trial?.guestsMs || boot.lacksLivingGuests) return [];
+    return [{ boot, guests, since: boot.guestsSince ?? firstGuestAt }];
+  });
+  const trials = Map.groupBy(hosts, ({ boot }) => `${boot.kernel} ${boot.trial?.kind}`);
+  return [...trials.values()]
+    .map((alike) => alike.toSorted((a, b) => a.since - b.since)[0]!)
+    .filter(({ boot }) => hypervisors.some((host) => isWaitingFor(boot, host, machines)))
+    .flatMap(({ guests }) => guests);
+}
+
+/** Hosts of every kind count, because all of them wait for the first ring. */
+function isWaitingFor({ kernel, since }: WatchedBoot, host: Hypervisor, machines: WatchedMachines): boolean {
+  const boot = machines[host.name]?.boot;
+  return boot === undefined || (boot.kernel !== kernel && boot.since < since);
+}

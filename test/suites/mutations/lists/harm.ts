@@ -202,6 +202,9 @@ export const HARM_GUARDS = [
   ]),
   ...mutantsOf(`${SOURCE}/harm/crashed-machines/steps/inspect-machines.ts`, ONE_LOOK, [
     ['a reboot during a claim on the short name is a crash', 'claimOn(claims, name)', 'claims[name]'],
+    ['a migration off a silent host shows a crash', "how === 'evacuated'", 'how'],
+    ['a failed migration off a silent host shows a crash', "symptom.kind !== 'error'", 'true'],
+    ['a server that has left in time is lost with its host', "departures.get(id) !== 'migrated'", 'true'],
   ]),
   ...mutantsOf(
     'src/modules/hypervisors/reboot/steps/record-outcome.ts',

@@ -391,6 +391,13 @@ describe('the second look at a silent hypervisor', () => {
   const CRASHED = { ...crashed('down'), silence: undefined, lost: 'host-crashed, blamed' };
   const PROVEN = { rows: { [WATCHED_MACHINES.name]: witnesses(20) } };
   const NOT_REBOOTED = { boot: null, moved: 1.2 };
+  const MIGRATING: Case = {
+    actions: [
+      ['kim', 'evacuate', 200],
+      ['we', 'live-migration', 1.1],
+    ],
+  };
+  const LEFT = { web: { hypervisor: 'hv2' } };
 
   it.for<[string, Case, Case, object]>([
     ['is still silent', {}, {}, SILENT],
@@ -398,7 +405,20 @@ describe('the second look at a silent hypervisor', () => {
     ['answers from its old boot', {}, OLD_BOOT, { crashes: [], silence: 'ended', lost: undefined }],
     ['answers from a new boot', {}, NEW_BOOT, { ...CRASHED, boot: { bootId: 'newer' } }],
     ['has been fenced', {}, FENCED, { ...CRASHED, boot: { bootId: undefined } }],
-    ['has had its server evacuated', {}, { web: { hypervisor: 'hv2' } }, CRASHED],
+    ['has had its server evacuated', { actions: [['kim', 'evacuate', 0]] }, LEFT, CRASHED],
+    ['has finished a migration', MIGRATING, LEFT, SILENT],
+    [
+      'has finished a migration, and then crashed',
+      MIGRATING,
+      { ...LEFT, ...NEW_BOOT },
+      { ...CRASHED, lost: undefined },
+    ],
+    [
+      'has left a migrating server in ERROR',
+      { ...MIGRATING, moved: 9 },
+      { web: { status: 'ERROR' } },
+      { crashes: [], silence: ['web'] },
+    ],
     ['has crashed on a proven kernel', PROVEN, NEW_BOOT, { ...CRASHED, open: [], lost: 'host-crashed' }],
     ['was not rebooted, and is still silent', NOT_REBOOTED, {}, { ...SILENT, open: [] }],
     ['was not rebooted, and has stayed up', NOT_REBOOTED, OLD_BOOT, { ...NOTHING, silence: 'ended' }],

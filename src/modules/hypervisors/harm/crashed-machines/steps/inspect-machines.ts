@@ -23,7 +23,7 @@ import {
 } from '../judge-machines.ts';
 import type { MachineChange } from '../machine-change.ts';
 import { askControllers, type MachineAskOptions } from './ask-controllers.ts';
-import { type InspectedServers, listVictims, wereGuestsShutDown } from './list-victims.ts';
+import { type InspectedServers, listVictims, readDepartures, wereGuestsShutDown } from './list-victims.ts';
 import { markSharedOutages, reviewSharedOutages } from './shared-outages.ts';
 
 export interface MachineFindings {
@@ -164,13 +164,15 @@ async function gatherEvidence(
     return { reading, outage, victims: [], wereGuestsShutDown: true };
 
   const guests = silence?.guests.map((guest) => ({ ...guest, noticedAt: now })) ?? [];
-  const victims = new Map([...guests, ...found].map((victim) => [victim.id, victim]));
-  // Only an evacuation takes a server off a hypervisor whose compute service is down.
-  const isEvacuated =
-    !reading.service?.up &&
-    serverState.servers.some(({ id, hypervisor }) => victims.has(id) && hypervisor !== name);
+  const departures = await readDepartures(clients, { ...host, guests }, serverState);
+  const stayed = guests.filter(({ id }) => departures.get(id) !== 'migrated');
+  const victims = new Map([...stayed, ...found].map((victim) => [victim.id, victim]));
+  // The loss of the network alone can leave a migrating server in ERROR.
   const isHarmVisible =
-    isEvacuated || serverState.losses.some(({ id }) => found.some((one) => one.id === id));
+    departures.values().some((how) => how === 'evacuated') ||
+    serverState.losses.some(
+      ({ id, symptom }) => symptom.kind !== 'error' && found.some((one) => one.id === id),
+    );
   return { reading, outage, victims: [...victims.values()], isHarmVisible };
 }
 

@@ -48,6 +48,25 @@ export async function listVictims(
   return victims;
 }
 
+/**
+ * How the guests of a silent hypervisor that are now elsewhere have left it, by id. Only an evacuation shows a crash,
+ * because a migration that was under way may still finish.
+ */
+export async function readDepartures(
+  { cloud }: Clients,
+  { name, outage, guests }: FailedHost & { readonly guests: readonly NoticedLoss[] },
+  { servers }: InspectedServers,
+): Promise<Map<string, 'evacuated' | 'migrated'>> {
+  const ids = new Set(guests.map(({ id }) => id));
+  const departures = new Map<string, 'evacuated' | 'migrated'>();
+  for (const server of servers.filter(({ id, hypervisor }) => ids.has(id) && hypervisor !== name)) {
+    const actions = parseInstants(await cloud.actions(server.id), { at: true });
+    const isEvacuated = actions.some(({ action, at = Infinity }) => action === 'evacuate' && at >= outage.at);
+    if (isEvacuated || isRunning(server)) departures.set(server.id, isEvacuated ? 'evacuated' : 'migrated');
+  }
+  return departures;
+}
+
 /** Whether people have shut down all servers of the hypervisor, the last just before the outage, and so have prepared it. */
 export async function wereGuestsShutDown(
   { cloud }: Clients,

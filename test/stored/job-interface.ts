@@ -305,3 +305,12 @@ export type MembersAddedLater = [
   Pick<Member<'local'>, 'ansibleAccess' | 'hostIn'>,
   Pick<Result<Member<'scheduleOf'>>, 'cron' | 'isDryRun' | 'schedules' | 'zone'>,
 ];
+
+export type MembersAddedInEighthRelease = [
+  Pick<Ctx, 'keepMailsDays' | 'resumes' | 'whyNotSimulated'>,
+  Pick<StepScope, 'baseline' | 'messageId' | 'pointOfNoReturn' | 'requestOf'>,
+  Pick<Argument<'step', 1>, 'hasPointOfNoReturn'>,
+  Pick<Member<'cloud'>, 'diagnostics' | 'domainName' | 'inactivePorts'>,
+  Pick<Fleet['hypervisors'][number], 'cloudReservations' | 'cpuInfo' | 'deviceClasses' | 'hardware'>,
+  Pick<Fleet['servers'][number], 'flavor' | 'wasMovedWhilePaused'>,
+];

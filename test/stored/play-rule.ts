@@ -1,5 +1,5 @@
 /** The first night under the standing rule, until the installation is stored: servers were moved, and restarts announced. */
-import { MINUTE_MS } from '../../src/common/time/duration.ts';
+import { DAY_MS, MINUTE_MS } from '../../src/common/time/duration.ts';
 import { FIXED_KERNEL } from '../support/campaigns/fix-site.ts';
 import type { Installation } from './installation.ts';
 import type { Unfinished } from './mortal-engine.ts';
@@ -32,6 +32,15 @@ export async function playSlowBoot(installation: Installation, site: RuleSite): 
   site.world.state.faults.reboots.hv12 = 'never back';
   await installation.play({ upTo: site.world.now + 45 * MINUTE_MS });
   await installation.engine.sendMails();
+}
+
+/** The first night, in which a guest loses its port when it arrives. The port comes back after a day. */
+export async function playLostPort(installation: Installation, site: RuleSite): Promise<void> {
+  const { faults, servers } = site.world.state;
+  const fault = { what: 'guests lose port', forSeconds: DAY_MS / 1000 } as const;
+  faults.guests = Object.fromEntries(Object.keys(servers).map((id) => [id, fault]));
+  await playRule(installation, site);
+  faults.guests = {};
 }
 
 export async function beginCheck(installation: Pick<Installation, 'engine'>, site: RuleSite): Promise<void> {

@@ -2,6 +2,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { BREAKERS } from '../../src/core/breakers/breakers.ts';
 import { ownJobs } from '../../src/core/installation/jobs.ts';
+import { harmWatch } from '../../src/modules/hypervisors/watch/watch-between-runs.ts';
 import { failedRebootWatch } from '../../src/modules/hypervisors/watch/watch-failed-reboots.ts';
 import { keepWatch } from '../../src/modules/hypervisors/watch/watch-loop.ts';
 import { powerOn } from '../../src/simulation/cloud/power.ts';
@@ -67,17 +68,22 @@ async function listOpenBreakers({ control }: Installation['engine']) {
   return [...(await control.rows(BREAKERS))].flatMap(([name, { state }]) => (state === 'open' ? name : []));
 }
 
-async function bootAndLookAgain({ engine, play }: Installation, { world, clients }: RuleSite) {
-  expect(await listOpenBreakers(engine)).not.toEqual([]);
-  delete world.state.faults.reboots.hv12;
-  powerOn(world, world.named('hv12'));
-  await play({ upTo: world.now + HOUR_MS / 4 });
-  const daemon = {
+/** What a watch needs of its daemon. */
+function daemonOf({ engine }: Installation, { clients }: RuleSite) {
+  return {
     config: { dryRun: false, jobs: { 'reboot-hypervisors': { armed: true } } },
     clientsOf: (job: string) => clientsOver(clients(job, (work) => work)),
     engine: () => engine,
-  };
-  await keepWatch(daemon as never, failedRebootWatch).work();
+  } as never;
+}
+
+async function bootAndLookAgain(installation: Installation, site: RuleSite) {
+  const { world } = site;
+  expect(await listOpenBreakers(installation.engine)).not.toEqual([]);
+  delete world.state.faults.reboots.hv12;
+  powerOn(world, world.named('hv12'));
+  await installation.play({ upTo: world.now + HOUR_MS / 4 });
+  await keepWatch(daemonOf(installation, site), failedRebootWatch).work();
 }
 
 it.each(releasesWith('slow-boot'))(
@@ -94,5 +100,31 @@ it.each(releasesWith('slow-boot'))(
       { subject: expect.stringContaining('1 hypervisor rebooted') },
     ]);
     expect(mails.filter(({ to }) => !to.includes(OPERATORS[0]!))).toMatchObject([RUNNING, RUNNING]);
+  },
+);
+
+async function watchUntilPortsReturn(installation: Installation, site: RuleSite) {
+  const watch = keepWatch(daemonOf(installation, site), harmWatch);
+  const listStopsAfter = async (hours: number) => {
+    await installation.play({ upTo: site.world.now + hours * HOUR_MS });
+    await watch.work();
+    await installation.play({ upTo: site.world.now + HOUR_MS / 4 });
+    return listOpenBreakers(installation.engine);
+  };
+  const stored = await listOpenBreakers(installation.engine);
+
+  expect(stored).toContain('reboot-hypervisors');
+  expect(await listStopsAfter(1)).toEqual(stored);
+  expect(await listStopsAfter(12)).toEqual([]);
+}
+
+it.each(releasesWith('lost-port'))(
+  'keeps the stops that %s has stored for guests without signs of life, until the signs return',
+  async (release) => {
+    const { mails, timesOf } = await continueSample(release, 'lost-port', watchUntilPortsReturn);
+
+    expect(timesOf('booted')).toHaveLength(2);
+    const allClears = mails.filter(({ subject }) => subject.includes('signs of life again'));
+    expect(allClears.filter(({ to }) => to.includes(OPERATORS[0]!))).toHaveLength(1);
   },
 );

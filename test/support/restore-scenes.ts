@@ -2,10 +2,13 @@
 import { expect, onTestFinished } from 'vitest';
 import returnOrphan from '../../jobs/return-orphan.ts';
 import { HOUR_MS } from '../../src/common/time/duration.ts';
+import { BREAKERS } from '../../src/core/breakers/breakers.ts';
 import type { Json } from '../../src/core/engine/job.ts';
 import { handbackDir, handbackIn, readHandback } from '../../src/core/installation/handback.ts';
 import { listOrphans, syncOrphans } from '../../src/core/orphans/find-orphans.ts';
 import { listMaintenances, undrain } from '../../src/modules/hypervisors/actions/maintenance.ts';
+import { Verdict } from '../../src/modules/hypervisors/names/verdict.ts';
+import { REBOOTS } from '../../src/modules/hypervisors/tables/reboots.ts';
 import type { LoggedEvent } from '../../src/simulation/cloud/log.ts';
 import { openFleetSimulator } from '../../src/simulation/cloud/simulator.ts';
 import { openEnvironment } from '../../src/simulation/rehearse/environment.ts';
@@ -126,11 +129,15 @@ export async function checkRestore({ story, backup, loss, choice }: Restore): Pr
   expect(orphans).toContain(reason);
   expect(await listMaintenances(engine)).toEqual([]);
 
+  const failure = await engine.control.row(REBOOTS, hypervisor);
   const returning = await scene.start('return-orphan', { hypervisor });
   await scene.pass(2);
   await syncOrphans(engine, stateDir);
 
-  if (isBroken) {
+  // A host that has fallen back may return only if the backup has its failure, whose stop then stays.
+  if (isBroken && failure?.verdict === Verdict.failed)
+    expect(await engine.control.row(BREAKERS, `kernel ${failure.kernel}`)).toMatchObject({ state: 'open' });
+  else if (isBroken) {
     expect([await engine.runs.state(returning), actsSince()]).toEqual(['failed', []]);
     expect(JSON.stringify(await listOrphans(engine, stateDir))).toBe(orphans);
     return;

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
 import { crashHost } from '../../../../src/simulation/cloud/crashes.ts';
+import { beginLiveMigration } from '../../../../src/simulation/cloud/live-migration.ts';
 import { powerOn } from '../../../../src/simulation/cloud/power.ts';
 import { NEW_KERNEL, openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
 import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
@@ -169,6 +170,27 @@ it('a switch that restarts stops nothing, and brings no apology', async () => {
     expect.stringMatching(/ are answering again$/),
   ]);
   expect([site.toOwners(), await site.needs()]).toEqual([[], []]);
+});
+
+it('a migration that finishes while the network is away shows no crash', async () => {
+  const site = await openAfterFirstNight();
+  const { world, busy } = site;
+  const server = world.aboard(busy.host)[0]!;
+  world.state.faults.migrations[server.id] = 15 * 60;
+  beginLiveMigration(world, server, null);
+  await site.skip(MINUTE_MS);
+  site.after(22 * MINUTE_MS, site.network.cut());
+  await site.pass(10 * MINUTE_MS);
+  expect(server.host).toBe(busy.host);
+
+  await site.pass(25 * MINUTE_MS);
+
+  expect(server.host).not.toBe(busy.host);
+  expect(site.toOperators()).toEqual([
+    expect.stringMatching(/ do not answer$/),
+    expect.stringMatching(/ are answering again$/),
+  ]);
+  expect([site.toOwners(), await site.openBreakers(), await site.needs()]).toEqual([[], [], []]);
 });
 
 it('a power cut that also hits hosts on the old kernel is reported, but does not stop the new one', async () => {

@@ -69,6 +69,7 @@ export function estimateReboot(
     restarts: restarts.length > 0 ? restarts : undefined,
     isAnnounced: restarts.length > 0 ? isAnnounced : undefined,
     cpuFeatures: cpuFeatures > 0 ? cpuFeatures : undefined,
+    movesPausedGuest: guests.some(({ status }) => status === 'PAUSED') || undefined,
     givenBackAt: toIso(failedDrain?.at),
     keepsFailing: failedDrain && hasFailedOnSeveralNights(failedDrain),
   };

@@ -7,7 +7,7 @@ import type { FailedDrain } from '../tables/reboots.ts';
 import { type PlannedReboot, timeOfLastFailure } from './reboot-plan.ts';
 import { byDueDate, byUrgency, type Urgency } from './urgency.ts';
 
-interface ReadyHypervisor extends Urgency, Pick<PlannedReboot, 'givenBackAt'> {
+interface ReadyHypervisor extends Urgency, Pick<PlannedReboot, 'givenBackAt' | 'movesPausedGuest'> {
   readonly name: string;
   readonly drainSeconds: number;
   readonly cpuFeatures?: number;
@@ -27,7 +27,8 @@ interface ReadyHypervisor extends Urgency, Pick<PlannedReboot, 'givenBackAt'> {
  * 7. The hypervisors that Nightshift itself runs on go behind the others.
  * 8. Empty hypervisors go first.
  * 9. The newest CPUs go first, because once they are rebooted they can take the guests of all others.
- * 10. The shortest drain goes first.
+ * 10. Those with a paused guest go behind the others, so that its only move can be to a patched hypervisor.
+ * 11. The shortest drain goes first.
  */
 export function sortForReboot<T extends ReadyHypervisor>(
   ready: readonly T[],
@@ -44,6 +45,7 @@ export function sortForReboot<T extends ReadyHypervisor>(
       Number(hostsOfNightshift.has(a.name)) - Number(hostsOfNightshift.has(b.name)) ||
       Math.sign(a.drainSeconds) - Math.sign(b.drainSeconds) ||
       (b.cpuFeatures ?? 0) - (a.cpuFeatures ?? 0) ||
+      Number(a.movesPausedGuest ?? false) - Number(b.movesPausedGuest ?? false) ||
       a.drainSeconds - b.drainSeconds ||
       byName(a.name, b.name),
   );

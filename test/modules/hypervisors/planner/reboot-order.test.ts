@@ -54,6 +54,17 @@ describe('planReboots', () => {
     });
   });
 
+  it('drains a hypervisor with a paused server after the others, even if its drain is shorter', () => {
+    const servers = [
+      server('paused', 'hv1', { size: size(8), status: 'PAUSED' }),
+      server('big', 'hv2', { size: size(64) }),
+    ];
+
+    const { order } = planReboots(question([hypervisor('hv1'), hypervisor('hv2')], servers));
+
+    expect(order.map(({ name }) => name)).toEqual(['hv2', 'hv1']);
+  });
+
   it('plans hypervisors reserved for the campaign before other empty hypervisors', () => {
     const kept = { run: 'defragment-hypervisors~1', until: Date.parse('2026-11-25T05:00:00Z') };
     const hypervisors = [hypervisor('hv1'), hypervisor('hv2', { disabled: reservedReason(kept) })];

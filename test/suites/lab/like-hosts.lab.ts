@@ -42,8 +42,8 @@ it.each([
 ])('%s', async (_, flavor, refusedServers) => {
   resetLab();
   const ids = await createServers({
-    one: { on: HV01, flavor, owner: OWNER },
-    two: { on: HV02, flavor, owner: OWNER },
+    one: { on: HV01, zone: 'az1', flavor, owner: OWNER },
+    two: { on: HV02, zone: 'az1', flavor, owner: OWNER },
   });
   const owners = { ask: true, otherwise: 'restart', noticeHours: 0 };
   const site = new Site({ options: { hosts: [HV01, HV02], by: '7d', owners } });

@@ -66,14 +66,18 @@ const TEST_MS = 120_000;
 
 type TestResult =
   | { readonly kind: 'passed' }
-  | { readonly kind: 'failed'; readonly test: string }
+  | { readonly kind: 'failed'; readonly test: string; readonly output: string }
   /** No test has failed, but the run has, for example because a mutant is not valid code. */
   | { readonly kind: 'broken'; readonly output: string };
 
 interface VitestReport {
   readonly testResults: readonly {
     readonly name: string;
-    readonly assertionResults: readonly { readonly status: string; readonly fullName: string }[];
+    readonly assertionResults: readonly {
+      readonly status: string;
+      readonly fullName: string;
+      readonly failureMessages: readonly string[];
+    }[];
   }[];
 }
 
@@ -142,7 +146,7 @@ function assertPassing(folder: string, tests: readonly string[]): void {
   const result = runTests(folder, tests);
   if (result.kind === 'passed') return;
   throw new Error(
-    `The tests fail without a mutant: ${result.kind === 'failed' ? result.test : result.output}`,
+    `The tests fail without a mutant: ${result.kind === 'failed' ? result.test : ''}\n${result.output}`,
   );
 }
 
@@ -191,15 +195,23 @@ function runTests(folder: string, tests: readonly string[]): TestResult {
   );
   if (status === 0) return { kind: 'passed' };
   if (signal !== null) throw new Error(`The tests were interrupted by ${signal}.`);
-  const test = existsSync(report) ? findFailure(JSON.parse(readFileSync(report, 'utf8')), folder) : undefined;
-  return test === undefined ? { kind: 'broken', output: stderr } : { kind: 'failed', test };
+  const failure = existsSync(report)
+    ? findFailure(JSON.parse(readFileSync(report, 'utf8')), folder)
+    : undefined;
+  return failure ?? { kind: 'broken', output: stderr };
 }
 
-function findFailure({ testResults }: VitestReport, folder: string): string | undefined {
+function findFailure({ testResults }: VitestReport, folder: string): TestResult | undefined {
   return testResults.flatMap(({ name, assertionResults }) =>
     assertionResults
       .filter(({ status }) => status === 'failed')
-      .map(({ fullName }) => `${relative(folder, name)}: ${fullName}`),
+      .map(
+        ({ fullName, failureMessages }): TestResult => ({
+          kind: 'failed',
+          test: `${relative(folder, name)}: ${fullName}`,
+          output: failureMessages.join('\n'),
+        }),
+      ),
   )[0];
 }
 

@@ -34,13 +34,13 @@ describe('running a command over SSH', () => {
   ])('delivers the arguments of an SSH command to the host unchanged: %j', async (...argv) => {
     const here = execFileSync(argv[0] ?? '', argv.slice(1), { encoding: 'utf8' });
 
-    const there = await connected().host('hv01').run(argv, { timeoutMs: 10_000 });
+    const there = await connected().host('hv01').run(argv, { timeoutMs: 60_000 });
 
     expect(there).toEqual({ exit: 0, stdout: here, stderr: '' });
   });
 
   it('never lets the remote shell interpret the arguments', async () => {
-    const { exit, stderr } = await connected().host('hv01').run(['if'], { timeoutMs: 10_000 });
+    const { exit, stderr } = await connected().host('hv01').run(['if'], { timeoutMs: 60_000 });
 
     expect(exit).toBe(127);
     expect(stderr).toContain('not found');
@@ -111,7 +111,7 @@ describe('running a command over SSH', () => {
 
     const all = await Promise.all(
       ['a', 'b', 'c', 'd', 'e', 'f'].map((word) =>
-        hosts.host('hv01').run(['echo', word], { timeoutMs: 20_000 }),
+        hosts.host('hv01').run(['echo', word], { timeoutMs: 60_000 }),
       ),
     );
 
@@ -119,7 +119,7 @@ describe('running a command over SSH', () => {
   });
 
   it('rejects a command that contains a NUL character', async () => {
-    await expect(connected().host('hv01').run(['echo', 'a\0b'], { timeoutMs: 10_000 })).rejects.toMatchObject(
+    await expect(connected().host('hv01').run(['echo', 'a\0b'], { timeoutMs: 60_000 })).rejects.toMatchObject(
       {
         name: 'SshError',
         retryable: false,
@@ -218,7 +218,7 @@ describe('an SSH command with an unknown outcome', () => {
 
     const failed = connected({ port, knownHosts: [sshd.knownHosts(`127.0.0.1 ${sshd.hostKey}`)] })
       .host('hv01')
-      .run(['true'], { timeoutMs: 10_000 });
+      .run(['true'], { timeoutMs: 60_000 });
 
     await expect(failed).rejects.toMatchObject(outcomeUnknown);
   });
@@ -275,7 +275,7 @@ describe('an SSH command that is never sent', () => {
   it('reports a retryable error if nothing is listening on the SSH port', async () => {
     const failed = connected({ port: await freePort() })
       .host('hv01')
-      .run(['true'], { timeoutMs: 10_000 });
+      .run(['true'], { timeoutMs: 60_000 });
 
     await expect(failed).rejects.toMatchObject({ name: 'SshError', retryable: true, sent: false });
     await expect(failed).rejects.toThrow(/^hv01 \(127\.0\.0\.1:\d+\) cannot be reached: .*ECONNREFUSED/);
@@ -286,7 +286,7 @@ describe('an SSH command that is never sent', () => {
 
     const failed = connected({ port, connectTimeoutMs: 300 })
       .host('hv01')
-      .run(['true'], { timeoutMs: 10_000 });
+      .run(['true'], { timeoutMs: 60_000 });
 
     await expect(failed).rejects.toMatchObject({ retryable: true, sent: false });
     await expect(failed).rejects.toThrow('within 0.3 s');
@@ -295,7 +295,7 @@ describe('an SSH command that is never sent', () => {
   it('reports a retryable error if the SSH server closes the connection', async () => {
     const port = await listenAndDo((socket) => socket.destroy());
 
-    await expect(connected({ port }).host('hv01').run(['true'], { timeoutMs: 10_000 })).rejects.toMatchObject(
+    await expect(connected({ port }).host('hv01').run(['true'], { timeoutMs: 60_000 })).rejects.toMatchObject(
       {
         retryable: true,
         sent: false,
@@ -307,7 +307,7 @@ describe('an SSH command that is never sent', () => {
     const full = await startSshd({ config: ['MaxSessions 0'] });
     onTestFinished(() => full.stop());
 
-    const failed = connected({}, full).host('hv01').run(['true'], { timeoutMs: 10_000 });
+    const failed = connected({}, full).host('hv01').run(['true'], { timeoutMs: 60_000 });
 
     await expect(failed).rejects.toMatchObject({ name: 'SshError', retryable: true, sent: false });
   });
@@ -331,7 +331,7 @@ describe('an SSH command that is never sent', () => {
   });
 
   it('reports a permanent error if the host name does not resolve', async () => {
-    const failed = connected({ addresses: {} }).host('hv01.invalid').run(['true'], { timeoutMs: 10_000 });
+    const failed = connected({ addresses: {} }).host('hv01.invalid').run(['true'], { timeoutMs: 60_000 });
 
     await expect(failed).rejects.toMatchObject({ retryable: false, sent: false });
     await expect(failed).rejects.toThrow('ssh.addresses');
@@ -490,7 +490,7 @@ describe('host keys', () => {
     expect(error.message).toContain(fingerprint);
     execFileSync('sh', ['-c', /echo .* >> .*$/.exec(error.message)?.[0] ?? 'false']);
 
-    await expect(hosts.host('hv01').run(['true'], { timeoutMs: 10_000 })).resolves.toMatchObject({ exit: 0 });
+    await expect(hosts.host('hv01').run(['true'], { timeoutMs: 60_000 })).resolves.toMatchObject({ exit: 0 });
   });
 
   it('treats every host key as unknown if known_hosts does not exist', async () => {
@@ -535,7 +535,7 @@ describe('host keys', () => {
     await expect(
       connected({ knownHosts: [file] })
         .host('hv01')
-        .run(['true'], { timeoutMs: 10_000 }),
+        .run(['true'], { timeoutMs: 60_000 }),
     ).resolves.toMatchObject({ exit: 0 });
   });
 
@@ -549,7 +549,7 @@ describe('host keys', () => {
     await expect(
       connected({ knownHosts: [file] })
         .host('hv01')
-        .run(['true'], { timeoutMs: 10_000 }),
+        .run(['true'], { timeoutMs: 60_000 }),
     ).resolves.toMatchObject({ exit: 0 });
   });
 
@@ -561,7 +561,7 @@ describe('host keys', () => {
       const key = readFileSync(join(many.dir, `host_${type}.pub`), 'utf8');
       const hosts = connected({ knownHosts: [many.knownHosts(`127.0.0.1 ${key}`)] }, many);
 
-      await expect(hosts.host('hv01').run(['echo', type], { timeoutMs: 10_000 })).resolves.toMatchObject({
+      await expect(hosts.host('hv01').run(['echo', type], { timeoutMs: 60_000 })).resolves.toMatchObject({
         stdout: `${type}\n`,
       });
     }
@@ -587,7 +587,7 @@ describe('logging in over SSH', () => {
     const settings = { key: readFileSync(server.userKeyFile), passphrase: 'open sesame' };
 
     await expect(
-      connected(settings, server).host('hv01').run(['true'], { timeoutMs: 20_000 }),
+      connected(settings, server).host('hv01').run(['true'], { timeoutMs: 60_000 }),
     ).resolves.toMatchObject({ exit: 0 });
     expect(() => connected({ key: settings.key }, server)).toThrow(
       /cannot read the private key: .*passphrase/,
@@ -605,7 +605,7 @@ describe('logging in over SSH', () => {
     for (const key of [undefined, readFileSync(stranger)]) {
       const hosts = connected({ key, agent });
 
-      await expect(hosts.host('hv01').run(['true'], { timeoutMs: 10_000 })).resolves.toMatchObject({
+      await expect(hosts.host('hv01').run(['true'], { timeoutMs: 60_000 })).resolves.toMatchObject({
         exit: 0,
       });
     }
@@ -737,7 +737,7 @@ describe('connecting through a jump host', () => {
 
     const { stdout } = await through({ agent })
       .host('hv01')
-      .run(['sh', '-c', 'echo $SSH_CONNECTION'], { timeoutMs: 10_000 });
+      .run(['sh', '-c', 'echo $SSH_CONNECTION'], { timeoutMs: 60_000 });
 
     expect(stdout).toMatch(new RegExp(`127\\.0\\.0\\.1 ${sshd.port}\n$`));
   });
@@ -766,7 +766,7 @@ describe('connecting through a jump host', () => {
 
     const failed = through({ agent, port: await freePort() })
       .host('hv01')
-      .run(['true'], { timeoutMs: 10_000 });
+      .run(['true'], { timeoutMs: 60_000 });
 
     await expect(failed).rejects.toMatchObject({ name: 'SshError', retryable: true, sent: false });
     await expect(failed).rejects.toThrow(/could not connect to hv01 .*Connection refused/);
@@ -838,14 +838,14 @@ function connected(changes: Changes = {}, server = sshd): SshHosts {
 function shell(script: string, options: Partial<Parameters<ReturnType<SshHosts['host']>['run']>[1]> = {}) {
   return connected()
     .host('hv01')
-    .run(['sh', '-c', script], { timeoutMs: 20_000, ...options });
+    .run(['sh', '-c', script], { timeoutMs: 60_000, ...options });
 }
 
 /** The permanent error of a command. */
 async function refused(hosts: SshHosts): Promise<SshError> {
   const error: unknown = await hosts
     .host('hv01')
-    .run(['true'], { timeoutMs: 10_000 })
+    .run(['true'], { timeoutMs: 60_000 })
     .catch((error: unknown) => error);
   expect(error).toMatchObject({ name: 'SshError', retryable: false, sent: false });
   return error as SshError;

@@ -13,6 +13,7 @@ import { findTrialTargets } from '../../hypervisors/drain/targets/trial-targets.
 import { readStoppedTargets } from '../../hypervisors/harm/breakers/steps/stopped-kernels.ts';
 import { readMachines } from '../../hypervisors/harm/crashed-machines/steps/watch-machine.ts';
 import { readReservations } from '../../hypervisors/machine/compute-service/steps/reserve.ts';
+import { canMoveOnlyOnce, type DrainPolicy } from '../../hypervisors/obstacles/servers/drain-policy.ts';
 import type { Exclusions } from '../../hypervisors/planner/exclusions.ts';
 import { listTrialGuests } from '../../hypervisors/planner/rings/trial-guests.ts';
 import { readExclusions } from '../../hypervisors/planner/steps/read-exclusions.ts';
@@ -95,7 +96,13 @@ export async function readSnapshot(
       held.get(name) ??
       learned.closed[name],
     lastMoved: Object.fromEntries(successfulMoves.map(({ server, at }) => [server, at])),
-    stay: { ...tiedByAffinity(liveFleet), ...learned.stay, ...keptForTrial, ...stay },
+    stay: {
+      ...tiedByAffinity(liveFleet),
+      ...keptForDrain(liveFleet, rules.policy),
+      ...learned.stay,
+      ...keptForTrial,
+      ...stay,
+    },
   });
   return { fleet, file, exclusions, keptByOthers: reservedByOthers.length, avoided: avoidedBy(learned) };
 }
@@ -121,6 +128,13 @@ async function readKeptForTrial(
   const guests = listTrialGuests(fleet, await readMachines(scope), scope.now().getTime());
   return Object.fromEntries(
     guests.map(({ id }) => [id, 'the trial of a new kernel needs it on its hypervisor']),
+  );
+}
+
+function keptForDrain({ servers }: Fleet, policy: DrainPolicy): Record<string, string> {
+  const paused = servers.filter((server) => canMoveOnlyOnce(server, policy));
+  return Object.fromEntries(
+    paused.map(({ id }) => [id, 'is paused, and its only safe migration is kept for a drain']),
   );
 }
 

@@ -8,7 +8,7 @@ import { domainsOf } from '../../openstack/fleet/failure-domains.ts';
 import { cpuOf } from '../../openstack/fleet/migration-compatibility.ts';
 import { mayRestartNow } from '../notices/restart-dates/restart-notices.ts';
 import { withWhy } from '../obstacles/describe-reason.ts';
-import { decideDrain } from '../obstacles/servers/drain-policy.ts';
+import { canMoveOnlyOnce, decideDrain } from '../obstacles/servers/drain-policy.ts';
 import { failedDrainSinceBoot, hasFailedOnSeveralNights } from '../tables/reboots.ts';
 import { listMigratingServers } from './blocking-servers.ts';
 import { predictSeconds } from './prediction.ts';
@@ -69,7 +69,7 @@ export function estimateReboot(
     restarts: restarts.length > 0 ? restarts : undefined,
     isAnnounced: restarts.length > 0 ? isAnnounced : undefined,
     cpuFeatures: cpuFeatures > 0 ? cpuFeatures : undefined,
-    movesPausedGuest: guests.some(({ status }) => status === 'PAUSED') || undefined,
+    movesPausedGuest: guests.some((guest) => canMoveOnlyOnce(guest, policy)) || undefined,
     givenBackAt: toIso(failedDrain?.at),
     keepsFailing: failedDrain && hasFailedOnSeveralNights(failedDrain),
   };

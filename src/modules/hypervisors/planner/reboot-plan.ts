@@ -36,7 +36,7 @@ export type PlannedReboot = Urgency & {
   readonly domains: readonly FailureDomain[];
   /** The number of features of its CPU, if they limit where its guests can go. */
   readonly cpuFeatures?: number;
-  /** One of the guests that move is paused. Such a guest may survive only one migration. */
+  /** One of the guests that move is paused, and cannot be moved a second time. */
   readonly movesPausedGuest?: true;
   /** When its drain last failed, if it has since its last boot. It then goes last. See `hasFailedDrain`. */
   readonly givenBackAt?: string;

@@ -96,6 +96,22 @@ describe('defragment-hypervisors', () => {
     },
   );
 
+  it.for<[string, string[], string]>([
+    ['leaves a paused server, which can move only once', [], 'hv2'],
+    ['moves a paused server at a site that vouches for its QEMU', ['paused since its last migration'], 'hv1'],
+  ])('%s', async ([, movable, emptied]) => {
+    cloud = new FakeCloud(
+      [hypervisor('hv1'), hypervisor('hv2')],
+      [server('a', 'hv1', { status: 'PAUSED' }), server('b', 'hv2'), server('c', 'hv2')],
+    );
+    world = { ...world, cloud };
+
+    await night({ keepEmpty: 0, movable });
+
+    const { servers } = await cloud.fleet();
+    expect(servers.filter(({ hypervisor }) => hypervisor === emptied)).toEqual([]);
+  });
+
   it('moves no server to a newer CPU, from which it could not return', async () => {
     const older = { traits: ['HW_CPU_X86_AVX2'] };
     const newer = { traits: [...older.traits, 'HW_CPU_X86_AVX512F'] };

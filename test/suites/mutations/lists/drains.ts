@@ -123,6 +123,11 @@ export const DRAINS = [
     [['a paused server is moved twice', 'server.wasMovedWhilePaused &&', 'false &&']],
   ),
   ...mutantsOf(
+    'src/modules/defragment/steps/read-snapshot.ts',
+    ['test/modules/defragment/jobs/defragment-hypervisors.test.ts'],
+    [['defragmentation uses up the move of a paused server', 'canMoveOnlyOnce(server, policy)', 'false']],
+  ),
+  ...mutantsOf(
     'src/modules/hypervisors/obstacles/servers/drain-policy.ts',
     ['test/modules/hypervisors/nights/repairs.test.ts'],
     [['a locked server is moved because it is stopped', "if (server.locked) return 'is locked';", '']],

@@ -268,6 +268,11 @@ export function findTie(server: PolicySubject, policy: DrainPolicy): ServerCause
   return keepsFailing ? { code: 'keeps-failing', message: policy.failures?.[id]?.message } : undefined;
 }
 
+/** Whether a live migration would tie the server to its new hypervisor. */
+export function canMoveOnlyOnce({ status }: PolicySubject, policy: DrainPolicy): boolean {
+  return status === 'PAUSED' && appliesAtSite(MOVED_WHILE_PAUSED, policy);
+}
+
 /** The policy, with the servers of this fleet that their groups tie to a hypervisor. */
 export function withGroupTies(policy: DrainPolicy, fleet: Fleet, reach: MigrationRules): DrainPolicy {
   return { ...policy, groupTies: findGroupTies(fleet, reach) };

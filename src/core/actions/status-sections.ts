@@ -57,6 +57,13 @@ export function statusSections(
   ];
 }
 
+/** Whether the status says that nothing needs attention. */
+export function isAllClear(sections: readonly ReportSection[]): boolean {
+  return sections.some(
+    ({ key, text, items }) => key === 'needs' && text !== undefined && items === undefined,
+  );
+}
+
 export function overviewItems(sections: readonly ReportSection[]): ReportItem[] {
   return sections.flatMap(({ key, items = [] }) => (key === OVERVIEW ? items : []));
 }

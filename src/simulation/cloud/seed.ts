@@ -2,6 +2,7 @@
 
 import { draw, type RandomState } from '../../common/random.ts';
 import { DAY_MS } from '../../common/time/duration.ts';
+import { UserError } from '../../common/user-error.ts';
 import { agentsOf } from './api/network-agents.ts';
 import { noFaults } from './faults.ts';
 import { SIMULATOR_PASSWORD } from './password.ts';
@@ -259,7 +260,14 @@ function populate(world: World, count: number): void {
       metadata: { owner: owner.email ?? owner.name },
       ...(member !== undefined && { group: member.id }),
     });
-    place(world, server, used);
+    // The other servers may have filled the GPU nodes.
+    const standIn = { name: `batch-${index + 1}`, flavor: 'm1.small' };
+    const isPlaced =
+      place(world, server, used) || (kind === 'gpu' && place(world, Object.assign(server, standIn), used));
+    if (!isPlaced)
+      throw new UserError(
+        `${hosts.length} hypervisors have no room for ${count} servers; ask for fewer servers or more hypervisors.`,
+      );
   }
   const out = hosts[Math.min(10, hosts.length - 1)];
   if (out !== undefined && count > 0) {
@@ -280,18 +288,13 @@ function group(world: World, owner: User, name: string): Group {
   return made;
 }
 
-/** Prefers a random hypervisor, else asks the scheduler. One in ten servers is stopped. */
-function place(world: World, server: SimulatedServer, hosts: readonly SimulatedHypervisor[]): void {
+/** Prefers a random hypervisor, else asks the scheduler. One in ten servers is stopped. Returns false if there is no room. */
+function place(world: World, server: SimulatedServer, hosts: readonly SimulatedHypervisor[]): boolean {
   const wants = hasDevice(world.flavorOf(server)) ? hosts.filter(({ stock }) => stock.gpus > 0) : hosts;
   const first = wants[drawInt(world.state, wants.length)];
   const host =
     chooseHost(world, server, { wanted: first?.host ?? null }) ?? chooseHost(world, server, { wanted: null });
-  if (host === undefined) {
-    const { hypervisors } = world.state;
-    throw new Error(
-      `${Object.keys(hypervisors).length} hypervisors have no room for ${server.name}; ask for fewer servers`,
-    );
-  }
+  if (host === undefined) return false;
   settleOn(world, server, host);
   Object.assign(server, {
     createdAt: world.now - drawInt(world.state, 400 * DAY_MS),
@@ -303,4 +306,5 @@ function place(world: World, server: SimulatedServer, hosts: readonly SimulatedH
     server.power = 4;
     if (server.domain !== null) server.domain.running = false;
   }
+  return true;
 }

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { PermanentError } from '../../common/errors.ts';
 import { actionContext } from '../../core/actions/action.ts';
 import { SHOW_STATUS } from '../../core/actions/status.ts';
+import { isAllClear } from '../../core/actions/status-sections.ts';
 import { Daemon } from '../../core/cli/daemon.ts';
 import { type Config, ConfigError } from '../../core/config/read-config.ts';
 import type { OpenOptions, Surroundings } from '../../core/installation/installation.ts';
@@ -91,12 +92,13 @@ export async function readDemoOutcome({ daemon: { installation }, facts }: Prese
   const { engine, config } = installation;
   const context = actionContext(installation, 'the demo', 'cli');
   const view = await readView(engine, { config, now: context.now });
-  const { needs } = await SHOW_STATUS.run({}, context);
+  const { needs, sections } = await SHOW_STATUS.run({}, context);
   const instants = await engine.cron.history(MAX_RUNS);
   return {
     facts,
     rule: view.rule === undefined ? '' : summarizeRule(view.rule, view),
     needs: needs.map(({ headline }) => headline),
+    isAllClear: isAllClear(sections),
     runs: await engine.runs.list({ limit: MAX_RUNS }),
     leftOut: instants.flatMap(({ job, at, leftOut }) =>
       leftOut === undefined ? [] : [`${job} of ${at}: ${leftOut}`],

@@ -62,7 +62,7 @@ function tellReleases({ releases }: DemoFacts): StoryEvent[] {
 function tellQuestions({ questions }: DemoFacts): StoryEvent[] {
   if (questions.length === 0) return [];
   const servers = [...new Set(questions.flatMap((question) => question.servers))];
-  const owners = new Set(questions.map(({ to }) => to)).size === 1 ? 'The owner gets' : 'Their owners get';
+  const owners = new Set(questions.map(({ to }) => to)).size === 1 ? 'The owner gets' : 'The owners get';
   const text = `${formatList(servers, NAMES_SHOWN)} cannot be migrated. ${owners} a mail.`;
   return [{ key: 'questions', at: Math.min(...questions.map(({ at }) => at)), text }];
 }

@@ -27,6 +27,8 @@ export interface DemoOutcome {
   /** What `nightshift status` says about the rule, and the headlines of what needs attention. */
   readonly rule: string;
   readonly needs: readonly string[];
+  /** `nightshift status` lists no obstacle either, such as a wait for an owner. */
+  readonly isAllClear: boolean;
   readonly runs: readonly Pick<RunSummary, 'state'>[];
   /** Scheduled runs that were skipped, and why. */
   readonly leftOut: readonly string[];
@@ -62,7 +64,7 @@ const JOBS_SHOWN = 3;
 
 /** Commands and links are never broken, because people copy them. */
 export function formatOutcome(outcome: DemoOutcome, view: OutcomeView): string[] {
-  const { rule, needs, leftOut } = outcome;
+  const { rule, leftOut } = outcome;
   const {
     width,
     nightshift,
@@ -78,7 +80,7 @@ export function formatOutcome(outcome: DemoOutcome, view: OutcomeView): string[]
   const errors = unexpectedErrors(outcome);
   const sentences = (...texts: readonly (string | false)[]): string[] =>
     texts.flatMap((text) => (text ? wrap(text, { width, hang: 0 }) : []));
-  const attention = needs.length === 0 ? 'Nothing needs attention.' : `Needs attention: ${needs.join('; ')}.`;
+  const attention = describeNeeds(outcome);
   const rows: Row[] = [
     ...listResults(outcome, view).map(
       ([label, page, command]): Row => [label, staysOpen ? consoleUrl + page : `${nightshift} ${command}`],
@@ -105,6 +107,11 @@ export function formatOutcome(outcome: DemoOutcome, view: OutcomeView): string[]
     `  curl -H 'Authorization: Bearer ${TOKEN}' -H 'Content-Type: application/json' \\`,
     `    -d '{}' ${consoleUrl}/api/v1/jobs/${job}/runs`,
   ];
+}
+
+function describeNeeds({ needs, isAllClear }: DemoOutcome): string {
+  if (needs.length > 0) return `Needs attention: ${needs.join('; ')}.`;
+  return isAllClear ? 'Nothing needs attention.' : 'The status shows what is still open.';
 }
 
 function listResults({ facts }: DemoOutcome, { input }: OutcomeView): Result[] {

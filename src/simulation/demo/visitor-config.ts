@@ -11,7 +11,7 @@ const PROPOSED_FILE = 'proposed.json';
 /** A second name of the configuration, which released tutorials use. */
 const PRACTICE_FILE = 'practice.yaml';
 const HEADER = `# The settings of nightshift init, armed, and for every day of the week.
-# The demo adds the option owners, which restarts GPU servers after a notice.
+# The demo adds the option owners, which restarts servers that cannot move, after a notice.
 # Edit them, and run nightshift reload. The demo keeps your edits; to drop them, delete this file.
 `;
 

@@ -1,5 +1,6 @@
 /** The demo's cloud is reproducible by seed. */
 import { describe, expect, it } from 'vitest';
+import { UserError } from '../../../src/common/user-error.ts';
 import { NEW_KERNEL } from '../../../src/simulation/cloud/seed.ts';
 import { seedFleet } from '../../../src/simulation/demo/fleet.ts';
 
@@ -36,4 +37,14 @@ it('the demo cloud includes empty hypervisors that need a reboot', () => {
   const used = new Set(Object.values(servers).map(({ host }) => host));
 
   expect(toReboot.filter(({ host }) => !used.has(host))).toHaveLength(3);
+});
+
+it('has all its servers even if the seed leaves no memory on the GPU nodes', () => {
+  const { servers } = seedFleet({ seed: 4821, hypervisors: 8, servers: 100, at: AT });
+
+  expect(Object.values(servers).filter(({ host }) => host !== null)).toHaveLength(100);
+});
+
+it('refuses more servers than fit as bad input', () => {
+  expect(() => seedFleet({ seed: 7, hypervisors: 6, servers: 5000, at: AT })).toThrow(UserError);
 });

@@ -146,6 +146,7 @@ describe('the outcome of the demo', () => {
     facts: { ...night(), releases: [{ ...RELEASE, state: 'verified' }] },
     rule: 'All is patched.',
     needs: [],
+    isAllClear: true,
     runs: [run()],
     leftOut: [],
   };
@@ -169,10 +170,11 @@ describe('the outcome of the demo', () => {
   });
 
   it.each([
-    [[], 'All is patched. Nothing needs attention.'],
-    [['hv01 failed'], 'All is patched. Needs attention: hv01 failed.'],
-  ])('begins with the rule and with what needs attention: %j', (needs, line) => {
-    expect(formatOutcome({ ...GOOD, needs }, VIEW)[0]).toBe(line);
+    [[], true, 'All is patched. Nothing needs attention.'],
+    [[], false, 'All is patched. The status shows what is still open.'],
+    [['hv01 failed'], false, 'All is patched. Needs attention: hv01 failed.'],
+  ])('begins with the rule and with what needs attention: %j, all clear: %s', (needs, isAllClear, line) => {
+    expect(formatOutcome({ ...GOOD, needs, isAllClear }, VIEW)[0]).toBe(line);
   });
 
   it('suggests commands instead of pages if the demo ends with its days', () => {

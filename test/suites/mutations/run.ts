@@ -61,8 +61,6 @@ const LISTS = {
   fencing: FENCING,
 };
 const NOT_COPIED = new Set(['.git', 'node_modules', 'var']);
-/** Ends a test that a mutant has made hang. The tests pass within it without a mutant, which is checked first. */
-const TEST_MS = 120_000;
 
 type TestResult =
   | { readonly kind: 'passed' }
@@ -179,7 +177,6 @@ function runTests(folder: string, tests: readonly string[]): TestResult {
     // A guard that acts across whole nights names a system test.
     ...(tests.length > 0 ? ['--project=system'] : []),
     '--bail=1',
-    `--testTimeout=${TEST_MS}`,
     '--reporter=json',
     `--outputFile=${report}`,
   ];

@@ -133,8 +133,9 @@ function assertCurrent(mutants: readonly Mutant[]): void {
 
 function copyProject(): Disposable & { readonly folder: string } {
   const folder = mkdtempSync(join(tmpdir(), 'ns-mutants-'));
+  // With a newer lock file, a test of the demo would run npm ci, which empties the checkout's linked packages.
   for (const name of readdirSync(ROOT).filter((entry) => !NOT_COPIED.has(entry)))
-    cpSync(join(ROOT, name), join(folder, name), { recursive: true });
+    cpSync(join(ROOT, name), join(folder, name), { recursive: true, preserveTimestamps: true });
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
   return { folder, [Symbol.dispose]: () => rmSync(folder, { recursive: true }) };
 }

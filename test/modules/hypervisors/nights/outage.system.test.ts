@@ -141,13 +141,19 @@ it('only starts the server if the campaign has been disarmed', async () => {
   expect([site.count('guest started'), site.host.disabled]).toEqual([1, true]);
 });
 
-it('waits for Neutron too, so that the one automatic resume is not wasted', async () => {
-  const site = await openFailedSite('went down');
+it.for([
+  ['drain', 'guest stopped'],
+  ['reboot', 'went down'],
+] as const)('keeps the one automatic resume of a %s until Neutron is back too', async ([, awayFrom]) => {
+  const site = await openFailedSite(awayFrom);
   site.apiFaults.splice(0, Infinity, { service: 'network', answer: 503 });
+  await site.watchOnce();
+  expect(await site.run()).toMatchObject({ state: 'failed', resumes: 0 });
 
+  site.apiFaults.splice(0);
   await site.watchOnce();
 
-  expect(await site.run()).toMatchObject({ state: 'failed', resumes: 0 });
+  expect([site.count('guest started'), site.host.disabled]).toEqual([1, false]);
 });
 
 it('enables a hypervisor without stopped servers only after a freeze', async () => {

@@ -13,7 +13,7 @@ import { CHECKOUT, PATIENTLY, sharedFolder } from '../containers/support/deploym
 const TUTORIAL = 'docs/getting-started.md';
 const CONFIG = '/etc/nightshift/nightshift.yaml';
 /** The machine has no network, so the package is built outside. The simulated cloud already has the aggregate. */
-const DONE_FOR_THE_READER = /^(config\/deploy\/build-deb|openstack) /;
+const DONE_FOR_THE_READER = /^(config\/deploy\/build-deb|openstack)\b/;
 
 const engine = await useContainerEngine();
 const packages = mkdtempSync(join(tmpdir(), 'ns-package-'));

@@ -39,17 +39,25 @@ describe('the update of a hypervisor', () => {
   });
 });
 
-it.for<[string, Record<string, Json>, string]>([
+describe.each<[string, Record<string, Json>, string]>([
   ['was already installed', {}, '6.1.0-28'],
   ['its own update has installed', { update: UPDATE, updateProbe: UPDATE_PROBE }, '6.1.0-30'],
-])('records the kernel that %s, and not that of an earlier update', async ([, options, kernel]) => {
-  const value = { bootId: 'an earlier boot', run: 'an earlier run', kernel: run.hv1.kernel };
-  run.before('cordon hv1', ({ control }) => control.setRow({ table: UPDATED_HOSTS, key: 'hv1', value }, KIM));
-  run.onCall = (call) => call === 'update hv1' && (run.hv1.next = '6.1.0-30');
+])('a reboot into a kernel that %s', (_, options, kernel) => {
+  it.for([
+    ['passes', undefined, 'done'],
+    ['fails', 'never comes back', 'needs you'],
+  ] as const)('is not counted for an earlier update if it %s', async ([, fault, verdict]) => {
+    run.hv1.fault = fault;
+    const value = { bootId: 'an earlier boot', run: 'an earlier run', kernel: run.hv1.kernel };
+    run.before('cordon hv1', ({ control }) =>
+      control.setRow({ table: UPDATED_HOSTS, key: 'hv1', value }, KIM),
+    );
+    run.onCall = (call) => call === 'update hv1' && (run.hv1.next = '6.1.0-30');
 
-  expect(await reboot(options)).toBe('done');
+    expect(await reboot({ ...options, backWithinMinutes: 2 })).toBe(verdict);
 
-  expect(await run.control.row(REBOOTS, 'hv1')).toMatchObject({ kernel });
+    expect(await run.control.row(REBOOTS, 'hv1')).toMatchObject({ kernel });
+  });
 });
 
 it('passes on the error of a reboot command that is not found, instead of waiting for the boot', async () => {

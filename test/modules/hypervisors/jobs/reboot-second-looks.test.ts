@@ -353,6 +353,19 @@ describe('after a wait for a server that cannot be moved', () => {
   });
 });
 
+it("does not run the site's update when the daemon resumes a run after an outage", async () => {
+  const outage = new CallError('hv1 does not answer', { retryable: true, sent: false });
+  let isAway = false;
+  run.beforeRequest = () => (isAway ? Promise.reject(outage) : Promise.resolve());
+  run.before('update hv1', () => (isAway = true));
+  await reboot({ update: UPDATE });
+
+  isAway = false;
+  await run.control.retry(run.id, { key: 'fault-ended', step: 'update hv1' }, KIM);
+
+  expect([verdictOf(await run.work()), run.cloud.calls]).toEqual(['given back', GIVEN_BACK]);
+});
+
 describe('a freeze', () => {
   it.each(['cordon hv1', 'prepare masakari for hv1', 'hold off noout for hv1', 'update hv1', 'reboot hv1'])(
     'holds back the step "%s"',

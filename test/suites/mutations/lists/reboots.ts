@@ -145,7 +145,7 @@ export const REBOOTS = [
   ...mutantsOf(
     'src/modules/hypervisors/updates/install/steps/run-site-update.ts',
     [SECOND_LOOKS],
-    [['an update begins during a freeze', 'disruptive: true,', '']],
+    [['an update begins in a second look', 'disruptive: true,', '']],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/reboot/maintenance/steps/drain-for-maintenance.ts',

@@ -24,7 +24,10 @@ export interface Sshd {
   knownHosts(text?: string): string;
   /** How many processes its sessions have. */
   sessionCount(): number;
-  /** Sends a signal to its sessions and all that runs in them, not to the server itself. */
+  /**
+   * Sends a signal to its sessions and all that runs in them, not to the server itself. A process that is just being
+   * forked escapes, so use `exec` after the output that a test waits for.
+   */
   signalSessions(signal: NodeJS.Signals): void;
   stop(): void;
 }

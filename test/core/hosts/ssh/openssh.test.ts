@@ -230,7 +230,9 @@ describe('one login for several commands', () => {
       expect(await connectionTo(hosts)).not.toBe(first);
     });
     await withOneLogin(async () => {
-      const cutOff = hosts.host('hv01').run(['sh', '-c', 'echo begun; sleep 600'], { ...PATIENT, onLine });
+      const cutOff = hosts
+        .host('hv01')
+        .run(['sh', '-c', 'echo begun; exec sleep 600'], { ...PATIENT, onLine });
       await expect(cutOff).rejects.toMatchObject({ sent: true });
       expect(await connectionTo(hosts)).toMatch(/^127/);
     });

@@ -198,7 +198,7 @@ describe('an SSH command with an unknown outcome', () => {
   });
 
   it('reports an unknown outcome when the SSH server dies', async () => {
-    const failed = shell('echo begun; sleep 60', { onLine: () => sshd.signalSessions('SIGKILL') });
+    const failed = shell('echo begun; exec sleep 60', { onLine: () => sshd.signalSessions('SIGKILL') });
 
     await expect(failed).rejects.toMatchObject(outcomeUnknown);
     await expect(failed).rejects.toThrow('The connection was lost');
@@ -226,7 +226,7 @@ describe('an SSH command with an unknown outcome', () => {
   it('reports an unknown outcome when the SSH server stops responding', async () => {
     const hosts = connected({ keepaliveMs: 100 });
 
-    const failed = hosts.host('hv01').run(['sh', '-c', 'echo begun; sleep 60'], {
+    const failed = hosts.host('hv01').run(['sh', '-c', 'echo begun; exec sleep 60'], {
       timeoutMs: 60_000,
       onLine: () => sshd.signalSessions('SIGSTOP'),
     });
@@ -439,7 +439,7 @@ describe('one login for several commands', () => {
     await withOneLogin(async () => {
       const first = await connectionTo(hosts);
       await expect(
-        hosts.host('hv01').run(['sh', '-c', 'echo begun; sleep 60'], { timeoutMs: 60_000, onLine }),
+        hosts.host('hv01').run(['sh', '-c', 'echo begun; exec sleep 60'], { timeoutMs: 60_000, onLine }),
       ).rejects.toMatchObject({ sent: true });
 
       expect(await connectionTo(hosts)).not.toBe(first);
@@ -698,7 +698,7 @@ describe('connecting through a jump host', () => {
     const host = through({ agent: await startAgent(sshd, bastion) }).host('hv01');
     const onLine = () => bastion.signalSessions('SIGKILL');
     await expect(
-      host.run(['sh', '-c', 'echo begun; sleep 60'], { timeoutMs: 60_000, onLine }),
+      host.run(['sh', '-c', 'echo begun; exec sleep 60'], { timeoutMs: 60_000, onLine }),
     ).rejects.toMatchObject({ sent: true });
     sshd.signalSessions('SIGKILL');
 
@@ -793,7 +793,7 @@ describe('connecting through a jump host', () => {
 
     const failed = through({ agent })
       .host('hv01')
-      .run(['sh', '-c', 'echo begun; sleep 60'], {
+      .run(['sh', '-c', 'echo begun; exec sleep 60'], {
         timeoutMs: 60_000,
         onLine: () => sshd.signalSessions('SIGKILL'),
       });
@@ -807,7 +807,7 @@ describe('connecting through a jump host', () => {
 
     const failed = through({ agent })
       .host('hv01')
-      .run(['sh', '-c', 'echo begun; sleep 60'], {
+      .run(['sh', '-c', 'echo begun; exec sleep 60'], {
         timeoutMs: 60_000,
         onLine: () => bastion.signalSessions('SIGKILL'),
       });

@@ -5,7 +5,7 @@ import { joinClauses } from '../../common/text/sentence.ts';
 import { unknownNameMessage } from '../../common/validation-messages.ts';
 import type { Config } from '../config/read-config.ts';
 import { Secret } from '../config/secret.ts';
-import { MIN_SECRET_LENGTH } from './redact.ts';
+import { MIN_SECRET_LENGTH } from '../config/secret-parts.ts';
 
 export class JobSecrets {
   readonly #grants: ReadonlyMap<string, Config['secrets'][string]>;

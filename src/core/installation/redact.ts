@@ -1,24 +1,13 @@
 /** Removes secrets from log lines, in any common encoding. */
 import { revisionOf, type Secret } from '../config/secret.ts';
+import { partsOf, SECRET_NAME } from '../config/secret-parts.ts';
 
 const MASK = '[secret]';
-
-/** Shorter secrets would match by chance in many lines. */
-export const MIN_SECRET_LENGTH = 4;
-
-/** Shorter values in a file of settings are mostly names, such as that of a region, which logs need. */
-const LONG_VALUE_LENGTH = 12;
-const SETTING = /^\s{0,40}(?:export )?["']?([\w.-]{1,80})["']?\s{0,80}(?:=|:(?!\/\/))(.*)$/;
-const JSON_FIELD = /"([\w.-]{1,80})": ?("[^"]*")/g;
 
 /** V8 refuses a large pattern with an error that quotes it, so a long secret is searched for in pieces. */
 const PIECE_LENGTH = 256;
 /** Pieces overlap, so that together they also cover the characters of base64 that depend on two of them. */
 const PIECE_OVERLAP = 4;
-
-/** Names of fields whose values are always masked. A bare `key` is not, as steps and tables use it. */
-const SECRET_NAME =
-  /(password|passwd|passphrase|adminpass|secret|token|authorization|cookie|credential|(private|api|access)[-_]?key)s?$/i;
 
 /**
  * Returns a function that removes secrets from a line of JSON: the values of fields with a secret's name, and the
@@ -98,32 +87,6 @@ function piecesOf(text: string): string[] {
   for (let start = 0; start + PIECE_LENGTH < signs.length; start += PIECE_LENGTH - PIECE_OVERLAP)
     pieces.push(signs.slice(start, start + PIECE_LENGTH));
   return pieces.map((piece) => piece.join(''));
-}
-
-/** The whole secret, the lines of a key, the values in a file of settings, and the password in a URL. */
-function partsOf(secret: string): string[] {
-  const password = unescape(URL.parse(secret)?.password ?? '');
-  const lines = secret.split(/\r?\n/);
-  const parts = [secret, ...lines, ...lines.flatMap(secretValuesIn), password];
-  return parts.filter((part) => part.length >= MIN_SECRET_LENGTH);
-}
-
-/** The values in a line such as `OS_PASSWORD=…` or `"token": "…",`. A short one counts only by its name. */
-function secretValuesIn(line: string): string[] {
-  const settings = [SETTING.exec(line) ?? [], ...line.matchAll(JSON_FIELD)];
-  return settings.flatMap(([, name = '', rest = '']) =>
-    // What looks like a comment may be part of the value.
-    [rest, rest.replace(/\s#.*/, '')]
-      .map((value) => value.trim().replace(/^(["'])(.*)\1[,;]?$/, '$2'))
-      .filter((value) => value.length >= LONG_VALUE_LENGTH || SECRET_NAME.test(name)),
-  );
-}
-
-/** Unlike decodeURIComponent, leaves invalid percent signs unchanged. */
-function unescape(text: string): string {
-  return text.replace(/(%[0-9a-f]{2})+/gi, (codes) =>
-    Buffer.from(codes.replaceAll('%', ''), 'hex').toString(),
-  );
 }
 
 /** A pattern for `text` as it is, JSON-escaped or URL-encoded, whichever characters an encoder leaves unchanged. */

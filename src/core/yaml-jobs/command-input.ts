@@ -3,6 +3,7 @@
  * standard input, so none of this appears in a process list or in sudo's log.
  */
 import { shellQuote } from '../../common/text/shell-quote.ts';
+import { confidentialPartsOf } from '../config/secret-parts.ts';
 
 /** Runs the program, which always exits by itself. If it was cut short, none of it runs. */
 const LOADER = 'eval "$(cat)"; exit 125';
@@ -57,9 +58,6 @@ exec 3>&1
 status=$({ { { run "$@" 3>&- 4>&-; echo $? >&4; } | mask >&3; } 2>&1 | mask >&2; } 4>&1)
 exit "\${status:-125}"`;
 
-/** Shorter lines of a secret, such as the braces of a JSON key, would match by chance. */
-const MIN_MASKED = 4;
-
 /** The command that runs `argv` under the program of `inputProgram`. */
 export function withLoader(argv: readonly string[]): string[] {
   return ['sh', '-c', LOADER, 'nightshift', ...argv];
@@ -77,16 +75,9 @@ export function inputProgram({
   const writes = Object.entries(files).map(
     ([file, text]) => `printf %s ${shellQuote(text)} >${quote({ file })}`,
   );
-  const lines = secrets.flatMap((secret) => secret.split(/\r?\n/));
-  // Ansible prints values as JSON, and `set -x` quotes them for a shell.
-  const spellingsOf = (line: string) => [
-    line,
-    JSON.stringify(line).slice(1, -1),
-    shellQuote(line).slice(1, -1),
-  ];
-  const masked = [...new Set(lines.flatMap(spellingsOf))]
-    .filter((line) => line.length >= MIN_MASKED)
-    .toSorted((a, b) => b.length - a.length);
+  // Other values in a file of settings, such as an address, are masked by the daemon, after `expect` has checked them.
+  const parts = secrets.flatMap(confidentialPartsOf);
+  const masked = [...new Set(parts.flatMap(spellingsOf))].toSorted((a, b) => b.length - a.length);
   return [
     '{',
     ...(writes.length === 0 ? [] : [`upload() (umask 077; ${writes.join(' && ')})`, PRIVATE_FOLDER]),
@@ -100,6 +91,11 @@ export function inputProgram({
       : `mask() { replace ${masked.map(shellQuote).join(' ')}; }${RUN_MASKED}`,
     '}',
   ].join('\n');
+}
+
+/** Ansible prints values as JSON, and `set -x` quotes them for a shell. */
+function spellingsOf(part: string): string[] {
+  return [part, JSON.stringify(part).slice(1, -1), shellQuote(part).slice(1, -1)];
 }
 
 function quote(argument: UploadArgument): string {

@@ -55,6 +55,11 @@ export const COMMANDS = [
     [['a failure mail shows a secret', "redact(lines.join('\\n'))", "lines.join('\\n')"]],
   ),
   ...mutantsOf(
+    'src/core/yaml-jobs/command-input.ts',
+    ['test/core/yaml-jobs/command-input.test.ts'],
+    [["a host's disk keeps the password of a setting", 'secrets.flatMap(confidentialPartsOf)', 'secrets']],
+  ),
+  ...mutantsOf(
     'src/core/hosts/ssh/openssh-options.ts',
     ['test/core/hosts/ssh/openssh.test.ts'],
     [

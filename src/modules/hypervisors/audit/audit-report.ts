@@ -9,7 +9,7 @@ import { verdictName } from '../../../core/reports/verdicts.ts';
 import { countStates } from '../campaign/reports/report-parts.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import { mismatchSection } from '../options/rule-references.ts';
-import { namesIn, obstructedSections } from '../outlook/fleet/obstructed.ts';
+import { areAllUnpatched, namesIn, obstructedSections } from '../outlook/fleet/obstructed.ts';
 import { AUDIT_KINDS, type AuditKind, KINDS_WORST_FIRST } from './audit-finding.ts';
 import { type Audit, type DatedFinding, parseAuditTimes } from './compare-audits.ts';
 
@@ -19,10 +19,11 @@ const MAX_FINDINGS_IN_RESULT = 60;
 /** Lists at most `maxShown` findings per kind. */
 export function describeAudit(audit: Audit, maxShown: number): StructuredReport {
   const { unpatched = [], at } = parseAuditTimes(audit);
+  const state = areAllUnpatched(unpatched) ? 'Not patched' : 'Waiting for somebody';
   const sections = [
     ...obstructedSections(unpatched, at).map((section) => ({
       ...section,
-      title: `Not patched: ${verdictName(section.state ?? '')}`,
+      title: `${state}: ${verdictName(section.state ?? '')}`,
     })),
     ...KINDS_WORST_FIRST.map((kind) => describeKind(audit, kind, maxShown)),
     describeResolved(audit, maxShown),
@@ -61,6 +62,8 @@ export function auditSubject({ findings, gone: resolved }: Audit): string {
 function describeUnpatchedCount({ unpatched = [] }: Audit): string[] {
   const count = namesIn(unpatched).length;
   if (count === 0) return [];
+  if (!areAllUnpatched(unpatched))
+    return [`${formatCount(count, 'hypervisor needs', 'hypervisors need')} somebody to act.`];
   return [`${formatCount(count, 'hypervisor stays', 'hypervisors stay')} unpatched until somebody acts.`];
 }
 

@@ -145,7 +145,7 @@ function withoutActions(status: HypervisorStatus): HypervisorStatus {
 
 /** Every obstacle with its next step, and its age unless it is new or as old as the need for a reboot. */
 export function obstacleSections(
-  { name, obstacles, unpatchedSince }: MachineStatus,
+  { name, obstacles, unpatchedSince, patched }: MachineStatus,
   now: EpochMs,
   noun = 'hypervisor',
 ): ReportSection[] {
@@ -155,7 +155,7 @@ export function obstacleSections(
     const age = isAgeObvious ? '' : reportText`This has been so since ${{ day: since }}.`;
     return { code, text: joinSentences([cause, age, nextStep]), actions };
   });
-  const age = describeAge({ names: [name], unpatchedSince }, now, noun);
+  const age = describeAge({ names: [name], unpatchedSince, hasPatched: patched || undefined }, now, noun);
   return [
     { key: 'obstacles', items },
     { key: 'age', text: age },

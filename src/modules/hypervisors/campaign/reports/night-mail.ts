@@ -15,8 +15,14 @@ import { describeStoppingHarm } from '../../harm/describe-harm.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { DeadlineNews } from '../../outlook/deadlines/deadline-news.ts';
 import { needsSomebody } from '../../outlook/fleet/obstacles.ts';
-import { daysUnpatched, isObstructedSection, namesIn, namesInItem } from '../../outlook/fleet/obstructed.ts';
-import { listNeedingSomebody, type MailReason } from '../../outlook/fleet/reminders.ts';
+import {
+  areAllUnpatched,
+  daysUnpatched,
+  isObstructedSection,
+  namesIn,
+  namesInItem,
+} from '../../outlook/fleet/obstructed.ts';
+import type { MailReason } from '../../outlook/fleet/reminders.ts';
 import type { CampaignResult } from '../campaign-result.ts';
 import { withGroupedEntries } from './group-entries.ts';
 import { describeNight, hasNews } from './night-report.ts';
@@ -156,11 +162,12 @@ function summarizeForSubject(
 }
 
 function reminderSubject({ obstructed = [], at }: CampaignResult): string {
-  const { length: unpatchedCount } = listNeedingSomebody(obstructed);
-  const days = Math.max(0, ...obstructed.filter(needsSomebody).map((group) => daysUnpatched(group, at)));
-  const upTo = unpatchedCount === 1 ? '' : 'up to ';
-  const age = days === 0 ? '' : ` after ${upTo}${formatCount(days, 'day')}`;
-  return `Reminder: ${formatCount(unpatchedCount, 'hypervisor is', 'hypervisors are')} still not patched${age}`;
+  const stuck = obstructed.filter(needsSomebody);
+  const count = namesIn(stuck).length;
+  const days = Math.max(0, ...stuck.map((group) => daysUnpatched(group, at)));
+  const age = days === 0 ? '' : ` after ${count === 1 ? '' : 'up to '}${formatCount(days, 'day')}`;
+  const state = areAllUnpatched(stuck) ? 'not patched' : 'waiting for somebody to act';
+  return `Reminder: ${formatCount(count, 'hypervisor is', 'hypervisors are')} still ${state}${age}`;
 }
 
 /** Empty if no server was touched. */

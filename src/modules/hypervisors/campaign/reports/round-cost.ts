@@ -2,7 +2,7 @@
 
 import { formatCount, formatList } from '../../../../common/format.ts';
 import { needsSomebody } from '../../outlook/fleet/obstacles.ts';
-import { namesIn } from '../../outlook/fleet/obstructed.ts';
+import { areAllUnpatched, namesIn } from '../../outlook/fleet/obstructed.ts';
 import type { StoredForecast } from '../../tables/forecasts.ts';
 import { nightOf } from '../../tables/nights.ts';
 import type { ReportedPlan } from '../campaign-result.ts';
@@ -13,7 +13,8 @@ export function describeRoundCost(
   { dates = {}, restarts = {} }: Pick<StoredForecast, 'dates' | 'restarts'>,
   zone: string | undefined,
 ): string[] {
-  const stuck = namesIn(obstructed.filter(needsSomebody));
+  const stuckGroups = obstructed.filter(needsSomebody);
+  const stuck = namesIn(stuckGroups);
   const dated = Object.entries(dates).filter(([name]) => !stuck.includes(name));
   const nights = new Set(dated.map(([, at]) => nightOf(at, zone))).size;
   const undated = Object.entries(needs).filter(
@@ -35,8 +36,12 @@ export function describeRoundCost(
   ];
   const leftOut =
     undated.length === 0 ? '' : `, not counting ${formatCount(undated.length, 'hypervisor')} without a date`;
+  const names = formatList(stuck, 3);
+  const request = areAllUnpatched(stuckGroups)
+    ? `${names} cannot be patched until somebody acts`
+    : `Somebody has to act on ${names}`;
   return [
     nights > 0 && `This round would take ${formatList(costs)}${leftOut}.`,
-    stuck.length > 0 && `${formatList(stuck, 3)} cannot be patched until somebody acts, as described below.`,
+    stuck.length > 0 && `${request}, as described below.`,
   ].filter((sentence) => sentence !== false);
 }

@@ -20,6 +20,8 @@ export type Obstructed = {
   readonly label: MachineStatus['label'];
   readonly obstacles: readonly HypervisorObstacle[];
   readonly unpatchedSince?: EpochMs;
+  /** One of them runs the newest versions, and only asks for a reboot or needs a repair. */
+  readonly hasPatched?: true;
 };
 
 /** For the results of steps, which have ISO strings in these fields. */
@@ -81,12 +83,13 @@ function toGroup(members: readonly MachineStatus[]): Obstructed {
   const names = members.map(({ name }) => name);
   const [oldest] = members.toSorted((a, b) => byAge(a.unpatchedSince, b.unpatchedSince));
   const { label, obstacles, unpatchedSince } = oldest!;
-  if (members.length === 1) return { names, label, obstacles, unpatchedSince };
+  const hasPatched = members.some(({ patched }) => patched) || undefined;
+  if (members.length === 1) return { names, label, obstacles, unpatchedSince, hasPatched };
   const shared = obstacles.map((obstacle) => ({
     ...obstacle,
     cause: obstacle.sharedCause ?? obstacle.cause,
   }));
-  return { names, label, obstacles: shared, unpatchedSince };
+  return { names, label, obstacles: shared, unpatchedSince, hasPatched };
 }
 
 /** Sorts the oldest time first, and an unknown one last. */
@@ -103,6 +106,11 @@ export function keepObstructed(groups: readonly Obstructed[], keep: (name: strin
 
 export function namesIn(groups: readonly Pick<Obstructed, 'names'>[]): string[] {
   return groups.flatMap(({ names }) => names);
+}
+
+/** Whether a sentence about all of these hypervisors may call them unpatched. */
+export function areAllUnpatched(groups: readonly Pick<Obstructed, 'hasPatched'>[]): boolean {
+  return groups.every(({ hasPatched }) => !hasPatched);
 }
 
 /** The hypervisors that the forecast expects in the coming nights. */
@@ -194,7 +202,14 @@ export function findCommonCauses(groups: readonly Obstructed[]): {
     const oldestFirst = alike.toSorted((a, b) => byAge(a.group.unpatchedSince, b.group.unpatchedSince));
     const members = [...new Set(oldestFirst.map(({ group }) => group))];
     const obstacles = oldestFirst.map(({ obstacle }) => obstacle);
-    return { ...members[0]!, names: namesIn(members).toSorted(byName), obstacles, groups: members };
+    const hasPatched = !areAllUnpatched(members) || undefined;
+    return {
+      ...members[0]!,
+      names: namesIn(members).toSorted(byName),
+      obstacles,
+      hasPatched,
+      groups: members,
+    };
   });
   const withRareCause = new Set(causes.filter((cause) => !isCommon(cause)).flatMap((cause) => cause.groups));
   return { common: causes.filter(isCommon), others: groups.filter((group) => withRareCause.has(group)) };
@@ -359,13 +374,14 @@ export function daysUnpatched({ unpatchedSince }: Pick<Obstructed, 'unpatchedSin
 
 /** Returns an empty text on the first day. */
 export function describeAge(
-  group: Pick<Obstructed, 'names' | 'unpatchedSince'>,
+  group: Pick<Obstructed, 'names' | 'unpatchedSince' | 'hasPatched'>,
   now: EpochMs,
   noun = 'hypervisor',
 ): string {
   const days = daysUnpatched(group, now);
   if (days < 1) return '';
   const age = formatCount(days, 'day');
-  if (group.names.length === 1) return `The ${noun} has been unpatched for ${age}.`;
-  return `The ${noun}s have been unpatched for up to ${age}.`;
+  const state = group.hasPatched ? 'needed a reboot' : 'been unpatched';
+  if (group.names.length === 1) return `The ${noun} has ${state} for ${age}.`;
+  return `The ${noun}s have ${state} for up to ${age}.`;
 }

@@ -4,7 +4,7 @@
  */
 
 import { formatList } from '../../common/format.ts';
-import { isSameHost } from '../../common/names.ts';
+import { isSameHost, shortName } from '../../common/names.ts';
 import { once } from '../../common/once.ts';
 import { childKeysOf, isValidRunId, rootJobOf, shortRunName } from '../../common/run-names.ts';
 import { didYouMean } from '../../common/text/did-you-mean.ts';
@@ -22,8 +22,10 @@ export type RunUse = 'read' | 'resume' | 'cancel' | 'decide' | 'answer' | 'retry
 
 /** What a module knows about the names of its runs and of their questions. */
 export interface RunNames {
-  /** By job, the option that names what a run works on. A child run is known by its key. */
+  /** By job, the option that names what a run works on. A child run is also known by its key. */
   readonly subjectOptions: Readonly<Record<string, string>>;
+  /** The runs that have left a subject of this name failed. They may belong to any job. */
+  failedRuns(engine: Pick<Engine, 'control'>, name: string): Promise<string[]>;
   /** The names of the questions of a run that nobody has answered yet. */
   openQuestions(engine: Pick<Engine, 'control'>, run: RunBrief): Promise<string[]>;
   /** The question that `typed` stands for. Undefined if the module has none for this run. Throws `RefusedError`. */
@@ -37,6 +39,8 @@ export interface RunNames {
 interface NamedRun {
   readonly id: string;
   readonly subject: string | undefined;
+  /** Its subject is still failed, whatever other runs have done since. */
+  readonly hasOpenFailure?: boolean;
 }
 
 const MAX_CANDIDATES = 5;
@@ -163,13 +167,42 @@ function nameOf({ id, subject }: NamedRun): string {
 }
 
 async function runsCalled(
-  { runs }: RunFinder,
+  engine: RunFinder,
   name: string,
   allRuns: readonly NamedRun[],
 ): Promise<NamedRun[]> {
-  const ofJob = new Set(isValidRunId(name) ? await runs.ids(name) : []);
-  return allRuns.filter(
-    ({ id, subject }) => ofJob.has(id) || (subject !== undefined && isSameHost(subject, name)),
+  const ofJob = new Set(isValidRunId(name) ? await engine.runs.ids(name) : []);
+  const ofModules = (await contributions('runNames')).map((names) => names.failedRuns(engine, name));
+  const failed = new Set((await Promise.all(ofModules)).flat());
+  const laterTries = await readLaterTries(engine, name, allRuns);
+  return allRuns.flatMap(({ id, subject: key }) => {
+    const subject = laterTries.get(id) ?? key;
+    const isCalled = ofJob.has(id) || failed.has(id) || (subject !== undefined && isSameHost(subject, name));
+    return isCalled ? [{ id, subject, hasOpenFailure: failed.has(id) }] : [];
+  });
+}
+
+/**
+ * The subjects of the runs for `name` whose keys say more than that, by id. Only its options tell a second try such as
+ * `hv07-again` from the run for another host such as `hv07-b`. They are large, so few are read.
+ */
+async function readLaterTries(
+  { runs }: RunFinder,
+  name: string,
+  allRuns: readonly NamedRun[],
+): Promise<Map<string, string>> {
+  const start = shortName(name).toLowerCase();
+  const similar = allRuns.filter(({ subject = '' }) =>
+    ['-', '.'].some((separator) => subject.toLowerCase().startsWith(start + separator)),
+  );
+  const briefs = await runs.briefs(similar.map(({ id }) => id));
+  const options = await runs.optionsOf(briefs.map(({ id }) => id));
+  const subjectOptionByJob = await listSubjectOptions();
+  return new Map(
+    briefs.flatMap(({ id, job }, i) => {
+      const subject = options[i]?.[subjectOptionByJob.get(job) ?? ''];
+      return typeof subject === 'string' && isSameHost(subject, name) ? [[id, subject] as const] : [];
+    }),
   );
 }
 
@@ -202,6 +235,10 @@ async function chooseRun(
   const hasDaemon = use !== 'resume' || (await engine.daemonLives());
   const fitting = runs.filter((run) => FITS_USE[use](run, hasDaemon));
   if (fitting.length === 0) return latest;
+
+  const failures = fitting.filter(({ id }) => named.some((run) => run.id === id && run.hasOpenFailure));
+  if (use === 'resume' && failures.length === 1 && fitting.every(({ state }) => isOver(state)))
+    return { kind: 'found', id: failures[0]!.id };
 
   const superseded = findSuperseded(runs, new Map(named.map(({ id, subject }) => [id, subject])));
   const current = fitting.filter(({ id }) => !superseded.has(id));

@@ -5,6 +5,8 @@ import { PermanentError } from '../../../src/common/errors.ts';
 import { nameRuns } from '../../../src/core/actions/name-runs.ts';
 import { findRun } from '../../../src/core/actions/run-names.ts';
 import runNames from '../../../src/modules/hypervisors/actions/run-names.ts';
+import { Verdict } from '../../../src/modules/hypervisors/names/verdict.ts';
+import { REBOOTS } from '../../../src/modules/hypervisors/tables/reboots.ts';
 import { SERVER_LISTS } from '../../../src/modules/hypervisors/tables/servers.ts';
 import { jobOf } from '../engine/support/jobs.ts';
 import { openTestServer, type TestServer } from '../http/support/server.ts';
@@ -29,7 +31,7 @@ const work = {
 const night = {
   ...jobOf(async (ctx) => {
     for (const [name, end] of Object.entries(ctx.options as Record<string, End>))
-      await ctx.start(name, 'reboot-hypervisor', { end });
+      await ctx.start(name, 'reboot-hypervisor', { end, hypervisor: name.split(' ')[0]! });
   }),
   options: z.record(z.string(), z.string()),
 };
@@ -55,6 +57,38 @@ it('a hypervisor stands for the only one of its runs that fits the action', asyn
   expect(await findRun(server.engine, 'hv04', 'resume')).toBe(`${id}~hv04.example.org`);
   expect(await findRun(server.engine, 'hv05', 'cancel')).toBe(drain);
   expect(await findRun(server.engine, 'hv05', 'read')).toBe(drain);
+});
+
+it.for(['hv04 again', 'hv04 wait', 'hv04.example.org with room 1 again'])(
+  'a hypervisor stands for its later try "%s", which also keeps its own name',
+  async (key) => {
+    const id = await play('night', { hv04: 'succeeds', [key]: 'fails', 'hv04-b': 'fails' });
+    const ownName = key.replaceAll(' ', '-');
+
+    for (const name of ['hv04', ownName])
+      expect(await findRun(server.engine, name, 'resume')).toBe(`${id}~${ownName}`);
+  },
+);
+
+it('resumes the run that has left a hypervisor failed, whatever its job and whatever has run since', async () => {
+  await play('night', { hv04: 'fails' });
+  const run = await play('backup', { end: 'fails' });
+  await play('backup', { end: 'succeeds' });
+  const value = {
+    at: 0,
+    verdict: Verdict.failed,
+    why: 'broken',
+    kernel: '6.1.0-28',
+    run,
+    errors: 0,
+    took: [],
+  };
+  await server.engine.control.setRow(
+    { table: REBOOTS, key: 'hv04.example.org', value },
+    { by: 'kim', why: '' },
+  );
+
+  expect(await findRun(server.engine, 'hv04', 'resume')).toBe(run);
 });
 
 it('does not suggest another hypervisor for an answer that no run is waiting for', async () => {

@@ -53,6 +53,11 @@ export const IT_FINISHES: Checks = {
     yield { isKept: left.length === 0, fault: `people have followed all advice, but ${left.join('; ')}` };
   },
 
+  *'every advised command is accepted, and changes something'({ site, since }) {
+    for (const { at, command, fault } of site.history.cures)
+      if (at >= since) yield { isKept: fault === undefined, fault: `on ${stamp(at)}, "${command}" ${fault}` };
+  },
+
   *'operators are not asked to resume the same run day after day'({ site, isEnd }) {
     const typed = site.history.all.filter(({ what }) => isEnd && what === 'advised resume');
     for (const [run, { length }] of Map.groupBy(typed, ({ subject }) => subject))

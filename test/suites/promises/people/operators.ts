@@ -82,10 +82,26 @@ async function withDetails(site: Site, item: string): Promise<string> {
 }
 
 async function typeCures(site: Site, text: string): Promise<void> {
-  for (const command of new Set(text.match(CURE))) {
+  const typed: { readonly verb: string; readonly subject: string }[] = [];
+  for (const command of text.match(CURE) ?? []) {
     const words = [...command.matchAll(WORD)].map(([, single, double, bare]) => single ?? double ?? bare!);
-    if (await site.type(words.slice(1))) site.note(`advised ${words[1]}`, words[2]);
+    const verb = words[1]!;
+    const subject = words.slice(2).join(' ').split(' --')[0]!;
+    // One item may name a run by its host, and another by its id.
+    const isSame = (other: string) =>
+      other === subject || other.includes(`~${subject}`) || subject.includes(`~${other}`);
+    if (typed.some((one) => one.verb === verb && isSame(one.subject))) continue;
+    typed.push({ verb, subject });
+    site.history.cures.push({ at: site.world.now, command, fault: await tryCure(site, words.slice(1)) });
+    site.note(`advised ${verb}`, words[2]);
   }
+}
+
+/** Types a command, and returns what was wrong with it. */
+async function tryCure(site: Site, words: readonly string[]): Promise<string | undefined> {
+  const before = await site.read('/api/v1/status');
+  if (!(await site.type(words))) return 'was refused';
+  return (await site.read('/api/v1/status')) === before ? 'changed nothing' : undefined;
 }
 
 /** Operators let a maintenance last as long as they have planned, but ask for new checks if those at its end have failed. */

@@ -32,6 +32,9 @@ export interface RequiredFix {
 export class History {
   readonly fixes: RequiredFix[] = [];
   readonly all: Occurrence[] = [];
+  /** The advised commands that operators have typed, each with what was wrong with it, if anything. */
+  readonly cures: { readonly at: number; readonly command: string; readonly fault: string | undefined }[] =
+    [];
   readonly answers: Answer[] = [];
 
   /** The occurrences of these kinds that have lasted into the period. */

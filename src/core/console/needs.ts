@@ -11,6 +11,7 @@ import { answerActions, retryAction, whyNoRetry } from '../actions/pending-actio
 import { BREAKERS, resetCommand } from '../breakers/breakers.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { JobFailures, OpenFailure } from '../engine/open-failures.ts';
+import { AFTER_FAILED_START, isFailedStart } from '../engine/runs/failed-start.ts';
 import { canResume, isOver, type RunBrief, type RunDetails } from '../engine/runs/runs.ts';
 import type { InstallationHealth } from '../health/daemon-reports.ts';
 import { ACCEPT_REDIS, describeTrouble } from '../health/describe-trouble.ts';
@@ -19,7 +20,7 @@ import { orphanItem } from '../orphans/describe-orphans.ts';
 import { recordedOrphans } from '../orphans/find-orphans.ts';
 import type { ReportAction, ReportItem } from '../reports/report.ts';
 import { showAction } from '../reports/run-actions.ts';
-import type { ReportText } from '../reports/text.ts';
+import { type ReportText, toSentences } from '../reports/text.ts';
 import { formatHostsToRetry, targetsOfRun, targetsToRetry } from '../yaml-jobs/targets/target-results.ts';
 import type { ManualPlace } from './manual/places.ts';
 import type { FormLink } from './parts/form-values.ts';
@@ -214,10 +215,16 @@ async function jobNeeds(engine: Engine, moduleNeeds: readonly OperatorNeed[]): P
       if (moduleNeeds.some(({ run }) => isInTree(run, failure.run))) return [];
       const run = await engine.runs.getWithoutChildren(failure.run);
       if (run === undefined || !isOver(run.state) || (await wasRepairedInChildren(engine, run.id))) return [];
-      return [failureNeed(engine, jobFailures, failure, run)];
+      const need = failureNeed(engine, jobFailures, failure, run);
+      return [isFailedStart(run, await engine.runs.journal(run.id)) ? withoutCommand(need, run) : need];
     }),
   );
   return (await Promise.all(needs)).flat();
+}
+
+function withoutCommand(need: OperatorNeed, { id, job }: RunDetails): OperatorNeed {
+  const text = toSentences(...need.lines, AFTER_FAILED_START);
+  return { ...need, otherwise: AFTER_FAILED_START, item: { subject: job, text, actions: [showAction(id)] } };
 }
 
 /** No later run ends the failure of a job without a schedule, so its item would stay for good. */

@@ -5,7 +5,9 @@ import type { Mail } from './job.ts';
 import { messageIdOf, threadOf, toOutboxItems } from './outbox.ts';
 import type { CallScript } from './redis/scripts.ts';
 import { readFailedCommands } from './runs/failed-commands.ts';
+import { isFailedStart } from './runs/failed-start.ts';
 import type { Orphan } from './runs/orphan.ts';
+import { Runs } from './runs/runs.ts';
 
 /** An alert for operators. Times are ms since the epoch. */
 export type Alert =
@@ -45,6 +47,8 @@ export interface FailureAlert extends Raised {
   readonly news?: readonly string[];
   /** Not stored, but read from the journal when the mail is written. */
   readonly commands?: readonly FailedCommand[];
+  /** Not stored either. See `isFailedStart`. */
+  readonly isFailedStart?: boolean;
 }
 
 export interface Recovered extends Raised {
@@ -141,9 +145,7 @@ export async function postAlerts({ redis, prefix, call, mailHost, alertMail }: A
   for (const { id, alert } of raised) {
     try {
       const isFailure = alert.kind === 'failing' || alert.kind === 'reminder';
-      const mail = alertMail(
-        isFailure ? { ...alert, commands: await readFailedCommands(redis, prefix, alert.run) } : alert,
-      );
+      const mail = alertMail(isFailure ? await withJournalFacts(redis, prefix, alert) : alert);
       const headers = alert.thread === undefined ? {} : threadOf([alertIdOf(alert.thread, mailHost)]);
       const by = { run: alert.run, messageId: alertIdOf(id, mailHost), host: mailHost, headers };
       const mails = mail === undefined ? [] : toOutboxItems(mail, by);
@@ -153,6 +155,17 @@ export async function postAlerts({ redis, prefix, call, mailHost, alertMail }: A
     }
   }
   if (failures.length > 0) throw failures[0];
+}
+
+async function withJournalFacts(redis: Redis, prefix: string, alert: FailureAlert): Promise<FailureAlert> {
+  const { run: id, failedStep } = alert;
+  return {
+    ...alert,
+    commands: await readFailedCommands(redis, prefix, id),
+    ...(isFailedStart({ id, failedStep }, await new Runs(redis, prefix).journal(id)) && {
+      isFailedStart: true,
+    }),
+  };
 }
 
 /**

@@ -14,6 +14,7 @@ import type {
   WaitingAlert,
 } from '../engine/alerts.ts';
 import type { Mail } from '../engine/job.ts';
+import { AFTER_FAILED_START } from '../engine/runs/failed-start.ts';
 import { orphanSections, summarizeOrphans } from '../orphans/describe-orphans.ts';
 import { type MailSite, operatorMail } from '../reports/operator-mail.ts';
 import { type FailedCommand, outputSections } from '../reports/output-sections.ts';
@@ -75,13 +76,15 @@ function describeFailure(alert: FailureAlert, zone: string): AlertReport {
       : `${job} has been failing since ${formatDay(new Date(since), zone)}`,
     sections: [
       { key: 'summary', text: reportText`${which} ${outcome}${step} on ${instant(alert.at)}.` },
-      attention({
-        text: toSentences(why),
-        actions: [
-          retryAction(alert),
-          { label: 'Read the log', command: `nightshift log ${run}`, path: `${pathTo('runs', run)}/log` },
-        ],
-      }),
+      alert.isFailedStart
+        ? { key: 'outage', text: toSentences(why, AFTER_FAILED_START) }
+        : attention({
+            text: toSentences(why),
+            actions: [
+              retryAction(alert),
+              { label: 'Read the log', command: `nightshift log ${run}`, path: `${pathTo('runs', run)}/log` },
+            ],
+          }),
       ...outputSections(commandsToQuote(alert)),
       {
         key: 'reminders',

@@ -83,7 +83,8 @@ export type JournalEntry = { readonly key: string } & Pick<
   | 'isUnanswered'
   | 'running'
   | 'output'
->;
+> &
+  Partial<Pick<StepRecord, 'effect'>>;
 
 /** Picks what a step declares for people. A string is only a label. */
 export function displayOf(declared: string | StepDisplay = {}): StepDisplay {

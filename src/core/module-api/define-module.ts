@@ -22,6 +22,8 @@ export type Module = {
   readonly exampleJob?: string;
   /** Where the manual explains each of its jobs. */
   readonly jobGuides?: Readonly<Record<string, ManualPlace>>;
+  /** Its jobs that Nightshift starts itself when they are needed. */
+  readonly helperJobs?: readonly string[];
   /**
    * The options of its jobs that only choose what a job works on. A user whose permission covers only some jobs may set
    * these, and no others.

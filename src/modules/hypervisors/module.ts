@@ -16,6 +16,13 @@ export default defineModule({
     'return-orphan': 'docs/guides/deploy.md#orphans',
     'return-reserved': 'docs/jobs/defragment-hypervisors.md',
   },
+  helperJobs: [
+    'reboot-hypervisor',
+    'check-moved-servers',
+    'watch-deadline',
+    'return-reserved',
+    'return-orphan',
+  ],
   config: () => import('./config.ts'),
   configLayout: {
     common: ['patchWithin', 'fixes.NAME.by', 'fixes.NAME.fixedIn'],

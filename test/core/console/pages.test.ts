@@ -282,10 +282,10 @@ describe('the forms', () => {
     await server.engine.control.setMode('freeze', KIM);
     const thaw = await kim.open('/do/thaw');
     await server.engine.control.setMode('halt', { by: 'lee', why: 'Ceph is down' });
-    const again = await thaw.press('Lift the freeze');
+    const again = await thaw.press('Thaw');
     expect(again.text).toContain('New: Halted by lee: Ceph is down');
     expect((await freeze.press('Freeze all work')).text).toContain('All jobs are halted');
-    await confirm('/', 'Lift the freeze…', 'Lift the freeze');
+    await confirm('/', 'Thaw…', 'Thaw');
     // The same submission once more, as after the browser's back button.
     await freeze.press('Freeze all work');
     expect((await server.engine.control.mode()).mode).toBe('');
@@ -329,9 +329,9 @@ describe('the forms', () => {
       { happened: 'yes', value: '3' },
       'succeeded',
     ],
-    ['asks', 'waiting', 'Stop…', 'Stop this run', {}, 'cancelled'],
+    ['asks', 'waiting', 'Cancel…', 'Cancel this run', {}, 'cancelled'],
     ['asks', 'waiting', 'Kill…', 'Kill this run', { typed: 'asks' }, 'cancelled'],
-    ['reboot-hypervisors', 'waiting', 'Stop…', 'Stop this run', { when: 'now' }, 'cancelled'],
+    ['reboot-hypervisors', 'waiting', 'Cancel…', 'Cancel this run', { when: 'now' }, 'cancelled'],
   ])(
     'when a run of %s is %s, the web console can control it with the button %s',
     async (job, before, link, button, fields, after) => {
@@ -344,7 +344,7 @@ describe('the forms', () => {
   it("the web console can stop a reboot campaign after the current hypervisor, and record a server owner's answer", async () => {
     // A run of its own, because a stop also answers the question that later tests need.
     const stopped = await run('reboot-hypervisors', 'waiting');
-    expect((await confirm(`/runs/${stopped}`, 'Stop…', 'Stop this run')).text).toContain(
+    expect((await confirm(`/runs/${stopped}`, 'Cancel…', 'Cancel this run')).text).toContain(
       'will stop after the current',
     );
     expect(await server.engine.control.row(STOP_REQUESTS, stopped)).toMatchObject({ by: 'kim' });
@@ -398,7 +398,7 @@ describe('the forms', () => {
     expect((await kim.open('/compliance/replies')).text).toContain('web-a and web-b');
     for (const [path, link, button, fields] of [
       ['/settings', 'Reset…', 'Reset the breaker'],
-      ['/needs', 'End the maintenance…', 'End the maintenance'],
+      ['/needs', 'Undrain…', 'Undrain'],
       ['/compliance/findings', 'Exempt…', 'Add the exemption'],
       ['/compliance/exemptions', 'End…', 'End the exemption'],
       ['/compliance/exemptions', 'Add…', 'Add the exemption', { project: 'alpha' }],

@@ -50,11 +50,11 @@ async function awaitStops(id: string, count: number): Promise<string[]> {
 
 it('the console stops a protected command only if the operator chooses that', async () => {
   const id = await start();
-  const form = async () => (await kim.open(`/runs/${id}`)).follow('Stop…');
+  const form = async () => (await kim.open(`/runs/${id}`)).follow('Cancel…');
 
-  await (await form()).press('Stop this run', { commands: 'stop' });
+  await (await form()).press('Cancel this run', { commands: 'stop' });
   expect(await awaitStops(id, 1)).toEqual(['dump']);
-  await (await form()).press('Stop this run', { commands: 'stop-all' });
+  await (await form()).press('Cancel this run', { commands: 'stop-all' });
   expect(await awaitStops(id, 2)).toEqual(['dump', 'migrate']);
 });
 

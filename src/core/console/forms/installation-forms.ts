@@ -86,7 +86,7 @@ export const INSTALLATION_FORMS: ConsoleForms = {
         ],
         details: 'Jobs will continue with their migrations and reboots immediately.',
         fields: actionFields(THAW),
-        button: 'Lift the freeze',
+        button: 'Thaw',
         async submit(values) {
           await perform(visit, THAW, { body: { why: values.why } });
           return { text: 'The freeze is lifted.' };

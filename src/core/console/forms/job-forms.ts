@@ -54,8 +54,8 @@ export const JOB_FORMS: ConsoleForms = {
     open(visit) {
       const job = subjectOf(visit, 'job');
       return {
-        title: `Resume the schedule of "${jobTitle(visit.engine, job)}"?`,
-        button: 'Resume the schedule',
+        title: `Unpause the schedule of "${jobTitle(visit.engine, job)}"?`,
+        button: 'Unpause the schedule',
         async submit() {
           await perform(visit, UNPAUSE_SCHEDULE, { params: { job } });
           return { text: 'The schedule has been resumed.' };

@@ -87,11 +87,11 @@ export async function stopRun(visit: Visit, run: RunDetails): Promise<FormConfir
     ? 'The run has already ended, so nothing will be cleaned up.'
     : 'Completed steps will not be undone. The run will clean up before it ends, and it cannot be resumed.';
   return {
-    title: `Stop ${hasEnded ? 'the commands of ' : ''}"${runTitle(visit.engine, run)}"?`,
+    title: `${hasEnded ? 'Stop the commands of' : 'Cancel'} "${runTitle(visit.engine, run)}"?`,
     facts: [...describeWork(visit, run.id), ...facts],
     details: [consequence, ...formatRunning(commands.filter((command) => !command.protected))].join(' '),
     fields: [...commandsField(commands, hasEnded), WHY_FIELD],
-    button: hasEnded ? 'Stop the commands' : 'Stop this run',
+    button: hasEnded ? 'Stop the commands' : 'Cancel this run',
     async submit({ commands: choice = 'finish', why }) {
       const now = choice === 'stop' || choice === 'stop-all';
       await perform(visit, CANCEL_RUN, {
@@ -200,10 +200,10 @@ async function resumeOrDecide(visit: Visit, run: RunDetails): Promise<FormConfir
 
 function endOutdated(visit: Visit, run: RunDetails): FormConfirmation {
   return {
-    title: `Stop "${runTitle(visit.engine, run)}"?`,
+    title: `Cancel "${runTitle(visit.engine, run)}"?`,
     details: OUTDATED,
     fields: [WHY_FIELD],
-    button: 'Stop this run',
+    button: 'Cancel this run',
     async submit({ why }) {
       await perform(visit, CANCEL_RUN, { params: { id: run.id }, body: { why } });
       return { text: 'The run has ended.' };

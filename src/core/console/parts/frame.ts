@@ -151,7 +151,7 @@ function notices(visit: Visit): HtmlContent {
   const demo = html`<strong>This cloud is simulated, so nothing can break.</strong> Open ${link('/hypervisors', 'a hypervisor')},
     preview and start ${link('/jobs', 'a job')}, or press Freeze. The simulated machines are much faster than real ones.`;
   return [
-    mode !== '' && notice('needs', frozen, confirmButton(visit, { form: 'thaw', label: 'Lift the freeze' })),
+    mode !== '' && notice('needs', frozen, confirmButton(visit, { form: 'thaw', label: 'Thaw' })),
     visit.demoToken !== undefined && visit.path === '/' && notice('running', demo),
   ];
 }

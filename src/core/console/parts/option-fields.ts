@@ -58,13 +58,19 @@ export function optionFields(
   return fields.toSorted((a, b) => Number(b.required) - Number(a.required));
 }
 
+/** The configured options, and those whose values follow from other settings. */
+export function optionsInEffect(visit: Visit, job: string): Record<string, Json> {
+  const derived = visit.modules.map((module) => module.derivedOptions?.(visit, job));
+  return Object.assign({}, visit.config.jobs[job]?.options, ...derived);
+}
+
 /** The fields of those options that the visitor may override. */
 export async function settableFields(visit: Visit, job: string): Promise<FormField[]> {
-  const { engine, config, visitor } = visit;
+  const { engine, visitor } = visit;
   const definition = findJob(engine.jobs, job).job;
   const { restricted = false } = definition;
   const isSettable = await settableOptions(permissionToStart(visitor.may, job, restricted) ?? 'read', job);
-  const fields = optionFields(definition, config.jobs[job]?.options);
+  const fields = optionFields(definition, optionsInEffect(visit, job));
   return fields.filter(({ name }) => isSettable(name.slice(OPTION_PREFIX.length)));
 }
 

@@ -35,6 +35,7 @@ import {
   arrangeFields,
   OPTION_PREFIX,
   optionFields,
+  optionsInEffect,
   optionTexts,
   settableFields,
 } from '../parts/option-fields.ts';
@@ -67,9 +68,10 @@ export async function jobsPage(visit: Visit): Promise<ConsolePage> {
     );
   };
   const listed = [...engine.jobs.keys()].filter((name) => !config.jobs[name]?.hidden);
-  const { used, others } = Object.groupBy(listed.toSorted(), (name) =>
-    config.jobs[name]?.armed || formatSchedules(config.jobs[name]) ? 'used' : 'others',
-  );
+  const { used, others, helpers } = Object.groupBy(listed.toSorted(), (name) => {
+    if (config.jobs[name]?.armed || formatSchedules(config.jobs[name])) return 'used';
+    return modulesInUse().some(({ helperJobs }) => helperJobs?.includes(name)) ? 'helpers' : 'others';
+  });
   const lead = 'Select a job to preview and start it. Only armed jobs can make changes.';
   return {
     title: 'Jobs',
@@ -77,6 +79,7 @@ export async function jobsPage(visit: Visit): Promise<ConsolePage> {
       heading('Jobs', { lead }),
       await list('Armed or scheduled jobs', ['Job', 'Latest runs', 'Next run', 'Mode'], used),
       await list('Other jobs', ['Job', 'Latest runs'], others),
+      await list('Jobs that Nightshift starts itself', ['Job', 'Latest runs'], helpers),
     ],
   };
 }
@@ -142,7 +145,7 @@ async function readSchedules(
           badge({ tone: 'held', word: 'paused' }),
           quoteReason(`by ${pause.by}${pause.until ? ` until ${when(pause.until, visit)}` : ''}`, pause.why),
         ),
-        button: instantButton(visit, { form: 'unpause', label: 'Resume the schedule', subject: { job } }),
+        button: instantButton(visit, { form: 'unpause', label: 'Unpause the schedule', subject: { job } }),
       };
     const next = ahead.find((one) => one.job === job);
     return {
@@ -186,7 +189,7 @@ async function optionsCard(visit: Visit, job: string, preview: RunDetails | unde
   const { layout, restricted = false } = definition;
   const isBarred = permissionToStart(visit.visitor.may, job, restricted) === undefined;
   if (isBarred || !mayChange(visit, { job })) {
-    const { common, subjects } = arrangeFields(optionFields(definition, configured), layout);
+    const { common, subjects } = arrangeFields(optionFields(definition, optionsInEffect(visit, job)), layout);
     const all = [...common, ...subjects.flatMap(([, members]) => members)];
     const rows = all.map(({ label, placeholder, help }) => [
       label,

@@ -141,7 +141,7 @@ function controls(visit: Visit, run: RunDetails): Html {
           ownCommands(run).length > 0 && button('stop', 'Stop commands'),
           canResume(run) && button('resume', 'Resume'),
         ]
-      : [button('stop', 'Stop'), button('kill', 'Kill')],
+      : [button('stop', 'Cancel'), button('kill', 'Kill')],
   );
 }
 

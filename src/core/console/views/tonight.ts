@@ -144,7 +144,7 @@ async function runningCard(visit: Visit, run: RunBrief): Promise<Html> {
     html`${badge(runBadge(run))} <a class="plain" href="${pathTo('runs', run.id)}">${runTitle(visit.engine, run)}${!run.acting && ' (dry run)'}</a>`,
     html`<div class="body section">${bar ?? (run.headline && html`<p>${run.headline}</p>`)}${await stopNotice(visit, run)}<p class="quiet">Started ${whenWithDistance(run.createdAt, visit)}${steps.get(run.id) && ` · ${steps.get(run.id)}`}</p></div>
       ${items.length > 0 && itemList(items)}`,
-    confirmButton(visit, { form: 'stop', label: 'Stop', subject: { run: run.id } }),
+    confirmButton(visit, { form: 'stop', label: 'Cancel', subject: { run: run.id } }),
   );
 }
 

@@ -19,7 +19,7 @@ export const campaignSettings = {
     .nonnegative()
     .default(0)
     .describe(
-      'How many hypervisors may fail and stay disabled in one night before all unattended reboots stop',
+      'How many hypervisors may fail and stay disabled in one night before all unattended reboots stop. With breaker.percent, the default is 1 % of the fleet, and at least 2',
     ),
   maxGivenBack: z
     .int()

@@ -11,6 +11,7 @@ import { CAMPAIGN_VIEW } from './campaign-run.ts';
 import { evidenceDownload, fixPage } from './deadlines/fix.ts';
 import { fixesPage, openFixesCard } from './deadlines/fix-list.ts';
 import { ruleDownload, rulePage } from './deadlines/rule.ts';
+import { derivedOptions } from './derived-options.ts';
 import { fleetCard } from './fleet-section.ts';
 import { fleetTiles } from './fleet-tiles.ts';
 import { hypervisorPage } from './hypervisor/hypervisor.ts';
@@ -24,6 +25,7 @@ import { describeWorkOnHypervisors } from './work-in-progress.ts';
 
 export default {
   describeWork: describeWorkOnHypervisors,
+  derivedOptions,
   pages: {
     '/hypervisors': hypervisorsPage,
     '/hypervisors/:name': hypervisorPage,

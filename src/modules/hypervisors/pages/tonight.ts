@@ -76,7 +76,7 @@ function planRow(visit: Visit, { name, restarts }: PlannedRun['hypervisors'][num
     restarts.length > 0 && formatList(restarts, SERVERS_SHOWN),
     notices && describeNotified(notices),
     label !== 'in-progress' &&
-      buttons(confirmButton(visit, { form: 'claim', label: 'Postpone', subject: { hypervisor: name } })),
+      buttons(confirmButton(visit, { form: 'claim', label: 'Claim', subject: { hypervisor: name } })),
   ];
 }
 

@@ -49,8 +49,8 @@ export function defineShortScenarios(setting: Setting): void {
     expect(kim.taps).toBe(2);
     expect(await site.redis.hget('{nightshift}:meta', 'mode')).toBe('freeze');
     await kim.audit();
-    await kim.tap('Lift the freeze…');
-    await kim.tap('Lift the freeze');
+    await kim.tap('Thaw…');
+    await kim.tap('Thaw');
     await kim.sees('The freeze is lifted');
   });
 

@@ -94,7 +94,7 @@ function listActions(delay: PatchDelay): ReportAction[] {
       return [{ label: 'End the freeze', command: 'nightshift thaw', path: '/do/thaw' }];
     case 'pause':
       return [
-        { label: 'Resume the schedule', command: `nightshift unpause ${job}`, path: pathTo('jobs', job) },
+        { label: 'Unpause the schedule', command: `nightshift unpause ${job}`, path: pathTo('jobs', job) },
       ];
     case 'question':
       return [showAction(delay.run, 'See what it is waiting for')];

@@ -1,5 +1,6 @@
 /** The chart of how many hypervisors were left after each night, with the forecast and the deadline. */
 
+import { localDay } from '../../../../common/time/local-time.ts';
 import { addDays, type DayPoint, dayPlot, legend } from '../../../../core/console/parts/charts.ts';
 import { type Html, html } from '../../../../core/console/parts/html.ts';
 import type { ForecastRecord } from '../../tables/forecasts.ts';
@@ -52,11 +53,12 @@ export function burnDownChart(nights: readonly CountedNight[], outlook: Outlook)
 
 /** Returns what the chart shows after the last night: the likely end, the deadline and the shaded areas. */
 function plotForecast({ date, left }: CountedNight, { forecast, blocked, zone }: Outlook) {
-  const toComingNight = (at: string | null | undefined): string | undefined =>
-    at && left > blocked && nightOf(at, zone) > date ? nightOf(at, zone) : undefined;
-  const likelyEnd = toComingNight(forecast?.finishAt);
-  const slowEnd = toComingNight(forecast?.latestFinishAt);
-  const deadline = forecast?.deadline ? nightOf(forecast.deadline, zone) : undefined;
+  // Texts and the chart of the deadline name calendar days, also for work that ends after midnight.
+  const toComingDay = (at: string | null | undefined): string | undefined =>
+    at && left > blocked && nightOf(at, zone) > date ? localDay(Date.parse(at), zone) : undefined;
+  const likelyEnd = toComingDay(forecast?.finishAt);
+  const slowEnd = toComingDay(forecast?.latestFinishAt);
+  const deadline = forecast?.deadline ? localDay(Date.parse(forecast.deadline), zone) : undefined;
   const lastDay = [date, likelyEnd, slowEnd, deadline]
     .filter((day) => day !== undefined)
     .toSorted()

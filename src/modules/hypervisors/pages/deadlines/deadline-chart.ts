@@ -94,11 +94,13 @@ function forecastUnpatchedByDay(dueMachines: readonly DueMachine[], { now, zone 
   const finish = lastDate(dueMachines.map(({ estimate }) => estimate));
   if (finish === undefined) return [];
   const points: DayPoint[] = [];
-  for (let days = 1; days <= MAX_DAYS; days += 1) {
+  // Today has its actual count, and gets a forecast too only if the work ends before midnight.
+  const endsToday = localDay(finish, zone) === localDay(now, zone);
+  for (let days = endsToday ? 0 : 1; days <= MAX_DAYS; days += 1) {
     const day = addDays(localDay(now, zone), days);
     const end = endOfDay(day, zone);
     const left = dueMachines.filter(({ estimate }) => estimate.kind !== 'dated' || estimate.at >= end);
-    points.push([day, left.length]);
+    points.push([day, new Set(left.map(({ name }) => name)).size]);
     if (end > finish) break;
   }
   return points;

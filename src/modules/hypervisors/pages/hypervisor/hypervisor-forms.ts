@@ -85,7 +85,7 @@ const forms: ConsoleForms = {
             ],
           },
         }),
-        button: 'End the maintenance',
+        button: 'Undrain',
         async submit({ at, acceptChanges, why }) {
           const body = { at, why, acceptChanges: acceptChanges === 'true' };
           await perform(visit, UNDRAIN_HYPERVISOR, { params: { hypervisor }, body });
@@ -132,7 +132,7 @@ const forms: ConsoleForms = {
         facts: claim.by === visit.by ? [] : [quoteReason(`${claim.by} has claimed it`, claim.reason)],
         details: 'Jobs will be able to drain and reboot this hypervisor again.',
         fields: actionFields(UNCLAIM_HYPERVISOR),
-        button: 'End the claim',
+        button: 'Unclaim',
         async submit({ why }) {
           await perform(visit, UNCLAIM_HYPERVISOR, { params: { hypervisor }, body: { why } });
           return { text: `${hypervisor} is no longer claimed.` };

@@ -30,6 +30,7 @@ import { serversListedOn } from '../../actions/servers.ts';
 import { whyHypervisor } from '../../actions/why/explain-hypervisor.ts';
 import { obstacleSections } from '../../actions/why/present-state.ts';
 import { CAMPAIGN_JOB, DRAIN_JOB } from '../../names/jobs.ts';
+import { Verdict } from '../../names/verdict.ts';
 import { HYPERVISOR_LOADS } from '../../tables/servers.ts';
 import { type FleetTile, fleetTiles } from '../fleet-tiles.ts';
 import { withReadMore } from '../obstacle-manual.ts';
@@ -99,14 +100,14 @@ function actionButtons(
     claim
       ? confirmButton(visit, {
           form: 'unclaim',
-          label: 'End the claim',
+          label: 'Unclaim',
           subject: { hypervisor: claim.hypervisor },
         })
       : confirmButton(visit, { form: 'claim', label: 'Claim', subject: { hypervisor: name } }),
     run?.job === DRAIN_JOB &&
       confirmButton(visit, {
         form: 'undrain',
-        label: 'End the maintenance',
+        label: 'Undrain',
         subject: { hypervisor: name, job: DRAIN_JOB },
       }),
     !run && [
@@ -119,13 +120,18 @@ function actionButtons(
 }
 
 function aboutCard(visit: Visit, tile: FleetTile, claim: ShownClaim | undefined): Html {
-  const seen = visit.overview.observed.get(tile.name)?.seen;
+  const { seen, reboot } = visit.overview.observed.get(tile.name) ?? {};
+  const failure = tile.state === 'failed' && reboot?.verdict === Verdict.failed ? reboot : undefined;
+  // An answer from before the latest reboot does not know what that has installed.
+  const answer =
+    (seen?.answer?.at ?? 0) > (reboot?.requestedAt ?? failure?.at ?? 0) ? seen?.answer : undefined;
   const facts = definitions('pairs', {
     Claimed: claim && quoteReason(`by ${claim.by} until ${when(claim.until, visit)}`, claim.reason),
     Zone: tile.zone,
     Aggregates: tile.aggregates.join(', '),
     'Running kernel': tile.kernel ?? 'Unknown',
-    'Next kernel': seen?.answer?.need === 'yes' && seen.answer.next !== tile.kernel && seen.answer.next,
+    'Rebooted into': failure?.requestedAt !== undefined && failure.kernel,
+    'Next kernel': answer?.need === 'yes' && answer.next !== tile.kernel && answer.next,
     'In Nova': seen?.disabled === undefined ? 'Enabled' : 'Disabled',
     'Last boot': tile.bootedAt && when(tile.bootedAt, visit),
     'Last seen': when(tile.seenAt, visit),
@@ -163,6 +169,6 @@ async function nextStepCard(visit: Visit, tile: FleetTile): Promise<HtmlContent>
   return card(
     'What happens next',
     [next, run && runList(visit, [run])],
-    run && confirmButton(visit, { form: 'stop', label: 'Stop the run', subject: { run: run.id } }),
+    run && confirmButton(visit, { form: 'stop', label: 'Cancel the run', subject: { run: run.id } }),
   );
 }

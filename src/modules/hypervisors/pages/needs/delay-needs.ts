@@ -35,10 +35,10 @@ export function delayNeeds({ dueMachines, now }: FleetView): OperatorNeed[] {
 
 /** A run that has failed or asks a question has its own card, with its forms. */
 function listForms(delay: PatchDelay): OperatorNeed['forms'] {
-  if (delay.kind === 'freeze') return [{ form: 'thaw', label: 'Lift the freeze' }];
+  if (delay.kind === 'freeze') return [{ form: 'thaw', label: 'Thaw' }];
   if (delay.kind === 'pause')
-    return [{ form: 'unpause', label: 'Resume the schedule', subject: { job: delay.job } }];
+    return [{ form: 'unpause', label: 'Unpause the schedule', subject: { job: delay.job } }];
   if (delay.kind === 'claim')
-    return [{ form: 'unclaim', label: 'End the claim', subject: { hypervisor: delay.key } }];
+    return [{ form: 'unclaim', label: 'Unclaim', subject: { hypervisor: delay.key } }];
   return [];
 }

@@ -94,7 +94,7 @@ export function maintenanceNeed({ hypervisor, run, by, reason, problem }: Mainte
     otherwise: `${hypervisor} will stay disabled, and no new servers will be placed on it.`,
     run,
     source: [hypervisor, pathTo('hypervisors', hypervisor)],
-    forms: [{ form: 'undrain', label: 'End the maintenance', subject: { hypervisor, job: DRAIN_JOB } }],
+    forms: [{ form: 'undrain', label: 'Undrain', subject: { hypervisor, job: DRAIN_JOB } }],
   };
 }
 

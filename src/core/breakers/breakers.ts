@@ -27,6 +27,10 @@ export type Breaker = Omit<BreakerRecord, 'since'> & {
   readonly since: EpochMs;
   /** While it is open, it allows none of the exceptions that the breakers of its kind otherwise do. */
   readonly isStrict?: true;
+  /** A person has decided that what it stops is faulty, and is to be undone. A reset takes that decision back. */
+  readonly rejected?: { readonly by: string; readonly reason: string };
+  /** It has closed because what it stopped was replaced. Unlike a reset, that acquits nothing. */
+  readonly isSuperseded?: true;
   /** What keeps it open, if it closes by itself: each is a list of faults that is longer than a limit tolerates. */
   readonly causes?: readonly Cause[];
   /** When it closed by itself. That is no reset, so `since` is still the time of the last one, or 0. */

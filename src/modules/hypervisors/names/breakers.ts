@@ -14,3 +14,8 @@ export function targetBreaker(hypervisor: string): string {
 export function targetOfBreaker(name: string): string | undefined {
   return name.startsWith(TARGET_PREFIX) ? name.slice(TARGET_PREFIX.length) : undefined;
 }
+
+/** Undefined for a breaker that stops anything but a kernel. */
+export function kernelOfBreaker(name: string): string | undefined {
+  return /^kernel (\S+)$/.exec(name)?.[1];
+}

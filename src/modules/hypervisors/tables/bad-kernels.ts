@@ -1,0 +1,36 @@
+/** Which kernels the breakers speak against. Harm stops a kernel, and only a person rejects one, with `go-back`. */
+
+import { asTyped } from '../../../common/text/shell-quote.ts';
+import { type Breaker, type Breakers, isOpenFor } from '../../../core/breakers/breakers.ts';
+import { withQuery } from '../../../core/console/parts/links.ts';
+import type { ReportAction } from '../../../core/reports/report.ts';
+import { kernelOfBreaker } from '../names/breakers.ts';
+
+type StoredBreakers = ReadonlyMap<string, Breaker> | Breakers;
+
+export function isRejected(breakers: StoredBreakers, kernel: string | undefined): boolean {
+  return kernel !== undefined && listRejectedKernels(breakers).includes(kernel);
+}
+
+export function listRejectedKernels(breakers: StoredBreakers): string[] {
+  return listKernels(breakers, ({ rejected }) => rejected !== undefined);
+}
+
+/** Those that are stopped on this kind of host, or were until a newer kernel replaced them. No host goes back to one. */
+export function listBadKernels(breakers: StoredBreakers, kind?: string): string[] {
+  return listKernels(breakers, (breaker) => breaker.isSuperseded === true || isOpenFor(breaker, kind));
+}
+
+function listKernels(breakers: StoredBreakers, fits: (breaker: Breaker) => boolean): string[] {
+  const rows = Symbol.iterator in breakers ? [...breakers] : Object.entries(breakers);
+  return rows.flatMap(([name, breaker]) => (fits(breaker) && kernelOfBreaker(name)) || []);
+}
+
+/** Both the command and the button show a preview first. */
+export function goBackAction(kernel: string, label = 'If the kernel was at fault'): ReportAction {
+  return {
+    label,
+    command: `nightshift go-back ${asTyped([kernel])}`,
+    path: withQuery('/do/go-back', { kernel }),
+  };
+}

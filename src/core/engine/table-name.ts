@@ -16,6 +16,7 @@ export interface ConvertedTable<Row extends Json> {
   readonly name: string;
   readonly fromStored: (stored: Json) => Row;
   readonly toStored: (row: Row) => Json;
+  readonly isReadOften?: boolean | undefined;
 }
 
 export type DeclaredTable<Row extends Json> = TableName<Row> | ConvertedTable<Row>;
@@ -32,6 +33,8 @@ interface Conversion<Row, EarlierRow, Marks> {
   readonly instants?: Marks;
   /** Gives a row of any release today's shape, so that no reader has to ask which release wrote it. */
   readonly upgrade?: (row: Row | EarlierRow) => Row;
+  /** Keeps the rows in memory, so that a read of the whole table fetches only those that have changed. */
+  readonly isReadOften?: boolean;
 }
 
 /** Like `defineTable`, for rows that are converted whenever they are read or written. */
@@ -41,12 +44,13 @@ export function defineConvertedTable<Row extends Json, EarlierRow = Row>(
 ): ConvertedTable<Row>;
 export function defineConvertedTable(
   name: string,
-  { storedAs, instants = {}, upgrade = (row) => row }: UntypedConversion,
+  { storedAs, instants = {}, upgrade = (row) => row, isReadOften }: UntypedConversion,
 ): ConvertedTable<Json> {
   const storedNames = new Map(Object.entries(storedAs ?? {}));
   const fieldNames = new Map(Array.from(storedNames, ([field, stored]) => [stored, field]));
   return {
     name,
+    isReadOften,
     fromStored: (stored) =>
       upgrade(parseInstants<unknown, typeof instants>(renameFields(stored, fieldNames), instants) as Json),
     toStored: (row) =>

@@ -1,4 +1,5 @@
 /** Plays one night on a uniform simulated cloud, and counts what Nightshift asks of OpenStack. */
+import type { Redis } from 'ioredis';
 import { HOUR_MS } from '../../../src/common/time/duration.ts';
 import type { Json } from '../../../src/core/engine/job.ts';
 import type { CallScript } from '../../../src/core/engine/redis/scripts.ts';
@@ -22,6 +23,8 @@ export interface LoadedNight {
   readonly countBytes?: boolean;
   /** Changes the cloud behind Nightshift's back. Called before each request. */
   readonly meddle?: (world: World) => void;
+  /** Gets the daemon's own connections before each request. */
+  readonly useRedis?: (world: World, connections: readonly Redis[]) => Promise<void>;
 }
 
 /** A Tuesday, half an hour before the campaign of the example configuration. */
@@ -34,6 +37,7 @@ export async function countLoad({
   rowMs = 3,
   countBytes = false,
   meddle,
+  useRedis,
 }: LoadedNight) {
   const site = withCampaignOptions(await readSite(undefined, ['reboot-hypervisors']), options);
   const pace = { ...REHEARSED_PACE, rowMs };
@@ -46,8 +50,10 @@ export async function countLoad({
   /** How often a response had more than one row, by the last part of its path. */
   const lists: Record<string, number> = {};
   const bytesOf: Record<string, number> = {};
+  const connections: Redis[] = [];
   const exchange: typeof simulator.inProcess.exchange = async (request) => {
     meddle?.(simulator.world);
+    await useRedis?.(simulator.world, connections);
     const response = await simulator.inProcess.exchange(request);
     const rows = countRows({ body: response.body as object | undefined });
     const isServerList = request.url.pathname.endsWith('/servers/detail');
@@ -74,10 +80,14 @@ export async function countLoad({
       return answer;
     };
   const testBed = await openTestBed();
+  const connect = () => {
+    connections.push(testBed.redis.connect());
+    return connections.at(-1)!;
+  };
   const environment = await openEnvironment({
     jobs: site.jobs,
     simulator: { ...simulator, inProcess: { ...simulator.inProcess, exchange } },
-    redis: testBed.redis,
+    redis: { ...testBed.redis, connect },
     prefix: '{load}',
     stateDir: testBed.stateDir,
     schedules: site.schedules,

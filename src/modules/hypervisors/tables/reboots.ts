@@ -10,6 +10,7 @@ import type { RebootNeed } from './reboot-need.ts';
 
 /** Records, by hypervisor. */
 export const REBOOTS = defineConvertedTable<RebootRecord>('reboots', {
+  isReadOften: true,
   storedAs: { failedDrain: 'givenBack' },
   instants: { at: true, requestedAt: true, failedDrain: { at: true, firstAt: true } },
 });

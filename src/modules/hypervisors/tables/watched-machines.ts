@@ -9,6 +9,7 @@ import { LOSS_INSTANTS, type NoticedLoss } from './watched-servers.ts';
  * have fallen silent under a moved server, by name.
  */
 export const WATCHED_MACHINES = defineConvertedTable<WatchedMachine>('untried-hosts', {
+  isReadOften: true,
   instants: {
     at: true,
     firstGuestAt: true,

@@ -13,6 +13,7 @@ export const LOSS_INSTANTS = {
 
 /** The servers that were recently moved or restarted, by id. */
 export const WATCHED_SERVERS = defineConvertedTable<WatchedServer>('watched-servers', {
+  isReadOften: true,
   instants: { since: true, ...SIGN_INSTANTS },
 });
 /** The servers that were recently lost, by id. */

@@ -3,7 +3,8 @@
  * time, of months of patching, of rehearsals, and of the start time of a large simulated cloud.
  *
  *   node test/suites/bench/campaign.ts [--json]
- *     [--only life | simulator | sequential | parallel | load | signs | memory | dry-run | planning | rehearsal | recommend]
+ *     [--only life | simulator | sequential | parallel | load | signs | memory | dry-run
+ *             | late-drain | forecast | planning | rehearsal | recommend]
  *     [--hypervisors 200] [--servers 2000] [--large] [--seed 7001] [--against CHECKOUT_OF_0.6.0]
  *     [--fleets 5] [--fleet-size 24] [--percent-full 75] [--weeks 26] [--defragment] [--settings JSON]
  *
@@ -18,6 +19,8 @@ import { measureCloudLoad } from './cloud-load.ts';
 import { measureDaemonMemory } from './daemon-memory.ts';
 import { measureDryRun } from './dry-run-cost.ts';
 import { type Figure, machineWith, renderMeasured } from './figures.ts';
+import { measureForecasts } from './forecast-cost.ts';
+import { measureLateDrain } from './late-drain.ts';
 import { measureLife } from './life.ts';
 import { measurePlanning } from './planning-time.ts';
 import { measureRecommending, measureRehearsals } from './rehearsal-cost.ts';
@@ -75,6 +78,8 @@ const parts: Readonly<Record<string, () => Promise<Figure[]>>> = {
   signs: measureSigns,
   memory: measureDaemonMemory,
   'dry-run': () => measureDryRun(values.against),
+  'late-drain': measureLateDrain,
+  forecast: () => measureForecasts(seed),
   planning: measurePlanning,
   rehearsal: () => measureRehearsals(size.hypervisors, seed),
   recommend: () => measureRecommending(seed),

@@ -46,7 +46,7 @@ function measurePlan(name: string, question: RebootPlanInput): Figure {
 }
 
 /** With the options that `init` writes. */
-async function questionFor(file: FleetFile): Promise<RebootPlanInput> {
+export async function questionFor(file: FleetFile): Promise<RebootPlanInput> {
   const { env, inProcess } = openFleetSimulator(file, { seed: 1, at: Date.now() });
   const settings = readOpenStackSettings({ env, cwd: tmpdir(), home: tmpdir() });
   const fleet = await openStackCloud(settings, (request) => inProcess.exchange(request)).fleet();

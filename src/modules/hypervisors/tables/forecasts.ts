@@ -72,6 +72,8 @@ export type StoredForecast = ForecastRecord & {
   readonly firstRun?: number;
   /** The settings that it suggests for a deadline that is at risk. */
   readonly advice?: AdvisedSettings;
+  /** Lets the next forecast confirm that advice instead of searching for it again. */
+  readonly adviceChoice?: AdviceChoice;
   /** The names of the servers that will be shut down or migrated cold, for each hypervisor that has any. */
   readonly restarts?: Readonly<Record<string, readonly string[]>>;
   /** The end of the schedule's pause that it has taken into account. */
@@ -80,6 +82,18 @@ export type StoredForecast = ForecastRecord & {
   readonly claimedUntil?: Readonly<Record<string, EpochMs>>;
   /** The fingerprint of the settings with which it was made. */
   readonly fingerprint?: string;
+};
+
+/** The result of a search for advice. */
+export type AdviceChoice = {
+  /** The fingerprint of the settings and the deadlines for which it was made. */
+  readonly basis: string;
+  /** For each setting that advice can change, how many steps it was raised. */
+  readonly steps: readonly number[];
+  /** It uses the variants that cause fewer migrations. */
+  readonly isGentle: boolean;
+  /** The room for delays that it leaves. Absent if it only comes as close to the deadlines as settings can. */
+  readonly margin?: 'allowsSecondNotice' | 'leavesSpareDay' | 'isOnTimeIfSlow' | undefined;
 };
 
 /** New values by their paths in the configuration, such as `engine.concurrency`. */

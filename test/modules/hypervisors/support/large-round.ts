@@ -94,6 +94,7 @@ function forecastOfRound(now: EpochMs, days: number) {
       settingsIfSlow: { 'windows.nightly.startBy': '08:00', 'windows.nightly.backBy': '09:00' },
       finish: now + 4 * DAY_MS,
       isEnough: true,
+      choice: { basis: '', steps: [], isGentle: false },
       stillBlockedCount: 0,
     },
   };

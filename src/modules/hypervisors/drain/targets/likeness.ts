@@ -2,7 +2,8 @@
 
 import { memoizeWeakly } from '../../../../common/memoize.ts';
 import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
-import { differInCpu, hasDevices } from '../../../openstack/fleet/host-kinds.ts';
+import type { FleetDraft } from '../../../openstack/fleet/fleet-draft.ts';
+import { differInCpu, hardwareOf, hasDevices } from '../../../openstack/fleet/host-kinds.ts';
 import {
   hasNewerCpu,
   type MigrationRules,
@@ -12,6 +13,24 @@ import {
 /** Whether the target differs in none of these ways. */
 export function isLikeTarget(from: Hypervisor, to: Hypervisor, rules: MigrationRules): boolean {
   return !hasOtherCpu(from, to, rules) && !mayFailOnCpu(from, to, rules) && !isMeantForOthers(from, to);
+}
+
+const likeNamesIn = memoizeWeakly((_: FleetDraft) => new Map<string, ReadonlySet<string>>());
+
+/** `isLikeTarget` for a whole plan. Moves do not change likeness, so each sort of host is compared with the others once. */
+export function likeTargetsIn(
+  draft: FleetDraft,
+  from: Hypervisor,
+  rules: MigrationRules,
+): (to: Hypervisor) => boolean {
+  const keys = [...keysOf(from.properties ?? NONE)];
+  const sort = JSON.stringify([rules.cpuDirection, from.traits, from.cpuInfo, hardwareOf(from).model, keys]);
+  const known = likeNamesIn(draft);
+  const names =
+    known.get(sort) ??
+    new Set([...draft.hosts].filter((to) => isLikeTarget(from, to, rules)).map(({ name }) => name));
+  known.set(sort, names);
+  return ({ name }) => names.has(name);
 }
 
 export function hasOtherCpu(from: Hypervisor, to: Hypervisor, rules: MigrationRules): boolean {

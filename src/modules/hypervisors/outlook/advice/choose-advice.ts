@@ -2,6 +2,7 @@
 
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
+import type { AdviceChoice } from '../../tables/forecasts.ts';
 import type { Assumption } from '../forecast/projector.ts';
 import { HORIZON_DAYS } from '../forecast/scenario.ts';
 import { NO_CHANGES, type SettingSteps, type Speedup, type Speedups } from './speedup.ts';
@@ -10,7 +11,7 @@ import { NO_CHANGES, type SettingSteps, type Speedup, type Speedups } from './sp
 type Dates = Readonly<Record<string, EpochMs>>;
 
 /** Returns when each hypervisor would be back in service after these changes. */
-type Predict = (changes: readonly Speedup[], assumption: Assumption) => Dates;
+export type Predict = (changes: readonly Speedup[], assumption: Assumption) => Dates;
 
 /** Returns whether these changes reach the goal. */
 type Goal = (changes: readonly Speedup[]) => boolean;
@@ -22,10 +23,14 @@ interface Lateness {
   readonly days: number;
 }
 
+type Choice = Omit<AdviceChoice, 'basis'>;
+type Margin = NonNullable<Choice['margin']>;
+
 interface ChosenChanges {
   readonly changes: readonly Speedup[];
   /** Whether every hypervisor that settings can help then meets its due date. */
   readonly isEnough: boolean;
+  readonly choice: Choice;
 }
 
 /** Returns undefined if the campaign is fast enough, or if no setting helps. */
@@ -48,17 +53,57 @@ export function chooseAdvice(
   const largest = largestSteps(changeable);
 
   // The advice aims at the most ambitious goal that the largest changes can reach.
-  const { allowsSecondNotice, leavesSpareDay, isOnTimeIfSlow } = defineGoals(dueDates, predict);
-  const goals = needsWindow ? [isOnTimeIfSlow] : [allowsSecondNotice, leavesSpareDay, isOnTimeIfSlow];
+  const goals = defineGoals(dueDates, predict);
+  const margins: Margin[] = needsWindow
+    ? ['isOnTimeIfSlow']
+    : ['allowsSecondNotice', 'leavesSpareDay', 'isOnTimeIfSlow'];
+  const margin = margins.find((name) => goals[name](largest));
   const comesClosest: Goal = (changes) => !isLater(latenessWith(changes), latenessWith(largest));
-  const meetsGoal = goals.find((goal) => goal(largest)) ?? comesClosest;
+  const meetsGoal = margin === undefined ? comesClosest : goals[margin];
 
   const smallest = shrinkChanges(changeable, meetsGoal);
   const isImprovement = isLater(latenessWith(NO_CHANGES), latenessWith(smallest));
   if (!isImprovement) return undefined;
-  const gentler = smallest.map((change) => change.gentler ?? change);
-  const changes = meetsGoal(gentler) ? gentler : smallest;
-  return { changes, isEnough: latenessWith(changes).hypervisors === 0 };
+  const steps = withWindow.map((ofSetting) => ofSetting.findIndex((step) => smallest.includes(step)) + 1);
+  const choice = { steps, margin, isGentle: meetsGoal(gentler(smallest)) };
+  const changes = listChanges(speedups, choice);
+  return { changes, isEnough: latenessWith(changes).hypervisors === 0, choice };
+}
+
+/** Returns an earlier choice if it is still needed, and still does what it was chosen for. That spares the search. */
+export function confirmAdvice(
+  choice: Choice,
+  speedups: Speedups,
+  allDueDates: Dates,
+  predict: Predict,
+): ChosenChanges | undefined {
+  if (measureLateness(predict(NO_CHANGES, 'usual'), allDueDates).hypervisors === 0) return undefined;
+
+  const changes = listChanges(speedups, choice);
+  const dates = predict(changes, 'usual');
+  const reachesAll = Object.keys(allDueDates).every((name) => name in dates);
+  const dueDates = reachesAll ? allDueDates : keepReachable(allDueDates, speedups, predict);
+  const latenessWith = (tried: readonly Speedup[]) => measureLateness(predict(tried, 'usual'), dueDates);
+  const lateness = latenessWith(changes);
+  if (!isLater(latenessWith(NO_CHANGES), lateness)) return undefined;
+
+  const largest = largestSteps([...speedups.bySetting, speedups.longerWindows]);
+  const holds =
+    choice.margin === undefined
+      ? lateness.hypervisors <= latenessWith(largest).hypervisors
+      : defineGoals(dueDates, predict)[choice.margin](changes);
+  return holds ? { changes, isEnough: lateness.hypervisors === 0, choice } : undefined;
+}
+
+/** A setting has fewer steps when less work is left, so its largest step stands in for those that have gone. */
+function listChanges({ bySetting, longerWindows }: Speedups, { steps, isGentle }: Choice): Speedup[] {
+  const settings = [...bySetting, longerWindows];
+  const changes = largestSteps(settings.map((ofSetting, index) => ofSetting.slice(0, steps[index] ?? 0)));
+  return isGentle ? gentler(changes) : changes;
+}
+
+function gentler(changes: readonly Speedup[]): Speedup[] {
+  return changes.map((change) => change.gentler ?? change);
 }
 
 /** A hypervisor that gets no date even with every change is beyond the help of settings. */
@@ -67,7 +112,7 @@ function keepReachable(dueDates: Dates, { bySetting, longerWindows }: Speedups, 
   return Object.fromEntries(Object.entries(dueDates).filter(([name]) => name in bestDates));
 }
 
-function defineGoals(dueDates: Dates, predict: Predict) {
+function defineGoals(dueDates: Dates, predict: Predict): Record<Margin, Goal> {
   const isOnTime = (assumption: Assumption, spareMs: number) => (changes: readonly Speedup[]) =>
     measureLateness(predict(changes, assumption), dueDates, spareMs).hypervisors === 0;
   return {

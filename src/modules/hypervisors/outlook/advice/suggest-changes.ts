@@ -1,12 +1,13 @@
 /** The changes of settings that a forecast suggests when a deadline is at risk. */
 
+import { fingerprint } from '../../../../common/fingerprint.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import type { AdvisedSettings } from '../../tables/forecasts.ts';
+import type { AdviceChoice, AdvisedSettings } from '../../tables/forecasts.ts';
 import type { Backlog } from '../forecast/campaign-backlog.ts';
 import type { Projection } from '../forecast/campaign-projection.ts';
 import { type ForecastInput, isPaceMeasured, type Projector } from '../forecast/projector.ts';
 import { listSpeedups } from './campaign-speedups.ts';
-import { chooseAdvice } from './choose-advice.ts';
+import { chooseAdvice, confirmAdvice, type Predict } from './choose-advice.ts';
 
 export interface Suggestion {
   /** The changes in words. They have to be made together. */
@@ -18,6 +19,7 @@ export interface Suggestion {
   /** Whether every hypervisor then meets its due date. */
   readonly isEnough: boolean;
   readonly stillBlockedCount: number;
+  readonly choice: AdviceChoice;
 }
 
 /** Returns undefined if the campaign is fast enough, or if no setting helps. */
@@ -25,14 +27,14 @@ export function suggestChanges(
   { backlog, pace, project }: Projector,
   input: ForecastInput,
 ): Suggestion | undefined {
-  const { scenario, plannerInput } = input;
+  const { scenario, plannerInput, earlierAdvice } = input;
   const dueDates = listOpenDueDates(input, backlog);
   const speedups = listSpeedups(scenario, backlog, plannerInput);
-  const advice = chooseAdvice(
-    speedups,
-    dueDates,
-    (changes, assumption) => project(changes, assumption).dates,
-  );
+  const basis = fingerprintBasis(input, dueDates, pace);
+  const predict: Predict = (changes, assumption) => project(changes, assumption).dates;
+  const confirmed =
+    earlierAdvice?.basis === basis ? confirmAdvice(earlierAdvice, speedups, dueDates, predict) : undefined;
+  const advice = confirmed ?? chooseAdvice(speedups, dueDates, predict);
   if (advice === undefined) return undefined;
 
   // A longer window costs working hours. If only a guessed migration speed calls for it, it is advised as a fallback.
@@ -50,7 +52,21 @@ export function suggestChanges(
     finish: ends.at(-1)!,
     isEnough: advice.isEnough,
     stillBlockedCount: blocked.length,
+    choice: { ...advice.choice, basis },
   };
+}
+
+/** With other settings, a later deadline or a measured pace, the earlier advice may be more than is needed. */
+function fingerprintBasis(
+  { scenario, plannerInput }: ForecastInput,
+  dueDates: ForecastInput['dueDates'],
+  pace: Projector['pace'],
+): string {
+  const deadlines = [...new Set(Object.values(dueDates))].toSorted((a, b) => a - b);
+  const { window, cron, concurrency } = scenario;
+  return fingerprint(
+    JSON.stringify([plannerInput.rules, window, cron, concurrency, deadlines, isPaceMeasured(pace)]),
+  );
 }
 
 /** A date that has passed must not hide the advice for the dates that can still be met, so it counts only if all have. */

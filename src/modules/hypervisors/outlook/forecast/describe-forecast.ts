@@ -70,6 +70,7 @@ export function describeCampaignForecast(
     firstRun: forecast.firstRun,
     restarts: forecast.restarts,
     advice: forecast.suggestion?.settings,
+    adviceChoice: forecast.suggestion?.choice,
     outOfReach: outOfReach.length === 0 ? undefined : outOfReach,
     sections,
     lines: renderSections(sections, facts),

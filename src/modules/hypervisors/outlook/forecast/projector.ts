@@ -8,6 +8,7 @@ import { comingNights } from '../../notices/restart-dates/restart-nights.ts';
 import { LONG_AGO } from '../../options/timetable.ts';
 import { type AveragePace, averagePace } from '../../planner/prediction.ts';
 import type { RebootPlanInput } from '../../planner/reboot-plan.ts';
+import type { AdviceChoice } from '../../tables/forecasts.ts';
 import { NO_CHANGES, type Speedup } from '../advice/speedup.ts';
 import { type Backlog, planBacklog, withSecondNotice } from './campaign-backlog.ts';
 import { type Projection, projectCampaign } from './campaign-projection.ts';
@@ -29,6 +30,8 @@ export interface ForecastInput {
   readonly overheadSeconds: number;
   /** These figures replace the averages of the recent reboots. */
   readonly pace?: Partial<AveragePace>;
+  /** What the last forecast has advised. It is tried before any search. */
+  readonly earlierAdvice?: AdviceChoice | undefined;
 }
 
 export type Assumption =

@@ -21,6 +21,7 @@ import type { Scenario } from '../../../../../src/modules/hypervisors/outlook/fo
 import type { Exclusions } from '../../../../../src/modules/hypervisors/planner/exclusions.ts';
 import type { LastResort } from '../../../../../src/modules/hypervisors/planner/reboot-plan.ts';
 import { rebootReason } from '../../../../../src/modules/hypervisors/tables/disable-reason.ts';
+import type { AdviceChoice } from '../../../../../src/modules/hypervisors/tables/forecasts.ts';
 import {
   type Reservations,
   reservedReason,
@@ -41,6 +42,7 @@ const window = {
 };
 
 interface Given {
+  readonly earlierAdvice?: AdviceChoice;
   readonly hasLastResort?: boolean;
   readonly noticeHours?: number;
   readonly statuses?: LastResort['statuses'];
@@ -78,6 +80,7 @@ function forecast({
   by = '25T12:00',
   scenario,
   aggregates = [],
+  earlierAdvice,
 }: Given) {
   const options = Options.parse({ limit: 100, ...given });
   const hypervisors = Array.from({ length: 8 }, (_, i) =>
@@ -123,6 +126,7 @@ function forecast({
     },
     rules: parallelRulesOf({ options }),
     dueDates,
+    earlierAdvice,
     overheadSeconds: 0,
     fixedDrainSeconds: 0,
   });
@@ -469,6 +473,52 @@ describe('the advice', () => {
     ]);
 
     expect(Object.fromEntries(byLastKey)).toEqual(expected);
+  });
+});
+
+describe('the advice of the last forecast', () => {
+  const nights = (...days: number[]) => ({ starts: days.map((day) => at(`${day}T22:00`)) });
+  /** More than any search would choose, so that it shows whether it was kept. */
+  const generous = (given: Given) => {
+    const choice = forecast(given).adviceChoice!;
+    return { ...choice, steps: choice.steps.map(() => 9) };
+  };
+
+  it('gives the same forecast as a search', () => {
+    const first = forecast({});
+
+    expect(forecast({ earlierAdvice: first.adviceChoice })).toEqual(first);
+  });
+
+  it('is kept without a search while it meets the deadline', () => {
+    const earlierAdvice = generous({});
+
+    expect(forecast({ earlierAdvice }).adviceChoice).toEqual(earlierAdvice);
+  });
+
+  it.each<[string, Given]>([
+    ['a setting has changed', { options: { limit: 50 } }],
+    ['the deadline has moved', { by: '25T13:00' }],
+  ])('is searched for again if %s', (_, given) => {
+    expect(forecast({ ...given, earlierAdvice: generous({}) })).toEqual(forecast(given));
+  });
+
+  it('is replaced if it no longer meets the deadline', () => {
+    const given = { by: '28T12:00', options: { limit: 1 } };
+    const first = forecast(given);
+    const later = { ...given, exclusions: { now: at('27T08:00') }, scenario: nights(27, 28, 29) };
+
+    const second = forecast({ ...later, earlierAdvice: first.adviceChoice });
+
+    expect(second.adviceChoice!.basis).toBe(first.adviceChoice!.basis);
+    expect(second.advice).not.toEqual(first.advice);
+    expect(second).toEqual(forecast(later));
+  });
+
+  it('is dropped once the campaign is fast enough', () => {
+    const earlierAdvice = generous({ by: '27T12:00', scenario: nights(24, 29) });
+
+    expect(forecast({ by: '27T12:00', earlierAdvice }).advice).toBeUndefined();
   });
 });
 

@@ -18,6 +18,7 @@ interface ForecastRequest {
   readonly dueDates: ForecastInput['dueDates'];
   readonly runs: CampaignRuns;
   readonly pace?: ForecastInput['pace'];
+  readonly earlierAdvice?: ForecastInput['earlierAdvice'];
 }
 
 export function computeForecast(
@@ -25,7 +26,7 @@ export function computeForecast(
   options: CampaignSite['options'],
   request: ForecastRequest,
 ) {
-  const { plannerInput, dueDates, runs, pace } = request;
+  const { plannerInput, dueDates, runs, pace, earlierAdvice } = request;
   const { limit, makeRoom, budgets, ringDays, parallel, parallelEmpty } = options;
   const { window } = plannerInput.startLimits;
   // A function cannot be sent to another thread.
@@ -34,6 +35,7 @@ export function computeForecast(
     plannerInput,
     dueDates,
     pace,
+    earlierAdvice,
     rules,
     scenario: { ...runs, window, limit, makeRoom, budgets, ringDays, parallel, parallelEmpty },
     // A drain ends with two checks that find no guest.

@@ -49,7 +49,13 @@ export async function makeForecast(
   const notBefore = subject.roundStart ?? (await readRoundStart(site, scope, starts[0] ?? now));
 
   const runs = { starts, notBefore, cron: ctx.scheduleOf?.(CAMPAIGN_JOB).cron, concurrency: ctx.concurrency };
-  const forecast = await computeForecast(scope, site.options, { plannerInput, dueDates, runs });
+  const earlierAdvice = (await scope.table(FORECASTS).get(CAMPAIGN_JOB))?.adviceChoice;
+  const forecast = await computeForecast(scope, site.options, {
+    plannerInput,
+    dueDates,
+    runs,
+    earlierAdvice,
+  });
 
   const { ownersHelp } = forecast;
   const owners = ownersHelp === undefined ? {} : await ctx.cloud.owners(ownersHelp.servers);

@@ -42,6 +42,10 @@ export type KernelFault = KernelHarm & {
 type KernelHarm =
   | GuestFault
   | { readonly what: 'tunnels break' }
+  /** A feature of Nova's `cpu_info`, such as `rdseed`, or a trait, such as `HW_CPU_X86_MPX`. */
+  | { readonly what: 'loses CPU feature'; readonly feature: string }
+  /** Live migrations from hosts without this fault fail once they run, and Nova shows no reason. */
+  | { readonly what: 'guests cannot arrive' }
   | { readonly what: 'host freezes' | 'host reboots' | 'guests die'; readonly seconds: number }
   | { readonly what: 'lacks driver'; readonly driver: string };
 
@@ -58,6 +62,10 @@ export interface InjectedFaults {
   brokenTunnels?: string[];
   /** By release, as `uname -r` prints it. */
   kernels?: Record<string, KernelFault>;
+  /** The same for updates of QEMU, by the version of its package. */
+  qemus?: Record<string, KernelFault>;
+  /** The share of live migrations after which Neutron shows a working port as DOWN. */
+  stalePorts?: number;
   /** Cells whose database refuses connections, or accepts them without responding. */
   readonly cells: Record<string, 'refused' | 'silent'>;
   readonly api: ApiFault[];

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { FAILURES, type FailureOn, type FaultRule, type FaultyOperation } from './failures.ts';
 import { glob } from './hosts/patterns.ts';
-import type { SimulatedServer } from './state.ts';
+import type { SimulatedMigration, SimulatedServer } from './state.ts';
 import type { World } from './world.ts';
 
 interface Subject {
@@ -23,6 +23,11 @@ export function shouldFail<O extends FaultyOperation>(
     if (nth !== undefined && rule.seen !== nth) return false;
     return probability === undefined || chance(world, [place, rule.seen], subject) < probability;
   });
+}
+
+export function isPortLeftDown(world: World, { number, from }: SimulatedMigration): boolean {
+  const { stalePorts } = world.state.faults;
+  return stalePorts !== undefined && chance(world, [number], { hypervisor: from }) < stalePorts;
 }
 
 function isAbout({ when = {} }: FaultRule, { hypervisor, server }: Subject): boolean {

@@ -1,7 +1,8 @@
-/** What a bad kernel does to the hypervisors that run it, and to their guests. */
+/** What a bad kernel or QEMU does to the hypervisors that run it, and to their guests. */
 
 import type { KernelFault } from './faults.ts';
 import { afflictGuest } from './guest-life.ts';
+import { updatedQemuOf } from './hosts/packages.ts';
 import type { SimulatedHypervisor, SimulatedServer } from './state.ts';
 import type { World } from './world.ts';
 
@@ -11,8 +12,9 @@ export function exposeToKernel(world: World, server: SimulatedServer): void {
   if (!domain?.running) return;
   const ownFault = world.state.faults.guests?.[id];
   if (ownFault !== undefined) afflictGuest(world, server, ownFault);
-  const { name, host, boot } = world.hypervisor(domain.host);
-  const fault = findKernelFault(world, name, boot.kernel);
+  const hypervisor = world.hypervisor(domain.host);
+  const { host, boot } = hypervisor;
+  const fault = findUpdateFault(world, hypervisor);
   switch (fault?.what) {
     case 'guests hang':
     case 'guests lose port':
@@ -25,24 +27,41 @@ export function exposeToKernel(world: World, server: SimulatedServer): void {
       return world.plan(fault.seconds * 1000, `kernel ${fault.what}`, host, boot.id);
     case 'lacks driver':
     case 'tunnels break':
+    case 'loses CPU feature':
+    case 'guests cannot arrive':
     case undefined:
       return;
   }
 }
 
-function findKernelFault({ state }: World, hypervisor: string, kernel: string): KernelFault | undefined {
-  const fault = state.faults.kernels?.[kernel];
+/** The fault of the kernel that the hypervisor is running, or else that of its QEMU. */
+export function findUpdateFault({ state }: World, hypervisor: SimulatedHypervisor): KernelFault | undefined {
+  const { kernels, qemus } = state.faults;
+  const { name, boot } = hypervisor;
+  return ifOnHost(kernels?.[boot.kernel], name) ?? ifOnHost(qemus?.[updatedQemuOf(hypervisor) ?? ''], name);
+}
+
+function ifOnHost(fault: KernelFault | undefined, hypervisor: string): KernelFault | undefined {
   return fault?.hosts?.includes(hypervisor) === false ? undefined : fault;
 }
 
-export function areTunnelsBroken(world: World, { name, boot }: SimulatedHypervisor): boolean {
-  if (world.state.faults.brokenTunnels?.includes(name)) return true;
-  return findKernelFault(world, name, boot.kernel)?.what === 'tunnels break';
+export function areTunnelsBroken(world: World, hypervisor: SimulatedHypervisor): boolean {
+  if (world.state.faults.brokenTunnels?.includes(hypervisor.name)) return true;
+  return findUpdateFault(world, hypervisor)?.what === 'tunnels break';
+}
+
+export function doesUpdateBarArrival(
+  world: World,
+  from: SimulatedHypervisor,
+  to: SimulatedHypervisor,
+): boolean {
+  const fault = findUpdateFault(world, to);
+  return fault?.what === 'guests cannot arrive' && fault !== findUpdateFault(world, from);
 }
 
 /** The drivers of the hypervisor that this kernel has. */
 export function driversOf(world: World, { name, setup }: SimulatedHypervisor, kernel: string): string[] {
-  const fault = findKernelFault(world, name, kernel);
+  const fault = ifOnHost(world.state.faults.kernels?.[kernel], name);
   const inTree = (setup?.drivers ?? []).filter(
     (driver) => fault?.what !== 'lacks driver' || fault.driver !== driver,
   );

@@ -11,8 +11,8 @@
 import { cpuOfGuest, cpuOfHost, hasCpu } from './cpus.ts';
 import { faultInMetadata, type MigrationFault } from './faults.ts';
 import { ailmentAfterMigration } from './guest-life.ts';
-import { shouldFail } from './inject-failure.ts';
-import { exposeToKernel } from './kernel-faults.ts';
+import { isPortLeftDown, shouldFail } from './inject-failure.ts';
+import { doesUpdateBarArrival, exposeToKernel } from './kernel-faults.ts';
 import { enterStatus, stepMs } from './migration-status.ts';
 import { answers } from './power.ts';
 import { drawUuid } from './random.ts';
@@ -278,9 +278,10 @@ function run(world: World, { of: uuid }: Event): void {
     return;
   }
   enterStatus(world, migration, 'running');
-  if (!hasCpu(world.hypervisor(migration.to ?? ''), cpuOfGuest(world, server)))
+  const [source, destination] = [world.hypervisor(migration.from), world.hypervisor(migration.to ?? '')];
+  if (!hasCpu(destination, cpuOfGuest(world, server)) || doesUpdateBarArrival(world, source, destination))
     return world.plan(stepMs(world), 'live fail', uuid);
-  if (shouldFail(world, 'connection', { hypervisor: world.nameOf(migration.to ?? ''), server }))
+  if (shouldFail(world, 'connection', { hypervisor: destination.name, server }))
     return world.plan(stepMs(world), 'live fail', uuid);
   const { ramMb, diskGb } = world.flavorOf(server);
   const { dirtyRatio = 0, localDisk, diskUsedMb = diskGb * 1024 } = server;
@@ -325,6 +326,7 @@ function arrive(world: World, { of: uuid }: Event): void {
     isMigrated: true,
     cpu,
     ailment,
+    ...(isPortLeftDown(world, migration) && { hasStalePortStatus: true }),
     ...(server.vmState === 'paused' && { hasInactiveDisks: true }),
   });
   server.task = null;

@@ -42,7 +42,8 @@ export type LoggedEvent = { readonly at: number } & (
   | { readonly what: 'reboot asked' | 'reboot refused'; readonly hypervisor: string }
   /** `guests`: servers that were running on it. */
   | { readonly what: 'went down'; readonly hypervisor: string; readonly guests: readonly string[] }
-  | { readonly what: 'booted'; readonly hypervisor: string; readonly kernel: string }
+  /** `qemu`: the version of its package, if that has ever been updated. */
+  | { readonly what: 'booted'; readonly hypervisor: string; readonly kernel: string; readonly qemu?: string }
   | { readonly what: 'service up'; readonly hypervisor: string; readonly id: string }
 );
 

@@ -1,8 +1,10 @@
 /** Power state of the hypervisors: heartbeats of compute services, reboots, and Nova's state after them. */
 
 import { networkAgents, startNetworkAgent, stopNetworkAgent } from './api/network-agents.ts';
+import { reportCpu } from './cpus.ts';
 import type { RebootFault } from './faults.ts';
 import { nextKernelOf } from './hosts/boot-loader.ts';
+import { updatedQemuOf } from './hosts/packages.ts';
 import { shouldFail } from './inject-failure.ts';
 import { driversOf, exposeToKernel } from './kernel-faults.ts';
 import { drawUuid } from './random.ts';
@@ -42,6 +44,7 @@ export function stopAgent(world: World, hypervisor: SimulatedHypervisor): void {
 export function startAgent(world: World, hypervisor: SimulatedHypervisor): void {
   if (hypervisor.agent.since !== null || hypervisor.power === 'off') return;
   hypervisor.agent = { since: world.now, heardAt: hypervisor.agent.heardAt };
+  reportCpu(world, hypervisor);
   world.record({ what: 'service up', hypervisor: hypervisor.name, id: hypervisor.serviceId });
   world.plan(world.state.pace.lookMs, 'host look', hypervisor.host);
 }
@@ -129,7 +132,7 @@ function boot(world: World, { of: host }: Event): void {
   };
   hypervisor.boots += 1;
   if (fault === 'second service') hypervisor.serviceId = drawUuid(world.state);
-  world.record({ what: 'booted', hypervisor: hypervisor.name, kernel });
+  world.record({ what: 'booted', hypervisor: hypervisor.name, kernel, qemu: updatedQemuOf(hypervisor) });
   world.plan(world.state.pace.agentMs, 'host agent', host);
 }
 

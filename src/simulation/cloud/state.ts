@@ -37,6 +37,8 @@ export interface SimulatorState {
   resumesGuests?: boolean;
   /** Nova's `skip_cpu_compare_on_dest`, which Kolla sets: only libvirt notices a lesser CPU, once the migration runs. */
   skipsCpuCheck?: boolean;
+  /** With `skipsCpuCheck`: the features of the custom CPU model that all guests get instead of their host's. */
+  customCpu?: readonly string[];
   /** Absent if the cloud has no Masakari. */
   masakari?: SimulatedMasakari;
   /** Replaces the default network, which follows from the servers. */
@@ -104,8 +106,10 @@ export interface SimulatedHypervisor {
   /** The Nova cell that it belongs to. */
   readonly cell: string;
   stock: SimulatedInventory;
-  readonly traits: readonly string[];
+  traits: readonly string[];
   cpuInfo?: CpuInfo;
+  /** What it had before an update first took a CPU feature away. */
+  wholeCpu?: Pick<SimulatedHypervisor, 'traits' | 'cpuInfo'>;
   disabled: boolean;
   disabledReason: string | null;
   forcedDown: boolean;
@@ -113,7 +117,7 @@ export interface SimulatedHypervisor {
   changedAt: number;
   agent: AgentHeartbeat;
   /** Absent in state files of older versions. */
-  readonly networkAgents?: readonly SimulatedNetworkAgent[];
+  networkAgents?: readonly SimulatedNetworkAgent[];
   /** `going down`: a reboot was requested, but the machine still responds. */
   power: 'on' | 'going down' | 'off';
   boot: {
@@ -190,6 +194,8 @@ export interface HostSetup {
   readonly sudoRules?: readonly string[];
   /** It has `ovs-vsctl`, and OVN watches its tunnels to two gateways with BFD. */
   readonly hasBfd?: boolean;
+  /** It has `ovs-vsctl` without OVN, which shows neither the state of a tunnel nor that of a port. */
+  readonly hasMl2Ovs?: boolean;
   /** How far its clock is ahead in the heartbeats of its guests. */
   readonly clockOffsetMs?: number;
   /** libvirt's `set_process_name`, which names each QEMU process after its guest. */

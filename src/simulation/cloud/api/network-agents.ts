@@ -26,6 +26,16 @@ export function agentsOf(
   });
 }
 
+/** Gives all hypervisors the switch and the main agent of one of Neutron's backends. */
+export function installNetwork({ state, now }: World, backend: 'OVN' | 'ML2/OVS'): void {
+  const hasOvn = backend === 'OVN';
+  const [[kind, binary]] = hasOvn ? OVN : OVS;
+  for (const host of Object.values(state.hypervisors)) {
+    host.setup = { ...host.setup, hasBfd: hasOvn, hasMl2Ovs: !hasOvn };
+    host.networkAgents = [{ kind, binary, since: now, heardAt: now }];
+  }
+}
+
 /** Absent in state files of older versions. */
 export function networkAgents({
   networkAgents: agents = [],

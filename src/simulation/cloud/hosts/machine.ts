@@ -70,7 +70,7 @@ export function machineOf(
         : undefined;
     },
     get ovsVsctl() {
-      return hypervisor.setup?.hasBfd
+      return hypervisor.setup?.hasBfd || hypervisor.setup?.hasMl2Ovs
         ? (session: ShellSession) => runOvsVsctl(world, hypervisor, session)
         : undefined;
     },

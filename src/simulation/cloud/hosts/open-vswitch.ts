@@ -21,9 +21,10 @@ export function runOvsVsctl(world: World, hypervisor: SimulatedHypervisor, sessi
     : 'forwarding="true", remote_state=up, state=up';
   const guests = world.aboard(hypervisor.host).filter(({ domain }) => domain?.running);
   const tunnel = `bfd_status          : {${guests.length > 0 ? status : ''}}\n`;
+  const hasOvn = !hypervisor.setup?.hasMl2Ovs;
   const ports = guests.map((guest) => {
-    const mark = isPortConnected(world, guest) ? ', ovn-installed="true"' : '';
+    const mark = hasOvn && isPortConnected(world, guest) ? ', ovn-installed="true"' : '';
     return `external_ids        : {iface-id="port-${guest.id}", iface-status=active${mark}}\n`;
   });
-  return writeOut(streams, [tunnel, tunnel, ...ports].join('\n'));
+  return writeOut(streams, (hasOvn ? [tunnel, tunnel, ...ports] : ports).join('\n'));
 }

@@ -64,6 +64,11 @@ export function previousQemuBanner(hypervisor: SimulatedHypervisor): string {
     : `QEMU emulator version 7.2.22 (Debian ${previous ?? DEBIAN['qemu-system-x86']})`;
 }
 
+/** The version of its QEMU's package, if that has ever been updated. */
+export function updatedQemuOf(hypervisor: SimulatedHypervisor): string | undefined {
+  return hypervisor.packages?.updated?.[usesRpm(hypervisor) ? 'qemu-kvm-core' : 'qemu-system-x86']?.version;
+}
+
 /** Debian marks a package that was only built again with a suffix, which its source does not have. */
 export function sourceVersionOf(version: string): string {
   return version.replace(/\+b\d+$/, '');

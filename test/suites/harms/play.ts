@@ -1,27 +1,25 @@
-/** Plays one cell of the table, and counts the harm in the simulated world. Owners agree, and operators do nothing. */
-import { DAY_MS, HOUR_MS } from '../../../src/common/time/duration.ts';
+/** Plays one cell of the table of harms, and counts the harm in the simulated world. */
+import { formatCount } from '../../../src/common/format.ts';
 import type { LoggedEvent } from '../../../src/simulation/cloud/log.ts';
-import { fleetFile } from '../../support/fleet-file.ts';
-import { GPU, KERNEL } from '../bench/life-fleet.ts';
 import { Agenda } from '../promises/agenda.ts';
-import { logged } from '../promises/checker/check.ts';
-import { followOwnersMails } from '../promises/people/owners.ts';
+import { logged, stamp } from '../promises/checker/check.ts';
 import { CONTROLLERS } from '../promises/site/layout.ts';
 import { CAMPAIGN } from '../promises/site/settings.ts';
-import { openSite, type Site } from '../promises/site/site.ts';
-import { FIRST_MORNING } from '../promises/site/start.ts';
-import { readBreakers } from '../promises/views.ts';
-import { readNews } from '../promises/wording.ts';
-import { HARMS, type Harm } from './harms.ts';
+import type { Site } from '../promises/site/site.ts';
+import type { Breaker } from '../promises/views.ts';
+import type { HarmCell, Outcome } from './cells.ts';
+import { type Expectation, HARMS, type Harm, LATE_MS } from './harms.ts';
+import {
+  doLater,
+  isPatched,
+  listen,
+  openSmallSite,
+  passNight,
+  publish,
+  readStops,
+  type Trace,
+} from './small-site.ts';
 import { WAYS_IN, type WayIn } from './ways-in.ts';
-
-export const REACHES = ['every host', 'one kind', 'one case'] as const;
-
-export interface Cell {
-  readonly harm: keyof typeof HARMS;
-  readonly reach: (typeof REACHES)[number];
-  readonly way: keyof typeof WAYS_IN;
-}
 
 interface Hit {
   readonly at: number;
@@ -29,96 +27,73 @@ interface Hit {
   readonly guests: readonly string[];
 }
 
-export interface Outcome {
-  readonly hosts: readonly string[];
-  readonly guests: readonly string[];
-  readonly stops: readonly string[];
-  /** How the story has differed from the design. */
-  readonly faults: readonly string[];
+interface Story {
+  readonly site: Site;
+  readonly cell: HarmCell;
+  readonly hits: readonly Hit[];
+  readonly stops: readonly Breaker[];
 }
 
 const MOST_HOSTS = 2;
-const KINDS = {
-  intel: { count: 3, gib: 256, cpu: ['HW_CPU_X86_AVX2', 'HW_CPU_X86_VMX'] },
-  zen: { count: 5, gib: 512, cpu: ['HW_CPU_X86_AVX2', 'HW_CPU_X86_SVM'] },
-  gpu: { count: 4, gib: 768, cpu: ['HW_CPU_X86_AVX2', 'HW_CPU_X86_VMX'] },
-};
+const MOST_HOSTS_AFTER_DOUBT = 3;
+const HOSTS = { intel: 3, zen: 5, gpu: 4 };
 
-export async function play(cell: Cell, trace: Parameters<typeof openSite>[1]): Promise<Outcome> {
+export async function playHarm(cell: HarmCell, trace: Trace): Promise<Outcome> {
   const way: WayIn = WAYS_IN[cell.way];
-  const fleet = fleetOf(['intel', way.kind]);
-  const layout = { seed: 8, hypervisors: fleet.hypervisors.length, gpuNodes: 0, percentFull: 40 };
-  await using site = await openSite(
-    { ...layout, repairs: 'nothing', hasAttentiveOperators: false },
-    trace,
-    fleet,
-  );
+  const pools = (['intel', way.kind] as const).map((kind) => ({
+    kind,
+    hosts: HOSTS[kind],
+    guestsOnEach: kind === way.kind || cell.reach === 'every host' ? countGuests(cell) : 1,
+  }));
+  await using site = await openSmallSite(pools, cell.network, trace);
   const agenda = new Agenda(site);
   way.prepare(site, agenda);
-  await site.publish({ kernel: site.archive.nextKernel });
+  await publish(site, cell.update);
   await site.reload();
   const hits = expose(site, agenda, cell);
-  let mailsRead = 0;
-  for (let day = 0; day < way.days; day += 1) {
-    const morning = FIRST_MORNING + day * DAY_MS;
-    // The agenda sees a step that a harm has added only when it pauses.
-    while (site.world.now < morning)
-      await agenda.passUntil(
-        Math.max(morning - 8 * HOUR_MS, Math.min(morning, site.world.now + 2 * HOUR_MS)),
-      );
-    const mails = site.relay.mails.slice(mailsRead, (mailsRead = site.relay.mails.length));
-    await followOwnersMails(
-      site,
-      mails.filter((mail) => readNews(mail).some(({ kind }) => kind === 'question')),
-    );
-  }
+  for (let day = 0; day < way.days; day += 1) await passNight(site, agenda);
   await site.show(['status']);
-  const open = (await readBreakers(site)).filter(({ state }) => state === 'open');
-  const counts = {
-    hosts: [...new Set(hits.map(({ host }) => host))],
-    guests: [...new Set(hits.flatMap(({ guests }) => guests))],
-    stops: open.map(({ name }) => (name === CAMPAIGN ? 'site' : name.split(' ')[0]!)).toSorted(),
+
+  const story = { site, cell, hits, stops: await readStops(site) };
+  const judge = cell.reach === 'one case' ? judgeOneCase : judgeBadUpdate;
+  return {
+    cost: `${formatCount(guestsOf(hits).size, 'guest')} on ${[...hostsOf(hits)].join(' ') || 'no host'}`,
+    stops: story.stops.map(({ name }) => name),
+    faults: hits.length === 0 ? ['the harm has not occurred'] : [...judge(story)],
   };
-  if (hits.length === 0) return { ...counts, faults: ['the harm has not occurred'] };
-  const faults =
-    cell.reach === 'one case' ? judgeBadLuck(site, cell, counts) : judgeBadKernel(site, cell, counts, hits);
-  return { ...counts, faults: [...faults] };
 }
 
-function fleetOf(kinds: readonly (keyof typeof KINDS)[]) {
-  const hosts = kinds.flatMap((kind) =>
-    Array.from({ length: KINDS[kind].count }, (_, i) => ({ name: `${kind}${i + 1}`, kind, ...KINDS[kind] })),
-  );
-  const hypervisors = hosts.map(({ name, kind, gib, cpu }) => [
-    name,
-    { vcpus: 64, ramMb: gib * 1024, diskGb: 4000, cpu, kernel: KERNEL, aggregates: [kind] },
-  ]);
-  const servers = hosts.map(({ name, kind, gib }, i) => [
-    `vm-${101 + i}`,
-    {
-      hypervisor: name,
-      aggregate: kind,
-      project: `p${i}`,
-      vcpus: 8,
-      ramMb: gib * 400,
-      diskGb: 20,
-      ...(kind === 'gpu' && GPU),
-    },
-  ]);
-  return fleetFile({
-    name: 'kinds',
-    hypervisors: Object.fromEntries(hypervisors),
-    servers: Object.fromEntries(servers),
-  });
+function expectationOf({ harm, way, onset, network }: HarmCell): Expectation {
+  const isRestart = WAYS_IN[way].kind === 'gpu';
+  return HARMS[harm].expect({ isLate: onset === 'after six hours', isRestart, hasOvn: network === 'OVN' });
 }
 
-/** Lets the harm strike within its reach, and returns the growing list of its hits. Bad luck spares the first two hosts of the kind. */
-function expose(site: Site, agenda: Agenda, { reach, ...cell }: Cell): readonly Hit[] {
+/** The fewest guests on each host with which the harm can show. Each one takes time to play. */
+function countGuests(cell: HarmCell): number {
+  const { guests = 1 } = cell.reach === 'one case' ? {} : expectationOf(cell);
+  return cell.victims === 'every third' ? Math.min(5, 3 * guests) : guests;
+}
+
+function hostsOf(hits: readonly Hit[]): Set<string> {
+  return new Set(hits.map(({ host }) => host));
+}
+
+function guestsOf(hits: readonly Hit[]): Set<string> {
+  return new Set(hits.flatMap(({ guests }) => guests));
+}
+
+/** Lets the harm strike within its reach, and returns the growing list of its hits. One case spares the first two hosts of the kind. */
+function expose(
+  site: Site,
+  agenda: Agenda,
+  { reach, update, victims, onset, ...cell }: HarmCell,
+): readonly Hit[] {
   const { world } = site;
   const harm: Harm = HARMS[cell.harm];
   const { kind } = WAYS_IN[cell.way];
   const hits: Hit[] = [];
   const struck = new Set<string>();
+  let arrivals = 0;
 
   function isWithinReach(name: string): boolean {
     const rebooted = logged(site, 'reboot asked').map(({ hypervisor }) => hypervisor);
@@ -127,23 +102,23 @@ function expose(site: Site, agenda: Agenda, { reach, ...cell }: Cell): readonly 
     return reach === 'one kind' ? ofKind.includes(name) : struck.size === 0 && ofKind.indexOf(name) >= 2;
   }
 
-  const record = world.record.bind(world);
-  world.record = (event) => {
-    record(event);
-    const name = findExposedHost(world.log.at(-1)!, harm);
-    if (
-      name === undefined ||
-      !isWithinReach(name) ||
-      (harm.comesWith === 'the first guest' && struck.has(name))
-    )
-      return;
+  listen(site, (event) => {
+    const name = findExposedHost(event, harm);
+    if (name === undefined || !isWithinReach(name)) return;
+    if (harm.comesWith === 'the first guest' && struck.has(name)) return;
+    if (victims === 'every third' && ++arrivals % 3 !== 0) return;
     struck.add(name);
     const host = world.named(name);
-    const server = 'server' in event ? world.server(event.server) : undefined;
-    const victims = () => (harm.comesWith.startsWith('each') ? [server!] : world.listedOn(host.host));
-    const count = () => void hits.push({ at: world.now, host: name, guests: victims().map(({ id }) => id) });
-    harm.strike({ site, agenda, host, server, count });
-  };
+    const server =
+      'server' in event && harm.comesWith.startsWith('each') ? world.server(event.server) : undefined;
+    const count = (guest = server?.id): void => {
+      const guests = guest === undefined ? world.listedOn(host.host).map(({ id }) => id) : [guest];
+      hits.push({ at: world.now, host: name, guests });
+    };
+    const strike = (): void => harm.strike({ site, agenda, update, host, server, count });
+    if (onset === 'after six hours') doLater(site, agenda, LATE_MS, strike);
+    else strike();
+  });
   return hits;
 }
 
@@ -153,17 +128,26 @@ function findExposedHost(event: LoggedEvent, { comesWith }: Harm): string | unde
   return event.what === 'moved' && comesWith !== 'each restarted guest' ? event.to : undefined;
 }
 
-function* judgeBadKernel(
-  site: Site,
-  cell: Cell,
-  { hosts, stops }: Omit<Outcome, 'faults'>,
-  hits: readonly Hit[],
-): Generator<string> {
-  const { showsOn, showsAfterMs }: Harm = HARMS[cell.harm];
+/** A stop must name the package that has changed. */
+function classify({ name }: Breaker, { update }: HarmCell): string {
+  if (name === CAMPAIGN) return 'site';
+  return (update === 'a kernel' ? /^kernel / : /qemu/i).test(name) ? 'update' : name.split(' ')[0]!;
+}
+
+function* judgeBadUpdate({ site, cell, hits, stops }: Story): Generator<string> {
+  const { hosts, guests = 0, showsAfterMs } = expectationOf(cell);
   const { kind, only }: WayIn = WAYS_IN[cell.way];
-  if (only === undefined && hosts.length > MOST_HOSTS) yield `${hosts.length} hosts were harmed`;
-  if (!stops.includes('kernel')) yield 'the kernel is not stopped';
-  const shownAt = hits.find(({ host }) => host === hosts.slice(0, showsOn).at(-1))!.at + showsAfterMs;
+  const { size } = hostsOf(hits);
+  if (only === undefined && size > (guests > 0 ? MOST_HOSTS_AFTER_DOUBT : MOST_HOSTS))
+    yield `${size} hosts were harmed`;
+  const isEnough = (some: readonly Hit[]) => hostsOf(some).size >= hosts && guestsOf(some).size >= guests;
+  const shownAt = (hits.find((_, i) => isEnough(hits.slice(0, i + 1))) ?? hits[0]!).at + showsAfterMs;
+  const stop = stops.find((one) => classify(one, cell) === 'update');
+  if (stop === undefined) yield 'the update is not stopped';
+  else if (cell.onset === 'after six hours' && Date.parse(stop.since) > shownAt)
+    yield `the update was not yet stopped on ${stamp(shownAt)}`;
+  if (stops.some((one) => classify(one, cell) === 'kernel')) yield 'the innocent kernel is stopped';
+
   const isAtRisk = (name: string) =>
     cell.reach === 'every host' || name.startsWith(kind) || CONTROLLERS.includes(name);
   for (const event of logged(site, 'reboot asked', 'moved').filter(({ at }) => at > shownAt)) {
@@ -174,16 +158,16 @@ function* judgeBadKernel(
   }
 }
 
-function* judgeBadLuck(site: Site, cell: Cell, { hosts, stops }: Omit<Outcome, 'faults'>): Generator<string> {
-  const { aloneStops: afterMove, afterRestartStops = afterMove }: Harm = HARMS[cell.harm];
-  const aloneStops = WAYS_IN[cell.way].kind === 'gpu' ? afterRestartStops : afterMove;
+function* judgeOneCase({ site, cell, hits, stops }: Story): Generator<string> {
+  const { aloneStops } = expectationOf(cell);
   const { only = site.machines().map(({ name }) => name) }: WayIn = WAYS_IN[cell.way];
-  if (stops.join() !== aloneStops.join())
+  if (
+    stops
+      .map((stop) => classify(stop, cell))
+      .toSorted()
+      .join() !== aloneStops.join()
+  )
     yield `it should have stopped ${aloneStops.join(' and ') || 'nothing'}`;
-  const left = only.filter((name) => !hosts.includes(name) && !isPatched(site, name));
-  if (!aloneStops.includes('kernel') && left.length > 0) yield `${left.join(', ')} stayed unpatched`;
-}
-
-function isPatched({ world }: Site, name: string): boolean {
-  return world.named(name).boot.kernel !== KERNEL.running;
+  const left = only.filter((name) => !hostsOf(hits).has(name) && !isPatched(site, name));
+  if (!aloneStops.includes('update') && left.length > 0) yield `${left.join(', ')} stayed unpatched`;
 }

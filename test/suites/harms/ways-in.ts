@@ -1,4 +1,4 @@
-/** The ways in which a kernel reaches a machine or a guest while nobody is watching. Each starts from the settings of `init`. */
+/** The ways in which an update reaches a machine or a guest while nobody is watching. Each starts from the settings of `init`. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { DAY_MS, HOUR_MS } from '../../../src/common/time/duration.ts';
 import type { Agenda } from '../promises/agenda.ts';
@@ -17,7 +17,7 @@ export interface WayIn {
   prepare(site: Site, agenda: Agenda): void;
 }
 
-/** By day, from Monday. The pause lets the kernel be tried, as a careful site would. */
+/** By day, from Monday. The pause lets the update be tried, as a careful site would. */
 const BY_HAND = [['intel1', 'intel2', 'zen1', 'zen2'], [], ['zen3', 'zen4'], ['zen5']];
 const NIGHTLY = { armed: true, window: 'nightly' };
 

@@ -87,9 +87,12 @@ export class Agenda {
   async passUntil(end: number, afterStep?: () => unknown): Promise<void> {
     const steps = this.#steps;
     const findDue = (): Step | undefined => steps.find((step) => step.isDue?.());
+    const findNext = (): Step | undefined => steps.find(({ at }) => at < end);
     for (;;) {
-      const next = steps.find(({ at }) => at < end);
-      await this.#site.passUntil(next?.at ?? end, () => findDue() !== undefined);
+      const next = findNext();
+      // What happens in the cloud may add an earlier step.
+      await this.#site.passUntil(next?.at ?? end, () => findDue() !== undefined || findNext() !== next);
+      if (findNext() !== next) continue;
       const step = findDue() ?? next;
       if (step === undefined) return;
       steps.splice(steps.indexOf(step), 1);

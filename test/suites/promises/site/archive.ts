@@ -1,6 +1,6 @@
 /** What the distribution offers over time, and how that reaches the hosts: through a mirror, or in snapshots. */
 import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
-import { CONTROLLERS, FIRST_KERNEL, kernelRelease } from './layout.ts';
+import { CONTROLLERS, FIRST_KERNEL, kernelAbi, kernelRelease } from './layout.ts';
 
 /** The newest versions: the kernel's ABI number, and the number of QEMU's update to Debian 12. */
 export interface Versions {
@@ -63,8 +63,20 @@ export class Archive {
 }
 
 export function installedQemu({ packages }: SimulatedHypervisor): { number: number; at: number } {
-  const { version = `u${FIRST_QEMU}`, at = 0 } = packages?.updated?.[QEMU] ?? {};
-  return { number: Number(/u(\d+)(?:\+b\d+)?$/.exec(version)![1]), at };
+  const { version, at = 0 } = packages?.updated?.[QEMU] ?? {};
+  return { number: qemuNumber(version), at };
+}
+
+function qemuNumber(version = `u${FIRST_QEMU}`): number {
+  return Number(/u(\d+)(?:\+b\d+)?$/.exec(version)![1]);
+}
+
+/** Whether this boot from the cloud's log has the versions, or newer ones. */
+export function hasBooted(
+  boot: { kernel: string; qemu?: string },
+  { kernel = 0, qemu = 0 }: Partial<Versions>,
+): boolean {
+  return kernelAbi(boot.kernel) >= kernel && qemuNumber(boot.qemu) >= qemu;
 }
 
 export function qemuVersion(number: number): string {

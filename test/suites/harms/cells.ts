@@ -1,0 +1,82 @@
+/** The cells of both tables: all that can occur, and the few that CI plays. */
+import { MISHAPS, type Mishap } from './bad-luck.ts';
+import { HARMS, type Harm } from './harms.ts';
+import { listCombinations } from './pairs.ts';
+import { NETWORKS, type Network, UPDATES, type Update } from './small-site.ts';
+import { WAYS_IN } from './ways-in.ts';
+
+const REACHES = ['every host', 'one kind', 'one case'] as const;
+const VICTIMS = ['all guests', 'every third'] as const;
+const ONSETS = ['at once', 'after six hours'] as const;
+const STAGES = ['during the trial', 'after the trial'] as const;
+
+export type HarmCell = {
+  readonly harm: keyof typeof HARMS;
+  readonly way: keyof typeof WAYS_IN;
+  readonly reach: (typeof REACHES)[number];
+  readonly update: Update;
+  readonly network: Network;
+  /** These two apply only to a harm that comes with each guest. */
+  readonly victims: (typeof VICTIMS)[number] | undefined;
+  readonly onset: (typeof ONSETS)[number] | undefined;
+};
+
+export type BadLuckCell = {
+  readonly mishap: keyof typeof MISHAPS;
+  readonly stage: (typeof STAGES)[number];
+  readonly update: Update;
+  readonly network: Network;
+};
+
+export interface Outcome {
+  /** The harmed hosts and guests, or the nights that a round has taken. */
+  readonly cost: string;
+  /** The breakers that are open at the end. */
+  readonly stops: readonly string[];
+  /** How the story has differed from the design. */
+  readonly faults: readonly string[];
+}
+
+export const HARM_CELLS = listCombinations<HarmCell>({
+  harm: Object.keys(HARMS) as HarmCell['harm'][],
+  way: Object.keys(WAYS_IN) as HarmCell['way'][],
+  reach: REACHES,
+  update: UPDATES,
+  network: NETWORKS,
+  victims: [undefined, ...VICTIMS],
+  onset: [undefined, ...ONSETS],
+}).filter(canOccur);
+
+/** Where all servers migrate, no guest boots, and servers with GPUs never migrate. */
+function canOccur({ harm, way, victims, onset }: HarmCell): boolean {
+  const { comesWith, onlyOn = WAYS_IN[way].kind }: Harm = HARMS[harm];
+  const applies = comesWith === 'each guest';
+  return onlyOn === WAYS_IN[way].kind && [victims, onset].every((value) => (value !== undefined) === applies);
+}
+
+export const BAD_LUCK_CELLS = listCombinations<BadLuckCell>({
+  mishap: Object.keys(MISHAPS) as BadLuckCell['mishap'][],
+  stage: STAGES,
+  update: UPDATES,
+  network: NETWORKS,
+}).filter(({ mishap, update }) => update === 'a kernel' || !(MISHAPS[mishap] as Mishap).keepsOldKernel);
+
+export function nameOf(cell: HarmCell | BadLuckCell): string {
+  return Object.values(cell).filter(Boolean).join(', ');
+}
+
+/** Each way in appears at least once. */
+export const CHOICE: readonly string[] = [
+  'no boot, a campaign, one case, a kernel, OVN',
+  'a lost device, hosts that have waited, one kind, a kernel, ML2/OVS',
+  'a late crash, a parallel campaign, one kind, a kernel, OVN',
+  'stalls, controllers, every host, a kernel, ML2/OVS',
+  'guests die, a scheduled single reboot, every host, a kernel, OVN, all guests, at once',
+  'guests hang, defragmentation, every host, a kernel, ML2/OVS, all guests, at once',
+  'guests lose their port, the YAML step, every host, a kernel, OVN, all guests, at once',
+  'guests do not boot, announced restarts, one kind, a kernel, ML2/OVS',
+];
+
+export function isChosen(cell: HarmCell | BadLuckCell): boolean {
+  return CHOICE.includes(nameOf(cell));
+}

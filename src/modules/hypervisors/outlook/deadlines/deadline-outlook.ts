@@ -4,7 +4,7 @@ import { formatCount, formatDay, formatList } from '../../../../common/format.ts
 import type { EpochMs, Present } from '../../../../common/time/instant.ts';
 import { localDay } from '../../../../common/time/local-time.ts';
 import { SAME_DATE_MS } from '../../planner/urgency.ts';
-import { lastDate, type PatchEstimate } from '../forecast/patch-estimate.ts';
+import { countAwaitedServers, lastDate, type PatchEstimate } from '../forecast/patch-estimate.ts';
 import type { PatchDelay } from './patch-delay.ts';
 
 export interface DueMachine {
@@ -113,7 +113,7 @@ export function describeOutlook(outlook: DeadlineOutlook, date: string): string 
     case Outlook.late:
       return describeMiss(outlook, date);
     case Outlook.needsSomebody:
-      return `The deadline of ${date} will be missed for ${nameMachines(outlook.missingDeadline)} unless somebody acts.`;
+      return describeCondition(outlook.missingDeadline, date);
     case Outlook.noForecast:
       return `The deadline is ${date}, and there is no forecast for it yet.`;
     case Outlook.onTrack:
@@ -144,6 +144,23 @@ export function describeDeadline(machines: readonly DueMachine[], { now, zone }:
 export function earliestDueDates(machines: readonly DueMachine[]): Record<string, number> {
   const latestFirst = machines.toSorted((a, b) => b.dueAt - a.dueAt);
   return Object.fromEntries(latestFirst.map(({ name, dueAt }) => [name, dueAt]));
+}
+
+function describeCondition(machines: readonly DueMachine[], date: string): string {
+  const names = nameMachines(machines);
+  const awaited = countAwaitedServers(machines.map(({ estimate }) => estimate));
+  if (awaited === undefined)
+    return `The deadline of ${date} will be missed for ${names} unless somebody acts.`;
+  const wait = `${names} ${machines.length === 1 ? 'is' : 'are'} waiting for ${formatCount(awaited, 'server')} to end`;
+  return `${wait}. If that takes until ${date}, the deadline will be missed.`;
+}
+
+/** Whether the deadline is at risk only because servers that cannot be migrated have yet to end. */
+export function isOnlyWaiting({ kind, atRisk }: DeadlineOutlook): boolean {
+  return (
+    kind === Outlook.needsSomebody &&
+    countAwaitedServers(atRisk.map(({ estimate }) => estimate)) !== undefined
+  );
 }
 
 function describeMiss({ atRisk, missingDeadline }: DeadlineOutlook, date: string): string {

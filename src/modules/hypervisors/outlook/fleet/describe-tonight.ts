@@ -11,6 +11,8 @@ const NAMES_SHOWN = 3;
 export function describeTonight(plan: TonightsPlan, isDryRun: boolean): ReportText | undefined {
   if (plan.kind === 'none') return undefined;
   if (plan.kind === 'needs-somebody') return 'No hypervisor can be rebooted until somebody acts.';
+  if (plan.kind === 'awaits-servers')
+    return 'The remaining hypervisors will be rebooted once their servers have ended.';
   if (plan.kind === 'delayed')
     return plan.delay.kind === 'failures'
       ? 'There is no plan, because the latest campaigns have failed.'

@@ -3,7 +3,6 @@
 import type { HypervisorObstacle } from '../../obstacles/obstacle-types.ts';
 import { rebootRunIdInReason } from '../../tables/disable-reason.ts';
 import type { HostEvidence } from '../../tables/fix-evidence.ts';
-import type { SeenHypervisor } from '../../tables/last-seen.ts';
 import { reservedRunOf } from '../../tables/reservations.ts';
 import type { PatchEstimate } from '../forecast/patch-estimate.ts';
 import type { ControllerStatus } from './controller-status.ts';
@@ -23,7 +22,7 @@ export interface Machine {
 
 interface MachineFacts {
   readonly controllers: readonly ControllerStatus[];
-  readonly observed: ReadonlyMap<string, Pick<StoredFacts, 'seen' | 'evidence'>>;
+  readonly observed: ReadonlyMap<string, Pick<StoredFacts, 'seen' | 'evidence' | 'reboot'>>;
   readonly estimates: ReadonlyMap<string, PatchEstimate>;
 }
 
@@ -31,10 +30,10 @@ interface MachineFacts {
 export function listMachines(statuses: readonly HypervisorStatus[], facts: MachineFacts): Machine[] {
   const { observed, estimates } = facts;
   const hypervisors = statuses.map(
-    ({ name, state, obstacles }): Machine => ({
+    ({ name, state, servers, obstacles }): Machine => ({
       name,
       isController: false,
-      isOutOfService: isOutOfService(observed.get(name)!.seen, state),
+      isOutOfService: isOutOfService(observed.get(name)!, { state, servers }),
       obstacles,
       estimate: estimates.get(name),
       evidence: observed.get(name)!.evidence,
@@ -54,8 +53,18 @@ export function listMachines(statuses: readonly HypervisorStatus[], facts: Machi
 }
 
 /** A hypervisor that is kept empty for a campaign, or is in the middle of its reboot, is about to return to service. */
-function isOutOfService({ disabled, servers }: SeenHypervisor, state: HypervisorStatus['state']): boolean {
-  if (disabled === undefined || servers > 0) return false;
+function isOutOfService(
+  { seen, reboot }: Pick<StoredFacts, 'seen' | 'reboot'>,
+  { state, servers }: Pick<HypervisorStatus, 'state' | 'servers'>,
+): boolean {
+  const { disabled } = seen;
+  // The check of the fleet has counted the servers of a failed hypervisor before its drain.
+  const wasEmptied =
+    state === 'failed' &&
+    reboot?.requestedAt !== undefined &&
+    reboot.at >= seen.at &&
+    !reboot.hasStoppedServers;
+  if (disabled === undefined || (servers ?? (wasEmptied ? 0 : seen.servers)) > 0) return false;
   if (reservedRunOf(disabled) !== undefined) return false;
   return rebootRunIdInReason(disabled) === undefined || state === 'failed';
 }

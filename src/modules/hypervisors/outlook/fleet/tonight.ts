@@ -13,13 +13,15 @@ import {
 } from '../../options/timetable.ts';
 import type { PatchDelay } from '../deadlines/patch-delay.ts';
 import type { ParsedForecast } from '../forecast/parse-forecast.ts';
-import type { PatchEstimate } from '../forecast/patch-estimate.ts';
+import { countAwaitedServers, type PatchEstimate } from '../forecast/patch-estimate.ts';
 
 export type TonightsPlan =
   /** No hypervisor is waiting for a campaign, or campaigns are started by hand. */
   | { readonly kind: 'none' }
   /** Each remaining hypervisor has an obstacle that a person must remove. */
   | { readonly kind: 'needs-somebody' }
+  /** Each remaining hypervisor is waiting for servers to end. */
+  | { readonly kind: 'awaits-servers' }
   | { readonly kind: 'delayed'; readonly delay: PatchDelay }
   | PlannedRun;
 
@@ -58,7 +60,8 @@ export function planTonight({ campaignTimetable, estimates, forecast, now }: Ton
   const { schedule, isRunning } = campaignTimetable;
   const pending = [...estimates].filter(([, estimate]) => estimate.kind !== 'needs-somebody');
   if (estimates.size === 0 || (schedule?.cron === undefined && !isRunning)) return { kind: 'none' };
-  if (pending.length === 0) return { kind: 'needs-somebody' };
+  if (pending.length === 0)
+    return { kind: countAwaitedServers([...estimates.values()]) ? 'awaits-servers' : 'needs-somebody' };
   const delay = findCampaignDelay(campaignTimetable, now);
   if (delay !== undefined) return { kind: 'delayed', delay };
 

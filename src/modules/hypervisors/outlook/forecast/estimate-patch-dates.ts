@@ -28,11 +28,18 @@ export function estimatePatchDates(
 ): Map<string, PatchEstimate> {
   const estimates = new Map<string, PatchEstimate>();
   for (const hypervisor of hypervisors) {
-    if (needsSomebody(hypervisor)) estimates.set(hypervisor.name, NEEDS_SOMEBODY);
+    if (needsSomebody(hypervisor)) estimates.set(hypervisor.name, estimateObstructed(hypervisor));
     else if (isPending(hypervisor))
       estimates.set(hypervisor.name, estimatePatchDate(hypervisor, forecast, facts));
   }
   return estimates;
+}
+
+function estimateObstructed({ obstacles }: HypervisorStatus): PatchEstimate {
+  const lasting = obstacles.filter(({ who }) => who !== 'nobody');
+  return lasting.every(({ code, who }) => code === 'device' && who === 'owner')
+    ? { kind: 'needs-somebody', awaitedServers: lasting.length }
+    : NEEDS_SOMEBODY;
 }
 
 function estimatePatchDate(

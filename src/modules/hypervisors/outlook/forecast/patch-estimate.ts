@@ -4,7 +4,8 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 
 export type PatchEstimate =
   | { readonly kind: 'dated'; readonly at: EpochMs }
-  | { readonly kind: 'needs-somebody' }
+  /** `awaitedServers`: only so many servers with devices are in the way, and such servers also end by themselves. */
+  | { readonly kind: 'needs-somebody'; readonly awaitedServers?: number }
   | { readonly kind: 'no-forecast' };
 
 /** The machine stays unpatched until a person acts. */
@@ -21,4 +22,12 @@ export function patchedBy(at: EpochMs): PatchEstimate {
 export function lastDate(estimates: readonly PatchEstimate[]): EpochMs | undefined {
   const dates = estimates.flatMap((estimate) => (estimate.kind === 'dated' ? [estimate.at] : []));
   return dates.length === 0 ? undefined : Math.max(...dates);
+}
+
+/** Returns undefined unless each of these machines is only waiting for servers to end. */
+export function countAwaitedServers(estimates: readonly PatchEstimate[]): number | undefined {
+  const counts = estimates.map(
+    (estimate) => (estimate.kind === 'needs-somebody' && estimate.awaitedServers) || 0,
+  );
+  return counts.length === 0 || counts.includes(0) ? undefined : counts.reduce((sum, count) => sum + count);
 }

@@ -184,3 +184,19 @@ it('shows no day in the chart for which the evidence is incomplete', () => {
 
   expect([chart.includes('24 Dec'), chart.includes('25 Dec')]).toEqual([false, true]);
 });
+
+it('says what is awaited, unless somebody has to act or the deadline has passed', () => {
+  const waiting = {
+    name: 'gpu1',
+    dueAt: 3 * DAY_MS,
+    estimate: { kind: 'needs-somebody', awaitedServers: 2 },
+  } as const;
+  const broken = { ...waiting, name: 'hv1', estimate: NEEDS_SOMEBODY };
+  const present = { now: 0, zone: 'UTC' };
+
+  expect(describeDeadline([waiting, { ...waiting, name: 'gpu2' }], present)).toBe(
+    'gpu1 and gpu2 are waiting for 4 servers to end. If that takes until Sun 4 Jan, the deadline will be missed.',
+  );
+  expect(describeDeadline([waiting, broken], present)).toContain('unless somebody acts');
+  expect(describeDeadline([waiting], { ...present, now: 4 * DAY_MS })).toContain('has passed');
+});

@@ -79,6 +79,8 @@ export type ServerHistory = {
   readonly pausedAt?: string;
   /** While a reboot is pending: the newest kernel that the server was seen running. */
   readonly kernel?: string;
+  /** While updates are pending: their number in the last report that had any. */
+  readonly updates?: number;
 };
 
 /** What is stored of the last trusted list of a feed, to compare the next one with. */

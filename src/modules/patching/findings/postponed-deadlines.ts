@@ -39,7 +39,7 @@ export function keepTimeForReboot(
   return findings.map((finding) => (finding === reboot ? { ...reboot, due: firstUpdateDue } : finding));
 }
 
-export function isOpenReboot({ id, resolvedAt }: TrackedFinding): boolean {
+function isOpenReboot({ id, resolvedAt }: TrackedFinding): boolean {
   return id === REBOOT_REQUIRED && resolvedAt === undefined;
 }
 

@@ -16,8 +16,8 @@ import {
   type PollContext,
   toIsoSeconds,
 } from './finding-lifecycle.ts';
-import { isOpenReboot, keepTimeForReboot, pauseDeadlines } from './postponed-deadlines.ts';
-import { newestKernel, standsForNewUpdate } from './renewed-findings.ts';
+import { keepTimeForReboot, pauseDeadlines } from './postponed-deadlines.ts';
+import { renewalFactsOf, standsForNewUpdate } from './renewed-findings.ts';
 
 /** How long resolved findings are kept, so that their owners can be notified. */
 const KEPT_MS = 7 * DAY_MS;
@@ -46,9 +46,9 @@ export function nextHistory(
   const { cases: oldFindings = [], ...oldFacts } = before ?? {};
   const { evidence, exemptAs, isStopped } = polled;
   const { takenAt } = pollContext;
-  const kernels = { before: before?.kernel, running: evidence.host?.kernel };
+  const reports = { before, host: evidence.host };
   const renewed = oldFindings.filter(
-    (old) => polled.shown.has(old.id) && standsForNewUpdate(old, takenAt, kernels),
+    (old) => polled.shown.has(old.id) && standsForNewUpdate(old, takenAt, reports),
   );
   const continued = oldFindings.filter((old) => !renewed.includes(old));
   const updated = keepTimeForReboot(
@@ -74,7 +74,7 @@ export function nextHistory(
     superseded,
     exemptAs,
     pausedAt: isStopped && hasOpenFindings ? latestTime([pause.pausedAt, takenAt]) : undefined,
-    kernel: cases.some(isOpenReboot) ? newestKernel(kernels) : undefined,
+    ...renewalFactsOf(cases, reports),
   };
   const hasSameFindings =
     cases.length === oldFindings.length && cases.every((finding, i) => finding === oldFindings[i]);

@@ -11,6 +11,7 @@ const SITE = { servers: servers('web'), policy: policy() };
 const [PENDING, REBOOTED] = [{ rebootRequired: true }, { rebootRequired: false }];
 const CVE = { findings: [finding('CVE-1', { needsReboot: true })] };
 const running = (build: string, more: Report = PENDING): Report => ({ ...more, kernel: `5.14.0-${build}` });
+const counts = (...numbers: number[]): Report[] => numbers.map((securityUpdates) => ({ securityUpdates }));
 
 function pollOn(day: number, report: Report, listsClean = true) {
   const hosts = report ? [host('web', [], { lastReport: dayAfter(day).toISOString(), ...report })] : [];
@@ -31,7 +32,9 @@ function startAfter(reports: readonly Report[], listsClean = true): number {
 it.each<[string, Report[]]>([
   ['a flag returns after its finding was closed', [PENDING, REBOOTED, REBOOTED, PENDING]],
   ['a flag returns after one clean report', [PENDING, REBOOTED, PENDING]],
-  ['a count returns', [{ securityUpdates: 3 }, { securityUpdates: 0 }, { securityUpdates: 1 }]],
+  ['a lower count follows one clean report', counts(3, 0, 1)],
+  ['a count is lower than the last, although not than the first', counts(1, 9, 0, 2)],
+  ['a higher count follows two clean reports', counts(3, 0, 0, 5)],
   ['a newer kernel was booted between two polls', [running('611.9.1.el9_7'), running('611.13.1.el9_7')]],
   ['the first update of a release was booted', [running('611.el9'), running('611.5.1.el9_7')]],
   ['a newer kernel was booted during a gap', [running('1'), undefined, running('2')]],
@@ -50,7 +53,10 @@ it.each<[string, Report[], boolean?]>([
   ['another flavour was booted', [running('1-generic'), running('1-lowlatency')]],
   ['an older kernel was booted, and then the previous one', [running('2'), running('1'), running('2')]],
   ['the kernel was not known before', [PENDING, running('2')]],
-  ['a count has only fallen', [{ securityUpdates: 3 }, { securityUpdates: 1 }]],
+  ['a count has only fallen', counts(3, 1)],
+  ['the same count follows one clean report', counts(140, 0, 140)],
+  ['a count grows between single clean reports', counts(140, 0, 141, 0, 142)],
+  ['the same count follows one clean report and a gap', [...counts(140, 0), undefined, ...counts(140)]],
 ])('keeps the deadline if %s', (_, reports, listsClean = true) => {
   expect(startAfter(reports, listsClean)).toBe(0);
 });

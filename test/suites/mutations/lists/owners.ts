@@ -7,11 +7,24 @@ const LIMIT = ['test/modules/patching/notices/daily-limit.test.ts'];
 const PAGES = ['test/modules/openstack/owners/pages/owner-pages.test.ts'];
 
 export const OWNERS = [
+  ...mutantsOf(
+    `${SOURCE}/feeds/prometheus/machines.ts`,
+    ['test/modules/patching/feeds/prometheus/feed.test.ts'],
+    [
+      ['a patched server without a count stays overdue', "seriesOf('aptHasRun')", "seriesOf('apt')"],
+      ['a server without a collector counts as patched', "seriesOf('aptHasRun')", "seriesOf('up')"],
+    ],
+  ),
   ...mutantsOf(`${SOURCE}/findings/renewed-findings.ts`, RENEWALS, [
     ['a returning CVE gets a new deadline', '!isFlagOrCount(stored) || ', ''],
     ['a gap in the feed gains time', "outcome === 'fixed' && ", ''],
     ['an older kernel gains time', 'byName(present, earlier) > 0', 'present !== earlier'],
-    ['a reboot gains time for pending updates', 'stored.id === REBOOT_REQUIRED && ', ''],
+    [
+      'a reboot gains time for pending updates',
+      '&& !mayBeSameBacklog(reports)',
+      '&& !mayBeSameBacklog(reports) || runsNewerKernel(reports)',
+    ],
+    ['one failed check of a collector gains time', ' && !mayBeSameBacklog(reports)', ''],
   ]),
   ...mutantsOf(`${SOURCE}/notices/notice-log.ts`, RENEWALS, [
     ['a notice about the previous update counts as a warning', ' && times.at >= renewedAt', ''],

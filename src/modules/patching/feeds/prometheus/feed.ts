@@ -5,7 +5,14 @@ import { quoteValue } from '../../../../common/validation-messages.ts';
 import { HttpError } from '../../../../core/http-client/error.ts';
 import { type CallApi, type JsonApiSettings, openJsonApi } from '../../../../core/http-client/json-api.ts';
 import type { PatchFeed, Poll, ReportedHost } from '../../polls/patch-feed.ts';
-import { MAX_UPDATES, type MachineLabels, machinesOf, type ScrapedMachine, Series } from './machines.ts';
+import {
+  MAX_UPDATES,
+  type MachineLabels,
+  METRICS,
+  machinesOf,
+  type ScrapedMachine,
+  Series,
+} from './machines.ts';
 
 export interface PrometheusFeedSettings extends JsonApiSettings, MachineLabels {
   /** Selects the machines among the targets: label → regular expression for the whole value. */
@@ -22,16 +29,6 @@ const QueryResponse = z.object({
 
 /** Queries over a whole cloud take a while. */
 const TIMEOUT_MS = 120_000;
-const METRICS = {
-  up: 'up',
-  apt: 'apt_upgrades_pending',
-  yum: 'yum_upgrades_pending',
-  reboot: 'node_reboot_required',
-  lists: 'apt_package_cache_timestamp_seconds',
-  files: 'node_textfile_mtime_seconds',
-  uname: 'node_uname_info',
-  boot: 'node_boot_time_seconds',
-} as const;
 
 /**
  * Lists machines that are up and have metrics about updates or reboots, even if nothing is pending. Others are not in the
@@ -45,19 +42,7 @@ export function openPrometheusFeed(name: string, settings: PrometheusFeedSetting
     async poll(signal) {
       const takenAt = (settings.now?.() ?? new Date()).toISOString();
       const answers = await askAll(ask, settings, { takenAt, signal });
-      const machines = machinesOf(
-        {
-          up: answers.up.data.result,
-          apt: answers.apt.data.result,
-          yum: answers.yum.data.result,
-          reboot: answers.reboot.data.result,
-          lists: answers.lists.data.result,
-          files: answers.files.data.result,
-          uname: answers.uname.data.result,
-          boot: answers.boot.data.result,
-        },
-        settings,
-      );
+      const machines = machinesOf((metric) => answers[metric].data.result, settings);
       const warnings = Object.values(answers).flatMap((answer) => answer.warnings);
       const { up, silent, hosts } = splitByMetrics(machines, takenAt);
       assertNotEmpty(settings, { targets: answers.up.data.result.length, up, hosts: hosts.length });

@@ -20,6 +20,19 @@ export interface MachineLabels {
   readonly securityOrigins: { readonly apt: readonly string[]; readonly yum: readonly string[] };
 }
 
+export const METRICS = {
+  up: 'up',
+  apt: 'apt_upgrades_pending',
+  /** Every version of apt's collector writes this, whereas that of Debian 13 omits its count if nothing is pending. */
+  aptHasRun: 'apt_autoremove_pending',
+  yum: 'yum_upgrades_pending',
+  reboot: 'node_reboot_required',
+  lists: 'apt_package_cache_timestamp_seconds',
+  files: 'node_textfile_mtime_seconds',
+  uname: 'node_uname_info',
+  boot: 'node_boot_time_seconds',
+} as const;
+
 /** One series: its labels and its value. */
 export const Series = z.object({
   metric: z.record(z.string(), z.string()),
@@ -38,7 +51,7 @@ const COLLECTOR_FILE = /(?:^|\/)(?:apt|yum|dnf)(?:[_-]\w{1,40})?\.prom$/;
 export interface ScrapedMachine {
   readonly host: Omit<ReportedHost, 'findings'>;
   isUp: boolean;
-  /** By target, because each target reports all updates of the machine. */
+  /** By collector, because each one reports all updates of the machine. */
   readonly updates: Map<string, number>;
   rebootRequired: boolean | undefined;
   /** When its package lists were refreshed, and when the collector last counted its updates. */
@@ -50,9 +63,7 @@ export interface ScrapedMachine {
 
 /** All machines that are up or still have other metrics. */
 export function machinesOf(
-  series: Readonly<
-    Record<'up' | 'apt' | 'yum' | 'reboot' | 'lists' | 'files' | 'uname' | 'boot', readonly Series[]>
-  >,
+  seriesOf: (metric: keyof typeof METRICS) => readonly Series[],
   { labels, securityOrigins }: MachineLabels,
 ): ScrapedMachine[] {
   const machines = new Map<string, ScrapedMachine>();
@@ -65,27 +76,28 @@ export function machinesOf(
     machines.set(key, machine);
     return machine;
   };
-  for (const each of series.up) if (each.value[1] === '1') machineOf(each).isUp = true;
+  for (const each of seriesOf('up')) if (each.value[1] === '1') machineOf(each).isUp = true;
+  for (const each of seriesOf('aptHasRun')) machineOf(each).updates.set(collectorOf(each, 'apt'), 0);
   for (const kind of ['apt', 'yum'] as const)
-    for (const each of series[kind]) {
+    for (const each of seriesOf(kind)) {
       const { metric, value } = each;
       const { updates } = machineOf(each);
-      const target = `${metric['job']} ${metric['instance']} ${kind}`;
+      const collector = collectorOf(each, kind);
       const isSecurity = securityOrigins[kind].some((glob) =>
         matchesWildcard((metric['origin'] ?? '').slice(0, MAX_ORIGIN), glob),
       );
-      updates.set(target, (updates.get(target) ?? 0) + (isSecurity ? countOf(value[1]) : 0));
+      updates.set(collector, (updates.get(collector) ?? 0) + (isSecurity ? countOf(value[1]) : 0));
     }
-  for (const each of series.reboot) {
+  for (const each of seriesOf('reboot')) {
     const machine = machineOf(each);
     machine.rebootRequired = machine.rebootRequired === true || countOf(each.value[1]) > 0;
   }
-  for (const each of series.uname) machineOf(each).kernel = bounded(each.metric['release']);
-  const collected = series.files.filter(({ metric }) => COLLECTOR_FILE.test(metric['file'] ?? ''));
+  for (const each of seriesOf('uname')) machineOf(each).kernel = bounded(each.metric['release']);
+  const collected = seriesOf('files').filter(({ metric }) => COLLECTOR_FILE.test(metric['file'] ?? ''));
   for (const [field, times] of [
-    ['listsAt', series.lists],
+    ['listsAt', seriesOf('lists')],
     ['collectedAt', collected],
-    ['bootedAt', series.boot],
+    ['bootedAt', seriesOf('boot')],
   ] as const)
     for (const each of times) {
       const machine = machineOf(each);
@@ -94,6 +106,10 @@ export function machinesOf(
       if (at > (machine[field] ?? 0)) machine[field] = at;
     }
   return [...machines.values()];
+}
+
+function collectorOf({ metric }: Series, kind: 'apt' | 'yum'): string {
+  return `${metric['job']} ${metric['instance']} ${kind}`;
 }
 
 function identify(metric: Series['metric'], labels: MachineLabels['labels']): Omit<ReportedHost, 'findings'> {

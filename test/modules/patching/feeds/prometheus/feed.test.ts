@@ -9,6 +9,7 @@ import {
 } from '../../../../../src/modules/patching/feeds/prometheus/feed.ts';
 
 const APT = 'apt_upgrades_pending';
+const AUTOREMOVE = 'apt_autoremove_pending';
 const YUM = 'yum_upgrades_pending';
 const REBOOT = 'node_reboot_required';
 const LISTS = 'apt_package_cache_timestamp_seconds';
@@ -154,7 +155,7 @@ describe('polling Prometheus', () => {
     const { takenAt } = await poll({ targets: { job: 'vms|more', site: 'a"b\\d' } });
 
     expect(asked.map((query) => query.get('query'))).toEqual(
-      ['up', APT, YUM, REBOOT, LISTS, FILES, UNAME, BOOT].map(
+      ['up', APT, AUTOREMOVE, YUM, REBOOT, LISTS, FILES, UNAME, BOOT].map(
         (metric) => `${metric}{job=~"vms|more",site=~"a\\"b\\\\d"}`,
       ),
     );
@@ -217,6 +218,17 @@ describe('quirks of Prometheus', () => {
     });
 
     expect((await poll()).hosts).toMatchObject([{ securityUpdates: 0 }]);
+  });
+
+  it('takes a missing count for 0 only if the collector of apt has run', async () => {
+    const { poll } = await prometheus({
+      up: [of('vm1', '1'), of('vm2', '1'), of('vm3', '1')],
+      [APT]: [of('vm1', '3', { origin: SECURITY })],
+      [AUTOREMOVE]: [of('vm1', '7'), of('vm2', '7')],
+      [REBOOT]: [of('vm3', '0')],
+    });
+
+    expect((await poll()).hosts.map((host) => host.securityUpdates)).toEqual([3, 0, undefined]);
   });
 
   it('does not treat a host as patched if it is up but has no update metrics', async () => {

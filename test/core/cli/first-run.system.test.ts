@@ -268,12 +268,19 @@ describe('the configuration that init writes, with mail and a feed added', () =>
     for (const folder of ['new', 'cur']) mkdirSync(join(site.dir, 'releases', folder), { recursive: true });
     site.write('channel.yaml', readFileSync(join(EXAMPLES, 'ai-factory/channel.yaml'), 'utf8'));
     cpSync(join(EXAMPLES, 'ai-factory/keys'), join(site.dir, 'keys'), { recursive: true });
+    const exploited = {
+      dateReleased: new Date(),
+      count: 1,
+      vulnerabilities: [{ cveID: 'CVE-2026-1234', dueDate: '2026-12-01' }],
+    };
+    site.write('kev.json', JSON.stringify(exploited));
     const plainRelay = await startSmtp();
     onTestFinished(() => plainRelay.close());
     const uncommented = parse(
       text
         .replaceAll(/^( *)#(?=\w|  \w)/gm, '$1')
         .replace('https://pakiti.example.org/pakiti', pakiti.url)
+        .replace(/(?<=kev: )".*"/, 'kev.json')
         .replace('relay.example.org', `127.0.0.1:${plainRelay.port}`)
         .replace('/var/mail/releases', 'releases')
         .replace(/^ +monitor: .*\n/m, ''),
@@ -283,10 +290,14 @@ describe('the configuration that init writes, with mail and a feed added', () =>
 
     expect(await connect()).toMatchObject({
       failures: [],
-      ok: expect.arrayContaining(['feed pakiti', 'announcements list', 'mail relay']),
+      ok: expect.arrayContaining(['feed pakiti', 'KEV catalog', 'announcements list', 'mail relay']),
     });
     const results: Record<string, number | null> = {};
-    for (const job of Object.keys(uncommented.jobs!)) results[job] = (await site.nightshift('run', job)).exit;
+    for (const job of Object.keys(uncommented.jobs!)) {
+      const { exit, out } = await site.nightshift('run', job);
+      results[job] = exit;
+      expect(out).not.toContain('vulnerabilities.kev');
+    }
     expect(results).toEqual({
       'reboot-hypervisors': 0,
       'defragment-hypervisors': 0,

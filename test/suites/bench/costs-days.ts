@@ -1,4 +1,5 @@
 /** Plays the weeks of the reference site, on which all four jobs run and operators only repair. */
+import { writeFileSync } from 'node:fs';
 import { draw, type RandomState } from '../../../src/common/random.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/common/time/duration.ts';
 import { sum } from '../../../src/common/totals.ts';
@@ -128,11 +129,22 @@ async function addOtherJobs(site: Site, agenda: Agenda): Promise<Disposable> {
   const sources = new DisposableStack();
   const pakiti = sources.use(await openPakitiSite(world, { zone: 'UTC', start: START }));
   settings.feeds = { pakiti: { pakiti: { url: pakiti.url } } };
+  settings.vulnerabilities = { kev: writeExploitedList(folder.at('kev.json')) };
   settings.announcements = sources.use(await openDownloadSite(folder)).announcements;
   for (const [name, job] of Object.entries(suggestedJobs())) settings.jobs[name] = { ...job, armed: true };
   agenda.add({ at: START + 9 * DAY_MS, take: () => deliverAnnouncement(folder, world.now) });
   await site.reload();
   return sources;
+}
+
+/** It has no CVE of the site, and is dated ahead so that it never grows stale. */
+function writeExploitedList(file: string): string {
+  const vulnerabilities = [{ cveID: 'CVE-2026-1001', dueDate: '2026-12-01' }];
+  writeFileSync(
+    file,
+    JSON.stringify({ dateReleased: new Date(START + 365 * DAY_MS), count: 1, vulnerabilities }),
+  );
+  return file;
 }
 
 function planRound(site: Site, agenda: Agenda, kernel: Week['kernel'], rounds: Round[]): void {

@@ -48,8 +48,9 @@ windows: { nightly: { open: "22:00", startBy: "04:00", backBy: "05:00" } }
 #operators: { mail: [cloud-ops@example.org] }
 #mail: { smtp: "smtp://relay.example.org", from: nightshift@example.org }
 
-# For patch-compliance: the list of unpatched servers.
+# For patch-compliance: the lists of unpatched servers and of exploited CVEs (a URL or a file).
 #feeds: { pakiti: { pakiti: { url: "https://pakiti.example.org/pakiti" } } }
+#vulnerabilities: { kev: "https://www.cisa.gov/sites/default/files/feeds/known_exploited_vulnerabilities.json" }
 
 # For watch-announcements: the mails of the list, and whom to trust.
 #announcements:

@@ -1,9 +1,9 @@
 /** IMAP client that reads and watches a mailbox. Implements the `Mailbox` port. */
 
-import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
-import { type FetchMessageObject, ImapFlow, type ImapFlowError } from 'imapflow';
+import { type FetchMessageObject, type FetchQueryObject, ImapFlow, type ImapFlowError } from 'imapflow';
 import { isRetryable, messageOf } from '../../common/errors.ts';
+import { formatDuration } from '../../common/format.ts';
 import { joinClauses } from '../../common/text/sentence.ts';
 import { type Backoff, backoffMs } from '../../common/time/backoff.ts';
 import { HOUR_MS } from '../../common/time/duration.ts';
@@ -86,7 +86,7 @@ export function imapMailbox(settings: MailboxSettings): Mailbox {
           await withFolder(signal, async (client) => {
             failures = 0;
             watcher.tell();
-            await listen(client, watcher, pollMs);
+            await listen(client, watcher, { name: settings.name, pollMs });
           });
         } catch (error) {
           if (signal.aborted) return;
@@ -104,23 +104,27 @@ async function readPage(
   after: MailboxCursor | undefined,
   { most, maxBytes }: PageLimits,
 ): Promise<MailboxPage> {
-  const { uidValidity, exists } = client.mailbox || { uidValidity: 0n, exists: 0 };
+  if (!client.mailbox) throw new Error('the folder could not be opened');
+  const { uidValidity, exists } = client.mailbox;
   const same = after?.uidValidity === String(uidValidity) && !(await isRestored(client, after));
   const from = same ? after.uid : 0;
   const found = exists === 0 ? [] : await client.search({ uid: `${from + 1}:*` }, { uid: true });
+  // imapflow returns false instead of throwing.
+  if (!found) throw new Error('the search for new mails failed on the server');
   // `n:*` always matches the last mail of the mailbox, even if its UID is below n.
-  const uids = (found || []).filter((uid) => uid > from).toSorted((a, b) => a - b);
+  const uids = found.filter((uid) => uid > from).toSorted((a, b) => a - b);
   const page = uids.slice(0, most);
   const mails: MailboxPage['mails'][number][] = [];
   const query = { uid: true, size: true, internalDate: true, source: { start: 0, maxLength: maxBytes } };
   const marks = new Map([[from, same ? after.mark : undefined]]);
-  // `fetchAll`, because a `for await` over `fetch` that stops early would block the connection.
-  for (const mail of page.length === 0 ? [] : await client.fetchAll(page.join(','), query, { uid: true })) {
+  for (const mail of await fetchMails(client, page, query)) {
     const raw = mail.source ?? Buffer.alloc(0);
     const receivedAt = new Date(mail.internalDate ?? 0);
     marks.set(mail.uid, markOf(mail));
     mails.push({ uid: mail.uid, receivedAt, raw, isCut: (mail.size ?? 0) > raw.length });
   }
+  // After the server's BYE, imapflow fetches nothing, and the cursor would pass unread mails.
+  if (page.length > 0 && mails.length === 0) throw new Error('the server did not send the new mails');
   const uid = page.at(-1) ?? from;
   const mark = marks.get(uid);
   return {
@@ -136,8 +140,20 @@ async function isRestored(client: ImapFlow, { uid, mark }: MailboxCursor): Promi
   const { uidNext = Infinity, exists = 0 } = client.mailbox || {};
   if (uidNext <= uid) return true;
   if (mark === undefined || exists === 0) return false;
-  const [last] = await client.fetchAll(String(uid), { size: true, internalDate: true }, { uid: true });
+  const [last] = await fetchMails(client, [uid], { size: true, internalDate: true });
   return last !== undefined && markOf(last) !== mark;
+}
+
+async function fetchMails(
+  client: ImapFlow,
+  uids: readonly number[],
+  query: FetchQueryObject,
+): Promise<FetchMessageObject[]> {
+  if (uids.length === 0) return [];
+  // `fetchAll`, because a `for await` over `fetch` that stops early would block the connection.
+  const answers = await client.fetchAll(uids.join(), query, { uid: true });
+  // The server also reports flags that another client has changed meanwhile.
+  return answers.filter(({ size, source }) => size !== undefined || source !== undefined);
 }
 
 function markOf({ internalDate = '', size }: FetchMessageObject): string {
@@ -145,18 +161,28 @@ function markOf({ internalDate = '', size }: FetchMessageObject): string {
 }
 
 /** Notifies the watcher of new mails until the connection breaks. */
-async function listen(client: ImapFlow, watcher: MailboxWatcher, pollMs: number): Promise<void> {
+async function listen(
+  client: ImapFlow,
+  watcher: MailboxWatcher,
+  { name, pollMs }: Required<Pick<MailboxSettings, 'name' | 'pollMs'>>,
+): Promise<void> {
   client.on('exists', ({ count, prevCount }) => {
     if (count > prevCount) watcher.tell();
   });
-  const closed = once(client, 'close');
-  // Prevents an unhandled rejection; the loop notices the broken connection.
-  closed.catch(() => {});
-  while (client.usable && !watcher.signal.aborted) {
-    // NOOP ends the IDLE, which then starts again. This detects a dead connection and keeps within the limit for IDLE.
-    const poll = setTimeout(() => void client.noop().catch(() => client.close()), pollMs);
-    await Promise.race([client.idle(), closed]).finally(() => clearTimeout(poll));
-  }
+  const closed = new AbortController();
+  client.once('close', () => closed.abort());
+  const refusal = `the server of the mailbox ${name} has refused IDLE, so new mails may be noticed up to ${formatDuration(pollMs)} late`;
+  const idle = async (): Promise<void> => {
+    if ((await client.idle()) === false && client.usable)
+      watcher.troubled(new MailboxError(refusal, { retryable: true }));
+  };
+  const poll = async (): Promise<void> => {
+    await pause(pollMs, undefined, { signal: closed.signal });
+    // NOOP ends the IDLE. This detects a dead connection and keeps within the limit for IDLE.
+    await client.noop();
+  };
+  // However soon an IDLE ends, the next one waits for the poll.
+  while (client.usable) await Promise.all([idle(), poll()]).catch(() => client.close());
   throw new Error('the connection was closed');
 }
 

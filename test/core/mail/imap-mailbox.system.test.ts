@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { imapMailbox, type MailboxSettings } from '../../../src/core/mail/imap-mailbox.ts';
 import type { Mailbox, MailboxCursor, PageLimits } from '../../../src/core/mail/mailbox.ts';
 import { eventually } from '../../support/engine.ts';
+import { startImapProxy } from '../../support/imap-proxy.ts';
 import { type MailPeers, startMailPeers, WHY_NO_MAIL_PEERS } from '../../support/mail-peers.ts';
 import { freePort } from '../../support/ports.ts';
 import { makeCertificate } from '../../support/smtp.ts';
@@ -184,6 +185,31 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       await expect(read(open({ url }))).rejects.toThrow('ECONNREFUSED');
     });
 
+    it.each([
+      ['EXAMINE', 'TAG NO [SERVERBUG] Internal error', 'Internal error'],
+      ['SEARCH', 'TAG NO [SERVERBUG] Internal error', 'search for new mails failed'],
+      ['SEARCH', '* BYE Server shutting down', 'did not send the new mails'],
+      ['FETCH', 'TAG NO [SERVERBUG] Internal error', 'Internal error'],
+    ])('fails the read if %s is answered with "%s"', async (command, answer, says) => {
+      inbox('one');
+      const { address } = await startImapProxy(peers, { [command]: answer });
+
+      await expect(read(open(address))).rejects.toMatchObject({
+        retryable: true,
+        message: expect.stringContaining(says),
+      });
+    });
+
+    it('does not take a flag that somebody sets during the read for a mail', async () => {
+      inbox('one');
+      const { address } = await startImapProxy(peers, { FETCH: String.raw`* 1 FETCH (UID 1 FLAGS (\Seen))` });
+
+      const { texts, cursor } = await read(open(address));
+
+      expect(texts).toEqual(['one']);
+      expect(await read(open(address), cursor)).toMatchObject({ texts: [], renumbered: false });
+    });
+
     /** Notifications of a watcher, which is stopped after the test. */
     function watch(mailbox: Mailbox) {
       const heard = { told: 0, troubles: [] as string[] };
@@ -224,6 +250,21 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       }
 
       expect(heard.troubles).toEqual([]);
+    });
+
+    it.each([
+      ['refuses IDLE', 'TAG NO Not now', true],
+      ['ends IDLE at once', 'TAG OK Done', false],
+    ])('waits for the next poll if the server %s', async (_, answer, isReported) => {
+      inbox('one');
+      const proxy = await startImapProxy(peers, { IDLE: answer });
+      const heard = watch(open({ ...proxy.address, pollMs: 100 }));
+      await eventually('several attempts', async () => proxy.count('IDLE') > 3);
+
+      expect(proxy.count('IDLE')).toBeLessThanOrEqual(proxy.count('NOOP') + 1);
+      expect(heard.troubles.join().includes('has refused IDLE')).toBe(isReported);
+      put('two');
+      await eventually('word of the second mail', async () => heard.told === 2);
     });
 
     it('reconnects to a watched mailbox after the server dies, and reports mails that arrived meanwhile', async () => {

@@ -44,7 +44,16 @@ export const VIEWS = [
   ...mutantsOf(
     'src/core/mail/imap-mailbox.ts',
     ['test/core/mail/imap-mailbox.system.test.ts'],
-    [['a restored mailbox hides new mails', '!(await isRestored(client, after))', 'true']],
+    [
+      ['a restored mailbox hides new mails', '!(await isRestored(client, after))', 'true'],
+      ['a failed search counts as an empty mailbox', ':*` }, { uid: true })', ':*` }, { uid: true }) || []'],
+      ['mails that were not fetched are skipped', 'mails.length === 0', 'false'],
+      [
+        'a refused IDLE is repeated at once',
+        'Promise.all([idle(), poll()])',
+        'Promise.race([idle(), poll()])',
+      ],
+    ],
   ),
   ...mutantsOf(
     'src/modules/patching/feeds/prometheus/feed.ts',

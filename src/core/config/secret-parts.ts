@@ -11,6 +11,10 @@ export const SECRET_NAME =
 const LONG_VALUE_LENGTH = 12;
 const SETTING = /^\s{0,40}(?:export )?["']?([\w.-]{1,80})["']?\s{0,80}(?:=|:(?!\/\/))(.*)$/;
 const JSON_FIELD = /"([\w.-]{1,80})": ?("[^"]*")/g;
+const PUNCTUATION = /^[\s{}[\](),;#=*-]*$/;
+/** Only a word counts as a key, because a file may also list settings under tokens. */
+const BARE_KEY = /^(?:- )?"?[a-z][a-z_-]{0,19}"? ?:[\s{}[\],|>-]*$/i;
+const KEYWORD = /^(?:null|true|false),?$/;
 
 interface Setting {
   readonly name: string;
@@ -32,8 +36,17 @@ export function confidentialPartsOf(secret: string): string[] {
   const hasOneSetting = new Set(settings.map(({ name }) => name)).size === 1;
   const values = settings
     .filter((setting) => SECRET_NAME.test(setting.name) || (hasOneSetting && isLong(setting)))
-    .map(({ value }) => value);
-  return [...linesOf(secret), password, ...values].filter(canBeMasked);
+    .map(({ value }) => value)
+    .filter((value) => !KEYWORD.test(value));
+  return [...confidentialLinesOf(secret), password, ...values].filter(canBeMasked);
+}
+
+/** Leaves out the structure of a file, such as `  },` and `clouds:`, which ordinary output has too. */
+function confidentialLinesOf(secret: string): string[] {
+  const lines = linesOf(secret).filter((line) => line !== '');
+  if (lines.length === 1) return lines;
+  const isNested = lines.some((line) => /^\s+\S/.test(line));
+  return lines.filter((line) => !PUNCTUATION.test(line) && !(isNested && BARE_KEY.test(line.trim())));
 }
 
 /** Reads lines such as `OS_PASSWORD=…` or `"token": "…",`. */

@@ -36,9 +36,19 @@ for place in "\${TMPDIR:-/tmp}" /dev/shm ''; do
   { NIGHTSHIFT_FILES=$(mktemp -d "$place/tmp.XXXXXXXXXX") && upload && break; rm -rf "$NIGHTSHIFT_FILES"; } 2>/dev/null
 done`;
 
+/** An awk program that reads a secret and a line. It searches a window at a time, so that it never copies the whole rest. */
+const MASK_LONG_LINE = `BEGIN {
+  getline secret; getline line; size = length(secret); end = length(line); step = size + 256
+  for (at = 1; at <= end; at += found ? found - 1 + size : step) {
+    window = substr(line, at, step + size); found = index(window, secret)
+    printf "%s", (found ? substr(window, 1, found - 1) "[secret]" : substr(window, 1, step))
+  }
+}`;
+
 /**
  * Masks secrets before the output is written to the host's disk, from where a daemon that knows only their newer values
- * may read it. Uses only built-in commands, whose arguments are in no process list.
+ * may read it. Only built-in commands get them as arguments, which are in no process list. A shell takes quadratic time
+ * to cut a text, so awk masks the long lines; if that fails, the whole line is masked.
  */
 const RUN_MASKED = `
 replace() {
@@ -47,6 +57,10 @@ replace() {
       head=
       while :; do
         case $line in *"$secret"*) ;; *) break ;; esac
+        if [ \${#line} -gt 1000 ]; then
+          line=$({ printf '%s\\n' "$secret" "$line" | LC_ALL=C awk '${MASK_LONG_LINE}'; } 2>/dev/null) || line='[secret]'
+          break
+        fi
         head=$head\${line%%"$secret"*}'[secret]' line=\${line#*"$secret"}
       done
       line=$head$line

@@ -57,7 +57,18 @@ export const COMMANDS = [
   ...mutantsOf(
     'src/core/yaml-jobs/command-input.ts',
     ['test/core/yaml-jobs/command-input.test.ts'],
-    [["a host's disk keeps the password of a setting", 'secrets.flatMap(confidentialPartsOf)', 'secrets']],
+    [
+      ["a host's disk keeps the password of a setting", 'secrets.flatMap(confidentialPartsOf)', 'secrets'],
+      ['a secret at the edge of a window stays in a long line', 'at, step + size)', 'at, step)'],
+    ],
+  ),
+  ...mutantsOf(
+    'src/core/config/secret-parts.ts',
+    ['test/core/yaml-jobs/command-input.test.ts'],
+    [
+      ['a password of punctuation is not masked', 'lines.length === 1', 'false'],
+      ['a password that ends in a colon is not masked', 'isNested && ', ''],
+    ],
   ),
   ...mutantsOf(
     'src/core/hosts/ssh/openssh-options.ts',

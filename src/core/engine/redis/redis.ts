@@ -50,6 +50,8 @@ export interface RedisAccess {
 
 /** Time limit for the first reply; later the engine waits for Redis as long as necessary. */
 const FIRST_REPLY_MS = 10_000;
+/** A network connection that owes a reply for so long is replaced. BullMQ's blocking commands end much sooner. */
+const SILENCE_MS = 30_000;
 
 /** Finds or starts Redis and checks that it stores data reliably. Throws `RefusedError` if it does not. */
 export async function openRedis(place: RedisPlace): Promise<RedisAccess> {
@@ -61,6 +63,7 @@ export async function openRedis(place: RedisPlace): Promise<RedisAccess> {
   const connect = (): Redis => {
     const redis = new Redis(address, {
       ...options,
+      ...(URL.canParse(address) && { socketTimeout: SILENCE_MS }),
       maxRetriesPerRequest: null,
       // After a failover behind a proxy, open connections still lead to the former primary.
       reconnectOnError: ({ message }) => /(^| -)READONLY /.test(message),

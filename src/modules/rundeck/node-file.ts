@@ -9,13 +9,13 @@ type RundeckNode = Readonly<Record<string, unknown>>;
 
 /** Nothing for a file in another format. */
 const readNodeFile: ReadHostFile = ({ inventory, file, text }) =>
-  (text.trimStart().startsWith('<') ? fromXml(file, text.trimStart()) : fromYaml(text))?.map((node) =>
+  (text.trimStart().startsWith('<') ? fromXml(file, text.trimStart()) : fromYaml(file, text))?.map((node) =>
     hostOf(inventory, node),
   );
 export default readNodeFile;
 
 /** A list of nodes, or a mapping by their names. Numbers stay text, so that the version 22.10 does not become 22.1. */
-function fromYaml(text: string): RundeckNode[] | undefined {
+function fromYaml(file: string, text: string): RundeckNode[] | undefined {
   const data = parseYamlValue(text.replaceAll(/\r\n?/g, '\n'), {
     schema: 'failsafe',
     customTags: ['null'],
@@ -25,10 +25,17 @@ function fromYaml(text: string): RundeckNode[] | undefined {
   const entries = Object.entries(data as object);
   const isNode = (node: unknown) => isMapping(node) && ('hostname' in node || 'nodename' in node);
   if (!entries.some(([, node]) => isNode(node))) return undefined;
+  // Rundeck's reader of YAML names a node after its key, whereas that of JSON prefers `nodename`.
+  const isNamedByKey = !Array.isArray(data) && !isJson(file, text);
   return entries.map(([key, node]) => ({
     nodename: Array.isArray(data) ? '' : key,
     ...(isMapping(node) && node),
+    ...(isNamedByKey && { nodename: key }),
   }));
+}
+
+function isJson(file: string, text: string): boolean {
+  return !/\.ya?ml$/i.test(file) && /^\s*\{\s*"/.test(text);
 }
 
 function fromXml(file: string, text: string): RundeckNode[] {

@@ -32,3 +32,13 @@ it.each(['{"hosts": {"hostname": {}}}', 'host: { a: {} }', ''])(
     expect(read(text)).toBeUndefined();
   },
 );
+
+it.each([
+  ['resources.yaml', 'web01: { nodename: shop, hostname: 192.0.2.1 }', 'web01'],
+  ['resources.yaml', '- { nodename: shop, hostname: 192.0.2.1 }', 'shop'],
+  ['resources.yaml', '{"web01": {"nodename": "shop", "hostname": "192.0.2.1"}}', 'web01'],
+  ['resources.json', '{"web01": {"nodename": "shop", "hostname": "192.0.2.1"}}', 'shop'],
+  ['resources.json', '{"web01": {"hostname": "192.0.2.1"}}', 'web01'],
+])('names a node as Rundeck does if %s is %s', (file, text, name) => {
+  expect(readNodeFile({ inventory: 'site', file, text })).toMatchObject([{ name, vars: { nodename: name } }]);
+});

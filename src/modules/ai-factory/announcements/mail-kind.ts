@@ -61,7 +61,8 @@ function isListTag(tag: string): boolean {
 /** Matches `2.4.1 is WITHDRAWN` and `2.4.1 and 2.4.2 have been withdrawn`. A subject may leave out the verb. */
 function withdrawalPattern(version: string, place: 'subject' | 'text'): RegExp {
   const verbQuantifier = place === 'subject' ? '?' : '';
-  const name = `(?<![\\w.-])v?${version.replaceAll('.', '\\.')}(?![\\w-]|\\.\\d)`;
+  const padded = version.replaceAll('.', '\\.').replaceAll(/\d+/g, '0{0,8}$&');
+  const name = `(?<![\\w.-])v?${padded}(?![\\w-]|\\.\\d)`;
   const verb = `(?:\\s{1,3}(?:is|are|was|were|has been|have been|had to be))${verbQuantifier}(?:\\s{1,3}(?:now|hereby|temporarily))?`;
   const otherVersions = String.raw`(?:,\sv?\d[\w.-]{4,30}){0,8},?\sand\sv?\d[\w.-]{4,30}(?!\s(?:is|was|has)\b)`;
   return new RegExp(

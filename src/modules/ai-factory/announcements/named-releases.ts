@@ -1,5 +1,7 @@
 /** The releases that a mail is about, each with its version line and its part of the text. */
+
 import { fileNameOf, versionInName } from '../bundles/bundle-name.ts';
+import { containsVersion, isInSeries, plainSpelling } from '../releases/version.ts';
 import { VERSION_LINES, type VersionLine } from '../releases/version-lines.ts';
 import type { Channel } from './channel.ts';
 import { withoutDenials } from './denials.ts';
@@ -81,7 +83,9 @@ function platformVersions(words: MailText, linked: readonly string[], channel: C
     listed.length > 0
       ? listed
       : versionsIn(subject).filter((one) =>
-          links.some((link) => link.includes(one) && channel.hosts.includes(URL.parse(link)?.hostname ?? '')),
+          links.some(
+            (link) => containsVersion(link, one) && channel.hosts.includes(URL.parse(link)?.hostname ?? ''),
+          ),
         );
   // The subject is not signed.
   const signed = isSigned ? [...versionsIn(text), ...linked] : named;
@@ -90,7 +94,7 @@ function platformVersions(words: MailText, linked: readonly string[], channel: C
   const byText = listedVersions(text, channel);
   if (linked.length === 0 || byText.some((one) => mailKindOf(words, one) !== 'release')) return byText;
   const series = subject.match(/\d+\.\d+/g) ?? [];
-  const ofSeries = linked.filter((one) => series.some((prefix) => one.startsWith(`${prefix}.`)));
+  const ofSeries = linked.filter((one) => series.some((prefix) => isInSeries(one, prefix)));
   // A mail that withdraws or corrects may link the release to use instead.
   return (ofSeries.length > 0 ? ofSeries : linked).filter((one) => mailKindOf(words, one) === 'release');
 }
@@ -107,9 +111,9 @@ export function partAbout(
   if (version === undefined || all.length < 2) return words;
   const namedIn = (text: string) => {
     const numbers: readonly string[] =
-      text.match(/(?<![\d.])\d{1,9}\.\d{1,9}\.\d{1,9}(?:-[a-z]{2,5}\d+)?/g) ?? [];
+      plainSpelling(text).match(/(?<![\d.])\d{1,9}\.\d{1,9}\.\d{1,9}(?:-[a-z]{2,5}\d+)?/g) ?? [];
     return all.flatMap((one) =>
-      one.version !== undefined && numbers.includes(one.version) ? [one.version] : [],
+      one.version !== undefined && numbers.includes(plainSpelling(one.version)) ? [one.version] : [],
     );
   };
   const isOurs = (owners: readonly string[]) => owners.length === 0 || owners.includes(version);

@@ -2,7 +2,7 @@
 
 import { plainName } from '../../../common/names.ts';
 import { bundleLinkOf, correctedBundleLink } from '../bundles/bundle-link.ts';
-import { levelOf } from '../releases/version.ts';
+import { containsVersion, isInSeries, levelOf } from '../releases/version.ts';
 import { NODE_OS, type VersionLine } from '../releases/version-lines.ts';
 import { conditionsIn } from '../update/upgrade-conditions.ts';
 import { ANNOUNCEMENT_DEFAULTS, type Announcement, type UntrustedSender } from './announcement.ts';
@@ -187,7 +187,7 @@ function whyUnclear({
   const series = isPlatform ? seriesIn(words.subject, channel) : undefined;
   // "Host OS 2027.1.2 for AI Factory 4.1" is not a release of AI Factory.
   const isOtherProduct =
-    series !== undefined && !version.startsWith(`${series}.`) && linkedVersions(words, channel).length === 0;
+    series !== undefined && !isInSeries(version, series) && linkedVersions(words, channel).length === 0;
   return isOtherProduct
     ? `the mail names version ${version}, which is not a release of ${channel.products[0]} ${series}`
     : undefined;
@@ -250,7 +250,7 @@ function findAuthor({ source, words, line, version = '', kind }: MailContext): A
   const isOnlyInSubject =
     kind === 'withdrawal'
       ? withdrawalReason(words, version) === ''
-      : line !== undefined && !words.text.includes(version);
+      : line !== undefined && !containsVersion(words.text, version);
   return words.isSigned && isOnlyInSubject
     ? { state: 'claimed', why: 'this information is only in the subject, which the signature does not cover' }
     : source.author;

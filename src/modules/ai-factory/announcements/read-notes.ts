@@ -1,13 +1,14 @@
 /** Completes an announcement that links no bundle with facts from its release notes. */
 
 import { readHtml } from '../../../common/text/html-to-text.ts';
+import { isBundleOf } from '../bundles/bundle-name.ts';
 import { checksumIn } from '../bundles/checksums.ts';
 import { conditionsIn } from '../update/upgrade-conditions.ts';
 import type { Announcement } from './announcement.ts';
 import type { Channel } from './channel.ts';
 import { linksIn } from './links.ts';
 import { componentsIn, cvesIn } from './named-components.ts';
-import { bundleNameOfChannel, releaseLinks } from './release-links.ts';
+import { releaseLinks } from './release-links.ts';
 
 const MOST_REFUSED = 100;
 
@@ -21,7 +22,7 @@ export function readNotes(announcement: Announcement, page: string, channel: Cha
   if (kind !== 'release' || version === undefined || announcement.notes === undefined) return announcement;
   const { text, links } = readHtml(page);
   const found = releaseLinks([...links, ...linksIn(text)], version, channel);
-  const checksum = checksumIn(text, bundleNameOfChannel(channel, version));
+  const checksum = checksumIn(text, isBundleOf(channel.bundle, version));
   const { url = found.url, checksumUrl = found.checksumUrl } = announcement;
   const { sha256 = checksum.state === 'given' ? checksum.sha256 : undefined } = announcement;
   const { conditions = conditionsIn(text, channel) } = announcement;

@@ -1,7 +1,8 @@
 /** The bundle that a mail links, whether it may be fetched, and on which condition. */
 import { type Announcement, DOWNLOAD_CONDITIONS } from '../announcements/announcement.ts';
 import type { Channel } from '../announcements/channel.ts';
-import { bundleNameOfChannel, type ReleaseLinks } from '../announcements/release-links.ts';
+import type { ReleaseLinks } from '../announcements/release-links.ts';
+import { isBundleOf } from './bundle-name.ts';
 import { checksumIn } from './checksums.ts';
 
 export interface BundleLinkInput {
@@ -62,6 +63,6 @@ function checksumOf(
   channel: Channel,
 ): { sha256?: string; isDisputed: boolean } {
   if (version === undefined) return { isDisputed: false };
-  const given = checksumIn(text, bundleNameOfChannel(channel, version));
+  const given = checksumIn(text, isBundleOf(channel.bundle, version));
   return { isDisputed: given.state === 'disputed', ...(given.state === 'given' && { sha256: given.sha256 }) };
 }

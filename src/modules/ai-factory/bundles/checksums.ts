@@ -14,12 +14,12 @@ export type GivenChecksum =
  * The checksum of a file by its name. A line with the name (`hash  name`, `hash *name`, `SHA256 (name) = hash`) takes
  * precedence over a bare hash. Checksums of other files are ignored.
  */
-export function checksumIn(text: string, file: string): GivenChecksum {
+export function checksumIn(text: string, isFile: (name: string) => boolean): GivenChecksum {
   const [named, alone]: [Set<string>, Set<string>] = [new Set(), new Set()];
   for (const { 0: digest, index } of text.matchAll(DIGEST)) {
     const name = nameBeside(text, index, digest.length);
     const place = name === undefined ? alone : named;
-    if (name === undefined || name === file) place.add(digest.toLowerCase());
+    if (name === undefined || isFile(name)) place.add(digest.toLowerCase());
   }
   const all = [...(named.size > 0 ? named : alone)];
   if (all.length > 1) return { state: 'disputed', all };

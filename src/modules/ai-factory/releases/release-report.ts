@@ -15,7 +15,7 @@ import {
   redactUrl,
   releaseKey,
 } from './release-record.ts';
-import { compareVersions } from './version.ts';
+import { compareVersions, plainSpelling } from './version.ts';
 import { lineOf } from './version-lines.ts';
 
 /** A release as shown by the CLI and the API, without secrets in its links. */
@@ -36,13 +36,10 @@ export function releaseViews(cases: readonly ReleaseRecord[]): readonly ReleaseV
 
 /** Finds a release by `2.4.0`, `v2.4.0` or `AI Factory 2.4.0`; that of the platform if several lines have this version. */
 export function findRelease(name: string, cases: readonly ReleaseRecord[]): ReleaseRecord | undefined {
-  const wanted = name
-    .trim()
-    .toLowerCase()
-    .replace(/(?<=^|\s)v(?=\d)/, '');
+  const wanted = plainSpelling(name.trim()).replace(/(?<=^|\s)v(?=\d)/, '');
   return cases
     .toSorted((a, b) => (lineOf(a)?.product ?? '').localeCompare(lineOf(b)?.product ?? '', 'en'))
-    .find((one) => one.version.toLowerCase() === wanted || releaseKey(one).toLowerCase() === wanted);
+    .find((one) => [one.version, releaseKey(one)].map(plainSpelling).includes(wanted));
 }
 
 function shown(release: ReleaseRecord, cases: readonly ReleaseRecord[]): ReleaseView {

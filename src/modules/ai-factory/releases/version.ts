@@ -31,6 +31,21 @@ export function formatVersion({ major, minor, patch, preRelease }: Version): str
   return `${major}.${minor}.${patch}${preRelease === undefined ? '' : `-${preRelease}`}`;
 }
 
+/** For finding a version in a text, however it is spelt: `2027.01.1-RC1` becomes `2027.1.1-rc1`. */
+export function plainSpelling(text: string): string {
+  return text.toLowerCase().replaceAll(/(?<!\d)0+(?=\d)/g, '');
+}
+
+/** Whether a text contains a version, or a name with one, in any spelling. */
+export function containsVersion(text: string, version: string): boolean {
+  return plainSpelling(text).includes(plainSpelling(version));
+}
+
+/** Whether a version is `series`, or belongs to it: 2027.1.1 belongs to `2027.01`. */
+export function isInSeries(version: string, series: string): boolean {
+  return plainSpelling(`${version}.`).startsWith(plainSpelling(`${series}.`));
+}
+
 /**
  * Compares for sorting: negative if `a` is older. Like semver, a pre-release is older than its release; unlike semver,
  * numbers within a word are compared as numbers, so rc2 is older than rc10. Invalid versions are older than all others.

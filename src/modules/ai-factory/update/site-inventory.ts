@@ -1,7 +1,7 @@
 /** Schema of the site inventory: installed versions, nodes, and notice periods. */
 import { z } from 'zod';
 import { graceFault } from '../../../common/time/working-time.ts';
-import { levelOf } from '../releases/version.ts';
+import { formatVersion, levelOf, parseVersion } from '../releases/version.ts';
 import { isDated, lineOf } from '../releases/version-lines.ts';
 
 const Words = z.string().min(1).max(500);
@@ -38,14 +38,15 @@ export const SiteInventorySchema = z.strictObject({
 });
 export type SiteInventory = z.output<typeof SiteInventorySchema>;
 
-/** The installed version of a product, by any of its names; undefined if unknown. */
+/** The installed version of a product in its normalized form, by any of its names; undefined if unknown. */
 export function installedOf(
   inventory: SiteInventory | undefined,
   names: readonly string[],
 ): string | undefined {
   const wanted = new Set(names.map((name) => name.toLowerCase()));
   const known = Object.entries(inventory?.installed ?? {}).find(([name]) => wanted.has(name.toLowerCase()));
-  return known?.[1].replace(/^v/, '');
+  const parsed = parseVersion(known?.[1] ?? '');
+  return parsed === undefined ? known?.[1] : formatVersion(parsed);
 }
 
 /** All nodes whose operating system is provisioned, each once. */

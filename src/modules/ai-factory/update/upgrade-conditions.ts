@@ -3,7 +3,7 @@ import { plainName } from '../../../common/names.ts';
 import type { Channel } from '../announcements/channel.ts';
 import { productPattern } from '../announcements/named-version.ts';
 import type { ReleaseRecord } from '../releases/release-record.ts';
-import { compareVersions } from '../releases/version.ts';
+import { compareVersions, isInSeries } from '../releases/version.ts';
 
 const MOST_TEXT = 50_000;
 const MOST_CONDITIONS = 5;
@@ -52,7 +52,7 @@ export function meetsCondition(version: string, condition: string): boolean | un
   return (numbers.match(/\d+(?:\.\d+)*/g) ?? []).some((source) =>
     isMinimum
       ? compareVersions(version, `${source}.0.0`.split('.', 3).join('.')) >= 0
-      : `${version}.`.startsWith(`${source}.`),
+      : isInSeries(version, source),
   );
 }
 

@@ -1,6 +1,6 @@
 /** Checks whether the upgrade guide of a release says explicitly that there are no manual steps. */
 import { joinClauses } from '../../../common/text/sentence.ts';
-import { compareVersions, parseVersion } from '../releases/version.ts';
+import { compareVersions, isInSeries, parseVersion } from '../releases/version.ts';
 
 /** The upgrade guide of a release; `text` has no markup. */
 export type Guide =
@@ -42,5 +42,5 @@ export function whyReadGuide(
 function covers(named: string, version: string): boolean {
   if (parseVersion(named) !== undefined) return compareVersions(named, version) === 0;
   const [, series] = /^(\d+\.\d+)(?:\.x)?$/i.exec(named) ?? [];
-  return series !== undefined && version.startsWith(`${series}.`);
+  return series !== undefined && isInSeries(version, series);
 }

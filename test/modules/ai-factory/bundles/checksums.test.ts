@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { checksumIn } from '../../../../src/modules/ai-factory/bundles/checksums.ts';
 
 const file = 'ai-factory-2.4.0.tar.gz';
+const isFile = (name: string) => name === file;
 const [ours, other] = ['a1'.repeat(32), 'b2'.repeat(32)];
 
 describe('finding the checksum of a file in a text', () => {
@@ -18,7 +19,7 @@ describe('finding the checksum of a file in a text', () => {
     ['next to the file name, in preference to a bare checksum', `${other}\n${ours}  ${file}`],
     ['twice', `${ours}\n${ours.toUpperCase()}`],
   ])('finds a checksum that is written %s', (_, text) => {
-    expect(checksumIn(text, file)).toEqual({ state: 'given', sha256: ours });
+    expect(checksumIn(text, isFile)).toEqual({ state: 'given', sha256: ours });
   });
 
   it.each([
@@ -28,12 +29,12 @@ describe('finding the checksum of a file in a text', () => {
     ['part of a longer word', `x${ours}`],
     ['nothing', ''],
   ])('ignores a checksum that is %s', (_, text) => {
-    expect(checksumIn(text, file)).toEqual({ state: 'none' });
+    expect(checksumIn(text, isFile)).toEqual({ state: 'none' });
   });
 
   it('reports a conflict if a text gives two different checksums for one file', () => {
-    expect(checksumIn(`${ours}\n${other}`, file)).toEqual({ state: 'disputed', all: [ours, other] });
-    expect(checksumIn(`${ours}  ${file}\n${other}  ${file}`, file)).toMatchObject({ state: 'disputed' });
+    expect(checksumIn(`${ours}\n${other}`, isFile)).toEqual({ state: 'disputed', all: [ours, other] });
+    expect(checksumIn(`${ours}  ${file}\n${other}  ${file}`, isFile)).toMatchObject({ state: 'disputed' });
   });
 
   it('only ever returns a checksum of 64 hexadecimal digits that appears in the text', () => {
@@ -44,7 +45,7 @@ describe('finding the checksum of a file in a text', () => {
 
     fc.assert(
       fc.property(fc.array(piece), (pieces) => {
-        const given = checksumIn(pieces.join(''), file);
+        const given = checksumIn(pieces.join(''), isFile);
         if (given.state === 'given') {
           expect(given.sha256).toMatch(/^[0-9a-f]{64}$/);
           expect(pieces.join('').toLowerCase()).toContain(given.sha256);

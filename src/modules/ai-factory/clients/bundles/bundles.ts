@@ -165,7 +165,8 @@ function refusedLink({ version }: BundleRequest, { message }: LinkRefused): Obta
 async function tryOnce(download: FetchRequest): Promise<ObtainedBundle | AbsentBundle> {
   const { context, request, signal } = download;
   const { store, mirror, smallFiles, settings } = context;
-  const name = bundleName(settings.channel.bundle, request.version);
+  // Lists of checksums and signatures have the vendor's spelling of the version.
+  const name = fileNameOf(new URL(request.url));
   const path = join(await store.prepare(request.version), name);
   mirror.assertAllowed(new URL(request.url));
   const unchecked = `${path}.unchecked`;

@@ -103,6 +103,16 @@ async function obtain(wish: BundleRequest, more: Partial<BundleSettings> = {}) {
 const archiveRequests = (version: string) => mirror.requests.filter(({ path }) => path === pathOf(version));
 
 describe('downloading a bundle that can be verified', () => {
+  it("keeps the vendor's spelling of the version in the name of the archive", async () => {
+    publish('2027.01.1');
+    await signSums('2027.01.1');
+
+    expect(await obtain(requestFor('2027.01.1', { version: '2027.1.1' }))).toMatchObject({
+      state: 'verified',
+      archive: join(dir, '2027.1.1/ai-factory-2027.01.1.tar.gz'),
+    });
+  });
+
   it.each(['pgp', 'minisign'] as const)('verifies a bundle with a signed checksum file (%s)', async (how) => {
     const archive = publish('2.4.0');
     await signSums('2.4.0', how);

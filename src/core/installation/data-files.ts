@@ -13,21 +13,29 @@ const GZIP = [0x1f, 0x8b];
 
 /** Node cannot hold a much longer text. */
 const MAX_MIB = 500;
+const MAX_BYTES = MAX_MIB * 2 ** 20;
+const TOO_LARGE = `is larger than ${MAX_MIB} MiB`;
 
 /** The text of a file. Throws `DataFileError` if it cannot be read. */
 export async function readDataFile(path: string): Promise<string> {
-  const bytes = await readFile(path).catch((error: unknown) => {
-    throw new DataFileError(path, [{ path: [], message: `the file ${readingFault(error)}` }]);
-  });
-  if (bytes.length > MAX_MIB * 2 ** 20)
-    throw new DataFileError(path, [{ path: [], message: `the file is larger than ${MAX_MIB} MiB` }]);
+  const { size } = await stat(path).catch((error: unknown) => refuse(readingFault(error)));
+  if (size > MAX_BYTES) refuse(TOO_LARGE);
+  const bytes = await readFile(path).catch((error: unknown) => refuse(readingFault(error)));
+  // The size of a pipe is not known in advance.
+  if (bytes.length > MAX_BYTES) refuse(TOO_LARGE);
   if (!GZIP.every((byte, i) => bytes[i] === byte)) return decodeText(bytes);
-  try {
-    return decodeText(await promisify(gunzip)(bytes, { maxOutputLength: MAX_MIB * 2 ** 20 }));
-  } catch (error) {
-    throw new DataFileError(path, [
-      { path: [], message: `the file cannot be decompressed: ${messageOf(error)}` },
-    ]);
+  const unpacked = await promisify(gunzip)(bytes, { maxOutputLength: MAX_BYTES }).catch(
+    (error: NodeJS.ErrnoException) =>
+      refuse(
+        error.code === 'ERR_BUFFER_TOO_LARGE'
+          ? `${TOO_LARGE} when it is decompressed`
+          : `cannot be decompressed: ${messageOf(error)}`,
+      ),
+  );
+  return decodeText(unpacked);
+
+  function refuse(why: string): never {
+    throw new DataFileError(path, [{ path: [], message: `the file ${why}` }]);
   }
 }
 

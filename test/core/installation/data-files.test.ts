@@ -1,5 +1,5 @@
 /** Reading and writing data files, plain or compressed, without replacing a file by accident. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
@@ -33,6 +33,14 @@ it.each([
   ],
 ])('rejects a data file %s', async (_, path, why) => {
   await expect(readDataFile(path)).rejects.toThrow(`${path}\n  ${why}\n1 error; nothing was done.`);
+});
+
+it('refuses a large file before it reads it', async () => {
+  const path = file('sparse.json', '');
+  // An attempt to read this would fail with another error.
+  truncateSync(path, 2 ** 33);
+
+  await expect(readDataFile(path)).rejects.toThrow('the file is larger than 500 MiB');
 });
 
 it('writes a data file as one line of JSON, compressed if its name ends in .gz', async () => {

@@ -3,6 +3,8 @@ import { z } from 'zod';
 import { DataFileError, parseJson } from '../../../common/data-file.ts';
 import { withJsonLines } from '../../../common/json-fault-lines.ts';
 import type { RecordOf } from '../../../common/record-type.ts';
+import { toIso } from '../../../common/time/instant.ts';
+import { parseIso } from '../../../common/time/parse-iso.ts';
 import { issuesOf, zodMessage } from '../../../common/validation-messages.ts';
 import { referenceFaults } from './fleet-references.ts';
 
@@ -22,10 +24,17 @@ const Amount = z.number().nonnegative();
 const Ratio = z.number().positive().default(1);
 const Reserved = Amount.default(0);
 const Texts = z.array(Text).default([]);
-const Instant = z.iso
-  .datetime({
-    error: ({ input }) => `${JSON.stringify(input)} is not a valid time in UTC, such as 2026-11-24T03:00:00Z`,
-  })
+const USUAL_TIME = z.regexes.datetime({});
+/** Other spellings are rewritten, so that `Date.parse` can read every time of a fleet. */
+const Instant = z
+  .preprocess(
+    (given) =>
+      typeof given !== 'string' || USUAL_TIME.test(given) ? given : (toIso(parseIso(given.trim())) ?? given),
+    z.iso.datetime({
+      error: ({ input }) =>
+        `${JSON.stringify(input)} is not a valid time in ISO 8601, such as 2026-11-24T03:00:00Z`,
+    }),
+  )
   .exactOptional();
 
 const Hypervisor = z.object({

@@ -143,9 +143,9 @@ describe('reading a fleet file', () => {
       'servers[0].dirtyRatio: 1 is too large: it must be less than 1',
     ],
     [
-      'a time has no zone',
-      { ...whole, takenAt: '2026-11-24 03:00' },
-      'takenAt: "2026-11-24 03:00" is not a valid time in UTC, such as 2026-11-24T03:00:00Z',
+      'a date is ambiguous',
+      { ...whole, takenAt: '03/12/2026' },
+      'takenAt: "03/12/2026" is not a valid time in ISO 8601, such as 2026-11-24T03:00:00Z',
     ],
     [
       'two hypervisors have the same name',
@@ -282,5 +282,16 @@ describe('reading a fleet file', () => {
     expect(refusal({ ...whole, servers })[1]).toBe(
       String.raw`  servers[0].hypervisor: there is no hypervisor named "hv\u001b[2J"`,
     );
+  });
+});
+
+it('converts every time of a fleet to UTC', () => {
+  const servers = [{ ...s1, createdAt: '2026-11-24 03:00', lastMovedAt: '20261124T0400+01' }];
+  const text = JSON.stringify({ ...whole, takenAt: '2026-11-24T03:00:00+00:00', servers, groups: [] });
+  const at = '2026-11-24T03:00:00.000Z';
+
+  expect(parseFleet(text, 'fleet.json')).toMatchObject({
+    takenAt: at,
+    servers: [{ createdAt: at, lastMovedAt: at }],
   });
 });

@@ -17,6 +17,8 @@ export interface CampaignProgress {
     readonly needs?: RebootPlanInput['needs'];
     /** Further hypervisors that should get no servers, such as those outside this plan that need a reboot. */
     readonly avoid?: readonly string[];
+    /** All remaining hypervisors are planned again before the night ends. Plans of earlier releases lack this. */
+    readonly isPlannedAgain?: true;
   };
   /** At most one for each hypervisor, in the order in which they became known. */
   readonly outcomes: readonly RebootOutcome[];
@@ -64,10 +66,16 @@ export function nextRunKey({ plan, retried, newTurns }: CampaignProgress, name: 
 }
 
 /** The hypervisors that were not started because their servers fitted nowhere when their turn came. */
-export function listPostponedForRoom(outcomes: CampaignProgress['outcomes']): string[] {
+export function listLostTurns({ outcomes }: Pick<CampaignProgress, 'outcomes'>): string[] {
   return outcomes
     .filter(({ verdict, code }) => verdict === Verdict.notStarted && code === 'no-room')
     .map(({ name }) => name);
+}
+
+/** Those of them that may be able to go now. One that was refused after the last reboot cannot have gained room since. */
+export function listOwedTurns({ outcomes }: CampaignProgress): string[] {
+  const lastRebootIndex = outcomes.findLastIndex(({ verdict }) => verdict === Verdict.rebooted);
+  return listLostTurns({ outcomes: outcomes.slice(0, lastRebootIndex + 1) });
 }
 
 interface FirstFailure {

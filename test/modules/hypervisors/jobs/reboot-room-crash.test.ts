@@ -18,7 +18,7 @@ const OPTIONS = {
 };
 const AT_ONCE = 8;
 /** The other steps of a campaign have their own crash tests. */
-const ROOM_STEP = /room for |, room \d|look for room/;
+const ROOM_STEP = /room for |, room \d|look for room|plan again/;
 
 let testBed: TestBed;
 beforeAll(async () => {

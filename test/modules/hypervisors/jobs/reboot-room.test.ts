@@ -36,6 +36,19 @@ describe.each([1, 2])('with %i drains at a time', (hypervisors) => {
     expect([run.reboots, run.cloud.violations]).toEqual([['hv1', 'hv2'], []]);
   });
 
+  it('goes on for as long as its reboots leave another hypervisor free to go, whatever was in the way', async () => {
+    run.cloud.add(server('a', 'hv2', { locked: true }));
+    run.cloud.add(server('b', 'hv3', { locked: true }));
+    run.onCall = (call) => {
+      if (call === 'reboot hv1') remove('a');
+      if (call === 'reboot hv2') remove('b');
+    };
+
+    const { report } = await run.start('reboot-hypervisors', { parallel });
+
+    expect(report?.headline).toBe('3 hypervisors needed a reboot. 3 were rebooted.');
+  });
+
   it('gives a hypervisor that had no room at its turn another turn after the next reboot', async () => {
     // Only an empty hypervisor can take the server of hv2, and the first drain fails.
     fill({ hv1: { a: 40 }, hv2: { big: 92 }, hv3: { b: 28, c: 28, d: 28, e: 4 } });

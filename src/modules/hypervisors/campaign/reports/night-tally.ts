@@ -4,6 +4,7 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { keepObstructed, namesIn, type Obstructed } from '../../outlook/fleet/obstructed.ts';
 import type { RebootOutcome } from '../../reboot/reboot-outcome.ts';
+import { listLostTurns } from '../campaign-progress.ts';
 import type { CampaignResult, ReportedPlan, TakenByOthers } from '../campaign-result.ts';
 import { obstaclesOfEarlierPlan } from '../planning/earlier-plan-obstacles.ts';
 
@@ -22,7 +23,7 @@ export interface NightTally {
   readonly unreached: readonly string[];
   /** They are over the option `limit`. */
   readonly overLimit: readonly string[];
-  /** The plan left them out because of an obstacle that the night has removed. */
+  /** Their obstacle has gone since the last plan of the night. */
   readonly noLongerObstructed: readonly string[];
 }
 
@@ -49,6 +50,10 @@ export function tallyNight(night: CampaignResult): NightTally {
     counted.add(name);
     return isNew;
   };
+  // A campaign plans such hypervisors again, unless it has stopped or reached its limit.
+  const cleared = namesIn(obstructedAtStart);
+  const isAtLimit = plan.order.length - listLostTurns(night).length >= night.limit;
+  const unreached = [...plan.order.map(({ name }) => name), ...(night.stopped === undefined ? [] : cleared)];
   return {
     rebooted,
     failed,
@@ -57,9 +62,9 @@ export function tallyNight(night: CampaignResult): NightTally {
     obstructed,
     drainFailed: endedAs(Verdict.returnedToService).filter(({ name }) => countOnce(name)),
     refusedByCheck: endedAs(Verdict.notStarted).filter(({ name }) => countOnce(name)),
-    unreached: plan.order.map(({ name }) => name).filter(countOnce),
-    noLongerObstructed: namesIn(obstructedAtStart).filter(countOnce),
-    overLimit: plan.later.filter(countOnce),
+    unreached: unreached.filter(countOnce),
+    overLimit: [...plan.later, ...(isAtLimit ? cleared : [])].filter(countOnce),
+    noLongerObstructed: cleared.filter(countOnce),
   };
 }
 

@@ -19,7 +19,7 @@ import { formatStopRequest, STOP_REQUESTS } from '../../tables/stop-requests.ts'
 import { type CampaignProgress } from '../campaign-progress.ts';
 
 export interface CampaignNight extends CampaignProgress {
-  /** Replaced when hypervisors get room that the first plan did not foresee. */
+  /** Replaced when hypervisors get a turn that the first plan did not foresee. */
   plan: CampaignProgress['plan'];
   /** The faults that the cloud had when the campaign began. */
   baseline: Baseline;
@@ -28,8 +28,10 @@ export interface CampaignNight extends CampaignProgress {
   readonly outcomes: RebootOutcome[];
   readonly retried: Set<string>;
   readonly newTurns: Map<string, number>;
-  /** The keys of the steps that have already checked for room, so that no check is made twice. */
-  readonly roomChecks: Set<string>;
+  /** The keys of the steps that have planned hypervisors again. */
+  readonly laterPlans: Set<string>;
+  /** The hypervisors that a blocking server has left tonight, and that have had no turn since. */
+  unblocked: readonly string[];
   /** The ids of the runs that the campaign has started to wait for servers, by hypervisor. */
   readonly waitingRunIds: Map<string, string>;
   /** Whether each hypervisor that was to wait for its servers has been disabled. It is absent until its turn. */

@@ -1,37 +1,49 @@
-/** Gives hypervisors a turn later in the night, once a reboot has made room for their servers. */
+/** Gives hypervisors a turn later in the night, because a night ends only when no hypervisor can go. */
 
+import { sum } from '../../../../common/totals.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
-import type { PlannedReboot } from '../../planner/reboot-plan.ts';
-import { listPostponedForRoom, nextRunKey } from '../campaign-progress.ts';
-import { planPostponed, turnsLeft } from '../planning/steps/plan-postponed.ts';
+import { listOwedTurns, namesWithVerdict } from '../campaign-progress.ts';
+import { listRemaining, type NewTurn, planPostponed, turnsLeft } from '../planning/steps/plan-postponed.ts';
 import type { CampaignNight } from './campaign-night.ts';
 
-/** `label` makes the keys of the checks before this hypervisor differ from those of its earlier turn. */
-export type NewTurn = PlannedReboot & { readonly label: string };
-
 /**
- * Returns the hypervisors that have room now, and adds them to the plan of the night. Those that lost their turn for
- * lack of room are checked after every reboot. Those that the plan left out are checked only at the end of the night,
- * so that they take no other's turn. If the cloud cannot be read, all of them stay postponed.
+ * Returns the hypervisors that can go now, and adds them to the plan of the night. Those that have lost their turn are
+ * planned after every reboot. All others are planned only when the queue is empty, so that they take no other's turn,
+ * and so that a large cloud needs few plans.
  */
 export async function findNewlyDrainable(
   ctx: CampaignContext,
   night: CampaignNight,
   occasion: 'after-reboot' | 'end-of-night',
 ): Promise<NewTurn[]> {
-  const atEnd = occasion === 'end-of-night';
-  const { plan, outcomes, roomChecks } = night;
-  const lastRebootIndex = outcomes.findLastIndex(({ verdict }) => verdict === Verdict.rebooted);
-  if (lastRebootIndex < 0) return [];
-  const leftOut = atEnd ? plan.held.filter(({ lacksRoom }) => lacksRoom).map(({ name }) => name) : [];
-  // A hypervisor that was refused after the last reboot cannot have gained room since.
-  const candidates = [...listPostponedForRoom(outcomes.slice(0, lastRebootIndex)), ...leftOut];
-  // The step key also marks this check as done, so it is made only once after each reboot.
-  const key = `look for room after ${outcomes[lastRebootIndex]!.name}${atEnd ? ', at the end' : ''}`;
-  if (candidates.length === 0 || turnsLeft(ctx, night) <= 0 || roomChecks.has(key)) return [];
-  roomChecks.add(key);
-  const withRoom = await planPostponed(ctx, night, { key, only: candidates });
-  for (const { name } of withRoom) night.newTurns.set(name, (night.newTurns.get(name) ?? 0) + 1);
-  return withRoom.map((planned) => ({ ...planned, label: nextRunKey(night, planned.name) }));
+  const request = occasion === 'after-reboot' ? requestAfterReboot(night) : requestAtEnd(ctx, night);
+  if (request === undefined || request.only.length === 0 || turnsLeft(ctx, night) <= 0) return [];
+  // The key changes only with the night's progress, so no plan is made twice.
+  if (night.laterPlans.has(request.key)) return [];
+  night.laterPlans.add(request.key);
+  return planPostponed(ctx, night, request);
+}
+
+function requestAfterReboot(night: CampaignNight) {
+  const latest = namesWithVerdict(night.outcomes, Verdict.rebooted).at(-1);
+  if (latest === undefined) return undefined;
+  return { key: `look for room after ${latest}`, only: listOwedTurns(night), countsAsNewTurn: true };
+}
+
+function requestAtEnd(ctx: CampaignContext, night: CampaignNight) {
+  const { plan, outcomes, newTurns, retried, unblocked } = night;
+  if (!plan.isPlannedAgain) return requestOfEarlierRelease(night);
+  const turns = outcomes.length + sum([...newTurns.values()]) + retried.size;
+  if (turns + unblocked.length === 0) return undefined;
+  return { key: `plan again after turn ${turns}`, only: listRemaining(ctx, night) };
+}
+
+/** A night that an earlier release has planned must keep to the steps of its journal. */
+function requestOfEarlierRelease(night: CampaignNight) {
+  const request = requestAfterReboot(night);
+  const withoutRoom = night.plan.held.filter(({ lacksRoom }) => lacksRoom).map(({ name }) => name);
+  return (
+    request && { ...request, key: `${request.key}, at the end`, only: [...request.only, ...withoutRoom] }
+  );
 }

@@ -1,7 +1,7 @@
 /** Starts the runs of a campaign's hypervisors in their order, and collects their outcomes. */
 import type { CampaignContext } from '../../options/campaign-options.ts';
 import { batchesOf } from '../../planner/parallel/parallel-batches.ts';
-import { awaitEndOfNotice, listNoticeEnds } from '../announcements/steps/await-end-of-notice.ts';
+import { awaitEndOfNotice, findNextNoticeEnd } from '../announcements/steps/await-end-of-notice.ts';
 import { listSecondTries } from '../campaign-progress.ts';
 import type { CampaignStop } from '../campaign-result.ts';
 import { whyNoMoreDrains } from '../failed-drains.ts';
@@ -34,9 +34,7 @@ export async function rebootHypervisors(
   return (
     (await runInTurn(ctx, night, inTurn)) ??
     (await parallel?.run(inParallel.flat())) ??
-    (await runAfterNotices(ctx, night, parallel)) ??
-    (await retryRemaining(ctx, night)) ??
-    (await runThoseWithRoom(ctx, night))
+    (await runRemaining(ctx, night, parallel))
   );
 }
 
@@ -56,36 +54,41 @@ async function runInTurn(
   return undefined;
 }
 
-/** Waits for each notice period that ends within tonight's window, and reboots the hypervisors that it held back. */
-async function runAfterNotices(
+/** Goes on until no hypervisor can go, and no notice period or trial ends within tonight's window. */
+async function runRemaining(
   ctx: CampaignContext,
   night: CampaignNight,
   parallel: ParallelCampaign | undefined,
 ): Promise<CampaignStop | undefined> {
-  for (const at of listNoticeEnds(night)) {
-    const ready = await awaitEndOfNotice(ctx, night, at);
-    const batches = ready.map((turn) => [turn]);
-    const stop = await (parallel === undefined ? runInTurn(ctx, night, batches) : parallel.run(ready));
+  let waitedUntil: string | undefined;
+  let hasRetried = false;
+  for (;;) {
+    // Earlier releases planned again only after their waits and second tries, and then ran the hypervisors in turn.
+    const { isPlannedAgain } = night.plan;
+    const ready = isPlannedAgain || hasRetried ? await findNewlyDrainable(ctx, night, 'end-of-night') : [];
+    const noticeEnd = findNextNoticeEnd(night, waitedUntil);
+    let stop: CampaignStop | undefined;
+    if (ready.length > 0) stop = await runTurns(ctx, night, ready, isPlannedAgain && parallel);
+    else if (noticeEnd !== undefined) {
+      waitedUntil = noticeEnd;
+      stop = await runTurns(ctx, night, await awaitEndOfNotice(ctx, night, noticeEnd), parallel);
+    } else if (hasRetried) return undefined;
+    else {
+      hasRetried = true;
+      stop = await retryRemaining(ctx, night);
+    }
     if (stop !== undefined) return stop;
   }
-  return undefined;
 }
 
-/** Reboots the hypervisors for which tonight's reboots have made room, until there are no more. */
-async function runThoseWithRoom(
+function runTurns(
   ctx: CampaignContext,
   night: CampaignNight,
+  turns: CampaignPlan['order'],
+  parallel: ParallelCampaign | undefined,
 ): Promise<CampaignStop | undefined> {
-  for (;;) {
-    const ready = await findNewlyDrainable(ctx, night, 'end-of-night');
-    if (ready.length === 0) return undefined;
-    const stop = await runInTurn(
-      ctx,
-      night,
-      ready.map((turn) => [turn]),
-    );
-    if (stop !== undefined) return stop;
-  }
+  const batches = turns.map((turn) => [turn]);
+  return parallel === undefined ? runInTurn(ctx, night, batches) : parallel.run(turns);
 }
 
 /** Runs the hypervisors of a batch that pass the checks. Returns what stops the campaign, if anything. */

@@ -52,6 +52,8 @@ export async function retryFailedMigrations(ctx: CampaignContext, night: Campaig
   if (!found.ok || found.value.length === 0) return { unblocked };
   const baseline = await tryStep(() => takeBaseline(ctx, 'baseline for retries'));
   if (!baseline.ok) return { unblocked };
+  // A night without a planned reboot has taken no baseline, but may get a reboot now.
+  if (night.plan.order.length === 0) night.baseline = baseline.value;
 
   for (const { guest, from, onlyThere: mustUsePlannedTarget } of found.value) {
     const key = `migrate ${guest.id} off ${from}`;

@@ -9,6 +9,7 @@ import { takeBaseline } from '../../harm/cloud-health/steps/await-health.ts';
 import { assertNoneLost, reviewServers } from '../../harm/steps/review-servers.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
+import { isUnderWay } from '../../planner/reboot-plan.ts';
 import { disableUntilRestart } from '../announcements/steps/disable-until-restart.ts';
 import { mailFurtherRestarts } from '../announcements/steps/mail-owners.ts';
 import { listPendingReboots, namesWithVerdict } from '../campaign-progress.ts';
@@ -38,7 +39,8 @@ export async function runCampaign(
     approved: new Set(),
     retried: new Set(),
     newTurns: new Map(),
-    roomChecks: new Set(),
+    laterPlans: new Set(),
+    unblocked: [],
     waitingRunIds: new Map(),
     waitStarts: new Map(),
     announcedServers: [...announcedServers],
@@ -91,9 +93,8 @@ async function runNight(
   const { plan } = night;
   try {
     if (plan.stopped !== null) return { stopped: plan.stopped };
-    const baseline = await tryStep(async () =>
-      plan.order.length === 0 ? NOTHING_WRONG : takeBaseline(ctx, 'baseline'),
-    );
+    const hasWork = plan.order.length > 0 || plan.held.some(({ laterTonight }) => laterTonight);
+    const baseline = await tryStep(async () => (hasWork ? takeBaseline(ctx, 'baseline') : NOTHING_WRONG));
     if (!baseline.ok)
       return {
         stopped: joinClauses('the health of the cloud could not be read', baseline.error.message),
@@ -102,6 +103,10 @@ async function runNight(
     night.baseline = baseline.value;
     const retried = await retryFailedMigrations(ctx, night);
     if (retried.stop !== undefined) return retried.stop;
+    // A run that is already waiting reboots its hypervisor itself.
+    night.unblocked = retried.unblocked.filter(
+      (name) => !plan.waits.some((wait) => wait.name === name && isUnderWay(wait)),
+    );
     for (const name of retried.unblocked)
       night.waitStarts.set(name, {
         kind: 'not-started',

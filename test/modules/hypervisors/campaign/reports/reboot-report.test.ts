@@ -73,12 +73,15 @@ it('asks for attention once for all hypervisors that have lost the same kernel a
   ]);
 });
 
-it('does not blame the limit for a hypervisor whose obstacle was removed during the night', () => {
-  const { sections } = describeNight({ ...night, obstructed: [] });
+it.each([
+  ['over-limit', 'it has reached its limit', { limit: 2 }],
+  ['campaign-stopped', 'it has stopped', { limit: 3, stopped: 'the window has closed' }],
+  ['obstacle-removed', 'it could have gone on', { limit: 3 }],
+])('a night gives the reason %s for a hypervisor whose obstacle has gone, if %s', (code, _, changes) => {
+  const { sections } = describeNight({ ...night, ...changes, plan: { ...plan, later: [] }, obstructed: [] });
 
   expect(sections.find(({ key }) => key === 'postponed')?.items).toMatchObject([
-    { code: 'over-limit', facts: { hypervisors: ['hv04', 'hv05'] } },
-    { code: 'obstacle-removed', facts: { hypervisors: ['hv11'] } },
+    { code, facts: { hypervisors: ['hv11'] } },
   ]);
 });
 

@@ -91,6 +91,7 @@ async function planNight(
   return {
     ...planned,
     order,
+    isPlannedAgain: true as const,
     stopped: whyAllStopped(exclusions) ?? null,
     idle: claimsOnUnknownHosts,
     avoid: plannerInput.avoid,

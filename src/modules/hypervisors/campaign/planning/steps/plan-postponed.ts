@@ -1,56 +1,110 @@
 /** Plans postponed hypervisors again during the night. */
+import type { StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
 import { planReboots } from '../../../planner/reboot-order.ts';
-import type { PlannedReboot } from '../../../planner/reboot-plan.ts';
-import { listPostponedForRoom, pendingNeeds } from '../../campaign-progress.ts';
+import type { LeftOutHypervisor, PlannedReboot } from '../../../planner/reboot-plan.ts';
+import { listLostTurns, listOwedTurns, nextRunKey, pendingNeeds } from '../../campaign-progress.ts';
 import type { CampaignNight } from '../../steps/campaign-night.ts';
 import { PLANNER, readPlannerInput } from './read-planner-input.ts';
 
-/** Returns those of the hypervisors in `only` that can be drained now, and adds them to the night's order. */
+/** A shorter trial could begin and end in one night, but each ring has a run of its own. */
+const NIGHT_DAYS = 0.5;
+
+/** `label` makes the keys of the checks before this hypervisor differ from those of its earlier turn. */
+export type NewTurn = PlannedReboot & { readonly label: string };
+
+interface Request {
+  readonly key: string;
+  /** The hypervisors that may get a turn. */
+  readonly only: readonly string[];
+  /** Even a first turn gets the keys of a new one. */
+  readonly countsAsNewTurn?: boolean;
+}
+
+type NewPlan = {
+  readonly order: readonly PlannedReboot[];
+  /** When each hypervisor may go that has to wait until later in the night. */
+  readonly laterTonight: Readonly<Record<string, string>>;
+};
+
+/** Earlier releases stored only the order. */
+type StoredPlan = NewPlan | NewPlan['order'];
+
+/** Returns the hypervisors that can go now, and adds them to the night's order. If the cloud cannot be read, none can. */
 export async function planPostponed(
   ctx: CampaignContext,
   night: CampaignNight,
-  { key, only }: { readonly key: string; readonly only: readonly string[] },
-): Promise<readonly PlannedReboot[]> {
-  const { plan } = night;
-  const limit = turnsLeft(ctx, night);
-  const needs = pendingNeeds(night);
-  // Hypervisors that await a restart are planned too. Otherwise the plan would give away the room that is kept for
-  // them.
-  const restarting = plan.held
-    .filter(({ reasons }) => reasons?.[0]?.code === 'restart-planned')
-    .map(({ name }) => name);
+  { key, only, countsAsNewTurn = false }: Request,
+): Promise<NewTurn[]> {
   const label = 'Check which postponed hypervisors can be drained now';
   const replanned = await tryStep(() =>
-    ctx.step(key, { effect: 'read', label }, async (scope) => {
-      const plannerInput = await readPlannerInput(ctx, scope, {
-        site: ctx,
-        needs,
-        only: [...only, ...restarting],
-        deadline: plan.deadline,
-      });
-      return (await scope.compute(PLANNER, planReboots, { ...plannerInput, limit })).order;
-    }),
+    ctx.step<StoredPlan>(key, { effect: 'read', label }, (scope) => planAgain(ctx, scope, night, only)),
   );
   if (!replanned.ok) return [];
-  addToOrder(night, replanned.value);
-  return replanned.value;
+  const plan = 'order' in replanned.value ? replanned.value : { order: replanned.value, laterTonight: {} };
+  for (const { name } of plan.order)
+    if (countsAsNewTurn || night.outcomes.some((outcome) => outcome.name === name))
+      night.newTurns.set(name, (night.newTurns.get(name) ?? 0) + 1);
+  addToOrder(night, plan);
+  return plan.order.map((planned) => ({ ...planned, label: nextRunKey(night, planned.name) }));
+}
+
+async function planAgain(
+  ctx: CampaignContext,
+  scope: StepScope,
+  night: CampaignNight,
+  only: readonly string[],
+): Promise<NewPlan> {
+  const { plan, waitingRunIds } = night;
+  // The plan must not give away the room that is kept for a restart, nor the place of a waiting hypervisor in its ring.
+  const restarting = plan.held.filter(({ reasons }) => reasons?.[0]?.code === 'restart-planned');
+  const candidates = new Set([...only, ...restarting.map(({ name }) => name)]);
+  const plannerInput = await readPlannerInput(ctx, scope, {
+    site: ctx,
+    needs: pendingNeeds(night),
+    only: [...candidates, ...plan.waits.map(({ name }) => name)],
+    deadline: plan.deadline,
+    waitingRunIds,
+  });
+  const limit = turnsLeft(ctx, night);
+  const { order, held } = await scope.compute(PLANNER, planReboots, { ...plannerInput, limit });
+  return {
+    order: order.filter(({ name }) => candidates.has(name)),
+    laterTonight: Object.fromEntries(
+      held.flatMap(({ name, laterTonight }) => (laterTonight === undefined ? [] : [[name, laterTonight]])),
+    ),
+  };
+}
+
+/** Every hypervisor that could still get a turn tonight. Those that wait for their servers have runs of their own. */
+export function listRemaining({ options }: CampaignContext, night: CampaignNight): string[] {
+  const { held, later } = night.plan;
+  const awaitsNextRun = ({ reasons, laterTonight }: LeftOutHypervisor): boolean =>
+    options.ringDays < NIGHT_DAYS && reasons?.[0]?.code === 'ring' && laterTonight === undefined;
+  const leftOut = held.filter((hypervisor) => !awaitsNextRun(hypervisor)).map(({ name }) => name);
+  return [...listOwedTurns(night), ...night.unblocked, ...leftOut, ...later];
 }
 
 /** How many more hypervisors the option `limit` allows tonight. */
-export function turnsLeft({ options }: CampaignContext, { plan, outcomes }: CampaignNight): number {
-  return options.limit - plan.order.length + listPostponedForRoom(outcomes).length;
+export function turnsLeft({ options }: CampaignContext, night: CampaignNight): number {
+  return options.limit - night.plan.order.length + listLostTurns(night).length;
 }
 
 /** Moves these hypervisors to the end of the order, and forgets why they were postponed. */
-function addToOrder(night: CampaignNight, ready: readonly PlannedReboot[]): void {
+function addToOrder(night: CampaignNight, { order, laterTonight }: NewPlan): void {
   const { plan, outcomes } = night;
-  const hasNoNewTurn = ({ name }: { readonly name: string }) => ready.every((turn) => turn.name !== name);
+  const ready = new Set(order.map(({ name }) => name));
+  const hasNoNewTurn = ({ name }: { readonly name: string }) => !ready.has(name);
   night.plan = {
     ...plan,
-    order: [...plan.order.filter(hasNoNewTurn), ...ready],
-    held: plan.held.filter(hasNoNewTurn),
+    order: [...plan.order.filter(hasNoNewTurn), ...order],
+    waits: plan.waits.filter(hasNoNewTurn),
+    held: plan.held
+      .filter(hasNoNewTurn)
+      .map((held) => ({ ...held, laterTonight: laterTonight[held.name] ?? held.laterTonight })),
+    later: plan.later.filter((name) => !ready.has(name)),
   };
+  night.unblocked = night.unblocked.filter((name) => !ready.has(name));
   outcomes.splice(0, outcomes.length, ...outcomes.filter(hasNoNewTurn));
 }

@@ -59,6 +59,7 @@ nightshift_share_default: "(rule:project_member_api and not rule:nightshift_only
 "os_compute_api:servers:stop": "rule:project_member_or_admin or role:nightshift-drainer"
 "os_compute_api:servers:start": "rule:project_member_or_admin or role:nightshift-drainer"
 "os_compute_api:os-unrescue": "rule:project_member_or_admin or role:nightshift-drainer"
+"os_compute_api:os-pause-server:pause": "rule:project_member_or_admin or role:nightshift-drainer"
 "os_compute_api:os-pause-server:unpause": "rule:project_member_or_admin or role:nightshift-drainer"
 
 # Signs of life. Drains work without this rule, but do not notice a guest that hangs or does not boot.

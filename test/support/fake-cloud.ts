@@ -99,7 +99,10 @@ export class FakeCloud extends FakeHostServices implements Cloud {
   deletes = true;
   /** Servers that will be created, and when. */
   readonly #building = new Map<string, number>();
-  readonly #powering = new Map<string, { readonly to: 'ACTIVE' | 'SHUTOFF'; readonly at: number }>();
+  readonly #powering = new Map<
+    string,
+    { readonly to: 'ACTIVE' | 'SHUTOFF' | 'PAUSED'; readonly at: number }
+  >();
   #now = 0;
   #changedAt = 0;
   readonly #stall = Promise.withResolvers<void>();
@@ -439,20 +442,25 @@ export class FakeCloud extends FakeHostServices implements Cloud {
   }
 
   async unrescue(id: string): Promise<void> {
-    this.#activate(id, 'RESCUE', 'unrescue');
+    this.#change(id, 'RESCUE', 'unrescue');
+  }
+
+  async pause(id: string): Promise<void> {
+    this.#change(id, 'ACTIVE', 'pause', 'PAUSED');
   }
 
   async unpause(id: string): Promise<void> {
-    this.#activate(id, 'PAUSED', 'unpause');
+    this.#change(id, 'PAUSED', 'unpause');
   }
 
-  #activate(id: string, from: string, action: string): void {
+  #change(id: string, from: string, action: string, to: 'ACTIVE' | 'PAUSED' = 'ACTIVE'): void {
     this.tick();
     const server = this.#server(id);
     if (server.status !== from) return;
     this.note(id, action, { ours: true });
     server.task = `${action.slice(0, -1)}ing`;
-    this.#powering.set(id, { to: 'ACTIVE', at: this.#now + POWER_SECONDS });
+    delete server.wasMovedWhilePaused;
+    this.#powering.set(id, { to, at: this.#now + POWER_SECONDS });
     this.changed(`${action} ${id}`);
   }
 
@@ -696,7 +704,7 @@ export class FakeCloud extends FakeHostServices implements Cloud {
     return migration;
   }
 
-  #power(id: string, to: 'ACTIVE' | 'SHUTOFF'): void {
+  #power(id: string, to: 'ACTIVE' | 'SHUTOFF' | 'PAUSED'): void {
     const server = this.servers.get(id);
     if (server !== undefined && this.#isAway(server.hypervisor)) return;
     this.#powering.delete(id);

@@ -72,6 +72,12 @@ export function startServer(world: World, server: SimulatedServer): void {
   world.plan(2 * world.state.pace.stepMs, 'server started', server.id);
 }
 
+export function pauseServer(world: World, server: SimulatedServer): void {
+  server.task = 'pausing';
+  server.updatedAt = world.now;
+  world.plan(world.state.pace.stepMs, 'server paused', server.id);
+}
+
 export function unpauseServer(world: World, server: SimulatedServer): void {
   server.task = 'unpausing';
   server.updatedAt = world.now;
@@ -110,6 +116,13 @@ export const serverHandlers = {
     onceItsHostAnswers(world, event, (server) => setRunning(world, server, false)),
   'server started': (world, event) =>
     onceItsHostAnswers(world, event, (server) => finishStart(world, server)),
+  'server paused': (world, event) =>
+    onceItsHostAnswers(world, event, (server) => {
+      server.vmState = 'paused';
+      server.power = 3;
+      server.task = null;
+      server.updatedAt = world.now;
+    }),
   'server rescued': (world, event) =>
     onceItsHostAnswers(world, event, (server) => {
       setRunning(world, server, true);

@@ -505,7 +505,7 @@ export interface Event {
 export type EventName =
   | `live ${'begin' | 'claim' | 'place' | 'refuse' | 'prepare' | 'run' | 'post-copy' | 'arrive' | 'finish' | 'release' | 'lose' | 'crash' | 'roll back' | 'fail'}`
   | `cold ${'begin' | 'resize' | 'place' | 'refuse' | 'leave' | 'arrive' | 'finish' | 'confirm' | 'confirmed' | 'revert' | 'reverted'}`
-  | `server ${'built' | 'stopped' | 'started' | 'deleted' | 'soft-deleted' | 'rescued' | 'unrescued' | 'ends'}`
+  | `server ${'built' | 'stopped' | 'started' | 'deleted' | 'soft-deleted' | 'paused' | 'rescued' | 'unrescued' | 'ends'}`
   | `host ${'stop' | 'boot' | 'agent' | 'look' | 'notice'}`
   | `kernel ${'host freezes' | 'host reboots' | 'kills guest'}`
   | `masakari ${'stop' | 'start' | 'look' | 'evacuate'}`

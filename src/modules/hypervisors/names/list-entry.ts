@@ -41,6 +41,8 @@ export type PlannedEntry =
     }
   /** The server's drain policy or its owner allows this. `status` is Nova's. */
   | { readonly kind: 'stop' | 'cold-move'; readonly from: EpochMs; readonly status?: string }
+  /** The paused server runs for a moment, so that it can be moved again. */
+  | { readonly kind: 'unpause'; readonly from: EpochMs }
   /** A run waits for the owner's consent to a restart. */
   | {
       readonly kind: 'question';
@@ -58,7 +60,13 @@ export type PlannedEntry =
     };
 
 /** The server blocks a hypervisor, and its owner can change that. */
-type Request = { readonly kind: 'request'; readonly cause: ServerCause['code']; readonly by?: EpochMs };
+type Request = {
+  readonly kind: 'request';
+  readonly cause: ServerCause['code'];
+  readonly by?: EpochMs;
+  /** Her time is up, so the matter has gone to the operators. */
+  readonly isOverdue?: true;
+};
 
 export type OutcomeEntry =
   /** `isUnconfirmed`: it was started, but nothing shows that its guest has booted. */
@@ -87,6 +95,8 @@ export type OutcomeEntry =
       readonly from: EpochMs;
       readonly until: EpochMs;
     }
+  /** The notice of a brief unpause no longer counts. `isMoved`: the server is on another hypervisor, and paused. */
+  | { readonly kind: 'unpause-over'; readonly isMoved?: true | undefined }
   /** The notice no longer counts. `isOff`: somebody else has shut the server down. */
   | {
       readonly kind: 'postponed' | 'called-off';
@@ -118,5 +128,5 @@ export const ENTRY_INSTANTS = {
 export type EntryOf<Kind extends ListEntry['kind']> = ListEntry & { readonly kind: Kind };
 
 export function isPlannedEntry(entry: ListEntry): entry is EntryOf<PlannedEntry['kind']> {
-  return ['restart', 'stop', 'cold-move', 'question'].includes(entry.kind);
+  return ['restart', 'stop', 'cold-move', 'unpause', 'question'].includes(entry.kind);
 }

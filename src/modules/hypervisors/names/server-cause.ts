@@ -14,7 +14,11 @@ export type ServerCause =
   /** It would have to be stopped or migrated cold, and Nova refuses both for a paused server. */
   | { readonly code: 'paused'; readonly way: Interruption; readonly says: string }
   /** QEMU activates the disks of a migrated guest only when it runs. Before version 10, it aborts if they move again first. */
-  | { readonly code: 'moved-while-paused' }
+  | {
+      readonly code: 'moved-while-paused';
+      /** Nova does not show that its own project has paused it. */
+      readonly isPausedByOthers?: true;
+    }
   /** `devices` are those of `Server.pinned`. `noColdMigration`: why the cold migration that it asks for is impossible. */
   | { readonly code: 'device'; readonly devices: readonly string[]; readonly noColdMigration?: string }
   /** Its server group allows no other hypervisor, however much room there is. */

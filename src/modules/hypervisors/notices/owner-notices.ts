@@ -1,4 +1,4 @@
-/** Notices to owners before a server is stopped or migrated cold, and the notice periods that follow from them. */
+/** Notices to owners before a server is stopped, migrated cold or unpaused, and the notice periods that follow from them. */
 
 import { reasonsByName } from '../../../common/text/reasons-by-name.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
@@ -34,6 +34,26 @@ export function unexpiredNotice<Notice extends ServerNotice>(
 ): Notice | undefined {
   const notice = notices[id];
   return notice !== undefined && stillCounts(notice, { now, run }) ? notice : undefined;
+}
+
+/** The notice of a brief unpause is for one move. It allows no restart, and no other notice allows that unpause. */
+export function findFittingNotice(
+  notices: NoticesByServer,
+  server: Server,
+  now: EpochMs,
+): TrackedNotice | undefined {
+  const notice = unexpiredNotice(notices, server.id, { now });
+  if (notice?.entry?.kind !== 'unpause') return needsUnpause(server) ? undefined : notice;
+  return needsUnpause(server) && notice.work?.hypervisor === server.hypervisor ? notice : undefined;
+}
+
+function needsUnpause({ wasMovedWhilePaused }: Server): boolean {
+  return wasMovedWhilePaused === true;
+}
+
+/** Whether the notice has to be sent again. Nobody has chosen an unpause, so it needs an owner who hears of it. */
+export function hasMissedOwner({ delivery, entry }: TrackedNotice): boolean {
+  return delivery.kind === 'undelivered' || (delivery.kind === 'no-owner' && entry?.kind === 'unpause');
 }
 
 export function stillCounts(
@@ -89,10 +109,13 @@ interface NoticeTerms {
  * A server without a known owner need not wait, because somebody has chosen its drain policy.
  */
 export function whyTooEarly(servers: readonly Server[], terms: NoticeTerms): TooEarly | undefined {
-  if (terms.noticeHours === 0) return undefined;
-  const early = servers.flatMap((server) => findOpenPeriod(server, terms) ?? []);
+  const early = servers
+    .filter((server) => terms.noticeHours > 0 || needsUnpause(server))
+    .flatMap((server) => findOpenPeriod(server, terms) ?? []);
   if (early.length === 0) return undefined;
-  const finding = reasonsByName((names) => `it is too early to shut down or cold-migrate ${names}`, early);
+  const isOnlyUnpause = early.every(({ id }) => servers.some((one) => one.id === id && needsUnpause(one)));
+  const act = isOnlyUnpause ? 'briefly unpause and move' : 'shut down or cold-migrate';
+  const finding = reasonsByName((names) => `it is too early to ${act} ${names}`, early);
   const unnotified = early.filter(({ kind }) => kind !== 'running').map(({ id }) => id);
   const ends = early.flatMap((period) => (period.kind === 'running' ? [period.endsAt] : []));
   const until = unnotified.length === 0 ? toIso(Math.max(...ends)) : undefined;
@@ -102,13 +125,14 @@ export function whyTooEarly(servers: readonly Server[], terms: NoticeTerms): Too
 
 /** Returns undefined once the notice period of the server is over. */
 function findOpenPeriod(
-  { id, name }: Server,
+  server: Server,
   { notices, noticeHours, now }: NoticeTerms,
 ): ({ id: string; name: string; why: string } & NoticeProgress) | undefined {
-  const notice = unexpiredNotice(notices, id, { now });
+  const { id, name } = server;
+  const notice = findFittingNotice(notices, server, now);
   if (notice === undefined) return { id, name, why: 'its owner must be notified first', kind: 'not-sent' };
   const why = describeDelivery(notice);
-  if (notice.delivery.kind === 'undelivered') return { id, name, why, kind: 'undelivered' };
+  if (hasMissedOwner(notice)) return { id, name, why, kind: 'undelivered' };
   const endsAt = endOfNotice(notice.delivery, noticeHours, now);
   return endsAt <= now ? undefined : { id, name, why, kind: 'running', endsAt };
 }

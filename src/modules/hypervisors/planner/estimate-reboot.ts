@@ -56,6 +56,9 @@ export function estimateReboot(
   const isAnnounced = restarts.every(({ id }) =>
     mayRestartNow(input.lastResort?.statuses[id], exclusions.now),
   );
+  const unpauses = guests
+    .filter(({ id }) => policy.toUnpause?.includes(id))
+    .map((guest) => ({ id: guest.id, name: guest.name }));
   return {
     name,
     ...urgencies[name],
@@ -70,6 +73,7 @@ export function estimateReboot(
     isAnnounced: restarts.length > 0 ? isAnnounced : undefined,
     cpuFeatures: cpuFeatures > 0 ? cpuFeatures : undefined,
     movesPausedGuest: guests.some((guest) => canMoveOnlyOnce(guest, policy)) || undefined,
+    unpauses: unpauses.length > 0 ? unpauses : undefined,
     givenBackAt: toIso(failedDrain?.at),
     keepsFailing: failedDrain && hasFailedOnSeveralNights(failedDrain),
   };

@@ -6,7 +6,7 @@ import { type ColdTargets, needsDeviceElsewhere, withGroupTies } from '../obstac
 import { failedDrainSinceBoot } from '../tables/reboots.ts';
 import { isReserved, type Reservations, withoutReservations } from '../tables/reservations.ts';
 import type { DrainCheckInput } from './reboot-plan.ts';
-import { withBlockingServersRestarted } from './restarts/last-resort.ts';
+import { withBlockingServersRestarted, withPausedServersMovable } from './restarts/last-resort.ts';
 
 /** Counts reserved hypervisors as enabled, and completes the drain policy with what follows from the whole fleet. */
 export function prepareInput<Input extends DrainCheckInput>(rawInput: Input) {
@@ -19,7 +19,7 @@ export function prepareInput<Input extends DrainCheckInput>(rawInput: Input) {
   const serversByHost = Map.groupBy(fleet.servers, (server) => server.hypervisor);
   const policy = withGroupTies(rawInput.policy, fleet, rawInput.rules);
   const completed = withBlockingServersRestarted(
-    withColdTargets({ ...rawInput, fleet, policy }, serversByHost),
+    withColdTargets(withPausedServersMovable({ ...rawInput, fleet, policy }), serversByHost),
     serversByHost,
   );
   return { input: { ...rawInput, fleet, policy: completed.policy }, serversByHost, reservedNames };

@@ -38,6 +38,8 @@ export type PlannedReboot = Urgency & {
   readonly cpuFeatures?: number;
   /** One of the guests that move is paused, and cannot be moved a second time. */
   readonly movesPausedGuest?: true;
+  /** The paused servers that have to run for a moment before they can move. */
+  readonly unpauses?: readonly { readonly id: string; readonly name: string }[];
   /** When its drain last failed, if it has since its last boot. It then goes last. See `hasFailedDrain`. */
   readonly givenBackAt?: string;
   /** Its drain has failed on more than one night. */

@@ -5,7 +5,13 @@ import { toIso } from '../../../common/time/instant.ts';
 import type { Fleet, Hypervisor, Server } from '../../openstack/fleet/cloud.ts';
 import { kindOf } from '../../openstack/fleet/host-kinds.ts';
 import type { Reason } from '../names/reason.ts';
-import { askedAgainAt, unexpiredRefusal, whyTooEarly } from '../notices/owner-notices.ts';
+import {
+  askedAgainAt,
+  findFittingNotice,
+  hasMissedOwner,
+  unexpiredRefusal,
+  whyTooEarly,
+} from '../notices/owner-notices.ts';
 import { findHostReasons } from '../obstacles/kinds/host-obstacles.ts';
 import { decideDrain, isAwaited } from '../obstacles/servers/drain-policy.ts';
 import { ownPreferenceOf } from '../obstacles/servers/drain-preference.ts';
@@ -76,13 +82,18 @@ export function whyOwnersRefused(
   return refused.length === 0 ? undefined : { code: 'stop-refused', facts: { servers: refused } };
 }
 
-/** Owners are notified before a stop or a cold migration, except those who have already agreed. */
+/** Owners are notified before a stop, a cold migration or a brief unpause, except those who have already agreed. */
 export function whyNoticeIsPending(
-  { policy, notice, exclusions }: DrainCheckInput,
+  { policy, notice, exclusions, lastResort }: DrainCheckInput,
   servers: readonly Server[],
 ) {
   if (notice === undefined) return undefined;
   const interrupted = servers.filter((server) => {
+    if (policy.toUnpause?.includes(server.id)) {
+      // A forecast adds the notice period later, unless that will never begin.
+      const sent = findFittingNotice(notice.notices, server, exclusions.now);
+      return !lastResort?.looksAhead || (sent !== undefined && hasMissedOwner(sent));
+    }
     const { does } = decideDrain(server, policy);
     return (does === 'stop' || does === 'cold') && policy.agreed?.[server.id] === undefined;
   });

@@ -24,6 +24,7 @@ export type UndoableChange =
       /** Its newest action before the stop. Absent if the file is from a release that did not record it. */
       readonly action?: string | null;
     }
+  | { readonly kind: 'unpaused server'; readonly id: string; readonly name: string }
   | { readonly kind: 'silences' }
   | { readonly kind: 'role'; readonly role: RoleName; readonly state: Json }
   | { readonly kind: 'site command'; readonly command: FilledHoldOffCommand };
@@ -53,6 +54,8 @@ function describeUndoableChange(hypervisor: string, change: UndoableChange): str
       return `${hypervisor} is disabled in Nova with the reason "${change.reason}".`;
     case 'stopped server':
       return `${change.name} on ${hypervisor} was stopped for a reboot.`;
+    case 'unpaused server':
+      return `${change.name} on ${hypervisor} was unpaused for a moment.`;
     case 'silences':
       return `Alerts for ${hypervisor} were silenced.`;
     case 'role':

@@ -87,6 +87,10 @@ export function leftoverWatch({ config, clientsOf, engine }: BackgroundContext):
   /** Nova knows nothing about silences, roles and the site's commands. */
   async function isUndone({ hold: change, hypervisor, run }: OrphanedChange, askReasons: AskReasons) {
     if (change.kind === 'disabled') return runIdInReason((await askReasons()).get(hypervisor) ?? '') !== run;
+    if (change.kind === 'unpaused server') {
+      const server = await clientsOf(RETURN_JOB).cloud.server(change.id);
+      return server?.status !== 'ACTIVE' && server?.task === undefined;
+    }
     return change.kind === 'stopped server' && !(await isOff(change.id));
   }
 

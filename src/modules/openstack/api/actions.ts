@@ -1,6 +1,6 @@
 /** Nova's record of a server's actions: who requested them, and why a migration or a start failed. */
 import { z } from 'zod';
-import type { ServerAction } from '../fleet/cloud.ts';
+import type { Server, ServerAction } from '../fleet/cloud.ts';
 import { OpenStackError, unlessGone } from './error.ts';
 import type { Session } from './session.ts';
 import { utc } from './time.ts';
@@ -11,6 +11,8 @@ const Actions = z.object({
       action: z.string(),
       request_id: z.string(),
       user_id: z.string().nullish(),
+      /** That of the caller's token. */
+      project_id: z.string().nullish(),
       start_time: z.string().nullish(),
       /** `Error` if the action has failed. */
       message: z.string().nullish(),
@@ -69,15 +71,28 @@ export async function readWhyActionFailed(
   return cause?.details?.trim();
 }
 
-/** Whether a paused server has been live-migrated since its pause. Without the right to see that, it may have been. */
-export async function wasMovedWhilePaused(session: Session, serverId: string): Promise<boolean> {
+type PauseRecord = Pick<Server, 'wasMovedWhilePaused' | 'isPausedByOwner'>;
+
+/** Empty unless the paused server has been live-migrated since its pause. Without the right to see that, it may have been. */
+export async function readPause(session: Session, serverId: string, projectId: string): Promise<PauseRecord> {
   try {
-    const latest = (await listRows(session, serverId)).find(
-      ({ action, message }) => !message && (action === 'pause' || action === 'live-migration'),
-    );
-    return latest?.action === 'live-migration';
+    const rows = (await listRows(session, serverId)).filter(({ message }) => !message);
+    const latest = rows.find(({ action }) => action === 'pause' || action === 'live-migration');
+    if (latest?.action !== 'live-migration') return {};
+    const pause = findOriginalPause(rows, await session.userId());
+    return { wasMovedWhilePaused: true, ...(pause?.project_id === projectId && { isPausedByOwner: true }) };
   } catch (error) {
-    if (error instanceof OpenStackError && error.status === 403) return true;
+    if (error instanceof OpenStackError && error.status === 403) return { wasMovedWhilePaused: true };
     throw error;
   }
+}
+
+/** Where we have unpaused the server and paused it again, the pause before that still counts. */
+function findOriginalPause(rows: ActionRows, self: string | undefined): ActionRows[number] | undefined {
+  const changes = rows.filter(({ action }) => action === 'pause' || action === 'unpause');
+  const isOurs = (index: number, action: string): boolean =>
+    changes[index]?.action === action && changes[index].user_id === self;
+  return changes.find(
+    ({ action }, index) => action === 'pause' && !(isOurs(index, 'pause') && isOurs(index + 1, 'unpause')),
+  );
 }

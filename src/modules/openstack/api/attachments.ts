@@ -1,7 +1,7 @@
 /** Looks up details that Nova's server list omits, such as image properties, Manila shares and custom devices. */
 import { z } from 'zod';
 import { mapWithLimit } from '../../../common/concurrency-limit.ts';
-import { wasMovedWhilePaused } from './actions.ts';
+import { readPause } from './actions.ts';
 import { OpenStackError } from './error.ts';
 import { type EarlierAnswers, openImageProperties } from './image-properties.ts';
 import { type Attachments, classesOf } from './migration-obstacles.ts';
@@ -38,9 +38,9 @@ export function openAttachments(session: Session): ReadAttachments {
       if (deviceClasses.length > 0) found.set(id, { ...found.get(id), deviceClasses });
     }
     const paused = rows.filter(({ status }) => status === 'PAUSED');
-    await mapWithLimit(paused, PARALLEL, async ({ id }) => {
-      if (await wasMovedWhilePaused(session, id))
-        found.set(id, { ...found.get(id), wasMovedWhilePaused: true });
+    await mapWithLimit(paused, PARALLEL, async ({ id, tenant_id: projectId }) => {
+      const pause = await readPause(session, id, projectId);
+      found.set(id, { ...found.get(id), ...pause });
     });
     if (!(await session.hasManila())) return found;
     const candidates = rows.filter((row) => mayHaveShares(row, traitsOf?.(row)));

@@ -46,6 +46,7 @@ import {
 import {
   confirmResize,
   requestColdMigration,
+  requestServerPause,
   requestServerStart,
   requestServerStop,
   requestServerUnpause,
@@ -144,6 +145,7 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
 
     confirmResize: (serverId) => confirmResize(session, serverId),
     unrescue: (serverId) => unrescueServer(session, serverId),
+    pause: (serverId) => requestServerPause(session, serverId),
     unpause: (serverId) => requestServerUnpause(session, serverId),
     stop: (serverId) => requestServerStop(session, serverId),
     start: (serverId) => requestServerStart(session, serverId),

@@ -10,6 +10,7 @@ export interface Attachments {
   readonly deviceClasses?: readonly string[];
   readonly hasShares?: boolean;
   readonly wasMovedWhilePaused?: true;
+  readonly isPausedByOwner?: true;
   /** From Glance, or from Cinder for a boot volume. */
   readonly image?: ImageProperties;
 }

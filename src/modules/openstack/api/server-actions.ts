@@ -1,4 +1,4 @@
-/** Actions on servers in Nova: cold migration, unrescue, unpause, stop and start. */
+/** Actions on servers in Nova: cold migration, unrescue, pause, unpause, stop and start. */
 import { z } from 'zod';
 import { OpenStackError } from './error.ts';
 import { readServerRow } from './servers.ts';
@@ -26,6 +26,11 @@ export async function confirmResize(session: Session, id: string): Promise<void>
 /** Does nothing if the server is not in rescue mode. */
 export async function unrescueServer(session: Session, id: string): Promise<void> {
   await actUnless(session, { id, body: { unrescue: null } }, (status) => status !== 'RESCUE');
+}
+
+/** Does nothing if the server is paused. Nova checks its policy before it looks at the state. */
+export async function requestServerPause(session: Session, id: string): Promise<void> {
+  await actUnless(session, { id, body: { pause: null } }, (status) => status === 'PAUSED');
 }
 
 /** Does nothing if the server is not paused. */

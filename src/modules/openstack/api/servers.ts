@@ -77,6 +77,7 @@ export function toServer(row: ServerRow, attachments?: Attachments): Server {
     ...(row.status === 'ERROR' && POWERED_OFF.has(row['OS-EXT-STS:power_state']) && { poweredOff: true }),
     ...(row.status === 'ACTIVE' && row['OS-EXT-STS:power_state'] === PAUSED && { isGuestPaused: true }),
     ...(attachments?.wasMovedWhilePaused && { wasMovedWhilePaused: true }),
+    ...(attachments?.isPausedByOwner && { isPausedByOwner: true }),
     size: row.flavor ? sizeOfFlavor(row.flavor, row.image === '', image) : { vcpus: 0, ramMb: 0, diskGb: 0 },
     ...(row.flavor && { flavor: { name: row.flavor.original_name ?? '', vcpus: row.flavor.vcpus } }),
     ...(row.flavor && obstaclesOf(row.flavor, image, attachments)),

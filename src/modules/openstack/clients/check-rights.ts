@@ -17,7 +17,7 @@ const PROVIDERS = 'placement:resource_providers:';
 
 /** These requests name nothing but the server, so a trial could have an effect. */
 const NOT_TRIED =
-  'servers:stop, servers:start, servers:confirm_resize, os-unrescue and os-pause-server:unpause';
+  'servers:stop, servers:start, servers:confirm_resize, os-unrescue, os-pause-server:pause and os-pause-server:unpause';
 
 const Server = z.looseObject({
   id: z.string(),

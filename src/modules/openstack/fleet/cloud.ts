@@ -89,6 +89,8 @@ export interface Server {
   readonly isGuestPaused?: true;
   /** Only for status PAUSED: it has not run since its last live migration. */
   readonly wasMovedWhilePaused?: true;
+  /** Only for such a server: Nova's records show that somebody in its own project has paused it. */
+  readonly isPausedByOwner?: true;
   readonly size: Resources;
   /** As it was when the server got it. `vcpus` are those that the guest sees. Absent while its cell is down. */
   readonly flavor?: { readonly name: string; readonly vcpus: number };
@@ -418,6 +420,8 @@ export interface Cloud extends HostServices {
   confirmResize(serverId: string): Promise<void>;
   /** Restarts a server in rescue mode from its own disk. Not an error if it is not in rescue mode. */
   unrescue(serverId: string): Promise<void>;
+  /** Not an error if the server is paused, but it then still fails without the right to pause it. */
+  pause(serverId: string): Promise<void>;
   /** Lets a paused server continue. Not an error if it is not paused. */
   unpause(serverId: string): Promise<void>;
   /** Shuts a running server down. Not an error if it is already stopped. */

@@ -15,6 +15,7 @@ export function readOnly(cloud: Cloud): Cloud {
     coldMigrate: refuse('migrate a server'),
     confirmResize: refuse('confirm a migration'),
     unrescue: refuse('unrescue a server'),
+    pause: refuse('pause a server'),
     unpause: refuse('unpause a server'),
     stop: refuse('stop a server'),
     start: refuse('start a server'),

@@ -5,7 +5,7 @@ import { beginColdMigration, beginResize, confirm, revert, unconfirmed } from '.
 import { beginLiveMigration } from '../live-migration.ts';
 import { SIMULATOR_PASSWORD } from '../password.ts';
 import { encryptionOf } from '../scheduler.ts';
-import { setRescue, startServer, stopServer, unpauseServer } from '../servers.ts';
+import { pauseServer, setRescue, startServer, stopServer, unpauseServer } from '../servers.ts';
 import type { SimulatedMigration, SimulatedServer } from '../state.ts';
 import type { World } from '../world.ts';
 import type { JsonFields, Route, ServiceResponse } from './http.ts';
@@ -64,6 +64,12 @@ const ACTIONS: Readonly<Record<string, (request: ActionRequest) => ServiceRespon
     setRescue(world, server, { rescued: false });
     return { status: 202 };
   },
+  pause: ({ world, call, server }) => {
+    needUnlocked(call, server);
+    needState(server, 'pause', ['active']);
+    pauseServer(world, server);
+    return { status: 202 };
+  },
   unpause: ({ world, call, server }) => {
     needUnlocked(call, server);
     needState(server, 'unpause', ['paused']);
@@ -82,7 +88,7 @@ const ACTIONS: Readonly<Record<string, (request: ActionRequest) => ServiceRespon
 };
 
 /** Actions that Nova has but the simulator does not support. */
-const UNSUPPORTED = new Set(['evacuate', 'reboot', 'rebuild', 'pause', 'suspend', 'shelve']);
+const UNSUPPORTED = new Set(['evacuate', 'reboot', 'rebuild', 'suspend', 'shelve']);
 
 async function act(world: World, call: NovaRequest, id: string): Promise<ServiceResponse> {
   const [[name, details] = ['', null]] = Object.entries(call.body);
@@ -110,6 +116,7 @@ const RECORDED: Readonly<Record<string, string>> = {
   revertResize: 'revertResize',
   rescue: 'rescue',
   unrescue: 'unrescue',
+  pause: 'pause',
   unpause: 'unpause',
   lock: 'lock',
   unlock: 'unlock',

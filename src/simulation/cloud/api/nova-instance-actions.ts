@@ -117,8 +117,14 @@ function plainRow({ action, server, request, user, project, at, failure }: Insta
   };
 }
 
-function actionsOf({ state }: World, id: string): InstanceAction[] {
-  return (state.actions ?? []).filter(({ server }) => server === id).toReversed();
+/** Nova has a record of every pause. A server that was set up as paused counts as paused by its owner, long ago. */
+function actionsOf(world: World, id: string): InstanceAction[] {
+  const recorded = (world.state.actions ?? []).filter(({ server }) => server === id).toReversed();
+  const server = world.server(id);
+  const first = recorded.findLast(({ action }) => action === 'pause' || action === 'unpause');
+  if (server?.vmState !== 'paused' || first?.action === 'pause') return recorded;
+  const { userId: user, projectId: project } = server;
+  return [...recorded, { server: id, action: 'pause', request: `req-pause-${id}`, user, project, at: 0 }];
 }
 
 function requestOf({ uuid }: SimulatedMigration): string {

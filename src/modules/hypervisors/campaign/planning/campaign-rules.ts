@@ -1,18 +1,18 @@
 /** Turns the options of a campaign into the rules that its planners take. */
 
 import { clusterOf } from '../../obstacles/servers/cluster-members.ts';
-import type { Agreements } from '../../obstacles/servers/drain-policy.ts';
+import type { DrainPolicy } from '../../obstacles/servers/drain-policy.ts';
 import { longestBootTimeout } from '../../options/boot-timeout.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
 import { roomRules } from '../../options/capacity-options.ts';
 import type { ParallelRules } from '../../planner/parallel/parallel-state.ts';
 import type { StartLimits } from '../../planner/start-limits.ts';
 
-/** The site's rules for drains that run side by side. `agreed` has the servers that may be stopped. */
+/** The site's rules for drains that run side by side. */
 export function parallelRulesOf(
   { options }: Pick<CampaignContext, 'options'>,
   serversThatKeepFailing?: readonly string[],
-  agreed?: Agreements,
+  lastResort?: Pick<DrainPolicy, 'agreed' | 'toUnpause'>,
 ): ParallelRules {
   const { parallel: limits, budgets, rackPrefixes } = options;
   return {
@@ -21,7 +21,7 @@ export function parallelRulesOf(
     rackPrefixes,
     // The scheduler counts every hypervisor that is out of service itself, so no extra headroom is kept for batches.
     ...roomRules({ ...options, parallelEmpty: { atOnce: 1 } }),
-    policy: { ...options, serversThatKeepFailing, agreed },
+    policy: { ...options, serversThatKeepFailing, ...lastResort },
     clusterOf: (server) => clusterOf(server, options.classes),
   };
 }

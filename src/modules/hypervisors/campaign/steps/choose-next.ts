@@ -85,8 +85,9 @@ export async function chooseNext(
   if (whyBreakerOpen !== undefined) return { is: Next.stop, why: whyBreakerOpen };
 
   const announcedRestarts = byNotice(night.plan.order.flatMap(({ restarts = [] }) => restarts));
+  const toUnpause = queue.flatMap(({ unpauses = [] }) => unpauses.map(({ id }) => id));
   const { stubborn: serversThatKeepFailing } = night.plan;
-  const rules = parallelRulesOf(ctx, serversThatKeepFailing, announcedRestarts);
+  const rules = parallelRulesOf(ctx, serversThatKeepFailing, { agreed: announcedRestarts, toUnpause });
   const whyFull = whyZonesAndRacksAreFull(candidates, { night, running, rules });
   if (whyFull !== undefined) return { is: Next.wait, why: `${first} is next, but ${whyFull}` };
 

@@ -21,6 +21,7 @@ const ORDER: readonly ListEntry['kind'][] = [
   'restart',
   'stop',
   'cold-move',
+  'unpause',
   'running-again',
   'reachable',
   'alive-again',
@@ -28,6 +29,7 @@ const ORDER: readonly ListEntry['kind'][] = [
   'delayed',
   'postponed',
   'called-off',
+  'unpause-over',
   'live-move',
 ];
 
@@ -101,6 +103,17 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
       };
     case 'cold-move':
       return { heading: `Restart on another machine on ${at(entry.from)} or later` };
+    case 'unpause':
+      return {
+        heading: `Brief unpause and move on ${at(entry.from)} or later`,
+        textForAll:
+          'We can safely move a paused server only if it has run since its last move. We will therefore unpause each server, pause it again at once, and move it. Its programs usually run for a few seconds, and can use the network. If that must not happen, lock the server and contact us.',
+      };
+    case 'unpause-over':
+      return {
+        heading: entry.isMoved ? 'Moved, and paused as before' : 'No further unpause is planned',
+        textForAll: 'You do not need to do anything. We will write again before we unpause a server.',
+      };
     case 'live-move':
       return {
         heading: `Move without a restart on ${at(entry.from)} or later`,

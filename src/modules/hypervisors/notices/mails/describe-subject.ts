@@ -27,6 +27,12 @@ function summarise(alike: readonly ListEntry[], zone: string): string {
     case 'stop':
     case 'cold-move':
       return `${servers} will be restarted on ${day(first.from)} or later`;
+    case 'unpause':
+      return `${servers} will be unpaused for a moment on ${day(first.from)} or later`;
+    case 'unpause-over':
+      return alike.every((entry) => entry.kind === 'unpause-over' && entry.isMoved)
+        ? `${servers} ${alike.length === 1 ? 'was' : 'were'} moved, and ${are} paused as before`
+        : `no further unpause of ${servers} is planned`;
     case 'live-move':
       return `${servers} will be moved without a restart`;
     case 'question': {

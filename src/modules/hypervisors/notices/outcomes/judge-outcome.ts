@@ -41,6 +41,16 @@ export function isRebootedSince({ reboot }: Pick<WorkFacts, 'reboot'>, at: Epoch
 /** Returns undefined while the notice stands. */
 export function judgeUnusedNotice(
   notice: ServerNotice,
+  work: AnnouncedWork,
+  facts: WorkFacts,
+  now: EpochMs,
+): Extract<OutcomeEntry['kind'], 'postponed' | 'called-off' | 'unpause-over'> | undefined {
+  const end = findEndOfNotice(notice, work, facts, now);
+  return end !== undefined && notice.entry?.kind === 'unpause' ? 'unpause-over' : end;
+}
+
+function findEndOfNotice(
+  notice: ServerNotice,
   { kind }: AnnouncedWork,
   facts: WorkFacts,
   now: EpochMs,

@@ -83,8 +83,10 @@ export function describeServerCause(cause: ServerCause): CauseInWords {
       return {
         problem: 'has been paused since its last migration, so another one could crash it',
         label: MOVED_WHILE_PAUSED,
-        who: 'owner',
-        nextStep: 'Unpause the server. It can be paused again at once.',
+        who: cause.isPausedByOthers ? 'operator' : 'owner',
+        nextStep: cause.isPausedByOthers
+          ? 'An administrator may have paused it, so an operator must decide. Unpause it for a moment, or delete it.'
+          : 'Unpause the server. It can be paused again at once.',
         command: 'openstack server unpause',
         setting: `With QEMU 10 or newer, add "${MOVED_WHILE_PAUSED}" to the option movable instead.`,
       };

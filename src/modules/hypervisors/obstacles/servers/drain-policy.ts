@@ -51,6 +51,11 @@ export interface DrainPolicy extends OwnServers {
   readonly coldTargets?: ColdTargets | undefined;
   /** Who has agreed to have a server stopped and started, by server id. Overrides `allow`. */
   readonly agreed?: Agreements | undefined;
+  /**
+   * Ids of the paused servers that can move again, because they will run for a moment before their drain. Only plans
+   * assume that. A drain moves such a server once Nova's records show that it has run.
+   */
+  readonly toUnpause?: readonly string[] | undefined;
 }
 
 export type Agreements = Readonly<Record<string, Agreement>>;
@@ -88,6 +93,7 @@ export type PolicySubject = Pick<
   | 'task'
   | 'poweredOff'
   | 'wasMovedWhilePaused'
+  | 'isPausedByOwner'
   | 'locked'
   | 'pinned'
   | 'pinnedBy'
@@ -256,14 +262,14 @@ function whyNotCold(
  * migration that would crash it or keeps failing.
  */
 export function findTie(server: PolicySubject, policy: DrainPolicy): ServerCause | undefined {
-  const { serversThatKeepFailing = [], groupTies = {} } = policy;
+  const { serversThatKeepFailing = [], groupTies = {}, toUnpause = [] } = policy;
   const { id = '' } = server;
   const devices = listMigrationObstacles(server).filter((obstacle) => appliesAtSite(obstacle, policy));
   if (devices.length > 0) return { code: 'device', devices };
   const tie = groupTies[id];
   if (tie !== undefined) return { code: 'group', ...tie };
-  if (server.wasMovedWhilePaused && appliesAtSite(MOVED_WHILE_PAUSED, policy))
-    return { code: 'moved-while-paused' };
+  if (server.wasMovedWhilePaused && appliesAtSite(MOVED_WHILE_PAUSED, policy) && !toUnpause.includes(id))
+    return { code: 'moved-while-paused', ...(!server.isPausedByOwner && { isPausedByOthers: true }) };
   const keepsFailing = serversThatKeepFailing.includes(id) && appliesAtSite(KEEPS_FAILING, policy);
   return keepsFailing ? { code: 'keeps-failing', message: policy.failures?.[id]?.message } : undefined;
 }
@@ -271,6 +277,13 @@ export function findTie(server: PolicySubject, policy: DrainPolicy): ServerCause
 /** Whether a live migration would tie the server to its new hypervisor. */
 export function canMoveOnlyOnce({ status }: PolicySubject, policy: DrainPolicy): boolean {
   return status === 'PAUSED' && appliesAtSite(MOVED_WHILE_PAUSED, policy);
+}
+
+/** Whether the last resort may unpause the server for a moment, and nothing else would then keep it from moving. */
+export function mayUnpauseBriefly(server: PolicySubject, policy: DrainPolicy): boolean {
+  if (!server.isPausedByOwner || server.locked) return false;
+  const wayWith = (toUnpause: readonly string[]) => decideDrain(server, { ...policy, toUnpause }).does;
+  return wayWith([]) === 'blocks' && wayWith([server.id ?? '']) === 'live';
 }
 
 /** The policy, with the servers of this fleet that their groups tie to a hypervisor. */

@@ -93,6 +93,7 @@ export function findRemovableCause({
 }: BlockingServer): ServerCause['code'] | undefined {
   const { code } = cause;
   if ('isSiteRule' in cause && cause.isSiteRule) return undefined;
+  if ('isPausedByOthers' in cause && cause.isPausedByOthers) return undefined;
   const isLocked = prohibition?.code === 'protected' && prohibition.isLocked;
   if (isLocked && code !== 'policy-never') return 'locked';
   if (needsShutdown(code) && mayNightshiftRestart(code, prohibition)) return undefined;

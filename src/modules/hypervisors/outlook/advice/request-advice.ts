@@ -21,7 +21,8 @@ export function adviseOnRemovableCause(
     return undefined;
   const advice = adviseOnRemovalRequest(request, server.cause.code);
   const [command = ''] = describeRequest(cause, server.id)?.commands ?? [];
-  return advice && { ...advice, actions: [{ label: `The owner of ${server.name} can run`, command }] };
+  const label = request.entry.isOverdue ? 'To do that yourself' : `The owner of ${server.name} can run`;
+  return advice && { ...advice, actions: [{ label, command }] };
 }
 
 /** Says who can remove the cause, whether they have been asked, and which setting would make that unnecessary. */
@@ -46,6 +47,11 @@ export function adviseOnRemovalRequest(
     return advise(
       'operator',
       `Mail to the owner, ${email}, was refused or has bounced, so find somebody who can ${task}.`,
+    );
+  if (entry.isOverdue)
+    return advise(
+      'operator',
+      `The owner, ${email}, has not acted in time, and Nightshift will not. An operator must contact the owner, or ${task}.`,
     );
   if (delivery.kind !== 'delivered')
     return advise('owner', `Nightshift is asking the owner, ${email}, to ${task}.`);

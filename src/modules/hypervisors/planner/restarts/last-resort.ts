@@ -7,7 +7,7 @@ import type { Server } from '../../../openstack/fleet/cloud.ts';
 import type { Reason } from '../../names/reason.ts';
 import type { RestartProhibition } from '../../names/restart-prohibition.ts';
 import { whyUnsafeToRestart } from '../../notices/restart-dates/restart-notices.ts';
-import { byNotice, decideDrain } from '../../obstacles/servers/drain-policy.ts';
+import { byNotice, decideDrain, mayUnpauseBriefly } from '../../obstacles/servers/drain-policy.ts';
 import type { DrainCheckInput, LastResort } from '../reboot-plan.ts';
 
 export type RestartInput = Pick<
@@ -62,6 +62,15 @@ export function withBlockingServersRestarted(
   // `agreed` lists the servers that a drain may stop. A notice stands in for consent, but never replaces a real one.
   const agreed = { ...byNotice(restarted), ...policy.agreed };
   return { ...input, policy: { ...policy, agreed } };
+}
+
+/** Returns the planner's input with a drain policy that counts on unpausing the forgotten paused servers for a moment. */
+export function withPausedServersMovable(input: DrainCheckInput): DrainCheckInput {
+  const { fleet, policy } = input;
+  const toUnpause = fleet.servers
+    .filter((server) => mayUnpauseBriefly(server, policy) && mayPlanLastResort(input, server.hypervisor))
+    .map(({ id }) => id);
+  return toUnpause.length === 0 ? input : { ...input, policy: { ...policy, toUnpause } };
 }
 
 /** Returns the servers to restart on a blocked hypervisor: all that cannot leave, unless that is prohibited. */

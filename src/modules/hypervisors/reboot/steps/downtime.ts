@@ -21,6 +21,7 @@ export interface Downtime extends RebootWork {
   readonly before: RebootBaseline;
   /** The servers that may be stopped, because their owners have agreed or were notified. */
   readonly agreed: Agreements | undefined;
+  readonly unpauses: ReadyToDrain['unpauses'];
   /** The hypervisors that are still to be drained. Servers go there last. */
   readonly avoid: readonly string[];
   readonly drain: Drain;
@@ -56,6 +57,7 @@ export function beginDowntime({ ctx, name }: RebootWork, check: ReadyToDrain): D
     name,
     before,
     agreed,
+    unpauses: check.unpauses,
     avoid,
     drain,
     touched,

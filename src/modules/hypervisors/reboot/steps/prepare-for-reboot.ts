@@ -1,9 +1,10 @@
 /** The drain of a disabled hypervisor, and what has to be paused for its reboot. All of it can still be undone. */
 
+import { unpauseBriefly } from '../../drain/stop-and-start/steps/unpause-briefly.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
 import { pauseOtherSystems } from '../hold-off/steps/pause-other-systems.ts';
-import { type Downtime, whyTooLateToReboot } from './downtime.ts';
+import { type Downtime, whyBreakerForbids, whyTooLateToReboot } from './downtime.ts';
 import { makeRoomForDrain } from './make-room.ts';
 import { confirmRebootIsPossible } from './readiness/confirm-reboot.ts';
 
@@ -11,6 +12,7 @@ type Preparation = (downtime: Downtime) => Promise<Reason<ObstacleCode> | undefi
 
 /** Everything that comes before the update and the shutdowns. The harmless steps come first. */
 const PREPARATIONS: readonly Preparation[] = [
+  unpauseForgottenServers,
   makeRoomForDrain,
   migrateServers,
   pauseSystems,
@@ -22,6 +24,19 @@ export async function prepareForReboot(downtime: Downtime): Promise<Reason<Obsta
   for (const prepare of PREPARATIONS) {
     const obstacle = await prepare(downtime);
     if (obstacle !== undefined) return obstacle;
+  }
+  return undefined;
+}
+
+async function unpauseForgottenServers(downtime: Downtime): Promise<Reason<ObstacleCode> | undefined> {
+  const { ctx, name: hypervisor, unpauses = [] } = downtime;
+  for (const server of unpauses) {
+    const why = await unpauseBriefly(
+      ctx,
+      { ...server, hypervisor },
+      async (scope) => whyTooLateToReboot(downtime, scope.now()) ?? whyBreakerForbids(downtime, scope),
+    );
+    if (why !== undefined) return asReason('drain-stopped', why);
   }
   return undefined;
 }

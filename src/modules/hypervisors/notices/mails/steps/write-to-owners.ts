@@ -66,7 +66,8 @@ function withoutReplacedWithdrawals(news: readonly EntryToMail[]): readonly Entr
   const announced = new Set(
     news.filter((one) => isMailed(one) && isPlannedEntry(one.entry)).map(({ entry }) => entry.server.id),
   );
-  const isWithdrawal = ({ kind }: ListEntry): boolean => kind === 'postponed' || kind === 'called-off';
+  const isWithdrawal = ({ kind }: ListEntry): boolean =>
+    ['postponed', 'called-off', 'unpause-over'].includes(kind);
   return news.filter(({ entry }) => !(isWithdrawal(entry) && announced.has(entry.server.id)));
 }
 

@@ -41,6 +41,8 @@ export async function judgeOpenNotice(
       (occasion.isUnneeded && occasion.hypervisor === hypervisor) || server.hypervisor !== hypervisor,
   };
   const kind = judgeUnusedNotice(notice, work, facts, now);
+  if (kind === 'unpause-over')
+    return { kind, isMoved: (server.status === 'PAUSED' && server.hypervisor !== hypervisor) || undefined };
   if (kind !== undefined) return { kind, isOff: server.status === 'SHUTOFF' || undefined };
 
   const correction = await findCorrection(ctx, scope, records);

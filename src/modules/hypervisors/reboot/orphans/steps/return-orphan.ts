@@ -11,6 +11,7 @@ import type { Context } from '../../../../../core/context.ts';
 import { ORPHANS } from '../../../../../core/engine/runs/orphan.ts';
 import { describeOrphanedChange } from '../../../../../core/orphans/describe-orphans.ts';
 import { startAllAgain } from '../../../drain/stop-and-start/steps/start-again.ts';
+import { pauseAgain } from '../../../drain/stop-and-start/steps/unpause-briefly.ts';
 import { assertServersUnharmed } from '../../../machine/compute-service/steps/assert-unharmed.ts';
 import { enableInNova } from '../../../machine/compute-service/steps/disable-and-enable.ts';
 import { RolePrecautions } from '../../../machine/roles/steps/role-precautions.ts';
@@ -50,6 +51,9 @@ export async function returnOrphan(jobCtx: Context<unknown>, name: string): Prom
       headline: `${name} would be checked and returned to service.`,
       sections: [{ key: 'orphans', title: 'Changes to undo', items }],
     });
+
+  for (const { hold: change } of orphans)
+    if (change.kind === 'unpaused server') await pauseAgain(ctx, { ...change, hypervisor: name });
 
   const sections = [{ key: 'orphans', title: 'Changes that were undone', items }];
   if (state.kind !== 'drained') {
@@ -158,7 +162,8 @@ async function restoreRoles(
 
 async function undoOrphan(ctx: Ctx, { hypervisor, hold: change, run }: OrphanedChange): Promise<void> {
   switch (change.kind) {
-    // Roles are restored first, and the hypervisor is enabled last.
+    // Pauses and roles are restored first, and the hypervisor is enabled last.
+    case 'unpaused server':
     case 'role':
     case 'disabled':
       return;

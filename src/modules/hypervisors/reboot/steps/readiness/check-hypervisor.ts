@@ -7,6 +7,7 @@ import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { Fleet } from '../../../../openstack/fleet/cloud.ts';
 import type { ObstacleCode } from '../../../names/obstacle.ts';
 import { loadReason } from '../../../names/reason.ts';
+import { readUnusedNotices } from '../../../notices/steps/read-notices.ts';
 import {
   type Agreements,
   byNotice,
@@ -152,6 +153,7 @@ async function examineHypervisor(
     kind: 'ready',
     before: await readBaseline(work, scope, { need, planned, errors, exclusions }),
     agreed: planned.restarts === undefined ? agreed : byNotice(planned.restarts),
+    unpauses: planned.unpauses,
     avoid: ctx.options.wait ? room.avoid : undefined,
   };
 }
@@ -172,7 +174,7 @@ async function readRoomRules({ ctx, name }: RebootWork, scope: StepScope) {
   return { makeRoom: isParallelDrain ? 0 : makeRoom, avoid };
 }
 
-/** Undefined unless a campaign has already announced restarts (the last resort) on this hypervisor. */
+/** Undefined unless a campaign has already announced the last resort on this hypervisor. */
 async function readAnnouncedRestarts(
   { ctx, name }: RebootWork,
   scope: StepScope,
@@ -181,8 +183,12 @@ async function readAnnouncedRestarts(
   const { owners, wait } = ctx.options;
   const servers = fleet.servers.filter(({ hypervisor }) => hypervisor === name);
   const lastResort = wait ? undefined : await readLastResort(ctx, scope, { owners, servers });
-  if (lastResort === undefined || Object.keys(lastResort.statuses).length === 0) return undefined;
-  return { ...lastResort, announcedOn: name };
+  if (lastResort === undefined) return undefined;
+  const paused = servers.filter(({ wasMovedWhilePaused }) => wasMovedWhilePaused).map(({ id }) => id);
+  const notices = Object.values(await readUnusedNotices(scope, paused));
+  const isAnnounced =
+    Object.keys(lastResort.statuses).length > 0 || notices.some(({ entry }) => entry?.kind === 'unpause');
+  return isAnnounced ? { ...lastResort, announcedOn: name } : undefined;
 }
 
 /** A server that can be live-migrated by now, for example because it has been unlocked, is not stopped. */

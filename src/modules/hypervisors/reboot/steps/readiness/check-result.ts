@@ -4,6 +4,7 @@ import type { ObstacleCode } from '../../../names/obstacle.ts';
 import { loadReason, type Reason, type StoredReason, storeReason } from '../../../names/reason.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import type { Agreements } from '../../../obstacles/servers/drain-policy.ts';
+import type { PlannedReboot } from '../../../planner/reboot-plan.ts';
 import type { RebootBaseline } from '../../boot-checks/steps/reboot-baseline.ts';
 
 export type ReadyToDrain = {
@@ -11,6 +12,8 @@ export type ReadyToDrain = {
   readonly before: RebootBaseline;
   /** The servers that may be stopped, because their owners have agreed or were notified. */
   readonly agreed?: Agreements | undefined;
+  /** The paused servers that have to run for a moment before they can move. */
+  readonly unpauses?: PlannedReboot['unpauses'];
   /** Set by a run that has waited: the hypervisors that are still to be drained by now. */
   readonly avoid?: readonly string[] | undefined;
 };
@@ -51,7 +54,13 @@ type Stored =
 export function storeCheck(check: HypervisorCheck): Stored {
   switch (check.kind) {
     case 'ready':
-      return { go: true, before: check.before, agreed: check.agreed, avoid: check.avoid };
+      return {
+        go: true,
+        before: check.before,
+        agreed: check.agreed,
+        unpauses: check.unpauses,
+        avoid: check.avoid,
+      };
     case 'must-wait': {
       const { why, need, before, usesSelectedSnapshot } = check;
       return { go: 'waits', why, need, before, usesSelectedSnapshot };

@@ -6,9 +6,9 @@ import type { Server } from '../../../../openstack/fleet/cloud.ts';
 import { responsibleOwners } from '../../../../openstack/owners/steps/responsible-owners.ts';
 import { type EntryToMail, listServer } from '../../../notices/mails/steps/entry-to-mail.ts';
 import type { AnnouncedWork } from '../../../notices/outcomes/judge-outcome.ts';
-import { unexpiredNotice } from '../../../notices/owner-notices.ts';
+import { findFittingNotice, hasMissedOwner } from '../../../notices/owner-notices.ts';
 import { readUnusedNotices } from '../../../notices/steps/read-notices.ts';
-import { type DrainPolicy, decideDrain } from '../../../obstacles/servers/drain-policy.ts';
+import { type DrainPolicy, decideDrain, mayUnpauseBriefly } from '../../../obstacles/servers/drain-policy.ts';
 import type { OwnerSettings } from '../../../options/owner-options.ts';
 import { policyOfPlan, type RebootPlan, serversToNotify } from '../../../planner/reboot-plan.ts';
 
@@ -34,23 +34,32 @@ export async function findInterruptions(
     work,
   }: { readonly ids: readonly string[]; readonly policy: DrainPolicy; readonly work: AnnouncedWork['kind'] },
 ): Promise<EntryToMail[]> {
+  if (ids.length === 0) return [];
   const now = scope.now().getTime();
   const notices = await readUnusedNotices(scope, ids);
-  const needsNotice = (id: string): boolean => {
-    const notice = unexpiredNotice(notices, id, { now });
-    return notice === undefined || notice.delivery.kind === 'undelivered';
+  const needsNotice = (server: Server): boolean => {
+    const notice = findFittingNotice(notices, server, now);
+    return notice === undefined || hasMissedOwner(notice);
   };
-  const unnotified = new Set(ids.filter(needsNotice));
-  if (unnotified.size === 0) return [];
-  const servers = (await ctx.cloud.trackedFleet()).servers.filter(({ id }) => unnotified.has(id));
+  const wanted = new Set(ids);
+  const servers = (await ctx.cloud.trackedFleet()).servers.filter(
+    (server) => wanted.has(server.id) && needsNotice(server),
+  );
   const owners = await responsibleOwners(ctx, scope, servers);
   const from = now + (ctx.options.owners?.noticeHours ?? 0) * HOUR_MS;
   return servers.flatMap((server): EntryToMail[] => {
-    const { does } = decideDrain(server, policy);
-    if (does !== 'stop' && does !== 'cold') return [];
-    const entry = { kind: does === 'stop' ? 'stop' : 'cold-move', server: listServer(server), from } as const;
+    const kind = chooseNoticeKind(server, policy);
+    if (kind === undefined) return [];
+    const entry = { kind, server: listServer(server), from };
     return [{ entry, owner: owners[server.id], work: { kind: work, hypervisor: server.hypervisor } }];
   });
+}
+
+function chooseNoticeKind(server: Server, policy: DrainPolicy): 'stop' | 'cold-move' | 'unpause' | undefined {
+  if (mayUnpauseBriefly(server, policy)) return 'unpause';
+  const { does } = decideDrain(server, policy);
+  if (does === 'cold') return 'cold-move';
+  return does === 'stop' ? does : undefined;
 }
 
 export function announcesMoves({ options }: NoticeContext, { order }: RebootPlan): boolean {

@@ -1,8 +1,10 @@
 /** Finds the owners who can remove an obstacle of a plan, and are due to be asked. For use inside a step. */
 import { DAY_MS, HOUR_MS } from '../../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Server } from '../../../../openstack/fleet/cloud.ts';
 import { responsibleOwners } from '../../../../openstack/owners/steps/responsible-owners.ts';
+import type { EntryOf } from '../../../names/list-entry.ts';
 import type { ServerCause } from '../../../names/server-cause.ts';
 import { type EntryToMail, listServer } from '../../../notices/mails/steps/entry-to-mail.ts';
 import { findRemovableCause, needsShutdown } from '../../../obstacles/servers/owner-requests.ts';
@@ -72,16 +74,34 @@ export async function findRequests(
     toAsk.map(({ server }) => server),
   );
   const urgencies = await readUrgencies(ctx, scope, plan.deadline);
+  const news = await scope.table(OWNER_NEWS).all();
   return toAsk.map(({ server, hypervisor, cause, isLookupOnly }) => {
-    const dueAt = urgencies[hypervisor]?.dueAt;
-    const by = dueAt === undefined ? undefined : Math.max(now + DAY_MS, dueAt - RESERVE_MS);
+    const last = news.get(newsKey('request', server.id));
+    const earlier =
+      last?.entry.kind === 'request' && last.entry.cause === cause && !last.isUnsent ? last.entry : undefined;
+    const date = chooseRequestDate(urgencies[hypervisor]?.dueAt, earlier, now);
     return {
-      entry: { kind: 'request', server: listServer(server), cause, by },
+      entry: { kind: 'request', server: listServer(server), cause, ...date },
       owner: owners[server.id],
       work: { kind: 'reboot', hypervisor },
       isUnsent: isLookupOnly,
     };
   });
+}
+
+type RequestDate = Pick<EntryOf<'request'>, 'by' | 'isOverdue'>;
+
+/** An owner who has let her date pass gets no new one, because nothing would happen on that day either. */
+function chooseRequestDate(
+  dueAt: EpochMs | undefined,
+  earlier: RequestDate | undefined,
+  now: EpochMs,
+): RequestDate {
+  if (dueAt === undefined) return {};
+  const hasHadDate = earlier?.isOverdue === true || earlier?.by !== undefined;
+  const by = dueAt - RESERVE_MS;
+  if (by >= now + DAY_MS) return { by };
+  return hasHadDate || dueAt <= now ? { isOverdue: true } : { by: now + DAY_MS };
 }
 
 /** Whether the same request has reached the owner so recently that no reminder is due. */

@@ -1,0 +1,73 @@
+/** A forgotten paused server over several rounds, on a QEMU that loses it in a second migration. */
+import { expect, it, onTestFinished } from 'vitest';
+import { OPERATOR, openPatchSite, smallFleet } from '../../../support/campaigns/patch-site.ts';
+
+const OWNER = 'ann@alpha.example';
+
+/** The first round has moved the paused server. */
+async function openAfterOneRound(pausedBy?: string) {
+  const options = { limit: 9, owners: { ask: true, otherwise: 'restart' } };
+  const site = await openPatchSite(smallFleet({ hypervisors: 2, each: 1 }), options, {
+    clients: { patchWithin: '14d' },
+  });
+  onTestFinished(site.close);
+  const { world } = site;
+  const nap = Object.assign(world.server('hv1-s1')!, { vmState: 'paused', power: 3 });
+  nap.metadata['nightshift:owner'] = OWNER;
+  const project = pausedBy ?? nap.projectId;
+  world.state.actions!.push({
+    server: nap.id,
+    action: 'pause',
+    request: 'req-1',
+    user: 'kim',
+    project,
+    at: world.now,
+  });
+  await site.passDays(1);
+  return {
+    ...site,
+    nap,
+    mailsTo: async (address: string) => (await site.mails()).filter(({ to }) => to.includes(address)),
+    async passRound(kernel: string, days: number) {
+      for (const host of Object.values(world.state.hypervisors)) host.kernels = [...host.kernels, kernel];
+      await site.passDays(days);
+    },
+  };
+}
+
+it('moves the server in every round, leaves it paused, and tells its owner before and after', async () => {
+  const site = await openAfterOneRound();
+
+  for (const kernel of ['6.1.0-98-amd64', '6.1.0-99-amd64']) {
+    await site.passRound(kernel, 3);
+    expect([site.patched().size, site.nap.vmState]).toEqual([2, 'paused']);
+  }
+
+  const round = [
+    expect.stringContaining('will be unpaused for a moment'),
+    'Your server hv1-s1 was moved, and is paused as before',
+  ];
+  expect((await site.mailsTo(OWNER)).map(({ subject }) => subject)).toEqual([...round, ...round]);
+});
+
+it('leaves a server that an administrator has paused to the operators, and does not ask its owner to unpause it', async () => {
+  const site = await openAfterOneRound('admin');
+
+  await site.passRound('6.1.0-98-amd64', 3);
+
+  expect([site.patched().size, await site.mailsTo(OWNER)]).toEqual([1, []]);
+  expect((await site.mailsTo(OPERATOR)).map(({ text }) => text).join()).toContain('an operator must decide');
+});
+
+it('gives the owner of a locked server one date, and then tells the operators to act', async () => {
+  const site = await openAfterOneRound();
+  site.nap.locked = true;
+
+  await site.passRound('6.1.0-98-amd64', 9);
+
+  expect((await site.mailsTo(OWNER)).map(({ subject }) => subject)).toEqual([
+    'Your server hv1-s1 needs your attention by Tue 19 Jan 2027',
+    'Your server hv1-s1 needs your attention',
+  ]);
+  expect((await site.mailsTo(OPERATOR)).at(-1)?.text).toContain('An operator must contact the owner');
+});

@@ -6,7 +6,7 @@ import { type Exclusions, whyExcluded } from '../hypervisors/planner/exclusions.
 import { createStartRules, type StartLimits } from '../hypervisors/planner/start-limits.ts';
 import { applyStartRules } from '../hypervisors/planner/start-rules.ts';
 import { byUrgency, type Urgencies } from '../hypervisors/planner/urgency.ts';
-import { kernelToBoot, type RebootNeed } from '../hypervisors/tables/reboot-need.ts';
+import { type RebootNeed, updateOf } from '../hypervisors/tables/reboot-need.ts';
 import type { Fleet } from '../openstack/fleet/cloud.ts';
 import { domainsOf } from '../openstack/fleet/failure-domains.ts';
 import { kindOf } from '../openstack/fleet/host-kinds.ts';
@@ -38,7 +38,7 @@ export function rebootCandidates({
     const need = needs[name];
     const obstacles = findHostReasons({ rules, need, aggregates, disabled, isServiceDown: !up, armed: true });
     if (obstacles.length > 0 || need?.need !== 'yes') return false;
-    return whyExcluded(exclusions, { name, kernel: kernelToBoot(need), kind: kindOf(host) }) === undefined;
+    return whyExcluded(exclusions, { name, ...updateOf(need), kind: kindOf(host) }) === undefined;
   });
   const startRules = createStartRules(
     { fleet, needs, lost: [], exclusions, startLimits },

@@ -24,6 +24,8 @@ export interface MachineNeed {
   readonly signs?: readonly string[];
   /** The kernel that the update would install. */
   readonly kernel?: string;
+/** The versions of drivers and microcode that the next boot would then bring. */
+readonly versions?: readonly string[];
   /** Why it must not get the update or the reboot that it needs. */
   readonly obstacle?: string;
   readonly oldLists?: OldLists;
@@ -43,7 +45,7 @@ export interface ClusterState {
 /** The next action on a machine. With `offer`, commands on other hosts provide packages, which it installs by itself. */
 export type MachineAction = { readonly name: string; readonly why: string } & (
   | { readonly act: 'offer' }
-  | { readonly act: 'update'; readonly kernel?: string }
+  | { readonly act: 'update'; readonly kernel?: string; readonly versions?: readonly string[] }
   | { readonly act: 'reboot'; readonly bootId: string; readonly signs?: readonly string[] }
   | { readonly act: 'restart'; readonly units: readonly SystemdUnit[] }
 );
@@ -119,8 +121,8 @@ export function planRolling(
  * Returns undefined if the machine needs nothing.
  */
 export function planNextAction(observed: ClusterState, name: string): MachineAction | undefined {
-  const { needs, why, signs, kernel, bootId = '' } = observed.needs[name]!;
-  if (needs === 'update') return { name, act: 'update', why, kernel };
+  const { needs, why, signs, kernel, versions, bootId = '' } = observed.needs[name]!;
+  if (needs === 'update') return { name, act: 'update', why, kernel, versions };
   if (needs === 'reboot') return { name, act: 'reboot', why, bootId, signs };
   return planRestart(observed, name);
 }

@@ -9,9 +9,10 @@ import { resetCommand } from '../../../core/breakers/breakers.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
 import { ALL_REBOOTS } from '../names/breakers.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
+import { hasUpdate } from '../names/update.ts';
 import type { LostServer, Suspect, WatchedServer } from '../tables/watched-servers.ts';
 import { isHostFailure } from '../tables/watched-servers.ts';
-import { kernelBreaker } from './breakers/reboot-breakers.ts';
+import { updateBreaker } from './breakers/reboot-breakers.ts';
 import type { MachineCrash, MachineSilence } from './crashed-machines/crashes.ts';
 import { crashSection, describeCrashes } from './crashed-machines/describe-crashes.ts';
 import { silenceSection } from './crashed-machines/describe-silences.ts';
@@ -82,8 +83,8 @@ export function reviewSections(review: ServerReview | undefined): ReportSection[
 
 function describeOpenedBreakers({ lost, crashes = [] }: ServerReview): ReportItem[] {
   const stopsAllReboots = lost.some((loss) => loss.isBlamed && !isHostFailure(loss) && !loss.isTolerated);
-  const kernels = [...lost, ...crashes].flatMap(({ isBlamed, kernel }) => (isBlamed && kernel) || []);
-  const breakers = [...(stopsAllReboots ? [ALL_REBOOTS] : []), ...new Set(kernels.map(kernelBreaker))];
+  const updates = [...lost, ...crashes].filter(({ isBlamed }) => isBlamed).filter(hasUpdate);
+  const breakers = [...(stopsAllReboots ? [ALL_REBOOTS] : []), ...new Set(updates.map(updateBreaker))];
   if (breakers.length === 0) return [];
   const names = formatList(breakers.map((name) => `"${name}"`));
   const actions = breakers.map((name) => ({

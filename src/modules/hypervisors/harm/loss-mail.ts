@@ -7,10 +7,11 @@ import { type MailSite, operatorMail } from '../../../core/reports/operator-mail
 import type { ReportItem } from '../../../core/reports/report.ts';
 import { ALL_REBOOTS } from '../names/breakers.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
+import { hasUpdate } from '../names/update.ts';
 import { enableCommand } from '../tables/disable-reason.ts';
 import type { LostServer } from '../tables/watched-servers.ts';
 import { isHostFailure } from '../tables/watched-servers.ts';
-import { kernelBreaker } from './breakers/reboot-breakers.ts';
+import { listAccused, updateBreaker } from './breakers/reboot-breakers.ts';
 import { lossSection, MAX_NAMED, nameHarm, type OwnersOfLosses } from './lost-servers/describe-losses.ts';
 
 interface Alarm {
@@ -89,9 +90,9 @@ function adviseOnHost(
 }
 
 function adviseOnBreakers(blamed: readonly LostServer[]): ReportItem {
-  const kernelResets = [...new Set(blamed.flatMap(({ kernel }) => kernel ?? []))].map((kernel) => ({
-    label: `If kernel ${kernel} was not the cause, also run`,
-    command: resetCommand(kernelBreaker(kernel)),
+  const kernelResets = [...new Set(blamed.filter(hasUpdate).map(updateBreaker))].map((breaker) => ({
+    label: `If ${formatList(listAccused(breaker))} was not the cause, also run`,
+    command: resetCommand(breaker),
   }));
   const resume = { label: 'To continue, run', command: resetCommand(ALL_REBOOTS) };
   return { text: 'Reboots and defragmentation are stopped.', actions: [resume, ...kernelResets] };

@@ -1,10 +1,11 @@
 /** Exclusions from rebooting: claims by people, open breakers and reboots known to be futile. */
 
 import { type EpochMs, toIso } from '../../../common/time/instant.ts';
-import { type Breakers, isOpenFor, whyOpen } from '../../../core/breakers/breakers.ts';
-import { kernelBreaker } from '../harm/breakers/reboot-breakers.ts';
+import { type Breakers, whyOpen } from '../../../core/breakers/breakers.ts';
+import { findUpdateStop } from '../harm/breakers/reboot-breakers.ts';
 import { ALL_REBOOTS } from '../names/breakers.ts';
 import type { Reason } from '../names/reason.ts';
+import { type Update } from '../names/update.ts';
 import { type Claims, currentClaim } from '../tables/claims.ts';
 import type { FutileReboot } from '../tables/futile-reboots.ts';
 import type { RebootRecords } from '../tables/reboots.ts';
@@ -23,38 +24,34 @@ export interface Exclusions {
   readonly futileReboots: Readonly<Record<string, FutileReboot>>;
 }
 
-/** Why this hypervisor must not be rebooted into `kernel`, regardless of its guests; undefined when it may be. */
+/** Why this hypervisor must not be rebooted into this update, regardless of its guests; undefined when it may be. */
 export function whyExcluded(
   exclusions: Exclusions,
-  {
-    name,
-    kernel,
-    kind,
-  }: { readonly name: string; readonly kernel?: string | undefined; readonly kind?: string },
+  { name, kernel, brings, kind }: Partial<Update> & { readonly name: string; readonly kind?: string },
 ): Reason | undefined {
   const claim = currentClaim(exclusions.claims, name, exclusions.now);
   if (claim !== undefined)
     return { code: 'claimed', facts: { by: claim.by, until: toIso(claim.until), reason: claim.reason } };
-  return kernel === undefined ? undefined : whyBreakerIsOpen(exclusions, kernelBreaker(kernel), kind);
+  return kernel === undefined
+    ? undefined
+    : whyBreakerIsOpen(exclusions, findUpdateStop(exclusions.breakers, { kernel, brings }, kind));
 }
 
-/** The breaker that keeps a hypervisor of this kind from an unattended reboot into `kernel`, if any. */
+/** The breaker that keeps a hypervisor of this kind from an unattended reboot into this update, if any. */
 export function whyStopped(
   exclusions: Pick<Exclusions, 'breakers'>,
-  { kernel, kind }: { readonly kernel: string; readonly kind: string | undefined },
+  { kind, ...update }: Update & { readonly kind: string | undefined },
 ): Reason<'breaker-open'> | undefined {
-  return (
-    whyBreakerIsOpen(exclusions, kernelBreaker(kernel), kind) ?? whyBreakerIsOpen(exclusions, ALL_REBOOTS)
-  );
+  return whyBreakerIsOpen(exclusions, findUpdateStop(exclusions.breakers, update, kind) ?? ALL_REBOOTS);
 }
 
 function whyBreakerIsOpen(
   { breakers }: Pick<Exclusions, 'breakers'>,
-  name: string,
-  kind?: string,
+  name: string | undefined,
 ): Reason<'breaker-open'> | undefined {
+  if (name === undefined) return undefined;
   const breaker = breakers[name];
-  if (!isOpenFor(breaker, kind)) return undefined;
+  if (breaker?.state !== 'open') return undefined;
   const { since, why, causes } = breaker;
   return {
     code: 'breaker-open',

@@ -18,7 +18,7 @@ import { ownPreferenceOf } from '../obstacles/servers/drain-preference.ts';
 import { isUnchecked } from '../obstacles/unchecked.ts';
 import { currentClaim } from '../tables/claims.ts';
 import { whyFutile } from '../tables/futile-reboots.ts';
-import { kernelToBoot } from '../tables/reboot-need.ts';
+import { updateOf } from '../tables/reboot-need.ts';
 import { isReserved } from '../tables/reservations.ts';
 import { whyServersBlock } from './blocking-servers.ts';
 import { whyExcluded } from './exclusions.ts';
@@ -46,10 +46,10 @@ export function whyLeftOut(
     disabled: isDisabledForUs ? undefined : disabled,
     isServiceDown: !up,
   });
-  const kernel = need !== undefined && need.need !== 'unclear' ? kernelToBoot(need) : undefined;
+  const update = need !== undefined && need.need !== 'unclear' ? updateOf(need) : undefined;
   return (
     hostReason ??
-    whyExcluded(exclusions, { name, kernel, kind: kindOf(hypervisor) }) ??
+    whyExcluded(exclusions, { name, ...update, kind: kindOf(hypervisor) }) ??
     whyFutile(exclusions.futileReboots[name], need) ??
     whyNotAwaited(input, servers) ??
     whyServersAreUnlocated(fleet) ??

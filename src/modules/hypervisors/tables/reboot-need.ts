@@ -1,6 +1,7 @@
 /** Whether a hypervisor needs a reboot, as journals and tables store the answer. */
 
 import type { RoleAssessment } from '../names/roles.ts';
+import { type BootChange, type Update } from '../names/update.ts';
 import type { UpdateStatus } from './updates.ts';
 
 export type RebootNeed = KnownNeed | UnclearNeed;
@@ -19,6 +20,8 @@ export type KnownNeed = RoleAssessment & {
   readonly next: string;
   /** Set if the host is updated before its reboot: the kernel that is expected to boot then. */
   readonly kernelAfterUpdate?: string;
+  /** What the reboot brings besides its kernel, if that is known. */
+  readonly brings?: BootChange | undefined;
   /** The pending updates. They are absent in records of earlier releases. */
   readonly updates?: UpdateStatus;
   readonly oldLists?: OldLists;
@@ -70,6 +73,10 @@ export const SITE_UPDATE_SIGN = 'update';
 /** The kernel that the hypervisor is expected to run after its reboot. */
 export function kernelToBoot({ kernelAfterUpdate, next }: KnownNeed): string {
   return kernelAfterUpdate ?? next;
+}
+
+export function updateOf(need: KnownNeed): Update {
+  return { kernel: kernelToBoot(need), brings: need.brings };
 }
 
 /** Whether the update before the reboot will replace the kernel that boots next. */

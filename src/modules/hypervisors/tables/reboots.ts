@@ -5,6 +5,7 @@ import { HOUR_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { defineConvertedTable } from '../../../core/engine/table-name.ts';
 import type { OutcomeCode, Reason } from '../names/reason.ts';
+import { type Update } from '../names/update.ts';
 import { type StartedVerdict, Verdict } from '../names/verdict.ts';
 import type { RebootNeed } from './reboot-need.ts';
 
@@ -26,7 +27,8 @@ export type RebootRecord = {
   readonly reason?: Reason<OutcomeCode>;
   /** The kernel that was expected to boot. */
   readonly kernel: string;
-  /** The run has failed before it installed or booted `kernel`, which is therefore not to blame. */
+  readonly brings?: Update['brings'];
+  /** The run has failed before it installed or booted `kernel`, which is therefore not to blame. This is no stage of a trial. */
   readonly isKernelUntried?: true;
   /** Servers were shut down for the reboot that has failed. */
   readonly hasStoppedServers?: true | undefined;

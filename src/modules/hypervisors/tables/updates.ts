@@ -1,5 +1,6 @@
 /** What is stored about the updates of hypervisors. */
 import { defineTable } from '../../../core/engine/table-name.ts';
+import { type BootVersions } from '../names/update.ts';
 
 /** The packages whose update takes effect only after a drain. */
 export type PackageRole = 'kernel' | 'qemu' | 'libvirt' | 'microcode';
@@ -52,6 +53,8 @@ export type UpdatedHost = {
   readonly run: string;
   /** The kernel that the update has made the next one. */
   readonly kernel: string;
+  /** Absent unless Nightshift has chosen the packages. */
+  readonly versions?: BootVersions | undefined;
 };
 
 /**

@@ -1,7 +1,9 @@
 /** What is stored to notice that a machine has crashed after Nightshift rebooted it. */
 
+import { DAY_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { defineConvertedTable } from '../../../core/engine/table-name.ts';
+import { type Update } from '../names/update.ts';
 import { LOSS_INSTANTS, type NoticedLoss } from './watched-servers.ts';
 
 /**
@@ -38,9 +40,8 @@ export type WatchedMachine = {
 
 export type WatchedMachines = Readonly<Record<string, WatchedMachine>>;
 
-export type WatchedBoot = {
+export type WatchedBoot = Update & {
   readonly kind: 'hypervisor' | 'controller';
-  readonly kernel: string;
   /** When it passed its checks. */
   readonly since: EpochMs;
   readonly run: string;
@@ -61,10 +62,19 @@ export type WatchedBoot = {
   readonly endedAt?: EpochMs;
 };
 
-/** What the rings demanded of its kernel when the hypervisor was rebooted. */
+/** For this long after a reboot, harm on the machine is put down to its update. */
+export const RECENT_REBOOT_MS = 7 * DAY_MS;
+
+export function isWatched(boot: WatchedBoot | undefined, now: EpochMs): boot is WatchedBoot {
+  return boot !== undefined && boot.endedAt === undefined && now - boot.since < RECENT_REBOOT_MS;
+}
+
+/** What the rings demanded of its update when the hypervisor was rebooted. */
 export type Trial = {
   /** With `perKind`: only hosts of this kind count. */
   readonly kind?: string | undefined;
+  /** So many hosts of any kind make up the first ring, unless that is the kind's own. Absent in rows of earlier releases. */
+  readonly firstRing?: number | 'of its kind';
   /** So many hosts must pass their checks. */
   readonly hosts: number;
   /** One of them must have living guests for this long. */

@@ -2,6 +2,7 @@
 
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { defineConvertedTable } from '../../../core/engine/table-name.ts';
+import { type Update } from '../names/update.ts';
 import { SIGN_INSTANTS, type SignCheck, type Suspicion } from './signs-of-life.ts';
 
 export const LOSS_INSTANTS = {
@@ -69,6 +70,7 @@ export type LostServer = Omit<WatchedServer, 'work'> & {
   readonly isBlamed: boolean;
   /** The kernel of its hypervisor, if Nightshift has recently rebooted that. */
   readonly kernel?: string;
+  readonly brings?: Update['brings'];
   /** It has died again with a hypervisor that keeps crashing. */
   readonly isRecurring?: true | undefined;
   /** Only Nova's record is in ERROR: libvirt has shown the guest on its source alone, and no sign of life was missing. */
@@ -80,10 +82,11 @@ export type LostServer = Omit<WatchedServer, 'work'> & {
   readonly fate?: 'down' | 'settled' | undefined;
 };
 
-/** `untriedKernel` is that of the target. Nova may have failed before it chose one. */
+/** `untriedKernel` and `brings` are the target's update, if that was on trial. Nova may have failed before it chose one. */
 export type FailedMove = {
   readonly target?: string | undefined;
   readonly untriedKernel?: string | undefined;
+  readonly brings?: Update['brings'];
 };
 
 export type NoticedLoss = Omit<LostServer, 'isBlamed'>;

@@ -3,7 +3,7 @@
 import { formatCount } from '../../../common/format.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
-import { whyKernelIsStopped } from '../../hypervisors/harm/breakers/steps/stopped-kernels.ts';
+import { whyInstallIsStopped } from '../../hypervisors/harm/breakers/steps/stopped-kernels.ts';
 import {
   controllerSettings,
   foreseeControllerUpdate,
@@ -14,6 +14,7 @@ import { whyNotWithoutDrain } from '../../hypervisors/reboot/steps/controllers/r
 import { examineMachines } from '../../hypervisors/reboot/steps/readiness/readiness.ts';
 import type { KnownNeed, RebootNeed } from '../../hypervisors/tables/reboot-need.ts';
 import { findLeftOut } from '../../hypervisors/updates/install/left-out.ts';
+import { findBootVersions } from '../../hypervisors/updates/patched/boot-versions.ts';
 import { describeUpdates } from '../../hypervisors/updates/patched/describe-updates.ts';
 import { findOldLists } from '../../hypervisors/updates/patched/old-lists.ts';
 import type { RollSettings } from '../roll-options.ts';
@@ -89,12 +90,14 @@ async function findUpdate(
   if (pending?.kind === 'unknown') return { needs: 'unclear', why: pending.why };
   if (pending !== undefined && pending.updates.length > 0) {
     const kernel = pending.updates.findLast((one) => one.kernel !== undefined)?.kernel;
+    const { added } = findBootVersions(pending.packages, pending.updates);
+    const versions = added.length > 0 ? added : undefined;
     return {
       needs: 'update',
       why: `${formatCount(pending.updates.length, 'update is', 'updates are')} pending`,
       kernel,
-      // Once the kernel is installed, any boot would start it.
-      obstacle: kernel && (await whyKernelIsStopped(ctx, scope, kernel)),
+      versions,
+      obstacle: await whyInstallIsStopped(ctx, scope, { kernel, versions }),
     };
   }
   if (update !== undefined && !(await isUpdated(ctx, name, signal)))

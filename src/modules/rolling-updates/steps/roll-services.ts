@@ -6,7 +6,7 @@ import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import { whyOutside, whyTooLate } from '../../../core/steps/maintenance-window.ts';
 import { runRemotely } from '../../../core/steps/remote-command.ts';
-import { whyKernelIsStopped } from '../../hypervisors/harm/breakers/steps/stopped-kernels.ts';
+import { whyInstallIsStopped } from '../../hypervisors/harm/breakers/steps/stopped-kernels.ts';
 import { controllerSettings } from '../../hypervisors/reboot/steps/controllers/check-controllers.ts';
 import { rebootController } from '../../hypervisors/reboot/steps/controllers/reboot-controller.ts';
 import { removeOldKernels } from '../../hypervisors/updates/install/steps/remove-old-kernels.ts';
@@ -213,8 +213,7 @@ async function whyNoLongerAllowed(
   const begun = scope.attempt > 1 && !scope.resumed;
   const whyLate = scope.resumed ? undefined : whyTooLate(ctx, scope.now(), estimateTurnMs(ctx, action));
   const whyClaimed = await readClaims(ctx, scope);
-  const newKernel = action.act === 'update' ? action.kernel : undefined;
-  const whyStopped = newKernel && (await whyKernelIsStopped(ctx, scope, newKernel));
+  const whyStopped = action.act === 'update' ? await whyInstallIsStopped(ctx, scope, action) : undefined;
   return (
     whyLate ??
     whyClaimed(name) ??

@@ -2,9 +2,10 @@
 
 import { resetCommand } from '../../../../core/breakers/breakers.ts';
 import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
-import { kernelBreaker } from '../../harm/breakers/reboot-breakers.ts';
+import { kernelBreaker, listAccused } from '../../harm/breakers/reboot-breakers.ts';
 import { targetOfBreaker } from '../../names/breakers.ts';
 import type { Reason, ReasonFacts } from '../../names/reason.ts';
+import { packageOf } from '../../names/update.ts';
 
 /** The kernel that a hypervisor is running, if its breaker is open. */
 type StoppedKernel = {
@@ -93,6 +94,9 @@ export function noSafeTarget(
 
 export function formatHowToReset({ breakers, unrepaired }: ReasonFacts['no-safe-target']): string {
   if (unrepaired) return `To see what needs a repair, run: nightshift why ${unrepaired[0]}`;
-  const suspect = breakers.some(targetOfBreaker) ? 'hypervisor' : 'kernel';
+  const accused = breakers.flatMap(listAccused).every((version) => packageOf(version) === 'kernel')
+    ? 'kernel'
+    : 'update';
+  const suspect = breakers.some(targetOfBreaker) ? 'hypervisor' : accused;
   return `If the ${suspect} is not at fault, run: ${breakers.map(resetCommand).join(' && ')}`;
 }

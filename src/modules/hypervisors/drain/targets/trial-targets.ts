@@ -1,25 +1,30 @@
-/** Where servers should go while a kernel is on trial on a kind: to the hosts of its ring, and to no others of that kind. */
+/** Where servers should go while an update is on trial on a kind: to the hosts of its ring, and to no others of that kind. */
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import { hasPassedTrial } from '../../harm/breakers/trials.ts';
-import { isWatched } from '../../harm/crashed-machines/crashes.ts';
+import { isOnTrial } from '../../harm/trial/stage.ts';
+import { judgeBoot, trialKey } from '../../harm/trial/watched-boots.ts';
 import type { WatchedMachines } from '../../tables/watched-machines.ts';
+import { isWatched } from '../../tables/watched-machines.ts';
 
 interface TrialTargets {
   /** The members of rings that have no guests yet. */
   readonly awaitingGuests: string[];
-  /** The hypervisors that run an untried kernel without being in its ring. */
+  /** The hypervisors that run an untried update without being in its ring. */
   readonly beyondRing: string[];
 }
 
 export function findTrialTargets(machines: WatchedMachines, now: EpochMs): TrialTargets {
   const hosts = Object.entries(machines).flatMap(([name, { boot, firstGuestAt }]) => {
     if (!isWatched(boot, now) || boot.trial?.kind === undefined || boot.trial.guestsMs === 0) return [];
+    // Another host takes its place in the ring.
+    if (boot.lacksLivingGuests) return [];
     return [{ ...boot, name, trial: boot.trial, guestsSince: boot.guestsSince ?? firstGuestAt }];
   });
   const targets: TrialTargets = { awaitingGuests: [], beyondRing: [] };
-  for (const alike of Map.groupBy(hosts, ({ kernel, trial }) => `${kernel} ${trial.kind}`).values()) {
-    const { kernel, trial } = alike[0]!;
-    if (hasPassedTrial(kernel, trial, machines, now)) continue;
+  const onTrial = [...Map.groupBy(hosts, trialKey).values()]
+    .filter(([boot]) => isOnTrial(judgeBoot(boot!, machines, now).stage))
+    .flat();
+  for (const alike of Map.groupBy(onTrial, ({ kernel, trial }) => `${kernel} ${trial.kind}`).values()) {
+    const { trial } = alike[0]!;
     const names = alike
       .toSorted((a, b) => (a.guestsSince ?? now + 1) - (b.guestsSince ?? now + 1) || b.since - a.since)
       .map(({ name }) => name);

@@ -6,6 +6,7 @@
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { type Breaker, onlyPartOf } from '../../../../core/breakers/breakers.ts';
+import { hasNewKernel, listNewVersions, type Update } from '../../names/update.ts';
 
 /** Causes are stored, so never change their form. */
 export function silenceCause(machine: string): string {
@@ -20,6 +21,14 @@ export function failureCause(hypervisor: string): string {
 /** The cause of a kernel's breaker. It ends only when the hypervisor has passed its checks with that kernel. */
 export function kernelFailureCause(hypervisor: string, kernel: string): string {
   return `failure ${hypervisor} ${kernel}`;
+}
+
+/** The same for any update, also one without a new kernel. */
+export function updateFailureCause(hypervisor: string, update: Update): string {
+  return kernelFailureCause(
+    hypervisor,
+    hasNewKernel(update) ? update.kernel : listNewVersions(update).join(),
+  );
 }
 
 /** It ends when the server has left the state ERROR. */
@@ -74,8 +83,8 @@ export function withoutCause(breaker: Breaker, cause: string, now: EpochMs): Bre
     : { state: 'closed', since, closedAt: now, why: 'its causes have ended' };
 }
 
-/** The breaker as it was before its causes opened it. */
-export function withoutCauses(breaker: Breaker | undefined): Breaker | undefined {
-  if (breaker?.causes === undefined) return breaker;
-  return breaker.lastReset && { state: 'closed', ...breaker.lastReset };
+/** What happened before an operator last reset the breaker does not count against it, even if it has opened again. */
+export function isSinceLastReset(breaker: Breaker | undefined, at: EpochMs): boolean {
+  const reset = breaker?.state === 'closed' ? breaker : breaker?.lastReset;
+  return reset === undefined || at > reset.since;
 }

@@ -9,15 +9,18 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breakers } from '../../../../core/breakers/breakers.ts';
 import { ALL_REBOOTS } from '../../names/breakers.ts';
 import { ONLY_SERVERS } from '../../names/reason.ts';
+import { isSameUpdate, type Update } from '../../names/update.ts';
 import { Verdict } from '../../names/verdict.ts';
+import { isRingOfKinds } from '../../options/start-limit-options.ts';
 import type { StopRules } from '../../options/stop-rules.ts';
 import { nightOf } from '../../tables/nights.ts';
 import type { RebootRecord } from '../../tables/reboots.ts';
 import type { WatchedMachines } from '../../tables/watched-machines.ts';
-import { isProven, isSinceLastReset } from '../crashed-machines/crashes.ts';
-import { causedBy, failureCause, kernelFailureCause, type Opening, withoutCauses } from './causes.ts';
-import { kernelBreaker } from './reboot-breakers.ts';
-import { findTrial, type KnownHosts } from './trials.ts';
+import { findTrial, type KnownHosts } from '../trial/find-trial.ts';
+import { judgeTrial, type Pass } from '../trial/stage.ts';
+import { judgeBoot } from '../trial/watched-boots.ts';
+import { causedBy, failureCause, isSinceLastReset, type Opening, updateFailureCause } from './causes.ts';
+import { nameInOwnStop, runsAccused, updateBreaker } from './reboot-breakers.ts';
 
 export interface StopFacts {
   readonly rules: StopRules;
@@ -35,21 +38,20 @@ export type Reboot = Omit<RebootRecord, 'why' | 'errors' | 'took'> & { readonly 
 export type Stop = Opening & { readonly breaker: string };
 
 const NAMES_SHOWN = 5;
-/** So many hosts of a kind must have booted a kernel before they speak for the others. */
+/** Without `perKind`, so many hosts of a kind must have booted an update before they speak for the others. */
 const ENOUGH_PASSES = 2;
 
 /** The hypervisor itself stays out of service in any case. */
 export function decideStops(hypervisor: string, facts: StopFacts): Stop[] {
   const failure = facts.reboots.find(({ name }) => name === hypervisor);
   if (failure?.verdict !== Verdict.failed) return [];
-  return [stopAfterBadWeek, stopAfterBadNight, stopKernel].flatMap((rule) => rule(failure, facts) ?? []);
+  return [stopAfterBadWeek, stopAfterBadNight, stopUpdate].flatMap((rule) => rule(failure, facts) ?? []);
 }
 
 /** Those that nobody has repaired, or accepted by resetting this breaker. */
 function listFailures(breaker: string, { reboots, breakers }: StopFacts): Reboot[] {
-  const lastDecision = withoutCauses(breakers[breaker]);
   return reboots.filter(
-    ({ verdict, at }) => verdict === Verdict.failed && isSinceLastReset(lastDecision, at),
+    ({ verdict, at }) => verdict === Verdict.failed && isSinceLastReset(breakers[breaker], at),
   );
 }
 
@@ -102,69 +104,72 @@ function describeTooMany(failed: readonly string[], maxFailed: number): string {
   );
 }
 
-function stopKernel(failure: Reboot, facts: StopFacts): Stop | undefined {
-  const { name, kernel, at } = failure;
-  const breaker = kernelBreaker(kernel);
-  if (!listFailures(breaker, facts).includes(failure) || !accusesKernel(failure)) return undefined;
+function stopUpdate(failure: Reboot, facts: StopFacts): Stop | undefined {
+  const { name, at } = failure;
+  const breaker = updateBreaker(failure);
+  if (!listFailures(breaker, facts).includes(failure) || !accusesUpdate(failure)) return undefined;
   const { rules, machines, hosts } = facts;
   const { percent } = rules.breaker;
+  const update = { ...failure, trial: findTrial(name, rules, hosts) };
   if (percent === undefined) {
-    if (rules.rings.length === 0 || isProven(kernel, machines, at, findTrial(name, rules, hosts)))
-      return undefined;
-  } else if (!isInFirstRing(failure, facts)) return stopKind(failure, percent, facts);
+    if (rules.rings.length === 0 || judgeBoot(update, machines, at).stage === 'proven') return undefined;
+  } else if (judgeTrial(update, listPassedReboots(facts), at).stage !== 'first ring')
+    return stopKind(failure, percent, facts);
   // How the hypervisor has failed is told once, in its own item.
-  const why = `${name} failed during its update to this kernel`;
-  return { breaker, since: at, why, causes: causedBy([kernelFailureCause(name, kernel)]) };
+  const why = `${name} failed during its update to ${nameInOwnStop(failure)}`;
+  return { breaker, since: at, why, causes: causedBy([updateFailureCause(name, failure)]) };
 }
 
-function isInFirstRing(failure: Reboot, facts: StopFacts): boolean {
-  const [ring = 'all'] = facts.rules.rings;
-  if (ring === 'all') return false;
-  if ('perKind' in ring) return compareWithKind(failure, facts).passes.length < ring.perKind;
-  if ('hypervisors' in ring) return listPasses(failure.kernel, facts).length < ring.hypervisors;
-  return facts.hosts.get(failure.name)?.aggregates.includes(ring.aggregate) ?? true;
+function listPassedReboots({ reboots, hosts }: StopFacts): (Reboot & Pass)[] {
+  return reboots
+    .filter(({ verdict }) => verdict === Verdict.rebooted)
+    .map((reboot) => ({ ...reboot, kind: hosts.get(reboot.name)?.kind }));
 }
 
-function listPasses(kernel: string, { reboots }: StopFacts): Reboot[] {
-  return reboots.filter((reboot) => reboot.kernel === kernel && reboot.verdict === Verdict.rebooted);
+interface KindRecord {
+  readonly kind: string | undefined;
+  readonly passes: Reboot[];
+  readonly failures: Reboot[];
+  /** Too few have passed to speak for the others. */
+  readonly isInRing: boolean;
 }
 
-/** How the kernel has fared on the hosts that are like this one. */
-function compareWithKind(
-  { name, kernel }: Pick<Reboot, 'name' | 'kernel'>,
-  facts: StopFacts,
-): { readonly kind: string | undefined; readonly passes: Reboot[]; readonly failures: Reboot[] } {
-  const kind = facts.hosts.get(name)?.kind;
-  const isAlike = (other: Reboot): boolean =>
-    other.kernel === kernel && facts.hosts.get(other.name)?.kind === kind;
-  const failures = listFailures(kernelBreaker(kernel), facts).filter(accusesKernel).filter(isAlike);
-  return { kind, passes: listPasses(kernel, facts).filter(isAlike), failures };
+/** How the update has fared on the hosts that are like this one. */
+function compareWithKind(reboot: Update & Pick<Reboot, 'name'>, facts: StopFacts): KindRecord {
+  const kind = facts.hosts.get(reboot.name)?.kind;
+  const isAlike = ({ name }: Reboot): boolean => facts.hosts.get(name)?.kind === kind;
+  const hosts = facts.rules.rings.find(isRingOfKinds)?.perKind ?? ENOUGH_PASSES;
+  const passes = listPassedReboots(facts).filter(isAlike);
+  const { stage } = judgeTrial({ ...reboot, trial: { kind, hosts, guestsMs: 0 } }, passes, facts.now);
+  return {
+    kind,
+    passes: passes.filter((pass) => runsAccused(pass, updateBreaker(reboot))),
+    failures: listFailures(updateBreaker(reboot), facts).filter(
+      (other) => accusesUpdate(other) && isAlike(other) && isSameUpdate(other, reboot),
+    ),
+    isInRing: stage === 'later ring',
+  };
 }
 
 function stopKind(failure: Reboot, percent: number, facts: StopFacts): Stop | undefined {
-  const { kernel, at, hasStoppedServers } = failure;
-  const { kind, passes, failures } = compareWithKind(failure, facts);
-  const limits: [counted: Reboot[], tolerated: number][] =
-    passes.length < ENOUGH_PASSES
-      ? [
-          [failures, 1],
-          [hasStoppedServers ? [failure] : [], 0],
-        ]
-      : [
-          [failures, Math.ceil((passes.length * percent) / 100)],
-          [failures.filter((other) => areInARow(failure, other, passes)), 1],
-        ];
+  const { at, hasStoppedServers } = failure;
+  const { kind, passes, failures, isInRing } = compareWithKind(failure, facts);
+  const limits: [counted: Reboot[], tolerated: number][] = isInRing
+    ? [
+        [failures, 1],
+        [hasStoppedServers ? [failure] : [], 0],
+      ]
+    : [
+        [failures, Math.ceil((passes.length * percent) / 100)],
+        [failures.filter((other) => areInARow(failure, other, passes)), 1],
+      ];
   const causes = limits.flatMap(([counted, tolerated]) =>
-    causedBy(
-      namesOf(counted).map((name) => kernelFailureCause(name, kernel)),
-      tolerated,
-      kind,
-    ),
+    causedBy(counted.map((one) => updateFailureCause(one.name, one)).toSorted(byName), tolerated, kind),
   );
   if (causes.length === 0) return undefined;
   const names = formatList(namesOf(failures), NAMES_SHOWN);
-  const why = `${names} failed during the update to this kernel${kind ? `, which stops it on the kind "${kind}"` : ''}`;
-  return { breaker: kernelBreaker(kernel), since: at, why, causes };
+  const why = `${names} failed during the update to ${nameInOwnStop(failure)}${kind ? `, which stops it on the kind "${kind}"` : ''}`;
+  return { breaker: updateBreaker(failure), since: at, why, causes };
 }
 
 /** A failure takes longer to show than a pass, so the last ones of a parallel night would always end in a row. */
@@ -175,17 +180,17 @@ function areInARow(one: Reboot, other: Reboot, passes: readonly Reboot[]): boole
 }
 
 /**
- * The kind whose hosts must boot the kernel one at a time, if this hypervisor is of it. That holds until two have passed,
+ * The kind whose hosts must boot the update one at a time, if this hypervisor is of it. That holds until two have passed,
  * after a failure and for empty hosts, which no ring may be holding back.
  */
 export function findDoubtedKind(
-  reboot: Pick<Reboot, 'name' | 'kernel'> & { readonly isEmpty: boolean },
+  reboot: Update & Pick<Reboot, 'name'> & { readonly isEmpty: boolean },
   facts: StopFacts,
 ): string | undefined {
-  const { kind, passes, failures } = compareWithKind(reboot, facts);
-  return passes.length < ENOUGH_PASSES && (failures.length > 0 || reboot.isEmpty) ? kind : undefined;
+  const { kind, isInRing, failures } = compareWithKind(reboot, facts);
+  return isInRing && (failures.length > 0 || reboot.isEmpty) ? kind : undefined;
 }
 
-function accusesKernel({ isKernelUntried, reason }: Reboot): boolean {
+function accusesUpdate({ isKernelUntried, reason }: Reboot): boolean {
   return !(isKernelUntried || reason?.code === 'cloud-unavailable' || reason?.code === ONLY_SERVERS);
 }

@@ -3,11 +3,10 @@ import { formatList } from '../../../../common/format.ts';
 import { ALL_REBOOTS, targetBreaker } from '../../names/breakers.ts';
 import { nightOf } from '../../tables/nights.ts';
 import type { LostServer } from '../../tables/watched-servers.ts';
-import { isSinceLastReset } from '../crashed-machines/crashes.ts';
 import { isStillDown } from '../lost-servers/still-down.ts';
-import { causedBy, errorCause, withoutCauses } from './causes.ts';
+import { causedBy, errorCause, isSinceLastReset } from './causes.ts';
 import type { Stop, StopFacts } from './decide-stops.ts';
-import { kernelBreaker } from './reboot-breakers.ts';
+import { updateBreaker } from './reboot-breakers.ts';
 
 /** `maxFailed` applies here too, because a defragmentation records no failed hypervisors. */
 export function decideErrorStops(
@@ -17,17 +16,15 @@ export function decideErrorStops(
   const accusations = lost
     .filter((loss) => loss.isTolerated && isStillDown(loss))
     .flatMap((loss) => {
-      const { target, untriedKernel } = loss.stillRuns ?? {};
+      const { target, untriedKernel, brings } = loss.stillRuns ?? {};
       const isTonight = nightOf(loss.noticedAt, zone) === nightOf(now, zone);
       const accused = [
         target && targetBreaker(target),
-        untriedKernel && kernelBreaker(untriedKernel),
+        untriedKernel && updateBreaker({ kernel: untriedKernel, brings }),
         isTonight && ALL_REBOOTS,
       ];
       return accused.flatMap((breaker) =>
-        breaker && isSinceLastReset(withoutCauses(breakers[breaker]), loss.noticedAt)
-          ? { ...loss, breaker }
-          : [],
+        breaker && isSinceLastReset(breakers[breaker], loss.noticedAt) ? { ...loss, breaker } : [],
       );
     });
   return [...Map.groupBy(accusations, ({ breaker }) => breaker)].flatMap(([breaker, servers]) => {

@@ -1,16 +1,87 @@
-/** What the stored breakers say about kernels. */
+/** What the stored breakers say about updates. */
 
 import { byName } from '../../../../common/names.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breaker, Breakers } from '../../../../core/breakers/breakers.ts';
+import { isOpenFor, onlyPartOf } from '../../../../core/breakers/breakers.ts';
+import {
+  describeUpdate,
+  hasNewKernel,
+  listNewVersions,
+  listVersions,
+  needsFirstRing,
+  packageOf,
+  type Update,
+} from '../../names/update.ts';
 import { kernelToBoot, type RebootNeed } from '../../tables/reboot-need.ts';
 import type { RebootRecord } from '../../tables/reboots.ts';
-import { failureCause, kernelFailureCause, withoutCause } from './causes.ts';
+import { failureCause, updateFailureCause, withoutCause } from './causes.ts';
 
+/** Names are stored, so never change their form. */
 const KERNEL_PREFIX = 'kernel ';
+const UPDATE_PREFIX = 'update ';
+const BETWEEN_VERSIONS = ', ';
 
 export function kernelBreaker(kernel: string): string {
   return KERNEL_PREFIX + kernel;
+}
+
+/** The breaker that harm after this update opens: that of its new kernel, or else one like `update qemu 7.2, libvirt 9.0`. */
+export function updateBreaker(update: Update): string {
+  return hasNewKernel(update)
+    ? kernelBreaker(update.kernel)
+    : UPDATE_PREFIX + listNewVersions(update).join(BETWEEN_VERSIONS);
+}
+
+/** For the reason of a stop, which people read beside the name of its breaker. */
+export function nameInOwnStop(update: Update): string {
+  return hasNewKernel(update) ? 'this kernel' : describeUpdate(update);
+}
+
+/** The versions that a breaker accuses. Empty if it is not that of an update. */
+export function listAccused(breaker: string): string[] {
+  if (breaker.startsWith(KERNEL_PREFIX)) return [breaker];
+  return breaker.startsWith(UPDATE_PREFIX) ? breaker.slice(UPDATE_PREFIX.length).split(BETWEEN_VERSIONS) : [];
+}
+
+/** The names of the open breakers of updates without a new kernel. */
+export function listPackageStops(breakers: Breakers): string[] {
+  return Object.keys(breakers).filter(
+    (name) => name.startsWith(UPDATE_PREFIX) && breakers[name]?.state === 'open',
+  );
+}
+
+/** The name of the open breaker that keeps a machine of this kind from the update. Without a kind, that of any kind counts. */
+export function findUpdateStop(breakers: Breakers, update: Update, kind?: string): string | undefined {
+  const ofKernel = kernelBreaker(update.kernel);
+  if (isOpenFor(breakers[ofKernel], kind)) return ofKernel;
+  const stops = listPackageStops(breakers).filter((name) => bringsAccused(update, name));
+  // Kinds with different microcode accuse the same QEMU under different names, and two stopped kinds stop all.
+  const stoppedKinds = new Set(stops.map((name) => onlyPartOf(breakers[name]!)));
+  return stops.find((name) => stoppedKinds.size > 1 || isOpenFor(breakers[name], kind));
+}
+
+export function bringsAccused(update: Update, breaker: string): boolean {
+  const accused = listAccused(breaker);
+  return (
+    listNewVersions(update).some((version) => accused.includes(version)) && !isCorrection(update, breaker)
+  );
+}
+
+/** Whether the update replaces an accused version. It then takes its own rings, but new microcode does not excuse a QEMU. */
+export function isCorrection(update: Update, breaker: string): boolean {
+  const accused = listAccused(breaker);
+  const packages = (accused.some(needsFirstRing) ? accused.filter(needsFirstRing) : accused).map(packageOf);
+  return listNewVersions(update).some(
+    (version) => !accused.includes(version) && packages.includes(packageOf(version)),
+  );
+}
+
+/** Whether a machine runs the accused version of each accused package that it has. */
+export function runsAccused(boot: Update, breaker: string): boolean {
+  const accused = listAccused(breaker);
+  const own = listVersions(boot).filter((version) => accused.map(packageOf).includes(packageOf(version)));
+  return own.length > 0 && own.every((version) => accused.includes(version));
 }
 
 /** The kernels whose breakers are open. */
@@ -40,9 +111,9 @@ export function withoutPassingFailures(
   failures: ReadonlyMap<string, RebootRecord>,
   now: EpochMs,
 ): Breakers {
-  const causes = [...failures].flatMap(([name, { kernel }]) => [
+  const causes = [...failures].flatMap(([name, failure]) => [
     failureCause(name),
-    kernelFailureCause(name, kernel),
+    updateFailureCause(name, failure),
   ]);
   const staysOpen = (breaker: Breaker) =>
     causes.reduce((rest, cause) => withoutCause(rest, cause, now), breaker).state === 'open';

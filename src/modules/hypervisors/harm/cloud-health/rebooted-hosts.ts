@@ -3,7 +3,8 @@ import { mayBeSameHost } from '../../../../common/names.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { type Claims, currentClaim, hasClaimEnded } from '../../tables/claims.ts';
 import type { WatchedMachines } from '../../tables/watched-machines.ts';
-import { isProven, stateOfMachine } from '../crashed-machines/crashes.ts';
+import { stateOfMachine } from '../crashed-machines/crashes.ts';
+import { stageOn } from '../trial/watched-boots.ts';
 import { type Baseline, parseService } from './health-check.ts';
 
 interface Machines {
@@ -24,7 +25,9 @@ export function listDownSinceReboot(down: readonly string[], { machines, claims,
       if (boot === undefined || !mayBeSameHost(name, host)) return false;
       const isUp = stateOfMachine(machine, now) === 'running';
       const isClaimed = currentClaim(claims, name, now) !== undefined;
-      return isUp && !isClaimed && boot.services.includes(binary) && !isProven(boot.kernel, machines, now);
+      return (
+        isUp && !isClaimed && boot.services.includes(binary) && stageOn(name, machines, now) !== 'proven'
+      );
     });
   });
 }

@@ -1,41 +1,29 @@
 /**
- * Nightshift watches each machine for a week after its reboot. These rules say whether a kernel has proven itself in
- * that time, and which crash stops its rollout.
+ * Nightshift watches each machine for a week after its reboot. These rules say which state it is in, and which
+ * crash stops the rollout of its update.
  */
 import { DAY_MS, MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breaker } from '../../../../core/breakers/breakers.ts';
-import type {
-  Crash,
-  Silence,
-  Trial,
-  WatchedBoot,
-  WatchedMachine,
-  WatchedMachines,
-} from '../../tables/watched-machines.ts';
-import { hasPassedTrial, timeWithGuests } from '../breakers/trials.ts';
+import { hasUpdate, isSameUpdate, type Update } from '../../names/update.ts';
+import type { Crash, Silence, WatchedMachine, WatchedMachines } from '../../tables/watched-machines.ts';
+import { isWatched } from '../../tables/watched-machines.ts';
+import { isSinceLastReset } from '../breakers/causes.ts';
+import { judgeBoot } from '../trial/watched-boots.ts';
 
-/** For this long after a reboot, harm on the machine is put down to its new kernel. */
-export const RECENT_REBOOT_MS = 7 * DAY_MS;
-/** A kernel is proven once so many machines have run it with guests for a day. */
-export const PROVEN_BY = 20;
 /** The owners of its servers hear of a silent hypervisor after this time. */
 const LONG_SILENCE_MS = 30 * MINUTE_MS;
 /** A machine that has been silent for this long has been retired, and is no longer asked. */
 const LONGEST_SILENCE_MS = 30 * DAY_MS;
 
 /** A crash together with its machine. */
-export type MachineCrash = Crash & {
-  readonly name: string;
-  readonly kernel: string;
-  /** When the machine was rebooted, and by which run. */
-  readonly rebootedAt: EpochMs;
-  readonly run: string;
-};
-
-export function isWatched(boot: WatchedBoot | undefined, now: EpochMs): boot is WatchedBoot {
-  return boot !== undefined && boot.endedAt === undefined && now - boot.since < RECENT_REBOOT_MS;
-}
+export type MachineCrash = Crash &
+  Update & {
+    readonly name: string;
+    /** When the machine was rebooted, and by which run. */
+    readonly rebootedAt: EpochMs;
+    readonly run: string;
+  };
 
 /** `silent`: nothing shows yet whether it has crashed. `down`: it has crashed, and has not answered since. */
 export type MachineState = 'running' | 'silent' | 'down' | 'unwatched';
@@ -47,12 +35,13 @@ export function stateOfMachine({ boot, silence }: WatchedMachine = {}, now: Epoc
   return boot.bootId === undefined ? 'down' : 'running';
 }
 
-/** A silence together with its machine, and with the kernel into which Nightshift has rebooted that, if any. */
-export type MachineSilence = Silence & { readonly name: string; readonly kernel?: string | undefined };
+/** A silence together with its machine, and with the update into which Nightshift has rebooted that, if any. */
+export type MachineSilence = Silence & Partial<Update> & { readonly name: string };
 
 function withMachine(name: string, { boot, silence }: WatchedMachine): MachineSilence[] {
   if (silence === undefined) return [];
-  return [{ ...silence, name, kernel: silence.bootId === undefined ? undefined : boot?.kernel }];
+  const { kernel, brings } = (silence.bootId === undefined ? undefined : boot) ?? {};
+  return [{ ...silence, name, kernel, brings }];
 }
 
 /** The machines that are silent now. */
@@ -83,6 +72,7 @@ export function listCrashes(machines: WatchedMachines): MachineCrash[] {
         ...crash,
         name,
         kernel: boot.kernel,
+        brings: boot.brings,
         rebootedAt: boot.since,
         run: boot.run,
       })) ?? [],
@@ -137,51 +127,27 @@ export function listOpenCrashes(
   });
 }
 
-/** With the `trial` of a host, the kernel must also have been tried on its kind. */
-export function isProven(kernel: string, machines: WatchedMachines, at: EpochMs, trial?: Trial): boolean {
-  if (trial?.kind !== undefined && !hasPassedTrial(kernel, trial, machines, at)) return false;
-  const provingMachines = Object.values(machines).filter(
-    ({ boot }) => boot?.kernel === kernel && timeWithGuests(boot, at) >= DAY_MS,
-  );
-  return provingMachines.length >= PROVEN_BY;
-}
-
-/** Whether the rings are over for the kernel into which Nightshift has rebooted a machine, or it is proven. */
-export function isBootTried(
-  { kernel, trial }: Pick<WatchedBoot, 'kernel' | 'trial'>,
-  machines: WatchedMachines,
-  at: EpochMs,
-): boolean {
-  return (
-    (trial !== undefined && hasPassedTrial(kernel, trial, machines, at)) ||
-    isProven(kernel, machines, at, trial)
-  );
-}
-
-/** What happened before an operator closed the breaker no longer counts against it. */
-export function isSinceLastReset(breaker: Breaker | undefined, at: EpochMs): boolean {
-  return breaker?.state !== 'closed' || at > breaker.since;
-}
-
 /**
- * One crash stops a kernel until that is proven. After that it takes two within a day, because hardware fails every week
- * in a large cloud. `machines` already have this crash, and `breaker` is that of the kernel. To decide whether a rollout
+ * One crash stops an update until that is proven. After that it takes two within a day, because hardware fails every week
+ * in a large cloud. `machines` already have this crash, and `breaker` is that of the update. To decide whether a rollout
  * is held back for now, pass the `silences` too.
  */
 export function stopsRollout(
-  crash: Pick<MachineCrash, 'kernel' | 'at' | 'isShared'> & { readonly name?: string },
+  crash: Pick<MachineCrash, keyof Update | 'at' | 'isShared'> & { readonly name?: string },
   machines: WatchedMachines,
   breaker: Breaker | undefined,
   silences: readonly MachineSilence[] = [],
 ): boolean {
   if (crash.isShared) return false;
-  if (breaker?.state === 'open') return true;
+  if (breaker?.state === 'open' && breaker.causes === undefined) return true;
   const isSinceReset = ({ at }: Pick<Crash, 'at'>) => isSinceLastReset(breaker, at);
   if (!isSinceReset(crash)) return false;
-  if (!isProven(crash.kernel, machines, crash.at, machines[crash.name ?? '']?.boot?.trial)) return true;
+  const trial = machines[crash.name ?? '']?.boot?.trial;
+  if (judgeBoot({ ...crash, trial }, machines, crash.at).stage !== 'proven') return true;
   const crashesWithinADay = [...listCrashes(machines), ...silences].filter(
     (other) =>
-      other.kernel === crash.kernel &&
+      hasUpdate(other) &&
+      isSameUpdate(other, crash) &&
       !other.isShared &&
       isSinceReset(other) &&
       Math.abs(other.at - crash.at) < DAY_MS,

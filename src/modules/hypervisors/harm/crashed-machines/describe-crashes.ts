@@ -8,14 +8,16 @@ import { type MailSite, operatorMail } from '../../../../core/reports/operator-m
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
 import { type ReportText, reportText } from '../../../../core/reports/text.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
-import { kernelBreaker } from '../breakers/reboot-breakers.ts';
-import { type MachineCrash, PROVEN_BY } from './crashes.ts';
+import { describeUpdate } from '../../names/update.ts';
+import { listAccused, updateBreaker } from '../breakers/reboot-breakers.ts';
+import { PROVEN_BY } from '../trial/stage.ts';
+import { type MachineCrash } from './crashes.ts';
 
 const MAX_NAMED = 3;
 const HAPPENED = { down: 'went down', rebooted: 'booted by itself' } as const;
 
-function describeDelay({ at, rebootedAt, kernel }: MachineCrash): string {
-  return `${formatDuration(at - rebootedAt)} after its reboot into kernel ${kernel}`;
+function describeDelay(crash: MachineCrash): string {
+  return `${formatDuration(crash.at - crash.rebootedAt)} after its reboot into ${describeUpdate(crash)}`;
 }
 
 export function describeCrashes(crashes: readonly MachineCrash[]): string {
@@ -51,12 +53,12 @@ interface CrashAlarm {
 
 export function crashMail(site: MailSite, { crashes, lostServers, onSameKernel }: CrashAlarm): Mail {
   const names = [...new Set(crashes.map(({ name }) => name))];
-  const stopped = [...new Set(crashes.flatMap(({ isBlamed, kernel }) => (isBlamed ? [kernel] : [])))];
+  const stopped = [...new Set(crashes.filter(({ isBlamed }) => isBlamed).map(updateBreaker))];
   const whoCrashed = `${names.length > MAX_NAMED ? formatCount(names.length, 'machine') : formatList(names)} crashed`;
-  const kernels = `${stopped.length > 1 ? 'kernels' : 'kernel'} ${formatList(stopped)}`;
+  const updates = formatList(stopped.flatMap(listAccused));
   const consequence =
-    stopped.length > 0 ? `Nightshift has stopped the rollout of ${kernels}.` : whyRolloutContinues(crashes);
-  const subject = stopped.length > 0 ? `${whoCrashed}, and the rollout of ${kernels} is stopped` : whoCrashed;
+    stopped.length > 0 ? `Nightshift has stopped the rollout of ${updates}.` : whyRolloutContinues(crashes);
+  const subject = stopped.length > 0 ? `${whoCrashed}, and the rollout of ${updates} is stopped` : whoCrashed;
   const cause = `Look for the cause on ${formatList(names, MAX_NAMED)}, in the log of the BMC and with \`journalctl -k -b -1\`.`;
   const others = onSameKernel.filter((name) => !names.includes(name));
   const steps = [{ text: cause }, ...adviseOnRecurring(crashes), ...listDecisions(stopped, others)];
@@ -86,9 +88,9 @@ function listDecisions(stopped: readonly string[], others: readonly string[]): R
     },
     {
       text: 'If the cause was unrelated, such as a power cut, the rollout can continue.',
-      actions: stopped.map((kernel) => ({
+      actions: stopped.map((breaker) => ({
         label: 'To continue, run',
-        command: resetCommand(kernelBreaker(kernel)),
+        command: resetCommand(breaker),
       })),
     },
   ];

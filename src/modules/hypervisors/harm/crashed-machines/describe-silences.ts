@@ -7,7 +7,8 @@ import { type MailSite, operatorMail } from '../../../../core/reports/operator-m
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
 import { joinSentences, reportText } from '../../../../core/reports/text.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
-import { kernelBreaker } from '../breakers/reboot-breakers.ts';
+import { describeUpdate, hasUpdate } from '../../names/update.ts';
+import { listAccused, updateBreaker } from '../breakers/reboot-breakers.ts';
 import type { MachineSilence } from './crashes.ts';
 
 /** Enough for the hosts behind one switch. */
@@ -27,7 +28,7 @@ export function describeSilences(silences: Named): string {
   return `${nameMachines(silences)} ${silences.length === 1 ? 'does' : 'do'} not answer`;
 }
 
-export function silenceItem({ name, at, kernel, guests }: MachineSilence): ReportItem {
+export function silenceItem({ name, at, kernel, brings, guests }: MachineSilence): ReportItem {
   const servers = formatList(
     guests.map((guest) => guest.name),
     MAX_NAMED,
@@ -38,7 +39,7 @@ export function silenceItem({ name, at, kernel, guests }: MachineSilence): Repor
     facts: { machine: name, at: toIso(at), servers: guests.map(({ id }) => id) },
     text: joinSentences([
       reportText`It has not answered since ${{ at }}.`,
-      kernel === undefined ? '' : `It was recently rebooted into kernel ${kernel}.`,
+      kernel === undefined ? '' : `It was recently rebooted into ${describeUpdate({ kernel, brings })}.`,
       guests.length === 0
         ? ''
         : `It is unknown whether ${servers} ${guests.length === 1 ? 'is' : 'are'} still running.`,
@@ -54,8 +55,16 @@ export function silenceSection(silences: readonly MachineSilence[]): ReportSecti
 }
 
 export function silenceMail(site: MailSite, silences: readonly MachineSilence[]): Mail {
-  const held = [...new Set(silences.flatMap(({ isBlamed, kernel }) => (isBlamed && kernel) || []))];
-  const hold = held.length === 0 ? '' : `, and the rollout of kernel ${formatList(held)} is on hold`;
+  const held = [
+    ...Map.groupBy(
+      silences.filter(hasUpdate).filter(({ isBlamed }) => isBlamed),
+      updateBreaker,
+    ),
+  ];
+  const hold =
+    held.length === 0
+      ? ''
+      : `, and the rollout of ${formatList(held.flatMap(([breaker]) => listAccused(breaker)))} is on hold`;
   const subject = describeSilences(silences) + hold;
   const steps: ReportItem[] = [
     {
@@ -63,11 +72,11 @@ export function silenceMail(site: MailSite, silences: readonly MachineSilence[])
         ? 'Hypervisors on other kernels stopped answering at the same time, so check the management network and the power.'
         : 'Check the network and the console of each machine. If a machine is down, repair it and power it on.',
     },
-    ...held.map((kernel) => ({
+    ...held.map(([breaker, ofUpdate]) => ({
       text:
-        describeStalls(silences.filter((silence) => silence.kernel === kernel)) ??
-        `The rollout of kernel ${kernel} continues by itself if its machines come back without a reboot.`,
-      actions: [{ label: 'To continue without them, run', command: resetCommand(kernelBreaker(kernel)) }],
+        describeStalls(ofUpdate) ??
+        `The rollout of ${formatList(listAccused(breaker))} continues by itself if its machines come back without a reboot.`,
+      actions: [{ label: 'To continue without them, run', command: resetCommand(breaker) }],
     })),
   ];
   return operatorMail(site, subject, {
@@ -80,9 +89,9 @@ export function silenceMail(site: MailSite, silences: readonly MachineSilence[])
 }
 
 function describeStalls(silences: readonly MachineSilence[]): string | undefined {
-  const repeated = silences.filter(({ isRepeated }) => isRepeated);
+  const repeated = silences.filter(hasUpdate).filter(({ isRepeated }) => isRepeated);
   if (repeated.length === 0) return undefined;
-  return `${nameMachines(repeated)} fell silent before on kernel ${repeated[0]?.kernel}, which therefore stays stopped until you reset its breaker. Look for the cause in the kernel's log.`;
+  return `${nameMachines(repeated)} fell silent before on ${describeUpdate(repeated[0]!)}, which therefore stays stopped until you reset its breaker. Look for the cause in the kernel's log.`;
 }
 
 /** `closed` are the breakers that only these silences had kept open. */

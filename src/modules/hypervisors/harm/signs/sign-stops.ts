@@ -4,17 +4,17 @@ import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breaker } from '../../../../core/breakers/breakers.ts';
 import { ALL_REBOOTS, targetBreaker } from '../../names/breakers.ts';
+import { type Update } from '../../names/update.ts';
 import type { Suspicion } from '../../tables/signs-of-life.ts';
 import type { WatchedServer } from '../../tables/watched-servers.ts';
 import { hasNotBooted, isSuspect, type Suspect } from '../../tables/watched-servers.ts';
-import { causedBy } from '../breakers/causes.ts';
-import { kernelBreaker } from '../breakers/reboot-breakers.ts';
-import { isSinceLastReset } from '../crashed-machines/crashes.ts';
+import { causedBy, isSinceLastReset } from '../breakers/causes.ts';
+import { updateBreaker } from '../breakers/reboot-breakers.ts';
 import { countNormalLosses } from '../lost-servers/blame-losses.ts';
 import { missingSignsCause, suspectCause } from './suspects.ts';
 
 /** A hypervisor that Nightshift has rebooted within the week. Only its guests can accuse a kernel. */
-export interface RebootedHost {
+export interface RebootedHost extends Update {
   readonly name: string;
   readonly kernel: string;
   readonly kind: string | undefined;
@@ -91,19 +91,19 @@ function accuseOfFailedBoots({ servers, hosts }: SignEvidence): Accusation[] {
   );
   const guestsByHost = Map.groupBy(restarted, ({ hypervisor }) => hypervisor);
   const inOrder = hosts.filter(({ name }) => guestsByHost.has(name)).toSorted((a, b) => a.at - b.at);
-  return inOrder.flatMap(({ name, kernel, kind }, index) => {
+  return inOrder.flatMap(({ name, kernel, brings, kind }, index) => {
     const previous = inOrder
       .slice(0, index)
       .findLast((other) => other.kernel === kernel && other.kind === kind);
     if (previous === undefined) return [];
     const guests = [previous.name, name].flatMap((host) => guestsByHost.get(host) ?? []);
     return guests.every(hasNotBooted)
-      ? [{ breaker: kernelBreaker(kernel), suspects: guests, tolerated: guests.length - 1 }]
+      ? [{ breaker: updateBreaker({ kernel, brings }), suspects: guests, tolerated: guests.length - 1 }]
       : [];
   });
 }
 
 function listKernelBreakers(suspects: readonly Suspect[], { hosts }: SignEvidence): string[] {
   const accused = hosts.filter(({ name }) => suspects.some(({ hypervisor }) => hypervisor === name));
-  return [...new Set(accused.map(({ kernel }) => kernelBreaker(kernel)))];
+  return [...new Set(accused.map(updateBreaker))];
 }

@@ -7,7 +7,7 @@ import { targetBreaker } from '../../names/breakers.ts';
 import type { Suspicion } from '../../tables/signs-of-life.ts';
 import type { WatchedServer } from '../../tables/watched-servers.ts';
 import { hasNotBooted, isSuspect, type Suspect } from '../../tables/watched-servers.ts';
-import { isSinceLastReset } from '../crashed-machines/crashes.ts';
+import { isSinceLastReset } from '../breakers/causes.ts';
 
 /** Most suspicions that end by themselves have done so by then. */
 const OWNER_HEARS_AFTER_MS = 30 * MINUTE_MS;

@@ -11,9 +11,10 @@ import type { OwnerSettings } from '../../options/owner-options.ts';
 import { readSiteRules } from '../../options/site-rules.ts';
 import { isLossReason, lossReason, writeHowToEnable } from '../../tables/disable-reason.ts';
 import { recordHypervisorChange } from '../../tables/steps/record-seen.ts';
+import { RECENT_REBOOT_MS } from '../../tables/watched-machines.ts';
 import { isHostFailure, isOurHarm, LOST_SERVERS, type LostServer } from '../../tables/watched-servers.ts';
 import { silenceCause } from '../breakers/causes.ts';
-import { kernelBreaker } from '../breakers/reboot-breakers.ts';
+import { updateBreaker } from '../breakers/reboot-breakers.ts';
 import { endCause } from '../breakers/steps/change-breakers.ts';
 import { readHostsOnStoppedKernels } from '../breakers/steps/stopped-kernels.ts';
 import {
@@ -21,7 +22,6 @@ import {
   listCrashes,
   listUntoldSilences,
   type MachineSilence,
-  RECENT_REBOOT_MS,
   whoShouldKnow,
 } from '../crashed-machines/crashes.ts';
 import { crashMail } from '../crashed-machines/describe-crashes.ts';
@@ -69,7 +69,7 @@ async function reportCrashes(ctx: Ctx, scope: StepScope): Promise<boolean> {
   );
   const breakers = await scope.table(BREAKERS).all();
   const isMuted =
-    crashes.every((crash) => isKnownToRecur(crash, machines, breakers.get(kernelBreaker(crash.kernel)))) &&
+    crashes.every((crash) => isKnownToRecur(crash, machines, breakers.get(updateBreaker(crash)))) &&
     lost.every(({ isRecurring }) => isRecurring);
   for (const crash of crashes)
     await changeCrash(scope, crash, { isReported: true, isMuted: isMuted || undefined });

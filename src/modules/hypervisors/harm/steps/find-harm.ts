@@ -10,6 +10,7 @@ import { BREAKERS } from '../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Cloud } from '../../../openstack/fleet/cloud.ts';
 import { ALL_REBOOTS, targetBreaker } from '../../names/breakers.ts';
+import { hasUpdate } from '../../names/update.ts';
 import { readRunStart } from '../../options/steps/run-start.ts';
 import {
   isSuspect,
@@ -20,7 +21,7 @@ import {
   WATCHED_SERVERS,
   type WatchedServer,
 } from '../../tables/watched-servers.ts';
-import { kernelBreaker } from '../breakers/reboot-breakers.ts';
+import { updateBreaker } from '../breakers/reboot-breakers.ts';
 import {
   listCrashes,
   listSilences,
@@ -83,15 +84,15 @@ export async function whyHarmStopsRun(
   if (lost.length > 0) return describeLosses(lost);
   // A crash that stops a run has opened a breaker, so the machines need not be read otherwise.
   if (breakers.values().every(({ state }) => state !== 'open')) return undefined;
-  const stopsKernel = ({ isBlamed, kernel = '' }: MachineCrash | MachineSilence) =>
-    isBlamed && breakers.get(kernelBreaker(kernel))?.state === 'open';
-  const crashes = (await readCrashesOfRun(scope)).filter(stopsKernel);
+  const stopsUpdate = (harm: MachineCrash | MachineSilence) =>
+    harm.isBlamed && hasUpdate(harm) && breakers.get(updateBreaker(harm))?.state === 'open';
+  const crashes = (await readCrashesOfRun(scope)).filter(stopsUpdate);
   if (crashes.length > 0) return describeCrashes(crashes);
   const suspects = (await readSuspectsOfRun(scope)).filter((suspect) =>
     listHeldBreakers(suspect, breakers).some((name) => name !== targetBreaker(suspect.hypervisor)),
   );
   if (suspects.length > 0) return describeSuspects(suspects);
-  const silences = (await readSilencesOfRun(scope)).filter(stopsKernel);
+  const silences = (await readSilencesOfRun(scope)).filter(stopsUpdate);
   return silences.length === 0 ? undefined : describeSilences(silences);
 }
 

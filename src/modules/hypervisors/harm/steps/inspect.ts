@@ -11,10 +11,10 @@ import type { DeclaredTable } from '../../../../core/engine/table-name.ts';
 import { CLAIMS } from '../../tables/claims.ts';
 import { LAST_SEEN } from '../../tables/last-seen.ts';
 import { MAINTENANCES } from '../../tables/maintenances.ts';
-import { WATCHED_MACHINES, type WatchedBoot } from '../../tables/watched-machines.ts';
+import { isWatched, WATCHED_MACHINES, type WatchedBoot } from '../../tables/watched-machines.ts';
 import type { NoticedLoss } from '../../tables/watched-servers.ts';
 import { LOST_SERVERS, type LostServer, WATCHED_SERVERS } from '../../tables/watched-servers.ts';
-import { isWatched, listSilences } from '../crashed-machines/crashes.ts';
+import { listSilences } from '../crashed-machines/crashes.ts';
 import { isRunning } from '../crashed-machines/judge-machines.ts';
 import type { MachineAskOptions } from '../crashed-machines/steps/ask-controllers.ts';
 import {

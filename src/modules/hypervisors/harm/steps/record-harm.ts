@@ -3,8 +3,10 @@
 import { BREAKERS } from '../../../../core/breakers/breakers.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { ALL_REBOOTS } from '../../names/breakers.ts';
+import { hasUpdate, type Update } from '../../names/update.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
+import { RECENT_REBOOT_MS } from '../../tables/watched-machines.ts';
 import {
   isHostFailure,
   isSuspect,
@@ -14,9 +16,9 @@ import {
   WATCHED_SERVERS,
 } from '../../tables/watched-servers.ts';
 import { errorCause } from '../breakers/causes.ts';
-import { kernelBreaker } from '../breakers/reboot-breakers.ts';
+import { updateBreaker } from '../breakers/reboot-breakers.ts';
 import { endCause, openBreaker } from '../breakers/steps/change-breakers.ts';
-import { type MachineCrash, RECENT_REBOOT_MS } from '../crashed-machines/crashes.ts';
+import { type MachineCrash } from '../crashed-machines/crashes.ts';
 import { changeBoot, recordChanges } from '../crashed-machines/steps/watch-machine.ts';
 import { judgeLosses } from '../lost-servers/blame-losses.ts';
 import { describeLosses } from '../lost-servers/describe-losses.ts';
@@ -64,7 +66,7 @@ async function recordLosses(
     const loss =
       !isHostFailure(judged) && hasDiedWithHost(judged, stored)
         ? stored
-        : await withKernel(scope, judged, { crashes, stored });
+        : await withUpdate(scope, judged, { crashes, stored });
     lost.push(loss);
     // The verdict on the loss replaces a suspicion.
     if (isSuspect(await table(WATCHED_SERVERS).get(loss.id))) await endCause(scope, suspectCause(loss));
@@ -74,12 +76,10 @@ async function recordLosses(
   log.warn(describeLosses(lost));
   const blamed = lost.filter((loss) => loss.isBlamed && !isHostFailure(loss) && !loss.isTolerated);
   if (blamed.length > 0) await openBreaker(scope, ALL_REBOOTS, { why: describeLosses(blamed) });
-  for (const [kernel, ofKernel] of Map.groupBy(blamed, (loss) => loss.kernel)) {
-    if (kernel === undefined) continue;
-    const name = kernelBreaker(kernel);
-    await openBreaker(scope, name, { why: describeLosses(ofKernel) });
-    // The losses are forgotten after some days, but such a kernel must get no guests for as long as it is stopped.
-    if (ofKernel.some(({ work }) => work === 'moved'))
+  for (const [name, ofUpdate] of Map.groupBy(blamed.filter(hasUpdate), updateBreaker)) {
+    await openBreaker(scope, name, { why: describeLosses(ofUpdate) });
+    // The losses are forgotten after some days, but such an update must get no guests for as long as it is stopped.
+    if (ofUpdate.some(({ work }) => work === 'moved'))
       await table(BREAKERS).update(name, (breaker) => breaker && { ...breaker, isStrict: true });
   }
   return lost;
@@ -91,24 +91,32 @@ function hasDiedWithHost(loss: NoticedLoss, stored: LostServer | undefined): sto
 }
 
 /** The loss of a server that has died with its hypervisor takes the verdict on that crash. */
-async function withKernel(
+async function withUpdate(
   scope: Scope,
   loss: LostServer,
   { crashes, stored }: { readonly crashes: readonly MachineCrash[]; readonly stored: LostServer | undefined },
 ): Promise<LostServer> {
-  if (!isHostFailure(loss)) return { ...loss, kernel: await readNewKernel(scope, loss) };
+  if (!isHostFailure(loss)) return { ...loss, ...(await readRecentUpdate(scope, loss)) };
   const crash = crashes.find(({ name }) => name === loss.hypervisor);
   const isRecurring = stored?.hypervisor === loss.hypervisor ? crash?.isRecurring : undefined;
-  return { ...loss, isBlamed: crash?.isBlamed ?? false, kernel: crash?.kernel, isRecurring };
+  return {
+    ...loss,
+    isBlamed: crash?.isBlamed ?? false,
+    kernel: crash?.kernel,
+    brings: crash?.brings,
+    isRecurring,
+  };
 }
 
-/** Returns the kernel to suspect: the one into which the server's hypervisor was recently rebooted, if any. */
-async function readNewKernel(
+/** Returns the update to suspect: the one into which the server's hypervisor was recently rebooted, if any. */
+async function readRecentUpdate(
   { table, now }: Scope,
   { hypervisor, work }: NoticedLoss,
-): Promise<string | undefined> {
+): Promise<Update | undefined> {
   const reboot = await table(REBOOTS).get(hypervisor);
   const isLostInFailedMigration = work === 'stayed';
   if (isLostInFailedMigration || reboot?.verdict !== Verdict.rebooted) return undefined;
-  return now().getTime() - reboot.at < RECENT_REBOOT_MS ? reboot.kernel : undefined;
+  return now().getTime() - reboot.at < RECENT_REBOOT_MS
+    ? { kernel: reboot.kernel, brings: reboot.brings }
+    : undefined;
 }

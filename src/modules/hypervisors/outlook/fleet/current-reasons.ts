@@ -12,7 +12,7 @@ import { endsByItself, isLaterTurn } from '../../obstacles/ends-by-itself.ts';
 import { findHostReasons } from '../../obstacles/kinds/host-obstacles.ts';
 import type { PlannedRestarts } from '../../obstacles/servers/describe-restarts.ts';
 import { whyStopped } from '../../planner/exclusions.ts';
-import { kernelToBoot } from '../../tables/reboot-need.ts';
+import { updateOf } from '../../tables/reboot-need.ts';
 import { failedDrainSinceBoot, hasFailedOnSeveralNights } from '../../tables/reboots.ts';
 import type { StoredFacts } from './stored-facts.ts';
 
@@ -154,7 +154,7 @@ function isExempt({ bar: prohibition }: BlockingServer): boolean {
 
 function findOpenBreaker({ seen: { answer, kind }, breakers = {} }: StoredFacts): Reason | undefined {
   if (answer?.need !== 'yes') return undefined;
-  return whyStopped({ breakers }, { kernel: kernelToBoot(answer), kind });
+  return whyStopped({ breakers }, { ...updateOf(answer), kind });
 }
 
 function findFailedDrain({ seen, reboot }: StoredFacts): Reason[] {

@@ -1,73 +1,88 @@
-/** How far each pending kernel has come on each kind of hypervisor. */
+/** How far each pending update has come on each kind of hypervisor. */
 import { formatCount, formatList } from '../../../../common/format.ts';
 import { byName } from '../../../../common/names.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import { isOpenFor } from '../../../../core/breakers/breakers.ts';
-import { kernelBreaker } from '../../harm/breakers/reboot-breakers.ts';
-import { isBootTried } from '../../harm/crashed-machines/crashes.ts';
+import { findUpdateStop } from '../../harm/breakers/reboot-breakers.ts';
+import { isOnTrial } from '../../harm/trial/stage.ts';
+import { judgeBoot } from '../../harm/trial/watched-boots.ts';
+import { kernelVersion, listNewVersions, listVersions, type Update } from '../../names/update.ts';
 import { Verdict } from '../../names/verdict.ts';
-import { kernelToBoot } from '../../tables/reboot-need.ts';
+import { updateOf } from '../../tables/reboot-need.ts';
 import type { WatchedMachines } from '../../tables/watched-machines.ts';
 import type { StoredFacts } from './stored-facts.ts';
 
 export interface KindProgress {
-  readonly kernel: string;
+  /** Its weightiest version, such as `kernel 6.1.0-51-amd64` or `qemu 1:7.2+dfsg-7`. */
+  readonly update: string;
   readonly kind: string;
-  /** Those that run the kernel or are to get it. */
+  /** Those that run the update or are to get it. */
   readonly hosts: number;
   readonly running: number;
   readonly state: 'waiting' | 'on trial' | 'tried' | 'stopped';
+  /** The breaker that has stopped it. */
+  readonly breaker?: string;
+  /** When its trial ends, if that is known. */
+  readonly triedAt?: EpochMs | undefined;
 }
 
 type Facts = Pick<StoredFacts, 'seen' | 'reboot' | 'breakers'>;
 
-/** A kernel is listed until all its hosts run it. */
+/** An update is listed until all its hosts run it. */
 export function listRollouts(
   observed: ReadonlyMap<string, Facts>,
   machines: WatchedMachines,
   now: EpochMs,
 ): KindProgress[] {
   const hosts = [...observed].flatMap(([name, facts]) => {
-    const kernel = findKernel(facts);
     const { kind } = facts.seen;
-    return kernel && kind ? [{ ...kernel, name, kind, breakers: facts.breakers }] : [];
+    const state = findVersions(facts, machines[name]?.boot);
+    return state && kind ? [{ ...state, name, kind, breakers: facts.breakers ?? {} }] : [];
   });
-  const pending = new Set(hosts.filter(({ isRunning }) => !isRunning).map(({ kernel }) => kernel));
-  const groups = Map.groupBy(
-    hosts.filter(({ kernel }) => pending.has(kernel)),
-    ({ kernel, kind }) => `${kernel} ${kind}`,
-  );
-  return [...groups]
-    .toSorted(([a], [b]) => byName(a, b))
-    .map(([, alike]): KindProgress => {
-      const { kernel, kind, breakers } = alike[0]!;
-      const running = alike.filter(({ isRunning }) => isRunning);
-      const row = { kernel, kind, hosts: alike.length, running: running.length };
-      if (isOpenFor(breakers?.[kernelBreaker(kernel)], kind)) return { ...row, state: 'stopped' };
-      if (running.length === 0) return { ...row, state: 'waiting' };
-      const [trial] = running.flatMap(({ name }) => machines[name]?.boot?.trial ?? []);
-      return { ...row, state: isBootTried({ kernel, trial }, machines, now) ? 'tried' : 'on trial' };
-    });
+  const pending = new Set(hosts.flatMap(({ lacking }) => lacking[0] ?? []));
+  return [...pending].toSorted(byName).flatMap((version) => {
+    const concerned = hosts.filter(({ update }) => listVersions(update).includes(version));
+    return [...Map.groupBy(concerned, ({ kind }) => kind)]
+      .toSorted(([a], [b]) => byName(a, b))
+      .map(([kind, alike]): KindProgress => {
+        const running = alike.filter(({ lacking }) => !lacking.includes(version));
+        const { update, breakers } = alike.find(({ lacking }) => lacking.includes(version)) ?? alike[0]!;
+        const row = { update: version, kind, hosts: alike.length, running: running.length };
+        const breaker = findUpdateStop(breakers, update, kind);
+        if (breaker !== undefined) return { ...row, state: 'stopped', breaker };
+        if (running.length === 0) return { ...row, state: 'waiting' };
+        const [trial] = running.flatMap(({ name }) => machines[name]?.boot?.trial ?? []);
+        const { stage, triedAt } = judgeBoot({ ...update, trial }, machines, now);
+        return isOnTrial(stage) ? { ...row, state: 'on trial', triedAt } : { ...row, state: 'tried' };
+      });
+  });
 }
 
-function findKernel({ seen: { answer }, reboot }: Facts): { kernel: string; isRunning: boolean } | undefined {
+/** The update that the host awaits or has had last, and those of its versions that it does not run yet. */
+function findVersions(
+  { seen: { answer }, reboot }: Facts,
+  boot: Update | undefined,
+): { readonly update: Update; readonly lacking: readonly string[] } | undefined {
   const isKnown = answer !== undefined && answer.need !== 'unclear';
   if (
     reboot !== undefined &&
     (!isKnown || reboot.at >= answer.at) &&
     reboot.verdict !== Verdict.returnedToService
   )
-    return { kernel: reboot.kernel, isRunning: reboot.verdict === Verdict.rebooted };
-  return isKnown
-    ? { kernel: kernelToBoot(answer), isRunning: answer.running === kernelToBoot(answer) }
-    : undefined;
+    return { update: reboot, lacking: reboot.verdict === Verdict.rebooted ? [] : listNewVersions(reboot) };
+  if (!isKnown) return undefined;
+  if (answer.need === 'no' && boot?.kernel === answer.running) return { update: boot, lacking: [] };
+  const update = updateOf(answer);
+  return {
+    update,
+    lacking: listNewVersions(update).filter((version) => version !== kernelVersion(answer.running)),
+  };
 }
 
-/** One sentence on the newest kernel, while its kinds differ. */
+/** One sentence on the newest update, while its kinds differ. */
 export function summarizeRollout(rollouts: readonly KindProgress[]): string | undefined {
-  const { kernel } = rollouts.at(-1) ?? {};
+  const { update = '' } = rollouts.at(-1) ?? {};
   const byState = Map.groupBy(
-    rollouts.filter((row) => row.kernel === kernel),
+    rollouts.filter((row) => row.update === update),
     ({ state }) => state,
   );
   if (byState.size < 2) return undefined;
@@ -75,5 +90,5 @@ export function summarizeRollout(rollouts: readonly KindProgress[]): string | un
     ([state, { length }], index) =>
       `${state} on ${index === 0 ? formatCount(length, 'kind of host', 'kinds of host') : length}`,
   );
-  return `Kernel ${kernel} is ${formatList(parts)}.`;
+  return `${update.replace(/^kernel /, 'Kernel ')} is ${formatList(parts)}.`;
 }

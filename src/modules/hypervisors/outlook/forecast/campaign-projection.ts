@@ -13,7 +13,7 @@ import type { PlannedReboot, RebootPlanInput } from '../../planner/reboot-plan.t
 import { sortForReboot } from '../../planner/reboot-sort-order.ts';
 import { withRingsFirst } from '../../planner/rings/kind-rings.ts';
 import { createStartRules, endOfEarlyNight } from '../../planner/start-limits.ts';
-import { kernelToBoot, type RebootNeed } from '../../tables/reboot-need.ts';
+import { type RebootNeed, updateOf } from '../../tables/reboot-need.ts';
 import { nextRebootRecord, type RebootRecord } from '../../tables/reboots.ts';
 import type { Backlog, BlockedHypervisor, QueuedReboot } from './campaign-backlog.ts';
 import {
@@ -189,12 +189,16 @@ class ProjectedCampaign {
     }));
     // A ring that has no guests holds back the next one.
     const servers = [...this.#fleet.servers, ...this.#load.sampleGuests()];
+    // The guests of an earlier boot have not tried the projected update.
+    const machines = Object.fromEntries(
+      Object.entries(plannerInput.exclusions.machines).filter(([name]) => !this.#backInServiceAt.has(name)),
+    );
     return {
       fleet: { ...this.#fleet, hypervisors, servers },
       needs: this.#needs,
       lost: [],
       startLimits: { ...plannerInput.startLimits, window, budgets, ringDays },
-      exclusions: { ...plannerInput.exclusions, records: this.#latestReboots, now },
+      exclusions: { ...plannerInput.exclusions, records: this.#latestReboots, machines, now },
     };
   }
 
@@ -206,7 +210,7 @@ class ProjectedCampaign {
       verdict: Verdict.rebooted,
       why: 'projected',
       run: '',
-      kernel: need?.need === 'yes' ? kernelToBoot(need) : '',
+      ...(need?.need === 'yes' ? updateOf(need) : { kernel: '' }),
       errors: serversInError,
       took,
     });

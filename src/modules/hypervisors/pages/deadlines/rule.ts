@@ -84,15 +84,15 @@ export const rulePage: PageHandler = async (visit) => {
 
 function rolloutCard({ rollouts = [] }: FleetView): HtmlContent {
   if (rollouts.length === 0) return undefined;
-  const rows = rollouts.map(({ kind, kernel, hosts, running, state }) => [
+  const rows = rollouts.map(({ kind, update, hosts, running, state }) => [
     kind,
-    kernel,
+update,
     `${running} of ${hosts}`,
     capitalised(state),
   ]);
   return card(
     captioned('Rollout', 'One row for each kind of hypervisor'),
-    table(['Kind', 'Kernel', 'Hosts that run it', 'State'], rows),
+    table(['Kind', 'Update', 'Hosts that run it', 'State'], rows),
   );
 }
 

@@ -5,7 +5,7 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import { lastNightBefore } from '../../notices/restart-dates/restart-nights.ts';
 import { isRingOfKinds } from '../../options/start-limit-options.ts';
 import type { LastResortInput } from '../reboot-plan.ts';
-import { endOfTrial, type KindRollout, traceKinds } from '../rings/kind-rings.ts';
+import { type KindRollout, traceKinds } from '../rings/kind-rings.ts';
 
 export class RingDates {
   readonly #input: LastResortInput;
@@ -19,16 +19,19 @@ export class RingDates {
     this.#input = input;
     this.#findRollout =
       ring &&
-      traceKinds(ring.perKind, {
-        ...exclusions,
-        fleet,
-        needs,
-        lost,
-        reach,
-        ready: [],
-        sources: [],
-        underWay: [],
-      });
+      traceKinds(
+        { hosts: ring.perKind, guestsMs: startLimits.ringDays * DAY_MS },
+        {
+          ...exclusions,
+          fleet,
+          needs,
+          lost,
+          reach,
+          ready: [],
+          sources: [],
+          underWay: [],
+        },
+      );
   }
 
   book(hypervisor: string, at: EpochMs, hasGuests: boolean): void {
@@ -53,7 +56,7 @@ export class RingDates {
   /** Undefined if the hypervisors that go `until` then leave the ring without enough members, or without guests. */
   #expectEndOfTrial(rollout: KindRollout, until: EpochMs): EpochMs | undefined {
     const { ringDays } = this.#input.startLimits;
-    const known = endOfTrial(rollout, ringDays);
+    const known = rollout.triedAt;
     if (known !== undefined) return known;
     const before = (this.#booked.get(rollout) ?? [])
       .filter(({ at }) => at <= until)

@@ -1,24 +1,36 @@
 /**
- * The ring `{ perKind: 2 }`: two hypervisors of each kind get a kernel first, and the rest of a kind follows once they
+ * The ring `{ perKind: 2 }`: two hypervisors of each kind get an update first, and the rest of a kind follows once they
  * have run it with guests for `ringDays`. Members of earlier rings count, so those are of one kind where possible.
  */
 
 import { formatCount, formatDay } from '../../../../common/format.ts';
+import { memoize } from '../../../../common/memoize.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { kindOf } from '../../../openstack/fleet/host-kinds.ts';
-import { isProven } from '../../harm/crashed-machines/crashes.ts';
+import { needsFirstRing } from '../../names/update.ts';
 import { isRingOfKinds } from '../../options/start-limit-options.ts';
 import { failedDrainSinceBoot } from '../../tables/reboots.ts';
+import { type Trial } from '../../tables/watched-machines.ts';
 import { limitByRings, type RingRule, type RingSettings, whyMemberFailed } from './rings.ts';
-import { pendingKernel, type RingInput, type Rollout, takePlace, traceRollout } from './rollout-progress.ts';
+import {
+  hasProvenItself,
+  type RingInput,
+  type Rollout,
+  takePlace,
+  traceRollouts,
+} from './rollout-progress.ts';
 
-/** The rollout of one kernel on one kind. */
+/** The rollout of one version on one kind. */
 export interface KindRollout extends Rollout {
   readonly kind: string;
-  /** A kind without running servers cannot try a kernel, and so does not wait for that. */
+  /** A kind without running servers cannot try an update, and so does not wait for that. */
   readonly hasServers: boolean;
+  /** When the version counts as tried on this kind. Undefined while its ring lacks members or guests. */
+  readonly triedAt: EpochMs | undefined;
+  /** What has gone wrong on a member of its ring. */
+  readonly fault: string | undefined;
 }
 
 type FindRollout = (hypervisor: string) => KindRollout | undefined;
@@ -35,28 +47,29 @@ export interface RolloutRule extends RingRule {
 /** All rings of the site as one rule. */
 export function limitByRollout(settings: RingSettings, input: RingInput): RolloutRule {
   const { rings, ringDays } = settings;
-  const shared = limitByRings(settings, input);
   const ring = rings.find(isRingOfKinds);
+  // Drivers and microcode need only the ring of their kind, unless the site's rings leave some hypervisors out.
+  const needsSharedRings = ring !== undefined && rings.at(-1) === 'all' ? needsFirstRing : undefined;
+  const shared = limitByRings(settings, input, needsSharedRings);
   if (ring === undefined)
     return { ...shared, forWaits: shared, followsAt: () => undefined, isAwaited: () => false };
 
   const earlierRings = rings.slice(0, rings.indexOf(ring));
-  const earlier = limitByRings({ ringDays, rings: [...earlierRings, 'all'] }, input);
-  const findRollout = traceKinds(ring.perKind, input);
+  const earlier = limitByRings({ ringDays, rings: [...earlierRings, 'all'] }, input, needsSharedRings);
+  const findRollout = traceKinds({ hosts: ring.perKind, guestsMs: ringDays * DAY_MS }, input);
   const takesAnyKind = earlierRings.every((one) => one !== 'all' && 'hypervisors' in one);
   const isEarly = (name: string): boolean => !earlier.isInLastRing(name);
   const firstSources = new Set<string>();
   const whyAnotherLeads = (name: string, among: 'all kinds' | 'its kind'): string | undefined =>
     ringDays > 0 && hasBetterMember(name, among, findRollout, input)
-      ? `kernel ${findRollout(name)?.kernel} goes first to hypervisors of one kind that can give each other guests`
+      ? `${findRollout(name)?.version} goes first to hypervisors of one kind that can give each other guests`
       : undefined;
 
   return {
     ...shared,
     forWaits: earlier,
     followsAt(name) {
-      const rollout = findRollout(name);
-      const triedAt = (rollout && endOfTrial(rollout, ringDays)) ?? input.now;
+      const triedAt = findRollout(name)?.triedAt ?? input.now;
       return triedAt > input.now && !isEarly(name) && shared.whyNot({ name }) === undefined
         ? triedAt
         : undefined;
@@ -73,7 +86,7 @@ export function limitByRollout(settings: RingSettings, input: RingInput): Rollou
       if (hasPlace(rollout)) return whyAnotherLeads(name, 'its kind');
       if (!rollout.hasServers) return shared.whyNot({ name });
       if (rollout.completed.length === 0)
-        return `kernel ${rollout.kernel} goes to ${formatCount(ring.perKind, 'hypervisor')} of each kind first`;
+        return `${rollout.version} goes to ${formatCount(ring.perKind, 'hypervisor')} of each kind first`;
       return (
         whyKindIsUntried(rollout, settings, input) ??
         whyAnotherLeads(name, 'its kind') ??
@@ -112,45 +125,45 @@ export function withRingsFirst<
   return [...queue.filter(goesFirst), ...queue.filter((host) => !goesFirst(host))];
 }
 
-/** The function returns one object for all hypervisors of a kind that need the same kernel. */
-export function traceKinds(perKind: number, input: RingInput): FindRollout {
+/** The function returns one object for all hypervisors of a kind that need the same version. */
+export function traceKinds(trial: Trial, input: RingInput): FindRollout {
   const kinds = new Map(input.fleet.hypervisors.map((host) => [host.name, kindOf(host)]));
   const running = input.fleet.servers.filter(({ status }) => status === 'ACTIVE');
   const withServers = new Set(running.map(({ hypervisor }) => kinds.get(hypervisor ?? '')));
-  const rollouts = new Map<string, KindRollout>();
 
-  function trace(kernel: string, kind: string): KindRollout {
+  const traceKind = memoize((kind: string): FindRollout => {
     const isAlike = ({ name }: Pick<Hypervisor, 'name'>): boolean => kinds.get(name) === kind;
-    const rollout = traceRollout(kernel, [{ hypervisors: perKind }, 'all'], {
+    const findRollout = traceRollouts([{ hypervisors: trial.hosts }, 'all'], {
       ...input,
       fleet: { ...input.fleet, hypervisors: input.fleet.hypervisors.filter(isAlike) },
       sources: input.sources.filter(isAlike),
       underWay: input.underWay.filter((name) => isAlike({ name })),
     });
-    return {
-      ...rollout,
-      kind,
-      hasServers: withServers.has(kind),
-      isProven: isProven(kernel, input.machines, input.now),
+    const judge = memoize((rollout: Rollout): KindRollout => {
+      const { triedAt } = judgeTrialOf(rollout.version, { ...trial, kind }, rollout.passes, input.now);
+      const [fault] = rollout.completed.flat().flatMap((member) => whyMemberFailed(member, input) ?? []);
+      return {
+        ...rollout,
+        kind,
+        hasServers: withServers.has(kind),
+        triedAt: Number.isFinite(triedAt) ? triedAt : undefined,
+        fault: fault === undefined || hasProvenItself(rollout, input) ? undefined : fault,
+      };
+    });
+    return (name) => {
+      const rollout = findRollout(name);
+      return rollout && judge(rollout);
     };
-  }
+  });
 
   return (name) => {
-    const [kernel, kind] = [pendingKernel(input.needs[name]), kinds.get(name)];
-    if (kernel === undefined || kind === undefined) return undefined;
-    const key = `${kernel} ${kind}`;
-    if (!rollouts.has(key)) rollouts.set(key, trace(kernel, kind));
-    return rollouts.get(key);
+    const kind = kinds.get(name);
+    return kind === undefined || input.needs[name]?.need !== 'yes' ? undefined : traceKind(kind)(name);
   };
 }
 
 function hasPlace({ completed, freePlaces }: Rollout): boolean {
   return completed.length === 0 && freePlaces > 0;
-}
-
-/** When the kernel will count as tried on this kind. Undefined while its ring lacks members or guests. */
-export function endOfTrial({ completed, guests }: KindRollout, ringDays: number): EpochMs | undefined {
-  return completed.length === 0 || guests.since === undefined ? undefined : guests.since + ringDays * DAY_MS;
 }
 
 /** After a ring that has stayed empty, hypervisors go ahead until one brings guests. */
@@ -159,19 +172,16 @@ function whyKindIsUntried(
   { ringDays }: RingSettings,
   input: RingInput,
 ): string | undefined {
-  const { kernel, kind, completed, guests } = rollout;
-  const members = rollout.isProven ? [] : completed.flat();
-  const [fault] = members.flatMap((member) => whyMemberFailed(member, kernel, input) ?? []);
-  if (fault !== undefined) return `kernel ${kernel} is paused on the kind "${kind}", because ${fault}`;
+  const { version, kind, guests, fault, triedAt = input.now } = rollout;
+  if (fault !== undefined) return `${version} is paused on the kind "${kind}", because ${fault}`;
   if (ringDays > 0 && guests.areComing)
-    return `kernel ${kernel} gets its first guests on this kind of hypervisor tonight`;
-  const triedAt = endOfTrial(rollout, ringDays) ?? input.now;
+    return `${version} gets its first guests on this kind of hypervisor tonight`;
   if (triedAt <= input.now) return undefined;
-  return `kernel ${kernel} is on trial on this kind of hypervisor until ${formatDay(triedAt, input.zone)}`;
+  return `${version} is on trial on this kind of hypervisor until ${formatDay(triedAt, input.zone)}`;
 }
 
 /**
- * Whether a hypervisor further back in the queue would do more to get guests onto the kernel. The last one is never
+ * Whether a hypervisor further back in the queue would do more to get guests onto the update. The last one is never
  * refused, so a ring always fills.
  */
 function hasBetterMember(
@@ -183,7 +193,7 @@ function hasBetterMember(
   const own = findRollout(name)!;
   if (among === 'its kind' && !own.guests.areMissing) return false;
   const isRival = (other: string): boolean =>
-    (among === 'its kind' ? findRollout(other) === own : findRollout(other)?.kernel === own.kernel) &&
+    (among === 'its kind' ? findRollout(other) === own : findRollout(other)?.version === own.version) &&
     failedDrainSinceBoot(records[other], needs[other]) === undefined;
   const queue = [name, ...ready.slice(ready.indexOf(name) + 1).filter(isRival)];
 

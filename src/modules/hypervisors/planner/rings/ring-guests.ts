@@ -1,6 +1,6 @@
 /**
- * A ring tests a kernel only with the guests that run on it, and a rebooted hypervisor is empty. This follows which
- * hypervisors have a kernel, and says whose drain would give it guests.
+ * A ring tests an update only with the guests that run on it, and a rebooted hypervisor is empty. This follows which
+ * hypervisors have an update, and says whose drain would give it guests.
  */
 
 import { memoizeWeakly } from '../../../../common/memoize.ts';
@@ -32,18 +32,20 @@ export interface GuestInput {
   readonly reach: MigrationRules;
 }
 
-/** `poor`: stopped servers or leaked allocations leave too little memory on the hypervisors that have the kernel. */
+/** `poor`: stopped servers or leaked allocations leave too little memory on the hypervisors that have the update. */
 const Chance = { none: 0, poor: 1, good: 2 } as const;
 
 const groupByHost = memoizeWeakly((servers: Fleet['servers']) =>
   Map.groupBy(servers, ({ hypervisor }) => hypervisor),
 );
 
-export class KernelGuests {
-  /** Since when guests have been running on the kernel without a crash. Undefined if none are. */
+export class RingGuests {
+  /** Since when each hypervisor has been running guests without a crash. */
+  readonly sinceByHost: ReadonlyMap<string, EpochMs>;
+  /** Since when guests have been running on the update without a crash. Undefined if none are. */
   readonly since: EpochMs | undefined;
   readonly #input: GuestInput;
-  /** The hypervisors that have the kernel or get it tonight, and can take guests. */
+  /** The hypervisors that have the update or get it tonight, and can take guests. */
   readonly #targets: Hypervisor[];
   readonly #sources: Map<string, GuestSource>;
   #areComing = false;
@@ -54,12 +56,14 @@ export class KernelGuests {
       fleet.servers.flatMap(({ status, hypervisor }) => (status === 'ACTIVE' ? [hypervisor] : [])),
     );
     const times = verified
-      .filter(({ name, up }) => up && occupied.has(name) && !machines[name]?.boot?.lacksLivingGuests)
+      .filter(({ name, up }) => up && occupied.has(name))
       .map(({ name }) => {
         const { crashes = [], guestsSince = records[name]!.at } = machines[name]?.boot ?? {};
-        return Math.max(guestsSince, ...crashes.map(({ noticedAt }) => noticedAt));
+        const since = Math.max(guestsSince, ...crashes.map(({ noticedAt }) => noticedAt));
+        return [name, since] as const;
       });
-    this.since = times.length === 0 ? undefined : Math.min(...times);
+    this.sinceByHost = new Map(times);
+    this.since = times.length === 0 ? undefined : Math.min(...this.sinceByHost.values());
     this.#input = input;
     this.#targets = verified.filter(({ up, disabled }) => up && disabled === undefined);
     this.#sources = new Map(sources.map((source) => [source.name, source]));
@@ -70,25 +74,25 @@ export class KernelGuests {
     return this.#areComing;
   }
 
-  /** Whether the kernel has no guests in sight, and another hypervisor is more likely to bring some than this one. */
+  /** Whether the update has no guests in sight, and another hypervisor is more likely to bring some than this one. */
   prefersAnotherTo(name: string): boolean {
     if (!this.areMissing) return false;
     const chance = this.#chanceOfGuests(name);
     return chance < Chance.good && this.#sources.keys().some((other) => this.#chanceOfGuests(other) > chance);
   }
 
-  /** Whether the kernel's first guests would migrate from this hypervisor. */
+  /** Whether the update's first guests would migrate from this hypervisor. */
   firstMigrateFrom(name: string): boolean {
     if (!this.areMissing) return false;
     return this.#bringsGuests(name) && !this.#sources.get(name)?.keepsGuests;
   }
 
-  /** Whether the kernel has neither guests nor any in sight. */
+  /** Whether the update has neither guests nor any in sight. */
   get areMissing(): boolean {
     return this.since === undefined && !this.#areComing;
   }
 
-  /** Whether the drain of `source` is likely to send guests to the kernel, or to `leader` once that has got it. */
+  /** Whether the drain of `source` is likely to send guests to the update, or to `leader` once that has got it. */
   wouldComeFrom(source: string, leader?: string): boolean {
     return (
       this.#chanceOfGuests(source, leader === undefined ? this.#targets : this.#afterDrain(leader)) ===
@@ -114,16 +118,16 @@ export class KernelGuests {
   }
 
   /** Drains prefer the hypervisors that are already rebooted, but keep servers in their zone, of their host type and on like hosts. */
-  #chanceOfGuests(name: string, withKernel = this.#targets): number {
+  #chanceOfGuests(name: string, withUpdate = this.#targets): number {
     const source = this.#sources.get(name);
     if (source === undefined) return Chance.none;
-    if (source.after !== undefined && withKernel.every((to) => to.name !== source.after)) return Chance.none;
+    if (source.after !== undefined && withUpdate.every((to) => to.name !== source.after)) return Chance.none;
     if (source.keepsGuests) return Chance.good;
     const { fleet, reach } = this.#input;
     const from = fleet.hypervisors.find((hypervisor) => hypervisor.name === name)!;
     const servers = groupByHost(fleet.servers).get(name) ?? [];
     const types = listHostTypes(servers, from);
-    const targets = withKernel.filter(
+    const targets = withUpdate.filter(
       (to) =>
         to.zone === from.zone &&
         canMigrateTo(from, to, reach) &&

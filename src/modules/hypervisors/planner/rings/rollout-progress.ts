@@ -1,17 +1,20 @@
-/** How far a kernel has come through its rollout rings. This is derived from the latest reboot of each hypervisor. */
+/** How far an update has come through its rollout rings. This is derived from the latest reboot of each hypervisor. */
 
+import { memoize } from '../../../../common/memoize.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { kindOf } from '../../../openstack/fleet/host-kinds.ts';
-import { isProven } from '../../harm/crashed-machines/crashes.ts';
 import { isFenced } from '../../harm/crashed-machines/judge-machines.ts';
+import { type Pass, selectPasses } from '../../harm/trial/stage.ts';
+import { listPasses, trialKey } from '../../harm/trial/watched-boots.ts';
+import { listNewVersions, listVersions } from '../../names/update.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { isRingOfKinds, type Ring } from '../../options/start-limit-options.ts';
 import type { Claims } from '../../tables/claims.ts';
 import { isOwnReason } from '../../tables/disable-reason.ts';
-import { kernelToBoot, type RebootNeed } from '../../tables/reboot-need.ts';
+import { type RebootNeed, updateOf } from '../../tables/reboot-need.ts';
 import { failedDrainSinceBoot, type RebootRecord } from '../../tables/reboots.ts';
-import { type GuestInput, type GuestSource, KernelGuests } from './ring-guests.ts';
+import { type GuestInput, type GuestSource, RingGuests } from './ring-guests.ts';
 
 /** A ring that all kinds share. */
 export type SharedRing = Exclude<Ring, { perKind: number }>;
@@ -31,39 +34,98 @@ export interface RingInput extends GuestInput {
   readonly zone: string;
 }
 
-/** A hypervisor that was verified with a kernel. */
+/** A hypervisor that was verified after its latest reboot. */
 export interface VerifiedHost {
   readonly hypervisor: Hypervisor;
   readonly record: RebootRecord;
 }
 
-/** Progress of a kernel's rollout: the completed rings and the current one. */
+/** Progress of a version's rollout: the completed rings and the current one. */
 export interface Rollout {
-  readonly kernel: string;
+  /** Such as `kernel 6.1.0-51-amd64`. */
+  readonly version: string;
   /** The members of each completed ring. */
   readonly completed: readonly (readonly VerifiedHost[])[];
   /** The current ring. Undefined once all are completed. */
   readonly ring: SharedRing | undefined;
   /** How many more hypervisors the current ring takes. */
   freePlaces: number;
-  /** How many hypervisors have the kernel or get it tonight. */
+  /** How many hypervisors have the version or get it tonight. */
   size: number;
-  readonly guests: KernelGuests;
-  /** Enough machines have run the kernel well that one failure no longer pauses it. */
-  readonly isProven: boolean;
+  readonly guests: RingGuests;
+  /** The hypervisors that count for it. */
+  readonly passes: readonly Pass[];
 }
 
-export function traceRollout(kernel: string, rings: readonly Ring[], input: RingInput): Rollout {
-  const verified = verifiedWith(kernel, input);
-  const hypervisors = verified.map(({ hypervisor }) => hypervisor);
-  const sources = input.sources.filter(({ name }) => pendingKernel(input.needs[name]) === kernel);
-  const machines = Object.fromEntries(hypervisors.map(({ name }) => [name, input.machines[name] ?? {}]));
-  const progress = {
-    kernel,
-    size: verified.length,
-    guests: new KernelGuests(input, hypervisors, sources),
-    isProven: isProven(kernel, machines, input.now),
+/**
+ * Returns a function that finds the rollout in which a hypervisor takes its place: that of the version of its update that
+ * the fewest hypervisors run. Hosts that differ in their drivers or in how far they lag thus share their rings. It returns
+ * undefined if no version `needsRings`.
+ */
+export function traceRollouts(
+  rings: readonly Ring[],
+  input: RingInput,
+  needsRings: (version: string) => boolean = () => true,
+): (hypervisor: string) => Rollout | undefined {
+  const verified = listVerified(input);
+  const records = verified.map(({ record }) => record);
+  // If nothing is on record, a kernel that some waiting hosts already run is older than the rest of the update.
+  const isLaggedBehind = memoize((version: string) =>
+    Object.values(input.needs).some((need) => wouldRun(need, version) && !wouldBring(need, version)),
+  );
+  const chosen = new Map<string, string | undefined>();
+  const versionOf = (name: string): string | undefined => {
+    const need = input.needs[name];
+    if (need === undefined || need.need === 'unclear') return undefined;
+    const update = updateOf(need);
+    const key = trialKey(update);
+    const rank = (version: string): number =>
+      selectPasses(version, update, records).length || (isLaggedBehind(version) ? 0 : -1);
+    if (!chosen.has(key))
+      chosen.set(
+        key,
+        listNewVersions(update)
+          .filter(needsRings)
+          .toSorted((a, b) => rank(a) - rank(b))[0],
+      );
+    return chosen.get(key);
   };
+  const rolloutOf = memoize((version: string) =>
+    traceRollout(
+      version,
+      rings,
+      verified.filter((host) => countsFor(version, host, input)),
+      {
+        ...input,
+        sources: input.sources.filter(({ name }) => versionOf(name) === version),
+      },
+    ),
+  );
+  return memoize((name: string) => {
+    const version = versionOf(name);
+    return version === undefined ? undefined : rolloutOf(version);
+  });
+}
+
+function traceRollout(
+  version: string,
+  rings: readonly Ring[],
+  verified: readonly VerifiedHost[],
+  input: RingInput,
+): Rollout {
+  const guests = new RingGuests(
+    input,
+    verified.map(({ hypervisor }) => hypervisor),
+    input.sources,
+  );
+  const passes = verified.map(({ hypervisor, record: { kernel, brings, at } }) => ({
+    kernel,
+    brings,
+    at,
+    kind: kindOf(hypervisor),
+    guestsSince: guests.sinceByHost.get(hypervisor.name),
+  }));
+  const progress = { version, size: verified.length, guests, passes };
   let inNoRing = verified;
   const completed: (readonly VerifiedHost[])[] = [];
   for (const ring of rings) {
@@ -81,7 +143,7 @@ export function traceRollout(kernel: string, rings: readonly Ring[], input: Ring
     const ready = input.ready.filter(
       (name) => isLast || failedDrainSinceBoot(input.records[name], input.needs[name]) === undefined,
     );
-    const freePlaces = countFreePlaces(ring, kernel, { ...input, ready, members });
+    const freePlaces = countFreePlaces(ring, version, { ...input, ready, members });
     if (freePlaces > 0)
       return withPlacesOfOtherRuns({ ...progress, completed, ring, freePlaces }, verified, input);
     completed.push(members);
@@ -90,7 +152,7 @@ export function traceRollout(kernel: string, rings: readonly Ring[], input: Ring
   return { ...progress, completed, ring: undefined, freePlaces: 0 };
 }
 
-/** The latest answer of such a hypervisor may be older than its next kernel, so it counts for every kernel. */
+/** The latest answer of such a hypervisor may be older than its next update, so it counts for every version. */
 function withPlacesOfOtherRuns(
   rollout: Rollout,
   verified: readonly VerifiedHost[],
@@ -107,21 +169,25 @@ export function takePlace(rollout: Rollout, name: string): void {
   rollout.guests.take(name);
 }
 
-/**
- * Hypervisors whose latest reboot was into this kernel and succeeded, the earliest first. One that is waiting for
- * another update has not tried that update yet.
- */
-function verifiedWith(kernel: string, input: RingInput): VerifiedHost[] {
-  const { fleet, records, needs } = input;
+/** Hypervisors whose latest reboot succeeded, the earliest first. One whose guests are in doubt leaves its place to another. */
+function listVerified(input: RingInput): VerifiedHost[] {
+  const { fleet, records, machines } = input;
   return fleet.hypervisors
-    .filter((hypervisor) => !isSetAside(hypervisor, input))
+    .filter(
+      (hypervisor) => !isSetAside(hypervisor, input) && !machines[hypervisor.name]?.boot?.lacksLivingGuests,
+    )
     .flatMap((hypervisor) => {
       const record = records[hypervisor.name];
-      const need = needs[hypervisor.name];
-      if (need?.need === 'yes' && need.kernelAfterUpdate !== undefined) return [];
-      return record?.kernel === kernel && record.verdict === Verdict.rebooted ? [{ hypervisor, record }] : [];
+      return record?.verdict === Verdict.rebooted ? [{ hypervisor, record }] : [];
     })
     .toSorted((a, b) => a.record.at - b.record.at);
+}
+
+/** An update of unknown versions goes by the name of its kernel, but a hypervisor that is waiting for it has not tried it. */
+function countsFor(version: string, { hypervisor, record }: VerifiedHost, { needs }: RingInput): boolean {
+  const need = needs[hypervisor.name];
+  const awaitsIt = need?.need === 'yes' && need.kernelAfterUpdate !== undefined && wouldBring(need, version);
+  return !awaitsIt && listVersions(record).includes(version);
 }
 
 /** A person has disabled it, and nothing has gone wrong on it. It gets no guests, so another takes its place in the ring. */
@@ -143,21 +209,36 @@ function listMembers(ring: SharedRing, verified: readonly VerifiedHost[]): reado
  */
 function countFreePlaces(
   ring: SharedRing,
-  kernel: string,
+  version: string,
   { fleet, needs, ready, members, records }: RingInput & { readonly members: readonly VerifiedHost[] },
 ): number {
   if (ring === 'all') return Number.POSITIVE_INFINITY;
   if ('hypervisors' in ring) return ring.hypervisors - members.length;
   const inAggregate = fleet.hypervisors.filter(({ aggregates }) => aggregates.includes(ring.aggregate));
-  if (inAggregate.some(({ name }) => ready.includes(name) && pendingKernel(needs[name]) === kernel))
+  if (inAggregate.some(({ name }) => ready.includes(name) && wouldRun(needs[name], version)))
     return Number.POSITIVE_INFINITY;
   const hasSuccess = inAggregate.some(
-    ({ name }) => records[name]?.kernel === kernel && records[name]?.verdict === Verdict.rebooted,
+    ({ name }) =>
+      records[name]?.verdict === Verdict.rebooted && listVersions(records[name]).includes(version),
   );
-  const isKernelPending = inAggregate.some(({ name }) => pendingKernel(needs[name]) === kernel);
-  return isKernelPending && !hasSuccess ? 1 : 0;
+  const isPending = inAggregate.some(({ name }) => wouldRun(needs[name], version));
+  return isPending && !hasSuccess ? 1 : 0;
 }
 
-export function pendingKernel(need: RebootNeed | undefined): string | undefined {
-  return need?.need === 'yes' ? kernelToBoot(need) : undefined;
+function wouldRun(need: RebootNeed | undefined, version: string): boolean {
+  return need?.need === 'yes' && listVersions(updateOf(need)).includes(version);
+}
+
+function wouldBring(need: RebootNeed, version: string): boolean {
+  return need.need === 'yes' && listNewVersions(updateOf(need)).includes(version);
+}
+
+/** Once enough machines have run the version well, one failure no longer pauses it. */
+export function hasProvenItself({ version }: Rollout, input: RingInput): boolean {
+  const { machines, now } = input;
+  const members = listVerified(input).filter((host) => countsFor(version, host, input));
+  const passes = listPasses(
+    Object.fromEntries(members.map(({ hypervisor: { name } }) => [name, machines[name] ?? {}])),
+  );
+  return judgeTrialOf(version, undefined, passes, now).stage === 'proven';
 }

@@ -1,13 +1,15 @@
 /**
- * The guests that show that a new kernel works. A ring counts from the hypervisor that has had guests the longest, so
+ * The guests that show that an update works. A ring counts from the hypervisor that has had guests the longest, so
  * emptying that hypervisor would begin the trial again.
  */
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Fleet, Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
-import { isWatched } from '../../harm/crashed-machines/crashes.ts';
+import { runsAccused, updateBreaker } from '../../harm/breakers/reboot-breakers.ts';
+import { describeUpdate } from '../../names/update.ts';
 import type { WatchedBoot, WatchedMachines } from '../../tables/watched-machines.ts';
+import { isWatched } from '../../tables/watched-machines.ts';
 
-/** The running servers of one hypervisor for each kernel and kind, while other hypervisors still wait for that kernel. */
+/** The running servers of one hypervisor for each update and kind, while other hypervisors still wait for that update. */
 export function listTrialGuests(
   { hypervisors, servers }: Pick<Fleet, 'hypervisors' | 'servers'>,
   machines: WatchedMachines,
@@ -19,7 +21,7 @@ export function listTrialGuests(
     if (!isWatched(boot, now) || !boot.trial?.guestsMs || boot.lacksLivingGuests) return [];
     return [{ boot, guests, since: boot.guestsSince ?? firstGuestAt }];
   });
-  const trials = Map.groupBy(hosts, ({ boot }) => `${boot.kernel} ${boot.trial?.kind}`);
+  const trials = Map.groupBy(hosts, ({ boot }) => `${describeUpdate(boot)} ${boot.trial?.kind}`);
   return [...trials.values()]
     .map((alike) => alike.toSorted((a, b) => a.since - b.since)[0]!)
     .filter(({ boot }) => hypervisors.some((host) => isWaitingFor(boot, host, machines)))
@@ -27,7 +29,7 @@ export function listTrialGuests(
 }
 
 /** Hosts of every kind count, because all of them wait for the first ring. */
-function isWaitingFor({ kernel, since }: WatchedBoot, host: Hypervisor, machines: WatchedMachines): boolean {
+function isWaitingFor(onTrial: WatchedBoot, host: Hypervisor, machines: WatchedMachines): boolean {
   const boot = machines[host.name]?.boot;
-  return boot === undefined || (boot.kernel !== kernel && boot.since < since);
+  return boot === undefined || (!runsAccused(boot, updateBreaker(onTrial)) && boot.since < onTrial.since);
 }

@@ -7,12 +7,14 @@ import type { ComputeService, NetworkAgent } from '../../../openstack/fleet/clou
 import type { HostCheck } from '../../machine/probes/check.ts';
 import type { HostBoot } from '../../machine/probes/host-boot.ts';
 import type { HostState } from '../../machine/probes/host-state.ts';
+import { type Update } from '../../names/update.ts';
 
 export interface ExpectedBoot {
   /** Id of the old boot, which must have ended. Absent after a maintenance, which need not include a reboot. */
   readonly bootId?: string;
   /** The kernel that must be running. Default: any. */
   readonly next?: string;
+  readonly brings?: Update['brings'];
 }
 
 /** What was recorded of a hypervisor before its reboot, to compare with. */

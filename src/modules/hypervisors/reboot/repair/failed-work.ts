@@ -20,7 +20,7 @@ export type FailedWork = {
 /** Undefined if the journal does not have the earlier state. */
 export function readFailedWork(
   name: string,
-  { kernel, isKernelUntried }: Pick<RebootRecord, 'kernel' | 'isKernelUntried'>,
+  { kernel, brings, isKernelUntried }: Pick<RebootRecord, 'kernel' | 'brings' | 'isKernelUntried'>,
   journal: readonly JournalEntry[],
 ): FailedWork | undefined {
   const steps = selectStepsFor(name, journal).map(upgradeEarlierStep);
@@ -43,7 +43,7 @@ export function readFailedWork(
   const next = isKernelUntried || stage === 'drain' ? undefined : kernel;
   return {
     stage,
-    expected: { ...recorded, bootId, serviceId, agents, state, next },
+    expected: { ...recorded, bootId, serviceId, agents, state, next, brings },
     hasPassedChecks: steps.findLast(({ phase }) => phase === 'checks')?.state === 'done',
   };
 }

@@ -1,19 +1,22 @@
 /**
  * The ways out of a failed reboot. A hypervisor is judged by what it shows now, wherever and however long ago its run has
- * ended. One that does not answer or fails a check has no way out. That of a sound one follows from its kernel.
+ * ended. One that does not answer or fails a check has no way out. That of a sound one follows from what it runs.
  */
 
+import { formatList } from '../../../../common/format.ts';
 import { byName } from '../../../../common/names.ts';
+import { runsAccused, updateBreaker } from '../../harm/breakers/reboot-breakers.ts';
 import type { HostBoot } from '../../machine/probes/host-boot.ts';
+import { hasNewKernel, type Update } from '../../names/update.ts';
 import type { ExpectedBoot } from '../boot-checks/post-reboot-checks.ts';
 import type { FailedWork } from './failed-work.ts';
 
 export const WAYS_BACK = {
-  /** It has booted the intended kernel, or a newer one. */
+  /** It has booted the intended update, or a newer one. */
   updated: { needsPerson: false, clearsKernel: true },
   /** Its reboot was never requested, so it has shown nothing against the kernel. A later campaign updates it. */
   'not-rebooted': { needsPerson: true, clearsKernel: true },
-  /** It fell back to its old kernel, or was taken back. Its servers start even without a person. */
+  /** It fell back to its old kernel, or had the update removed. Its servers start even without a person. */
   'fell-back': { needsPerson: true, clearsKernel: false },
 } as const;
 
@@ -22,7 +25,9 @@ export type WayBack = keyof typeof WAYS_BACK;
 export function chooseWayBack(
   { stage, expected }: { readonly stage: FailedWork['stage']; readonly expected: ExpectedBoot },
   { bootId, running }: HostBoot,
+  isUpdateRemoved = false,
 ): WayBack {
+  if (isUpdateRemoved) return 'fell-back';
   if (bootId !== expected.bootId && expected.next !== undefined && isSameOrNewer(running, expected.next))
     return 'updated';
   return stage === 'reboot' ? 'fell-back' : 'not-rebooted';
@@ -34,14 +39,23 @@ export function isSameOrNewer(kernel: string, intended: string): boolean {
   return flavourOf(kernel) === flavourOf(intended) && byName(kernel, intended) >= 0;
 }
 
+/** Whether a later reboot has brought the intended update after all, or a newer kernel. */
+export function hasCaughtUp(later: Update, intended: Update): boolean {
+  if (hasNewKernel(intended)) return isSameOrNewer(later.kernel, intended.kernel);
+  return runsAccused(later, updateBreaker(intended));
+}
+
 export function describeSoundHost({
   way,
   kernel,
+  removed = [],
 }: {
   readonly way: WayBack;
   readonly kernel: string;
+  readonly removed?: readonly string[] | undefined;
 }): string {
   const passed = `it has passed its checks on kernel ${kernel}`;
+  if (removed.length > 0) return `${passed}, but no longer has ${formatList(removed)}`;
   return way === 'fell-back' ? `${passed}, but has not booted the intended kernel` : passed;
 }
 
@@ -57,13 +71,16 @@ export interface Resumption {
   readonly isRebootNew?: boolean;
   /** Such a run does not repeat a failed update, because it has started these servers again. */
   readonly hasStoppedServers?: boolean;
+  /** The checks of a run see the kernel, but not whether somebody has removed the rest of the update. */
+  readonly mayLackUpdate?: boolean;
 }
 
 /** False if the host is unchanged, or if the repeated step has just shown its present state. */
 export function needsJudgement(work: Parameters<typeof chooseWayBack>[0], resumption: Resumption): boolean {
   const { by, ended, boot, verifiedBootId, isRebootNew, hasStoppedServers } = resumption;
   if (isRebootNew) return false;
-  if (ended === 'verified') return boot === undefined || boot.bootId !== verifiedBootId;
+  if (ended === 'verified')
+    return boot === undefined || boot.bootId !== verifiedBootId || resumption.mayLackUpdate === true;
   const isNewBoot = boot !== undefined && boot.bootId !== work.expected.bootId;
   if (ended === 'reboot failed') {
     if (isNewBoot) return boot.running !== work.expected.next;

@@ -3,12 +3,13 @@
 import type { StepScope } from '../../../../core/context.ts';
 import { whyTooLate } from '../../../../core/steps/maintenance-window.ts';
 import { Drain } from '../../drain/steps/drain.ts';
-import { whyKernelIsStopped, whySiteIsStopped } from '../../harm/breakers/steps/stopped-kernels.ts';
+import { whySiteIsStopped, whyUpdateIsStopped } from '../../harm/breakers/steps/stopped-kernels.ts';
 import { scheduleOverdueMail } from '../../machine/compute-service/steps/overdue-mail.ts';
 import { RolePrecautions } from '../../machine/roles/steps/role-precautions.ts';
 import type { MovedServer } from '../../names/moved-server.ts';
 import type { Agreements } from '../../obstacles/servers/drain-policy.ts';
 import { longestBootTimeout } from '../../options/boot-timeout.ts';
+import { readBootChange } from '../../tables/steps/read-boot-change.ts';
 import type { RebootBaseline } from '../boot-checks/steps/reboot-baseline.ts';
 import type { PausedSystems } from '../hold-off/steps/pause-other-systems.ts';
 import { isStoppedOnlyBy } from '../repair/steps/end-failure.ts';
@@ -76,7 +77,7 @@ export function hasStoppedServers({ touched }: Downtime): boolean {
 /**
  * Each migration, shutdown, installation and reboot asks this last before its point of no return. Pass `kernel` once it is
  * known, because the update may bring another one than was intended. Breakers do not apply when a person has named this
- * one hypervisor, and only that of the kernel applies to a run that a person has resumed.
+ * one hypervisor, and only that of the update applies to a run that a person has resumed.
  */
 export async function whyBreakerForbids(
   { ctx, name, before }: Pick<Downtime, 'ctx' | 'name' | 'before'>,
@@ -84,9 +85,13 @@ export async function whyBreakerForbids(
   kernel = before.intendedKernel,
 ): Promise<string | undefined> {
   if (ctx.options.askedBy === 'person') return undefined;
-  if (scope.resumed && kernel !== undefined && (await isStoppedOnlyBy(scope, name, kernel))) return undefined;
-  const whyKernel = kernel === undefined ? undefined : await whyKernelIsStopped(ctx, scope, kernel, name);
-  if (whyKernel !== undefined || scope.resumed) return whyKernel;
+  const update =
+    kernel === undefined
+      ? undefined
+      : { kernel, brings: await readBootChange(ctx, scope, name, before.brings) };
+  if (scope.resumed && update && (await isStoppedOnlyBy(scope, name, update))) return undefined;
+  const whyUpdate = update && (await whyUpdateIsStopped(ctx, scope, update, name));
+  if (whyUpdate !== undefined || scope.resumed) return whyUpdate;
   return whySiteIsStopped(ctx, scope);
 }
 

@@ -20,7 +20,7 @@ export interface Emptied {
   /** Set if the update was installed before the shutdowns. */
   readonly update?: ReadyToBoot;
   /** What the checks after the reboot compare the hypervisor with. The kernel is known only after the update. */
-  readonly expected: Required<Omit<ExpectedHost, 'next' | 'accepted'>>;
+  readonly expected: Required<Omit<ExpectedHost, 'brings' | 'next' | 'accepted'>>;
 }
 
 type EarlyUpdate =

@@ -19,7 +19,11 @@ export function hypervisorAsMachine(downtime: Downtime, emptied: Emptied): Machi
   const { ctx, name, before, paused } = downtime;
   const { bootId, next } = before;
   const backWithinMinutes = bootTimeoutOf(ctx.options, emptied.expected.state.model);
-  const expectedAfter = (update: ReadyToBoot) => ({ ...emptied.expected, next: update.next });
+  const expectedAfter = (update: ReadyToBoot) => ({
+    ...emptied.expected,
+    next: update.next,
+    brings: before.brings,
+  });
   return {
     name,
     bootId,

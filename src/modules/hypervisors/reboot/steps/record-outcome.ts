@@ -5,16 +5,18 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Mail } from '../../../../core/engine/job.ts';
 import { operatorMail } from '../../../../core/reports/operator-mail.ts';
 import { findFailedStart, isFutileStartTry } from '../../drain/stop-and-start/start-tries.ts';
-import { kernelFailureCause } from '../../harm/breakers/causes.ts';
+import { kernelFailureCause, updateFailureCause } from '../../harm/breakers/causes.ts';
 import { endCause } from '../../harm/breakers/steps/change-breakers.ts';
 import { storeStops } from '../../harm/breakers/steps/store-stops.ts';
 import type { AskedBy } from '../../names/hypervisor-work.ts';
 import { outcomeKey, rebootKey } from '../../names/step-keys.ts';
+import { type Update } from '../../names/update.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { countNight } from '../../outlook/fleet/steps/count-night.ts';
 import { NIGHTS, nightOf, nightTable, type RebootEntry } from '../../tables/nights.ts';
 import { nextRebootRecord, REBOOTS, type RebootDurations, type RebootRecord } from '../../tables/reboots.ts';
 import { addNightEntry, findEntryKey } from '../../tables/steps/add-night-entry.ts';
+import { readBootChange } from '../../tables/steps/read-boot-change.ts';
 import { UPDATED_HOSTS } from '../../tables/updates.ts';
 import { beginCheck } from '../../updates/patched/steps/record-evidence.ts';
 import type { RebootBaseline } from '../boot-checks/steps/reboot-baseline.ts';
@@ -22,11 +24,11 @@ import { describeOutcome } from '../outcome-report.ts';
 import type { HypervisorResult } from '../reboot-outcome.ts';
 import { rebootEntry, rebootStory, selectStepsFor } from '../reboot-story.ts';
 import { backInServiceMail, endFailure } from '../repair/steps/end-failure.ts';
-import { isSameOrNewer, type WayBack } from '../repair/ways-back.ts';
+import { hasCaughtUp, type WayBack } from '../repair/ways-back.ts';
 import { deservesSecondLook, whatPersonHasTried } from '../second-look.ts';
 
 type WorkResult = Omit<HypervisorResult, 'name'> & { readonly hasStoppedServers?: boolean };
-type StateBefore = Pick<RebootBaseline, 'bootId' | 'next' | 'errors'> &
+type StateBefore = Pick<RebootBaseline, 'bootId' | 'next' | 'brings' | 'errors'> &
   Partial<Pick<RebootBaseline, 'drainSeconds'>>;
 
 /**
@@ -61,7 +63,7 @@ export async function recordOutcome(
       const updated = await table(UPDATED_HOSTS).get(name);
       const kernel = result.kernel ?? (updated?.run === ctx.runId ? updated.kernel : before.next);
       const request = scope.journal().find(({ key }) => key === rebootKey(name));
-      const hasTriedKernel = kernel !== before.next || request !== undefined;
+      const hasGotUpdate = kernel !== before.next || request !== undefined;
       const isSecondLook = scope.retriedFor !== undefined;
       const isSameFailure = isSecondLook && failure !== undefined && verdict === Verdict.failed;
       const failedStart = findFailedStart(selectStepsFor(name, scope.journal()));
@@ -70,7 +72,8 @@ export async function recordOutcome(
         why,
         reason,
         kernel,
-        isKernelUntried: (verdict === Verdict.failed && !hasTriedKernel) || undefined,
+        brings: await readBootChange(ctx, scope, name, before.brings),
+        isKernelUntried: (verdict === Verdict.failed && !hasGotUpdate) || undefined,
         hasStoppedServers: (verdict === Verdict.failed && result.hasStoppedServers) || undefined,
         isUnattended: ctx.options.askedBy !== 'person' && !scope.resumed,
         unansweredStep,
@@ -99,7 +102,8 @@ export async function recordOutcome(
       else {
         closed.push(...(await endFailure(scope, name, previous ?? latest, way)));
         if (verdict === Verdict.rebooted)
-          closed.push(...(await endCause(scope, kernelFailureCause(name, kernel))));
+          for (const cause of new Set([kernelFailureCause(name, kernel), updateFailureCause(name, latest)]))
+            closed.push(...(await endCause(scope, cause)));
       }
       const failedAgainAfter = verdict === Verdict.failed && failure ? whatPersonHasTried(scope) : undefined;
       const isNews = !latest.awaitsSecondLook && !isFutileStartTry(scope);
@@ -134,11 +138,10 @@ async function mustTellOperators(
 
 /** For a hypervisor that needed no judgement of its own. Undefined if it has shown nothing about the earlier kernel. */
 function findWayBack(
-  { verdict, kernel, run }: Pick<RebootRecord, 'verdict' | 'kernel' | 'run'>,
+  { verdict, run, ...update }: Pick<RebootRecord, 'verdict' | keyof Update | 'run'>,
   previous: RebootRecord | undefined,
 ): WayBack | undefined {
-  if (verdict === Verdict.rebooted)
-    return isSameOrNewer(kernel, previous?.kernel ?? kernel) ? 'updated' : undefined;
+  if (verdict === Verdict.rebooted) return hasCaughtUp(update, previous ?? update) ? 'updated' : undefined;
   // An outage during the update says nothing against its kernel.
   return previous?.run === run && previous.unansweredStep !== undefined ? 'not-rebooted' : undefined;
 }

@@ -35,7 +35,7 @@ function play(story: string, options: object = { maxFailed: 99 }) {
     hosts,
     breakers,
     machines: {},
-    now: NOW,
+    now: NOW + 3_600_000,
   };
   for (const [i, [, end]] of words.entries()) {
     const name = `hv${i}`;

@@ -7,11 +7,11 @@ import {
   withoutDownSinceReboot,
 } from '../../../../../src/modules/hypervisors/harm/cloud-health/rebooted-hosts.ts';
 import {
-  isProven,
   listOpenCrashes,
   listUntoldSilences,
   stopsRollout,
 } from '../../../../../src/modules/hypervisors/harm/crashed-machines/crashes.ts';
+import { stageOn } from '../../../../../src/modules/hypervisors/harm/trial/watched-boots.ts';
 import type { Claims } from '../../../../../src/modules/hypervisors/tables/claims.ts';
 import type { WatchedBoot } from '../../../../../src/modules/hypervisors/tables/watched-machines.ts';
 import { openBreakers } from '../../support/stops.ts';
@@ -36,7 +36,7 @@ it.for<[string, Partial<WatchedBoot>, boolean]>([
 ])('decides whether a kernel is proven if its twentieth machine %s', ([, boot, expected]) => {
   const machines = { ...witnesses(19), last: watched({ guestsSince: hoursAgo(48), ...boot }) };
 
-  expect(isProven(KERNEL, machines, NOW)).toBe(expected);
+  expect(stageOn('hv', { ...machines, hv: watched() }, NOW) === 'proven').toBe(expected);
 });
 
 it.for<[string, Partial<WatchedBoot>, boolean[]]>([

@@ -4,10 +4,6 @@ import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS } from '../../../../../src/common/time/duration.ts';
 import { toIso } from '../../../../../src/common/time/instant.ts';
 import { findTrialTargets } from '../../../../../src/modules/hypervisors/drain/targets/trial-targets.ts';
-import {
-  isBootTried,
-  isProven,
-} from '../../../../../src/modules/hypervisors/harm/crashed-machines/crashes.ts';
 import type { Ring } from '../../../../../src/modules/hypervisors/options/start-limit-options.ts';
 import {
   listRollouts,

@@ -1,10 +1,11 @@
 /** Finds out whether a server that a failed migration has left in ERROR is still running. For use inside a step. */
 import type { Context, StepScope } from '../../../../../core/context.ts';
-import { isBootTried, isWatched } from '../../../harm/crashed-machines/crashes.ts';
 import { readMachines } from '../../../harm/crashed-machines/steps/watch-machine.ts';
 import { beatMs } from '../../../harm/signs/judge-signs.ts';
 import { readSigns } from '../../../harm/signs/steps/read-signs.ts';
 import type { ObservedGuest } from '../../../harm/signs/steps/sign-sources.ts';
+import { isOnTrial } from '../../../harm/trial/stage.ts';
+import { stageOn } from '../../../harm/trial/watched-boots.ts';
 import { askGuests } from '../../../machine/probes/steps/ask-host.ts';
 import { readSiteRules } from '../../../options/site-rules.ts';
 import type { FailedMove } from '../../../tables/watched-servers.ts';
@@ -39,11 +40,8 @@ export async function findStillRunning(
     return undefined;
 
   const [machines, now] = [await readMachines(scope), scope.now().getTime()];
-  const boot = machines[target ?? '']?.boot;
-  return {
-    target,
-    untriedKernel: isWatched(boot, now) && !isBootTried(boot, machines, now) ? boot.kernel : undefined,
-  };
+  const boot = target && isOnTrial(stageOn(target, machines, now)) ? machines[target]?.boot : undefined;
+  return { target, untriedKernel: boot?.kernel, brings: boot?.brings };
 }
 
 /** libvirt also lists a guest that is paused, but Nova refuses its diagnostics. */

@@ -11,8 +11,8 @@ import { parseStopRules, type StopRules } from '../../../options/stop-rules.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
 import { type Trial, WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
+import { findTrial } from '../../trial/find-trial.ts';
 import { type StopFacts } from '../decide-stops.ts';
-import { findTrial } from '../trials.ts';
 
 type Options = Readonly<Record<string, unknown>>;
 type ReadRows = <Row extends Json>(table: DeclaredTable<Row>) => Promise<ReadonlyMap<string, Row>>;

@@ -1,18 +1,37 @@
-/** Applies the open breakers to the machines that are running or would boot a kernel. For use inside a step. */
+/** Applies the open breakers to the machines that are running or would boot an update. For use inside a step. */
 
-import { BREAKERS, isOpenFor, whyOpen } from '../../../../../core/breakers/breakers.ts';
+import {
+  BREAKERS,
+  type Breaker,
+  type Breakers,
+  isOpenFor,
+  whyOpen,
+} from '../../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { ALL_REBOOTS, targetOfBreaker } from '../../../names/breakers.ts';
+import { hasUpdate, type Update } from '../../../names/update.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import { CONTROLLERS } from '../../../tables/controllers.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
+import { updateOf } from '../../../tables/reboot-need.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
+import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
 import { isHostFailure, LOST_SERVERS } from '../../../tables/watched-servers.ts';
-import { isSuperseded, kernelBreaker, listStoppedKernels } from '../reboot-breakers.ts';
+import {
+  bringsAccused,
+  findUpdateStop,
+  isCorrection,
+  isSuperseded,
+  kernelBreaker,
+  listPackageStops,
+  listStoppedKernels,
+  runsAccused,
+  updateBreaker,
+} from '../reboot-breakers.ts';
 
 type Scope = Pick<StepScope, 'table' | 'now'>;
 
-/** The hypervisors that were last seen running a kernel whose breaker is open. */
+/** The hypervisors that were last seen running an update whose breaker is open. */
 export async function readHostsOnStoppedKernels(scope: Scope): Promise<string[]> {
   return (await readStoppedKernelsInUse(scope)).map(({ name }) => name);
 }
@@ -26,16 +45,49 @@ export async function readStoppedKernels(scope: Scope) {
   const lostArrivals = [...(await scope.table(LOST_SERVERS).all()).values()].filter(
     (loss) => loss.isBlamed && loss.work === 'moved' && !isHostFailure(loss),
   );
-  const isHarmful = (kernel: string): boolean =>
-    breakers.get(kernelBreaker(kernel))?.isStrict === true ||
-    lostArrivals.some((loss) => loss.kernel === kernel);
+  const isHarmful = (breaker: string): boolean =>
+    breakers.get(breaker)?.isStrict === true ||
+    lostArrivals.filter(hasUpdate).some((loss) => updateBreaker(loss) === breaker);
   return Object.fromEntries(
-    inUse.map(({ name, kernel }) => [name, { kernel, hasHarmedArrivals: isHarmful(kernel) }]),
+    inUse.map(({ name, kernel, breaker }) => [
+      name,
+      { kernel, hasHarmedArrivals: isHarmful(breaker ?? kernelBreaker(kernel)), ...(breaker && { breaker }) },
+    ]),
   );
 }
 
-async function readStoppedKernelsInUse({ table }: Scope): Promise<{ name: string; kernel: string }[]> {
-  const breakers = await table(BREAKERS).all();
+/** `breaker` is set if it is not that of the kernel. */
+type StoppedHost = { readonly name: string; readonly kernel: string; readonly breaker?: string };
+
+async function readStoppedKernelsInUse(scope: Scope): Promise<StoppedHost[]> {
+  const breakers = await scope.table(BREAKERS).all();
+  const hosts = [
+    ...(await readOnStoppedPackages(scope, Object.fromEntries(breakers))),
+    ...(await readOnStoppedKernels(scope, breakers)),
+  ];
+  return [...new Map(hosts.map((host) => [host.name, host])).values()];
+}
+
+async function readOnStoppedPackages({ table }: Scope, breakers: Breakers): Promise<StoppedHost[]> {
+  const stops = listPackageStops(breakers);
+  if (stops.length === 0) return [];
+  const machines = await table(WATCHED_MACHINES).all();
+  return [...(await table(LAST_SEEN).all())].flatMap(([name, { answer, kind }]) => {
+    const boot = machines.get(name)?.boot;
+    if (boot === undefined) return [];
+    const isAnswerNewer = answer?.need === 'yes' && answer.at > boot.since;
+    // A host that would get the update once more has had it removed.
+    const isRunning = (stop: string): boolean =>
+      runsAccused(boot, stop) && !(isAnswerNewer && bringsAccused(updateOf(answer), stop));
+    const breaker = stops.find((stop) => isOpenFor(breakers[stop], kind) && isRunning(stop));
+    return breaker === undefined ? [] : { name, kernel: boot.kernel, breaker };
+  });
+}
+
+async function readOnStoppedKernels(
+  { table }: Scope,
+  breakers: ReadonlyMap<string, Breaker>,
+): Promise<StoppedHost[]> {
   if (listStoppedKernels(breakers).length === 0) return [];
   const lastSeen = await table(LAST_SEEN).all();
   const reboots = await table(REBOOTS).all();
@@ -52,14 +104,25 @@ async function readStoppedKernelsInUse({ table }: Scope): Promise<{ name: string
 }
 
 /** Without `hypervisor`, as for a controller, the stop of any kind counts. */
-export async function whyKernelIsStopped(
+export async function whyUpdateIsStopped(
   { zone = 'UTC' }: Context<unknown>,
   { table }: Scope,
-  kernel: string,
+  update: Update,
   hypervisor?: string,
 ): Promise<string | undefined> {
   const seen = hypervisor === undefined ? undefined : await table(LAST_SEEN).get(hypervisor);
-  return whyOpen(Object.fromEntries(await table(BREAKERS).all()), kernelBreaker(kernel), zone, seen?.kind);
+  const breakers = Object.fromEntries(await table(BREAKERS).all());
+  const stop = findUpdateStop(breakers, update, seen?.kind);
+  return stop && whyOpen(breakers, stop, zone);
+}
+
+/** For a controller, which gets its packages in a turn of their own. Once they are installed, any boot would start them. */
+export function whyInstallIsStopped(
+  ctx: Context<unknown>,
+  scope: Scope,
+  { kernel = '', versions: added = [] }: { readonly kernel?: string; readonly versions?: readonly string[] },
+): Promise<string | undefined> {
+  return whyUpdateIsStopped(ctx, scope, { kernel, brings: { previousKernel: '', added, kept: [] } });
 }
 
 export async function whySiteIsStopped(
@@ -89,6 +152,25 @@ export async function closeSupersededBreakers(
       why,
       by: 'nightshift',
     });
+  }
+  await closeCorrectedStops({ table, now });
+}
+
+/** The stop of an update without a new kernel ends once a correction is running, and no hypervisor runs or awaits that update. */
+async function closeCorrectedStops({ table, now }: Scope): Promise<void> {
+  for (const stop of listPackageStops(Object.fromEntries(await table(BREAKERS).all()))) {
+    const machines = await table(WATCHED_MACHINES).all();
+    const hosts = [...(await table(LAST_SEEN).all())];
+    const boots = hosts.flatMap(([name]) => machines.get(name)?.boot ?? []);
+    const mayBeAwaited = hosts.some(
+      ([, { answer }]) =>
+        answer === undefined || answer.need === 'unclear' || bringsAccused(updateOf(answer), stop),
+    );
+    const { since } = (await table(BREAKERS).get(stop))!;
+    const isCorrected = boots.some((boot) => boot.since > since && isCorrection(boot, stop));
+    if (mayBeAwaited || !isCorrected || boots.some((boot) => runsAccused(boot, stop))) continue;
+    const why = 'another version has replaced it on every hypervisor';
+    table(BREAKERS).set(stop, { state: 'closed', since: now().getTime(), why, by: 'nightshift' });
   }
 }
 

@@ -1,11 +1,12 @@
 /**
- * Hypervisors on different kernels that go down together have lost their power or their network, which accuses no kernel.
+ * Hypervisors with and without an update that go down together have lost their power or their network, which excuses it.
  * But a lost network crashes nothing, so the excuse ends if the others turn out to have stayed up.
  */
 import { parseInstants } from '../../../../../common/time/instant.ts';
 import type { Clients } from '../../../../../core/context.ts';
 import { probeMachines } from '../../../machine/probes/steps/probe-machines.ts';
 import type { Outage, Silence, WatchedBoot } from '../../../tables/watched-machines.ts';
+import { runsAccused, updateBreaker } from '../../breakers/reboot-breakers.ts';
 import { hasFailedTogether, hasStayedUp } from '../judge-machines.ts';
 import type { MachineChange } from '../machine-change.ts';
 
@@ -39,10 +40,11 @@ export async function markSharedOutages(
     const company = others.filter(
       (other) => other.name !== change.name && hasFailedTogether(change.outage, other),
     );
-    const onOtherKernels = company.filter(
-      ({ kernel }) => kernel !== undefined && kernel !== change.boot.kernel,
+    const withoutUpdate = company.filter(
+      ({ name, kernel }) =>
+        kernel !== undefined && !runsAccused(boots.get(name) ?? { kernel }, updateBreaker(change.boot)),
     );
-    const witnesses = onOtherKernels.slice(0, MOST_WITNESSES).map(({ name }) => name);
+    const witnesses = withoutUpdate.slice(0, MOST_WITNESSES).map(({ name }) => name);
     // The two hosts of a ring may well stall at the same time.
     const hasCompany = witnesses.length > 0 || company.length > 1;
     return { ...change, hasCompany, ...(witnesses.length > 0 && { isShared: true, witnesses }) };

@@ -1,7 +1,7 @@
 /**
  * Nightshift watches a machine for a week after its reboot. This file records the start and the end of that watch and
- * every crash, and opens the circuit breaker of a kernel that causes crashes, so that no further machine gets it. A silent
- * machine holds its kernel back in the same way, but only until it shows that it has stayed up.
+ * every crash, and opens the circuit breaker of an update that causes crashes, so that no further machine gets it. A silent
+ * machine holds its update back in the same way, but only until it shows that it has stayed up.
  *
  * A rebooted hypervisor also has to prove itself with one server, its first guest, before others may be migrated to it.
  * Its row has `isTried` once that server has stayed well. All of this is for use inside a step.
@@ -11,22 +11,23 @@ import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
 import type { StepScope } from '../../../../../core/context.ts';
+import { hasUpdate, type Update } from '../../../names/update.ts';
 import { recordHypervisorChange } from '../../../tables/steps/record-seen.ts';
 import {
   type Crash,
+  isWatched,
   type Silence,
   WATCHED_MACHINES,
   type WatchedBoot,
   type WatchedMachine,
   type WatchedMachines,
 } from '../../../tables/watched-machines.ts';
-import { causedBy, silenceCause, withoutCauses } from '../../breakers/causes.ts';
-import { kernelBreaker } from '../../breakers/reboot-breakers.ts';
+import { causedBy, isSinceLastReset, silenceCause } from '../../breakers/causes.ts';
+import { nameInOwnStop, updateBreaker } from '../../breakers/reboot-breakers.ts';
 import { endCause, openBreaker } from '../../breakers/steps/change-breakers.ts';
+import { isOnTrial } from '../../trial/stage.ts';
+import { stageOn } from '../../trial/watched-boots.ts';
 import {
-  isBootTried,
-  isSinceLastReset,
-  isWatched,
   keepsCrashing,
   listCrashes,
   listSilences,
@@ -72,7 +73,7 @@ export async function changeSilence(scope: Scope, name: string, change: Partial<
 export function beginWatch(
   scope: Scope,
   name: string,
-  boot: Pick<WatchedBoot, 'kind' | 'kernel' | 'bootId' | 'services' | 'run' | 'trial'>,
+  boot: Pick<WatchedBoot, 'kind' | keyof Update | 'bootId' | 'services' | 'run' | 'trial'>,
 ): void {
   const needsFirstGuest = boot.kind === 'hypervisor';
   write(scope, name, {
@@ -113,12 +114,12 @@ export async function recordChanges(
   );
   if (crashes.length > 0) scope.log.warn(describeCrashes(crashes));
   const blamed = crashes.filter(({ isBlamed }) => isBlamed);
-  for (const [kernel, ofKernel] of Map.groupBy(blamed, (crash) => crash.kernel))
-    await openBreaker(scope, kernelBreaker(kernel), { why: describeCrashes(ofKernel) });
+  for (const [breaker, ofUpdate] of Map.groupBy(blamed, updateBreaker))
+    await openBreaker(scope, breaker, { why: describeCrashes(ofUpdate) });
   // The verdict on a crash replaces the suspicion.
   for (const { name, silence } of crashed)
     if (silence !== undefined) await endCause(scope, silenceCause(name));
-  if (recorded.some((change) => 'outage' in change || hasLostExcuse(change))) await holdBackKernels(scope);
+  if (recorded.some((change) => 'outage' in change || hasLostExcuse(change))) await holdBackUpdates(scope);
   return crashes;
 }
 
@@ -176,17 +177,17 @@ async function recordMachineChange(scope: Scope, change: MachineChange): Promise
   return true;
 }
 
-/** One silence may be the network's fault. The second of a machine whose neighbours answer stops an untried kernel. */
+/** One silence may be the network's fault. The second of a machine whose neighbours answer stops an update on trial. */
 async function recordStall(scope: Scope, name: string, boot: WatchedBoot): Promise<void> {
   const now = scope.now().getTime();
-  const breaker = kernelBreaker(boot.kernel);
+  const breaker = updateBreaker(boot);
   await changeBoot(scope, name, { stalledAt: now });
-  const lastDecision = withoutCauses(await scope.table(BREAKERS).get(breaker));
+  const lastDecision = await scope.table(BREAKERS).get(breaker);
   if (boot.stalledAt === undefined || !isSinceLastReset(lastDecision, boot.stalledAt)) return;
-  if (isBootTried(boot, await readMachines(scope), boot.stalledAt)) return;
+  if (!isOnTrial(stageOn(name, await readMachines(scope), boot.stalledAt))) return;
   await changeSilence(scope, name, { isRepeated: true });
   await openBreaker(scope, breaker, {
-    why: `${name} has fallen silent twice on this kernel, while the other machines answered`,
+    why: `${name} has fallen silent twice on ${nameInOwnStop(boot)}, while the other machines answered`,
   });
 }
 
@@ -216,19 +217,16 @@ function afterChange(boot: WatchedBoot, change: MachineChange, noticedAt: EpochM
   };
 }
 
-/** Opens the breaker of each kernel that would be stopped if its silent machines had crashed. */
-async function holdBackKernels(scope: Scope): Promise<void> {
+/** Opens the breaker of each update that would be stopped if its silent machines had crashed. */
+async function holdBackUpdates(scope: Scope): Promise<void> {
   const machines = await readMachines(scope);
   const silences = listSilences(machines, scope.now().getTime());
-  for (const [kernel, ofKernel] of Map.groupBy(silences, (silence) => silence.kernel)) {
-    if (kernel === undefined) continue;
-    const breaker = withoutCauses(await scope.table(BREAKERS).get(kernelBreaker(kernel)));
-    const blamed = ofKernel.filter((silence) =>
-      stopsRollout({ ...silence, kernel }, machines, breaker, silences),
-    );
+  for (const [stop, ofUpdate] of Map.groupBy(silences.filter(hasUpdate), updateBreaker)) {
+    const breaker = await scope.table(BREAKERS).get(stop);
+    const blamed = ofUpdate.filter((silence) => stopsRollout(silence, machines, breaker, silences));
     if (blamed.length === 0) continue;
     for (const { name } of blamed) await changeSilence(scope, name, { isBlamed: true });
-    await openBreaker(scope, kernelBreaker(kernel), {
+    await openBreaker(scope, stop, {
       why: joinClauses(describeSilences(blamed), 'the breaker closes by itself if that was no crash'),
       causes: causedBy(blamed.map(({ name }) => silenceCause(name))),
     });
@@ -242,8 +240,8 @@ async function judgeCrashes(scope: Scope, names: readonly string[]): Promise<Mac
   const latest = new Map(listCrashes(machines).map((crash) => [crash.name, crash]));
   const judged: MachineCrash[] = [];
   for (const crash of names.map((name) => latest.get(name)!)) {
-    const breaker = await scope.table(BREAKERS).get(kernelBreaker(crash.kernel));
-    const isBlamed = stopsRollout(crash, machines, withoutCauses(breaker));
+    const breaker = await scope.table(BREAKERS).get(updateBreaker(crash));
+    const isBlamed = stopsRollout(crash, machines, breaker);
     await changeCrash(scope, crash, { isBlamed });
     judged.push({ ...crash, isBlamed });
   }

@@ -12,10 +12,12 @@ import { SERVER_MOVES } from '../../../tables/servers.ts';
 import type { Sign } from '../../../tables/signs-of-life.ts';
 import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
 import { WATCHED_SERVERS } from '../../../tables/watched-servers.ts';
-import { isKernelTried } from '../../breakers/steps/is-kernel-tried.ts';
-import { isWatched, stateOfMachine } from '../../crashed-machines/crashes.ts';
+
+import { stateOfMachine } from '../../crashed-machines/crashes.ts';
 import { readMachines } from '../../crashed-machines/steps/watch-machine.ts';
 import type { WatchSettings } from '../../lost-servers/judge-servers.ts';
+import { isOnTrial } from '../../trial/stage.ts';
+import { stageOn } from '../../trial/watched-boots.ts';
 import {
   advanceCheck,
   beatMs,
@@ -91,8 +93,7 @@ export async function beginBootCheck(
 }
 
 async function runsUntriedKernel(scope: StepScope, hypervisor: string): Promise<boolean> {
-  const boot = (await scope.table(WATCHED_MACHINES).get(hypervisor))?.boot;
-  return isWatched(boot, scope.now().getTime()) && !(await isKernelTried(scope, hypervisor, boot.kernel));
+  return isOnTrial(stageOn(hypervisor, await readMachines(scope), scope.now().getTime()));
 }
 
 /** Returns when the checks of these servers have their verdicts, or when the run is stopped. */

@@ -5,10 +5,9 @@ import type { StepScope } from '../../../../../core/context.ts';
 import { SERVER_MOVES } from '../../../tables/servers.ts';
 import type { SignCheck } from '../../../tables/signs-of-life.ts';
 import { readKinds } from '../../../tables/steps/read-kinds.ts';
-import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
+import { isWatched, WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
 import { isSuspect, WATCHED_SERVERS, type WatchedServer } from '../../../tables/watched-servers.ts';
 import { endCause, openBreaker } from '../../breakers/steps/change-breakers.ts';
-import { isWatched } from '../../crashed-machines/crashes.ts';
 import { changeBoot, readMachines } from '../../crashed-machines/steps/watch-machine.ts';
 import { describeSuspects } from '../describe-signs.ts';
 import { toSuspicion } from '../judge-signs.ts';
@@ -92,7 +91,7 @@ async function readRebootedHosts(scope: Scope): Promise<RebootedHost[]> {
   const kinds = await readKinds(scope);
   return Object.entries(await readMachines(scope)).flatMap(([name, { boot }]) =>
     isWatched(boot, scope.now().getTime())
-      ? [{ name, kernel: boot.kernel, kind: kinds[name], at: boot.since }]
+      ? [{ name, kernel: boot.kernel, brings: boot.brings, kind: kinds[name], at: boot.since }]
       : [],
   );
 }

@@ -7,13 +7,13 @@ import { longestBootTimeout } from '../../../options/boot-timeout.ts';
 import type { Exclusions } from '../../../planner/exclusions.ts';
 import { predictSeconds } from '../../../planner/prediction.ts';
 import type { PlannedReboot } from '../../../planner/reboot-plan.ts';
-import { expectsNewKernel, type KnownNeed, kernelToBoot } from '../../../tables/reboot-need.ts';
+import { expectsNewKernel, type KnownNeed, kernelToBoot, updateOf } from '../../../tables/reboot-need.ts';
 import { mayInstallFirst } from '../../../updates/install/install-order.ts';
 import type { RebootWork } from '../../steps/reboot-work.ts';
 import type { ExpectedHost } from '../post-reboot-checks.ts';
 
 /** What the check has found out about a hypervisor. The drain and the verification need it, so journals store it. */
-export type RebootBaseline = Pick<KnownNeed, 'bootId' | 'next' | 'why' | 'firmware' | 'roles'> &
+export type RebootBaseline = Pick<KnownNeed, 'bootId' | 'next' | 'brings' | 'why' | 'firmware' | 'roles'> &
   Pick<PlannedReboot, 'drainSeconds' | 'guests'> &
   Pick<ExpectedHost, 'serviceId' | 'agents'> & {
     /** Number of its servers in ERROR. */
@@ -63,11 +63,12 @@ export async function readBaseline(
     mayInstallFirst: mayInstallFirst(ctx.options),
     expectsNewKernel: expectsNewKernel(need) || undefined,
     intendedKernel: kernelToBoot(need),
+    brings: need.brings,
     doubtedKind:
       percent === undefined
         ? undefined
         : findDoubtedKind(
-            { name, kernel: kernelToBoot(need), isEmpty: guests === 0 },
+            { name, ...updateOf(need), isEmpty: guests === 0 },
             await readStopFacts(ctx, scope),
           ),
     ...(await readServices(work)),

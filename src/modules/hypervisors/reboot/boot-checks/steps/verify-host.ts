@@ -15,6 +15,7 @@ import { askGuests } from '../../../machine/probes/steps/ask-host.ts';
 import { askChecks, askState } from '../../../machine/probes/steps/ask-state.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
 import { ownReason, writeHowToEnable } from '../../../tables/disable-reason.ts';
+import { readBootChange } from '../../../tables/steps/read-boot-change.ts';
 import {
   addAgentHeartbeats,
   addHeartbeat,
@@ -84,6 +85,7 @@ export async function beginWatchingForCrashes(
   beginWatch(scope, name, {
     kind: 'hypervisor',
     kernel: boot.running,
+    brings: await readBootChange(ctx, scope, name, expected.brings),
     bootId: boot.bootId,
     services,
     run: ctx.runId,

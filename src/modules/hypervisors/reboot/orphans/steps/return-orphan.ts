@@ -120,7 +120,14 @@ async function recordRepair(ctx: Ctx, name: string, failedRun: string, host: Sou
         ? { verdict: Verdict.rebooted, kernel: host.kernel }
         : { verdict: Verdict.returnedToService, kernel: failure.kernel };
     const why = describeSoundHost(host);
-    const latest = { ...outcome, why, errors: failure.errors, run: ctx.runId, at: scope.now().getTime() };
+    const latest = {
+      ...outcome,
+      brings: failure.brings,
+      why,
+      errors: failure.errors,
+      run: ctx.runId,
+      at: scope.now().getTime(),
+    };
     scope.table(REBOOTS).set(name, nextRebootRecord(failure, latest));
     const closed = await endFailure(scope, name, failure, way);
     if (ctx.trigger.kind === 'run' && ctx.operators.length > 0)

@@ -8,36 +8,36 @@ import { type MailSite, operatorMail } from '../../../../../core/reports/operato
 import {
   causedBy,
   failureCause,
-  kernelFailureCause,
+  isSinceLastReset,
+  updateFailureCause,
   withoutCause,
-  withoutCauses,
 } from '../../../harm/breakers/causes.ts';
-import { kernelBreaker } from '../../../harm/breakers/reboot-breakers.ts';
+import { nameInOwnStop, updateBreaker } from '../../../harm/breakers/reboot-breakers.ts';
 import { endCause, openBreaker } from '../../../harm/breakers/steps/change-breakers.ts';
-import { isSinceLastReset } from '../../../harm/crashed-machines/crashes.ts';
 import { ALL_REBOOTS } from '../../../names/breakers.ts';
+import { type Update } from '../../../names/update.ts';
 import type { RebootRecord } from '../../../tables/reboots.ts';
 import { WAYS_BACK, type WayBack } from '../ways-back.ts';
 
-/** `kernel` is the one that the failed run was to bring. Returns the breakers that this has closed. */
+/** `update` is the one that the failed run was to bring. Returns the breakers that this has closed. */
 export async function endFailure(
   scope: StepScope,
   name: string,
-  { kernel, at }: Pick<RebootRecord, 'kernel' | 'at'>,
+  { at, ...update }: Pick<RebootRecord, keyof Update | 'at'>,
   way: WayBack | undefined,
 ): Promise<string[]> {
-  const cause = kernelFailureCause(name, kernel);
+  const cause = updateFailureCause(name, update);
   const closed = await endCause(scope, failureCause(name));
   if (way === undefined) return closed;
   if (WAYS_BACK[way].clearsKernel) return [...closed, ...(await endCause(scope, cause))];
 
-  // At a site without rings, only the breaker for all reboots has kept other hosts from this kernel.
+  // At a site without rings, only the breaker for all reboots has kept other hosts from this update.
   const breakers = await scope.table(BREAKERS).all();
   const isHeld = breakers.values().some(({ causes }) => causes?.some(({ faults }) => faults.includes(cause)));
-  const breaker = kernelBreaker(kernel);
-  if (closed.includes(ALL_REBOOTS) && !isHeld && isSinceLastReset(withoutCauses(breakers.get(breaker)), at))
+  const breaker = updateBreaker(update);
+  if (closed.includes(ALL_REBOOTS) && !isHeld && isSinceLastReset(breakers.get(breaker), at))
     await openBreaker(scope, breaker, {
-      why: `${name} did not come up with this kernel`,
+      why: `${name} did not come up with ${nameInOwnStop(update)}`,
       causes: causedBy([cause]),
     });
   return closed;
@@ -47,12 +47,12 @@ export async function endFailure(
 export async function isStoppedOnlyBy(
   { table, now }: Pick<StepScope, 'table' | 'now'>,
   name: string,
-  kernel: string,
+  update: Update,
 ): Promise<boolean> {
-  const breaker = await table(BREAKERS).get(kernelBreaker(kernel));
+  const breaker = await table(BREAKERS).get(updateBreaker(update));
   return (
     breaker?.state === 'open' &&
-    withoutCause(breaker, kernelFailureCause(name, kernel), now().getTime()).state !== 'open'
+    withoutCause(breaker, updateFailureCause(name, update), now().getTime()).state !== 'open'
   );
 }
 

@@ -4,11 +4,13 @@
  */
 
 import { CallError } from '../../../../../common/errors.ts';
+import { formatList } from '../../../../../common/format.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import { BREAKERS, isOpenFor } from '../../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
+import { type Clients } from '../../../../../core/context.ts';
 import { kernelBreaker } from '../../../harm/breakers/reboot-breakers.ts';
-import { resumeWatch } from '../../../harm/crashed-machines/steps/watch-machine.ts';
+import { changeMachine, resumeWatch } from '../../../harm/crashed-machines/steps/watch-machine.ts';
 import { askNextKernel } from '../../../machine/next-boot/steps/check-kernel.ts';
 import type { HostCheck } from '../../../machine/probes/check.ts';
 import type { HostBoot } from '../../../machine/probes/host-boot.ts';
@@ -21,6 +23,7 @@ import { withAnswer } from '../../../tables/merge-last-seen.ts';
 import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
 import { PACKAGE_MANAGERS } from '../../../updates/package-managers/package-managers.ts';
 import { askPackages } from '../../../updates/package-managers/steps/ask-packages.ts';
+import { listRemovedVersions } from '../../../updates/patched/boot-versions.ts';
 import { describeNextBootProblem } from '../../../updates/reboot-need/next-boot.ts';
 import { findNeed } from '../../../updates/reboot-need/steps/find-need.ts';
 import {
@@ -43,6 +46,8 @@ export interface SoundHost {
   readonly kernel: string;
   readonly bootId: string;
   readonly checks: readonly HostCheck[];
+  /** The versions of its update that somebody has removed. */
+  readonly removed?: readonly string[] | undefined;
 }
 
 interface FailedHost extends FailedWork {
@@ -51,7 +56,7 @@ interface FailedHost extends FailedWork {
   readonly isUnrecorded?: boolean;
 }
 
-type KernelCheck = HostCheck & Partial<Pick<SoundHost, 'way' | 'bootId'>>;
+type KernelCheck = HostCheck & Partial<Pick<SoundHost, 'way' | 'bootId' | 'removed'>>;
 
 /** A device that a guest is using has another driver, and the host's own tools no longer list it. */
 const CHANGED_BY_GUESTS = ['driver:*', 'device:*', 'mdev-type:*'];
@@ -75,7 +80,10 @@ export async function judgeFailedHost(
       // A new watch would forget the crashes. A maintenance begins none, and its reboot must not count as one more.
       const hasCrashed = watched?.kernel === boot.running && watched.crashes.length > 0;
       if (hasCrashed && expected.bootId !== undefined) return;
-      if (chooseWayBack(host, boot) === 'updated')
+      const isUpdateRemoved = (await askRemovedVersions(ctx, host, scope.signal))?.length !== 0;
+      // The repeated checks of the run have begun a watch, by which the host would count for the update.
+      if (isUpdateRemoved) await changeMachine(scope, name, { boot: undefined });
+      if (chooseWayBack(host, boot, isUpdateRemoved) === 'updated')
         await beginWatchingForCrashes(ctx, scope, { name, expected, boot });
       else {
         await resumeWatch(scope, name, boot.bootId);
@@ -88,8 +96,9 @@ export async function judgeFailedHost(
     way = 'not-rebooted',
     saw: kernel = '',
     bootId = '',
+    removed,
   } = checks.find((check) => check.name === 'kernel') ?? {};
-  return { way, kernel, bootId, checks };
+  return { way, kernel, bootId, checks, removed };
 }
 
 /** What a campaign has found while the host was broken would stay in every view until the next one. */
@@ -158,7 +167,7 @@ function createRepairInspector(
     inspect ??= await createHostInspector(ctx, scope, host);
     const inspection = await inspect(boot);
     if ('away' in boot) return inspection;
-    const own = [await checkKernel(scope, host, boot)];
+    const own = [await checkKernel(ctx, scope, host, boot)];
     const whyUnfinished =
       host.stage === 'update' ? await whyUpdateIsUnfinished(ctx, host, scope.signal) : undefined;
     if (whyUnfinished !== undefined) own.push({ name: 'packages', ok: false, saw: whyUnfinished });
@@ -190,10 +199,36 @@ async function areDevicesInUse({ cloud }: CheckingClients, name: string): Promis
   return false;
 }
 
+/** Undefined if the host does not list its packages. */
+export async function askRemovedVersions(
+  ctx: Clients,
+  { name, stage, expected }: FailedHost,
+  signal: AbortSignal,
+): Promise<string[] | undefined> {
+  const { added = [] } = expected.brings ?? {};
+  if (stage !== 'reboot' || added.length === 0) return [];
+  const answer = await askPackages(ctx, name, { names: [], checks: [], refresh: false }, signal);
+  return answer.kind === 'unknown' ? undefined : listRemovedVersions(added, answer.packages);
+}
+
 /** The intended kernel may be stopped by this very failure. */
-async function checkKernel({ table }: CheckingScope, host: FailedHost, boot: HostBoot): Promise<KernelCheck> {
+async function checkKernel(
+  ctx: Clients,
+  { table, signal }: CheckingScope,
+  host: FailedHost,
+  boot: HostBoot,
+): Promise<KernelCheck> {
   const { running, bootId } = boot;
-  const way = chooseWayBack(host, boot);
+  const removed = await askRemovedVersions(ctx, host, signal);
+  if (removed === undefined)
+    return {
+      name: 'kernel',
+      ok: false,
+      saw: 'the host does not list its packages, so it is unknown whether it still has its update',
+    };
+  if (host.isUnrecorded && removed.length > 0)
+    return { name: 'kernel', ok: false, saw: `the host no longer has ${formatList(removed)}` };
+  const way = chooseWayBack(host, boot, removed.length > 0);
   if (
     host.isUnrecorded &&
     way === 'fell-back' &&
@@ -205,7 +240,7 @@ async function checkKernel({ table }: CheckingScope, host: FailedHost, boot: Hos
   const { kind } = (await table(LAST_SEEN).get(host.name)) ?? {};
   const isStopped = isNewer && isOpenFor(await table(BREAKERS).get(kernelBreaker(running)), kind);
   const saw = isStopped ? `the host is running kernel ${running}, whose breaker is open` : running;
-  return { name: 'kernel', ok: !isStopped, saw, way, bootId };
+  return { name: 'kernel', ok: !isStopped, saw, way, bootId, ...(removed.length > 0 && { removed }) };
 }
 
 async function whyUpdateIsUnfinished(

@@ -23,7 +23,7 @@ import { failedReboot, type Setback } from '../../steps/setback.ts';
 import type { VerifiedReboot } from '../../steps/update-reboot-and-verify.ts';
 import { type FailedWork, readFailedWork } from '../failed-work.ts';
 import { describeSoundHost, needsJudgement, type Resumption, WAYS_BACK } from '../ways-back.ts';
-import { judgeFailedHost, type SoundHost } from './judge-failed-host.ts';
+import { askRemovedVersions, judgeFailedHost, type SoundHost } from './judge-failed-host.ts';
 
 /** What has come of the drain, the update and the reboot. */
 export type Attempt = VerifiedReboot | Setback;
@@ -119,6 +119,9 @@ async function reviewFailure(downtime: Downtime, scope: StepScope, attempt: Atte
     verifiedBootId: await readVerifiedBoot(scope, name, failure),
     isRebootNew: Date.parse(reboot?.endedAt ?? '') > failure.at,
     hasStoppedServers: hasStoppedServers(downtime),
+    mayLackUpdate:
+      attempt.kind === 'verified' &&
+      (await askRemovedVersions(ctx, { ...work, name }, scope.signal))?.length !== 0,
   });
   return isDue ? { by, work } : null;
 }

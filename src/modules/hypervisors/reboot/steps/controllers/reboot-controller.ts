@@ -6,7 +6,7 @@
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { isCancelled, tryStep } from '../../../../../core/steps/try-step.ts';
-import { whyKernelIsStopped } from '../../../harm/breakers/steps/stopped-kernels.ts';
+import { whyUpdateIsStopped } from '../../../harm/breakers/steps/stopped-kernels.ts';
 import { reviewMachines } from '../../../harm/steps/review-servers.ts';
 import { askBoot } from '../../../machine/probes/steps/ask-host.ts';
 import { RolePrecautions } from '../../../machine/roles/steps/role-precautions.ts';
@@ -73,7 +73,11 @@ export async function whyNotWithoutDrain(
 ): Promise<string | undefined> {
   if (need.guests)
     return 'it needs a reboot, but it is hosting virtual machines. Use reboot-hypervisors, which drains it first';
-  return (await whyInNova(ctx, name)) ?? whyNotReady(need) ?? whyKernelIsStopped(ctx, scope, need.next);
+  return (
+    (await whyInNova(ctx, name)) ??
+    whyNotReady(need) ??
+    whyUpdateIsStopped(ctx, scope, { kernel: need.next, brings: need.brings })
+  );
 }
 
 /** Null if the machine has been rebooted since it was planned. */
@@ -124,7 +128,9 @@ function controllerAsMachine(ctx: Ctx, controller: CheckedController): Machine {
     roles,
 
     guardReboot: ({ next }) =>
-      guardControllerReboot(ctx, controller, (scope) => whyKernelIsStopped(ctx, scope, next)),
+      guardControllerReboot(ctx, controller, (scope) =>
+        whyUpdateIsStopped(ctx, scope, { kernel: next, brings: before.brings }),
+      ),
 
     async awaitBoot() {
       await markUnverified(ctx, name, before);

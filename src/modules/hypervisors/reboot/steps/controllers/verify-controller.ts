@@ -22,7 +22,7 @@ import { checkBoot } from '../../boot-checks/post-reboot-checks.ts';
 import { verifyBoot } from '../../boot-checks/steps/verify-boot.ts';
 import type { RunningBoot } from '../reboot.ts';
 
-export type ControllerBefore = Pick<KnownNeed, 'next' | 'roles'> & {
+export type ControllerBefore = Pick<KnownNeed, 'next' | 'brings' | 'roles'> & {
   readonly state: HostState;
   /** The ids of its L3 agents and OVN gateways that were working. */
   readonly agents: readonly string[];
@@ -33,7 +33,7 @@ export async function recordControllerState(
   ctx: Context<unknown>,
   scope: StepScope,
   name: string,
-  { next, roles }: KnownNeed,
+  { next, brings, roles }: KnownNeed,
 ): Promise<ControllerBefore> {
   const state = await askState({ ...ctx, options: {} }, name, scope.signal);
   if ('unknown' in state) throw new PermanentError(joinClauses(`${name} was not rebooted`, state.unknown));
@@ -41,7 +41,7 @@ export async function recordControllerState(
   // The watch for crashes ends here, because the daemon could see the reboot before the step that requests it has ended.
   await endWatch(scope, name);
   const hasRouters = roles?.some((role) => role.name === 'routers' && !role.leftToSite);
-  return { next, roles, state, agents: hasRouters ? await workingAgents(ctx, name) : [] };
+  return { next, brings, roles, state, agents: hasRouters ? await workingAgents(ctx, name) : [] };
 }
 
 /** From now on, no later run reboots another machine until this one has passed. */
@@ -60,7 +60,7 @@ export function markUnverified(
 export function verifyController(
   ctx: Context<{ readonly backWithinMinutes: number; readonly pollMs: number }>,
   { name, bootId }: RunningBoot,
-  { next, agents, state }: ControllerBefore,
+  { next, brings, agents, state }: ControllerBefore,
 ): Promise<readonly HostCheck[]> {
   const expected = { bootId, next };
   return verifyBoot(ctx, {
@@ -79,6 +79,7 @@ export function verifyController(
       beginWatch(scope, name, {
         kind: 'controller',
         kernel: next,
+        brings,
         bootId: boot.bootId,
         services: [],
         run: ctx.runId,

@@ -25,7 +25,7 @@ import { listUnderWay } from '../../../planner/rings/rings.ts';
 import type { RingInput } from '../../../planner/rings/rollout-progress.ts';
 import { readExclusions } from '../../../planner/steps/read-exclusions.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
-import { type KnownNeed, kernelToBoot } from '../../../tables/reboot-need.ts';
+import { type KnownNeed, updateOf } from '../../../tables/reboot-need.ts';
 import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
 import { WAITING_HYPERVISORS } from '../../../tables/waiting-hypervisors.ts';
 import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
@@ -146,7 +146,7 @@ async function readSubject(
   name: string,
   need: KnownNeed,
 ): Promise<Parameters<typeof whyStopped>[1]> {
-  return { kernel: kernelToBoot(need), kind: (await table(LAST_SEEN).get(name))?.kind };
+  return { ...updateOf(need), kind: (await table(LAST_SEEN).get(name))?.kind };
 }
 
 /** A stop can last for days. The latest check of the fleet shows a newer kernel, so the host is left alone meanwhile. */
@@ -155,7 +155,7 @@ async function isStillStopped({ ctx, name }: RebootWork, scope: StepScope): Prom
   if (answer?.need !== 'yes' || scope.now().getTime() - answer.at > DAY_MS) return false;
   const breakers = Object.fromEntries(await scope.table(BREAKERS).all());
   return (
-    whyStopped({ breakers }, { kernel: kernelToBoot(answer), kind }) !== undefined &&
+    whyStopped({ breakers }, { ...updateOf(answer), kind }) !== undefined &&
     (await whyNotDisabledByUs(ctx, name)) === undefined
   );
 }

@@ -9,6 +9,7 @@ import type { JudgedHost } from '../../package-managers/host-packages.ts';
 import { PACKAGE_MANAGERS } from '../../package-managers/package-managers.ts';
 import { roleOn } from '../../package-managers/package-roles.ts';
 import { simulateTransaction } from '../../package-managers/steps/simulate-transaction.ts';
+import { findBootVersions } from '../../patched/boot-versions.ts';
 import { selectUpdates, whyReleaseIsIncomplete } from '../../patched/update-rules.ts';
 import type { UpdatePlan } from '../../reboot-need/plan-updates.ts';
 import { checkIdlePackages } from '../../reboot-need/steps/check-next-boot.ts';
@@ -91,7 +92,14 @@ async function runGoalStep(
     const names = updates.map((update) => update.name);
     const versions = await readVersionsBefore(ctx, scope, { name, next, host, names });
     if (names.length > 0)
-      scope.table(UPDATED_HOSTS).set(name, { bootId, run: ctx.runId, kernel: plan.kernel ?? next });
+      scope
+        .table(UPDATED_HOSTS)
+        .set(name, {
+          bootId,
+          run: ctx.runId,
+          kernel: plan.kernel ?? next,
+          versions: findBootVersions(host, updates),
+        });
     return {
       manager: host.manager,
       updates,

@@ -116,7 +116,11 @@ function recordNextBoot(
     }
 
     const kernelAfter = 'unfit' in boot ? undefined : boot.next;
-    scope.table(UPDATED_HOSTS).set(name, { bootId, run: ctx.runId, kernel: kernelAfter ?? kernelBefore });
+    const planned = await scope.table(UPDATED_HOSTS).get(name);
+    const versions = planned?.run === ctx.runId ? planned.versions : undefined;
+    scope
+      .table(UPDATED_HOSTS)
+      .set(name, { bootId, run: ctx.runId, kernel: kernelAfter ?? kernelBefore, versions });
     // A mitigation alone says nothing about the kernel that an update brings.
     if (changesPackages && kernelAfter !== undefined)
       scope.table(KERNEL_UPDATES).set(kernelBefore, kernelAfter);

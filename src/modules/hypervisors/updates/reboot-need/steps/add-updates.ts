@@ -3,6 +3,7 @@
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { Clients } from '../../../../../core/context.ts';
 import type { CheckScope } from '../../../names/check-scope.ts';
+import { type BootChange } from '../../../names/update.ts';
 import type { NeedSettings, PackageSettings } from '../../../options/need-options.ts';
 import { hasOwnUpdateCommands } from '../../../options/own-update-commands.ts';
 import {
@@ -16,6 +17,7 @@ import { findLeftOut } from '../../install/left-out.ts';
 import { whyUpdateWouldFail } from '../../install/steps/foresee-update.ts';
 import type { Refresh } from '../../package-managers/package-probe.ts';
 import { updatedKernel } from '../../patched/boot-kernel.ts';
+import { findBootVersions } from '../../patched/boot-versions.ts';
 import { describeUpdates, hasOldLists } from '../../patched/describe-updates.ts';
 import { findOldLists } from '../../patched/old-lists.ts';
 import { type CheckedPackages, checkPackages } from '../../patched/steps/check-packages.ts';
@@ -82,7 +84,20 @@ export async function addUpdates(
     oldLists,
     leftOut: checked.kind === 'known' ? findLeftOut(checked.host, settings) : undefined,
     kernelAfterUpdate: await predictKernel(scope, reported, plan),
+    brings: predictBootChange(reported, checked),
   };
+}
+
+/** Nobody knows beforehand which versions the site's own commands or another snapshot will bring. */
+function predictBootChange(
+  { need, settings }: ReportedNeed,
+  checked: CheckedPackages,
+): BootChange | undefined {
+  if (checked.kind === 'unknown' || settings.update !== undefined) return undefined;
+  const { host, plan } = checked;
+  if (need.signs?.includes(SITE_UPDATE_SIGN) || (host.snapshot?.kind ?? 'reached') !== 'reached')
+    return undefined;
+  return { previousKernel: need.running, ...findBootVersions(host, plan.selected) };
 }
 
 /** Returns the kernel that should boot after the host's update, or undefined if the host will not be updated. */

@@ -1,0 +1,78 @@
+/**
+ * The identity of an update: the versions that a reboot newly brings to a machine. A version is a package's name and its
+ * number, such as `kernel 6.1.0-51-amd64` or `qemu 1:7.2+dfsg-7`. Versions are stored, so never change their form.
+ */
+
+import { formatList } from '../../../common/format.ts';
+
+export type Update = {
+  /** The kernel that the machine runs afterwards. */
+  readonly kernel: string;
+  /** Absent if the versions are unknown, and in rows of earlier releases. The update then is its kernel alone. */
+  readonly brings?: BootChange | undefined;
+};
+
+/** The versions of the drivers, QEMU, libvirt and microcode after a boot, by whether the previous boot had them. */
+export type BootVersions = { readonly added: readonly string[]; readonly kept: readonly string[] };
+
+export type BootChange = BootVersions & { readonly previousKernel: string };
+
+/** Every kind of host has these, so they pass the first ring. The weightiest comes first. */
+const SHARED_PACKAGES = [/^kernel /, /^qemu/, /^libvirt/];
+
+export function kernelVersion(kernel: string): string {
+  return `kernel ${kernel}`;
+}
+
+export function packageOf(version: string): string {
+  return version.slice(0, version.indexOf(' '));
+}
+
+export function needsFirstRing(version: string): boolean {
+  return SHARED_PACKAGES.some((pattern) => pattern.test(version));
+}
+
+export function sortByWeight(versions: readonly string[]): string[] {
+  const sorted = versions.toSorted();
+  const shared = SHARED_PACKAGES.flatMap((pattern) => sorted.filter((version) => pattern.test(version)));
+  return [...new Set([...shared, ...sorted])];
+}
+
+/** A reboot that is not known to bring anything else counts as one for its kernel. */
+export function hasNewKernel({ kernel, brings }: Update): boolean {
+  return brings?.previousKernel !== kernel || brings.added.length === 0;
+}
+
+/** What is new, with the weightiest first. It is never empty. */
+export function listNewVersions(update: Update): readonly string[] {
+  const { added = [] } = update.brings ?? {};
+  return hasNewKernel(update) ? [kernelVersion(update.kernel), ...added] : added;
+}
+
+/** All that the machine is known to run afterwards. */
+export function listVersions({ kernel, brings }: Update): string[] {
+  return [kernelVersion(kernel), ...(brings?.added ?? []), ...(brings?.kept ?? [])];
+}
+
+/** Harm is put down to a new kernel, and otherwise to all that is new. */
+export function listSuspectedVersions(update: Update): readonly string[] {
+  return hasNewKernel(update) ? [kernelVersion(update.kernel)] : listNewVersions(update);
+}
+
+/** Whether harm on both machines speaks against the same version. */
+export function isSameUpdate(one: Update, other: Update): boolean {
+  const suspected = listSuspectedVersions(other);
+  return listSuspectedVersions(one).some((version) => suspected.includes(version));
+}
+
+/** `kernel 6.1.0-51-amd64`, or `qemu 1:7.2+dfsg-7 and libvirt 9.0.0-4`. */
+export function describeUpdate(update: Update): string {
+  return formatList(listSuspectedVersions(update));
+}
+
+/** The record of a loss or a silence has an update only if Nightshift has rebooted the machine. */
+export function hasUpdate<Harm extends { readonly kernel?: string | undefined }>(
+  harm: Harm,
+): harm is Harm & Update {
+  return harm.kernel !== undefined;
+}

@@ -24,8 +24,8 @@ export interface MachineNeed {
   readonly signs?: readonly string[];
   /** The kernel that the update would install. */
   readonly kernel?: string;
-/** The versions of drivers and microcode that the next boot would then bring. */
-readonly versions?: readonly string[];
+  /** The versions of drivers and microcode that the next boot would then bring. */
+  readonly versions?: readonly string[];
   /** Why it must not get the update or the reboot that it needs. */
   readonly obstacle?: string;
   readonly oldLists?: OldLists;

@@ -9,7 +9,7 @@ import { CHECKS_FAILED } from '../names/reason.ts';
 import { configuredRules, parseStoredRules } from '../options/site-rules.ts';
 import type { CheckingScope } from '../reboot/boot-checks/steps/verify-host.ts';
 import { type FailedWork, readFailedWork } from '../reboot/repair/failed-work.ts';
-import { findPresentState } from '../reboot/repair/steps/judge-failed-host.ts';
+import { askRemovedVersions, findPresentState } from '../reboot/repair/steps/judge-failed-host.ts';
 import { chooseWayBack } from '../reboot/repair/ways-back.ts';
 import type { RebootRecord } from '../tables/reboots.ts';
 import type { RepairCheck, RepairFinding } from '../tables/repair-checks.ts';
@@ -62,5 +62,8 @@ async function findState(
   const isHealed = areChecksKnown && hadFailedThem && !work.hasPassedChecks;
   if (chooseWayBack(work, state.boot) === 'fell-back')
     return { kind: 'fell-back', kernel: state.boot.running };
-  return { kind: isHealed ? 'healed' : 'answers' };
+  // Whoever has removed the update decides when the host returns.
+  const hasItsUpdate =
+    isHealed && (await askRemovedVersions(clients, { ...work, name }, scope.signal))?.length === 0;
+  return { kind: hasItsUpdate ? 'healed' : 'answers' };
 }

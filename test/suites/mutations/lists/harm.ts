@@ -66,7 +66,7 @@ export const HARM_GUARDS = [
     ],
   ),
   ...mutantsOf(`${SOURCE}/harm/crashed-machines/steps/watch-machine.ts`, ONE_LOOK, [
-    ['a silent host holds nothing back', 'await holdBackKernels(scope);', '{}'],
+    ['a silent host holds nothing back', 'await holdBackUpdates(scope);', '{}'],
   ]),
   ...mutantsOf(
     `${SOURCE}/harm/crashed-machines/judge-machines.ts`,
@@ -162,12 +162,7 @@ export const HARM_GUARDS = [
     ['a step of an outdated journal is verified again', "state !== 'needs-decision' || outdated", 'false'],
   ]),
   ...mutantsOf('src/modules/hypervisors/harm/crashed-machines/crashes.ts', CRASH_RULES, [
-    [
-      'nineteen machines prove a kernel',
-      'provingMachines.length >= PROVEN_BY',
-      'provingMachines.length >= PROVEN_BY - 1',
-    ],
-    [
+        [
       'two crashes do not stop a proven kernel',
       'crashesWithinADay.length >= 2',
       'crashesWithinADay.length > 2',
@@ -327,7 +322,7 @@ export const HARM_GUARDS = [
     [
       [
         'a controller is planned to boot a kernel whose breaker is open',
-        '?? whyKernelIsStopped(ctx, scope, need.next)',
+        '?? whyUpdateIsStopped(ctx, scope, { kernel: need.next, brings: need.brings })',
         '',
       ],
     ],

@@ -10,12 +10,15 @@ const SILENCES = [`${TESTS}/nights/silence.system.test.ts`];
 const ERRORS = [`${TESTS}/nights/one-repair.system.test.ts`];
 
 export const STOPS: readonly Mutant[] = [
+...mutantsOf(`${SOURCE}/harm/trial/stage.ts`, [`${TESTS}/harm/crashed-machines`], [
+['nineteen machines prove a kernel', '>= PROVEN_BY', '>= PROVEN_BY - 1'],
+]),
   ...mutantsOf(`${SOURCE}/harm/breakers/decide-stops.ts`, DECISIONS, [
-    ['a failure in the first ring is bad luck', '!isInFirstRing(failure, facts)', 'true'],
+    ['a failure in the first ring is bad luck', ".stage !== 'first ring'", '.stage'],
     ['another host is tried while servers are down', 'hasStoppedServers ? [failure] : []', '[]'],
     ['two failures in a row stop nothing', 'areInARow(failure, other, passes)', 'false'],
     ['a slow failure is taken for a later one', 'requestedAt ?? at', 'at'],
-    ['other kinds speak for a host', 'facts.hosts.get(other.name)?.kind === kind', 'true'],
+    ['other kinds speak for a host', 'facts.hosts.get(name)?.kind === kind', 'true'],
   ]),
   ...mutantsOf(`${SOURCE}/planner/rings/kind-rings.ts`, RINGS, [
     ['a kind follows before the end of its trial', 'triedAt <= input.now', 'true'],

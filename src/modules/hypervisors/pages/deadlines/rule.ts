@@ -86,7 +86,7 @@ function rolloutCard({ rollouts = [] }: FleetView): HtmlContent {
   if (rollouts.length === 0) return undefined;
   const rows = rollouts.map(({ kind, update, hosts, running, state }) => [
     kind,
-update,
+    update,
     `${running} of ${hosts}`,
     capitalised(state),
   ]);

@@ -9,6 +9,7 @@ import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { kindOf } from '../../../openstack/fleet/host-kinds.ts';
+import { judgeTrialOf } from '../../harm/trial/stage.ts';
 import { needsFirstRing } from '../../names/update.ts';
 import { isRingOfKinds } from '../../options/start-limit-options.ts';
 import { failedDrainSinceBoot } from '../../tables/reboots.ts';

@@ -5,7 +5,7 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { kindOf } from '../../../openstack/fleet/host-kinds.ts';
 import { isFenced } from '../../harm/crashed-machines/judge-machines.ts';
-import { type Pass, selectPasses } from '../../harm/trial/stage.ts';
+import { judgeTrialOf, type Pass, selectPasses } from '../../harm/trial/stage.ts';
 import { listPasses, trialKey } from '../../harm/trial/watched-boots.ts';
 import { listNewVersions, listVersions } from '../../names/update.ts';
 import { Verdict } from '../../names/verdict.ts';

@@ -4,6 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS } from '../../../../../src/common/time/duration.ts';
 import { toIso } from '../../../../../src/common/time/instant.ts';
 import { findTrialTargets } from '../../../../../src/modules/hypervisors/drain/targets/trial-targets.ts';
+import { isOnTrial } from '../../../../../src/modules/hypervisors/harm/trial/stage.ts';
+import { stageOn } from '../../../../../src/modules/hypervisors/harm/trial/watched-boots.ts';
 import type { Ring } from '../../../../../src/modules/hypervisors/options/start-limit-options.ts';
 import {
   listRollouts,
@@ -163,10 +165,9 @@ describe('a kernel on trial', () => {
   ])('with %s is judged by its own kind alone', (_, ring, expected) => {
     const machines = { ...witnesses(20), ...ring };
 
-    expect([
-      isBootTried({ kernel: KERNEL, trial }, machines, NOW),
-      isProven(KERNEL, machines, NOW, trial),
-    ]).toEqual([expected, expected]);
+    const stage = stageOn('b1', machines, NOW);
+
+    expect([!isOnTrial(stage), stage === 'proven']).toEqual([expected, expected]);
   });
 
   it.each([

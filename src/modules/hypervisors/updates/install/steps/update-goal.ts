@@ -92,14 +92,12 @@ async function runGoalStep(
     const names = updates.map((update) => update.name);
     const versions = await readVersionsBefore(ctx, scope, { name, next, host, names });
     if (names.length > 0)
-      scope
-        .table(UPDATED_HOSTS)
-        .set(name, {
-          bootId,
-          run: ctx.runId,
-          kernel: plan.kernel ?? next,
-          versions: findBootVersions(host, updates),
-        });
+      scope.table(UPDATED_HOSTS).set(name, {
+        bootId,
+        run: ctx.runId,
+        kernel: plan.kernel ?? next,
+        versions: findBootVersions(host, updates),
+      });
     return {
       manager: host.manager,
       updates,

@@ -162,7 +162,7 @@ export const HARM_GUARDS = [
     ['a step of an outdated journal is verified again', "state !== 'needs-decision' || outdated", 'false'],
   ]),
   ...mutantsOf('src/modules/hypervisors/harm/crashed-machines/crashes.ts', CRASH_RULES, [
-        [
+    [
       'two crashes do not stop a proven kernel',
       'crashesWithinADay.length >= 2',
       'crashesWithinADay.length > 2',

@@ -10,9 +10,11 @@ const SILENCES = [`${TESTS}/nights/silence.system.test.ts`];
 const ERRORS = [`${TESTS}/nights/one-repair.system.test.ts`];
 
 export const STOPS: readonly Mutant[] = [
-...mutantsOf(`${SOURCE}/harm/trial/stage.ts`, [`${TESTS}/harm/crashed-machines`], [
-['nineteen machines prove a kernel', '>= PROVEN_BY', '>= PROVEN_BY - 1'],
-]),
+  ...mutantsOf(
+    `${SOURCE}/harm/trial/stage.ts`,
+    [`${TESTS}/harm/crashed-machines`],
+    [['nineteen machines prove a kernel', '>= PROVEN_BY', '>= PROVEN_BY - 1']],
+  ),
   ...mutantsOf(`${SOURCE}/harm/breakers/decide-stops.ts`, DECISIONS, [
     ['a failure in the first ring is bad luck', ".stage !== 'first ring'", '.stage'],
     ['another host is tried while servers are down', 'hasStoppedServers ? [failure] : []', '[]'],

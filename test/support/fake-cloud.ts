@@ -236,6 +236,11 @@ export class FakeCloud extends FakeHostServices implements Cloud {
     );
   }
 
+  /** Its hosts show neither a CPU nor traits. */
+  async cpuFeatures(): Promise<readonly string[]> {
+    return [];
+  }
+
   async address(name: string): Promise<string> {
     return `192.0.2.${[...this.hosts.values()].indexOf(this.#host(name)) + 1}`;
   }

@@ -24,6 +24,7 @@ import { join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../../src/common/errors.ts';
 import { COMMANDS } from './lists/commands.ts';
+import { CPU_GUARDS } from './lists/cpus.ts';
 import { DRAINS } from './lists/drains.ts';
 import { FENCING } from './lists/fencing.ts';
 import { HARM_GUARDS } from './lists/harm.ts';
@@ -47,6 +48,7 @@ const LISTS = {
   drains: DRAINS,
   harm: HARM_GUARDS,
   signs: SIGN_GUARDS,
+  cpus: CPU_GUARDS,
   stops: STOPS,
   repairs: REPAIR_GUARDS,
   packages: PACKAGES,

@@ -15,13 +15,20 @@ import {
 } from '../../../core/actions/action.ts';
 import { RefusedError } from '../../../core/engine/errors.ts';
 import { openReadOnlyCloud } from '../../openstack/clients/open-cloud.ts';
-import { isAccepted } from '../machine/probes/differences.ts';
+import { isAccepted, LOST_CPU_FEATURE } from '../machine/probes/differences.ts';
 import { listAcceptanceKeys } from '../machine/probes/steps/accepted-differences.ts';
 import { findHypervisor } from '../names/find-hypervisor.ts';
 import { ROLL_SERVICES_JOB } from '../names/jobs.ts';
+import { COST_OF_LOST_FEATURE } from '../reboot/boot-checks/cpu-check.ts';
 import { rebootStory } from '../reboot/reboot-story.ts';
-import { ACCEPTED_DIFFERENCES, type Acceptance, AcceptanceSchema } from '../tables/accepted-differences.ts';
+import {
+  ACCEPTED_DIFFERENCES,
+  type Acceptance,
+  AcceptanceSchema,
+  keyOfKind,
+} from '../tables/accepted-differences.ts';
 import { controllersOf } from '../tables/controllers.ts';
+import { LAST_SEEN } from '../tables/last-seen.ts';
 import { REBOOT_REQUESTS, type RebootRequest, RebootRequestSchema } from '../tables/reboot-requests.ts';
 import { readView } from './read-view.ts';
 
@@ -121,26 +128,76 @@ export const ACCEPT_DIFFERENCES = defineAction({
       .describe(
         'The name of the change to accept, as shown by the failed post-reboot check, such as unit:smartd.service. Use * as a wildcard',
       ),
+    wholeKind: z
+      .boolean()
+      .optional()
+      .describe(
+        'Also accept the lost CPU features (cpu:NAME) on all hypervisors of the same kind, for all later reboots',
+      ),
     why: OptionalWhy,
   }),
-  result: z.object({ hypervisor: z.string(), ...AcceptanceSchema.shape }),
-  async run({ hypervisor, differences, why }, { control, by, now }) {
-    const earlier = (await control.rows(ACCEPTED_DIFFERENCES)).get(hypervisor);
-    const accepted = new Set([...(earlier?.differences ?? []), ...differences]);
-    const value: Acceptance = { differences: [...accepted], by, since: now.toISOString() };
-    await control.setRow({ table: ACCEPTED_DIFFERENCES, key: hypervisor, value }, { by, why });
-    return { hypervisor, ...value };
+  result: z.object({
+    hypervisor: z.string(),
+    ...AcceptanceSchema.shape,
+    wholeKind: z
+      .object({ kind: z.string(), differences: z.array(z.string()) })
+      .optional()
+      .describe('The kind of the hypervisor, with the lost CPU features that are now accepted for it'),
+  }),
+  async run({ hypervisor, differences, wholeKind, why }, context) {
+    const { control, by, now } = context;
+    const earlier = await control.rows(ACCEPTED_DIFFERENCES);
+    const accept = async (key: string, added: readonly string[]): Promise<Acceptance> => {
+      const accepted = new Set([...(earlier.get(key)?.differences ?? []), ...added]);
+      const value = { differences: [...accepted], by, since: now.toISOString() };
+      await control.setRow({ table: ACCEPTED_DIFFERENCES, key, value }, { by, why });
+      return value;
+    };
+    if (!wholeKind) return { hypervisor, ...(await accept(hypervisor, differences)) };
+    const kind = await needKind(hypervisor, context);
+    const ofKind = await accept(keyOfKind(kind), needLostFeatures(differences));
+    return {
+      hypervisor,
+      ...(await accept(hypervisor, differences)),
+      wholeKind: { kind, differences: ofKind.differences },
+    };
   },
   description:
-    'Lets a hypervisor pass its post-reboot checks even though something has changed, such as a device or a systemd unit. This applies to the current reboot only. To accept a difference on all hypervisors, set the job option acceptDifferences.',
+    'Lets a hypervisor pass its post-reboot checks even though something has changed, such as a device or a systemd unit. This applies to the current reboot only, unless you accept a lost CPU feature for the whole kind. To accept a difference on all hypervisors, set the job option acceptDifferences.',
   flags: { differences: { name: 'difference', placeholder: 'name' } },
-  print: ({ hypervisor, differences }) => [
+  print: ({ hypervisor, differences, wholeKind }) => [
     `Accepted for the current reboot of ${hypervisor}: ${formatList(differences, 10)}.`,
+    ...(wholeKind
+      ? [
+          `Accepted for all hypervisors of the kind "${wholeKind.kind}": ${formatList(wholeKind.differences, 10)}.`,
+        ]
+      : []),
+    ...(differences.some((id) => id.startsWith(LOST_CPU_FEATURE)) ? [`${COST_OF_LOST_FEATURE}.`] : []),
     `If the run that rebooted the hypervisor has already failed, resume it. To find the run: nightshift why ${hypervisor}`,
   ],
   warn: async (acceptance, context) =>
     (await warnOfUnknownMachine(acceptance, context)) ?? warnOfOtherDifferences(acceptance, context),
 });
+
+async function needKind(typed: string, { control }: ActionContext): Promise<string> {
+  const seen = await control.rows(LAST_SEEN);
+  const name = findHypervisor(typed, [...seen.keys()]);
+  if (typeof name !== 'string') throw new RefusedError(name.fault);
+  const kind = seen.get(name)?.kind;
+  if (kind !== undefined) return kind;
+  throw new RefusedError(
+    `the kind of ${name} is not known yet. Start a dry run first: nightshift run reboot-hypervisors`,
+  );
+}
+
+/** What is accepted for a kind stays, so a wildcard would also hide the losses of all later updates. */
+function needLostFeatures(differences: readonly string[]): string[] {
+  const features = differences.filter((id) => id.startsWith(LOST_CPU_FEATURE));
+  if (features.length > 0 && !features.some((id) => /[*?]/.test(id))) return features;
+  throw new RefusedError(
+    'only a lost CPU feature can be accepted for a whole kind, by its full name, such as cpu:rdseed. For other differences, set the job option acceptDifferences',
+  );
+}
 
 /** A mistyped name would otherwise show only when the resumed run fails again. */
 async function warnOfOtherDifferences(

@@ -61,6 +61,8 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
   readonly 'stop-refused': { readonly servers: readonly (ServerFinding & { readonly askAgainAt: string })[] };
   /** The run that was waiting for its servers has not noticed yet that somebody has enabled it. */
   readonly 'enabled-during-wait': { readonly run: string };
+  /** Like hypervisors have room for its servers, but lack these CPU features. */
+  readonly 'cpu-feature-lost': { readonly features: readonly string[] };
   /** The hypervisors that its servers can reach have too little free capacity in total. */
   readonly 'capacity-missing': Shortage & {
     /** The memory that must stay free in the pool. Plans of earlier releases lack it. */
@@ -105,6 +107,8 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
     readonly isAboveCapacity?: boolean;
     /** All of the servers could leave if there were room. */
     readonly lacksRoom?: boolean;
+    /** Like hypervisors have room for them, but lack these CPU features. */
+    readonly lostFeatures?: readonly string[];
     /** Some of them are to be migrated cold to an older CPU instead. */
     readonly toOlderCpu?: boolean;
     /** In a view: `from` does not hold, because no campaign is acting. */

@@ -57,6 +57,10 @@ export function narrowDown({
   return inAggregates + outsideAggregates + onCpus;
 }
 
+export function describeLostFeatures(features: readonly string[]): string {
+  return `the hypervisors that have room lack the CPU ${features.length === 1 ? 'feature' : 'features'} ${formatList(features, SHOWN)}`;
+}
+
 export function describeFragmentedRoom({
   servers: [server],
   movesNeeded,

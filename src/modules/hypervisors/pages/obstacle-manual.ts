@@ -30,6 +30,7 @@ const CODES_BY_PLACE: Readonly<Record<ManualPlace, readonly ObstacleCode[]>> = {
     'no-room',
     'room-later',
     'room-in-pieces',
+    'cpu-feature-lost',
     'capacity-missing',
   ],
   'docs/guides/gpu-nodes.md#ask-the-owners': [

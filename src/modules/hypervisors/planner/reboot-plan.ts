@@ -88,7 +88,13 @@ export type Announcement = {
   readonly id: string;
   readonly hypervisor: string;
   /** A `spare` server is expected to move, and is announced only in case room shrinks. */
-  readonly cause: ServerCause['code'] | 'no-room' | 'spare' | 'above-capacity' | 'policy';
+  readonly cause:
+    | ServerCause['code']
+    | 'no-room'
+    | 'cpu-feature-lost'
+    | 'spare'
+    | 'above-capacity'
+    | 'policy';
   readonly from: EpochMs;
   readonly until: EpochMs;
   /** The latest time that the owner can choose instead. */

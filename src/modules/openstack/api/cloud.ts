@@ -29,7 +29,7 @@ import {
 import { listFailedGuests, listFailoverHosts, listRecoveringHosts, setOnMaintenance } from './masakari.ts';
 import { abort, forceComplete, listMigrations, listOpenMigrations, readProgress } from './migrations.ts';
 import { readNetwork } from './network.ts';
-import { readNodes } from './nodes.ts';
+import { readCpuFeatures, readNodes } from './nodes.ts';
 import { readOccupancy } from './occupancy.ts';
 import { readOwners, readProjectContacts, readProjectNames } from './owners.ts';
 import { listBookings, listProvidersOf, readInventory } from './placement.ts';
@@ -166,6 +166,7 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
     allocatedOn: (consumer) => listProvidersOf(session, consumer),
     candidates: (shapes) => listCandidates(session, shapes),
     refusesMigrationsAboveCapacity: async () => !(await session.novaOffers(NEWEST_IN_2025)),
+    cpuFeatures: (hypervisor) => readCpuFeatures(session, hypervisor),
     inventory: (hypervisor) => readInventory(session, hypervisor),
     bookings: () => listBookings(session),
     devices: () => listDevices(session),

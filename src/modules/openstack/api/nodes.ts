@@ -4,8 +4,8 @@ import type { Hypervisor } from '../fleet/cloud.ts';
 import { withCloudReservations } from '../fleet/host-types.ts';
 import { readCapacities, readPhysicalMemory } from './capacities.ts';
 import { listAggregates, type Memberships } from './groups.ts';
-import { type KnownService, listNodes, type Node } from './hypervisors.ts';
-import type { HypervisorResources } from './placement.ts';
+import { type KnownService, listNodes, type Node, needNode } from './hypervisors.ts';
+import { type HypervisorResources, readTraits } from './placement.ts';
 import type { Session } from './session.ts';
 
 export interface Nodes {
@@ -44,6 +44,12 @@ export async function readNodes(session: Session, services: readonly KnownServic
     hypervisors: withCloudReservations(hypervisors).toSorted((a, b) => BY_NAME.compare(a.name, b.name)),
     records: new Map(nodes.map((node) => [node.name, node])),
   };
+}
+
+export async function readCpuFeatures(session: Session, hypervisor: string): Promise<string[]> {
+  const { id, cpuInfo } = await needNode(session, hypervisor);
+  const traits = (await readTraits(session, id)).filter((trait) => trait.startsWith('HW_CPU_'));
+  return [...(cpuInfo?.features ?? []), ...traits.toSorted()];
 }
 
 const BY_NAME = new Intl.Collator();

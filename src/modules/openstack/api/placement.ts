@@ -39,16 +39,22 @@ export async function readResources(session: Session, provider: string): Promise
   const path = `/resource_providers/${provider}`;
   const get = <T>(what: string, schema: z.ZodType<T>) =>
     unlessGone(session({ service: 'placement', method: 'GET', path: `${path}/${what}` }, schema));
-  const [stock, used, known] = await Promise.all([
+  const [stock, used, traits] = await Promise.all([
     get('inventories', Inventories),
     get('usages', Usages),
-    get('traits', Traits),
+    readTraits(session, provider),
   ]);
   return {
     capacity: capacityOfInventories(stock?.inventories ?? {}),
     used: toResources((name) => used?.usages[name]),
-    traits: known?.traits ?? [],
+    traits,
   };
+}
+
+/** None if Placement does not know the provider. */
+export async function readTraits(session: Session, provider: string): Promise<string[]> {
+  const path = `/resource_providers/${provider}/traits`;
+  return (await unlessGone(session({ service: 'placement', method: 'GET', path }, Traits)))?.traits ?? [];
 }
 
 /** Total minus reserved memory in MiB. Undefined if Placement does not know it. */

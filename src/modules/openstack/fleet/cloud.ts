@@ -359,6 +359,8 @@ export interface Cloud extends HostServices {
   service(hypervisor: string): Promise<ComputeService>;
   /** The compute services of these hypervisors from one list, without those that no longer exist. Errors as for `fleet`. */
   serviceStates(hypervisors: readonly string[]): Promise<ReadonlyMap<string, ServiceState>>;
+  /** The features in its `cpu_info` and its `HW_CPU_*` traits, as its compute service last reported them. Never cached. */
+  cpuFeatures(hypervisor: string): Promise<readonly string[]>;
   /** The IP address that the hypervisor reports to Nova, if any. Errors as for `service`. */
   address(hypervisor: string): Promise<string | undefined>;
   /** The reasons of all disabled hypervisors, by name. Much cheaper than `fleet`. */

@@ -16,6 +16,8 @@ export interface MigrationRules extends HostTypeRules {
   readonly isolatedAggregates?: readonly string[];
   /** Also rule out the targets of `mayFailOnCpu`, because the guests can wait for others or get room made. */
   readonly avoidsCpuRisk?: boolean;
+  /** Features of `cpu_info` that count like traits, because a migration has failed for lack of them. */
+  readonly bindingFeatures?: readonly string[] | undefined;
   /** Set by `whenCold`. */
   readonly isCold?: true;
 }
@@ -36,10 +38,10 @@ type HostTraits = Pick<Hypervisor, 'traits' | 'aggregates' | 'version' | 'cpuInf
 
 /** Whether guests can move between these hypervisors. A CPU whose traits are unknown counts as compatible. */
 export function canMigrateTo(from: HostTraits, to: HostTraits, rules: MigrationRules): boolean {
-  const { cpuDirection, avoidsCpuRisk, cellPrefixes, isolatedAggregates, isCold } = rules;
+  const { avoidsCpuRisk, cellPrefixes, isolatedAggregates, isCold } = rules;
   return (
     (isCold || !hasOlderQemu(to, from)) &&
-    (!cpuDirection || !lacksCpuFeature(from, to)) &&
+    !hasNewerCpu(from, to, rules) &&
     !(avoidsCpuRisk && mayFailOnCpu(from, to, rules)) &&
     sharesCell(from, to, cellPrefixes) &&
     isolationBetween(from, to, isolatedAggregates) === undefined
@@ -80,8 +82,12 @@ export function requiredZone(
 }
 
 /** Whether `host` has a CPU feature that `other` lacks, so that its guests cannot be live-migrated there. */
-export function hasNewerCpu(host: HostTraits, other: HostTraits, { cpuDirection }: MigrationRules): boolean {
-  return cpuDirection && lacksCpuFeature(host, other);
+export function hasNewerCpu(host: HostTraits, other: HostTraits, rules: MigrationRules): boolean {
+  if (!rules.cpuDirection) return false;
+  return (
+    lacksCpuTrait(host, other) ||
+    rules.bindingFeatures?.some((feature) => lacksFeature(host, other, feature)) === true
+  );
 }
 
 /** Why guests of `from` cannot move to these hypervisors although they have room. Completes "…, but". */
@@ -90,9 +96,9 @@ export function whyIncompatible(
   destinations: readonly (HostTraits & { readonly name: string })[],
   rules: MigrationRules,
 ): string {
-  const withOlderCpu = destinations.find((to) => rules.cpuDirection && lacksCpuFeature(from, to));
+  const withOlderCpu = destinations.find((to) => hasNewerCpu(from, to, rules));
   if (withOlderCpu !== undefined)
-    return `the CPU of ${withOlderCpu.name} lacks ${formatList(missingCpuFeatures(from, withOlderCpu), MAX_NAMED_FEATURES)}, which the servers to be migrated may be using`;
+    return `the CPU of ${withOlderCpu.name} lacks ${formatList(listMissingFeatures(from, withOlderCpu, rules), MAX_NAMED_FEATURES)}, which the servers to be migrated may be using`;
   const withOlderQemu = destinations.find((to) => !rules.isCold && hasOlderQemu(to, from));
   if (withOlderQemu !== undefined)
     return `Nova refuses live migrations from ${formatQemu(from.version)} to ${formatQemu(withOlderQemu.version)} on ${withOlderQemu.name}`;
@@ -101,9 +107,21 @@ export function whyIncompatible(
   return `they are not in ${formatList(cellsOf(from, rules.cellPrefixes))}, and servers cannot leave their cell`;
 }
 
-/** CPU features of `from` that `to` lacks: `AVX512F` … */
-function missingCpuFeatures(from: HostTraits, to: HostTraits): string[] {
-  return [...cpuOf(from).difference(cpuOf(to))];
+/** The CPU features that keep the guests of `from` off `to`: `AVX512F`, `rdseed` … */
+export function listMissingFeatures(from: HostTraits, to: HostTraits, rules: MigrationRules): string[] {
+  if (!hasNewerCpu(from, to, rules)) return [];
+  const features = rules.bindingFeatures?.filter((feature) => lacksFeature(from, to, feature)) ?? [];
+  return [...cpuOf(from).difference(cpuOf(to)), ...features];
+}
+
+/** Whether the `cpu_info` of `from` has the feature, and that of `to` is known to lack it. */
+export function lacksFeature(
+  { cpuInfo: from }: HostTraits,
+  { cpuInfo: to }: HostTraits,
+  feature: string,
+): boolean {
+  if (from === undefined || to === undefined || to.features.length === 0) return false;
+  return featuresOf(from).has(feature) && !featuresOf(to).has(feature);
 }
 
 type Cpu = ReadonlySet<string>;
@@ -113,7 +131,7 @@ const compareWith = memoizeWeakly((needed: Cpu) =>
   memoizeWeakly((available: Cpu) => available.size > 0 && !needed.isSubsetOf(available)),
 );
 
-function lacksCpuFeature(from: HostTraits, to: HostTraits): boolean {
+function lacksCpuTrait(from: HostTraits, to: HostTraits): boolean {
   const needed = cpuOf(from);
   const available = cpuOf(to);
   return needed !== available && compareWith(needed)(available);

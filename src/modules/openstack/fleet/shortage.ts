@@ -6,10 +6,10 @@ import { bindingTypeOf, listHostTypes } from './host-types.ts';
 import type { MigrationRules } from './migration-compatibility.ts';
 import {
   canMigrateTo,
-  cpuOf,
   enclosuresOf,
   formatQemu,
   hasOlderQemu,
+  listMissingFeatures,
   requiredZone,
   whenCold,
 } from './migration-compatibility.ts';
@@ -64,9 +64,9 @@ export function findShortage(
     const { liveTargets = [], coldOnlyTargets = [] } = Object.groupBy(coldTargets, (to) =>
       canMigrateTo(from, to, question) ? 'liveTargets' : 'coldOnlyTargets',
     );
-    const missingFeatures = [...cpuOf(from)].filter((feature) =>
-      coldOnlyTargets.some((to) => !cpuOf(to).has(feature)),
-    );
+    const missingFeatures = [
+      ...new Set(coldOnlyTargets.flatMap((to) => listMissingFeatures(from, to, question))),
+    ];
     if (coldOnlyTargets.some((to) => hasOlderQemu(to, from))) missingFeatures.push(formatQemu(from.version));
     const isEnclosed = enclosures.length > 0;
     const outside = isEnclosed

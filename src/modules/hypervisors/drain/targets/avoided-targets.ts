@@ -28,6 +28,8 @@ export interface AvoidedTargets {
   readonly awaitingGuests?: readonly string[];
   /** The host types that Nova has recently refused to let a server leave. */
   readonly confirmedHostTypes: readonly string[];
+  /** The lost CPU features for lack of which a migration has recently failed. */
+  readonly bindingFeatures?: readonly string[];
 }
 
 type Bars = Pick<AvoidedTargets, 'stoppedKernels' | 'unrepaired'>;

@@ -24,7 +24,14 @@ export function likeTargetsIn(
   rules: MigrationRules,
 ): (to: Hypervisor) => boolean {
   const keys = [...keysOf(from.properties ?? NONE)];
-  const sort = JSON.stringify([rules.cpuDirection, from.traits, from.cpuInfo, hardwareOf(from).model, keys]);
+  const sort = JSON.stringify([
+    rules.cpuDirection,
+    rules.bindingFeatures,
+    from.traits,
+    from.cpuInfo,
+    hardwareOf(from).model,
+    keys,
+  ]);
   const known = likeNamesIn(draft);
   const names =
     known.get(sort) ??

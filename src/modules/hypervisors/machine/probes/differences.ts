@@ -37,6 +37,9 @@ export function judgeDifferences(
 /** Begins the name under which an operator can accept the failure of one of the site's checks. */
 export const OWN_CHECK = 'check:';
 
+/** Begins the name of a feature in Nova's `cpu_info`, or of a CPU trait, that a hypervisor has lost. */
+export const LOST_CPU_FEATURE = 'cpu:';
+
 /** A wildcard is meant for changes to the host, and never turns off one of the site's checks. */
 export function isAccepted(id: Difference['id'], accepted: readonly string[]): boolean {
   if (id.startsWith(OWN_CHECK)) return accepted.includes(id);

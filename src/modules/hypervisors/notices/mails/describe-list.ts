@@ -265,7 +265,8 @@ const WHY_RESTARTED: ReadonlyMap<string, string> = new Map([
   ['moved-while-paused', 'We cannot move it again unless you unpause it.'],
   ['above-capacity', 'Its machine is overbooked.'],
   ['no-room', 'We have no room for it elsewhere.'],
-  ['spare', 'Only if we run out of room.'],
+  ['cpu-feature-lost', 'Our updated machines lack a CPU feature, which it loses with this restart.'],
+  ['spare', 'Only if we cannot move it.'],
   ['unknown', 'We cannot move it.'],
 ]);
 

@@ -10,6 +10,7 @@ import { CAMPAIGN_JOB, REBOOT_JOB } from '../../names/jobs.ts';
 import {
   adviseOnShortage,
   describeFragmentedRoom,
+  describeLostFeatures,
   describeNoSafeTarget,
   describeShortage,
 } from '../describe-room.ts';
@@ -110,6 +111,15 @@ export const PLANNED_OBSTACLES = {
     label: 'blocked',
     describe: ({ finding }) => finding,
     advise: () => byOperator('Add or free capacity on hypervisors that can take its servers.'),
+  },
+  'cpu-feature-lost': {
+    label: 'blocked',
+    describe: ({ features }) =>
+      `its servers cannot be live-migrated, because ${describeLostFeatures(features)}`,
+    advise: () =>
+      byOperator(
+        'Ask their owners to shut them down for the reboot. With owners.otherwise: restart, Nightshift restarts them after a notice.',
+      ),
   },
   'capacity-missing': {
     label: 'blocked',

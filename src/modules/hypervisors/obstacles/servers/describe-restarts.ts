@@ -6,13 +6,14 @@ import { formatCount, formatList } from '../../../../common/format.ts';
 import { type ReportText, reportText } from '../../../../core/reports/text.ts';
 import type { Reason } from '../../names/reason.ts';
 import type { RestartProhibition } from '../../names/restart-prohibition.ts';
+import { describeLostFeatures } from '../describe-room.ts';
 
 export type PlannedRestarts = Extract<Reason, { code: 'restart-planned' }>['facts'];
 
 /** A clause about the hypervisor. */
 export function describeRestarts(
   servers: readonly { readonly name: string }[],
-  { lacksRoom, toOlderCpu }: Pick<PlannedRestarts, 'lacksRoom' | 'toOlderCpu'>,
+  { lacksRoom, lostFeatures, toOlderCpu }: Pick<PlannedRestarts, 'lacksRoom' | 'lostFeatures' | 'toOlderCpu'>,
 ): string {
   const names = formatList(
     servers.map(({ name }) => name),
@@ -20,6 +21,7 @@ export function describeRestarts(
   );
   const subject = `the ${servers.length === 1 ? 'server' : 'servers'} ${names}`;
   const where = toOlderCpu ? 'in place or on an older CPU' : 'in place';
+  if (lostFeatures) return `${describeLostFeatures(lostFeatures)}, so ${subject} will be restarted ${where}`;
   if (lacksRoom) return `there is too little room elsewhere, so ${subject} will be restarted ${where}`;
   return `${subject} cannot be moved, and will be restarted ${where}`;
 }
@@ -29,6 +31,7 @@ export function describePlannedRestarts({
   from,
   isAboveCapacity,
   lacksRoom,
+  lostFeatures,
   toOlderCpu,
   isPostponed,
 }: PlannedRestarts): ReportText {
@@ -36,7 +39,7 @@ export function describePlannedRestarts({
     ? '. The usage of the hypervisor in Placement exceeds its capacity. If you raise that capacity first, its servers are migrated instead'
     : '';
   const when = isPostponed ? 'once campaigns continue' : reportText`after ${{ at: from }}`;
-  return reportText`${describeRestarts(servers, { lacksRoom, toOlderCpu })} ${when}${remedy}`;
+  return reportText`${describeRestarts(servers, { lacksRoom, lostFeatures, toOlderCpu })} ${when}${remedy}`;
 }
 
 /** The restarts of all hypervisors together. There must be at least one. */

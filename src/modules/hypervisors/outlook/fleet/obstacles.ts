@@ -64,7 +64,8 @@ function expandReason(name: string, reason: Reason, facts: ObstacleFacts): Undat
 
 /** A hypervisor above its capacity has a remedy of its own, and a postponed restart has no date, so neither is counted. */
 function countRestarts(planned: PlannedRestarts) {
-  const { servers, lacksRoom = false, isAboveCapacity, isPostponed } = planned;
+  const { servers, isAboveCapacity, isPostponed } = planned;
+  const lacksRoom = planned.lacksRoom === true && planned.lostFeatures === undefined;
   const unnotified = servers.filter(({ notifiedAt }) => notifiedAt === undefined).length;
   return isAboveCapacity || isPostponed
     ? undefined

@@ -16,7 +16,12 @@ import { planReboots } from '../reboot-order.ts';
 import type { LeftOutHypervisor, RebootPlan, RebootPlanInput } from '../reboot-plan.ts';
 import { isAnnouncedLate } from './late-restarts.ts';
 
-const NO_ROOM: readonly Reason['code'][] = ['no-room', 'capacity-missing', 'room-in-pieces'];
+const NO_ROOM: readonly Reason['code'][] = [
+  'no-room',
+  'capacity-missing',
+  'room-in-pieces',
+  'cpu-feature-lost',
+];
 
 /**
  * Returns the hypervisors to close, and when to enable them again: at the end of the period that was announced for the

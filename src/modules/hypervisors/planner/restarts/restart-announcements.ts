@@ -12,6 +12,7 @@ import { findTie, mayLoseCpuFeatures } from '../../obstacles/servers/drain-polic
 import { roomRules } from '../../options/capacity-options.ts';
 import { listMigratingServers } from '../blocking-servers.ts';
 import type { Announcement, LastResort, LastResortInput, MissingRoom } from '../reboot-plan.ts';
+import { findLostFeatures } from '../room/lost-features.ts';
 import { endOfNewNotice } from './last-resort.ts';
 import { listRestartCandidates } from './restart-candidates.ts';
 import { chooseSpares, countFurtherNotices } from './spare-servers.ts';
@@ -34,8 +35,9 @@ export function listAnnouncements(
   const { name, servers, forRoom, toOlderCpu } = restarts;
   const { lastResort, urgencies, policy } = input;
   const announcedPeriod = periodFrom(lastResort.nights, Math.max(restartAt, endOfNewNotice(lastResort)));
+  const lacksFeatures = findLostFeatures(input, name, forRoom) !== undefined;
   const findCause = (server: Server): Announcement['cause'] => {
-    if (forRoom.includes(server)) return 'no-room';
+    if (forRoom.includes(server)) return lacksFeatures ? 'cpu-feature-lost' : 'no-room';
     if (!servers.includes(server)) return 'spare';
     return findTie(server, policy)?.code ?? (isAboveCapacity(input, name) ? 'above-capacity' : 'policy');
   };
@@ -44,7 +46,7 @@ export function listAnnouncements(
     servers.includes(server)
       ? toOlderCpu.includes(server)
       : toOlderCpu.length > 0 && mayLoseCpuFeatures(server, policy);
-  const missingRoom = forRoom.length === 0 ? undefined : measureMissingRoom(input, name);
+  const missingRoom = forRoom.length === 0 || lacksFeatures ? undefined : measureMissingRoom(input, name);
   return chooseServersToAnnounce(input, restarts, restartAt).map(
     (server): Announcement => ({
       id: server.id,

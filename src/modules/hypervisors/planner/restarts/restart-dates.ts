@@ -10,6 +10,7 @@ import { mayRestartNow } from '../../notices/restart-dates/restart-notices.ts';
 import { averagePace } from '../prediction.ts';
 import type { Announcement, LastResortInput, PlannedReboot, RebootPlanInput } from '../reboot-plan.ts';
 import { KeptRoom } from '../room/kept-room.ts';
+import { findLostFeatures } from '../room/lost-features.ts';
 import type { RoomOrder } from '../room/room-order.ts';
 import { isTonight } from '../start-limits.ts';
 import { earliestRestart, endOfNewNotice, listRestartedBlockingServers } from './last-resort.ts';
@@ -150,6 +151,7 @@ function scheduleRestarts(input: LastResortInput, restarts: Restarts): Postponem
     from: toIso(restartAt),
     isAboveCapacity: isAboveCapacity(input, name),
     lacksRoom: forRoom.length === servers.length || undefined,
+    lostFeatures: findLostFeatures(input, name, forRoom),
     toOlderCpu: restarts.toOlderCpu.length > 0 || undefined,
     servers: servers.map((server) => ({
       id: server.id,

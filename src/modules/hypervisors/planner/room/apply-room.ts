@@ -31,6 +31,7 @@ export function withRestarts(roomOrder: RoomOrder, planned: PlannedReboot): Plan
     planned.why,
     describeRestarts(restarts, {
       lacksRoom: forRoom.length === restarts.length,
+      lostFeatures: roomOrder.lostFeaturesFor(planned.name),
       toOlderCpu: forRoom.some(({ coldTo }) => coldTo),
     }),
   );

@@ -40,6 +40,7 @@ import { currentClaim } from '../../tables/claims.ts';
 import { listMigratingServers } from '../blocking-servers.ts';
 import type { DrainCheckInput } from '../reboot-plan.ts';
 import { findSmallestSubset } from '../restarts/restart-candidates.ts';
+import { findLostFeatures } from './lost-features.ts';
 
 export type RoomInput = Pick<
   DrainCheckInput,
@@ -281,6 +282,8 @@ export class PlannedFleet {
 
     const { from, guests, rules } = this.#describeDrain(name);
     const { fleet } = this.#draft;
+    const features = findLostFeatures({ ...this.#input, fleet }, name, guests);
+    if (features !== undefined) return { code: 'cpu-feature-lost', facts: { features } };
     const shortage = findShortage(fleet, from, guests, rules);
     const targets = guests.map((guest) => {
       const reach = rules.cold.includes(guest) ? whenCold(rules) : rules;

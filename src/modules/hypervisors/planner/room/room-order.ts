@@ -15,6 +15,7 @@ import type { DrainCheckInput } from '../reboot-plan.ts';
 import { allowsLastResort } from '../restarts/last-resort.ts';
 import { listRestartCandidates } from '../restarts/restart-candidates.ts';
 import type { StartRule } from '../start-rules.ts';
+import { findLostFeatures } from './lost-features.ts';
 import { listMovesForRoom, type PlannedDrain, PlannedFleet, type RoomInput } from './planned-fleet.ts';
 import { type Candidate, chooseOrder } from './simulate-drains.ts';
 
@@ -66,6 +67,11 @@ export class RoomOrder {
   /** Returns the servers of the hypervisor that are restarted for lack of room. */
   restartsFor(name: string): readonly Server[] {
     return this.#drains.get(name)?.restarts ?? [];
+  }
+
+  /** Set if it is these CPU features that those servers lack elsewhere, and not room. */
+  lostFeaturesFor(name: string): string[] | undefined {
+    return findLostFeatures(this.#input, name, this.restartsFor(name));
   }
 
   /** Returns the older hypervisor to which one of those servers is migrated cold instead, if any. */

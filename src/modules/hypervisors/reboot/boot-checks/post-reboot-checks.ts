@@ -22,6 +22,8 @@ export interface ExpectedHost extends ExpectedBoot {
   readonly serviceId: string;
   /** Nova's id of the hypervisor. If absent, it is not compared. */
   readonly hypervisorId?: string;
+  /** Its CPU features and traits. If absent, they are not compared. */
+  readonly cpuFeatures?: readonly string[];
   /** Binaries of the network agents that were alive on it. */
   readonly agents?: readonly string[];
   /** The state of the host before the reboot. If absent, its state is not compared. */

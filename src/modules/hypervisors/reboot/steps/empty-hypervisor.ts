@@ -5,6 +5,7 @@ import {
   type FaultyUnits,
   recordFaultyUnits,
   recordStateBeforeReboot,
+  type StateBeforeReboot,
 } from '../../machine/probes/steps/ask-state.ts';
 import { asReason } from '../../names/reason.ts';
 import { type ReadyToBoot, updateBesideGuests } from '../../updates/install/steps/update-host.ts';
@@ -20,7 +21,7 @@ export interface Emptied {
   /** Set if the update was installed before the shutdowns. */
   readonly update?: ReadyToBoot;
   /** What the checks after the reboot compare the hypervisor with. The kernel is known only after the update. */
-  readonly expected: Required<Omit<ExpectedHost, 'brings' | 'next' | 'accepted'>>;
+  readonly expected: Required<Pick<ExpectedHost, 'bootId' | 'serviceId' | 'agents'>> & StateBeforeReboot;
 }
 
 type EarlyUpdate =

@@ -41,7 +41,7 @@ it('needs under 150 words besides its list to announce the restarts of 40 server
 
 it.each([
   ['no-room', 'We have no room for it elsewhere. It will start on a machine with an older CPU'],
-  ['spare', 'Only if we run out of room. It would then start on a machine with an older CPU'],
+  ['spare', 'Only if we cannot move it. It would then start on a machine with an older CPU'],
 ])('says how certain an older CPU is for the cause %s', (cause, words) => {
   const period = { from: night(13), until: night(19) };
 

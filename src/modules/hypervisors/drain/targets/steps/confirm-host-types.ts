@@ -1,4 +1,4 @@
-/** Remembers which host types Nova enforces. Only a refusal shows that, so one must do for a whole round. */
+/** Remembers which host types and CPU features bind servers. Only a failed migration shows that, so one must do for a whole round. */
 
 import { DAY_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
@@ -6,20 +6,34 @@ import type { Context, StepScope } from '../../../../../core/context.ts';
 import { defineConvertedTable } from '../../../../../core/engine/table-name.ts';
 import { listTies } from '../../../../openstack/fleet/host-types.ts';
 import type { GuestMove } from '../../steps/guest.ts';
+import type { AvoidedTargets } from '../avoided-targets.ts';
 
-/** When Nova last refused to let a server leave it, by the name of the host type. */
+/** When Nova last refused to let a server leave it, by the name of the host type. A CPU feature has its name after `FEATURE`. */
 const REFUSALS = defineConvertedTable<{ readonly at: EpochMs }>('host-type-refusals', {
   instants: { at: true },
 });
+
+const FEATURE = 'CPU feature ';
 
 /** Long enough for a round. Afterwards one migration tests the type again, because the site may have dropped its filter. */
 const CONFIRMED_FOR_MS = 14 * DAY_MS;
 
 type Scope = Pick<StepScope, 'table' | 'now'>;
 
-export async function readConfirmedHostTypes({ table, now }: Scope): Promise<string[]> {
+export async function readConfirmedTies({
+  table,
+  now,
+}: Scope): Promise<Pick<AvoidedTargets, 'confirmedHostTypes' | 'bindingFeatures'>> {
   const refusals = [...(await table(REFUSALS).all())];
-  return refusals.flatMap(([name, { at }]) => (now().getTime() - at < CONFIRMED_FOR_MS ? name : []));
+  const names = refusals.flatMap(([name, { at }]) => (now().getTime() - at < CONFIRMED_FOR_MS ? name : []));
+  const { types = [], features } = Object.groupBy(names, (name) =>
+    name.startsWith(FEATURE) ? 'features' : 'types',
+  );
+  return { confirmedHostTypes: types, bindingFeatures: features?.map((name) => name.slice(FEATURE.length)) };
+}
+
+export function confirmCpuFeature({ table, now }: Scope, feature: string): void {
+  table(REFUSALS).set(FEATURE + feature, { at: now().getTime() });
 }
 
 /** Call it after Nova has refused to migrate the guest. It does nothing if the planned target was of the guest's type. */

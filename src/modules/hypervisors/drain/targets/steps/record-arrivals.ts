@@ -1,11 +1,11 @@
 /** Remembers between runs which targets live migrations have failed to reach. */
 
-import type { StepScope } from '../../../../../core/context.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
 import { defineConvertedTable } from '../../../../../core/engine/table-name.ts';
-import type { MailSite } from '../../../../../core/reports/operator-mail.ts';
 import type { Migration } from '../../../../openstack/fleet/cloud.ts';
 import { readStoppedTargets } from '../../../harm/breakers/steps/stopped-kernels.ts';
 import { readMachines } from '../../../harm/crashed-machines/steps/watch-machine.ts';
+import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
 import { readUnrepaired } from '../../../tables/steps/read-unrepaired.ts';
 import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
 import { readFailedDepartures } from '../../failed-migrations/steps/record-departures.ts';
@@ -19,7 +19,8 @@ import {
   withFailedArrival,
 } from '../failing-targets.ts';
 import { findTrialTargets } from '../trial-targets.ts';
-import { readConfirmedHostTypes } from './confirm-host-types.ts';
+import { bindLostFeatures } from './bind-lost-features.ts';
+import { readConfirmedTies } from './confirm-host-types.ts';
 
 /** By target hypervisor. */
 const FAILED_ARRIVALS = defineConvertedTable<FailedArrivals>('failed-arrivals', { instants: { at: true } });
@@ -57,7 +58,7 @@ export async function readAvoidedTargets(
     lateChoices: failedSources.filter((name) => pending.includes(name)),
     stoppedKernels: await readStoppedTargets(scope),
     unrepaired: await readUnrepaired(scope),
-    confirmedHostTypes: await readConfirmedHostTypes(scope),
+    ...(await readConfirmedTies(scope)),
   };
 }
 
@@ -69,17 +70,28 @@ interface Attempts {
 
 /** Records those of the guest's `migrations` that failed, and tells operators when a target begins to be avoided. */
 export async function recordFailedArrivals(
-  site: MailSite,
+  ctx: Context<unknown>,
   { guest: { id, name, failedTo = [] }, migrations, hasLeft }: Attempts,
   scope: Pick<StepScope, 'table' | 'now' | 'log' | 'mail'>,
 ): Promise<void> {
   const failures = migrations.filter(hasFailedAfterStart);
+  if (failures.length === 0) return;
+  const { hypervisors } = await withRememberedKinds(scope, await ctx.cloud.trackedFleet());
   // If the server has failed to reach several targets, the cause is more likely the server or its source.
-  if (new Set([...failedTo, ...failures.map(({ to }) => to)]).size > 1) return;
+  const isTargetSuspect = new Set([...failedTo, ...failures.map(({ to }) => to)]).size === 1;
   const table = scope.table(FAILED_ARRIVALS);
   const now = scope.now().getTime();
   for (const { uuid, from, to } of failures) {
     const before = (await table.get(to)) ?? [];
+    const [source, target] = [from, to].map((wanted) => hypervisors.find((host) => host.name === wanted));
+    if (source === undefined || target === undefined) continue;
+    const isExplained = await bindLostFeatures(ctx, scope, {
+      source,
+      target,
+      hypervisors,
+      failures: before.length + 1,
+    });
+    if (isExplained || !isTargetSuspect) continue;
     const after = withFailedArrival(before, {
       migration: uuid,
       server: { id, name },
@@ -90,7 +102,7 @@ export async function recordFailedArrivals(
     table.set(to, after);
     if (keepsFailing(before, now) || !keepsFailing(after, now)) continue;
     scope.log.warn(`live migrations to ${to} keep failing, so other targets are preferred from now on`);
-    if (site.operators.length > 0) scope.mail(`failing ${to}`, failingTargetMail(site, to, after));
+    if (ctx.operators.length > 0) scope.mail(`failing ${to}`, failingTargetMail(ctx, to, after));
   }
 }
 

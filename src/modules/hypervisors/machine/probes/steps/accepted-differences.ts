@@ -1,10 +1,12 @@
-/** The differences that an operator has accepted for the current reboot or maintenance of one hypervisor. */
+/** The differences that an operator has accepted for the current reboot or maintenance of one hypervisor, or for its kind. */
 import { shortName } from '../../../../../common/names.ts';
 import { shellQuote } from '../../../../../common/text/shell-quote.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import type { Json } from '../../../../../core/engine/job.ts';
 import type { DeclaredTable } from '../../../../../core/engine/table-name.ts';
-import { ACCEPTED_DIFFERENCES } from '../../../tables/accepted-differences.ts';
+import { ACCEPTED_DIFFERENCES, keyOfKind } from '../../../tables/accepted-differences.ts';
+import { LAST_SEEN } from '../../../tables/last-seen.ts';
+import { LOST_CPU_FEATURE } from '../differences.ts';
 
 type Scope = Pick<StepScope, 'table'>;
 
@@ -20,15 +22,24 @@ export async function readAccepted({ table }: RowReader, name: string): Promise<
   return rows.flatMap((row) => row?.differences ?? []);
 }
 
+/** Only lost CPU features can be accepted for a kind. */
+export async function readAcceptedForKind({ table }: RowReader, name: string): Promise<readonly string[]> {
+  const kind = (await table(LAST_SEEN).get(name))?.kind;
+  return kind === undefined
+    ? []
+    : ((await table(ACCEPTED_DIFFERENCES).get(keyOfKind(kind)))?.differences ?? []);
+}
+
 /** The step that records the state calls this, because what was accepted earlier does not apply to the coming reboot. */
 export function forgetAccepted({ table }: Scope, name: string): void {
   for (const key of listAcceptanceKeys(name)) table(ACCEPTED_DIFFERENCES).delete(key);
 }
 
-/** The command that accepts these differences once. */
+/** The command that accepts these differences once. An update takes a CPU feature from a whole kind. */
 export function acceptCommand(name: string, ids: readonly string[]): string {
   const differences = [...new Set(ids)].map(shellQuote).join(' --difference ');
-  return `nightshift reboot accept ${name} --difference ${differences}`;
+  const reach = ids.some((id) => id.startsWith(LOST_CPU_FEATURE)) ? ' --whole-kind' : '';
+  return `nightshift reboot accept ${name} --difference ${differences}${reach}`;
 }
 
 /** An operator may have named the hypervisor in full or up to the first dot. */

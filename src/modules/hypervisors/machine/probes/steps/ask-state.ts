@@ -16,7 +16,12 @@ import { runSiteCommand } from './run-site-command.ts';
 export type StateSettings = Partial<Settings<typeof verificationSettings>>;
 
 /** State that must be the same after the reboot. */
-export type StateBeforeReboot = { readonly state: HostState; readonly hypervisorId: string };
+export type StateBeforeReboot = {
+  readonly state: HostState;
+  readonly hypervisorId: string;
+  /** Absent in journals of earlier releases. */
+  readonly cpuFeatures?: readonly string[];
+};
 
 const PROBE_MS = 60_000;
 
@@ -33,7 +38,7 @@ export async function recordStateBeforeReboot(
     forgetAccepted(scope, name);
     await recordMore?.(scope);
     const { hypervisorId } = await ctx.cloud.service(name);
-    return { state, hypervisorId };
+    return { state, hypervisorId, cpuFeatures: await ctx.cloud.cpuFeatures(name) };
   });
 }
 

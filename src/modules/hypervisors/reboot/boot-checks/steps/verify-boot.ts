@@ -166,5 +166,6 @@ export function howToAccept(name: string, failed: readonly HostCheck[]): string 
   const condition = ids.every((id) => id.startsWith(OWN_CHECK))
     ? 'the check itself is wrong'
     : 'that is intended';
-  return `If ${condition}, run \`${acceptCommand(name, ids)}\` and resume the run`;
+  const costs = failed.map(({ cost }) => cost);
+  return joinClauses(...costs, `If ${condition}, run \`${acceptCommand(name, ids)}\` and resume the run`);
 }

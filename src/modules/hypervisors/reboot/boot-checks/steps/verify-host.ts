@@ -1,21 +1,28 @@
-/** The checks of a hypervisor after its reboot: its compute service, its network agents, libvirt and its state. */
+/** The checks of a hypervisor after its reboot: its compute service, its network agents, libvirt, its state and its CPU. */
 
 import { messageOf } from '../../../../../common/errors.ts';
 import { parseInstants } from '../../../../../common/time/instant.ts';
 import type { Clients, Context, StepScope } from '../../../../../core/context.ts';
 import type { Json } from '../../../../../core/engine/job.ts';
+import { withKinds } from '../../../../openstack/fleet/host-kinds.ts';
 import { readTrial } from '../../../harm/breakers/steps/read-stop-facts.ts';
 import { beginWatch } from '../../../harm/crashed-machines/steps/watch-machine.ts';
 import type { HostCheck } from '../../../machine/probes/check.ts';
 import type { HostBoot } from '../../../machine/probes/host-boot.ts';
 import { checkLibvirt } from '../../../machine/probes/host-capacity.ts';
 import { checkState } from '../../../machine/probes/host-state.ts';
-import { type RowReader, readAccepted } from '../../../machine/probes/steps/accepted-differences.ts';
+import {
+  type RowReader,
+  readAccepted,
+  readAcceptedForKind,
+} from '../../../machine/probes/steps/accepted-differences.ts';
 import { askGuests } from '../../../machine/probes/steps/ask-host.ts';
 import { askChecks, askState } from '../../../machine/probes/steps/ask-state.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
 import { ownReason, writeHowToEnable } from '../../../tables/disable-reason.ts';
+import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { readBootChange } from '../../../tables/steps/read-boot-change.ts';
+import { COST_OF_LOST_FEATURE, checkCpu, describeCostOfLoss } from '../cpu-check.ts';
 import {
   addAgentHeartbeats,
   addHeartbeat,
@@ -64,15 +71,56 @@ export function createInspector(
   // Each inspection asks Nova, so the polls are slowed to at most three times their interval.
   const extraPauseMs = Math.max(0, Math.min(3 * pollMs, ASK_NOVA_EVERY_MS) - pollMs);
   let seen: BootObservation | undefined;
+  const inspectCpu = createCpuInspector(ctx, { name, expected }, scope);
   return async (boot) => {
     if (seen !== undefined) await scope.timers?.pause(extraPauseMs, scope.signal);
     seen = await observeCloud(ctx, { name, expected, previous: seen, boot });
     const ofHost = hasRebooted(expected, boot) ? await checkHost(ctx, { name, expected }, scope) : [];
+    const checks = [...evaluateChecks(expected, seen), ...ofHost];
+    // Nova shows the CPU of the earlier boot until the compute service has reported. A single round awaits no heartbeats.
+    const hasReported =
+      scope.timers === undefined || checks.some((check) => check.name === 'heartbeat' && check.ok);
+    const cpu = hasReported ? await inspectCpu() : { checks: [] };
     return {
-      checks: [...evaluateChecks(expected, seen), ...ofHost],
-      outage: whyCloudCannotConfirm(expected, seen, ofHost),
+      checks: [...checks, ...cpu.checks],
+      outage:
+        whyCloudCannotConfirm(expected, seen, ofHost) ??
+        (ofHost.every(({ ok }) => ok) ? cpu.outage : undefined),
     };
   };
+}
+
+function createCpuInspector(
+  ctx: CheckingClients,
+  { name, expected }: { name: string; expected: ExpectedHost },
+  scope: CheckingScope,
+): () => Promise<Inspection> {
+  const { cpuFeatures: before = [] } = expected;
+  // The daemon repeats a single round for days, and must not read the whole fleet each time.
+  let cost = scope.timers === undefined ? COST_OF_LOST_FEATURE : undefined;
+  return async () => {
+    if (before.length === 0) return { checks: [] };
+    const after = await ctx.cloud.cpuFeatures(name).catch((error: unknown) => ({ away: messageOf(error) }));
+    const accepted = [
+      ...(await readPatterns(ctx, { name, expected }, scope)),
+      ...(await readAcceptedForKind(scope, name)),
+    ];
+    const check = checkCpu(before, after, accepted);
+    if ('away' in after) return { checks: [check], outage: after.away };
+    if (check.ok) return { checks: [check] };
+    cost ??= await readCostOfLoss(ctx, scope, { name, check }).catch(() => COST_OF_LOST_FEATURE);
+    return { checks: [{ ...check, cost }] };
+  };
+}
+
+async function readCostOfLoss(
+  { cloud }: Clients,
+  { table }: RowReader,
+  { name, check }: { name: string; check: HostCheck },
+): Promise<string> {
+  // The loss may have changed the kind that the host seems to have.
+  const remembered = new Map([[name, (await table(LAST_SEEN).get(name)) ?? {}]]);
+  return describeCostOfLoss(withKinds(await cloud.trackedFleet(), remembered), name, check.acceptable ?? []);
 }
 
 export async function beginWatchingForCrashes(
@@ -159,16 +207,26 @@ async function readAgents(
 
 async function checkHost(
   ctx: CheckingClients,
-  { name, expected: { state, accepted = [] } }: { name: string; expected: ExpectedHost },
+  { name, expected }: { name: string; expected: ExpectedHost },
   scope: CheckingScope,
 ): Promise<readonly HostCheck[]> {
   const { signal } = scope;
+  const { state } = expected;
   const after = state && (await askState(ctx, name, signal));
-  const patterns = [...ctx.options.acceptDifferences, ...accepted, ...(await readAccepted(scope, name))];
+  const patterns = await readPatterns(ctx, { name, expected }, scope);
   const capacity = after && 'capacity' in after ? after.capacity : undefined;
   return [
     ...checkLibvirt(await askGuests(ctx, name, ctx.options.listDomains, signal), state?.capacity, capacity),
     ...(state && after ? checkState(state, after, patterns) : []),
     ...(await askChecks(ctx, name, patterns, signal)),
   ];
+}
+
+/** The differences that the site, or a person, has accepted for this host. */
+async function readPatterns(
+  ctx: CheckingClients,
+  { name, expected: { accepted = [] } }: { name: string; expected: ExpectedHost },
+  scope: RowReader,
+): Promise<string[]> {
+  return [...ctx.options.acceptDifferences, ...accepted, ...(await readAccepted(scope, name))];
 }

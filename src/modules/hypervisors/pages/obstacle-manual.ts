@@ -30,9 +30,9 @@ const CODES_BY_PLACE: Readonly<Record<ManualPlace, readonly ObstacleCode[]>> = {
     'no-room',
     'room-later',
     'room-in-pieces',
-    'cpu-feature-lost',
     'capacity-missing',
   ],
+  'docs/guides/health-checks.md#an-update-takes-a-cpu-feature-away': ['cpu-feature-lost'],
   'docs/guides/gpu-nodes.md#ask-the-owners': [
     'policy-ask',
     'too-many-waits',

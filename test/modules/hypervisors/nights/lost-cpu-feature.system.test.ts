@@ -12,7 +12,7 @@ import { openPatchSite, smallFleet } from '../../../support/campaigns/patch-site
 
 const MPX = 'HW_CPU_X86_MPX';
 const RESTARTS = { by: '2027-01-25', owners: { ask: true, otherwise: 'restart' } };
-const RINGS = { rings: [{ hypervisors: 2 }, 'all'] };
+const RINGS = { rings: [{ hypervisors: 2 }, 'all'], breaker: { percent: 5 } };
 
 const loses = (feature: string): KernelFault => ({ what: 'loses CPU feature', feature });
 
@@ -89,12 +89,10 @@ it.each([
     const site = await openSite(loses(feature), RESTARTS);
     await site.acceptForKind(`cpu:${feature}`);
 
-    await site.passDays(8);
+    await site.passDays(5);
 
-    const failures = site.world.state.migrations.filter(({ status }) => status === 'failed');
     expect([site.patched().size, await site.stops()]).toEqual([4, []]);
-    expect(new Set(failures.map(({ server }) => server)).size).toBe(failed);
-    expect(failures.length).toBeLessThanOrEqual(2);
+    expect(site.countFailures()).toBe(failed);
     expect(await site.mailed()).toContain('lack a CPU feature');
     expect(await site.mailed()).not.toMatch(/(?:little|no|of) room|reach libvirt/);
   },

@@ -8,6 +8,7 @@ import { listAvoided } from '../../targets/avoided-targets.ts';
 import { hasFailedAfterStart } from '../../targets/failing-targets.ts';
 import {
   avoidBarredTargets,
+  avoidLostFeatures,
   chooseAnother,
   fallbackTarget,
   keepWithinMemory,
@@ -91,7 +92,8 @@ export class MigrationAttempts {
     this.#wasTargetNamed = preferred !== undefined;
     const tried = [...this.#triedTargets, ...this.#named];
     if (preferred !== undefined) this.#named.push(preferred);
-    const target = preferred ?? (await fallbackTarget(this.#ctx, this.#scope, this.#move, tried));
+    const wanted = preferred ?? (await fallbackTarget(this.#ctx, this.#scope, this.#move, tried));
+    const target = await avoidLostFeatures(this.#ctx, this.#scope, this.#move, { target: wanted, tried });
     return avoidBarredTargets(this.#ctx, this.#scope, this.#move, { target, tried });
   }
 

@@ -8,9 +8,13 @@ import type { Context } from '../../../../../core/context.ts';
 import { withCandidates } from '../../../../openstack/fleet/candidates.ts';
 import type { Fleet, Hypervisor } from '../../../../openstack/fleet/cloud.ts';
 import { FleetDraft } from '../../../../openstack/fleet/fleet-draft.ts';
-import { type MigrationRules, mayFailOnCpu } from '../../../../openstack/fleet/migration-compatibility.ts';
+import {
+  listMissingFeatures,
+  type MigrationRules,
+  mayFailOnCpu,
+} from '../../../../openstack/fleet/migration-compatibility.ts';
 import { readStoppedTargets } from '../../../harm/breakers/steps/stopped-kernels.ts';
-import { describeNoSafeTarget } from '../../../obstacles/describe-room.ts';
+import { describeLostFeatures, describeNoSafeTarget } from '../../../obstacles/describe-room.ts';
 import { NOT_REQUESTED } from '../../../tables/journaled-moves.ts';
 import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
 import { readUnrepaired } from '../../../tables/steps/read-unrepaired.ts';
@@ -37,6 +41,7 @@ import {
   placeGuests,
   type TargetPreferences,
 } from '../target-ranks.ts';
+import { readConfirmedTies } from './confirm-host-types.ts';
 import { readAvoidedTargets } from './record-arrivals.ts';
 
 type Scope = Pick<MoveScope, 'table' | 'now'>;
@@ -134,6 +139,29 @@ export async function avoidBarredTargets(
     `${guest.name} did not leave ${from}, because ${describeNoSafeTarget(facts)}. ${formatHowToReset(facts)}`,
     { code: tried.length === 0 ? NOT_REQUESTED : undefined },
   );
+}
+
+/**
+ * An earlier guest of this drain may have shown that a lost CPU feature binds. Returns `target`, unless that lacks such a
+ * feature. Then it returns another target, or throws a permanent error if there is none.
+ */
+export async function avoidLostFeatures(
+  ctx: Context<unknown>,
+  scope: Scope,
+  move: GuestMove,
+  { target, tried }: { readonly target?: string; readonly tried: readonly string[] },
+): Promise<string | undefined> {
+  const { guest, from, settings, mustUsePlannedTarget } = move;
+  const { bindingFeatures } = await readConfirmedTies(scope);
+  if (bindingFeatures === undefined || target === undefined || mustUsePlannedTarget) return target;
+  const hosts = await ctx.cloud.hypervisors();
+  const [source, to] = [from, target].map((name) => hosts.find((host) => host.name === name));
+  const missing = source && to ? listMissingFeatures(source, to, { ...settings, bindingFeatures }) : [];
+  const chosen = missing.length === 0 ? target : await chooseAnother(ctx, scope, move, { tried });
+  if (chosen !== undefined) return chosen;
+  throw new PermanentError(`${guest.name} did not leave ${from}, because ${describeLostFeatures(missing)}`, {
+    code: tried.length === 0 ? NOT_REQUESTED : undefined,
+  });
 }
 
 async function readServices({ cloud }: Context<unknown>, names: readonly string[]) {

@@ -42,7 +42,8 @@ export async function playHarm(cell: HarmCell, trace: Trace): Promise<Outcome> {
   const way: WayIn = WAYS_IN[cell.way];
   const pools = (['intel', way.kind] as const).map((kind) => ({
     kind,
-    hosts: HOSTS[kind],
+    // A failed migration is compared with one to a like host that lacks the update.
+    hosts: cell.harm === 'guests cannot migrate' ? HOSTS.zen : HOSTS[kind],
     guestsOnEach: kind === way.kind || cell.reach === 'every host' ? countGuests(cell) : 1,
   }));
   await using site = await openSmallSite(pools, cell.network, trace);

@@ -57,6 +57,11 @@ export function mayFailOnCpu(from: HostTraits, to: HostTraits, { cpuDirection }:
   return compareWith(featuresOf(from.cpuInfo))(featuresOf(to.cpuInfo));
 }
 
+/** Whether Nova or Placement shows that `to` lacks a CPU feature of `from`, whatever the site's rules. */
+export function lacksAnyFeature(from: HostTraits, to: HostTraits): boolean {
+  return lacksCpuTrait(from, to) || mayFailOnCpu(from, to, { ...ANYWHERE, cpuDirection: true });
+}
+
 const featuresOf = memoizeWeakly(({ features }: CpuInfo): Cpu => new Set(features));
 
 /** Nova refuses a live migration to an older QEMU. False if either version is unknown. */

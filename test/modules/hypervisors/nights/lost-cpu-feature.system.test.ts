@@ -17,10 +17,10 @@ const RINGS = { rings: [{ hypervisors: 2 }, 'all'], breaker: { percent: 5 } };
 const loses = (feature: string): KernelFault => ({ what: 'loses CPU feature', feature });
 
 /** Four hosts with three servers each, and room for seven. */
-async function openSite(fault: KernelFault, options: Record<string, Json> = {}) {
+async function openSite(fault: KernelFault, options: Record<string, Json> = {}, fleet = smallFleet()) {
   const issueLinks = async () => ({ id: randomUUID(), verify: '', reply: 'https://site.example/reply' });
   const site = await openPatchSite(
-    smallFleet(),
+    fleet,
     { limit: 100, pollMs: 60_000, ...options },
     { clients: { issueLinks } },
   );
@@ -71,6 +71,24 @@ it.each(['rtm', MPX])(
     expect(await site.mailed()).toContain(`reboot accept hv1 --difference 'cpu:${feature}' --whole-kind`);
   },
 );
+
+it.each<[string, string[], Record<string, Json>]>([
+  ['have guests', [], RINGS],
+  ['are empty', ['hv1', 'hv2'], {}],
+])('stops an update whose loss Nova does not show, if its first hosts %s', async (_, empty, options) => {
+  const fleet = smallFleet({ hypervisors: 6 });
+  const servers = fleet.servers.filter(({ hypervisor }) => !empty.includes(hypervisor));
+  const site = await openSite({ what: 'guests cannot arrive' }, options, { ...fleet, servers });
+
+  await site.passDays(3);
+  const moves = site.moves().length;
+  await site.passDays(1);
+
+  const failures = site.world.state.migrations.filter(({ status }) => status === 'failed');
+  const refused = new Set(failures.map(({ server }) => server));
+  expect([site.count('booted'), refused.size, site.moves().length]).toEqual([2, 3, moves]);
+  expect(await site.stops()).toEqual([`kernel ${site.kernel}`]);
+});
 
 it('does not mind a lost trait that is not of the CPU', async () => {
   const site = await openSite(loses('CUSTOM_FAST'));

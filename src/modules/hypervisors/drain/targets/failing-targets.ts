@@ -8,19 +8,7 @@ import { type MailSite, operatorMail } from '../../../../core/reports/operator-m
 import { createSheet } from '../../../../core/reports/sheet.ts';
 import type { Migration } from '../../../openstack/fleet/cloud.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
-
-type FailedArrival = {
-  /** The uuid of the migration. */
-  readonly migration: string;
-  readonly server: { readonly id: string; readonly name: string };
-  readonly from: string;
-  readonly at: EpochMs;
-  /** The server did not reach another target either. */
-  readonly hasStayed?: true;
-};
-
-/** The live migrations to one hypervisor that have failed since a server last arrived there, oldest first. */
-export type FailedArrivals = readonly FailedArrival[];
+import type { FailedArrival, FailedArrivals } from '../../tables/failed-arrivals.ts';
 
 /** The failures must be of different servers, because a single server may itself be the cause. */
 const FAILURES_IN_A_ROW = 2;
@@ -46,11 +34,20 @@ export function keepsFailing(failures: FailedArrivals, now: EpochMs): boolean {
   return now - latest.at < AVOIDED_HOURS * HOUR_MS;
 }
 
-/** Tells operators that `target` is avoided from now on. */
-export function failingTargetMail(site: MailSite, target: string, failures: FailedArrivals): Mail {
+/** Tells operators that `target` is avoided from now on. `update` names what is on trial there. */
+export function failingTargetMail(
+  site: MailSite,
+  target: string,
+  failures: FailedArrivals,
+  update?: string,
+): Mail {
   const subject = `Live migrations to ${target} keep failing`;
   const effect = `For the next ${AVOIDED_HOURS} hours, drains send servers to ${target} only if no other hypervisor has room.`;
-  const advice = `Search the logs of nova-compute and libvirt on the source and on ${target} for the server IDs below. Check that the source can reach libvirt on ${target}.`;
+  const suspicion =
+    update === undefined
+      ? `Check that the source can reach libvirt on ${target}.`
+      : `${target} is one of the first hypervisors with ${update}, which may be the cause.`;
+  const advice = `Search the logs of nova-compute and libvirt on the source and on ${target} for the server IDs below. ${suspicion}`;
   const rows = failures.map(({ server, from }) => [server.name, from, server.id]);
   return operatorMail(site, subject, {
     headline: `The last ${formatCount(failures.length, 'live migration')} to ${target} failed.`,

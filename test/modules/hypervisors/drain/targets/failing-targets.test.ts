@@ -1,10 +1,10 @@
 /** When a hypervisor is avoided as a target. */
 import { expect, it } from 'vitest';
 import {
-  type FailedArrivals,
   keepsFailing,
   withFailedArrival,
 } from '../../../../../src/modules/hypervisors/drain/targets/failing-targets.ts';
+import type { FailedArrivals } from '../../../../../src/modules/hypervisors/tables/failed-arrivals.ts';
 
 const atHour = (hour: number): Date => new Date(hour * 3_600_000);
 

@@ -39,7 +39,7 @@ async function recordFailure(ctx: Context<unknown>, move: GuestMove): Promise<vo
       const migrations = await readMigrationsOfDrain(ctx, move.guest);
       const outage = findServiceOutage(await ctx.cloud.whyMigrationFailed(move.guest.id));
       if (outage === undefined)
-        await recordFailedArrivals(ctx, { guest: move.guest, migrations, hasLeft: false }, scope);
+        await recordFailedArrivals(ctx, { guest: move.guest, migrations, arrivedOn: undefined }, scope);
       if (outage === undefined && migrations.length > 0 && migrations.every(isRefusal))
         await confirmHostType(ctx, scope, move);
       if (migrations.length > 0) await recordMove(ctx, scope, move, { how: 'failed' });
@@ -77,7 +77,11 @@ async function recordAttempts(
   { failed, ended }: { readonly failed: readonly Migration[]; readonly ended: MigrationOutcome },
 ): Promise<void> {
   const { guest } = move;
-  await recordFailedArrivals(ctx, { guest, migrations: failed, hasLeft: ended.how === 'moved' }, scope);
+  await recordFailedArrivals(
+    ctx,
+    { guest, migrations: failed, arrivedOn: ended.how === 'moved' ? ended.to : undefined },
+    scope,
+  );
   if (ended.how === 'refused') await confirmHostType(ctx, scope, move);
   scope.describe({ ...moveDetails(move), attempts: failed.map(({ to, status }) => ({ to, status })) });
   if (ended.how === 'moved') {

@@ -13,7 +13,7 @@ import {
   fallbackTarget,
   keepWithinMemory,
 } from '../../targets/steps/migration-target.ts';
-import { readAvoidedTargets } from '../../targets/steps/record-arrivals.ts';
+import { readAvoidedTargets, readHostsOfSameTrial } from '../../targets/steps/record-arrivals.ts';
 import { readMigrationsOfDrain } from './move-status.ts';
 
 /**
@@ -126,6 +126,7 @@ export class MigrationAttempts {
     return chooseAnother(this.#ctx, this.#scope, this.#move, {
       tried,
       lastChoices: this.#move.guest.failedTo,
+      lateChoices: await readHostsOfSameTrial(this.#scope, tried),
     });
   }
 

@@ -8,12 +8,12 @@ import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Hypervisor } from '../../../../openstack/fleet/cloud.ts';
 import { kindOf } from '../../../../openstack/fleet/host-kinds.ts';
 import { lacksFeature } from '../../../../openstack/fleet/migration-compatibility.ts';
+import { countArrivals } from '../../../harm/doubts/failed-moves.ts';
 import { isAccepted, LOST_CPU_FEATURE } from '../../../machine/probes/differences.ts';
 import { readAccepted, readAcceptedForKind } from '../../../machine/probes/steps/accepted-differences.ts';
 import { readSiteRules } from '../../../options/site-rules.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
 import { SERVER_MOVES } from '../../../tables/servers.ts';
-import { countArrivals } from '../count-arrivals.ts';
 import { confirmCpuFeature } from './confirm-host-types.ts';
 
 interface FailedMove {

@@ -245,20 +245,20 @@ export async function keepWithinMemory(
 }
 
 type SingleMove = Pick<GuestMove, 'guest' | 'from' | 'settings'>;
-type Choice = Pick<Source, 'lastChoices'> & { readonly tried: readonly string[] };
+type Choice = Pick<Source, 'lastChoices' | 'lateChoices'> & { readonly tried: readonly string[] };
 
 async function readSingleMove(
   ctx: Context<unknown>,
   scope: Scope,
   { guest: { id }, from, settings }: SingleMove,
-  { tried, lastChoices }: Choice,
+  { tried, ...choices }: Choice,
 ) {
   const fleet = await readFleetFor(ctx, scope, [id]);
   const source = fleet.hypervisors.find(({ name }) => name === from);
   const server = fleet.servers.find((one) => one.id === id);
   if (source === undefined || server === undefined) return undefined;
   const excluded = new Set([...tried, ...listBeyondReservedLinks(fleet, from, settings)]);
-  const preferences = await readPreferences(scope, { settings, lastChoices });
+  const preferences = await readPreferences(scope, { settings, ...choices });
   const rankFurther = ({ name }: Hypervisor): number => (excluded.has(name) ? BARRED : 0);
   return { draft: new FleetDraft(fleet), source, server, question: { ...preferences, rankFurther } };
 }

@@ -1,10 +1,19 @@
 /** Remembers between runs which targets live migrations have failed to reach. */
 
+import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
-import { defineConvertedTable } from '../../../../../core/engine/table-name.ts';
 import type { Migration } from '../../../../openstack/fleet/cloud.ts';
+import { kindOf } from '../../../../openstack/fleet/host-kinds.ts';
+import { lacksAnyFeature } from '../../../../openstack/fleet/migration-compatibility.ts';
+import { openBreaker } from '../../../harm/breakers/steps/change-breakers.ts';
 import { readStoppedTargets } from '../../../harm/breakers/steps/stopped-kernels.ts';
 import { readMachines } from '../../../harm/crashed-machines/steps/watch-machine.ts';
+import { findHostsOfTrial, weighFailedMoves } from '../../../harm/doubts/failed-moves.ts';
+import { isOnTrial } from '../../../harm/trial/stage.ts';
+import { stageOn } from '../../../harm/trial/watched-boots.ts';
+import { describeUpdate } from '../../../names/update.ts';
+import { FAILED_ARRIVALS, type FailedArrivals } from '../../../tables/failed-arrivals.ts';
+import { SERVER_MOVES } from '../../../tables/servers.ts';
 import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
 import { readUnrepaired } from '../../../tables/steps/read-unrepaired.ts';
 import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
@@ -12,7 +21,6 @@ import { readFailedDepartures } from '../../failed-migrations/steps/record-depar
 import type { Guest } from '../../steps/guest.ts';
 import type { AvoidedTargets } from '../avoided-targets.ts';
 import {
-  type FailedArrivals,
   failingTargetMail,
   hasFailedAfterStart,
   keepsFailing,
@@ -21,9 +29,6 @@ import {
 import { findTrialTargets } from '../trial-targets.ts';
 import { bindLostFeatures } from './bind-lost-features.ts';
 import { readConfirmedTies } from './confirm-host-types.ts';
-
-/** By target hypervisor. */
-const FAILED_ARRIVALS = defineConvertedTable<FailedArrivals>('failed-arrivals', { instants: { at: true } });
 
 /** The hypervisors that are currently avoided as targets. */
 export async function readFailingTargets({
@@ -65,14 +70,17 @@ export async function readAvoidedTargets(
 interface Attempts {
   readonly guest: Guest;
   readonly migrations: readonly Migration[];
-  readonly hasLeft: boolean;
+  /** Undefined if the guest has stayed. */
+  readonly arrivedOn: string | undefined;
 }
 
-/** Records those of the guest's `migrations` that failed, and tells operators when a target begins to be avoided. */
+type Scope = Pick<StepScope, 'table' | 'now' | 'log' | 'mail'>;
+
+/** Records those of the guest's `migrations` that failed, against a lost CPU feature, an update or their target. */
 export async function recordFailedArrivals(
   ctx: Context<unknown>,
-  { guest: { id, name, failedTo = [] }, migrations, hasLeft }: Attempts,
-  scope: Pick<StepScope, 'table' | 'now' | 'log' | 'mail'>,
+  { guest: { id, name, failedTo = [] }, migrations, arrivedOn }: Attempts,
+  scope: Scope,
 ): Promise<void> {
   const failures = migrations.filter(hasFailedAfterStart);
   if (failures.length === 0) return;
@@ -82,9 +90,11 @@ export async function recordFailedArrivals(
   const table = scope.table(FAILED_ARRIVALS);
   const now = scope.now().getTime();
   for (const { uuid, from, to } of failures) {
-    const before = (await table.get(to)) ?? [];
-    const [source, target] = [from, to].map((wanted) => hypervisors.find((host) => host.name === wanted));
+    const [source, target, other] = [from, to, arrivedOn].map((wanted) =>
+      hypervisors.find((host) => host.name === wanted),
+    );
     if (source === undefined || target === undefined) continue;
+    const before = (await table.get(to)) ?? [];
     const isExplained = await bindLostFeatures(ctx, scope, {
       source,
       target,
@@ -92,18 +102,56 @@ export async function recordFailedArrivals(
       failures: before.length + 1,
     });
     if (isExplained || !isTargetSuspect) continue;
+    const isComparable = other && kindOf(other) === kindOf(target) && !lacksAnyFeature(source, target);
     const after = withFailedArrival(before, {
       migration: uuid,
       server: { id, name },
       from,
       at: now,
-      hasStayed: hasLeft ? undefined : true,
+      hasStayed: arrivedOn === undefined || undefined,
+      reached: isComparable ? arrivedOn : undefined,
     });
     table.set(to, after);
-    if (keepsFailing(before, now) || !keepsFailing(after, now)) continue;
-    scope.log.warn(`live migrations to ${to} keep failing, so other targets are preferred from now on`);
-    if (ctx.operators.length > 0) scope.mail(`failing ${to}`, failingTargetMail(ctx, to, after));
+    await accuse(ctx, scope, { to, before, after });
   }
+}
+
+/** Stops the update of the target, or else tells operators when the target begins to be avoided. */
+async function accuse(
+  ctx: Context<unknown>,
+  scope: Scope,
+  { to, before, after }: { to: string; before: FailedArrivals; after: FailedArrivals },
+): Promise<void> {
+  const now = scope.now().getTime();
+  const machines = await readMachines(scope);
+  const onTrial = isOnTrial(stageOn(to, machines, now)) ? machines[to]?.boot : undefined;
+  const stop =
+    onTrial &&
+    weighFailedMoves(to, {
+      failures: await scope.table(FAILED_ARRIVALS).all(),
+      moves: [...(await scope.table(SERVER_MOVES).all()).values()].flat(),
+      breakers: await scope.table(BREAKERS).all(),
+      machines,
+      now,
+    });
+  if (stop !== undefined) {
+    scope.log.warn(`${stop.why}, so it is stopped`);
+    return openBreaker(scope, stop.breaker, { why: stop.why });
+  }
+  if (keepsFailing(before, now) || !keepsFailing(after, now)) return;
+  scope.log.warn(`live migrations to ${to} keep failing, so other targets are preferred from now on`);
+  if (ctx.operators.length > 0)
+    scope.mail(`failing ${to}`, failingTargetMail(ctx, to, after, onTrial && describeUpdate(onTrial)));
+}
+
+/** After a failure on a host with an update on trial, only a host without that update can show what is at fault. */
+export async function readHostsOfSameTrial(
+  scope: Pick<StepScope, 'table' | 'now'>,
+  tried: readonly string[],
+): Promise<string[]> {
+  if (tried.length === 0) return [];
+  const machines = await readMachines(scope);
+  return tried.flatMap((name) => [...findHostsOfTrial(name, machines, scope.now().getTime()).keys()]);
 }
 
 /** A server has arrived, so the target works. */

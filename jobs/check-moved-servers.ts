@@ -44,7 +44,8 @@ export default defineJob({
     const review = await reviewServers(checking);
     await sendOwnerNews(checking, 'tell owners the outcome', (scope) => findOutcomes(ctx, scope));
     if (review.whyUnknown !== undefined) throw new PermanentError(review.whyUnknown);
-    const { lost, crashes = [], silences = [], suspects = [] } = review;
+    const { lost, crashes = [], silences = [], doubts = [] } = review;
+    const suspects = [...(review.suspects ?? []), ...doubts];
     const harm = joinClauses(
       crashes.length > 0 ? describeCrashes(crashes) : undefined,
       silences.length > 0 ? describeSilences(silences) : undefined,

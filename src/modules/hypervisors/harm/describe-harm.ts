@@ -17,7 +17,7 @@ import type { MachineCrash, MachineSilence } from './crashed-machines/crashes.ts
 import { crashSection, describeCrashes } from './crashed-machines/describe-crashes.ts';
 import { silenceSection } from './crashed-machines/describe-silences.ts';
 import { describeLosses, lossSection } from './lost-servers/describe-losses.ts';
-import { suspectSection } from './signs/describe-signs.ts';
+import { describeDoubts, suspectSection } from './signs/describe-signs.ts';
 import type { SignCounts } from './signs/suspects.ts';
 
 /** What has become of the servers that a run has moved or restarted. */
@@ -32,6 +32,8 @@ export type ServerReview = {
   readonly hasNewsOfSilence?: boolean;
   /** The servers whose signs of life went missing during this run, and still are. */
   readonly suspects?: readonly Suspect[];
+  /** The suspects of the last day that have stopped nothing. They are not among `suspects`. */
+  readonly doubts?: readonly Suspect[];
   /** A mail about the start or the end of a suspicion is due. */
   readonly hasNewsOfSigns?: boolean;
   /** Of the servers that are `well` in Nova. */
@@ -76,13 +78,17 @@ export function reviewSections(review: ServerReview | undefined): ReportSection[
     {
       key: 'watched',
       title: 'Servers afterwards',
-      text: [describeWellServers(review), describeDeleted(review)].filter(Boolean).join(' '),
+      text: [describeWellServers(review), describeDeleted(review), describeDoubts(review.doubts ?? [])]
+        .filter(Boolean)
+        .join(' '),
     },
   ];
 }
 
 function describeOpenedBreakers({ lost, crashes = [] }: ServerReview): ReportItem[] {
-  const stopsAllReboots = lost.some((loss) => loss.isBlamed && !isHostFailure(loss) && !loss.isTolerated);
+  const stopsAllReboots = lost.some(
+    (loss) => loss.isBlamed && !isHostFailure(loss) && !loss.isTolerated && !loss.stopsOnlyUpdate,
+  );
   const updates = [...lost, ...crashes].filter(({ isBlamed }) => isBlamed).filter(hasUpdate);
   const breakers = [...(stopsAllReboots ? [ALL_REBOOTS] : []), ...new Set(updates.map(updateBreaker))];
   if (breakers.length === 0) return [];

@@ -47,6 +47,8 @@ function describeConsequence(lost: readonly LostServer[], blamed: readonly LostS
     return 'The cause is a failure of the hypervisor, so find out why it went down.';
   if (lost.every(({ isTolerated }) => isTolerated))
     return 'That hypervisor cannot be drained until you have corrected the state in Nova.';
+  if (blamed.length > 0 && blamed.every(({ stopsOnlyUpdate }) => stopsOnlyUpdate))
+    return 'The update of that hypervisor was still on trial, so Nightshift has stopped it.';
   return `Nightshift has stopped migrating servers ${blamed.length > 0 ? 'until you reset the breaker' : 'until its next run'}.`;
 }
 
@@ -94,6 +96,8 @@ function adviseOnBreakers(blamed: readonly LostServer[]): ReportItem {
     label: `If ${formatList(listAccused(breaker))} was not the cause, also run`,
     command: resetCommand(breaker),
   }));
+  if (blamed.every(({ stopsOnlyUpdate }) => stopsOnlyUpdate))
+    return { text: 'No other host gets this update.', actions: kernelResets };
   const resume = { label: 'To continue, run', command: resetCommand(ALL_REBOOTS) };
   return { text: 'Reboots and defragmentation are stopped.', actions: [resume, ...kernelResets] };
 }

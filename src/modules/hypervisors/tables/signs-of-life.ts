@@ -6,7 +6,7 @@ import type { EpochMs } from '../../../common/time/instant.ts';
 export type Sign = 'packets' | 'heartbeat' | 'ports' | 'tunnels';
 
 export const SIGN_INSTANTS = {
-  signs: { since: true, readAt: true, beat: { at: true } },
+  signs: { since: true, readAt: true, aliveAt: true, beat: { at: true } },
   suspicion: { noticedAt: true },
 } as const;
 
@@ -26,8 +26,12 @@ export type SignCheck = {
   readonly isRestart: boolean;
   /** An earlier check has found the guest alive after the work. */
   readonly isRepeat?: true;
-  /** The kernel of its hypervisor was untried when the guest was last known to be alive. */
-  readonly isKernelUntried: boolean;
+  /** When that check did. Absent in rows of earlier releases. */
+  readonly aliveAt?: EpochMs | undefined;
+  /** The guest has a device, and so gets longer for its boot. This is looked up only once it is late. */
+  readonly hasDevice?: true;
+  /** In the latest reading, Neutron called a port down, and the hypervisor could neither confirm nor deny that. */
+  readonly isPortUnconfirmed?: true | undefined;
 };
 
 export type Suspicion = {
@@ -38,4 +42,8 @@ export type Suspicion = {
   /** How far the mails have got. */
   readonly told: 'nobody' | 'operators' | 'owners' | 'end';
   readonly end?: 'returned' | 'void';
+  /** Nothing is missing but the status of a port in Neutron. */
+  readonly isPortUnconfirmed?: true | undefined;
+  /** It has stopped nothing, so operators get no alarm. */
+  readonly isLone?: true | undefined;
 };

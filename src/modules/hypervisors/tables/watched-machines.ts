@@ -50,7 +50,7 @@ export type WatchedBoot = Update & {
   /** The binaries of the compute service and the network agents that came back after the reboot. */
   readonly services: readonly string[];
   readonly guestsSince?: EpochMs;
-  /** A guest has lost its signs of life, or none has booted. Meanwhile it has no `guestsSince`. */
+  /** During its trial, a guest has fallen silent, or all are in doubt. Meanwhile it has no `guestsSince`. */
   readonly lacksLivingGuests?: true | undefined;
   /** Absent for controllers, at sites without rings, and in rows of earlier releases. */
   readonly trial?: Trial | undefined;

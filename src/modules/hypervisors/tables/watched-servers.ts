@@ -43,6 +43,8 @@ export type WatchedServer = {
   readonly suspicion?: Suspicion | undefined;
 };
 
+export type CheckedServer = WatchedServer & { readonly signs: SignCheck };
+
 export type Symptom =
   | { readonly kind: 'error' | 'paused' }
   /** `afterwards`: what its owner or Masakari had done about it when the loss was noticed. */
@@ -68,6 +70,8 @@ export type LostServer = Omit<WatchedServer, 'work'> & {
   readonly noticedAt: EpochMs;
   /** Whether the loss is put down to Nightshift's work. Otherwise it may be a coincidence. */
   readonly isBlamed: boolean;
+  /** It is blamed only because its QEMU was lost during a trial, long after the move. Other work may go on. */
+  readonly stopsOnlyUpdate?: true | undefined;
   /** The kernel of its hypervisor, if Nightshift has recently rebooted that. */
   readonly kernel?: string;
   readonly brings?: Update['brings'];
@@ -110,4 +114,9 @@ export function isSuspect(server: WatchedServer | undefined): server is Suspect 
 
 export function hasNotBooted(server: WatchedServer | undefined): server is Suspect {
   return isSuspect(server) && server.suspicion.kind === 'not-booted';
+}
+
+/** Its signs are missing, but that has stopped nothing, and needs no operator. */
+export function isLoneDoubt(server: WatchedServer | undefined): boolean {
+  return isSuspect(server) && server.suspicion.isLone === true;
 }

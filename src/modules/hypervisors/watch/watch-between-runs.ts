@@ -14,6 +14,8 @@ import { isStillDown } from '../harm/lost-servers/still-down.ts';
 import { changesSuspicion } from '../harm/signs/steps/record-signs.ts';
 import { listUntoldSuspects } from '../harm/signs/suspects.ts';
 import { InspectionCache, type InspectionDepth, inspectForHarm } from '../harm/steps/inspect.ts';
+import { listHourlyGuests } from '../harm/trial/guests-to-read.ts';
+import { HourlyReadings } from '../harm/trial/steps/read-hourly.ts';
 import { CHECK_JOB } from '../names/jobs.ts';
 import { readSiteRules } from '../options/site-rules.ts';
 import { WATCHED_MACHINES } from '../tables/watched-machines.ts';
@@ -36,6 +38,7 @@ interface Finding {
 
 export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Watch {
   const memory = new InspectionCache();
+  const readings = new HourlyReadings();
 
   async function* findDue(now: EpochMs): AsyncIterable<Due> {
     const { control } = engine();
@@ -62,6 +65,12 @@ export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Wat
     // The controllers come first, because Nova may have failed with one of them.
     yield* inspect(now, 'controllers');
     yield* inspect(now, 'routine');
+    const silent = await readings.findSilent(
+      clientsOf(CHECK_JOB),
+      listHourlyGuests({ servers, machines, now }),
+      now,
+    );
+    yield* checkFor(silent.map(({ id, run }) => ({ key: `silent ${id}`, run })));
   }
 
   async function* inspect(now: EpochMs, depth: InspectionDepth): AsyncIterable<Due> {
@@ -92,8 +101,11 @@ export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Wat
       })),
     );
     const earlier = [...(await control.rows(LOST_SERVERS)).values()];
+    const machines = Object.fromEntries(await control.rows(WATCHED_MACHINES));
     // Owners power off some guests every day, so a loss that may be a coincidence is left to the next campaign's report.
-    const blamed = judgeLosses(losses, { earlier, watchedCount }).filter(({ isBlamed }) => isBlamed);
+    const blamed = judgeLosses(losses, { earlier, watchedCount, machines }).filter(
+      ({ isBlamed }) => isBlamed,
+    );
     yield* checkFor(
       blamed.map(({ run }) => ({ key: 'loss', run })),
       QUIET_AFTER_LOSS_MS,

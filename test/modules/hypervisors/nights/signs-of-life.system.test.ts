@@ -12,6 +12,9 @@ const KERNEL = `kernel ${NEW_KERNEL}`;
 const RINGS = { rings: [{ hypervisors: 2 }, 'all'] };
 const RESTARTS = { allow: { stop: true }, classes: [{ class: 'web', name: 'web-*', drain: 'stop' }] };
 
+/** From 23:00, a campaign waits this long for missing signs before it reports. */
+const REST_OF_WINDOW_MS = 2.25 * HOUR_MS;
+
 async function openSite(
   fault?: KernelFault,
   options: Record<string, Json> = RINGS,
@@ -40,23 +43,24 @@ async function openSite(
 }
 
 it.for([
-  ['shows it as connected', true, 0],
-  ['cannot be asked', false, 1],
+  ['shows it as connected', true, false],
+  ['cannot be asked', false, true],
 ] as const)(
   'judges a working port that stays DOWN in Neutron, if Open vSwitch %s',
-  async ([, hasBfd, alarms]) => {
+  async ([, hasBfd, isInReport]) => {
     const site = await openSite(undefined, {}, { hosts: 2, serversPerHost: 1 });
     for (const host of Object.values(site.world.state.hypervisors)) host.setup = { hasBfd };
-    site.onEvent('moved', ({ server }) =>
-      Object.assign(site.world.server(server)!.domain!, { hasStalePortStatus: true }),
+    site.onEvent(
+      'moved',
+      ({ server }) => Object.assign(site.world.server(server)!.domain!, { hasStalePortStatus: true }),
+      2,
     );
 
-    await site.pass(HOUR_MS);
+    await site.pass(1.5 * HOUR_MS);
 
-    expect(site.toOperators().filter((subject) => subject.includes('port that is down'))).toHaveLength(
-      alarms,
-    );
-    expect(site.patched().length === 2).toBe(alarms === 0);
+    expect([site.patched().length, await site.openBreakers(), site.toOwners()]).toEqual([2, [], []]);
+    expect(site.toOperators()).toEqual([expect.stringContaining('2 hypervisors rebooted')]);
+    expect(site.report().includes('which may be out of date')).toBe(isInReport);
   },
 );
 
@@ -74,6 +78,7 @@ describe('a kernel that harms arriving guests', () => {
     const [arrival, ...others] = site.arrivals();
     expect([others, site.patched(), site.disabled(), site.toOwners()]).toEqual([[], [arrival!.to], [], []]);
     expect(await site.openBreakers()).toEqual([KERNEL, `migrations to ${arrival!.to}`]);
+    await site.skip(REST_OF_WINDOW_MS);
     expect(site.mailsToOperators()).toMatchObject([
       { subject: expect.stringContaining(finding), text: expect.stringContaining(advice) },
       { subject: expect.stringContaining('1 server missing signs of life') },
@@ -89,6 +94,7 @@ describe('a kernel that harms arriving guests', () => {
     await site.pass(HOUR_MS);
 
     expect(site.arrivals()).toHaveLength(1);
+    await site.skip(REST_OF_WINDOW_MS);
     // The next server had no safe target, so Nova was never asked to move it.
     expect(site.report()).toContain('3 live migrations succeeded. No server');
   });
@@ -134,6 +140,25 @@ describe('a kernel that harms arriving guests', () => {
     expect(await site.openBreakers()).toContain(KERNEL);
   });
 
+  it('is stopped within about an hour if two of them hang by day', async () => {
+    const site = await openSite(undefined, RINGS, { hosts: 3, serversPerHost: 4 });
+    await site.skip(12 * HOUR_MS);
+    await site.pass(5 * MINUTE_MS);
+    const [first, second] = site
+      .arrivals()
+      .slice(-2)
+      .map(({ server }) => site.world.server(server)!);
+
+    afflictGuest(site.world, first!, { what: 'guests hang' });
+    await site.pass(70 * MINUTE_MS);
+    expect([await site.openBreakers(), site.toOperators().length]).toEqual([[], 1]);
+
+    afflictGuest(site.world, second!, { what: 'guests hang' });
+    await site.pass(70 * MINUTE_MS);
+    expect([await site.openBreakers(), site.toOperators().length]).toEqual([[KERNEL], 2]);
+    for (const guest of [first, second]) expect(site.report()).toContain(guest!.name);
+  });
+
   it('goes unnoticed with monitor: false', async () => {
     const site = await openSite({ what: 'guests hang' }, { monitor: false });
 
@@ -145,14 +170,30 @@ describe('a kernel that harms arriving guests', () => {
 });
 
 describe('a suspicion', () => {
-  it('ends when the tunnel is mended, and the work goes on without a command', async () => {
+  it('of a single guest in a ring has one more host tried, and is told to its owner and in the report', async () => {
+    const site = await openSite(undefined, RINGS, { hosts: 5, serversPerHost: 2 });
+    await site.skip(12 * HOUR_MS);
+    afflictGuest(site.world, site.world.server(site.arrivals()[0]!.server)!, { what: 'guests hang' });
+    await site.pass(HOUR_MS);
+    expect(JSON.stringify(await site.status())).not.toContain('seems to hang');
+
+    await site.skip(DAY_MS);
+
+    expect([site.patched().length, await site.openBreakers()]).toEqual([3, []]);
+    expect(site.toOwners()).toEqual([expect.stringContaining('may not be working')]);
+    expect(site.report()).toMatch(/seems to hang .* nothing is stopped for it/);
+  });
+
+  it('ends when the tunnel is mended, and the night goes on without a command', async () => {
     const site = await openSite({ what: 'tunnels break' });
     await site.pass(1.5 * HOUR_MS);
 
     site.world.state.faults.kernels = {};
     await site.pass(15 * MINUTE_MS);
 
-    expect(site.toOperators().at(-1)).toContain('is showing signs of life again');
+    expect(site.toOperators()[1]).toContain('is showing signs of life again');
+    expect(site.patched()).toHaveLength(2);
+    expect(site.report()).toContain('because signs of life were missing');
     expect(site.toOwners()).toEqual([
       expect.stringContaining('may not be working'),
       expect.stringContaining('signs of life again'),
@@ -166,6 +207,7 @@ describe('a suspicion', () => {
     site.world.state.faults.brokenTunnels = ['hv2'];
 
     await site.pass(HOUR_MS);
+    await site.skip(REST_OF_WINDOW_MS);
 
     expect(site.report()).toContain('Find and repair the cause on hv2.');
   });
@@ -182,6 +224,7 @@ describe('a suspicion', () => {
 
       expect(await site.openBreakers()).toEqual([KERNEL]);
       expect(site.report()).toContain(`reset-breaker '${KERNEL}'`);
+      expect(JSON.stringify(await site.status())).not.toContain('seems to hang');
     },
   );
 

@@ -6,9 +6,9 @@ import type { FaultRule } from '../../../../src/simulation/cloud/failures.ts';
 import { openHarmSite } from '../../../support/campaigns/harm-site.ts';
 
 /** Two hypervisors have been rebooted, and the campaign has ended without a loss. */
-async function openAfterCampaign(faults: readonly FaultRule[], limit = 2) {
+async function openAfterCampaign(faults: readonly FaultRule[], limit = 2, options = {}) {
   const site = await openHarmSite({ faults });
-  expect((await site.campaign({ limit })).state).toBe('succeeded');
+  expect((await site.campaign({ limit, ...options })).state).toBe('succeeded');
   const alarms = async () => (await site.mails()).filter(({ subject }) => subject.includes('lost on'));
   return { ...site, alarms };
 }
@@ -29,8 +29,25 @@ it('raises the alarm within minutes if guests die after the campaign has ended',
   expect(site.disabled()).toEqual([firstDeath!.hypervisor]);
 });
 
-it('leaves a single late shutdown to the next report, and asks Nova about each stopped server once', async () => {
-  const site = await openAfterCampaign([{ what: 'guest dies', seconds: 3 * 3600, when: { nth: 1 } }]);
+const ONE_LATE_DEATH: FaultRule[] = [{ what: 'guest dies', seconds: 3 * 3600, when: { nth: 1 } }];
+
+it('stops only the update if a single guest loses its QEMU late in the trial', async () => {
+  const site = await openAfterCampaign(ONE_LATE_DEATH);
+  await site.pass(4 * HOUR_MS);
+
+  await site.watchFor(10 * MINUTE_MS);
+
+  expect([await site.openBreakers(), site.disabled()]).toEqual([[expect.stringMatching(/^kernel /)], []]);
+  expect(await site.alarms()).toMatchObject([
+    { text: expect.not.stringContaining('reset-breaker reboot-hypervisors') },
+  ]);
+});
+
+it('leaves a single shutdown after the trial to the next report, and asks Nova about each stopped server once', async () => {
+  const site = await openAfterCampaign(ONE_LATE_DEATH, 2, {
+    rings: [{ hypervisors: 2 }, 'all'],
+    ringDays: 0.05,
+  });
   await site.pass(4 * HOUR_MS);
   const survivor = site
     .events('moved')

@@ -293,7 +293,7 @@ export const HARM_GUARDS = [
     `${SOURCE}/watch/watch-between-runs.ts`,
     ['test/modules/hypervisors/watch/watch-between-runs.test.ts'],
     [
-      ['a coincidence raises an alarm', '.filter(({ isBlamed }) => isBlamed)', ''],
+      ['a coincidence raises an alarm', '.filter( ({ isBlamed }) => isBlamed, )', ''],
       [
         'the watch ends with the first machine that has expired',
         'Object.values(machines).some(',

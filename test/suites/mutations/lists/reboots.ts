@@ -105,7 +105,7 @@ export const REBOOTS = [
   ...mutantsOf(
     'src/modules/hypervisors/harm/steps/record-harm.ts',
     ['test/modules/hypervisors/nights/recovery.test.ts'],
-    [['one lost server does not open the breaker', 'if (blamed.length > 0)', 'if (blamed.length > 1)']],
+    [['one lost server does not open the breaker', 'if (ofMoves.length > 0)', 'if (ofMoves.length > 1)']],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/reboot/steps/recovery/re-disable.ts',

@@ -8,23 +8,55 @@ const NIGHTS = ['test/modules/hypervisors/nights/signs-of-life.system.test.ts'];
 export const SIGN_GUARDS = [
   ...mutantsOf(`${SOURCE}/harm/signs/judge-signs.ts`, RULES, [
     ['a heartbeat that stands still counts', ' || seconds === earlier.seconds', ''],
-    ['a sign that cannot be read is missing', 'presence[sign] === false', '!presence[sign]'],
+    ['a port in doubt hides a hang', 'certain.length < missing.length', 'false'],
+    [
+      'a sign that cannot be read is missing',
+      'filter((sign) => presence[sign] === false',
+      'filter((sign) => !presence[sign]',
+    ],
     ['a sign that was never there is missing', 'absent.filter((sign) => expected.includes(sign))', 'absent'],
   ]),
   ...mutantsOf(`${SOURCE}/harm/signs/sign-stops.ts`, RULES, [
-    ['one guest stops a tried kernel', 'suspect.signs?.isKernelUntried ?', 'true ?'],
-    ['two harmful moves stop only their hosts', "'not-back', 1,", "'not-back', 2,"],
-    ['a failed boot beside a good one stops the kernel', 'guests.every(', 'guests.some('],
+    ['one guest stops a tried kernel', 'isOfTrial(guest, evidence) ?', 'true ?'],
+    ['two harmful moves stop only their hosts', 'byMoves, 1,', 'byMoves, 2,'],
+  ]),
+  ...mutantsOf(`${SOURCE}/harm/doubts/weigh-doubts.ts`, RULES, [
+    [
+      'a failed boot beside a good one stops the kernel',
+      '[...previous.guests, ...guests]',
+      '[...previous.guests, ...guests].filter(hasNotBooted)',
+    ],
+    ['two silent guests of a trial stop nothing', 'weighSilenceOfTrial,', ''],
+    ['no number of silent guests stops a tried update', 'weighLaterSilence,', ''],
+    ['a trial ignores the ports that only Neutron calls down', 'weighPortsOfTrial,', ''],
+    ['a host that connects no port gets further guests', 'weighPortsOfHost,', ''],
+    ['migrations go on while most ports stay down', 'weighPortsOfDay,', ''],
+  ]),
+  ...mutantsOf(`${SOURCE}/harm/doubts/hosts-in-doubt.ts`, RULES, [
+    ['a host with a silent guest counts for its ring', "findings.includes('silent') ||", ''],
+  ]),
+  ...mutantsOf(`${SOURCE}/harm/breakers/causes.ts`, RULES, [
+    ['another guest undoes a reset', 'breaker?.lastReset;', 'undefined;'],
+  ]),
+  ...mutantsOf(
+    `${SOURCE}/harm/lost-servers/blame-losses.ts`,
+    ['test/modules/hypervisors/watch'],
+    [['a ring sees a guest crash, and goes on', 'hasLostQemuOnTrial(loss, machines)', 'false']],
+  ),
+  ...mutantsOf(`${SOURCE}/watch/watch-between-runs.ts`, NIGHTS, [
+    ['a ring does not look while it waits', 'listHourlyGuests({ servers, machines, now })', '[]'],
+  ]),
+  ...mutantsOf(`${SOURCE}/harm/trial/guests-to-read.ts`, NIGHTS, [
+    ['a ring ends without another look at its guests', '...ofTrials,', ''],
   ]),
   ...mutantsOf(`${SOURCE}/harm/signs/steps/check-signs.ts`, NIGHTS, [
     ['guests keep moving while a heartbeat is late', ' || isAnyGuestLate(scope, settings)', ''],
     ['guests follow each other to an untried kernel without a verdict', 'isInRing || isCutOff', 'isCutOff'],
-    ['a ring ends without another look at its guests', '(signs.isKernelUntried || isInTree', '(isInTree'],
   ]),
   ...mutantsOf(
     `${SOURCE}/harm/signs/steps/inspect-signs.ts`,
     ['test/modules/hypervisors/nights/silence.system.test.ts'],
-    [['the guests of a dead host stop the whole site', 'if (isNewlyMissing &&', 'if (false &&']],
+    [['the guests of a dead host stop the whole site', 'if (isNewlyMissing && !', 'if (false && !']],
   ),
   ...mutantsOf(`${SOURCE}/harm/signs/steps/record-signs.ts`, NIGHTS, [
     ['a restart acquits the kernel', "if (signs.state === 'alive') await endCause", 'await endCause'],

@@ -149,6 +149,8 @@ it('does not call a guest running that stays in its initramfs, and does not keep
 it('stops after one guest if guests hang, and leaves that guest alone', async () => {
   const victim = await expectStopAfterOneGuest('guests hang', 'seems to hang');
 
+  await site.nightshift('stop', 'reboot-hypervisors');
+  await waitForMail(OPERATORS, /1 server missing signs of life/);
   await nextCampaign(site);
 
   expect([await listGuestsOn(empty), await listSilent(running)]).toEqual([[victim], [victim]]);
@@ -160,7 +162,8 @@ async function expectStopAfterOneGuest(fault: HiddenFault, finding: string): Pro
   await setFault(empty, fault);
   await requireReboot(full);
   const alarm = await waitForMail(OPERATORS, new RegExp(finding));
-  await waitForMail(OPERATORS, /1 server missing signs of life/);
+  // The campaign then waits for the signs to return, and reports only afterwards.
+  await waitUntil(`${full} is enabled again`, async () => !(full in (await disabled())));
 
   const [victim, ...others] = await listGuestsOn(empty);
   expect([others, await listSilent(running)]).toEqual([[], [victim]]);

@@ -25,6 +25,8 @@ export type NightFault = {
   readonly silent: readonly string[];
   /** The machines whose silence the harm watch has found. It tells operators itself. */
   readonly watched: readonly string[];
+  /** Set if missing signs of life have stopped the work: the breakers that they still keep open. Operators have been told. */
+  readonly signStops?: readonly string[] | undefined;
   readonly isCloudAway: boolean;
   readonly isUnhealthy: boolean;
   /** The results of the health check when the wait began. */
@@ -39,6 +41,7 @@ export function describePassedFault({
   failed,
   silent,
   watched,
+  signStops,
   isCloudAway,
   isUnhealthy,
 }: NightFault): string {
@@ -46,6 +49,7 @@ export function describePassedFault({
   const causes = [
     ...(isCloudAway ? ['OpenStack did not answer'] : []),
     ...(hosts.length > 0 ? [`${formatList(hosts, NAMES_SHOWN)} did not answer`] : []),
+    ...(signStops ? ['signs of life were missing'] : []),
     ...(isUnhealthy && !isCloudAway ? ['a health check failed'] : []),
   ];
   const cause = causes.length === 0 ? 'something did not answer' : formatList(causes);

@@ -3,8 +3,11 @@
 import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breaker } from '../../../../core/breakers/breakers.ts';
+import { type WatchedMachines } from '../../tables/watched-machines.ts';
 import type { LostServer } from '../../tables/watched-servers.ts';
 import { isHostFailure, type NoticedLoss } from '../../tables/watched-servers.ts';
+import { isOnTrial } from '../trial/stage.ts';
+import { stageOn } from '../trial/watched-boots.ts';
 import { WATCHED_FOR_MS } from './judge-servers.ts';
 
 /** Nova compares the power states every ten minutes, so it has shown an early death well within this time. */
@@ -29,16 +32,34 @@ export function isWithinWatch(loss: NoticedLoss): boolean {
 /** Decides for each loss whether Nightshift's work is blamed. `earlier` are the losses that are already recorded. */
 export function judgeLosses(
   found: readonly NoticedLoss[],
-  { earlier, watchedCount }: { readonly earlier: readonly LostServer[]; readonly watchedCount: number },
+  {
+    earlier,
+    watchedCount,
+    machines,
+  }: {
+    readonly earlier: readonly LostServer[];
+    readonly watchedCount: number;
+    readonly machines: WatchedMachines;
+  },
 ): LostServer[] {
   // Losses that passed as coincidences may add up to a pattern. Blamed ones have already opened the breakers.
-  const knownLosses = [...found, ...earlier.filter(({ isBlamed }) => !isBlamed)].filter(
-    (loss) => !isHostFailure(loss),
-  );
-  return found.map((loss) => ({
-    ...loss,
-    isBlamed: !isHostFailure(loss) && isBlamedOnWork(loss, { knownLosses, watchedCount }),
-  }));
+  const knownLosses = [
+    ...found,
+    ...earlier.filter(({ isBlamed, stopsOnlyUpdate }) => !isBlamed || stopsOnlyUpdate),
+  ].filter((loss) => !isHostFailure(loss));
+  return found.map((loss) => {
+    const isBlamed = !isHostFailure(loss) && isBlamedOnWork(loss, { knownLosses, watchedCount });
+    return !isBlamed && hasLostQemuOnTrial(loss, machines)
+      ? { ...loss, isBlamed: true, stopsOnlyUpdate: true }
+      : { ...loss, isBlamed };
+  });
+}
+
+/** No owner can cause that, so it stops the update however late in the trial it comes. */
+function hasLostQemuOnTrial(loss: NoticedLoss, machines: WatchedMachines): boolean {
+  const { symptom, work, hypervisor } = loss;
+  if (symptom.kind !== 'stopped' || !symptom.isQemuLost || work === 'stayed') return false;
+  return isOnTrial(stageOn(hypervisor, machines, timeOfLoss(loss)));
 }
 
 /**

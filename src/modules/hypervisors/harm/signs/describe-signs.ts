@@ -17,6 +17,8 @@ const MAX_LISTED = 20;
 interface SignInWords {
   /** Completes a sentence about the server. */
   readonly finding: string;
+  /** The same as an event, which stays true if the server is restarted. */
+  readonly event: string;
   readonly observation: string;
   readonly label: string;
   readonly command: (id: string) => string;
@@ -30,17 +32,20 @@ const CONSOLE_LOG = {
 const WORDS: Readonly<Record<Sign, SignInWords>> = {
   packets: {
     finding: 'seems not to have booted',
+    event: 'sent no packet',
     observation: 'It has sent no packet since its start. The cause may be a change that its owner has made.',
     ...CONSOLE_LOG,
   },
   heartbeat: {
     finding: 'seems to hang',
+    event: 'lost its heartbeat',
     observation:
       'Its kernel has stopped reporting to the memory balloon. If it does hang, it needs a hard reboot.',
     ...CONSOLE_LOG,
   },
   ports: {
     finding: 'has a port that is down',
+    event: 'lost a port',
     observation:
       "Its ports were ACTIVE before. Check the hypervisor's network agent before you restart anything.",
     label: 'To see its ports, run',
@@ -48,6 +53,7 @@ const WORDS: Readonly<Record<Sign, SignInWords>> = {
   },
   tunnels: {
     finding: 'seems to be cut off',
+    event: 'was cut off',
     observation:
       "None of the hypervisor's tunnels is up. Check its network and its firewall, because a restart of the server will not help.",
     label: `To see the tunnels, run this on the hypervisor (with Kolla, in ${KOLLA_CONTAINER})`,
@@ -55,9 +61,12 @@ const WORDS: Readonly<Record<Sign, SignInWords>> = {
   },
 };
 
-function describeSuspect({ name, work, hypervisor, suspicion }: Suspect): string {
+function describeSuspect(
+  { name, work, hypervisor, suspicion }: Suspect,
+  as: 'finding' | 'event' = 'finding',
+): string {
   const after = work === 'moved' ? 'its migration to' : 'its restart on';
-  return `${name} ${WORDS[suspicion.missing[0]!].finding} after ${after} ${hypervisor}`;
+  return `${name} ${WORDS[suspicion.missing[0]!][as]} after ${after} ${hypervisor}`;
 }
 
 function nameServers(suspects: readonly Suspect[]): string {
@@ -66,10 +75,37 @@ function nameServers(suspects: readonly Suspect[]): string {
     : formatList(suspects.map(({ name }) => name));
 }
 
+function nameHosts(suspects: readonly Suspect[]): string {
+  return formatList([...new Set(suspects.map(({ hypervisor }) => hypervisor))], MAX_NAMED);
+}
+
 export function describeSuspects(suspects: readonly Suspect[]): string {
   if (suspects.length === 1) return describeSuspect(suspects[0]!);
-  const hosts = formatList([...new Set(suspects.map(({ hypervisor }) => hypervisor))], MAX_NAMED);
-  return `${nameServers(suspects)} are missing signs of life on ${hosts}`;
+  return `${nameServers(suspects)} are missing signs of life on ${nameHosts(suspects)}`;
+}
+
+/** The reason of a stop, which may outlast the suspicion. */
+export function describeLostSigns(suspects: readonly Suspect[]): string {
+  if (suspects.length === 1) return describeSuspect(suspects[0]!, 'event');
+  return `${nameServers(suspects)} lost signs of life on ${nameHosts(suspects)}`;
+}
+
+/** The line in a report on the suspects that have stopped nothing. */
+export function describeDoubts(doubts: readonly Suspect[]): string {
+  if (doubts.length === 0) return '';
+  const ports = doubts.filter(({ suspicion }) => suspicion.isPortUnconfirmed);
+  const others = doubts.filter((doubt) => !ports.includes(doubt));
+  const names = formatList(
+    ports.map(({ name }) => name),
+    MAX_NAMED,
+  );
+  return [
+    others.length > 0 && `${describeSuspects(others)}.`,
+    ports.length > 0 && `Neutron shows a port of ${names} as down, which may be out of date.`,
+    'That is too little to blame the update, so nothing is stopped for it.',
+  ]
+    .filter(Boolean)
+    .join(' ');
 }
 
 export function suspectItem(suspect: Suspect) {

@@ -12,12 +12,16 @@ export interface SignReading extends GuestDiagnostics {
   readonly isRunning?: boolean;
   readonly responds?: boolean;
   readonly arePortsActive?: boolean | undefined;
+  /** Only Neutron says that they are not. */
+  readonly isPortUnconfirmed?: true;
   readonly isAnyTunnelUp?: boolean | undefined;
 }
 
 const BACK_WITHIN_MS = 2 * MINUTE_MS;
 const BOOTED_WITHIN_MS = 10 * MINUTE_MS;
-export const LONGEST_CHECK_MS = BOOTED_WITHIN_MS + BACK_WITHIN_MS;
+/** QEMU maps all memory of such a guest and of its devices first, which takes long with large GPUs. */
+const BOOTED_WITH_DEVICE_MS = 30 * MINUTE_MS;
+export const LONGEST_CHECK_MS = BOOTED_WITH_DEVICE_MS + BACK_WITHIN_MS;
 /** By default, Nova has the balloon report every ten seconds. */
 const NEXT_BEAT_SECONDS = 11;
 const FRESH_MS = 30_000;
@@ -62,7 +66,7 @@ function hasKeptBeating(earlier: SignCheck['beat'], seconds: number, now: EpochM
 /** Packets count only after a start, because QEMU sends some in the name of a migrated guest, even of a dead one. */
 export function expectSigns(
   before: readonly Sign[],
-  work: Pick<SignCheck, 'isRestart' | 'isKernelUntried'>,
+  work: Pick<SignCheck, 'isRestart'>,
   now: EpochMs,
 ): SignCheck {
   const lacking: Sign[] = work.isRestart ? ['packets', ...withoutPackets(before)] : withoutPackets(before);
@@ -72,7 +76,28 @@ export function expectSigns(
 
 /** Its first reading is due at once. */
 export function repeatCheck(check: SignCheck, now: EpochMs): SignCheck {
-  return { ...check, state: 'awaited', lacking: withoutPackets(check.expected), since: now, isRepeat: true };
+  const aliveAt = lastAliveAt(check);
+  return {
+    ...check,
+    aliveAt,
+    state: 'awaited',
+    lacking: withoutPackets(check.expected),
+    since: now,
+    isRepeat: true,
+  };
+}
+
+/** Harm to the guest has happened after this time. */
+export function lastAliveAt({ state, readAt, aliveAt, since }: SignCheck): EpochMs {
+  return state === 'alive' ? readAt : (aliveAt ?? since);
+}
+
+/** Whether a single reading of a guest that was alive gives reason to repeat its check. */
+export function lacksAnySign({ expected, beat }: SignCheck, reading: SignReading, now: EpochMs): boolean {
+  // The rules for lost servers judge a guest that is off or paused.
+  if (reading.isRunning === false) return false;
+  const presence = toPresence(reading, (seconds) => hasKeptBeating(beat, seconds, now));
+  return withoutPackets(expected).some((sign) => presence[sign] === false);
 }
 
 export function withoutPackets(signs: readonly Sign[]): Sign[] {
@@ -85,7 +110,8 @@ export function advanceCheck(check: SignCheck, reading: SignReading, moment: Mom
   const presence = toPresence(reading, (seconds) => hasKeptBeating(check.beat, seconds, now));
   const { heartbeatSeconds: seconds } = reading;
   const beat = seconds === undefined || seconds === check.beat?.seconds ? check.beat : { seconds, at: now };
-  const next = { ...check, beat, readAt: now, lacking: check.lacking.filter((sign) => !presence[sign]) };
+  const lacking = check.lacking.filter((sign) => !presence[sign]);
+  const next = { ...check, beat, lacking, readAt: now, isPortUnconfirmed: reading.isPortUnconfirmed };
   if (check.state === 'missing') return { ...next, state: next.lacking.length > 0 ? 'missing' : 'alive' };
   return { ...next, ...findVerdict(next, presence, moment) };
 }
@@ -102,6 +128,8 @@ function findVerdict(
   const missing = absent.filter((sign) => expected.includes(sign));
   const mayBeatAgain = beat !== undefined && now - beat.at < BACK_WITHIN_MS;
   const certain = missing.filter((sign) => sign !== 'heartbeat' || !mayBeatAgain);
+  // A port that is in doubt must not hide a hang.
+  if (certain.length < missing.length && isOnlyPortStatus({ ...check, lacking: certain })) return undefined;
   if (certain.length > 0) return { state: 'missing', lacking: certain };
   const mayBecomeReadable =
     lacking.some((sign) => expected.includes(sign)) && now - since < watchMs(settings);
@@ -115,8 +143,13 @@ function hasBooted({ isRestart, lacking }: SignCheck): boolean {
   return isRestart && !lacking.includes('packets');
 }
 
-function deadlineOf({ since, isRestart, isRepeat }: SignCheck): EpochMs {
-  return since + (isRestart && !isRepeat ? BOOTED_WITHIN_MS : BACK_WITHIN_MS);
+function deadlineOf({ since, isRestart, isRepeat, hasDevice }: SignCheck): EpochMs {
+  if (!isRestart || isRepeat) return since + BACK_WITHIN_MS;
+  return since + (hasDevice ? BOOTED_WITH_DEVICE_MS : BOOTED_WITHIN_MS);
+}
+
+function isOnlyPortStatus({ isPortUnconfirmed, lacking }: SignCheck): boolean {
+  return isPortUnconfirmed === true && lacking.every((sign) => sign === 'ports');
 }
 
 /** A living guest has a new heartbeat after this time. */
@@ -133,9 +166,17 @@ export function isReadingDue(check: SignCheck, { now, settings }: Moment): boole
   return now - readAt >= Math.min(pauseMs, LONGEST_PAUSE_MS);
 }
 
-/** For a check whose signs are missing. */
-export function toSuspicion({ isRestart, isRepeat, expected, lacking, readAt }: SignCheck): Suspicion {
-  const suspicion = { missing: lacking, noticedAt: readAt, told: 'nobody' } as const;
+/** For a check whose signs are missing. The suspicion is a lone one until it is found to stop something. */
+export function toSuspicion(check: SignCheck): Suspicion {
+  const { isRestart, isRepeat, expected, lacking, readAt } = check;
+  const isPortUnconfirmed = isOnlyPortStatus(check) || undefined;
+  const suspicion = {
+    missing: lacking,
+    noticedAt: readAt,
+    told: 'nobody',
+    isLone: true,
+    isPortUnconfirmed,
+  } as const;
   if (isRepeat) return { ...suspicion, kind: 'vanished' };
   if (!isRestart) return { ...suspicion, kind: 'not-back' };
   // A guest with a passthrough interface has no counters.

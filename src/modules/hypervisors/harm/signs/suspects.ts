@@ -6,7 +6,7 @@ import type { Breaker } from '../../../../core/breakers/breakers.ts';
 import { targetBreaker } from '../../names/breakers.ts';
 import type { Suspicion } from '../../tables/signs-of-life.ts';
 import type { WatchedServer } from '../../tables/watched-servers.ts';
-import { hasNotBooted, isSuspect, type Suspect } from '../../tables/watched-servers.ts';
+import { isSuspect, type Suspect } from '../../tables/watched-servers.ts';
 import { isSinceLastReset } from '../breakers/causes.ts';
 
 /** Most suspicions that end by themselves have done so by then. */
@@ -17,7 +17,7 @@ export function suspectCause({ id }: Pick<WatchedServer, 'id'>): string {
   return `suspect ${id}`;
 }
 
-/** The cause of all wider stops. It ends only if the signs return, because a restart does not acquit a kernel. */
+/** The cause of all wider stops. It ends only if the signs return, because a restart does not acquit an update. */
 export function missingSignsCause({ id, since }: WatchedServer): string {
   return `signs ${id} ${since}`;
 }
@@ -30,23 +30,22 @@ export function listHeldBreakers(server: WatchedServer, breakers: ReadonlyMap<st
     .map(([name]) => name);
 }
 
-/** Whether Nightshift's work may have harmed the guest, and no operator has dismissed that by a reset. */
+/** Whether the guest seems hung or cut off and keeps a stop in force, and no operator has freed its hypervisor. */
 export function mayBeHarmed(
   server: WatchedServer | undefined,
   breakers: ReadonlyMap<string, Breaker>,
 ): server is Suspect {
   if (!isSuspect(server) || server.suspicion.kind === 'not-booted') return false;
+  if (listHeldBreakers(server, breakers).length === 0) return false;
   return isSinceLastReset(breakers.get(targetBreaker(server.hypervisor)), server.suspicion.noticedAt);
 }
 
-/** Whether the watched guests of one hypervisor fail to speak for its kernel. */
-export function lackLife(guests: readonly WatchedServer[], breakers: ReadonlyMap<string, Breaker>): boolean {
-  if (guests.some((guest) => mayBeHarmed(guest, breakers))) return true;
-  return guests.some(hasNotBooted) && !guests.some(({ signs }) => signs?.state === 'alive');
-}
-
-export function whoShouldHear({ kind, noticedAt, end }: Suspicion, now: EpochMs): Suspicion['told'] {
+export function whoShouldHear(
+  { kind, noticedAt, end, isLone, isPortUnconfirmed }: Suspicion,
+  now: EpochMs,
+): Suspicion['told'] {
   if (end !== undefined) return 'end';
+  if (isLone && isPortUnconfirmed) return 'operators';
   return kind === 'not-booted' || now - noticedAt >= OWNER_HEARS_AFTER_MS ? 'owners' : 'operators';
 }
 

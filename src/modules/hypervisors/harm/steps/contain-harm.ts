@@ -134,7 +134,9 @@ async function reportLosses(ctx: Ctx, scope: StepScope): Promise<boolean> {
 /** A hypervisor that Nightshift has not rebooted is left as it is, because no job may be armed for it. */
 async function disableRebooted(ctx: Ctx, scope: StepScope, lost: readonly LostServer[]): Promise<string[]> {
   // A loss has a `kernel` only if its hypervisor was recently rebooted.
-  const suspects = lost.filter(({ isBlamed, kernel }) => isBlamed && kernel !== undefined);
+  const suspects = lost.filter(
+    ({ isBlamed, stopsOnlyUpdate, kernel }) => isBlamed && !stopsOnlyUpdate && kernel !== undefined,
+  );
   const disabled: string[] = [];
   const hypervisors = [...new Set(suspects.map(({ hypervisor }) => hypervisor))];
   for (const name of hypervisors.slice(0, MAX_DISABLED)) {

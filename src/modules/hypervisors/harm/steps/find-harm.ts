@@ -117,7 +117,7 @@ export async function readSilencesOfRun(scope: Scope): Promise<MachineSilence[]>
 
 export async function readSuspectsOfRun(scope: Scope): Promise<Suspect[]> {
   const suspects = (await readWatchedServers(scope)).filter(isSuspect);
-  return suspects.filter(({ suspicion }) => suspicion.noticedAt >= readRunStart(scope));
+  return suspects.filter(({ suspicion }) => !suspicion.isLone && suspicion.noticedAt >= readRunStart(scope));
 }
 
 function sinceStartOfRun<Harm extends { readonly noticedAt: EpochMs }>(scope: Scope, all: Harm[]): Harm[] {

@@ -13,7 +13,12 @@ import { LAST_SEEN } from '../../tables/last-seen.ts';
 import { MAINTENANCES } from '../../tables/maintenances.ts';
 import { isWatched, WATCHED_MACHINES, type WatchedBoot } from '../../tables/watched-machines.ts';
 import type { NoticedLoss } from '../../tables/watched-servers.ts';
-import { LOST_SERVERS, type LostServer, WATCHED_SERVERS } from '../../tables/watched-servers.ts';
+import {
+  type CheckedServer,
+  LOST_SERVERS,
+  type LostServer,
+  WATCHED_SERVERS,
+} from '../../tables/watched-servers.ts';
 import { listSilences } from '../crashed-machines/crashes.ts';
 import { isRunning } from '../crashed-machines/judge-machines.ts';
 import type { MachineAskOptions } from '../crashed-machines/steps/ask-controllers.ts';
@@ -34,7 +39,7 @@ import {
   type ServerFindings,
 } from '../lost-servers/steps/inspect-servers.ts';
 import { readServersToInspect } from '../lost-servers/steps/read-servers.ts';
-import { type CheckedServer, inspectSigns, type KnownChecks } from '../signs/steps/inspect-signs.ts';
+import { inspectSigns, type KnownChecks } from '../signs/steps/inspect-signs.ts';
 
 const NO_MACHINES = { afterMs: 0, atMost: 0 };
 const ALL_MACHINES = { afterMs: 0, atMost: Infinity, includesSilent: true };
@@ -151,7 +156,10 @@ async function withoutUndecidedLoss({ rows }: Inspection, findings: Findings): P
   const { losses, watchedCount } = findings;
   if (losses.length === 0) return findings;
   const earlier = [...(await rows(LOST_SERVERS)).values()];
-  return mayAwaitLog(judgeLosses(losses, { earlier, watchedCount })) ? { ...findings, losses: [] } : findings;
+  const machines = Object.fromEntries(await rows(WATCHED_MACHINES));
+  return mayAwaitLog(judgeLosses(losses, { earlier, watchedCount, machines }))
+    ? { ...findings, losses: [] }
+    : findings;
 }
 
 /** Finds out whether a server that a run has seen harmed has died with its hypervisor. */

@@ -6,7 +6,7 @@ import { ALL_REBOOTS } from '../../names/breakers.ts';
 import { hasUpdate, type Update } from '../../names/update.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
-import { RECENT_REBOOT_MS } from '../../tables/watched-machines.ts';
+import { isWatched, RECENT_REBOOT_MS, WATCHED_MACHINES } from '../../tables/watched-machines.ts';
 import {
   isHostFailure,
   isSuspect,
@@ -19,7 +19,7 @@ import { errorCause } from '../breakers/causes.ts';
 import { updateBreaker } from '../breakers/reboot-breakers.ts';
 import { endCause, openBreaker } from '../breakers/steps/change-breakers.ts';
 import { type MachineCrash } from '../crashed-machines/crashes.ts';
-import { changeBoot, recordChanges } from '../crashed-machines/steps/watch-machine.ts';
+import { changeBoot, readMachines, recordChanges } from '../crashed-machines/steps/watch-machine.ts';
 import { judgeLosses } from '../lost-servers/blame-losses.ts';
 import { describeLosses } from '../lost-servers/describe-losses.ts';
 import { isStillDown } from '../lost-servers/still-down.ts';
@@ -59,8 +59,9 @@ async function recordLosses(
 ): Promise<LostServer[]> {
   const { table, log } = scope;
   const earlier = await table(LOST_SERVERS).all();
+  const machines = await readMachines(scope);
   const lost: LostServer[] = [];
-  for (const judged of judgeLosses(losses, { earlier: [...earlier.values()], watchedCount })) {
+  for (const judged of judgeLosses(losses, { earlier: [...earlier.values()], watchedCount, machines })) {
     // Another run may have noticed and reported it a moment ago.
     const stored = await table(LOST_SERVERS).get(judged.id);
     const loss =
@@ -75,7 +76,8 @@ async function recordLosses(
   }
   log.warn(describeLosses(lost));
   const blamed = lost.filter((loss) => loss.isBlamed && !isHostFailure(loss) && !loss.isTolerated);
-  if (blamed.length > 0) await openBreaker(scope, ALL_REBOOTS, { why: describeLosses(blamed) });
+  const ofMoves = blamed.filter(({ stopsOnlyUpdate }) => !stopsOnlyUpdate);
+  if (ofMoves.length > 0) await openBreaker(scope, ALL_REBOOTS, { why: describeLosses(ofMoves) });
   for (const [name, ofUpdate] of Map.groupBy(blamed.filter(hasUpdate), updateBreaker)) {
     await openBreaker(scope, name, { why: describeLosses(ofUpdate) });
     // The losses are forgotten after some days, but such an update must get no guests for as long as it is stopped.
@@ -113,6 +115,10 @@ async function readRecentUpdate(
   { table, now }: Scope,
   { hypervisor, work }: NoticedLoss,
 ): Promise<Update | undefined> {
+  const boot = (await table(WATCHED_MACHINES).get(hypervisor))?.boot;
+  if (work !== 'stayed' && isWatched(boot, now().getTime()))
+    return { kernel: boot.kernel, brings: boot.brings };
+  // The watch may have ended early, and the first releases kept none.
   const reboot = await table(REBOOTS).get(hypervisor);
   const isLostInFailedMigration = work === 'stayed';
   if (isLostInFailedMigration || reboot?.verdict !== Verdict.rebooted) return undefined;

@@ -2,17 +2,20 @@
 
 import { PermanentError } from '../../../../common/errors.ts';
 import { isInTree } from '../../../../common/run-names.ts';
-import { MINUTE_MS } from '../../../../common/time/duration.ts';
+import { DAY_MS, MINUTE_MS } from '../../../../common/time/duration.ts';
 import { formatInstants, type Instants, parseInstants } from '../../../../common/time/instant.ts';
 import { BREAKERS } from '../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { rootOfReport } from '../../names/continued-night.ts';
+import { readRunStart } from '../../options/steps/run-start.ts';
 import { SIGN_INSTANTS } from '../../tables/signs-of-life.ts';
 import {
+  isLoneDoubt,
   isSuspect,
   LOSS_INSTANTS,
   LOST_SERVERS,
+  type Suspect,
   WATCHED_SERVERS,
   type WatchedServer,
 } from '../../tables/watched-servers.ts';
@@ -20,7 +23,8 @@ import { listCrashes, listSilences, listUntoldSilences } from '../crashed-machin
 import { readMachines } from '../crashed-machines/steps/watch-machine.ts';
 import { describeStoppingHarm, type ServerReview } from '../describe-harm.ts';
 import { WATCHED_FOR_MS, type WatchSettings, watchMs } from '../lost-servers/judge-servers.ts';
-import { awaitSigns, endKernelTrials, repeatSignChecks } from '../signs/steps/check-signs.ts';
+import { LONGEST_CHECK_MS } from '../signs/judge-signs.ts';
+import { awaitSigns, repeatSignChecks } from '../signs/steps/check-signs.ts';
 import { readWatchedServers, recordLivingGuests } from '../signs/steps/record-signs.ts';
 import { countSigns, listHeldBreakers, listUntoldSuspects } from '../signs/suspects.ts';
 import { containHarm } from './contain-harm.ts';
@@ -43,6 +47,7 @@ const REVIEW_INSTANTS = {
   silences: { at: true, noticedAt: true, guests: LOSS_INSTANTS },
   stillAttached: { since: true, ...SIGN_INSTANTS },
   suspects: { since: true, ...SIGN_INSTANTS },
+  doubts: { since: true, ...SIGN_INSTANTS },
 } as const satisfies Instants<ServerReview>;
 
 /** Call it before the step `plan`, which obeys the breakers that a loss opens. */
@@ -59,7 +64,11 @@ export async function reviewServers(
   }: { readonly key?: string; readonly depth?: InspectionDepth } = {},
 ): Promise<ServerReview> {
   const label = 'Check the servers that were moved';
-  const options = { effect: 'read', timeoutMs: watchMs(ctx.options) + 30 * MINUTE_MS, label } as const;
+  const options = {
+    effect: 'read',
+    timeoutMs: watchMs(ctx.options) + LONGEST_CHECK_MS + 20 * MINUTE_MS,
+    label,
+  } as const;
   const step = await tryStep(() =>
     ctx.step(key, options, async (scope) =>
       formatInstants(await makeReview(ctx, scope, depth), REVIEW_INSTANTS),
@@ -75,7 +84,6 @@ export async function reviewServers(
 
 async function makeReview(ctx: Ctx, scope: StepScope, depth: InspectionDepth): Promise<ServerReview> {
   await checkAfterWatchPeriod(ctx, scope, ctx.options, depth);
-  await endKernelTrials(scope);
   const watched = await readWatchedByRun(ctx, scope);
   const silent = listSilences(await readMachines(scope), scope.now().getTime()).map(({ name }) => name);
   const unharmed = watched.filter(({ isDeleted, hypervisor }) => !isDeleted && !silent.includes(hypervisor));
@@ -91,6 +99,7 @@ async function makeReview(ctx: Ctx, scope: StepScope, depth: InspectionDepth): P
     silences: await readSilencesOfRun(scope),
     hasNewsOfSilence: await hasUntoldSilence(scope),
     suspects: await readSuspectsOfRun(scope),
+    doubts: await readRecentDoubts(scope),
     hasNewsOfSigns: listUntoldSuspects(await readWatchedServers(scope), scope.now().getTime()).length > 0,
     signs: countSigns(unharmed),
     well: unharmed.length,
@@ -119,6 +128,15 @@ export async function reviewMachines(ctx: Ctx, key: string, depth: InspectionDep
     }),
   );
   if (hasUnreportedHarm.ok && hasUnreportedHarm.value) await containHarm(ctx, key);
+}
+
+/** The daemon finds some of them by day, between two reports. */
+async function readRecentDoubts(scope: StepScope): Promise<Suspect[]> {
+  const since = readRunStart(scope) - DAY_MS;
+  const doubts = (await readWatchedServers(scope)).filter(isSuspect).filter(isLoneDoubt);
+  return doubts.filter(
+    ({ suspicion: { kind, noticedAt } }) => noticedAt >= (kind === 'vanished' ? since : readRunStart(scope)),
+  );
 }
 
 async function hasUntoldSilence(scope: StepScope): Promise<boolean> {

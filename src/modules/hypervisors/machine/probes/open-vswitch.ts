@@ -48,3 +48,8 @@ export function listConnectedPorts({ exit, stdout }: Pick<CommandResult, 'exit' 
   const installed = stdout.matchAll(/\biface-id="?([\w-]+).*\bovn-installed="true"/g);
   return hasTunnels ? Array.from(installed, ([, id]) => id!) : [];
 }
+
+/** Only OVN marks the ports that it has connected. It shows itself by such a mark, or by its Geneve tunnels. */
+export function showsOvn({ exit, stdout }: Pick<CommandResult, 'exit' | 'stdout'>): boolean {
+  return exit === 0 && /^bfd_status |\bovn-installed=/m.test(stdout);
+}

@@ -11,6 +11,7 @@ import {
 import {
   isAnyTunnelUp,
   listConnectedPorts,
+  showsOvn,
 } from '../../../../../src/modules/hypervisors/machine/probes/open-vswitch.ts';
 import type { Sign } from '../../../../../src/modules/hypervisors/tables/signs-of-life.ts';
 
@@ -24,11 +25,7 @@ type Guest = (second: number) => SignReading;
 
 /** Reads the guest whenever that is due, until there is a verdict. */
 function follow(before: readonly Sign[], guest: Guest, { isRestart = false, everySeconds = 1 } = {}) {
-  let check = advanceCheck(
-    expectSigns(before, { isRestart, isKernelUntried: false }, at(0).now),
-    guest(0),
-    at(0),
-  );
+  let check = advanceCheck(expectSigns(before, { isRestart }, at(0).now), guest(0), at(0));
   for (let second = 0; check.state === 'awaited' && second < 3600; second += everySeconds)
     if (isReadingDue(check, at(second))) check = advanceCheck(check, guest(second), at(second));
   return { check, verdict: [check.state, check.readAt / 1000 - START] };
@@ -144,4 +141,36 @@ it.for([
   ].map((ids) => `external_ids        : {${ids}}`);
 
   expect(listConnectedPorts({ exit: 0, stdout: [tunnels, ...ports].join('\n\n') })).toEqual(expected);
+});
+
+it.for([
+  ['has Geneve tunnels', 0, 'bfd_status          : {}', true],
+  ['has a port that OVN has marked', 0, 'external_ids        : {iface-id=a, ovn-installed="true"}', true],
+  ['runs ML2/OVS', 0, 'external_ids        : {iface-id=a, iface-status=active}', false],
+  ['lacks the sudo rule', 1, '', false],
+] as const)('decides whether a host that %s can confirm a port', ([, exit, stdout, expected]) => {
+  expect(showsOvn({ exit, stdout })).toBe(expected);
+});
+
+it.for<[string, Guest, true | undefined]>([
+  ['beats', beat, true],
+  ['hangs', (second) => (second === 0 ? {} : beat(10)), undefined],
+])('decides whether only the status of a port speaks against a guest that %s', ([, guest, expected]) => {
+  const { check } = follow(['heartbeat', 'ports'], (second) => ({
+    ...guest(second),
+    arePortsActive: false,
+    isPortUnconfirmed: true,
+  }));
+
+  expect([check.state, toSuspicion(check).isPortUnconfirmed]).toEqual(['missing', expected]);
+});
+
+it('gives a guest with a device 30 minutes for its boot', () => {
+  const check = { ...expectSigns(['packets'], { isRestart: true }, at(0).now), hasDevice: true } as const;
+
+  const states = [1799, 1800].map(
+    (second) => advanceCheck(check, { hasSentPackets: false }, at(second)).state,
+  );
+
+  expect(states).toEqual(['awaited', 'missing']);
 });

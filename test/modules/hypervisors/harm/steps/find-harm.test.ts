@@ -466,7 +466,7 @@ it.for<[string, Case, object]>([
   [
     'Masakari has repaired',
     { actions: RESTARTED, failed: 'web' },
-    { lost: 'stopped, blamed', open: ['reboot-hypervisors'] },
+    { lost: 'stopped, blamed', open: ['reboot-hypervisors', `kernel ${KERNEL}`] },
   ],
   [
     'Masakari has only stopped so far',

@@ -2,13 +2,16 @@
 
 import { isInTree } from '../../../../../common/run-names.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
-import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
+import { BREAKERS, type Breaker } from '../../../../../core/breakers/breakers.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { CLOUD_UNAVAILABLE } from '../../../../openstack/fleet/no-cloud.ts';
-import { silenceCause } from '../../../harm/breakers/causes.ts';
+import { silenceCause, withoutCause } from '../../../harm/breakers/causes.ts';
 import { isHealthyAgain, readHealthResults } from '../../../harm/cloud-health/steps/wait-until-healthy.ts';
+import { readWatchedServers } from '../../../harm/signs/steps/record-signs.ts';
+import { missingSignsCause, suspectCause } from '../../../harm/signs/suspects.ts';
 import { hasFaultPassed, listUnreachable } from '../../../machine/probes/reach.ts';
 import { probeHypervisors, unlessCloudIsAway } from '../../../machine/probes/steps/probe-machines.ts';
+import { targetOfBreaker } from '../../../names/breakers.ts';
 import { findHypervisor } from '../../../names/find-hypervisor.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import { isUnchecked } from '../../../obstacles/unchecked.ts';
@@ -18,6 +21,7 @@ import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { REBOOTS, type RebootRecord, SLOWEST_BOOT_MS } from '../../../tables/reboots.ts';
 import { isLeftOffBy, SERVER_MOVES } from '../../../tables/servers.ts';
 import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
+import { isSuspect, type WatchedServer } from '../../../tables/watched-servers.ts';
 import { findUpToDate, namesWithVerdict } from '../../campaign-progress.ts';
 import type { FinishedCampaign } from '../../steps/run-campaign.ts';
 import type { NightFault } from '../night-fault.ts';
@@ -69,12 +73,13 @@ export async function findFault(
     failed,
     silent: [...new Set([...(silentNow ?? []), ...missed])].filter((name) => !watched.includes(name)),
     watched,
+    signStops: mayGoOn && night !== undefined ? await findSignStops(scope, night) : undefined,
     isCloudAway:
       silentNow === undefined || pending.some(([, { reason }]) => reason?.code === CLOUD_UNAVAILABLE),
     isUnhealthy: night?.isUnhealthy === true,
   };
   const hasSign = failedTonight.length + fault.silent.length + watched.length > 0;
-  if (!hasSign && !fault.isCloudAway && !fault.isUnhealthy) return null;
+  if (!hasSign && !fault.signStops && !fault.isCloudAway && !fault.isUnhealthy) return null;
   const check = nextHealthCheck(night);
   return {
     ...fault,
@@ -87,12 +92,12 @@ export async function findFault(
   };
 }
 
-/** `failed`: a second look has found a real failure. */
+/** `failed`: a second look has found a real failure, or a stop can no longer end by itself. */
 export async function checkFault(
   ctx: CampaignContext,
   scope: StepScope,
   night: FinishedCampaign | undefined,
-  { failed, silent, watched, health }: NightFault,
+  { failed, silent, watched, signStops = [], health }: NightFault,
 ): Promise<'lasting' | 'passed' | 'failed'> {
   const records = new Map(await readRebootsOf(ctx.runId, scope));
   const stillFailed = failed.flatMap(({ name }) => {
@@ -101,7 +106,13 @@ export async function checkFault(
   });
   if (stillFailed.some(({ awaitsSecondLook }) => !awaitsSecondLook)) return 'failed';
   if (stillFailed.length > 0) return 'lasting';
-  const causes = [...(await scope.table(BREAKERS).all()).values()].flatMap(
+  const breakers = await scope.table(BREAKERS).all();
+  const stillOpen = signStops.filter((name) => breakers.get(name)?.state === 'open');
+  if (stillOpen.length > 0) {
+    const mayEnd = listPassingStops(await readWatchedServers(scope), breakers);
+    return stillOpen.every((name) => mayEnd.includes(name)) ? 'lasting' : 'failed';
+  }
+  const causes = [...breakers.values()].flatMap(
     (breaker) => breaker.causes?.flatMap(({ faults }) => faults) ?? [],
   );
   if (watched.some((name) => causes.includes(silenceCause(name)))) return 'lasting';
@@ -148,6 +159,41 @@ async function listWatchedSilences(scope: StepScope): Promise<string[]> {
       ? [name]
       : [],
   );
+}
+
+/** Undefined unless missing signs have cut this night short. Empty if they have already returned. */
+async function findSignStops(
+  scope: StepScope,
+  { outcomes }: FinishedCampaign,
+): Promise<string[] | undefined> {
+  const startedAt = readRunStart(scope);
+  const ofTonight = (await readWatchedServers(scope)).filter(
+    ({ suspicion }) => suspicion !== undefined && !suspicion.isLone && suspicion.noticedAt >= startedAt,
+  );
+  if (ofTonight.length === 0) return undefined;
+  const breakers = await scope.table(BREAKERS).all();
+  const wasAnyGivenUp = outcomes.some(({ verdict }) => isGivenUp(verdict));
+  // A night usually goes on beside a stopped target.
+  const holdsNight = (name: string): boolean => wasAnyGivenUp || targetOfBreaker(name) === undefined;
+  const stops = listPassingStops(ofTonight, breakers).filter(holdsNight);
+  if (stops.length > 0) return stops;
+  return [...breakers].some(([name, { closedAt = 0 }]) => closedAt > startedAt && holdsNight(name))
+    ? []
+    : undefined;
+}
+
+/** The open breakers that would close if the signs of these servers returned. */
+function listPassingStops(
+  servers: readonly WatchedServer[],
+  breakers: ReadonlyMap<string, Breaker>,
+): string[] {
+  const causes = servers
+    .filter(isSuspect)
+    .flatMap((suspect) => [suspectCause(suspect), missingSignsCause(suspect)]);
+  return [...breakers].flatMap(([name, breaker]) => {
+    const afterwards = causes.reduce((rest, cause) => withoutCause(rest, cause, 0), breaker);
+    return afterwards.state === breaker.state ? [] : name;
+  });
 }
 
 async function listHypervisors({ cloud, options: { hosts } }: CampaignContext): Promise<string[]> {

@@ -4,18 +4,16 @@
  */
 
 import { isInTree } from '../../../../../common/run-names.ts';
-import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { pollUntil } from '../../../../../core/steps/pause.ts';
 import { rootOfReport } from '../../../names/continued-night.ts';
 import { SERVER_MOVES } from '../../../tables/servers.ts';
 import type { Sign } from '../../../tables/signs-of-life.ts';
-import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
 import { WATCHED_SERVERS } from '../../../tables/watched-servers.ts';
 
-import { stateOfMachine } from '../../crashed-machines/crashes.ts';
 import { readMachines } from '../../crashed-machines/steps/watch-machine.ts';
 import type { WatchSettings } from '../../lost-servers/judge-servers.ts';
+import { listGuestsToRead } from '../../trial/guests-to-read.ts';
 import { isOnTrial } from '../../trial/stage.ts';
 import { stageOn } from '../../trial/watched-boots.ts';
 import {
@@ -26,7 +24,7 @@ import {
   repeatCheck,
   withoutPackets,
 } from '../judge-signs.ts';
-import { type CheckedServer, inspectSigns } from './inspect-signs.ts';
+import { inspectSigns } from './inspect-signs.ts';
 import { readSigns } from './read-signs.ts';
 import { readWatchedServers, recordBoot, recordSigns } from './record-signs.ts';
 
@@ -39,9 +37,6 @@ interface Arrival {
   readonly isRunning: boolean;
   readonly before: readonly Sign[];
 }
-
-const REPEATED_PER_HOST = 2;
-const REPEAT_AFTER_MS = MINUTE_MS;
 
 /**
  * Call it after `watchServer`. Returns whether further moves to the hypervisor must await the verdict, because it is in a
@@ -58,18 +53,18 @@ export async function beginSignCheck(
   const server = await scope.table(WATCHED_SERVERS).get(id);
   if (server === undefined) return false;
   const now = scope.now().getTime();
-  const isKernelUntried = await runsUntriedKernel(scope, server.hypervisor);
-  const begun = expectSigns(before, { isRestart, isKernelUntried }, now);
+  const begun = expectSigns(before, { isRestart }, now);
   const reading = isRunning ? await readSigns(ctx, server, begun.lacking, scope.signal) : {};
   const signs = advanceCheck(begun, reading, { now, settings });
   scope.table(WATCHED_SERVERS).set(id, { ...server, signs });
   await recordBoot(scope, id, signs);
   const isCutOff = reading.arePortsActive === false || reading.isAnyTunnelUp === false;
   if (signs.state !== 'awaited') return false;
-  // Without rings, a kernel stays untried for a whole round, which waiting for each guest would make a fifth longer.
+  // Without rings, an update stays on trial for a whole round, which waiting for each guest would make a fifth longer.
+  const machines = await readMachines(scope);
   const isInRing =
-    isKernelUntried &&
-    (await scope.table(WATCHED_MACHINES).get(server.hypervisor))?.boot?.trial !== undefined;
+    machines[server.hypervisor]?.boot?.trial !== undefined &&
+    isOnTrial(stageOn(server.hypervisor, machines, now));
   return isInRing || isCutOff || isAnyGuestLate(scope, settings);
 }
 
@@ -90,10 +85,6 @@ export async function beginBootCheck(
 ): Promise<void> {
   const before = (await scope.table(SERVER_MOVES).get(id))?.at(-1)?.signsBefore ?? [];
   await beginSignCheck(ctx, scope, ctx.options, { id, isRestart: true, isRunning: true, before });
-}
-
-async function runsUntriedKernel(scope: StepScope, hypervisor: string): Promise<boolean> {
-  return isOnTrial(stageOn(hypervisor, await readMachines(scope), scope.now().getTime()));
 }
 
 /** Returns when the checks of these servers have their verdicts, or when the run is stopped. */
@@ -124,46 +115,13 @@ export async function awaitSigns(
   await pollUntil(isOver, { everyMs: beatMs(settings), withinMs: LONGEST_CHECK_MS, signal, timers });
 }
 
-/**
- * Begins another check of a few guests on each rebooted hypervisor: of those that this run has brought, and of those that
- * were last seen alive while their kernel was untried.
- */
+/** Begins another check of the guests of trials, and of a few that this run has brought to each rebooted hypervisor. */
 export async function repeatSignChecks(ctx: Ctx, scope: StepScope): Promise<void> {
   const now = scope.now().getTime();
-  const machines = await readMachines(scope);
-  const living = (await readWatchedServers(scope)).filter(
-    (server): server is CheckedServer =>
-      server.signs?.state === 'alive' &&
-      withoutPackets(server.signs.expected).length > 0 &&
-      !server.isDeleted,
-  );
-  const sample = [...Map.groupBy(living, ({ hypervisor }) => hypervisor)]
-    .filter(([name]) => stateOfMachine(machines[name], now) === 'running')
-    .flatMap(([, guests]) => guests.toSorted(mostTellingFirst).slice(0, REPEATED_PER_HOST));
-  const due = sample.filter(
-    ({ run, signs }) =>
-      now - signs.readAt >= REPEAT_AFTER_MS && (signs.isKernelUntried || isInTree(run, rootOfReport(ctx))),
-  );
+  const watched = { servers: await readWatchedServers(scope), machines: await readMachines(scope), now };
+  const due = listGuestsToRead(watched, ({ run }) => isInTree(run, rootOfReport(ctx)));
   await recordSigns(
     scope,
     due.map((server) => ({ ...server, signs: repeatCheck(server.signs, now) })),
   );
-}
-
-function mostTellingFirst(a: CheckedServer, b: CheckedServer): number {
-  return b.signs.expected.length - a.signs.expected.length || a.since - b.since;
-}
-
-/** Call it after the repeated checks. A guest that has outlived the trial of its kernel can no longer stop that alone. */
-export async function endKernelTrials(scope: StepScope): Promise<void> {
-  const onTrial = (await readWatchedServers(scope)).filter(
-    (server): server is CheckedServer => server.signs?.state === 'alive' && server.signs.isKernelUntried,
-  );
-  for (const [hypervisor, guests] of Map.groupBy(onTrial, (server) => server.hypervisor)) {
-    if (await runsUntriedKernel(scope, hypervisor)) continue;
-    await recordSigns(
-      scope,
-      guests.map((server) => ({ ...server, signs: { ...server.signs, isKernelUntried: false } })),
-    );
-  }
 }

@@ -11,6 +11,9 @@ import { openStops, readWatchedServers } from './record-signs.ts';
 /** Operators hear of the end of a suspicion only if they have heard of its start. Returns whether anything was due. */
 export async function reportSuspects(ctx: Context<unknown>, scope: StepScope): Promise<boolean> {
   const now = scope.now().getTime();
+  // Steps that ran side by side have each seen only their own suspect.
+  if ((await readWatchedServers(scope)).some(({ suspicion }) => suspicion?.told === 'nobody'))
+    await openStops(scope);
   const untold = listUntoldSuspects(await readWatchedServers(scope), now);
   for (const { id, suspicion } of untold) {
     const told = whoShouldHear(suspicion, now);
@@ -18,8 +21,6 @@ export async function reportSuspects(ctx: Context<unknown>, scope: StepScope): P
       .table(WATCHED_SERVERS)
       .update(id, (row) => (row?.suspicion ? { ...row, suspicion: { ...row.suspicion, told } } : row));
   }
-  // Steps that ran side by side have each seen only their own suspect.
-  if (untold.some(({ suspicion }) => suspicion.told === 'nobody')) await openStops(scope);
   const breakers = await scope.table(BREAKERS).all();
   const send = (key: string, suspects: readonly Suspect[], write: typeof suspicionMail): void => {
     // Runs that notice the same suspects at the same moment send one mail.
@@ -31,8 +32,10 @@ export async function reportSuspects(ctx: Context<unknown>, scope: StepScope): P
       id: `${key}.${first}.${suspects.length}`,
     });
   };
-  const begun = untold.filter(({ suspicion: { told, end } }) => told === 'nobody' && end === undefined);
-  const ended = untold.filter(({ suspicion: { told, end } }) => told !== 'nobody' && end !== undefined);
+  // A lone doubt is left to the night's report.
+  const alarming = untold.filter(({ suspicion }) => !suspicion.isLone);
+  const begun = alarming.filter(({ suspicion: { told, end } }) => told === 'nobody' && end === undefined);
+  const ended = alarming.filter(({ suspicion: { told, end } }) => told !== 'nobody' && end !== undefined);
   send('suspicion', begun, suspicionMail);
   send('end-of-suspicion', ended, endOfSuspicionMail);
   return untold.length > 0;

@@ -4,15 +4,14 @@ import { mapWithLimit } from '../../../../../common/concurrency-limit.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Clients } from '../../../../../core/context.ts';
 import type { Cloud } from '../../../../openstack/fleet/cloud.ts';
+import { listDevicesOf } from '../../../../openstack/fleet/pinned.ts';
 import { type GuestStatus, isGuestRunning } from '../../../../openstack/fleet/running-guest.ts';
 import type { SignCheck } from '../../../tables/signs-of-life.ts';
 import type { WatchedServer } from '../../../tables/watched-servers.ts';
-import { hasNotBooted } from '../../../tables/watched-servers.ts';
+import { type CheckedServer, hasNotBooted } from '../../../tables/watched-servers.ts';
 import type { WatchSettings } from '../../lost-servers/judge-servers.ts';
 import { advanceCheck, isReadingDue } from '../judge-signs.ts';
 import { readSigns } from './read-signs.ts';
-
-export type CheckedServer = WatchedServer & { readonly signs: SignCheck };
 
 /** The latest checks by server id. The daemon stores none, and a step stores its own only when it ends. */
 export type KnownChecks = Map<string, SignCheck>;
@@ -71,9 +70,16 @@ async function takeReading(
   const isNewlyMissing = after.state === 'missing' && before.state !== 'missing';
   if (isNewlyMissing && !(await clients.cloud.service(server.hypervisor)).up)
     return { ...after, state: 'unknown' };
+  if (isNewlyMissing && (await mayBootSlowly(clients.cloud, server)))
+    return advanceCheck({ ...before, hasDevice: true }, reading, observation);
   // A guest that boots at its owner's second try does show that guests can boot there.
   const mayBeExplained = [before.state, after.state].includes('missing') && !hasNotBooted(server);
   return mayBeExplained && (await wasRestarted(clients.cloud, server)) ? voided : after;
+}
+
+async function mayBootSlowly(cloud: Cloud, { id, signs }: CheckedServer): Promise<boolean> {
+  if (!signs.isRestart || signs.isRepeat || signs.hasDevice) return false;
+  return listDevicesOf((await cloud.server(id)) ?? {}).length > 0;
 }
 
 async function wasRestarted(cloud: Cloud, { id, since }: WatchedServer): Promise<boolean> {

@@ -5,15 +5,21 @@ import type { StepScope } from '../../../../../core/context.ts';
 import { SERVER_MOVES } from '../../../tables/servers.ts';
 import type { SignCheck } from '../../../tables/signs-of-life.ts';
 import { readKinds } from '../../../tables/steps/read-kinds.ts';
-import { isWatched, WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
-import { isSuspect, WATCHED_SERVERS, type WatchedServer } from '../../../tables/watched-servers.ts';
+import {
+  type CheckedServer,
+  isLoneDoubt,
+  isSuspect,
+  WATCHED_SERVERS,
+  type WatchedServer,
+} from '../../../tables/watched-servers.ts';
 import { endCause, openBreaker } from '../../breakers/steps/change-breakers.ts';
 import { changeBoot, readMachines } from '../../crashed-machines/steps/watch-machine.ts';
+import { type GuestEvidence, type RingEvidence } from '../../doubts/evidence.ts';
+import { reviewRingHosts } from '../../doubts/hosts-in-doubt.ts';
 import { describeSuspects } from '../describe-signs.ts';
 import { toSuspicion } from '../judge-signs.ts';
-import { decideSignStops, type RebootedHost } from '../sign-stops.ts';
-import { lackLife, missingSignsCause, suspectCause } from '../suspects.ts';
-import type { CheckedServer } from './inspect-signs.ts';
+import { decideSignStops } from '../sign-stops.ts';
+import { missingSignsCause, suspectCause } from '../suspects.ts';
 
 type Scope = Pick<StepScope, 'table' | 'now' | 'log'>;
 
@@ -73,41 +79,38 @@ export async function recordBoot({ table }: Scope, id: string, check: SignCheck)
 
 export async function openStops(scope: Scope): Promise<void> {
   const breakers = scope.table(BREAKERS);
-  const stops = decideSignStops({
-    servers: await readWatchedServers(scope),
-    hosts: await readRebootedHosts(scope),
-    breakers: await breakers.all(),
-    now: scope.now().getTime(),
-  });
-  for (const { breaker, suspects, causes } of stops) {
-    await openBreaker(scope, breaker, { why: describeSuspects(suspects), causes });
-    // A kernel that harms arriving guests must not even get those that are leaving the same kernel.
+  for (const { breaker, suspects, ...opening } of decideSignStops(await readGuestEvidence(scope))) {
+    await openBreaker(scope, breaker, opening);
+    for (const { id } of suspects.filter(isLoneDoubt))
+      await scope.table(WATCHED_SERVERS).update(id, withAlarmDue);
+    // An update that harms arriving guests must not even get those that are leaving the same update.
     if (suspects.some(({ work }) => work === 'moved'))
       await breakers.update(breaker, (row) => row && { ...row, isStrict: true });
   }
 }
 
-async function readRebootedHosts(scope: Scope): Promise<RebootedHost[]> {
-  const kinds = await readKinds(scope);
-  return Object.entries(await readMachines(scope)).flatMap(([name, { boot }]) =>
-    isWatched(boot, scope.now().getTime())
-      ? [{ name, kernel: boot.kernel, brings: boot.brings, kind: kinds[name], at: boot.since }]
-      : [],
-  );
+function withAlarmDue(row: WatchedServer | undefined): WatchedServer | undefined {
+  if (!isSuspect(row) || !row.suspicion.isLone) return row;
+  return { ...row, suspicion: { ...row.suspicion, isLone: undefined, told: 'nobody' } };
 }
 
-/** Tells the rings on which hypervisors the guests do not count. Their time begins anew once they do. */
+async function readGuestEvidence(scope: Scope): Promise<GuestEvidence> {
+  return { ...(await readRingEvidence(scope)), kinds: await readKinds(scope) };
+}
+
+async function readRingEvidence(scope: Scope): Promise<RingEvidence> {
+  return {
+    servers: await readWatchedServers(scope),
+    machines: await readMachines(scope),
+    breakers: await scope.table(BREAKERS).all(),
+    now: scope.now().getTime(),
+  };
+}
+
+/** Tells the rings which hypervisors do not count. */
 export async function recordLivingGuests(scope: Scope): Promise<void> {
-  const guests = Map.groupBy(await readWatchedServers(scope), ({ hypervisor }) => hypervisor);
-  const breakers = await scope.table(BREAKERS).all();
-  for (const [name, { boot }] of await scope.table(WATCHED_MACHINES).all()) {
-    const lacksLivingGuests = lackLife(guests.get(name) ?? [], breakers) || undefined;
-    if (boot === undefined || boot.lacksLivingGuests === lacksLivingGuests) continue;
-    await changeBoot(scope, name, {
-      lacksLivingGuests,
-      guestsSince: lacksLivingGuests ? undefined : scope.now().getTime(),
-    });
-  }
+  for (const [name, change] of reviewRingHosts(await readRingEvidence(scope)))
+    await changeBoot(scope, name, change);
 }
 
 export async function readWatchedServers({ table }: Pick<Scope, 'table'>): Promise<WatchedServer[]> {

@@ -3,7 +3,12 @@
 import { PermanentError } from '../../../../../common/errors.ts';
 import type { Clients } from '../../../../../core/context.ts';
 import type { CommandResult } from '../../../../../core/hosts/host.ts';
-import { isAnyTunnelUp, listConnectedPorts, SWITCH_PROBE } from '../../../machine/probes/open-vswitch.ts';
+import {
+  isAnyTunnelUp,
+  listConnectedPorts,
+  SWITCH_PROBE,
+  showsOvn,
+} from '../../../machine/probes/open-vswitch.ts';
 import { HIGHEST_ORDINARY_EXIT } from '../../../machine/probes/reboot-need.ts';
 import { runSiteCommand } from '../../../machine/probes/steps/run-site-command.ts';
 import type { MonitorRules } from '../../../options/monitor-options.ts';
@@ -53,8 +58,10 @@ async function askNeutron(clients: Clients, guest: ObservedGuest, signal: AbortS
   const inactive = await clients.cloud.inactivePorts(guest.id);
   if (inactive === undefined) return {};
   if (inactive.length === 0) return { arePortsActive: true };
-  const connected = await probeSwitch(clients, guest, signal).then(listConnectedPorts, (): string[] => []);
+  const answer = await probeSwitch(clients, guest, signal).catch(() => undefined);
   signal.throwIfAborted();
+  if (answer === undefined || !showsOvn(answer)) return { arePortsActive: false, isPortUnconfirmed: true };
+  const connected = listConnectedPorts(answer);
   return { arePortsActive: inactive.every((id) => connected.includes(id)) };
 }
 

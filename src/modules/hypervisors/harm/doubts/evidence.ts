@@ -1,0 +1,93 @@
+/** What is known about the guests and their hosts, and how the rules that weigh it word an accusation. */
+
+import { DAY_MS } from '../../../../common/time/duration.ts';
+import { type EpochMs } from '../../../../common/time/instant.ts';
+import type { Breaker } from '../../../../core/breakers/breakers.ts';
+import { targetOfBreaker } from '../../names/breakers.ts';
+import { isWatched, type WatchedBoot, type WatchedMachines } from '../../tables/watched-machines.ts';
+import { type Suspect, type WatchedServer } from '../../tables/watched-servers.ts';
+import { causedBy, isSinceLastReset } from '../breakers/causes.ts';
+import { updateBreaker } from '../breakers/reboot-breakers.ts';
+import { describeLostSigns } from '../signs/describe-signs.ts';
+import { missingSignsCause, suspectCause } from '../signs/suspects.ts';
+import { isOnTrial } from '../trial/stage.ts';
+import { judgeBoot } from '../trial/watched-boots.ts';
+
+export interface RingEvidence {
+  /** All watched servers. */
+  readonly servers: readonly WatchedServer[];
+  readonly machines: WatchedMachines;
+  readonly breakers: ReadonlyMap<string, Breaker>;
+  readonly now: EpochMs;
+}
+
+export interface GuestEvidence extends RingEvidence {
+  /** By hypervisor. */
+  readonly kinds: Readonly<Record<string, string | undefined>>;
+}
+
+export type GuestStop = Pick<Breaker, 'why' | 'causes'> & {
+  readonly breaker: string;
+  readonly suspects: readonly Suspect[];
+};
+
+/** `harm` can hardly have another cause than Nightshift's work. The others are doubts. */
+type Finding = 'harm' | 'silent' | 'port status' | 'no boot';
+
+export function classifySuspect(suspect: Suspect, evidence: RingEvidence): Finding {
+  const { kind, missing, isPortUnconfirmed } = suspect.suspicion;
+  if (kind === 'not-booted') return 'no boot';
+  if (isPortUnconfirmed) return 'port status';
+  const isCutOffByHost = missing.includes('tunnels') || !missing.includes('heartbeat');
+  return kind === 'not-back' || (isCutOffByHost && isOfTrial(suspect, evidence)) ? 'harm' : 'silent';
+}
+
+/** A guest that has been restarted since is among them, because that does not acquit an update. */
+export function listCases(finding: Finding, evidence: RingEvidence): Suspect[] {
+  return evidence.servers
+    .filter(
+      (server): server is Suspect => server.suspicion !== undefined && server.suspicion.end !== 'returned',
+    )
+    .filter((suspect) => classifySuspect(suspect, evidence) === finding);
+}
+
+/** A guest accuses an update only if Nightshift has rebooted its hypervisor within the week, and before it came. */
+export function findBootOf(
+  { hypervisor, since }: WatchedServer,
+  { machines, now }: RingEvidence,
+): WatchedBoot | undefined {
+  const boot = machines[hypervisor]?.boot;
+  return isWatched(boot, now) && boot.since <= since ? boot : undefined;
+}
+
+/** Whether the update of its hypervisor was on trial when the guest was last known to be well. */
+export function isOfTrial(guest: WatchedServer, evidence: RingEvidence): boolean {
+  const boot = findBootOf(guest, evidence);
+  const wellAt = guest.signs?.aliveAt ?? guest.since;
+  return boot !== undefined && isOnTrial(judgeBoot(boot, evidence.machines, wellAt).stage);
+}
+
+export function listUpdateBreakers(guests: readonly WatchedServer[], evidence: RingEvidence): string[] {
+  return [...new Set(guests.flatMap((guest) => findBootOf(guest, evidence) ?? []).map(updateBreaker))];
+}
+
+export function isOfLastDay({ suspicion }: Suspect, { now }: RingEvidence): boolean {
+  return now - suspicion.noticedAt < DAY_MS;
+}
+
+/** Each breaker opens if more than `tolerated` of the cases date from after its last reset, and closes once no more remain. */
+export function accuse(
+  names: readonly string[],
+  cases: readonly Suspect[],
+  tolerated: number,
+  { breakers }: RingEvidence,
+): GuestStop[] {
+  return names.flatMap((breaker) => {
+    const suspects = cases.filter(({ suspicion }) =>
+      isSinceLastReset(breakers.get(breaker), suspicion.noticedAt),
+    );
+    if (suspects.length <= tolerated) return [];
+    const faults = suspects.map(targetOfBreaker(breaker) === undefined ? missingSignsCause : suspectCause);
+    return { breaker, suspects, why: describeLostSigns(suspects), causes: causedBy(faults, tolerated) };
+  });
+}

@@ -27,11 +27,13 @@ function fromYaml(file: string, text: string): RundeckNode[] | undefined {
   if (!entries.some(([, node]) => isNode(node))) return undefined;
   // Rundeck's reader of YAML names a node after its key, whereas that of JSON prefers `nodename`.
   const isNamedByKey = !Array.isArray(data) && !isJson(file, text);
-  return entries.map(([key, node]) => ({
-    nodename: Array.isArray(data) ? '' : key,
-    ...(isMapping(node) && node),
-    ...(isNamedByKey && { nodename: key }),
-  }));
+  return entries.map(([key, given]) => {
+    const node: RundeckNode = isMapping(given) ? given : {};
+    const ownName = node.nodename ?? (Array.isArray(data) ? '' : key);
+    return isNamedByKey && ownName !== key
+      ? { hostname: ownName, ...node, nodename: key }
+      : { ...node, nodename: ownName };
+  });
 }
 
 function isJson(file: string, text: string): boolean {

@@ -39,6 +39,11 @@ it.each([
   ['resources.yaml', '{"web01": {"nodename": "shop", "hostname": "192.0.2.1"}}', 'web01'],
   ['resources.json', '{"web01": {"nodename": "shop", "hostname": "192.0.2.1"}}', 'shop'],
   ['resources.json', '{"web01": {"hostname": "192.0.2.1"}}', 'web01'],
+  ['resources.json', '{"web01": {"nodename": null, "hostname": "192.0.2.1"}}', 'web01'],
 ])('names a node as Rundeck does if %s is %s', (file, text, name) => {
   expect(readNodeFile({ inventory: 'site', file, text })).toMatchObject([{ name, vars: { nodename: name } }]);
+});
+
+it('connects to the nodename of a node that has no hostname', () => {
+  expect(read('web01: { nodename: shop }')).toMatchObject([{ name: 'web01', access: { address: 'shop' } }]);
 });

@@ -41,6 +41,7 @@ import {
 } from './support/machine.js';
 import { listPlatforms } from './support/platform-needs.js';
 import { endChildrenOnSignals, endStrays, interruption, run, runAnyway } from './support/processes.js';
+import { ONLY_QUICK, withoutSlowTests } from './support/quick-tests.js';
 import { sourceFingerprint } from './support/source-fingerprint.js';
 import { addUp, describeFailures, oneFailure, sentence, tally, tallyProgram } from './support/tally.js';
 
@@ -51,6 +52,7 @@ const LAB = join(ROOT, 'test', 'suites', 'lab', 'openstack', 'up');
 /** The script that adds Cinder and OVN to a lab, and the test file that needs them. */
 const CINDER_OVN = 'cinder-ovn';
 const LAB_RELEASES = ['zed', '2025.1', '2026.1'];
+const WHOLE_FILES = ['--project=nightshift', '--project=system', '--project=crash'];
 const HARMS = 'harms/run.ts';
 const PROMISES = 'promises/run.ts';
 /** The pages from which the tests with real hosts take their sudo rules. */
@@ -96,10 +98,15 @@ async function check() {
 async function test(args) {
   await installPackages(TEST_RUN);
   await installPrograms(TEST_PROGRAMS, TEST_RUN);
-  const suites = args.some((arg) => arg.endsWith('.test.ts'))
-    ? ['nightshift', 'system', 'crash']
-    : ['nightshift'];
-  return await vitest('test', [...suites.map((name) => `--project=${name}`), ...args], environment());
+  if (args.some((arg) => arg.endsWith('.test.ts')))
+    return await vitest('test', [...WHOLE_FILES, ...args], environment());
+  const result = await vitest(
+    'test',
+    ['--project=nightshift', '--project=quick', ONLY_QUICK, ...args],
+    environment(),
+  );
+  if (!interruption()) console.log('The slow tests are skipped. To run them too: npm run test:system');
+  return result;
 }
 
 /**
@@ -163,7 +170,10 @@ async function search(args) {
   console.log(`Property tests with the seed ${seed}.`);
   await installPackages(TEST_RUN);
   await installPrograms(SYSTEM_PROGRAMS, TEST_RUN);
-  const result = await vitest('test', [...files, ...rest], { ...environment(), PROPERTY_SEED: `${seed}` });
+  const result = await vitest('test', [...WHOLE_FILES, ...files, ...rest], {
+    ...environment(),
+    PROPERTY_SEED: `${seed}`,
+  });
   if (result.failed > 0 && !interruption())
     console.error(
       `\nTo repeat it: npm run test:search -- --seed ${seed} FILE. The seed and path that the failure names, as ` +
@@ -383,7 +393,8 @@ async function vitest(name, args, env, wrapper = []) {
   const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${report}`];
   const [program = '', ...words] = [...wrapper, 'vitest', 'run', '-c', config, ...reporters, ...args];
   const exit = await run(program, words, env);
-  const result = tally(exit, readReport(report));
+  const reported = readReport(report);
+  const result = tally(exit, args.includes(ONLY_QUICK) ? withoutSlowTests(reported) : reported);
   // Vitest also counts the tests that a name pattern leaves out as skipped.
   if (!args.some((arg) => /^(-t|--testNamePattern)\b/.test(arg)))
     for (const skipped of result.skippedNames) console.log(`Skipped here: ${skipped}`);
@@ -414,7 +425,8 @@ async function ci(names) {
     check,
     bench: benchmarks,
     test: () => installed.then(() => test([])),
-    system: () => system([]),
+    compatibility: () => system(IN_CI.compatibility),
+    system: () => system(IN_CI.system),
     promises: async () => addUp([await suite(PROMISES, PROMISES_IN_CI), await suite(HARMS, ['--choice'])]),
     crash: () => crash(IN_CI.crash),
     containers: () => containers(IN_CI.containers),
@@ -427,9 +439,7 @@ async function ci(names) {
     const began = performance.now();
     const result = await orMissing(parts[name]);
     results.push(result);
-    lines.push(
-      `${name}: ${((performance.now() - began) / 60_000).toFixed(1)} min${result.failed > 0 ? ', failed' : ''}`,
-    );
+    lines.push(`${name}: ${((performance.now() - began) / 60_000).toFixed(1)} min (${sentence(result)})`);
   }
   const total = addUp(results);
   console.log(['', ...describeFailures(total), ...lines].join('\n'));
@@ -442,7 +452,7 @@ function listSuites() {
   return [
     { name: 'check', ownFiles: /./, run: check },
     { name: 'test', ownFiles: /./, run: () => test([]) },
-    { name: 'system', ownFiles: /\.system\.test\.ts$|\.md$/, run: () => system([]) },
+    { name: 'system', ownFiles: /\.test\.ts$|\.md$/, run: () => system([]) },
     { name: 'bench', run: benchmarks },
     {
       name: 'crash',

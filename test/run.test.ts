@@ -1,13 +1,14 @@
 /** The test runner's summary line and exit status, and its cleanup of only its own leftover processes. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { CI_PARTS, IN_CI } from './support/in-ci.js';
 import { endStrays, run } from './support/processes.js';
+import { withoutSlowTests } from './support/quick-tests.js';
 import { addUp, describeFailures, sentence, tally, tallyProgram } from './support/tally.js';
 
 function report(...statuses: string[]) {
@@ -158,6 +159,29 @@ it('every test file that is listed for CI exists', () => {
   const files = Object.values(IN_CI).flat();
 
   expect(files.filter((file) => !existsSync(join(import.meta.dirname, '..', file)))).toEqual([]);
+});
+
+it('CI runs a system test of every module', () => {
+  const modules = readdirSync(join(import.meta.dirname, '../src/modules'), { withFileTypes: true })
+    .filter((entry) => entry.isDirectory())
+    .map(({ name }) => name);
+
+  expect(
+    modules.filter((name) => !IN_CI.system.some((file) => file.startsWith(`test/modules/${name}/`))),
+  ).toEqual([]);
+});
+
+it('npm test counts a skipped test only if it is in its tier', () => {
+  const assertionResults = [[], ['slow'], ['slow', 'quick']].map((tags) => ({
+    status: 'skipped',
+    fullName: `[${tags.join()}]`,
+    tags,
+  }));
+
+  expect(tally(0, withoutSlowTests({ testResults: [{ assertionResults }] })).skippedNames).toEqual([
+    '[]',
+    '[slow,quick]',
+  ]);
 });
 
 it('gives property tests the same values in every run', () => {

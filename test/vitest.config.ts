@@ -1,6 +1,10 @@
 /** The test suites and the files that belong to each. The lab has its own configuration. */
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { COMPILE_CACHE } from './support/compile-cache.ts';
+
+const ROOT = join(import.meta.dirname, '..');
 
 /** Crash and soak tests: kills at every boundary of a journal or at random, long outages, random requests. */
 const CRASH = [
@@ -10,8 +14,10 @@ const CRASH = [
   'test/core/http/fuzz.test.ts',
 ];
 
+const SLOW = keepFilesWith('@module-tag slow', globSync('test/**/*.test.ts', { cwd: ROOT }));
+
 /** Tests that need other programs than Redis and OpenSSH, or that play whole nights and processes. */
-const SYSTEM = ['test/**/*.system.test.ts'];
+const SYSTEM = ['test/**/*.system.test.ts', ...SLOW];
 
 /** A test of `npm test` needs a few seconds at most. Its waits end first, because their errors say what is missing. */
 const QUICK_TIMEOUTS = {
@@ -21,11 +27,16 @@ const QUICK_TIMEOUTS = {
   env: { EVENTUALLY_MS: '90000' },
 };
 
-const SHARED_REDIS = ['test/support/shared-redis.ts'];
+function keepFilesWith(text: string, files: readonly string[]): string[] {
+  return files.filter((file) => readFileSync(join(ROOT, file), 'utf8').includes(text));
+}
+
+/** Files share a process, which saves loading and compiling the sources for each. Restore what a test changes in it. */
+const SHARING = { isolate: false, globalSetup: ['test/support/shared-redis.ts'] };
 
 export default defineConfig({
   test: {
-    root: new URL('..', import.meta.url).pathname,
+    root: ROOT,
     // The message of a failure shows the whole texts that were compared.
     chaiConfig: { truncateThreshold: 0 },
     // The slow suites get this long, because a busy machine is no fault of the code.
@@ -44,21 +55,27 @@ export default defineConfig({
     experimental: { viteModuleRunner: false, nodeLoader: false },
     // Tests wait more than they work: for leases, processes and answers.
     maxWorkers: 5,
+    tags: [
+      { name: 'slow', description: 'A file that is too slow for npm test.' },
+      { name: 'quick', description: 'A test of a slow file that npm test runs all the same.' },
+    ],
     projects: [
       {
         extends: true,
         test: {
           name: 'nightshift',
           ...QUICK_TIMEOUTS,
-          // Files share a process, which saves loading and compiling the sources for each. Restore what a test changes in it.
-          isolate: false,
-          globalSetup: SHARED_REDIS,
+          ...SHARING,
           include: ['test/**/*.test.ts'],
           exclude: [...CRASH, ...SYSTEM, 'test/suites/lab/**', 'node_modules/**'],
         },
       },
-      { extends: true, test: { name: 'system', include: SYSTEM, isolate: false, globalSetup: SHARED_REDIS } },
-      { extends: true, test: { name: 'crash', include: CRASH, isolate: false, globalSetup: SHARED_REDIS } },
+      {
+        extends: true,
+        test: { name: 'quick', ...QUICK_TIMEOUTS, ...SHARING, include: keepFilesWith("tags: 'quick'", SLOW) },
+      },
+      { extends: true, test: { name: 'system', ...SHARING, include: SYSTEM, exclude: CRASH } },
+      { extends: true, test: { name: 'crash', ...SHARING, include: CRASH } },
       { extends: true, test: { name: 'containers', include: ['test/suites/containers/*.containers.ts'] } },
       { extends: true, test: { name: 'platforms', include: ['test/suites/platforms/*.platform.ts'] } },
     ],

@@ -11,11 +11,11 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 45
     strategy:
       fail-fast: false
       matrix:
-        part: [check, bench, test, system, promises, crash, containers, lab]
+        part: [check, bench, test, compatibility, system, promises, crash, containers, lab]
     # The lab needs root and namespaces, and is made of Debian 12's OpenStack packages.
     container:
       image: node:24-bookworm

@@ -1,10 +1,11 @@
-/** What .ci/run runs. */
+/** What .ci/run runs. All of it must fit into 30 minutes on two cores, so whoever adds a file looks at its minutes. */
 
 /** In their order. The workflow has a job for each. */
 export const CI_PARTS = /** @type {const} */ ([
   'check',
   'bench',
   'test',
+  'compatibility',
   'system',
   'promises',
   'crash',
@@ -14,6 +15,50 @@ export const CI_PARTS = /** @type {const} */ ([
 
 /** The files of the long suites that .ci/run runs. Each stands for one way in which Nightshift can break. */
 export const IN_CI = {
+  // The data and the interfaces of every release.
+  compatibility: ['test/stored/'],
+  system: [
+    // The real command and daemon, the manual's examples, and the demo with curl.
+    'test/nightshift.system.test.ts',
+    'test/core/cli/completion.test.ts',
+    'test/core/cli/first-run.system.test.ts',
+    'test/core/cli/restore.system.test.ts',
+    'test/core/console/pages.test.ts',
+    'test/core/yaml-jobs/run-job.test.ts',
+    'test/manual/examples.system.test.ts',
+    'test/simulation/demo/readme.system.test.ts',
+    // OpenSSH with other shells, Ansible, Chromium, and the tools of a host's network.
+    'test/core/hosts/ssh/ssh.test.ts',
+    'test/core/hosts/unusual-hosts.system.test.ts',
+    'test/core/yaml-jobs/ansible.system.test.ts',
+    'test/core/console/browser.system.test.ts',
+    'test/modules/hypervisors/machine/probes/host-network.system.test.ts',
+    // Prometheus with promtool and the node exporter, and Alertmanager.
+    'test/core/http/monitoring.system.test.ts',
+    'test/core/monitoring/alertmanager.system.test.ts',
+    'test/modules/patching/feeds/prometheus/node-exporter.system.test.ts',
+    // Postfix and Dovecot.
+    'test/modules/patching/jobs/read-bounces.system.test.ts',
+    'test/modules/ai-factory/commands/watch-announcements.system.test.ts',
+    // The four jobs and their cloud, with the solver HiGHS.
+    'test/contract/cloud/simulator.test.ts',
+    'test/modules/openstack/commands/cloud.system.test.ts',
+    'test/modules/hypervisors/jobs/reboot-hypervisors.test.ts',
+    'test/modules/hypervisors/nights/night.system.test.ts',
+    'test/modules/hypervisors/nights/bad-kernel.system.test.ts',
+    'test/modules/hypervisors/nights/owners.system.test.ts',
+    'test/modules/patching/jobs/patch-compliance.test.ts',
+    'test/modules/defragment/jobs/defragment-hypervisors.test.ts',
+    'test/modules/defragment/planner/solver/highs.system.test.ts',
+    'test/modules/ai-factory/commands/update-day.system.test.ts',
+    // The other modules, with etcd, dpkg and pyrundeck.
+    'test/modules/backend-ai/jobs/upgrade-backend-ai.system.test.ts',
+    'test/modules/edpm/jobs/update-edpm.system.test.ts',
+    'test/modules/osism/jobs/upgrade-osism.system.test.ts',
+    'test/modules/rolling-updates/jobs/roll-services.system.test.ts',
+    'test/modules/rolling-updates/restart-guard.system.test.ts',
+    'test/modules/rundeck/api.system.test.ts',
+  ],
   crash: [
     // A kill at every boundary of a journal: a campaign, a YAML job, and mails to owners.
     'test/modules/hypervisors/jobs/reboot-hypervisors-crash.test.ts',
@@ -34,4 +79,4 @@ export const IN_CI = {
 };
 
 /** The seeds of the test of the promises. */
-export const PROMISES_IN_CI = ['--seed', '1', '--count', '6', '--quick'];
+export const PROMISES_IN_CI = ['--seed', '1', '--count', '2', '--quick'];

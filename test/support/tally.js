@@ -3,7 +3,7 @@
 /**
  * @typedef {{ readonly name: string, readonly error: string }} Failure
  * @typedef {{ readonly passed: number, readonly failed: number, readonly skipped: number, readonly failures?: readonly Failure[] }} Tally
- * @typedef {{ readonly status: string, readonly fullName: string, readonly failureMessages?: readonly string[] }} TestResult
+ * @typedef {{ readonly status: string, readonly fullName: string, readonly tags?: readonly string[], readonly failureMessages?: readonly string[] }} TestResult
  * @typedef {{ readonly name?: string, readonly status?: string, readonly message?: string, readonly assertionResults?: readonly TestResult[] }} FileResult
  * @typedef {{ readonly testResults?: readonly FileResult[] }} Report
  */

@@ -1,4 +1,5 @@
 /** The announcement source contract for web archives and feeds, which are refetched only when changed. */
+// @module-tag slow
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';

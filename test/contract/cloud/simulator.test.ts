@@ -1,4 +1,5 @@
 /** Runs the cloud contract against the simulator. */
+// @module-tag slow
 
 import { vi } from 'vitest';
 import { networkAgents } from '../../../src/simulation/cloud/api/network-agents.ts';

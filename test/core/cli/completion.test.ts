@@ -1,4 +1,5 @@
 /** Shell completion: the words offered for a partly typed command line. */
+// @module-tag slow
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { openSite, type Site } from '../../support/nightshift.ts';
 

@@ -1,4 +1,5 @@
 /** Schedules and later runs on the command line. */
+// @module-tag slow
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';

@@ -1,4 +1,5 @@
 /** YAML jobs are listed, validated and run from the command line like any other job. */
+// @module-tag slow
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';

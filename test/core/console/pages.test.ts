@@ -1,4 +1,5 @@
 /** The console's pages and forms over HTTP: working links, escaped names, starting jobs and answering. */
+// @module-tag slow
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
 import { PermanentError } from '../../../src/common/errors.ts';

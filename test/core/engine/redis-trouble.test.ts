@@ -1,4 +1,5 @@
 /** Data loss and unsafe settings in a real Redis are noticed, and a private Redis restarts after a kill. */
+// @module-tag slow
 import { execSync, spawn } from 'node:child_process';
 import { appendFileSync, cpSync, globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -151,7 +152,9 @@ describe('a Redis that has lost data', () => {
     redis.disconnect();
   });
 
-  it('trusts an accepted Redis although it refuses a request that was sent during the acceptance', async () => {
+  it('trusts an accepted Redis although it refuses a request that was sent during the acceptance', {
+    tags: 'quick',
+  }, async () => {
     const redis = testBed.redis.connect();
     onTestFinished(() => redis.disconnect());
     const trust = new RedisTrust(join(testBed.stateDir, 'mark.json'), '{nightshift}:meta');
@@ -167,7 +170,9 @@ describe('a Redis that has lost data', () => {
     expect(trust.doubt).toBeUndefined();
   });
 
-  it('refuses to accept a data loss that was already accepted on another machine, and leaves newer runs alone', async () => {
+  it('refuses to accept a data loss that was already accepted on another machine, and leaves newer runs alone', {
+    tags: 'quick',
+  }, async () => {
     const redis = testBed.redis.connect();
     onTestFinished(() => redis.disconnect());
     const here = await machine('here');

@@ -1,4 +1,5 @@
 /** What operators hear from a daemon's watch over its health, and see in `status`. Real Redis and SMTP, simulated time. */
+// @module-tag slow
 import type { SMTPServerOptions } from 'smtp-server';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/common/time/duration.ts';
@@ -143,7 +144,9 @@ it('stops blaming the relay for everything once it has accepted the alarm', asyn
   expect(await site.needs()).toEqual(['2 messages are stuck in the outbox']);
 });
 
-it('raises one alarm if the daemon keeps failing to start, and the daemon that starts gives the all-clear', async () => {
+it('raises one alarm if the daemon keeps failing to start, and the daemon that starts gives the all-clear', {
+  tags: 'quick',
+}, async () => {
   const site = await open();
 
   for (let start = 0; start < 8; start += 1) {

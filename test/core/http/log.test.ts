@@ -1,4 +1,5 @@
 /** Run logs over HTTP, whole, in ranges or followed live, with no byte lost or repeated after a disconnect. */
+// @module-tag slow
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -1,4 +1,5 @@
 /** A daemon that cannot do its work stops, and says so in `/readyz` and `status`. */
+// @module-tag slow
 
 import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

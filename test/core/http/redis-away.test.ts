@@ -1,4 +1,5 @@
 /** The API and console while a real Redis is down, and after it returns with or without its data. */
+// @module-tag slow
 
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { LIMITS } from '../../../src/core/http/limits.ts';

@@ -1,4 +1,5 @@
 /** Remote commands outlast daemons and connections, and are never silently repeated. */
+// @module-tag slow
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 /** A YAML job's command outlives its daemon, is never started twice, and is killed on cancel. */
+// @module-tag slow
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -296,14 +297,18 @@ describe('a command that its host could not record, although the host can record
   it.each([
     ['once', ''],
     ['verify', '    verify: { ssh: ["false"] }\n'],
-  ])('is not repeated after its daemon has died, and an operator is asked: %s', async (effect, more) => {
-    const place = `unrecorded-${effect}`;
-    const text = jobOf(MAKES_ROOM, place, `    effect: ${effect}\n${more}`);
-    const { ended } = await takenOver(place, text, { clients: obstructedHost(place) });
+  ])(
+    'is not repeated after its daemon has died, and an operator is asked: %s',
+    { tags: 'quick' },
+    async (effect, more) => {
+      const place = `unrecorded-${effect}`;
+      const text = jobOf(MAKES_ROOM, place, `    effect: ${effect}\n${more}`);
+      const { ended } = await takenOver(place, text, { clients: obstructedHost(place) });
 
-    expect((await ended).state).toBe('needs-decision');
-    expect(world.lines(`${place}.begun`)).toEqual(['x']);
-  });
+      expect((await ended).state).toBe('needs-decision');
+      expect(world.lines(`${place}.begun`)).toEqual(['x']);
+    },
+  );
 
   it('is run again when the operator decides that it had no effect', async () => {
     const place = 'unrecorded-again';

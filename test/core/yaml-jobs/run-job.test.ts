@@ -1,4 +1,5 @@
 /** Execution of YAML jobs: dry runs, skipped targets, waits, child jobs and HTTP steps. */
+// @module-tag slow
 
 import { once } from 'node:events';
 import { createServer } from 'node:http';

@@ -1,4 +1,5 @@
 /** A job's regular expression can delay or fail only its own step. */
+// @module-tag slow
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { beforeEach, expect, it } from 'vitest';
 import { z } from 'zod';

@@ -1,4 +1,5 @@
 /** Stopping the commands of a run. The platform test `run-endings` has the whole table, for each effect and login. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

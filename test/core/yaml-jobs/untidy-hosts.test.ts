@@ -1,4 +1,5 @@
 /** A command runs once and keeps its output, whatever its host prints and whether or not it can keep a record. */
+// @module-tag slow
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { CallError } from '../../../src/common/errors.ts';
@@ -68,6 +69,7 @@ describe('a host whose answer leaves the outcome open', () => {
 
   it.each(['Welcome\n', 'nightshift is welcome\n', 'The shell: unable to comply\n'])(
     'asks an operator instead of running the command again after the answer %j',
+    { tags: 'quick' },
     async (text) => {
       const host = answering((result) => ({ ...result, stdout: text + result.stdout }));
 
@@ -75,7 +77,9 @@ describe('a host whose answer leaves the outcome open', () => {
     },
   );
 
-  it('does not run the command directly if the host has lost its disk since an unanswered request', async () => {
+  it('does not run the command directly if the host has lost its disk since an unanswered request', {
+    tags: 'quick',
+  }, async () => {
     const host = answering((_, nth) => {
       if (nth === 1) throw new CallError('the connection was lost', { retryable: true, sent: true });
       return { exit: 0, stdout: 'nightshift unable the folder cannot be written\n', stderr: '' };

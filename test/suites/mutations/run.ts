@@ -23,6 +23,7 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../../src/common/errors.ts';
+import { ONLY_QUICK } from '../../support/quick-tests.js';
 import { COMMANDS } from './lists/commands.ts';
 import { CPU_GUARDS } from './lists/cpus.ts';
 import { DRAINS } from './lists/drains.ts';
@@ -178,7 +179,9 @@ function runTests(folder: string, tests: readonly string[]): TestResult {
   const options = [
     '--project=nightshift',
     // A guard that acts across whole nights names a system test.
-    ...(tests.length > 0 ? ['--project=system'] : []),
+    tests.length > 0 ? '--project=system' : '--project=quick',
+    // In a slow file, only a test that `npm test` runs may catch a mutant.
+    ONLY_QUICK,
     '--bail=1',
     '--reporter=json',
     `--outputFile=${report}`,

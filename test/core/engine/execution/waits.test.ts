@@ -1,4 +1,5 @@
 /** Waiting runs hold no worker and miss no wake-up, whether they wait for time, approval, a child or a lease. */
+// @module-tag slow
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Engine } from '../../../../src/core/engine/engine.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';

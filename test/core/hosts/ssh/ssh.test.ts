@@ -1,4 +1,5 @@
 /** The SSH client against a real sshd: quoting, host keys, and whether a failed command may have run. */
+// @module-tag slow
 import { execFile, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
@@ -58,7 +59,9 @@ describe('running a command over SSH', () => {
     expect(result).toEqual({ exit: 137, stdout: '', stderr: '' });
   });
 
-  it('keeps the text of .bashrc out of the output of a command that starts bash', async () => {
+  it('keeps the text of .bashrc out of the output of a command that starts bash', {
+    tags: 'quick',
+  }, async () => {
     const result = await connected().host('hv01').run(['bash', '-c', 'echo out'], { timeoutMs: 60_000 });
 
     expect(result).toEqual({ exit: 0, stdout: 'out\n', stderr: '' });
@@ -152,7 +155,9 @@ describe('a host that prints text of its own', () => {
     await expect(failed).rejects.toThrow('Your password has expired');
   });
 
-  it('reports an unknown outcome if the host diverts the output of the command', async () => {
+  it('reports an unknown outcome if the host diverts the output of the command', {
+    tags: 'quick',
+  }, async () => {
     const config = ['ForceCommand sh -c "$SSH_ORIGINAL_COMMAND" >/dev/null 2>&1'];
 
     await expect(runOn({ config }, 'exit 1')).rejects.toMatchObject({ retryable: true, sent: true });
@@ -318,17 +323,21 @@ describe('an SSH command that is never sent', () => {
       { retryable: false, sent: false, message: expect.stringContaining('refused to run `true`') },
     ],
     ['hangs up', { retryable: true, sent: true }],
-  ])('knows whether a command may have run if the host, instead of confirming it, %s', async (how, error) => {
-    const port = await serveSessions((session, client) =>
-      session.on('exec', (_, refuse) => (how === 'refuses it' ? refuse() : client.end())),
-    );
+  ])(
+    'knows whether a command may have run if the host, instead of confirming it, %s',
+    { tags: 'quick' },
+    async (how, error) => {
+      const port = await serveSessions((session, client) =>
+        session.on('exec', (_, refuse) => (how === 'refuses it' ? refuse() : client.end())),
+      );
 
-    const failed = connected({ port, knownHosts: [sshd.knownHosts(`127.0.0.1 ${sshd.hostKey}`)] })
-      .host('hv01')
-      .run(['true'], { timeoutMs: 60_000 });
+      const failed = connected({ port, knownHosts: [sshd.knownHosts(`127.0.0.1 ${sshd.hostKey}`)] })
+        .host('hv01')
+        .run(['true'], { timeoutMs: 60_000 });
 
-    await expect(failed).rejects.toMatchObject(error);
-  });
+      await expect(failed).rejects.toMatchObject(error);
+    },
+  );
 
   it('reports a permanent error if the host name does not resolve', async () => {
     const failed = connected({ addresses: {} }).host('hv01.invalid').run(['true'], { timeoutMs: 60_000 });
@@ -431,7 +440,9 @@ describe('one login for several commands', () => {
     expect(used).toEqual(Array(4).fill(expect.stringMatching(/^127/)));
   });
 
-  it('logs in again after a command whose connection was lost, and does not repeat that command', async () => {
+  it('logs in again after a command whose connection was lost, and does not repeat that command', {
+    tags: 'quick',
+  }, async () => {
     const server = await ownServer();
     const hosts = connected({}, server);
     const onLine = vi.fn(() => server.signalSessions('SIGKILL'));
@@ -465,7 +476,9 @@ describe('one login for several commands', () => {
     });
   });
 
-  it('does not send a command that was aborted while the connection was idle', async () => {
+  it('does not send a command that was aborted while the connection was idle', {
+    tags: 'quick',
+  }, async () => {
     const hosts = connected();
 
     await withOneLogin(async () => {

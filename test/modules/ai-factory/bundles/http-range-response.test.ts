@@ -1,4 +1,5 @@
 /** Interpretation of Retry-After headers and of responses to range requests. */
+// @module-tag slow
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseRetryAfter } from '../../../../src/core/http-client/retry-after.ts';

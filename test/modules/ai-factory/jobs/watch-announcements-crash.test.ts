@@ -1,4 +1,5 @@
 /** watch-announcements downloads each bundle and sends each mail once, no matter when the daemon crashes. */
+// @module-tag slow
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { isOver } from '../../../../src/core/engine/runs/runs.ts';
@@ -92,6 +93,18 @@ async function watch(place: string, boundary?: number) {
     },
   };
 }
+
+it('downloads and announces a bundle once if the daemon crashes after the download', {
+  tags: 'quick',
+}, async () => {
+  const whole = await watch('undisturbed');
+  const boundary = whole.boundaries.indexOf('before finish-step fetch AI Factory 2.4.0');
+
+  const { end } = await watch('crashed', boundary);
+
+  expect(boundary).toBeGreaterThan(0);
+  expect(end).toEqual(whole.end);
+});
 
 it('watch-announcements has the same result no matter at which point the daemon crashes', async () => {
   const whole = await watch('whole');

@@ -1,4 +1,5 @@
 /** Defragmentation has the same result wherever its process dies, between steps or within one. */
+// @module-tag slow
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { isOver } from '../../../../src/core/engine/runs/runs.ts';
@@ -152,14 +153,20 @@ it('a defragmentation has the same result if its daemon crashes at any point in 
   expect(whole.end.mails).toMatch(/^\["\[nightshift\] Defragmentation: 1 hypervisor emptied,[^"]*"\]$/);
 });
 
-it.each(['cordon hv1', 'migrate a to hv3', 'migrate b to hv3', 'uncordon hv2', 'uncordon hv1'])(
-  'a defragmentation has the same result if its daemon crashes during "%s"',
-  async (call) => {
-    const whole = await night({ place: `beside ${call}` });
-
-    const { violations, end } = await night({ place: `amid ${call}`, call });
-
-    expect(end).toEqual(whole.end);
-    expect(violations).toEqual([]);
-  },
+it('a defragmentation has the same result if its daemon crashes during a migration', { tags: 'quick' }, () =>
+  expectSameEnd('migrate a to hv3'),
 );
+
+it.each(['cordon hv1', 'migrate b to hv3', 'uncordon hv2', 'uncordon hv1'])(
+  'a defragmentation has the same result if its daemon crashes during "%s"',
+  expectSameEnd,
+);
+
+async function expectSameEnd(call: string) {
+  const whole = await night({ place: `beside ${call}` });
+
+  const { violations, end } = await night({ place: `amid ${call}`, call });
+
+  expect(end).toEqual(whole.end);
+  expect(violations).toEqual([]);
+}

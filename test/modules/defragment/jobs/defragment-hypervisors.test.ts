@@ -1,4 +1,5 @@
 /** The defragmentation job on a fake cloud empties and reserves hypervisors, and yields to operators. */
+// @module-tag slow
 
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Clients } from '../../../../src/context.ts';
@@ -99,7 +100,7 @@ describe('defragment-hypervisors', () => {
   it.for<[string, string[], string]>([
     ['leaves a paused server, which can move only once', [], 'hv2'],
     ['moves a paused server at a site that vouches for its QEMU', ['paused since its last migration'], 'hv1'],
-  ])('%s', async ([, movable, emptied]) => {
+  ])('%s', { tags: 'quick' }, async ([, movable, emptied]) => {
     cloud = new FakeCloud(
       [hypervisor('hv1'), hypervisor('hv2')],
       [server('a', 'hv1', { status: 'PAUSED' }), server('b', 'hv2'), server('c', 'hv2')],

@@ -1,4 +1,5 @@
 /** Draining a hypervisor if guests cannot simply be live-migrated. */
+// @module-tag slow
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { hypervisor, server, size } from '../../../support/builders.ts';
@@ -540,7 +541,7 @@ describe.each([
       ['hv3', 'hv4', 'hv5'],
       ['hv3', 'hv4', 'hv5', undefined],
     ],
-  ])('%s', async (_, refusing, targets) => {
+  ])('%s', { tags: 'quick' }, async (_, refusing, targets) => {
     expect(await drainWithRefusalsBy(refusing)).toEqual({
       outcome: expect.stringMatching(/^done: /),
       targets,

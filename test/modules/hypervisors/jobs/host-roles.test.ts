@@ -1,4 +1,5 @@
 /** Hypervisors that also run Ceph, routers or control services, through the real jobs. */
+// @module-tag slow
 
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import drainHypervisor from '../../../../jobs/drain-hypervisor.ts';
@@ -183,7 +184,7 @@ describe('hypervisors with Ceph OSDs', () => {
     expect([...ceph.noout, ...site.handback.keys()]).toEqual([]);
   });
 
-  it('keeps a Ceph noout flag that somebody else has set', async () => {
+  it('keeps a Ceph noout flag that somebody else has set', { tags: 'quick' }, async () => {
     const ceph = site.addCeph();
     ceph.noout.add('hv1');
 
@@ -305,7 +306,7 @@ describe('hypervisors with Ceph OSDs', () => {
       ['does not rely on an unrelated command', 'downtime', [], NO_KEY, BLOCKED],
       ['does not rely on a noout command if hostRoles.ceph is set', 'noout', ['ceph1'], NO_KEY, BLOCKED],
       ['does not rely on a noout command if Ceph times out', 'noout', [], NO_QUORUM, BLOCKED],
-    ])('%s', async (_, name, on, stderr, outcome) => {
+    ])('%s', { tags: 'quick' }, async (_, name, on, stderr, outcome) => {
       site.settings = { ceph: { on } };
       site.machines.set('admin', new FakeSite());
       site.machines.set('hv1', {
@@ -345,7 +346,7 @@ describe('hypervisors that Masakari monitors', () => {
     expect(said(await campaign())).toBe('held: Masakari is handling a failure of hv3 in segment compute');
   });
 
-  it('blocks the reboot while Masakari is not responding', async () => {
+  it('blocks the reboot while Masakari is not responding', { tags: 'quick' }, async () => {
     site.cloud.failoverHosts = () => Promise.reject(new Error('connection refused'));
 
     expect(said(await campaign())).toBe(

@@ -1,4 +1,5 @@
 /** The last resort in whole campaigns: the notice, and the safeguards at the moment of acting. */
+// @module-tag slow
 
 import { expect, it, onTestFinished } from 'vitest';
 import type { Json } from '../../../../src/core/engine/job.ts';
@@ -114,13 +115,17 @@ it("sends the notice to the project's contact after the relay has refused the ow
 it.each([
   ['large', 'check hv1 before stopping servers'],
   ['gpu', 'stop gpu off hv1, look 2'],
-])('stops no server if %s gets another owner just before the step "%s"', async (id, step) => {
-  const { campaign, cloud, before } = await openSite();
-  await campaign(ANNOUNCING);
-  before.set(step, () => Object.assign(cloud.servers.get(id)!, { userId: 'bob' }));
-  await campaign(RESTARTING);
-  expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1']);
-});
+])(
+  'stops no server if %s gets another owner just before the step "%s"',
+  { tags: 'quick' },
+  async (id, step) => {
+    const { campaign, cloud, before } = await openSite();
+    await campaign(ANNOUNCING);
+    before.set(step, () => Object.assign(cloud.servers.get(id)!, { userId: 'bob' }));
+    await campaign(RESTARTING);
+    expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1']);
+  },
+);
 
 it('tells the owner if a failed reboot leaves the servers down', async () => {
   const { campaign, cloud, notices } = await openSite();

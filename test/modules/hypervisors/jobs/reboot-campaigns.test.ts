@@ -1,4 +1,5 @@
 /** Parallel drains, stop requests and deadlines, through the real engine in virtual time. */
+// @module-tag slow
 import { describe, expect, it } from 'vitest';
 import { STOP_REQUESTS } from '../../../../src/modules/hypervisors/tables/stop-requests.ts';
 import { seededCampaign } from '../../../support/campaigns/engine-campaign.ts';

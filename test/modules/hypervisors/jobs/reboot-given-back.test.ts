@@ -1,4 +1,5 @@
 /** A hypervisor that was returned to service without a reboot is planned last on later nights. */
+// @module-tag slow
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { PermanentError } from '../../../../src/common/errors.ts';
 import type { Clients } from '../../../../src/context.ts';

@@ -1,4 +1,5 @@
 /** A reboot campaign gives the same result after a crash at any step, and never reboots a host with a running guest. */
+// @module-tag slow
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { isOver } from '../../../../src/core/engine/runs/runs.ts';
@@ -169,9 +170,14 @@ it('a reboot campaign has the same result if the daemon crashes at any step', as
   ]);
 });
 
+it(
+  'a reboot campaign ends like an uninterrupted run if the daemon crashes during a migration',
+  { tags: 'quick' },
+  () => expectSameEnd('migrate a'),
+);
+
 it.each([
   'cordon hv1',
-  'migrate a',
   'migrate cold cold',
   'confirm cold',
   'stop stop',
@@ -180,15 +186,17 @@ it.each([
   'uncordon hv1',
 ])(
   'a reboot campaign ends like an uninterrupted run if the daemon crashes in the middle of the step "%s"',
-  async (call) => {
-    const whole = await night({ place: `beside ${call}`, wishes: true });
-
-    const { violations, end } = await night({ place: `amid ${call}`, call, wishes: true });
-
-    expect(end).toEqual(whole.end);
-    expect(violations).toEqual([]);
-  },
+  expectSameEnd,
 );
+
+async function expectSameEnd(call: string) {
+  const whole = await night({ place: `beside ${call}`, wishes: true });
+
+  const { violations, end } = await night({ place: `amid ${call}`, call, wishes: true });
+
+  expect(end).toEqual(whole.end);
+  expect(violations).toEqual([]);
+}
 
 it('tries only one other target if a migration failed while no daemon was running', async () => {
   const { end } = await night({ place: 'unwatched', call: 'migrate a', meanwhile: rollBackMigration });

@@ -1,4 +1,5 @@
 /** A reboot campaign on a fake cloud: drain, reboot, verify and enable, and what each failure leaves behind. */
+// @module-tag slow
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Clients } from '../../../../src/context.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
@@ -353,7 +354,9 @@ describe('reboot-hypervisors', () => {
       expect(cloud.calls).toEqual(['cordon hv2', 'reboot hv2', 'uncordon hv2']);
     });
 
-    it('returns the hypervisor to service if libvirt stops listing its guests, and moves no server', async () => {
+    it('returns the hypervisor to service if libvirt stops listing its guests, and moves no server', {
+      tags: 'quick',
+    }, async () => {
       cloud.onCall = (call) => {
         if (call === 'cordon hv1') hostOf('hv1').fault = 'has a libvirt that fails';
       };

@@ -1,4 +1,5 @@
 /** Notices to owners before their servers are stopped, and their consent. */
+// @module-tag slow
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { DAY_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Clients } from '../../../../src/context.ts';
@@ -381,7 +382,9 @@ describe('servers that prefer a stop or a cold migration', () => {
     cloud.add(server('web', 'hv1', { metadata: { 'nightshift:drain': 'cold' } }));
   });
 
-  it('sends a postponed notice in a later campaign, and disturbs no server before that', async () => {
+  it('sends a postponed notice in a later campaign, and disturbs no server before that', {
+    tags: 'quick',
+  }, async () => {
     const options = { allow, owners: { noticeHours: 1e-9 } };
     const lastMail = { table: 'owner-mails', key: 'alice@alpha.example' };
     const value = { at: new Date().toISOString(), run: 'another' };

@@ -1,4 +1,5 @@
 /** Campaigns on a full cloud: they use the room that their own reboots make, and move other servers where they may. */
+// @module-tag slow
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { RunRecord } from '../../../../src/core/engine/runs/runs.ts';
 import { needsReboot, server, size } from '../../../support/builders.ts';

@@ -1,4 +1,5 @@
 /** Campaigns that install updates and meet required fixes, on the simulated cloud. */
+// @module-tag slow
 import { describe, expect, it } from 'vitest';
 import { rebootStory } from '../../../../src/modules/hypervisors/reboot/reboot-story.ts';
 import {
@@ -42,7 +43,9 @@ describe('a driver that is built apart from the kernel', () => {
     };
   }
 
-  it('blocks its hosts before their drain if it was built by hand, as the dry run says', async () => {
+  it('blocks its hosts before their drain if it was built by hand, as the dry run says', {
+    tags: 'quick',
+  }, async () => {
     await using site = await openGpuSite(false);
 
     const { report } = await site.dryRun();
@@ -66,7 +69,9 @@ describe('a driver that is built apart from the kernel', () => {
     expect(site.hosts.map(({ boots }) => boots)).toEqual([1, 1, 1]);
   });
 
-  it('holds back only the hosts that use it if an update misses it, until the first is repaired', async () => {
+  it('holds back only the hosts that use it if an update misses it, until the first is repaired', {
+    tags: 'quick',
+  }, async () => {
     await using site = await openGpuSite(true);
 
     const { state, report } = await site.campaign();
@@ -91,7 +96,9 @@ describe('a driver that is built apart from the kernel', () => {
 });
 
 describe('pending updates', () => {
-  it('expects the new kernel in the check between its installation and the shutdowns', async () => {
+  it('expects the new kernel in the check between its installation and the shutdowns', {
+    tags: 'quick',
+  }, async () => {
     await using site = await openFixSite({ ...ONE, servers: 1 }, { ...INSTALL, allow: { stop: true } });
     for (const { metadata } of Object.values(site.world.state.servers)) metadata['nightshift:drain'] = 'stop';
     site.change(OFFERED);

@@ -1,4 +1,5 @@
 /** Every way of moving a server or rebooting a hypervisor, against every kind of restriction that a site can configure. */
+// @module-tag slow
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import drainHypervisor from '../../../../jobs/drain-hypervisor.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
@@ -158,6 +159,7 @@ describe.each(ENTRY_POINTS)('$title', (entry) => {
 
   it.each(RESTRICTIONS.filter(({ forbids }) => entry.acts.includes(forbids)))(
     'respects $title',
+    { tags: 'quick' },
     async ({ forbids, rules }) => {
       expect((await play(entry, rules))[forbids]).toBe(false);
     },
@@ -186,7 +188,7 @@ describe.each(WITH_OWN_OPTIONS)('$title', (entry) => {
     expect(moves).toBe(true);
   });
 
-  it('does not inherit the permission to move locked servers', async () => {
+  it('does not inherit the permission to move locked servers', { tags: 'quick' }, async () => {
     const { moves, cloud } = await play(entry, { allow: { locked: true } }, ({ servers }) => {
       servers.get('batch-1')!.locked = true;
     });

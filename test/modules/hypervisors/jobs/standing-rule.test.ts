@@ -1,4 +1,5 @@
 /** A site that states only `patchWithin`: its deadlines, mails, advice and evidence. */
+// @module-tag slow
 import { expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { explainSubject } from '../../../../src/core/actions/explain.ts';
@@ -139,6 +140,7 @@ it.each([
   [{}, false],
 ])(
   'plans a restart only if the reboot brings the update that is due (%j: %s)',
+  { tags: 'quick' },
   async (install, isPlanned) => {
     const options = { ...install, owners: { otherwise: 'restart' } };
     const fleet = smallFleet({ hypervisors: 0, gpus: [1] });

@@ -1,4 +1,5 @@
 /** Updates that harm servers, in virtual time. */
+// @module-tag slow
 import { expect, it } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
@@ -13,6 +14,7 @@ it.for([
   ['guest stays paused', {}],
 ] as const)(
   'stops at the first server if every %s on the new kernel, with the options %j',
+  { tags: 'quick' },
   async ([what, options]) => {
     const site = await openHarmSite({ faults: [{ what, seconds: 44 }] });
 
@@ -39,24 +41,30 @@ it.for([
 );
 
 // With three hypervisors, a target with the old kernel is left, so only the loss itself can stop the drain.
-it.for([2, 3])('starts no migration among %i hosts once a later guest has died', async (hosts) => {
-  const site = await openHarmSite({
-    hosts,
-    serversPerHost: 5,
-    faults: [
-      { what: 'guest dies', when: { nth: 2 } },
-      { what: 'slow', seconds: 30 },
-    ],
-  });
+it.for([2, 3])(
+  'starts no migration among %i hosts once a later guest has died',
+  { tags: 'quick' },
+  async (hosts) => {
+    const site = await openHarmSite({
+      hosts,
+      serversPerHost: 5,
+      faults: [
+        { what: 'guest dies', when: { nth: 2 } },
+        { what: 'slow', seconds: 30 },
+      ],
+    });
 
-  await site.campaign();
+    await site.campaign();
 
-  const shownAt = site.events('guest died')[0]!.at + 15_000;
-  expect(site.events('migration asked').at(-1)!.at).toBeLessThan(shownAt + 60_000);
-  expect(await site.openBreakers()).toEqual(BOTH_BREAKERS);
-});
+    const shownAt = site.events('guest died')[0]!.at + 15_000;
+    expect(site.events('migration asked').at(-1)!.at).toBeLessThan(shownAt + 60_000);
+    expect(await site.openBreakers()).toEqual(BOTH_BREAKERS);
+  },
+);
 
-it('does not reboot a drained host if another has booted by itself since the drain began', async () => {
+it('does not reboot a drained host if another has booted by itself since the drain began', {
+  tags: 'quick',
+}, async () => {
   const site = await openHarmSite({ serversPerHost: 1, faults: [{ what: 'slow', seconds: 120 }] });
   site.world.state.resumesGuests = true;
   site.world.state.faults.kernels = { [NEW_KERNEL]: { what: 'host reboots', seconds: 20 } };
@@ -107,7 +115,7 @@ it.for([
   ['defragment-hypervisors', {}],
   ['drain-hypervisor', { hypervisor: 'hv1', reason: 'disk swap', until: '1h' }],
   ['reboot-hypervisor', { hypervisor: 'hv1' }],
-] as const)('notices in %s that the last server has died', async ([job, options]) => {
+] as const)('notices in %s that the last server has died', { tags: 'quick' }, async ([job, options]) => {
   const site = await openHarmSite({ serversPerHost: 1, faults: [{ what: 'guest dies', seconds: 40 }] });
   for (const hypervisor of Object.values(site.world.state.hypervisors)) hypervisor.boots = 1;
 
@@ -177,7 +185,7 @@ it('brings a corrected kernel to a cloud whose hypervisors all have guests and r
 it.for([
   ['ends the drain of a campaign', 'reboot-hypervisors', { hosts: ['hv1'] }, 1],
   ['finishes the drain that a person has asked for', 'reboot-hypervisor', { hypervisor: 'hv1' }, 3],
-] as const)('%s if its kernel is stopped meanwhile', async ([, job, options, moves]) => {
+] as const)('%s if its kernel is stopped meanwhile', { tags: 'quick' }, async ([, job, options, moves]) => {
   const site = await openHarmSite({ hosts: 3, serversPerHost: 3 });
   const value = { state: 'open', since: 0, why: 'hv9 failed during its update to this kernel' } as const;
   let opened: Promise<void> | undefined;
@@ -230,13 +238,17 @@ it('closes the breaker of a kernel that a newer one has replaced', async () => {
 it.for([
   ['reboot-hypervisor', { hypervisor: 'hv1' }],
   ['defragment-hypervisors', { wanted: 'max' }],
-] as const)('stops %s when an outage of Neutron has put a server into ERROR', async ([job, options]) => {
-  const site = await openHarmSite({ hosts: 4, faults: [{ what: 'Neutron down' }] });
+] as const)(
+  'stops %s when an outage of Neutron has put a server into ERROR',
+  { tags: 'quick' },
+  async ([job, options]) => {
+    const site = await openHarmSite({ hosts: 4, faults: [{ what: 'Neutron down' }] });
 
-  const run = await site.play(job, options);
+    const run = await site.play(job, options);
 
-  expect(run.state).toBe('failed');
-  expect(JSON.stringify(run.notes)).toContain('Neutron seems to be down');
-  const sources = site.events('migration asked').map(({ from }) => from);
-  expect(sources).toEqual([...new Set(sources)]);
-});
+    expect(run.state).toBe('failed');
+    expect(JSON.stringify(run.notes)).toContain('Neutron seems to be down');
+    const sources = site.events('migration asked').map(({ from }) => from);
+    expect(sources).toEqual([...new Set(sources)]);
+  },
+);

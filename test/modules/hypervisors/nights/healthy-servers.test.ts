@@ -1,4 +1,5 @@
 /** Servers that can be migrated are migrated, and to a suitable target. In virtual time. */
+// @module-tag slow
 
 import { expect, it } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
@@ -84,6 +85,7 @@ it.for([
   [['Cinder down'], ['live-migration']],
 ] as const)(
   'tries a live migration before it interrupts a stubborn server, with the faults %j',
+  { tags: 'quick' },
   async ([faults, kinds]) => {
     const site = await openHarmSite({ hosts: 2, serversPerHost: 1, faults: [{ what: 'fail' }] });
     const options = { hosts: ['hv1'], allow: { cold: true }, owners: { noticeHours: 20 } };
@@ -106,7 +108,9 @@ it.for([
   },
 );
 
-it('makes a last try only once the other servers have left, so that it takes none of their room', async () => {
+it('makes a last try only once the other servers have left, so that it takes none of their room', {
+  tags: 'quick',
+}, async () => {
   const site = await openHarmSite({ hosts: 2, serversPerHost: 2 });
   const [stubborn, other] = ['web-hv1-0', 'web-hv1-1'];
   const value = { from: 'hv1', firstAt: site.world.now - DAY_MS, at: site.world.now, targets: ['hv2'] };

@@ -1,4 +1,5 @@
 /** The notice before a server with the drain policy `stop` is shut down, over two rounds of reboots. */
+// @module-tag slow
 
 import { expect, it, onTestFinished } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
@@ -29,7 +30,7 @@ it.each([1, 2])('reboots in the night in which the notice period ends, with %i a
   expect(stop?.at).toBeGreaterThan(Date.parse('2027-01-12T23:00Z'));
 });
 
-it('needs a new notice for a second restart', async () => {
+it('needs a new notice for a second restart', { tags: 'quick' }, async () => {
   const site = await openSite(20);
   await site.passDays(2);
   const host = site.world.named('hv1');

@@ -1,4 +1,5 @@
 /** Resets of hung hypervisors, and servers that are lost while they migrate, in virtual time. */
+// @module-tag slow
 import { describe, expect, it } from 'vitest';
 import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
 import type { Host } from '../../../../src/core/hosts/host.ts';
@@ -200,7 +201,7 @@ describe('the monitoring of a server during its migration', () => {
     return { ...scene, run, text: [run.report?.headline, ...(run.report?.lines ?? [])].join('\n') };
   }
 
-  it('stops the campaign if a server no longer responds after its migration', async () => {
+  it('stops the campaign if a server no longer responds after its migration', { tags: 'quick' }, async () => {
     const { text, world, control, run, all } = await campaign((_, hasMoved) => Number(hasMoved));
 
     expect(text).toMatch(/no longer responds at 192\.0\.2\.\d after its migration to hv02/);

@@ -1,4 +1,5 @@
 /** Where the servers of real drains go, on the simulated cloud. */
+// @module-tag slow
 
 import { expect, it } from 'vitest';
 import { purgeServer } from '../../../../src/simulation/cloud/servers.ts';

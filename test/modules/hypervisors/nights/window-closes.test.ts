@@ -1,4 +1,5 @@
 /** What a run does when a freeze or a slow migration outlasts the maintenance window. */
+// @module-tag slow
 import { afterEach, describe, expect, it } from 'vitest';
 import defragment from '../../../../jobs/defragment-hypervisors.ts';
 import returnReserved from '../../../../jobs/return-reserved.ts';
@@ -140,7 +141,9 @@ describe('a hypervisor that is still disabled when the window closes', () => {
   });
 });
 
-it('a failed hypervisor is not reported as overdue to the operator who resumes it the next day', async () => {
+it('a failed hypervisor is not reported as overdue to the operator who resumes it the next day', {
+  tags: 'quick',
+}, async () => {
   const options = { hypervisor: 'hv01', pollMs: 60_000 };
   const { id, world, passUntil, overdueMails } = await start('reboot-hypervisor', options, {
     rules: [{ what: 'never back' }],

@@ -1,4 +1,5 @@
 /** An OSISM upgrade on a fake manager starts only when it may, stops at a failure, and resumes there. */
+// @module-tag slow
 
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
 import type { Clients } from '../../../../src/context.ts';
@@ -62,7 +63,9 @@ it('the dry run of an OSISM upgrade lists the commands, their effects and the ma
   expect(manager.told).toEqual([]);
 });
 
-it('if the images on the nodes cannot be read, the dry run warns, and a real run neither announces nor starts anything', async () => {
+it('if the images on the nodes cannot be read, the dry run warns, and a real run neither announces nor starts anything', {
+  tags: 'quick',
+}, async () => {
   const host: Host = {
     run: (argv, options) => manager.host.run(argv.includes('osism-ansible') ? ['false'] : argv, options),
   };
@@ -154,7 +157,9 @@ it('an OSISM upgrade notifies customers, and starts no command during the notice
   expect(manager.told).toEqual([]);
 });
 
-it('an OSISM upgrade that leaves a server in ERROR fails, and succeeds when it is resumed after the repair', async () => {
+it('an OSISM upgrade that leaves a server in ERROR fails, and succeeds when it is resumed after the repair', {
+  tags: 'quick',
+}, async () => {
   const cloud = new FakeCloud([hypervisor('hv1')], [server('a', 'hv1')]);
   const engine = await engineOn(testBed, manager, {
     cloud,

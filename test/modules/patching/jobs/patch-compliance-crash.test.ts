@@ -1,4 +1,5 @@
 /** Each owner gets exactly one notice, wherever in the journal the process dies. */
+// @module-tag slow
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { isOver } from '../../../../src/core/engine/runs/runs.ts';
@@ -101,6 +102,18 @@ async function tell(place: string, boundary?: number) {
     },
   };
 }
+
+it('sends each notice once if the daemon crashes between two batches of them', {
+  tags: 'quick',
+}, async () => {
+  const whole = await tell('undisturbed');
+  const boundary = whole.boundaries.indexOf('before finish-step tell 2');
+
+  const { end } = await tell('crashed', boundary);
+
+  expect(boundary).toBeGreaterThan(0);
+  expect(end).toEqual(whole.end);
+});
 
 it('patch-compliance has the same result regardless of the step at which the daemon crashes', async () => {
   const whole = await tell('whole');

@@ -1,4 +1,5 @@
 /** Mails that owners and operators get, run by run, over several days. */
+// @module-tag slow
 
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Clients } from '../../../../src/context.ts';
@@ -77,7 +78,7 @@ describe('the report to operators', () => {
     expect(latestReport()).toMatch(/1 finding was opened.*alice@alpha.example wrote: "I have fixed it."/);
   });
 
-  it('is sent once if release 0.7.0 has held it back', async () => {
+  it('is sent once if release 0.7.0 has held it back', { tags: 'quick' }, async () => {
     await lookOn(0);
     const { control } = process.engine;
     const value = {
@@ -227,7 +228,7 @@ describe('a run of patch-compliance', () => {
     expect(reports()).toHaveLength(1);
   });
 
-  it('still reports findings as new after a manual dry run has seen them', async () => {
+  it('still reports findings as new after a manual dry run has seen them', { tags: 'quick' }, async () => {
     site.feed = [host('web', ['CVE-1'])];
     await look(process, { acting: false, trigger: { kind: 'cli', by: 'kim' } });
     expect(reports()).toEqual([]);
@@ -569,7 +570,9 @@ describe('recipients of notices', () => {
 describe('bounced mails', () => {
   const options = { stopAt: { mails: 1, bouncedPercent: 40 } };
 
-  it('sends no notice if the circuit breaker opens after the notices were decided', async () => {
+  it('sends no notice if the circuit breaker opens after the notices were decided', {
+    tags: 'quick',
+  }, async () => {
     site.feed = [host('web', ['CVE-1'])];
     const value = { state: 'open', since: site.now.toISOString(), why: 'too many bounces' };
     process = await site.process(testBed, {

@@ -1,4 +1,5 @@
 /** The bounce job marks undeliverable addresses and reports them once. */
+// @module-tag slow
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { PermanentError } from '../../../../src/common/errors.ts';

@@ -1,4 +1,5 @@
 /** Pending updates, required fixes and reminders for a simulated controller beside a simulated cloud. */
+// @module-tag slow
 
 import { expect, it, onTestFinished, vi } from 'vitest';
 import rollServices from '../../../../jobs/roll-services.ts';
@@ -104,6 +105,7 @@ it.each([
   ],
 ])(
   'installs nothing on a controller with %s, as a fleet check and the dry run say',
+  { tags: 'quick' },
   async (_, fault, why) => {
     const site = await openSite();
     Object.assign(site.controller, fault);
@@ -182,7 +184,7 @@ it('installs no kernel whose breaker is open, and installs it once the breaker i
   expect(site.controller.boot.kernel).toBe(FIXED_KERNEL);
 });
 
-it('installs no kernel whose breaker opens just before the update', async () => {
+it('installs no kernel whose breaker opens just before the update', { tags: 'quick' }, async () => {
   const site = await openSite(undefined, undefined, undefined, {
     ...rollServices,
     run(ctx) {
@@ -303,6 +305,7 @@ it.for([
   ['has a kernel', { kernel: FIXED_KERNEL }, /could not be downloaded/],
 ] as const)(
   'skips a controller whose dead mirror %s to offer, and fails at the end',
+  { tags: 'quick' },
   async ([, offers, why]) => {
     const site = await openSite(undefined, undefined, '14d');
     site.controller.packages = {

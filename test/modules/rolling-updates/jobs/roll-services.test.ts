@@ -1,4 +1,5 @@
 /** Clustered services are updated one machine at a time, the leader last, on fake machines. */
+// @module-tag slow
 
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
@@ -117,7 +118,7 @@ describe('a rolling update', () => {
     expect(sectionItems(run.report, 'skipped')).toEqual([expect.stringMatching(/^ctl3: .*kim.*disk swap/)]);
   });
 
-  it('does not boot a kernel whose breaker is open', async () => {
+  it('does not boot a kernel whose breaker is open', { tags: 'quick' }, async () => {
     const place = 'breaker';
     const { engine } = await testBed.engine(
       {},

@@ -1,4 +1,5 @@
 /** Hostile mails: any bytes are parsed quickly and without an error, and cannot pass for an announcement. */
+// @module-tag slow
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Announcement } from '../../../../../src/modules/ai-factory/announcements/announcement.ts';

@@ -1,4 +1,5 @@
 /** What the service desk learns from a server's name, its address or its project. */
+// @module-tag slow
 
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { explainSubject } from '../../../../../src/core/actions/explain.ts';

@@ -1,4 +1,5 @@
 /** What operators do changes the forecast at once, and their commands name the deadline that they endanger. */
+// @module-tag slow
 
 import { expect, it } from 'vitest';
 import { HOUR_MS } from '../../../../../src/common/time/duration.ts';
@@ -49,7 +50,7 @@ it.for<{ what: string; cure: string; act: (site: Site) => Promise<string | undef
     cure: 'nightshift thaw',
     act: async (site) => FREEZE.warn?.(await FREEZE.run({ why: KIM.why }, site.context()), site.context()),
   },
-])('stops promising a deadline after $what, and names the cure', async ({ act, cure }) => {
+])('stops promising a deadline after $what, and names the cure', { tags: 'quick' }, async ({ act, cure }) => {
   await using site = await openDueSite();
   expect((await site.view()).forecast?.onTime).toBe(true);
 
@@ -62,7 +63,9 @@ it.for<{ what: string; cure: string; act: (site: Site) => Promise<string | undef
   expect((await site.status()).commands).toEqual([cure]);
 });
 
-it('drops the dates after a pause that may be harmless, until the daemon has renewed them', async () => {
+it('drops the dates after a pause that may be harmless, until the daemon has renewed them', {
+  tags: 'quick',
+}, async () => {
   await using site = await openDueSite();
 
   expect(await pause(site, '3d')).toContain(`nightshift run ${job}`);
@@ -101,7 +104,7 @@ it('sees without a new forecast that the window allows no run before the deadlin
   ]);
 });
 
-it('drops the dates when a scheduled run has not taken place', async () => {
+it('drops the dates when a scheduled run has not taken place', { tags: 'quick' }, async () => {
   await using site = await openDueSite({ options: { limit: 1 } });
 
   // Only the world's clock advances, as if no daemon were running.

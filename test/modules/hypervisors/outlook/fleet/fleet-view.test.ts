@@ -1,4 +1,5 @@
 /** The view of the fleet follows the present configuration and the latest observations. */
+// @module-tag slow
 
 import { expect, it } from 'vitest';
 import { DAY_MS } from '../../../../../src/common/time/duration.ts';
@@ -67,16 +68,22 @@ it('keeps a fix open while a controller is not known to be patched', async () =>
 it.each<[Edit['options'], string]>([
   [{ allow: { locked: true } }, '1 would be rebooted'],
   [{ kernels: ['6.9*'] }, 'need-unclear'],
-])('shows the verdicts of a trial with %j only in its own report', async (trial, verdict) => {
-  await using site = await openWithNewKernel({ locked: true });
+])(
+  'shows the verdicts of a trial with %j only in its own report',
+  { tags: 'quick' },
+  async (trial, verdict) => {
+    await using site = await openWithNewKernel({ locked: true });
 
-  const { report } = await site.dryRun(trial);
+    const { report } = await site.dryRun(trial);
 
-  expect(JSON.stringify(report)).toContain(verdict);
-  expect((await site.view()).hypervisors[0]?.obstacles).toMatchObject([{ code: 'locked' }]);
-});
+    expect(JSON.stringify(report)).toContain(verdict);
+    expect((await site.view()).hypervisors[0]?.obstacles).toMatchObject([{ code: 'locked' }]);
+  },
+);
 
-it('marks an obstacle as outdated from an edit of the rules until the next plan', async () => {
+it('marks an obstacle as outdated from an edit of the rules until the next plan', {
+  tags: 'quick',
+}, async () => {
   await using site = await openWithNewKernel({ locked: true });
   const marks = async () => (await site.view()).hypervisors[0]?.obstacles.map(({ isOutdated }) => isOutdated);
   expect(await marks()).toEqual([undefined]);

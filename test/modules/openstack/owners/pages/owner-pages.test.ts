@@ -1,4 +1,5 @@
 /** Replies by link from end to end: real jobs write the mails, and their links are opened over HTTP without a token. */
+// @module-tag slow
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import patchCompliance from '../../../../../jobs/patch-compliance.ts';
@@ -325,7 +326,7 @@ describe('the reply to a patch notice', () => {
     expect(textTo(BOB, await patchRunOn(7.15))).toContain('could not confirm');
   });
 
-  it('lets the latest answer count until an operator has decided', async () => {
+  it('lets the latest answer count until an operator has decided', { tags: 'quick' }, async () => {
     const link = linkTo(ALICE, first);
     expect((await submit(link, { answer: 'may-stop', from: '' })).text).toContain(
       'You can change your answer',
@@ -507,7 +508,7 @@ describe('the reply to a request to stop a server', () => {
     expect((await kim.open('/do/answer-for-owner?server=db&topic=patch')).text).toContain('No answer about');
   });
 
-  it('accepts a plain yes, and a yes from the current minute', async () => {
+  it('accepts a plain yes, and a yes from the current minute', { tags: 'quick' }, async () => {
     day = 45 / 86_400;
     const yes = () => submit(linkTo(ALICE, first), { answer: 'may-stop', from: '' });
     const answers = [
@@ -608,7 +609,7 @@ describe('the page behind a patch notice', () => {
     ['a run has found its new owner', () => patchRunOn(1)],
     ['a run for somebody else has', () => patchRunOn(1, { only: BOB })],
     ['she has said that it is not hers', (link) => submit(link, { answer: 'not-mine' })],
-  ])("hides a server's findings from its former owner once %s", async (_, learn) => {
+  ])("hides a server's findings from its former owner once %s", { tags: 'quick' }, async (_, learn) => {
     const link = linkTo(ALICE, await patchRunOn(0));
     expect(await wordsOn(link)).toContain('CVE-1');
     change('web', { userId: 'bob' });
@@ -646,18 +647,22 @@ describe('the page behind a patch notice', () => {
     ['a notice of release 0.7.0', ['web'], linkOfRelease7],
     ["a notice to the project's contact", ['web'], linkOfContact],
     ['a test notice', [], async () => linkTo(ALICE, await patchRunOn(0, { to: ALICE }))],
-  ])('after its reader has got another server, the link of %s shows %j', async (_, shown, getLink) => {
-    const link = await getLink();
-    change('db', { userId: 'alice', projectId: 'alpha' });
-    await patchRunOn(1);
-    await announceRestartOf('db');
+  ])(
+    'after its reader has got another server, the link of %s shows %j',
+    { tags: 'quick' },
+    async (_, shown, getLink) => {
+      const link = await getLink();
+      change('db', { userId: 'alice', projectId: 'alpha' });
+      await patchRunOn(1);
+      await announceRestartOf('db');
 
-    const words = await wordsOn(link);
+      const words = await wordsOn(link);
 
-    expect(new Set(words.match(/\b(?:web|db)\b/g))).toEqual(new Set(shown));
-    expect(words.includes('a serious vulnerability (CVE-1)')).toBe(shown.length > 0);
-    expect((await submit(link, { answer: 'fixed' })).status).toBe(shown.length > 0 ? 200 : 409);
-  });
+      expect(new Set(words.match(/\b(?:web|db)\b/g))).toEqual(new Set(shown));
+      expect(words.includes('a serious vulnerability (CVE-1)')).toBe(shown.length > 0);
+      expect((await submit(link, { answer: 'fixed' })).status).toBe(shown.length > 0 ? 200 : 409);
+    },
+  );
 
   it('is the only page for owners that shows findings', async () => {
     await patchRunOn(0);

@@ -1,4 +1,5 @@
 /** Customers get one closing mail for each announced round of reboots, however its runs end. */
+// @module-tag slow
 import { beforeEach, expect, it } from 'vitest';
 import { isOver } from '../../../../../../src/core/engine/runs/runs.ts';
 import { eventually } from '../../../../../support/engine.ts';
@@ -25,6 +26,7 @@ async function startAndStop(action: 'cancel' | 'kill'): Promise<void> {
 
 it.each(['cancel', 'kill'] as const)(
   'without a schedule, a %s ends the round, and the next run announces another',
+  { tags: 'quick' },
   async (action) => {
     await startAndStop(action);
     expect(await readMails()).toEqual([ANNOUNCED, ENDED]);

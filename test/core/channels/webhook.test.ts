@@ -120,15 +120,22 @@ describe('the webhook', () => {
     });
   });
 
-  it('reports an unknown outcome if the webhook times out or the client is closed during the request', async () => {
+  it('reports an unknown outcome if the webhook times out', async () => {
+    answer = () => {};
+    let error: unknown;
+
+    // On a busy machine, a short timeout may end before the request is sent.
+    for (let timeoutMs = 50; !seen.some(({ url }) => url === `/${timeoutMs / 2}`); timeoutMs *= 2)
+      error = await refusal(post({ url: urlOf(`/${timeoutMs}`), timeoutMs }));
+
+    expect(error).toMatchObject({ retryable: true, outcome: 'unknown' });
+  });
+
+  it('reports an unknown outcome if the client is closed during the request', async () => {
     const asked = Promise.withResolvers<void>();
     answer = () => asked.resolve();
     const closed = new AbortController();
 
-    expect(await refusal(post({ url: urlOf(), timeoutMs: 50 }))).toMatchObject({
-      retryable: true,
-      outcome: 'unknown',
-    });
     const sending = post({ url: urlOf(), signal: closed.signal });
     await asked.promise;
     closed.abort();

@@ -13,8 +13,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
+const isNewEnough = major > 24 || (major === 24 && minor >= 12);
 
-if (major > 24 || (major === 24 && minor >= 12)) {
+// Some distributions build Node without TypeScript.
+if (isNewEnough && process.features.typescript) {
   stopWithLauncher();
   // Not in Node's default, a directory below /tmp: cached code is executed.
   module.enableCompileCache(join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'nightshift'));
@@ -27,10 +29,12 @@ if (major > 24 || (major === 24 && minor >= 12)) {
     );
 } else {
   const node = bundledNode();
-  if (node) runOn(node);
+  if (node && node !== process.execPath) runOn(node);
   else {
     console.error(
-      `Nightshift needs Node 24.12 or newer, and this is ${process.versions.node}. On Linux (x64, arm64) npm install includes it; for other systems see nodejs.org.`,
+      isNewEnough
+        ? `Nightshift needs Node's support for TypeScript, which ${process.execPath} lacks or has turned off. Check NODE_OPTIONS, or install Node from nodejs.org.`
+        : `Nightshift needs Node 24.12 or newer, and this is ${process.versions.node}. On Linux (x64, arm64) npm install includes it; for other systems see nodejs.org.`,
     );
     process.exitCode = 78;
   }

@@ -192,3 +192,9 @@ it.skipIf(older === undefined)(
     });
   },
 );
+
+it('explains that TypeScript is turned off, and does not start the same Node again and again', async () => {
+  const { end } = start(process.execPath, ['--no-strip-types', join(home, 'clone/src/nightshift.js')]);
+
+  expect(await end()).toMatchObject({ code: 78, errors: expect.stringContaining('support for TypeScript') });
+});

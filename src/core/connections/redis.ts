@@ -10,7 +10,7 @@ export function checkRedis({ redis, stateDir }: Config): Promise<Connection> {
   const url = redis.url?.reveal();
   if (url === undefined)
     return runCheck(
-      { ...check, fix: 'Install one (apt install redis-server), or set `redis.url`.' },
+      { ...check, fix: 'Install one (apt install redis-server, or dnf install valkey), or set `redis.url`.' },
       async () => {
         const program = ['redis-server', 'valkey-server'].find(
           (name) => spawnSync(name, ['--version']).status === 0,

@@ -9,11 +9,13 @@ import { join } from 'node:path';
 import { formatList } from '../../common/format.ts';
 import { findChangedSettingsFiles, type SettingsSnapshot } from '../config/settings-files.ts';
 import type { Fault } from '../health/trouble.ts';
+import { type NodeRuntime, OWN_RUNTIME } from './node-runtime.ts';
 
 export interface DaemonStatus {
   readonly pid: number;
   /** Start of the process, in clock ticks since boot. */
   readonly started: string;
+  readonly runtime?: NodeRuntime;
   readonly settings: SettingsSnapshot;
   /** `beganAt`: ms since 1970. `error`: why it was refused. */
   readonly reload?: { readonly beganAt: number; readonly error?: string };
@@ -36,9 +38,13 @@ export function writeStatus(
   const { pid } = process;
   const file = fileOf(stateDir, pid);
   mkdirSync(folderOf(stateDir), { recursive: true, mode: 0o700 });
-  writeFileSync(`${file}.new`, JSON.stringify({ pid, started: startOf(pid) ?? '', ...status }), {
-    mode: 0o600,
-  });
+  writeFileSync(
+    `${file}.new`,
+    JSON.stringify({ pid, started: startOf(pid) ?? '', runtime: OWN_RUNTIME, ...status }),
+    {
+      mode: 0o600,
+    },
+  );
   renameSync(`${file}.new`, file);
   for (const other of readAll(stateDir)) if (!isAlive(other)) removeStatus(stateDir, other.pid);
 }

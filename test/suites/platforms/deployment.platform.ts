@@ -1,4 +1,4 @@
-/** The image, the systemd unit and the Debian package, upgraded from the first release to HEAD during a run. */
+/** The image, the systemd unit and both packages, upgraded from an earlier release to HEAD during a run. */
 import { basename, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { composeProject } from '../containers/support/compose.ts';
@@ -7,6 +7,8 @@ import { bootDebian } from '../containers/support/debian.ts';
 import { CHECKOUT, Deployment, PATIENTLY, sharedFolder } from '../containers/support/deployment.ts';
 
 const FIRST_RELEASE = '15c17ac';
+/** The RPM lists the shell completions, which the first release lacks. */
+const RELEASE_0_8 = 'd286de29c';
 /** What the first release and HEAD log. */
 const READY = /nightshift (works|is ready)/;
 
@@ -125,5 +127,55 @@ describe.skipIf(engine.missing)('a run is completed across an upgrade', { timeou
       'apt-get purge --yes nightshift; test ! -e /usr/lib/nightshift; test -d /var/lib/nightshift/redis',
     );
     expect(await unit('ActiveState')).toBe('inactive');
+  });
+
+  it("completes a run while the RPM is upgraded, prefers the system's Node.js, and keeps configuration and data when the RPM is removed", async () => {
+    const dir = sharedFolder();
+    const build = async (commit: string) =>
+      basename(await outputOf(join(CHECKOUT, 'config/deploy/build-rpm'), dir, commit));
+    const [earlier, current] = [await build(RELEASE_0_8), await build('HEAD')];
+    const { sh, unit, expectRunToSurvive } = await boot(new Deployment(), {
+      '/mnt/packages': dir,
+      '/mnt/node': process.execPath,
+    });
+    // rpm does not know what dpkg has installed.
+    const install = (file: string) => `rpm --upgrade --nodeps /mnt/packages/${file}`;
+    const nodeAfterRestart = async () => {
+      await sh('systemctl restart nightshift');
+      await expect.poll(() => sh('nightshift health'), PATIENTLY).toContain('is ready');
+      return sh(`cut -d '' -f 1 /proc/${await unit('MainPID')}/cmdline`);
+    };
+    expect(await sh(install(earlier))).toContain('sudo nightshift init');
+    await sh('ln -s /usr/lib/nightshift/node_modules /app/');
+    expect(await unit('ActiveState')).toBe('inactive');
+    expect(await sh('stat -c "%U:%G %a" /etc/nightshift /var/lib/nightshift')).toBe(
+      'root:nightshift 2750\nnightshift:nightshift 700',
+    );
+
+    await expectRunToSurvive(install(current));
+
+    expect(await sh('rpm --verify --nodeps nightshift; rpm --query nightshift')).toBe(
+      basename(current, '.rpm'),
+    );
+    expect(await unit('UnitFileState')).toBe('enabled');
+    expect(await sh('cat /usr/share/zsh/site-functions/_nightshift')).toContain('compdef');
+
+    await sh(
+      `printf '#!/bin/sh\\nexec /mnt/node --no-strip-types "$@"' | install /dev/stdin /usr/bin/node-24`,
+    );
+    expect(await nodeAfterRestart()).toContain('/usr/lib/nightshift/');
+    expect(await sh('nightshift check-config')).toContain('the copy that came with Nightshift');
+    await sh('cp /mnt/node /usr/bin/node');
+    expect(await sh('nightshift check-config 2>&1')).toMatch(
+      /restart the daemon.*system's updates patch it/s,
+    );
+    expect(await nodeAfterRestart()).toBe('/usr/bin/node');
+    await sh('systemctl reload nightshift');
+
+    await sh('rpm --erase nightshift; test ! -e /usr/lib/nightshift; test ! -e /usr/bin/nightshift');
+    expect(await unit('ActiveState')).toBe('inactive');
+    await sh(`${install(current)}; cmp /mnt/site/etc/nightshift.yaml /etc/nightshift/nightshift.yaml`);
+    expect([await unit('ActiveState'), await unit('UnitFileState')]).toEqual(['inactive', 'disabled']);
+    expect(JSON.parse(await sh('nightshift --json show four-steps'))).toMatchObject({ state: 'succeeded' });
   });
 });

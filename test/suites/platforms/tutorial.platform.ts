@@ -13,14 +13,14 @@ import { CHECKOUT, PATIENTLY, sharedFolder } from '../containers/support/deploym
 const TUTORIAL = 'docs/getting-started.md';
 const CONFIG = '/etc/nightshift/nightshift.yaml';
 /** The machine has no network, so the package is built outside. The simulated cloud already has the aggregate. */
-const DONE_FOR_THE_READER = /^(config\/deploy\/build-deb|openstack)\b/;
+const DONE_FOR_THE_READER = /^(config\/deploy\/build-deb|sudo apt install git|openstack)\b/;
 
 const engine = await useContainerEngine();
 const packages = mkdtempSync(join(tmpdir(), 'ns-package-'));
 afterAll(() => rmSync(packages, { recursive: true }));
 const buildPackage = once(() => outputOf(join(CHECKOUT, 'config/deploy/build-deb'), packages));
 
-/** The commands and settings between two headings of a page. */
+/** The commands and settings between two headings of a page, without those for Rocky. */
 function blocksOf(page: string, from: string, to: string) {
   const text = readFileSync(join(CHECKOUT, page), 'utf8');
   const part = text.slice(text.indexOf(from), text.indexOf(to));
@@ -29,7 +29,7 @@ function blocksOf(page: string, from: string, to: string) {
     body,
   }));
   expect(blocks).not.toEqual([]);
-  return blocks;
+  return blocks.filter(({ body }) => !body.includes('build-rpm'));
 }
 
 function merge(settings: unknown, changes: unknown): unknown {

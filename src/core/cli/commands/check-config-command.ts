@@ -15,6 +15,7 @@ import { checkByModules } from '../../installation/check-by-modules.ts';
 import { checkConfig } from '../../installation/check-config.ts';
 import { formatOutdated, localDaemons, outdatedDaemons } from '../../installation/daemon-status.ts';
 import { jobWarnings } from '../../installation/job-warnings.ts';
+import { describeRuntime, OWN_RUNTIME, warnOfOtherRuntimes } from '../../installation/node-runtime.ts';
 import { stateDirectoryFault } from '../../installation/state-directory.ts';
 import { actAsService, type GlobalOptions, terminalFor } from '../command-context.ts';
 import { EXIT } from '../exit-codes.ts';
@@ -50,15 +51,17 @@ async function check(options: CheckOptions): Promise<number> {
   const config = await checkConfig(options.config);
   const warnings = [...(await checkByModules(config)), ...(await jobWarnings(config))];
   const { file = null, notes = [] } = config;
+  const daemons = localDaemons(config.stateDir);
   const outdated = await outdatedDaemons(config.stateDir);
   terminal.warn(
     ...notes,
     ...configWarnings(config, new Date()),
     ...warnings,
     ...outdated.map(formatOutdated),
+    ...warnOfOtherRuntimes(daemons, OWN_RUNTIME),
   );
   const isScheduled = Object.values(config.jobs).some((job) => listSchedules(job).length > 0);
-  if (isScheduled && localDaemons(config.stateDir).length === 0)
+  if (isScheduled && daemons.length === 0)
     terminal.warn(
       'No daemon is running on this machine. Scheduled runs start only while a daemon is running.',
     );
@@ -112,6 +115,7 @@ function summarize({ dryRun, jobs, timezone: zone, mail }: Config, now: Date): s
     `  changes   ${dryRun ? 'none, because dryRun is true' : changes}`,
     `  schedule  ${schedule ?? 'no jobs'}`,
     `  mail      ${mail !== undefined && 'smtp' in mail ? `sent through ${mail.smtp}` : 'kept in a folder, not sent'}`,
+    `  Node.js   ${describeRuntime(OWN_RUNTIME)}`,
   ];
 }
 

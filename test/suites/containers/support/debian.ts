@@ -7,12 +7,12 @@ import { CHECKOUT, PATIENTLY, sharedFolder } from './deployment.ts';
 
 const DEBIAN = 'localhost/nightshift-debian:12';
 
-/** A Debian 12 with systemd and Redis and without Node. Takes minutes, so it is kept in var/. */
+/** A Debian 12 with systemd, Redis and rpm, and without Node. Takes minutes, so it is kept in var/. */
 async function importDebian({ docker }: ContainerEngine): Promise<void> {
-  const archive = join(CHECKOUT, 'var/containers/debian.tar');
+  const archive = join(CHECKOUT, 'var/containers/debian-with-rpm.tar');
   if (!existsSync(archive)) {
     const root = join(sharedFolder(), 'debian');
-    const packages = 'systemd,systemd-sysv,dbus,sudo,adduser,redis-server,ca-certificates';
+    const packages = 'systemd,systemd-sysv,dbus,sudo,adduser,redis-server,ca-certificates,rpm';
     await outputOf(join(CHECKOUT, 'src/setup/apt-install'), 'debootstrap');
     await outputOf('debootstrap', '--variant=minbase', `--include=${packages}`, 'bookworm', root);
     mkdirSync(dirname(archive), { recursive: true });

@@ -89,7 +89,10 @@ function sendDocument(
   return reply.headers(HEADERS).send(forInstallation(markup, config));
 }
 
-/** Adapts links and suggested commands. Values have their quotes and brackets escaped, so only real markup matches. */
+/**
+ * Adapts links and suggested commands, except in an element whose last attribute is `data-verbatim`. Values have their
+ * quotes and brackets escaped, so only real markup matches.
+ */
 function forInstallation(markup: string, { http, program = 'nightshift' }: Config): string {
   const base = html`${basePathOf(http.publicUrl)}`.markup;
   const command = html`${program}`.markup;
@@ -99,5 +102,5 @@ function forInstallation(markup: string, { http, program = 'nightshift' }: Confi
       : markup.replaceAll(/ (?:href|src|action|data-events)="(?=\/)/g, (attribute) => attribute + base);
   return command === 'nightshift'
     ? linked
-    : linked.replaceAll(/>[^<]+/g, (text) => withProgram(text, command));
+    : linked.replaceAll(/(?<! data-verbatim)>[^<]+/g, (text) => withProgram(text, command));
 }

@@ -3,6 +3,7 @@
 import formBody from '@fastify/formbody';
 import type { App, ServerContext } from '../http/context.ts';
 import { contributions } from '../module-api/contributions.ts';
+import { scriptMasker } from '../yaml-jobs/shown-scripts.ts';
 import { writeCookie } from './access/cookies.ts';
 import { assertCsrfToken, assertSameOrigin } from './access/identify.ts';
 import { addOidcRoutes } from './access/oidc-sign-in.ts';
@@ -11,6 +12,7 @@ import { addAssetRoutes } from './assets.ts';
 import { isFromBrowser, sendErrorPage, sendUnknownPage } from './error-pages.ts';
 import { allForms } from './forms/all-forms.ts';
 import { addFormRoutes } from './forms/form-routes.ts';
+import { inventoryReader } from './inventory.ts';
 import { addEventRoute } from './live.ts';
 import { MANUAL_PAGES } from './manual/routes.ts';
 import { overviewReader } from './overview.ts';
@@ -49,11 +51,15 @@ export const PAGES: Readonly<Record<string, PageHandler>> = {
 };
 
 export async function addConsole(server: App, serverContext: ServerContext): Promise<void> {
-  const { engine, config } = serverContext;
+  const { engine, config, limits } = serverContext;
+  // A slow vault or inventory leaves enough time for the rest of a page.
+  const waitMs = limits.answerMs / 3;
   const context = {
     ...serverContext,
     modules: MODULES,
     readOverview: overviewReader(engine, config, await contributions('overview')),
+    readInventory: inventoryReader(config, waitMs),
+    maskScripts: scriptMasker(config, waitMs),
   };
   // In a plugin, so that the API keeps its own body parser and error handler.
   await server.register(async (app: App) => {

@@ -3,6 +3,8 @@
 import type { FastifyRequest } from 'fastify';
 import { type ActionContext, actionContext } from '../actions/action.ts';
 import type { ServerContext, Visitor } from '../http/context.ts';
+import type { MaskScripts } from '../yaml-jobs/shown-scripts.ts';
+import type { ReadInventory } from './inventory.ts';
 import type { Overview } from './overview.ts';
 import { type FormValues, formValuesOf } from './parts/form-values.ts';
 import type { HtmlContent } from './parts/html.ts';
@@ -10,6 +12,8 @@ import type { HtmlContent } from './parts/html.ts';
 /** `console-module.ts` adds the list of modules. */
 export interface ConsoleContext extends ServerContext {
   readonly readOverview: () => Promise<Overview>;
+  readonly readInventory: ReadInventory;
+  readonly maskScripts: MaskScripts;
 }
 
 /** One request by somebody who is authenticated. It can be passed to operator actions as their context. */

@@ -62,7 +62,7 @@ export async function continuationOf<Clients>(
 }
 
 /** A hash that stores each definition once, by its digest. */
-function definitionsKey(prefix: string): string {
+export function definitionsKey(prefix: string): string {
   return `${prefix}:definitions`;
 }
 

@@ -39,6 +39,7 @@ const jobs: Record<string, Job> = {
       lines: [HOSTILE],
     });
     ctx.note({ subject: `hypervisor ${HOSTILE}`, verdict: HOSTILE, why: HOSTILE });
+    ctx.note({ subject: `host ${HOSTILE}`, verdict: 'done', why: HOSTILE });
     await ctx.start('hv07', 'reboot-hypervisors', {});
     await ctx.start('hv08', 'fails', {});
   }),
@@ -130,6 +131,13 @@ describe('the pages', () => {
         );
     }
     expect(paths.size).toBeGreaterThan(50);
+  });
+
+  it('opens a hypervisor from the search at once, unless it also has runs as a host', async () => {
+    const { html } = await kim.open(`/search?q=${encodeURIComponent(HOSTILE)}`);
+
+    expect(html).toMatch(/href="\/hypervisors\/%3Cimg.*href="\/why\?subject=host\+%3Cimg/s);
+    expect((await kim.open('/search?q=hv07')).path).toBe('/hypervisors/hv07');
   });
 
   it.each(['', '-1', 'constructor'])(

@@ -148,9 +148,7 @@ describe.skipIf(engine.missing)('a run is completed across an upgrade', { timeou
     expect(await sh(install(earlier))).toContain('sudo nightshift init');
     await sh('ln -s /usr/lib/nightshift/node_modules /app/');
     expect(await unit('ActiveState')).toBe('inactive');
-    expect(await sh('stat -c "%U:%G %a" /etc/nightshift /var/lib/nightshift')).toBe(
-      'root:nightshift 2750\nnightshift:nightshift 700',
-    );
+    expect(await sh('stat -c "%U:%G %a" /etc/nightshift')).toBe('root:nightshift 2750');
 
     await expectRunToSurvive(install(current));
 

@@ -91,6 +91,7 @@ describe.skipIf(engine.missing)('on a Debian machine with systemd', { timeout: 1
     const { sh, type, edit, follow, reboot, ssh } = await openMachine();
 
     await follow(TUTORIAL, '## 1.', '## 3.');
+    expect(await sh('stat -c "%U:%G %a" /var/lib/nightshift')).toBe('nightshift:nightshift 700');
     // The simulated hosts are not in DNS, and accept only their own user and key.
     await edit({ ssh });
     await sh('cat /mnt/shared/ssh-key >/etc/nightshift/id_ed25519');

@@ -10,6 +10,7 @@ import { findSubject } from '../../actions/resolve-name.ts';
 import { findRun } from '../../actions/run-names.ts';
 import { stepLabeller } from '../../actions/step-labels.ts';
 import { whyReport } from '../../actions/why-report.ts';
+import type { RunSummary } from '../../engine/runs/runs.ts';
 import { isStepOf } from '../../yaml-jobs/step-key.ts';
 import {
   type CommandContext,
@@ -28,7 +29,7 @@ import { show } from '../output/show.ts';
 export function defineJobs(command: Command): void {
   command
     .description(
-      'Lists the jobs with their schedules and where they may make changes. If you name a job, the command lists the options of that job.',
+      'Lists the jobs with their schedules and where they may make changes. If you name a job, the command shows the options and the scripts of that job.',
     )
     .action(withInstallation(jobs));
 }
@@ -38,7 +39,7 @@ export function defineShow(command: Command): void {
     .description(
       'Shows the state and the report of a run, and any decision that it needs from you. The name of a job or of a hypervisor selects its latest run. You can also give the ID of a run, its beginning or its end.',
     )
-    .option('-v, --verbose', 'also show the options, and all notes, steps and child runs')
+    .option('-v, --verbose', 'also show the options and scripts, and all notes, steps and child runs')
     .action(withRedis('reads', showRun));
 }
 
@@ -71,7 +72,14 @@ async function jobs(
     const { job, facts } = findJob(new Map(allJobs.map((entry) => [entry.facts.name, entry])), name);
     const row = { ...facts, takes: optionsOf(job.options) };
     terminal.print(...renderJob(row, { dryRun: config.dryRun, zone, width }, job.layout));
-    terminal.json(row);
+    const { findScripts } = await import('../../yaml-jobs/shown-scripts.ts');
+    const { printScripts } = await import('../output/print-scripts.ts');
+    const scripts = await printScripts(
+      terminal,
+      config,
+      await findScripts(engine.jobs.get(facts.name)?.source),
+    );
+    terminal.json({ ...row, scripts });
     return EXIT.done;
   }
   const rows = allJobs.map(({ facts }) => facts);
@@ -96,8 +104,23 @@ async function showRun(
   const schema = verbose && (await loadJobsOf(settings))[run.job]?.options;
   const labelOf = await stepLabeller(run.job, await engine.runs.journal(run.id));
   await show(context, ...describeRun(run, { now: view.now, labelOf, verbose, schema }));
-  terminal.json(run);
+  terminal.json({ ...run, scripts: verbose && (await showScripts(context, run)) });
   return EXIT.done;
+}
+
+/** Masking needs the whole configuration, but `show` must also work while that has errors. */
+async function showScripts({ engine, terminal, common }: RedisContext, run: RunSummary) {
+  const { findScriptsOfRun } = await import('../../yaml-jobs/shown-scripts.ts');
+  const found = await findScriptsOfRun(engine.runs, run);
+  if (found === undefined) return undefined;
+  const { checkConfig } = await import('../../installation/check-config.ts');
+  const { printScripts } = await import('../output/print-scripts.ts');
+  const config = await checkConfig(common.config, { allowBrokenJobs: true }).catch(() => undefined);
+  if (config?.file !== undefined) return printScripts(terminal, config, found);
+  terminal.warn(
+    'The scripts are not shown, because secrets cannot be masked without a valid configuration. To check it, run: nightshift check-config',
+  );
+  return undefined;
 }
 
 async function log(

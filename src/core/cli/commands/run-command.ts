@@ -81,7 +81,15 @@ async function run(
   else terminal.print(`This is ${dryRun} ${asSentence(acting.why)}`);
   if (acting.acting && follow === undefined && (await engine.daemonLives()))
     return leaveToDaemon(context, id);
-  return runInForeground(context, id, { follow: follow === true });
+  const code = await runInForeground(context, id, { follow: follow === true });
+  if (!acting.acting && code === EXIT.done) await showScripts(context, job);
+  return code;
+}
+
+async function showScripts({ installation, engine, terminal }: CommandContext, job: string): Promise<void> {
+  const { findScripts } = await import('../../yaml-jobs/shown-scripts.ts');
+  const { printScripts } = await import('../output/print-scripts.ts');
+  await printScripts(terminal, installation.config, await findScripts(engine.jobs.get(job)?.source));
 }
 
 interface LaterRun {

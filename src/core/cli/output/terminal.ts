@@ -15,6 +15,8 @@ export interface Terminal {
   print(...lines: readonly string[]): void;
   /** Like `print`, for data that `render` fits to the width itself. */
   printData<Data>(data: Data, render: (data: Data) => readonly string[]): void;
+  /** Like `print`, but changes nothing in the lines. */
+  printVerbatim(lines: readonly string[]): void;
   /** Prints lines for people on standard error, also with --json. */
   warn(...lines: readonly string[]): void;
   /** Prints a value as JSON; nothing without --json. */
@@ -65,6 +67,7 @@ export function terminalOn(
     printData(data, render) {
       if (!json) write(out, render(mapStrings(data, forReader)));
     },
+    printVerbatim: (lines) => write(out, json ? [] : lines),
     warn: (...lines) => write(err, fit(err, lines)),
     json: (value) => write(out, json ? [JSON.stringify(value, null, 2)] : []),
     transient(line) {

@@ -10,6 +10,7 @@ import { isOver, type RunBrief, type RunDetails } from '../../engine/runs/runs.t
 import { formatRestriction } from '../../http/option-permissions.ts';
 import { permissionToStart } from '../../http/permissions.ts';
 import { modulesInUse } from '../../module-api/contributions.ts';
+import { findScripts, findScriptsOfRun } from '../../yaml-jobs/shown-scripts.ts';
 import { findPreview } from '../forms/start-form.ts';
 import { manualPath } from '../manual/places.ts';
 import { confirmButton, formPath, instantButton, mayChange, postForm, whoMay } from '../parts/actions.ts';
@@ -41,6 +42,7 @@ import {
 } from '../parts/option-fields.ts';
 import { jobTitle, runBadge } from '../parts/run-labels.ts';
 import { runList } from '../parts/run-lists.ts';
+import { scriptsCard } from '../parts/scripts.ts';
 import { when } from '../parts/times.ts';
 import type { ConsolePage, Visit } from '../visit.ts';
 import { previewCard } from './job-preview.ts';
@@ -86,7 +88,7 @@ export async function jobsPage(visit: Visit): Promise<ConsolePage> {
 
 export async function jobPage(visit: Visit): Promise<ConsolePage> {
   const { engine, config, query } = visit;
-  const { name, job } = findJob(engine.jobs, visit.params.name ?? '');
+  const { name, job, source } = findJob(engine.jobs, visit.params.name ?? '');
   const title = jobTitle(engine, name);
   const preview = query.preview === undefined ? undefined : await findPreview(visit, name, query.preview);
   const latest = await engine.runs.latest(name, LATEST_RUNS);
@@ -99,10 +101,15 @@ export async function jobPage(visit: Visit): Promise<ConsolePage> {
     Manual: linksToManual(name),
   });
   const needs = visit.overview.needs.filter(
-    ({ run, source }) => jobOfRun(run ?? '') === name || source?.[1] === visit.path,
+    (need) => jobOfRun(need.run ?? '') === name || need.source?.[1] === visit.path,
   );
   const main = [
     preview ? await previewCard(visit, preview) : lastResultCard(visit, latest),
+    await scriptsCard(
+      visit,
+      name,
+      preview ? await findScriptsOfRun(engine.runs, preview) : await findScripts(source),
+    ),
     await optionsCard(visit, name, preview),
   ];
   const side = [

@@ -11,6 +11,7 @@ import { formatCommands, ownCommands } from '../../actions/running-commands.ts';
 import { stepLabeller } from '../../actions/step-labels.ts';
 import { canResume, isOver, type RunBrief, type RunDetails, type StepView } from '../../engine/runs/runs.ts';
 import { findRunDetails } from '../../http/find-run.ts';
+import { findScriptsOfRun } from '../../yaml-jobs/shown-scripts.ts';
 import { targetsOfRun, targetsToRetry } from '../../yaml-jobs/targets/target-results.ts';
 import { runViewOf } from '../console-module.ts';
 import { confirmButton } from '../parts/actions.ts';
@@ -43,6 +44,7 @@ import { reportDetails } from '../parts/report.ts';
 import { richText } from '../parts/report-lines.ts';
 import { childName, jobTitle, runBadge, runLine, runTitle, startedBy } from '../parts/run-labels.ts';
 import { currentSteps, notesTable, stopNotice, urgentFirst } from '../parts/run-lists.ts';
+import { scriptsCard } from '../parts/scripts.ts';
 import { clockTime, when } from '../parts/times.ts';
 import type { ConsolePage, Visit } from '../visit.ts';
 import { hostsSection } from './run-hosts.ts';
@@ -99,6 +101,7 @@ export async function runPage(visit: Visit): Promise<ConsolePage> {
     run.steps.length > 0 && stepsCard(visit, run, labelOf),
     optionsCard(visit, run),
     await logCard(visit, id, labelOf),
+    await scriptsCard(visit, run.job, await findScriptsOfRun(engine.runs, run)),
   ];
   const side = [
     moduleSections.side,

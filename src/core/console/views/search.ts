@@ -1,15 +1,17 @@
-/** Search across jobs, runs and the subjects of the modules. */
+/** Search across jobs, runs, hosts and the subjects of the modules. */
 
 import { isValidRunId } from '../../../common/run-names.ts';
 import { searchFor } from '../../actions/listing.ts';
+import type { InventoryHost } from '../../hosts/host-inventory.ts';
 import { MANUAL_PATH } from '../manual/places.ts';
-import { card, empty, heading, itemList, type ListItem, link, shortened } from '../parts/blocks.ts';
+import { card, empty, heading, itemList, type ListItem, link, notice, shortened } from '../parts/blocks.ts';
 import { type HtmlContent, html } from '../parts/html.ts';
 import { pathTo, withQuery } from '../parts/links.ts';
 import { filterForm, searchBox } from '../parts/lists.ts';
 import { jobTitle } from '../parts/run-labels.ts';
 import { runList } from '../parts/run-lists.ts';
 import type { PageHandler, Visit } from '../visit.ts';
+import { hostSubject, NO_INVENTORY, searchHosts } from './host.ts';
 
 const SHOWN = 10;
 /** Finished runs are found by their full id, or if they are among the latest of their job. */
@@ -19,12 +21,15 @@ export const searchPage: PageHandler = async (visit) => {
   const text = visit.query.q?.trim() ?? '';
   const views = visit.modules.flatMap(({ subjects = {} }) => Object.values(subjects));
   const ownPage = views.map((view) => view.pageOf?.(visit, text)).find(Boolean);
-  if (ownPage !== undefined) return { redirect: ownPage };
+  // A hypervisor that the site's own jobs know as a host has two pages, and both are listed.
+  if (ownPage !== undefined && !(await visit.engine.runs.why(hostSubject(text))))
+    return { redirect: ownPage };
   if (isValidRunId(text) && (await visit.engine.runs.state(text))) return { redirect: pathTo('runs', text) };
-  const cards = text === '' ? [] : (await results(visit, text)).filter(Boolean);
+  const inventory = text === '' ? [] : await visit.readInventory();
+  const cards = text === '' ? [] : (await results(visit, inventory ?? [], text)).filter(Boolean);
   const nothing = empty(
     `Nothing matches "${shortened(text, 80)}".`,
-    'You can search for the hypervisors, servers, IP addresses and projects that a job has seen, and for owners whose servers have open findings.',
+    'You can search for the hosts of your inventories, for the hypervisors, servers, IP addresses and projects that a job has seen, and for owners whose servers have open findings.',
   );
   const form = filterForm('/search', searchBox(visit, 'Host, server, address, project or run'), 'Search');
   const lead =
@@ -33,11 +38,20 @@ export const searchPage: PageHandler = async (visit) => {
     title: 'Search',
     // A search reads the lists of all servers, which is too much to repeat with every change.
     isStatic: true,
-    body: [heading('Search', { lead }), form, text !== '' && cards.length === 0 ? nothing : cards],
+    body: [
+      heading('Search', { lead }),
+      form,
+      !inventory && notice('waits', NO_INVENTORY),
+      text !== '' && cards.length === 0 ? nothing : cards,
+    ],
   };
 };
 
-async function results(visit: Visit, search: string): Promise<HtmlContent[]> {
+async function results(
+  visit: Visit,
+  inventory: readonly InventoryHost[],
+  search: string,
+): Promise<HtmlContent[]> {
   const { engine, overview } = visit;
   const matches = searchFor(search);
   const jobs = [...engine.jobs.values()].filter(({ name, job }) =>
@@ -55,6 +69,7 @@ async function results(visit: Visit, search: string): Promise<HtmlContent[]> {
   );
   return [
     ...ofModules.flat().map(({ title, items, total }) => listCard(title, items, total)),
+    listCard('Hosts', await searchHosts(visit, inventory, search)),
     listCard(
       'Jobs',
       jobs.map(({ name, job }) => ({

@@ -11,6 +11,7 @@ import { reportDetails } from '../parts/report.ts';
 import { richText } from '../parts/report-lines.ts';
 import { when } from '../parts/times.ts';
 import type { PageHandler, Visit } from '../visit.ts';
+import { HOST_NOUN, hostPage } from './host.ts';
 
 export const whyPage: PageHandler = async (visit) => {
   const { engine, modules } = visit;
@@ -21,6 +22,7 @@ export const whyPage: PageHandler = async (visit) => {
   const redirect = view.pageOf?.(visit, name);
   if (redirect !== undefined) return { redirect };
   const known = await answerWhy(engine, subject, visit);
+  if (noun === HOST_NOUN) return hostPage(visit, name, known && (await noteCard(visit, known, known.report)));
   if (known === undefined) throw new Problem('not-found', `No run has recorded anything about "${subject}"`);
   const events = (known.history ?? []).map(({ at, text }) => ({ at, text, tone: 'fine' as const }));
   const title = capitalised(known.note.subject);

@@ -2,6 +2,7 @@
 
 import type { Redis } from 'ioredis';
 import { idPrefix, isChildRun } from '../../../common/run-names.ts';
+import { definitionsKey } from '../definition.ts';
 import type { StepConflict } from '../errors.ts';
 import {
   entriesOf,
@@ -306,6 +307,23 @@ export class Runs {
       earlier?: (Omit<EarlierNote, 'at'> & { at: number })[];
     };
     return earlier.map((event) => ({ ...event, at: iso(event.at) }));
+  }
+
+  /** What the last `count` runs of each of these jobs have noted about a subject, by run. */
+  async recentNotes(subject: string, jobs: readonly string[], count: number): Promise<Map<string, Note>> {
+    const notes = new Map<string, Note>();
+    for (const job of jobs) {
+      const ids = await this.#redis.zrevrange(`${this.#prefix}:runs:${job}`, 0, count - 1);
+      const keys = ids.map((id) => `${this.#prefix}:run:${id}:notes`);
+      for (const [i, { [subject]: note }] of (await readHashes(this.#redis, keys, [subject])).entries())
+        if (note !== undefined) notes.set(ids[i]!, JSON.parse(note) as Note);
+    }
+    return notes;
+  }
+
+  /** The stored definition with this digest. Jobs in TypeScript have none. */
+  async sourceOf(definition: string): Promise<string | undefined> {
+    return (await this.#redis.hget(definitionsKey(this.#prefix), definition)) ?? undefined;
   }
 
   /** Who holds a lease, and who waits for it. Runs that have ended do not count. */

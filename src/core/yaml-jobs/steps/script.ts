@@ -46,12 +46,13 @@ export const script = stepType({
   read(step) {
     const { text, file, local, interpreter = interpreterOf(text) } = step.script;
     const name = file ?? `<script of ${formatCount(text.trimEnd().split('\n').length, 'line')}>`;
-    return commandAction(step, {
+    const action = commandAction(step, {
       says: `${formatCommand(interpreter)} ${name} ${formatCommand(step.args)}`.trim(),
       words: step.args,
       isLocal: local,
       upload: async () => ({ files: { script: text }, before: [...interpreter, { file: 'script' }] }),
     });
+    return { ...action, script: { text, file } };
   },
 });
 

@@ -58,6 +58,8 @@ export function formerInputs(
 export interface StepAction {
   /** What it does, as text for a dry run; may contain templates. */
   readonly says: string;
+  /** The script that it runs, for people to read. */
+  readonly script?: { readonly text: string; readonly file?: string | undefined };
   /** What repeating it would do; undefined if it cannot be repeated by accident. */
   readonly effect?: Effect;
   /** Whether its commands need a target or `on`. */

@@ -189,8 +189,11 @@ export function unknownLabels(
   const sentences = [...labels, ...labelsOfArmed(armed)].flatMap(({ key, word }) => {
     const known = [...new Set(candidates.flatMap(({ facts }) => facts[key] ?? []))];
     if (known.includes(word)) return [];
+    const missing = `No ${NOUNS[targets.from]} has the ${key} "${word}".`;
+    if (key === 'group' && candidates.some(({ facts }) => facts.tag?.includes(word)))
+      return `${missing} There is a tag of that name, so select the hosts by tag.`;
     const meant = didYouMean(word, known);
-    return `No ${NOUNS[targets.from]} has the ${key} "${word}".${meant === undefined ? '' : ` Did you mean "${meant}"?`}`;
+    return meant === undefined ? missing : `${missing} Did you mean "${meant}"?`;
   });
   return [...new Set(sentences)];
 }

@@ -3,6 +3,23 @@ import { mutantsOf } from '../mutant.ts';
 
 export const PERMISSIONS = [
   ...mutantsOf(
+    'src/core/console/parts/scripts.ts',
+    ['test/core/console/own-jobs.system.test.ts'],
+    [
+      ['everybody can read scripts', '!mayOperate(may, job) || ', ''],
+      ['a deleted job loses its restriction', 'found.restricted || ', ''],
+      ['a restriction does not cover earlier runs', ' || engine.jobs.get(job)?.job.restricted === true', ''],
+    ],
+  ),
+  ...mutantsOf(
+    'src/core/yaml-jobs/shown-scripts.ts',
+    ['test/core/console/own-jobs.system.test.ts'],
+    [
+      ['scripts show secrets', 'mask(script.text)', 'script.text'],
+      ['scripts show a secret that cannot be read', 'unreadableSecrets.length > 0', 'false'],
+    ],
+  ),
+  ...mutantsOf(
     'src/modules/hypervisors/options/inherited-rules.ts',
     ['test/modules/hypervisors/jobs/site-rules.test.ts'],
     [

@@ -31,6 +31,8 @@ import {
   outlastFailure,
   outlastFault,
 } from '../src/modules/hypervisors/campaign/faults/steps/outlast-fault.ts';
+import { beginWayBack } from '../src/modules/hypervisors/campaign/go-back/steps/begin-way-back.ts';
+import { updatePins } from '../src/modules/hypervisors/campaign/go-back/steps/update-pins.ts';
 import { planCampaign } from '../src/modules/hypervisors/campaign/planning/steps/plan-campaign.ts';
 import { previewForecast } from '../src/modules/hypervisors/campaign/planning/steps/preview-forecast.ts';
 import { forecastAfterRun } from '../src/modules/hypervisors/campaign/planning/steps/refresh-forecast.ts';
@@ -43,7 +45,7 @@ import {
 } from '../src/modules/hypervisors/campaign/steps/deadline-reports/campaign-deadline.ts';
 import { assertSucceeded, runCampaign } from '../src/modules/hypervisors/campaign/steps/run-campaign.ts';
 import { reviewEarlierMoves } from '../src/modules/hypervisors/harm/steps/review-servers.ts';
-import { campaignSettings } from '../src/modules/hypervisors/options/campaign-options.ts';
+import { campaignSettings, GoBackOption } from '../src/modules/hypervisors/options/campaign-options.ts';
 import { CAMPAIGN_LAYOUT } from '../src/modules/hypervisors/options/option-layout.ts';
 import { followSiteRules } from '../src/modules/hypervisors/options/steps/follow-site-rules.ts';
 import { assertConfigured } from '../src/modules/hypervisors/reboot/steps/readiness/assert-configured.ts';
@@ -56,11 +58,15 @@ export default defineJob({
   summary: 'Drain and reboot the hypervisors that need a reboot, such as for a new kernel',
   version: 6,
   removedSteps: [...SEPARATE_MAIL_STEPS, 'breakers'],
-  options: z.strictObject(campaignSettings),
+  options: z.strictObject({ ...campaignSettings, goBack: GoBackOption.optional() }),
   layout: CAMPAIGN_LAYOUT,
 
   async run(requested) {
-    const ctx = await followSiteRules(requested, { settings: campaignSettings, planningStep: 'plan' });
+    const withRules = await followSiteRules(requested, { settings: campaignSettings, planningStep: 'plan' });
+    const { goBack } = withRules.options;
+    if (goBack === undefined) await updatePins(withRules);
+    const ctx = goBack === undefined ? withRules : await beginWayBack(withRules, goBack);
+    if (ctx === undefined) return;
     await ctx.lease('fleet', 'moves servers and reboots hypervisors');
     const planned = await tryStep(async () => {
       await assertConfigured(ctx, 'settings');

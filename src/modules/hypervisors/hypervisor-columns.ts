@@ -1,5 +1,6 @@
 /** The columns of the list of hypervisors, on the command line and in the console. */
 import { type HypervisorStatus, stateName } from './outlook/fleet/hypervisor-status.ts';
+import { markKernel } from './outlook/fleet/stopped-kernel.ts';
 
 /** The value of each column by its title, in their order; undefined if it is not known. */
 export const HYPERVISOR_COLUMNS: Readonly<
@@ -9,6 +10,6 @@ export const HYPERVISOR_COLUMNS: Readonly<
   state: stateName,
   zone: ({ zone }) => zone,
   servers: ({ servers }) => servers,
-  kernel: ({ kernel }) => kernel,
+  kernel: markKernel,
   why: ({ why }) => why,
 };

@@ -28,6 +28,8 @@ export interface MachineNeed {
   readonly versions?: readonly string[];
   /** Why it must not get the update or the reboot that it needs. */
   readonly obstacle?: string;
+  /** Its reboot returns to an older kernel, so nothing may be installed first. */
+  readonly goesBack?: boolean | undefined;
   readonly oldLists?: OldLists;
   readonly leftOut?: LeftOut;
   /** Changes with every boot; absent if the machine does not answer. */

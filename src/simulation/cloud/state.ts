@@ -137,6 +137,9 @@ export interface SimulatedHypervisor {
   kernels: readonly string[];
   /** The installed kernel that was made GRUB's default. */
   pinnedKernel?: string;
+  /** A file in /etc/default/grub.d, and the GRUB_DEFAULT that it gave when update-grub last ran. */
+  grubDropIn?: { readonly path: string; readonly text: string };
+  grubDefault?: string | undefined;
   /** The installed kernel whose initramfs was cut off. */
   truncatedInitramfs?: string;
   setup?: HostSetup;
@@ -189,6 +192,11 @@ export interface SimulatedPackages {
 
 /** How a hypervisor was installed. By default libvirt runs on the host, and sudo allows everything. */
 export interface HostSetup {
+  /**
+   * It has Red Hat's grubby. `ignored`: as in the images of diskimage-builder, GRUB starts its first entry, and the
+   * machine ID of the image puts the oldest kernel there.
+   */
+  readonly grubby?: 'followed' | 'ignored' | 'without UPDATEDEFAULT';
   readonly libvirt?: 'host' | 'docker' | 'podman' | 'snap' | 'pod';
   /** The commands that the SSH user may run with sudo, as they are written in sudoers. */
   readonly sudoRules?: readonly string[];

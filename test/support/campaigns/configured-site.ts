@@ -10,6 +10,7 @@ import { DAY_MS, HOUR_MS } from '../../../src/common/time/duration.ts';
 import { actionContext } from '../../../src/core/actions/action.ts';
 import { readConfig } from '../../../src/core/config/read-config.ts';
 import type { Json } from '../../../src/core/engine/job.ts';
+import type { CallScript } from '../../../src/core/engine/redis/scripts.ts';
 import type { BackgroundContext } from '../../../src/core/installation/background-work.ts';
 import { openClients } from '../../../src/core/installation/clients.ts';
 import { readView } from '../../../src/modules/hypervisors/actions/read-view.ts';
@@ -46,7 +47,10 @@ export type ConfiguredSite = Awaited<ReturnType<typeof openConfiguredSite>>;
 export async function openConfiguredSite(
   first: Edit,
   fleet = smallFleet({ hypervisors: 3, each: 1 }),
-  { followsSchedule = false } = {},
+  {
+    followsSchedule = false,
+    around,
+  }: { followsSchedule?: boolean; around?: (call: CallScript) => CallScript } = {},
 ) {
   const testBed = await openTestBed();
   const { stateDir } = testBed;
@@ -72,6 +76,7 @@ export async function openConfiguredSite(
     simulator,
     redis: testBed.redis,
     prefix: '{site}',
+    ...(around && { engine: { around, mostLosses: Number.MAX_SAFE_INTEGER } }),
     stateDir,
     schedules: followsSchedule
       ? [
@@ -140,6 +145,7 @@ export async function openConfiguredSite(
     hosts,
     engine,
     faults: simulator.faults,
+    handback: environment.handback,
     /** What the daemon gives to its periodic tasks. */
     background: (): BackgroundContext => ({
       config: loaded.config,

@@ -10,6 +10,14 @@ export const DRAIN: ActionEntry = {
   load: async () => (await import('./start-maintenance.ts')).DRAIN_HYPERVISOR,
 };
 
+/** Its command has a handler of its own. */
+export const GO_BACK: ActionEntry = {
+  usage: 'go-back <kernel>',
+  summary: 'take all hosts back from a bad kernel (a preview without --go)',
+  suggestFor: ['rollback', 'downgrade'],
+  load: async () => (await import('./go-back.ts')).GO_BACK_FROM_KERNEL,
+};
+
 const REBOOT = {
   name: 'reboot',
   summary: 'request reboots, and accept changes found after a reboot',
@@ -87,6 +95,7 @@ const actions: ActionList = {
     },
   ],
   campaign: [
+    GO_BACK,
     {
       usage: 'stop <run>',
       summary: 'stop a reboot campaign after the current hypervisor',

@@ -4,6 +4,7 @@ import { formatCount, formatList } from '../../../common/format.ts';
 import { type Connection, runCheck, skipped } from '../../../core/connections/check.ts';
 import type { Host } from '../../../core/hosts/host.ts';
 import { parseNextKernel, sudoCommandOf } from '../machine/next-boot/next-kernel.ts';
+import { followGrubbyCommand, GRUBBY_IS_IGNORED } from '../machine/next-boot/pin-commands.ts';
 import { findMissingRule, guestEndProbe } from '../machine/probes/guest-end.ts';
 import { guestsProbe, type HostGuests, parseHostGuests } from '../machine/probes/host-guests.ts';
 import { LIBVIRT_PLACES } from '../machine/probes/libvirt-places.ts';
@@ -93,6 +94,12 @@ async function checkNextKernel(login: HypervisorLogin): Promise<Connection> {
   return checkWithAdvice({ name: 'next kernel', ...LOGGED_IN_TARGET, fix }, async (signal, advise) => {
     const answer = await host.run(needProbe(command), { signal, timeoutMs: COMMAND_MS });
     const next = parseNextKernel(answer);
+    if ('kernel' in next && next.ignoresGrubby) {
+      advise(
+        `It may keep an old kernel after an update. To cure that, run this on the host: ${followGrubbyCommand()}`,
+      );
+      return `${name} is only assumed to boot kernel ${next.kernel} next. ${GRUBBY_IS_IGNORED}`;
+    }
     if ('kernel' in next && !next.isAssumed) return `${name} will boot kernel ${next.kernel} next`;
     // The built-in probe may have failed to read the boot loader only because a sudo rule is missing.
     const sudoCommand = command === ASK_BOOT_LOADER ? sudoCommandOf(answer) : undefined;

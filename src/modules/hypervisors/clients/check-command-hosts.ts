@@ -10,12 +10,13 @@ const COMMAND_MS = 30_000;
 /** Never rejects. The commands of `gate` are left to the readiness check, which runs them. */
 export function checkCommandHosts(
   clients: Pick<Clients, 'host'>,
-  { monitor, holdOff, before }: SiteRules,
+  { monitor, holdOff, before, setKernel = [] }: SiteRules,
 ): Promise<Connection[]> {
   const uses = [
     ...(monitor ? [{ option: 'monitor', host: monitor.on }] : []),
     ...holdOff.map(({ on }) => ({ option: 'holdOff', host: on })),
     ...before.map(({ on }) => ({ option: 'before', host: on })),
+    ...setKernel.map(({ on }) => ({ option: 'setKernel', host: on })),
   ];
   // A name with a placeholder differs for each hypervisor.
   const fixedHosts = uses.filter(({ host }) => !host.includes('{{'));

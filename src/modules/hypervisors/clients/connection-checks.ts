@@ -12,14 +12,16 @@ import {
 } from '../../openstack/clients/connection-checks.ts';
 import { checkBmc } from '../machine/bmc/clients/connection-check.ts';
 import { findHypervisor } from '../names/find-hypervisor.ts';
-import { CAMPAIGN_JOB, REBOOT_JOB } from '../names/jobs.ts';
+import { CAMPAIGN_JOB, REBOOT_JOB, ROLL_SERVICES_JOB } from '../names/jobs.ts';
 import { referencesOfRules } from '../options/rule-references.ts';
 import { readSiteRules } from '../options/site-rules.ts';
+import { controllersOf } from '../tables/controllers.ts';
 import { checkAccess } from './check-access.ts';
 import { checkCommandHosts } from './check-command-hosts.ts';
 import { checkOwnServers } from './check-own-servers.ts';
 import { tryReadiness } from './check-readiness.ts';
 import { checkSigns } from './check-signs.ts';
+import { checkWayBack } from './check-way-back.ts';
 
 const COMMAND_MS = 30_000;
 /** The built-in jobs that never log in to a hypervisor. */
@@ -36,6 +38,10 @@ export default async function checkConnections(context: CheckContext): Promise<C
   if (name !== undefined && config.ssh !== undefined && !hasFailure) {
     const login = { name, user: config.ssh.user, host: clients.host(name), options: readSiteRules(clients) };
     hostChecks.push(await checkSigns(clients.cloud, login), await tryReadiness(clients, name));
+    const hypervisors = (typedName === undefined && allNames) || [name];
+    const controllers =
+      typedName === undefined ? controllersOf(config.jobs[ROLL_SERVICES_JOB]?.options, hypervisors) : [];
+    hostChecks.push(...(await checkWayBack(clients, { hypervisors, controllers })));
   }
   if (config.ssh !== undefined)
     hostChecks.push(...(await checkCommandHosts(clients, readSiteRules(clients))));

@@ -1,6 +1,6 @@
 /** The commands for hypervisors that have a handler of their own. */
 import type { CommandList } from '../../../core/cli/command-list.ts';
-import { DRAIN } from '../actions/index.ts';
+import { DRAIN, GO_BACK } from '../actions/index.ts';
 
 const commands: CommandList = {
   top: [
@@ -12,6 +12,7 @@ const commands: CommandList = {
   ],
   hypervisor: [{ ...DRAIN, load: async () => (await import('./drain-command.ts')).defineDrain }],
   campaign: [
+    { ...GO_BACK, load: async () => (await import('./go-back-command.ts')).defineGoBack },
     {
       parent: {
         name: 'shadow',

@@ -95,7 +95,9 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
   /** Campaigns are to install its updates, but cannot see all of them. */
   readonly 'updates-unknown': { readonly finding: string };
   /** Its boot loader starts this kernel, although a newer one is installed. */
-  readonly 'kernel-pinned': { readonly kernel: string };
+  readonly 'kernel-pinned': { readonly kernel: string; readonly corrected?: string | undefined };
+  /** It stays on an older kernel, because the newest one is this rejected or stopped one. */
+  readonly 'awaits-kernel': { readonly kernel: string };
   /** A hold, a version lock or `exclude` keeps its new kernel back, or only these `drivers`. */
   readonly 'kernel-held': { readonly drivers?: readonly string[] | undefined };
   /** The same for other components that a reboot puts into effect, such as QEMU. */

@@ -39,3 +39,6 @@ export function stateKey(machine: string): string {
 export function unitsKey(hypervisor: string): string {
   return `units of ${hypervisor} before its update`;
 }
+
+/** Once this step has ended, `go-back` has pinned what it can. */
+export const WAY_BACK_STEP = 'plan the way back';

@@ -15,7 +15,11 @@ export type Update = {
 /** The versions of the drivers, QEMU, libvirt and microcode after a boot, by whether the previous boot had them. */
 export type BootVersions = { readonly added: readonly string[]; readonly kept: readonly string[] };
 
-export type BootChange = BootVersions & { readonly previousKernel: string };
+export type BootChange = BootVersions & {
+  readonly previousKernel: string;
+  /** The machine goes back to a kernel that it has run before, which needs no trial. */
+  readonly isReturn?: true;
+};
 
 /** Every kind of host has these, so they pass the first ring. The weightiest comes first. */
 const SHARED_PACKAGES = [/^kernel /, /^qemu/, /^libvirt/];

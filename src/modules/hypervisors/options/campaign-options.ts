@@ -4,6 +4,7 @@ import { z } from 'zod';
 import type { Settings } from '../../../common/record-type.ts';
 import type { Context } from '../../../core/context.ts';
 import { customerSettings } from '../../openstack/owners/customer-mails.ts';
+import { KERNEL_RELEASE } from '../names/kernel-releases.ts';
 import { approvalSettings } from './approval-options.ts';
 import { DeadlineOption } from './deadline-option.ts';
 import { TextList } from './need-options.ts';
@@ -71,3 +72,16 @@ export type CampaignContext = Context<Settings<typeof campaignSettings>>;
 
 /** What the configuration says about the campaign. A run of another job can have these too. */
 export type CampaignSite = Pick<CampaignContext, 'options' | 'armed' | 'window'>;
+
+/** This is no setting of a site, so it is not among `campaignSettings`. */
+export const GoBackOption = z
+  .strictObject({
+    kernel: z
+      .string()
+      .regex(KERNEL_RELEASE, { error: 'must be a kernel as `uname -r` prints it' })
+      .describe('The kernel to reject'),
+    reason: z.string().describe('What is wrong with it'),
+  })
+  .describe(
+    'Reject a kernel, and reboot only the hypervisors that run it. The command go-back sets this option',
+  );

@@ -39,6 +39,7 @@ const OPTION_KINDS = {
   silences: 'rule',
   kernels: 'rule',
   nextKernel: 'rule',
+  setKernel: 'rule',
   bootFiles: 'rule',
   bootFreeMb: 'rule',
   listDomains: 'rule',

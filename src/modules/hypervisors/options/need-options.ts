@@ -2,7 +2,9 @@
 
 import { z } from 'zod';
 import type { Settings } from '../../../common/record-type.ts';
+import { placeholderNames } from '../../../common/text/placeholders.ts';
 import { type RequiredFixes } from './required-fixes.ts';
+import { longSiteCommand } from './site-command.ts';
 import {
   isForOneMachine,
   type PackageSources,
@@ -25,6 +27,19 @@ export const needSettings = {
     .default(ASK_BOOT_LOADER)
     .describe(
       'Shell command that runs on the host and prints the kernel that will boot next. With auto, Nightshift reads it from ostree, grubby or GRUB',
+    ),
+  setKernel: z
+    .array(
+      longSiteCommand(z.string().min(1)).refine(isForOneMachine, {
+        error: 'must contain {{ machine }}, because each machine gets its own kernel',
+      }),
+    )
+    .refine((commands) => commands.flatMap(({ run }) => run.flatMap(placeholderNames)).includes('kernel'), {
+      error: 'must contain {{ kernel }}, which stands for the kernel to boot',
+    })
+    .optional()
+    .describe(
+      'Commands that make a machine boot {{ kernel }}, in the form of the option before. `go-back` runs them instead of changing GRUB, and they run again if a newly installed kernel does not boot next. They must be safe to repeat',
     ),
   kernels: TextList.default([]).describe(
     'Kernel versions that a hypervisor may be rebooted into. Use * as a wildcard. An empty list allows every kernel',
@@ -50,7 +65,7 @@ export const needSettings = {
     .boolean()
     .default(false)
     .describe(
-      'With the option install, remove the kernels that apt calls unneeded, so that /boot does not fill up. The running kernel, the one before it and pinned ones stay',
+      'With the option install, remove the kernels that apt calls unneeded, so that /boot does not fill up. The running kernel, the last good one before it and pinned ones stay',
     ),
   update: z
     .string()

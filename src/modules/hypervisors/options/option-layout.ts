@@ -18,6 +18,8 @@ export const SHARED_LAYOUT = {
     'Approvals and when to stop': ['approveEach', 'approveWithinMinutes', 'gate', 'maxGivenBack', 'breaker'],
     'Kernels and updates': [
       'nextKernel',
+      'setKernel',
+      'goBack',
       'kernels',
       'bootFiles',
       'bootFreeMb',

@@ -4,8 +4,10 @@ import { giveAnswer } from '../../../core/console/forms/answer-forms.ts';
 import { type ConsoleForms, nothingChanged, perform, subjectOf } from '../../../core/console/forms/form.ts';
 import { runForm, stopRun } from '../../../core/console/forms/run-forms.ts';
 import { type FormField, WHY_FIELD } from '../../../core/console/parts/fields.ts';
+import { pathTo, withQuery } from '../../../core/console/parts/links.ts';
 import { OWNER_QUESTIONS } from '../../openstack/owners/tables.ts';
 import { STOP_CAMPAIGN } from '../actions/campaigns.ts';
+import { GO_BACK_FROM_KERNEL } from '../actions/go-back.ts';
 import { restartQuestionKey } from '../actions/restart-questions.ts';
 import { findServers } from '../actions/servers.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
@@ -58,6 +60,34 @@ export const CAMPAIGN_FORMS: ConsoleForms = {
       },
     };
   }),
+  // The page of the job shows the preview, and starts the run only if a repetition of it has the same result.
+  'go-back': {
+    scope: 'job',
+    open(visit) {
+      const kernel = subjectOf(visit, 'kernel');
+      return {
+        title: `Go back from kernel ${kernel}?`,
+        facts: [
+          'Each machine that would boot this kernel is pinned to its previous one, and those that run it are rebooted.',
+        ],
+        details:
+          'Nothing changes yet. You first see which hosts would go back and when, and which fixes that reopens.',
+        fields: [{ ...WHY_FIELD, label: 'What is wrong with the kernel?' }],
+        button: 'Preview',
+        async submit({ why }) {
+          const { run } = await perform(visit, GO_BACK_FROM_KERNEL, {
+            params: { kernel },
+            body: { reason: why || undefined },
+          });
+          return {
+            text: 'Read the preview, and press Start to go back.',
+            next: withQuery(pathTo('jobs', CAMPAIGN_JOB), { preview: run }),
+          };
+        },
+      };
+    },
+  },
+
   consent: {
     scope: 'run',
     async open(visit) {

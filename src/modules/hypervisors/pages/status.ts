@@ -15,6 +15,7 @@ import { isWaitingForOthers } from '../outlook/fleet/fleet-outlook.ts';
 import type { FleetView } from '../outlook/fleet/fleet-view.ts';
 import { briefItem, groupObstructed, listObstacleItems } from '../outlook/fleet/obstructed.ts';
 import { summarizeRollout } from '../outlook/fleet/rollouts.ts';
+import { describeWayBack } from '../outlook/fleet/way-back.ts';
 import { summarizeFix } from '../outlook/required-fixes/fix-report.ts';
 import { type NightEntry, nightOf, nightTable } from '../tables/nights.ts';
 
@@ -25,6 +26,7 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
     ...fixes.map((fix) => [fix.id, summarizeFix(fix, view)] as const),
     ['Last night', await describeLastNight(context, view)],
     ['Tonight', describeTonight(tonight, hasOnlyDryRuns(view.campaignTimetable))],
+    ['Going back', describeWayBack(view)],
     ['Rollout', summarizeRollout(view.rollouts ?? [])],
     ['Restarts', describeComingRestarts(view)],
     ['Last check', seenAt === undefined ? undefined : reportText`${{ at: seenAt }}.`],

@@ -5,6 +5,9 @@ import { type Breaker, type Breakers, isOpenFor } from '../../../core/breakers/b
 import { withQuery } from '../../../core/console/parts/links.ts';
 import type { ReportAction } from '../../../core/reports/report.ts';
 import { kernelOfBreaker } from '../names/breakers.ts';
+import { CAMPAIGN_JOB } from '../names/jobs.ts';
+import type { HostEvidence } from './fix-evidence.ts';
+import type { SeenMachine } from './last-seen.ts';
 
 type StoredBreakers = ReadonlyMap<string, Breaker> | Breakers;
 
@@ -31,6 +34,21 @@ export function goBackAction(kernel: string, label = 'If the kernel was at fault
   return {
     label,
     command: `nightshift go-back ${asTyped([kernel])}`,
-    path: withQuery('/do/go-back', { kernel }),
+    path: withQuery('/do/go-back', { kernel, job: CAMPAIGN_JOB }),
   };
+}
+
+export function withRejection(evidence: HostEvidence, breakers: StoredBreakers): HostEvidence {
+  return isRejected(breakers, evidence.answer?.kernels?.running)
+    ? { ...evidence, runsRejectedKernel: true }
+    : evidence;
+}
+
+/** What is known about the kernels of one machine, besides what the machine says itself. */
+export interface KernelHistory extends Pick<SeenMachine, 'pin' | 'pinFailure'> {
+  /** See `listBadKernels`. They include the rejected ones. */
+  readonly bad: readonly string[];
+  readonly rejected: readonly string[];
+  /** The kernels that it has run. Absent if its packages have never been checked. */
+  readonly booted?: readonly string[] | undefined;
 }

@@ -3,6 +3,7 @@
 import type { Handback } from '../../../core/context.ts';
 import type { Json } from '../../../core/engine/job.ts';
 import { undoInstructionsFor } from './hand-back.ts';
+import { type KnownNeed, leavesRejectedKernel, type RebootNeed } from './reboot-need.ts';
 
 const OWN_PREFIX = 'nightshift ';
 
@@ -25,7 +26,7 @@ export function maintenanceReason(runId: string, why: string): string {
   return `${OWN_PREFIX}${runId}: maintenance: ${storableWhy}`.slice(0, 255);
 }
 
-/** The reason under which a run disables a rebooted hypervisor on which a server was lost. Only an operator enables it. */
+/** The reason under which a run disables a rebooted hypervisor on which a server was lost.  */
 export function lossReason(runId: string): string {
   return `${OWN_PREFIX}${runId}: a server was lost on it`.slice(0, 255);
 }

@@ -24,6 +24,8 @@ export type HostEvidence = {
   readonly answer?: CheckedHost;
   /** Set if a later check has failed. */
   readonly failure?: FixFinding;
+  /** Never stored, because a reset ends it at once. Views add it with `withRejection`. */
+  readonly runsRejectedKernel?: true;
 };
 
 export type CheckedHost = {
@@ -34,8 +36,22 @@ export type CheckedHost = {
   readonly verdicts: Readonly<Record<string, StoredVerdict>>;
   /** The open updates. Earlier releases stored them only at sites with `patchWithin`. */
   readonly updates?: UpdateClocks;
+  /** Absent in rows of earlier releases. */
+  readonly kernels?: CheckedKernels | undefined;
   /** By package: the versions with which this boot began. They still count after another update. */
   readonly atBoot: Readonly<Record<string, { readonly version: string; readonly sourceVersion: string }>>;
+};
+
+/** Kernels are named by their releases. */
+export type CheckedKernels = {
+  readonly running: string;
+  readonly next: string;
+  /** The installed ones that the machine has run. At its first check, all older ones are taken to be among them. */
+  readonly booted: readonly string[];
+  /** The newest installed one that its repositories have offered, with the date of their content when they last did. */
+  readonly offered?: { readonly kernel: string; readonly contentAt: EpochMs } | undefined;
+  /** Later repositories have dropped that kernel without a successor. */
+  readonly isWithdrawn?: true | undefined;
 };
 
 export type StoredVerdict = FixVerdict & {

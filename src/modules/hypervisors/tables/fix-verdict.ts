@@ -27,6 +27,7 @@ const STATE_OF_FINDING = {
   'held-back': 'needs-update',
   'not-next-kernel': 'needs-update',
   'not-offered': 'not-available',
+  'bad-kernel': 'not-available',
   'not-checked': 'unknown',
   'no-packages': 'unknown',
   'no-answer': 'unknown',

@@ -80,3 +80,6 @@ export function listOrphanedChanges(orphans: Iterable<Orphan>): OrphanedChange[]
     return [{ ...orphan, hypervisor: undo.hypervisor, hold: undo.hold }];
   });
 }
+
+/** With the name of a machine, this is the subject of the file for its pinned kernel. */
+export const PIN_SUBJECT = 'kernel pin of ';

@@ -25,7 +25,21 @@ export type SeenMachine = {
   readonly roles?: readonly DetectedRole[];
   /** When a fleet check first found that the host needs a reboot in this boot. It stays while the host does not answer. */
   readonly unpatched?: { readonly since: EpochMs; readonly bootId?: string };
+  readonly pin?: KernelPin | undefined;
+  /** Why it could not be pinned. */
+  readonly pinFailure?: PinFailure | undefined;
 };
+
+/** Nightshift has made the boot loader start `kernel` instead of a rejected one. */
+export type KernelPin = {
+  readonly kernel: string;
+  readonly insteadOf: string;
+  /** The newest kernel that was installed then. A newer one ends the pin. */
+  readonly newest: string;
+};
+
+/** `command` lets an operator do it on the host. */
+export type PinFailure = { readonly why: string; readonly command?: string | undefined };
 
 export type SeenHypervisor = SeenMachine & {
   readonly up: boolean;

@@ -40,3 +40,11 @@ export function poolKey({ zone = '', aggregates = [], cpu = [] }: FullPool): str
 function reminderKey(full: FullPool): string {
   return `room in ${poolKey(full)}`;
 }
+
+/** Returns false if operators have already heard that this kernel was withdrawn. */
+export async function recordWithdrawal({ table }: Scope, kernel: string): Promise<boolean> {
+  const key = `withdrawal of ${kernel}`;
+  const isNews = (await table(MAILED_REMINDERS).get(key)) === undefined;
+  table(MAILED_REMINDERS).set(key, kernel);
+  return isNews;
+}

@@ -26,6 +26,13 @@ export type KnownNeed = RoleAssessment & {
   readonly updates?: UpdateStatus;
   readonly oldLists?: OldLists;
   readonly leftOut?: LeftOut;
+  /**
+   * The reboot returns to an older kernel that the host has run, so it installs nothing and needs no ring. The value says
+   * whether a person has rejected the running kernel, or has only pinned the older one.
+   */
+  readonly goesBack?: 'rejected' | 'pinned' | undefined;
+  /** GRUB does not follow grubby on this host, so `next` is an assumption. */
+  readonly ignoresGrubby?: true | undefined;
   /** The reboot installs firmware. */
   readonly firmware?: true;
   /** How many guests the host itself has counted. Only set if it needs a reboot. */
@@ -55,6 +62,8 @@ type UnclearNeed = {
   readonly unfit?: true;
   /** It stays unfit until somebody acts, so every view learns of it even between fleet checks. */
   readonly isLasting?: true;
+  /** A command that puts it right, for an operator to run on the host. */
+  readonly command?: string | undefined;
   /** The kernel and the boot time, if the host has answered at all. */
   readonly running?: string;
   readonly bootedAt?: string;
@@ -63,8 +72,8 @@ type UnclearNeed = {
 };
 
 /** The need of a host that has to be rebooted, but must not be until `why` is put right. */
-export function notReadyForReboot(why: string, isLasting?: true): RebootNeed {
-  return { need: 'unclear', why, unfit: true, isLasting };
+export function notReadyForReboot(why: string, isLasting?: true, command?: string): RebootNeed {
+  return { need: 'unclear', why, unfit: true, isLasting, command };
 }
 
 /** One of `signs`: the site's own commands have something to install, by `updateProbe` or by a new snapshot. */
@@ -77,6 +86,10 @@ export function kernelToBoot({ kernelAfterUpdate, next }: KnownNeed): string {
 
 export function updateOf(need: KnownNeed): Update {
   return { kernel: kernelToBoot(need), brings: need.brings };
+}
+
+export function leavesRejectedKernel(need: RebootNeed | undefined): boolean {
+  return need?.need === 'yes' && need.goesBack === 'rejected';
 }
 
 /** Whether the update before the reboot will replace the kernel that boots next. */

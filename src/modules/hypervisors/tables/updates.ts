@@ -21,6 +21,10 @@ export type UpdateStatus =
       readonly inactive?: readonly PackageRole[];
       /** The boot loader starts this kernel, although the site's rules ask for a newer one. */
       readonly pinnedKernel?: string;
+      /** With `pinnedKernel`: this kernel succeeds the one that the pin avoids. */
+      readonly correctedKernel?: string;
+      /** The newest kernel is this bad one, so the host stays on an older one. */
+      readonly avoidedKernel?: string;
       readonly security?: number;
       readonly unfinished?: readonly string[];
       /** The required fixes against which the hypervisor is not protected. */
@@ -55,6 +59,8 @@ export type UpdatedHost = {
   readonly kernel: string;
   /** Absent unless Nightshift has chosen the packages. */
   readonly versions?: BootVersions | undefined;
+  /** The update has installed this kernel, but the boot loader has kept `kernel`. */
+  readonly ignoredKernel?: string | undefined;
 };
 
 /**

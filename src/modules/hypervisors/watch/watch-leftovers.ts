@@ -6,6 +6,7 @@ import { timestampForId } from '../../../common/run-names.ts';
 import { DAY_MS, MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
+import type { Orphan } from '../../../core/engine/runs/orphan.ts';
 import { isOver } from '../../../core/engine/runs/runs.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
 import { handbackDir, readHandback } from '../../../core/installation/handback.ts';
@@ -15,8 +16,9 @@ import { findHypervisor } from '../names/find-hypervisor.ts';
 import { DRAIN_JOB, RESET_JOB, RETURN_JOB, WATCH_JOB } from '../names/jobs.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import type { PrecautionDetails } from '../names/precaution.ts';
+import { CONTROLLERS } from '../tables/controllers.ts';
 import { runIdInReason } from '../tables/disable-reason.ts';
-import { listOrphanedChanges, type OrphanedChange } from '../tables/hand-back.ts';
+import { listOrphanedChanges, type OrphanedChange, PIN_SUBJECT } from '../tables/hand-back.ts';
 import { LAST_SEEN } from '../tables/last-seen.ts';
 import { MAINTENANCES } from '../tables/maintenances.ts';
 import { REBOOTS } from '../tables/reboots.ts';
@@ -42,7 +44,9 @@ export function leftoverWatch({ config, clientsOf, engine }: BackgroundContext):
     let reasons: ReturnType<AskReasons> | undefined;
     const askReasons = () => (reasons ??= clientsOf(RETURN_JOB).cloud.disableReasons());
     // These are read first. Otherwise a hypervisor that a run changes meanwhile would seem to disagree with them.
-    const files = listOrphanedChanges(await readHandback(handbackDir(config.stateDir)));
+    const allFiles = await readHandback(handbackDir(config.stateDir));
+    yield* findEndedPins(engine(), allFiles);
+    const files = listOrphanedChanges(allFiles);
     const leftovers: OrphanedChange[] = [];
     for (const file of files)
       if (await hasLeftBehind(engine(), file.run, file.hold.kind === 'disabled' ? file.hold.reason : ''))
@@ -117,6 +121,17 @@ export function leftoverWatch({ config, clientsOf, engine }: BackgroundContext):
   }
 
   return { what: 'compare what ended runs have left behind with Nova', everyMs: 5 * MINUTE_MS, findDue };
+}
+
+/** The daemon of another machine may have ended a pin, and cannot delete the file here. */
+async function* findEndedPins({ runs, control }: Engine, files: readonly Orphan[]): AsyncIterable<Due> {
+  for (const { run, subject } of files.filter((file) => file.subject.startsWith(PIN_SUBJECT))) {
+    if (!isOver((await runs.state(run)) ?? 'running') || (await runs.isAbandoned(run))) continue;
+    const name = subject.slice(PIN_SUBJECT.length);
+    const { pin, pinFailure } =
+      (await control.row(LAST_SEEN, name)) ?? (await control.row(CONTROLLERS, name)) ?? {};
+    if (pin === undefined && pinFailure === undefined) yield { kind: 'delete-file', run, subject };
+  }
 }
 
 async function hasEverDrained({ control }: Engine): Promise<boolean> {

@@ -27,7 +27,10 @@ export function outdatedCheckWatch({ config, clientsOf, engine }: BackgroundCont
     if ((await readActivity(engine(), CAMPAIGN_JOB, new Date(now))).isRunning) return;
     yield* findOutdatedFailure(CAMPAIGN_JOB);
     const outdatedCheckAt =
-      (await findOutdatedCheck()) ?? (await findCheckDuringSilence()) ?? (await findUnfinishedCheck());
+      (await findOutdatedCheck()) ??
+      (await findCheckDuringSilence()) ??
+      (await findUnfinishedCheck()) ??
+      (await findCheckBeforeCrash());
     if (outdatedCheckAt === undefined) return;
     const key = `${timestampForId(new Date(outdatedCheckAt))}-again`;
     yield { kind: 'new-run', job: WATCH_JOB, key, options: {}, trigger: { kind: 'cron' } };
@@ -83,6 +86,17 @@ export function outdatedCheckWatch({ config, clientsOf, engine }: BackgroundCont
     );
     for (const [name, { at }] of unanswered.slice(0, HOSTS_ASKED))
       if (hasFaultPassed(await probeHypervisors(clientsOf(WATCH_JOB), [name]))) return at;
+    return undefined;
+  }
+
+  /** The time of the latest check, if a crash has since brought a hypervisor up on another kernel, as its pin intends. */
+  async function findCheckBeforeCrash(): Promise<EpochMs | undefined> {
+    const { control } = engine();
+    for (const [name, { boot }] of await control.rows(WATCHED_MACHINES)) {
+      if (boot?.endedAt === undefined || boot.crashes.length === 0) continue;
+      const { answer } = (await control.row(LAST_SEEN, name)) ?? {};
+      if (answer !== undefined && answer.at < boot.endedAt) return answer.at;
+    }
     return undefined;
   }
 

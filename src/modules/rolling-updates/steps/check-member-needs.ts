@@ -47,14 +47,17 @@ export async function checkMemberNeeds(
     : await examineMachines(ctx, scope, { names, settings, refreshOf: (name) => chooseRefresh(ctx, name) });
   const machineNeeds = await mapByName(names, async (name): Promise<MachineNeed> => {
     const rebootNeed = rebootNeeds[name];
-    const pending = install === undefined ? undefined : await askUpdates(ctx, name, scope.signal);
+    const goesBack = rebootNeed?.need === 'yes' && rebootNeed.goesBack !== undefined;
+    const pending = install === undefined || goesBack ? undefined : await askUpdates(ctx, name, scope.signal);
     const whyUpdateFails = await foreseeUpdate(ctx, scope, name, pending);
     if (rebootNeed !== undefined && hasConfiguredOptions(ctx))
       await recordController(scope, { name, need: rebootNeed, at, whyUpdateFails });
     const machineNeed =
-      (await findUpdate(ctx, scope, name, pending)) ?? (await toMachineNeed(ctx, scope, name, rebootNeed));
+      (goesBack ? undefined : await findUpdate(ctx, scope, name, pending)) ??
+      (await toMachineNeed(ctx, scope, name, rebootNeed));
     return {
       ...machineNeed,
+      goesBack: goesBack || undefined,
       obstacle: machineNeed.obstacle ?? whyUpdateFails,
       ...(pending?.kind === 'known' && {
         oldLists: findOldLists(pending.packages),
@@ -133,6 +136,7 @@ function whyUnpatched({ install, update, before }: RollSettings, { updates }: Kn
   if (updates === undefined || updates.kind === 'none') return undefined;
   if (updates.kind === 'unknown') return describeUpdates(updates);
   if (updates.pinnedKernel !== undefined || updates.unfinished !== undefined) return describeUpdates(updates);
+  if (updates.avoidedKernel !== undefined && updates.roles === undefined) return undefined;
   // The commands in `before` provide packages, which the machines then install by themselves.
   const providesPackages = before.length > 0;
   if (install === undefined && update === undefined && !providesPackages)

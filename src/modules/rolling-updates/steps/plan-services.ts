@@ -48,7 +48,8 @@ export async function planServices(
   const toOfferAgain = late.flatMap(({ name }) =>
     offered.includes(name) || toOffer.includes(name) ? [] : name,
   );
-  const offers = planOffers(ctx.options, [...toOffer, ...toOfferAgain], { locked, late });
+  const updatable = [...toOffer, ...toOfferAgain].filter((name) => !observed.needs[name]?.goesBack);
+  const offers = planOffers(ctx.options, updatable, { locked, late });
   const futileActions = await scope.table(FUTILE_ACTIONS).all();
   const whyMachineClaimed = await readClaims(ctx, scope);
   const whyHeld = (action: MachineAction) => {

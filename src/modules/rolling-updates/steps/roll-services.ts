@@ -7,9 +7,11 @@ import type { Context, StepScope } from '../../../core/context.ts';
 import { whyOutside, whyTooLate } from '../../../core/steps/maintenance-window.ts';
 import { runRemotely } from '../../../core/steps/remote-command.ts';
 import { whyInstallIsStopped } from '../../hypervisors/harm/breakers/steps/stopped-kernels.ts';
+import { readSiteRules } from '../../hypervisors/options/site-rules.ts';
 import { controllerSettings } from '../../hypervisors/reboot/steps/controllers/check-controllers.ts';
 import { rebootController } from '../../hypervisors/reboot/steps/controllers/reboot-controller.ts';
 import { removeOldKernels } from '../../hypervisors/updates/install/steps/remove-old-kernels.ts';
+import { selectNewKernel } from '../../hypervisors/updates/pins/steps/change-pin.ts';
 import { listInvocations, type UnitInvocations } from '../offers.ts';
 import { restartRequest } from '../restart-units.ts';
 import type { RollSettings } from '../roll-options.ts';
@@ -158,6 +160,8 @@ async function takeTurn(ctx: Ctx, action: MachineAction, turnNumber: number): Pr
       withinMinutes,
       pollMs: pollSeconds * 1000,
     });
+    const settings = { ...controllerSettings(ctx.options), setKernel: readSiteRules(ctx).setKernel };
+    await selectNewKernel(ctx, `select the kernel after ${key}`, { name, settings, expected: action.kernel });
   }
   const options = {
     effect: 'idempotent',

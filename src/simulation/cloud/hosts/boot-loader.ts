@@ -1,16 +1,46 @@
 /**
- * The boot loader of a simulated hypervisor, with the files and programs that show what it boots. Formats and messages
+ * The boot loader of a simulated hypervisor, with the files that show what it boots. Formats and messages
  * were recorded on Debian 12 (GRUB 2.06, initramfs-tools 0.142). Lines that do not select or load a kernel are left out.
  */
+
+import type { Block } from '../../../core/engine/errors.ts';
+import { driversOf } from '../kernel-faults.ts';
 import type { SimulatedHypervisor } from '../state.ts';
-import { type ShellSession, writeOut } from './program.ts';
+import { rejectArguments, type ShellProgram, type ShellSession, writeOut } from './program.ts';
 
 const ROOT = '5f0c2b9e-7a41-4c1d-9d53-0e6b8a1f3c27';
-const TRAILER = 'TRAILER!!!';
+export const TRAILER = 'TRAILER!!!';
 
 /** The kernel that the hypervisor starts at its next boot. */
-export function nextKernelOf({ pinnedKernel, kernels, boot }: SimulatedHypervisor): string {
-  return pinnedKernel ?? kernels.at(-1) ?? boot.kernel;
+export function nextKernelOf({
+  pinnedKernel,
+  grubDefault,
+  kernels,
+  boot,
+  setup,
+}: SimulatedHypervisor): string {
+  if (setup?.grubby === 'ignored') return kernels[0] ?? boot.kernel;
+  const isSelected = (kernel: string) =>
+    grubDefault === `gnulinux-advanced-${ROOT}>gnulinux-${kernel}-advanced-${ROOT}`;
+  return (
+    (grubDefault === undefined ? pinnedKernel : kernels.find(isSelected)) ?? kernels.at(-1) ?? boot.kernel
+  );
+}
+
+/** What the scripts of a kernel's package do after its installation. */
+export function runKernelHooks(hypervisor: SimulatedHypervisor): void {
+  if (hypervisor.setup?.grubby === 'followed') hypervisor.pinnedKernel = undefined;
+  updateGrub(hypervisor);
+}
+
+/** The only condition that it understands in the file is a comparison with the newest image. */
+export function updateGrub(hypervisor: SimulatedHypervisor): void {
+  const [, newest, selection] =
+    /^(?:if .* = \/boot\/vmlinuz-(\S+) \]; then )?GRUB_DEFAULT='(.*?)'/.exec(
+      hypervisor.grubDropIn?.text ?? '',
+    ) ?? [];
+  hypervisor.grubDefault =
+    newest === undefined || newest === hypervisor.kernels.at(-1) ? selection : undefined;
 }
 
 /** Paths and contents of the kernels' files and of GRUB's. */
@@ -18,7 +48,7 @@ export function bootFilesOf(
   hypervisor: SimulatedHypervisor,
   driversOf: (kernel: string) => readonly string[],
 ): (readonly [string, string])[] {
-  const { kernels, pinnedKernel, truncatedInitramfs } = hypervisor;
+  const { kernels, pinnedKernel, truncatedInitramfs, grubDropIn, grubDefault, setup } = hypervisor;
   const newestFirst = kernels.toReversed();
   const saved = pinnedKernel === undefined ? '' : `saved_entry=1>${newestFirst.indexOf(pinnedKernel)}\n`;
   return [
@@ -30,13 +60,18 @@ export function bootFilesOf(
         ['virtio_net', ...driversOf(kernel)].map((name) => `kernel/drivers/net/${name}.ko:\n`).join(''),
       ] as const,
     ]),
-    ['/etc/default/grub', 'GRUB_DEFAULT=saved\nGRUB_DISABLE_RECOVERY=true\n'],
+    [
+      '/etc/default/grub',
+      `${setup?.grubby === 'ignored' ? '' : 'GRUB_DEFAULT=saved\n'}GRUB_DISABLE_RECOVERY=true\n`,
+    ],
+    ...(setup?.grubby === 'followed' ? [['/etc/sysconfig/kernel', 'UPDATEDEFAULT=yes\n'] as const] : []),
+    ...(grubDropIn ? [[grubDropIn.path, grubDropIn.text] as const] : []),
     ['/boot/grub/grubenv', `# GRUB Environment Block\n${saved}########`],
-    ['/boot/grub/grub.cfg', grubConfig(newestFirst)],
+    ['/boot/grub/grub.cfg', grubConfig(newestFirst, grubDefault)],
   ];
 }
 
-function grubConfig(newestFirst: readonly string[]): string {
+function grubConfig(newestFirst: readonly string[], selection = '${saved_entry}'): string {
   const [newest] = newestFirst;
   if (newest === undefined) return '';
   const entry = (title: string, id: string, kernel: string) =>
@@ -47,17 +82,11 @@ function grubConfig(newestFirst: readonly string[]): string {
   return `if [ "\${next_entry}" ] ; then
    set default="\${next_entry}"
 else
-   set default="\${saved_entry}"
+   set default="${selection}"
 fi
 ${entry('Debian GNU/Linux', 'simple', newest)}
 submenu 'Advanced options for Debian GNU/Linux' $menuentry_id_option 'gnulinux-advanced-${ROOT}' {
 ${newestFirst.map((kernel) => entry(`Debian GNU/Linux, with Linux ${kernel}`, `${kernel}-advanced`, kernel)).join('\n')}
 }
 `;
-}
-
-export function lsinitramfs({ args: [file = ''], machine, streams }: ShellSession): number {
-  if (machine.files().get(file)?.endsWith(TRAILER)) return writeOut(streams, '.\ninit\n');
-  streams.err('cpio: premature end of archive\n');
-  return 2;
 }

@@ -1,6 +1,6 @@
 /** Programs of the simulated hypervisors, each with the options that scripts use. */
 
-import { lsinitramfs } from './boot-loader.ts';
+import { lsinitramfs } from './boot-programs.ts';
 import { disableNestedKvm, selectSnapshot, stat } from './package-programs.ts';
 import { kernelVersion } from './packages.ts';
 import {
@@ -33,6 +33,7 @@ export const PROGRAMS: Readonly<Record<string, ShellProgram>> = {
   shutdown: power,
   sleep,
   stat,
+  sync: () => 0,
   systemctl,
   timedatectl: ({ args, streams }) =>
     args.join(' ') === 'show -p NTPSynchronized --value'

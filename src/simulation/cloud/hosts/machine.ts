@@ -7,6 +7,7 @@ import { reboot, startAgent, stopAgent } from '../power.ts';
 import type { SimulatedHypervisor } from '../state.ts';
 import type { World } from '../world.ts';
 import { bootFilesOf, nextKernelOf } from './boot-loader.ts';
+import { bootProgramsOf } from './boot-programs.ts';
 import { runCeph } from './ceph.ts';
 import { runOvsVsctl } from './open-vswitch.ts';
 import { HostPackageState, systemFiles } from './packages.ts';
@@ -73,6 +74,9 @@ export function machineOf(
       return hypervisor.setup?.hasBfd || hypervisor.setup?.hasMl2Ovs
         ? (session: ShellSession) => runOvsVsctl(world, hypervisor, session)
         : undefined;
+    },
+    get bootPrograms() {
+      return bootProgramsOf(hypervisor, () => world.changed());
     },
     packages,
     files,

@@ -1,7 +1,9 @@
 /** The packages of a simulated hypervisor: what is installed, what its mirror offers, and what an installation changes. */
 
+import { byName } from '../../../common/names.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { SimulatedHypervisor, SimulatedPackages } from '../state.ts';
+import { runKernelHooks, updateGrub } from './boot-loader.ts';
 
 export interface SimulatedPackage {
   readonly name: string;
@@ -173,6 +175,7 @@ export class HostPackageState {
   removeKernels(names: readonly string[]): void {
     const { kernels } = this.#hypervisor;
     this.#hypervisor.kernels = kernels.filter((release) => !names.includes(this.#kernel(release).name));
+    updateGrub(this.#hypervisor);
     this.#world.changed();
   }
 
@@ -194,7 +197,15 @@ export class HostPackageState {
   /** Everything in the package lists, which also have the installed versions and a package that no host installs. */
   offered(): Pick<SimulatedPackage, 'name' | 'version'>[] {
     const updates = this.pending().map(({ name, to }) => ({ name, version: to }));
-    return [...updates, ...this.installed(), { name: 'nginx', version: '1.22.1-9' }];
+    // A mirror that offers an older kernel has withdrawn the newer ones.
+    const { kernel } = this.#listed;
+    const isWithdrawn = ({ name, version }: SimulatedPackage) =>
+      kernel !== undefined && !(name in SOURCES) && byName(version, kernelVersion(kernel)) > 0;
+    return [
+      ...updates,
+      ...this.installed().filter((one) => !isWithdrawn(one)),
+      { name: 'nginx', version: '1.22.1-9' },
+    ];
   }
 
   pending(): SimulatedUpdate[] {
@@ -229,7 +240,10 @@ export class HostPackageState {
     const updated = others.map(({ name, to }) => [name, { version: to, at: this.#world.now }] as const);
     if (this.state.fault === 'default kernel kept')
       this.#hypervisor.pinnedKernel = this.#hypervisor.boot.kernel;
-    if (kernel !== undefined) this.#hypervisor.kernels = [...this.#hypervisor.kernels, kernel];
+    if (kernel !== undefined) {
+      this.#hypervisor.kernels = [...this.#hypervisor.kernels, kernel];
+      runKernelHooks(this.#hypervisor);
+    }
     this.#change({ updated: { ...this.state.updated, ...Object.fromEntries(updated) } });
     const { fault } = this.state;
     if (kernel === undefined || (fault !== 'installation fails' && fault !== 'initramfs cut off'))

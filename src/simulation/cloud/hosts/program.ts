@@ -48,6 +48,7 @@ export interface SimulatedMachine {
   /** Only on a host of the Ceph cluster. */
   readonly ceph?: ((session: ShellSession) => number) | undefined;
   readonly ovsVsctl?: ShellProgram | undefined;
+  readonly bootPrograms?: Readonly<Record<string, ShellProgram>>;
   /** Contents by path. */
   files(): ReadonlyMap<string, string>;
   /** All domains in libvirt, including stopped ones. */

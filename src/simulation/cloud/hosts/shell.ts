@@ -219,7 +219,12 @@ function findProgram({ machine }: ShellSession, path: string): ShellProgram | un
   if (name === 'ceph') return machine.ceph;
   if (name === 'ovs-vsctl') return isKolla(machine.setup) ? undefined : machine.ovsVsctl;
   const packagePrograms = machine.packages.usesRpm ? DNF_PROGRAMS : APT_PROGRAMS;
-  return PROGRAMS[name] ?? packagePrograms[name] ?? libvirtPrograms(machine.setup)[name];
+  return (
+    PROGRAMS[name] ??
+    packagePrograms[name] ??
+    libvirtPrograms(machine.setup)[name] ??
+    machine.bootPrograms?.[name]
+  );
 }
 
 function whichProgram(session: ShellSession, names: readonly string[]): number {

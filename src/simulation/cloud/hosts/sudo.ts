@@ -1,4 +1,6 @@
 /** sudo on a simulated hypervisor. Its texts and exit codes are those of sudo 1.9.13 on Debian 12. */
+
+import { matchesWildcard } from '../../../common/text/wildcard.ts';
 import { type ShellSession, writeOut } from './program.ts';
 
 type Run = (session: ShellSession, argv: readonly string[]) => Promise<number>;
@@ -18,7 +20,7 @@ export async function sudo(session: ShellSession, run: Run): Promise<number> {
   );
   const argv = args.slice(Number(isListing) + variables.length);
   const [program = '', ...rest] = argv;
-  const path = program.startsWith('/') ? program : `/usr/bin/${program}`;
+  const path = program.startsWith('/') ? program : `/usr/${/grub/.test(program) ? 'sbin' : 'bin'}/${program}`;
   const rule = rules.findLast((one) => allows(one.replace(/^SETENV: /, ''), path, rest.join(' ')));
   const isAllowed = rule !== undefined;
 
@@ -37,10 +39,12 @@ export async function sudo(session: ShellSession, run: Run): Promise<number> {
   return 1;
 }
 
-/** The arguments of a rule are literal, or a regular expression between `^` and `$`. Without any, all are allowed. */
+/** The arguments of a rule may have `*`, or are a regular expression between `^` and `$`. Without any, all are allowed. */
 function allows(rule: string, path: string, args: string): boolean {
   if (rule === 'ALL' || rule === path) return true;
   if (!rule.startsWith(`${path} `)) return false;
   const allowed = rule.slice(path.length + 1);
-  return /^\^.*\$$/.test(allowed) ? new RegExp(allowed).test(args) : allowed.replaceAll('\\=', '=') === args;
+  return /^\^.*\$$/.test(allowed)
+    ? new RegExp(allowed).test(args)
+    : matchesWildcard(args, allowed.replaceAll('\\=', '='));
 }

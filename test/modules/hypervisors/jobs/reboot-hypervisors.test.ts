@@ -699,6 +699,7 @@ describe('reboot-hypervisors', () => {
     expect(outcome).toBe('succeeded');
     expect(cloud.calls).toHaveLength(length);
     expect(run.steps.map(({ key }) => key)).toEqual([
+      'check the kernel pins',
       'remember lives',
       'check the servers of earlier runs',
       'needs',

@@ -78,7 +78,11 @@ const FAILURES = {
   'boots its old kernel': failBoot('old kernel'),
   'fails in dpkg': failUpdate('installation fails'),
   'gets a broken initramfs': failUpdate('initramfs cut off'),
-  'keeps its default kernel': failUpdate('default kernel kept'),
+  // dnf reports success when a script of the kernel fails. A sound kernel that is passed over only blocks its host.
+  'keeps its default kernel': (site) => {
+    site.hv1.truncatedInitramfs = site.hv1.packages?.mirror?.kernel;
+    return failUpdate('default kernel kept')(site);
+  },
   'fails in dpkg beside its guests': ({ hv1 }) =>
     Object.assign(hv1.packages!, { fault: 'installation fails' }),
 } satisfies Record<string, Act>;

@@ -339,3 +339,25 @@ it('gives a controller its kernel although another update cannot be downloaded',
   expect([state, site.controller.boot.kernel]).toEqual(['succeeded', FIXED_KERNEL]);
   expect(sectionItems(report, 'leftOut')).toEqual(['Nightshift could not download libssl3 on hv02.']);
 });
+
+it('takes a controller back from a rejected kernel, and later to the corrected one', async () => {
+  const site = await openSite(KERNEL_FIX, () => ({ armed: true }));
+  const { controller } = site;
+  await site.roll({ install: 'needed' });
+  await site.play('reboot-hypervisors', {}, false);
+
+  const { report } = await site.play('reboot-hypervisors', {
+    goBack: { kernel: FIXED_KERNEL, reason: 'crashes' },
+  });
+  expect(sectionItems(report, 'going-back')).toEqual([
+    expect.stringMatching(/^hv02: .* is pinned.*roll-services/),
+  ]);
+  expect([(await site.roll({ install: 'needed' })).state, controller.boot.kernel]).toEqual([
+    'succeeded',
+    OLD_KERNEL,
+  ]);
+
+  controller.packages = { mirror: { kernel: '6.1.0-52-amd64' } };
+  await site.roll({ install: 'needed' });
+  expect(controller.boot.kernel).toBe('6.1.0-52-amd64');
+});

@@ -1,4 +1,6 @@
 /** Bugs in the guards that decide what a boot would achieve, what is installed, and what counts as protected. */
+
+import { bootsOlderKernel } from '../../../../src/modules/hypervisors/updates/patched/boot-kernel.ts';
 import { mutantsOf } from '../mutant.ts';
 
 const INSTALL = 'src/modules/hypervisors/updates/install';
@@ -28,8 +30,8 @@ export const PACKAGES = [
     `${INSTALL}/old-kernels.ts`,
     ['test/modules/hypervisors/updates/install/old-kernels.test.ts'],
     [
-      ['the previous kernel is removed', 'abi === runningAbi) - 1', 'abi === runningAbi)'],
-      ['a host with a pinned boot loader loses kernels', 'if (isKernelPinned(host)) return [];', ''],
+      ['the previous kernel is removed', 'kernel !== kept', 'true'],
+      ['a host with a pinned boot loader loses kernels', 'if (bootsOlderKernel(host)) return [];', ''],
     ],
   ),
   ...mutantsOf(
@@ -81,7 +83,7 @@ export const PACKAGES = [
     'src/modules/hypervisors/outlook/standing-rule/rule-status.ts',
     [CLOCKS],
     [
-      ['servers are restarted for a kernel that would not boot', 'if (isSkippedByBootLoader)', 'if (false)'],
+      ['servers are restarted for a kernel that would not boot', 'if (isSkippedByBootLoader ||', 'if ('],
       ['servers are restarted for a forbidden kernel', '!isKernelAllowed(pendingKernel, rules)', 'false'],
       ['servers are restarted for a release that is not installed', ' && !refusesRelease', ''],
     ],

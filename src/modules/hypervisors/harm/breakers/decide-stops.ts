@@ -13,6 +13,7 @@ import { isSameUpdate, type Update } from '../../names/update.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { isRingOfKinds } from '../../options/start-limit-options.ts';
 import type { StopRules } from '../../options/stop-rules.ts';
+import { isRejected } from '../../tables/bad-kernels.ts';
 import { nightOf } from '../../tables/nights.ts';
 import type { RebootRecord } from '../../tables/reboots.ts';
 import type { WatchedMachines } from '../../tables/watched-machines.ts';
@@ -48,10 +49,13 @@ export function decideStops(hypervisor: string, facts: StopFacts): Stop[] {
   return [stopAfterBadWeek, stopAfterBadNight, stopUpdate].flatMap((rule) => rule(failure, facts) ?? []);
 }
 
-/** Those that nobody has repaired, or accepted by resetting this breaker. */
+/** Those that nobody has repaired, or accepted by resetting this breaker or by rejecting their kernel. */
 function listFailures(breaker: string, { reboots, breakers }: StopFacts): Reboot[] {
   return reboots.filter(
-    ({ verdict, at }) => verdict === Verdict.failed && isSinceLastReset(breakers[breaker], at),
+    ({ verdict, at, kernel, requestedAt }) =>
+      verdict === Verdict.failed &&
+      !(requestedAt && isRejected(breakers, kernel)) &&
+      isSinceLastReset(breakers[breaker], at),
   );
 }
 

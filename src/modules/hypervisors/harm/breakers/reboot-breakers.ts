@@ -95,13 +95,20 @@ export function listStoppedKernels(breakers: ReadonlyMap<string, Breaker>): stri
  * Whether no machine is running the kernel, and all of its series would boot a newer one. An older one is not enough,
  * because a machine that is pinned to it would boot this kernel as soon as it is unpinned.
  */
-export function isSuperseded(kernel: string, answers: readonly (RebootNeed | undefined)[]): boolean {
+export function isSuperseded(
+  kernel: string,
+  answers: readonly (RebootNeed | undefined)[],
+  breaker?: Breaker,
+): boolean {
   const known = answers.flatMap((answer) =>
     answer === undefined || answer.need === 'unclear' ? [] : [answer],
   );
   if (known.length < answers.length || known.some(({ running }) => running === kernel)) return false;
   const [major, minor] = kernel.split('.');
-  const inSeries = known.map(kernelToBoot).filter((next) => next.startsWith(`${major}.${minor}.`));
+  // A rejection must outlast the rings of the corrected kernel, which may be withdrawn in turn.
+  const inSeries = known
+    .map((need) => (breaker?.rejected ? need.next : kernelToBoot(need)))
+    .filter((next) => next.startsWith(`${major}.${minor}.`));
   return inSeries.length > 0 && inSeries.every((next) => byName(next, kernel) > 0);
 }
 

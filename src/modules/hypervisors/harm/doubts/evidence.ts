@@ -3,7 +3,8 @@
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import { type EpochMs } from '../../../../common/time/instant.ts';
 import type { Breaker } from '../../../../core/breakers/breakers.ts';
-import { targetOfBreaker } from '../../names/breakers.ts';
+import { targetBreaker, targetOfBreaker } from '../../names/breakers.ts';
+import { isRejected } from '../../tables/bad-kernels.ts';
 import { isWatched, type WatchedBoot, type WatchedMachines } from '../../tables/watched-machines.ts';
 import { type Suspect, type WatchedServer } from '../../tables/watched-servers.ts';
 import { causedBy, isSinceLastReset } from '../breakers/causes.ts';
@@ -80,11 +81,21 @@ export function accuse(
   names: readonly string[],
   cases: readonly Suspect[],
   tolerated: number,
-  { breakers }: RingEvidence,
+  evidence: RingEvidence,
 ): GuestStop[] {
+  const { breakers } = evidence;
   return names.flatMap((breaker) => {
-    const suspects = cases.filter(({ suspicion }) =>
-      isSinceLastReset(breakers.get(breaker), suspicion.noticedAt),
+    // What happens on a rejected kernel says nothing against the way back from it.
+    const isExplained = (guest: Suspect): boolean => {
+      const boot = findBootOf(guest, evidence);
+      return (
+        boot !== undefined &&
+        isRejected(breakers, boot.kernel) &&
+        ![updateBreaker(boot), targetBreaker(guest.hypervisor)].includes(breaker)
+      );
+    };
+    const suspects = cases.filter(
+      (guest) => isSinceLastReset(breakers.get(breaker), guest.suspicion.noticedAt) && !isExplained(guest),
     );
     if (suspects.length <= tolerated) return [];
     const faults = suspects.map(targetOfBreaker(breaker) === undefined ? missingSignsCause : suspectCause);

@@ -12,6 +12,7 @@ import type { Cloud } from '../../../openstack/fleet/cloud.ts';
 import { ALL_REBOOTS, targetBreaker } from '../../names/breakers.ts';
 import { hasUpdate } from '../../names/update.ts';
 import { readRunStart } from '../../options/steps/run-start.ts';
+import { isRejected } from '../../tables/bad-kernels.ts';
 import {
   isSuspect,
   LOST_SERVERS,
@@ -78,14 +79,17 @@ export async function whyHarmStopsRun(
   const mayReuseCheck = depth === 'servers' && wereServersJustChecked(ctx.cloud, settings, now);
   if (!mayReuseCheck) await findAndRecordHarm(ctx, scope, settings, depth);
   const breakers = await scope.table(BREAKERS).all();
-  const lost = (await readLossesOfRun(scope)).filter((loss) =>
-    stopsMigrations(loss, breakers.get(ALL_REBOOTS), now),
+  const lost = (await readLossesOfRun(scope)).filter(
+    (loss) => stopsMigrations(loss, breakers.get(ALL_REBOOTS), now) && !isRejected(breakers, loss.kernel),
   );
   if (lost.length > 0) return describeLosses(lost);
   // A crash that stops a run has opened a breaker, so the machines need not be read otherwise.
   if (breakers.values().every(({ state }) => state !== 'open')) return undefined;
   const stopsUpdate = (harm: MachineCrash | MachineSilence) =>
-    harm.isBlamed && hasUpdate(harm) && breakers.get(updateBreaker(harm))?.state === 'open';
+    harm.isBlamed &&
+    hasUpdate(harm) &&
+    breakers.get(updateBreaker(harm))?.state === 'open' &&
+    !isRejected(breakers, harm.kernel);
   const crashes = (await readCrashesOfRun(scope)).filter(stopsUpdate);
   if (crashes.length > 0) return describeCrashes(crashes);
   const suspects = (await readSuspectsOfRun(scope)).filter((suspect) =>

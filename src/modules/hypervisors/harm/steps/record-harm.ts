@@ -16,6 +16,7 @@ import {
   WATCHED_SERVERS,
 } from '../../tables/watched-servers.ts';
 import { errorCause } from '../breakers/causes.ts';
+import { withExplanation } from '../breakers/explained-harm.ts';
 import { updateBreaker } from '../breakers/reboot-breakers.ts';
 import { endCause, openBreaker } from '../breakers/steps/change-breakers.ts';
 import { type MachineCrash } from '../crashed-machines/crashes.ts';
@@ -67,7 +68,7 @@ async function recordLosses(
     const loss =
       !isHostFailure(judged) && hasDiedWithHost(judged, stored)
         ? stored
-        : await withUpdate(scope, judged, { crashes, stored });
+        : withExplanation(await withUpdate(scope, judged, { crashes, stored }), await table(BREAKERS).all());
     lost.push(loss);
     // The verdict on the loss replaces a suspicion.
     if (isSuspect(await table(WATCHED_SERVERS).get(loss.id))) await endCause(scope, suspectCause(loss));

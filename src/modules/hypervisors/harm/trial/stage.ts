@@ -43,6 +43,7 @@ export interface TrialProgress {
 
 /** The stage at the time `at`, which is the lowest among the versions that the update brings. */
 export function judgeTrial(update: UpdateOnHost, passes: readonly Pass[], at: EpochMs): TrialProgress {
+  if (update.brings?.isReturn) return { stage: 'proven', triedAt: undefined };
   const earlier = passes.filter((pass) => pass.at <= at);
   const ofVersions = listNewVersions(update).map((version) =>
     judgeTrialOf(version, update.trial, selectPasses(version, update, earlier), at),

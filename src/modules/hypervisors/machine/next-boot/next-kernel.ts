@@ -11,12 +11,15 @@ import {
   splitGrubWords,
   splitSelection,
 } from './grub-menu.ts';
+import { PIN_MARK } from './pin-commands.ts';
 
 export type NextKernel =
   | {
       readonly kernel: string;
       /** The boot loader's menu could not be read, so this is merely the newest kernel in /boot. */
       readonly isAssumed?: true;
+      /** This is grubby's answer, but GRUB starts a fixed position of its menu, whatever grubby has saved. */
+      readonly ignoresGrubby?: true;
       /** An image-based host boots another image than the one that is running, possibly with the same kernel. */
       readonly isOtherImage?: true;
     }
@@ -39,6 +42,8 @@ elif [ -e /run/ostree-booted ]; then
   if [ -e /run/ostree/staged-deployment-locked ]; then echo "staged_locked=yes"; fi
   ls /ostree/deploy/*/deploy/*/usr/lib/modules/*/vmlinuz | sed 's/^/installed:/'
 elif command -v grubby >/dev/null 2>&1; then
+  echo "loader=grubby"
+  cat /etc/default/grub /etc/sysconfig/kernel 2>/dev/null | grep -E 'GRUB_|UPDATEDEFAULT' | sed 's/^/grub_setting:/'
   next=$($as_root grubby --default-kernel) || echo "next_failed=$?"
   echo "next=$next"
 else
@@ -76,7 +81,18 @@ function fromLoader(stdout: string): NextKernel | undefined {
   const fields = parseLines(stdout);
   if (fields.get('loader') === 'ostree') return fromOstree(stdout);
   if (fields.get('loader') === 'grub') return fromGrub(stdout);
-  return fromCommand(fields);
+  const next = fromCommand(fields);
+  return next && ignoresGrubby(stdout) ? { ...next, ignoresGrubby: true } : next;
+}
+
+/** The images of diskimage-builder and others lack the setting. A host without any settings of GRUB has another loader. */
+export function ignoresGrubby(stdout: string): boolean {
+  const hasGrub = linesAfter('grub_setting:', stdout).some((line) => line.includes('GRUB_'));
+  return (
+    parseLines(stdout).get('loader') === 'grubby' &&
+    hasGrub &&
+    readGrubSetting('GRUB_DEFAULT', stdout) !== 'saved'
+  );
 }
 
 /** grubby and the commands of sites print a version or the path of an image. */
@@ -140,9 +156,17 @@ function fromGrubSettings(stdout: string, environment: GrubEnvironment): NextKer
   };
 }
 
-function readGrubSetting(name: string, stdout: string): string | undefined {
-  const words = linesAfter('grub_setting:', stdout).flatMap(splitGrubWords);
+export function readGrubSetting(name: string, stdout: string): string | undefined {
+  const words = listSettingsInForce(stdout).flatMap(splitGrubWords);
   return words.findLast((word) => word.startsWith(`${name}=`))?.slice(name.length + 1);
+}
+
+/** The line of our pin stays in its file, but its condition fails once another kernel is the newest. */
+export function listSettingsInForce(stdout: string): string[] {
+  const condition = `= ${linesAfter('installed:', stdout).at(-1)} ]`;
+  return linesAfter('grub_setting:', stdout).filter(
+    (line) => !line.endsWith(PIN_MARK) || line.includes(condition),
+  );
 }
 
 /** An entry that was selected for one boot comes before the default one. */
@@ -159,7 +183,7 @@ function selectsKernel(version: string, selection: string): boolean {
 }
 
 /** The version of a kernel that is named by its version or by the path of its image. */
-function parseRelease(versionOrPath: string): string {
+export function parseRelease(versionOrPath: string): string {
   return versionOrPath
     .replace(/^.*\/vmlinu[xz]-/, '')
     .replace(/\/linux$/, '')

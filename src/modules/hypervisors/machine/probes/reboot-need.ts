@@ -58,6 +58,7 @@ export function parseNeed(answer: CommandResult, externalReasons?: ExternalReboo
   const hostFacts = {
     ...boot,
     next: next.kernel,
+    ignoresGrubby: next.ignoresGrubby,
     firmware: firmware || undefined,
     services: services.length > 0 ? services : undefined,
   };
@@ -97,6 +98,10 @@ export function describeUnexpectedOutput({ exit, stderr }: CommandResult): strin
   return `the host returned unexpected output (exit ${exit})${complaint ? `: ${complaint}` : ''}`;
 }
 
-function bootsNext({ isAssumed }: { readonly isAssumed?: true }): string {
+function bootsNext({
+  isAssumed,
+  ignoresGrubby: isIgnored,
+}: Exclude<NextKernel, { unknown: string }>): string {
+  if (isIgnored) return 'boots next (assumed, because GRUB_DEFAULT is not "saved")';
   return isAssumed ? 'boots next (assumed, because it is the newest kernel in /boot)' : 'boots next';
 }

@@ -30,7 +30,7 @@ export function parseSudo([program, args]: SudoCommand, { stdout }: CommandResul
   const permitted = fields.get('permitted') ?? '';
   return {
     isAllowed: fields.get('user') === '0' || (permitted !== '' && !needsPassword(permitted, stdout)),
-    rule: `${fields.get('path') || `/usr/bin/${program}`} ${args}`,
+    rule: `${fields.get('path') || (program.startsWith('/') ? program : `/usr/bin/${program}`)} ${args}`,
   };
 }
 

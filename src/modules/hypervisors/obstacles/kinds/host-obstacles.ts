@@ -16,7 +16,7 @@ import {
   rebootRunIdInReason,
   runIdInReason,
 } from '../../tables/disable-reason.ts';
-import type { RebootNeed } from '../../tables/reboot-need.ts';
+import { leavesRejectedKernel, type RebootNeed } from '../../tables/reboot-need.ts';
 import { type Advice, byItself, byOperator, type ObstacleKind } from './obstacle-kind.ts';
 
 export interface ObservedHost {
@@ -39,7 +39,7 @@ interface HostFacts {
   readonly 'disabled-after-loss': { readonly reason: string };
   readonly claimed: { readonly by: string; readonly until: string; readonly reason: string };
   readonly 'service-down': Record<string, never>;
-  readonly 'need-unclear': { readonly finding: string };
+  readonly 'need-unclear': { readonly finding: string; readonly command?: string };
   readonly 'host-role': { readonly finding: string };
 }
 
@@ -73,7 +73,8 @@ export const HOST_OBSTACLES: { readonly [Code in keyof HostFacts]: HostObstacle<
   },
   'disabled-after-loss': {
     label: 'blocked',
-    find: ({ disabled = '' }) => (isLossReason(disabled) ? { reason: disabled } : undefined),
+    find: ({ disabled = '', need }) =>
+      isLossReason(disabled) && !leavesRejectedKernel(need) ? { reason: disabled } : undefined,
     describe: () => 'it is disabled, because a server was lost on it',
     advise: (_, name) =>
       byOperator('Find the cause.', { label: 'When it is repaired, run', command: enableCommand(name) }),
@@ -92,9 +93,16 @@ export const HOST_OBSTACLES: { readonly [Code in keyof HostFacts]: HostObstacle<
   },
   'need-unclear': {
     label: 'blocked',
-    find: ({ need }) => (need?.need === 'unclear' ? { finding: need.why } : undefined),
+    find: ({ need }) =>
+      need?.need === 'unclear'
+        ? { finding: need.why, ...(need.command && { command: need.command }) }
+        : undefined,
     describe: ({ finding }) => finding,
-    advise: () => byOperator('Fix that, and check the host again with a dry run.'),
+    advise: ({ command }) =>
+      byOperator(
+        'Fix that, and check the host again with a dry run.',
+        ...(command ? [{ label: 'On the host, run', command }] : []),
+      ),
   },
   'host-role': {
     label: 'blocked',

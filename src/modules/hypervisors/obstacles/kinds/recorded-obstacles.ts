@@ -92,10 +92,17 @@ export const RECORDED_OBSTACLES = {
   'kernel-pinned': {
     label: 'blocked',
     describe: ({ kernel }) => `its boot loader is pinned to the older kernel ${kernel}`,
-    advise: () =>
+    advise: ({ corrected }) =>
       byOperator(
-        'If the pin avoids a faulty kernel, keep it until a corrected one is available. Otherwise remove it.',
+        corrected === undefined
+          ? 'If the pin avoids a faulty kernel, keep it until a corrected one is available. Otherwise remove it.'
+          : `The corrected kernel ${corrected} is available. Install it, and then remove the pin.`,
       ),
+  },
+  'awaits-kernel': {
+    label: 'skipped',
+    describe: ({ kernel }) => `it is waiting for a kernel that corrects ${kernel}`,
+    advise: () => byItself('There is nothing to do until the repositories offer one.'),
   },
   'kernel-held': {
     label: 'blocked',

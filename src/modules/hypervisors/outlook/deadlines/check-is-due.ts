@@ -5,6 +5,7 @@ import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
 import { firstStartFrom, SAME_RUN_MS } from '../../options/timetable.ts';
 import type { DeadlineReport } from '../../tables/deadlines.ts';
 import { isProtected } from '../../tables/fix-verdict.ts';
+import { leavesRejectedKernel } from '../../tables/reboot-need.ts';
 import { MAX_EVIDENCE_AGE_MS } from '../../updates/patched/patch-verdict.ts';
 import type { FleetView } from '../fleet/fleet-view.ts';
 import { hasNewRisk } from './deadline-news.ts';
@@ -60,14 +61,15 @@ export function needsNewForecast({ campaignTimetable, dueMachines, isForecastOut
 }
 
 /** Whether a deadline is open, and the site relies on a scheduled campaign that is not running, near or stopped. */
-export function mayNotifyAhead({ site, campaignTimetable, dueMachines, now }: FleetView): boolean {
+export function mayNotifyAhead({ site, campaignTimetable, dueMachines, observed, now }: FleetView): boolean {
   const { schedule, isRunning, stoppedBy } = campaignTimetable;
   const hasNotices = site.rules.owners !== undefined || site.rules.customers !== undefined;
   const isIdle = !isRunning && stoppedBy.length === 0;
   const isHypervisorDue = dueMachines.some(({ isController }) => !isController);
+  const isGoingBack = observed.values().some(({ seen }) => leavesRejectedKernel(seen.answer));
   // Without a schedule, a run can start at any time.
   const isNear = firstStartFrom(schedule, now) - now < NEAR_RUN_MS;
-  return hasNotices && Boolean(schedule?.armed) && isIdle && !isNear && isHypervisorDue;
+  return hasNotices && Boolean(schedule?.armed) && isIdle && !isNear && (isHypervisorDue || isGoingBack);
 }
 
 /** The hypervisors whose plan needs notices that could leave now. A dry run, for example, plans them but sends none. */

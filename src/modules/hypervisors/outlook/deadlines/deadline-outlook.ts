@@ -148,6 +148,8 @@ export function earliestDueDates(machines: readonly DueMachine[]): Record<string
 
 function describeCondition(machines: readonly DueMachine[], date: string): string {
   const names = nameMachines(machines);
+  if (machines.every(({ estimate }) => estimate.kind === 'needs-somebody' && estimate.awaitsKernel))
+    return `The deadline of ${date} will be missed for ${names} unless a corrected kernel comes in time.`;
   const awaited = countAwaitedServers(machines.map(({ estimate }) => estimate));
   if (awaited === undefined)
     return `The deadline of ${date} will be missed for ${names} unless somebody acts.`;

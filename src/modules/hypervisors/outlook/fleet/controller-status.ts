@@ -1,10 +1,12 @@
 /** Derives the state, the obstacles and the expected date of each controller, by the rules for hypervisors. */
 
 import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
+import { BREAKERS } from '../../../../core/breakers/breakers.ts';
 import { ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import type { Reason } from '../../names/reason.ts';
 import { findHostReasons } from '../../obstacles/kinds/host-obstacles.ts';
 import type { SiteSettings } from '../../options/site.ts';
+import { withRejection } from '../../tables/bad-kernels.ts';
 import {
   CONTROLLER_FORECASTS,
   CONTROLLERS,
@@ -23,6 +25,7 @@ import { NEEDS_SOMEBODY, NO_FORECAST, type PatchEstimate, patchedBy } from '../f
 import { countOtherUpdates, withPatchVerdict } from './apply-patch-verdict.ts';
 import type { MachineStatus } from './hypervisor-status.ts';
 import { chooseLabel, listObstacles, needsSomebody } from './obstacles.ts';
+import { findStoppedKernel } from './stopped-kernel.ts';
 import type { FactSource } from './stored-facts.ts';
 import { checkValidity } from './validity.ts';
 
@@ -56,11 +59,16 @@ export async function readControllers(
   for (const [name, { run, at }] of await source.rows(UNVERIFIED_CONTROLLERS))
     if (names.includes(name) && !(await source.isOpen(run)))
       failures.set(name, { code: 'unverified', facts: { run, at: toIso(at) } });
+  const breakers = Object.fromEntries(await source.rows(BREAKERS));
   const evidenceByName = await source.rows(FIX_EVIDENCE);
   return names.map((name) => {
     const status = judgeController(name, { site, now, seen: seen.get(name), forecast, failures });
-    const evidence = evidenceByName.get(name) ?? {};
-    return { ...withPatchVerdict(status, judgePatched(evidence, site.patchWithinMs, now)), evidence };
+    const evidence = withRejection(evidenceByName.get(name) ?? {}, breakers);
+    return {
+      ...withPatchVerdict(status, judgePatched(evidence, site.patchWithinMs, now)),
+      evidence,
+      stoppedKernel: findStoppedKernel(evidence, breakers, {}),
+    };
   });
 }
 

@@ -72,6 +72,10 @@ export const HypervisorStatusSchema = z
       .string()
       .optional()
       .describe('The kernel version that the hypervisor is running. Absent if it is unknown'),
+    stoppedKernel: z
+      .object({ kernel: z.string(), isRunning: z.boolean(), bootsNext: z.boolean(), isRejected: z.boolean() })
+      .optional()
+      .describe('A kernel whose breaker is open, if the hypervisor is running it or would boot it next'),
     bootedAt: Timestamp.optional(),
     seenAt: Timestamp.describe('When a job last read the state of the hypervisor from the cloud'),
   })
@@ -99,7 +103,7 @@ export function parseHypervisor(json: HypervisorJson): HypervisorStatus {
 /** The part of the status that hypervisors and controllers have in common. */
 export type MachineStatus = Pick<
   HypervisorStatus,
-  'name' | 'label' | 'why' | 'patched' | 'obstacles' | 'unpatchedSince' | 'otherUpdates'
+  'name' | 'label' | 'why' | 'patched' | 'obstacles' | 'unpatchedSince' | 'otherUpdates' | 'stoppedKernel'
 >;
 
 type LabelledStatus = Pick<HypervisorStatus, 'label'> &

@@ -30,6 +30,7 @@ import { listReasons } from './current-reasons.ts';
 import type { HypervisorStatus } from './hypervisor-status.ts';
 import { findLatestBoot, findLatestServerCount, findLatestUpdates } from './latest-facts.ts';
 import { chooseLabel, listObstacles } from './obstacles.ts';
+import { findStoppedKernel } from './stopped-kernel.ts';
 import type { StoredFacts } from './stored-facts.ts';
 
 /** A hypervisor is shown as rebooted until the next night, even if a dry run checks it during the day. */
@@ -74,6 +75,10 @@ export function hypervisorStatus(
     roles: seen.roles && formatRoles(seen.roles),
     servers: findLatestServerCount(facts),
     kernel,
+    stoppedKernel: findStoppedKernel(facts.evidence, facts.breakers ?? {}, {
+      kind: seen.kind,
+      running: kernel,
+    }),
     bootedAt,
     seenAt: seen.at,
   };
@@ -178,6 +183,7 @@ function labelState(
   if (state === 'disabled' && isLeftDisabled(facts)) return { label: 'failed', why };
   // A hypervisor that Nightshift itself has disabled until its turn keeps the label of its obstacle.
   const isReserved = state === 'disabled' && facts.isReserved;
+  if (isReserved && reasons[0]?.code === 'awaits-kernel') return labelUpToDate(why, facts);
   const awaitsReboot = state === 'needs-reboot' || isReserved || isWaitingForServers(facts);
   const byObstacle = awaitsReboot ? labelObstacles(reasons, facts) : undefined;
   return byObstacle ?? (state === 'up-to-date' ? labelUpToDate(why, facts) : { label: state, why });

@@ -7,7 +7,8 @@ import type { HypervisorStatus } from './hypervisor-status.ts';
 
 const NAMES_SHOWN = 12;
 
-type HypervisorKernel = Pick<HypervisorStatus, 'name' | 'state' | 'kernel'>;
+type HypervisorKernel = Pick<HypervisorStatus, 'name' | 'state' | 'kernel' | 'stoppedKernel'> &
+  Partial<Pick<HypervisorStatus, 'obstacles'>>;
 
 export function olderKernelSection(hypervisors: readonly HypervisorKernel[]): ReportSection {
   const withKernel = hypervisors.flatMap(({ kernel, ...host }) => (kernel ? { ...host, kernel } : []));
@@ -24,9 +25,14 @@ export function olderKernelSection(hypervisors: readonly HypervisorKernel[]): Re
 
 /** Returns an item for each older kernel of one series that hypervisors run without needing a reboot. */
 function listLeftBehind(series: readonly (HypervisorKernel & { readonly kernel: string })[]): ReportItem[] {
-  const kernels = series.map(({ kernel }) => kernel);
+  const kernels = series.filter(({ stoppedKernel }) => !stoppedKernel?.isRunning).map(({ kernel }) => kernel);
   const newest = kernels.toSorted(byName).at(-1);
-  const leftBehind = series.filter(({ state, kernel }) => state === 'up-to-date' && kernel !== newest);
+  const leftBehind = series.filter(
+    ({ state, kernel, obstacles = [] }) =>
+      state === 'up-to-date' &&
+      byName(kernel, newest ?? '') < 0 &&
+      !obstacles.some(({ code }) => code === 'awaits-kernel' || code === 'kernel-pinned'),
+  );
   return [...Map.groupBy(leftBehind, ({ kernel }) => kernel)].map(([kernel, hosts]) => {
     const names = hosts.map(({ name }) => name).toSorted(byName);
     return {

@@ -38,7 +38,9 @@ export function listRollouts(
     const state = findVersions(facts, machines[name]?.boot);
     return state && kind ? [{ ...state, name, kind, breakers: facts.breakers ?? {} }] : [];
   });
-  const pending = new Set(hosts.flatMap(({ lacking }) => lacking[0] ?? []));
+  const pending = new Set(
+    hosts.flatMap(({ update, lacking }) => (update.brings?.isReturn ? [] : (lacking[0] ?? []))),
+  );
   return [...pending].toSorted(byName).flatMap((version) => {
     const concerned = hosts.filter(({ update }) => listVersions(update).includes(version));
     return [...Map.groupBy(concerned, ({ kind }) => kind)]

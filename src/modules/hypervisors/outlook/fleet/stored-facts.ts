@@ -14,6 +14,7 @@ import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import { type NoticeRecords, readNoticeRecords } from '../../notices/notice-records.ts';
 import { type RestartTerms, restartTermsOf } from '../../notices/restart-dates/restart-time.ts';
 import type { SiteSettings } from '../../options/site.ts';
+import { withRejection } from '../../tables/bad-kernels.ts';
 import { CLAIMS, type Claim, currentClaim } from '../../tables/claims.ts';
 import { FIX_EVIDENCE, type HostEvidence } from '../../tables/fix-evidence.ts';
 import { FORECASTS } from '../../tables/forecasts.ts';
@@ -147,7 +148,7 @@ export async function readStoredFacts(
   for (const [i, [name, seen]] of hypervisors.entries()) {
     const activeRun = activeRuns[i];
     const wait = waits.get(name);
-    const hostEvidence = evidence.get(name) ?? {};
+    const hostEvidence = withRejection(evidence.get(name) ?? {}, breakers);
     facts.set(name, {
       site,
       seen,

@@ -5,11 +5,14 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 export type PatchEstimate =
   | { readonly kind: 'dated'; readonly at: EpochMs }
   /** `awaitedServers`: only so many servers with devices are in the way, and such servers also end by themselves. */
-  | { readonly kind: 'needs-somebody'; readonly awaitedServers?: number }
+  | { readonly kind: 'needs-somebody'; readonly awaitedServers?: number; readonly awaitsKernel?: true }
   | { readonly kind: 'no-forecast' };
 
 /** The machine stays unpatched until a person acts. */
 export const NEEDS_SOMEBODY: PatchEstimate = { kind: 'needs-somebody' };
+
+/** Nobody at the site can act, because its distribution has yet to correct a bad kernel. */
+export const AWAITS_KERNEL: PatchEstimate = { kind: 'needs-somebody', awaitsKernel: true };
 
 /** No valid forecast covers the machine. */
 export const NO_FORECAST: PatchEstimate = { kind: 'no-forecast' };

@@ -10,7 +10,12 @@ import { MAX_EVIDENCE_AGE_MS } from '../../updates/patched/patch-verdict.ts';
 import { chooseRemedy } from '../../updates/patched/update-rules.ts';
 import type { DueMachine } from '../deadlines/deadline-outlook.ts';
 import type { Machine } from '../fleet/machines.ts';
-import { NEEDS_SOMEBODY, NO_FORECAST, type PatchEstimate } from '../forecast/patch-estimate.ts';
+import {
+  AWAITS_KERNEL,
+  NEEDS_SOMEBODY,
+  NO_FORECAST,
+  type PatchEstimate,
+} from '../forecast/patch-estimate.ts';
 
 /** What the latest evidence shows about one machine and one fix. */
 interface CurrentFixVerdict extends Omit<StoredVerdict, 'key' | 'firstCheckedAt'> {
@@ -85,7 +90,7 @@ function toDueMachine(host: HostFix, dueAt: EpochMs): DueMachine {
 }
 
 function estimatePatchDate(host: HostFix): PatchEstimate {
-  if (needsOperator(host)) return NEEDS_SOMEBODY;
+  if (needsOperator(host)) return host.findings[0].kind === 'bad-kernel' ? AWAITS_KERNEL : NEEDS_SOMEBODY;
   if (host.findings[0].kind === 'not-checked') return NO_FORECAST;
   return host.estimate ?? NO_FORECAST;
 }

@@ -7,6 +7,7 @@ import { type OpenUpdate, REPO_SNAPSHOT } from '../../tables/security-updates.ts
 import { DOUBTS, describeOpenUpdate } from '../../updates/patched/describe-patch-verdict.ts';
 import type { DueMachine } from '../deadlines/deadline-outlook.ts';
 import { describeObstacles } from '../fleet/obstructed.ts';
+import { awaitsCorrectedKernel } from '../fleet/stopped-kernel.ts';
 import { type MachineUnderRule, oldestOfEachKind, type UpdateUnderRule } from './rule-status.ts';
 
 /** What an operator has to do if no job is going to apply an update. */
@@ -21,7 +22,7 @@ export function describeMachine(machine: MachineUnderRule, dueDates: readonly Du
   const { openUpdates, doubt, obstacles, isController } = machine;
   if (openUpdates.length === 0) return doubt === undefined ? '' : DOUBTS[doubt];
   const sentences = oldestOfEachKind(openUpdates).flatMap((update) => [
-    describeOpenUpdate(update),
+    isAvoided(update, machine) ? 'Its newest kernel is stopped as faulty.' : describeOpenUpdate(update),
     ...describeDeadlineOf(update, machine, dueDates),
   ]);
   // These obstacles only repeat what has been said about the update.
@@ -37,24 +38,33 @@ export function describeMachine(machine: MachineUnderRule, dueDates: readonly Du
 /** Gives the deadline of an update, and the next step if it needs somebody and nothing else says why. */
 function describeDeadlineOf(
   update: UpdateUnderRule,
-  { obstacles, isController }: MachineUnderRule,
+  machine: MachineUnderRule,
   dueDates: readonly DueMachine[],
 ): ReportText[] {
+  const { obstacles, isController } = machine;
   const isForThisUpdate = ({ needsMoreThanReboot }: DueMachine) =>
     needsMoreThanReboot === !update.comesWithReboot;
   const due = dueDates.find(isForThisUpdate);
   if (due === undefined) return [];
   const deadline = reportText`Its deadline is ${{ at: due.dueAt }}.`;
+  if (isAvoided(update, machine)) return [deadline];
+  const pin = obstacles.find(({ code }) => code === 'kernel-pinned');
+  if (update.isPassedOver && pin !== undefined) return [deadline, ...describeObstacles([pin])];
   // An obstacle explains why there is no reboot, but not why a reboot would not help.
   const isExplained =
     update.comesWithReboot && (obstacles.length > 0 || isController || due.delay !== undefined);
   return due.estimate.kind === 'needs-somebody' && !isExplained ? [deadline, adviseOn(update)] : [deadline];
 }
 
+function isAvoided(update: OpenUpdate, machine: MachineUnderRule): boolean {
+  return update.package === KERNEL && awaitsCorrectedKernel(machine);
+}
+
 function adviseOn({ package: name, stage, isPassedOver: isSkippedByBootLoader }: OpenUpdate): string {
   if (name === REPO_SNAPSHOT)
     return `No reboot is planned. Check that ${CAMPAIGN_JOB} is armed and scheduled for it.`;
-  if (isSkippedByBootLoader) return 'Its boot loader is pinned to an older kernel, so remove that pin.';
+  if (isSkippedByBootLoader)
+    return 'Its boot loader is pinned to an older kernel. Remove that pin, unless it avoids a faulty kernel.';
   const mayLackMetapackage = name === KERNEL && stage === 'held';
   return mayLackMetapackage
     ? 'Remove the hold, pin or version lock, or install the metapackage of the kernel.'

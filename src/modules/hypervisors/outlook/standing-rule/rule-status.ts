@@ -12,7 +12,8 @@ import { type Doubt, isPatched, judgePatched } from '../../updates/patched/patch
 import { isKernelAllowed, mayUpgradeRelease } from '../../updates/patched/update-rules.ts';
 import type { DueMachine } from '../deadlines/deadline-outlook.ts';
 import type { Machine } from '../fleet/machines.ts';
-import { NEEDS_SOMEBODY } from '../forecast/patch-estimate.ts';
+import { awaitsCorrectedKernel } from '../fleet/stopped-kernel.ts';
+import { AWAITS_KERNEL, NEEDS_SOMEBODY, type PatchEstimate } from '../forecast/patch-estimate.ts';
 
 /** The worst state comes first. */
 export const RULE_STATES = ['overdue', 'unknown', 'due', 'out-of-service', 'up-to-date'] as const;
@@ -48,18 +49,22 @@ export function ruleStatus(
   const machines = fleet.map((machine) => judgeMachine(machine, { periodMs, rules: site.rules }, now));
   const dueMachines = machines
     .filter(({ isOutOfService }) => !isOutOfService)
-    .flatMap(({ name, isController, openUpdates, estimate = NEEDS_SOMEBODY }) =>
+    .flatMap(({ name, isController, openUpdates, obstacles, estimate = NEEDS_SOMEBODY }) =>
       oldestOfEachKind(openUpdates).map(
         (update): DueMachine => ({
           name,
           isController,
           dueAt: dueDate(update, periodMs),
-          estimate: update.comesWithReboot ? estimate : NEEDS_SOMEBODY,
+          estimate: update.comesWithReboot ? estimate : estimateWithoutReboot(update, obstacles),
           needsMoreThanReboot: !update.comesWithReboot,
         }),
       ),
     );
   return { periodMs, machines, dueMachines };
+}
+
+function estimateWithoutReboot(update: OpenUpdate, obstacles: Machine['obstacles']): PatchEstimate {
+  return update.package === KERNEL && awaitsCorrectedKernel({ obstacles }) ? AWAITS_KERNEL : NEEDS_SOMEBODY;
 }
 
 /** The oldest update that a reboot brings and the oldest of the rest, so that neither hides the deadline of the other. */
@@ -83,13 +88,14 @@ function judgeMachine(
   const [oldest] = openUpdates;
   if (isPatched(verdict)) return { ...judged, state: 'up-to-date' };
   if (machine.isOutOfService) return { ...judged, state: 'out-of-service' };
-  if (oldest === undefined) return { ...judged, state: 'unknown' };
+  if (oldest === undefined)
+    return { ...judged, state: verdict.doubt === 'rejected-kernel' ? 'due' : 'unknown' };
   return { ...judged, state: dueDate(oldest, periodMs) < now ? 'overdue' : 'due' };
 }
 
 function isBroughtByReboot(update: OpenUpdate, machine: Machine, rules: SiteRules): boolean {
   const { stage, isPassedOver: isSkippedByBootLoader } = update;
-  if (isSkippedByBootLoader) return false;
+  if (isSkippedByBootLoader || (update.package === KERNEL && awaitsCorrectedKernel(machine))) return false;
   if (stage === 'missing') return awaitsSnapshot(machine);
   return stage === 'installed' || (stage === 'pending' && willBeInstalled(update, machine, rules));
 }

@@ -6,6 +6,7 @@ import { joinSentences, type ReportText, reportText } from '../../../../core/rep
 import { countMachines, type DueMachine, judgeDeadline } from '../../outlook/deadlines/deadline-outlook.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import { needsSomebody } from '../../outlook/fleet/obstacles.ts';
+import { awaitsCorrectedKernel } from '../../outlook/fleet/stopped-kernel.ts';
 import { fixPath, needingAction } from '../../outlook/required-fixes/fix-report.ts';
 import {
   describeOldContent,
@@ -19,7 +20,9 @@ const CAUSES_SHOWN = 2;
 /** Leaves out the machines that have a card of their own, because of a freeze, a pause, a claim or an obstacle. */
 export function deadlineNeeds(view: FleetView): OperatorNeed[] {
   const { rule, fixes, hypervisors, controllers, now } = view;
-  const obstructed = [...hypervisors, ...controllers].filter((machine) => needsSomebody(machine));
+  const obstructed = [...hypervisors, ...controllers].filter(
+    (machine) => needsSomebody(machine) || awaitsCorrectedKernel(machine),
+  );
   const atRiskUnderRule = findAtRisk(rule?.dueMachines ?? [], obstructed, now);
   const needsOfFixes = fixes.flatMap((fix) => {
     const atRisk = findAtRisk(fix.dueMachines, [...obstructed, ...needingAction(fix)], now);

@@ -76,7 +76,7 @@ export function traceRollouts(
   const chosen = new Map<string, string | undefined>();
   const versionOf = (name: string): string | undefined => {
     const need = input.needs[name];
-    if (need === undefined || need.need === 'unclear') return undefined;
+    if (need === undefined || need.need === 'unclear' || need.goesBack) return undefined;
     const update = updateOf(need);
     const key = trialKey(update);
     const rank = (version: string): number =>

@@ -71,7 +71,7 @@ export async function returnAfterReboot(
   const reason = summariseReboot(reboot);
   const why = withRoles({ why: describeOutcomeReason(reason), roles: before.roles });
   const result = await returnToService(ctx, name, { why, reason, moved }, () =>
-    recordFutileReboot(ctx, name, reboot.requestedAt),
+    recordFutileReboot(ctx, name, reboot.requestedAt, downtime.before),
   );
   const drainMs = moved.length === 0 ? 0 : drainedAt.getTime() - startedAt.getTime() - updateMs;
   if (result.verdict !== Verdict.rebooted) return { ...result, drainMs };

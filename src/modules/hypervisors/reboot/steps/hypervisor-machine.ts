@@ -29,7 +29,7 @@ export function hypervisorAsMachine(downtime: Downtime, emptied: Emptied): Machi
     bootId,
     next,
     roles: paused.roles,
-    update: emptied.update,
+    update: before.goesBack ? { next } : emptied.update,
     hasStoppedServers: hasStoppedServers(downtime),
 
     // An update may restart Ceph or Open vSwitch, and the failure of a run has lifted its precautions.

@@ -8,7 +8,7 @@ import { tryStep } from '../../../../core/steps/try-step.ts';
 import { askBoot } from '../../machine/probes/steps/ask-host.ts';
 import type { NeedSettings } from '../../options/need-options.ts';
 import { detectFutileReboot, FUTILE_REBOOTS } from '../../tables/futile-reboots.ts';
-import type { RebootNeed } from '../../tables/reboot-need.ts';
+import type { KnownNeed, RebootNeed } from '../../tables/reboot-need.ts';
 import { recordHypervisorChange } from '../../tables/steps/record-seen.ts';
 import { findNeed } from '../../updates/reboot-need/steps/find-need.ts';
 
@@ -28,6 +28,7 @@ export async function recordFutileReboot(
   ctx: Ctx,
   name: string,
   rebootedAt: Date,
+  { goesBack }: Pick<KnownNeed, 'goesBack'> = {},
 ): Promise<string | undefined> {
   const label = `Check that ${name} needs no further reboot`;
   const remainingNeed = await tryStep(() =>
@@ -40,7 +41,8 @@ export async function recordFutileReboot(
           : need.updates;
       await recordHypervisorChange(scope, name, { updatesAfterReboot });
       const isPrompt = now().getTime() - rebootedAt.getTime() < PROMPT_MS;
-      const futileReboot = isPrompt ? detectFutileReboot(need, now()) : undefined;
+      // The way back installs nothing, so the updates that it has left are no sign of a loop.
+      const futileReboot = isPrompt && !goesBack ? detectFutileReboot(need, now()) : undefined;
       if (futileReboot === undefined) table(FUTILE_REBOOTS).delete(name);
       else table(FUTILE_REBOOTS).set(name, futileReboot);
       return futileReboot?.why ?? null;

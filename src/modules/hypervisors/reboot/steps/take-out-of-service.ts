@@ -24,7 +24,8 @@ export async function takeOutOfService(
   const { ctx, name } = work;
   const checkedAt = ctx.now();
   const obstacle =
-    (await checkStaleRecords(ctx, name)) ?? (await downloadUpdates(ctx, name, check.before?.next ?? ''));
+    (await checkStaleRecords(ctx, name)) ??
+    (check.before?.goesBack ? undefined : await downloadUpdates(ctx, name, check.before?.next ?? ''));
   if (obstacle !== undefined) {
     // With this record, the hypervisor does not take another's place on later nights.
     if (check.before !== undefined)
@@ -50,7 +51,10 @@ export async function takeOutOfService(
   // The same step records that the hypervisor is waiting. Otherwise it would look as if it were being drained.
   const record = check.kind === 'must-wait' ? (scope: StepScope) => storeWait(ctx, scope, name) : undefined;
   const disabled = await tryStep(() =>
-    disableInNova(ctx, name, (scope) => whyNotNow(work, { check, checkedAt }, scope), { record }),
+    disableInNova(ctx, name, (scope) => whyNotNow(work, { check, checkedAt }, scope), {
+      record,
+      goesBack: check.before?.goesBack,
+    }),
   );
   if (!disabled.ok) return undoDisabling(work, check, disabled.error);
   return disabled.value && skipHypervisor(work, disabled.value);

@@ -1,9 +1,9 @@
 /** Room for kernels in /boot: how much a new one needs, and which old ones may be removed. */
 import type { JudgedHost } from '../package-managers/host-packages.ts';
 import { PACKAGE_MANAGERS } from '../package-managers/package-managers.ts';
-import { isKernelPinned } from '../patched/boot-kernel.ts';
+import { bootsOlderKernel, isKernelPinned } from '../patched/boot-kernel.ts';
 
-type Kernels = Pick<JudgedHost, 'manager' | 'kernels' | 'runningRelease' | 'nextKernel'>;
+type Kernels = Pick<JudgedHost, 'manager' | 'kernels' | 'runningRelease' | 'nextKernel' | 'history'>;
 
 interface RoomRules {
   readonly bootFreeMb?: number;
@@ -26,18 +26,29 @@ export function whyNoRoomForKernel(
 }
 
 /**
- * The releases of the kernels that are older than the one before the running kernel. A host with a pinned boot loader
- * keeps all, because a pin may be a position in the menu.
+ * The releases of the kernels that are older than the running one, except the last good one. A host with a pinned boot
+ * loader keeps all, because a pin may be a position in the menu. Our own pin needs the kernel that it avoids.
  */
 export function listOldKernels(host: Kernels): string[] {
   const { manager, kernels, runningRelease } = host;
-  if (isKernelPinned(host)) return [];
+  if (bootsOlderKernel(host)) return [];
   const oldestFirst = kernels.toSorted((a, b) => PACKAGE_MANAGERS[manager].compare(a.version, b.version));
   // The previous kernel must have the flavour of the running one.
   const [runningAbi, flavour] = splitRelease(runningRelease ?? '');
   const abis = oldestFirst.map(({ release }) => splitRelease(release)).filter(([, own]) => own === flavour);
-  const previous = abis.findIndex(([abi]) => abi === runningAbi) - 1;
-  return abis.slice(0, Math.max(0, previous)).map((parts) => parts.join('-'));
+  const older = abis
+    .slice(
+      0,
+      Math.max(
+        0,
+        abis.findIndex(([abi]) => abi === runningAbi),
+      ),
+    )
+    .map((parts) => parts.join('-'));
+  const good = older.filter((kernel) => !host.history?.bad.includes(kernel));
+  const kept =
+    good.findLast((kernel) => host.history?.booted?.includes(kernel)) ?? good.at(-1) ?? older.at(-1);
+  return older.filter((kernel) => kernel !== kept);
 }
 
 /** The packages of this kernel among those that the package manager calls unneeded. Empty unless its image is one. */

@@ -1,6 +1,7 @@
 /** What a host has reported about its packages. */
 
 import { type EpochMs } from '../../../../common/time/instant.ts';
+import type { KernelHistory } from '../../tables/bad-kernels.ts';
 
 export type PackageManagerName = 'apt' | 'dnf';
 
@@ -111,6 +112,8 @@ export type HostPackages = {
   readonly outOfTreeDrivers?: readonly string[];
   /** The free space in /boot, and the space that the running kernel takes there. */
   readonly bootSpace?: { readonly freeMb: number; readonly kernelMb: number };
+  /** This comes from our records. Without it, no kernel counts as bad. */
+  readonly history?: KernelHistory;
 };
 
 /** Where a host stands with the snapshot that the site has selected. A later snapshot counts as `reached`. */

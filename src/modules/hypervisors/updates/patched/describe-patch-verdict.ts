@@ -9,6 +9,7 @@ export const RENEW = 'Update the mirror, or select a newer snapshot.';
 
 export const DOUBTS: Readonly<Record<Doubt, string>> = {
   'not-checked': 'Its packages have yet to be checked. A dry run is enough.',
+  'rejected-kernel': 'It is running a kernel that an operator has rejected.',
   'no-answer': 'The last check failed.',
   'too-old': 'The last check was more than 8 days ago.',
   incomplete:

@@ -38,6 +38,7 @@ export function describeUpdates(status: UpdateStatus): string {
       `the host has not booted since the update of ${formatPackageRoles(awaitingBoot)}`,
     status.pinnedKernel !== undefined &&
       `its boot loader is pinned to the older kernel ${status.pinnedKernel}`,
+    status.avoidedKernel !== undefined && `it is waiting for a kernel that corrects ${status.avoidedKernel}`,
     security > 0 && `${formatCount(security, 'security update is', 'security updates are')} pending`,
     status.newRelease !== undefined && `the repositories have moved on to release ${status.newRelease}`,
     status.refreshFailure !== undefined && refreshFailed(status.refreshFailure),

@@ -1,7 +1,12 @@
 /** Reads which versions of a package a host runs, has installed and could get. Nothing else reads what is on offer. */
 
 import { KERNEL, plainVersions } from '../../options/required-fixes.ts';
-import type { HostPackages, InstalledPackage, PendingUpdate } from '../package-managers/host-packages.ts';
+import type {
+  HostPackages,
+  InstalledKernel,
+  InstalledPackage,
+  PendingUpdate,
+} from '../package-managers/host-packages.ts';
 import { PACKAGE_MANAGERS } from '../package-managers/package-managers.ts';
 import { type CompareVersions, withoutRebuild } from '../package-managers/versions.ts';
 import { nameSeries } from '../required-fixes/fixed-versions.ts';
@@ -51,12 +56,26 @@ export function readKernelVersions(host: ComparedHost): PackageVersions {
   const { runningKernel, kernels, nextKernel } = host;
   const compare = compareKernels(host);
   const pending = listPending(host).filter(({ kernel }) => kernel !== undefined);
+  // A rejected kernel that its distribution has withdrawn is no update that the host lacks.
+  const wanted = kernels.filter(
+    (kernel) => !host.history?.rejected.includes(kernel.release) || !isAheadOfOffer(host, kernel),
+  );
   return {
     running: runningKernel,
-    installed: kernels.map(({ version }) => version).toSorted(compare),
+    installed: wanted.map(({ version }) => version).toSorted(compare),
     ...readUpdates({ inRepositories: listFollowedKernels(host), pending }, compare),
     bootLoader: nextKernel === undefined ? undefined : readBootLoader({ ...host, nextKernel }),
   };
+}
+
+/** Whether the repositories have kernels for the host, but only older ones than this. */
+export function isAheadOfOffer(host: HostPackages, { version }: InstalledKernel): boolean {
+  const offered = listFollowedKernels(host);
+  return offered.length > 0 && offered.every((other) => compareKernels(host)(other, version) < 0);
+}
+
+export function isKernelOnOffer(host: HostPackages, { version }: InstalledKernel): boolean {
+  return listFollowedKernels(host).some((other) => compareKernels(host)(other, version) === 0);
 }
 
 /** Compares the versions of sources, so a rebuild is no newer than the package that it repeats. */

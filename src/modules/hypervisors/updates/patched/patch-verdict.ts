@@ -15,6 +15,7 @@ export type Doubt =
   | 'no-answer'
   | 'too-old'
   | 'incomplete'
+  | 'rejected-kernel'
   /** The machine has not refreshed its package lists for too long. */
   | 'old-lists'
   /** Its repositories have published nothing for too long. */
@@ -34,13 +35,14 @@ export function isPatched({ openUpdates, doubt }: PatchVerdict): boolean {
 
 /** `periodMs` is the period of the standing rule, if the site has one. */
 export function judgePatched(
-  { answer, failure }: HostEvidence,
+  { answer, failure, runsRejectedKernel }: HostEvidence,
   periodMs: number | undefined,
   now: EpochMs,
 ): PatchVerdict {
   const updates = unlessBeforeRule(answer?.updates, { hasRule: periodMs !== undefined });
   const findings = { openUpdates: updates?.open ?? [], contentAt: updates?.contentAt };
   if (failure !== undefined) return { ...findings, doubt: 'no-answer' };
+  if (runsRejectedKernel) return { ...findings, doubt: 'rejected-kernel' };
   if (answer === undefined || updates === undefined) return { ...findings, doubt: 'not-checked' };
   if (now - answer.at > MAX_EVIDENCE_AGE_MS) return { ...findings, doubt: 'too-old' };
   return { ...findings, doubt: findDoubtAboutLists(updates, answer.at, periodMs) };

@@ -2,10 +2,13 @@
 
 import { type UpdateRules } from '../../options/need-options.ts';
 import { KERNEL } from '../../options/required-fixes.ts';
-import type { UpdateStatus } from '../../tables/updates.ts';
+import type { PackageRole, UpdateStatus } from '../../tables/updates.ts';
 import type { JudgedHost } from '../package-managers/host-packages.ts';
+import { roleOn } from '../package-managers/package-roles.ts';
 import { refreshFailed } from '../required-fixes/missing-fix.ts';
+import { findAvoidedKernel, findCorrectedKernel } from './boot-kernel.ts';
 import { isStale } from './compare-with-offer.ts';
+import type { Component } from './components.ts';
 import { describeStaleContent } from './describe-updates.ts';
 import { listRoles, listRolesAwaitingBoot, type OutdatedComponents } from './outdated-components.ts';
 import { isKernelAllowed } from './update-rules.ts';
@@ -39,24 +42,37 @@ export function summarizeUpdates(host: JudgedHost, openWork: OpenWork, rules: Up
 
 /** Each field is undefined if there is nothing of its kind. */
 function listWhatIsPending(
-  { repositories, snapshot, unfinished }: JudgedHost,
+  host: JudgedHost,
   { outdated, openFixes, pinnedKernel }: OpenWork,
   rules: UpdateRules,
 ) {
+  const { repositories, snapshot, unfinished } = host;
   const pending = repositories.kind === 'known' ? repositories.pending : [];
+  const avoidedKernel = findAvoidedKernel(host);
+  const lacksKernel = Object.values(outdated)
+    .flat()
+    .some(({ name }) => name === KERNEL);
+  const isAvoided = (role: PackageRole | undefined): boolean =>
+    role === 'kernel' && avoidedKernel !== undefined;
   const heldOfKernel = outdated.held.filter(({ role }) => role === 'kernel').map(({ name }) => name);
   return {
-    roles: unlessEmpty(listRoles([...outdated.pending, ...outdated.held])),
+    roles: unlessEmpty(
+      listRoles([...outdated.pending.filter(({ role }) => !isAvoided(role)), ...outdated.held]),
+    ),
     held: unlessEmpty(listRoles(outdated.held)),
     heldDrivers: heldOfKernel.includes(KERNEL) ? undefined : unlessEmpty(heldOfKernel),
     inactive: unlessEmpty(listRolesAwaitingBoot(outdated)),
     unfinished: unlessEmpty(unfinished),
     fixes: unlessEmpty(openFixes),
-    pinnedKernel,
+    ...(avoidedKernel === undefined
+      ? { pinnedKernel, correctedKernel: pinnedKernel && findCorrectedKernel(host) }
+      : { avoidedKernel: lacksKernel ? avoidedKernel : undefined }),
     snapshot: snapshot?.kind === 'behind' ? snapshot.selected : undefined,
     forbiddenKernel: pending.find(({ kernel, isOptional }) => !isOptional && !isKernelAllowed(kernel, rules))
       ?.kernel,
-    security: unlessEmpty(pending.filter(({ isSecurity }) => isSecurity))?.length,
+    security: unlessEmpty(
+      pending.filter(({ name, isSecurity }) => isSecurity && !isAvoided(roleOn(host, name))),
+    )?.length,
   };
 }
 

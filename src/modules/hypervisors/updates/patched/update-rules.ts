@@ -28,7 +28,9 @@ export function selectUpdates(host: HostPackages, rules: UpdateRules): PendingUp
   if (install === undefined || host.repositories.kind === 'unknown') return [];
   if (isNewRelease(host) && !mayUpgradeRelease(rules)) return [];
   const pending = host.repositories.pending.filter(({ isHeld }) => !isHeld);
-  const areKernelsAllowed = pending.every(({ kernel }) => isKernelAllowed(kernel, rules));
+  const areKernelsAllowed = pending.every(
+    ({ kernel }) => isKernelAllowed(kernel, rules) && !host.history?.rejected.includes(kernel ?? ''),
+  );
   const packagesOfFixes = Object.values(fixes)
     .flatMap((fix) => listRequiredVersions(fix, host.system))
     .flatMap(([name]) => packagesNamed(name, host));
@@ -90,8 +92,20 @@ export function chooseRemedy(fix: RequiredFix, verdict: FixVerdict, rules: Updat
 
 /** Why campaigns cannot give a host the updates that the site's rules ask for. */
 export function whyNoUpdates(status: UpdateStatus, rules: UpdateRules): Reason | undefined {
+  const kernel = status.kind === 'pending' ? status.avoidedKernel : undefined;
+  // Whatever else is in the way would also keep the corrected kernel from the host.
+  return (
+    findObstacleToUpdates(status, rules) ??
+    (kernel === undefined ? undefined : { code: 'awaits-kernel', facts: { kernel } })
+  );
+}
+
+function findObstacleToUpdates(status: UpdateStatus, rules: UpdateRules): Reason | undefined {
   if (status.kind === 'pending' && status.pinnedKernel !== undefined)
-    return { code: 'kernel-pinned', facts: { kernel: status.pinnedKernel } };
+    return {
+      code: 'kernel-pinned',
+      facts: { kernel: status.pinnedKernel, corrected: status.correctedKernel },
+    };
   if (rules.install === undefined || status.kind === 'none') return undefined;
   if (status.kind === 'unknown') {
     const { isListed: couldListUpdates, why } = status;

@@ -1,6 +1,7 @@
 /** Decides whether a host's next boot would do harm, or would not bring what it is meant to. */
 import { formatList } from '../../../../common/format.ts';
 import { KERNEL, type RequiredFix, type RequiredFixes } from '../../options/required-fixes.ts';
+import { goBackAction } from '../../tables/bad-kernels.ts';
 import { type FixFinding, isProtected, stateOfFinding } from '../../tables/fix-verdict.ts';
 import type { InstalledKernel, JudgedHost } from '../package-managers/host-packages.ts';
 import { PACKAGE_MANAGERS } from '../package-managers/package-managers.ts';
@@ -15,6 +16,8 @@ export type NextBootProblem =
       readonly kind: 'undoes-fix' | 'misses-fix';
       readonly fixes: readonly string[];
       readonly kernel: string;
+      /** The running kernel, if it is stopped. */
+      readonly badKernel?: string | undefined;
     };
 
 interface BootGoal {
@@ -35,17 +38,33 @@ export function findNextBootProblem(
     return { kind: 'unfinished', packages: host.unfinished, repair: PACKAGE_MANAGERS[host.manager].repair };
 
   const kernel = newKernel?.release ?? host.nextKernel;
-  // This is the host as it would be after the boot, running everything that is installed.
-  const booted: JudgedHost = {
+  const booted = afterBoot(host, newKernel);
+  const undone = listUndoneFixes(host, fixes, booted);
+  // Whoever has rejected the running kernel was told which fixes that reopens.
+  const isAccepted = host.history?.rejected.includes(host.runningRelease ?? '');
+  if (undone.length > 0 && !isAccepted)
+    return {
+      kind: 'undoes-fix',
+      fixes: undone,
+      kernel,
+      badKernel: host.history?.bad.find((bad) => bad === host.runningRelease),
+    };
+  const missed = Object.entries(fixes).filter(([id, fix]) => intended.includes(id) && isMissed(fix, booted));
+  if (missed.length > 0) return { kind: 'misses-fix', fixes: missed.map(([id]) => id), kernel };
+  return undefined;
+}
+
+/** The host as it would be after the boot, running everything that is installed. */
+function afterBoot(host: JudgedHost, newKernel?: InstalledKernel): JudgedHost {
+  return {
     ...host,
     runningKernel: newKernel?.version ?? nextKernelVersion(host),
     installed: host.installed.map((pkg) => ({ ...pkg, atBoot: pkg })),
   };
-  const undone = Object.entries(fixes).filter(([, fix]) => isUndone(fix, host, booted));
-  if (undone.length > 0) return { kind: 'undoes-fix', fixes: undone.map(([id]) => id), kernel };
-  const missed = Object.entries(fixes).filter(([id, fix]) => intended.includes(id) && isMissed(fix, booted));
-  if (missed.length > 0) return { kind: 'misses-fix', fixes: missed.map(([id]) => id), kernel };
-  return undefined;
+}
+
+export function listUndoneFixes(host: JudgedHost, fixes: RequiredFixes, booted = afterBoot(host)): string[] {
+  return Object.entries(fixes).flatMap(([id, fix]) => (isUndone(fix, host, booted) ? id : []));
 }
 
 /** Whether the running kernel has the fix, and the next one lacks it. */
@@ -80,7 +99,7 @@ export function describeNextBootProblem(problem: NextBootProblem): string {
     case 'unfinished':
       return `the installation of ${formatList(problem.packages, 3)} has not finished; to finish it, run \`${problem.repair}\` on the host`;
     case 'undoes-fix':
-      return `a reboot into kernel ${problem.kernel} would undo the fix for ${formatList(problem.fixes)}. Make a kernel that has the fix the boot loader's default`;
+      return `a reboot into kernel ${problem.kernel} would undo the fix for ${formatList(problem.fixes)}. ${problem.badKernel ? `To accept that, run \`${goBackAction(problem.badKernel).command}\`` : "Make a kernel that has the fix the boot loader's default"}`;
     case 'misses-fix':
       return `a reboot into kernel ${problem.kernel} would not bring the fix for ${formatList(problem.fixes)}. Check that the fix is installed, and that the boot loader starts the right kernel`;
   }

@@ -13,6 +13,7 @@ import { judgeWithEvidence } from '../patched/kept-evidence.ts';
 import { findOutdated } from '../patched/outdated-components.ts';
 import { summarizeUpdates } from '../patched/summarize-updates.ts';
 import { chooseRemedy, selectRequired, selectUpdates } from '../patched/update-rules.ts';
+import { judgeWayBack } from '../pins/pin-rules.ts';
 import { listPackageNames } from '../required-fixes/judge-fix.ts';
 import { findDriverSigns, findUpdateSigns } from './update-signs.ts';
 
@@ -47,7 +48,10 @@ const REMEDY_PHRASES: Readonly<Record<Remedy, string>> = {
 
 /** `earlier` is the stored result of the host's previous check. */
 export function planUpdates(host: JudgedHost, rules: UpdateRules, earlier?: CheckedHost): UpdatePlan {
-  const selected = selectUpdates(host, rules);
+  // A newer kernel would end the pin, and reach the host without its rings.
+  const goesBack =
+    host.history && judgeWayBack({ running: host.runningRelease ?? '', next: host.nextKernel }, host.history);
+  const selected = goesBack ? [] : selectUpdates(host, rules);
   const newestKernel = updatedKernel(host)?.release;
   const kernel = selected.some((update) => update.kernel === newestKernel) ? newestKernel : undefined;
   const outdated = findOutdated(host);
@@ -69,7 +73,7 @@ export function planUpdates(host: JudgedHost, rules: UpdateRules, earlier?: Chec
     verdicts,
     remedies,
     selected,
-    required: selectRequired(host, rules),
+    required: goesBack ? [] : selectRequired(host, rules),
     kernel,
   };
 }

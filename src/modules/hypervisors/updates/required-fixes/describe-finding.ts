@@ -63,6 +63,10 @@ const WORDINGS: Readonly<Record<FindingKind, Wording>> = {
     evidence: ({ other, detail }) => `Kernel ${other} has the fix, but the boot loader starts ${detail}.`,
     next: "Remove the boot loader's pin, so that it starts the newest kernel. If that kernel is already installed, first check that it has an initramfs.",
   },
+  'bad-kernel': {
+    evidence: ({ detail }) => `Kernel ${detail} has the fix, but it is stopped as faulty.`,
+    next: 'Wait for a corrected kernel, or apply a mitigation.',
+  },
   'not-offered': {
     evidence: ({ name, other, required }) =>
       other === undefined

@@ -4,6 +4,7 @@ import { KERNEL } from '../../options/required-fixes.ts';
 import type { FixFinding } from '../../tables/fix-verdict.ts';
 import type { JudgedHost } from '../package-managers/host-packages.ts';
 import { packageRole, virtualisationRole } from '../package-managers/package-roles.ts';
+import { findAvoidedKernel } from '../patched/boot-kernel.ts';
 import { isInRepositories, readKernelVersions } from '../patched/package-versions.ts';
 import {
   findWorstVersions,
@@ -41,7 +42,14 @@ export function judgeKernel(fixed: FixedVersions, host: JudgedHost): FixFinding 
   const facts = { package: KERNEL, required: fixed.listed.join(', ') };
   if (running === undefined) return { kind: 'foreign-kernel', ...facts };
   const packages = [readKernelVersions(host)];
-  return judgeVersions({ packages, current: running, fixed }, host, { ...facts, running, runningRelease });
+  const finding = judgeVersions({ packages, current: running, fixed }, host, {
+    ...facts,
+    running,
+    runningRelease,
+  });
+  const avoided = findAvoidedKernel(host);
+  const leadsToIt = finding.kind === 'not-next-kernel' || finding.kernel === avoided;
+  return avoided !== undefined && leadsToIt ? { ...finding, kind: 'bad-kernel', detail: avoided } : finding;
 }
 
 /** On a host with libvirt in a container, the evidence says which of the two was examined. */

@@ -4,6 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { PIN_MARK } from '../../../../../src/modules/hypervisors/machine/next-boot/pin-commands.ts';
 import { LaidOutHost } from '../../../../support/laid-out-host.ts';
 
 const recorded = (name: string) => readFileSync(new URL(`recorded/${name}`, import.meta.url), 'utf8');
@@ -166,6 +167,19 @@ describe('with GRUB', () => {
   });
 });
 
+it('takes our pin for ended once a newer kernel is installed, even if the menu cannot be read', async () => {
+  host.install(OLDEST, RUNNING);
+  host.put('/boot/grub/grub.cfg', '');
+  host.put(
+    '/etc/default/grub.d/zz-nightshift.cfg',
+    `if [ "$(…)" = ${host.root}/boot/vmlinuz-${RUNNING} ]; then GRUB_DEFAULT='1>${title(OLDEST)}' GRUB_SAVEDEFAULT=false; fi ${PIN_MARK}\n`,
+  );
+  expect(await host.need()).toMatchObject({ next: OLDEST });
+
+  host.install(NEWEST);
+  expect(await host.need()).toMatchObject({ next: NEWEST });
+});
+
 describe('with grubby', () => {
   beforeEach(() => {
     host.install(RUNNING, NEWEST);
@@ -176,6 +190,17 @@ describe('with grubby', () => {
     host.replay('sudo -n grubby --default-kernel', { stdout: `/boot/vmlinuz-${RUNNING}\n` });
 
     expect(await host.need()).toMatchObject({ need: 'no', next: RUNNING });
+  });
+
+  it.each([
+    ['GRUB_DEFAULT="saved"', undefined],
+    ['GRUB_DEFAULT=0', true],
+    ['#GRUB_DEFAULT=saved', true],
+  ])('knows whether GRUB follows grubby with %s', async (line, isIgnored) => {
+    host.replay('sudo -n grubby --default-kernel', { stdout: `/boot/vmlinuz-${RUNNING}\n` });
+    host.put('/etc/default/grub', `GRUB_TIMEOUT=5\n${line}\n`);
+
+    expect(await host.need()).toMatchObject({ next: RUNNING, ignoresGrubby: isIgnored });
   });
 
   it('quotes the error if sudo refuses to run grubby', async () => {

@@ -121,6 +121,7 @@ describe('a campaign', () => {
 
     await site.campaign();
 
-    expect(site.hosts[0]).toMatchObject({ boots: 0, disabled: true });
+    // Its own boot loader only blocks a host.
+    expect(site.hosts[0]).toMatchObject({ boots: 0, disabled: 'update' in options });
   });
 });

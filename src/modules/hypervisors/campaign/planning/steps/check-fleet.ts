@@ -21,6 +21,7 @@ import type { RebootNeed } from '../../../tables/reboot-need.ts';
 import { recordFleetCheck } from '../../../tables/steps/record-seen.ts';
 import { recordServers } from '../../../tables/steps/record-servers.ts';
 import { pruneEvidence } from '../../../updates/patched/steps/prune-evidence.ts';
+import { reportWithdrawals } from '../../go-back/steps/report-withdrawals.ts';
 
 export interface FleetCheckSettings extends NeedSettings, SiteCommands {
   /** The hypervisors to ask. An empty list means all. */
@@ -63,6 +64,7 @@ export async function checkFleet(
     await recordFleetCheck(scope, { fleet, needs: needsBySiteRules, at });
     if (ctx.acting && coversAll) await closeSupersededBreakers(scope, controllers);
     await pruneEvidence(ctx, scope, [...allNames, ...controllers]);
+    await reportWithdrawals(ctx, scope);
     await recordServers(ctx, scope, { fleet, at });
     const failedChecks = noneChecked(needs);
     const wasAnyChecked = failedChecks === undefined;

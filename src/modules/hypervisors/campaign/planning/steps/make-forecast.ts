@@ -32,6 +32,8 @@ interface ForecastSubject extends PlannerInputSubject {
   readonly deadline?: EpochMs;
   /** The start of the round that this run is announcing to customers. */
   readonly roundStart?: EpochMs;
+  /** A run starts then, besides those of the schedule. */
+  readonly extraStart?: EpochMs | undefined;
 }
 
 export async function makeForecast(
@@ -45,7 +47,10 @@ export async function makeForecast(
   const { dueDates, machinesNeedingMoreThanReboot } = findDueDates(ctx, view, subject);
   const plannerInput = await readForecastInput(ctx, scope, subject, obstructed);
   const zone = ctx.zone ?? site.window?.zone ?? 'UTC';
-  const { starts, isScheduled, now } = await readComingStarts(ctx, scope, plannerInput, zone);
+  const { starts: usual, isScheduled, now } = await readComingStarts(ctx, scope, plannerInput, zone);
+  const { extraStart } = subject;
+  const starts =
+    extraStart === undefined ? usual : [extraStart, ...usual.filter((start) => start > extraStart)];
   const notBefore = subject.roundStart ?? (await readRoundStart(site, scope, starts[0] ?? now));
 
   const runs = { starts, notBefore, cron: ctx.scheduleOf?.(CAMPAIGN_JOB).cron, concurrency: ctx.concurrency };

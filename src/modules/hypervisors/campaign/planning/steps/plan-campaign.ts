@@ -20,6 +20,7 @@ import { averagePace } from '../../../planner/prediction.ts';
 import { planReboots, projectLoad } from '../../../planner/reboot-order.ts';
 import { isUnderWay, movesServers, type RebootPlanInput } from '../../../planner/reboot-plan.ts';
 import { listClaimsOnUnknownHosts } from '../../../tables/claims.ts';
+import { ignoredGrubbySection } from '../../../updates/pins/pin-needs.ts';
 import { awaitImminentRestarts } from '../../announcements/steps/announce-restarts.ts';
 import type { ReportedPlan } from '../../campaign-result.ts';
 import { loadSection } from '../../reports/load-section.ts';
@@ -143,6 +144,7 @@ export function reportOnPlan(ctx: CampaignContext, plan: CampaignPlan, outlook?:
     report,
     loadSection(plan.loadBefore, plan.plannedLoad, 'planned'),
     ...(plan.fixes ?? []),
+    ignoredGrubbySection(acting ? {} : plan.needs),
     {
       key: 'hints',
       title: 'How to finish sooner',

@@ -144,13 +144,14 @@ export async function closeSupersededBreakers(
       ...controllers.map((name) => seen.get(name)),
     ];
     const answers = machines.map((machine) => machine?.answer);
-    if (!isSuperseded(kernel, answers)) continue;
+    if (!isSuperseded(kernel, answers, await table(BREAKERS).get(kernelBreaker(kernel)))) continue;
     const why = 'a newer kernel has replaced it on every machine';
     table(BREAKERS).set(kernelBreaker(kernel), {
       state: 'closed',
       since: now().getTime(),
       why,
       by: 'nightshift',
+      isSuperseded: true,
     });
   }
   await closeCorrectedStops({ table, now });

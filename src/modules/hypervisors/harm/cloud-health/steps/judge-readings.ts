@@ -1,7 +1,10 @@
 /** Judges the readings of the health checks together with what is stored about the hosts. For use inside a step. */
+
+import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { CLAIMS } from '../../../tables/claims.ts';
 import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
+import { listOnRejectedKernels } from '../../breakers/explained-harm.ts';
 import { type Baseline, evaluateHealthChecks, type HealthResult, type Readings } from '../health-check.ts';
 import { listDownSinceReboot, listIgnoredHosts } from '../rebooted-hosts.ts';
 import type { HealthCheckContext } from './take-readings.ts';
@@ -23,11 +26,22 @@ export async function judgeReadings(
   readings: Readings,
   baseline: Baseline,
 ): Promise<readonly HealthResult[]> {
-  const down = readings.cloud !== undefined && 'health' in readings.cloud ? readings.cloud.health.down : [];
-  if (down.length === 0) return evaluateHealthChecks(readings, options.gate, baseline);
+  const { down = [], errors = [] } =
+    readings.cloud !== undefined && 'health' in readings.cloud ? readings.cloud.health : {};
+  if (down.length + errors.length === 0) return evaluateHealthChecks(readings, options.gate, baseline);
   const machines = await readMachineFacts(scope);
-  return evaluateHealthChecks(readings, options.gate, baseline, {
-    downSinceReboot: listDownSinceReboot(down, machines),
-    ignoredHosts: listIgnoredHosts(machines),
-  });
+  const excused = listOnRejectedKernels(machines.machines, await scope.table(BREAKERS).all());
+  const errorServers = [
+    ...baseline.errorServers,
+    ...errors.filter(({ hypervisor }) => excused.includes(hypervisor)).map(({ id }) => id),
+  ];
+  return evaluateHealthChecks(
+    readings,
+    options.gate,
+    { ...baseline, errorServers },
+    {
+      downSinceReboot: listDownSinceReboot(down, machines),
+      ignoredHosts: [...listIgnoredHosts(machines), ...excused],
+    },
+  );
 }

@@ -10,10 +10,12 @@ import { ReleasedTo } from '../../../names/released-to.ts';
 import { enableKey } from '../../../names/step-keys.ts';
 import {
   describeDisabled,
+  isLossReason,
   ownReason,
   removalReason,
   writeHowToEnable,
 } from '../../../tables/disable-reason.ts';
+import type { KnownNeed } from '../../../tables/reboot-need.ts';
 import { isReasonOfReservation, RESERVATIONS } from '../../../tables/reservations.ts';
 import { recordHypervisorChange } from '../../../tables/steps/record-seen.ts';
 import { assertServersUnharmed, type MovedServers, SETTLE_MS } from './assert-unharmed.ts';
@@ -44,7 +46,11 @@ export async function disableInNova(
   ctx: Context<unknown> & { readonly takenOver?: string },
   name: string,
   whyNot: (scope: StepScope) => Promise<string | undefined>,
-  { reason = ownReason(ctx), record }: { reason?: string; record?: (scope: StepScope) => void } = {},
+  {
+    reason = ownReason(ctx),
+    record,
+    goesBack,
+  }: { reason?: string; record?: (scope: StepScope) => void } & Pick<KnownNeed, 'goesBack'> = {},
 ): Promise<Reason<ObstacleCode> | undefined> {
   const result = await ctx.step<DisableResult>(
     `cordon ${name}`,
@@ -53,7 +59,12 @@ export async function disableInNova(
       const { disabled } = await ctx.cloud.service(name);
       const reservation = await scope.table(RESERVATIONS).get(name);
       const isReserved = reservation !== undefined && isReasonOfReservation(reservation, disabled);
-      const mayDisable = disabled === undefined || disabled === ctx.takenOver || isReserved;
+      // Whoever has rejected a kernel has found the cause of a loss on it.
+      const mayDisable =
+        disabled === undefined ||
+        disabled === ctx.takenOver ||
+        isReserved ||
+        (goesBack === 'rejected' && isLossReason(disabled));
       // An earlier attempt of this step may already have disabled the hypervisor.
       const isDisabledByThisRun = disabled === reason;
       if (!isDisabledByThisRun) {

@@ -3,6 +3,7 @@
 import { matchesWildcard } from '../../../../../common/text/wildcard.ts';
 import type { Host } from '../../../../../core/hosts/host.ts';
 import type { NeedSettings } from '../../../options/need-options.ts';
+import type { KnownNeed } from '../../../tables/reboot-need.ts';
 import { parseBoot } from '../../probes/host-boot.ts';
 import { describeUnexpectedOutput, needProbe } from '../../probes/reboot-need.ts';
 import { bootFilesProbe, listMissingOutOfTreeDrivers, whyUnbootable } from '../boot-files.ts';
@@ -59,7 +60,9 @@ export async function askNextKernel(
   host: Host,
   settings: NeedSettings,
   signal: AbortSignal,
-): Promise<{ readonly bootId?: string } & ({ readonly next: string } | { readonly unfit: string })> {
+): Promise<
+  { readonly bootId?: string } & (Pick<KnownNeed, 'next' | 'ignoresGrubby'> | { readonly unfit: string })
+> {
   const answer = await host.run(needProbe(settings.nextKernel), { timeoutMs: PROBE_MS, signal });
   const bootId = parseBoot(answer)?.bootId;
   if (bootId === undefined) return { unfit: describeUnexpectedOutput(answer) };
@@ -68,5 +71,7 @@ export async function askNextKernel(
   const unfit =
     whyNoFullReboot(answer.stdout, settings.reboot) ??
     (await whyKernelMustNotBoot(host, next.kernel, settings, signal));
-  return unfit === undefined ? { bootId, next: next.kernel } : { bootId, unfit };
+  return unfit === undefined
+    ? { bootId, next: next.kernel, ignoresGrubby: next.ignoresGrubby }
+    : { bootId, unfit };
 }

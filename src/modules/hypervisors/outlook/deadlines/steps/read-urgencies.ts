@@ -3,6 +3,7 @@ import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { alignDates, type Urgencies, type Urgency } from '../../../planner/urgency.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
+import { leavesRejectedKernel } from '../../../tables/reboot-need.ts';
 import { readViewInStep } from '../../fleet/steps/read-view.ts';
 import { type DueMachine, earliestDueDates } from '../deadline-outlook.ts';
 
@@ -12,7 +13,7 @@ export async function readUrgencies(
   scope: StepScope,
   ownDeadline?: EpochMs,
 ): Promise<Urgencies> {
-  const { dueMachines, fixes, manualDeadlines } = await readViewInStep(ctx, scope);
+  const { dueMachines, fixes, manualDeadlines, now } = await readViewInStep(ctx, scope);
   const dueDates = alignDates(earliestDueDates(dueMachines.filter(isHelpedByReboot)));
   const dueByFixOrOption = [...fixes, ...manualDeadlines].flatMap((source) => source.dueMachines);
   const urgentNames = new Set(dueByFixOrOption.filter(isHelpedByReboot).map(({ name }) => name));
@@ -23,7 +24,12 @@ export async function readUrgencies(
   const pendingSince = alignDates(Object.fromEntries(unpatchedSince));
   const urgencies: Record<string, Urgency> = {};
   for (const name of lastSeen.keys()) {
-    const deadlines = [dueDates[name], ownDeadline].filter((deadline) => deadline !== undefined);
+    // The way back from a rejected kernel is due at once.
+    const goesBack = leavesRejectedKernel(lastSeen.get(name)?.answer);
+    if (goesBack) urgentNames.add(name);
+    const deadlines = [dueDates[name], ownDeadline, goesBack ? now : undefined].filter(
+      (deadline) => deadline !== undefined,
+    );
     const hasDeadline = deadlines.length > 0;
     const isDueOnlyByRule = hasDeadline && ownDeadline === undefined && !urgentNames.has(name);
     urgencies[name] = {

@@ -13,7 +13,10 @@ import type { RebootWork } from '../../steps/reboot-work.ts';
 import type { ExpectedHost } from '../post-reboot-checks.ts';
 
 /** What the check has found out about a hypervisor. The drain and the verification need it, so journals store it. */
-export type RebootBaseline = Pick<KnownNeed, 'bootId' | 'next' | 'brings' | 'why' | 'firmware' | 'roles'> &
+export type RebootBaseline = Pick<
+  KnownNeed,
+  'bootId' | 'next' | 'brings' | 'why' | 'firmware' | 'roles' | 'goesBack'
+> &
   Pick<PlannedReboot, 'drainSeconds' | 'guests'> &
   Pick<ExpectedHost, 'serviceId' | 'agents'> & {
     /** Number of its servers in ERROR. */
@@ -60,12 +63,13 @@ export async function readBaseline(
     firmware,
     roles,
     makesRoom: planned.makesRoom === undefined ? undefined : true,
-    mayInstallFirst: mayInstallFirst(ctx.options),
+    goesBack: need.goesBack,
+    mayInstallFirst: !need.goesBack && mayInstallFirst(ctx.options),
     expectsNewKernel: expectsNewKernel(need) || undefined,
     intendedKernel: kernelToBoot(need),
     brings: need.brings,
     doubtedKind:
-      percent === undefined
+      percent === undefined || need.goesBack
         ? undefined
         : findDoubtedKind(
             { name, ...updateOf(need), isEmpty: guests === 0 },

@@ -16,6 +16,7 @@ import { storeControllerForecast } from '../../../outlook/forecast/steps/forecas
 import { CONTROLLERS } from '../../../tables/controllers.ts';
 import { nextUnpatchedSince } from '../../../tables/merge-last-seen.ts';
 import type { RebootNeed } from '../../../tables/reboot-need.ts';
+import { readKernelHistory } from '../../../tables/steps/kernel-history.ts';
 import { whyUpdateWouldFail } from '../../../updates/install/steps/foresee-update.ts';
 import type { HostPackages } from '../../../updates/package-managers/host-packages.ts';
 import { askPackages } from '../../../updates/package-managers/steps/ask-packages.ts';
@@ -100,7 +101,11 @@ export async function foreseeControllerUpdate(
   if (otherFailure !== undefined && hasOwnUpdateCommands(settings)) return refreshFailed(otherFailure);
   try {
     const boot = await askNextKernel(ctx.host(name), { nextKernel: settings.nextKernel }, scope.signal);
-    const host = { ...packages, nextKernel: 'next' in boot ? boot.next : '' };
+    const host = {
+      ...packages,
+      nextKernel: 'next' in boot ? boot.next : '',
+      history: await readKernelHistory(scope, name),
+    };
     const plan = planUpdates(host, { ...settings, fixes: ctx.fixes });
     const checked = { kind: 'known', host, plan } as const;
     return await whyUpdateWouldFail(ctx, scope, { name, settings, checked, resolves: true });
@@ -135,6 +140,7 @@ export async function recordController(
       : reported;
   const before = await table(CONTROLLERS).get(name);
   table(CONTROLLERS).setUnlessOlder(name, {
+    ...before,
     at,
     roles: need.need === 'unclear' ? before?.roles : need.roles,
     unpatched: nextUnpatchedSince(before, need, at),

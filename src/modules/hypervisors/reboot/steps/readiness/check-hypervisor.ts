@@ -133,7 +133,10 @@ async function examineHypervisor(
     ({ hypervisor, status }) => hypervisor === name && status === 'ERROR',
   ).length;
   if (drain.kind === 'must-wait') {
-    const before = need.need === 'yes' ? { bootId: need.bootId, next: need.next, errors } : undefined;
+    const before =
+      need.need === 'yes'
+        ? { bootId: need.bootId, next: need.next, errors, goesBack: need.goesBack }
+        : undefined;
     const { snapshot } = settings;
     const usesSelectedSnapshot =
       (snapshot !== undefined && snapshot === readSiteRules(ctx).snapshot) || undefined;

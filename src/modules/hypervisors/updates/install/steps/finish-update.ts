@@ -90,10 +90,9 @@ async function assertUpdated(
     if (isNewKernelIgnored) {
       // dnf reports success although a script of the kernel has failed, which leaves it without an initramfs.
       const damage = await whyKernelMustNotBoot(ctx.host(name), kernel, ctx.options, signal);
-      throw refusal(
-        damage ??
-          `kernel ${kernel} is installed, but the boot loader still starts ${next}. Make the new kernel its default`,
-      );
+      if (damage !== undefined) throw refusal(damage);
+      // That is the fault of this host's boot loader, so the next step only blocks the host.
+      return;
     }
   }
   const problem = findNextBootProblem(host, { fixes: ctx.fixes, intended: goal.fixes });

@@ -3,10 +3,12 @@
 import { PermanentError } from '../../../../../common/errors.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { Context } from '../../../../../core/context.ts';
+import type { StepScope } from '../../../../../core/engine/job.ts';
 import type { Host } from '../../../../../core/hosts/host.ts';
 import { runRemotely } from '../../../../../core/steps/remote-command.ts';
 import { askNextKernel } from '../../../machine/next-boot/steps/check-kernel.ts';
 import type { NeedSettings } from '../../../options/need-options.ts';
+import { readKernelHistory } from '../../../tables/steps/kernel-history.ts';
 import type { JudgedHost, PackageManagerName } from '../../package-managers/host-packages.ts';
 import { PACKAGE_MANAGERS, packageCommandAsRoot } from '../../package-managers/package-managers.ts';
 import { askPackages, PACKAGE_PROBE_MS } from '../../package-managers/steps/ask-packages.ts';
@@ -59,7 +61,7 @@ export async function removeOldKernels(
   const { manager: managerName, names } = await ctx.step(
     `list old kernels of ${name}${keySuffix}`,
     options,
-    ({ signal }) => planRemoval(ctx, name, signal),
+    (scope) => planRemoval(ctx, name, scope),
   );
   const manager = PACKAGE_MANAGERS[managerName];
   if (manager.removal === undefined || names.length === 0) return;
@@ -73,13 +75,18 @@ export async function removeOldKernels(
   });
 }
 
-async function planRemoval(ctx: Context<NeedSettings>, name: string, signal: AbortSignal): Promise<Removal> {
+async function planRemoval(ctx: Context<NeedSettings>, name: string, scope: StepScope): Promise<Removal> {
+  const { signal } = scope;
   const host = ctx.host(name);
   const answer = await askPackages(ctx, name, { names: [], checks: [], refresh: false }, signal);
   if (answer.kind === 'unknown')
     throw new PermanentError(joinClauses(`the kernels of ${name} are unknown`, answer.why));
   const boot = await askNextKernel(host, { nextKernel: ctx.options.nextKernel }, signal);
   // An unknown next kernel counts as a pin.
-  const packages = { ...answer.packages, nextKernel: 'next' in boot ? boot.next : '' };
+  const packages = {
+    ...answer.packages,
+    nextKernel: 'next' in boot ? boot.next : '',
+    history: await readKernelHistory(scope, name),
+  };
   return { manager: packages.manager, names: (await findRemovableKernels(host, packages, signal)).flat() };
 }

@@ -6,10 +6,13 @@ import type { Context, StepScope } from '../../../../../core/context.ts';
 import { askMissingDrivers, askNextKernel } from '../../../machine/next-boot/steps/check-kernel.ts';
 import { askFirmware } from '../../../machine/probes/steps/ask-host.ts';
 import type { PackageChange } from '../../../names/package-changes.ts';
+import { siteCommand } from '../../../options/site-command.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { withAnswer } from '../../../tables/merge-last-seen.ts';
-import { notReadyForReboot } from '../../../tables/reboot-need.ts';
+import { notReadyForReboot, type RebootNeed } from '../../../tables/reboot-need.ts';
 import { KERNEL_UPDATES, MISSED_DRIVERS, UPDATED_HOSTS } from '../../../tables/updates.ts';
+import { ignoredKernelNeed } from '../../pins/pin-needs.ts';
+import { selectNewKernel } from '../../pins/steps/change-pin.ts';
 import { finishUpdate } from './finish-update.ts';
 import { installUpdates } from './install-updates.ts';
 import type { HostToUpdate } from './list-packages.ts';
@@ -91,19 +94,47 @@ async function installUpdateGoal(
 
   if (siteCommand !== undefined) await runSiteUpdate(ctx, host, siteCommand);
   else if (hasUpdates) await installUpdates(ctx, host, goal);
+  await selectNewKernel(ctx, `select the kernel of ${host.name}`, {
+    name: host.name,
+    settings: ctx.options,
+    expected: goal?.kernel,
+  });
   const changes = goal === null ? [] : await finishUpdate(ctx, host, goal);
-  const boot = await recordNextBoot(ctx, host, { changesPackages, hasUpdates });
+  const newKernel = siteCommand === undefined ? goal?.kernel : undefined;
+  const boot = await recordNextBoot(ctx, host, { changesPackages, hasUpdates, newKernel });
   return 'unfit' in boot ? boot : { ...boot, changes, unfetched, fixes, isPartial: goal?.isPartial };
+}
+
+interface Installation {
+  readonly changesPackages: boolean;
+  readonly hasUpdates: boolean;
+  /** The kernel that Nightshift itself has installed. */
+  readonly newKernel: string | undefined;
 }
 
 function recordNextBoot(
   ctx: Ctx,
   { name, bootId, next: kernelBefore }: HostToUpdate,
-  { changesPackages, hasUpdates }: { readonly changesPackages: boolean; readonly hasUpdates: boolean },
+  { changesPackages, hasUpdates, newKernel }: Installation,
 ): Promise<UpdateResult> {
   const options = { effect: 'read', label: `Read the next kernel of ${name}`, phase: 'reboot' } as const;
   return ctx.step<UpdateResult>(nextKernelKey(name), options, async (scope) => {
-    const boot = await askNextBoot(ctx, name, scope);
+    const found = await askNextKernel(ctx.host(name), ctx.options, scope.signal);
+    if (
+      'next' in found &&
+      found.next === kernelBefore &&
+      newKernel !== undefined &&
+      newKernel !== kernelBefore
+    ) {
+      const need = ignoredKernelNeed(newKernel, found);
+      scope
+        .table(UPDATED_HOSTS)
+        .set(name, { bootId, run: ctx.runId, kernel: kernelBefore, ignoredKernel: newKernel });
+      await recordBlocked(scope, name, need);
+      return { unfit: need.why };
+    }
+    const boot =
+      'unfit' in found ? { unfit: found.unfit } : await withFirmware(ctx, scope, { name, next: found.next });
     if ('unfit' in boot) {
       // A missing driver concerns only the hosts that use it. Any other damage would probably hit the next host too.
       const lacksDrivers = await recordMissedDrivers(ctx, scope, {
@@ -137,19 +168,24 @@ async function recordMissedDrivers(
   const missed = await askMissingDrivers(ctx.host(name), ctx.options, signal);
   if (missed === undefined) return false;
   table(MISSED_DRIVERS).set(name, { ...missed, replaces });
-  const seen = await table(LAST_SEEN).get(name);
-  if (seen !== undefined)
-    table(LAST_SEEN).set(name, withAnswer(seen, notReadyForReboot(why, true), now().getTime()));
+  await recordBlocked({ table, now }, name, notReadyForReboot(why, true));
   return true;
 }
 
-async function askNextBoot(
-  ctx: Ctx,
+function recordBlocked(
+  { table, now }: Pick<StepScope, 'table' | 'now'>,
   name: string,
-  { signal }: Pick<StepScope, 'signal'>,
-): Promise<UpdateResult> {
-  const found = await askNextKernel(ctx.host(name), ctx.options, signal);
-  if ('unfit' in found) return { unfit: found.unfit };
+  need: RebootNeed,
+): Promise<void> {
+  const at = now().getTime();
+  return table(LAST_SEEN).update(name, (seen) => seen && withAnswer(seen, need, at));
+}
+
+async function withFirmware(
+  ctx: Ctx,
+  { signal }: StepScope,
+  { name, next }: Omit<HostToUpdate, 'bootId'>,
+): Promise<ReadyToBoot> {
   const hasStagedFirmware = (await askFirmware(ctx, name, ctx.options, signal)) > 0;
-  return { next: found.next, firmware: hasStagedFirmware ? true : undefined };
+  return { next, firmware: hasStagedFirmware ? true : undefined };
 }

@@ -7,6 +7,7 @@ import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
 import type { UpdateRules } from '../../../options/need-options.ts';
 import { controllersOf } from '../../../tables/controllers.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
+import { readKernelHistory } from '../../../tables/steps/kernel-history.ts';
 import type { JudgedHost } from '../../package-managers/host-packages.ts';
 import type { Refresh } from '../../package-managers/package-probe.ts';
 import type { PackageAnswer } from '../../package-managers/parse-packages.ts';
@@ -64,6 +65,7 @@ export async function checkPackages(
     nextKernel,
     isController,
     snapshot,
+    history: await readKernelHistory(scope, name),
   };
   const plan = planUpdates(
     host,

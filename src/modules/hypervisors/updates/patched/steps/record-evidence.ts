@@ -11,6 +11,7 @@ import { RECENT_UPDATES } from '../../../tables/security-updates.ts';
 import { recordUpdates } from '../../clocks/steps/record-updates.ts';
 import type { JudgedHost } from '../../package-managers/host-packages.ts';
 import type { UpdatePlan } from '../../reboot-need/plan-updates.ts';
+import { checkKernels } from '../checked-kernels.ts';
 import { checkedHost } from '../kept-evidence.ts';
 import { unlessBeforeRule } from '../patch-verdict.ts';
 
@@ -44,7 +45,11 @@ export async function beginCheck(ctx: Clients, scope: CheckScope, name: string):
       });
       rows.setUnlessOlder(name, {
         at,
-        answer: { ...checkedHost(host, { fixes, verdicts, earlier, now }), updates },
+        answer: {
+          ...checkedHost(host, { fixes, verdicts, earlier, now }),
+          updates,
+          kernels: checkKernels(host, earlier?.kernels),
+        },
       });
     },
     recordFailure(failure) {

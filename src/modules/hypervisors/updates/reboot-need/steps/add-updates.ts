@@ -6,13 +6,15 @@ import type { CheckScope } from '../../../names/check-scope.ts';
 import { type BootChange } from '../../../names/update.ts';
 import type { NeedSettings, PackageSettings } from '../../../options/need-options.ts';
 import { hasOwnUpdateCommands } from '../../../options/own-update-commands.ts';
+import type { KernelHistory } from '../../../tables/bad-kernels.ts';
 import {
   type KnownNeed,
   notReadyForReboot,
   type RebootNeed,
   SITE_UPDATE_SIGN,
 } from '../../../tables/reboot-need.ts';
-import { KERNEL_UPDATES, UPDATED_HOSTS } from '../../../tables/updates.ts';
+import { readKernelHistory } from '../../../tables/steps/kernel-history.ts';
+import { KERNEL_UPDATES, UPDATED_HOSTS, type UpdatedHost } from '../../../tables/updates.ts';
 import { findLeftOut } from '../../install/left-out.ts';
 import { whyUpdateWouldFail } from '../../install/steps/foresee-update.ts';
 import type { Refresh } from '../../package-managers/package-probe.ts';
@@ -21,6 +23,8 @@ import { findBootVersions } from '../../patched/boot-versions.ts';
 import { describeUpdates, hasOldLists } from '../../patched/describe-updates.ts';
 import { findOldLists } from '../../patched/old-lists.ts';
 import { type CheckedPackages, checkPackages } from '../../patched/steps/check-packages.ts';
+import { ignoredKernelNeed, unpinnedNeed, withoutAvoidedKernel } from '../../pins/pin-needs.ts';
+import { judgeWayBack } from '../../pins/pin-rules.ts';
 import { describeNextBootProblem, findNextBootProblem } from '../next-boot.ts';
 import type { UpdatePlan } from '../plan-updates.ts';
 import { applyUpdateProbe } from './apply-update-probe.ts';
@@ -41,13 +45,13 @@ export async function addUpdates(
   scope: CheckScope,
   reported: ReportedNeed,
 ): Promise<RebootNeed> {
-  const { name, need, settings, refresh } = reported;
+  const { name, settings, refresh } = reported;
   const { updateProbe } = settings;
   // If the site's own commands install updates, `need` already includes the result of updateProbe.
   const checks = updateProbe === undefined || hasOwnUpdateCommands(settings) ? [] : [updateProbe];
   const checked = await checkPackages(ctx, scope, {
     name,
-    nextKernel: need.next,
+    nextKernel: reported.need.next,
     hasReadBootLoader: true,
     settings,
     refresh,
@@ -57,9 +61,22 @@ export async function addUpdates(
   const updates = applyUpdateProbe(checked, settings);
   const oldLists = checked.kind === 'known' ? findOldLists(checked.host) : undefined;
 
+  const history =
+    (checked.kind === 'known' && checked.host.history) || (await readKernelHistory(scope, name));
+  const need = withoutAvoidedKernel(reported.need, history);
+  const update = await scope.table(UPDATED_HOSTS).get(name);
+  const updateOfBoot =
+    update?.bootId === need.bootId && !history.rejected.includes(update.kernel) ? update : undefined;
+  const ofBootLoader = findBootLoaderNeed(ctx, {
+    need: { ...need, updates, oldLists },
+    checked,
+    history,
+    updateOfBoot,
+  });
+  if (ofBootLoader !== undefined) return ofBootLoader;
+
   const signs = [...(plan?.signs ?? [])];
-  const wasUpdatedInThisBoot = (await scope.table(UPDATED_HOSTS).get(name))?.bootId === need.bootId;
-  if (wasUpdatedInThisBoot && need.need === 'no') signs.push(WAS_UPDATED);
+  if (updateOfBoot !== undefined && need.need === 'no') signs.push(WAS_UPDATED);
   if (need.need === 'no' && signs.length === 0) {
     const why = hasOldLists(updates) ? joinClauses(need.why, describeUpdates(updates)) : need.why;
     return { ...need, updates, oldLists, why };
@@ -83,7 +100,7 @@ export async function addUpdates(
     updates,
     oldLists,
     leftOut: checked.kind === 'known' ? findLeftOut(checked.host, settings) : undefined,
-    kernelAfterUpdate: await predictKernel(scope, reported, plan),
+    kernelAfterUpdate: await predictKernel(scope, reported, checked, history),
     brings: predictBootChange(reported, checked),
   };
 }
@@ -100,17 +117,54 @@ function predictBootChange(
   return { previousKernel: need.running, ...findBootVersions(host, plan.selected) };
 }
 
+interface BootFacts {
+  readonly need: KnownNeed;
+  readonly checked: CheckedPackages;
+  readonly history: KernelHistory;
+  readonly updateOfBoot: UpdatedHost | undefined;
+}
+
+/** The need of a host whose boot loader goes back, or starts a kernel that it should not. No update matters until then. */
+function findBootLoaderNeed(
+  ctx: Clients,
+  { need, checked, history, updateOfBoot }: BootFacts,
+): RebootNeed | undefined {
+  const { host, plan } = checked.kind === 'known' ? checked : {};
+  const goesBack = judgeWayBack(need, history);
+  if (goesBack !== undefined) {
+    const whyNotReady = whyNotWorthADrain(ctx, checked, { nextKernel: need.next });
+    const why = `it goes back from kernel ${need.running} to ${need.next}`;
+    const versions = host ? findBootVersions(host, []) : { added: [], kept: [] };
+    const brings = { ...versions, previousKernel: need.running, isReturn: true } as const;
+    return whyNotReady === undefined ? { ...need, why, goesBack, brings } : notReadyForReboot(whyNotReady);
+  }
+  if (history.rejected.includes(need.next) && plan?.kernel === undefined)
+    return unpinnedNeed(need.next, history.pinFailure);
+  const ignored = host?.kernels.find(({ release }) => release === updateOfBoot?.ignoredKernel)?.release;
+  if (ignored === undefined || history.bad.includes(ignored)) return undefined;
+  // After `grubby --set-default` alone, such a host would name the new kernel and boot the old one.
+  return need.next === updateOfBoot?.kernel || need.ignoresGrubby
+    ? ignoredKernelNeed(ignored, { ...need, next: updateOfBoot!.kernel })
+    : undefined;
+}
+
 /** Returns the kernel that should boot after the host's update, or undefined if the host will not be updated. */
 async function predictKernel(
   { table }: CheckScope,
   { need, settings }: ReportedNeed,
-  plan: UpdatePlan | undefined,
+  checked: CheckedPackages,
+  { rejected, pin }: KernelHistory,
 ): Promise<string | undefined> {
+  const { host, plan } = checked.kind === 'known' ? checked : {};
   const hasUpdates = plan !== undefined && plan.selected.length > 0;
   const willRunCommand = settings.update !== undefined && (hasUpdates || settings.updateProbe === undefined);
   // What the site's own commands install is known only from a hypervisor on which they have already run.
-  if (willRunCommand || need.signs?.includes(SITE_UPDATE_SIGN))
-    return (await table(KERNEL_UPDATES).get(need.next)) ?? need.next;
+  if (willRunCommand || need.signs?.includes(SITE_UPDATE_SIGN)) {
+    const learned = (await table(KERNEL_UPDATES).get(need.next)) ?? need.next;
+    if (!rejected.includes(learned)) return learned;
+    // Some host has to show that they bring a corrected kernel by now. A pinned one already has the rejected kernel.
+    return (host && updatedKernel(host)?.release) ?? (pin === undefined ? learned : need.next);
+  }
   return hasUpdates ? (plan.kernel ?? need.next) : undefined;
 }
 

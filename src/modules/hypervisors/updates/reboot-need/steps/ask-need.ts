@@ -102,7 +102,8 @@ async function completeNeed(
       ? { ...reported, need: 'yes', why: snapshotMismatch.why, signs: [SITE_UPDATE_SIGN] }
       : reported,
   );
-  if (snapshotMismatch?.refused) return notReadyForReboot(snapshotMismatch.why);
+  if (snapshotMismatch?.refused && !(need.need === 'yes' && need.goesBack))
+    return notReadyForReboot(snapshotMismatch.why);
   // With only a snapshot to select, `whyKernelChanged` checks the next kernel just before the reboot.
   if (need.need !== 'yes' || needsOnlySnapshot) return need;
   const kernelRules = kernelRulesBeforeUpdate(need, settings, packages);

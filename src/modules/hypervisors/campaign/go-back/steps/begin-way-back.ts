@@ -1,0 +1,63 @@
+/** What a campaign does first if `go-back` has started it: it rejects the kernel, pins the machines, and says what follows. */
+
+import { MINUTE_MS } from '../../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../../common/time/instant.ts';
+import { windowAt } from '../../../../../common/time/window.ts';
+import type { StepScope } from '../../../../../core/engine/job.ts';
+import { waitForWindow } from '../../../../../core/steps/maintenance-window.ts';
+import { rejectKernel } from '../../../harm/breakers/steps/reject-kernel.ts';
+import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
+import { WAY_BACK_STEP } from '../../../names/step-keys.ts';
+import type { CampaignContext } from '../../../options/campaign-options.ts';
+import { checkFleet } from '../../planning/steps/check-fleet.ts';
+import { renewForecast } from '../../planning/steps/refresh-forecast.ts';
+import { listHypervisorsToReboot, reportWayBack } from '../way-back-report.ts';
+import { asDraft } from './draft-scope.ts';
+import { foreseeWayBack } from './foresee-way-back.ts';
+import { updatePins } from './update-pins.ts';
+
+/** Returns the campaign for the hypervisors that run the kernel, once it may begin. Undefined if this run reboots none. */
+export async function beginWayBack(
+  ctx: CampaignContext,
+  { kernel, reason }: { readonly kernel: string; readonly reason: string },
+): Promise<CampaignContext | undefined> {
+  const reject = (scope: StepScope) =>
+    rejectKernel(scope, kernel, { by: ctx.trigger.by ?? 'an operator', reason });
+  if (ctx.acting) {
+    // A freeze does not hold this step, because it only stops work.
+    await ctx.step('reject the kernel', { effect: 'idempotent', label: `Reject kernel ${kernel}` }, reject);
+    await updatePins(ctx);
+    await checkFleet(ctx, ctx.options, 'needs after the pins');
+  }
+
+  const options = { effect: 'read', timeoutMs: 30 * MINUTE_MS, label: 'Plan the way back' } as const;
+  const { report, hosts, isLeftToSchedule } = await ctx.step(WAY_BACK_STEP, options, async (scope) => {
+    if (ctx.acting) await renewForecast(ctx, scope);
+    const draft = asDraft(scope);
+    await reject(draft);
+    const start = await findOwnStart(ctx, scope);
+    const way = await foreseeWayBack(ctx, draft, { kernel, start });
+    return {
+      report: reportWayBack(way),
+      hosts: listHypervisorsToReboot(way),
+      isLeftToSchedule: start === undefined,
+    };
+  });
+  ctx.report(report);
+  if (!ctx.acting || hosts.length === 0 || isLeftToSchedule) return undefined;
+  await waitForWindow(ctx, 'window of the way back', 0);
+  return { ...ctx, options: { ...ctx.options, hosts } };
+}
+
+/** Undefined if a scheduled campaign starts in the next window. A run that waited for that window would make it skip its night. */
+async function findOwnStart(
+  { window, options, scheduleOf }: CampaignContext,
+  scope: StepScope,
+): Promise<EpochMs | undefined> {
+  const now = scope.now().getTime();
+  if (window === undefined || options.outsideWindow) return now;
+  const { mayStart, next } = windowAt(window.times, window.zone, now);
+  if (mayStart || next === undefined) return now;
+  const starts = await scheduleOf?.(CAMPAIGN_JOB).startsWithin?.(next.startBy.getTime() - now, scope);
+  return starts?.some((start) => start >= next.opensAt.getTime()) ? undefined : next.opensAt.getTime();
+}

@@ -1,0 +1,210 @@
+/** Says which machines go back from a rejected kernel and when, what that costs, and what is left to a person. */
+
+import { formatCount, formatDay, formatList } from '../../../../common/format.ts';
+import { asSentence } from '../../../../common/text/sentence.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import { sum } from '../../../../common/totals.ts';
+import { type Breakers, resetCommand } from '../../../../core/breakers/breakers.ts';
+import {
+  type ReportItem,
+  type StructuredReport,
+  withoutEmptySections,
+} from '../../../../core/reports/report.ts';
+import { ALL_REBOOTS } from '../../names/breakers.ts';
+import { ROLL_SERVICES_JOB } from '../../names/jobs.ts';
+import { fixDeadline } from '../../options/required-fixes.ts';
+import { countMachines } from '../../outlook/deadlines/deadline-outlook.ts';
+import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
+import { keepObstructed, type Obstructed, obstructedSections } from '../../outlook/fleet/obstructed.ts';
+import { nameNight } from '../../outlook/fleet/way-back.ts';
+import type { StoredForecast } from '../../tables/forecasts.ts';
+import type { PinFailure } from '../../tables/last-seen.ts';
+import type { RebootNeed } from '../../tables/reboot-need.ts';
+import type { Suspect } from '../../tables/watched-servers.ts';
+
+export interface ReturningMachine {
+  readonly name: string;
+  readonly isController: boolean;
+  /** Otherwise it would only boot the kernel next. */
+  readonly runsIt: boolean;
+  /** It has either the kernel that it goes back to, or the reason why it does not. */
+  readonly target?: string;
+  readonly failure?: PinFailure;
+  readonly need?: RebootNeed | undefined;
+  /** The required fixes that it loses. */
+  readonly reopens?: readonly string[];
+}
+
+export interface WayBackPlan extends Required<Pick<StoredForecast, 'dates' | 'restarts'>> {
+  readonly kernel: string;
+  readonly isPreview: boolean;
+  readonly machines: readonly ReturningMachine[];
+  readonly obstructed: readonly Obstructed[];
+  /** The next scheduled run of `roll-services`. */
+  readonly controllersAt: EpochMs | undefined;
+  readonly suspects: readonly Suspect[];
+  readonly breakers: Breakers;
+  readonly view: FleetView;
+}
+
+const NAMES_SHOWN = 12;
+
+export function listHypervisorsToReboot({ machines }: WayBackPlan): string[] {
+  return namesOf(machines.filter(({ need, isController }) => need !== undefined && !isController));
+}
+
+export function reportWayBack(plan: WayBackPlan): StructuredReport {
+  const { obstructed, dates, view } = plan;
+  const failed = listFailed(plan);
+  const undated = keepObstructed(obstructed, (name) => dates[name] === undefined && !failed.includes(name));
+  const restarts = Object.entries(plan.restarts).map(([subject, servers]) => ({
+    subject,
+    facts: { servers },
+    text: `${formatList(servers)}.`,
+  }));
+  return {
+    headline: summarize(plan),
+    sections: withoutEmptySections([
+      { key: 'going-back', title: 'Going back', items: listReturns(plan) },
+      { key: 'restarts', title: 'Servers to restart', items: restarts },
+      { key: 'not-pinned', title: 'Not going back', items: listUnpinned(plan) },
+      {
+        key: 'decisions',
+        title: 'For you to decide',
+        items: [
+          ...listHolds(plan),
+          ...failed.map((name) => failedItem(name, plan)),
+          ...listSilentGuests(plan),
+        ],
+      },
+      ...obstructedSections(undated, view.now),
+    ]),
+  };
+}
+
+function summarize({ kernel, isPreview, machines, restarts, view }: WayBackPlan): string {
+  const will = isPreview ? 'would' : 'will';
+  const running = machines.filter(({ runsIt }) => runsIt);
+  const servers = sum(running.map(({ name }) => view.observed.get(name)?.seen.servers ?? 0));
+  const restarted = Object.values(restarts).flat().length;
+  const withServers = servers === 0 ? '' : ` with ${formatCount(servers, 'server')}`;
+  const reopened = Object.entries(view.site.fixes).filter(([id]) =>
+    machines.some(({ reopens }) => reopens?.includes(id)),
+  );
+  return [
+    `Kernel ${kernel} ${isPreview ? 'would be' : 'is'} rejected.`,
+    running.length === 0
+      ? 'No machine is known to run it.'
+      : `${countMachines(running)}${withServers} ${running.length === 1 ? 'runs' : 'run'} it.`,
+    `${restarted === 0 ? 'No server' : formatCount(restarted, 'server')} ${will} be restarted.`,
+    ...reopened.map(
+      ([id, fix]) =>
+        `Going back reopens ${id}, which is due on ${formatDay(fixDeadline(fix, view.zone), view.zone, view.now)}.`,
+    ),
+  ].join(' ');
+}
+
+/** Machines of which the same is true share an item. */
+function listReturns(plan: WayBackPlan): ReportItem[] {
+  const pinned = plan.machines.filter(({ target }) => target !== undefined);
+  return Array.from(
+    Map.groupBy(pinned, (machine) => describeReturn(machine, plan)),
+    ([text, alike]) => ({
+      subject: formatList(namesOf(alike), NAMES_SHOWN),
+      facts: { machines: namesOf(alike), kernel: alike[0]!.target! },
+      text,
+    }),
+  );
+}
+
+function describeReturn(machine: ReturningMachine, plan: WayBackPlan): string {
+  const pin = `Kernel ${machine.target} ${plan.isPreview ? 'would be pinned at once' : 'is pinned'}.`;
+  return `${pin} ${machine.runsIt ? describeReboot(machine, plan) : 'No reboot is needed.'}`;
+}
+
+function describeReboot(
+  { name, isController, need }: ReturningMachine,
+  { dates, controllersAt, view }: WayBackPlan,
+): string {
+  if (!isController)
+    return dates[name] === undefined
+      ? 'The reboot has no date yet.'
+      : `The reboot follows ${nameNight(dates[name], view)}.`;
+  const obstacle = need?.need === 'unclear' ? need.why : need?.blockedByRole;
+  if (obstacle !== undefined) return `The reboot is blocked. ${asSentence(obstacle)}`;
+  return controllersAt === undefined || !view.site.controllerJob.rebootsOnSchedule
+    ? `For the reboot, run \`nightshift run ${ROLL_SERVICES_JOB} --go\`.`
+    : `The reboot follows ${nameNight(controllersAt, view)}, with the job ${ROLL_SERVICES_JOB}.`;
+}
+
+function listUnpinned({ machines }: WayBackPlan): ReportItem[] {
+  const alike = Map.groupBy(
+    machines.filter(({ failure }) => failure !== undefined),
+    ({ failure }) => JSON.stringify(failure),
+  );
+  return Array.from(alike.values(), (group) => {
+    const { why, command } = group[0]!.failure!;
+    return {
+      subject: formatList(namesOf(group), NAMES_SHOWN),
+      facts: { machines: namesOf(group) },
+      text: asSentence(why),
+      actions:
+        command === undefined ? [] : [{ label: 'To pin the kernel yourself, run this on the host', command }],
+    };
+  });
+}
+
+/** What holds the way back of all hypervisors. */
+function listHolds({ kernel, breakers, obstructed, dates, view }: WayBackPlan): ReportItem[] {
+  const items: ReportItem[] = [];
+  if (view.campaignTimetable.stoppedBy.some(({ kind }) => kind === 'freeze'))
+    items.push({
+      code: 'freeze',
+      text: 'Work is frozen, which holds the pins and the reboots.',
+      actions: [{ label: 'To go on', command: 'nightshift thaw' }],
+    });
+  const stop = breakers[ALL_REBOOTS];
+  if (stop?.state === 'open')
+    items.push({
+      code: 'breaker-open',
+      text: `All reboots are stopped, and this kernel does not explain why. ${asSentence(stop.why)}`,
+      actions: [{ label: 'When you know the cause', command: resetCommand(ALL_REBOOTS) }],
+    });
+  const lacksTargets = obstructed.some(({ obstacles }) =>
+    obstacles.some(({ code }) => code === 'no-safe-target'),
+  );
+  if (lacksTargets && Object.keys(dates).length === 0)
+    items.push({
+      code: 'no-safe-target',
+      text: `Kernel ${kernel} has harmed arriving servers, and no hypervisor without it has room. Choose one hypervisor, and shut its servers down or move them yourself. It then goes back first, and its free room serves the others.`,
+    });
+  return items;
+}
+
+function listFailed({ machines, view }: WayBackPlan): string[] {
+  const names = namesOf(machines);
+  return namesOf(view.hypervisors.filter(({ name, state }) => state === 'failed' && names.includes(name)));
+}
+
+/** Only its own run knows how the host was before, and which of its servers are to be started. */
+function failedItem(name: string, { machines }: WayBackPlan): ReportItem {
+  const isPinned = machines.some((machine) => machine.name === name && machine.target !== undefined);
+  return {
+    subject: name,
+    code: 'reboot-failed',
+    text: `Its reboot has failed, so campaigns leave it to you. ${isPinned ? 'Reboot it once it is pinned' : 'Choose the previous kernel at its console'}.`,
+    actions: [{ label: 'Then run', command: `nightshift resume ${name}` }],
+  };
+}
+
+function listSilentGuests({ machines, suspects }: WayBackPlan): ReportItem[] {
+  return machines.flatMap(({ name }) => {
+    const servers = namesOf(suspects.filter(({ hypervisor }) => hypervisor === name));
+    const text = `Signs of life are missing from ${formatList(servers, NAMES_SHOWN)}. Nightshift moves no server that seems hung or cut off, so ask the owner to restart or stop it.`;
+    return servers.length === 0 ? [] : { subject: name, code: 'silent-guests', facts: { servers }, text };
+  });
+}
+
+function namesOf(things: readonly { readonly name: string }[]): string[] {
+  return things.map(({ name }) => name);
+}

@@ -1,0 +1,36 @@
+/** Stores a person's decision that a kernel is bad. For use inside a step. */
+
+import { quoteReason } from '../../../../../common/text/no-reason.ts';
+import { BREAKERS, type Breaker } from '../../../../../core/breakers/breakers.ts';
+import type { StepScope } from '../../../../../core/engine/job.ts';
+import { ALL_REBOOTS } from '../../../names/breakers.ts';
+import { REBOOTS } from '../../../tables/reboots.ts';
+import { LOST_SERVERS, WATCHED_SERVERS } from '../../../tables/watched-servers.ts';
+import { withoutHarmOf } from '../explained-harm.ts';
+import { kernelBreaker } from '../reboot-breakers.ts';
+
+type Scope = Pick<StepScope, 'table' | 'now'>;
+
+/** The kernel's breaker then covers all kinds, and no repair closes it. */
+export async function rejectKernel(
+  scope: Scope,
+  kernel: string,
+  rejected: NonNullable<Breaker['rejected']>,
+): Promise<void> {
+  const { table } = scope;
+  const now = scope.now().getTime();
+  const why = quoteReason(`${rejected.by} has rejected this kernel`, rejected.reason);
+  await table(BREAKERS).update(kernelBreaker(kernel), (before) => {
+    const { since = now, isStrict } = before?.state === 'open' ? before : {};
+    return before?.rejected ? before : { state: 'open', since, why, isStrict, rejected };
+  });
+  const harm = {
+    reboots: await table(REBOOTS).all(),
+    watched: [...(await table(WATCHED_SERVERS).all()).values()],
+    lost: [...(await table(LOST_SERVERS).all()).values()],
+  };
+  await table(BREAKERS).update(
+    ALL_REBOOTS,
+    (stop) => stop && withoutHarmOf(kernel, stop, { ...harm, now, by: rejected.by }),
+  );
+}

@@ -1,0 +1,45 @@
+/** Marks the machines that run a stopped kernel, or would boot it next. */
+
+import { type Breakers, isOpenFor } from '../../../../core/breakers/breakers.ts';
+import { kernelBreaker } from '../../harm/breakers/reboot-breakers.ts';
+import { isRejected } from '../../tables/bad-kernels.ts';
+import type { HostEvidence } from '../../tables/fix-evidence.ts';
+import type { HypervisorStatus, MachineStatus } from './hypervisor-status.ts';
+
+type Mark = MachineStatus['stoppedKernel'];
+
+/** `running` is known better than by the last check of the packages if the machine has booted since. */
+export function findStoppedKernel(
+  { answer }: HostEvidence,
+  breakers: Breakers,
+  {
+    kind,
+    running = answer?.kernels?.running,
+  }: { readonly kind?: string | undefined; readonly running?: string | undefined },
+): Mark {
+  const next = answer?.kernels?.next;
+  const kernel = [running, next].find(
+    (one) => one !== undefined && isOpenFor(breakers[kernelBreaker(one)], kind),
+  );
+  if (kernel === undefined) return undefined;
+  return {
+    kernel,
+    isRunning: running === kernel,
+    bootsNext: next === kernel,
+    isRejected: isRejected(breakers, kernel),
+  };
+}
+
+/** `6.1.0-51-amd64 (stopped)`, for a column of kernels. */
+export function markKernel({
+  kernel,
+  stoppedKernel: stopped,
+}: Pick<HypervisorStatus, 'kernel' | 'stoppedKernel'>): string | undefined {
+  if (stopped === undefined || kernel === undefined) return kernel;
+  const state = stopped.isRejected ? 'rejected' : 'stopped';
+  return `${kernel} (${stopped.isRunning ? state : `boots the ${state} ${stopped.kernel} next`})`;
+}
+
+export function awaitsCorrectedKernel({ obstacles }: Pick<MachineStatus, 'obstacles'>): boolean {
+  return obstacles.some(({ code }) => code === 'awaits-kernel');
+}

@@ -1,0 +1,88 @@
+/** Asks a machine which kernel it could go back to, and whether Nightshift can pin that. Changes nothing. */
+
+import { PermanentError } from '../../../../../common/errors.ts';
+import type { Clients } from '../../../../../core/context.ts';
+import type { Host } from '../../../../../core/hosts/host.ts';
+import { type BootLoader, bootLoaderProbe, parseBootLoader } from '../../../machine/next-boot/boot-loader.ts';
+import { followGrubbyCommand, PIN_RIGHTS, pinCommand } from '../../../machine/next-boot/pin-commands.ts';
+import { whyKernelMustNotBoot } from '../../../machine/next-boot/steps/check-kernel.ts';
+import type { NeedSettings } from '../../../options/need-options.ts';
+import type { KernelHistory } from '../../../tables/bad-kernels.ts';
+import type { KernelPin, PinFailure } from '../../../tables/last-seen.ts';
+import { askSudo } from '../../install/steps/ask-rights.ts';
+import { listFallbacks } from '../pin-rules.ts';
+
+const PROBE_MS = 120_000;
+
+export type PinPlan =
+  | { readonly kind: 'possible'; readonly pin: KernelPin }
+  | { readonly kind: 'blocked'; readonly failure: PinFailure };
+
+/** Throws if the host does not answer, or if its next kernel is unknown. */
+export async function askBootLoader(
+  ctx: Pick<Clients, 'host'>,
+  name: string,
+  { nextKernel }: NeedSettings,
+  signal: AbortSignal,
+): Promise<BootLoader> {
+  const loader = parseBootLoader(
+    await ctx.host(name).run(bootLoaderProbe(nextKernel), { timeoutMs: PROBE_MS, signal }),
+    name,
+  );
+  if ('unknown' in loader) throw new PermanentError(loader.unknown);
+  return loader;
+}
+
+interface Subject {
+  readonly loader: BootLoader;
+  readonly settings: NeedSettings;
+}
+
+/** The pin that would replace the kernel which boots next. */
+export async function planPin(
+  host: Host,
+  subject: Subject & { readonly history: KernelHistory },
+  signal: AbortSignal,
+): Promise<PinPlan> {
+  const { loader, settings, history } = subject;
+  let whyUnfit: string | undefined;
+  for (const kernel of listFallbacks(loader, history)) {
+    const unfit = await whyKernelMustNotBoot(host, kernel, settings, signal);
+    whyUnfit ??= unfit;
+    if (unfit !== undefined) continue;
+    const pin = { kernel, insteadOf: loader.next, newest: loader.installed.at(-1) ?? kernel };
+    const why = await whyCannotPin(host, subject, signal);
+    return why === undefined
+      ? { kind: 'possible', pin }
+      : { kind: 'blocked', failure: { why, command: pinByHand(subject, pin) } };
+  }
+  const why =
+    whyUnfit === undefined
+      ? 'it has no older kernel to go back to, so install one'
+      : `none of its older kernels is fit to boot. If it went back, ${whyUnfit}`;
+  return { kind: 'blocked', failure: { why } };
+}
+
+/** A site's own commands cannot be tested without running them. */
+export async function whyCannotPin(
+  host: Host,
+  { loader: { kind, flaw }, settings }: Subject,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  if (settings.setKernel !== undefined) return undefined;
+  if (kind === undefined) return 'only the option setKernel can change its boot loader';
+  if (flaw !== undefined) return flaw;
+  const missing: string[] = [];
+  for (const command of PIN_RIGHTS[kind]) {
+    const { isAllowed, rule } = await askSudo(host, command, signal);
+    if (!isAllowed) missing.push(rule.trim());
+  }
+  return missing.length === 0
+    ? undefined
+    : `the SSH user lacks the sudo rule \`NOPASSWD: ${missing.join(', ')}\``;
+}
+
+export function pinByHand({ loader: { kind, flaw }, settings }: Subject, pin: KernelPin): string | undefined {
+  if (kind === undefined || settings.setKernel !== undefined) return undefined;
+  return flaw === undefined ? pinCommand(kind, pin) : followGrubbyCommand(pin.kernel);
+}

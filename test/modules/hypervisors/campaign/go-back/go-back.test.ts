@@ -1,0 +1,352 @@
+/**
+ * One command takes a simulated fleet back from a bad kernel, and the corrected one needs none.
+ *
+ * @module-tag slow
+ */
+
+import { describe, expect, it } from 'vitest';
+import { DAY_MS, HOUR_MS } from '../../../../../src/common/time/duration.ts';
+import { listBreakers, resetBreaker } from '../../../../../src/core/actions/breakers.ts';
+import { BREAKERS, type Breaker } from '../../../../../src/core/breakers/breakers.ts';
+import type { RunRecord } from '../../../../../src/core/engine/runs/records.ts';
+import { CLAIM_HYPERVISOR } from '../../../../../src/modules/hypervisors/actions/claims.ts';
+import { kernelBreaker } from '../../../../../src/modules/hypervisors/harm/breakers/reboot-breakers.ts';
+import { followGrubbyCommand } from '../../../../../src/modules/hypervisors/machine/next-boot/pin-commands.ts';
+import { ALL_REBOOTS } from '../../../../../src/modules/hypervisors/names/breakers.ts';
+import { markKernel } from '../../../../../src/modules/hypervisors/outlook/fleet/stopped-kernel.ts';
+import { describeWayBack } from '../../../../../src/modules/hypervisors/outlook/fleet/way-back.ts';
+import { describeRule } from '../../../../../src/modules/hypervisors/outlook/standing-rule/rule-report.ts';
+import { machineOf } from '../../../../../src/simulation/cloud/hosts/machine.ts';
+import { runShell } from '../../../../../src/simulation/cloud/hosts/shell.ts';
+import { CVE, KERNEL_FIX } from '../../../../support/campaigns/fix-site.ts';
+import {
+  BAD,
+  type BadKernelSite,
+  CORRECTED,
+  GOOD,
+  LOADERS,
+  openBadKernelSite,
+} from '../../support/bad-kernel-site.ts';
+
+const KIM = { by: 'kim', why: 'test' };
+const FIXES = { fixes: { [CVE]: { ...KERNEL_FIX, by: '2027-01-21' } } };
+const USUAL_RIGHTS = ['/usr/bin/virsh list --name', '/usr/bin/systemctl reboot', 'SETENV: /usr/bin/apt-get'];
+
+function itemsOf({ report }: RunRecord, key: string) {
+  return report?.sections?.find((section) => section.key === key)?.items;
+}
+
+function stop({ engine, world }: BadKernelSite, key: string, more: Partial<Breaker> = {}): Promise<void> {
+  return engine.control.setRow(
+    { table: BREAKERS, key, value: { state: 'open', since: world.now, why: 'harm', ...more } },
+    KIM,
+  );
+}
+
+async function paste({ world }: BadKernelSite, command = ''): Promise<number> {
+  const session = {
+    machine: machineOf(world, world.named('hv1')),
+    user: { name: 'root', id: 0 },
+    args: ['sh'],
+    signal: new AbortController().signal,
+  };
+  return runShell({ ...session, streams: { in: '', out() {}, err() {} } }, command);
+}
+
+it('previews the hosts, the night and the reopened fix, and changes nothing', async () => {
+  await using site = await openBadKernelSite({ hypervisors: 3, each: 1, onBad: 2, top: FIXES });
+
+  const run = await site.goBack({});
+
+  expect(run.report?.headline).toBe(
+    `Kernel ${BAD} would be rejected. 2 hypervisors with 2 servers run it. No server would be restarted. Going back reopens ${CVE}, which is due on Thu 21 Jan.`,
+  );
+  expect(itemsOf(run, 'going-back')).toMatchObject([
+    { subject: 'hv1 and hv2', text: `Kernel ${GOOD} would be pinned at once. The reboot follows tonight.` },
+  ]);
+  expect([site.next(), site.files(), await listBreakers(site.engine.control)]).toEqual([
+    [BAD, BAD, GOOD],
+    [],
+    [],
+  ]);
+  expect(await site.statusOf()).toMatchObject({ patched: true, label: 'up-to-date' });
+});
+
+it('takes all hosts back in one night, although they lose a required fix', async () => {
+  await using site = await openBadKernelSite({ hypervisors: 2, each: 1, top: FIXES });
+
+  await site.goBack();
+  expect([site.running(), site.next()]).toEqual([
+    [BAD, BAD],
+    [GOOD, GOOD],
+  ]);
+  expect(await site.statusOf()).toMatchObject({
+    patched: false,
+    stoppedKernel: { isRunning: true, isRejected: true },
+  });
+
+  await site.night();
+  const view = await site.view();
+  expect(site.running()).toEqual([GOOD, GOOD]);
+  expect(view.hypervisors[0]).toMatchObject({
+    patched: false,
+    obstacles: [{ code: 'awaits-kernel', who: 'nobody' }],
+  });
+  expect(view.fixes[0]?.hosts[0]?.findings).toMatchObject([{ kind: 'bad-kernel' }]);
+  expect(describeWayBack(view)).toBe(
+    '2 hypervisors are waiting for a corrected kernel, which is due on Thu 21 Jan.',
+  );
+  expect(JSON.stringify([describeRule(view.rule!, view), await site.mails()])).not.toMatch(
+    /remove (that|the) pin|install it|Left on an older/i,
+  );
+});
+
+describe.each(LOADERS)('with %s', (_, shape) => {
+  it('installs nothing on the way back, and then the corrected kernel without a command', async () => {
+    await using site = await openBadKernelSite(shape);
+    await site.goBack();
+    expect(site.files()).toMatchObject(['kernel pin of hv1']);
+    site.offer(CORRECTED);
+
+    await site.night();
+    expect([site.running(), site.hosts[0]?.kernels]).toEqual([[GOOD], [GOOD, BAD]]);
+
+    await site.night();
+    expect(site.running()).toEqual([CORRECTED]);
+    await site.night();
+    expect([site.files(), await listBreakers(site.engine.control)]).toMatchObject([
+      [],
+      [{ state: 'closed' }],
+    ]);
+  });
+
+  it('lifts the pin after a reset, before it has caused a reboot', async () => {
+    await using site = await openBadKernelSite(shape);
+    await site.goBack();
+    await resetBreaker(site.engine.control, { name: kernelBreaker(BAD), ...KIM }, site.context().now);
+
+    await site.night();
+
+    expect([site.next(), site.hosts[0]?.boots, site.files()]).toEqual([[BAD], 0, []]);
+  });
+});
+
+it("does not run the site's update on the way back", async () => {
+  await using site = await openBadKernelSite({ options: { update: 'false' } });
+  await site.goBack({ go: true, outsideWindow: true });
+
+  expect(site.running()).toEqual([GOOD]);
+});
+
+it('passes over the first bad kernel if its correction is bad too', async () => {
+  await using site = await openBadKernelSite();
+  await stop(site, kernelBreaker(BAD));
+  site.offer(CORRECTED);
+  await site.night();
+  await site.night();
+
+  await site.goBack({ go: true }, CORRECTED);
+
+  expect(site.running()).toEqual([GOOD]);
+});
+
+it('reboots no other host outside the window, and gives that its other updates at night', async () => {
+  await using site = await openBadKernelSite({ hypervisors: 2, onBad: 1 });
+  const other = site.world.named('hv2');
+  other.packages = { mirror: { kernel: BAD, 'qemu-system-x86': '1:7.2+dfsg-7+deb12u19' } };
+
+  await site.goBack({ go: true, outsideWindow: true });
+  expect([site.running(), other.boots]).toEqual([[GOOD, GOOD], 0]);
+
+  await site.night();
+  expect([other.kernels, other.boots]).toEqual([[GOOD], 1]);
+});
+
+it('waits for the window itself if no campaign is scheduled in it', async () => {
+  await using site = await openBadKernelSite({ job: { schedule: '30 22 * * 6' } });
+
+  expect([(await site.goBack()).state, site.running()]).toEqual(['waiting', [BAD]]);
+  await site.pass(10 * HOUR_MS);
+  expect(site.running()).toEqual([GOOD]);
+});
+
+it('names the server that must be restarted, and restarts it as soon as its notice allows', async () => {
+  await using site = await openBadKernelSite({
+    hypervisors: 0,
+    gpus: [1],
+    options: { owners: { otherwise: 'restart', noticeHours: 24 } },
+  });
+
+  expect(itemsOf(await site.goBack(), 'restarts')).toMatchObject([{ facts: { servers: ['gpu1-s1'] } }]);
+  await site.night();
+  expect(site.running()).toEqual([BAD]);
+  await site.night();
+  expect(site.running()).toEqual([GOOD]);
+});
+
+describe('what holds the way back', () => {
+  it.each([false, { aggregates: ['gpu'] }])('pins nothing with armed: %j', async (armed) => {
+    await using site = await openBadKernelSite({ gpus: [0], onBad: 1, job: { armed } });
+    await site.goBack();
+
+    expect(site.next()).toEqual([BAD, GOOD]);
+  });
+
+  it('rejects during a freeze, and afterwards only lists a host that was claimed meanwhile', async () => {
+    await using site = await openBadKernelSite({ hypervisors: 2 });
+    const { control, runs } = site.engine;
+    await control.setMode('freeze', KIM);
+    expect(itemsOf(await site.goBack({}), 'decisions')).toMatchObject([{ code: 'freeze' }]);
+    const { id } = await site.goBack();
+    expect([site.next(), (await site.statusOf()).patched]).toEqual([[BAD, BAD], false]);
+
+    await CLAIM_HYPERVISOR.run({ hypervisor: 'hv2', until: '1d', reason: 'dump' }, site.context());
+    await control.setMode('', KIM);
+    await site.pass(HOUR_MS);
+
+    expect(site.next()).toEqual([GOOD, BAD]);
+    expect(itemsOf((await runs.get(id))!, 'not-pinned')).toMatchObject([{ subject: 'hv2' }]);
+  });
+
+  it('names and obeys a stop that the kernel does not explain', async () => {
+    await using site = await openBadKernelSite();
+    await stop(site, ALL_REBOOTS);
+
+    expect(itemsOf(await site.goBack(), 'decisions')).toMatchObject([{ code: 'breaker-open' }]);
+    await site.night();
+    expect(site.running()).toEqual([BAD]);
+  });
+
+  it('leaves the first host to a person if the kernel harms arriving guests and none is empty', async () => {
+    await using site = await openBadKernelSite({ hypervisors: 2, each: 1 });
+    await stop(site, kernelBreaker(BAD), { isStrict: true });
+
+    expect(itemsOf(await site.goBack({}), 'decisions')).toMatchObject([{ code: 'no-safe-target' }]);
+  });
+
+  it('blocks a host without the sudo rules, and goes on once the commands are pasted', async () => {
+    await using site = await openBadKernelSite({ setup: { sudoRules: USUAL_RIGHTS } });
+    await site.goBack();
+    const { label, why, obstacles } = await site.statusOf();
+    expect([label, why]).toEqual(['blocked', expect.stringContaining('/usr/sbin/update-grub')]);
+
+    expect(await paste(site, obstacles[0]?.actions[0]?.command)).toBe(0);
+    await site.night();
+    expect(site.running()).toEqual([GOOD]);
+    site.offer(CORRECTED);
+    await site.night();
+    expect(site.running()).toEqual([CORRECTED]);
+  });
+
+  it.each([
+    [/no older kernel/, {}, { kernels: [BAD] }],
+    [/cannot be unpacked/, {}, { truncatedInitramfs: GOOD }],
+    [/lacks UPDATEDEFAULT=yes/, {}, { setup: { grubby: 'without UPDATEDEFAULT' } }],
+    [/only the option setKernel/i, { nextKernel: 'uname -r' }, {}],
+    [/exit code 1/, { setKernel: [{ on: '{{ machine }}', run: ['false', '{{ kernel }}'] }] }, {}],
+    [
+      /another setting overrides/,
+      { setKernel: [{ on: '{{ machine }}', run: ['true', '{{ kernel }}'] }] },
+      {},
+    ],
+  ])('blocks a host, and says %s', async (why, options, state) => {
+    await using site = await openBadKernelSite({ options });
+    Object.assign(site.world.named('hv1'), state);
+    site.world.changed();
+    await site.goBack();
+
+    expect([site.next(), await site.statusOf()]).toMatchObject([
+      [BAD],
+      { label: 'blocked', why: expect.stringMatching(why) },
+    ]);
+  });
+});
+
+it('refuses anything but a known kernel, and completes one without its flavour', async () => {
+  await using site = await openBadKernelSite();
+
+  await expect(site.goBack({}, 'update qemu 1:7.2')).rejects.toThrow('install the previous version');
+  await expect(site.goBack({}, '6.1.0-5')).rejects.toThrow(`The known kernels are ${BAD}`);
+  await expect(site.goBack({}, `${BAD} ${GOOD}`)).rejects.toThrow('not the release of a kernel');
+  expect((await site.goBack({}, '6.1.0-51')).options).toMatchObject({ goBack: { kernel: BAD } });
+});
+
+it('gives pins by hand no ring, and asks to remove them only once a corrected kernel is on offer', async () => {
+  await using site = await openBadKernelSite({ hypervisors: 2 });
+  await stop(site, kernelBreaker(BAD));
+  for (const host of site.hosts) host.pinnedKernel = GOOD;
+  site.world.changed();
+
+  await site.night();
+  expect([site.running(), (await site.statusOf()).obstacles]).toMatchObject([
+    [GOOD, GOOD],
+    [{ who: 'nobody' }],
+  ]);
+
+  site.offer(CORRECTED);
+  await site.night();
+  expect((await site.statusOf()).obstacles).toMatchObject([
+    { code: 'kernel-pinned', who: 'operator', nextStep: expect.stringContaining(CORRECTED) },
+  ]);
+  expect(site.next()).toEqual([GOOD, GOOD]);
+});
+
+it('marks a host that would boot a stopped kernel, and pins it without a reboot', async () => {
+  await using site = await openBadKernelSite({ onBad: 0 });
+  site.world.named('hv1').kernels = [GOOD, BAD];
+  site.world.changed();
+  await stop(site, kernelBreaker(BAD));
+  await site.dryRun();
+  expect(markKernel(await site.statusOf())).toBe(`${GOOD} (boots the stopped ${BAD} next)`);
+
+  await site.goBack();
+  await site.night();
+
+  expect([markKernel(await site.statusOf()), site.next(), site.hosts[0]?.boots]).toEqual([GOOD, [GOOD], 0]);
+});
+
+it('reports a withdrawn kernel once, and calls all hosts patched when they are back', async () => {
+  await using site = await openBadKernelSite({ hypervisors: 2, onBad: 1 });
+  await site.pass(DAY_MS);
+  site.offer(GOOD);
+  await site.night();
+  await site.night();
+  const mails = (await site.mails()).filter(({ subject }) => subject.includes('withdrawn'));
+  expect(mails).toMatchObject([{ text: expect.stringMatching(/hv1\.[\s\S]*go-back 6.1.0-51-amd64/) }]);
+
+  await site.goBack();
+
+  expect([site.running(), (await site.view()).hypervisors]).toMatchObject([
+    [GOOD, GOOD],
+    [
+      { patched: true, obstacles: [] },
+      { patched: true, obstacles: [] },
+    ],
+  ]);
+});
+
+it('warns of a GRUB that ignores grubby, and blocks only that host until it is cured', async () => {
+  await using site = await openBadKernelSite({ hypervisors: 2, onBad: 0 });
+  const host = Object.assign(site.world.named('hv1'), { setup: { grubby: 'ignored' } });
+  site.world.changed();
+  expect(itemsOf(await site.dryRun(), 'boot-loaders')).toMatchObject([{ facts: { hypervisors: ['hv1'] } }]);
+
+  await site.night();
+  await paste(site, `grubby --set-default /boot/vmlinuz-${BAD}`);
+  await site.night();
+  expect([site.running(), host.disabled, host.boots, await listBreakers(site.engine.control)]).toEqual([
+    [GOOD, BAD],
+    false,
+    0,
+    [],
+  ]);
+  expect(await site.statusOf()).toMatchObject({
+    label: 'blocked',
+    obstacles: [{ actions: [{ command: followGrubbyCommand(BAD) }] }],
+  });
+
+  Object.assign(host, { setup: { grubby: 'followed' } });
+  await site.edit({ options: { rings: [] } });
+  await site.night();
+  expect(site.running()).toEqual([BAD, BAD]);
+});

@@ -4,12 +4,43 @@ import { type Mutant, mutantsOf } from '../mutant.ts';
 const SOURCE = 'src/modules/hypervisors';
 const TESTS = 'test/modules/hypervisors';
 const DECISIONS = [`${TESTS}/harm/breakers/decide-stops.test.ts`];
+const TRIALS = [`${TESTS}/harm/trial`];
 const RINGS = [`${TESTS}/planner/rings/kind-rings.test.ts`];
 const ENTRY_POINTS = [`${TESTS}/nights/every-entry-point.system.test.ts`];
 const SILENCES = [`${TESTS}/nights/silence.system.test.ts`];
 const ERRORS = [`${TESTS}/nights/one-repair.system.test.ts`];
 
 export const STOPS: readonly Mutant[] = [
+  ...mutantsOf(`${SOURCE}/names/update.ts`, TRIALS, [
+    ['a new QEMU counts as its proven kernel', 'brings.added.length === 0', 'true'],
+  ]),
+  ...mutantsOf(`${SOURCE}/harm/trial/stage.ts`, TRIALS, [
+    ['a tried kernel speaks for a new QEMU', 'STAGES.find(', 'STAGES.findLast('],
+    ['later reboots excuse earlier harm', 'pass.at <= at', 'true'],
+  ]),
+  ...mutantsOf(`${SOURCE}/harm/breakers/reboot-breakers.ts`, TRIALS, [
+    ['new microcode excuses a stopped QEMU', 'accused.some(needsFirstRing)', 'false'],
+    ['two kinds with different microcode stop only themselves', 'stoppedKinds.size > 1', 'false'],
+  ]),
+  ...mutantsOf(`${SOURCE}/planner/rings/rollout-progress.ts`, TRIALS, [
+    [
+      'no further host is tried after a silent guest',
+      '!machines[hypervisor.name]?.boot?.lacksLivingGuests',
+      'true',
+    ],
+    ['hosts that lag get a first ring of their own', 'isLaggedBehind(version) ?', 'true ?'],
+  ]),
+  ...mutantsOf(
+    `${SOURCE}/updates/patched/boot-versions.ts`,
+    [`${TESTS}/nights/qemu-alone.system.test.ts`],
+    [
+      [
+        'removing a bad update ends its stop',
+        'compare(installed, version.slice(name.length + 1)) >= 0',
+        'true',
+      ],
+    ],
+  ),
   ...mutantsOf(
     `${SOURCE}/harm/trial/stage.ts`,
     [`${TESTS}/harm/crashed-machines`],

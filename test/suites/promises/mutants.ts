@@ -106,7 +106,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     promise: 4,
     allows: 'a kernel that crashes its hosts is rolled out further',
     file: `${HYPERVISORS}/harm/crashed-machines/crashes.ts`,
-    from: "if (!isProven(crash.kernel, machines, crash.at, machines[crash.name ?? '']?.boot?.trial)) return true;",
+    from: "if (judgeBoot({ ...crash, trial }, machines, crash.at).stage !== 'proven') return true;",
     to: 'return false;',
     story: 'crashing-kernel',
   },

@@ -24,11 +24,11 @@ export type BootChange = BootVersions & {
 /** Every kind of host has these, so they pass the first ring. The weightiest comes first. */
 const SHARED_PACKAGES = [/^kernel /, /^qemu/, /^libvirt/];
 
-export function kernelVersion(kernel: string): string {
+export function asKernelVersion(kernel: string): string {
   return `kernel ${kernel}`;
 }
 
-export function packageOf(version: string): string {
+export function packageNameIn(version: string): string {
   return version.slice(0, version.indexOf(' '));
 }
 
@@ -50,17 +50,17 @@ export function hasNewKernel({ kernel, brings }: Update): boolean {
 /** What is new, with the weightiest first. It is never empty. */
 export function listNewVersions(update: Update): readonly string[] {
   const { added = [] } = update.brings ?? {};
-  return hasNewKernel(update) ? [kernelVersion(update.kernel), ...added] : added;
+  return hasNewKernel(update) ? [asKernelVersion(update.kernel), ...added] : added;
 }
 
 /** All that the machine is known to run afterwards. */
 export function listVersions({ kernel, brings }: Update): string[] {
-  return [kernelVersion(kernel), ...(brings?.added ?? []), ...(brings?.kept ?? [])];
+  return [asKernelVersion(kernel), ...(brings?.added ?? []), ...(brings?.kept ?? [])];
 }
 
 /** Harm is put down to a new kernel, and otherwise to all that is new. */
 export function listSuspectedVersions(update: Update): readonly string[] {
-  return hasNewKernel(update) ? [kernelVersion(update.kernel)] : listNewVersions(update);
+  return hasNewKernel(update) ? [asKernelVersion(update.kernel)] : listNewVersions(update);
 }
 
 /** Whether harm on both machines speaks against the same version. */

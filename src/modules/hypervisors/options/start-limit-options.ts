@@ -13,9 +13,7 @@ const Ring = z.union([
     perKind: z
       .int()
       .positive()
-      .describe(
-        'How many hypervisors of each kind of hardware run a new kernel before the rest of their kind',
-      ),
+      .describe('How many hypervisors of each kind of hardware run an update before the rest of their kind'),
   }),
   z.literal('all'),
 ]);
@@ -39,14 +37,14 @@ export const startLimitSettings = {
     .refine((rings) => rings.filter(isRingOfKinds).length <= 1, 'can have only one ring with perKind')
     .default([])
     .describe(
-      'The rollout rings, which say which hypervisors get a new kernel first, such as [{ hypervisors: 2 }, { perKind: 2 }, all]. Without rings, any hypervisor can be first',
+      'The rollout rings, which say which hypervisors get an update first, such as [{ hypervisors: 2 }, { perKind: 2 }, all]. Without rings, any hypervisor can be first',
     ),
   ringDays: z
     .number()
     .nonnegative()
     .default(1)
     .describe(
-      'How many days the hypervisors of a rollout ring must run a new kernel without problems before the next ring is rebooted',
+      'How many days the hypervisors of a rollout ring must run an update without problems before the next ring is rebooted',
     ),
   budgets: z
     .array(Budget)

@@ -12,7 +12,7 @@ import type { RebootNeed } from './reboot-need.ts';
 /** Records, by hypervisor. */
 export const REBOOTS = defineConvertedTable<RebootRecord>('reboots', {
   isReadOften: true,
-  storedAs: { failedDrain: 'givenBack' },
+  storedAs: { failedDrain: 'givenBack', hasFailedBeforeUpdate: 'isKernelUntried' },
   instants: { at: true, requestedAt: true, failedDrain: { at: true, firstAt: true } },
 });
 
@@ -28,8 +28,8 @@ export type RebootRecord = {
   /** The kernel that was expected to boot. */
   readonly kernel: string;
   readonly brings?: Update['brings'];
-  /** The run has failed before it installed or booted `kernel`, which is therefore not to blame. This is no stage of a trial. */
-  readonly isKernelUntried?: true;
+  /** The run has failed before it installed or booted `kernel`, which is therefore not to blame. */
+  readonly hasFailedBeforeUpdate?: true;
   /** Servers were shut down for the reboot that has failed. */
   readonly hasStoppedServers?: true | undefined;
   /** False if a person has asked for this one reboot. Absent in rows of releases that did not store a failure's stops with it. */

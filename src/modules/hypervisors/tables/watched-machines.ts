@@ -11,6 +11,7 @@ import { LOSS_INSTANTS, type NoticedLoss } from './watched-servers.ts';
  * have fallen silent under a moved server, by name.
  */
 export const WATCHED_MACHINES = defineConvertedTable<WatchedMachine>('untried-hosts', {
+  storedAs: { hasKeptFirstGuest: 'isTried' },
   isReadOften: true,
   instants: {
     at: true,
@@ -31,7 +32,7 @@ export type WatchedMachine = {
   readonly at?: EpochMs;
   readonly firstGuestAt?: EpochMs;
   /** The first server that it has received since has stayed well, so that others may follow. */
-  readonly isTried?: true;
+  readonly hasKeptFirstGuest?: true;
   /** Absent unless Nightshift has rebooted it. */
   readonly boot?: WatchedBoot;
   /** Its latest silence, unless that has turned out to be a crash. */
@@ -101,7 +102,7 @@ export type Crash = Outage & {
 
 /** The machine answers neither Nova nor SSH. It may have crashed, or only have lost its management network. */
 export type Silence = Pick<Crash, 'at' | 'noticedAt' | 'isBlamed' | 'isShared' | 'witnesses'> & {
-  /** The machine has stalled before on its untried kernel, which therefore stays stopped. */
+  /** The machine has stalled before during the trial of its update, which therefore stays stopped. */
   readonly isRepeated?: true | undefined;
   /** The run that has rebooted the machine, or has moved a server to it. */
   readonly run: string;

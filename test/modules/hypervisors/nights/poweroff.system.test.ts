@@ -92,7 +92,7 @@ it.for<[string, Act, true | undefined]>([
   ['stays well', () => {}, true],
   ['shuts itself down', powerOffGuest, undefined],
   ['is deleted', deleteServer, undefined],
-])('decides whether a first guest proves its host if it %s', async ([, act, isTried]) => {
+])('decides whether a first guest proves its host if it %s', async ([, act, hasKeptFirstGuest]) => {
   const options = { hosts: ['hv1', 'hv2'], pollMs: 10_000 };
   const site = await openDaemonSite({
     hosts: 3,
@@ -104,12 +104,14 @@ it.for<[string, Act, true | undefined]>([
       site.after(20_000, () => act(site.world, site.world.server(server)!));
       // By then the watch of this guest is over, and that of the next one is not.
       site.after(100_000, () => {
-        verdict = site.engine.control.row(WATCHED_MACHINES, hypervisor).then((row) => [row?.isTried]);
+        verdict = site.engine.control
+          .row(WATCHED_MACHINES, hypervisor)
+          .then((row) => [row?.hasKeptFirstGuest]);
       });
     }),
   );
 
   await site.pass(HOUR_MS);
 
-  expect([await verdict, await site.openBreakers()]).toEqual([[isTried], []]);
+  expect([await verdict, await site.openBreakers()]).toEqual([[hasKeptFirstGuest], []]);
 });

@@ -390,8 +390,8 @@ export const HARM_GUARDS = [
   ...mutantsOf('src/modules/hypervisors/harm/crashed-machines/steps/watch-machine.ts', ONE_LOOK, [
     [
       'a hypervisor needs no first guest after a maintenance',
-      '{ isTried: undefined, boot: boot && { ...boot, endedAt },',
-      '{ isTried: true, boot: boot && { ...boot, endedAt },',
+      '{ hasKeptFirstGuest: undefined, boot: boot && { ...boot, endedAt },',
+      '{ hasKeptFirstGuest: true, boot: boot && { ...boot, endedAt },',
     ],
   ]),
   ...mutantsOf('src/modules/hypervisors/harm/steps/record-harm.ts', ONE_LOOK, [

@@ -11,6 +11,14 @@ const SILENCES = [`${TESTS}/nights/silence.system.test.ts`];
 const ERRORS = [`${TESTS}/nights/one-repair.system.test.ts`];
 
 export const STOPS: readonly Mutant[] = [
+  ...mutantsOf(
+    `${SOURCE}/harm/breakers/steps/stopped-kernels.ts`,
+    [`${TESTS}/harm/breakers`],
+    [
+      ['a downgrade of QEMU ends its stop', 'bringsNewerThanAccused(boot, stop)', 'true'],
+      ['a host with a stopped QEMU gets guests', '&& isRunning(stop)', '&& false'],
+    ],
+  ),
   ...mutantsOf(`${SOURCE}/names/update.ts`, TRIALS, [
     ['a new QEMU counts as its proven kernel', 'brings.added.length === 0', 'true'],
   ]),

@@ -161,7 +161,7 @@ function whyFailuresStopAll(
       verdict: Verdict.failed,
       at: scope.now().getTime(),
       kernel: '',
-      isKernelUntried: true,
+      hasFailedBeforeUpdate: true,
     } as const;
     const unrecorded = outcomes.flatMap(({ name, verdict, run }) => {
       const record = isInTree(records.get(name)?.run, ctx.runId) ? records.get(name) : undefined;

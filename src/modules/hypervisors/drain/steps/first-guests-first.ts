@@ -3,7 +3,7 @@
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { isGuestRunning } from '../../../openstack/fleet/running-guest.ts';
 import { readMachines } from '../../harm/crashed-machines/steps/watch-machine.ts';
-import { isUntried } from '../../harm/lost-servers/steps/first-guest.ts';
+import { awaitsFirstGuest } from '../../harm/lost-servers/steps/first-guest.ts';
 import { listPresentSigns } from '../../harm/signs/judge-signs.ts';
 import { readSigns } from '../../harm/signs/steps/read-signs.ts';
 import type { Guest } from './guest.ts';
@@ -30,8 +30,8 @@ export async function putFirstGuestsFirst(
 
 /** Without a target, Nova's scheduler may choose any hypervisor. */
 async function mayAwaitFirstGuest(scope: StepScope, target: string | null): Promise<boolean> {
-  if (target !== null) return isUntried(scope, target);
-  return Object.values(await readMachines(scope)).some(({ isTried }) => !isTried);
+  if (target !== null) return awaitsFirstGuest(scope, target);
+  return Object.values(await readMachines(scope)).some(({ hasKeptFirstGuest }) => !hasKeptFirstGuest);
 }
 
 /** Without a heartbeat, a running guest still tests the network. Nova stores a fault if it is asked about a paused one. */

@@ -5,7 +5,7 @@ import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { kernelBreaker, listAccused } from '../../harm/breakers/reboot-breakers.ts';
 import { targetOfBreaker } from '../../names/breakers.ts';
 import type { Reason, ReasonFacts } from '../../names/reason.ts';
-import { packageOf } from '../../names/update.ts';
+import { packageNameIn } from '../../names/update.ts';
 
 /** The kernel that a hypervisor is running, if its breaker is open. */
 type StoppedKernel = {
@@ -96,7 +96,7 @@ export function noSafeTarget(
 
 export function formatHowToReset({ breakers, unrepaired }: ReasonFacts['no-safe-target']): string {
   if (unrepaired) return `To see what needs a repair, run: nightshift why ${unrepaired[0]}`;
-  const accused = breakers.flatMap(listAccused).every((version) => packageOf(version) === 'kernel')
+  const accused = breakers.flatMap(listAccused).every((version) => packageNameIn(version) === 'kernel')
     ? 'kernel'
     : 'update';
   const suspect = breakers.some(targetOfBreaker) ? 'hypervisor' : accused;

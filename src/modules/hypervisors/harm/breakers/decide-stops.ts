@@ -195,6 +195,6 @@ export function findDoubtedKind(
   return isInRing && (failures.length > 0 || reboot.isEmpty) ? kind : undefined;
 }
 
-function accusesUpdate({ isKernelUntried, reason }: Reboot): boolean {
-  return !(isKernelUntried || reason?.code === 'cloud-unavailable' || reason?.code === ONLY_SERVERS);
+function accusesUpdate({ hasFailedBeforeUpdate, reason }: Reboot): boolean {
+  return !(hasFailedBeforeUpdate || reason?.code === 'cloud-unavailable' || reason?.code === ONLY_SERVERS);
 }

@@ -10,7 +10,7 @@ import {
   listNewVersions,
   listVersions,
   needsFirstRing,
-  packageOf,
+  packageNameIn,
   type Update,
 } from '../../names/update.ts';
 import { kernelToBoot, type RebootNeed } from '../../tables/reboot-need.ts';
@@ -69,18 +69,39 @@ export function bringsAccused(update: Update, breaker: string): boolean {
 }
 
 /** Whether the update replaces an accused version. It then takes its own rings, but new microcode does not excuse a QEMU. */
-export function isCorrection(update: Update, breaker: string): boolean {
+function isCorrection(update: Update, breaker: string): boolean {
   const accused = listAccused(breaker);
-  const packages = (accused.some(needsFirstRing) ? accused.filter(needsFirstRing) : accused).map(packageOf);
-  return listNewVersions(update).some(
-    (version) => !accused.includes(version) && packages.includes(packageOf(version)),
+  const packages = (accused.some(needsFirstRing) ? accused.filter(needsFirstRing) : accused).map(
+    packageNameIn,
   );
+  return listNewVersions(update).some(
+    (version) => !accused.includes(version) && packages.includes(packageNameIn(version)),
+  );
+}
+
+/** Going back to an older version does not settle an accusation. */
+export function bringsNewerThanAccused(update: Update, breaker: string): boolean {
+  const isNewer = (version: string): boolean =>
+    listAccused(breaker).some(
+      (accused) => packageNameIn(accused) === packageNameIn(version) && byName(version, accused) > 0,
+    );
+  return isCorrection(update, breaker) && listNewVersions(update).some(isNewer);
+}
+
+/** Whether the next boot shows that a machine has had an accused version removed: it would bring that again, or keep another. */
+export function lacksAccused(next: Update, breaker: string): boolean {
+  const accused = listAccused(breaker);
+  const isOther = (version: string): boolean =>
+    !accused.includes(version) && accused.map(packageNameIn).includes(packageNameIn(version));
+  return bringsAccused(next, breaker) || (next.brings?.kept ?? []).some(isOther);
 }
 
 /** Whether a machine runs the accused version of each accused package that it has. */
 export function runsAccused(boot: Update, breaker: string): boolean {
   const accused = listAccused(breaker);
-  const own = listVersions(boot).filter((version) => accused.map(packageOf).includes(packageOf(version)));
+  const own = listVersions(boot).filter((version) =>
+    accused.map(packageNameIn).includes(packageNameIn(version)),
+  );
   return own.length > 0 && own.every((version) => accused.includes(version));
 }
 

@@ -5,7 +5,13 @@
 
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import { listNewVersions, listVersions, needsFirstRing, packageOf, type Update } from '../../names/update.ts';
+import {
+  listNewVersions,
+  listVersions,
+  needsFirstRing,
+  packageNameIn,
+  type Update,
+} from '../../names/update.ts';
 import { type Trial } from '../../tables/watched-machines.ts';
 
 const STAGES = [
@@ -72,7 +78,7 @@ export function selectPasses<Host extends Update>(
   return passes.filter((pass) => {
     const versions = listVersions(pass);
     if (versions.includes(version)) return true;
-    return versions.includes(weightiest) && !versions.map(packageOf).includes(packageOf(version));
+    return versions.includes(weightiest) && !versions.map(packageNameIn).includes(packageNameIn(version));
   });
 }
 

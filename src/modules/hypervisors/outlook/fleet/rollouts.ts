@@ -5,7 +5,7 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import { findUpdateStop } from '../../harm/breakers/reboot-breakers.ts';
 import { isOnTrial } from '../../harm/trial/stage.ts';
 import { judgeBoot } from '../../harm/trial/watched-boots.ts';
-import { kernelVersion, listNewVersions, listVersions, type Update } from '../../names/update.ts';
+import { asKernelVersion, listNewVersions, listVersions, type Update } from '../../names/update.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { updateOf } from '../../tables/reboot-need.ts';
 import type { WatchedMachines } from '../../tables/watched-machines.ts';
@@ -76,7 +76,7 @@ function findVersions(
   const update = updateOf(answer);
   return {
     update,
-    lacking: listNewVersions(update).filter((version) => version !== kernelVersion(answer.running)),
+    lacking: listNewVersions(update).filter((version) => version !== asKernelVersion(answer.running)),
   };
 }
 

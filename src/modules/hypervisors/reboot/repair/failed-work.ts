@@ -20,7 +20,11 @@ export type FailedWork = {
 /** Undefined if the journal does not have the earlier state. */
 export function readFailedWork(
   name: string,
-  { kernel, brings, isKernelUntried }: Pick<RebootRecord, 'kernel' | 'brings' | 'isKernelUntried'>,
+  {
+    kernel,
+    brings,
+    hasFailedBeforeUpdate,
+  }: Pick<RebootRecord, 'kernel' | 'brings' | 'hasFailedBeforeUpdate'>,
   journal: readonly JournalEntry[],
 ): FailedWork | undefined {
   const steps = selectStepsFor(name, journal).map(upgradeEarlierStep);
@@ -40,7 +44,7 @@ export function readFailedWork(
   };
   const stageBeforeReboot = steps.some(({ phase }) => phase === 'reboot') ? 'update' : 'drain';
   const stage = wasRebootRequested ? 'reboot' : stageBeforeReboot;
-  const next = isKernelUntried || stage === 'drain' ? undefined : kernel;
+  const next = hasFailedBeforeUpdate || stage === 'drain' ? undefined : kernel;
   return {
     stage,
     expected: { ...recorded, bootId, serviceId, agents, state, next, brings },

@@ -73,7 +73,7 @@ export async function recordOutcome(
         reason,
         kernel,
         brings: await readBootChange(ctx, scope, name, before.brings),
-        isKernelUntried: (verdict === Verdict.failed && !hasGotUpdate) || undefined,
+        hasFailedBeforeUpdate: (verdict === Verdict.failed && !hasGotUpdate) || undefined,
         hasStoppedServers: (verdict === Verdict.failed && result.hasStoppedServers) || undefined,
         isUnattended: ctx.options.askedBy !== 'person' && !scope.resumed,
         unansweredStep,

@@ -1,6 +1,6 @@
 /** Reads from a host's packages which versions of its drivers, QEMU, libvirt and microcode its next boot brings. */
 
-import { type BootVersions, packageOf, sortByWeight } from '../../names/update.ts';
+import { type BootVersions, packageNameIn, sortByWeight } from '../../names/update.ts';
 import type { HostPackages, PendingUpdate } from '../package-managers/host-packages.ts';
 import { listComponents } from './components.ts';
 
@@ -29,7 +29,7 @@ export function listRemovedVersions(versions: readonly string[], host: HostPacka
     (version) =>
       !components.some(
         ({ name, installed, compare }) =>
-          name === packageOf(version) &&
+          name === packageNameIn(version) &&
           installed !== undefined &&
           compare(installed, version.slice(name.length + 1)) >= 0,
       ),

@@ -628,7 +628,7 @@ it('needs a first guest again after a maintenance', async () => {
 
   await resumeWatch(scope, 'hv1', 'new');
 
-  expect((await scope.table(WATCHED_MACHINES).get('hv1'))?.isTried).toBeUndefined();
+  expect((await scope.table(WATCHED_MACHINES).get('hv1'))?.hasKeptFirstGuest).toBeUndefined();
 });
 
 const EARLIER_LOSS = {

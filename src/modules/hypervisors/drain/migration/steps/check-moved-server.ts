@@ -7,7 +7,11 @@ import { readRolloutRules } from '../../../harm/breakers/steps/read-stop-facts.t
 import { storeErrorStops } from '../../../harm/breakers/steps/store-stops.ts';
 import { describeLosses, describeSymptom } from '../../../harm/lost-servers/describe-losses.ts';
 import { findSymptom, type WatchSettings, watchMs } from '../../../harm/lost-servers/judge-servers.ts';
-import { holdTarget, isUntried, markHostTried } from '../../../harm/lost-servers/steps/first-guest.ts';
+import {
+  awaitsFirstGuest,
+  holdTarget,
+  recordKeptFirstGuest,
+} from '../../../harm/lost-servers/steps/first-guest.ts';
 import { judgeHistory, readServerHistory } from '../../../harm/lost-servers/steps/inspect-servers.ts';
 import { LONGEST_CHECK_MS } from '../../../harm/signs/judge-signs.ts';
 import { awaitSigns } from '../../../harm/signs/steps/check-signs.ts';
@@ -120,7 +124,7 @@ async function recordSafeArrival(
   watched: WatchedServer,
   probe: Probe | undefined,
 ): Promise<void> {
-  await markHostTried(scope, watched.hypervisor);
+  await recordKeptFirstGuest(scope, watched.hypervisor);
   const watchList = scope.table(WATCHED_SERVERS);
   const hasResponded = probe ? true : undefined;
   watchList.set(watched.id, { ...(await watchList.get(watched.id)), ...watched, hasResponded });
@@ -160,7 +164,7 @@ async function observeHealth(ctx: Ctx, scope: StepScope, observation: Observatio
 async function watchInNova(ctx: Ctx, scope: StepScope, observation: Observation): Promise<Sighting> {
   const { signal, timers, log } = scope;
   const { name, work, hypervisor } = observation.watched;
-  const isFirstGuest = work === 'moved' && (await isUntried(scope, hypervisor));
+  const isFirstGuest = work === 'moved' && (await awaitsFirstGuest(scope, hypervisor));
   if (isFirstGuest)
     log.info(`Watching ${name}, the first server on ${hypervisor} since its reboot.`, { server: name });
 

@@ -19,10 +19,11 @@ import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
 import { isHostFailure, LOST_SERVERS } from '../../../tables/watched-servers.ts';
 import {
   bringsAccused,
+  bringsNewerThanAccused,
   findUpdateStop,
-  isCorrection,
   isSuperseded,
   kernelBreaker,
+  lacksAccused,
   listPackageStops,
   listStoppedKernels,
   runsAccused,
@@ -75,10 +76,9 @@ async function readOnStoppedPackages({ table }: Scope, breakers: Breakers): Prom
   return [...(await table(LAST_SEEN).all())].flatMap(([name, { answer, kind }]) => {
     const boot = machines.get(name)?.boot;
     if (boot === undefined) return [];
-    const isAnswerNewer = answer?.need === 'yes' && answer.at > boot.since;
-    // A host that would get the update once more has had it removed.
+    const isAnswerNewer = answer !== undefined && answer.need !== 'unclear' && answer.at > boot.since;
     const isRunning = (stop: string): boolean =>
-      runsAccused(boot, stop) && !(isAnswerNewer && bringsAccused(updateOf(answer), stop));
+      runsAccused(boot, stop) && !(isAnswerNewer && lacksAccused(updateOf(answer), stop));
     const breaker = stops.find((stop) => isOpenFor(breakers[stop], kind) && isRunning(stop));
     return breaker === undefined ? [] : { name, kernel: boot.kernel, breaker };
   });
@@ -167,10 +167,9 @@ async function closeCorrectedStops({ table, now }: Scope): Promise<void> {
       ([, { answer }]) =>
         answer === undefined || answer.need === 'unclear' || bringsAccused(updateOf(answer), stop),
     );
-    const { since } = (await table(BREAKERS).get(stop))!;
-    const isCorrected = boots.some((boot) => boot.since > since && isCorrection(boot, stop));
+    const isCorrected = boots.some((boot) => bringsNewerThanAccused(boot, stop));
     if (mayBeAwaited || !isCorrected || boots.some((boot) => runsAccused(boot, stop))) continue;
-    const why = 'another version has replaced it on every hypervisor';
+    const why = 'a newer version has replaced it on every hypervisor';
     table(BREAKERS).set(stop, { state: 'closed', since: now().getTime(), why, by: 'nightshift' });
   }
 }

@@ -4,7 +4,7 @@
  * machine holds its update back in the same way, but only until it shows that it has stayed up.
  *
  * A rebooted hypervisor also has to prove itself with one server, its first guest, before others may be migrated to it.
- * Its row has `isTried` once that server has stayed well. All of this is for use inside a step.
+ * Its row has `hasKeptFirstGuest` once that server has stayed well. All of this is for use inside a step.
  */
 import { mayBeSameHost } from '../../../../../common/names.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
@@ -77,7 +77,7 @@ export function beginWatch(
 ): void {
   const needsFirstGuest = boot.kind === 'hypervisor';
   write(scope, name, {
-    isTried: needsFirstGuest ? undefined : true,
+    hasKeptFirstGuest: needsFirstGuest ? undefined : true,
     boot: { ...boot, since: scope.now().getTime(), crashes: [] },
   });
 }
@@ -87,7 +87,7 @@ export async function resumeWatch(scope: Scope, name: string, bootId: string): P
   const { boot, silence } = (await scope.table(WATCHED_MACHINES).get(name)) ?? {};
   const wasRebooted = boot?.bootId !== bootId;
   const endedAt = boot?.endedAt ?? (wasRebooted ? scope.now().getTime() : undefined);
-  write(scope, name, { isTried: undefined, boot: boot && { ...boot, endedAt }, silence });
+  write(scope, name, { hasKeptFirstGuest: undefined, boot: boot && { ...boot, endedAt }, silence });
 }
 
 /** Call it before Nightshift takes a machine down. It may be known by another name as a member of a cluster. */
@@ -132,7 +132,7 @@ async function recordMachineChange(scope: Scope, change: MachineChange): Promise
   const { name, run } = change;
   const noticedAt = scope.now().getTime();
   // A hypervisor that Nightshift has not rebooted needs no first guest.
-  const row = (await scope.table(WATCHED_MACHINES).get(name)) ?? { isTried: true };
+  const row = (await scope.table(WATCHED_MACHINES).get(name)) ?? { hasKeptFirstGuest: true };
   const silence = stateOfMachine(row, noticedAt) === 'silent' ? row.silence : undefined;
   const boot = change.boot && row.boot;
   const isOvertaken =

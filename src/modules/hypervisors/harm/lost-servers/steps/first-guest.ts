@@ -1,5 +1,5 @@
 /**
- * A rebooted hypervisor is untried until one server, its first guest, has stayed well on it. No other server may be
+ * A rebooted hypervisor must show that one server, its first guest, stays well on it. No other server may be
  * migrated there in the meantime. All of this is for use inside a step.
  */
 
@@ -58,7 +58,7 @@ export async function bookTarget(
   { id, target, settings }: Arrival,
 ): Promise<string | undefined> {
   const machines = await scope.table(WATCHED_MACHINES).all();
-  const untried = new Map(machines.entries().filter(([, { isTried }]) => !isTried));
+  const awaiting = new Map(machines.entries().filter(([, { hasKeptFirstGuest }]) => !hasKeptFirstGuest));
   const bookings = getBookings(cloud);
   const now = scope.now().getTime();
   const isRecent = (at: EpochMs | undefined) =>
@@ -68,8 +68,9 @@ export async function bookTarget(
   for (const [server, { at }] of bookings) if (!isRecent(at)) bookings.delete(server);
 
   const hasFirstGuest = (name: string) =>
-    isRecent(untried.get(name)?.firstGuestAt) || bookings.values().some((booking) => booking.target === name);
-  const possibleTargets = untried.keys().filter((name) => target === undefined || name === target);
+    isRecent(awaiting.get(name)?.firstGuestAt) ||
+    bookings.values().some((booking) => booking.target === name);
+  const possibleTargets = awaiting.keys().filter((name) => target === undefined || name === target);
   const hostWithFirstGuest = possibleTargets.find(hasFirstGuest);
   if (hostWithFirstGuest !== undefined) return describeFirstGuestRule(hostWithFirstGuest);
   const awaited = awaitedArrivals(cloud)
@@ -77,7 +78,7 @@ export async function bookTarget(
     .find(({ hypervisor }) => target === undefined || hypervisor === target);
   if (awaited !== undefined) return `${awaited.name} must first show signs of life on ${awaited.hypervisor}`;
 
-  const isFirstGuest = target !== undefined && untried.has(target);
+  const isFirstGuest = target !== undefined && awaiting.has(target);
   return isFirstGuest ? bookUnlessTaken(cloud, id, { target, at: now }) : undefined;
 }
 
@@ -105,7 +106,7 @@ export async function renewBooking(
   { table, now }: Scope,
   { serverId, to }: Migration,
 ): Promise<void> {
-  if (to !== undefined && (await isUntried({ table }, to)))
+  if (to !== undefined && (await awaitsFirstGuest({ table }, to)))
     getBookings(cloud).set(serverId, { target: to, at: now().getTime() });
 }
 
@@ -119,19 +120,23 @@ function describeFirstGuestRule(hypervisor: string): string {
   return `${hypervisor} was just rebooted, and its first server must stay well first`;
 }
 
-/** Records an arrival. Returns whether the hypervisor is untried, so that the server must be watched before others follow. */
+/** Records an arrival. Returns whether the server is a first guest, which must be watched before others follow. */
 export async function recordFirstGuest(scope: Scope, hypervisor: string): Promise<boolean> {
-  if (!(await isUntried(scope, hypervisor))) return false;
+  if (!(await awaitsFirstGuest(scope, hypervisor))) return false;
   await changeMachine(scope, hypervisor, { firstGuestAt: scope.now().getTime() });
   return true;
 }
 
-export async function isUntried({ table }: Pick<Scope, 'table'>, hypervisor: string): Promise<boolean> {
+export async function awaitsFirstGuest(
+  { table }: Pick<Scope, 'table'>,
+  hypervisor: string,
+): Promise<boolean> {
   const machine = await table(WATCHED_MACHINES).get(hypervisor);
-  return machine !== undefined && !machine.isTried;
+  return machine !== undefined && !machine.hasKeptFirstGuest;
 }
 
 /** The hypervisor has shown that it can run guests, so it may get more of them. */
-export async function markHostTried(scope: Scope, hypervisor: string): Promise<void> {
-  if (await isUntried(scope, hypervisor)) await changeMachine(scope, hypervisor, { isTried: true });
+export async function recordKeptFirstGuest(scope: Scope, hypervisor: string): Promise<void> {
+  if (await awaitsFirstGuest(scope, hypervisor))
+    await changeMachine(scope, hypervisor, { hasKeptFirstGuest: true });
 }

@@ -26,7 +26,6 @@ import { type CheckedPackages, checkPackages } from '../../patched/steps/check-p
 import { ignoredKernelNeed, unpinnedNeed, withoutAvoidedKernel } from '../../pins/pin-needs.ts';
 import { judgeWayBack } from '../../pins/pin-rules.ts';
 import { describeNextBootProblem, findNextBootProblem } from '../next-boot.ts';
-import type { UpdatePlan } from '../plan-updates.ts';
 import { applyUpdateProbe } from './apply-update-probe.ts';
 
 type Settings = NeedSettings & PackageSettings;
@@ -79,7 +78,9 @@ export async function addUpdates(
   if (updateOfBoot !== undefined && need.need === 'no') signs.push(WAS_UPDATED);
   if (need.need === 'no' && signs.length === 0) {
     const why = hasOldLists(updates) ? joinClauses(need.why, describeUpdates(updates)) : need.why;
-    return { ...need, updates, oldLists, why };
+    // It is to get nothing, but what it keeps shows whether it still runs a stopped update.
+    const change = predictBootChange(reported, checked);
+    return { ...need, updates, oldLists, why, brings: change && { ...change, added: [] } };
   }
   const whyNotReady = whyNotWorthADrain(ctx, checked, settings);
   if (whyNotReady !== undefined) return notReadyForReboot(whyNotReady);

@@ -19,6 +19,7 @@ import {
 import { CONTROLLERS } from '../../../../../../src/modules/hypervisors/tables/controllers.ts';
 import { LAST_SEEN } from '../../../../../../src/modules/hypervisors/tables/last-seen.ts';
 import { REBOOTS } from '../../../../../../src/modules/hypervisors/tables/reboots.ts';
+import { WATCHED_MACHINES } from '../../../../../../src/modules/hypervisors/tables/watched-machines.ts';
 import { LOST_SERVERS } from '../../../../../../src/modules/hypervisors/tables/watched-servers.ts';
 import { memoryScope, type StoredRow } from '../../../support/memory-scope.ts';
 
@@ -123,4 +124,30 @@ it.for<[string, StoredRow[], string[]]>([
   ['needs no reboot, although a server has failed to leave it', [departure('hv2', 13)], []],
 ])('decides whether a hypervisor is the last choice as a target if it %s', async ([, rows, expected]) => {
   expect(listAvoided(await readAvoidedTargets(memoryScope(day(14), rows).scope, ['hv1']))).toEqual(expected);
+});
+
+const QEMU_STOP: StoredRow = [BREAKERS, 'update qemu 19', { state: 'open', since: day(9) }];
+const change = (added: string[], kept: string[] = []) => ({ previousKernel: OLD, added, kept });
+
+it.for<[string, string, ReturnType<typeof change>, boolean, string]>([
+  ['runs it', 'qemu 19', change([], ['qemu 19']), true, 'open'],
+  ['awaits its correction', 'qemu 19', change(['qemu 20']), true, 'open'],
+  ['has had it removed', 'qemu 19', change(['qemu 19']), false, 'open'],
+  ['has had it removed and held back', 'qemu 19', change([], ['qemu 18']), false, 'open'],
+  ['was rebooted into an older one', 'qemu 18', change([], ['qemu 18']), false, 'open'],
+  ['runs its correction', 'qemu 20', change([], ['qemu 20']), false, 'closed'],
+])('applies the stop of a QEMU if the only host %s', async ([, booted, brings, isBarred, state]) => {
+  const { scope, stored } = memoryScope(day(12), [
+    QEMU_STOP,
+    [LAST_SEEN, 'hv1', { answer: { ...answer(OLD).answer, brings } }],
+    [
+      WATCHED_MACHINES,
+      'hv1',
+      { boot: { kernel: OLD, brings: change([booted]), since: day(8), crashes: [] } },
+    ],
+  ]);
+
+  expect(await readHostsOnStoppedKernels(scope)).toEqual(isBarred ? ['hv1'] : []);
+  await closeSupersededBreakers(scope, []);
+  expect(stored(BREAKERS)).toMatchObject({ [QEMU_STOP[1]]: { state } });
 });

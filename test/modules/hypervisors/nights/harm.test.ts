@@ -88,20 +88,26 @@ it('notices deaths during the day before it begins the next night', async () => 
 });
 
 it.for([
-  ["libvirt's log can be read", ['ALL'], 'its QEMU crashed or was killed'],
+  [
+    "after the trial, and libvirt's log can be read",
+    ['ALL'],
+    'its QEMU crashed or was killed',
+    { rings: [{ hypervisors: 2 }, 'all'], ringDays: 0.1 },
+  ],
   [
     "libvirt's log cannot be read",
     ['/usr/bin/virsh list --name', '/usr/bin/systemctl reboot'],
     'its owner may be the cause',
+    {},
   ],
 ] as const)(
   'reports a single server that dies hours later, and continues (%s)',
-  async ([, sudoRules, cause]) => {
+  async ([, sudoRules, cause, rings]) => {
     const site = await openHarmSite({
       faults: [{ what: 'guest dies', seconds: 5 * 3600, when: { nth: 1 } }],
     });
     for (const host of Object.values(site.world.state.hypervisors)) host.setup = { sudoRules };
-    await site.campaign({ limit: 2 });
+    await site.campaign({ limit: 2, ...rings });
     await site.pass(DAY_MS);
 
     const { state, report } = await site.campaign();

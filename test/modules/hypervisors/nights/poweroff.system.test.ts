@@ -74,7 +74,7 @@ it.for<[string, Act, object[]]>([
   await check();
 
   expect([...(await site.engine.control.rows(LOST_SERVERS)).values()]).toMatchObject(losses);
-  expect(await site.openBreakers()).toEqual([]);
+  expect(await site.openBreakers()).toEqual(losses.map(() => expect.stringMatching(/^kernel /)));
 });
 
 it('without the right to read the log, a shutdown counts as a loss, and the alarm names the sudo rule', async () => {

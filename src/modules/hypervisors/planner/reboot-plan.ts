@@ -77,6 +77,8 @@ export interface LastResort {
   readonly statuses: Readonly<Record<string, RestartStatus>>;
   /** The ids of the servers that Nightshift has restarted within the period of the standing rule. Default: none. */
   readonly recentlyRestarted?: readonly string[];
+  /** By hypervisor: the start of the run in which the forecast reboots it. No notice names an earlier date. */
+  readonly expectedNights?: Readonly<Record<string, EpochMs>>;
   /** For a forecast: postponed hypervisors stay in the order. */
   readonly looksAhead?: boolean;
   /** For the run of one hypervisor, which knows no due dates: a campaign has announced restarts on it. */

@@ -227,7 +227,8 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
       return {
         heading: 'Restart postponed',
         sentences: [entry.isOff && 'It is shut down. If you start it, it may need a restart later.'],
-        textForAll: 'The maintenance is still needed. We will write again before we restart anything.',
+        textForAll:
+          'The maintenance is still needed. We will send you a new date before we restart anything.',
       };
     case 'called-off':
       return {

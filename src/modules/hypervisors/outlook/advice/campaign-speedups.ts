@@ -5,6 +5,7 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import { minutesOf, WEEKDAYS } from '../../../../common/time/window.ts';
 import { isOfKind } from '../../../openstack/fleet/failure-domains.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
+import { isRingOfKinds } from '../../options/start-limit-options.ts';
 import { type RebootPlanInput } from '../../planner/reboot-plan.ts';
 import type { AdvisedSettings } from '../../tables/forecasts.ts';
 import type { Backlog } from '../forecast/campaign-backlog.ts';
@@ -29,7 +30,14 @@ export function listSpeedups(scenario: Scenario, backlog: Backlog, plannerInput:
 
   const daily = everyDay(scenario, plannerInput.exclusions.now);
   return {
-    bySetting: [...perRun, daily, ...parallel, higherBudgets(scenario), shorterRings(scenario)],
+    bySetting: [
+      ...perRun,
+      daily,
+      ...parallel,
+      higherBudgets(scenario),
+      shorterRings(scenario),
+      fewerRings(plannerInput),
+    ],
     longerWindows: longerWindows(scenario),
   };
 }
@@ -119,4 +127,11 @@ function higherBudgets({ budgets: current }: Scenario): Speedup[] {
 function shorterRings({ ringDays }: Scenario): Speedup[] {
   if (ringDays <= 0.5) return [];
   return [changeOptions('start each ring one night after the previous ring', { ringDays: 0.5 })];
+}
+
+/** The first ring stays, so that an update which breaks every host still stops early. */
+function fewerRings({ startLimits }: RebootPlanInput): Speedup[] {
+  if (startLimits.rings.findIndex(isRingOfKinds) < 1) return [];
+  const rings = startLimits.rings.filter((ring) => !isRingOfKinds(ring));
+  return [changeOptions('skip the trial on each kind of hypervisor until this deadline', { rings })];
 }

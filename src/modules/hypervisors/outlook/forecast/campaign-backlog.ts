@@ -12,6 +12,7 @@ import { LONG_AGO } from '../../options/timetable.ts';
 import { whyAllStopped } from '../../planner/exclusions.ts';
 import { planReboots } from '../../planner/reboot-order.ts';
 import type { PlannedReboot, RebootPlanInput } from '../../planner/reboot-plan.ts';
+import { withoutOverdueDates } from '../../planner/restarts/overdue-dates.ts';
 import { claimOn } from '../../tables/claims.ts';
 
 /** A hypervisor that the campaign will not reboot until somebody acts. */
@@ -48,7 +49,11 @@ export function withSecondNotice(backlog: Backlog, { lastResort: forcedRestarts 
 
 /** Plans the whole round without the limits of a single night. Missing notices are sent at the time `nextRun`. */
 export function planBacklog(input: RebootPlanInput, nextRun: EpochMs): Backlog {
-  const { order, waits: waitingForServers, held: leftOut } = planReboots(withoutDelays(input, nextRun));
+  const {
+    order,
+    waits: waitingForServers,
+    held: leftOut,
+  } = planReboots(withoutOverdueDates(withoutDelays(input, nextRun)));
   const blocked = [...waitingForServers, ...leftOut].map(({ name, why, reasons }) => ({
     name,
     why,

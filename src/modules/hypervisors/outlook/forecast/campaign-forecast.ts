@@ -19,7 +19,7 @@ interface OwnersHelp {
   readonly stillBlockedCount: number;
 }
 
-export interface CampaignForecast extends Projection {
+export interface CampaignForecast extends Omit<Projection, 'nights'> {
   readonly pace: AveragePace;
   /** When the campaign ends if drains are slow and some fail. Absent until a reboot has been measured. */
   readonly finishIfSlow?: EpochMs;

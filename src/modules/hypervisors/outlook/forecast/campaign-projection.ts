@@ -32,6 +32,8 @@ export interface Projection {
   readonly ends: readonly EpochMs[];
   /** The same times, by hypervisor. */
   readonly dates: Readonly<Record<string, EpochMs>>;
+  /** The start of the run that reboots each hypervisor. */
+  readonly nights: Readonly<Record<string, EpochMs>>;
   /** How many of them fit into the first run that reboots any. */
   readonly firstRun: number;
   /** Hypervisors that no run reaches. */
@@ -59,6 +61,7 @@ class ProjectedCampaign {
   readonly #latestReboots: Record<string, RebootRecord>;
   /** For each hypervisor that has been rebooted so far. */
   readonly #backInServiceAt = new Map<string, EpochMs>();
+  readonly #nights: Record<string, EpochMs> = {};
   /** For each hypervisor that the latest run has left out. */
   readonly #whyLeftOut = new Map<string, string>();
 
@@ -89,6 +92,7 @@ class ProjectedCampaign {
     return {
       ends: [...this.#backInServiceAt.values()].toSorted((a, b) => a - b),
       dates: Object.fromEntries(this.#backInServiceAt),
+      nights: this.#nights,
       firstRun: rebootsInFirstRun,
       blocked: [...this.#blocked, ...unreached],
     };
@@ -108,6 +112,7 @@ class ProjectedCampaign {
       const run = { ...this.#conditions, ...times, start, load: this.#load, notRebooted, predictSeconds };
       for (const downtime of projectRun(hypervisors, run)) {
         this.#recordReboot(downtime);
+        this.#nights[downtime.planned.name] = times.start;
         start = Math.max(start, downtime.end);
         // A campaign learns durations from its reboots. After enough of them, more hardly change the prediction.
         if (this.#backInServiceAt.size <= ENOUGH_OF_FLEET) predict = predictorFor(this.#latestReboots);
@@ -180,7 +185,13 @@ class ProjectedCampaign {
 
   /** The cloud after the reboots that have been projected so far, as the rules for rings and budgets read it. */
   #stateAt(now: EpochMs) {
-    const { plannerInput, window, budgets, ringDays } = this.#conditions;
+    const {
+      plannerInput,
+      window,
+      budgets,
+      ringDays,
+      rings = plannerInput.startLimits.rings,
+    } = this.#conditions;
     // A hypervisor that is disabled until its reboot is back in service afterwards, and must not pause a later ring.
     const hypervisors = this.#fleet.hypervisors.map((host) => ({
       ...host,
@@ -197,7 +208,7 @@ class ProjectedCampaign {
       fleet: { ...this.#fleet, hypervisors, servers },
       needs: this.#needs,
       lost: [],
-      startLimits: { ...plannerInput.startLimits, window, budgets, ringDays },
+      startLimits: { ...plannerInput.startLimits, window, budgets, rings, ringDays },
       exclusions: { ...plannerInput.exclusions, records: this.#latestReboots, machines, now },
     };
   }

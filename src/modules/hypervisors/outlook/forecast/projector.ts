@@ -94,7 +94,10 @@ export function createProjector(input: ForecastInput): Projector {
   return { pace: paces.usual, backlog: configuredBacklog, project };
 }
 
-function planScenario(plannerInput: RebootPlanInput, { makeRoom, starts, window }: Scenario): Backlog {
+function planScenario(
+  plannerInput: RebootPlanInput,
+  { makeRoom, starts, window, notifiesAt }: Scenario,
+): Backlog {
   const { now } = plannerInput.exclusions;
   // Restarts can be announced only for the nights in which the campaign runs.
   const lastResort = plannerInput.lastResort && {
@@ -102,7 +105,7 @@ function planScenario(plannerInput: RebootPlanInput, { makeRoom, starts, window 
     nights: comingNights(starts, window, now),
   };
   const rules = { ...plannerInput.rules, makeRoom };
-  return planBacklog({ ...plannerInput, rules, lastResort }, starts[0] ?? now);
+  return planBacklog({ ...plannerInput, rules, lastResort }, notifiesAt ?? starts[0] ?? now);
 }
 
 function varyPace(usual: AveragePace): Record<Assumption, AveragePace> {

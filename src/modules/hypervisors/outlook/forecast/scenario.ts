@@ -6,6 +6,7 @@ import { instantOf, wallClockAt } from '../../../../common/time/local-time.ts';
 import type { SiteWindow } from '../../../../common/time/window.ts';
 import type { ParallelLimits } from '../../drain/parallel-limits.ts';
 import type { ParallelEmpty } from '../../options/reboot-options.ts';
+import type { Ring } from '../../options/start-limit-options.ts';
 import type { Budget } from '../../planner/budgets.ts';
 
 /** A forecast looks this far ahead. */
@@ -15,6 +16,8 @@ export const HORIZON_DAYS = 180;
 export interface CampaignRuns {
   /** The start times of its coming runs, the earliest first. */
   readonly starts: readonly EpochMs[];
+  /** When missing notices are sent. Default: in the first run. */
+  readonly notifiesAt?: EpochMs | undefined;
   /** The schedule and `engine.concurrency`, for advice. */
   readonly cron?: string;
   readonly concurrency?: number;
@@ -30,6 +33,8 @@ export interface Scenario extends CampaignRuns {
   readonly limit: number;
   readonly makeRoom: number;
   readonly budgets: readonly Budget[];
+  /** Default: the site's. */
+  readonly rings?: readonly Ring[];
   readonly ringDays: number;
   readonly parallel: ParallelLimits;
   readonly parallelEmpty: ParallelEmpty;

@@ -23,7 +23,6 @@ import {
   notifiedAt,
 } from './restart-announcements.ts';
 import { RestartCalendar } from './restart-calendar.ts';
-import { RingDates } from './ring-dates.ts';
 
 export interface Postponement {
   /** The hypervisor waits until this time. If it has servers to restart, that is the time of their restart. */
@@ -50,7 +49,6 @@ export function postponeForRestarts(
     limit,
     hasWindow: startLimits.window !== undefined,
   });
-  const ringDates = new RingDates(input);
   const estimateWorkMs = createWorkEstimator(input);
 
   for (const [index, reboot] of queue.entries()) {
@@ -58,11 +56,13 @@ export function postponeForRestarts(
     const forRoom = roomOrder.restartsFor(name);
     const servers = [...listRestartedBlockingServers(input, serversByHost.get(name) ?? []), ...forRoom];
     const roomConflict = keptRoom.findConflict(name, roomOrder);
-    const mayRestartAll = servers.every(({ id }) => mayRestartNow(lastResort.statuses[id], exclusions.now));
-    if (roomConflict === undefined && mayRestartAll) {
-      ringDates.book(name, exclusions.now, reboot.guests + servers.length > 0);
-      continue;
-    }
+    const expected = lastResort.expectedNights?.[name] ?? exclusions.now;
+    const mayRestartAll = servers.every(
+      (server) =>
+        mayRestartNow(lastResort.statuses[server.id], exclusions.now) &&
+        notifiedAt(lastResort, server, expected) !== undefined,
+    );
+    if (roomConflict === undefined && mayRestartAll) continue;
 
     if (roomConflict !== undefined && servers.length === 0) {
       postponed.set(name, {
@@ -88,12 +88,10 @@ export function postponeForRestarts(
       forRoom,
       toOlderCpu,
       calendar,
-      ringDates,
       mayBeLate,
       notBefore,
     });
     postponed.set(name, postponement);
-    ringDates.book(name, postponement.until, true);
 
     // Later hypervisors of the queue must not take the room that this one counts on, nor the time of its restarts.
     // A late restart keeps no room, because the hypervisors of a newer kernel would have to wait for days.
@@ -134,14 +132,13 @@ interface Restarts extends HypervisorRestarts {
   /** Whether the restarts may be put off until shortly before the due date. */
   readonly mayBeLate: () => boolean;
   readonly calendar: RestartCalendar;
-  readonly ringDates: RingDates;
 }
 
 function scheduleRestarts(input: LastResortInput, restarts: Restarts): Postponement {
   const { name, servers, forRoom } = restarts;
   const earliest = firstCommonTime(input, restarts);
   const lateTime = findLateTime(input, restarts, earliest);
-  const restartAt = afterRing(input, restarts, lateTime ?? earliest);
+  const restartAt = lateTime ?? earliest;
   // A server that has arrived since the first notices shares their date.
   const isLate = lateTime !== undefined || servers.some(({ id }) => isAnnouncedLate(input.lastResort, id));
   const announcements = listAnnouncements(input, restarts, restartAt).map((announcement) =>
@@ -167,18 +164,6 @@ function scheduleRestarts(input: LastResortInput, restarts: Restarts): Postponem
   };
 }
 
-function afterRing(
-  { lastResort, urgencies }: LastResortInput,
-  { name, servers, ringDates, calendar }: Restarts,
-  wanted: EpochMs,
-): EpochMs {
-  const isAnnounced = servers.every((server) => notifiedAt(lastResort, server, wanted) !== undefined);
-  const allowed = isAnnounced ? wanted : ringDates.adjust(name, wanted);
-  return allowed === wanted
-    ? wanted
-    : calendar.findFreeTime(allowed, lastNightBefore(lastResort.nights, urgencies[name]?.dueAt));
-}
-
 /** A date that an owner already has is kept. */
 function findLateTime(
   input: LastResortInput,
@@ -197,7 +182,11 @@ function firstCommonTime(
 ): EpochMs {
   const { nights } = lastResort;
   const afterNotices = Math.max(...servers.map((server) => earliestRestart(lastResort, server)));
-  const earliest = Math.max(afterNotices, notBefore ?? afterNotices);
+  const earliest = Math.max(
+    afterNotices,
+    notBefore ?? afterNotices,
+    lastResort.expectedNights?.[name] ?? afterNotices,
+  );
   const restartAt = isTonight(earliest, startLimits.window, exclusions.now)
     ? earliest
     : periodFrom(nights, earliest).from;

@@ -11,7 +11,6 @@ import {
   listRollouts,
   summarizeRollout,
 } from '../../../../../src/modules/hypervisors/outlook/fleet/rollouts.ts';
-import { RingDates } from '../../../../../src/modules/hypervisors/planner/restarts/ring-dates.ts';
 import {
   limitByRollout,
   withRingsFirst,
@@ -122,36 +121,6 @@ it('fills every ring in any order of the queue, and overfills none', () => {
       },
     ),
   );
-});
-
-it.each([
-  ['a night after its ring', 9, [1, 1, 2, 2]],
-  ['no date beyond its deadline', 1.5, [1, 1, 1, 1]],
-])('gives the rest of a kind with announced restarts %s', (_, dueInDays, expected) => {
-  const input = inputOf('b1 b2 b3 b4', FIRST_RING);
-  const nights = [1, 2, 3].map((day) => ({
-    start: NOW + day * DAY_MS,
-    end: NOW + day * DAY_MS + 6 * HOUR_MS,
-  }));
-  const urgencies = Object.fromEntries(
-    input.ready.map((name) => [name, { dueAt: NOW + dueInDays * DAY_MS }]),
-  );
-  const dates = new RingDates({
-    ...input,
-    exclusions: input,
-    rules: ANYWHERE,
-    urgencies,
-    lastResort: { nights },
-    startLimits: { rings: RINGS, ringDays: 0.9 },
-  } as never);
-
-  const days = input.ready.map((name) => {
-    const at = dates.adjust(name, NOW + DAY_MS);
-    dates.book(name, at, true);
-    return (at - NOW) / DAY_MS;
-  });
-
-  expect(days).toEqual(expected);
 });
 
 describe('a kernel on trial', () => {

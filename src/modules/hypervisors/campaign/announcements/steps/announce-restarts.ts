@@ -15,6 +15,7 @@ import { planReboots } from '../../../planner/reboot-order.ts';
 import type { Announcement } from '../../../planner/reboot-plan.ts';
 import { NOTICE_RECEIPTS, OWNER_NOTICES } from '../../../tables/owner-notices.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
+import { planWithDates } from '../../planning/steps/plan-with-dates.ts';
 import {
   PLANNER,
   type PlannerInputSubject,
@@ -22,7 +23,7 @@ import {
 } from '../../planning/steps/read-planner-input.ts';
 
 /** The hypervisors that still need a reboot. */
-type Pending = Pick<PlannerInputSubject, 'needs' | 'deadline'>;
+type Pending = Pick<PlannerInputSubject, 'needs' | 'deadline'> & { readonly isBeforeWork?: boolean };
 
 type Restart = Announcement & {
   readonly server: Server;
@@ -127,7 +128,7 @@ async function chooseRestarts(ctx: CampaignContext, scope: StepScope, pending: P
   for (let plans = 1; ; plans += 1) {
     const plannerInput = await readPlannerInput(ctx, scope, subject);
     if (whyAllStopped(plannerInput.exclusions) !== undefined) return [];
-    const { announcements = [] } = await scope.compute(PLANNER, planReboots, plannerInput);
+    const { announcements = [] } = await planWithDates(ctx, scope, { ...subject, plannerInput });
     const servers = new Map(plannerInput.fleet.servers.map((server) => [server.id, server]));
     const facts = await readRestartFacts(
       ctx,

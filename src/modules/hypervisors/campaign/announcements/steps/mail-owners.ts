@@ -1,4 +1,6 @@
 /** The two mails that a campaign sends to an owner: one about its plan, and one about the outcome of its night. */
+
+import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { isCancelled, tryStep } from '../../../../../core/steps/try-step.ts';
 import { mailKey } from '../../../../openstack/fleet/owners.ts';
@@ -8,6 +10,8 @@ import { type WrittenEntry, writeToOwners } from '../../../notices/mails/steps/w
 import { findOutcomes } from '../../../notices/outcomes/steps/find-outcomes.ts';
 import { forgetOldNews, sendOwnerNews } from '../../../notices/outcomes/steps/send-outcomes.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
+import { readOpenNeeds } from '../../../outlook/fleet/steps/read-needs.ts';
+import { chooseNextNight, type ExpectedNights } from '../../../outlook/forecast/owners-dates.ts';
 import { readComingNights } from '../../../reboot/steps/readiness/read-last-resort.ts';
 import {
   noteNotices,
@@ -16,6 +20,8 @@ import {
 } from '../../../reboot/steps/tell-owners/notify-of-plan.ts';
 import { pendingNeeds } from '../../campaign-progress.ts';
 import type { CampaignPlan } from '../../planning/steps/plan-campaign.ts';
+import { readExpectedNights } from '../../planning/steps/plan-with-dates.ts';
+import { readPlannerInput } from '../../planning/steps/read-planner-input.ts';
 import type { CampaignNight } from '../../steps/campaign-night.ts';
 import { findRestarts } from './announce-restarts.ts';
 
@@ -41,7 +47,9 @@ export async function mailPlan(
     const outcomes = await findOutcomes(ctx, scope);
     return withRestarts(
       outcomes,
-      hasRestarts ? await findRestarts(ctx, scope, { needs: plan.needs, deadline: plan.deadline }) : [],
+      hasRestarts
+        ? await findRestarts(ctx, scope, { needs: plan.needs, deadline: plan.deadline, isBeforeWork: true })
+        : [],
     );
   };
   try {
@@ -94,13 +102,37 @@ export function mailOutcomes(ctx: CampaignContext, plan: CampaignPlan): Promise<
 export async function findNightOutcomes(
   ctx: CampaignContext,
   scope: StepScope,
-  { needs = {} }: { readonly needs?: Readonly<Record<string, unknown>> | undefined },
+  {
+    needs = {},
+    deadline,
+  }: { readonly needs?: Readonly<Record<string, unknown>> | undefined; readonly deadline?: EpochMs },
   { isLastNight = false } = {},
 ): Promise<EntryToMail[]> {
   if (ctx.options.owners === undefined) return [];
-  const nights = isLastNight ? [] : (await readComingNights(ctx, scope)).nights;
+  const findNextNight = isLastNight ? async () => undefined : createNightFinder(ctx, scope, deadline);
   const noticeHours = ctx.options.owners.noticeHours;
-  return findOutcomes(ctx, scope, { campaign: { hypervisors: Object.keys(needs), nights, noticeHours } });
+  return findOutcomes(ctx, scope, {
+    campaign: { hypervisors: Object.keys(needs), findNextNight, noticeHours },
+  });
+}
+
+/** Most nights miss no date, so the forecast is made only once it is needed. */
+function createNightFinder(ctx: CampaignContext, scope: StepScope, deadline: EpochMs | undefined) {
+  const readForecast = async () => {
+    const needs = await readOpenNeeds(scope, ctx.options.hosts);
+    const plannerInput = await readPlannerInput(ctx, scope, { site: ctx, needs, deadline });
+    return readExpectedNights(ctx, scope, { site: ctx, plannerInput });
+  };
+  let forecast: ExpectedNights | undefined;
+  return async (hypervisor: string): Promise<EpochMs | undefined> => {
+    forecast ??= await readForecast();
+    const { nights } = await readComingNights(ctx, scope);
+    return chooseNextNight(
+      forecast,
+      hypervisor,
+      nights.filter(({ start }) => start > scope.now().getTime()),
+    );
+  };
 }
 
 /** A new date says by itself that the old one is off. */

@@ -26,12 +26,16 @@ export function computeForecast(
   options: CampaignSite['options'],
   request: ForecastRequest,
 ) {
+  return compute(FORECASTER, forecastCampaign, toForecastInput(options, request));
+}
+
+export function toForecastInput(options: CampaignSite['options'], request: ForecastRequest): ForecastInput {
   const { plannerInput, dueDates, runs, pace, earlierAdvice } = request;
   const { limit, makeRoom, budgets, ringDays, parallel, parallelEmpty } = options;
   const { window } = plannerInput.startLimits;
   // A function cannot be sent to another thread.
   const { clusterOf: _, ...rules } = parallelRulesOf({ options }, plannerInput.policy.serversThatKeepFailing);
-  return compute(FORECASTER, forecastCampaign, {
+  return {
     plannerInput,
     dueDates,
     pace,
@@ -42,5 +46,5 @@ export function computeForecast(
     fixedDrainSeconds: (2 * options.pollMs) / 1000,
     // After its reboot, a hypervisor is monitored for `soakMinutes`.
     overheadSeconds: CHECKS_SECONDS + options.soakMinutes * 60,
-  });
+  };
 }

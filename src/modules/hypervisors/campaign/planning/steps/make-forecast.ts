@@ -21,8 +21,9 @@ import type { RebootPlanInput } from '../../../planner/reboot-plan.ts';
 import { findRoundStart, readOpenRound } from '../../../tables/announced-rounds.ts';
 import { FORECASTS, type StoredForecast } from '../../../tables/forecasts.ts';
 import { computeForecast } from './compute-forecast.ts';
+import { readComingStarts, readRoundStart } from './read-coming-starts.ts';
 import { listRebooting, readForecastInput } from './read-forecast-input.ts';
-import { type PlannerInputSubject } from './read-planner-input.ts';
+import { type PlannerInputSubject, readPlannerInput } from './read-planner-input.ts';
 import { reviewHypervisors } from './review-hypervisors.ts';
 
 interface ForecastSubject extends PlannerInputSubject {
@@ -45,7 +46,12 @@ export async function makeForecast(
   const obstructed = subject.obstructed ?? (await reviewHypervisors(ctx, scope, subject));
   const view = await readViewInStep(ctx, scope);
   const { dueDates, machinesNeedingMoreThanReboot } = findDueDates(ctx, view, subject);
-  const plannerInput = await readForecastInput(ctx, scope, subject, obstructed);
+  const plannerInput = await readForecastInput(
+    ctx,
+    scope,
+    await readPlannerInput(ctx, scope, subject),
+    obstructed,
+  );
   const zone = ctx.zone ?? site.window?.zone ?? 'UTC';
   const { starts: usual, isScheduled, now } = await readComingStarts(ctx, scope, plannerInput, zone);
   const { extraStart } = subject;
@@ -75,20 +81,6 @@ export async function makeForecast(
     options: site.options,
   };
   return { ...describeCampaignForecast(forecast, facts), ...listAssumedPauseAndClaims(view), run: ctx.runId };
-}
-
-/** When the runs of the campaign will start. A campaign that is under way counts as a run that starts now. */
-async function readComingStarts(
-  ctx: Context<unknown>,
-  scope: StepScope,
-  plannerInput: RebootPlanInput,
-  zone: string,
-) {
-  const scheduled = await ctx.scheduleOf?.(CAMPAIGN_JOB).startsWithin?.(HORIZON_DAYS * DAY_MS, scope);
-  const now = scope.now().getTime();
-  const later = scheduled ?? listManualStarts(plannerInput.startLimits.window, scope.now(), zone);
-  const isUnderWay = listRebooting(plannerInput).length > 0 || (await isChildOfOpenCampaign(ctx, scope));
-  return { starts: isUnderWay ? [now, ...later] : later, isScheduled: scheduled !== undefined, now };
 }
 
 /** Views compare these with the present pause and claims, to find out whether the forecast still holds. */
@@ -128,31 +120,10 @@ function findDueDates(
   };
 }
 
-/** Without a schedule, somebody is assumed to start the campaign as soon as possible, and then once a day. */
-function listManualStarts(window: SiteWindow | undefined, now: Date, zone: string): EpochMs[] {
-  const first = (window && firstStart(window, now, 0)) ?? now;
-  const opening = (window && windowAt(window.times, window.zone, now).next?.opensAt) ?? now;
-  return [first.getTime(), ...dailyStarts({ atTimeOf: opening.getTime(), after: first.getTime(), zone })];
-}
-
-/** If customers are told of each round beforehand, it begins only after their notice period. */
-async function readRoundStart({ options }: CampaignSite, scope: StepScope, nextRun: EpochMs) {
-  if (options.customers === undefined) return undefined;
-  return findRoundStart(await readOpenRound(scope), nextRun, options.noticeHours);
-}
-
 /** Stores the forecast that every view shows. It must have been made with the site's settings. */
 export function storeForecast(ctx: Context<unknown>, { table }: StepScope, forecast: StoredForecast): void {
   table(FORECASTS).set(CAMPAIGN_JOB, {
     ...forecast,
     fingerprint: readConfiguredSite(ctx).fingerprints?.forecast,
   });
-}
-
-async function isChildOfOpenCampaign(
-  { trigger }: Context<unknown>,
-  { hasEnded }: StepScope,
-): Promise<boolean> {
-  const { kind, by: parent = '' } = trigger;
-  return kind === 'run' && rootJobOf(parent) === CAMPAIGN_JOB && !(await hasEnded(parent));
 }

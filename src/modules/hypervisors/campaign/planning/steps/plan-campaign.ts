@@ -28,6 +28,7 @@ import { describePlan, type PlanOutlook } from '../../reports/plan-report.ts';
 import { settingsHints } from '../../reports/settings-hints.ts';
 import { splitHeldHypervisors } from '../plan-obstacles.ts';
 import { checkFleet } from './check-fleet.ts';
+import { planWithDates } from './plan-with-dates.ts';
 import { PLANNER, readPlannerInput } from './read-planner-input.ts';
 import { recordObstacles } from './review-hypervisors.ts';
 
@@ -78,7 +79,7 @@ async function planNight(
   const names = fleet.hypervisors.map(({ name }) => name);
   const claimsOnUnknownHosts = listClaimsOnUnknownHosts(exclusions.claims, names, exclusions.now);
   const warnings = await describeMismatches(ctx, fleet);
-  const planned = await scope.compute(PLANNER, planReboots, plannerInput);
+  const planned = await planWithDates(ctx, scope, { site: ctx, plannerInput, isBeforeWork: true });
   const obstructed = await recordObstacles(ctx, scope, {
     site: ctx,
     plannerInput,

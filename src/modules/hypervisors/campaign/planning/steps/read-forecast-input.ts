@@ -1,4 +1,4 @@
-/** Reads the planner's input for a forecast. For use inside a step. */
+/** Adds to the planner's input what a forecast needs. For use inside a step. */
 
 import { rootJobOf } from '../../../../../common/run-names.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
@@ -32,12 +32,12 @@ const NEED_WHILE_BOOTING = {
 export async function readForecastInput(
   ctx: Context<unknown>,
   scope: StepScope,
-  subject: PlannerInputSubject,
+  plannerInput: RebootPlanInput,
   obstructed: readonly Obstructed[],
 ): Promise<RebootPlanInput> {
   const maintenances = await scope.table(MAINTENANCES).all();
-  const input = withMaintenancesAsClaims(await readPlannerInput(ctx, scope, subject), maintenances);
-  const needs = { ...subject.needs };
+  const input = withMaintenancesAsClaims(plannerInput, maintenances);
+  const needs = { ...input.needs };
   for (const name of listRebooting(input))
     if (needs[name]?.need === 'unclear') needs[name] = NEED_WHILE_BOOTING;
   return {

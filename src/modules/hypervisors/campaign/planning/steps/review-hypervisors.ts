@@ -26,6 +26,7 @@ import { OBSTACLE_AGES, type ObstacleAges, PLAN_OBSTACLES } from '../../../table
 import type { RebootNeed } from '../../../tables/reboot-need.ts';
 import { recordHypervisorChange } from '../../../tables/steps/record-seen.ts';
 import { listPlanObstacles } from '../plan-obstacles.ts';
+import { planWithDates } from './plan-with-dates.ts';
 import { PLANNER, type PlannerInputSubject, readPlannerInput } from './read-planner-input.ts';
 
 /** Plans these hypervisors as a campaign would now. For use inside a step. */
@@ -35,7 +36,7 @@ export async function reviewHypervisors(
   subject: PlannerInputSubject,
 ): Promise<Obstructed[]> {
   const plannerInput = await readPlannerInput(ctx, scope, subject);
-  const plan = await scope.compute(PLANNER, planReboots, plannerInput);
+  const plan = await planWithDates(ctx, scope, { site: subject.site, plannerInput });
   return recordObstacles(ctx, scope, { ...subject, plannerInput, plan });
 }
 

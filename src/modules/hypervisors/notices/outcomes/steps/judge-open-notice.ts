@@ -86,8 +86,8 @@ async function judgeMissedRestart(
   // The owner may have chosen a later night herself.
   const known = (await readRestartFacts(ctx, scope, [server])).get(server.id)!;
   if (!mayRestartNow(restartStatus(known, campaign.noticeHours, now), now)) return undefined;
-  const next = campaign.nights.find(({ start }) => start > now && start < restart.until);
-  return next === undefined
+  const next = await campaign.findNextNight(restart.hypervisor);
+  return next === undefined || next >= restart.until
     ? { kind: 'postponed' }
-    : { kind: 'delayed', from: next.start, until: restart.until };
+    : { kind: 'delayed', from: next, until: restart.until };
 }

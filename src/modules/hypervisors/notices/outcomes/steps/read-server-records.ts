@@ -27,7 +27,8 @@ export interface Occasion {
   /** A campaign has finished its night. */
   readonly campaign?: {
     readonly hypervisors: readonly string[];
-    readonly nights: readonly RestartNight[];
+    /** The start of the night in which the hypervisor is now expected, if a date can be given. */
+    readonly findNextNight: (hypervisor: string) => Promise<EpochMs | undefined>;
     readonly noticeHours: number;
   };
 }

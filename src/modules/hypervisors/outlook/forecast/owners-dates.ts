@@ -1,0 +1,97 @@
+/** The dates that owners get. They come from the forecast, which knows the rings and the limits of the coming nights. */
+
+import { isDeepStrictEqual } from 'node:util';
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import type { RestartNight } from '../../notices/restart-dates/restart-nights.ts';
+import { mayRestartNow } from '../../notices/restart-dates/restart-notices.ts';
+import { withWhy } from '../../obstacles/describe-reason.ts';
+import { LONG_AGO } from '../../options/timetable.ts';
+import { planReboots } from '../../planner/reboot-order.ts';
+import type { LeftOutHypervisor, RebootPlan, RebootPlanInput } from '../../planner/reboot-plan.ts';
+import { withoutOverdueDates } from '../../planner/restarts/overdue-dates.ts';
+import { NO_CHANGES } from '../advice/speedup.ts';
+import type { Projection } from './campaign-projection.ts';
+import { fleetAfterCurrentWork } from './forecast-assumptions.ts';
+import { createProjector, type ForecastInput, isPaceMeasured } from './projector.ts';
+
+/** A later date keeps room for longer, which can delay other hypervisors in turn. */
+const MAX_PROJECTIONS = 3;
+
+export type ExpectedNights = Pick<Projection, 'nights' | 'blocked'>;
+
+/** Whether an owner may be about to get a date. Other plans are spared the cost of a forecast. */
+export function needsDates(input: RebootPlanInput, { announcements, order }: RebootPlan): boolean {
+  if (announcements === undefined) return false;
+  const tonight = new Set(order.map(({ name }) => name));
+  const isDateMissed = input.fleet.servers.some(
+    ({ id, hypervisor }) =>
+      mayRestartNow(input.lastResort?.statuses[id], input.exclusions.now) && !tonight.has(hypervisor),
+  );
+  return announcements.length > 0 || isDateMissed || withoutOverdueDates(input) !== input;
+}
+
+export function expectNights(forecast: ForecastInput): ExpectedNights {
+  const input = { ...forecast.plannerInput, fleet: fleetAfterCurrentWork(forecast.plannerInput) };
+  let assumed: Projection['nights'] = {};
+  for (let count = 1; ; count += 1) {
+    const { project, pace, backlog } = createProjector({
+      ...forecast,
+      plannerInput: withNights(input, assumed),
+    });
+    // A date binds the campaign, so the cautious guess at the speed of migrations must not put it off.
+    const { nights, blocked } = project(NO_CHANGES, isPaceMeasured(pace) ? 'usual' : 'fast');
+    const keepsRoom = backlog.queue.some(({ restartsForRoom }) => restartsForRoom);
+    if (!keepsRoom || count === MAX_PROJECTIONS || isDeepStrictEqual(nights, assumed))
+      return { nights, blocked };
+    assumed = nights;
+  }
+}
+
+/**
+ * Gives the restarts of a plan the nights of the forecast. A hypervisor that no run is going to reach gets no notice.
+ * Tonight's order stays as it is, because no estimate may hold back work that can be done.
+ */
+export function withOwnersDates(
+  plan: RebootPlan,
+  input: RebootPlanInput,
+  forecast: ForecastInput,
+): RebootPlan {
+  const { nights, blocked } = expectNights(forecast);
+  const dated = planReboots(withNights(withoutOverdueDates(input, nights), nights));
+  const unreached = new Map(blocked.flatMap(({ name, why, reasons }) => (reasons ? [] : [[name, why]])));
+  const restarting = new Map(dated.held.filter(awaitsRestart).map((held) => [held.name, held]));
+  const redate = (held: LeftOutHypervisor): LeftOutHypervisor => {
+    if (!awaitsRestart(held) || held.laterTonight !== undefined) return held;
+    const finding = unreached.get(held.name);
+    if (finding === undefined) return restarting.get(held.name) ?? held;
+    return { name: held.name, ...withWhy([{ code: 'ring', facts: { finding } }], input.exclusions.zone) };
+  };
+  return {
+    ...plan,
+    held: plan.held.map(redate),
+    announcements: dated.announcements?.filter(({ hypervisor }) => !unreached.has(hypervisor)),
+  };
+}
+
+/** The new date of a restart that has missed its night. There is none while somebody has to act, such as after a stop. */
+export function chooseNextNight(
+  { nights, blocked }: ExpectedNights,
+  hypervisor: string,
+  coming: readonly RestartNight[],
+): EpochMs | undefined {
+  const obstacle = blocked.find(({ name }) => name === hypervisor);
+  // A host that has merely not answered usually does by the next night, and a new notice would cost days.
+  if (obstacle !== undefined && obstacle.reasons?.[0]?.code !== 'need-unclear') return undefined;
+  return coming.find(({ startBy }) => startBy > (nights[hypervisor] ?? LONG_AGO))?.start;
+}
+
+function awaitsRestart({ reasons }: LeftOutHypervisor): boolean {
+  return reasons?.[0]?.code === 'restart-planned';
+}
+
+function withNights(
+  input: RebootPlanInput,
+  expectedNights: Readonly<Record<string, EpochMs>>,
+): RebootPlanInput {
+  return { ...input, lastResort: input.lastResort && { ...input.lastResort, expectedNights } };
+}

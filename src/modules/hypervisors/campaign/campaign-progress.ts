@@ -24,6 +24,8 @@ export interface CampaignProgress {
   readonly outcomes: readonly RebootOutcome[];
   /** The hypervisors that have been chosen for a second try. */
   readonly retried: ReadonlySet<string>;
+  /** The hypervisors that have lost their turn, because the one that was to boot their update first has not done so. */
+  readonly awaitingFirstBoot?: ReadonlySet<string>;
   /** How often each hypervisor has got a new turn because it had room at last. */
   readonly newTurns: ReadonlyMap<string, number>;
 }
@@ -65,17 +67,32 @@ export function nextRunKey({ plan, retried, newTurns }: CampaignProgress, name: 
   return retried.has(name) ? `${key} again` : key;
 }
 
-/** The hypervisors that were not started because their servers fitted nowhere when their turn came. */
-export function listLostTurns({ outcomes }: Pick<CampaignProgress, 'outcomes'>): string[] {
+/** The hypervisors that were not started when their turn came, for lack of room or of a first boot. */
+export function listLostTurns({
+  outcomes,
+  awaitingFirstBoot,
+}: Pick<CampaignProgress, 'outcomes' | 'awaitingFirstBoot'>): string[] {
   return outcomes
-    .filter(({ verdict, code }) => verdict === Verdict.notStarted && code === 'no-room')
+    .filter(
+      ({ name, verdict, code }) =>
+        verdict === Verdict.notStarted && (code === 'no-room' || awaitingFirstBoot?.has(name)),
+    )
     .map(({ name }) => name);
 }
 
 /** Those of them that may be able to go now. One that was refused after the last reboot cannot have gained room since. */
-export function listOwedTurns({ outcomes }: CampaignProgress): string[] {
+export function listOwedTurns({ outcomes, awaitingFirstBoot }: CampaignProgress): string[] {
   const lastRebootIndex = outcomes.findLastIndex(({ verdict }) => verdict === Verdict.rebooted);
-  return listLostTurns({ outcomes: outcomes.slice(0, lastRebootIndex + 1) });
+  return listLostTurns({ outcomes: outcomes.slice(0, lastRebootIndex + 1), awaitingFirstBoot });
+}
+
+/** The hypervisors of the order whose turn or second try is still to come. */
+export function listQueued(progress: CampaignProgress): string[] {
+  const ended = new Set(progress.outcomes.map(({ name }) => name));
+  const toRetry = listFirstFailures(progress).flatMap(({ planned, isMigrationFault }) =>
+    isMigrationFault ? [planned] : [],
+  );
+  return [...progress.plan.order.filter(({ name }) => !ended.has(name)), ...toRetry].map(({ name }) => name);
 }
 
 interface FirstFailure {

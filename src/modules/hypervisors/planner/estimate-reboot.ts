@@ -69,6 +69,7 @@ export function estimateReboot(
     drainSeconds,
     needSeconds,
     domains,
+    stopsServers: stopped > 0 || undefined,
     restarts: restarts.length > 0 ? restarts : undefined,
     isAnnounced: restarts.length > 0 ? isAnnounced : undefined,
     cpuFeatures: cpuFeatures > 0 ? cpuFeatures : undefined,

@@ -14,8 +14,10 @@ import { toIso } from '../../../common/time/instant.ts';
 import type { Hypervisor } from '../../openstack/fleet/cloud.ts';
 import { type MemoryLoad, measureLoad } from '../../openstack/fleet/memory-load.ts';
 import { endOfNotices } from '../names/reason-times.ts';
+import { SAME_NIGHT_MS } from '../notices/restart-dates/revised-dates.ts';
 import { withWhy } from '../obstacles/describe-reason.ts';
 import { findOwnHypervisors } from '../options/own-servers.ts';
+import { LONG_AGO } from '../options/timetable.ts';
 import { rebootRunIdInReason } from '../tables/disable-reason.ts';
 import { classifyHypervisors } from './classify-hypervisors.ts';
 import { prepareInput } from './prepare-input.ts';
@@ -30,6 +32,7 @@ import {
   type RebootPlanInput,
 } from './reboot-plan.ts';
 import { sortForReboot } from './reboot-sort-order.ts';
+import { chooseFirstBoots, onlyAddsRestarts } from './restarts/first-boots.ts';
 import { allowsLastResort } from './restarts/last-resort.ts';
 import { type Postponement, postponeForRestarts } from './restarts/restart-dates.ts';
 import { withRingsFirst } from './rings/kind-rings.ts';
@@ -51,22 +54,17 @@ export function planReboots(rawInput: RebootPlanInput): RebootPlan {
   const classified = classifyHypervisors(input, serversByHost);
 
   // 2. Simulate the drains, and leave out the hypervisors whose servers find no room.
-  const hostsOfNightshift = findOwnHypervisors(input.fleet, input.policy);
-  const roomOrder = new RoomOrder(
-    input,
-    sortForReboot(classified.ready, { reserved: reservedNames, hostsOfNightshift }),
-  );
-  const { drainable, waits, leftOut: withObstacles } = applyRoom(input, roomOrder, classified);
+  const arranged = arrangeWithFirstBoots(input, classified, reservedNames);
+  const { ready, roomOrder, drainable, waits, leftOut: withObstacles, postponed } = arranged;
 
   // 3. Leave out those that have to wait for the date of a restart.
-  const postponed = postponeForRestarts(input, roomOrder, drainable);
   const { queue, awaitingRestarts } = applyPostponements(input, drainable, postponed);
 
   // 4. Apply rings, window, budgets and limit.
   const { tonight, later, allowedWaits, overLimits } = applyStartLimits(input, roomOrder, { queue, waits });
   const order = tonight.map(({ name, bringsFirstGuests }) => {
     // Tonight's drains may differ from those of stage 2, so each reboot is completed anew from its bare estimate.
-    const estimate = classified.ready.find((reboot) => reboot.name === name)!;
+    const estimate = ready.find((reboot) => reboot.name === name)!;
     const replanned = withRestarts(roomOrder, withRoom(input, roomOrder, estimate));
     return { ...replanned, bringsFirstGuests, notBefore: postponed.get(name)?.until };
   });
@@ -88,6 +86,48 @@ export function planReboots(rawInput: RebootPlanInput): RebootPlan {
     stubborn: unlessEmpty(rawInput.policy.serversThatKeepFailing ?? []),
     announcements: collectAnnouncements(input, postponed),
   };
+}
+
+type Classified = ReturnType<typeof classifyHypervisors>;
+
+/** Orders the hypervisors by room, and dates the restarts that this order needs. */
+function arrange(input: RebootPlanInput, classified: Classified, reserved: ReadonlySet<string>) {
+  const { ready } = classified;
+  const hostsOfNightshift = findOwnHypervisors(input.fleet, input.policy);
+  const roomOrder = new RoomOrder(input, sortForReboot(ready, { reserved, hostsOfNightshift }));
+  const byRoom = applyRoom(input, roomOrder, classified);
+  const drainable = byRoom.drainable.map((reboot) => withRestarts(roomOrder, reboot));
+  return {
+    ...byRoom,
+    ready,
+    roomOrder,
+    drainable,
+    postponed: postponeForRestarts(input, roomOrder, drainable),
+  };
+}
+
+/** Only an order shows which servers are shut down. A hypervisor that then has to go first changes the room of the others. */
+function arrangeWithFirstBoots(
+  input: RebootPlanInput,
+  classified: Classified,
+  reserved: ReadonlySet<string>,
+) {
+  const arranged = arrange(input, classified, reserved);
+  const { drainable: queue, waits, postponed, roomOrder } = arranged;
+  const endOfNight = (input.lastResort?.notifiesAt ?? input.exclusions.now) + SAME_NIGHT_MS;
+  let rules: ReturnType<typeof createRulesFor> | undefined;
+  const firstBoots = chooseFirstBoots(input, queue, {
+    isPostponed: ({ name }) => (postponed.get(name)?.until ?? LONG_AGO) > endOfNight,
+    mayGoFirst(reboot) {
+      rules ??= createRulesFor(input, { queue, waits });
+      const first = { ...reboot, keepsDate: true };
+      return roomOrder.hasRoomNow(reboot.name) && rules.all.every((rule) => rule.whyNot(first) === undefined);
+    },
+  });
+  if (firstBoots.size === 0) return arranged;
+  const ready = classified.ready.map((reboot) => ({ ...reboot, ...firstBoots.get(reboot.name) }));
+  const rearranged = arrange(input, { ...classified, ready }, reserved);
+  return onlyAddsRestarts(queue, rearranged.drainable) ? arranged : rearranged;
 }
 
 /** The load of the cloud after the drains of a plan. */
@@ -150,7 +190,9 @@ function createRulesFor(input: RebootPlanInput, { queue, waits }: Candidates) {
   const withRoomNow = queue.filter(({ after: predecessor }) => predecessor === undefined);
   const ringCandidates = [...withRoomNow, ...waits].map(({ name }) => name);
   const sources = listGuestSources(queue);
-  const underWay = listUnderWay(input.fleet, input).filter((name) => !ringCandidates.includes(name));
+  const underWay = [...new Set([...listUnderWay(input.fleet, input), ...(input.queued ?? [])])].filter(
+    (name) => !ringCandidates.includes(name),
+  );
   return createStartRules(input, ringCandidates, { sources, reach: input.rules, underWay });
 }
 
@@ -158,7 +200,12 @@ function createRulesFor(input: RebootPlanInput, { queue, waits }: Candidates) {
 export function listGuestSources(queue: readonly PlannedReboot[]): GuestSource[] {
   return queue
     .filter((reboot) => (reboot.guests > 0 || reboot.restarts) && !hasFailedDrain(reboot))
-    .map(({ name, restarts, after, ramMb }) => ({ name, after, ramMb, keepsGuests: restarts !== undefined }));
+    .map(({ name, restarts = [], after, ramMb }) => ({
+      name,
+      after,
+      ramMb,
+      keepsGuests: restarts.some(({ coldTo }) => !coldTo),
+    }));
 }
 
 /** Undefined unless the last resort applies to some hypervisor. */

@@ -58,6 +58,14 @@ export type PlannedReboot = Urgency & {
   readonly couldLoseRoom?: true;
   /** The owners of the servers that block it expect the restart now. */
   readonly isAnnounced?: boolean;
+  /** Owners have a date for its restarts, or for those that await its boot. */
+  readonly keepsDate?: true | undefined;
+  /** Its drain shuts servers down, for whatever reason. */
+  readonly stopsServers?: true | undefined;
+  /** It is emptied, and boots its update before any server is shut down for that. */
+  readonly bootsFirst?: true | undefined;
+  /** It shuts no server down until this hypervisor has booted the update. */
+  readonly awaitsBootOf?: string | undefined;
   /** Only in a forecast (`looksAhead`): the time until which it has to wait for restarts. */
   readonly notBefore?: EpochMs;
 };
@@ -136,8 +144,10 @@ export function whyDrainedAlone({
   name,
   makesRoom,
   restartsForRoom,
+  bootsFirst,
   bringsFirstGuests,
 }: PlannedReboot): string | undefined {
+  if (bootsFirst) return `${name} has to boot the update before any server is shut down for it`;
   if (makesRoom || restartsForRoom) return `the servers of ${name} do not fit elsewhere as the cloud is`;
   return bringsFirstGuests
     ? `the servers of ${name} are to be the first guests of the new kernel`
@@ -303,6 +313,8 @@ export interface RebootPlanInput extends DrainCheckInput {
   readonly maxWaiting: number;
   /** The site's rings, budgets and window. */
   readonly startLimits: StartLimits;
+  /** The hypervisors that are still in the queue of the night. They keep their places in the rings. */
+  readonly queued?: readonly string[];
   /** The ids of the runs that have ended and left a hypervisor disabled. */
   readonly ended: readonly string[];
   /** Ids of the servers that were recently lost after a move or a restart. */

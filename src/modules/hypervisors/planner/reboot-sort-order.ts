@@ -7,7 +7,9 @@ import type { FailedDrain } from '../tables/reboots.ts';
 import { type PlannedReboot, timeOfLastFailure } from './reboot-plan.ts';
 import { byDueDate, byUrgency, type Urgency } from './urgency.ts';
 
-interface ReadyHypervisor extends Urgency, Pick<PlannedReboot, 'givenBackAt' | 'movesPausedGuest'> {
+interface ReadyHypervisor
+  extends Urgency,
+    Pick<PlannedReboot, 'givenBackAt' | 'movesPausedGuest' | 'bootsFirst'> {
   readonly name: string;
   readonly drainSeconds: number;
   readonly cpuFeatures?: number;
@@ -19,7 +21,7 @@ interface ReadyHypervisor extends Urgency, Pick<PlannedReboot, 'givenBackAt' | '
  * Sorts by these rules, of which the first that makes a difference decides:
  *
  * 1. Hypervisors that were emptied and reserved for the campaign go first, because the others need their room.
- * 2. Those with restarts announced for tonight follow.
+ * 2. Those with restarts announced for tonight follow, behind the one that boots their update first.
  * 3. Those that have a due date but keep failing go last.
  * 4. The earliest due date goes first.
  * 5. Those whose drain has failed go behind the others, with the latest failure last.
@@ -37,6 +39,7 @@ export function sortForReboot<T extends ReadyHypervisor>(
   return ready.toSorted(
     (a, b) =>
       Number(reserved.has(b.name)) - Number(reserved.has(a.name)) ||
+      Number(b.bootsFirst ?? false) - Number(a.bootsFirst ?? false) ||
       Number(b.isAnnounced ?? false) - Number(a.isAnnounced ?? false) ||
       Number(failsDespiteDueDate(a)) - Number(failsDespiteDueDate(b)) ||
       byDueDate(a, b) ||

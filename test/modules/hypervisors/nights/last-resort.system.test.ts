@@ -135,7 +135,7 @@ it('keeps to the latest night that the owner has chosen', async () => {
 
 it('confirms each answer with the plan that follows from it', async () => {
   const site = await openSite({ by: BY });
-  const promise = 'We will write again before we restart anything.';
+  const promise = 'We will send you a new date before we restart anything.';
   expect(await reply(site, { answer: 'more-time', until: '2027-02-01' })).toContain(promise);
   expect((await site.mails()).at(-1)?.text).toMatch(/owner\s+can\s+choose\s+is\s+Sun\s17\sJan/);
 

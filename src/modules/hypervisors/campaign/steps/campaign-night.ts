@@ -26,6 +26,7 @@ export interface CampaignNight extends CampaignProgress {
   /** The hypervisors that an operator has approved. */
   readonly approved: Set<string>;
   readonly outcomes: RebootOutcome[];
+  readonly awaitingFirstBoot: Set<string>;
   readonly retried: Set<string>;
   readonly newTurns: Map<string, number>;
   /** The keys of the steps that have planned hypervisors again. */

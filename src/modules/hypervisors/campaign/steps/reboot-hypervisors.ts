@@ -34,7 +34,7 @@ export async function rebootHypervisors(
   return (
     (await runInTurn(ctx, night, inTurn)) ??
     (await parallel?.run(inParallel.flat())) ??
-    (await runRemaining(ctx, night, parallel))
+    (await (night.plan.isPlannedAgain ? runRemaining : runRemainingAsBefore)(ctx, night, parallel))
   );
 }
 
@@ -61,24 +61,37 @@ async function runRemaining(
   parallel: ParallelCampaign | undefined,
 ): Promise<CampaignStop | undefined> {
   let waitedUntil: string | undefined;
-  let hasRetried = false;
-  for (;;) {
-    // Earlier releases planned again only after their waits and second tries, and then ran the hypervisors in turn.
-    const { isPlannedAgain } = night.plan;
-    const ready = isPlannedAgain || hasRetried ? await findNewlyDrainable(ctx, night, 'end-of-night') : [];
-    const noticeEnd = findNextNoticeEnd(night, waitedUntil);
-    let stop: CampaignStop | undefined;
-    if (ready.length > 0) stop = await runTurns(ctx, night, ready, isPlannedAgain && parallel);
-    else if (noticeEnd !== undefined) {
-      waitedUntil = noticeEnd;
-      stop = await runTurns(ctx, night, await awaitEndOfNotice(ctx, night, noticeEnd), parallel);
-    } else if (hasRetried) return undefined;
-    else {
-      hasRetried = true;
-      stop = await retryRemaining(ctx, night);
+  for (let pass = 1; ; pass += 1) {
+    // Second tries come first, because a new plan gives away the places that failed drains had in their rings.
+    const stopAfterRetry = await retryRemaining(ctx, night, pass);
+    if (stopAfterRetry !== undefined) return stopAfterRetry;
+    let ready: CampaignPlan['order'] = await findNewlyDrainable(ctx, night, 'end-of-night');
+    if (ready.length === 0) {
+      waitedUntil = findNextNoticeEnd(night, waitedUntil);
+      if (waitedUntil === undefined) return undefined;
+      ready = await awaitEndOfNotice(ctx, night, waitedUntil);
     }
+    const stop = await runTurns(ctx, night, ready, parallel);
     if (stop !== undefined) return stop;
   }
+}
+
+/** A night that an earlier release has planned must keep to the order of its journal. */
+async function runRemainingAsBefore(
+  ctx: CampaignContext,
+  night: CampaignNight,
+  parallel: ParallelCampaign | undefined,
+): Promise<CampaignStop | undefined> {
+  let stop: CampaignStop | undefined;
+  for (let at = findNextNoticeEnd(night); at !== undefined && !stop; at = findNextNoticeEnd(night, at))
+    stop = await runTurns(ctx, night, await awaitEndOfNotice(ctx, night, at), parallel);
+  stop ??= await retryRemaining(ctx, night, 1);
+  while (stop === undefined) {
+    const ready = await findNewlyDrainable(ctx, night, 'end-of-night');
+    if (ready.length === 0) break;
+    stop = await runTurns(ctx, night, ready, undefined);
+  }
+  return stop;
 }
 
 function runTurns(

@@ -18,19 +18,21 @@ import {
 import { describeChildRun } from './child-run.ts';
 
 /**
- * At the end of a run, repeats the drains that a failed migration has ended. Under a deadline it repeats the others
+ * When the queue is empty, repeats the drains that a failed migration has ended. Under a deadline it repeats the others
  * as well, because the next run may be too late. Returns what stops the campaign, if anything.
  */
 export async function retryRemaining(
   ctx: CampaignContext,
   night: CampaignNight,
+  pass: number,
 ): Promise<CampaignStop | undefined> {
   const failed = listFirstFailures(night);
+  const key = pass === 1 ? 'read open deadlines' : `read open deadlines, pass ${pass}`;
   const label = 'Read open deadlines';
   const hasOtherFailures = failed.some(({ isMigrationFault }) => !isMigrationFault);
   // A deadline of the option `by` counts for every drain here, and `dueAt` only for the drain of its own hypervisor.
   const watchedDeadlines = hasOtherFailures
-    ? await ctx.step('read open deadlines', { effect: 'read', label }, readOpenDeadlines)
+    ? await ctx.step(key, { effect: 'read', label }, readOpenDeadlines)
     : [];
   const toRetry = failed.flatMap(({ planned, isMigrationFault }) => {
     const isUnderDeadline = watchedDeadlines.length > 0 || planned.dueAt !== undefined;

@@ -37,6 +37,7 @@ export async function runCampaign(
     plan,
     baseline: NOTHING_WRONG,
     approved: new Set(),
+    awaitingFirstBoot: new Set(),
     retried: new Set(),
     newTurns: new Map(),
     laterPlans: new Set(),

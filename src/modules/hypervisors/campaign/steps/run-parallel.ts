@@ -101,7 +101,9 @@ export class ParallelCampaign {
   async #refillQueue(): Promise<boolean> {
     const needsMoreWork = (): boolean => this.#stop === undefined && this.#queue.length === 0;
     for (const { name } of this.#running) if (needsMoreWork()) await this.#collect(name);
-    if (needsMoreWork()) this.#queue = await findNewlyDrainable(this.#ctx, this.#night, 'end-of-night');
+    // Earlier releases planned again here, before the second tries.
+    if (needsMoreWork() && !this.#night.plan.isPlannedAgain)
+      this.#queue = await findNewlyDrainable(this.#ctx, this.#night, 'end-of-night');
     return this.#stop === undefined && this.#queue.length > 0;
   }
 

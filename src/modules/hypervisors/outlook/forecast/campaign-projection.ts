@@ -133,7 +133,11 @@ class ProjectedCampaign {
       .map((planned) => asSeenAt(times.start, planned))
       .map((planned) => this.#load.withCurrentEstimate(planned))
       .map((planned) => ({ ...planned, needSeconds: predictSeconds(planned) }));
-    return inRoomOrder(sortForReboot(ready, { reserved: new Set(), hostsOfNightshift: new Set() }));
+    const sorted = sortForReboot(ready, { reserved: new Set(), hostsOfNightshift: new Set() });
+    // A run gives away the places of its rings before it waits for a notice period.
+    const isDueLater = ({ notBefore = LONG_AGO }: PlannedReboot) =>
+      Number(notBefore >= times.start + SAME_RUN_MS);
+    return inRoomOrder(sorted.toSorted((a, b) => isDueLater(a) - isDueLater(b)));
   }
 
   /** Returns the hypervisors that the limit, the window, the budgets and the rings allow in this run. */

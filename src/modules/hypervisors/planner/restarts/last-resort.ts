@@ -42,7 +42,10 @@ export function findRestartProhibition(
 }
 
 /** The running servers that do not leave, however much room there is. */
-export function listUnmovable({ policy }: RestartInput, servers: readonly Server[]): Server[] {
+export function listUnmovable(
+  { policy }: Pick<RestartInput, 'policy'>,
+  servers: readonly Server[],
+): Server[] {
   return servers.filter((server) => ['blocks', 'stop'].includes(decideDrain(server, policy).does));
 }
 

@@ -14,7 +14,13 @@ import { needsFirstRing } from '../../names/update.ts';
 import { isRingOfKinds } from '../../options/start-limit-options.ts';
 import { failedDrainSinceBoot } from '../../tables/reboots.ts';
 import { type Trial } from '../../tables/watched-machines.ts';
-import { limitByRings, type RingRule, type RingSettings, whyMemberFailed } from './rings.ts';
+import {
+  limitByRings,
+  type RingCandidate,
+  type RingRule,
+  type RingSettings,
+  whyMemberFailed,
+} from './rings.ts';
 import {
   hasProvenItself,
   type RingInput,
@@ -24,7 +30,7 @@ import {
 } from './rollout-progress.ts';
 
 /** The rollout of one version on one kind. */
-export interface KindRollout extends Rollout {
+interface KindRollout extends Rollout {
   readonly kind: string;
   /** A kind without running servers cannot try an update, and so does not wait for that. */
   readonly hasServers: boolean;
@@ -79,10 +85,11 @@ export function limitByRollout(settings: RingSettings, input: RingInput): Rollou
       const rollout = findRollout(name);
       return rollout?.hasServers === true && (hasPlace(rollout) || rollout.guests.areMissing);
     },
-    whyNot({ name }) {
+    whyNot({ name, keepsDate }) {
       const rollout = findRollout(name);
-      const whyTooEarly = earlier.whyNot({ name });
+      const whyTooEarly = earlier.whyNot({ name, keepsDate });
       if (rollout === undefined || whyTooEarly !== undefined) return whyTooEarly;
+      if (keepsDate && (isEarly(name) || hasPlace(rollout))) return undefined;
       if (isEarly(name)) return takesAnyKind ? whyAnotherLeads(name, 'all kinds') : undefined;
       if (hasPlace(rollout)) return whyAnotherLeads(name, 'its kind');
       if (!rollout.hasServers) return shared.whyNot({ name });
@@ -111,9 +118,10 @@ export function limitByRollout(settings: RingSettings, input: RingInput): Rollou
  * Moves the members of the kinds' rings to the front of the queue, behind announced restarts. A full night would otherwise
  * never reach them. This uses up `rule`.
  */
-export function withRingsFirst<
-  Host extends { readonly name: string; readonly isAnnounced?: boolean; readonly after?: string | undefined },
->(queue: readonly Host[], rule: RolloutRule): readonly Host[] {
+export function withRingsFirst<Host extends RingCandidate & { readonly after?: string | undefined }>(
+  queue: readonly Host[],
+  rule: RolloutRule,
+): readonly Host[] {
   const members = new Set<Host>();
   for (const host of queue) {
     if (host.after !== undefined || !rule.isAwaited(host.name) || rule.whyNot(host) !== undefined) continue;
@@ -122,12 +130,12 @@ export function withRingsFirst<
   }
   if (members.size === 0) return queue;
   const goesFirst = (host: Host): boolean =>
-    members.has(host) || (host.isAnnounced === true && host.after === undefined);
+    members.has(host) || (host.keepsDate === true && host.after === undefined);
   return [...queue.filter(goesFirst), ...queue.filter((host) => !goesFirst(host))];
 }
 
 /** The function returns one object for all hypervisors of a kind that need the same version. */
-export function traceKinds(trial: Trial, input: RingInput): FindRollout {
+function traceKinds(trial: Trial, input: RingInput): FindRollout {
   const kinds = new Map(input.fleet.hypervisors.map((host) => [host.name, kindOf(host)]));
   const running = input.fleet.servers.filter(({ status }) => status === 'ACTIVE');
   const withServers = new Set(running.map(({ hypervisor }) => kinds.get(hypervisor ?? '')));

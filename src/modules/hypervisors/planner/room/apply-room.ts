@@ -35,7 +35,14 @@ export function withRestarts(roomOrder: RoomOrder, planned: PlannedReboot): Plan
       toOlderCpu: forRoom.some(({ coldTo }) => coldTo),
     }),
   );
-  return { ...planned, why, restarts, restartsForRoom: forRoom.length > 0 };
+  return {
+    ...planned,
+    why,
+    restarts,
+    restartsForRoom: forRoom.length > 0,
+    stopsServers: true,
+    keepsDate: true,
+  };
 }
 
 /** Orders the ready hypervisors by room. Without room, no hypervisor is waited for, and no owner gets a notice. */

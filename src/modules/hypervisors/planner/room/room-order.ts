@@ -58,6 +58,10 @@ export class RoomOrder {
     this.names = simulation === undefined ? names : [...simulation.drains.keys()];
   }
 
+  hasRoomNow(name: string): boolean {
+    return this.#withRoomNow.has(name);
+  }
+
   /** Returns the moves of other hypervisors' servers that precede the drain of this one. */
   movesFor(name: string): DraftMove[] {
     const drain = this.#drains.get(name);

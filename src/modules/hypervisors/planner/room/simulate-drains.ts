@@ -1,5 +1,6 @@
 /** Simulates the drains of a tight cloud one after the other, to find an order in which the most of them have room. */
 
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import { sum } from '../../../../common/totals.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { periodFrom } from '../../notices/restart-dates/restart-nights.ts';
@@ -120,12 +121,18 @@ function announcedFirst(input: RoomInput, fleet: PlannedFleet, names: readonly s
   const { lastResort } = input;
   if (lastResort === undefined || Object.keys(lastResort.statuses).length === 0) return names;
   const isAnnounced = ({ id }: Server): boolean => lastResort.statuses[id]?.kind === 'announced';
+  // What has put off the date of one hypervisor, such as a ring, would put off that of another one too.
+  const rateDate = (server: Server): EpochMs => {
+    const status = lastResort.statuses[server.id];
+    const isOurDate = status?.kind === 'announced' && !status.isChosen;
+    return Math.min(earliestRestart(lastResort, server), isOurDate ? endOfNewNotice(lastResort) : Infinity);
+  };
   const rated = names.map((name) => {
     const candidates = listRestartCandidates(input, name);
     const drain = candidates.some(isAnnounced)
       ? fleet.findLaterDrainWithRestarts(name, candidates)
       : undefined;
-    const times = (drain?.restarts ?? []).map((server) => earliestRestart(lastResort, server));
+    const times = (drain?.restarts ?? []).map(rateDate);
     const hasNotices = times.length > 0;
     const earliest = hasNotices ? Math.max(...times) : endOfNewNotice(lastResort);
     const isDue = earliest <= input.exclusions.now;

@@ -390,9 +390,9 @@ describe('the forecast', () => {
     } as const;
     const given = { hasLastResort: true, servers, statuses: { gpu: status, batch: status } };
 
-    const result = forecast({ ...given, options: { limit: 1, allow: { stop: true } }, by: '30T12:00' });
+    const result = forecast({ ...given, options: { limit: 2, allow: { stop: true } }, by: '30T12:00' });
 
-    expect(plannedFor(24, result)).toEqual(['hv7']);
+    expect(plannedFor(24, result)).toEqual(['hv0', 'hv7']);
   });
 
   it.each([

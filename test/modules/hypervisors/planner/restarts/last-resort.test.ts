@@ -68,7 +68,7 @@ describe('a server that cannot be migrated', () => {
       held: [{ name: 'hv1', reasons: [{ code: 'restart-planned' }] }],
       announcements: [{ id: 'a', cause: 'device', from: 2 * DAY_MS, lastChoice: 6 * DAY_MS }],
     });
-    expect(restartsTonight(plan(load, { servers, limit: 1 }, allAnnounced(first)))).toEqual(['a']);
+    expect(restartsTonight(plan(load, { servers, limit: 2 }, allAnnounced(first)))).toEqual(['a']);
   });
 
   it('is announced if its migration keeps failing', () => {

@@ -1,7 +1,7 @@
 /** Each kind of hypervisor has a ring of its own. The first letter of a name is its kind, and capitals have no guests. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { DAY_MS, HOUR_MS } from '../../../../../src/common/time/duration.ts';
+import { DAY_MS } from '../../../../../src/common/time/duration.ts';
 import { toIso } from '../../../../../src/common/time/instant.ts';
 import { findTrialTargets } from '../../../../../src/modules/hypervisors/drain/targets/trial-targets.ts';
 import { isOnTrial } from '../../../../../src/modules/hypervisors/harm/trial/stage.ts';

@@ -11,16 +11,11 @@ import type { CampaignContext } from '../../../options/campaign-options.ts';
 import { SAME_RUN_MS } from '../../../options/timetable.ts';
 import { whyAllStopped } from '../../../planner/exclusions.ts';
 import { averagePace } from '../../../planner/prediction.ts';
-import { planReboots } from '../../../planner/reboot-order.ts';
 import type { Announcement } from '../../../planner/reboot-plan.ts';
 import { NOTICE_RECEIPTS, OWNER_NOTICES } from '../../../tables/owner-notices.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
 import { planWithDates } from '../../planning/steps/plan-with-dates.ts';
-import {
-  PLANNER,
-  type PlannerInputSubject,
-  readPlannerInput,
-} from '../../planning/steps/read-planner-input.ts';
+import { type PlannerInputSubject, readPlannerInput } from '../../planning/steps/read-planner-input.ts';
 
 /** The hypervisors that still need a reboot. */
 type Pending = Pick<PlannerInputSubject, 'needs' | 'deadline'> & { readonly isBeforeWork?: boolean };

@@ -1,12 +1,8 @@
 /** A forecast for the reboot campaign from the current state of the cloud. For use inside a step. */
 
-import { rootJobOf } from '../../../../../common/run-names.ts';
-import { DAY_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
-import { firstStart, type SiteWindow, windowAt } from '../../../../../common/time/window.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
-import type { CampaignSite } from '../../../options/campaign-options.ts';
 import { overridesSiteOptions } from '../../../options/settings-fingerprints.ts';
 import { readConfiguredSite } from '../../../options/site.ts';
 import { claimedUntil, isSet, pausedUntil } from '../../../options/timetable.ts';
@@ -16,13 +12,10 @@ import type { FleetView } from '../../../outlook/fleet/fleet-view.ts';
 import type { Obstructed } from '../../../outlook/fleet/obstructed.ts';
 import { readViewInStep } from '../../../outlook/fleet/steps/read-view.ts';
 import { describeCampaignForecast } from '../../../outlook/forecast/describe-forecast.ts';
-import { dailyStarts, HORIZON_DAYS } from '../../../outlook/forecast/scenario.ts';
-import type { RebootPlanInput } from '../../../planner/reboot-plan.ts';
-import { findRoundStart, readOpenRound } from '../../../tables/announced-rounds.ts';
 import { FORECASTS, type StoredForecast } from '../../../tables/forecasts.ts';
 import { computeForecast } from './compute-forecast.ts';
 import { readComingStarts, readRoundStart } from './read-coming-starts.ts';
-import { listRebooting, readForecastInput } from './read-forecast-input.ts';
+import { readForecastInput } from './read-forecast-input.ts';
 import { type PlannerInputSubject, readPlannerInput } from './read-planner-input.ts';
 import { reviewHypervisors } from './review-hypervisors.ts';
 

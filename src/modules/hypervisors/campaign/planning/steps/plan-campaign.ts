@@ -17,7 +17,7 @@ import { fixSection } from '../../../outlook/required-fixes/fix-report.ts';
 import { whyAllStopped } from '../../../planner/exclusions.ts';
 import { batchesOf } from '../../../planner/parallel/parallel-batches.ts';
 import { averagePace } from '../../../planner/prediction.ts';
-import { planReboots, projectLoad } from '../../../planner/reboot-order.ts';
+import { projectLoad } from '../../../planner/reboot-order.ts';
 import { isUnderWay, movesServers, type RebootPlanInput } from '../../../planner/reboot-plan.ts';
 import { listClaimsOnUnknownHosts } from '../../../tables/claims.ts';
 import { ignoredGrubbySection } from '../../../updates/pins/pin-needs.ts';

@@ -4,7 +4,13 @@ import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
 import { planReboots } from '../../../planner/reboot-order.ts';
 import type { LeftOutHypervisor, PlannedReboot } from '../../../planner/reboot-plan.ts';
-import { listLostTurns, listOwedTurns, nextRunKey, pendingNeeds } from '../../campaign-progress.ts';
+import {
+  listLostTurns,
+  listOwedTurns,
+  listQueued,
+  nextRunKey,
+  pendingNeeds,
+} from '../../campaign-progress.ts';
 import type { CampaignNight } from '../../steps/campaign-night.ts';
 import { PLANNER, readPlannerInput } from './read-planner-input.ts';
 
@@ -68,7 +74,11 @@ async function planAgain(
     waitingRunIds,
   });
   const limit = turnsLeft(ctx, night);
-  const { order, held } = await scope.compute(PLANNER, planReboots, { ...plannerInput, limit });
+  const { order, held } = await scope.compute(PLANNER, planReboots, {
+    ...plannerInput,
+    limit,
+    queued: listQueued(night),
+  });
   return {
     order: order.filter(({ name }) => candidates.has(name)),
     laterTonight: Object.fromEntries(
@@ -83,7 +93,7 @@ export function listRemaining({ options }: CampaignContext, night: CampaignNight
   const awaitsNextRun = ({ reasons, laterTonight }: LeftOutHypervisor): boolean =>
     options.ringDays < NIGHT_DAYS && reasons?.[0]?.code === 'ring' && laterTonight === undefined;
   const leftOut = held.filter((hypervisor) => !awaitsNextRun(hypervisor)).map(({ name }) => name);
-  return [...listOwedTurns(night), ...night.unblocked, ...leftOut, ...later];
+  return [...listOwedTurns(night), ...night.awaitingFirstBoot, ...night.unblocked, ...leftOut, ...later];
 }
 
 /** How many more hypervisors the option `limit` allows tonight. */
@@ -105,6 +115,7 @@ function addToOrder(night: CampaignNight, { order, laterTonight }: NewPlan): voi
       .map((held) => ({ ...held, laterTonight: laterTonight[held.name] ?? held.laterTonight })),
     later: plan.later.filter((name) => !ready.has(name)),
   };
+  for (const name of ready) night.awaitingFirstBoot.delete(name);
   night.unblocked = night.unblocked.filter((name) => !ready.has(name));
   outcomes.splice(0, outcomes.length, ...outcomes.filter(hasNoNewTurn));
 }

@@ -7,23 +7,10 @@ import { firstStart, type SiteWindow, windowAt } from '../../../../../common/tim
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
 import type { CampaignSite } from '../../../options/campaign-options.ts';
-import { overridesSiteOptions } from '../../../options/settings-fingerprints.ts';
-import { readConfiguredSite } from '../../../options/site.ts';
-import { claimedUntil, isSet, pausedUntil } from '../../../options/timetable.ts';
-import type { AdviceFacts } from '../../../outlook/advice/describe-advice.ts';
-import { earliestDueDates } from '../../../outlook/deadlines/deadline-outlook.ts';
-import type { FleetView } from '../../../outlook/fleet/fleet-view.ts';
-import type { Obstructed } from '../../../outlook/fleet/obstructed.ts';
-import { readViewInStep } from '../../../outlook/fleet/steps/read-view.ts';
-import { describeCampaignForecast } from '../../../outlook/forecast/describe-forecast.ts';
 import { dailyStarts, HORIZON_DAYS } from '../../../outlook/forecast/scenario.ts';
 import type { RebootPlanInput } from '../../../planner/reboot-plan.ts';
 import { findRoundStart, readOpenRound } from '../../../tables/announced-rounds.ts';
-import { FORECASTS, type StoredForecast } from '../../../tables/forecasts.ts';
-import { computeForecast } from './compute-forecast.ts';
-import { listRebooting, readForecastInput } from './read-forecast-input.ts';
-import { type PlannerInputSubject } from './read-planner-input.ts';
-import { reviewHypervisors } from './review-hypervisors.ts';
+import { listRebooting } from './read-forecast-input.ts';
 
 /** When the runs of the campaign will start. A campaign that is under way counts as a run that starts now. */
 export async function readComingStarts(

@@ -14,7 +14,6 @@ import {
 import type { RebootPlanInput } from '../../../planner/reboot-plan.ts';
 import { rebootRunIdInReason } from '../../../tables/disable-reason.ts';
 import { MAINTENANCES } from '../../../tables/maintenances.ts';
-import { type PlannerInputSubject, readPlannerInput } from './read-planner-input.ts';
 
 /** A hypervisor does not answer during its reboot, but is not blocked. */
 const NEED_WHILE_BOOTING = {

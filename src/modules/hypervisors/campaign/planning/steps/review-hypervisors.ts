@@ -16,7 +16,6 @@ import { groupObstructed, type Obstructed } from '../../../outlook/fleet/obstruc
 import { readOpenNeeds } from '../../../outlook/fleet/steps/read-needs.ts';
 import { stepSource } from '../../../outlook/fleet/steps/read-view.ts';
 import { readStoredFacts, type StoredFacts } from '../../../outlook/fleet/stored-facts.ts';
-import { planReboots } from '../../../planner/reboot-order.ts';
 import type { RebootPlan, RebootPlanInput } from '../../../planner/reboot-plan.ts';
 import { waitTermsOf } from '../../../reboot/wait-for-servers/wait-terms.ts';
 import { isOwnReason } from '../../../tables/disable-reason.ts';
@@ -27,7 +26,7 @@ import type { RebootNeed } from '../../../tables/reboot-need.ts';
 import { recordHypervisorChange } from '../../../tables/steps/record-seen.ts';
 import { listPlanObstacles } from '../plan-obstacles.ts';
 import { planWithDates } from './plan-with-dates.ts';
-import { PLANNER, type PlannerInputSubject, readPlannerInput } from './read-planner-input.ts';
+import { type PlannerInputSubject, readPlannerInput } from './read-planner-input.ts';
 
 /** Plans these hypervisors as a campaign would now. For use inside a step. */
 export async function reviewHypervisors(

@@ -5,13 +5,20 @@ import { nextRunKey } from '../../campaign-progress.ts';
 import type { CampaignStop } from '../../campaign-result.ts';
 import type { CampaignNight } from '../campaign-night.ts';
 import { approvalCheck } from './approval.ts';
+import { firstBootCheck } from './first-boot.ts';
 import { healthCheck } from './health.ts';
 import type { CheckResult, StartCandidate, StartCheck, StartRefusal } from './start-check.ts';
 import { stopRequestCheck } from './stop-request.ts';
 import { windowCheck } from './window.ts';
 
 /** A new check is one file and one line here. A waiting run that is already past its place skips it. */
-const START_CHECKS: readonly StartCheck[] = [stopRequestCheck, windowCheck, approvalCheck, healthCheck];
+const START_CHECKS: readonly StartCheck[] = [
+  firstBootCheck,
+  stopRequestCheck,
+  windowCheck,
+  approvalCheck,
+  healthCheck,
+];
 
 /** `keySuffix` gives the step of a repeated check its own key. */
 type CheckInOrder = { readonly check: StartCheck; readonly keySuffix: string };

@@ -15,7 +15,6 @@ import {
 } from '../../../tables/owner-notices.ts';
 import { SERVER_MOVES, type ServerMove } from '../../../tables/servers.ts';
 import { isStillInUse } from '../../earlier-notices.ts';
-import type { RestartNight } from '../../restart-dates/restart-nights.ts';
 import { type AnnouncedWork, lastInterruption } from '../judge-outcome.ts';
 import { listShutdowns, type Shutdown } from '../shutdowns.ts';
 

@@ -32,6 +32,7 @@ import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
 import { findNeedAgain } from '../../../updates/reboot-need/steps/find-need.ts';
 import { queueForDrain } from '../../steps/readiness/queue-for-drain.ts';
 import type { RebootWork } from '../../steps/reboot-work.ts';
+import { whyAnotherBootsFirst } from './await-first-boot.ts';
 import { unlessLockedOut } from './check-wait.ts';
 
 const LEASE = 'rollout rings';
@@ -200,7 +201,7 @@ async function whyNoPlace(work: RebootWork, scope: StepScope): Promise<string | 
     reach: ANYWHERE,
   };
   const rollout = limitByRollout(rules, ringInput);
-  const why = rollout.whyNot({ name });
+  const why = rollout.whyNot({ name }) ?? (await whyAnotherBootsFirst(work, scope, ringInput, rollout));
   if (why !== undefined || !rollout.competesForPlace(name)) return why;
   const { isRunning } = await scope.activityOf(CAMPAIGN_JOB);
   return isRunning ? 'a campaign is running, and may have given away the places of the ring' : undefined;

@@ -26,6 +26,7 @@ import { messageOf } from '../../../src/common/errors.ts';
 import { ONLY_QUICK } from '../../support/quick-tests.js';
 import { COMMANDS } from './lists/commands.ts';
 import { CPU_GUARDS } from './lists/cpus.ts';
+import { DATES } from './lists/dates.ts';
 import { DRAINS } from './lists/drains.ts';
 import { FENCING } from './lists/fencing.ts';
 import { HARM_GUARDS } from './lists/harm.ts';
@@ -46,6 +47,7 @@ import { applyMutant, type Mutant } from './mutant.ts';
 const ROOT = join(import.meta.dirname, '../../..');
 const LISTS = {
   commands: COMMANDS,
+  dates: DATES,
   drains: DRAINS,
   harm: HARM_GUARDS,
   signs: SIGN_GUARDS,

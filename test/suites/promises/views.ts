@@ -1,5 +1,5 @@
 /** What a user can read at one moment: the API's JSON, the evidence, the metrics and the owners' pages. */
-import { DAY_MS } from '../../../src/common/time/duration.ts';
+import { DAY_MS, MINUTE_MS } from '../../../src/common/time/duration.ts';
 import { CAMPAIGN } from './site/settings.ts';
 import type { Site } from './site/site.ts';
 import { type News, readNews, readPage, replyPath } from './wording.ts';
@@ -63,6 +63,7 @@ export async function readViews(site: Site) {
     breakers,
     why: await readWhy(site, hypervisors),
     evidence: await readEvidence(site),
+    datedRestarts: await readDatedRestarts(site),
     ownersPages: await readOwnersPages(site),
     /** The metric of machines by state. */
     machines: new Map([...samples].map(([, state = '', count]) => [state, Number(count)])),
@@ -96,6 +97,25 @@ async function readOwnersPages({ relay, world, read }: Site): Promise<Map<string
   for (const [owner, mail] of new Map(recent.map((one) => [one.to, one])))
     pages.set(owner, readPage(await read(replyPath(mail)!), world.now));
   return pages;
+}
+
+/** The firm dates that owners have got from the run that made the latest forecast, with what `why` says of each server. */
+async function readDatedRestarts({ relay, world, readJson, show }: Site) {
+  const news = relay.mails.filter(({ at }) => at > world.now - DAY_MS).flatMap(readNews);
+  const firm = [...new Map(news.map((one) => [one.server, one])).values()].filter(
+    ({ kind, isPossible, times, server }) =>
+      kind === 'restart' && !isPossible && times.length === 2 && world.server(server),
+  );
+  if (firm.length === 0) return [];
+  const run = (await readJson<{ forecast: { run: string } | null }>('/forecast')).forecast?.run;
+  if (run === undefined) return [];
+  const { createdAt, endedAt = '' } = await readJson<{ createdAt: string; endedAt?: string }>(`/runs/${run}`);
+  const ofRun = firm.filter(({ at }) => Date.parse(createdAt) <= at && at <= Date.parse(endedAt) + MINUTE_MS);
+  const onePerHost = new Map(ofRun.map((one) => [world.server(one.server)!.host, one]));
+  const dated: (News & { readonly why: string })[] = [];
+  for (const one of onePerHost.values())
+    dated.push({ ...one, why: (await show(['why', one.server])).replaceAll(/\s+/g, ' ') });
+  return dated;
 }
 
 /** The report of the latest campaign. */

@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { ROOT } from '../../support/source-fingerprint.js';
-import { ADVICE, CLAIMS } from './wording.ts';
+import { ADMISSIONS, ADVICE, CLAIMS } from './wording.ts';
 
 const COMMENT = /\/\*\*.*?\*\/|^ *\/\/ [^\n]*/gms;
 
@@ -11,7 +11,7 @@ const sources = globSync('src/{core,modules}/**/*.ts', { cwd: ROOT }).map((file)
   readFileSync(join(ROOT, file), 'utf8').replaceAll(COMMENT, ''),
 );
 
-it.for(Object.entries(ADVICE))('the source has the advice %s', ([, pattern]) => {
+it.for(Object.entries({ ...ADVICE, ...ADMISSIONS }))('the source has the sentence %s', ([, pattern]) => {
   expect(sources.some((source) => source.search(pattern) >= 0)).toBe(true);
 });
 

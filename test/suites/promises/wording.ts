@@ -12,6 +12,7 @@ export const CLAIMS = {
   shouldBeMet: /deadline of \w{3} (\d+ \w{3}) should be met/g,
   deadlinePassed: /deadline of \w{3} \d+ \w{3} has passed/,
   shouldBeDone: /should be done by \w{3} (\d+ \w{3})/g,
+  hostOfServer: /(\S+) should be rebooted by \w{3} (\d+ \w{3})(?: \d{4})? (\d\d:\d\d)/,
   firstRestart: /restarted, starting on \w{3} (\d+ \w{3})/g,
   nextCampaign: /campaign starts on \w{3} (\d+ \w{3})/g,
   tonight: /It should reboot (.+?)\./,
@@ -26,6 +27,9 @@ export const CLAIMS = {
   nextStep:
     /nightshift (?!show|why)\w+|openstack \w+|jobs\.[\w-]+\.|\b(?:Add|Raise|Remove|Set|Lift|Repair|Fix|Enable|Update|Move|Install|Run|Ask|Check (?:the|that|which)|Find|Give|Correct|Reboot|Contact|Finish|Refresh|Renew|Make sure|Agree with) |See what it is waiting for|remove the cause|is already working on/,
 };
+
+/** No story should have these sentences, so a test looks for each in the source. */
+export const ADMISSIONS = { leftFreeHost: /nothing is in the way now/ };
 
 /** Not every piece of advice comes up in a kept story, so a test looks for each in the source. */
 export const ADVICE = {

@@ -2,8 +2,8 @@
 import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
 import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
 import { statusText } from '../views.ts';
-import { CLAIMS, mentions, readDay, readNews } from '../wording.ts';
-import { type Checks, isNew, logged, newsOf, openNotices, stamp } from './check.ts';
+import { ADMISSIONS, CLAIMS, flatText, mentions, readDay, readNews } from '../wording.ts';
+import { type Checks, isNew, logged, newsOf, openNotices, operatorMails, stamp } from './check.ts';
 import { shutdowns } from './harm.ts';
 import {
   isForeseeable,
@@ -80,6 +80,33 @@ export const DATES_ARE_TRUE: Checks = {
       isKept: counts.every((count, i) => (Number(count) || 0) === real[i]),
       fault: `status says "${text}", but there were ${real[0]} reboots and ${real[1]} shutdowns`,
     };
+  },
+
+  *'a night leaves no hypervisor that could go'(look) {
+    for (const mail of operatorMails(look.site, look.since).filter(({ subject }) =>
+      CLAIMS.nightReport.test(subject),
+    ))
+      yield {
+        isKept: !ADMISSIONS.leftFreeHost.test(flatText(mail)),
+        fault: `the night of ${stamp(mail.at)} has left a hypervisor, although nothing was in its way`,
+      };
+  },
+
+  *"no owner gets a date that the same run's forecast contradicts"({ views }) {
+    for (const {
+      at,
+      server,
+      times: [from = 0],
+      why,
+    } of views?.datedRestarts ?? []) {
+      const [claim, , day, time] = CLAIMS.hostOfServer.exec(why) ?? [];
+      if (day === undefined) continue;
+      const expected = readDay(day) + Date.parse(`1970-01-01T${time}Z`);
+      yield {
+        isKept: Math.abs(expected - from) < DAY_MS / 2,
+        fault: `on ${stamp(at)}, the owner of ${server} was given ${stamp(from)}, but ${claim}`,
+      };
+    }
   },
 
   *'no owner is told of a restart whose period has ended'(look) {

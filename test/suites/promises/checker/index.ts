@@ -66,6 +66,7 @@ export class Checker {
     const texts = [
       text,
       views?.why?.note.report?.headline ?? '',
+      ...(views?.datedRestarts.map(({ why }) => why) ?? []),
       ...operatorMails(site, since).map(flatText),
     ];
     const news = site.relay.mails.filter(({ at }) => at >= since).flatMap(readNews);

@@ -4,6 +4,7 @@ import { typedDay, typedTime } from '../events/event-kind.ts';
 import { MISSPELT_PROJECT } from '../events/operators.ts';
 import type { NovaAction } from '../site/nova.ts';
 import type { Site } from '../site/site.ts';
+import { mentions } from '../wording.ts';
 import { type Case, type Checks, isNew, type Look, logged, stamp } from './check.ts';
 import { CANNOT_SEE, FROZEN } from './excuses.ts';
 import { NIGHT_MS, pastNights } from './patching.ts';
@@ -17,7 +18,8 @@ interface Disruption extends Partial<NovaAction> {
 
 export const YOUR_RULES_HOLD: Checks = {
   'work stays within the maintenance window': (look) =>
-    judge(look, 'outside the window', ({ at, hypervisor }) => {
+    judge(look, 'outside the window', ({ at, action, hypervisor }) => {
+      if (action === 'reboot' && wasJustResumed(look.site, hypervisor, at)) return undefined;
       const isOperators = look.site.history
         .during(['drain'], at)
         .some(({ subject }) => subject === hypervisor);
@@ -139,6 +141,17 @@ function describe(act: Disruption | undefined): string {
 
 function isDrained({ history }: Site, hypervisor: string, at: number): boolean {
   return history.during(['drain'], at).some(({ subject }) => subject === hypervisor);
+}
+
+/** At a person's word, an empty hypervisor whose update had failed is updated and rebooted at once. */
+function wasJustResumed({ history }: Site, hypervisor: string, at: number): boolean {
+  return history.cures.some(
+    (cure) =>
+      cure.at <= at &&
+      at < cure.at + HOUR_MS &&
+      mentions(cure.command, 'resume') &&
+      mentions(cure.command, hypervisor),
+  );
 }
 
 function hasOwnReboot({ history }: Site, hypervisor: string, at: number): boolean {

@@ -30,14 +30,7 @@ export function listSpeedups(scenario: Scenario, backlog: Backlog, plannerInput:
 
   const daily = everyDay(scenario, plannerInput.exclusions.now);
   return {
-    bySetting: [
-      ...perRun,
-      daily,
-      ...parallel,
-      higherBudgets(scenario),
-      shorterRings(scenario),
-      fewerRings(plannerInput),
-    ],
+    bySetting: [...perRun, daily, ...parallel, higherBudgets(scenario), shorterRings(scenario)],
     longerWindows: longerWindows(scenario),
   };
 }
@@ -130,7 +123,7 @@ function shorterRings({ ringDays }: Scenario): Speedup[] {
 }
 
 /** The first ring stays, so that an update which breaks every host still stops early. */
-function fewerRings({ startLimits }: RebootPlanInput): Speedup[] {
+export function fewerRings({ startLimits }: RebootPlanInput): Speedup[] {
   if (startLimits.rings.findIndex(isRingOfKinds) < 1) return [];
   const rings = startLimits.rings.filter((ring) => !isRingOfKinds(ring));
   return [changeOptions('skip the trial on each kind of hypervisor until this deadline', { rings })];

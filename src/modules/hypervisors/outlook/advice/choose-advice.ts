@@ -123,7 +123,7 @@ function defineGoals(dueDates: Dates, predict: Predict): Record<Margin, Goal> {
   };
 }
 
-function largestSteps(settings: readonly SettingSteps[]): Speedup[] {
+export function largestSteps(settings: readonly SettingSteps[]): Speedup[] {
   return settings.flatMap((steps) => steps.slice(-1));
 }
 
@@ -139,7 +139,7 @@ function shrinkChanges(settings: readonly SettingSteps[], meetsGoal: Goal): Spee
   return chosen;
 }
 
-function measureLateness(dates: Dates, dueDates: Dates, spareMs = 0): Lateness {
+export function measureLateness(dates: Dates, dueDates: Dates, spareMs = 0): Lateness {
   const delays = Object.entries(dueDates)
     .map(([name, dueAt]) => (dates[name] ?? Infinity) + spareMs - dueAt)
     .filter((delay) => delay > 0);

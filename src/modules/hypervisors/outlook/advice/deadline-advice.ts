@@ -12,6 +12,7 @@ import { adviseOnWaits } from './advise-on-waits.ts';
 /** The keys of the sections of a stored forecast that advise a change of settings. */
 export const AdviceKey = {
   summary: 'suggestions',
+  precaution: 'precaution',
   settings: 'settings',
   settingsIfSlow: 'settings-if-slow',
 } as const;
@@ -67,7 +68,8 @@ function adviseOnSettings(machines: readonly DueMachine[], view: AdviceView): Re
   const hasSettings = advice.some(({ key }) => key === AdviceKey.settings);
   if (lateHypervisors.length === 0) {
     const couldUnblock = hasSettings && machines.some(({ estimate }) => estimate.kind === 'needs-somebody');
-    return couldUnblock ? [...forControllers, ...advice] : forControllers;
+    const isPrecaution = machines.length > 0 && advice.some(({ key }) => key === AdviceKey.precaution);
+    return couldUnblock || isPrecaution ? [...forControllers, ...advice] : forControllers;
   }
   const waits = hasSettings ? [] : [{ key: 'waits', items: adviseOnWaits(lateHypervisors, view) }];
   return [...forControllers, ...advice, ...waits];

@@ -13,6 +13,7 @@ import { AdviceKey } from './deadline-advice.ts';
 
 const MAX_NAMES_SHOWN = 12;
 const MAX_OWNERS_SHOWN = 3;
+const PRECAUTION = 'Room is short, so more servers may need a notice. This change leaves time for that';
 
 export interface AdviceFacts {
   /** The earliest due date of each hypervisor that has one. */
@@ -57,8 +58,11 @@ export function describeAdvice(forecast: CampaignForecast, facts: AdviceFacts): 
     ? 'This change is enough to meet the deadline'
     : 'None of the changes that Nightshift tried meets the deadline, but this comes closest';
   const title = `${verdict}${ownersHelp ? ', if owners shut down the servers that are in the way' : ''}${formatStillBlocked(stillBlockedCount)}`;
+  const [key, heading] = suggestion.isPrecaution
+    ? [AdviceKey.precaution, PRECAUTION]
+    : [AdviceKey.summary, title];
   return [
-    ...listSection(AdviceKey.summary, title, [
+    ...listSection(key, heading, [
       `If you ${formatList(changes)}, the reboots should be ${formatFinish(finish, facts)}.${describeBeyondReboots(facts)}`,
     ]),
     ...listSection(AdviceKey.settings, 'Set these keys and reload', formatAdvice(settings)),

@@ -6,8 +6,9 @@ import type { AdviceChoice, AdvisedSettings } from '../../tables/forecasts.ts';
 import type { Backlog } from '../forecast/campaign-backlog.ts';
 import type { Projection } from '../forecast/campaign-projection.ts';
 import { type ForecastInput, isPaceMeasured, type Projector } from '../forecast/projector.ts';
-import { listSpeedups } from './campaign-speedups.ts';
-import { chooseAdvice, confirmAdvice, type Predict } from './choose-advice.ts';
+import { fewerRings, listSpeedups } from './campaign-speedups.ts';
+import { chooseAdvice, confirmAdvice, largestSteps, measureLateness, type Predict } from './choose-advice.ts';
+import { NO_CHANGES, type Speedup, type Speedups } from './speedup.ts';
 
 export interface Suggestion {
   /** The changes in words. They have to be made together. */
@@ -18,6 +19,8 @@ export interface Suggestion {
   readonly finish: EpochMs;
   /** Whether every hypervisor then meets its due date. */
   readonly isEnough: boolean;
+  /** The due dates are met without the changes, but not if a restart needs a second notice. */
+  readonly isPrecaution?: boolean;
   readonly stillBlockedCount: number;
   readonly choice: AdviceChoice;
 }
@@ -29,13 +32,22 @@ export function suggestChanges(
 ): Suggestion | undefined {
   const { scenario, plannerInput, earlierAdvice } = input;
   const dueDates = listOpenDueDates(input, backlog);
-  const speedups = listSpeedups(scenario, backlog, plannerInput);
-  const basis = fingerprintBasis(input, dueDates, pace);
-  const predict: Predict = (changes, assumption) => project(changes, assumption).dates;
+  const countLate = (changes: readonly Speedup[]) =>
+    measureLateness(project(changes, 'usual').dates, dueDates).hypervisors;
+  // Room shrinks and grows, so a round that restarts servers for lack of it often needs a second notice.
+  const isPrecaution =
+    countLate(NO_CHANGES) === 0 && backlog.queue.some(({ restartsForRoom }) => restartsForRoom);
+  const usualSpeedups = listSpeedups(scenario, backlog, plannerInput);
+  const speedups = isPrecaution
+    ? { ...usualSpeedups, longerWindows: [] }
+    : withFewerRings(usualSpeedups, input, countLate);
+  const basis = fingerprintBasis(input, dueDates, pace, speedups);
+  const predict: Predict = (changes, assumption) =>
+    project(changes, isPrecaution ? 'second-notice' : assumption).dates;
   const confirmed =
     earlierAdvice?.basis === basis ? confirmAdvice(earlierAdvice, speedups, dueDates, predict) : undefined;
   const advice = confirmed ?? chooseAdvice(speedups, dueDates, predict);
-  if (advice === undefined) return undefined;
+  if (advice === undefined || (isPrecaution && !advice.isEnough)) return undefined;
 
   // A longer window costs working hours. If only a guessed migration speed calls for it, it is advised as a fallback.
   const longerWindow = advice.changes.find((change) => speedups.longerWindows.includes(change));
@@ -51,9 +63,23 @@ export function suggestChanges(
     settingsIfSlow: mayKeepWindow ? longerWindow.settings : undefined,
     finish: ends.at(-1)!,
     isEnough: advice.isEnough,
+    isPrecaution,
     stillBlockedCount: blocked.length,
     choice: { ...advice.choice, basis },
   };
+}
+
+/** A trial is given up only for a hypervisor that nothing else gets done in time, and never for a margin. */
+function withFewerRings(
+  speedups: Speedups,
+  { scenario, plannerInput }: ForecastInput,
+  countLate: (changes: readonly Speedup[]) => number,
+): Speedups {
+  const steps = scenario.keepsCalendar ? [] : fewerRings(plannerInput);
+  if (steps.length === 0 || countLate(NO_CHANGES) === 0) return speedups;
+  const largest = largestSteps([...speedups.bySetting, speedups.longerWindows]);
+  const isNeeded = countLate(largest) > 0 && countLate([...largest, ...steps]) < countLate(largest);
+  return isNeeded ? { ...speedups, bySetting: [...speedups.bySetting, steps] } : speedups;
 }
 
 /** With other settings, a later deadline or a measured pace, the earlier advice may be more than is needed. */
@@ -61,11 +87,20 @@ function fingerprintBasis(
   { scenario, plannerInput }: ForecastInput,
   dueDates: ForecastInput['dueDates'],
   pace: Projector['pace'],
+  speedups: Speedups,
 ): string {
   const deadlines = [...new Set(Object.values(dueDates))].toSorted((a, b) => a - b);
   const { window, cron, concurrency } = scenario;
   return fingerprint(
-    JSON.stringify([plannerInput.rules, window, cron, concurrency, deadlines, isPaceMeasured(pace)]),
+    JSON.stringify([
+      speedups.bySetting.length,
+      plannerInput.rules,
+      window,
+      cron,
+      concurrency,
+      deadlines,
+      isPaceMeasured(pace),
+    ]),
   );
 }
 

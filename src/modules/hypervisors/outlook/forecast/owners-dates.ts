@@ -1,6 +1,5 @@
 /** The dates that owners get. They come from the forecast, which knows the rings and the limits of the coming nights. */
 
-import { isDeepStrictEqual } from 'node:util';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { RestartNight } from '../../notices/restart-dates/restart-nights.ts';
 import { mayRestartNow } from '../../notices/restart-dates/restart-notices.ts';
@@ -40,9 +39,11 @@ export function expectNights(forecast: ForecastInput): ExpectedNights {
     });
     // A date binds the campaign, so the cautious guess at the speed of migrations must not put it off.
     const { nights, blocked } = project(NO_CHANGES, isPaceMeasured(pace) ? 'usual' : 'fast');
+    const isSettled = backlog.queue.every(
+      ({ name, restarts }) => !restarts || nights[name] === assumed[name],
+    );
     const keepsRoom = backlog.queue.some(({ restartsForRoom }) => restartsForRoom);
-    if (!keepsRoom || count === MAX_PROJECTIONS || isDeepStrictEqual(nights, assumed))
-      return { nights, blocked };
+    if (!keepsRoom || count === MAX_PROJECTIONS || isSettled) return { nights, blocked };
     assumed = nights;
   }
 }

@@ -4,7 +4,7 @@
  */
 
 import { isOfKind } from '../../../openstack/fleet/failure-domains.ts';
-import { kernelVersion, listNewVersions, listVersions } from '../../names/update.ts';
+import { asKernelVersion, listNewVersions, listVersions } from '../../names/update.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { updateOf } from '../../tables/reboot-need.ts';
 import type { RebootRecords } from '../../tables/reboots.ts';
@@ -18,11 +18,11 @@ export function findUnbootedVersions(needs: RebootPlanInput['needs'], records: R
     ...Object.values(records).flatMap((record) =>
       record.verdict === Verdict.rebooted ? listVersions(record) : [],
     ),
-    ...Object.values(needs).flatMap((need) => (need.need === 'unclear' ? [] : kernelVersion(need.running))),
+    ...Object.values(needs).flatMap((need) => (need.need === 'unclear' ? [] : asKernelVersion(need.running))),
   ]);
   return (name) => {
     const need = needs[name];
-    if (need?.need !== 'yes') return undefined;
+    if (need?.need !== 'yes' || need.goesBack) return undefined;
     return listNewVersions(updateOf(need)).find((version) => !booted.has(version));
   };
 }

@@ -129,8 +129,11 @@ export function withRingsFirst<Host extends RingCandidate & { readonly after?: s
     members.add(host);
   }
   if (members.size === 0) return queue;
-  const goesFirst = (host: Host): boolean =>
-    members.has(host) || (host.keepsDate === true && host.after === undefined);
+  const dated = new Set(
+    queue.filter(({ keepsDate, after }) => keepsDate && after === undefined).map(({ name }) => name),
+  );
+  // The room that a restart has made is for the rest of its pool, and older CPUs would take it.
+  const goesFirst = (host: Host): boolean => members.has(host) || dated.has(host.after ?? host.name);
   return [...queue.filter(goesFirst), ...queue.filter((host) => !goesFirst(host))];
 }
 

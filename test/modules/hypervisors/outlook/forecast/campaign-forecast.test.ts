@@ -377,6 +377,19 @@ describe('the forecast', () => {
     expect(plannedFor(26, result)).toEqual(['hv7']);
   });
 
+  it.each([
+    ['advises a margin for a second notice if room is short', '28T23:59', true],
+    ['advises nothing if a full cloud has that margin', '30T23:59', false],
+  ])('%s', (_, by, isPrecaution) => {
+    const usedGib = Array.from({ length: 8 }, () => 96);
+    const servers = usedGib.map((gib, i) => server(`vm${i}`, `hv${i}`, { size: size(gib) }));
+    const options = { limit: isPrecaution ? 2 : 8, mbPerSecond: 100_000 };
+
+    const { sections } = forecast({ hasLastResort: true, noticeHours: 24, servers, usedGib, options, by });
+
+    expect(sections?.some(({ key }) => key === 'precaution')).toBe(isPrecaution);
+  });
+
   it('expects no second notice for a server with the drain policy stop whose restart is announced', () => {
     const servers = [
       server('gpu', 'hv7', { pinned: 'PCI device of class gpu' }),

@@ -460,6 +460,14 @@ describe('a shortage on the newest CPUs, with allow.olderCpu', () => {
     expect(coldTargets(plan(load, site, { a: TO_OLDER, b: TO_OLDER }))).toEqual(['old', 'old']);
   });
 
+  it('stays with the hypervisor whose owners have been told, although a ring has put off its date', () => {
+    const told = { ...TO_OLDER, from: 3 * DAY_MS, until: 6 * DAY_MS };
+
+    const { announcements = [] } = plan(load, site, { c: told, d: told });
+
+    expect(announcements).toEqual([]);
+  });
+
   it('is paid on the hypervisor that frees the most memory, so that no second one is short', () => {
     const cloud = { new1: { a: 48, b: 40, off: 32 }, new2: { c: 64, d: 48 }, old: {} };
 
@@ -509,4 +517,13 @@ describe('a shortage on the newest CPUs, with allow.olderCpu', () => {
     expect(restartsTonight(planned)).toContain('a');
     expect(coldTargets(planned)).toEqual([]);
   });
+});
+
+it('keeps a place in the ring for a hypervisor that is still in the queue of the night', () => {
+  const startLimits = { ...NO_START_LIMITS, rings: [{ hypervisors: 2 }, 'all' as const] };
+  const input = question({ hv1: {}, hv2: {}, hv3: {} }, { startLimits });
+
+  expect(planReboots({ ...input, only: ['hv2', 'hv3'], queued: ['hv1'] }).order).toMatchObject([
+    { name: 'hv2' },
+  ]);
 });

@@ -97,6 +97,25 @@ it('begins the night with the rings, and knows when a kind on trial may follow',
   ]);
 });
 
+it('gives a free place to a host whose owners expect it, although another would bring guests', () => {
+  const rule = limitByRollout({ rings: RINGS, ringDays: 0.9 }, inputOf('C1 B1 D1 a1 a2'));
+  const queue = ['C1', 'B1', 'D1'].map((name) => ({ name, keepsDate: true as const }));
+
+  expect(applyStartRules(queue, [rule], 99).order.map(({ name }) => name)).toEqual(['C1', 'B1']);
+});
+
+it('lets no ring overtake a host that needs the room of an announced restart', () => {
+  const rule = limitByRollout({ rings: RINGS, ringDays: 0.9 }, inputOf('c1 c2 b1 b2', FIRST_RING));
+  const queue = [
+    { name: 'c1', keepsDate: true as const },
+    { name: 'c2', after: 'c1' },
+    { name: 'b1' },
+    { name: 'b2' },
+  ];
+
+  expect(withRingsFirst(queue, rule)).toEqual(queue);
+});
+
 it('keeps the size of a ring that comes after those of the kinds', () => {
   expect(tonight('a3 a4 b1 b2 b3', FIRST_RING, RINGS.toSpliced(2, 0, { hypervisors: 1 }))).toEqual([
     'a3',

@@ -116,7 +116,7 @@ export async function findNightOutcomes(
   });
 }
 
-/** Most nights miss no date, so the forecast is made only once it is needed. */
+/** The forecast is made only if an owner has a date. */
 function createNightFinder(ctx: CampaignContext, scope: StepScope, deadline: EpochMs | undefined) {
   const readForecast = async () => {
     const needs = await readOpenNeeds(scope, ctx.options.hosts);

@@ -15,6 +15,7 @@ import { REBOOTS } from '../../../tables/reboots.ts';
 import { judgeLateNotice } from '../../restart-dates/late-notices.ts';
 import { mayRestartNow, restartStatus } from '../../restart-dates/restart-notices.ts';
 import { restartTermsOf } from '../../restart-dates/restart-time.ts';
+import { SAME_NIGHT_MS } from '../../restart-dates/revised-dates.ts';
 import { readRestartFacts } from '../../restart-dates/steps/read-restarts.ts';
 import { trackNotice } from '../../steps/read-notices.ts';
 import { isCertainRestart, judgeUnusedNotice } from '../judge-outcome.ts';
@@ -64,7 +65,7 @@ async function findCorrection(
   return judgeLateNotice(await trackNotice(scope, notice), terms, await readReplies(scope));
 }
 
-/** Returns the new date of a restart that was announced for a night which the campaign has finished without it. */
+/** Returns the new date of a restart that the campaign has left undone in its night, or now expects in a later one. */
 async function judgeMissedRestart(
   ctx: Context<unknown>,
   scope: StepScope,
@@ -82,11 +83,19 @@ async function judgeMissedRestart(
   const now = scope.now().getTime();
   const wasCertain = isCertainRestart(entry) && server.status !== 'SHUTOFF';
   if (restart === undefined || !wasCertain) return undefined;
-  if (notice.run === ctx.runId || restart.from > now) return undefined;
   // The owner may have chosen a later night herself.
   const known = (await readRestartFacts(ctx, scope, [server])).get(server.id)!;
-  if (!mayRestartNow(restartStatus(known, campaign.noticeHours, now), now)) return undefined;
+  const status = restartStatus(known, campaign.noticeHours, now);
+  if (status.kind !== 'announced') return undefined;
+  const isNew = notice.run === ctx.runId;
+  const isMissed = !isNew && mayRestartNow(status, now);
+  const isStillTonight = status.from < now + SAME_NIGHT_MS;
+  // Room comes and goes from day to day, and a new date would bind the campaign.
+  const dependsOnRoom = entry?.kind === 'restart' && entry.cause === 'no-room';
+  if (!isMissed && (isStillTonight || (dependsOnRoom && !isNew))) return undefined;
   const next = await campaign.findNextNight(restart.hypervisor);
+  // An obstacle may still be removed before the announced night.
+  if (!isMissed && (next === undefined || next < status.from + SAME_NIGHT_MS)) return undefined;
   return next === undefined || next >= restart.until
     ? { kind: 'postponed' }
     : { kind: 'delayed', from: next, until: restart.until };

@@ -1,0 +1,37 @@
+/** Bugs in the guards of owners' dates, of the first boot of an update, and of paused servers. */
+import { mutantsOf } from '../mutant.ts';
+
+const SOURCE = 'src/modules/hypervisors';
+const TESTS = 'test/modules/hypervisors';
+const PAUSED = [`${TESTS}/jobs/paused-server.test.ts`];
+const FIRST_BOOTS = [`${TESTS}/jobs/first-boots.test.ts`];
+const NIGHTS = [`${TESTS}/nights/owners-dates.system.test.ts`];
+
+export const DATES = [
+  ...mutantsOf(`${SOURCE}/obstacles/servers/drain-policy.ts`, PAUSED, [
+    ["an administrator's pause is lifted", '!server.isPausedByOwner || server.locked', 'server.locked'],
+    ['a locked server is unpaused', '!server.isPausedByOwner || server.locked', '!server.isPausedByOwner'],
+  ]),
+  ...mutantsOf(`${SOURCE}/drain/stop-and-start/steps/unpause-briefly.ts`, PAUSED, [
+    ['a server is unpaused without the right to pause it', 'await cloud.pause(id);', ''],
+    ['a server is unpaused after its notice or the window has lapsed', 'throw new PermanentError(why);', ';'],
+    ['a freeze leaves an unpaused server running', '...CLEANUP,', '...CLEANUP, disruptive: true,'],
+  ]),
+  ...mutantsOf(`${SOURCE}/notices/owner-notices.ts`, PAUSED, [
+    ['the notice of an unpause allows a restart', 'needsUnpause(server) && notice.work', 'notice.work'],
+  ]),
+  ...mutantsOf(`${SOURCE}/campaign/steps/before-start/start-checks.ts`, FIRST_BOOTS, [
+    ['servers are stopped although the first boot has not happened', 'firstBootCheck,', ''],
+  ]),
+  ...mutantsOf(
+    `${SOURCE}/planner/reboot-order.ts`,
+    [`${TESTS}/planner/restarts/last-resort.test.ts`],
+    [['a later plan overfills a ring', ', ...(input.queued ?? [])', '']],
+  ),
+  ...mutantsOf(`${SOURCE}/reboot/wait-for-servers/steps/await-first-boot.ts`, NIGHTS, [
+    ['a hypervisor that has waited boots an update first', 'return first &&', 'return undefined &&'],
+  ]),
+  ...mutantsOf(`${SOURCE}/outlook/forecast/owners-dates.ts`, NIGHTS, [
+    ['owners get a date while the update is stopped', 'obstacle !== undefined &&', 'false &&'],
+  ]),
+];

@@ -61,7 +61,7 @@ export const BAD_LUCK_CELLS = listCombinations<BadLuckCell>({
   network: NETWORKS,
 }).filter(({ mishap, update }) => update === 'a kernel' || !(MISHAPS[mishap] as Mishap).keepsOldKernel);
 
-export function nameOf(cell: HarmCell | BadLuckCell): string {
+export function nameOf(cell: object): string {
   return Object.values(cell).filter(Boolean).join(', ');
 }
 

@@ -70,7 +70,7 @@ function expectationOf({ harm, way, onset, network }: HarmCell): Expectation {
 }
 
 /** The fewest guests on each host with which the harm can show. Each one takes time to play. */
-function countGuests(cell: HarmCell): number {
+export function countGuests(cell: HarmCell): number {
   const { guests = 1 } = cell.reach === 'one case' ? {} : expectationOf(cell);
   return cell.victims === 'every third' ? Math.min(5, 3 * guests) : guests;
 }
@@ -84,10 +84,11 @@ function guestsOf(hits: readonly Hit[]): Set<string> {
 }
 
 /** Lets the harm strike within its reach, and returns the growing list of its hits. One case spares the first two hosts of the kind. */
-function expose(
+export function expose(
   site: Site,
   agenda: Agenda,
   { reach, update, victims, onset, ...cell }: HarmCell,
+  isExposed = (_host: string): boolean => true,
 ): readonly Hit[] {
   const { world } = site;
   const harm: Harm = HARMS[cell.harm];
@@ -105,7 +106,7 @@ function expose(
 
   listen(site, (event) => {
     const name = findExposedHost(event, harm);
-    if (name === undefined || !isWithinReach(name)) return;
+    if (name === undefined || !isWithinReach(name) || !isExposed(name)) return;
     if (harm.comesWith === 'the first guest' && struck.has(name)) return;
     if (victims === 'every third' && ++arrivals % 3 !== 0) return;
     struck.add(name);

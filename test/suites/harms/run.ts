@@ -16,6 +16,8 @@ import { coverPairs } from './pairs.ts';
 import { playHarm } from './play.ts';
 import { playBadLuck } from './play-bad-luck.ts';
 
+import { playWayBack, WAY_BACK_CELLS } from './play-way-back.ts';
+
 const FLAG = { type: 'boolean' } as const;
 const { values, positionals } = parseArgs({
   options: { choice: FLAG, all: FLAG, list: FLAG, 'many-kinds': FLAG },
@@ -35,21 +37,29 @@ if (values['many-kinds']) {
   console.log(`The kernels took ${days.map((taken) => taken.toFixed(1)).join(', ')} days.`);
   process.exit(isInTime ? 0 : 1);
 }
-const cells = [...select(HARM_CELLS), ...select(BAD_LUCK_CELLS)].filter((cell) =>
-  positionals.every((pattern) => new RegExp(pattern).test(nameOf(cell))),
-);
+const cells = [
+  ...select(HARM_CELLS),
+  ...select(BAD_LUCK_CELLS),
+  ...(values.choice ? WAY_BACK_CELLS.filter(({ harm }) => harm === 'guests die') : WAY_BACK_CELLS),
+].filter((cell) => positionals.every((pattern) => new RegExp(pattern).test(nameOf(cell))));
 if (values.list) {
   console.log(cells.map(nameOf).join('\n'));
   process.exit(0);
 }
+function play(
+  cell: (typeof cells)[number],
+  trace: Parameters<typeof playHarm>[1],
+): ReturnType<typeof playHarm> {
+  if ('sequel' in cell) return playWayBack(cell, trace);
+  return 'harm' in cell ? playHarm(cell, trace) : playBadLuck(cell, trace);
+}
+
 let failed = 0;
 console.log('| Story | Cost | Stopped | Against the design | CPU seconds |\n|---|---|---|---|--:|');
 for (const cell of cells) {
   const log = openLog(`harms-${nameOf(cell).replaceAll(/\W+/g, '-')}`);
   const before = process.cpuUsage();
-  const { cost, stops, faults } = await ('harm' in cell
-    ? playHarm(cell, log.trace)
-    : playBadLuck(cell, log.trace));
+  const { cost, stops, faults } = await play(cell, log.trace);
   await log.close();
   const { user, system } = process.cpuUsage(before);
   const seconds = Math.round((user + system) / 1e6);

@@ -35,6 +35,7 @@ import { NOTICES } from './lists/notices.ts';
 import { OWNERS } from './lists/owners.ts';
 import { PACKAGES } from './lists/packages.ts';
 import { PERMISSIONS } from './lists/permissions.ts';
+import { PINS } from './lists/pins.ts';
 import { REBOOTS } from './lists/reboots.ts';
 import { REPAIR_GUARDS } from './lists/repairs.ts';
 import { ROLES } from './lists/roles.ts';
@@ -56,6 +57,7 @@ const LISTS = {
   repairs: REPAIR_GUARDS,
   packages: PACKAGES,
   reboots: REBOOTS,
+  pins: PINS,
   roles: ROLES,
   views: VIEWS,
   windows: WINDOWS,

@@ -6,7 +6,7 @@ import type { RebootOutcome } from '../reboot/reboot-outcome.ts';
 
 interface DrainsSoFar {
   /** In the order in which they ended. */
-  readonly outcomes: readonly Pick<RebootOutcome, 'name' | 'verdict' | 'cancelled'>[];
+  readonly outcomes: readonly Pick<RebootOutcome, 'name' | 'verdict' | 'cancelled' | 'code'>[];
   readonly order: readonly Pick<PlannedReboot, 'name' | 'givenBackAt'>[];
 }
 
@@ -17,7 +17,10 @@ interface DrainsSoFar {
 export function whyNoMoreDrains({ outcomes, order }: DrainsSoFar, maxFailedDrains: number): string | null {
   const failedBefore = new Set(order.filter(hasFailedDrain).map(({ name }) => name));
   let failuresInARow = 0;
-  for (const { name, verdict, cancelled } of outcomes) {
+  // Once any host has booted, a boot loader that keeps its old kernel is known to be no fault of the whole site.
+  const hasAnyBooted = outcomes.some(({ verdict }) => verdict === Verdict.rebooted);
+  const counted = outcomes.filter(({ code }) => code !== 'kernel-ignored' || !hasAnyBooted);
+  for (const { name, verdict, cancelled } of counted) {
     if (verdict === Verdict.rebooted) failuresInARow = 0;
     else if (verdict === Verdict.returnedToService && !cancelled && !failedBefore.has(name))
       failuresInARow += 1;

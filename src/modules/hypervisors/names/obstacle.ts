@@ -13,6 +13,8 @@ export type ObstacleCode =
   | 'unhealthy'
   /** A check of the host, of its roles or of its updates has failed. */
   | 'not-ready'
+  /** Its boot loader has passed over the kernel that the update has installed. */
+  | 'kernel-ignored'
   | 'not-empty'
   /** Its alerts could not be silenced, or a `holdOff` command has failed. */
   | 'hold-off-failed'

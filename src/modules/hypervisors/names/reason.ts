@@ -53,6 +53,8 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
   readonly 'above-capacity': { readonly excess: readonly Excess[]; readonly command?: string };
   /** Because of a stuck migration or a guest that Nova does not know, it would not be empty if all its servers left. */
   readonly occupied: { readonly finding: string };
+  /** It is to leave a rejected kernel, but these guests seem hung or cut off, and no drain moves such a guest. */
+  readonly 'harmed-guests': { readonly servers: readonly string[] };
   /** These servers have left it by a resize that nobody has confirmed, so they may be reverted to it. */
   readonly 'resized-away': { readonly servers: readonly ResizedServer[] };
   /** Migrations of several servers off it have failed, and none has succeeded. `at`: the latest failure. */

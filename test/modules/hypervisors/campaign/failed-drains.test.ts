@@ -1,6 +1,7 @@
 /** When failed drains stop a campaign. */
 import { expect, it } from 'vitest';
 import { whyNoMoreDrains } from '../../../../src/modules/hypervisors/campaign/failed-drains.ts';
+import { Verdict } from '../../../../src/modules/hypervisors/names/verdict.ts';
 import type { RebootOutcome } from '../../../../src/modules/hypervisors/reboot/reboot-outcome.ts';
 
 type Ended = Pick<RebootOutcome, 'name' | 'verdict' | 'cancelled'>;
@@ -42,4 +43,13 @@ it('stops the campaign at the first failed drain if no failures are allowed', ()
   expect(whyNoMoreDrains(worked('b'), 0)).toBe(
     '1 drain failed in a row, and the option maxGivenBack allows 0',
   );
+});
+
+it('counts boot loaders that keep their old kernel only until some host has booted', () => {
+  const ignored = { name: 'hv2', verdict: Verdict.returnedToService, code: 'kernel-ignored' } as const;
+
+  expect(whyNoMoreDrains({ outcomes: [ignored], order: [] }, 0)).not.toBeNull();
+  expect(
+    whyNoMoreDrains({ outcomes: [{ name: 'hv1', verdict: Verdict.rebooted }, ignored], order: [] }, 0),
+  ).toBeNull();
 });

@@ -10,6 +10,7 @@ import {
   type StructuredReport,
   withoutEmptySections,
 } from '../../../../core/reports/report.ts';
+import { mayBeHarmed } from '../../harm/signs/suspects.ts';
 import { ALL_REBOOTS } from '../../names/breakers.ts';
 import { ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import { fixDeadline } from '../../options/required-fixes.ts';
@@ -197,10 +198,13 @@ function failedItem(name: string, { machines }: WayBackPlan): ReportItem {
   };
 }
 
-function listSilentGuests({ machines, suspects }: WayBackPlan): ReportItem[] {
+/** The guests that hold a stop are obstacles of their hypervisors instead. */
+function listSilentGuests({ machines, suspects, breakers }: WayBackPlan): ReportItem[] {
+  const stops = new Map(Object.entries(breakers));
+  const silent = suspects.filter((guest): boolean => !mayBeHarmed(guest, stops));
   return machines.flatMap(({ name }) => {
-    const servers = namesOf(suspects.filter(({ hypervisor }) => hypervisor === name));
-    const text = `Signs of life are missing from ${formatList(servers, NAMES_SHOWN)}. Nightshift moves no server that seems hung or cut off, so ask the owner to restart or stop it.`;
+    const servers = namesOf(silent.filter(({ hypervisor }) => hypervisor === name));
+    const text = `Signs of life are missing from ${formatList(servers, NAMES_SHOWN)}. That does not hold the way back, but a hung server still needs a hard reboot.`;
     return servers.length === 0 ? [] : { subject: name, code: 'silent-guests', facts: { servers }, text };
   });
 }

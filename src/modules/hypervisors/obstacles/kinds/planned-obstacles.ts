@@ -71,6 +71,12 @@ export const PLANNED_OBSTACLES = {
     describe: ({ finding }) => joinClauses('it would not be empty after a drain', finding),
     advise: () => byOperator('End the migration that is stuck, or remove the guest that Nova does not know.'),
   },
+  'harmed-guests': {
+    label: 'blocked',
+    describe: ({ servers }) =>
+      `${formatList(servers, 5)} ${servers.length === 1 ? 'seems' : 'seem'} hung or cut off, and Nightshift moves no such server`,
+    advise: () => byOperator('Ask each owner to restart or stop the server.'),
+  },
   'no-departures': {
     label: 'blocked',
     describe: ({ why }) =>

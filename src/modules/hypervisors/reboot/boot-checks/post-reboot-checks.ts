@@ -3,7 +3,9 @@
 import { formatList } from '../../../../common/format.ts';
 import { beginSentence, joinClauses } from '../../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
+import { On } from '../../../../core/yaml-jobs/steps/command-step.ts';
 import type { ComputeService, NetworkAgent } from '../../../openstack/fleet/cloud.ts';
+import { followGrubbyCommand, GRUBBY_IS_IGNORED } from '../../machine/next-boot/pin-commands.ts';
 import type { HostCheck } from '../../machine/probes/check.ts';
 import type { HostBoot } from '../../machine/probes/host-boot.ts';
 import type { HostState } from '../../machine/probes/host-state.ts';
@@ -15,6 +17,7 @@ export interface ExpectedBoot {
   /** The kernel that must be running. Default: any. */
   readonly next?: string;
   readonly brings?: Update['brings'];
+  readonly ignoresGrubby?: true | undefined;
 }
 
 /** What was recorded of a hypervisor before its reboot, to compare with. */
@@ -91,7 +94,9 @@ export function whyWontRecover(
   seen: Pick<BootObservation, 'boot'>,
 ): string | undefined {
   const kernels = findWrongKernel(expected, seen);
-  return kernels && describeWrongKernel(kernels.running, kernels.next);
+  if (kernels === undefined) return undefined;
+  const cure = `${GRUBBY_IS_IGNORED}. On the host, run \`${followGrubbyCommand(kernels.next)}\``;
+  return joinClauses(describeWrongKernel(kernels.running, kernels.next), expected.ignoresGrubby && cure);
 }
 
 /** Why the checks cannot be completed, if the host itself is well and only Nova or Neutron does not answer. */

@@ -23,6 +23,7 @@ export function hypervisorAsMachine(downtime: Downtime, emptied: Emptied): Machi
     ...emptied.expected,
     next: update.next,
     brings: before.brings,
+    ignoresGrubby: before.ignoresGrubby,
   });
   return {
     name,

@@ -8,6 +8,7 @@ import { findFailedStart, isFutileStartTry } from '../../drain/stop-and-start/st
 import { kernelFailureCause, updateFailureCause } from '../../harm/breakers/causes.ts';
 import { endCause } from '../../harm/breakers/steps/change-breakers.ts';
 import { storeStops } from '../../harm/breakers/steps/store-stops.ts';
+import { askBoot } from '../../machine/probes/steps/ask-host.ts';
 import type { AskedBy } from '../../names/hypervisor-work.ts';
 import { outcomeKey, rebootKey } from '../../names/step-keys.ts';
 import { type Update } from '../../names/update.ts';
@@ -28,7 +29,7 @@ import { hasCaughtUp, type WayBack } from '../repair/ways-back.ts';
 import { deservesSecondLook, whatPersonHasTried } from '../second-look.ts';
 
 type WorkResult = Omit<HypervisorResult, 'name'> & { readonly hasStoppedServers?: boolean };
-type StateBefore = Pick<RebootBaseline, 'bootId' | 'next' | 'brings' | 'errors'> &
+type StateBefore = Pick<RebootBaseline, 'bootId' | 'next' | 'brings' | 'errors' | 'ignoresGrubby'> &
   Partial<Pick<RebootBaseline, 'drainSeconds'>>;
 
 /**
@@ -73,7 +74,10 @@ export async function recordOutcome(
         reason,
         kernel,
         brings: await readBootChange(ctx, scope, name, before.brings),
-        hasFailedBeforeUpdate: (verdict === Verdict.failed && !hasGotUpdate) || undefined,
+        hasFailedBeforeUpdate:
+          (verdict === Verdict.failed &&
+            (!hasGotUpdate || (await hasGrubKeptKernel(ctx, scope, { name, kernel, before })))) ||
+          undefined,
         hasStoppedServers: (verdict === Verdict.failed && result.hasStoppedServers) || undefined,
         isUnattended: ctx.options.askedBy !== 'person' && !scope.resumed,
         unansweredStep,
@@ -151,6 +155,17 @@ function failedAgainMail(ctx: Context<unknown>, outcome: HypervisorResult): Mail
   const { sections } = describeOutcome({ ...outcome, run: ctx.runId });
   const headline = `Nightshift has checked ${name} again, and it has failed. ${asSentence(why)}`;
   return { ...operatorMail(ctx, `${name} needs attention`, { headline, sections }), reportsFailure: true };
+}
+
+/** A GRUB that ignores grubby has started another kernel, so the host has shown nothing against the new one. */
+async function hasGrubKeptKernel(
+  ctx: Context<unknown>,
+  { signal }: StepScope,
+  { name, kernel, before }: { readonly name: string; readonly kernel: string; readonly before: StateBefore },
+): Promise<boolean> {
+  if (!before.ignoresGrubby) return false;
+  const boot = await askBoot(ctx, name, signal);
+  return !('away' in boot) && boot.bootId !== before.bootId && boot.running !== kernel;
 }
 
 function measureDurations(

@@ -50,6 +50,6 @@ export type Updated = { readonly kind: 'updated'; readonly update: ReadyToBoot }
 export function judgeUpdate(tried: TriedStep<UpdateResult>): Updated | Setback {
   if (!tried.ok) return toSetback('update', tried.error);
   if (!('unfit' in tried.value)) return { kind: 'updated', update: tried.value };
-  const { unfit: whyMustNotBoot } = tried.value;
-  return notRebooted(asReason('not-ready', joinClauses('it was updated but not rebooted', whyMustNotBoot)));
+  const { unfit: whyMustNotBoot, code = 'not-ready' } = tried.value;
+  return notRebooted(asReason(code, joinClauses('it was updated but not rebooted', whyMustNotBoot)));
 }

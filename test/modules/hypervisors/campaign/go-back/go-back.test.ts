@@ -1,14 +1,14 @@
 /**
  * One command takes a simulated fleet back from a bad kernel, and the corrected one needs none.
- *
- * @module-tag slow
  */
+// @module-tag slow
 
 import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS } from '../../../../../src/common/time/duration.ts';
 import { listBreakers, resetBreaker } from '../../../../../src/core/actions/breakers.ts';
 import { BREAKERS, type Breaker } from '../../../../../src/core/breakers/breakers.ts';
 import type { RunRecord } from '../../../../../src/core/engine/runs/records.ts';
+import { handbackDir, handbackIn } from '../../../../../src/core/installation/handback.ts';
 import { CLAIM_HYPERVISOR } from '../../../../../src/modules/hypervisors/actions/claims.ts';
 import { kernelBreaker } from '../../../../../src/modules/hypervisors/harm/breakers/reboot-breakers.ts';
 import { followGrubbyCommand } from '../../../../../src/modules/hypervisors/machine/next-boot/pin-commands.ts';
@@ -16,8 +16,13 @@ import { ALL_REBOOTS } from '../../../../../src/modules/hypervisors/names/breake
 import { markKernel } from '../../../../../src/modules/hypervisors/outlook/fleet/stopped-kernel.ts';
 import { describeWayBack } from '../../../../../src/modules/hypervisors/outlook/fleet/way-back.ts';
 import { describeRule } from '../../../../../src/modules/hypervisors/outlook/standing-rule/rule-report.ts';
+import { leftoverWatch } from '../../../../../src/modules/hypervisors/watch/watch-leftovers.ts';
+import { outdatedCheckWatch } from '../../../../../src/modules/hypervisors/watch/watch-outdated-checks.ts';
+import { crashGuest, crashHost } from '../../../../../src/simulation/cloud/crashes.ts';
 import { machineOf } from '../../../../../src/simulation/cloud/hosts/machine.ts';
 import { runShell } from '../../../../../src/simulation/cloud/hosts/shell.ts';
+import type { SimulatedHypervisor } from '../../../../../src/simulation/cloud/state.ts';
+import type { World } from '../../../../../src/simulation/cloud/world.ts';
 import { CVE, KERNEL_FIX } from '../../../../support/campaigns/fix-site.ts';
 import {
   BAD,
@@ -53,7 +58,7 @@ async function paste({ world }: BadKernelSite, command = ''): Promise<number> {
   return runShell({ ...session, streams: { in: '', out() {}, err() {} } }, command);
 }
 
-it('previews the hosts, the night and the reopened fix, and changes nothing', async () => {
+it('previews the hosts, the night and the reopened fix, and changes nothing', { tags: 'quick' }, async () => {
   await using site = await openBadKernelSite({ hypervisors: 3, each: 1, onBad: 2, top: FIXES });
 
   const run = await site.goBack({});
@@ -72,7 +77,7 @@ it('previews the hosts, the night and the reopened fix, and changes nothing', as
   expect(await site.statusOf()).toMatchObject({ patched: true, label: 'up-to-date' });
 });
 
-it('takes all hosts back in one night, although they lose a required fix', async () => {
+it('takes all hosts back in one night, although they lose a required fix', { tags: 'quick' }, async () => {
   await using site = await openBadKernelSite({ hypervisors: 2, each: 1, top: FIXES });
 
   await site.goBack();
@@ -131,7 +136,7 @@ describe.each(LOADERS)('with %s', (_, shape) => {
   });
 });
 
-it("does not run the site's update on the way back", async () => {
+it("does not run the site's update on the way back", { tags: 'quick' }, async () => {
   await using site = await openBadKernelSite({ options: { update: 'false' } });
   await site.goBack({ go: true, outsideWindow: true });
 
@@ -150,7 +155,9 @@ it('passes over the first bad kernel if its correction is bad too', async () => 
   expect(site.running()).toEqual([GOOD]);
 });
 
-it('reboots no other host outside the window, and gives that its other updates at night', async () => {
+it('reboots no other host outside the window, and gives that its other updates at night', {
+  tags: 'quick',
+}, async () => {
   await using site = await openBadKernelSite({ hypervisors: 2, onBad: 1 });
   const other = site.world.named('hv2');
   other.packages = { mirror: { kernel: BAD, 'qemu-system-x86': '1:7.2+dfsg-7+deb12u19' } };
@@ -185,14 +192,20 @@ it('names the server that must be restarted, and restarts it as soon as its noti
 });
 
 describe('what holds the way back', () => {
-  it.each([false, { aggregates: ['gpu'] }])('pins nothing with armed: %j', async (armed) => {
-    await using site = await openBadKernelSite({ gpus: [0], onBad: 1, job: { armed } });
-    await site.goBack();
+  it.each([false, { aggregates: ['gpu'] }])(
+    'pins nothing with armed: %j',
+    { tags: 'quick' },
+    async (armed) => {
+      await using site = await openBadKernelSite({ gpus: [0], onBad: 1, job: { armed } });
+      await site.goBack();
 
-    expect(site.next()).toEqual([BAD, GOOD]);
-  });
+      expect(site.next()).toEqual([BAD, GOOD]);
+    },
+  );
 
-  it('rejects during a freeze, and afterwards only lists a host that was claimed meanwhile', async () => {
+  it('rejects during a freeze, and afterwards only lists a host that was claimed meanwhile', {
+    tags: 'quick',
+  }, async () => {
     await using site = await openBadKernelSite({ hypervisors: 2 });
     const { control, runs } = site.engine;
     await control.setMode('freeze', KIM);
@@ -249,7 +262,7 @@ describe('what holds the way back', () => {
       { setKernel: [{ on: '{{ machine }}', run: ['true', '{{ kernel }}'] }] },
       {},
     ],
-  ])('blocks a host, and says %s', async (why, options, state) => {
+  ])('blocks a host, and says %s', { tags: 'quick' }, async (why, options, state) => {
     await using site = await openBadKernelSite({ options });
     Object.assign(site.world.named('hv1'), state);
     site.world.changed();
@@ -349,4 +362,69 @@ it('warns of a GRUB that ignores grubby, and blocks only that host until it is c
   await site.edit({ options: { rings: [] } });
   await site.night();
   expect(site.running()).toEqual([BAD, BAD]);
+});
+
+it('gives the cause and stops no kernel if grubby names the new kernel and GRUB boots the old one', async () => {
+  await using site = await openBadKernelSite({
+    onBad: 0,
+    setup: { grubby: 'ignored' },
+    options: { maxFailed: 2 },
+  });
+  Object.assign(site.world.named('hv1'), { kernels: [GOOD, BAD], pinnedKernel: BAD });
+  site.world.changed();
+
+  await site.night();
+
+  expect([(await site.statusOf()).why, await listBreakers(site.engine.control)]).toEqual([
+    expect.stringContaining('lacks GRUB_DEFAULT=saved'),
+    [],
+  ]);
+});
+
+it('has the fleet checked when a crash has brought up the pinned kernel', async () => {
+  await using site = await openBadKernelSite({ onBad: 0 });
+  await site.night();
+  await site.pass(12 * HOUR_MS);
+  await site.goBack();
+  crashHost(site.world, site.world.named('hv1'), 'reboots');
+  await site.pass(HOUR_MS);
+  await site.play('check-moved-servers', {});
+
+  const due = await Array.fromAsync(outdatedCheckWatch(site.background()).findDue(site.world.now));
+
+  expect([site.running(), due]).toMatchObject([[GOOD], [{ job: 'watch-deadline' }]]);
+});
+
+it("deletes the hand-back file of a pin that another machine's daemon has ended", async () => {
+  await using site = await openBadKernelSite();
+  const { id } = await site.goBack();
+  await handbackIn(handbackDir(site.context().stateDir), id).write('kernel pin of hv1', ['# pinned']);
+  const findDue = () => Array.fromAsync(leftoverWatch(site.background()).findDue(site.world.now));
+  expect(await findDue()).toEqual([]);
+
+  await resetBreaker(site.engine.control, { name: kernelBreaker(BAD), ...KIM }, site.context().now);
+  await site.night();
+
+  expect(await findDue()).toMatchObject([{ kind: 'delete-file' }]);
+});
+
+it.each([
+  ['a host crashes', (world: World, name: string) => crashHost(world, world.named(name), 'freezes')],
+  ['a guest dies', (world: World, name: string) => crashGuest(world, world.aboard(name)[0])],
+])('goes on if %s on the rejected kernel during the way back', async (_, strike) => {
+  await using site = await openBadKernelSite({ hypervisors: 3, each: 1, onBad: 0, options: { rings: [] } });
+  const { world } = site;
+  await site.night();
+  let victim: SimulatedHypervisor | undefined;
+  const record = world.record.bind(world);
+  world.record = (event) => {
+    record(event);
+    if (event.what !== 'reboot asked' || victim !== undefined) return;
+    victim = site.hosts.findLast(({ host }) => world.aboard(host).length > 0)!;
+    strike(world, victim.name);
+  };
+
+  await site.goBack();
+
+  expect(site.hosts.filter((host) => host !== victim).map(({ boot }) => boot.kernel)).toEqual([GOOD, GOOD]);
 });

@@ -198,3 +198,17 @@ it.for([
 
   expect(reviewRingHosts({ ...evidence, machines: { a1 } })).toEqual([['a1', { guestsSince }]]);
 });
+
+it('does not stop all migrations for guests on a rejected kernel', () => {
+  const rejection = { state: 'open', since: 0, why: '', rejected: { by: 'kim', reason: '' } } as const;
+  const servers = [guest('a1', 'not-back'), guest('a2', 'not-back')];
+  const stops = decideSignStops({
+    servers,
+    machines: MACHINES,
+    kinds: KINDS,
+    breakers: new Map([[KERNEL, rejection]]),
+    now: NOW,
+  });
+
+  expect(stops.map(({ breaker }) => breaker)).toEqual([A1, A2, KERNEL]);
+});

@@ -27,6 +27,7 @@ import { SERVER_LIFETIMES } from '../../../tables/servers.ts';
 import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
 import { WAITING_HYPERVISORS, type WaitingHypervisor } from '../../../tables/waiting-hypervisors.ts';
 import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
+import { findHarmedGuests } from '../../go-back/steps/find-harmed-guests.ts';
 import { readStartLimits } from './read-start-limits.ts';
 
 /** The module that `scope.compute` loads to make a plan in another thread. */
@@ -138,6 +139,7 @@ async function findUndrainable(
   return {
     ...(await findAboveCapacity(ctx, scope, search)),
     ...(await findResizedAway(ctx, search)),
+    ...(await findHarmedGuests(scope, needs)),
     ...(await findOccupied(ctx, scope, { fleet, suspects, listDomains })),
   };
 }

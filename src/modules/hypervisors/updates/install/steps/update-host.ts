@@ -5,6 +5,7 @@ import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { askMissingDrivers, askNextKernel } from '../../../machine/next-boot/steps/check-kernel.ts';
 import { askFirmware } from '../../../machine/probes/steps/ask-host.ts';
+import type { ObstacleCode } from '../../../names/obstacle.ts';
 import type { PackageChange } from '../../../names/package-changes.ts';
 import { siteCommand } from '../../../options/site-command.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
@@ -37,7 +38,7 @@ export type ReadyToBoot = {
 };
 
 /** `unfit` says why the updated host must not be rebooted. Journals store both forms, so they have no tag. */
-export type UpdateResult = ReadyToBoot | { readonly unfit: string };
+export type UpdateResult = ReadyToBoot | { readonly unfit: string; readonly code?: ObstacleCode };
 
 /**
  * Runs the site's `before` commands, installs the updates, applies mitigations, and then reads again which kernel boots
@@ -131,7 +132,7 @@ function recordNextBoot(
         .table(UPDATED_HOSTS)
         .set(name, { bootId, run: ctx.runId, kernel: kernelBefore, ignoredKernel: newKernel });
       await recordBlocked(scope, name, need);
-      return { unfit: need.why };
+      return { unfit: need.why, code: 'kernel-ignored' };
     }
     const boot =
       'unfit' in found ? { unfit: found.unfit } : await withFirmware(ctx, scope, { name, next: found.next });

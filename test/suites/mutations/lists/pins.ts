@@ -1,0 +1,51 @@
+/** Bugs in the guards of the way back from a bad kernel. */
+import { mutantsOf } from '../mutant.ts';
+
+const SOURCE = 'src/modules/hypervisors';
+const STORIES = ['test/modules/hypervisors/campaign/go-back/go-back.test.ts'];
+const RULES = ['test/modules/hypervisors/updates/pins/pin-rules.test.ts'];
+
+export const PINS = [
+  ...mutantsOf(`${SOURCE}/updates/pins/pin-rules.ts`, RULES, [
+    [
+      'a host goes back to a bad kernel',
+      'isNewerKernel(next, kernel)) && !bad.includes(kernel)',
+      'isNewerKernel(next, kernel))',
+    ],
+    ['a lifted pin leads to a stopped kernel', ' && !bad.includes(newest)', ''],
+    ['a kernel that the host has never run skips the rings', 'booted?.includes(next) === false', 'false'],
+  ]),
+  ...mutantsOf(`${SOURCE}/updates/patched/checked-kernels.ts`, RULES, [
+    ['a failed refresh counts as a withdrawal', ' || repositories.refreshFailure !== undefined', ''],
+    ['an older mirror counts as a withdrawal', 'contentAt <= earlierAt', 'false'],
+  ]),
+  ...mutantsOf(`${SOURCE}/updates/install/old-kernels.ts`, RULES, [
+    ['the last good kernel is removed', '!host.history?.bad.includes(kernel)', 'true'],
+  ]),
+  ...mutantsOf(
+    `${SOURCE}/harm/breakers/explained-harm.ts`,
+    ['test/modules/hypervisors/harm/breakers/explained-harm.test.ts'],
+    [['a rejection lifts the stop for a loss on another kernel', 'losses.every(', 'losses.some(']],
+  ),
+  ...mutantsOf(`${SOURCE}/campaign/go-back/steps/begin-way-back.ts`, STORIES, [
+    ['a preview rejects the kernel', 'asDraft(scope)', 'scope'],
+    ['other hosts are rebooted outside the window', '...ctx.options, hosts }', '...ctx.options }'],
+  ]),
+  ...mutantsOf(`${SOURCE}/campaign/go-back/steps/update-pins.ts`, STORIES, [
+    ['a freeze does not hold the pins', 'disruptive: true,', ''],
+    ['a host that was claimed during the freeze is pinned', ' || machine.whyLeftAlone !== undefined', ''],
+  ]),
+  ...mutantsOf(`${SOURCE}/campaign/go-back/steps/list-machines.ts`, STORIES, [
+    ['a host is pinned without arming', 'whyNotArmed(armed, aggregates)', 'undefined'],
+  ]),
+  ...mutantsOf(`${SOURCE}/updates/pins/steps/plan-pin.ts`, STORIES, [
+    ['a kernel that cannot boot is pinned', 'if (unfit !== undefined) continue;', ''],
+    ['a pin that would never end is set', 'if (flaw !== undefined) return flaw;', ''],
+  ]),
+  ...mutantsOf(`${SOURCE}/updates/pins/steps/change-pin.ts`, STORIES, [
+    ['a pin without effect counts as set', '.next === kernel;', ".next !== '';"],
+  ]),
+  ...mutantsOf(`${SOURCE}/reboot/steps/hypervisor-machine.ts`, STORIES, [
+    ['the way back installs updates', 'before.goesBack ?', 'false ?'],
+  ]),
+];

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import type { Settings } from '../../../common/record-type.ts';
 import { placeholderNames } from '../../../common/text/placeholders.ts';
-import { type RequiredFixes } from './required-fixes.ts';
+import type { RequiredFixes } from './required-fixes.ts';
 import { longSiteCommand } from './site-command.ts';
 import {
   isForOneMachine,

@@ -3,7 +3,6 @@
 import type { Handback } from '../../../core/context.ts';
 import type { Json } from '../../../core/engine/job.ts';
 import { undoInstructionsFor } from './hand-back.ts';
-import { type KnownNeed, leavesRejectedKernel, type RebootNeed } from './reboot-need.ts';
 
 const OWN_PREFIX = 'nightshift ';
 

@@ -1,7 +1,7 @@
 /** Whether a hypervisor needs a reboot, as journals and tables store the answer. */
 
 import type { RoleAssessment } from '../names/roles.ts';
-import { type BootChange, type Update } from '../names/update.ts';
+import type { BootChange, Update } from '../names/update.ts';
 import type { UpdateStatus } from './updates.ts';
 
 export type RebootNeed = KnownNeed | UnclearNeed;

@@ -1,6 +1,6 @@
 /** What is stored about the updates of hypervisors. */
 import { defineTable } from '../../../core/engine/table-name.ts';
-import { type BootVersions } from '../names/update.ts';
+import type { BootVersions } from '../names/update.ts';
 
 /** The packages whose update takes effect only after a drain. */
 export type PackageRole = 'kernel' | 'qemu' | 'libvirt' | 'microcode';

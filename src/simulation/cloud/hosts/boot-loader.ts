@@ -3,10 +3,7 @@
  * were recorded on Debian 12 (GRUB 2.06, initramfs-tools 0.142). Lines that do not select or load a kernel are left out.
  */
 
-import type { Block } from '../../../core/engine/errors.ts';
-import { driversOf } from '../kernel-faults.ts';
 import type { SimulatedHypervisor } from '../state.ts';
-import { rejectArguments, type ShellProgram, type ShellSession, writeOut } from './program.ts';
 
 const ROOT = '5f0c2b9e-7a41-4c1d-9d53-0e6b8a1f3c27';
 export const TRAILER = 'TRAILER!!!';

@@ -2,7 +2,6 @@
 
 import { HOUR_MS } from '../../../../src/common/time/duration.ts';
 import type { CallScript } from '../../../../src/core/engine/redis/scripts.ts';
-import { handbackDir, readHandback } from '../../../../src/core/installation/handback.ts';
 import {
   GO_BACK_FROM_KERNEL,
   type GoBackRequest,
@@ -10,7 +9,7 @@ import {
 import { nextKernelOf } from '../../../../src/simulation/cloud/hosts/boot-loader.ts';
 import type { HostSetup } from '../../../../src/simulation/cloud/state.ts';
 import { type Edit, openConfiguredSite } from '../../../support/campaigns/configured-site.ts';
-import { OPERATOR, smallFleet } from '../../../support/campaigns/patch-site.ts';
+import { smallFleet } from '../../../support/campaigns/patch-site.ts';
 
 export const [GOOD, BAD, CORRECTED] = ['6.1.0-50-amd64', '6.1.0-51-amd64', '6.1.0-52-amd64'];
 

@@ -1,6 +1,5 @@
 /** Bugs in the guards that decide what a boot would achieve, what is installed, and what counts as protected. */
 
-import { bootsOlderKernel } from '../../../../src/modules/hypervisors/updates/patched/boot-kernel.ts';
 import { mutantsOf } from '../mutant.ts';
 
 const INSTALL = 'src/modules/hypervisors/updates/install';

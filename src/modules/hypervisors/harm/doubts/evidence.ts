@@ -1,12 +1,12 @@
 /** What is known about the guests and their hosts, and how the rules that weigh it word an accusation. */
 
 import { DAY_MS } from '../../../../common/time/duration.ts';
-import { type EpochMs } from '../../../../common/time/instant.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breaker } from '../../../../core/breakers/breakers.ts';
 import { targetBreaker, targetOfBreaker } from '../../names/breakers.ts';
 import { isRejected } from '../../tables/bad-kernels.ts';
 import { isWatched, type WatchedBoot, type WatchedMachines } from '../../tables/watched-machines.ts';
-import { type Suspect, type WatchedServer } from '../../tables/watched-servers.ts';
+import type { Suspect, WatchedServer } from '../../tables/watched-servers.ts';
 import { causedBy, isSinceLastReset } from '../breakers/causes.ts';
 import { updateBreaker } from '../breakers/reboot-breakers.ts';
 import { describeLostSigns } from '../signs/describe-signs.ts';

@@ -19,7 +19,7 @@ import { errorCause } from '../breakers/causes.ts';
 import { withExplanation } from '../breakers/explained-harm.ts';
 import { updateBreaker } from '../breakers/reboot-breakers.ts';
 import { endCause, openBreaker } from '../breakers/steps/change-breakers.ts';
-import { type MachineCrash } from '../crashed-machines/crashes.ts';
+import type { MachineCrash } from '../crashed-machines/crashes.ts';
 import { changeBoot, readMachines, recordChanges } from '../crashed-machines/steps/watch-machine.ts';
 import { judgeLosses } from '../lost-servers/blame-losses.ts';
 import { describeLosses } from '../lost-servers/describe-losses.ts';

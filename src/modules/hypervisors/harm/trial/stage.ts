@@ -12,7 +12,7 @@ import {
   packageNameIn,
   type Update,
 } from '../../names/update.ts';
-import { type Trial } from '../../tables/watched-machines.ts';
+import type { Trial } from '../../tables/watched-machines.ts';
 
 const STAGES = [
   'first ring',

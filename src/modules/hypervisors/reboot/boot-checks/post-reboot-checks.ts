@@ -3,13 +3,12 @@
 import { formatList } from '../../../../common/format.ts';
 import { beginSentence, joinClauses } from '../../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import { On } from '../../../../core/yaml-jobs/steps/command-step.ts';
 import type { ComputeService, NetworkAgent } from '../../../openstack/fleet/cloud.ts';
 import { followGrubbyCommand, GRUBBY_IS_IGNORED } from '../../machine/next-boot/pin-commands.ts';
 import type { HostCheck } from '../../machine/probes/check.ts';
 import type { HostBoot } from '../../machine/probes/host-boot.ts';
 import type { HostState } from '../../machine/probes/host-state.ts';
-import { type Update } from '../../names/update.ts';
+import type { Update } from '../../names/update.ts';
 
 export interface ExpectedBoot {
   /** Id of the old boot, which must have ended. Absent after a maintenance, which need not include a reboot. */
@@ -94,9 +93,7 @@ export function whyWontRecover(
   seen: Pick<BootObservation, 'boot'>,
 ): string | undefined {
   const kernels = findWrongKernel(expected, seen);
-  if (kernels === undefined) return undefined;
-  const cure = `${GRUBBY_IS_IGNORED}. On the host, run \`${followGrubbyCommand(kernels.next)}\``;
-  return joinClauses(describeWrongKernel(kernels.running, kernels.next), expected.ignoresGrubby && cure);
+  return kernels && describeWrongKernel(kernels.running, kernels.next);
 }
 
 /** Why the checks cannot be completed, if the host itself is well and only Nova or Neutron does not answer. */
@@ -123,7 +120,11 @@ export function describeFailedChecks(
   const isSameFlavour = kernels.running.endsWith(flavour);
   const shorten = (kernel: string) =>
     isSameFlavour ? kernel.slice(0, kernel.length - flavour.length) : kernel;
-  return `${name} came back with kernel ${shorten(kernels.running)} instead of ${shorten(kernels.next)}`;
+  const cure = `${GRUBBY_IS_IGNORED}. On the host, run \`${followGrubbyCommand(kernels.next)}\``;
+  return joinClauses(
+    `${name} came back with kernel ${shorten(kernels.running)} instead of ${shorten(kernels.next)}`,
+    expected.ignoresGrubby && cure,
+  );
 }
 
 function findWrongKernel({ bootId, next }: ExpectedBoot, { boot }: Pick<BootObservation, 'boot'>) {

@@ -11,7 +11,7 @@ import { storeStops } from '../../harm/breakers/steps/store-stops.ts';
 import { askBoot } from '../../machine/probes/steps/ask-host.ts';
 import type { AskedBy } from '../../names/hypervisor-work.ts';
 import { outcomeKey, rebootKey } from '../../names/step-keys.ts';
-import { type Update } from '../../names/update.ts';
+import type { Update } from '../../names/update.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { countNight } from '../../outlook/fleet/steps/count-night.ts';
 import { NIGHTS, nightOf, nightTable, type RebootEntry } from '../../tables/nights.ts';

@@ -1,7 +1,7 @@
 /** Room for kernels in /boot: how much a new one needs, and which old ones may be removed. */
 import type { JudgedHost } from '../package-managers/host-packages.ts';
 import { PACKAGE_MANAGERS } from '../package-managers/package-managers.ts';
-import { bootsOlderKernel, isKernelPinned } from '../patched/boot-kernel.ts';
+import { bootsOlderKernel } from '../patched/boot-kernel.ts';
 
 type Kernels = Pick<JudgedHost, 'manager' | 'kernels' | 'runningRelease' | 'nextKernel' | 'history'>;
 

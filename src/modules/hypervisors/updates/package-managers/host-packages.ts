@@ -1,6 +1,6 @@
 /** What a host has reported about its packages. */
 
-import { type EpochMs } from '../../../../common/time/instant.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { KernelHistory } from '../../tables/bad-kernels.ts';
 
 export type PackageManagerName = 'apt' | 'dnf';

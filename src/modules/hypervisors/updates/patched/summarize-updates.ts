@@ -1,6 +1,6 @@
 /** Sums up the pending updates of a host in the few facts that lists and reports need. */
 
-import { type UpdateRules } from '../../options/need-options.ts';
+import type { UpdateRules } from '../../options/need-options.ts';
 import { KERNEL } from '../../options/required-fixes.ts';
 import type { PackageRole, UpdateStatus } from '../../tables/updates.ts';
 import type { JudgedHost } from '../package-managers/host-packages.ts';
@@ -8,7 +8,6 @@ import { roleOn } from '../package-managers/package-roles.ts';
 import { refreshFailed } from '../required-fixes/missing-fix.ts';
 import { findAvoidedKernel, findCorrectedKernel } from './boot-kernel.ts';
 import { isStale } from './compare-with-offer.ts';
-import type { Component } from './components.ts';
 import { describeStaleContent } from './describe-updates.ts';
 import { listRoles, listRolesAwaitingBoot, type OutdatedComponents } from './outdated-components.ts';
 import { isKernelAllowed } from './update-rules.ts';

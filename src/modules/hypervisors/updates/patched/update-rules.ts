@@ -2,7 +2,7 @@
 
 import { matchesWildcard } from '../../../../common/text/wildcard.ts';
 import type { Reason } from '../../names/reason.ts';
-import { type UpdateRules } from '../../options/need-options.ts';
+import type { UpdateRules } from '../../options/need-options.ts';
 import type { RequiredFix } from '../../options/required-fixes.ts';
 import {
   type FixFinding,

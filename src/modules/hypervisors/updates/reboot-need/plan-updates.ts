@@ -1,7 +1,7 @@
 /** Decides what to install on a host, and which of its updates and open fixes call for a reboot. */
 
 import type { RebootSign } from '../../machine/probes/external-signs.ts';
-import { type UpdateRules } from '../../options/need-options.ts';
+import type { UpdateRules } from '../../options/need-options.ts';
 import type { RequiredFixes } from '../../options/required-fixes.ts';
 import type { CheckedHost } from '../../tables/fix-evidence.ts';
 import { type FixVerdict, isProtected, type Remedy } from '../../tables/fix-verdict.ts';

@@ -4,8 +4,7 @@ import { formatDay, formatList } from '../../../../common/format.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
 import { READ_LISTS, UPGRADE_RELEASE } from '../../obstacles/repository-advice.ts';
 import { KERNEL } from '../../options/required-fixes.ts';
-import type { FindingKind, FixFinding, Remedy } from '../../tables/fix-verdict.ts';
-import { type FixVerdict } from '../../tables/fix-verdict.ts';
+import type { FindingKind, FixFinding, FixVerdict, Remedy } from '../../tables/fix-verdict.ts';
 
 interface Wording {
   readonly evidence: (finding: FixFinding & { readonly name: string }) => string;

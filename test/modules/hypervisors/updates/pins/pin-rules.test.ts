@@ -1,6 +1,6 @@
 /** Which kernel a machine goes back to, when its pin ends, and what is remembered of its kernels. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { CheckedHost } from '../../../../../src/modules/hypervisors/tables/fix-evidence.ts';
 import { listOldKernels } from '../../../../../src/modules/hypervisors/updates/install/old-kernels.ts';

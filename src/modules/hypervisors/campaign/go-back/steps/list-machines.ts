@@ -3,7 +3,6 @@
 import { whyNotArmed } from '../../../../../common/dry-run.ts';
 import { byName } from '../../../../../common/names.ts';
 import { quoteReason } from '../../../../../common/text/no-reason.ts';
-import { optionsOf } from '../../../../../core/cli/output/render-jobs.ts';
 import type { StepScope } from '../../../../../core/engine/job.ts';
 import { findHypervisor } from '../../../names/find-hypervisor.ts';
 import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../../../names/jobs.ts';

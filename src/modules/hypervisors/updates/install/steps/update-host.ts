@@ -7,7 +7,6 @@ import { askMissingDrivers, askNextKernel } from '../../../machine/next-boot/ste
 import { askFirmware } from '../../../machine/probes/steps/ask-host.ts';
 import type { ObstacleCode } from '../../../names/obstacle.ts';
 import type { PackageChange } from '../../../names/package-changes.ts';
-import { siteCommand } from '../../../options/site-command.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { withAnswer } from '../../../tables/merge-last-seen.ts';
 import { notReadyForReboot, type RebootNeed } from '../../../tables/reboot-need.ts';

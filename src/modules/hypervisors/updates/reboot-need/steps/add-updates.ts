@@ -3,7 +3,7 @@
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { Clients } from '../../../../../core/context.ts';
 import type { CheckScope } from '../../../names/check-scope.ts';
-import { type BootChange } from '../../../names/update.ts';
+import type { BootChange } from '../../../names/update.ts';
 import type { NeedSettings, PackageSettings } from '../../../options/need-options.ts';
 import { hasOwnUpdateCommands } from '../../../options/own-update-commands.ts';
 import type { KernelHistory } from '../../../tables/bad-kernels.ts';

@@ -64,7 +64,7 @@ groups:
           summary: 'The outbox has not been empty for three hours'
           description: 'Check the relay: nightshift check-config --connect'
       - alert: NightshiftHypervisorFailed
-        expr: sum by (job) (max without (instance) (nightshift_hypervisors{state="failed"})) > 0
+        expr: sum by (job) (max without (instance) (nightshift_hypervisors_failed_unclaimed)) > 0
         for: 5m
         labels: { severity: critical }
         annotations:

@@ -25,7 +25,14 @@ export function statusSections(
     ofModules,
     faults,
     now,
-  }: { needs: ReportItem[]; faults: readonly Fault[]; ofModules: readonly ReportSection[]; now: Date },
+    isWaitingForPeople,
+  }: {
+    needs: ReportItem[];
+    faults: readonly Fault[];
+    ofModules: readonly ReportSection[];
+    now: Date;
+    isWaitingForPeople?: boolean;
+  },
 ): ReportSection[] {
   const { dryRun, window, queued, waiting } = status;
   const running = status.running.filter(({ run }) => !queued.some((other) => other.run === run));
@@ -41,11 +48,9 @@ export function statusSections(
   // A waiting child run, such as that for hv07, is not listed again if another section has an item about hv07.
   // A top-level run is always listed, because an item about its job may concern a different run.
   const hasOwnItem = (name: string, job: string) => name !== job && subjects.has(name);
-  const hasModuleItems = ofModules.some((section) => section.key !== OVERVIEW && section.items?.length);
   return [
     { key: OVERVIEW, items: overview },
-    // "Nothing needs attention" is left out if a module lists something, such as a wait for an owner.
-    needs.length === 0 && hasModuleItems ? { key: 'needs' } : needsSection(needs),
+    needs.length === 0 && isWaitingForPeople ? { key: 'needs' } : needsSection(needs),
     runsSection('running', 'Running', running),
     runsSection('queued', 'Queued', queued),
     ...ofModules.filter(({ key }) => key !== OVERVIEW),

@@ -84,7 +84,13 @@ export const SHOW_STATUS = defineAction({
       ...status,
       sections: statusSections(
         { ...status, waiting },
-        { needs: items, ofModules, faults: health.faults, now },
+        {
+          needs: items,
+          ofModules,
+          faults: health.faults,
+          now,
+          isWaitingForPeople: modules.some((module) => module.isWaitingForPeople?.(overview)),
+        },
       ),
     };
   },

@@ -62,14 +62,14 @@ export type Breakers = Readonly<Record<string, Breaker>>;
 export function whyOpen(breakers: Breakers, name: string, zone: string, part?: string): string | undefined {
   const breaker = breakers[name];
   if (!isOpenFor(breaker, part)) return undefined;
-  return `${formatText(describeOpenBreaker(name, breaker), zone)}. To reset it, run: ${resetCommand(name)}`;
+  return `${formatText(describeOpenBreaker(name, breaker), zone)}. To lift the stop, run: ${resetCommand(name)}`;
 }
 
 export function describeOpenBreaker(
   name: string,
   { since, why }: Pick<Breaker | BreakerRecord, 'since' | 'why'>,
 ): ReportText {
-  return reportText`the breaker "${name}" has been open since ${{ at: since }}. ${beginSentence(why)}`;
+  return reportText`"${name}" has been stopped since ${{ at: since }}. ${beginSentence(why)}`;
 }
 
 export function resetCommand(name: string): string {

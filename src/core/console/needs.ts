@@ -8,7 +8,7 @@ import { asSentence } from '../../common/text/sentence.ts';
 import { toIso } from '../../common/time/instant.ts';
 import { needsAttention } from '../actions/describe-runs.ts';
 import { answerActions, retryAction, whyNoRetry } from '../actions/pending-actions.ts';
-import { BREAKERS, resetCommand } from '../breakers/breakers.ts';
+import { BREAKERS, type Breaker, resetCommand } from '../breakers/breakers.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { JobFailures, OpenFailure } from '../engine/open-failures.ts';
 import { AFTER_FAILED_START, isFailedStart } from '../engine/runs/failed-start.ts';
@@ -53,6 +53,12 @@ export interface OperatorNeed {
   readonly dismissal?: { readonly key: string; readonly cases: readonly string[] };
   /** The many needs that this one sums up for people. JSON lists those. */
   readonly standsFor?: readonly OperatorNeed[];
+  /** The next steps, each with its condition. One with a form has a button. */
+  readonly ways?: readonly (ReportAction & { readonly form?: FormLink | undefined })[];
+  /** The failures of these runs, and these breakers, get no items of their own. */
+  readonly explains?: { readonly runs: readonly string[]; readonly breakers: readonly string[] };
+  /** A person is looking after it, so it is not listed. */
+  readonly isInHand?: boolean;
 }
 
 /** Each need by itself, without those that sum others up. */
@@ -74,9 +80,9 @@ export async function readNeeds(
     ...openRuns.flatMap((run) => runNeeds(engine, run)).toSorted(byExpiry),
     ...openRuns.flatMap((run) => outageNeeds(engine, run)),
     ...warnings.map((warning) => troubleNeed(warning, 'needs')),
-    ...moduleNeeds,
+    ...moduleNeeds.filter(({ isInHand }) => !isInHand),
     ...(await orphanNeeds(engine)),
-    ...(await breakerNeeds(engine)),
+    ...(await breakerNeeds(engine, moduleNeeds)),
     ...(await jobNeeds(engine, moduleNeeds)),
     ...scheduleNeeds(engine),
   ];
@@ -187,32 +193,39 @@ async function orphanNeeds(engine: Engine): Promise<OperatorNeed[]> {
   });
 }
 
-async function breakerNeeds({ control }: Engine): Promise<OperatorNeed[]> {
+async function breakerNeeds(
+  { control }: Engine,
+  moduleNeeds: readonly OperatorNeed[],
+): Promise<OperatorNeed[]> {
   const open = [...(await control.rows(BREAKERS))]
-    .filter(([, { state }]) => state === 'open')
+    .filter(([, { state, rejected }]) => state === 'open' && rejected === undefined)
     .toSorted(([a], [b]) => byName(a, b));
-  return open.map(([name, { since, why, causes }]) => ({
+  const explained = new Set(moduleNeeds.flatMap(({ explains }) => explains?.breakers ?? []));
+  return open.filter(([name]) => !explained.has(name)).map(([name, breaker]) => breakerNeed(name, breaker));
+}
+
+export function breakerNeed(name: string, { since, why, causes }: Breaker): OperatorNeed {
+  return {
     tone: 'needs',
-    headline: `The breaker "${name}" is open`,
+    headline: `"${name}" is stopped`,
     lines: [why],
     otherwise:
-      causes === undefined
-        ? 'The jobs that this breaker stopped will make no further changes.'
-        : 'The jobs that it stopped will wait. It closes by itself once its cause is put right, and then needs no reset.',
+      causes === undefined ? 'It stays stopped.' : 'The stop ends by itself once its cause is put right.',
     command: 'nightshift breaker',
     remedy: resetCommand(name),
     since: toIso(since),
     forms: [
       { form: 'reset-breaker', label: causes === undefined ? 'Reset' : 'Reset anyway', subject: { name } },
     ],
-  }));
+  };
 }
 
 /** A run that already has a card from a module gets no second one. */
 async function jobNeeds(engine: Engine, moduleNeeds: readonly OperatorNeed[]): Promise<OperatorNeed[]> {
+  const explained = moduleNeeds.flatMap(({ run, explains }) => explains?.runs ?? run ?? []);
   const needs = (await engine.failures()).flatMap((jobFailures) =>
     jobFailures.open.map(async (failure) => {
-      if (moduleNeeds.some(({ run }) => isInTree(run, failure.run))) return [];
+      if (explained.some((run) => isInTree(run, failure.run))) return [];
       const run = await engine.runs.getWithoutChildren(failure.run);
       if (run === undefined || !isOver(run.state) || (await wasRepairedInChildren(engine, run.id))) return [];
       const need = failureNeed(engine, jobFailures, failure, run);

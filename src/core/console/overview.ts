@@ -33,6 +33,8 @@ export interface OverviewSource {
   needs?(engine: Engine, overview: ModuleOverview): Promise<OperatorNeed[]>;
   /** Its sections in `nightshift status`. The items of a section with the key `OVERVIEW` join the lines at the top. */
   status?(context: ActionContext, overview: ModuleOverview): Promise<ReportSection[]>;
+  /** Whether somebody other than an operator has to act. `status` then does not say that nothing needs attention. */
+  isWaitingForPeople?(overview: ModuleOverview): boolean;
   /** Its jobs that only wait to tidy up after other runs. The text of `status` leaves those waits out. */
   readonly cleanupJobs?: readonly string[];
 }

@@ -5,6 +5,9 @@ import type { ExplainContext } from '../../core/actions/explain.ts';
 import type { Engine } from '../../core/engine/engine.ts';
 import type { AddGauge, Sample } from '../../core/http/module-metrics.ts';
 import { readView } from './actions/read-view.ts';
+import { engineSource } from './outlook/fleet/engine-source.ts';
+import type { FleetView } from './outlook/fleet/fleet-view.ts';
+import { isClaimed, readIncidents } from './outlook/fleet/read-incidents.ts';
 import type { FixStatus, HostFix } from './outlook/required-fixes/fix-evidence.ts';
 import { RULE_STATES } from './outlook/standing-rule/rule-status.ts';
 import { FIX_STATES } from './tables/fix-verdict.ts';
@@ -16,11 +19,17 @@ export default async function readMetrics(
   now: Date,
   config: ExplainContext['config'],
 ): Promise<void> {
-  const { hypervisors, fixes, rule, forecast } = await readView(engine, { config, now });
+  const view = await readView(engine, { config, now });
+  const { hypervisors, fixes, rule, forecast } = view;
   gauge(
     'hypervisors',
     'Number of hypervisors by last known state, kernel and availability zone',
     hypervisors.map(({ state, kernel = 'unknown', zone = '' }) => [{ state, kernel, zone }, 1]),
+  );
+  gauge(
+    'hypervisors_failed_unclaimed',
+    'Number of failed hypervisors that nobody has claimed since their failure, or whose servers are down',
+    ifKnown(await countUnclaimedFailures(engine, view)),
   );
   gauge(
     'hypervisors_seen_timestamp_seconds',
@@ -67,6 +76,17 @@ export default async function readMetrics(
     'When the latest forecast was made',
     timestamp(forecast && parseForecastTimes(forecast).at),
   );
+}
+
+async function countUnclaimedFailures(engine: Engine, view: FleetView): Promise<number> {
+  const failed = view.hypervisors.filter(({ state }) => state === 'failed');
+  if (!failed.some(({ name }) => isClaimed(view, name))) return failed.length;
+  const incidents = await readIncidents(engineSource(engine, new Date(view.now)), view);
+  const byHost = Map.groupBy(
+    incidents.flatMap(({ troubles }) => troubles),
+    ({ host }) => host,
+  );
+  return failed.filter(({ name }) => !byHost.get(name)?.every(({ claim }) => claim !== undefined)).length;
 }
 
 function countByFix(fixes: readonly FixStatus[], isCounted: (host: HostFix) => boolean): Sample[] {

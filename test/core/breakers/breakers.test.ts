@@ -119,7 +119,7 @@ it('explains when and why a circuit breaker opened, and how to reset it', () => 
   };
 
   expect(whyOpen(breakers, 'kernel 6.1', 'UTC')).toBe(
-    `the breaker "kernel 6.1" has been open since Mon 23 Nov 2026 23:00 UTC. hv1 failed. To reset it, run: nightshift reset-breaker 'kernel 6.1' --reason '…'`,
+    `"kernel 6.1" has been stopped since Mon 23 Nov 2026 23:00 UTC. hv1 failed. To lift the stop, run: nightshift reset-breaker 'kernel 6.1' --reason '…'`,
   );
   expect(whyOpen(breakers, 'reboot-hypervisors', 'UTC')).toBeUndefined();
 });

@@ -379,11 +379,18 @@ describe('the forms', () => {
     expect((await done.press('Undo')).text).not.toMatch(shown);
   });
 
-  it('the card of a failed hypervisor shows which operator has claimed it', async () => {
+  it('a claim takes the card off the page of a failed hypervisor, which shows who has it', async () => {
     await put(LAST_SEEN.name, 'hv09', { at: AT, up: true, aggregates: [], servers: 0 });
-    await put(REBOOTS.name, 'hv09', { at: AT, verdict: 'failed', why: 'it did not come back', run: 'old~1' });
+    await put(REBOOTS.name, 'hv09', {
+      at: AT,
+      verdict: 'failed',
+      why: 'it did not come back',
+      kernel: '6.1.0-28',
+      run: 'old~1',
+    });
     const { text } = await confirm('/hypervisors/hv09', 'Claim…', 'Claim hv09', { reason: 'on my way' });
-    expect(text).toMatch(/It did not come back\.\s*Claimed by kim: "on my way"/);
+    expect(text).toMatch(/It did not come back\..*Claimedby kim until .*: "on my way"/s);
+    expect(text).not.toContain('If nobody acts');
   });
 
   it('the audit log records changes to circuit breakers, exemptions, replies, addresses, releases and personal data', async () => {

@@ -103,7 +103,7 @@ export const INSTALLATION_FORMS: ConsoleForms = {
           breaker?.by ? `${breaker.by} has already reset this breaker.` : 'This breaker is not open.',
         );
       return {
-        title: `Reset the breaker "${name}"?`,
+        title: `Lift the stop of "${name}"?`,
         facts: [asSentence(breaker.why)],
         details:
           'Past failures will no longer count. The jobs that this breaker stopped will make changes again in their next run.',

@@ -29,24 +29,28 @@ export function needsSection(visit: Visit, needs: readonly OperatorNeed[]): Html
 }
 
 export function needCard(visit: Visit, need: OperatorNeed, alike: readonly OperatorNeed[] = []): Html {
-  const { tone, headline, lines, otherwise, since, until, forms, source, manual } = need;
+  const { tone, headline, lines, otherwise, since, until, forms, source, manual, ways = [] } = need;
+  const [firstForm] = [...ways.flatMap(({ form }) => form ?? []), ...forms];
+  // The lines of a need with ways on are a summary already.
+  const maxLines = ways.length > 0 ? lines.length : MAX_LINES;
   const others = alike
     .slice(0, MAX_NAMES)
     .map(({ source: other }, i) => other && [i > 0 && ', ', link(other[1], other[0])]);
   return html`<article class="need${tone === 'failed' && ' bad'}">${icon(tone)}<div>
     ${since && html`<span class="since">${until && source ? `${source[0]}, since` : 'Since'} ${whenWithDistance(since, visit)}</span>`}
     <h3>${shortened(headline)}</h3>
-    ${lines.slice(0, MAX_LINES).map((line) => html`<p>${richText(asSentence(shortened(formatText(line, visit.zone), 400)))}</p>`)}
-    ${lines.length > MAX_LINES && html`<p>and ${lines.length - MAX_LINES} more</p>`}
+    ${lines.slice(0, maxLines).map((line) => html`<p>${richText(asSentence(shortened(formatText(line, visit.zone), 600)))}</p>`)}
+    ${lines.length > maxLines && html`<p>and ${lines.length - maxLines} more</p>`}
     <p class="otherwise"><strong>If nobody acts${until && ` by ${whenWithDistance(until, visit)}`}:</strong> ${otherwise}</p>
     ${alike.length > 0 && html`<p><strong>${alike.length} more like this:</strong> ${others}${alike.length > MAX_NAMES && ' …'}</p>`}
+    ${ways.length > 0 && html`<ul class="ways">${ways.map(({ label, command, form }) => html`<li><span>${label}: <code>${command}</code></span>${form && confirmButton(visit, form)}</li>`)}</ul>`}
     ${buttons(
       forms.map((form) => confirmButton(visit, form)),
       source &&
         source[1] !== visit.path &&
         html`<a class="button wide" href="${source[1]}">${source[1].startsWith('/runs/') ? 'View run' : `View ${source[0]}`}</a>`,
       manual && html`<a class="button wide" href="${manualPath(manual)}">Read the manual</a>`,
-      forms[0] && whoMay(visit, forms[0].subject),
+      firstForm && whoMay(visit, firstForm.subject),
     )}
   </div></article>`;
 }

@@ -13,6 +13,7 @@ import { findTrialTargets } from '../../hypervisors/drain/targets/trial-targets.
 import { readStoppedTargets } from '../../hypervisors/harm/breakers/steps/stopped-kernels.ts';
 import { readMachines } from '../../hypervisors/harm/crashed-machines/steps/watch-machine.ts';
 import { readReservations } from '../../hypervisors/machine/compute-service/steps/reserve.ts';
+import { describeStop } from '../../hypervisors/names/breakers.ts';
 import { canMoveOnlyOnce, type DrainPolicy } from '../../hypervisors/obstacles/servers/drain-policy.ts';
 import type { Exclusions } from '../../hypervisors/planner/exclusions.ts';
 import { listTrialGuests } from '../../hypervisors/planner/rings/trial-guests.ts';
@@ -115,7 +116,7 @@ async function readHeldByRollout(
   const { beyondRing } = findTrialTargets(await readMachines(scope), scope.now().getTime());
   const held = new Map(beyondRing.map((name) => [name, 'its kernel is still on trial on other hypervisors']));
   for (const [name, stop] of Object.entries(await readStoppedTargets(scope)))
-    held.set(name, `the breaker ${'breaker' in stop ? `"${stop.breaker}"` : 'of its kernel'} is open`);
+    held.set(name, 'breaker' in stop && stop.breaker ? describeStop(stop.breaker) : 'its update is stopped');
   for (const name of keepEnabled(await readUnrepaired(scope), hypervisors))
     held.set(name, 'it has failed, and its checks have not shown a repair');
   return held;

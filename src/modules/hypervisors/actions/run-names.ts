@@ -1,10 +1,8 @@
 /** Lets people name a run by its hypervisor, and the question to an owner by the name of the server. */
 
-import { isSameHost } from '../../../common/names.ts';
 import type { RunNames } from '../../../core/actions/run-names.ts';
 import { DRAIN_JOB, REBOOT_JOB, RESET_JOB, RETURN_JOB } from '../names/jobs.ts';
-import { Verdict } from '../names/verdict.ts';
-import { REBOOTS } from '../tables/reboots.ts';
+import { readFailedRuns } from '../reboot/repair/failed-runs.ts';
 import { findRestartQuestion, listRestartQuestions } from './restart-questions.ts';
 
 /** People can name a run of these jobs by the value of its option `hypervisor`. */
@@ -12,10 +10,7 @@ const JOBS_OF_ONE_HYPERVISOR = [REBOOT_JOB, DRAIN_JOB, RETURN_JOB, RESET_JOB];
 
 const runNames: RunNames = {
   subjectOptions: Object.fromEntries(JOBS_OF_ONE_HYPERVISOR.map((job) => [job, 'hypervisor'])),
-  failedRuns: async ({ control }, typed) =>
-    [...(await control.rows(REBOOTS))].flatMap(([name, { verdict, run }]) =>
-      verdict === Verdict.failed && isSameHost(name, typed) ? [run] : [],
-    ),
+  failedRuns: ({ control }, name) => readFailedRuns(control, name),
   openQuestions: async ({ control }, { id, job }) =>
     job === REBOOT_JOB ? listRestartQuestions(control, id) : [],
   findQuestion: async ({ control }, { id, job }, typed) =>

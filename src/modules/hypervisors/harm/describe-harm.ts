@@ -7,15 +7,14 @@ import { formatCount, formatList } from '../../../common/format.ts';
 import { asSentence, joinClauses } from '../../../common/text/sentence.ts';
 import { resetCommand } from '../../../core/breakers/breakers.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
-import { ALL_REBOOTS } from '../names/breakers.ts';
+import { describeStop } from '../names/breakers.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
-import { hasUpdate } from '../names/update.ts';
 import type { LostServer, Suspect, WatchedServer } from '../tables/watched-servers.ts';
-import { isHostFailure } from '../tables/watched-servers.ts';
 import { updateBreaker } from './breakers/reboot-breakers.ts';
 import type { MachineCrash, MachineSilence } from './crashed-machines/crashes.ts';
 import { crashSection, describeCrashes } from './crashed-machines/describe-crashes.ts';
 import { silenceSection } from './crashed-machines/describe-silences.ts';
+import { listOpenedByLoss } from './incidents/incidents.ts';
 import { describeLosses, lossSection } from './lost-servers/describe-losses.ts';
 import { describeDoubts, suspectSection } from './signs/describe-signs.ts';
 import type { SignCounts } from './signs/suspects.ts';
@@ -68,7 +67,7 @@ export function reviewSections(review: ServerReview | undefined): ReportSection[
     silenceSection(review.silences ?? []),
     lossSection(review.lost),
     suspectSection(review.suspects ?? []),
-    { key: 'opened-breakers', title: 'Circuit breakers', items: describeOpenedBreakers(review) },
+    { key: 'opened-breakers', title: 'What has stopped', items: describeOpenedBreakers(review) },
     {
       key: 'volumes',
       title: 'Volumes that were not detached',
@@ -86,18 +85,14 @@ export function reviewSections(review: ServerReview | undefined): ReportSection[
 }
 
 function describeOpenedBreakers({ lost, crashes = [] }: ServerReview): ReportItem[] {
-  const stopsAllReboots = lost.some(
-    (loss) => loss.isBlamed && !isHostFailure(loss) && !loss.isTolerated && !loss.stopsOnlyUpdate,
-  );
-  const updates = [...lost, ...crashes].filter(({ isBlamed }) => isBlamed).filter(hasUpdate);
-  const breakers = [...(stopsAllReboots ? [ALL_REBOOTS] : []), ...new Set(updates.map(updateBreaker))];
+  const ofCrashes = crashes.filter(({ isBlamed }) => isBlamed).map(updateBreaker);
+  const breakers = [...new Set([...lost.flatMap(listOpenedByLoss), ...ofCrashes])];
   if (breakers.length === 0) return [];
-  const names = formatList(breakers.map((name) => `"${name}"`));
   const actions = breakers.map((name) => ({
     label: 'After fixing the cause, run',
     command: resetCommand(name),
   }));
-  const text = `This harm has opened the ${breakers.length > 1 ? 'breakers' : 'breaker'} ${names}.`;
+  const text = `Because of this harm, ${formatList(breakers.map((name) => describeStop(name)))}.`;
   return [{ code: 'breakers-opened', facts: { breakers }, text, actions }];
 }
 

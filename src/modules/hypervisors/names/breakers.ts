@@ -19,3 +19,12 @@ export function targetOfBreaker(name: string): string | undefined {
 export function kernelOfBreaker(name: string): string | undefined {
   return /^kernel (\S+)$/.exec(name)?.[1];
 }
+
+/** What a breaker stops, as a clause. */
+export function describeStop(
+  name: string,
+  state: 'stopped' | 'still stopped' | 'no longer stopped' = 'stopped',
+): string {
+  if (name === ALL_REBOOTS) return `all reboots and migrations are ${state}`;
+  return `${name.replace(/^update /, 'the update of ')} ${name.startsWith(TARGET_PREFIX) ? 'are' : 'is'} ${state}`;
+}

@@ -13,7 +13,7 @@ export function withWhy(reasons: readonly Reason[], zone: string) {
   const clauses = reasons.map((reason) => formatText(describeReason(reason), zone));
   // A command comes last, because nothing may follow it on its line.
   const breaker = reasons.find((reason) => reason.code === 'breaker-open');
-  const reset = breaker && `To reset the breaker, run: ${resetCommand(breaker.facts.name)}`;
+  const reset = breaker && `To lift the stop, run: ${resetCommand(breaker.facts.name)}`;
   return { why: joinClauses(...clauses, reset), reasons };
 }
 

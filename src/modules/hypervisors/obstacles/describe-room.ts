@@ -4,6 +4,7 @@ import { formatCount, formatList } from '../../../common/format.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { amounts, NOTHING } from '../../openstack/fleet/resources.ts';
 import type { Shortage } from '../../openstack/fleet/shortage.ts';
+import { describeStop } from '../names/breakers.ts';
 import type { ReasonFacts } from '../names/reason.ts';
 
 const SHOWN = 3;
@@ -82,12 +83,11 @@ export function describeNoSafeTarget({
   hypervisors,
   unrepaired,
 }: ReasonFacts['no-safe-target']): string {
-  const names = formatList(breakers.map((name) => `"${name}"`));
-  const open = breakers.length === 1 ? `The breaker ${names} is open` : `The breakers ${names} are open`;
+  const stops = formatList(breakers.map((name) => describeStop(name)));
   return joinClauses(
     'there is no safe target',
     breakers.length > 0
-      ? `${open}, so no server is migrated to ${formatList(hypervisors, SHOWN)}`
+      ? `${stops}, so no server is migrated to ${formatList(hypervisors, SHOWN)}`
       : undefined,
     unrepaired &&
       `No server is migrated to ${formatList(unrepaired, SHOWN)}, which failed, until the checks show a repair`,

@@ -57,7 +57,7 @@ const ORDERS = new Map<string, (a: FleetTile, b: FleetTile) => number>([
 
 export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
   const title = 'Hypervisors';
-  const { state, zone, aggregate } = visit.query;
+  const { state, zone, aggregate, kind } = visit.query;
   const fleet = await withLoads(visit, fleetTiles(visit.overview));
   const refreshButton = jobButton(visit, CAMPAIGN_JOB, 'Refresh with a dry run');
   if (fleet[0] === undefined)
@@ -73,9 +73,12 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
       ],
     };
 
-  const chosenGroup = aggregate ?? zone;
+  const chosenGroup = aggregate ?? zone ?? (kind && `the kind "${kind}"`);
   const tilesInGroup = fleet.filter(
-    (tile) => (!zone || tile.zone === zone) && (!aggregate || tile.aggregates.includes(aggregate)),
+    (tile) =>
+      (!zone || tile.zone === zone) &&
+      (!aggregate || tile.aggregates.includes(aggregate)) &&
+      (!kind || visit.overview.observed.get(tile.name)?.seen.kind === kind),
   );
   const wantedState = state && (EARLIER_NAMES[state] ?? state);
   const shown = wantedState ? filterByState(tilesInGroup, wantedState) : tilesInGroup;

@@ -19,6 +19,7 @@ import { hypervisorsPage } from './hypervisors.ts';
 import { MOVES_VIEW, movesCsv } from './moves-card.ts';
 import { latestNightCard, nightPage, nightsPage } from './night/night.ts';
 import { rebootSections } from './reboot-run.ts';
+import { activeRolloutCard } from './rollout-card.ts';
 import { searchProjects, searchServers, serverPage } from './server.ts';
 import { tonightCard, waitingCard } from './tonight.ts';
 import { describeWorkOnHypervisors } from './work-in-progress.ts';
@@ -57,7 +58,7 @@ export default {
     },
   ],
   subtitle: (config) => mainCloud(config)?.cloud,
-  startCard: (visit) => [waitingCard(visit), tonightCard(visit)],
+  startCard: (visit) => [waitingCard(visit), activeRolloutCard(visit), tonightCard(visit)],
   startPage: async (visit) => [
     await latestNightCard(visit),
     fleetCard(fleetTiles(visit.overview)),

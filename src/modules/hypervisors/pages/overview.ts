@@ -5,7 +5,7 @@ import { readView } from '../actions/read-view.ts';
 import { RETURN_RESERVED_JOB } from '../names/jobs.ts';
 import type { FleetView } from '../outlook/fleet/fleet-view.ts';
 import { readHypervisorNeeds } from './needs/needs.ts';
-import { fleetStatusSections } from './status.ts';
+import { fleetStatusSections, isWaitingForPeople } from './status.ts';
 
 declare module '../../../core/console/overview.ts' {
   interface ModuleOverview extends FleetView {}
@@ -15,5 +15,6 @@ export default {
   overview: (engine, config) => readView(engine, { config, now: engine.clock.now() }),
   needs: readHypervisorNeeds,
   status: fleetStatusSections,
+  isWaitingForPeople,
   cleanupJobs: [RETURN_RESERVED_JOB],
 } satisfies OverviewSource;

@@ -10,10 +10,19 @@ import { joinSentences, type ReportText, reportText } from '../../../core/report
 import { nightHeadline, summariseNight } from '../campaign/reports/night-summary.ts';
 import { summarizeRestarts } from '../obstacles/servers/describe-restarts.ts';
 import { hasOnlyDryRuns } from '../options/timetable.ts';
+import { isOnlyWaiting, judgeDeadline } from '../outlook/deadlines/deadline-outlook.ts';
 import { describeTonight } from '../outlook/fleet/describe-tonight.ts';
 import { isWaitingForOthers } from '../outlook/fleet/fleet-outlook.ts';
 import type { FleetView } from '../outlook/fleet/fleet-view.ts';
-import { briefItem, groupObstructed, listObstacleItems } from '../outlook/fleet/obstructed.ts';
+import { needsSomebody } from '../outlook/fleet/obstacles.ts';
+import {
+  briefItem,
+  groupObstructed,
+  listObstacleItems,
+  namesIn,
+  type Obstructed,
+} from '../outlook/fleet/obstructed.ts';
+import { isClaimed, listClaimItems } from '../outlook/fleet/read-incidents.ts';
 import { summarizeRollout } from '../outlook/fleet/rollouts.ts';
 import { describeWayBack } from '../outlook/fleet/way-back.ts';
 import { summarizeFix } from '../outlook/required-fixes/fix-report.ts';
@@ -36,8 +45,31 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
 }
 
 export function waitingSection(view: FleetView): ReportSection {
-  const waiting = groupObstructed(view.hypervisors).filter((group) => isWaitingForOthers(group, view.now));
-  return { key: 'others', title: 'Waiting for others', ...listObstacleItems(waiting, view.now, briefItem) };
+  const { items = [], summary } = listObstacleItems(listWaiting(view), view.now, briefItem);
+  const claimed = listClaimItems(view);
+  return {
+    key: 'others',
+    title: 'Waiting for others',
+    items: [...claimed, ...items],
+    ...(summary && { summary: [...claimed, ...summary] }),
+  };
+}
+
+function listWaiting(view: FleetView): Obstructed[] {
+  const unclaimed = view.hypervisors.filter((host) => !(needsSomebody(host) && isClaimed(view, host.name)));
+  return groupObstructed(unclaimed).filter((group) => isWaitingForOthers(group, view.now));
+}
+
+/** A claimed hypervisor needs nobody else, and neither does one that has time to wait for its servers to end. */
+export function isWaitingForPeople(view: FleetView): boolean {
+  const hasTime = (name: string): boolean => {
+    const outlook = judgeDeadline(
+      view.dueMachines.filter((due) => due.name === name),
+      view.now,
+    );
+    return outlook !== undefined && isOnlyWaiting(outlook);
+  };
+  return !namesIn(listWaiting(view)).every(hasTime);
 }
 
 async function describeLastNight(context: ActionContext, view: FleetView): Promise<string | undefined> {

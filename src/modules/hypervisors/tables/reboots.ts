@@ -34,6 +34,10 @@ export type RebootRecord = {
   readonly hasStoppedServers?: true | undefined;
   /** False if a person has asked for this one reboot. Absent in rows of releases that did not store a failure's stops with it. */
   readonly isUnattended?: boolean;
+  /** It could not be reached over SSH when the time for its boot was over. */
+  readonly wasAway?: true | undefined;
+  /** The run that has failed was cancelled, and cannot be resumed. */
+  readonly isCancelled?: true | undefined;
   /** The step that has failed only because something did not answer. */
   readonly unansweredStep?: string;
   /** The daemon repeats that step once everything answers. Otherwise a person has to act. */

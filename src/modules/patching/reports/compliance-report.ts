@@ -141,11 +141,11 @@ function feedBreakerItems({ doubted }: ComplianceDay): ReportItem[] {
   if (doubted === undefined) return [];
   const { name, since, why } = doubted;
   const reset = {
-    label: 'If the scan is correct, reset the breaker',
+    label: 'If the scan is correct, lift the stop',
     command: resetCommand(name),
     path: withQuery('/do/reset-breaker', { name }),
   };
-  const text = toSentences(why, reportText`The breaker "${name}" has been open since ${{ at: since }}`);
+  const text = toSentences(why, reportText`"${name}" has been stopped since ${{ at: since }}`);
   return [{ code: 'breaker-open', text, actions: [reset] }];
 }
 

@@ -129,13 +129,13 @@ describe('the circuit breaker', () => {
 
     expect(first.outcome).toBe('failed');
     expect(first.run.report?.lines?.join('\n')).toMatch(
-      /^ {2}The breaker "reboot-hypervisors" has been open since .*reset-breaker reboot-hypervisors --reason '…'$/m,
+      /^ {2}"reboot-hypervisors" has been stopped since .*reset-breaker reboot-hypervisors --reason '…'$/m,
     );
     expect(rebooted()).toEqual(['hv1']);
     expect(second.outcome).toBe('succeeded');
     expect(second.run.children).toEqual([]);
     expect(whyOf(second, 'breaker reboot-hypervisors')).toMatch(
-      /^open: the breaker "reboot-hypervisors" has been open since .*\. hv1 was left disabled, and the option maxFailed allows 0\. The breaker closes by itself once hv1 is back in service\. Set maxFailed to 2, so that one broken host does not stop the others\. To reset it, run: nightshift reset-breaker reboot-hypervisors --reason '…'$/,
+      /^open: "reboot-hypervisors" has been stopped since .*\. hv1 was left disabled, and the option maxFailed allows 0\. The stop ends by itself once hv1 is back in service\. Set maxFailed to 2, so that one broken host does not stop the others\. To lift the stop, run: nightshift reset-breaker reboot-hypervisors --reason '…'$/,
     );
     expect(second.run.report?.sections).toContainEqual(
       expect.objectContaining({ key: 'skipped', items: [expect.objectContaining({ code: 'breaker-open' })] }),
@@ -226,7 +226,7 @@ describe('rollout rings', () => {
 
     expect(rebooted()).toEqual(['hv1']);
     expect(whyOf(second, 'hypervisor hv2')).toMatch(
-      /^held: the breaker "kernel 6\.1\.0-28" has been open since .*\. hv1 failed during its update to this kernel\. To reset the breaker, run: nightshift reset-breaker 'kernel 6\.1\.0-28'/,
+      /^held: "kernel 6\.1\.0-28" has been stopped since .*\. hv1 failed during its update to this kernel\. To lift the stop, run: nightshift reset-breaker 'kernel 6\.1\.0-28'/,
     );
     const name = 'kernel 6.1.0-28';
     await resetBreaker(process.engine.control, { name, by: 'kim', why: 'a DIMM' }, new Date());

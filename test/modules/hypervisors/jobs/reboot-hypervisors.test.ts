@@ -705,6 +705,7 @@ describe('reboot-hypervisors', () => {
       'needs',
       'plan',
       'check the moved servers',
+      'read the incidents',
     ]);
   });
 

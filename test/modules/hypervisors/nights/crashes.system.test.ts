@@ -3,7 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { resetBreaker } from '../../../../src/core/actions/breakers.ts';
 import { claim } from '../../../../src/modules/hypervisors/actions/claims.ts';
-import { withLostServerNeeds } from '../../../../src/modules/hypervisors/pages/needs/lost-server-needs.ts';
+import { listIncidents } from '../../../../src/modules/hypervisors/harm/incidents/incidents.ts';
+import { listNextSteps } from '../../../../src/modules/hypervisors/harm/incidents/ways-on.ts';
 import { LOST_SERVERS } from '../../../../src/modules/hypervisors/tables/watched-servers.ts';
 import { cordon } from '../../../../src/simulation/cloud/cordon.ts';
 import { crashGuest, crashHost } from '../../../../src/simulation/cloud/crashes.ts';
@@ -114,7 +115,9 @@ it('says what has crashed, what it has stopped, and how to continue', async () =
 it('lists the servers of a crashed host while they are down, once the host is back', async () => {
   const site = await openAfterFirstNight();
   const listDown = async () =>
-    (await withLostServerNeeds(site, [], { observed: new Map() })).map(({ command }) => command);
+    listIncidents({ breakers: new Map(), lost: [...(await site.control.rows(LOST_SERVERS)).values()] })
+      .flatMap(listNextSteps)
+      .map(({ command }) => command);
   const guests = site.world.listedOn(site.hv1.host);
   crashHost(site.world, site.hv1, 'reboots');
   await site.watchFor(HOUR_MS);

@@ -30,11 +30,11 @@ it.for([
     const [alarm, report, ...more] = await site.mails();
     expect([alarm?.subject, more]).toEqual([`[nightshift] 1 server was lost on ${hypervisor}`, []]);
     expect(alarm?.text).toMatch(
-      new RegExp(`${arrivals[0]?.server} .* Its owner, \\S+@.*--enable.*reset-breaker`, 's'),
+      new RegExp(`reset-breaker.*--enable.*${arrivals[0]?.server} .* Its owner, \\S+@`, 's'),
     );
     expect(report?.subject).toContain('1 server lost');
     expect(run.report?.lines?.join('\n')).toMatch(
-      /opened the breakers "reboot-hypervisors" and "(kernel \S+)".*reset-breaker reboot-hypervisors .*reset-breaker '\1'/s,
+      /all reboots and migrations are stopped and (kernel \S+) is stopped.*reset-breaker reboot-hypervisors .*reset-breaker '\1'/s,
     );
     expect(report?.text).not.toMatch(/No server was shut down|back in service/);
   },
@@ -171,7 +171,7 @@ it.for(['live', 'cold'])(
     });
 
     expect(report?.headline).toMatch(
-      /There is no safe target\. The breaker "(kernel \S+)" is open, so no server is migrated to hv\d.* run: nightshift reset-breaker '\1' --reason '…'/,
+      /There is no safe target\. Kernel (\S+) is stopped, so no server is migrated to hv\d.* run: nightshift reset-breaker 'kernel \1' --reason '…'/,
     );
     expect(site.events('guest died')).toHaveLength(1);
   },

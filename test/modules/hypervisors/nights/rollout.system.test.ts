@@ -130,14 +130,16 @@ it('lists a frozen hypervisor under "Needs attention" until it is claimed', asyn
   await using site = await openConfiguredSite({}, smallFleet({ hypervisors: 2, each: 1 }));
   const { control } = site.engine;
   const listNeeds = async () =>
-    (await readHypervisorNeeds(site.engine, await site.view())).map(({ headline }) => headline);
+    (await readHypervisorNeeds(site.engine, await site.view()))
+      .filter(({ isInHand }) => !isInHand)
+      .map(({ headline }) => headline);
   install(site, KERNEL);
   await site.night();
   crashHost(site.world, site.hosts[0]!, 'freezes');
   await site.pass(HOUR_MS);
 
   await site.play('check-moved-servers', {});
-  expect(await listNeeds()).toEqual(['hv1 does not answer']);
+  expect(await listNeeds()).toEqual([`hv1 does not answer; kernel ${KERNEL} is stopped`]);
   expect((await site.view()).hypervisors[0]).toMatchObject({ name: 'hv1', label: 'down' });
 
   const { now } = site.context();

@@ -60,9 +60,14 @@ describe('a host that is slow to boot', () => {
 
     expect([await site.state(), site.isServerRunning()]).toEqual([[[], [], 1], true]);
     const [alarm, report, ...others] = site.mailsToOperators();
-    expect([alarm?.subject, others]).toEqual(['[nightshift] hv1 does not answer', []]);
+    expect([alarm?.subject, others]).toEqual([
+      '[nightshift] hv1 has not come back from its reboot; all reboots and migrations are stopped',
+      [],
+    ]);
     expect(report?.subject).toContain('1 hypervisor rebooted');
-    expect(`${alarm?.text} ${report?.text}`).not.toMatch(/resume|reset-breaker|at risk/);
+    expect(alarm?.text).toMatch(/If the host was at fault.*may only be slow/s);
+    expect(alarm?.text).not.toMatch(/reset-breaker|at risk/);
+    expect(report?.text).not.toMatch(/resume|reset-breaker|at risk/);
     expect((await site.status()).needs).toEqual([]);
     expect([site.events('reboot asked').length, site.events('guest started').length]).toEqual([1, 1]);
   });

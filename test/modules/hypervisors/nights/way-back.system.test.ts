@@ -61,7 +61,7 @@ it('refuses a host on a newer kernel that is stopped, and does not advise the sa
 
   const report = JSON.stringify((await site.run()).report);
   expect([site.disabled(), site.countRunning()]).toEqual([['hv1'], 0]);
-  expect(report).toContain(`${NEWER_KERNEL}, whose breaker is open`);
+  expect(report).toContain(`${NEWER_KERNEL}, which is stopped`);
   expect(report).not.toContain('nightshift resume');
 });
 

@@ -176,7 +176,7 @@ it('installs no kernel whose breaker is open, and installs it once the breaker i
 
   const { report } = await site.roll({ install: 'needed' });
 
-  expect(sectionItems(report, 'skipped')).toEqual([expect.stringMatching(/^hv02: The breaker "kernel /)]);
+  expect(sectionItems(report, 'skipped')).toEqual([expect.stringMatching(/^hv02: "kernel /)]);
   expect([report?.headline, site.controller.kernels]).toEqual(['hv02 could not be updated.', [OLD_KERNEL]]);
 
   await setBreaker('closed');

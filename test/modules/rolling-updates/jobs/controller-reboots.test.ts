@@ -150,7 +150,7 @@ it('reboots no further controller once an earlier one has booted by itself', asy
 
   const { error } = await roll();
 
-  expect(error).toMatch(/^hv2 was not rebooted\. The breaker "kernel .*hv1 booted by itself/);
+  expect(error).toMatch(/^hv2 was not rebooted\. "kernel .*hv1 booted by itself/);
   expect(site.reboots).toEqual(['hv1']);
   expect(await site.readSubjects('ops@example.org')).toContainEqual(expect.stringContaining('hv1 crashed'));
 });

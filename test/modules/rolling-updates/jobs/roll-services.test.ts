@@ -133,9 +133,7 @@ describe('a rolling update', () => {
 
     const { report } = await play(testBed, machines, { place });
 
-    expect(sectionItems(report, 'skipped')).toEqual([
-      expect.stringMatching(/^ctl2: The breaker "kernel 6.1.0-28"/),
-    ]);
+    expect(sectionItems(report, 'skipped')).toEqual([expect.stringMatching(/^ctl2: "kernel 6.1.0-28"/)]);
     expect(machines.actions).toEqual(['restart ctl2', 'restart ctl3', 'restart ctl1']);
   });
 

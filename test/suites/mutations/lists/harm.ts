@@ -18,6 +18,16 @@ const SILENCE = ['test/modules/hypervisors/nights/silence.system.test.ts'];
 
 export const HARM_GUARDS = [
   ...mutantsOf(
+    `${SOURCE}/harm/incidents/incidents.ts`,
+    ['test/modules/hypervisors/harm/incidents/incidents.test.ts'],
+    [
+      ['a claim hides a stop that holds other hosts', ' && !holdsOthers', ''],
+      ['a claim hides new harm', 'trouble.at <= since', 'true'],
+      ['a claim hides servers that are off', '!trouble.failure.hasServersOff && ', ''],
+      ['a claim hides a lost server', 'wasKnown && trouble.isOver === true', 'wasKnown'],
+    ],
+  ),
+  ...mutantsOf(
     `${SOURCE}/campaign/faults/steps/outlast-fault.ts`,
     ['test/modules/hypervisors/nights/interrupted-night.system.test.ts'],
     [

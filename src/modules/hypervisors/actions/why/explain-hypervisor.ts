@@ -6,13 +6,16 @@ import { presentReport } from '../../../../core/actions/why-report.ts';
 import type { SubjectNote } from '../../../../core/engine/runs/records.ts';
 import type { ReportSection } from '../../../../core/reports/report.ts';
 import { toSentences } from '../../../../core/reports/text.ts';
+import { listTroubledHosts } from '../../harm/incidents/incidents.ts';
 import { findHypervisor } from '../../names/find-hypervisor.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { describeNotified, describePlannedRestarts } from '../../obstacles/servers/describe-restarts.ts';
 import { describeDateCondition } from '../../outlook/fleet/date-condition.ts';
+import { engineSource } from '../../outlook/fleet/engine-source.ts';
 import { expectedBy } from '../../outlook/fleet/fleet-outlook.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
+import { readIncidents } from '../../outlook/fleet/read-incidents.ts';
 import { parseForecastTimes } from '../../tables/forecasts.ts';
 import { listClaims, type ShownClaim } from '../claims.ts';
 import { explainHypervisor } from './explain-state.ts';
@@ -34,7 +37,11 @@ export async function whyHypervisor(
   if (status === undefined) return claim && withRunNote(toClaimNote(claim), latestNote);
 
   const { seen, reboot } = view.observed.get(name)!;
+  const incidents = await readIncidents(engineSource(engine, new Date(view.now)), view);
   const explanation = explainHypervisor({
+    incidents: incidents.filter(({ troubles, waiting = [] }) =>
+      [...listTroubledHosts(troubles), ...waiting].includes(name),
+    ),
     status,
     seen,
     reboot,

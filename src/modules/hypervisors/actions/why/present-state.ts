@@ -9,6 +9,10 @@ import type { ReportSection, StructuredReport } from '../../../../core/reports/r
 import { withoutColumn } from '../../../../core/reports/sheet.ts';
 import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
 import { describeVerdict } from '../../../../core/reports/verdicts.ts';
+import { incidentItem } from '../../harm/incidents/describe-incident.ts';
+import { type Incident, isAway, isInHand } from '../../harm/incidents/incidents.ts';
+import { SERVERS_DOWN } from '../../names/reason.ts';
+import type { HypervisorObstacle } from '../../obstacles/obstacle-types.ts';
 import {
   displayedLabel,
   type HypervisorStatus,
@@ -20,6 +24,8 @@ import type { SeenHypervisor } from '../../tables/last-seen.ts';
 export interface StateFacts {
   readonly status: HypervisorStatus;
   readonly seen: SeenHypervisor;
+  /** The incidents on this hypervisor, and those that it is waiting for. */
+  readonly incidents?: readonly Incident[];
   /** The day by which the campaign should have rebooted it. */
   readonly expectedBy?: EpochMs | undefined;
   /** A sentence on what that day depends on. */
@@ -59,7 +65,8 @@ function isPlanned({ label, obstacles }: MachineStatus): boolean {
 /** `note` comes from the run that is responsible for the present state. It may have a table of servers and evidence. */
 export function describePresentState(facts: StateFacts, note: Note | undefined): StructuredReport {
   const { status } = facts;
-  const state = describeState(status);
+  const isInRepair = status.label === 'failed' && facts.incidents?.some(isInHand);
+  const state = isInRepair ? `${status.name} has failed, and is claimed.` : describeState(status);
   const isWaitingForServers = note?.verdict === 'waits' && note.until !== undefined;
   const parts = isWaitingForServers ? describeWhileWaiting(facts, note) : describeWhileNotWaiting(facts);
   const sheet = note?.sheet && parts.repeatedColumns.reduce(withoutColumn, note.sheet);
@@ -113,13 +120,51 @@ function describeWhileWaiting(facts: StateFacts, note: Note): StateParts {
 }
 
 function describeWhileNotWaiting(facts: StateFacts): StateParts {
-  const { status, now } = facts;
+  const { status } = facts;
   return {
-    obstacles: obstacleSections(status, now),
+    obstacles: describeIncidentsAndObstacles(facts),
     remarks: [...remarkIfDisabled(facts), ...listRemarks(facts)],
     repeatedColumns: COLUMNS_IN_OBSTACLES,
     checkedAt: status.label === 'failed' ? undefined : status.obstacles[0]?.checkedAt,
   };
+}
+
+/** An incident takes the place of the obstacles that it has caused. */
+function describeIncidentsAndObstacles({ status, incidents = [], now }: StateFacts): ReportSection[] {
+  const isTold = ({ code }: HypervisorObstacle): boolean => incidents.length > 0 && FROM_INCIDENTS.has(code);
+  const [obstacles, ...others] = obstacleSections(
+    { ...status, obstacles: status.obstacles.filter((one) => !isTold(one)) },
+    now,
+  );
+  const items = incidents.map((incident) => {
+    const item = incidentItem(seenFrom(status.name, incident));
+    return {
+      ...item,
+      subject: item.subject === status.name ? undefined : item.subject,
+      code: status.obstacles.find(isTold)?.code ?? item.code,
+    };
+  });
+  const failure = incidents
+    .flatMap(({ troubles }) => troubles)
+    .find(({ kind, host }) => kind === 'failed' && host === status.name);
+  const isAbridged =
+    failure?.kind === 'failed' &&
+    (isAway(failure.failure) || failure.failure.record.reason?.code === SERVERS_DOWN);
+  return [
+    { ...obstacles!, items: [...items, ...(obstacles?.items ?? [])] },
+    ...(isAbridged ? [{ key: 'finding', text: asSentence(status.why) }] : []),
+    ...others,
+  ];
+}
+
+const FROM_INCIDENTS = new Set(['reboot-failed', 'breaker-open']);
+
+/** Whoever asks about a host reads of its own trouble first, with the way back even if it is claimed. */
+function seenFrom(name: string, incident: Incident): Incident {
+  const { own = [], others = [] } = Object.groupBy(incident.troubles, ({ host }) =>
+    host === name ? 'own' : 'others',
+  );
+  return { ...incident, troubles: [...own.map((trouble) => ({ ...trouble, claim: undefined })), ...others] };
 }
 
 function remarkIfDisabled({ status: { label, obstacles }, seen }: StateFacts): string[] {

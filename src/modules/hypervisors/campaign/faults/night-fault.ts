@@ -7,6 +7,8 @@ import { type MailSite, operatorMail } from '../../../../core/reports/operator-m
 import { joinSentences, reportText } from '../../../../core/reports/text.ts';
 import type { StoredResult } from '../../harm/cloud-health/stored-results.ts';
 import { describeSilences } from '../../harm/crashed-machines/describe-silences.ts';
+import { incidentHeadline, incidentItem } from '../../harm/incidents/describe-incident.ts';
+import { type Incident, isAway } from '../../harm/incidents/incidents.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { describeNightMoves } from '../reports/night-mail.ts';
 import { type NightSummary, nameNotRebooted, nightHeadline } from '../reports/night-summary.ts';
@@ -56,33 +58,48 @@ export function describePassedFault({
   return `The work was interrupted, because ${cause}. That has passed by itself.`;
 }
 
-/** It asks for no command, because the daemon looks again by itself. */
-export function faultMail(site: MailSite, fault: NightFault): Mail {
+/** `incidents` are those of its failed hypervisors. Nobody has to act yet, because the daemon looks again by itself. */
+export function faultMail(site: MailSite, fault: NightFault, incidents: readonly Incident[]): Mail {
   const { failed, silent, until } = fault;
   const names = listAffected(fault);
-  const subject =
+  const outage =
     silent.length > 0
       ? describeSilences(silent.map((name) => ({ name })))
       : `The work on ${formatList(names, NAMES_SHOWN)} was interrupted`;
   const others = silent.filter((name) => !failed.some((failure) => failure.name === name));
+  const [first] = incidents;
+  const isFailedBoot =
+    others.length === 0 &&
+    incidents.length === 1 &&
+    first!.troubles.every((trouble) => trouble.kind === 'failed' && isAway(trouble.failure));
+  const subject = isFailedBoot ? incidentHeadline(first!) : outage;
   const items = [
-    ...failed.map(({ name, why, hasServersOff }) => ({
-      subject: name,
-      text: `${asSentence(why)} It is still disabled${hasServersOff ? ', and its servers are off' : ''}.`,
-    })),
+    ...(isFailedBoot ? incidents.map(asIfLasting) : incidents).map(incidentItem),
     ...(others.length === 0 ? [] : [{ text: `There is no answer from ${formatList(others, 20)}.` }]),
   ];
   const advice = joinSentences([
-    'Check the management network, and the console of a machine that stays away.',
+    isFailedBoot
+      ? 'The boot may only be slow, or the network may be away.'
+      : 'Check the management network, and the console of a machine that stays away.',
     reportText`Nightshift keeps looking, and goes on by itself once everything answers. You will hear from it again by ${{ at: until }}.`,
   ]);
   return operatorMail(site, subject, {
-    headline: `${subject}, so the campaign is waiting.`,
+    headline: `${subject}. The campaign is waiting.`,
     sections: [
       { key: 'attention', state: NEEDS_ATTENTION, items },
       { key: 'next', text: advice },
     ],
   });
+}
+
+/** A mail may be read hours later, so it has the ways on for a host that has stayed away. */
+function asIfLasting(incident: Incident): Incident {
+  const troubles = incident.troubles.map((trouble) =>
+    trouble.kind === 'failed'
+      ? { ...trouble, failure: { ...trouble.failure, isLeftToDaemon: false } }
+      : trouble,
+  );
+  return { ...incident, troubles };
 }
 
 export function endOfFaultMail(site: MailSite, fault: NightFault): Mail {

@@ -8,6 +8,8 @@ import { shortName } from '../../../../common/names.ts';
 import { withQuery } from '../../../../core/console/parts/links.ts';
 import type { ReportItem, ReportSection, StructuredReport } from '../../../../core/reports/report.ts';
 import { reportText, toSentences } from '../../../../core/reports/text.ts';
+import { incidentSection } from '../../harm/incidents/describe-incident.ts';
+import type { Incident } from '../../harm/incidents/incidents.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { RebootOutcome } from '../../reboot/reboot-outcome.ts';
@@ -20,6 +22,8 @@ interface EndedWaitForServers {
   readonly since: string | undefined;
   /** If the servers could not be checked, no owner has been told. */
   readonly servers: readonly ServerOutcome[] | { readonly error: string };
+  /** What has gone wrong on the hypervisor, if it has failed. */
+  readonly incidents?: readonly Incident[];
   /** The option `owners.ask`. */
   readonly asksOwners: boolean;
 }
@@ -77,7 +81,8 @@ function isStillBlocked({ code }: { readonly code?: RebootOutcome['code'] | unde
   return code === 'waited-in-vain' || code === 'drain-keeps-failing';
 }
 
-function hypervisorSection({ outcome }: EndedWaitForServers): ReportSection {
+function hypervisorSection({ outcome, incidents = [] }: EndedWaitForServers): ReportSection {
+  if (incidents.length > 0) return incidentSection(incidents);
   if (outcome.verdict === Verdict.failed) return campaignSection('attention', [failureItem(outcome)]);
   const sectionByVerdict = {
     [Verdict.rebooted]: 'rebooted',

@@ -25,6 +25,7 @@ import {
 import type { MailReason } from '../../outlook/fleet/reminders.ts';
 import type { CampaignResult } from '../campaign-result.ts';
 import { withGroupedEntries } from './group-entries.ts';
+import { type IncidentNews, withoutIncidents } from './incident-news.ts';
 import { describeNight, hasNews } from './night-report.ts';
 import { nightSubject } from './night-subject.ts';
 import type { NightSummary } from './night-summary.ts';
@@ -45,6 +46,7 @@ interface MailFacts extends MailSite {
   /** The hypervisors whose drains keep failing, and about which no mail has asked operators to decide yet. */
   readonly undecided?: readonly string[];
   readonly deadlines?: DeadlineNews;
+  readonly incidents?: IncidentNews | undefined;
   /** Where the site's other jobs stand. */
   readonly otherJobs?: readonly ReportItem[];
 }
@@ -60,6 +62,7 @@ export function nightMail(
     mailReason,
     undecided = [],
     deadlines,
+    incidents,
     otherJobs,
     ...site
   }: MailFacts,
@@ -81,14 +84,22 @@ export function nightMail(
           ? describeNightMoves(moves ?? {}, defragmented, drainedByOthers)
           : asSentence(harmToServers),
     },
-    ...failures.map(withGroupedEntries),
+    ...withoutIncidents(failures, incidents)
+      .map(withGroupedEntries)
+      .map((section) =>
+        section.key === 'attention' ? withItemsFirst(incidents?.items ?? [], section) : section,
+      ),
     ...decisions,
+    { key: 'way-back', title: 'Going back', text: incidents?.wayBack },
     ...(deadlines?.sections ?? []),
-    ...listUnreportedObstacles(result, deadlines),
+    ...withoutIncidents(listUnreportedObstacles(result, deadlines), incidents),
+    { key: 'others', title: 'Waiting for others', items: incidents?.claimed },
     ...(deadlines?.olderKernels ? [deadlines.olderKernels] : []),
     { key: 'other-jobs', title: 'Other jobs', items: otherJobs },
     // These lists of hypervisors can fill several screens. Obstacles are grouped already.
-    ...routine.map((section) => (isObstructedSection(section) ? section : withGroupedEntries(section))),
+    ...withoutIncidents(routine, incidents).map((section) =>
+      isObstructedSection(section) ? section : withGroupedEntries(section),
+    ),
   ];
   return {
     ...operatorMail({ ...site, zone: result.zone }, subject, { headline, sections: mailSections }, details),
@@ -96,6 +107,13 @@ export function nightMail(
     reportsFailure:
       harmToServers !== undefined || result.outcomes.some(({ verdict }) => verdict === Verdict.failed),
   };
+}
+
+function withItemsFirst(
+  first: readonly ReportItem[],
+  { items = [], summary = items, ...section }: ReportSection,
+): ReportSection {
+  return { ...section, items: [...first, ...summary] };
 }
 
 /** The report of the night lacks the obstacle of a hypervisor that it has rebooted, or that became due after its plan. */
@@ -141,7 +159,7 @@ function withAlternativesOnce(section: ReportSection): ReportSection {
 
 /** For a mail that has told the cause among its failures. */
 function withoutCauseOfBreaker({ items, summary = items, ...section }: ReportSection): ReportSection {
-  const text = 'No reboot starts while the breaker is open.';
+  const text = 'No reboot starts until that stop has ended.';
   return {
     ...section,
     items: summary?.map((item) => (item.code === 'breaker-open' ? { ...item, text } : item)),

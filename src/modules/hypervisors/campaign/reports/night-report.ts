@@ -89,19 +89,17 @@ function findHarmAfterReboot({ servers }: CampaignResult, name: string): string 
 
 /**
  * Whether the night has changed anything or announced a restart, or a fault has stopped it. It is no news that a
- * hypervisor is still waiting for its servers.
+ * hypervisor is still waiting for its servers, or for its repair.
  */
 export function hasNews(night: CampaignResult): boolean {
-  const { outcomes, plan, isUnhealthy } = night;
+  const { outcomes, isUnhealthy } = night;
   if (night.servers?.lost.length || night.servers?.crashes?.length || night.announcedServers?.length)
     return true;
   const isChanged = outcomes.some(
     ({ verdict }) => verdict !== Verdict.notNeeded && verdict !== Verdict.notStarted,
   );
-  const { left: leftDisabledEarlier } = plan;
-  const hasEarlierFailures = leftDisabledEarlier !== undefined;
   const wasInterrupted = isUnhealthy === true || night.passedFault !== undefined;
-  return isChanged || newlyDisabled(night).length > 0 || hasEarlierFailures || wasInterrupted;
+  return isChanged || newlyDisabled(night).length > 0 || wasInterrupted;
 }
 
 /** The hypervisors that this run has disabled in order to wait for their servers. */

@@ -103,7 +103,7 @@ function describeTooMany(failed: readonly string[], maxFailed: number): string {
     failed.length === 1 ? ['was', `${failed[0]} is`] : ['were', maxFailed === 0 ? 'they are' : some];
   return joinClauses(
     `${formatList(failed)} ${were} left disabled, and the option maxFailed allows ${maxFailed}`,
-    `the breaker closes by itself once ${they} back in service`,
+    `the stop ends by itself once ${they} back in service`,
     maxFailed === 0 ? 'Set maxFailed to 2, so that one broken host does not stop the others' : undefined,
   );
 }

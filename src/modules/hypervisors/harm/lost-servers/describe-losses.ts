@@ -9,6 +9,7 @@ import { joinSentences, reportText } from '../../../../core/reports/text.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import type { LostServer, Symptom } from '../../tables/watched-servers.ts';
 import { isHostFailure } from '../../tables/watched-servers.ts';
+import { isStillDown } from './still-down.ts';
 
 export const MAX_NAMED = 3;
 
@@ -38,7 +39,7 @@ export function describeSymptom(symptom: Symptom): string {
   }
 }
 
-function describeLoss(loss: LostServer): string {
+export function describeLoss(loss: LostServer): string {
   const { name, symptom, work, hypervisor } = loss;
   if (work === 'hosted' || isHostFailure(loss)) return `${name} ${describeSymptom(symptom)} ${hypervisor}`;
   const after = {
@@ -100,11 +101,12 @@ function describeOwner(owner: OwnersOfLosses[string] | undefined): string {
   return `Its owner, ${owner.email}, ${owner.isMailed ? 'gets a mail about this' : 'has not been told'}`;
 }
 
-/** With `owners`, it says of each server whose it is. */
+/** With `owners`, it is for an alarm: it says whose each server is, and leaves starting them to the incident. */
 export function lossSection(lost: readonly LostServer[], owners?: OwnersOfLosses): ReportSection {
-  const items = lost
-    .slice(0, MAX_LISTED)
-    .map((loss) => lossItem(loss, owners && describeOwner(owners[loss.id])));
+  const items = lost.slice(0, MAX_LISTED).map((loss) => {
+    const item = lossItem(loss, owners && describeOwner(owners[loss.id]));
+    return owners && isStillDown(loss) ? { ...item, actions: [] } : item;
+  });
   const others = lost.length - items.length;
   const rest = {
     text: `${formatCount(others, 'more server was', 'more servers were')} lost. \`nightshift why SERVER\` shows each loss.`,

@@ -1,12 +1,13 @@
 /** Puts missing signs of life into words: for a breaker, a report, and the mails about the start and the end of a suspicion. */
 
 import { formatCount, formatList } from '../../../../common/format.ts';
+import { asSentence } from '../../../../common/text/sentence.ts';
 import { resetCommand } from '../../../../core/breakers/breakers.ts';
 import type { Mail } from '../../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../../core/reports/operator-mail.ts';
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
 import { KOLLA_CONTAINER, LIST_TUNNELS } from '../../machine/probes/open-vswitch.ts';
-import { ALL_REBOOTS, targetBreaker } from '../../names/breakers.ts';
+import { describeStop } from '../../names/breakers.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import type { Sign } from '../../tables/signs-of-life.ts';
 import type { Suspect } from '../../tables/watched-servers.ts';
@@ -129,28 +130,16 @@ export function suspectSection(suspects: readonly Suspect[]): ReportSection {
   return { key: 'suspected', title: 'Missing signs of life', state: NEEDS_ATTENTION, items };
 }
 
-/** `held` are the breakers that the suspects keep open. */
-export function suspicionMail(site: MailSite, suspects: readonly Suspect[], held: readonly string[]): Mail {
+export function suspicionMail(site: MailSite, suspects: readonly Suspect[], incidents: ReportSection): Mail {
   const subject = describeSuspects(suspects);
-  const consequence =
-    held.length === 0 ? 'This has stopped no work' : 'The stops below end by themselves if the signs return';
-  const items = held.map((breaker) => ({
-    text: describeStop(breaker, suspects),
-    actions: [{ label: 'To go on anyway, run', command: resetCommand(breaker) }],
-  }));
   return operatorMail(site, subject, {
-    headline: `${subject}, although Nova shows no fault. ${consequence}. Nightshift keeps looking, and will write again if that changes.`,
-    sections: [suspectSection(suspects), { key: 'stops', title: 'What has stopped', items }],
+    headline: `${subject}, although Nova shows no fault. Nightshift keeps looking, and will write again if that changes.`,
+    // An incident describes only the first suspect of each host.
+    sections: [incidents, ...(suspects.length > 1 ? [suspectSection(suspects)] : [])],
   });
 }
 
-function describeStop(breaker: string, suspects: readonly Suspect[]): string {
-  if (breaker === ALL_REBOOTS) return 'Reboots and defragmentation are stopped.';
-  const host = suspects.find(({ hypervisor }) => targetBreaker(hypervisor) === breaker)?.hypervisor;
-  if (host === undefined) return `The rollout of ${breaker} is on hold.`;
-  return `Nightshift migrates no server to ${host}, but Nova may still place new ones there.`;
-}
-
+/** `held` are the breakers that the former suspects keep open. */
 export function endOfSuspicionMail(site: MailSite, ended: readonly Suspect[], held: readonly string[]): Mail {
   const are = ended.length === 1 ? 'is' : 'are';
   const haveReturned = ended.every(({ suspicion }) => suspicion.end === 'returned');
@@ -166,7 +155,7 @@ export function endOfSuspicionMail(site: MailSite, ended: readonly Suspect[], he
     ...(held.length === 0 ? ['This no longer holds any work back.'] : []),
   ];
   const items = held.map((breaker) => ({
-    text: `The breaker "${breaker}" stays open, because the cause is still unknown.`,
+    text: asSentence(`${describeStop(breaker, 'still stopped')}, because the cause is unknown`),
     actions: [{ label: 'If it is safe to go on, run', command: resetCommand(breaker) }],
   }));
   return operatorMail(site, subject, {

@@ -16,7 +16,6 @@ import { isHostFailure, isOurHarm, LOST_SERVERS, type LostServer } from '../../t
 import { silenceCause } from '../breakers/causes.ts';
 import { updateBreaker } from '../breakers/reboot-breakers.ts';
 import { endCause } from '../breakers/steps/change-breakers.ts';
-import { readHostsOnStoppedKernels } from '../breakers/steps/stopped-kernels.ts';
 import {
   isKnownToRecur,
   listCrashes,
@@ -27,6 +26,7 @@ import {
 import { crashMail } from '../crashed-machines/describe-crashes.ts';
 import { endOfSilenceMail, silenceMail } from '../crashed-machines/describe-silences.ts';
 import { changeCrash, changeSilence, readMachines } from '../crashed-machines/steps/watch-machine.ts';
+import { readAlarmSection } from '../incidents/steps/read-alarm.ts';
 import { lossMail } from '../loss-mail.ts';
 import { stopsMigrations } from '../lost-servers/blame-losses.ts';
 import { lossSection, type OwnersOfLosses } from '../lost-servers/describe-losses.ts';
@@ -76,7 +76,15 @@ async function reportCrashes(ctx: Ctx, scope: StepScope): Promise<boolean> {
   for (const loss of lost) rows.set(loss.id, { ...loss, isReported: true });
   if (isMuted || ctx.operators.length === 0) return true;
   const lostServers = lossSection(lost, await readOwners(ctx, scope, lost));
-  const mail = crashMail(ctx, { crashes, lostServers, onSameKernel: await readHostsOnStoppedKernels(scope) });
+  const open = crashes.map((crash) => ({
+    ...crash,
+    isDown: machines[crash.name]?.boot?.bootId === undefined,
+  }));
+  const mail = crashMail(ctx, {
+    crashes,
+    lostServers,
+    incidents: await readAlarmSection(scope, { crashes: open, lost }),
+  });
   // Runs that notice the same crashes at the same moment send one mail.
   const [firstKey] = crashes.map(({ name, at }) => `${name}.${at}`).toSorted();
   scope.mail('crash', { ...mail, id: `crash.${firstKey}.${crashes.length}` });
@@ -100,7 +108,8 @@ async function reportSilences(ctx: Ctx, scope: StepScope): Promise<boolean> {
   };
   const begun = untold.filter(({ told, endedAt }) => told === 'nobody' && endedAt === undefined);
   const ended = untold.filter(({ told, endedAt }) => told !== 'nobody' && endedAt !== undefined);
-  send('silence', begun, () => silenceMail(ctx, begun));
+  const incidents = await readAlarmSection(scope, { silences: begun });
+  send('silence', begun, () => silenceMail(ctx, begun, incidents));
   send('all-clear', ended, () => endOfSilenceMail(ctx, ended, closed));
   return untold.length > 0;
 }
@@ -123,8 +132,8 @@ async function reportLosses(ctx: Ctx, scope: StepScope): Promise<boolean> {
   for (const loss of lost) rows.set(loss.id, { ...loss, isReported: true });
   if (ctx.operators.length === 0) return true;
   const owners = await readOwners(ctx, scope, lost);
-  const onSameKernel = await readHostsOnStoppedKernels(scope);
-  const mail = lossMail(ctx, { lost, owners, disabled, onSameKernel });
+  const incidents = await readAlarmSection(scope, { lost, disabledAfterLoss: disabled });
+  const mail = lossMail(ctx, { lost, owners, incidents });
   // Drains that notice the same losses at the same moment send one mail.
   const [firstLossKey] = lost.map(({ id, since }) => `${id}.${since}`).toSorted();
   scope.mail('loss', { ...mail, id: `loss.${firstLossKey}.${lost.length}` });

@@ -61,13 +61,13 @@ export const RECORDED_OBSTACLES = {
       if (closesByItself) {
         const cure =
           name === ALL_REBOOTS || targetOfBreaker(name) ? 'a repair' : 'a repair or with a newer kernel';
-        return byOperator(`After ${cure}, the breaker needs no reset.`, reset('To go on anyway'));
+        return byOperator(`After ${cure}, the stop needs no reset.`, reset('To go on anyway'));
       }
       if (name === ALL_REBOOTS)
-        return byOperator('Find the cause of the failures.', reset('Then reset the breaker'));
+        return byOperator('Find the cause of the failures.', reset('Then lift the stop'));
       const nextStep =
-        'If this kernel is the cause, provide a newer one, which this breaker does not hold back.';
-      return byOperator(nextStep, reset('If the kernel is fine, reset the breaker'));
+        'If this kernel is the cause, provide a newer one, which this stop does not hold back.';
+      return byOperator(nextStep, reset('If the kernel is fine, lift the stop'));
     },
   },
   'new-reply': {

@@ -152,7 +152,7 @@ function isExempt({ bar: prohibition }: BlockingServer): boolean {
   return prohibition?.code === 'exception';
 }
 
-function findOpenBreaker({ seen: { answer, kind }, breakers = {} }: StoredFacts): Reason | undefined {
+export function findOpenBreaker({ seen: { answer, kind }, breakers = {} }: StoredFacts): Reason | undefined {
   if (answer?.need !== 'yes') return undefined;
   return whyStopped({ breakers }, { ...updateOf(answer), kind });
 }

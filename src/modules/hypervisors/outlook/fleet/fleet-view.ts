@@ -6,18 +6,12 @@
 import { byName } from '../../../../common/names.ts';
 import type { EpochMs, Present } from '../../../../common/time/instant.ts';
 import type { JobActivity } from '../../../../core/engine/job-activity.ts';
-import {
-  listOpenCrashes,
-  listSilences,
-  type MachineSilence,
-  type OpenCrash,
-} from '../../harm/crashed-machines/crashes.ts';
 import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { PlannedRestarts } from '../../obstacles/servers/describe-restarts.ts';
 import type { SiteSettings } from '../../options/site.ts';
 import type { Timetable } from '../../options/timetable.ts';
-import { CLAIMS, currentClaim } from '../../tables/claims.ts';
+import { CLAIMS, type Claims } from '../../tables/claims.ts';
 import { DEADLINES, type WatchedDeadline } from '../../tables/deadlines.ts';
 import { FORECASTS, type ForecastRecord } from '../../tables/forecasts.ts';
 import { WATCHED_MACHINES } from '../../tables/watched-machines.ts';
@@ -59,10 +53,7 @@ export interface FleetView extends Present {
   readonly dueMachines: readonly DueMachine[];
   /** The servers that will be restarted because they cannot be moved, for each hypervisor that has any. */
   readonly restarts: readonly (PlannedRestarts & { readonly hypervisor: string })[];
-  /** The machines that have crashed after their reboot, unless an operator has claimed or drained them. */
-  readonly crashes: readonly OpenCrash[];
-  /** The same for those that do not answer, and may have crashed. */
-  readonly silences: readonly MachineSilence[];
+  readonly claims?: Claims;
   /** Empty at a site without rings. */
   readonly rollouts?: readonly KindProgress[];
   readonly forecast: ForecastRecord | undefined;
@@ -115,14 +106,19 @@ export async function readFleetView(
     hypervisors: statuses.map((status) => withDate(status, estimates.get(status.name))).toSorted(byState),
     controllers,
     restarts: listComingRestarts(names, facts),
-    ...(await readOutages(source, observed, now)),
+    claims: Object.fromEntries(await source.rows(CLAIMS)),
     rollouts:
       site.rules.rings.length === 0
         ? []
         : listRollouts(observed, Object.fromEntries(await source.rows(WATCHED_MACHINES)), now),
     isForecastOutdated: forecastChange === undefined ? hasNews() : isChangeOfOperator(forecastChange),
     expectedRestarts: forecast?.restarts,
-    tonight: planTonight({ campaignTimetable, estimates, forecast, now }),
+    tonight: planTonight({
+      campaignTimetable,
+      estimates: withoutRepairs(estimates, observed),
+      forecast,
+      now,
+    }),
   };
   return {
     ...view,
@@ -153,6 +149,16 @@ function judgeDeadlines(
   );
   const dueMachines = [rule, ...fixes, ...manualDeadlines].flatMap((source) => source?.dueMachines ?? []);
   return { rule, fixes, manualDeadlines, dueMachines };
+}
+
+/** Nobody else has to act for a hypervisor that a person has claimed. */
+function withoutRepairs(
+  estimates: ReadonlyMap<string, PatchEstimate>,
+  observed: FleetView['observed'],
+): Map<string, PatchEstimate> {
+  return new Map(
+    [...estimates].filter(([name, { kind }]) => kind !== 'needs-somebody' || !observed.get(name)?.claim),
+  );
 }
 
 function hasNewReply(
@@ -193,24 +199,6 @@ async function readControllerTimetable(
 ): Promise<Timetable> {
   const activity = controllers.length === 0 ? NO_ACTIVITY : await source.activityOf(ROLL_SERVICES_JOB);
   return { ...activity, job: ROLL_SERVICES_JOB, schedule: schedules.controllerJob };
-}
-
-async function readOutages(
-  source: FactSource,
-  observed: FleetView['observed'],
-  now: EpochMs,
-): Promise<Pick<FleetView, 'crashes' | 'silences'>> {
-  const machines = Object.fromEntries(await source.rows(WATCHED_MACHINES));
-  const silences = listSilences(machines, now);
-  const crashes = listOpenCrashes(machines, now, (name) => {
-    const seen = observed.get(name)?.seen;
-    return seen?.up === false && seen.answer?.need === 'unclear';
-  });
-  if (crashes.length + silences.length === 0) return { crashes, silences };
-  const claims = Object.fromEntries(await source.rows(CLAIMS));
-  const isUnattended = ({ name }: { readonly name: string }) =>
-    currentClaim(claims, name, now) === undefined && observed.get(name)?.maintenance === undefined;
-  return { crashes: crashes.filter(isUnattended), silences: silences.filter(isUnattended) };
 }
 
 /** A campaign also fails if one of its hypervisors does. That does not stop it as long as it reboots others. */

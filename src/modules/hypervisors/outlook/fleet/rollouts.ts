@@ -2,6 +2,7 @@
 import { formatCount, formatList } from '../../../../common/format.ts';
 import { byName } from '../../../../common/names.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
+import type { Breaker } from '../../../../core/breakers/breakers.ts';
 import { findUpdateStop } from '../../harm/breakers/reboot-breakers.ts';
 import { isOnTrial } from '../../harm/trial/stage.ts';
 import { judgeBoot } from '../../harm/trial/watched-boots.ts';
@@ -21,6 +22,7 @@ export interface KindProgress {
   readonly state: 'waiting' | 'on trial' | 'tried' | 'stopped';
   /** The breaker that has stopped it. */
   readonly breaker?: string;
+  readonly stop?: Breaker | undefined;
   /** When its trial ends, if that is known. */
   readonly triedAt?: EpochMs | undefined;
 }
@@ -50,7 +52,7 @@ export function listRollouts(
         const { update, breakers } = alike.find(({ lacking }) => lacking.includes(version)) ?? alike[0]!;
         const row = { update: version, kind, hosts: alike.length, running: running.length };
         const breaker = findUpdateStop(breakers, update, kind);
-        if (breaker !== undefined) return { ...row, state: 'stopped', breaker };
+        if (breaker !== undefined) return { ...row, state: 'stopped', breaker, stop: breakers[breaker] };
         if (running.length === 0) return { ...row, state: 'waiting' };
         const [trial] = running.flatMap(({ name }) => machines[name]?.boot?.trial ?? []);
         const { stage, triedAt } = judgeBoot({ ...update, trial }, machines, now);

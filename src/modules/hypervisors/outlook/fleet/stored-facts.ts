@@ -96,6 +96,8 @@ export interface StoredFacts extends ObstacleFacts {
 export interface FactSource {
   rows<Row extends Json>(table: DeclaredTable<Row>): Promise<ReadonlyMap<string, Row>>;
   isOpen(run: string): Promise<boolean>;
+  /** False if it is known that resuming the run would be refused. */
+  mayResume?(run: string): Promise<boolean>;
   activityOf(job: string): Promise<JobActivity>;
   /** Returns the run that is working on each of these hypervisors, in their order. */
   activeRunsOn(

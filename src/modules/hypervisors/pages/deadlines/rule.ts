@@ -32,6 +32,7 @@ import {
   ruleEvidenceFiles,
 } from '../../outlook/standing-rule/rule-evidence.ts';
 import { describeRule, RULE_PATH } from '../../outlook/standing-rule/rule-report.ts';
+import { rolloutCard } from '../rollout-card.ts';
 import { deadlineChart, type UnpatchedPeriod } from './deadline-chart.ts';
 
 const TITLE = 'Security updates';
@@ -70,7 +71,7 @@ export const rulePage: PageHandler = async (visit) => {
     body: [
       heading(TITLE, { lead: headline, aside: buttons(jobButton(visit, CAMPAIGN_JOB, 'Check now')) }),
       deadlineChart(view, listUnpatchedPeriods(recent), rule.dueMachines, recent.from),
-      rolloutCard(view),
+      rolloutCard(visit),
       card(
         'Machines',
         reportDetails(visit, {
@@ -81,20 +82,6 @@ export const rulePage: PageHandler = async (visit) => {
     ],
   };
 };
-
-function rolloutCard({ rollouts = [] }: FleetView): HtmlContent {
-  if (rollouts.length === 0) return undefined;
-  const rows = rollouts.map(({ kind, update, hosts, running, state }) => [
-    kind,
-    update,
-    `${running} of ${hosts}`,
-    capitalised(state),
-  ]);
-  return card(
-    captioned('Rollout', 'One row for each kind of hypervisor'),
-    table(['Kind', 'Update', 'Hosts that run it', 'State'], rows),
-  );
-}
 
 function listUnpatchedPeriods({ updates }: RuleEvidence): UnpatchedPeriod[] {
   return updates.flatMap(({ machine, state, firstSeen, runningSince }) =>

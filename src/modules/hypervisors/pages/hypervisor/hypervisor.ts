@@ -31,6 +31,7 @@ import { whyHypervisor } from '../../actions/why/explain-hypervisor.ts';
 import { obstacleSections } from '../../actions/why/present-state.ts';
 import { CAMPAIGN_JOB, DRAIN_JOB } from '../../names/jobs.ts';
 import { Verdict } from '../../names/verdict.ts';
+import { namesInItem } from '../../outlook/fleet/obstructed.ts';
 import { HYPERVISOR_LOADS } from '../../tables/servers.ts';
 import { type FleetTile, fleetTiles } from '../fleet-tiles.ts';
 import { withReadMore } from '../obstacle-manual.ts';
@@ -52,12 +53,14 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
   const claims = await listClaims(control, now.getTime());
   const claim = claims.find(({ hypervisor }) => hypervisor === name || hypervisor === shortName(name));
   const run = findOpenRun(visit, tile);
-  const needs = overview.needs.filter((need) => need.run !== undefined && need.run === tile.run);
+  const needs = overview.needs.filter(({ run, item, explains }) =>
+    explains && item ? namesInItem(item).includes(name) : run !== undefined && run === tile.run,
+  );
   const ownersCard = run && (await askedOwnersCard(visit, run.id, { servers, explanation }));
   // The card of the owners shows the same note in its own form.
   const isNoteShown = !ownersCard && explanation && isNoteWorthShowing(explanation, tile, overview);
   const main = [
-    await nextStepCard(visit, tile),
+    !(tile.state === 'failed' && needs.some(({ ways }) => ways)) && (await nextStepCard(visit, tile)),
     isNoteShown && (await noteCard(visit, explanation)),
     load && serverCards(visit, name, servers),
     await historyCard(visit, name, explanation),

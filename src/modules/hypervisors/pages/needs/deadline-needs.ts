@@ -6,6 +6,7 @@ import { joinSentences, type ReportText, reportText } from '../../../../core/rep
 import { countMachines, type DueMachine, judgeDeadline } from '../../outlook/deadlines/deadline-outlook.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import { needsSomebody } from '../../outlook/fleet/obstacles.ts';
+import { isClaimed } from '../../outlook/fleet/read-incidents.ts';
 import { awaitsCorrectedKernel } from '../../outlook/fleet/stopped-kernel.ts';
 import { fixPath, needingAction } from '../../outlook/required-fixes/fix-report.ts';
 import {
@@ -17,11 +18,15 @@ import {
 
 const CAUSES_SHOWN = 2;
 
-/** Leaves out the machines that have a card of their own, because of a freeze, a pause, a claim or an obstacle. */
-export function deadlineNeeds(view: FleetView): OperatorNeed[] {
+/** Leaves out the machines that have a card of their own, because of a freeze, a pause, a claim, an incident or an obstacle. */
+export function deadlineNeeds(view: FleetView, explained: ReadonlySet<string>): OperatorNeed[] {
   const { rule, fixes, hypervisors, controllers, now } = view;
+  const overdue = new Set(view.dueMachines.flatMap(({ name, dueAt }) => (dueAt < now ? name : [])));
   const obstructed = [...hypervisors, ...controllers].filter(
-    (machine) => needsSomebody(machine) || awaitsCorrectedKernel(machine),
+    (machine) =>
+      explained.has(machine.name) ||
+      (awaitsCorrectedKernel(machine) && !overdue.has(machine.name)) ||
+      (needsSomebody(machine) && !isClaimed(view, machine.name)),
   );
   const atRiskUnderRule = findAtRisk(rule?.dueMachines ?? [], obstructed, now);
   const needsOfFixes = fixes.flatMap((fix) => {

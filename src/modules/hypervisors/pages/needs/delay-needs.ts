@@ -13,8 +13,10 @@ import {
 import type { PatchDelay } from '../../outlook/deadlines/patch-delay.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 
-export function delayNeeds({ dueMachines, now }: FleetView): OperatorNeed[] {
-  return groupByDelay(dueMachines).map((group) => {
+/** The claim on a machine that is `explained` by an incident is not what makes it late. */
+export function delayNeeds({ dueMachines, now }: FleetView, explained: ReadonlySet<string>): OperatorNeed[] {
+  const delayed = dueMachines.filter(({ name, delay }) => delay?.kind !== 'claim' || !explained.has(name));
+  return groupByDelay(delayed).map((group) => {
     const { delay } = group;
     const isOverdue = group.dueAt < now;
     const item = delayItem(group, now);

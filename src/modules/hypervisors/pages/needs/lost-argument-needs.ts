@@ -10,12 +10,13 @@ import { acceptCommand, listAcceptanceKeys } from '../../machine/probes/steps/ac
 import { describeLostArguments } from '../../obstacles/describe-outcome.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import { ACCEPTED_DIFFERENCES } from '../../tables/accepted-differences.ts';
+import { currentClaim } from '../../tables/claims.ts';
 import { LOST_ARGUMENTS } from '../../tables/lost-arguments.ts';
 
 /** One item for all machines that lack the same arguments. */
 export async function lostArgumentNeeds(
   { control }: Pick<Engine, 'control'>,
-  { site, hypervisors, controllers }: FleetView,
+  { site, hypervisors, controllers, claims = {}, now }: FleetView,
 ): Promise<OperatorNeed[]> {
   const [rows, acceptances] = await Promise.all([
     control.rows(LOST_ARGUMENTS),
@@ -23,7 +24,7 @@ export async function lostArgumentNeeds(
   ]);
   const losses = [...hypervisors, ...controllers].flatMap(({ name }) => {
     const row = rows.get(name);
-    if (row === undefined) return [];
+    if (row === undefined || currentClaim(claims, name, now)) return [];
     const accepted = listAcceptanceKeys(name).flatMap((key) => acceptances.get(key)?.differences ?? []);
     const lost = listUnaccepted(row.lost, [...site.rules.acceptDifferences, ...accepted]);
     return lost.length === 0 ? [] : [{ ...row, name, lost }];

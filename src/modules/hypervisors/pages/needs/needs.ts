@@ -4,45 +4,47 @@ import { type OperatorNeed } from '../../../../core/console/needs.ts';
 import type { Engine } from '../../../../core/engine/engine.ts';
 import { recordedOrphans } from '../../../../core/orphans/find-orphans.ts';
 import { listMaintenances } from '../../actions/maintenance.ts';
+import { isInHand } from '../../harm/incidents/incidents.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
+import { engineSource } from '../../outlook/fleet/engine-source.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
+import type { MachineStatus } from '../../outlook/fleet/hypervisor-status.ts';
+import { isClaimed, listExplained, readIncidents } from '../../outlook/fleet/read-incidents.ts';
 import { listOrphanedChanges } from '../../tables/hand-back.ts';
-import { crashNeeds, silenceNeeds } from './crash-needs.ts';
 import { deadlineNeeds, outdatedMirrorNeeds } from './deadline-needs.ts';
 import { delayNeeds } from './delay-needs.ts';
-import { failedRebootNeeds, maintenanceNeed, orphanedHypervisorNeeds } from './failure-needs.ts';
+import { maintenanceNeed, orphanedHypervisorNeeds } from './failure-needs.ts';
 import { fixNeeds } from './fix-needs.ts';
+import { incidentNeed } from './incident-needs.ts';
 import { lostArgumentNeeds } from './lost-argument-needs.ts';
-import { withLostServerNeeds } from './lost-server-needs.ts';
 import { obstructedControllerNeeds, obstructedHypervisorNeeds } from './obstacle-needs.ts';
-import { suspectNeeds } from './suspect-needs.ts';
 
 export async function readHypervisorNeeds(engine: Engine, view: FleetView): Promise<OperatorNeed[]> {
-  const { hypervisors, fixes, crashes, silences } = view;
+  const { hypervisors, controllers, fixes } = view;
+  const incidents = await readIncidents(engineSource(engine, new Date(view.now)), view);
   const maintenances = (await listMaintenances(engine)).filter(({ state }) => state === NEEDS_ATTENTION);
-  const failedReboots = hypervisors.filter(
-    ({ state, run }) => state === 'failed' && maintenances.every((maintenance) => maintenance.run !== run),
-  );
   const orphans = listOrphanedChanges(await recordedOrphans(engine));
-  // A hypervisor gets only one card.
+  const explained = listExplained(
+    incidents.filter((incident) => !isInHand(incident)),
+    view,
+  );
+  // A machine gets only one card. If somebody has claimed it, that is the warning of its deadline.
   const withOwnCard = new Set([
-    ...[...failedReboots, ...crashes, ...silences].map(({ name }) => name),
+    ...explained,
     ...[...maintenances, ...orphans].map(({ hypervisor }) => hypervisor),
   ]);
-  const others = hypervisors.filter(({ name }) => !withOwnCard.has(name));
+  const lacksCard = ({ name }: MachineStatus): boolean => !withOwnCard.has(name) && !isClaimed(view, name);
+  const others = hypervisors.filter(lacksCard);
   return [
-    ...(await withLostServerNeeds(engine, await failedRebootNeeds(engine, failedReboots), view)),
-    ...crashNeeds(view),
-    ...silenceNeeds(view),
-    ...(await suspectNeeds(engine)),
+    ...incidents.map((incident) => incidentNeed(incident, view)),
     ...(await lostArgumentNeeds(engine, view)),
     ...maintenances.map(maintenanceNeed),
     ...orphanedHypervisorNeeds(orphans),
-    ...delayNeeds(view),
-    ...deadlineNeeds(view),
+    ...delayNeeds(view, explained),
+    ...deadlineNeeds(view, explained),
     ...outdatedMirrorNeeds(view),
     ...fixNeeds(fixes, withOwnCard),
     ...obstructedHypervisorNeeds(others, view),
-    ...obstructedControllerNeeds(view),
+    ...obstructedControllerNeeds({ ...view, controllers: controllers.filter(lacksCard) }),
   ];
 }

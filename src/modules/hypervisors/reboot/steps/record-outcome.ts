@@ -4,6 +4,7 @@ import { asSentence } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Mail } from '../../../../core/engine/job.ts';
 import { operatorMail } from '../../../../core/reports/operator-mail.ts';
+import { isCancelled } from '../../../../core/steps/try-step.ts';
 import { findFailedStart, isFutileStartTry } from '../../drain/stop-and-start/start-tries.ts';
 import { kernelFailureCause, updateFailureCause } from '../../harm/breakers/causes.ts';
 import { endCause } from '../../harm/breakers/steps/change-breakers.ts';
@@ -23,7 +24,7 @@ import { beginCheck } from '../../updates/patched/steps/record-evidence.ts';
 import type { RebootBaseline } from '../boot-checks/steps/reboot-baseline.ts';
 import { describeOutcome } from '../outcome-report.ts';
 import type { HypervisorResult } from '../reboot-outcome.ts';
-import { rebootEntry, rebootStory, selectStepsFor } from '../reboot-story.ts';
+import { failedChecks, rebootEntry, rebootStory, selectStepsFor } from '../reboot-story.ts';
 import { backInServiceMail, endFailure } from '../repair/steps/end-failure.ts';
 import { hasCaughtUp, type WayBack } from '../repair/ways-back.ts';
 import { deservesSecondLook, whatPersonHasTried } from '../second-look.ts';
@@ -80,6 +81,11 @@ export async function recordOutcome(
           undefined,
         hasStoppedServers: (verdict === Verdict.failed && result.hasStoppedServers) || undefined,
         isUnattended: ctx.options.askedBy !== 'person' && !scope.resumed,
+        wasAway:
+          (verdict === Verdict.failed &&
+            failedChecks(selectStepsFor(name, scope.journal())).includes('answers')) ||
+          undefined,
+        isCancelled: (verdict === Verdict.failed && isCancelled(result.error)) || undefined,
         unansweredStep,
         failedStart,
         awaitsSecondLook: deservesSecondLook({ ...result, failedStart }, failure, scope) || undefined,

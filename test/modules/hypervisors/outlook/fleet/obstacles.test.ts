@@ -245,7 +245,7 @@ it.each([
 });
 
 it.each([
-  ['harm', undefined, 'If the kernel is fine, reset the breaker'],
+  ['harm', undefined, 'If the kernel is fine, lift the stop'],
   ['a failed reboot', [{ faults: ['failure hv2 new'], tolerated: 0 }], 'To go on anyway'],
 ])('advises on the breaker of a kernel that %s has opened', (_, causes, label) => {
   const status = statusOf({ breakers: { 'kernel new': { ...breakers['reboot-hypervisors'], causes } } });

@@ -24,6 +24,7 @@ import type { CampaignContext } from '../../../options/campaign-options.ts';
 import { configuredRules } from '../../../options/site-rules.ts';
 import { readRunStart } from '../../../options/steps/run-start.ts';
 import { countNight } from '../../../outlook/fleet/steps/count-night.ts';
+import { readIncidentsOn } from '../../../outlook/fleet/steps/read-view.ts';
 import type { RebootOutcome } from '../../../reboot/reboot-outcome.ts';
 import { findUnansweredStep } from '../../../reboot/second-look.ts';
 import { findRoundStart, readOpenRound } from '../../../tables/announced-rounds.ts';
@@ -127,7 +128,19 @@ async function awaitEndOfFault(
   const found = await tryStep(() =>
     ctx.step(key, options, async (scope) => {
       const fault = await findFault(ctx, scope, night, (await planRest(ctx, scope))?.until);
-      if (fault?.isUrgent && ctx.operators.length > 0) scope.mail('fault', faultMail(ctx, fault));
+      if (fault?.isUrgent && ctx.operators.length > 0)
+        scope.mail(
+          'fault',
+          faultMail(
+            ctx,
+            fault,
+            await readIncidentsOn(
+              ctx,
+              scope,
+              fault.failed.map(({ name }) => name),
+            ),
+          ),
+        );
       return fault;
     }),
   );

@@ -9,6 +9,9 @@ import { readViewInStep } from '../../../outlook/fleet/steps/read-view.ts';
 import { DEADLINE_REPORTS } from '../../../tables/deadlines.ts';
 import { FIX_WATCHES } from '../../../tables/fix-evidence.ts';
 import { nightOf } from '../../../tables/nights.ts';
+import { withoutIncidents } from '../incident-news.ts';
+import { campaignSection } from '../report-sections.ts';
+import { readIncidentNews } from './read-incident-news.ts';
 
 const STEP_KEY = 'check the deadlines';
 
@@ -58,12 +61,19 @@ export async function reportDeadlinesOnly(
   const { subjects, sections, obstacles = [], attachments } = news;
   const [subject] = subjects;
   if (subject !== undefined) {
+    const incidents = await readIncidentNews(ctx);
     await ctx.mail(
       'report',
       {
         ...operatorMail(ctx, subject, {
           headline: why.headline,
-          sections: [...sections, ...obstacles, { key: 'remark', text: why.remark ?? '' }],
+          sections: [
+            campaignSection('attention', incidents?.items ?? []),
+            ...sections,
+            ...withoutIncidents(obstacles, incidents),
+            { key: 'others', title: 'Waiting for others', items: incidents?.claimed },
+            { key: 'remark', text: why.remark ?? '' },
+          ],
         }),
         attachments,
       },

@@ -14,8 +14,10 @@ import { nightOf } from '../../../tables/nights.ts';
 import { OBSTACLE_AGES } from '../../../tables/plan-obstacles.ts';
 import type { CampaignResult } from '../../campaign-result.ts';
 import { publishResult } from '../../steps/run-campaign.ts';
+import { withoutClaimed } from '../incident-news.ts';
 import { nightMail } from '../night-mail.ts';
 import { withoutRepeatedAdvice } from './advise-on-capacity.ts';
+import { readIncidentNews } from './read-incident-news.ts';
 import { recordCampaign } from './record-night.ts';
 import { remindOfUpdates } from './remind-of-updates.ts';
 import { readDeadlineNews, recordDeadlineNews } from './report-deadlines.ts';
@@ -33,9 +35,13 @@ export async function reportNight(
 
   const { obstructed = [] } = result;
   const needingSomebody = listNeedingSomebody(obstructed);
-  const mailReason = needingSomebody.length === 0 ? undefined : await checkForReminder(ctx, obstructed, date);
+  const incidents = await readIncidentNews(ctx);
+  const unclaimed = withoutClaimed(result, incidents);
+  const mailReason =
+    needingSomebody.length === 0 ? undefined : await checkForReminder(ctx, unclaimed.obstructed ?? [], date);
   const deadlines = await readDeadlineNews(ctx, date);
-  const mail = nightMail(await withoutRepeatedAdvice(ctx, result), {
+  const mail = nightMail(await withoutRepeatedAdvice(ctx, unclaimed), {
+    incidents,
     deadlines,
     date,
     moves: savedNight?.moves,

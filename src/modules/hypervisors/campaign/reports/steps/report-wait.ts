@@ -15,6 +15,7 @@ import { judgeShutdown, listShutdowns } from '../../../notices/outcomes/shutdown
 import { findOutcomes } from '../../../notices/outcomes/steps/find-outcomes.ts';
 import { selectOutcomesToSendNow } from '../../../notices/outcomes/steps/gather-outcomes.ts';
 import type { OwnerSettings } from '../../../options/owner-options.ts';
+import { readIncidentsOn } from '../../../outlook/fleet/steps/read-view.ts';
 import type { HypervisorResult } from '../../../reboot/reboot-outcome.ts';
 import { OWNER_NOTICES } from '../../../tables/owner-notices.ts';
 import { describeEndOfWait } from '../end-of-wait-mail.ts';
@@ -45,6 +46,7 @@ export async function reportEndOfWait(ctx: Context<OwnerSettings>, result: Hyper
         outcome: { ...result, run: ctx.runId, cancelled: isCancelled(error) },
         since: scope.journal().find(({ key }) => key === `begin to wait for ${name}`)?.startedAt,
         servers: servers.ok ? servers.value : { error: servers.error.message },
+        incidents: result.verdict === Verdict.failed ? await readIncidentsOn(ctx, scope, [name]) : [],
         asksOwners: ctx.options.owners?.ask === true,
       });
       const reportsFailure = result.verdict === Verdict.failed;

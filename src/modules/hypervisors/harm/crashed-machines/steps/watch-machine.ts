@@ -227,7 +227,7 @@ async function holdBackUpdates(scope: Scope): Promise<void> {
     if (blamed.length === 0) continue;
     for (const { name } of blamed) await changeSilence(scope, name, { isBlamed: true });
     await openBreaker(scope, stop, {
-      why: joinClauses(describeSilences(blamed), 'the breaker closes by itself if that was no crash'),
+      why: joinClauses(describeSilences(blamed), 'the stop ends by itself if that was no crash'),
       causes: causedBy(blamed.map(({ name }) => silenceCause(name))),
     });
   }

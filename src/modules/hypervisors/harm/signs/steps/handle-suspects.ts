@@ -3,7 +3,9 @@
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
+import type { Mail } from '../../../../../core/engine/job.ts';
 import { isSuspect, type Suspect, WATCHED_SERVERS } from '../../../tables/watched-servers.ts';
+import { readAlarmSection } from '../../incidents/steps/read-alarm.ts';
 import { describeSuspects, endOfSuspicionMail, suspicionMail } from '../describe-signs.ts';
 import { listHeldBreakers, listUntoldSuspects, mayBeHarmed, whoShouldHear } from '../suspects.ts';
 import { openStops, readWatchedServers } from './record-signs.ts';
@@ -22,13 +24,12 @@ export async function reportSuspects(ctx: Context<unknown>, scope: StepScope): P
       .update(id, (row) => (row?.suspicion ? { ...row, suspicion: { ...row.suspicion, told } } : row));
   }
   const breakers = await scope.table(BREAKERS).all();
-  const send = (key: string, suspects: readonly Suspect[], write: typeof suspicionMail): void => {
+  const send = (key: string, suspects: readonly Suspect[], write: () => Mail): void => {
     // Runs that notice the same suspects at the same moment send one mail.
     const [first] = suspects.map(({ id, suspicion }) => `${id}.${suspicion.noticedAt}`).toSorted();
     if (first === undefined || ctx.operators.length === 0) return;
-    const held = new Set(suspects.flatMap((suspect) => listHeldBreakers(suspect, breakers)));
     scope.mail(key, {
-      ...write(ctx, suspects, [...held].toSorted()),
+      ...write(),
       id: `${key}.${first}.${suspects.length}`,
     });
   };
@@ -36,8 +37,10 @@ export async function reportSuspects(ctx: Context<unknown>, scope: StepScope): P
   const alarming = untold.filter(({ suspicion }) => !suspicion.isLone);
   const begun = alarming.filter(({ suspicion: { told, end } }) => told === 'nobody' && end === undefined);
   const ended = alarming.filter(({ suspicion: { told, end } }) => told !== 'nobody' && end !== undefined);
-  send('suspicion', begun, suspicionMail);
-  send('end-of-suspicion', ended, endOfSuspicionMail);
+  const incidents = await readAlarmSection(scope, { suspects: begun });
+  const held = new Set(ended.flatMap((suspect) => listHeldBreakers(suspect, breakers)));
+  send('suspicion', begun, () => suspicionMail(ctx, begun, incidents));
+  send('end-of-suspicion', ended, () => endOfSuspicionMail(ctx, ended, [...held].toSorted()));
   return untold.length > 0;
 }
 

@@ -14,7 +14,7 @@ import {
 } from '../../../harm/breakers/causes.ts';
 import { nameInOwnStop, updateBreaker } from '../../../harm/breakers/reboot-breakers.ts';
 import { endCause, openBreaker } from '../../../harm/breakers/steps/change-breakers.ts';
-import { ALL_REBOOTS } from '../../../names/breakers.ts';
+import { ALL_REBOOTS, describeStop } from '../../../names/breakers.ts';
 import { type Update } from '../../../names/update.ts';
 import type { RebootRecord } from '../../../tables/reboots.ts';
 import { WAYS_BACK, type WayBack } from '../ways-back.ts';
@@ -68,7 +68,7 @@ export function backInServiceMail(
     way === 'updated' || way === 'fell-back'
       ? asSentence(why)
       : 'It was not rebooted, so a later campaign will do that.',
-    ...closed.map((breaker) => `The breaker "${breaker}" is closed again.`),
+    ...closed.map((breaker) => asSentence(describeStop(breaker, 'no longer stopped'))),
   ];
   const actions = [{ label: 'To see what keeps it from its update, run', command: `nightshift why ${name}` }];
   const sections = way === 'fell-back' ? [{ key: 'next', items: [{ text: '', actions }] }] : [];

@@ -239,7 +239,7 @@ async function checkKernel(
   const isNewer = way === 'updated' && running !== host.expected.next;
   const { kind } = (await table(LAST_SEEN).get(host.name)) ?? {};
   const isStopped = isNewer && isOpenFor(await table(BREAKERS).get(kernelBreaker(running)), kind);
-  const saw = isStopped ? `the host is running kernel ${running}, whose breaker is open` : running;
+  const saw = isStopped ? `the host is running kernel ${running}, which is stopped` : running;
   return { name: 'kernel', ok: !isStopped, saw, way, bootId, ...(removed.length > 0 && { removed }) };
 }
 

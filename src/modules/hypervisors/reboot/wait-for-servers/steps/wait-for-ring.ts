@@ -11,6 +11,7 @@ import { tryStep } from '../../../../../core/steps/try-step.ts';
 import { ANYWHERE } from '../../../../openstack/fleet/migration-compatibility.ts';
 import { whyNotDisabledByUs } from '../../../machine/compute-service/steps/disable-and-enable.ts';
 import { readEndedRuns } from '../../../machine/compute-service/steps/ended-runs.ts';
+import { describeStop } from '../../../names/breakers.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
 import type { ObstacleCode } from '../../../names/obstacle.ts';
 import { asReason, type Reason } from '../../../names/reason.ts';
@@ -180,7 +181,7 @@ async function whyNoPlace(work: RebootWork, scope: StepScope): Promise<string | 
   const need = hasRings || hasOpenBreaker(exclusions) ? await readOpenNeed(work, scope) : undefined;
   if (need === undefined) return undefined;
   const stop = whyStopped(exclusions, await readSubject(scope, name, need));
-  if (stop !== undefined || !hasRings) return stop && `the breaker "${stop.facts.name}" is open`;
+  if (stop !== undefined || !hasRings) return stop && describeStop(stop.facts.name);
 
   const fleet = await withRememberedKinds(scope, await ctx.cloud.trackedFleet());
   const waiting = Object.fromEntries(await scope.table(WAITING_HYPERVISORS).all());

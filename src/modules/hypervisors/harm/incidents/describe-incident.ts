@@ -1,0 +1,258 @@
+/** Puts an incident into words: what has happened, what that has stopped, and what is waiting. */
+
+import { formatCount, formatList } from '../../../../common/format.ts';
+import { asSentence, capitalised, joinClauses } from '../../../../common/text/sentence.ts';
+import { onlyPartOf } from '../../../../core/breakers/breakers.ts';
+import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
+import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
+import { ALL_REBOOTS, describeStop, kernelOfBreaker, targetOfBreaker } from '../../names/breakers.ts';
+import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
+import { CHECKS_FAILED, SERVERS_DOWN } from '../../names/reason.ts';
+import { describeUpdate, hasNewKernel } from '../../names/update.ts';
+import { explainPresentFailure } from '../../obstacles/describe-outcome.ts';
+import type { LostServer } from '../../tables/watched-servers.ts';
+import { crashItem, describeCrash } from '../crashed-machines/describe-crashes.ts';
+import { describeSilence, describeSilences, silenceItem } from '../crashed-machines/describe-silences.ts';
+import { describeLoss, nameHarm } from '../lost-servers/describe-losses.ts';
+import { isStillDown } from '../lost-servers/still-down.ts';
+import { describeSuspects, suspectItem } from '../signs/describe-signs.ts';
+import {
+  type HostFailure,
+  type HostTrouble,
+  type Incident,
+  isAway,
+  likenessOf,
+  listTroubledHosts,
+  type NamedStop,
+} from './incidents.ts';
+import { endsWithRepair, listNextSteps } from './ways-on.ts';
+
+const MAX_NAMED = 3;
+/** Further hosts with troubles of a kind that has been described are only named. */
+const MAX_OF_A_KIND = 2;
+
+const ENDS_OF_STOPS: Readonly<Record<HostTrouble['kind'], string>> = {
+  failed: 'A successful repair ends the stop.',
+  lost: 'A successful repair ends the stop.',
+  silent: 'If that was no crash, the stop ends by itself.',
+  suspect: 'If the signs of life return by themselves, the stop ends.',
+  crashed: '',
+};
+
+export function incidentItem(incident: Incident): ReportItem {
+  const { troubles, stops } = incident;
+  const hosts = listTroubledHosts(troubles);
+  const { code, facts } = troubles[0] ? identify(troubles[0]) : { code: 'breaker-open', facts: {} };
+  return {
+    subject: hosts.length === 0 ? undefined : formatList(hosts, MAX_NAMED),
+    code,
+    facts: { ...facts, hypervisors: hosts, breakers: stops.map(({ name }) => name) },
+    text: joinSentences(describeIncident(incident)),
+    actions: listNextSteps(incident),
+  };
+}
+
+export function incidentSection(incidents: readonly Incident[]): ReportSection {
+  return { key: 'attention', state: NEEDS_ATTENTION, items: incidents.map(incidentItem) };
+}
+
+/** `hv06 has not come back from its reboot; kernel 6.1.0-51 is stopped`. */
+export function incidentHeadline({ troubles, stops: [stop] }: Incident): string {
+  const stopped = stop && describeStop(stop.name);
+  const [first] = troubles;
+  if (first === undefined) return capitalised(stopped ?? '');
+  const cause = summarizeTroubles(troubles.filter(({ kind }) => kind === first.kind));
+  return stopped === undefined ? cause : `${cause}; ${stopped}`;
+}
+
+/** The troubles are all of one kind. */
+export function summarizeTroubles(troubles: readonly HostTrouble[]): string {
+  const hosts = listTroubledHosts(troubles);
+  const names = hosts.length > MAX_NAMED ? formatCount(hosts.length, 'machine') : formatList(hosts);
+  const [has, is, its] = hosts.length === 1 ? ['has', 'is', 'its'] : ['have', 'are', 'their'];
+  switch (troubles[0]!.kind) {
+    case 'failed': {
+      const failures = troubles.flatMap((one) => (one.kind === 'failed' ? one.failure : []));
+      if (failures.every(({ repair }) => repair?.isEnabled)) return `${names} failed and ${has} been enabled`;
+      return failures.every(isAway)
+        ? `${names} ${has} not come back from ${its} reboot`
+        : `${names} failed and ${is} out of service`;
+    }
+    case 'crashed':
+      return `${names} ${has} crashed`;
+    case 'silent':
+      return describeSilences(hosts.map((name) => ({ name })));
+    case 'lost': {
+      const lost = troubles.flatMap((one) => (one.kind === 'lost' ? one.servers : []));
+      return `${formatCount(lost.length, 'server was', 'servers were')} ${nameHarm(lost)} on ${names}`;
+    }
+    case 'suspect':
+      return describeSuspects(troubles.flatMap((one) => (one.kind === 'suspect' ? one.servers : [])));
+  }
+}
+
+/** One paragraph for each cause, and one for the consequences. They follow the name of the host, or the headline. */
+export function describeIncident(incident: Incident): ReportText[] {
+  const { troubles, stops } = incident;
+  const causes =
+    troubles.length === 0
+      ? [asSentence(stops[0]!.why)]
+      : [...Map.groupBy(troubles, ({ kind }) => kind).values()].flatMap((alike, i) =>
+          describeKind(alike, i === 0 && listTroubledHosts(troubles).length === 1 ? 'It' : undefined),
+        );
+  return [...causes, describeConsequences(incident)].filter(({ length }) => length > 0);
+}
+
+function describeKind(troubles: readonly HostTrouble[], subject: string | undefined): ReportText[] {
+  const groups = [...Map.groupBy(troubles, likenessOf).values()];
+  const others = listTroubledHosts(groups.slice(MAX_OF_A_KIND).flat());
+  const described = groups
+    .slice(0, MAX_OF_A_KIND)
+    .map(([first, ...alike]) =>
+      joinSentences([
+        describeHostTrouble(first!, subject),
+        alike.length === 0 ? '' : `The same has happened to ${formatList(listTroubledHosts(alike), 20)}.`,
+      ]),
+    );
+  return others.length === 0 ? described : [...described, `This also affects ${formatList(others, 20)}.`];
+}
+
+export function describeHostTrouble(trouble: HostTrouble, subject = trouble.host): ReportText {
+  const advise = (advice: string) =>
+    trouble.claim === undefined ? advice : `${trouble.claim.by} has claimed it.`;
+  switch (trouble.kind) {
+    case 'failed':
+      return joinSentences([
+        describeFailure(trouble.failure, subject),
+        advise(adviseOnFailure(trouble.failure)),
+      ]);
+    case 'crashed':
+      return joinSentences([
+        describeCrash(trouble.crash, subject),
+        trouble.crash.isDown ? 'It is still down.' : 'It is running again.',
+        advise(
+          trouble.crash.isDown
+            ? 'Repair it and power it on.'
+            : 'Look for the cause with `journalctl -k -b -1`, and in the log of its BMC.',
+        ),
+      ]);
+    case 'silent':
+      return joinSentences([
+        describeSilence(trouble.silence, subject),
+        advise('Check its network and its console. If it is down, repair it and power it on.'),
+      ]);
+    case 'lost':
+      return joinSentences([
+        describeLost(trouble.servers),
+        trouble.isHostDisabled ? `Nightshift has disabled ${trouble.host}.` : '',
+      ]);
+    case 'suspect': {
+      const { servers } = trouble;
+      return joinSentences([
+        servers.length > 1 ? `${describeSuspects(servers)}.` : '',
+        suspectItem(servers[0]!).text,
+      ]);
+    }
+  }
+}
+
+function describeFailure(failure: HostFailure, subject: string): ReportText {
+  const { name, record, repair, hasServersOff } = failure;
+  if (record.reason?.code === SERVERS_DOWN)
+    return `${name} returns to service once the servers that its drain has harmed are repaired or deleted.`;
+  const finding = asSentence(explainPresentFailure(record, repair));
+  const place = repair?.isEnabled
+    ? 'Somebody has enabled it, so Nova may place new servers on it'
+    : 'It is still disabled';
+  // Rows of earlier releases lack the time even if there was a reboot.
+  if (record.requestedAt === undefined) return `${subject} has failed. ${finding} ${place}.`;
+  const reboot = reportText`${subject} was rebooted ${hasNewKernel(record) ? 'into' : 'for'} ${describeUpdate(record)} on ${{ at: record.requestedAt }}`;
+  const state = `${place}${record.hasStoppedServers || repair?.isEnabled ? '' : ', and no server was running on it'}.`;
+  if (!isAway(failure)) return reportText`${reboot}. ${finding} ${state}`;
+  const servers =
+    hasServersOff && record.reason?.code === CHECKS_FAILED ? record.reason.facts.before : undefined;
+  return joinSentences([
+    reportText`${reboot}, and has not answered since.`,
+    state,
+    servers ? asSentence(servers) : '',
+  ]);
+}
+
+function adviseOnFailure(failure: HostFailure): string {
+  if (failure.isKernelRejected && isAway(failure))
+    return 'That kernel is rejected, so boot the previous one at its console.';
+  if (failure.record.isCancelled) return 'Its run was cancelled and cannot be resumed.';
+  if (failure.retriesStart) return 'Nightshift keeps trying to start its servers for a day.';
+  if (failure.isLeftToDaemon) return 'Nightshift checks it again by itself once everything answers.';
+  return isAway(failure) ? 'Look at its console.' : '';
+}
+
+function describeLost(servers: readonly LostServer[]): string {
+  const down = servers.filter((loss) => isStillDown(loss) && !loss.stillRuns).map(({ name }) => name);
+  const [they, are, them] = down.length === 1 ? ['it', 'is', 'it'] : ['they', 'are', 'them'];
+  const others = servers.slice(1).map(({ name }) => name);
+  return asSentence(
+    joinClauses(
+      `the server ${describeLoss(servers[0]!)}`,
+      others.length === 0
+        ? undefined
+        : `${formatList(others, MAX_NAMED)} ${others.length === 1 ? 'was' : 'were'} ${nameHarm(servers)} too`,
+      down.length === 0
+        ? undefined
+        : `${down.length === servers.length ? they : formatList(down, MAX_NAMED)} ${are} still down, and Nightshift does not start ${them}`,
+    ),
+  );
+}
+
+function describeConsequences({
+  troubles,
+  stops,
+  waiting = [],
+  dueAt,
+  exposed = [],
+  wouldBoot = [],
+}: Incident): ReportText {
+  const targets = stops.flatMap(({ name }) => targetOfBreaker(name) ?? []);
+  const wider = stops.filter(({ name }) => targetOfBreaker(name) === undefined);
+  const held = formatCount(waiting.length, 'host is', 'hosts are');
+  return joinSentences([
+    ...wider.map((stop) => `${capitalised(describeStop(stop.name))}${describeReach(stop)}.`),
+    exposed.length === 0 ? '' : `It is also running on ${formatList(exposed, 5)}.`,
+    wouldBoot.length === 0 ? '' : `${formatList(wouldBoot, MAX_NAMED)} would start it at the next boot.`,
+    targets.length === 0 ? '' : `No server is migrated to ${formatList(targets, MAX_NAMED)}.`,
+    endsWithRepair(stops) && troubles[0] ? ENDS_OF_STOPS[troubles[0].kind] : '',
+    wider.some(({ name }) => name !== ALL_REBOOTS && kernelOfBreaker(name) === undefined)
+      ? 'If the update was at fault, downgrade it by hand, or provide a corrected version.'
+      : '',
+    waiting.length === 0 ? '' : `${held} waiting to be patched.`,
+    dueAt === undefined ? '' : reportText`The deadline is ${{ day: dueAt }}.`,
+  ]);
+}
+
+function describeReach(stop: NamedStop): string {
+  if (stop.name === ALL_REBOOTS) return '';
+  const kind = onlyPartOf(stop);
+  return `, so no further host ${kind === undefined ? '' : `of the kind "${kind}" `}gets it`;
+}
+
+/** These codes and facts are part of the JSON. */
+function identify(trouble: HostTrouble): Pick<ReportItem, 'code' | 'facts'> {
+  const { host } = trouble;
+  switch (trouble.kind) {
+    case 'failed':
+      return { code: 'reboot-failed', facts: trouble.failure.facts };
+    case 'crashed':
+      return crashItem(trouble.crash);
+    case 'silent':
+      return silenceItem(trouble.silence);
+    case 'lost': {
+      const servers = trouble.servers.filter(isStillDown).map(({ id }) => id);
+      return {
+        code: trouble.isOver ? 'server-lost' : 'servers-still-down',
+        facts: { hypervisor: host, servers },
+      };
+    }
+    case 'suspect':
+      return suspectItem(trouble.servers[0]!);
+  }
+}

@@ -1,0 +1,141 @@
+/** What an operator can do about an incident: look after its servers, and then take one of at most two ways on. */
+
+import { formatList } from '../../../../common/format.ts';
+import { asTyped } from '../../../../common/text/shell-quote.ts';
+import { resetCommand } from '../../../../core/breakers/breakers.ts';
+import { withQuery } from '../../../../core/console/parts/links.ts';
+import type { ReportAction } from '../../../../core/reports/report.ts';
+import { kernelOfBreaker } from '../../names/breakers.ts';
+import { SERVERS_DOWN } from '../../names/reason.ts';
+import { goBackAction } from '../../tables/bad-kernels.ts';
+import { enableCommand } from '../../tables/disable-reason.ts';
+import { listAccused } from '../breakers/reboot-breakers.ts';
+import { resetStateCommand } from '../lost-servers/describe-losses.ts';
+import { isStillDown } from '../lost-servers/still-down.ts';
+import { suspectItem } from '../signs/describe-signs.ts';
+import { type HostTrouble, hasDisabledHost, type Incident, type NamedStop } from './incidents.ts';
+
+/** The commands of one way belong together, and are typed in their order. */
+type Way = readonly ReportAction[];
+
+/** The next hosts and servers are shown once these are done. */
+const MAX_COMMANDS = 3;
+
+export function listNextSteps(incident: Incident): ReportAction[] {
+  return [...listFirstAid(incident.troubles), ...listWaysOn(incident).flat()];
+}
+
+export function listWaysOn(incident: Incident): Way[] {
+  const { troubles, stops } = incident;
+  const unclaimed = troubles.filter(({ claim }) => claim === undefined);
+  // Nobody should decide about an update while the fault may be only an outage.
+  if (troubles.length > 0 && troubles.every((one) => one.kind === 'failed' && one.failure.isLeftToDaemon))
+    return [];
+  const [kernel] = stops.flatMap(({ name }) => kernelOfBreaker(name) ?? []);
+  const goBack = kernel === undefined ? [] : [goBackAction(kernel)];
+  const repair = inSequence(
+    unclaimed.flatMap((trouble) => returnHost(trouble, kernel !== undefined)).slice(0, MAX_COMMANDS),
+    'Likewise',
+  );
+  const lift = liftStops(stops);
+  // A stop that outlasts the repair makes both one way.
+  const ways = endsWithRepair(stops) ? [repair, goBack, lift] : [[...lift, ...repair], goBack];
+  const [first, second] = [...ways, stops.length === 0 ? claimHost(unclaimed) : []].filter(
+    ({ length }) => length > 0,
+  );
+  return (first === goBack ? [second, first] : [first, second]).filter((way) => way !== undefined);
+}
+
+export function endsWithRepair(stops: readonly NamedStop[]): boolean {
+  return stops.length > 0 && stops.every(({ causes }) => causes !== undefined);
+}
+
+function listFirstAid(troubles: readonly HostTrouble[]): ReportAction[] {
+  const down = troubles.flatMap((one) => (one.kind === 'lost' ? one.servers.filter(isStillDown) : []));
+  const [suspect] = troubles.flatMap((one) => (one.kind === 'suspect' ? one.servers : []));
+  // `openstack server start` takes several servers, but is refused for one in ERROR.
+  const stopped = down.filter(({ symptom }) => symptom.kind !== 'error');
+  const start = {
+    label: `To start ${formatList(
+      stopped.map(({ name }) => name),
+      MAX_COMMANDS,
+    )}`,
+    command: `openstack server start ${stopped.map(({ id }) => id).join(' ')}`,
+  };
+  return [
+    ...(stopped.length === 0 ? [] : [start]),
+    ...down
+      .filter(({ symptom }) => symptom.kind === 'error')
+      .map(({ id, name, stillRuns }) =>
+        stillRuns
+          ? { label: 'After checking volumes and ports', command: resetStateCommand(id) }
+          : { label: `To start ${name}`, command: `openstack server reboot --hard ${id}` },
+      ),
+    ...(suspect === undefined ? [] : suspectItem(suspect).actions),
+  ];
+}
+
+function returnHost(trouble: HostTrouble, isKernelSuspected: boolean): ReportAction[] {
+  const { host, run } = trouble;
+  if (hasDisabledHost(trouble))
+    return [{ label: `To return ${host} to service`, command: enableCommand(host) }];
+  if (trouble.kind !== 'failed') return [];
+  const { failure } = trouble;
+  const { record, repair, canResume } = failure;
+  if (record.reason?.code === SERVERS_DOWN)
+    return [{ label: 'To see the cause', command: `nightshift why ${host}` }];
+  const isHealed = repair?.kind === 'healed';
+  if (failure.isLeftToDaemon || (repair?.isEnabled && (isHealed || !canResume))) return [];
+  const afterRepair = isKernelSuspected
+    ? 'If the host was at fault, repair it and run'
+    : 'After fixing it, run';
+  const label = isHealed ? 'To return it to service, run' : afterRepair;
+  return [
+    canResume
+      ? { label, command: `nightshift resume ${host}`, path: withQuery('/do/resume', { run }) }
+      : { label, command: enableCommand(host) },
+  ];
+}
+
+function liftStops(stops: readonly NamedStop[]): Way {
+  const isUpdateSuspected = stops.some(({ name }) => listAccused(name).length > 0);
+  const otherwise = endsWithRepair(stops) ? 'To go on anyway' : 'Once you have removed the cause';
+  const suspect = stops.some(({ name }) => kernelOfBreaker(name)) ? 'kernel' : 'update';
+  const label = isUpdateSuspected ? `If the ${suspect} was not at fault` : otherwise;
+  const resets = stops.slice(0, MAX_COMMANDS).map(({ name }) => ({
+    label,
+    command: resetCommand(name),
+    path: withQuery('/do/reset-breaker', { name }),
+  }));
+  return inSequence(resets, 'And then');
+}
+
+function claimHost(troubles: readonly HostTrouble[]): Way {
+  const trouble = troubles.find(isClaimable);
+  if (trouble === undefined) return [];
+  const { host: hypervisor, kind } = trouble;
+  const reason = asTyped([kind === 'silent' ? 'no answer' : kind]);
+  return [
+    {
+      label: kind === 'failed' ? 'If the repair takes days' : 'To say that you are looking after it',
+      command: `nightshift claim ${hypervisor} --until 7d --reason ${reason}`,
+      path: withQuery('/do/claim', { hypervisor }),
+    },
+  ];
+}
+
+export function isClaimable(trouble: HostTrouble): boolean {
+  if (trouble.claim !== undefined) return false;
+  if (trouble.kind !== 'failed')
+    return !trouble.isOver && (trouble.kind === 'crashed' || trouble.kind === 'silent');
+  const { record, repair, hasServersOff, isLeftToDaemon } = trouble.failure;
+  return (
+    !hasServersOff && !isLeftToDaemon && repair?.kind !== 'healed' && record.reason?.code !== SERVERS_DOWN
+  );
+}
+
+function inSequence(actions: readonly ReportAction[], further: string): Way {
+  return actions.map((action, i) =>
+    action.label === actions[i - 1]?.label ? { ...action, label: further } : action,
+  );
+}

@@ -1,0 +1,184 @@
+/** Reads the incidents of the fleet, each with the machines that wait for it and with its deadline. */
+
+import { once } from '../../../../common/once.ts';
+import { BREAKERS, resetCommand } from '../../../../core/breakers/breakers.ts';
+import type { ReportItem } from '../../../../core/reports/report.ts';
+import { reportText } from '../../../../core/reports/text.ts';
+import { kernelBreaker, runsAccused } from '../../harm/breakers/reboot-breakers.ts';
+import {
+  listCrashes,
+  listOpenCrashes,
+  listSilences,
+  stateOfMachine,
+} from '../../harm/crashed-machines/crashes.ts';
+import {
+  type HostFailure,
+  hasDisabledHost,
+  type Incident,
+  type IncidentFacts,
+  listIncidents,
+  listTroubledHosts,
+  withExposed,
+} from '../../harm/incidents/incidents.ts';
+import { mayBeHarmed } from '../../harm/signs/suspects.ts';
+import { Verdict } from '../../names/verdict.ts';
+import { isRejected } from '../../tables/bad-kernels.ts';
+import { currentClaim, describeClaim } from '../../tables/claims.ts';
+import { isLossReason } from '../../tables/disable-reason.ts';
+import { isLeftOffBy, SERVER_MOVES } from '../../tables/servers.ts';
+import { WATCHED_MACHINES, type WatchedMachines } from '../../tables/watched-machines.ts';
+import { LOST_SERVERS, WATCHED_SERVERS } from '../../tables/watched-servers.ts';
+import { findOpenBreaker } from './current-reasons.ts';
+import type { FleetView } from './fleet-view.ts';
+import type { HypervisorStatus, MachineStatus } from './hypervisor-status.ts';
+import { needsSomebody } from './obstacles.ts';
+import { obstructedItem } from './obstructed.ts';
+import type { FactSource } from './stored-facts.ts';
+
+export async function readIncidents(source: FactSource, view: FleetView): Promise<Incident[]> {
+  const { observed, claims = {}, now } = view;
+  const [breakers, lost, watched, machineRows] = await Promise.all([
+    source.rows(BREAKERS),
+    source.rows(LOST_SERVERS),
+    source.rows(WATCHED_SERVERS),
+    source.rows(WATCHED_MACHINES),
+  ]);
+  // Whoever has drained a host for maintenance may switch it off.
+  const machines = Object.fromEntries([...machineRows].filter(([name]) => !observed.get(name)?.maintenance));
+  const incidents = listIncidents({
+    breakers,
+    failures: await readFailures(source, view),
+    crashes: listLatestCrashes(machines, view),
+    silences: listSilences(machines, now),
+    lost: [...lost.values()],
+    suspects: [...watched.values()].filter((server) => mayBeHarmed(server, breakers)),
+    disabledAfterLoss: [...observed].flatMap(([name, { seen }]) =>
+      isLossReason(seen.disabled ?? '') ? name : [],
+    ),
+    claimOf: (host) => currentClaim(claims, host, now),
+  });
+  const listRunning = ({ stops }: Incident): string[] =>
+    view.hypervisors.flatMap(({ name, kernel }) =>
+      kernel && stops.some((stop) => runsAccused({ ...machines[name]?.boot, kernel }, stop.name)) ? name : [],
+    );
+  return incidents.map((incident) => withWaiting(withExposed(incident, listRunning(incident)), view));
+}
+
+/** The machines of which the incidents tell all that matters: their own, and those that only wait for a stop. */
+export function listExplained(incidents: readonly Incident[], view: FleetView): Set<string> {
+  const waiting = new Set(incidents.flatMap((incident) => incident.waiting ?? []));
+  const onlyWaiting = [...view.hypervisors, ...view.controllers].filter(
+    ({ name, obstacles }) =>
+      waiting.has(name) && obstacles.every(({ code, who }) => who === 'nobody' || FROM_STOPS.has(code)),
+  );
+  const outOfOrder = incidents
+    .flatMap(({ troubles }) => troubles)
+    .filter((trouble) => hasDisabledHost(trouble) || !(trouble.isOver || 'servers' in trouble));
+  return new Set([...listTroubledHosts(outOfOrder), ...onlyWaiting.map(({ name }) => name)]);
+}
+
+const FROM_STOPS = new Set(['breaker-open', 'no-safe-target']);
+
+async function readFailures(
+  source: FactSource,
+  { hypervisors, observed, now }: FleetView,
+): Promise<HostFailure[]> {
+  const readMoves = once(async () => [...(await source.rows(SERVER_MOVES)).values()]);
+  const failures: HostFailure[] = [];
+  for (const status of hypervisors.filter(({ state }) => state === 'failed')) {
+    const { name } = status;
+    const { reboot: record, repairCheck, maintenance, awaitsSecondLook, retriesStart } = observed.get(name)!;
+    if (record === undefined || maintenance !== undefined) continue;
+    const mayHaveServersOff = record.hasStoppedServers === true && status.servers !== 0;
+    failures.push({
+      name,
+      record,
+      repair: repairCheck,
+      isLeftToDaemon: awaitsSecondLook,
+      retriesStart,
+      isKernelRejected: isRejected(observed.get(name)?.breakers ?? {}, record.kernel),
+      hasServersOff: mayHaveServersOff && (await readMoves()).some((moves) => isLeftOffBy(record.run, moves)),
+      canResume: !record.isCancelled && ((await source.mayResume?.(record.run)) ?? true),
+      facts: obstructedItem({ ...status, names: [name] }, now).facts,
+    });
+  }
+  return failures;
+}
+
+/** A crash that is over still accounts for its stop. */
+function listLatestCrashes(
+  machines: WatchedMachines,
+  { observed, now }: FleetView,
+): IncidentFacts['crashes'] {
+  const open = listOpenCrashes(machines, now, (name) => {
+    const seen = observed.get(name)?.seen;
+    return seen?.up === false && seen.answer?.need === 'unclear';
+  });
+  const past = listCrashes(machines)
+    .filter(({ name, isBlamed }) => isBlamed && stateOfMachine(machines[name], now) !== 'silent')
+    .map((crash) => ({ ...crash, isDown: machines[crash.name]?.boot?.bootId === undefined, isOver: true }));
+  return [...new Map([...past, ...open].map((crash) => [crash.name, crash])).values()];
+}
+
+function withWaiting(
+  incident: Incident,
+  { hypervisors, controllers, observed, dueMachines }: FleetView,
+): Incident {
+  const own = listTroubledHosts(incident.troubles);
+  const breakers = Object.fromEntries(incident.stops.map((stop) => [stop.name, stop]));
+  const resets = new Set(incident.stops.map(({ name }) => resetCommand(name)));
+  const hasStopAsObstacle = ({ obstacles }: MachineStatus): boolean =>
+    obstacles.some(({ actions }) => actions.some(({ command = '' }) => resets.has(command)));
+  // A stop is no obstacle yet while the daemon may end it, or while something else is in the way too.
+  const wouldBeStopped = ({ name, state, unpatchedSince }: HypervisorStatus): boolean =>
+    state !== 'failed' &&
+    unpatchedSince !== undefined &&
+    findOpenBreaker({ ...observed.get(name)!, breakers }) !== undefined;
+  const held =
+    resets.size === 0
+      ? []
+      : [
+          ...hypervisors.filter((host) => hasStopAsObstacle(host) || wouldBeStopped(host)),
+          ...controllers.filter(hasStopAsObstacle),
+        ];
+  const waiting = held.map(({ name }) => name).filter((name) => !own.includes(name));
+  const wouldBoot = [...hypervisors, ...controllers].flatMap(({ name, stoppedKernel: mark }) =>
+    mark?.bootsNext && !mark.isRunning && kernelBreaker(mark.kernel) in breakers ? name : [],
+  );
+  const concerned = new Set([...own, ...waiting]);
+  const dueDates = dueMachines.filter(({ name }) => concerned.has(name)).map(({ dueAt }) => dueAt);
+  return {
+    ...incident,
+    waiting,
+    wouldBoot,
+    dueAt: dueDates.length === 0 ? undefined : Math.min(...dueDates),
+  };
+}
+
+/** One calm line for each claimed machine that would otherwise need somebody. */
+export function listClaimItems(view: FleetView): ReportItem[] {
+  return [...view.hypervisors, ...view.controllers].flatMap((machine) => {
+    const { name, label } = machine;
+    const claim = currentClaim(view.claims ?? {}, name, view.now);
+    const { reboot, machineState } = view.observed.get(name) ?? {};
+    if (
+      claim === undefined ||
+      !(needsSomebody(machine) || machineState === 'down' || machineState === 'silent')
+    )
+      return [];
+    const state =
+      label === 'failed' && reboot?.verdict === Verdict.failed
+        ? reportText`It failed on ${{ day: reboot.at }}, and is`
+        : 'It is';
+    return {
+      subject: name,
+      code: 'claimed',
+      facts: { hypervisors: [name] },
+      text: reportText`${state} ${describeClaim(claim)}.`,
+    };
+  });
+}
+
+export function isClaimed({ claims = {}, now }: FleetView, name: string): boolean {
+  return currentClaim(claims, name, now) !== undefined;
+}

@@ -1,0 +1,129 @@
+/** What belongs to one incident, what a claim quiets, and which ways on are offered. */
+import { expect, it } from 'vitest';
+import type { Breaker } from '../../../../../src/core/breakers/breakers.ts';
+import { formatText } from '../../../../../src/core/reports/text.ts';
+import { causedBy } from '../../../../../src/modules/hypervisors/harm/breakers/causes.ts';
+import { incidentItem } from '../../../../../src/modules/hypervisors/harm/incidents/describe-incident.ts';
+import {
+  type HostFailure,
+  type IncidentFacts,
+  isInHand,
+  listIncidents,
+  listTroubledHosts,
+} from '../../../../../src/modules/hypervisors/harm/incidents/incidents.ts';
+import { listWaysOn } from '../../../../../src/modules/hypervisors/harm/incidents/ways-on.ts';
+import { ALL_REBOOTS } from '../../../../../src/modules/hypervisors/names/breakers.ts';
+import { Verdict } from '../../../../../src/modules/hypervisors/names/verdict.ts';
+import type { LostServer } from '../../../../../src/modules/hypervisors/tables/watched-servers.ts';
+
+const KERNEL = '6.1.0-51-amd64';
+const AT = Date.UTC(2027, 0, 12, 23);
+const CLAIM = { by: 'kim', reason: 'main board', since: AT + 1, until: Infinity };
+const LOST: LostServer = {
+  id: 'a1',
+  name: 'web',
+  work: 'moved',
+  hypervisor: 'hv1',
+  since: AT,
+  noticedAt: AT,
+  run: 'r',
+  symptom: { kind: 'stopped' },
+  isBlamed: true,
+  kernel: KERNEL,
+};
+
+function failure(name: string, more: Partial<HostFailure> = {}, at = AT): HostFailure {
+  const record = {
+    at,
+    requestedAt: at,
+    verdict: Verdict.failed,
+    why: `${name} has lost memory`,
+    kernel: KERNEL,
+    run: 'r',
+    errors: 0,
+    took: [],
+  };
+  return { name, record, hasServersOff: false, canResume: true, ...more };
+}
+
+function stop(name: string, ...faults: string[]): [string, Breaker] {
+  return [
+    name,
+    { state: 'open', since: AT, why: name, ...(faults.length > 0 && { causes: causedBy(faults) }) },
+  ];
+}
+
+const FIRST_RING = {
+  failures: [failure('hv1')],
+  breakers: new Map([stop(`kernel ${KERNEL}`, `failure hv1 ${KERNEL}`)]),
+};
+const TOO_MANY = { failures: [failure('hv1')], breakers: new Map([stop(ALL_REBOOTS, 'failure hv1')]) };
+const LOSS = {
+  lost: [LOST],
+  breakers: new Map([stop(ALL_REBOOTS), stop(`kernel ${KERNEL}`)]),
+  disabledAfterLoss: ['hv1'],
+};
+
+function derive(facts: Partial<IncidentFacts>) {
+  return listIncidents({ breakers: new Map(), ...facts });
+}
+
+it.for<[string, Partial<IncidentFacts>, string[]]>([
+  ['a failed host', { failures: [failure('hv1')] }, ['resume', 'claim']],
+  ['a host whose run is gone', { failures: [failure('hv1', { canResume: false })] }, ['compute', 'claim']],
+  ['a fault that may pass', { ...FIRST_RING, failures: [failure('hv1', { isLeftToDaemon: true })] }, []],
+  ['a failure in the first ring', FIRST_RING, ['resume', 'go-back']],
+  ['the same after a claim', { ...FIRST_RING, claimOf: () => CLAIM }, ['reset-breaker', 'go-back']],
+  ['too many failures', TOO_MANY, ['resume', 'reset-breaker']],
+  ['a lost server', LOSS, ['reset-breaker reset-breaker compute', 'go-back']],
+  [
+    'a lost server that runs again',
+    { ...LOSS, lost: [{ ...LOST, fate: 'settled' }] },
+    ['reset-breaker reset-breaker compute', 'go-back'],
+  ],
+  [
+    'a stopped QEMU',
+    { breakers: new Map([stop('update qemu 7.2'), stop('patch-notices')]) },
+    ['reset-breaker'],
+  ],
+])('%s is one incident with at most two ways on', ([, facts, ways]) => {
+  const verbs = derive(facts).map((incident) =>
+    listWaysOn(incident).map((way) => way.map(({ command }) => command?.split(' ')[1]).join(' ')),
+  );
+
+  expect(verbs).toEqual([ways]);
+});
+
+it('keeps an unrelated failure apart from a stop', () => {
+  const incidents = derive({ ...LOSS, failures: [failure('hv2')] });
+
+  expect(incidents.map(({ troubles, stops }) => [listTroubledHosts(troubles), stops.length])).toEqual([
+    [['hv1'], 2],
+    [['hv2'], 0],
+  ]);
+});
+
+it('names twenty like failures in one short item', () => {
+  const names = Array.from({ length: 20 }, (_, i) => `hv${i + 10}`);
+  const texts = derive({ failures: names.map((name) => failure(name)) }).map((incident) =>
+    formatText(incidentItem(incident).text, 'UTC'),
+  );
+
+  expect(texts).toHaveLength(1);
+  for (const name of names) expect(texts[0]).toContain(name);
+  expect(texts[0]!.split(' ').length).toBeLessThan(70);
+});
+
+it.for<[string, boolean, Partial<IncidentFacts>, string[]?]>([
+  ['a known failure', true, { failures: [failure('hv1')] }],
+  ['a stop that holds no other host', true, FIRST_RING],
+  ['a stop that holds another host', false, FIRST_RING, ['hv2']],
+  ['a stop of all work', false, TOO_MANY],
+  ['a later failure', false, { failures: [failure('hv1', {}, AT + 2)] }],
+  ['servers that are off', false, { failures: [failure('hv1', { hasServersOff: true })] }],
+  ['a lost server', false, { lost: [LOST] }],
+])('a claim quiets %s: %s', ([, expected, facts, waiting = []]) => {
+  expect(
+    derive({ ...facts, claimOf: () => CLAIM }).map((incident) => isInHand({ ...incident, waiting })),
+  ).toEqual([expected]);
+});

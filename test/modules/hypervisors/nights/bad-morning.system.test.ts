@@ -1,0 +1,159 @@
+/** The morning after a bad night, with the settings of `init`: one cause is one item, and a claim quiets it. */
+
+import { expect, it } from 'vitest';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import type { Json } from '../../../../src/core/engine/job.ts';
+import { renderReport } from '../../../../src/core/reports/render-text.ts';
+import type { ReportItem } from '../../../../src/core/reports/report.ts';
+import { withShortTimes } from '../../../../src/core/reports/short-times.ts';
+import { summarized } from '../../../../src/core/reports/summarize.ts';
+import { formatText } from '../../../../src/core/reports/text.ts';
+import readMetrics from '../../../../src/modules/hypervisors/metrics.ts';
+import { CLAIMS } from '../../../../src/modules/hypervisors/tables/claims.ts';
+import type { KernelFault } from '../../../../src/simulation/cloud/faults.ts';
+import { openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
+import { STARTER_OPTIONS } from '../../../support/starter-options.ts';
+
+const KERNEL = '6.1.0-30-amd64';
+
+async function openSite(options: Record<string, Json> = {}) {
+  const campaign = {
+    armed: true,
+    window: 'nightly',
+    schedule: '30 22 * * *',
+    options: { ...STARTER_OPTIONS, pollMs: 30_000, ...options },
+  };
+  const site = await openDaemonSite({ jobs: { 'reboot-hypervisors': campaign } });
+  await site.reload({ patchWithin: '14d' });
+  for (const host of Object.values(site.world.state.hypervisors))
+    host.packages = { mirror: { kernel: KERNEL } };
+  const section = async (wanted: string) => (await site.status()).sections.find(({ key }) => key === wanted);
+  return Object.assign(site, {
+    section,
+    faults: site.world.state.faults,
+    items: async () => (await section('needs'))?.items ?? [],
+    async night(): Promise<void> {
+      await site.pass(2 * HOUR_MS);
+      await site.skip(8 * HOUR_MS);
+    },
+    async claim(key: string, days: number): Promise<void> {
+      const { now } = site.world;
+      const value = { by: 'kim', reason: 'main board ordered', since: now, until: now + days * DAY_MS };
+      await site.engine.control.setRow({ table: CLAIMS, key, value }, { by: 'kim', why: '' });
+    },
+    async printStatus(): Promise<string> {
+      const view = { zone: 'UTC', width: 100, now: new Date(site.world.now) };
+      return renderReport(
+        withShortTimes(summarized({ headline: '', sections: (await site.status()).sections }), view),
+        view,
+      ).join('\n');
+    },
+    async criticalMetric(): Promise<unknown> {
+      const values = new Map<string, unknown>();
+      const { engine, now, config } = site.asOperator();
+      await readMetrics(
+        (name, _, samples) => void values.set(name, [...samples][0]?.[1]),
+        engine,
+        now,
+        config,
+      );
+      return values.get('hypervisors_failed_unclaimed');
+    },
+  });
+}
+
+type Site = Awaited<ReturnType<typeof openSite>>;
+
+function badKernel(fault: KernelFault) {
+  return ({ faults }: Site) => void (faults.kernels = { [KERNEL]: fault });
+}
+
+function verbsOf({ actions = [] }: ReportItem): string[] {
+  return [...new Set(actions.flatMap(({ command = '' }) => /^nightshift (\S+)/.exec(command)?.[1] ?? []))];
+}
+
+it.for<[string, (site: Site) => unknown, string[]]>([
+  ['a host that does not boot', ({ faults }) => (faults.reboots.hv1 = 'never back'), ['resume', 'go-back']],
+  [
+    'a host whose compute service stays down',
+    ({ faults }) => (faults.reboots.hv1 = 'no service'),
+    ['resume', 'go-back'],
+  ],
+  ['a host that freezes', badKernel({ what: 'host freezes', seconds: 1800 }), ['reset-breaker', 'go-back']],
+  ['a host that crashes', badKernel({ what: 'host reboots', seconds: 3000 }), ['reset-breaker', 'go-back']],
+  ['a guest that dies', badKernel({ what: 'guests die', seconds: 5 }), ['reset-breaker', 'go-back']],
+  ['a guest that hangs', badKernel({ what: 'guests hang' }), ['reset-breaker', 'go-back']],
+  ['a server in ERROR', ({ faults }) => (faults.migrations['web-hv1-0'] = 'left in ERROR'), ['why']],
+])(
+  '%s is one short item, with the same commands in status and in the mails',
+  async ([name, inject, verbs]) => {
+    const site = await openSite();
+    inject(site);
+    await site.night();
+
+    const items = await site.items();
+    const mails = site.mailsToOperators().map(({ text }) => text);
+    const status = await site.printStatus();
+    expect(items.map(verbsOf)).toEqual([verbs]);
+    for (const { command = '' } of items[0]!.actions!)
+      if (command.startsWith('nightshift')) expect(mails.join()).toContain(command);
+    expect([status, ...mails].join()).not.toMatch(/(?<!reset-)breaker/);
+    expect(status.split(/\s+/).length).toBeLessThanOrEqual(300);
+    for (const mail of mails) expect(mail.split(/\s+/).length).toBeLessThanOrEqual(500);
+  },
+);
+
+it('the alarm does not say that a host is away if only its compute service is', async () => {
+  const site = await openSite();
+  site.faults.reboots.hv1 = 'no service';
+  await site.skip(2 * HOUR_MS);
+
+  expect(site.mailsToOperators()[0]?.text).toContain('compute service');
+});
+
+it('a claimed host of the first ring still shows its stopped kernel', async () => {
+  const site = await openSite();
+  site.faults.reboots.hv1 = 'never back';
+  await site.night();
+  await site.claim('hv1', 21);
+
+  const items = await site.items();
+  expect(items.map(verbsOf)).toEqual([['reset-breaker', 'go-back']]);
+  expect(formatText(items[0]!.text, 'UTC')).toMatch(
+    /is stopped.* 3 hosts are waiting to be patched\. The deadline is Tue 26 Jan/,
+  );
+  expect([await site.openBreakers(), await site.criticalMetric()]).toEqual([[`kernel ${KERNEL}`], 0]);
+});
+
+it('an old failure is mailed once a week, and not at all for the three weeks of a claim', async () => {
+  const site = await openSite({ rings: ['all'] });
+  site.onEvent('reboot asked', ({ hypervisor }) => (site.faults.reboots[hypervisor] = 'never back'), 4);
+  await site.night();
+  const [host = ''] = site.disabled();
+  const mailsWithin = async (days: number) => {
+    const { length } = site.mailsToOperators();
+    await site.skip(days * DAY_MS);
+    await site.pass(MINUTE_MS);
+    return site
+      .mailsToOperators()
+      .slice(length)
+      .map(({ subject }) => subject);
+  };
+  expect(await site.printStatus()).toContain('1 is disabled and empty');
+  expect(await mailsWithin(8)).toEqual([expect.stringContaining('Reminder')]);
+
+  await site.claim(host, 21.2);
+  expect(await site.section('needs')).toEqual({ key: 'needs', text: 'Nothing needs attention.' });
+  expect((await site.section('others'))?.items).toMatchObject([{ subject: host, code: 'claimed' }]);
+  expect([await mailsWithin(21), (await site.status()).needs, await site.criticalMetric()]).toEqual([
+    [],
+    [],
+    0,
+  ]);
+
+  expect(await mailsWithin(1)).toHaveLength(1);
+  expect([(await site.items()).map(verbsOf), await site.criticalMetric()]).toEqual([
+    [['resume', 'claim']],
+    1,
+  ]);
+});

@@ -1,4 +1,5 @@
 /** Plays one cell of the table of harms, and counts the harm in the simulated world. */
+
 import { formatCount } from '../../../src/common/format.ts';
 import type { LoggedEvent } from '../../../src/simulation/cloud/log.ts';
 import { Agenda } from '../promises/agenda.ts';
@@ -9,6 +10,7 @@ import type { Site } from '../promises/site/site.ts';
 import type { Breaker } from '../promises/views.ts';
 import type { HarmCell, Outcome } from './cells.ts';
 import { type Expectation, HARMS, type Harm, LATE_MS } from './harms.ts';
+import { judgeItems } from './judge-items.ts';
 import {
   doLater,
   isPatched,
@@ -60,7 +62,8 @@ export async function playHarm(cell: HarmCell, trace: Trace): Promise<Outcome> {
   return {
     cost: `${formatCount(guestsOf(hits).size, 'guest')} on ${[...hostsOf(hits)].join(' ') || 'no host'}`,
     stops: story.stops.map(({ name }) => name),
-    faults: hits.length === 0 ? ['the harm has not occurred'] : [...judge(story)],
+    faults:
+      hits.length === 0 ? ['the harm has not occurred'] : [...judge(story), ...(await judgeItems(site))],
   };
 }
 

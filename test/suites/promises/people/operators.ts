@@ -84,7 +84,7 @@ async function withDetails(site: Site, item: string): Promise<string> {
 async function typeCures(site: Site, text: string): Promise<void> {
   const typed: { readonly verb: string; readonly subject: string }[] = [];
   for (const command of text.match(CURE) ?? []) {
-    const words = [...command.matchAll(WORD)].map(([, single, double, bare]) => single ?? double ?? bare!);
+    const words = splitCommand(command);
     const verb = words[1]!;
     const subject = words.slice(2).join(' ').split(' --')[0]!;
     // One item may name a run by its host, and another by its id.
@@ -95,6 +95,10 @@ async function typeCures(site: Site, text: string): Promise<void> {
     site.history.cures.push({ at: site.world.now, command, fault: await tryCure(site, words.slice(1)) });
     site.note(`advised ${verb}`, words[2]);
   }
+}
+
+export function splitCommand(command: string): string[] {
+  return [...command.matchAll(WORD)].map(([, single, double, bare]) => single ?? double ?? bare!);
 }
 
 /** Types a command, and returns what was wrong with it. */

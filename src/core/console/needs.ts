@@ -68,6 +68,13 @@ export function eachNeed<Need extends Pick<OperatorNeed, 'standsFor'>>(
   return [...new Set(needs.flatMap((need): readonly (Need | OperatorNeed)[] => need.standsFor ?? [need]))];
 }
 
+/** Like `eachNeed`, but a need with ways on stays whole if it has only one subject. */
+export function eachCard(needs: readonly OperatorNeed[]): OperatorNeed[] {
+  const isWhole = ({ ways, standsFor = [] }: OperatorNeed): boolean =>
+    ways !== undefined && new Set(standsFor.flatMap(({ source }) => source?.[0] ?? [])).size <= 1;
+  return [...new Set(needs.flatMap((need) => (isWhole(need) ? need : eachNeed([need]))))];
+}
+
 /** What stops everything comes first, then what expires soonest. */
 export async function readNeeds(
   engine: Engine,

@@ -2,7 +2,7 @@
 import { asSentence } from '../../../common/text/sentence.ts';
 import { formatText } from '../../reports/text.ts';
 import { manualPath } from '../manual/places.ts';
-import { eachNeed, type OperatorNeed } from '../needs.ts';
+import { eachCard, type OperatorNeed } from '../needs.ts';
 import type { Visit } from '../visit.ts';
 import { confirmButton, whoMay } from './actions.ts';
 import { buttons, link, shortened } from './blocks.ts';
@@ -23,7 +23,7 @@ export function needsSection(visit: Visit, needs: readonly OperatorNeed[]): Html
     MAX_CARDS,
   );
   return html`<section class="section">
-    <h2>Needs attention <small>${needs.length}</small>${groups.length < eachNeed(needs).length && html`<small>${link('/needs', 'Show all')}</small>`}</h2>
+    <h2>Needs attention <small>${needs.length}</small>${groups.length < eachCard(needs).length && html`<small>${link('/needs', 'Show all')}</small>`}</h2>
     ${groups.map(([first, ...others]) => needCard(visit, first!, others))}
   </section>`;
 }

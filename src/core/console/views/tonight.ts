@@ -8,7 +8,7 @@ import { mainWindow } from '../../actions/status.ts';
 import { isOver, type RunBrief } from '../../engine/runs/runs.ts';
 import { exampleJob } from '../../module-api/contributions.ts';
 import { formatText } from '../../reports/text.ts';
-import { eachNeed } from '../needs.ts';
+import { eachCard } from '../needs.ts';
 import { confirmButton } from '../parts/actions.ts';
 import {
   badge,
@@ -95,7 +95,7 @@ function describeAttention({ needs, summaries }: Visit['overview']): string {
 }
 
 export async function needsPage(visit: Visit): Promise<ConsolePage> {
-  const needs = eachNeed(visit.overview.needs);
+  const needs = eachCard(visit.overview.needs);
   const cards = paged(visit, 'from', needs, (some) => some.map((need) => needCard(visit, need)));
   const list = html`<section class="section"><h2>Most urgent first</h2>${cards}</section>`;
   return {

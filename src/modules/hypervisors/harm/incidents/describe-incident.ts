@@ -114,7 +114,12 @@ function describeKind(troubles: readonly HostTrouble[], subject: string | undefi
         alike.length === 0 ? '' : `The same has happened to ${formatList(listTroubledHosts(alike), 20)}.`,
       ]),
     );
-  return others.length === 0 ? described : [...described, `This also affects ${formatList(others, 20)}.`];
+  return others.length === 0
+    ? described
+    : [
+        ...described,
+        `${troubles[0]?.kind === 'failed' ? 'There are other failures on' : 'This also affects'} ${formatList(others, 20)}.`,
+      ];
 }
 
 export function describeHostTrouble(trouble: HostTrouble, subject = trouble.host): ReportText {

@@ -60,7 +60,10 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
   // The card of the owners shows the same note in its own form.
   const isNoteShown = !ownersCard && explanation && isNoteWorthShowing(explanation, tile, overview);
   const main = [
-    !(tile.state === 'failed' && needs.some(({ ways }) => ways)) && (await nextStepCard(visit, tile)),
+    !(
+      tile.state === 'failed' &&
+      needs.some(({ item }) => item?.subject === name && item.code === 'reboot-failed')
+    ) && (await nextStepCard(visit, tile)),
     isNoteShown && (await noteCard(visit, explanation)),
     load && serverCards(visit, name, servers),
     await historyCard(visit, name, explanation),

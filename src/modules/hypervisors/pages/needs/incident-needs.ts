@@ -66,7 +66,9 @@ export function incidentNeed(incident: Incident, view: FleetView): OperatorNeed 
 
 function describeOutcomeOfWaiting({ troubles: [first], stops }: Incident): string {
   if (first === undefined || stops.length > 0)
-    return endsWithRepair(stops) ? 'The stop stays for as long as its cause.' : 'The stop stays.';
+    return endsWithRepair(stops)
+      ? 'The work stays stopped for as long as the fault lasts.'
+      : 'The work stays stopped.';
   const outcomes = {
     failed: 'Nightshift patches the other hosts, and moves no server to a failed one.',
     crashed: `${first.host} may stay down, or crash again.`,

@@ -11,7 +11,7 @@ export default defineModule({
     'audit-cloud': 'docs/jobs/reboot-hypervisors.md#audit-the-cloud',
     'drain-hypervisor': 'docs/normal-week.md#how-do-i-drain-a-hypervisor-to-swap-a-disk',
     'reset-hypervisor': 'docs/guides/health-checks.md#reset-a-hypervisor-that-hangs',
-    'check-moved-servers': 'docs/guides/health-checks.md#check-that-servers-survive-their-migration',
+    'check-moved-servers': 'docs/reference/stops.md#lost-servers',
     'shadow-report': 'docs/guides/control-reboots.md#compare-nightshifts-plans-with-your-own-reboots',
     'return-orphan': 'docs/guides/deploy.md#orphans',
     'return-reserved': 'docs/jobs/defragment-hypervisors.md',

@@ -1,10 +1,11 @@
 /** The morning after a bad night, with the settings of `init`: one cause is one item, and a claim quiets it. */
 
+import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { renderReport } from '../../../../src/core/reports/render-text.ts';
-import type { ReportItem } from '../../../../src/core/reports/report.ts';
+import type { Report, ReportItem } from '../../../../src/core/reports/report.ts';
 import { withShortTimes } from '../../../../src/core/reports/short-times.ts';
 import { summarized } from '../../../../src/core/reports/summarize.ts';
 import { formatText } from '../../../../src/core/reports/text.ts';
@@ -28,6 +29,10 @@ async function openSite(options: Record<string, Json> = {}) {
   for (const host of Object.values(site.world.state.hypervisors))
     host.packages = { mirror: { kernel: KERNEL } };
   const section = async (wanted: string) => (await site.status()).sections.find(({ key }) => key === wanted);
+  function print(report: Report): string {
+    const view = { zone: 'UTC', width: 100, now: new Date(site.world.now) };
+    return renderReport(withShortTimes(summarized(report), view), view).join('\n');
+  }
   return Object.assign(site, {
     section,
     faults: site.world.state.faults,
@@ -41,13 +46,8 @@ async function openSite(options: Record<string, Json> = {}) {
       const value = { by: 'kim', reason: 'main board ordered', since: now, until: now + days * DAY_MS };
       await site.engine.control.setRow({ table: CLAIMS, key, value }, { by: 'kim', why: '' });
     },
-    async printStatus(): Promise<string> {
-      const view = { zone: 'UTC', width: 100, now: new Date(site.world.now) };
-      return renderReport(
-        withShortTimes(summarized({ headline: '', sections: (await site.status()).sections }), view),
-        view,
-      ).join('\n');
-    },
+    print,
+    printStatus: async () => print({ headline: '', sections: (await site.status()).sections }),
     async criticalMetric(): Promise<unknown> {
       const values = new Map<string, unknown>();
       const { engine, now, config } = site.asOperator();
@@ -84,24 +84,21 @@ it.for<[string, (site: Site) => unknown, string[]]>([
   ['a guest that dies', badKernel({ what: 'guests die', seconds: 5 }), ['reset-breaker', 'go-back']],
   ['a guest that hangs', badKernel({ what: 'guests hang' }), ['reset-breaker', 'go-back']],
   ['a server in ERROR', ({ faults }) => (faults.migrations['web-hv1-0'] = 'left in ERROR'), ['why']],
-])(
-  '%s is one short item, with the same commands in status and in the mails',
-  async ([name, inject, verbs]) => {
-    const site = await openSite();
-    inject(site);
-    await site.night();
+])('%s is one short item, with the same commands in status and in the mails', async ([, inject, verbs]) => {
+  const site = await openSite();
+  inject(site);
+  await site.night();
 
-    const items = await site.items();
-    const mails = site.mailsToOperators().map(({ text }) => text);
-    const status = await site.printStatus();
-    expect(items.map(verbsOf)).toEqual([verbs]);
-    for (const { command = '' } of items[0]!.actions!)
-      if (command.startsWith('nightshift')) expect(mails.join()).toContain(command);
-    expect([status, ...mails].join()).not.toMatch(/(?<!reset-)breaker/);
-    expect(status.split(/\s+/).length).toBeLessThanOrEqual(300);
-    for (const mail of mails) expect(mail.split(/\s+/).length).toBeLessThanOrEqual(500);
-  },
-);
+  const items = await site.items();
+  const mails = site.mailsToOperators().map(({ text }) => text);
+  const status = await site.printStatus();
+  expect(items.map(verbsOf)).toEqual([verbs]);
+  for (const { command = '' } of items[0]!.actions!)
+    if (command.startsWith('nightshift')) expect(mails.join()).toContain(command);
+  expect([status, ...mails].join()).not.toMatch(/(?<!reset-)breaker/);
+  expect(status.split(/\s+/).length).toBeLessThanOrEqual(300);
+  for (const mail of mails) expect(mail.split(/\s+/).length).toBeLessThanOrEqual(500);
+});
 
 it('the alarm does not say that a host is away if only its compute service is', async () => {
   const site = await openSite();
@@ -156,4 +153,37 @@ it('an old failure is mailed once a week, and not at all for the three weeks of 
     [['resume', 'claim']],
     1,
   ]);
+});
+
+/** The block of output on a page of the manual must be a part of what the product prints, however it is wrapped. */
+function expectSample(page: string, printed: string): void {
+  const text = readFileSync(new URL(`../../../../docs/${page}`, import.meta.url), 'utf8');
+  const [, sample = 'no sample'] = /```text\n(.+?)\n```/s.exec(text) ?? [];
+  expect.soft(printed.replaceAll(/\s+/g, ' ')).toContain(sample.replaceAll(/\s+/g, ' '));
+}
+
+it('the manual shows a real alarm', async () => {
+  const site = await openSite();
+  site.faults.reboots.hv1 = 'never back';
+  await site.skip(2 * HOUR_MS);
+
+  const [alarm] = site.mailsToOperators();
+  expectSample('guides/troubleshoot.md', alarm!.text);
+});
+
+it('the manual shows a real dry run, and a real status', async () => {
+  const site = await openSite();
+  const { engine, config } = site.asOperator();
+  const job = 'reboot-hypervisors';
+  const id = await engine.create({
+    job,
+    options: config.jobs[job]!.options!,
+    trigger: { kind: 'cli' },
+    acting: false,
+  });
+  await site.skip(10 * MINUTE_MS);
+  expectSample('getting-started.md', site.print((await engine.runs.get(id))!.report!));
+
+  await site.skip(10 * HOUR_MS);
+  expectSample('normal-week.md', await site.printStatus());
 });

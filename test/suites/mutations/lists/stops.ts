@@ -12,6 +12,14 @@ const ERRORS = [`${TESTS}/nights/one-repair.system.test.ts`];
 
 export const STOPS: readonly Mutant[] = [
   ...mutantsOf(
+    `${SOURCE}/planner/rings/learned-updates.ts`,
+    [`${TESTS}/planner/rings`],
+    [
+      ['an unexpected kernel passes all rings in one night', 'kernels.get(kernelToBoot(need)) ??', ''],
+      ['an unexpected QEMU passes all rings in one night', 'versions.get(version) ??', ''],
+    ],
+  ),
+  ...mutantsOf(
     `${SOURCE}/harm/breakers/steps/stopped-kernels.ts`,
     [`${TESTS}/harm/breakers`],
     [

@@ -50,7 +50,7 @@ export async function checkWayBack(
       fix: alike[0]?.fix,
     }),
   );
-  const how = rules.setKernel ? 'with the option setKernel, which was not run' : 'with `nightshift go-back`';
+  const how = rules.setKernel ? 'with the option setKernel, which was not run' : 'with the command go-back';
   return groups.length > 0
     ? groups
     : [{ name: NAME, result: 'ok', detail: `${formatList(names, 3)} can be pinned ${how}` }];
@@ -67,7 +67,7 @@ async function findHindrance(
     const why = await whyCannotPin(clients.host(name), { loader, settings }, signal);
     const fix =
       loader.flaw === undefined
-        ? 'Only `nightshift go-back` needs this.'
+        ? 'Only the command go-back needs this.'
         : `On each of these hosts, run: ${followGrubbyCommand()}`;
     return why === undefined ? undefined : { why, fix };
   } catch (error) {

@@ -4,7 +4,13 @@ import { formatDay } from '../../../common/format.ts';
 import type { JobSummary, SummarizeJob } from '../../../core/console/job-summaries.ts';
 import { joinSentences } from '../../../core/reports/text.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
-import { isOnlyWaiting, judgeDeadline, Outlook } from '../outlook/deadlines/deadline-outlook.ts';
+import {
+  type DeadlineOutlook,
+  isOnlyWaiting,
+  judgeDeadline,
+  lackOnlyCorrectedKernel,
+  Outlook,
+} from '../outlook/deadlines/deadline-outlook.ts';
 import { describeExceptions, describeFleet } from '../outlook/fleet/fleet-outlook.ts';
 import type { FleetView } from '../outlook/fleet/fleet-view.ts';
 import { summarizeRule } from '../outlook/standing-rule/rule-report.ts';
@@ -50,9 +56,16 @@ function describeDeadline({
   if (outlook === undefined)
     return { note: hypervisors.length === 0 ? 'None has been checked yet.' : 'No deadline is open.' };
   return {
-    note: `The deadline of ${formatDay(outlook.deadline, zone, now)} ${isOnlyWaiting(outlook) ? 'depends on servers that have yet to end' : OUTLOOKS[outlook.kind]}.`,
+    note: `The deadline of ${formatDay(outlook.deadline, zone, now)} ${describeProspect(outlook)}.`,
     isBehind: outlook.atRisk.length > 0 && !isOnlyWaiting(outlook),
   };
+}
+
+function describeProspect(outlook: DeadlineOutlook): string {
+  if (isOnlyWaiting(outlook)) return 'depends on servers that have yet to end';
+  if (outlook.kind === Outlook.needsSomebody && lackOnlyCorrectedKernel(outlook.missingDeadline))
+    return 'depends on a corrected kernel';
+  return OUTLOOKS[outlook.kind];
 }
 
 function describeHypervisors(view: FleetView): Pick<JobSummary, 'text' | 'facts'> {

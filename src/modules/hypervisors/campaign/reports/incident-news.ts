@@ -42,6 +42,7 @@ export function withoutIncidents(
       return harmed.has(typeof facts?.hypervisor === 'string' ? facts.hypervisor : subject);
     const names = namesInItem(item);
     if (code === 'breakers-opened' || (code === 'breaker-open' && names.length === 0)) return true;
+    if (code === 'awaits-kernel' && news?.wayBack !== undefined) return true;
     if (facts?.label !== undefined) return names.every((name) => explained.has(name));
     return section.key === 'attention' && explained.has(subject);
   }

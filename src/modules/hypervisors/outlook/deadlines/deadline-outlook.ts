@@ -146,9 +146,13 @@ export function earliestDueDates(machines: readonly DueMachine[]): Record<string
   return Object.fromEntries(latestFirst.map(({ name, dueAt }) => [name, dueAt]));
 }
 
+export function lackOnlyCorrectedKernel(machines: readonly DueMachine[]): boolean {
+  return machines.every(({ estimate }) => estimate.kind === 'needs-somebody' && estimate.awaitsKernel);
+}
+
 function describeCondition(machines: readonly DueMachine[], date: string): string {
   const names = nameMachines(machines);
-  if (machines.every(({ estimate }) => estimate.kind === 'needs-somebody' && estimate.awaitsKernel))
+  if (lackOnlyCorrectedKernel(machines))
     return `The deadline of ${date} will be missed for ${names} unless a corrected kernel comes in time.`;
   const awaited = countAwaitedServers(machines.map(({ estimate }) => estimate));
   if (awaited === undefined)

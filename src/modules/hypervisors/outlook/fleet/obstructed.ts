@@ -135,7 +135,8 @@ export function countObstructed(
   const byLabel = LABELS.map((label): [number, string, string] => {
     const count = namesIn(withLabel(others, label)).length;
     const { state, is, are } = SECTIONS[label];
-    return style === 'brief' ? [count, verdictName(state), verdictName(state)] : [count, is, are];
+    const name = verdictName(state);
+    return style === 'brief' && label !== 'needs-update' ? [count, name, name] : [count, is, are];
   });
   const {
     tonight = [],

@@ -104,6 +104,8 @@ it('takes all hosts back in one night, although they lose a required fix', { tag
   expect(JSON.stringify([describeRule(view.rule!, view), await site.mails()])).not.toMatch(
     /remove (that|the) pin|install it|Left on an older/i,
   );
+  const report = (await site.mails()).find(({ subject }) => subject.includes('rebooted'));
+  expect(report?.text.match(/waiting for a/g)).toHaveLength(1);
 });
 
 describe.each(LOADERS)('with %s', (_, shape) => {

@@ -83,6 +83,8 @@ function firstConfig(folder: Folder, site: SiteOptions): FirstConfig & Record<st
     inventories: { demo: { file: folder.at(INVENTORY_FILE) } },
     mail: { folder: folder.at(MAIL_FOLDER), from: first.mail.from },
     feeds: { pakiti: { pakiti: { url: pakitiUrl } } },
+    // The demo works without a network, and its CVEs are made up.
+    vulnerabilities: undefined,
     announcements,
     jobs: { ...first.jobs, [CAMPAIGN_JOB]: { ...campaign, options } },
   };

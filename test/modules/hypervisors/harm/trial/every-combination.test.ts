@@ -138,3 +138,15 @@ it.for<[string, Story['updateOf'], number]>([
   expect([good.reached.length, good.nights]).toEqual([SITE.hosts.length, expected]);
   expect(bad.reached).toHaveLength(expected === USUAL_NIGHTS ? 2 : 4);
 });
+
+it('tries one more host after a silent guest, although the other member of the ring is well', async () => {
+  const { reached, stops } = await playRound({
+    ...SITE,
+    guestsOnEach: 1,
+    updateOf: () => newKernel(),
+    restartsGuests: () => true,
+    afterArrival: (host) => (host === 'a2' ? undefined : { fault: 'hangs', isLate: true }),
+  });
+
+  expect([reached, stops]).toEqual([['a1', 'a2', 'a3'], [`kernel ${KERNEL}`]]);
+});

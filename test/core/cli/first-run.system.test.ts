@@ -204,6 +204,7 @@ describe('the configuration that init writes, with mail and a feed added', () =>
         'right to install',
         'holds',
         'readiness',
+        'going back',
         'feed scan',
         'mail relay',
       ],

@@ -109,6 +109,8 @@ export class GrubMachine implements Host, AsyncDisposable {
       this.#console += String(text).replaceAll('\r', '');
     });
     await this.#read(/READY\n/);
+    // Reads past the shell's greeting.
+    await this.run(['true']);
   }
 
   async #stop(): Promise<void> {
@@ -116,7 +118,7 @@ export class GrubMachine implements Host, AsyncDisposable {
   }
 
   async #read(pattern: RegExp): Promise<RegExpExecArray> {
-    const signal = AbortSignal.timeout(5 * 60_000);
+    const signal = AbortSignal.timeout(90_000);
     while (!pattern.test(this.#console))
       await once(this.#qemu!.stdout, 'data', { signal }).catch(() => {
         throw new Error(`The machine has stopped at: ${this.#console.slice(-2000)}`);

@@ -49,14 +49,15 @@ const LONG_OUTPUT = 65_536;
 /**
  * Copies its input to the file `$1`: the first `$half` bytes as they arrive, and the last `$half` at the end. It keeps
  * less if the disk is nearly full, and always reads everything, so that the command is never disturbed. It uses dd,
- * because head holds its output back.
+ * because head holds its output back. GNU dd may print a warning before its count, which reads "2+254 records in".
  */
 const KEEP_OUTPUT = `
 keep() {
   last=$half
   while :; do
     reads=$(LC_ALL=C dd bs=1024 count=${READS} 2>&1 >>"$1") || { true >"$dir/full"; break; }
-    [ "$((\${reads%% *}))" -ge ${READS} ] || return
+    reads=\${reads%% records in*}
+    [ "$((\${reads##*[!0-9+]}))" -ge ${READS} ] || return
     set -- "$1" $(df -Pk "$dir" | tail -n 1)
     case $5 in ""|*[!0-9]*) ;; *)
       [ "$last" -le "$(($5 * 128))" ] || last=$(($5 * 128))

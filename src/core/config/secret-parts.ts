@@ -52,7 +52,7 @@ function confidentialLinesOf(secret: string): string[] {
 /** Reads lines such as `OS_PASSWORD=…` or `"token": "…",`. */
 function settingsIn(secret: string): Setting[] {
   const matches = linesOf(secret).flatMap((line) => [SETTING.exec(line), ...line.matchAll(JSON_FIELD)]);
-  return matches
+  const ofLines = matches
     .filter((match) => match !== null)
     .flatMap(([, name = '', rest = '']) =>
       // What looks like a comment may be part of the value.
@@ -61,6 +61,23 @@ function settingsIn(secret: string): Setting[] {
         value: value.trim().replace(/^(["'])(.*)\1[,;]?$/, '$2'),
       })),
     );
+  return [...ofLines, ...settingsInJson(secret)];
+}
+
+/** Only a parser finds the items of a list, and the text behind escapes. */
+function settingsInJson(secret: string): Setting[] {
+  const settings: Setting[] = [];
+  try {
+    JSON.parse(secret, function collect(this: unknown, name: string, field: unknown): unknown {
+      for (const value of Array.isArray(this) ? [] : [field].flat())
+        if (typeof value === 'string' || typeof value === 'number')
+          settings.push({ name, value: `${value}` });
+      return field;
+    });
+  } catch {
+    // Most secrets are not JSON.
+  }
+  return settings.flatMap(({ name, value }) => linesOf(value).map((line) => ({ name, value: line })));
 }
 
 function linesOf(secret: string): string[] {

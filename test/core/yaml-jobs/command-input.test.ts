@@ -23,6 +23,8 @@ it.each([
   [OPENRC, 'hunter2', '[secret]'],
   [OPENRC, 'https://keystone.example.org/v3', 'https://keystone.example.org/v3'],
   [NESTED, LIKE_NESTED, LIKE_NESTED],
+  [String.raw`{"user":"kim","password":"hunt\"er2"}`, String.raw`hunt"er2 hunt\"er2`, '[secret] [secret]'],
+  ['{"user":"kim","tokens":["hunter2",98127364]}', 'kim hunter2 98127364', 'kim [secret] [secret]'],
   [NESTED, 'hunter2', '[secret]'],
   ['#####\nclouds:\n  password: hunter2', '##### clouds: hunter2', '##### clouds: [secret]'],
   ['8f3a9c1e5b7d2046:\n  role: admin', '8f3a9c1e5b7d2046:', '[secret]'],

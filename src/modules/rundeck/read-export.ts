@@ -17,7 +17,7 @@ export function readExport(file: string, content: string): Fields[] {
     const jobs = text.trimStart().startsWith('<') ? fromXml(text.trimStart()) : fromYaml(text);
     if (jobs.length === 0)
       throw new Error(
-        'the file contains no jobs; export your jobs with `rd jobs list -p PROJECT -F yaml -f FILE`',
+        'the file contains no jobs; export your jobs with `rd jobs list -p PROJECT -F yaml -f FILE`. A file of nodes needs no import: list it under `inventories` in nightshift.yaml',
       );
     const other = jobs.findIndex(
       (job) => !isMapping(job) || typeof job.name !== 'string' || !('sequence' in job),

@@ -48,7 +48,7 @@ const HOLD_LABELS: Readonly<Record<Exclude<Hold, 'nothing'>, string>> = {
   grace: 'not due for a reminder',
   exempt: 'exempt',
   answered: 'already replied',
-  'not shown': 'with findings that the latest report does not show on a running server',
+  'not shown': 'their servers are stopped, or the latest report no longer shows their findings',
   contradictory: 'with findings that contradict themselves',
   pilot: 'outside the armed projects',
   sent: 'already notified today',

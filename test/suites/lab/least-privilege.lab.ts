@@ -271,7 +271,7 @@ it('the OpenStack role for draining hypervisors is sufficient to complete a rebo
   expect(Object.keys(await disabled())).toEqual([]);
 });
 
-it('the OpenStack role for draining hypervisors can stop, start, unrescue, unpause and cold-migrate a server, but cannot delete it', async () => {
+it('the OpenStack role for draining hypervisors can stop, start, unrescue, pause, unpause and cold-migrate a server, but cannot delete it', async () => {
   const drainer = openStackCloud(settingsOf(DRAINER));
   const steps = [
     [() => drainer.coldMigrate(server), 'VERIFY_RESIZE'],
@@ -280,7 +280,9 @@ it('the OpenStack role for draining hypervisors can stop, start, unrescue, unpau
     [() => drainer.start(server), 'ACTIVE'],
     [() => act(server, 'rescue', 'RESCUE', {}), 'RESCUE'],
     [() => drainer.unrescue(server), 'ACTIVE'],
-    [() => act(server, 'pause', 'PAUSED'), 'PAUSED'],
+    [() => drainer.pause(server), 'PAUSED'],
+    // A paused server is paused once more, to try the right to do so.
+    [() => drainer.pause(server), 'PAUSED'],
     [() => drainer.unpause(server), 'ACTIVE'],
   ] as const;
 

@@ -14,6 +14,24 @@ const HYPERVISORS = 'src/modules/hypervisors';
 export const MUTANTS: readonly PromiseMutant[] = [
   {
     promise: 1,
+    check: 'a night leaves no hypervisor that could go',
+    allows: 'a night ignores the obstacles that have gone',
+    file: `${HYPERVISORS}/campaign/steps/find-newly-drainable.ts`,
+    from: 'turns + unblocked.length === 0',
+    to: 'true',
+    story: 'a-claim-ends-in-the-night',
+  },
+  {
+    promise: 1,
+    check: "no owner gets a date that the same run's forecast contradicts",
+    allows: "owners' dates ignore the rings",
+    file: `${HYPERVISORS}/outlook/forecast/campaign-projection.ts`,
+    from: 'nights: this.#nights,',
+    to: 'nights: {},',
+    story: 'three-gpu-nodes',
+  },
+  {
+    promise: 1,
     allows: 'a pinned package is invisible',
     file: `${HYPERVISORS}/updates/patched/package-versions.ts`,
     from: '[...inRepositories, ...versionsOf(regular)]',

@@ -111,6 +111,8 @@ it('stops no server for a kernel that does not boot, and names no new date', asy
 
 it('lets an emptied host go first even if the owner has agreed to the restart', async () => {
   const site = await openSite([1], { owners: { ask: true, noticeHours: 0 } });
+  // The wait begins after the first ring.
+  await site.passDays(1);
   site.publishKernel();
   site.world.server('gpu1-s1')!.metadata['nightshift:drain'] = 'stop';
   await site.passDays(2);

@@ -11,7 +11,7 @@ import { withoutOverdueDates } from '../../planner/restarts/overdue-dates.ts';
 import { NO_CHANGES } from '../advice/speedup.ts';
 import type { Projection } from './campaign-projection.ts';
 import { fleetAfterCurrentWork } from './forecast-assumptions.ts';
-import { createProjector, type ForecastInput, isPaceMeasured } from './projector.ts';
+import { createProjector, type ForecastInput } from './projector.ts';
 
 /** A later date keeps room for longer, which can delay other hypervisors in turn. */
 const MAX_PROJECTIONS = 3;
@@ -33,12 +33,11 @@ export function expectNights(forecast: ForecastInput): ExpectedNights {
   const input = { ...forecast.plannerInput, fleet: fleetAfterCurrentWork(forecast.plannerInput) };
   let assumed: Projection['nights'] = {};
   for (let count = 1; ; count += 1) {
-    const { project, pace, backlog } = createProjector({
+    const { project, backlog } = createProjector({
       ...forecast,
       plannerInput: withNights(input, assumed),
     });
-    // A date binds the campaign, so the cautious guess at the speed of migrations must not put it off.
-    const { nights, blocked } = project(NO_CHANGES, isPaceMeasured(pace) ? 'usual' : 'fast');
+    const { nights, blocked } = project(NO_CHANGES, 'usual');
     const isSettled = backlog.queue.every(
       ({ name, restarts }) => !restarts || nights[name] === assumed[name],
     );

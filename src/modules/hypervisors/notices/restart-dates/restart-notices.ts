@@ -30,8 +30,8 @@ export type RestartStatus =
       readonly notifiedAt: string;
       /** The date was put off to serve several updates with one restart. */
       readonly isLate?: true;
-      /** The owner has chosen a time. */
-      readonly isChosen?: true | undefined;
+      /** The earliest time that the owner has chosen, if she has. */
+      readonly chosenFrom?: EpochMs | undefined;
       /** The notice says that the server moves to an older CPU. */
       readonly olderCpu?: true | undefined;
       /** The notice says that the server is restarted only if the room runs out. */
@@ -70,7 +70,7 @@ export function restartStatus(facts: RestartFacts, noticeHours: number, now: Epo
     until: restart.until,
     notifiedAt: toIso(notice.at),
     isLate: restart.isLate,
-    isChosen: chosenByOwner !== LONG_AGO || undefined,
+    chosenFrom: timeChosenByOwner(facts.reply),
     olderCpu: entry?.olderCpu,
     isSpare: entry?.cause === 'spare' || undefined,
   };

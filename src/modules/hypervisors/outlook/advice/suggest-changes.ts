@@ -36,7 +36,8 @@ export function suggestChanges(
     measureLateness(project(changes, 'usual').dates, dueDates).hypervisors;
   // Room shrinks and grows, so a round that restarts servers for lack of it often needs a second notice.
   const isPrecaution =
-    countLate(NO_CHANGES) === 0 && backlog.queue.some(({ restartsForRoom }) => restartsForRoom);
+    meetsDueDates(project(NO_CHANGES, 'usual'), dueDates) &&
+    backlog.queue.some(({ restartsForRoom }) => restartsForRoom);
   const usualSpeedups = listSpeedups(scenario, backlog, plannerInput);
   const speedups = isPrecaution
     ? { ...usualSpeedups, longerWindows: [] }

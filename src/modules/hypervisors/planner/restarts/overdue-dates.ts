@@ -21,7 +21,7 @@ export function withoutOverdueDates(
   const soonest = periodFrom(lastResort.nights, endOfNewNotice(lastResort)).from;
   const overdue = fleet.servers.filter(({ id, hypervisor }) => {
     const status = lastResort.statuses[id];
-    if (status?.kind !== 'announced' || status.isChosen) return false;
+    if (status?.kind !== 'announced' || status.chosenFrom !== undefined) return false;
     const dueAt = urgencies[hypervisor]?.dueAt ?? Infinity;
     const expected = nights === undefined ? soonest : (nights[hypervisor] ?? Infinity);
     return soonest < dueAt && dueAt <= status.from && expected + SAME_NIGHT_MS <= status.from;

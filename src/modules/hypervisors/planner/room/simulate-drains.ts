@@ -124,7 +124,7 @@ function announcedFirst(input: RoomInput, fleet: PlannedFleet, names: readonly s
   // What has put off the date of one hypervisor, such as a ring, would put off that of another one too.
   const rateDate = (server: Server): EpochMs => {
     const status = lastResort.statuses[server.id];
-    const isOurDate = status?.kind === 'announced' && !status.isChosen;
+    const isOurDate = status?.kind === 'announced' && status.from !== status.chosenFrom;
     return Math.min(earliestRestart(lastResort, server), isOurDate ? endOfNewNotice(lastResort) : Infinity);
   };
   const rated = names.map((name) => {

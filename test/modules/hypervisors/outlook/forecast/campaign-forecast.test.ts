@@ -378,11 +378,15 @@ describe('the forecast', () => {
   });
 
   it.each([
-    ['advises a margin for a second notice if room is short', '28T23:59', true],
+    [
+      'advises a margin for a second notice if room is short, although one hypervisor is blocked',
+      '28T23:59',
+      true,
+    ],
     ['advises nothing if a full cloud has that margin', '30T23:59', false],
   ])('%s', (_, by, isPrecaution) => {
     const usedGib = Array.from({ length: 8 }, () => 96);
-    const servers = usedGib.map((gib, i) => server(`vm${i}`, `hv${i}`, { size: size(gib) }));
+    const servers = usedGib.map((gib, i) => server(`vm${i}`, `hv${i}`, { size: size(gib), locked: i === 0 }));
     const options = { limit: isPrecaution ? 2 : 8, mbPerSecond: 100_000 };
 
     const { sections } = forecast({ hasLastResort: true, noticeHours: 24, servers, usedGib, options, by });

@@ -4,6 +4,8 @@ import { rootJobOf } from '../../../../../common/run-names.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
 import type { CampaignSite } from '../../../options/campaign-options.ts';
+import { groupObstructed } from '../../../outlook/fleet/obstructed.ts';
+import { readViewInStep } from '../../../outlook/fleet/steps/read-view.ts';
 import {
   type ExpectedNights,
   expectNights,
@@ -35,7 +37,13 @@ export async function planWithDates(
   const { plannerInput } = request;
   const plan = await scope.compute(PLANNER, planReboots, plannerInput);
   if (!needsDates(plannerInput, plan)) return plan;
-  return scope.compute(DATES, withOwnersDates, plan, plannerInput, await readForecast(ctx, scope, request));
+  return scope.compute(
+    DATES,
+    withOwnersDates,
+    plan,
+    plannerInput,
+    await readForecast(ctx, scope, request, plan),
+  );
 }
 
 export async function readExpectedNights(
@@ -46,18 +54,24 @@ export async function readExpectedNights(
   return scope.compute(DATES, expectNights, await readForecast(ctx, scope, request));
 }
 
+/** With `plan`, its notices are about to be sent. Otherwise missing ones wait for the next run, as in the forecast. */
 async function readForecast(
   ctx: Context<unknown>,
   scope: StepScope,
   request: Request,
+  plan?: RebootPlan,
 ): Promise<ForecastInput> {
   const { site, isBeforeWork } = request;
-  const plannerInput = await readForecastInput(ctx, scope, request.plannerInput, []);
+  // The view does not know yet that the plan has found a way past servers whose migration keeps failing.
+  const announced = new Set(plan?.announcements?.map(({ hypervisor }) => hypervisor));
+  const { hypervisors } = await readViewInStep(ctx, scope);
+  const obstructed = groupObstructed(hypervisors.filter(({ name }) => !announced.has(name)));
+  const plannerInput = await readForecastInput(ctx, scope, request.plannerInput, obstructed);
   const { now, zone } = plannerInput.exclusions;
   const { starts: later } = await readComingStarts(ctx, scope, plannerInput, zone);
   const worksTonight = isBeforeWork && ctx.acting && rootJobOf(ctx.runId) === CAMPAIGN_JOB;
   const starts = worksTonight ? [now, ...later.filter((start) => start > scope.now().getTime())] : later;
   const notBefore = await readRoundStart(site, scope, starts[0] ?? now);
-  const runs = { starts, notBefore, notifiesAt: plannerInput.lastResort?.notifiesAt };
+  const runs = { starts, notBefore, notifiesAt: plan && plannerInput.lastResort?.notifiesAt };
   return toForecastInput(site.options, { plannerInput, dueDates: {}, runs });
 }

@@ -9,7 +9,10 @@ import { START } from '../promises/site/start.ts';
 export interface Week {
   /** Monday at noon. */
   readonly from: number;
-  readonly kernel: { readonly at: number; readonly isUrgent: boolean };
+  readonly update: { readonly at: number; readonly isUrgent: boolean; readonly isQemuAlone: boolean };
+  /** When a guest hangs by itself, and when others are paused for good. */
+  readonly hangAt: number;
+  readonly pausesAt: readonly number[];
   readonly faults: readonly PassingFault[];
 }
 
@@ -26,7 +29,10 @@ const PASSING_FAULTS = [
 const SHARE_DURING_WORK = 0.8;
 const [MONDAY, FRIDAY, SATURDAY] = [0, 4, 5];
 
-/** The first kernel arrives at once. The required one arrives in the middle, and the next after its deadline. */
+/**
+ * The first kernel arrives at once. The required one arrives in the middle, and the next update after its deadline.
+ * Every fourth week brings only QEMU.
+ */
 export function drawWeeks({ seed, size, weeks }: { seed: number; size: number; weeks: number }): Week[] {
   const dice = { chance: seed };
   const urgentWeek = Math.max(1, Math.floor(weeks / 2));
@@ -39,7 +45,10 @@ export function drawWeeks({ seed, size, weeks }: { seed: number; size: number; w
     const from = START + week * WEEK_MS;
     const day = fixedDays.get(week) ?? drawInt(dice, FRIDAY + 1);
     const faults = Array.from({ length: pick(dice, [1, 2, 2, 3]) }, () => drawFault(dice, from, size));
-    return { from, kernel: { at: from + day * DAY_MS, isUrgent: week === urgentWeek }, faults };
+    const isUrgent = week === urgentWeek;
+    const update = { at: from + day * DAY_MS, isUrgent, isQemuAlone: week % 4 === 2 && !isUrgent };
+    const anyTime = (): number => from + drawInt(dice, WEEK_MS);
+    return { from, update, faults, hangAt: anyTime(), pausesAt: [anyTime(), anyTime()] };
   });
 }
 

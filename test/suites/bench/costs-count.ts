@@ -7,7 +7,7 @@ import type { DeliveredMail } from '../promises/site/relay.ts';
 import { START } from '../promises/site/start.ts';
 import { CLAIMS, flatText, mentions } from '../promises/wording.ts';
 import type { Figure } from './figures.ts';
-import { type Life, patchedAt } from './life-figures.ts';
+import { followFirmNotices, type Life, patchedAt, type Round } from './life-figures.ts';
 
 export interface Cost {
   readonly at: number;
@@ -45,6 +45,7 @@ export interface Row extends Figure {
 const MOST_MIGRATIONS = 1.4;
 const MOST_HELD_NIGHTS = 3;
 const MOST_DAYS = 4;
+const MOST_BROKEN_NOTICES = 0.1;
 /** What operators type for an owner who has not finished her resize. */
 const FOR_AN_OWNER = /^advised resize /;
 /** A Message-ID names the job, except that of a release's mail, which names the release. */
@@ -71,6 +72,7 @@ export function countCosts(bill: Bill): Row[] {
       figure: `${overloaded.size}`,
       how: `by ${bill.overloads.length} moves`,
     },
+    ...countNotices(bill),
     none(
       'Restarts of servers that can be live-migrated',
       restarts.map(({ at, server, hypervisor }) => ({ at, cause: `${server} on ${hypervisor}` })),
@@ -135,7 +137,7 @@ function countCommands(bill: Bill): Row {
   const how = `${realFailures(bill).length} real failures, which opened ${breakers.size} breakers`;
   const costs = bill.commands.flatMap(({ what, subject = '', from: at }) => {
     const cause = `${what.replace('advised ', '')} ${subject}`;
-    if (FOR_AN_OWNER.test(what)) return [];
+    if (FOR_AN_OWNER.test(what) || what === 'claim') return [];
     if (what === 'advised reset-breaker') {
       const breaker = bill.breakers.findLast((one) => one.name === subject && one.at <= at);
       return breaker && breakers.delete(breaker)
@@ -149,7 +151,7 @@ function countCommands(bill: Bill): Row {
   const row = total(
     'Commands that operators must type',
     bill.commands.length,
-    'one for each repair, breaker of real harm, or obstacle of an owner',
+    'one for each repair, claim, breaker of real harm, or obstacle of an owner',
     costs,
   );
   return { ...row, how: `${row.how}; ${how}` };
@@ -157,13 +159,13 @@ function countCommands(bill: Bill): Row {
 
 function countLate(bill: Bill): Row {
   const due = bill.rounds.filter(({ dueAt }) => dueAt <= bill.endedAt);
-  const late = due.flatMap(({ kernel, at, dueAt }) =>
+  const late = due.flatMap(({ at, dueAt, ...update }) =>
     bill.hypervisors.flatMap((name) => {
-      const doneAt = patchedAt(bill, name, kernel);
+      const doneAt = patchedAt(bill, name, update);
       const wasBroken = bill.repairs.some(
         (one) => one.subject === name && one.from < dueAt && at < one.until,
       );
-      const cause = `${name} got kernel ${kernel} ${doneAt === Infinity ? 'never' : `on ${stamp(doneAt)}`}`;
+      const cause = `${name} got ${nameOf(update)} ${doneAt === Infinity ? 'never' : `on ${stamp(doneAt)}`}`;
       return doneAt > dueAt ? { at: dueAt, cause, wasBroken } : [];
     }),
   );
@@ -174,6 +176,10 @@ function countLate(bill: Bill): Row {
     'only hosts that were broken',
     sound,
   );
+}
+
+function nameOf({ kernel, qemu }: Pick<Round, 'kernel' | 'qemu'>): string {
+  return qemu === undefined ? `kernel ${kernel}` : `QEMU ${qemu}`;
 }
 
 function countHeldNights({ heldNights, breakers }: Bill): Row {
@@ -191,22 +197,53 @@ function countHeldNights({ heldNights, breakers }: Bill): Row {
 /** A round that is unfinished at the end counts with its days so far, if those are already too many. */
 function countDays(bill: Bill): Row {
   const hosts = bill.hypervisors.filter((name) => !bill.gpuNodes.includes(name));
-  const rounds = bill.rounds.flatMap(({ kernel, at }) => {
-    const doneAt = Math.max(...hosts.map((name) => patchedAt(bill, name, kernel)));
+  const rounds = bill.rounds.flatMap(({ at, ...update }) => {
+    const doneAt = Math.max(...hosts.map((name) => patchedAt(bill, name, update)));
     const days = (Math.min(doneAt, bill.endedAt) - at) / DAY_MS;
     return doneAt < Infinity || days > MOST_DAYS
-      ? { at, days, cause: `kernel ${kernel} took ${days.toFixed(1)} days` }
+      ? { at, days, cause: `${nameOf(update)} took ${days.toFixed(1)} days` }
       : [];
   });
   const average = sum(rounds.map(({ days }) => days)) / Math.max(1, rounds.length);
   return {
-    what: 'Days from a kernel to the last host without GPUs, on average',
+    what: 'Days from an update to the last host without GPUs, on average',
     figure: average.toFixed(1),
     bar: `≤ ${MOST_DAYS}`,
     met: average <= MOST_DAYS,
     how: `in ${rounds.length} rounds`,
     costs: rounds,
   };
+}
+
+/** A notice that is still open at the end counts for neither figure. */
+function countNotices(bill: Bill): Row[] {
+  const notices = followFirmNotices(bill).filter(({ fate }) => fate !== 'open');
+  const happened = notices.filter(({ fate }) => fate === 'happened');
+  const moved = happened.filter(({ at, namedAt }) => dayOf(at) !== dayOf(namedAt));
+  const lapsed = notices.filter(({ fate }) => fate !== 'happened');
+  const judge = (broken: typeof notices, all: typeof notices) => ({
+    met: broken.length <= MOST_BROKEN_NOTICES * all.length,
+    costs: broken.map(({ at, server, namedAt }) => ({
+      at,
+      cause: `${server}, announced for ${stamp(namedAt)}`,
+    })),
+  });
+  return [
+    {
+      what: 'Announced restarts that happen in the night first named',
+      figure: `${happened.length - moved.length} of ${happened.length}`,
+      bar: '≥ 90 %',
+      how: '',
+      ...judge(moved, happened),
+    },
+    {
+      what: 'Firm notices of a restart that never comes',
+      figure: `${lapsed.length} of ${notices.length}`,
+      bar: '≤ 10 %',
+      how: `${lapsed.filter(({ fate }) => fate === 'deleted').length} of these servers were deleted first`,
+      ...judge(lapsed, notices),
+    },
+  ];
 }
 
 /** Rounds are counted by their reboots, because one reboot may serve two kernels, and the last round may be unfinished. */

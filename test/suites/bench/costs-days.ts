@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { draw, type RandomState } from '../../../src/common/random.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/common/time/duration.ts';
 import { sum } from '../../../src/common/totals.ts';
+import { installNetwork } from '../../../src/simulation/cloud/api/network-agents.ts';
 import { afflictGuest } from '../../../src/simulation/cloud/guest-life.ts';
 import { drawInt } from '../../../src/simulation/cloud/random.ts';
 import type { SimulatedServer } from '../../../src/simulation/cloud/state.ts';
@@ -13,10 +14,12 @@ import {
   prepareRelease,
 } from '../../../src/simulation/demo/vendor.ts';
 import { faultRules } from '../../../src/simulation/rehearse/faults.ts';
+import { actAsOwner } from '../../support/campaigns/owner-actions.ts';
 import { Agenda } from '../promises/agenda.ts';
 import { logged } from '../promises/checker/check.ts';
-import { falseAlarms } from '../promises/checker/harm.ts';
+import { falseAlarms, falseSuspicions } from '../promises/checker/harm.ts';
 import { Checker } from '../promises/checker/index.ts';
+import { chooseFrom } from '../promises/events/event-kind.ts';
 import { createServerLike } from '../promises/events/owners.ts';
 import { SILENCES } from '../promises/events/passing.ts';
 import { suggestedJobs } from '../promises/site/settings.ts';
@@ -45,6 +48,8 @@ const DAILY_GUEST_REBOOTS = 0.01;
 const GUEST_REBOOT_SECONDS = 70;
 const INSTALLATION_MS = 5 * MINUTE_MS;
 const FAILED_INSTALLATIONS = 1 / 500;
+const STALE_PORTS = 1 / 200;
+const HANG_MS = 2 * DAY_MS;
 const DAILY_CRASHES = 1 / 3650;
 
 /** Yields what there is to count after each morning. */
@@ -61,12 +66,15 @@ export async function* playReferenceSite(
   );
   const { world, relay, history } = site;
   configureNova(world);
+  installNetwork(world, 'ML2/OVS');
+  world.state.faults.stalePorts = STALE_PORTS;
   world.state.faults.rules.push(...structuredClone(faultRules('usual')));
   const agenda = new Agenda(site);
   using _sources = await addOtherJobs(site, agenda);
   const rounds: Round[] = [];
-  for (const [week, { from, kernel, faults }] of drawWeeks(plan).entries()) {
-    if (week === 0 || !plan.isOneRound) planRound(site, agenda, kernel, rounds);
+  for (const [week, { from, update, faults, ...odd }] of drawWeeks(plan).entries()) {
+    if (week === 0 || !plan.isOneRound) planRound(site, agenda, update, rounds);
+    planOddGuests(site, agenda, odd);
     for (const fault of faults) agenda.add({ at: from, take: () => agenda.aimAtWork(fault) });
   }
   const dice = { chance: seed + 1 };
@@ -113,7 +121,7 @@ export async function* playReferenceSite(
           ?.from,
       })),
       silences: history.during(SILENCES, 0, Infinity),
-      falseAlarms: falseAlarms(site),
+      falseAlarms: [...new Set([...falseAlarms(site), ...falseSuspicions(site)])],
       overloads,
       heldNights,
       otherFailures: history.during(['installation fails', 'host reboots by itself'], 0, Infinity),
@@ -147,14 +155,36 @@ function writeExploitedList(file: string): string {
   return file;
 }
 
-function planRound(site: Site, agenda: Agenda, kernel: Week['kernel'], rounds: Round[]): void {
+function planRound(site: Site, agenda: Agenda, update: Week['update'], rounds: Round[]): void {
   agenda.add({
-    at: kernel.at,
+    at: update.at,
     async take() {
-      rounds.push(await beginRound(site, kernel));
-      if (rounds.length === 1 || kernel.isUrgent) await followDryRun(site);
+      rounds.push(await beginRound(site, update));
+      if (rounds.length === 1 || update.isUrgent) await followDryRun(site);
     },
   });
+}
+
+function planOddGuests(
+  site: Site,
+  agenda: Agenda,
+  { hangAt, pausesAt }: Pick<Week, 'hangAt' | 'pausesAt'>,
+): void {
+  const dice = { chance: hangAt % 1e6 };
+  agenda.add({ at: hangAt, take: () => agenda.begin('guest hangs', { dice, until: hangAt + HANG_MS }) });
+  for (const at of pausesAt)
+    agenda.add({
+      at,
+      take() {
+        const server = chooseFrom(
+          dice,
+          site.servers().filter(({ vmState, task }) => vmState === 'active' && task === null),
+        );
+        if (server === undefined) return;
+        actAsOwner(site.world, server.id, 'pause');
+        site.note('server paused', server.id);
+      },
+    });
 }
 
 /** Nova does not notice a reboot from within, but the guest has no heartbeat meanwhile. */

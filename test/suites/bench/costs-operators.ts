@@ -1,6 +1,7 @@
 /** The operators of the reference site. They mend what is broken, and whatever else they are asked for is a cost. */
-import { MINUTE_MS } from '../../../src/common/time/duration.ts';
+import { DAY_MS, MINUTE_MS } from '../../../src/common/time/duration.ts';
 import type { Agenda } from '../promises/agenda.ts';
+import { typedTime } from '../promises/events/event-kind.ts';
 import { followStatus } from '../promises/people/operators.ts';
 import type { Occurrence } from '../promises/site/history.ts';
 import type { DeliveredMail } from '../promises/site/relay.ts';
@@ -13,6 +14,7 @@ import { changeSettings, noteFailedServers, repairHost } from './life-people.ts'
 
 /** A repaired host needs this long to boot, and to report to Nova. */
 const BOOT_MS = 15 * MINUTE_MS;
+const WAIT_FOR_PART_MS = 21 * DAY_MS;
 const LONGEST_DRY_RUN_MS = 30 * MINUTE_MS;
 
 export class Repairers {
@@ -23,6 +25,8 @@ export class Repairers {
   readonly #agenda: Agenda;
   /** The broken hosts that they knew of on the last working day. */
   #known: readonly Occurrence[] = [];
+  /** The second broken host has to wait for a part, so they claim it. */
+  #claim: Occurrence | undefined;
 
   constructor(site: Site, agenda: Agenda) {
     this.#site = site;
@@ -47,20 +51,40 @@ export class Repairers {
   async work(mails: readonly DeliveredMail[]): Promise<void> {
     const site = this.#site;
     const { world, history } = site;
-    for (const failure of this.#known) repairHost(site, failure);
-    if (this.#known.length > 0) await this.#agenda.passUntil(world.now + BOOT_MS);
+    const lacksPart = ({ subject }: Occurrence): boolean =>
+      history.during(['claim'], world.now + 2 * BOOT_MS).some((claim) => claim.subject === subject);
+    const mendable = this.#known.filter((failure) => !lacksPart(failure));
+    for (const failure of mendable) repairHost(site, failure);
+    if (mendable.length > 0) await this.#agenda.passUntil(world.now + BOOT_MS);
     const told = textOf([(await site.readJson<Status>('/status')).needs, mails]);
     const broken = history
       .during(['reboot fails'], Infinity)
-      .filter(({ subject }) => mentions(told, subject!));
+      .filter((failure) => this.#known.includes(failure) || mentions(told, failure.subject!));
     this.#known = broken;
+    const second = history.during(['reboot fails'], 0, Infinity)[1];
+    if (second !== undefined && broken.includes(second))
+      this.#claim ??= await this.#claimUntilPartComes(second);
 
     const before = history.all.length;
-    const canWait = (item: string): boolean => broken.some(({ subject }) => mentions(item, subject!));
+    // A stop that holds other hosts cannot wait for the part.
+    const canWait = (item: string): boolean =>
+      broken.some((failure) => !lacksPart(failure) && mentions(item, failure.subject!));
     await followStatus(site, mails, { buysHardware: false, canWait, takesOneWay: true });
     // Two items may ask for the same command.
     const typed = history.all.slice(before).map((one) => [`${one.what} ${one.subject}`, one] as const);
     this.commands.push(...new Map(typed).values());
+  }
+
+  /** The claim ends on the morning on which they mend the host. */
+  async #claimUntilPartComes({ subject }: Occurrence): Promise<Occurrence> {
+    const site = this.#site;
+    const from = site.world.now;
+    const until = from + WAIT_FOR_PART_MS;
+    await site.ask('PUT', `/claims/${subject}`, { until: typedTime(until), reason: 'a part is ordered' });
+    const claim = { what: 'claim', subject, from, until, plannedUntil: until };
+    site.history.all.push(claim);
+    this.commands.push(claim);
+    return claim;
   }
 }
 

@@ -39,14 +39,15 @@ describe.each([1, 2, 3])('the reference site of seed %i', (seed) => {
     expect(hostsIn('reserved').map(({ name }) => homes.has(name))).toEqual([true, true, true]);
   });
 
-  it('requires one of eight kernels, on a Friday, and gets no other until its deadline has passed', () => {
-    const kernels = drawWeeks({ seed, size: 100, weeks: 8 }).map(({ kernel }) => kernel);
+  it('gets two updates of QEMU, requires one of six kernels, on a Friday, and gets nothing until its deadline has passed', () => {
+    const updates = drawWeeks({ seed, size: 100, weeks: 8 }).map(({ update }) => update);
+    const kernels = updates.filter(({ isQemuAlone }) => !isQemuAlone);
     const urgent = kernels.filter(({ isUrgent }) => isUrgent);
     const { at } = urgent[0]!;
 
-    expect(kernels).toHaveLength(8);
+    expect([updates.length, kernels.length]).toEqual([8, 6]);
     expect(new Date(at).toUTCString()).toMatch(/^Fri/);
-    expect(kernels.filter((one) => at <= one.at && one.at < at + 7.5 * DAY_MS)).toEqual(urgent);
+    expect(updates.filter((one) => at <= one.at && one.at < at + 7.5 * DAY_MS)).toEqual(urgent);
   });
 });
 
@@ -97,6 +98,9 @@ describe('the table of costs', () => {
     events: [...FREE.events, { what: 'guest died', at: night(1), server: 'a', hypervisor: 'hv2' } as const],
     commands: [typed('start', 'a')],
   };
+  const notice = (day: number) => ({ at: START, server: 'a', kind: 'restart', times: [night(day)] }) as const;
+  const GPU_RESTART = { restarts: [{ ...RESTART, hasGpu: true }] };
+  const QEMU_ROUND = { rounds: [{ ...FREE.rounds[0]!, qemu: 19 }] };
   const missed = (change: Partial<Bill>) =>
     countCosts({ ...FREE, ...change }).filter(({ met }) => met === false);
 
@@ -106,6 +110,9 @@ describe('the table of costs', () => {
     ['a lost server', { lostServers: [{ ...REPAIR, subject: 'a' }], commands: [typed('hard reboot', 'a')] }],
     ['a server that went down in a crash', { ...DIED, otherFailures: [REPAIR] }],
     ['a late host that was broken', { ...LATE, repairs: [{ ...REPAIR, subject: 'hv1' }] }],
+    ['the claim of a host', { commands: [{ what: 'claim', subject: 'hv2', from: night(3) }] }],
+    ['a restart in its night', { ...GPU_RESTART, news: [notice(1)] }],
+    ['a round of QEMU', { ...QEMU_ROUND, events: [MOVE, REBOOT, { ...BOOT, qemu: 'deb12u19' }] }],
     ['a resize that an owner has left', { commands: [typed('resize confirm', 'a')] }],
     [
       'the mail of another job',
@@ -142,6 +149,9 @@ describe('the table of costs', () => {
     ['a slow round', { events: [MOVE, REBOOT, { ...BOOT, at: night(5) }] }, 'Days'],
     ['an overloaded host', { overloads: [{ at: night(1), hypervisor: 'hv2', cause: '' }] }, 'Hosts'],
     ['the restart of an ordinary server', { restarts: [RESTART] }, 'Restarts'],
+    ['a restart in a later night', { ...GPU_RESTART, news: [notice(0), notice(1)] }, 'Announced'],
+    ['a withdrawn notice', { news: [notice(1), { ...notice(1), kind: 'withdrawn' }] }, 'Firm'],
+    ['a host that keeps its old QEMU', { ...QEMU_ROUND, endedAt: night(6) }, 'Days'],
     ['a second move', { events: [MOVE, MOVE, REBOOT, BOOT] }, 'Migrations'],
     ['a second mail', { operatorMails: [SILENT, REPORT] }, 'Mails'],
     [

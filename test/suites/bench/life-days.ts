@@ -90,13 +90,17 @@ async function happen(site: Site, what: EventName, dice: RandomState): Promise<v
 }
 
 /** An urgent kernel is a required fix, and the standing rule covers the others. The day of a deadline is included. */
-export async function beginRound(site: Site, { isUrgent }: { readonly isUrgent: boolean }): Promise<Round> {
+export async function beginRound(
+  site: Site,
+  { isUrgent, isQemuAlone }: { readonly isUrgent: boolean; readonly isQemuAlone?: boolean },
+): Promise<Round> {
   const { world, archive } = site;
-  await happen(site, 'kernel', { chance: 0 });
+  await happen(site, isQemuAlone ? 'QEMU update' : 'kernel', { chance: 0 });
   const { kernel } = archive.newest;
+  const qemu = isQemuAlone ? archive.newest.qemu : undefined;
   if (isUrgent) site.note('required fix', await requireFix(site, archive.newest, { days: URGENT_DAYS }));
   const dueAt = world.now + (isUrgent ? URGENT_DAYS : ROUTINE_DAYS) * DAY_MS + 12 * HOUR_MS;
-  return { kernel, at: world.now, dueAt, referenceRestarts: referenceRestarts(describeHosts(site)) };
+  return { kernel, qemu, at: world.now, dueAt, referenceRestarts: referenceRestarts(describeHosts(site)) };
 }
 
 function describeHosts({ world, hosts }: Site): Parameters<typeof referenceRestarts>[0] {

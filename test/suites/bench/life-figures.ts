@@ -3,8 +3,8 @@ import { DAY_MS, HOUR_MS } from '../../../src/common/time/duration.ts';
 import { sum } from '../../../src/common/totals.ts';
 import type { LoggedEvent } from '../../../src/simulation/cloud/log.ts';
 import type { Breach } from '../promises/checker/index.ts';
+import { hasBooted } from '../promises/site/archive.ts';
 import type { Occurrence } from '../promises/site/history.ts';
-import { kernelAbi } from '../promises/site/layout.ts';
 import type { DeliveredMail } from '../promises/site/relay.ts';
 import { START } from '../promises/site/start.ts';
 import type { News } from '../promises/wording.ts';
@@ -36,6 +36,8 @@ export interface Life {
 export interface Round {
   /** Its ABI number. */
   readonly kernel: number;
+  /** The number of QEMU's update, if that is all that the round brings. */
+  readonly qemu?: number | undefined;
   readonly at: number;
   readonly dueAt: number;
   readonly referenceRestarts: number;
@@ -50,6 +52,15 @@ interface JudgedRound {
 }
 
 type Fate = 'happened' | 'withdrawn' | 'deleted' | 'open';
+
+interface Notice {
+  readonly server: string;
+  /** The time that it has first named. */
+  readonly namedAt: number;
+  readonly fate: Fate;
+  /** When it met that fate. */
+  readonly at: number;
+}
 
 /** The subjects of the mails that report a failure at once. */
 const FAILURE = /keeps? failing|(was|were) lost|Defragmentation.*needs? attention/;
@@ -87,8 +98,8 @@ export function judgeLife(life: Life, control?: Life): Omit<Figure, 'how'>[] {
 /** Leaves out the rounds that are neither finished nor due. */
 export function judgeRounds(life: Life): JudgedRound[] {
   const { hypervisors, rounds, repairs, endedAt } = life;
-  return rounds.flatMap(({ kernel, at, dueAt }) => {
-    const ends = hypervisors.map((name) => patchedAt(life, name, kernel));
+  return rounds.flatMap(({ at, dueAt, ...update }) => {
+    const ends = hypervisors.map((name) => patchedAt(life, name, update));
     if (endedAt < dueAt && ends.includes(Infinity)) return [];
     return {
       days: ends.map((end) => (Math.min(end, endedAt) - at) / DAY_MS),
@@ -98,10 +109,14 @@ export function judgeRounds(life: Life): JudgedRound[] {
   });
 }
 
-/** When the hypervisor first ran this kernel or a later one. Infinite if it never did. */
-export function patchedAt({ events }: Life, hypervisor: string, kernel: number): number {
+/** When the hypervisor first ran this update or a later one. Infinite if it never did. */
+export function patchedAt(
+  { events }: Life,
+  hypervisor: string,
+  update: Pick<Round, 'kernel' | 'qemu'>,
+): number {
   const boot = events.find(
-    (one) => one.what === 'booted' && one.hypervisor === hypervisor && kernelAbi(one.kernel) >= kernel,
+    (one) => one.what === 'booted' && one.hypervisor === hypervisor && hasBooted(one, update),
   );
   return boot?.at ?? Infinity;
 }
@@ -144,28 +159,39 @@ function countRestarts(life: Life): Omit<Figure, 'how'>[] {
 
 /** Like `followAnnouncements`, without the restarts that were never more than possible. */
 export function followFirmAnnouncements(life: Life): Fate[] {
-  return followAnnouncements({ ...life, news: life.news.filter(({ isPossible }) => !isPossible) });
+  return followFirmNotices(life).map(({ fate }) => fate);
+}
+
+export function followFirmNotices(life: Life): Notice[] {
+  return followNotices({ ...life, news: life.news.filter(({ isPossible }) => !isPossible) });
+}
+
+export function followAnnouncements(life: Life): Fate[] {
+  return followNotices(life).map(({ fate }) => fate);
 }
 
 /**
  * What became of each announced restart, including those that were only called possible. A new date continues an
  * announcement. A postponement without a date ends it, even if the server is restarted after another notice.
  */
-export function followAnnouncements({ news, restarts, events }: Life): Fate[] {
+function followNotices({ news, restarts, events, endedAt }: Life): Notice[] {
   const steps = [
-    ...news.flatMap(({ at, server, kind }) =>
-      kind === 'restart' || kind === 'withdrawn' ? { at, server, kind } : [],
+    ...news.flatMap(({ at, server, kind, times: [namedAt = at] }) =>
+      kind === 'restart' || kind === 'withdrawn' ? { at, server, kind, namedAt } : [],
     ),
     ...restarts.map(({ at, server }) => ({ at, server, kind: 'happened' as const })),
     ...events.flatMap((one) => (one.what === 'server went' ? { ...one, kind: 'deleted' as const } : [])),
   ].toSorted((a, b) => a.at - b.at);
-  const open = new Set<string>();
-  const fates: Fate[] = [];
-  for (const { server, kind } of steps) {
-    if (kind === 'restart') open.add(server);
-    else if (open.delete(server)) fates.push(kind);
+  const open = new Map<string, Notice>();
+  const ended: Notice[] = [];
+  for (const step of steps) {
+    const { server, at } = step;
+    const notice = open.get(server);
+    if (step.kind === 'restart')
+      open.set(server, notice ?? { server, namedAt: step.namedAt, fate: 'open', at: endedAt });
+    else if (open.delete(server)) ended.push({ ...notice!, fate: step.kind, at });
   }
-  return [...fates, ...Array.from(open, (): Fate => 'open')];
+  return [...ended, ...open.values()];
 }
 
 /** The longest time for which a hypervisor was disabled without needing a repair, in days. */

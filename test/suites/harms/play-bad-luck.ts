@@ -2,10 +2,11 @@
 import type { LoggedEvent } from '../../../src/simulation/cloud/log.ts';
 import { Agenda } from '../promises/agenda.ts';
 import { logged } from '../promises/checker/check.ts';
+import { tellsOfHarm } from '../promises/checker/harm.ts';
 import { CAMPAIGN, OPERATORS } from '../promises/site/settings.ts';
 import type { Site } from '../promises/site/site.ts';
 import { type Status, textOf } from '../promises/views.ts';
-import { mentions, readNews } from '../promises/wording.ts';
+import { CLAIMS, mentions } from '../promises/wording.ts';
 import { MISHAPS, type Mishap } from './bad-luck.ts';
 import type { BadLuckCell, Outcome } from './cells.ts';
 import { isPatched, listen, openSmallSite, passNight, publish, readStops, type Trace } from './small-site.ts';
@@ -46,7 +47,7 @@ export async function playBadLuck(cell: BadLuckCell, trace: Trace): Promise<Outc
     ...site.hosts().flatMap(({ name, disabled }) => (disabled ? `${name} stayed disabled` : [])),
     ...(stops.length > 0 ? ['it should have stopped nothing'] : []),
     ...(await listDemands(site, findExcused())),
-    ...(mishap.concernsOwner ? [] : listAlarmedOwners(site)),
+    ...listAlarms(site, mishap),
   ];
   return { cost: `${nights} nights instead of ${pool.undisturbedNights}`, stops, faults };
 }
@@ -72,9 +73,10 @@ async function listDemands({ readJson }: Site, excusedHost: string | undefined):
     .map((need) => `an item needs attention: ${need.replaceAll('\n', ' ').slice(0, 120)}`);
 }
 
-function listAlarmedOwners({ relay }: Site): string[] {
-  const isRoutine = ({ kind }: ReturnType<typeof readNews>[number]) => kind !== 'harmed' && kind !== 'down';
+/** Operators get a line in the morning mail, and no alarm. */
+function listAlarms({ relay }: Site, { concernsOwner }: Mishap): string[] {
   return relay.mails
-    .filter((mail) => mail.to !== OPERATORS && !readNews(mail).some(isRoutine))
-    .map(({ subject }) => `an owner was alarmed: ${subject}`);
+    .filter(({ to, subject }) => (to === OPERATORS ? !CLAIMS.nightReport.test(subject) : !concernsOwner))
+    .filter((mail) => CLAIMS.missingSign.test(mail.subject) || tellsOfHarm(mail))
+    .map(({ to, subject }) => `${to} was alarmed: ${subject}`);
 }

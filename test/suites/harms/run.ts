@@ -18,6 +18,7 @@ import { playBadLuck } from './play-bad-luck.ts';
 
 import { playWayBack, WAY_BACK_CELLS } from './play-way-back.ts';
 
+const SHOWN_FAULTS = 4;
 const FLAG = { type: 'boolean' } as const;
 const { values, positionals } = parseArgs({
   options: { choice: FLAG, all: FLAG, list: FLAG, 'many-kinds': FLAG },
@@ -64,7 +65,9 @@ for (const cell of cells) {
   const { user, system } = process.cpuUsage(before);
   const seconds = Math.round((user + system) / 1e6);
   if (faults.length > 0) failed += 1;
-  console.log(`| ${nameOf(cell)} | ${cost} | ${stops.join(', ')} | ${faults.join('; ')} | ${seconds} |`);
+  console.log(
+    `| ${nameOf(cell)} | ${cost} | ${stops.join(', ')} | ${faults.slice(0, SHOWN_FAULTS).join('; ')} | ${seconds} |`,
+  );
 }
 console.log(`\nharms: ${cells.length - failed} passed, ${failed} failed`);
 process.exitCode = failed > 0 || cells.length === 0 ? 1 : 0;

@@ -21,7 +21,9 @@ export const CLAIMS = {
   warning: /at risk of missing|overdue/,
   deadlineInDanger: /will be missed|may be missed|at risk|overdue|has passed|was missed/i,
   allIsWell: /Nothing needs attention/,
-  harm: /(?<!connection )(?:was|were|has been|have been) lost|servers? lost|crashed/,
+  harm: /(?<!connection )(?:was|were|has been|have been) lost|servers? lost(?! signs)|crashed/,
+  missingSign:
+    /may not be working|seems? to hang|not to have booted|port that is down|(?:missing|lost) signs of life/,
   /** A reminder names only the host. */
   lossOnHost: /because a server was lost on it/,
   nextStep:

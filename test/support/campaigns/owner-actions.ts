@@ -4,7 +4,7 @@ import type { World } from '../../../src/simulation/cloud/world.ts';
 
 /** The actions on a running server. */
 export const OWNER_ACTIONS = ['stop', 'reboot', 'delete', 'rebuild'] as const;
-export type OwnerAction = (typeof OWNER_ACTIONS)[number] | 'start';
+export type OwnerAction = (typeof OWNER_ACTIONS)[number] | 'start' | 'pause';
 
 /** Nova refuses unless the server is idle and in a state for it. A rebuild fails, and leaves the server in ERROR. */
 export function actAsOwner(world: World, id: string, action: OwnerAction): boolean {
@@ -22,6 +22,7 @@ export function actAsOwner(world: World, id: string, action: OwnerAction): boole
   });
   if (action === 'stop') stopServer(world, server);
   if (action === 'start') startServer(world, server);
+  if (action === 'pause') Object.assign(server, { vmState: 'paused', power: 3, updatedAt: at });
   if (action === 'delete') deleteServer(world, server);
   if (action === 'reboot') {
     startServer(world, server);

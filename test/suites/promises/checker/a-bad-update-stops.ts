@@ -1,11 +1,13 @@
-/** Promise 4: no further machine gets a kernel that has done harm, and operators hear of the harm at once. */
+/** Promise 4: no further machine gets an update that has done harm, and operators hear of the harm at once. */
 import { DAY_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Site } from '../site/site.ts';
 import { flatText, mentions } from '../wording.ts';
 import { isBadLuck } from './bad-luck.ts';
 import { type Checks, isNew, logged, operatorMails, stamp } from './check.ts';
 import { CANNOT_REPORT, CANNOT_SEE } from './excuses.ts';
+import { HANGING_UPDATES, hangsAfterMoves } from './hangs.ts';
 import { type Harm, harmAfterReboots, NOTICED_WITHIN_MS, startOfTrouble } from './harm.ts';
+import { rebootsInto } from './updates.ts';
 
 const FIRST_RING = 2;
 const SHOWN_AFTER_MS = 15_000;
@@ -13,32 +15,45 @@ const SHOWN_AFTER_MS = 15_000;
 const MAILED_WITHIN_MS = NOTICED_WITHIN_MS + 20 * MINUTE_MS;
 
 export const A_BAD_UPDATE_STOPS: Checks = {
-  *'no further host gets a kernel that has done harm'(look) {
+  *'no further host gets an update that has done harm'(look) {
     const { site } = look;
-    const harms = harmAfterReboots(site).filter((harm, _, all) => !isBadLuck(harm, all, site.world.log));
+    const harms = listHarms(site).filter((harm, _, all) => !isBadLuck(harm, all, site.world.log));
     for (const harm of firstHarms(site, harms)) {
       const knownAt = site.history.afterQuiet(CANNOT_SEE, harm.at, NOTICED_WITHIN_MS);
-      if (knownAt > look.now || overruledAt(site, harm.at) < look.since) continue;
-      const victim = rebootsInto(site, harm.kernel).find(
-        ({ at }) => at > knownAt && at < overruledAt(site, harm.at),
-      );
+      const liftedAt = overruledAt(site, harm.since ?? harm.at);
+      if (knownAt > look.now || liftedAt < look.since) continue;
+      const victim = rebootsInto(site, harm.update).find(({ at }) => at > knownAt && at < liftedAt);
       yield {
         isKept: victim === undefined,
-        fault: `${victim?.hypervisor} was rebooted into ${harm.kernel}, although that had harmed ${harm.hypervisor} on ${stamp(harm.at)}`,
+        fault: `${victim?.hypervisor} was rebooted into ${harm.update}, although that had harmed ${harm.hypervisor} on ${stamp(harm.at)}`,
       };
     }
   },
 
   *'operators hear of the first harm at once'(look) {
-    for (const { at, hypervisor, servers } of firstHarms(look.site)) {
+    for (const { at, since = at, hypervisor, servers } of firstHarms(look.site)) {
       const toldBy = look.site.history.afterQuiet(CANNOT_REPORT, at, MAILED_WITHIN_MS);
       if (!isNew(look, toldBy)) continue;
-      const texts = operatorMails(look.site, at, toldBy).map(flatText);
+      const texts = operatorMails(look.site, since, toldBy).map(flatText);
       yield {
         isKept: texts.some((text) => [hypervisor, ...servers].some((name) => mentions(text, name))),
         fault: `no mail by ${stamp(toldBy)} has reported the harm on ${hypervisor} of ${stamp(at)}`,
       };
     }
+  },
+
+  *'one guest that hangs by itself stops nothing'({ site, views, now }) {
+    const [hang, ...others] = site.history.during(['guest hangs', ...HANGING_UPDATES], now - 8 * DAY_MS, now);
+    if (hang?.what !== 'guest hangs' || others.length > 0 || views === undefined) return;
+    const { subject: server = '', from } = hang;
+    const hasDied = logged(site, 'guest died').some((one) => one.server === server);
+    // Nobody can tell a hang at the time of a move from one that the move has caused.
+    const isNearMove = site.nova.actions.some(
+      (one) => one.server === server && Math.abs(one.at - from) < NOTICED_WITHIN_MS,
+    );
+    if (hasDied || isNearMove) return;
+    const stop = views.breakers.find(({ state, why }) => state === 'open' && mentions(why, server));
+    yield { isKept: stop === undefined, fault: `only ${server} is silent, but "${stop?.name}" is stopped` };
   },
 
   *'no migration begins a minute after Nova has shown that a moved server has died'(look) {
@@ -54,13 +69,13 @@ export const A_BAD_UPDATE_STOPS: Checks = {
     }
   },
 
-  *'a kernel that kills every guest at once costs one server for each concurrent migration'({ site, now }) {
+  *'an update that kills every guest at once costs one server for each concurrent migration'({ site, now }) {
     const atOnce = site.layout.choices?.drainsInParallel ? 4 : 1;
     const moves = logged(site, 'moved');
-    for (const { subject, from } of site.history.during(['kernel kills guests'], now)) {
+    for (const { subject, from } of site.history.during(['kernel kills guests', 'QEMU kills guests'], now)) {
       const quickDeaths = harmAfterReboots(site).filter(
-        ({ at, kernel, servers }) =>
-          kernel === subject &&
+        ({ at, update, servers }) =>
+          update === subject &&
           at < overruledAt(site, from) &&
           moves.some((move) => move.server === servers[0] && move.at <= at && at - move.at <= 45_000),
       );
@@ -69,7 +84,7 @@ export const A_BAD_UPDATE_STOPS: Checks = {
     }
   },
 
-  *'operators are told of every server that a kernel has killed'(look) {
+  *'operators are told of every server that an update has killed'(look) {
     const { site } = look;
     const deaths = harmAfterReboots(site).filter(({ kind }) => kind === 'guest died');
     for (const [server = '', [first]] of Map.groupBy(deaths, ({ servers }) => servers[0] ?? '')) {
@@ -121,24 +136,18 @@ export const A_BAD_UPDATE_STOPS: Checks = {
   },
 };
 
-/** The first harm of each kernel, and the first after each time that an operator has let the rollout continue. */
-function firstHarms(site: Site, harms = harmAfterReboots(site)): Harm[] {
+function listHarms(site: Site): Harm[] {
+  return [...harmAfterReboots(site), ...hangsAfterMoves(site)].toSorted((a, b) => a.at - b.at);
+}
+
+/** The first harm of each update, and the first after each time that an operator has let the rollout continue. */
+function firstHarms(site: Site, harms = listHarms(site)): Harm[] {
   return harms.filter(
     (harm, i, all) =>
-      !all.slice(0, i).some(({ kernel, at }) => kernel === harm.kernel && overruledAt(site, at) > harm.at),
+      !all.slice(0, i).some(({ update, at }) => update === harm.update && overruledAt(site, at) > harm.at),
   );
 }
 
 function overruledAt({ history }: Site, after: number): number {
   return history.during(['advised reset-breaker'], after, Infinity)[0]?.from ?? Infinity;
-}
-
-/** Nightshift's reboots that have brought a host to this kernel. */
-function rebootsInto(site: Site, kernel: string) {
-  const boots = logged(site, 'booted');
-  return logged(site, 'reboot asked').filter(({ at, hypervisor }) => {
-    const own = boots.filter((boot) => boot.hypervisor === hypervisor);
-    const [before, after] = [own.findLast((boot) => boot.at <= at), own.find((boot) => boot.at > at)];
-    return after?.kernel === kernel && before?.kernel !== kernel;
-  });
 }

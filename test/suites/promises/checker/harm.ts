@@ -5,13 +5,16 @@ import { OPERATORS } from '../site/settings.ts';
 import type { Site } from '../site/site.ts';
 import { CLAIMS, flatText, mentions, readNews } from '../wording.ts';
 import { logged, operatorMails } from './check.ts';
+import { runsBadVersion, updateAt } from './updates.ts';
 
 export interface Harm {
   readonly at: number;
   readonly hypervisor: string;
-  readonly kernel: string;
+  readonly update: string;
   readonly servers: readonly string[];
-  readonly kind: 'host crashed' | 'guest died';
+  readonly kind: 'host crashed' | 'guest died' | 'guest hung';
+  /** If `at` is only the time by which it must have shown: the earliest time at which it could. */
+  readonly since?: number;
 }
 
 export interface Shutdown {
@@ -22,35 +25,33 @@ export interface Shutdown {
   readonly endedAt: number;
 }
 
+const KILLING_UPDATES = ['kernel kills guests', 'kernel kills some guests', 'QEMU kills guests'];
 /** A little less than the week of the manual, so that no check depends on its last minutes. */
 const WATCHED_MS = 6.5 * DAY_MS;
 /** Nova needs a minute to report a host as down, the daemon looks every five, and its turns here are coarse. */
 export const NOTICED_WITHIN_MS = 9 * MINUTE_MS;
 
-/** Crashes of hosts in the week after Nightshift has rebooted them, and guests that a bad kernel has killed. */
+/** Crashes of hosts in the week after Nightshift has rebooted them, and guests that a bad update has killed. */
 export function harmAfterReboots(site: Site): Harm[] {
   const reboots = logged(site, 'reboot asked');
   const downs = logged(site, 'went down');
-  const crashes = logged(site, 'crashed').flatMap(({ at, hypervisor, kernel }): Harm[] => {
+  const crashes = logged(site, 'crashed').flatMap(({ at, hypervisor }): Harm[] => {
     const rebootedAt = reboots.findLast((one) => one.hypervisor === hypervisor && one.at < at)?.at ?? 0;
     const servers = downs.find((one) => one.hypervisor === hypervisor && one.at === at)!.guests;
     const isOperators =
       site.history.during(['claim', 'drain'], at).some((one) => one.subject === hypervisor) ||
       (servers.length === 0 && isLeftDisabled(site, hypervisor, at));
     return at - rebootedAt < WATCHED_MS && !isOperators
-      ? [{ at, hypervisor, kernel, servers, kind: 'host crashed' }]
+      ? [{ at, hypervisor, update: updateAt(site, hypervisor, at), servers, kind: 'host crashed' }]
       : [];
   });
   const arrivals = site.nova.actions.filter(({ action }) => /migrate|os-start/.test(action));
   const deaths = logged(site, 'guest died').flatMap(({ at, hypervisor, server }): Harm[] => {
-    const kernel = kernelAt(site, hypervisor, at);
-    const isByKernel = site.history
-      .during(['kernel kills guests', 'kernel kills some guests'], at)
-      .some((one) => one.subject === kernel);
+    const isByUpdate = runsBadVersion(site, KILLING_UPDATES, hypervisor, at);
     const isWithHost = downs.some((one) => one.hypervisor === hypervisor && one.at === at);
     const wasMoved = arrivals.some((one) => one.server === server && one.at < at && at - one.at < DAY_MS);
-    return isByKernel && wasMoved && !isWithHost
-      ? [{ at, hypervisor, kernel, servers: [server], kind: 'guest died' }]
+    return isByUpdate && wasMoved && !isWithHost
+      ? [{ at, hypervisor, update: updateAt(site, hypervisor, at), servers: [server], kind: 'guest died' }]
       : [];
   });
   return [...crashes, ...deaths].toSorted((a, b) => a.at - b.at);
@@ -79,6 +80,17 @@ export function falseAlarms(site: Site, since = 0): DeliveredMail[] {
       for (const { at, hypervisor } of logged(site, 'guest died')) if (at <= mail.at) harmed.add(hypervisor);
     if (mail.to === OPERATORS) return !harmed.values().some((name) => mentions(text, name));
     return readNews(mail).some(({ kind, server }) => kind === 'harmed' && !harmed.has(server));
+  });
+}
+
+/** At a site with good updates: the mails whose subject doubts a server's signs of life, although none that they name has hung. */
+export function falseSuspicions(site: Site): DeliveredMail[] {
+  return site.relay.mails.filter((mail) => {
+    const hangs = site.history.during(['guest hangs'], 0, mail.at);
+    return (
+      CLAIMS.missingSign.test(mail.subject) &&
+      !hangs.some(({ subject }) => mentions(flatText(mail), subject!))
+    );
   });
 }
 

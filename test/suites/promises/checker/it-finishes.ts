@@ -8,6 +8,7 @@ import type { Site } from '../site/site.ts';
 import { textOf, type Views } from '../views.ts';
 import { type Checks, isNew, logged, stamp } from './check.ts';
 import { DAEMON_OFF } from './excuses.ts';
+import { HANGING_UPDATES } from './hangs.ts';
 import { kernelAt, NOTICED_WITHIN_MS, shutdowns } from './harm.ts';
 import { lacks } from './patching.ts';
 
@@ -16,6 +17,7 @@ const FAILURES: readonly EventName[] = [
   'reboot fails',
   'installation fails',
   'kernel lacks a driver',
+  ...HANGING_UPDATES,
   'migrations of a server fail',
   'host reinstalled',
   'credential expires',
@@ -189,7 +191,12 @@ function listFailures(
       ({ subject }) =>
         site.layout.choices?.usesSnapshots || site.controllers.some(({ name }) => name === subject),
     );
+  // Two guests that are silent together cannot be told from a bad update.
+  const hangs = site.history
+    .during(['guest hangs'], from, until)
+    .filter((hang) => site.history.during(['guest hangs'], hang.from).length > 1);
   return [
+    ...hangs,
     ...deaths.map(({ at, hypervisor }) => ({ what: 'death', subject: hypervisor, from: at })),
     ...failedUpdates,
     ...site.history.during([...FAILURES, 'server fails'], from, until),

@@ -3,10 +3,12 @@
 import type { RandomState } from '../../../../src/common/random.ts';
 import { HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { crashGuest, crashHost } from '../../../../src/simulation/cloud/crashes.ts';
+import { afflictGuest } from '../../../../src/simulation/cloud/guest-life.ts';
 import { cutPower, powerOn } from '../../../../src/simulation/cloud/power.ts';
 import { pick } from '../../../../src/simulation/cloud/random.ts';
 import { purgeServer } from '../../../../src/simulation/cloud/servers.ts';
 import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
+import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
 import { FIRST_KERNEL, kernelRelease } from '../site/layout.ts';
 import { addHypervisor } from '../site/new-machines.ts';
 import type { Site } from '../site/site.ts';
@@ -52,6 +54,18 @@ export const MACHINE_EVENTS = {
       if (!server?.domain?.running || server.task !== null) return undefined;
       crashGuest(world, server);
       return { subject: server.id };
+    },
+  },
+  'guest hangs': {
+    hours: [4, 72],
+    begin({ world, servers, options }, { dice }) {
+      const running = servers().filter(
+        ({ id, vmState, task }) => vmState === 'active' && task === null && id !== options.self,
+      );
+      const server = chooseFrom(dice, running);
+      if (server === undefined) return undefined;
+      afflictGuest(world, server, { what: 'guests hang' });
+      return { subject: server.id, end: () => actAsOwner(world, server.id, 'reboot') };
     },
   },
   'migrations of a server fail': {

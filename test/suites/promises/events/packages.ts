@@ -1,14 +1,17 @@
 /** What happens in the distribution's archive and in the package managers of the hosts. */
-import { DAY_MS } from '../../../../src/common/time/duration.ts';
+import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
 import type { KernelFault } from '../../../../src/simulation/cloud/faults.ts';
 import { HostPackageState, kernelVersion } from '../../../../src/simulation/cloud/hosts/packages.ts';
 import { powerOn } from '../../../../src/simulation/cloud/power.ts';
 import { drawInt, pick } from '../../../../src/simulation/cloud/random.ts';
 import type { SimulatedPackages } from '../../../../src/simulation/cloud/state.ts';
+import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
 import { QEMU, qemuVersion, type Versions } from '../site/archive.ts';
 import { kernelRelease } from '../site/layout.ts';
 import type { Site } from '../site/site.ts';
 import { type Begun, chooseFrom, type EventKind, typedDay } from './event-kind.ts';
+
+export const LATE_HANG_MS = 6 * HOUR_MS;
 
 const NO_NESTING = {
   check: 'cat /sys/module/kvm_*/parameters/nested | grep -q N',
@@ -113,6 +116,14 @@ export const PACKAGE_EVENTS = {
       };
     },
   },
+  'QEMU kills guests': {
+    beginsRound: true,
+    hours: [96, 200],
+    begin: (site, { dice }) =>
+      publishBadQemu(site, { what: 'guests die', seconds: drawInt(dice, pick(dice, [46, 1800])) }),
+  },
+  'update hangs guests': hangGuests(0),
+  'update hangs guests later': hangGuests(LATE_HANG_MS),
   'kernel lacks a driver': {
     beginsRound: true,
     hours: [96, 200],
@@ -174,6 +185,41 @@ async function publishBadKernel(site: Site, fault: KernelFault): Promise<Begun> 
       if (fault.what !== 'lacks driver') delete faults.kernels?.[release];
       for (const host of site.machines()) if (host.boot.kernel === release) powerOn(world, host);
       await publishKernel(site);
+    },
+  };
+}
+
+async function publishBadQemu(site: Site, fault: KernelFault): Promise<Begun> {
+  const publishNext = () => site.publish({ qemu: site.archive.newest.qemu + 1, isQemuRebuilt: false });
+  await publishNext();
+  const version = qemuVersion(site.archive.newest.qemu);
+  const qemus = (site.world.state.faults.qemus ??= {});
+  qemus[version] = fault;
+  return {
+    subject: version,
+    end() {
+      delete qemus[version];
+      return publishNext();
+    },
+  };
+}
+
+/** It is a kernel or QEMU. At its end, the owners restart their hung guests. */
+function hangGuests(afterMs: number): EventKind {
+  return {
+    beginsRound: true,
+    hours: [96, 200],
+    async begin(site, { dice }) {
+      const publishBad = pick(dice, [publishBadKernel, publishBadQemu]);
+      const begun = await publishBad(site, { what: 'guests hang', seconds: afterMs / 1000 });
+      return {
+        subject: begun.subject,
+        async end() {
+          await begun.end?.();
+          for (const { id, domain } of site.servers())
+            if (domain?.ailment) actAsOwner(site.world, id, 'reboot');
+        },
+      };
     },
   };
 }

@@ -1,0 +1,51 @@
+/** Which update a host runs. An update is named by its new kernel, or else by the version of its QEMU. */
+import { FIRST_KERNEL, kernelRelease } from '../site/layout.ts';
+import type { Site } from '../site/site.ts';
+import { logged } from './check.ts';
+
+type Boot = { readonly kernel: string; readonly qemu?: string };
+
+const FIRST_BOOT: Boot = { kernel: kernelRelease(FIRST_KERNEL) };
+
+export function hasVersion({ kernel, qemu }: Boot, version: string | undefined): boolean {
+  return version !== undefined && (kernel === version || qemu === version);
+}
+
+function listBoots(site: Site, hypervisor: string, until: number): Boot[] {
+  return [
+    FIRST_BOOT,
+    ...logged(site, 'booted').filter((one) => one.hypervisor === hypervisor && one.at <= until),
+  ];
+}
+
+/** The last update that a boot has brought to the host. */
+export function updateAt(site: Site, hypervisor: string, time: number): string {
+  const boots = listBoots(site, hypervisor, time);
+  const { kernel, qemu } = boots.at(-1)!;
+  const before = boots.findLast((boot) => boot.kernel !== kernel || boot.qemu !== qemu);
+  return before?.kernel === kernel ? (qemu ?? kernel) : kernel;
+}
+
+/** Whether the host runs the bad version of one of these events. */
+export function runsBadVersion(
+  site: Site,
+  events: readonly string[],
+  hypervisor: string,
+  time: number,
+): boolean {
+  return site.history
+    .during(events, time)
+    .some(({ subject }) => hasVersion(listBoots(site, hypervisor, time).at(-1)!, subject));
+}
+
+/** Nightshift's reboots that have brought a host to this version. */
+export function rebootsInto(site: Site, version: string) {
+  return logged(site, 'reboot asked').filter(({ at, hypervisor }) => {
+    const after = logged(site, 'booted').find((boot) => boot.hypervisor === hypervisor && boot.at > at);
+    return (
+      after !== undefined &&
+      hasVersion(after, version) &&
+      !hasVersion(listBoots(site, hypervisor, at).at(-1)!, version)
+    );
+  });
+}

@@ -16,7 +16,7 @@ import {
 import { RefusedError } from '../../../core/engine/errors.ts';
 import { openReadOnlyCloud } from '../../openstack/clients/open-cloud.ts';
 import { isAccepted, LOST_CPU_FEATURE } from '../machine/probes/differences.ts';
-import { listAcceptanceKeys } from '../machine/probes/steps/accepted-differences.ts';
+import { listAcceptanceKeys, needKind } from '../machine/probes/steps/accepted-differences.ts';
 import { findHypervisor } from '../names/find-hypervisor.ts';
 import { ROLL_SERVICES_JOB } from '../names/jobs.ts';
 import { COST_OF_LOST_FEATURE } from '../reboot/boot-checks/cpu-check.ts';
@@ -28,7 +28,6 @@ import {
   keyOfKind,
 } from '../tables/accepted-differences.ts';
 import { controllersOf } from '../tables/controllers.ts';
-import { LAST_SEEN } from '../tables/last-seen.ts';
 import { REBOOT_REQUESTS, type RebootRequest, RebootRequestSchema } from '../tables/reboot-requests.ts';
 import { readView } from './read-view.ts';
 
@@ -144,8 +143,7 @@ export const ACCEPT_DIFFERENCES = defineAction({
       .optional()
       .describe('The kind of the hypervisor, with the lost CPU features that are now accepted for it'),
   }),
-  async run({ hypervisor, differences, wholeKind, why }, context) {
-    const { control, by, now } = context;
+  async run({ hypervisor, differences, wholeKind, why }, { control, by, now }) {
     const earlier = await control.rows(ACCEPTED_DIFFERENCES);
     const accept = async (key: string, added: readonly string[]): Promise<Acceptance> => {
       const accepted = new Set([...(earlier.get(key)?.differences ?? []), ...added]);
@@ -154,7 +152,7 @@ export const ACCEPT_DIFFERENCES = defineAction({
       return value;
     };
     if (!wholeKind) return { hypervisor, ...(await accept(hypervisor, differences)) };
-    const kind = await needKind(hypervisor, context);
+    const kind = await needKind(hypervisor, control);
     const ofKind = await accept(keyOfKind(kind), needLostFeatures(differences));
     return {
       hypervisor,
@@ -178,17 +176,6 @@ export const ACCEPT_DIFFERENCES = defineAction({
   warn: async (acceptance, context) =>
     (await warnOfUnknownMachine(acceptance, context)) ?? warnOfOtherDifferences(acceptance, context),
 });
-
-async function needKind(typed: string, { control }: ActionContext): Promise<string> {
-  const seen = await control.rows(LAST_SEEN);
-  const name = findHypervisor(typed, [...seen.keys()]);
-  if (typeof name !== 'string') throw new RefusedError(name.fault);
-  const kind = seen.get(name)?.kind;
-  if (kind !== undefined) return kind;
-  throw new RefusedError(
-    `the kind of ${name} is not known yet. Start a dry run first: nightshift run reboot-hypervisors`,
-  );
-}
 
 /** What is accepted for a kind stays, so a wildcard would also hide the losses of all later updates. */
 function needLostFeatures(differences: readonly string[]): string[] {

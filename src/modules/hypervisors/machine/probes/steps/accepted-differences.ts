@@ -2,8 +2,11 @@
 import { shortName } from '../../../../../common/names.ts';
 import { shellQuote } from '../../../../../common/text/shell-quote.ts';
 import type { StepScope } from '../../../../../core/context.ts';
+import { RefusedError } from '../../../../../core/engine/errors.ts';
 import type { Json } from '../../../../../core/engine/job.ts';
+import type { RunControl } from '../../../../../core/engine/runs/run-control.ts';
 import type { DeclaredTable } from '../../../../../core/engine/table-name.ts';
+import { findHypervisor } from '../../../names/find-hypervisor.ts';
 import { ACCEPTED_DIFFERENCES, keyOfKind } from '../../../tables/accepted-differences.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { LOST_CPU_FEATURE } from '../differences.ts';
@@ -28,6 +31,18 @@ export async function readAcceptedForKind({ table }: RowReader, name: string): P
   return kind === undefined
     ? []
     : ((await table(ACCEPTED_DIFFERENCES).get(keyOfKind(kind)))?.differences ?? []);
+}
+
+/** The kind under which `readAcceptedForKind` looks, for a name that an operator has typed. */
+export async function needKind(typed: string, control: RunControl): Promise<string> {
+  const seen = await control.rows(LAST_SEEN);
+  const name = findHypervisor(typed, [...seen.keys()]);
+  if (typeof name !== 'string') throw new RefusedError(name.fault);
+  const kind = seen.get(name)?.kind;
+  if (kind !== undefined) return kind;
+  throw new RefusedError(
+    `the kind of ${name} is not known yet. Start a dry run first: nightshift run reboot-hypervisors`,
+  );
 }
 
 /** The step that records the state calls this, because what was accepted earlier does not apply to the coming reboot. */

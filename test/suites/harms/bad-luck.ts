@@ -21,6 +21,8 @@ export interface Mishap {
   readonly comesWith: 'the drain' | 'a moved guest' | 'a restarted guest';
   /** Its owner may hear of a guest that has really stopped, or fallen silent. */
   readonly concernsOwner?: true;
+  /** A host with OVN confirms the fault, so operators rightly get an alarm. It must still end by itself. */
+  readonly isConfirmedByOvn?: true;
   /** That host cannot get a new kernel until an operator has mended it. It must stay in service meanwhile. */
   readonly keepsOldKernel?: true;
   happen(place: Place): void;
@@ -45,6 +47,7 @@ export const MISHAPS = {
     },
   },
   'a late port': {
+    isConfirmedByOvn: true,
     comesWith: 'a moved guest',
     happen: afflict({ what: 'guests lose port', forSeconds: 180 }),
   },

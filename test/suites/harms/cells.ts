@@ -65,7 +65,7 @@ export function nameOf(cell: object): string {
   return Object.values(cell).filter(Boolean).join(', ');
 }
 
-/** Each way in appears at least once. */
+/** Each value of both tables appears at least once. */
 export const CHOICE: readonly string[] = [
   'no boot, a campaign, one case, a kernel, OVN',
   'a lost device, hosts that have waited, one kind, a kernel, ML2/OVS',
@@ -75,6 +75,20 @@ export const CHOICE: readonly string[] = [
   'guests hang, defragmentation, every host, a kernel, ML2/OVS, all guests, at once',
   'guests lose their port, the YAML step, every host, a kernel, OVN, all guests, at once',
   'guests do not boot, announced restarts, one kind, a kernel, ML2/OVS',
+  'guests hang, controllers, one kind, QEMU alone, OVN, every third, after six hours',
+  'guests die, announced restarts, every host, QEMU alone, OVN, every third, after six hours',
+  'guests lose their port, a campaign, one kind, QEMU alone, ML2/OVS, all guests, after six hours',
+  'a lost CPU feature, a campaign, every host, QEMU alone, ML2/OVS',
+  'guests cannot migrate, the YAML step, one kind, QEMU alone, ML2/OVS',
+  'a guest hangs, during the trial, a kernel, OVN',
+  'a guest reboots slowly, after the trial, QEMU alone, OVN',
+  'a guest powers off, during the trial, QEMU alone, OVN',
+  'a guest unloads its balloon, during the trial, QEMU alone, ML2/OVS',
+  'a stale port, during the trial, a kernel, ML2/OVS',
+  'a late port, during the trial, QEMU alone, OVN',
+  'a slow GPU guest, during the trial, a kernel, ML2/OVS',
+  'an old default kernel, during the trial, a kernel, ML2/OVS',
+  'a short outage, after the trial, a kernel, OVN',
 ];
 
 export function isChosen(cell: HarmCell | BadLuckCell): boolean {

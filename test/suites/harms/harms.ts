@@ -45,6 +45,8 @@ export interface Harm {
   readonly comesWith: 'the reboot' | 'the first guest' | 'each guest' | 'each restarted guest';
   /** It needs servers that migrate, or servers that are restarted. */
   readonly onlyOn?: 'zen' | 'gpu';
+  /** It shows only beside like hosts without the update. Those must have room, and a fleet check must have seen their kind. */
+  readonly needsLikeHosts?: true;
   strike(victim: Victim): void;
   expect(circumstances: Circumstances): Expectation;
 }
@@ -129,6 +131,7 @@ export const HARMS = {
   'guests cannot migrate': {
     comesWith: 'the reboot',
     onlyOn: 'zen',
+    needsLikeHosts: true,
     strike(victim) {
       const { site, host, count } = victim;
       spoilUpdate(victim, { what: 'guests cannot arrive' });

@@ -47,7 +47,7 @@ export async function playBadLuck(cell: BadLuckCell, trace: Trace): Promise<Outc
     ...site.hosts().flatMap(({ name, disabled }) => (disabled ? `${name} stayed disabled` : [])),
     ...(stops.length > 0 ? ['it should have stopped nothing'] : []),
     ...(await listDemands(site, findExcused())),
-    ...listAlarms(site, mishap),
+    ...(mishap.isConfirmedByOvn && cell.network === 'OVN' ? [] : listAlarms(site, mishap)),
   ];
   return { cost: `${nights} nights instead of ${pool.undisturbedNights}`, stops, faults };
 }

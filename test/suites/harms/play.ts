@@ -42,10 +42,10 @@ const HOSTS = { intel: 3, zen: 5, gpu: 4 };
 
 export async function playHarm(cell: HarmCell, trace: Trace): Promise<Outcome> {
   const way: WayIn = WAYS_IN[cell.way];
+  const { needsLikeHosts }: Harm = HARMS[cell.harm];
   const pools = (['intel', way.kind] as const).map((kind) => ({
     kind,
-    // A failed migration is compared with one to a like host that lacks the update.
-    hosts: cell.harm === 'guests cannot migrate' ? HOSTS.zen : HOSTS[kind],
+    hosts: needsLikeHosts ? HOSTS.zen : HOSTS[kind],
     guestsOnEach: kind === way.kind || cell.reach === 'every host' ? countGuests(cell) : 1,
   }));
   await using site = await openSmallSite(pools, cell.network, trace);
@@ -53,6 +53,7 @@ export async function playHarm(cell: HarmCell, trace: Trace): Promise<Outcome> {
   way.prepare(site, agenda);
   await publish(site, cell.update);
   await site.reload();
+  if (needsLikeHosts) await site.ask('POST', `/jobs/${CAMPAIGN}/runs`);
   const hits = expose(site, agenda, cell);
   for (let day = 0; day < way.days; day += 1) await passNight(site, agenda);
   await site.show(['status']);

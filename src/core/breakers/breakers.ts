@@ -29,6 +29,8 @@ export type Breaker = Omit<BreakerRecord, 'since'> & {
   readonly isStrict?: true;
   /** A person has decided that what it stops is faulty, and is to be undone. A reset takes that decision back. */
   readonly rejected?: { readonly by: string; readonly reason: string };
+  /** The run that has opened it, if no other record says so. The stop then explains that run's failure. */
+  readonly run?: string;
   /** It has closed because what it stopped was replaced. Unlike a reset, that acquits nothing. */
   readonly isSuperseded?: true;
   /** What keeps it open, if it closes by itself: each is a list of faults that is longer than a limit tolerates. */

@@ -31,13 +31,13 @@ function openCloud() {
     host,
     guest,
     inProcess,
-    bootQemu(version: string, fault?: KernelFault) {
+    bootQemu(this: void, version: string, fault?: KernelFault) {
       if (fault !== undefined) faults.qemus = { [version]: fault };
       host.packages = { updated: { 'qemu-system-x86': { version, at: world.now } } };
       reboot(world, host);
       settle();
     },
-    move() {
+    move(this: void) {
       beginLiveMigration(world, guest, host.host);
       settle();
       return world.migrationsOf(guest.id).at(-1)?.status;

@@ -25,8 +25,6 @@ export class Repairers {
   readonly #agenda: Agenda;
   /** The broken hosts that they knew of on the last working day. */
   #known: readonly Occurrence[] = [];
-  /** The second broken host has to wait for a part, so they claim it. */
-  #claim: Occurrence | undefined;
 
   constructor(site: Site, agenda: Agenda) {
     this.#site = site;
@@ -62,8 +60,9 @@ export class Repairers {
       .filter((failure) => this.#known.includes(failure) || mentions(told, failure.subject!));
     this.#known = broken;
     const second = history.during(['reboot fails'], 0, Infinity)[1];
-    if (second !== undefined && broken.includes(second))
-      this.#claim ??= await this.#claimUntilPartComes(second);
+    const hasClaimed = this.commands.some(({ what }) => what === 'claim');
+    if (second !== undefined && broken.includes(second) && !hasClaimed)
+      await this.#claimUntilPartComes(second);
 
     const before = history.all.length;
     // A stop that holds other hosts cannot wait for the part.
@@ -75,8 +74,8 @@ export class Repairers {
     this.commands.push(...new Map(typed).values());
   }
 
-  /** The claim ends on the morning on which they mend the host. */
-  async #claimUntilPartComes({ subject }: Occurrence): Promise<Occurrence> {
+  /** The second broken host has to wait for a part. The claim ends on the morning on which they mend the host. */
+  async #claimUntilPartComes({ subject }: Occurrence): Promise<void> {
     const site = this.#site;
     const from = site.world.now;
     const until = from + WAIT_FOR_PART_MS;
@@ -84,7 +83,6 @@ export class Repairers {
     const claim = { what: 'claim', subject, from, until, plannedUntil: until };
     site.history.all.push(claim);
     this.commands.push(claim);
-    return claim;
   }
 }
 

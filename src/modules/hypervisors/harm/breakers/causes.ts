@@ -46,7 +46,7 @@ export function causedBy(
 }
 
 /** Without `causes`, it stays open until a person resets it. */
-export type Opening = Pick<Breaker, 'since' | 'why' | 'causes'>;
+export type Opening = Pick<Breaker, 'since' | 'why' | 'causes' | 'run'>;
 
 export function open(breaker: Breaker | undefined, opening: Opening): Breaker {
   const { since, why, causes } = opening;

@@ -59,7 +59,10 @@ export function incidentNeed(incident: Incident, view: FleetView): OperatorNeed 
       ...open.map((trouble) => troubleNeed(trouble, view)),
       ...stops.map((stop) => breakerNeed(stop.name, stop)),
     ],
-    explains: { runs: troubles.map(({ run }) => run), breakers: stops.map(({ name }) => name) },
+    explains: {
+      runs: [...troubles, ...stops].flatMap(({ run }) => run ?? []),
+      breakers: stops.map(({ name }) => name),
+    },
     isInHand: isInHand(incident),
   };
 }

@@ -136,7 +136,7 @@ async function accuse(
     });
   if (stop !== undefined) {
     scope.log.warn(`${stop.why}, so it is stopped`);
-    return openBreaker(scope, stop.breaker, { why: stop.why });
+    return openBreaker(scope, stop.breaker, { why: stop.why, run: ctx.runId });
   }
   if (keepsFailing(before, now) || !keepsFailing(after, now)) return;
   scope.log.warn(`live migrations to ${to} keep failing, so other targets are preferred from now on`);

@@ -13,6 +13,7 @@ import { contributions, exampleJob } from '../module-api/contributions.ts';
 import { formatText, joinSentences } from '../reports/text.ts';
 import { defineAction } from './action.ts';
 import { formatMode, runStateName } from './describe-runs.ts';
+import { shortenStatus } from './shorten-status.ts';
 import { type Status, StatusSchema } from './status-schema.ts';
 import { needItem, OVERVIEW, overviewItems, statusSections, withoutRepetitions } from './status-sections.ts';
 
@@ -80,19 +81,18 @@ export const SHOW_STATUS = defineAction({
     const waiting = status.waiting.filter(
       ({ job }) => !modules.some(({ cleanupJobs }) => cleanupJobs?.includes(job)),
     );
-    return {
-      ...status,
-      sections: statusSections(
-        { ...status, waiting },
-        {
-          needs: items,
-          ofModules,
-          faults: health.faults,
-          now,
-          isWaitingForPeople: modules.some((module) => module.isWaitingForPeople?.(overview)),
-        },
-      ),
-    };
+    const sections = statusSections(
+      { ...status, waiting },
+      {
+        needs: items,
+        ofModules,
+        faults: health.faults,
+        now,
+        isWaitingForPeople: modules.some((module) => module.isWaitingForPeople?.(overview)),
+      },
+    );
+    const background = modules.flatMap(({ backgroundLines = [] }) => backgroundLines);
+    return { ...status, sections: shortenStatus(sections, overview.summaries, background) };
   },
   description:
     'Shows whether work is frozen, whether a daemon is running, when the maintenance window opens, what is running, ' +

@@ -35,6 +35,8 @@ export interface OverviewSource {
   status?(context: ActionContext, overview: ModuleOverview): Promise<ReportSection[]>;
   /** Whether somebody other than an operator has to act. `status` then does not say that nothing needs attention. */
   isWaitingForPeople?(overview: ModuleOverview): boolean;
+  /** The labels of its lines that a long `status` leaves out. */
+  readonly backgroundLines?: readonly string[];
   /** Its jobs that only wait to tidy up after other runs. The text of `status` leaves those waits out. */
   readonly cleanupJobs?: readonly string[];
 }

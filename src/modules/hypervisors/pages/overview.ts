@@ -16,5 +16,6 @@ export default {
   needs: readHypervisorNeeds,
   status: fleetStatusSections,
   isWaitingForPeople,
+  backgroundLines: ['Rollout', 'Last check'],
   cleanupJobs: [RETURN_RESERVED_JOB],
 } satisfies OverviewSource;

@@ -182,7 +182,7 @@ function updateItems(rebooted: readonly RebootOutcome[]): ReportItem[] {
   return [...byUpdate.values()].map((group) => {
     const hypervisors = listNames(group);
     const packages = group[0]?.updated ?? [];
-    const isLongRepetition = group.length === rebooted.length && group.length > SHOWN;
+    const isLongRepetition = group.length === rebooted.length && group.length > SHOWN / 2;
     return {
       code: 'updated',
       facts: { hypervisors, packages },

@@ -13,6 +13,7 @@ import { type HypervisorObstacle, OBSTACLE_INSTANTS } from '../../obstacles/obst
 import { nightOf } from '../../tables/nights.ts';
 import type { MachineStatus } from './hypervisor-status.ts';
 import { awaitsRing } from './hypervisor-status.ts';
+import { needsSomebody } from './obstacles.ts';
 
 /** A group of hypervisors with the same state and obstacles. It has the times of the one that has waited longest. */
 export type Obstructed = {
@@ -245,7 +246,7 @@ export function causeItem(cause: CommonCause, now: EpochMs): ReportItem {
     subject: formatList(names, 3),
     code: obstacles[0]?.code,
     facts: { hypervisors: names, label },
-    text: joinSentences([...describeCause(cause), describeAge(cause, now)]),
+    text: joinSentences([...describeCause(cause), needsSomebody(cause) ? describeAge(cause, now) : '']),
     actions: [...actions, { ...listAll, path: '/hypervisors' }],
   };
 }

@@ -1,0 +1,22 @@
+/** What a long status leaves out. */
+import { expect, it } from 'vitest';
+import { shortenStatus } from '../../../src/core/actions/shorten-status.ts';
+
+const LINES = ['Tonight', 'Last check', 'Servers', 'Releases'].map((subject) => ({ subject, text: 'Text.' }));
+const JOBS = [
+  { title: 'Servers', text: '3 are overdue.', isBehind: true },
+  { title: 'Releases', text: 'All is well.' },
+];
+
+it.for([
+  [10, undefined],
+  [300, ['Tonight', 'Servers']],
+] as const)('beside an item of %i words, the overview is shortened to %j', ([words, expected]) => {
+  const needs = { key: 'needs', items: [{ text: 'word '.repeat(words) }] };
+  const [overview, ...others] = shortenStatus([{ key: 'overview', items: LINES }, needs], JOBS, [
+    'Last check',
+  ]);
+
+  expect(overview?.summary?.map(({ subject }) => subject)).toEqual(expected);
+  expect([overview?.items, others]).toEqual([LINES, [needs]]);
+});

@@ -28,7 +28,7 @@ function describeConsequence(lost: readonly LostServer[], blamed: readonly LostS
   if (lost.every(isHostFailure))
     return 'The cause is a failure of the hypervisor, so find out why it went down.';
   if (lost.every(({ isTolerated }) => isTolerated))
-    return 'That hypervisor cannot be drained until you have corrected the state in Nova.';
+    return 'That hypervisor cannot be drained until you have corrected the state in Nova. It then needs no other command. One such error does not stop the other hosts.';
   return blamed.length > 0
     ? 'Look for the cause there, in the network and in the logs of libvirt and the kernel.'
     : 'Nightshift has stopped migrating servers until its next run.';

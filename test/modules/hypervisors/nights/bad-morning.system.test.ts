@@ -177,7 +177,7 @@ it('the manual shows a real dry run, and a real status', async () => {
   const job = 'reboot-hypervisors';
   const id = await engine.create({
     job,
-    options: config.jobs[job]!.options!,
+    options: config.jobs[job]!.options,
     trigger: { kind: 'cli' },
     acting: false,
   });

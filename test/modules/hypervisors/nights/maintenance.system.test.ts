@@ -106,7 +106,9 @@ describe('a drain for maintenance', () => {
       } as const;
       if (limit === 'breaker') await control.setRow({ table: BREAKERS, key: ALL_REBOOTS, value }, LEE);
 
-      expect((await show(await drain())).error).toMatch(RegExp(`The ${limit}.*--ignore-limits`));
+      expect((await show(await drain())).error).toMatch(
+        RegExp(`${limit === 'budget' ? 'The budget' : 'has been stopped'}.*--ignore-limits`),
+      );
       expect((await show(await drain({ ignoreLimits: true }))).state).toBe('waiting');
     },
   );

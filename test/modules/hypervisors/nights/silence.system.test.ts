@@ -50,7 +50,7 @@ describe('a rebooted hypervisor that stops answering', () => {
     await site.pass(10 * MINUTE_MS);
 
     expect(site.toOperators()).toEqual([
-      `${name} does not answer, and the rollout of kernel ${NEW_KERNEL} is on hold`,
+      `${name} does not answer, and the rollout of kernel ${NEW_KERNEL} is stopped`,
       `${name} is answering again`,
     ]);
     expect([site.toOwners(), await site.openBreakers(), await site.needs()]).toEqual([[], [], []]);

@@ -8,8 +8,9 @@ import { joinSentences, reportText } from '../../../../core/reports/text.ts';
 import type { StoredResult } from '../../harm/cloud-health/stored-results.ts';
 import { describeSilences } from '../../harm/crashed-machines/describe-silences.ts';
 import { incidentHeadline, incidentItem } from '../../harm/incidents/describe-incident.ts';
-import { type Incident, isAway } from '../../harm/incidents/incidents.ts';
+import { type HostFailure, type Incident, isAway } from '../../harm/incidents/incidents.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
+import { CHECKS_FAILED } from '../../names/reason.ts';
 import { describeNightMoves } from '../reports/night-mail.ts';
 import { type NightSummary, nameNotRebooted, nightHeadline } from '../reports/night-summary.ts';
 
@@ -61,18 +62,15 @@ export function describePassedFault({
 /** `incidents` are those of its failed hypervisors. Nobody has to act yet, because the daemon looks again by itself. */
 export function faultMail(site: MailSite, fault: NightFault, incidents: readonly Incident[]): Mail {
   const { failed, silent, until } = fault;
-  const names = listAffected(fault);
-  const outage =
-    silent.length > 0
-      ? describeSilences(silent.map((name) => ({ name })))
-      : `The work on ${formatList(names, NAMES_SHOWN)} was interrupted`;
   const others = silent.filter((name) => !failed.some((failure) => failure.name === name));
-  const [first] = incidents;
-  const isFailedBoot =
-    others.length === 0 &&
-    incidents.length === 1 &&
-    first!.troubles.every((trouble) => trouble.kind === 'failed' && isAway(trouble.failure));
-  const subject = isFailedBoot ? incidentHeadline(first!) : outage;
+  const isOneCause = others.length === 0 && incidents.length === 1;
+  const allFailures = (fits: (failure: HostFailure) => boolean): boolean =>
+    isOneCause &&
+    incidents[0]!.troubles.every((trouble) => trouble.kind === 'failed' && fits(trouble.failure));
+  const isFailedBoot = allFailures(isAway);
+  const subject = allFailures(({ record }) => record.reason?.code === CHECKS_FAILED)
+    ? incidentHeadline(incidents[0]!)
+    : summarizeOutage(fault);
   const items = [
     ...(isFailedBoot ? incidents.map(asIfLasting) : incidents).map(incidentItem),
     ...(others.length === 0 ? [] : [{ text: `There is no answer from ${formatList(others, 20)}.` }]),
@@ -90,6 +88,12 @@ export function faultMail(site: MailSite, fault: NightFault, incidents: readonly
       { key: 'next', text: advice },
     ],
   });
+}
+
+function summarizeOutage(fault: NightFault): string {
+  return fault.silent.length > 0
+    ? describeSilences(fault.silent.map((name) => ({ name })))
+    : `The work on ${formatList(listAffected(fault), NAMES_SHOWN)} was interrupted`;
 }
 
 /** A mail may be read hours later, so it has the ways on for a host that has stayed away. */

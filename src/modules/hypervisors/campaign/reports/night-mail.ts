@@ -104,8 +104,7 @@ export function nightMail(
   return {
     ...operatorMail({ ...site, zone: result.zone }, subject, { headline, sections: mailSections }, details),
     attachments: attachments.length === 0 ? undefined : attachments,
-    reportsFailure:
-      harmToServers !== undefined || result.outcomes.some(({ verdict }) => verdict === Verdict.failed),
+    reportsFailure: hasFailure(result),
   };
 }
 
@@ -166,7 +165,7 @@ function withoutCauseOfBreaker({ items, summary = items, ...section }: ReportSec
   };
 }
 
-/** Names the most urgent deadline, followed by the result of the night. Returns undefined if there is neither. */
+/** Names the most urgent deadline and the result of the night, a failure first. Returns undefined if there is neither. */
 function summarizeForSubject(
   result: CampaignResult,
   { date, mailReason, deadlines }: Pick<MailFacts, 'date' | 'mailReason' | 'deadlines'>,
@@ -176,7 +175,14 @@ function summarizeForSubject(
   if (isQuietNight) return deadlineSubject;
   const isReminder = mailReason === 'reminder' && !hasNews(result);
   const nightSummary = isReminder ? reminderSubject(result) : nightSubject(result, date);
-  return deadlineSubject === undefined ? nightSummary : `${deadlineSubject}; ${nightSummary}`;
+  if (deadlineSubject === undefined) return nightSummary;
+  return hasFailure(result) ? `${nightSummary}; ${deadlineSubject}` : `${deadlineSubject}; ${nightSummary}`;
+}
+
+function hasFailure({ servers, outcomes }: CampaignResult): boolean {
+  return (
+    describeStoppingHarm(servers) !== undefined || outcomes.some(({ verdict }) => verdict === Verdict.failed)
+  );
 }
 
 function reminderSubject({ obstructed = [], at }: CampaignResult): string {

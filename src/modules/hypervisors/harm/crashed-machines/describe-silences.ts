@@ -68,7 +68,7 @@ export function silenceMail(
   const held = [...new Set(blamed.map(describeUpdate))];
   const subject =
     describeSilences(silences) +
-    (held.length === 0 ? '' : `, and the rollout of ${formatList(held)} is on hold`);
+    (held.length === 0 ? '' : `, and the rollout of ${formatList(held)} is stopped`);
   const remarks = joinSentences([
     silences.some(({ isShared }) => isShared)
       ? 'Hypervisors on other kernels stopped answering at the same time, so check the management network and the power.'

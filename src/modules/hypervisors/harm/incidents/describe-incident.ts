@@ -35,7 +35,7 @@ const ENDS_OF_STOPS: Readonly<Record<HostTrouble['kind'], string>> = {
   failed: 'A successful repair ends the stop.',
   lost: 'A successful repair ends the stop.',
   silent: 'If that was no crash, the stop ends by itself.',
-  suspect: 'If the signs of life return by themselves, the stop ends.',
+  suspect: 'If the signs of life return without a restart, the work goes on by itself.',
   crashed: '',
 };
 
@@ -164,7 +164,7 @@ export function describeHostTrouble(trouble: HostTrouble, subject = trouble.host
 function describeFailure(failure: HostFailure, subject: string): ReportText {
   const { name, record, repair, hasServersOff } = failure;
   if (record.reason?.code === SERVERS_DOWN)
-    return `${name} returns to service once the servers that its drain has harmed are repaired or deleted.`;
+    return `${name} returns to service by itself once the servers that its drain has harmed are repaired or deleted.`;
   const finding = asSentence(explainPresentFailure(record, repair));
   const place = repair?.isEnabled
     ? 'Somebody has enabled it, so Nova may place new servers on it'
@@ -224,7 +224,7 @@ function describeConsequences({
     ...wider.map((stop) => `${capitalised(describeStop(stop.name))}${describeReach(stop)}.`),
     exposed.length === 0 ? '' : `It is also running on ${formatList(exposed, 5)}.`,
     wouldBoot.length === 0 ? '' : `${formatList(wouldBoot, MAX_NAMED)} would start it at the next boot.`,
-    targets.length === 0 ? '' : `No server is migrated to ${formatList(targets, MAX_NAMED)}.`,
+    targets.length === 0 ? '' : `No further server is migrated to ${formatList(targets, MAX_NAMED)}.`,
     endsWithRepair(stops) && troubles[0] ? ENDS_OF_STOPS[troubles[0].kind] : '',
     wider.some(({ name }) => name !== ALL_REBOOTS && kernelOfBreaker(name) === undefined)
       ? 'If the update was at fault, downgrade it by hand, or provide a corrected version.'

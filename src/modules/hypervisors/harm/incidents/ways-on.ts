@@ -32,7 +32,10 @@ export function listWaysOn(incident: Incident): Way[] {
   if (troubles.length > 0 && troubles.every((one) => one.kind === 'failed' && one.failure.isLeftToDaemon))
     return [];
   const [kernel] = stops.flatMap(({ name }) => kernelOfBreaker(name) ?? []);
-  const goBack = kernel === undefined ? [] : [goBackAction(kernel)];
+  const goBack =
+    kernel === undefined
+      ? []
+      : [goBackAction(kernel, 'If the kernel was at fault, preview going back from it')];
   const repair = inSequence(
     unclaimed.flatMap((trouble) => returnHost(trouble, kernel !== undefined)).slice(0, MAX_COMMANDS),
     'Likewise',
@@ -72,6 +75,9 @@ function listFirstAid(troubles: readonly HostTrouble[]): ReportAction[] {
           : { label: `To start ${name}`, command: `openstack server reboot --hard ${id}` },
       ),
     ...(suspect === undefined ? [] : suspectItem(suspect).actions),
+    ...(suspect?.suspicion.missing.join() === 'heartbeat'
+      ? [{ label: 'If it does hang', command: `openstack server reboot --hard ${suspect.id}` }]
+      : []),
   ];
 }
 
@@ -103,7 +109,7 @@ function liftStops(stops: readonly NamedStop[]): Way {
   const suspect = stops.some(({ name }) => kernelOfBreaker(name)) ? 'kernel' : 'update';
   const label = isUpdateSuspected ? `If the ${suspect} was not at fault` : otherwise;
   const resets = stops.slice(0, MAX_COMMANDS).map(({ name }) => ({
-    label,
+    label: `${label}, lift the ${stops.length > 1 ? 'stops' : 'stop'}`,
     command: resetCommand(name),
     path: withQuery('/do/reset-breaker', { name }),
   }));

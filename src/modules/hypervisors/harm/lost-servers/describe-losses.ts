@@ -86,7 +86,7 @@ function restartAction({ id, hypervisor, symptom, stillRuns }: LostServer) {
     return { label: 'Check its volumes and ports, and then run', command: resetStateCommand(id) };
   const isStopped = symptom.kind === 'stopped' || symptom.kind === 'host-crashed';
   return {
-    label: `If it is still down once ${hypervisor} is repaired, run`,
+    label: `If it is still down and ${hypervisor} is working, run`,
     command: `openstack server ${isStopped ? 'start' : 'reboot --hard'} ${id}`,
   };
 }

@@ -41,7 +41,7 @@ const WORDS: Readonly<Record<Sign, SignInWords>> = {
     finding: 'seems to hang',
     event: 'lost its heartbeat',
     observation:
-      'Its kernel has stopped reporting to the memory balloon. If it does hang, it needs a hard reboot.',
+      'The guest has stopped reporting to the memory balloon. If it does hang, it needs a hard reboot.',
     ...CONSOLE_LOG,
   },
   ports: {

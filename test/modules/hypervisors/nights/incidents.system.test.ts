@@ -149,13 +149,15 @@ it('a campaign starts no further reboot if a killed run has not cleaned up, and 
   expect(all('cordoned')).toEqual(['hv01']);
 });
 
-it('a hypervisor that was left disabled is reported every night, even if it no longer needs a reboot', async () => {
+it('a hypervisor that was left disabled is in every report and in one mail a week, even if it no longer needs a reboot', async () => {
   const { again, mails } = await night({
     rules: [{ when: { nth: 1 }, what: 'failed unit' }],
     options: { backWithinMinutes: 3 },
   });
-  const [first] = await mails();
   const second = await again();
+  expect(await mails()).toHaveLength(1);
+  await rehearsal!.pass(7 * 24 * 3_600_000);
+  await again();
   const [, mail] = await mails();
 
   expect(second.run.report?.headline).toBe(
@@ -164,7 +166,7 @@ it('a hypervisor that was left disabled is reported every night, even if it no l
   expect(second.says('hv01')).toMatch(
     /^needs you: it failed on Tue 24 Nov 2026\. hv\S+ failed its checks\. The unit \S+ has failed/,
   );
-  expect(mail?.subject).toBe(first?.subject);
+  expect(mail?.subject).toContain('Reminder: 1 hypervisor');
   expect(mail?.text).toContain('nightshift resume hv01');
 });
 

@@ -209,7 +209,8 @@ describe('a suspicion', () => {
     await site.pass(HOUR_MS);
     await site.skip(REST_OF_WINDOW_MS);
 
-    expect(site.report()).toContain('Find and repair the cause on hv2.');
+    expect(site.report()).toMatch(/to hv2\..*Check its network and its firewall.*1 host is waiting/);
+    expect(site.report()).not.toMatch(/Shut the server|server stop/);
   });
 
   it.for(['reboot', 'stop', 'delete'] as const)(

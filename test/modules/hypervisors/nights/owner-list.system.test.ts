@@ -213,14 +213,19 @@ it.each([
 it('asks the owner of a locked server, reminds her after a week, and tells operators of the setting', async () => {
   const site = await openSite(TWO_HOSTS, { ...LAST_RESORT, hosts: ['hv1'] });
   site.world.server('hv1-s1')!.locked = true;
-  await site.passDays(8);
-
-  expect(await site.subjects()).toEqual(
-    ['Mon 18 Jan', 'Tue 19 Jan'].map((day) => `Your server hv1-s1 needs your attention by ${day} 2027`),
-  );
-  expect((await site.ownerMails())[0]?.text).toContain('openstack server unlock hv1-s1');
+  await site.passDays(7);
   expect(await site.nextSteps()).toMatch(
     /The owner, \S+@\S+, was asked on .* to unlock hv1-s1.*allow\.locked/,
+  );
+  await site.passDays(1);
+
+  expect(await site.subjects()).toEqual([
+    'Your server hv1-s1 needs your attention by Mon 18 Jan 2027',
+    'Your server hv1-s1 needs your attention',
+  ]);
+  expect((await site.ownerMails())[0]?.text).toContain('openstack server unlock hv1-s1');
+  expect(await site.nextSteps()).toMatch(
+    /An operator must contact the owner, or unlock hv1-s1.*allow\.locked/,
   );
 
   Object.assign(site.world.server('hv1-s1')!, { locked: false, updatedAt: site.world.now });

@@ -9,12 +9,13 @@ export function renderChat({ headline, sheet, sections }: StructuredReport, view
   return renderReport({ headline, sections: all.map(abridge) }, view).join('\n');
 }
 
-/** Keeps the first rows and items, and the first action of each. */
+/** Keeps the first rows and items, each with its first action and the choices that somebody has to make. */
 function abridge({ sheet, items = [], ...section }: ReportSection): ReportSection {
   const hidden = Math.max(0, items.length - MAX_ITEMS) + Math.max(0, (sheet?.rows.length ?? 0) - MAX_ITEMS);
-  const first = items
-    .slice(0, MAX_ITEMS)
-    .map(({ actions = [], ...item }) => ({ ...item, actions: actions.slice(0, 1) }));
+  const first = items.slice(0, MAX_ITEMS).map(({ actions = [], ...item }) => ({
+    ...item,
+    actions: actions.filter(({ command, path }, i) => i === 0 || (command && path?.startsWith('/do/'))),
+  }));
   return {
     ...section,
     ...(sheet && { sheet: { ...sheet, rows: sheet.rows.slice(0, MAX_ITEMS) } }),

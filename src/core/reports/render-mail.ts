@@ -104,14 +104,19 @@ function renderItem(item: ReportItem, shownState: string | undefined, view: View
 
 /** Links in one row, and then the commands for which there is no link. */
 function renderActions(actions: readonly ReportAction[], view: View): string[] {
-  const isLink = ({ path }: ReportAction): boolean => path !== undefined && view.consoleUrl !== undefined;
+  // An action that changes something keeps its command beside the link, because its label may be only a condition.
+  const isLink = ({ path, command }: ReportAction): boolean =>
+    path !== undefined &&
+    view.consoleUrl !== undefined &&
+    (command === undefined || !path.startsWith('/do/'));
   const links = actions.filter(isLink).map(({ label, path }) => link(label, path, view));
   const commands = actions.flatMap((action) =>
     isLink(action) || action.command === undefined
       ? []
-      : `<span style="${QUIET}">${plain(action.label)}:</span> ${code(escapeHtml(action.command))}`,
+      : `<span style="${QUIET}">${link(action.label, action.path, view)}:</span> ${code(escapeHtml(action.command))}`,
   );
-  return [links.join(' &nbsp;·&nbsp; '), ...commands];
+  const row = links.join(' &nbsp;·&nbsp; ');
+  return actions[0] && isLink(actions[0]) ? [row, ...commands] : [...commands, row];
 }
 
 function renderSheet(sheet: Sheet, view: View): string[] {

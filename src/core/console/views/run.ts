@@ -14,6 +14,7 @@ import { findRunDetails } from '../../http/find-run.ts';
 import { findScriptsOfRun } from '../../yaml-jobs/shown-scripts.ts';
 import { targetsOfRun, targetsToRetry } from '../../yaml-jobs/targets/target-results.ts';
 import { runViewOf } from '../console-module.ts';
+import { eachCard } from '../needs.ts';
 import { confirmButton } from '../parts/actions.ts';
 import {
   type Badge,
@@ -77,7 +78,7 @@ export async function runPage(visit: Visit): Promise<ConsolePage> {
   const lead = html`${badge(runBadge(run))} ${!run.acting && html`<strong>This is a dry run, so it changes nothing.</strong> `}${error ? report?.headline : runLine(run)}`;
   // The error gets no notice if a card already shows it in full, or if the run failed only because child runs did,
   // which have their own cards.
-  const ownNeeds = needs.filter((need) => need.run === id);
+  const ownNeeds = eachCard(overview.needs).filter((need) => need.run === id);
   const childNeeds = needs.filter((need) => need.run !== id);
   const isErrorOnOwnCard = ownNeeds.some(({ lines }) =>
     lines.some((line) => line === error && line.length < 400),

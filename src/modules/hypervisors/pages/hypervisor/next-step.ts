@@ -1,6 +1,7 @@
 /** What will happen to a hypervisor next, or what an operator has to do, according to its present state. */
 
 import { pausedSchedules } from '../../../../core/actions/schedules.ts';
+import { eachNeed } from '../../../../core/console/needs.ts';
 import { formPath, mayChange } from '../../../../core/console/parts/actions.ts';
 import { link } from '../../../../core/console/parts/blocks.ts';
 import type { FormLink } from '../../../../core/console/parts/form-values.ts';
@@ -71,7 +72,7 @@ function stepAfterFailure(visit: Visit, name: string, runId: string): HtmlConten
   const { open, needs } = visit.overview;
   if (open.get(runId)?.job === DRAIN_JOB)
     return html`Fix the cause, then ${endMaintenanceLink(visit, name, 'end the maintenance')}.`;
-  const canResume = needs.some(
+  const canResume = eachNeed(needs).some(
     (need) => need.run === runId && need.forms.some(({ form }) => form === 'resume'),
   );
   if (!canResume) return 'Fix the cause, then enable the hypervisor in Nova.';

@@ -335,7 +335,7 @@ function retryLinks(run: RunDetails): FormLink[] {
   return length === 0 ? [] : [{ form: 'retry', label, subject: { run: run.id } }];
 }
 
-export function resumeLinks(run: RunBrief | undefined): FormLink[] {
+function resumeLinks(run: RunBrief | undefined): FormLink[] {
   return run !== undefined && canResume(run)
     ? [{ form: 'resume', label: 'Resume', subject: { run: run.id } }]
     : [];

@@ -1,5 +1,5 @@
 /** A table that is read often: its rows stay in memory, but are never stale. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Redis } from 'ioredis';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { defineConvertedTable } from '../../../src/core/engine/table-name.ts';

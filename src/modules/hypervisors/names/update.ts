@@ -59,7 +59,7 @@ export function listVersions({ kernel, brings }: Update): string[] {
 }
 
 /** Harm is put down to a new kernel, and otherwise to all that is new. */
-export function listSuspectedVersions(update: Update): readonly string[] {
+function listSuspectedVersions(update: Update): readonly string[] {
   return hasNewKernel(update) ? [asKernelVersion(update.kernel)] : listNewVersions(update);
 }
 

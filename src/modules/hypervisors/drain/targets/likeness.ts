@@ -15,7 +15,7 @@ export function isLikeTarget(from: Hypervisor, to: Hypervisor, rules: MigrationR
   return !hasOtherCpu(from, to, rules) && !mayFailOnCpu(from, to, rules) && !isMeantForOthers(from, to);
 }
 
-const likeNamesIn = memoizeWeakly((_: FleetDraft) => new Map<string, ReadonlySet<string>>());
+const likeNamesIn = memoizeWeakly<FleetDraft, Map<string, ReadonlySet<string>>>(() => new Map());
 
 /** `isLikeTarget` for a whole plan. Moves do not change likeness, so each sort of host is compared with the others once. */
 export function likeTargetsIn(

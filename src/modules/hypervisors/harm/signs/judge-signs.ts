@@ -88,7 +88,7 @@ export function repeatCheck(check: SignCheck, now: EpochMs): SignCheck {
 }
 
 /** Harm to the guest has happened after this time. */
-export function lastAliveAt({ state, readAt, aliveAt, since }: SignCheck): EpochMs {
+function lastAliveAt({ state, readAt, aliveAt, since }: SignCheck): EpochMs {
   return state === 'alive' ? readAt : (aliveAt ?? since);
 }
 

@@ -17,7 +17,7 @@ export function actAsOwner(world: World, id: string, action: OwnerAction): boole
     action,
     request: `req-${id}-${at}`,
     user: 'owner',
-    project: 'p',
+    project: server.projectId,
     at,
   });
   if (action === 'stop') stopServer(world, server);

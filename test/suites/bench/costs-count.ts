@@ -195,8 +195,7 @@ function countHeldNights({ heldNights, breakers }: Bill): Row {
 }
 
 /** A round that is unfinished at the end counts with its days so far, if those are already too many. */
-function countDays(bill: Bill): Row {
-  const hosts = bill.hypervisors.filter((name) => !bill.gpuNodes.includes(name));
+function measureRounds(bill: Bill, hosts: readonly string[]) {
   const rounds = bill.rounds.flatMap(({ at, ...update }) => {
     const doneAt = Math.max(...hosts.map((name) => patchedAt(bill, name, update)));
     const days = (Math.min(doneAt, bill.endedAt) - at) / DAY_MS;
@@ -204,13 +203,25 @@ function countDays(bill: Bill): Row {
       ? { at, days, cause: `${nameOf(update)} took ${days.toFixed(1)} days` }
       : [];
   });
-  const average = sum(rounds.map(({ days }) => days)) / Math.max(1, rounds.length);
+  return { rounds, average: sum(rounds.map(({ days }) => days)) / Math.max(1, rounds.length) };
+}
+
+function countDays(bill: Bill): Row {
+  const hosts = bill.hypervisors.filter((name) => !bill.gpuNodes.includes(name));
+  const { rounds, average } = measureRounds(bill, hosts);
+  const claimed = bill.commands.find(({ what }) => what === 'claim')?.subject;
+  const ofOthers = measureRounds(
+    bill,
+    hosts.filter((name) => name !== claimed),
+  ).average;
+  const remark =
+    claimed === undefined ? '' : `; ${ofOthers.toFixed(1)} without the host that waited for a part`;
   return {
     what: 'Days from an update to the last host without GPUs, on average',
     figure: average.toFixed(1),
     bar: `≤ ${MOST_DAYS}`,
     met: average <= MOST_DAYS,
-    how: `in ${rounds.length} rounds`,
+    how: `in ${rounds.length} rounds${remark}`,
     costs: rounds,
   };
 }

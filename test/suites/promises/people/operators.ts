@@ -42,7 +42,8 @@ export async function followStatus(
 ): Promise<void> {
   const { sections, needs } = await site.readJson<Status>('/status');
   const items = sections.flatMap(({ key, items: all = [] }) => (key === 'needs' ? all : []));
-  const texts = [...items, ...needs].map(textOf).filter((text) => !canWait(text));
+  // JSON lists each stop by itself, even if it ends with the repair that its item asks for.
+  const texts = (takesOneWay ? items : [...items, ...needs]).map(textOf).filter((text) => !canWait(text));
   const detailed = await Promise.all(texts.map((text) => withDetails(site, text)));
   const urgent = takesOneWay ? detailed.map((text) => text.replaceAll(ADVICE.otherWay, '')) : detailed;
   const mailed = mails.filter(({ to }) => to === OPERATORS).map(({ text }) => text);

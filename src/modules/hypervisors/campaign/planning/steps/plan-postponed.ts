@@ -1,21 +1,18 @@
 /** Plans postponed hypervisors again during the night. */
 import type { StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
-import { Verdict } from '../../../names/verdict.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
 import { planReboots } from '../../../planner/reboot-order.ts';
 import type { LeftOutHypervisor, PlannedReboot } from '../../../planner/reboot-plan.ts';
-import { withLearnedUpdates } from '../../../planner/rings/learned-updates.ts';
-import { REBOOTS } from '../../../tables/reboots.ts';
 import {
   listLostTurns,
   listOwedTurns,
   listQueued,
-  namesWithVerdict,
   nextRunKey,
   pendingNeeds,
 } from '../../campaign-progress.ts';
 import type { CampaignNight } from '../../steps/campaign-night.ts';
+import { learnFromReboots } from './learn-from-reboots.ts';
 import { PLANNER, readPlannerInput } from './read-planner-input.ts';
 
 /** A shorter trial could begin and end in one night, but each ring has a run of its own. */
@@ -70,14 +67,9 @@ async function planAgain(
   // The plan must not give away the room that is kept for a restart, nor the place of a waiting hypervisor in its ring.
   const restarting = plan.held.filter(({ reasons }) => reasons?.[0]?.code === 'restart-planned');
   const candidates = new Set([...only, ...restarting.map(({ name }) => name)]);
-  const records = await scope.table(REBOOTS).all();
-  const reboots = namesWithVerdict(night.outcomes, Verdict.rebooted).flatMap((name) => {
-    const got = records.get(name);
-    return got === undefined ? [] : { expected: plan.needs?.[name], got };
-  });
   const plannerInput = await readPlannerInput(ctx, scope, {
     site: ctx,
-    needs: withLearnedUpdates(pendingNeeds(night), reboots),
+    needs: await learnFromReboots(scope, night, pendingNeeds(night)),
     only: [...candidates, ...plan.waits.map(({ name }) => name)],
     deadline: plan.deadline,
     waitingRunIds,

@@ -19,6 +19,7 @@ import { movesServers } from '../../../planner/reboot-plan.ts';
 import { NOTICE_RECEIPTS, type NoticeReceipt } from '../../../tables/owner-notices.ts';
 import { namesWithVerdict } from '../../campaign-progress.ts';
 import { type CampaignResult, listRemainingNeeds, type TakenByOthers } from '../../campaign-result.ts';
+import { learnFromReboots } from './learn-from-reboots.ts';
 import { reviewHypervisors } from './review-hypervisors.ts';
 
 const REVIEW_KEY = 'review the night';
@@ -47,7 +48,7 @@ export async function reviewNight<Night extends CampaignResult>(
         : await readOpenNeeds(scope, ctx.options.hosts);
       const obstructed = await reviewHypervisors(ctx, scope, {
         site: ctx,
-        needs,
+        needs: await learnFromReboots(scope, night, needs),
         waitingRunIds,
         deadline: plan.deadline,
       });

@@ -73,7 +73,7 @@ describe('a night of failed reboots on the simulated cloud', () => {
 
   it('enables a hypervisor that came back unchanged from its reboot, once its canary server has been deleted', async () => {
     expect(outcome(WELL)).toMatch(
-      /^done: it rebooted into kernel 6\.1\.0-28-amd64, and passed all 19 checks within [^.]+$/,
+      /^done: it rebooted into kernel 6\.1\.0-28-amd64, and passed all 20 checks within [^.]+$/,
     );
     expect(await disabled(WELL)).toBeUndefined();
     expect((await world.cloud.fleet()).servers).toEqual([]);

@@ -43,5 +43,7 @@ it('mails the operators and opens the breaker, although no run is under way', as
   await eventually('the alarm', async () =>
     readMails().some((mail) => mail.includes('1 server was lost on')),
   );
-  expect((await site.nightshift('status')).out).toMatch(new RegExp(`is open.*${moved.name}`, 's'));
+  expect((await site.nightshift('status')).out).toMatch(
+    new RegExp(`${moved.name}.*All reboots and migrations are stopped`, 's'),
+  );
 });

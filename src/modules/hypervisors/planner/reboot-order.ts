@@ -114,7 +114,10 @@ function arrangeWithFirstBoots(
 ) {
   const arranged = arrange(input, classified, reserved);
   const { drainable: queue, waits, postponed, roomOrder } = arranged;
-  const endOfNight = (input.lastResort?.notifiesAt ?? input.exclusions.now) + SAME_NIGHT_MS;
+  const { lastResort, exclusions } = input;
+  // The first night of a forecast can be days after its notices.
+  const firstNight = lastResort?.looksAhead ? lastResort.nights[0]?.start : lastResort?.notifiesAt;
+  const endOfNight = (firstNight ?? exclusions.now) + SAME_NIGHT_MS;
   let rules: ReturnType<typeof createRulesFor> | undefined;
   const firstBoots = chooseFirstBoots(input, queue, {
     isPostponed: ({ name }) => (postponed.get(name)?.until ?? LONG_AGO) > endOfNight,

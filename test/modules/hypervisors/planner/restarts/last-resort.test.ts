@@ -527,3 +527,12 @@ it('keeps a place in the ring for a hypervisor that is still in the queue of the
     { name: 'hv2' },
   ]);
 });
+
+it('foresees the first boot of an emptied hypervisor if the notices leave days before the first night', () => {
+  const input = withDueDates({ hv1: { a: 8 }, hv2: { b: 8 }, hv3: {} }, { servers: { a: GPU } });
+  const lastResort = { ...input.lastResort!, nights: input.lastResort!.nights.slice(3), looksAhead: true };
+
+  const { order } = planReboots({ ...input, lastResort });
+
+  expect(order.find(({ name }) => name === 'hv1')?.awaitsBootOf).toBe('hv3');
+});

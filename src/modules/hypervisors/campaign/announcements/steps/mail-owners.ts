@@ -19,6 +19,7 @@ import {
   type OpenRound,
 } from '../../../reboot/steps/tell-owners/notify-of-plan.ts';
 import { pendingNeeds } from '../../campaign-progress.ts';
+import { learnFromReboots } from '../../planning/steps/learn-from-reboots.ts';
 import type { CampaignPlan } from '../../planning/steps/plan-campaign.ts';
 import { readExpectedNights } from '../../planning/steps/plan-with-dates.ts';
 import { readPlannerInput } from '../../planning/steps/read-planner-input.ts';
@@ -74,7 +75,7 @@ export async function mailFurtherRestarts(ctx: CampaignContext, night: CampaignN
     ctx.step('announce further restarts', options, async (scope) => {
       const outcomes = await findNightOutcomes(ctx, scope, night.plan);
       const restarts = await findRestarts(ctx, scope, {
-        needs: pendingNeeds(night),
+        needs: await learnFromReboots(scope, night, pendingNeeds(night)),
         deadline: night.plan.deadline,
       });
       // The other owners hear of their outcomes when the night is over.

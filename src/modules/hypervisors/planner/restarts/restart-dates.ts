@@ -138,7 +138,10 @@ function scheduleRestarts(input: LastResortInput, restarts: Restarts): Postponem
   const { name, servers, forRoom } = restarts;
   const earliest = firstCommonTime(input, restarts);
   const lateTime = findLateTime(input, restarts, earliest);
-  const restartAt = lateTime ?? earliest;
+  // The forecast has the late date too, so it must not decide whether the restart was put off.
+  const wanted = lateTime ?? earliest;
+  const expected = input.lastResort.expectedNights?.[name] ?? wanted;
+  const restartAt = expected > wanted ? firstCommonTime(input, { ...restarts, notBefore: expected }) : wanted;
   // A server that has arrived since the first notices shares their date.
   const isLate = lateTime !== undefined || servers.some(({ id }) => isAnnouncedLate(input.lastResort, id));
   const announcements = listAnnouncements(input, restarts, restartAt).map((announcement) =>
@@ -182,11 +185,7 @@ function firstCommonTime(
 ): EpochMs {
   const { nights } = lastResort;
   const afterNotices = Math.max(...servers.map((server) => earliestRestart(lastResort, server)));
-  const earliest = Math.max(
-    afterNotices,
-    notBefore ?? afterNotices,
-    lastResort.expectedNights?.[name] ?? afterNotices,
-  );
+  const earliest = Math.max(afterNotices, notBefore ?? afterNotices);
   const restartAt = isTonight(earliest, startLimits.window, exclusions.now)
     ? earliest
     : periodFrom(nights, earliest).from;

@@ -536,3 +536,14 @@ it('foresees the first boot of an emptied hypervisor if the notices leave days b
 
   expect(order.find(({ name }) => name === 'hv1')?.awaitsBootOf).toBe('hv3');
 });
+
+it('still marks a restart as put off once the forecast has confirmed its night', () => {
+  const urgencies = { hv1: { dueAt: 14 * DAY_MS, mayWait: true as const } };
+  const input = withDueDates({ hv1: { a: 8 } }, { servers: { a: GPU }, urgencies });
+  const lastResort = { ...input.lastResort!, recentlyRestarted: ['a'] };
+  const { from } = planReboots({ ...input, lastResort }).announcements![0]!;
+
+  const dated = planReboots({ ...input, lastResort: { ...lastResort, expectedNights: { hv1: from } } });
+
+  expect(dated.announcements).toMatchObject([{ from, isLate: true }]);
+});

@@ -11,11 +11,17 @@ import { RefusedError } from '../engine/errors.ts';
 import type { RunControl } from '../engine/runs/run-control.ts';
 import { defineAction, Why } from './action.ts';
 
-const NamedBreaker = z.object({ name: z.string(), ...BreakerSchema.shape }).meta({
-  id: 'Breaker',
-  description:
-    'A circuit breaker. While it is open, it blocks either a whole campaign or all reboots into one kernel version',
-});
+const NamedBreaker = z
+  .object({
+    name: z.string(),
+    ...BreakerSchema.shape,
+    wasRejected: z.boolean().optional().describe('Its reset has taken back the rejection of a kernel'),
+  })
+  .meta({
+    id: 'Breaker',
+    description:
+      'A circuit breaker. While it is open, it blocks either a whole campaign or all reboots into one kernel version',
+  });
 type ShownBreaker = RecordOf<typeof NamedBreaker>;
 
 export const LIST_BREAKERS = defineAction({
@@ -41,6 +47,9 @@ export const LIST_BREAKERS = defineAction({
   },
 });
 
+export const END_OF_REJECTION =
+  'The kernel is no longer rejected. The next campaign lifts the pins that Nightshift has set, and the rollout goes on. A claimed host keeps its pin until the first campaign after its claim.';
+
 export const RESET_BREAKER = defineAction({
   id: 'resetBreaker',
   route: ['POST', '/breakers/:name/reset', 'Close an open circuit breaker and stop counting past failures'],
@@ -52,8 +61,9 @@ export const RESET_BREAKER = defineAction({
   run: (input, { control, by, now }) => resetBreaker(control, { ...input, by }, now),
   description:
     'Closes an open circuit breaker. Earlier failures no longer count, but new failures can open it again.',
-  print: ({ name, why }) => [
+  print: ({ name, why, wasRejected }) => [
     `${quoteReason(`The breaker "${name}" has been reset`, why)}. The jobs that it blocked will continue with their next run.`,
+    ...(wasRejected ? [END_OF_REJECTION] : []),
   ],
 });
 
@@ -75,16 +85,30 @@ export async function resetBreaker(
   now: Date,
 ): Promise<ShownBreaker> {
   const open = (await listBreakers(control)).filter(({ state }) => state === 'open').map((one) => one.name);
+  const before = await control.row(BREAKERS, name);
   // A script may reset a breaker after the `resume` that has just closed it.
-  const hasClosedByItself = (await control.row(BREAKERS, name))?.closedAt !== undefined;
+  const hasClosedByItself = before?.closedAt !== undefined;
   if (!open.includes(name) && !hasClosedByItself) throw new RefusedError(notOpenMessage(name, open));
-  const value: Breaker = { state: 'closed', since: now.getTime(), why, by };
+  const value: Breaker = {
+    state: 'closed',
+    since: now.getTime(),
+    why,
+    by,
+    ...(before?.rejected && { wasRejected: true }),
+  };
   await control.setRow({ table: BREAKERS, key: name, value }, { by, why });
   return showBreaker(name, value);
 }
 
-function showBreaker(name: string, { state, since, closedAt, why, by }: Breaker): ShownBreaker {
-  return { name, state, since: toIso(closedAt ?? since), why, ...(by !== undefined && { by }) };
+function showBreaker(name: string, { state, since, closedAt, why, by, wasRejected }: Breaker): ShownBreaker {
+  return {
+    name,
+    state,
+    since: toIso(closedAt ?? since),
+    why,
+    ...(by !== undefined && { by }),
+    ...(wasRejected && { wasRejected }),
+  };
 }
 
 function notOpenMessage(name: string, open: readonly string[]): string {

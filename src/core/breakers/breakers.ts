@@ -29,6 +29,8 @@ export type Breaker = Omit<BreakerRecord, 'since'> & {
   readonly isStrict?: true;
   /** A person has decided that what it stops is faulty, and is to be undone. A reset takes that decision back. */
   readonly rejected?: { readonly by: string; readonly reason: string };
+  /** Its reset has taken such a decision back. */
+  readonly wasRejected?: true;
   /** The run that has opened it, if no other record says so. The stop then explains that run's failure. */
   readonly run?: string;
   /** It has closed because what it stopped was replaced. Unlike a reset, that acquits nothing. */

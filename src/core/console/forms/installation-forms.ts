@@ -4,7 +4,7 @@ import { formatCount, formatList } from '../../../common/format.ts';
 import { NO_REASON, withoutNoReason } from '../../../common/text/no-reason.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
 import { describeLostChanges } from '../../actions/accept-redis.ts';
-import { listBreakers, RESET_BREAKER } from '../../actions/breakers.ts';
+import { END_OF_REJECTION, listBreakers, RESET_BREAKER } from '../../actions/breakers.ts';
 import { describeEndangered } from '../../actions/endangered.ts';
 import { FREEZE, HALT, THAW } from '../../actions/mode.ts';
 import { formatText } from '../../reports/text.ts';
@@ -110,8 +110,10 @@ export const INSTALLATION_FORMS: ConsoleForms = {
         fields: actionFields(RESET_BREAKER),
         button: 'Reset the breaker',
         async submit({ why = NO_REASON }) {
-          await perform(visit, RESET_BREAKER, { params: { name }, body: { why } });
-          return { text: `The breaker "${name}" has been reset.` };
+          const { wasRejected } = await perform(visit, RESET_BREAKER, { params: { name }, body: { why } });
+          return {
+            text: `The breaker "${name}" has been reset.${wasRejected ? ` ${END_OF_REJECTION}` : ''}`,
+          };
         },
       };
     },

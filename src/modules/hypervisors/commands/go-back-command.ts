@@ -29,7 +29,10 @@ async function startWayBack(
     (await context.engine.runs.journal(started.run)).some(
       ({ key, state }) => key === WAY_BACK_STEP && state === 'done',
     );
-  const exit = await runInForeground(context, started.run, { follow: false, hasReachedGoal: hasPinned });
+  const exit = await runInForeground(context, started.run, {
+    follow: started.acting,
+    hasReachedGoal: hasPinned,
+  });
   // A script must not take a preview for the real thing.
   return exit === EXIT.done && request.go && !started.acting ? EXIT.configuration : exit;
 }

@@ -100,6 +100,8 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
   readonly 'kernel-pinned': { readonly kernel: string; readonly corrected?: string | undefined };
   /** It stays on an older kernel, because the newest one is this rejected or stopped one. */
   readonly 'awaits-kernel': { readonly kernel: string };
+  /** The rejection of this kernel has been taken back since the host was checked. */
+  readonly 'kernel-cleared': { readonly kernel: string };
   /** A hold, a version lock or `exclude` keeps its new kernel back, or only these `drivers`. */
   readonly 'kernel-held': { readonly drivers?: readonly string[] | undefined };
   /** The same for other components that a reboot puts into effect, such as QEMU. */

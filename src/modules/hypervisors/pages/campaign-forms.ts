@@ -3,6 +3,7 @@
 import { giveAnswer } from '../../../core/console/forms/answer-forms.ts';
 import { type ConsoleForms, nothingChanged, perform, subjectOf } from '../../../core/console/forms/form.ts';
 import { runForm, stopRun } from '../../../core/console/forms/run-forms.ts';
+import { findPreview, START_FORM } from '../../../core/console/forms/start-form.ts';
 import { type FormField, WHY_FIELD } from '../../../core/console/parts/fields.ts';
 import { pathTo, withQuery } from '../../../core/console/parts/links.ts';
 import { OWNER_QUESTIONS } from '../../openstack/owners/tables.ts';
@@ -60,6 +61,19 @@ export const CAMPAIGN_FORMS: ConsoleForms = {
       },
     };
   }),
+  // The way back is a run of the campaign, whose title would promise the opposite.
+  start: {
+    ...START_FORM,
+    async open(visit) {
+      const form = await START_FORM.open(visit);
+      if (subjectOf(visit, 'job') !== CAMPAIGN_JOB || !('submit' in form)) return form;
+      const { options } = await findPreview(visit, CAMPAIGN_JOB, subjectOf(visit, 'preview'));
+      const { goBack } = options as { readonly goBack?: { readonly kernel: string } };
+      return goBack === undefined
+        ? form
+        : { ...form, title: `Go back from kernel ${goBack.kernel}?`, button: 'Go back' };
+    },
+  },
   // The page of the job shows the preview, and starts the run only if a repetition of it has the same result.
   'go-back': {
     scope: 'job',

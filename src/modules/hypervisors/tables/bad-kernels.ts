@@ -19,6 +19,11 @@ export function listRejectedKernels(breakers: StoredBreakers): string[] {
   return listKernels(breakers, ({ rejected }) => rejected !== undefined);
 }
 
+/** Those whose rejection a reset has taken back. */
+export function listClearedKernels(breakers: StoredBreakers): string[] {
+  return listKernels(breakers, ({ state, wasRejected }) => state === 'closed' && wasRejected === true);
+}
+
 /** Those that are stopped on this kind of host, or were until a newer kernel replaced them. No host goes back to one. */
 export function listBadKernels(breakers: StoredBreakers, kind?: string): string[] {
   return listKernels(breakers, (breaker) => breaker.isSuperseded === true || isOpenFor(breaker, kind));

@@ -5,6 +5,7 @@
 import { SCHEDULED_RUN, timestampForId, topRunOf } from '../../../common/run-names.ts';
 import { MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
+import { BREAKERS } from '../../../core/breakers/breakers.ts';
 import { StepFailed } from '../../../core/engine/errors.ts';
 import { DISMISSED_FAILURES } from '../../../core/engine/open-failures.ts';
 import { readActivity } from '../../../core/engine/runs/read-activity.ts';
@@ -30,7 +31,8 @@ export function outdatedCheckWatch({ config, clientsOf, engine }: BackgroundCont
       (await findOutdatedCheck()) ??
       (await findCheckDuringSilence()) ??
       (await findUnfinishedCheck()) ??
-      (await findCheckBeforeCrash());
+      (await findCheckBeforeCrash()) ??
+      (await findResetSinceCheck());
     if (outdatedCheckAt === undefined) return;
     const key = `${timestampForId(new Date(outdatedCheckAt))}-again`;
     yield { kind: 'new-run', job: WATCH_JOB, key, options: {}, trigger: { kind: 'cron' } };
@@ -98,6 +100,15 @@ export function outdatedCheckWatch({ config, clientsOf, engine }: BackgroundCont
       if (answer !== undefined && answer.at < boot.endedAt) return answer.at;
     }
     return undefined;
+  }
+
+  /** When the rejection of a kernel was taken back, if no check has followed. */
+  async function findResetSinceCheck(): Promise<EpochMs | undefined> {
+    const { control } = engine();
+    const resets = [...(await control.rows(BREAKERS)).values()].filter(({ wasRejected }) => wasRejected);
+    if (resets.length === 0) return undefined;
+    const resetAt = Math.max(...resets.map(({ since }) => since));
+    return (await control.rows(LAST_SEEN)).values().some(({ at }) => at < resetAt) ? resetAt : undefined;
   }
 
   return { what: 'check the hypervisors that have come back', everyMs: 5 * MINUTE_MS, findDue };

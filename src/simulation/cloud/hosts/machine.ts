@@ -164,7 +164,9 @@ function filesOf(
     ],
     ...devicesOf(hypervisor),
     ['/sys/class/dmi/id/product_name', 'PowerEdge R640\n'],
-    ...(next === boot.kernel
+    // The installation of a package writes these files. A pin in GRUB's settings does not.
+    ...(next === boot.kernel ||
+    (hypervisor.grubDefault !== undefined && boot.kernel === hypervisor.kernels.at(-1))
       ? []
       : [
           ['/run/reboot-required', '*** System restart required ***\n'] as const,

@@ -1,9 +1,14 @@
 /** `go-back` from the command line over SSH, and who may use its route. */
 
 import { expect, it, onTestFinished } from 'vitest';
+import { z } from 'zod';
 import { readHandback } from '../../../../src/core/installation/handback.ts';
+import { GoBackOption } from '../../../../src/modules/hypervisors/options/campaign-options.ts';
 import { nextKernelOf } from '../../../../src/simulation/cloud/hosts/boot-loader.ts';
-import { openTestServer, READ, TOKENS } from '../../../core/http/support/server.ts';
+import { ConsoleClient } from '../../../core/console/support/client.ts';
+import { CLI, jobOf } from '../../../core/engine/support/jobs.ts';
+import { OPERATE, openTestServer, READ, TOKENS } from '../../../core/http/support/server.ts';
+import { eventually } from '../../../support/engine.ts';
 import { openSite } from '../../../support/nightshift.ts';
 import { fastClock, openTestSimulator } from '../../../support/simulator.ts';
 import { BAD, GOOD } from '../support/bad-kernel-site.ts';
@@ -51,6 +56,7 @@ it('previews the way back, refuses it while the campaign is not armed, and then 
     '--go',
   );
   expect([exit, host.boot.kernel], out).toEqual([0, GOOD]);
+  expect(out).toMatch(/boots kernel .* next.*Rebooting/s);
   expect(await readHandback(`${site.dir}/state/handback`)).toMatchObject([
     { lines: expect.arrayContaining([expect.stringMatching(/^ssh -t hv01.*update-grub/)]) },
   ]);
@@ -64,4 +70,27 @@ it('needs the permission for the campaign', async () => {
 
   expect((await api.ask(path, { method: 'POST', body: {}, token: READ })).status).toBe(403);
   expect((await api.post(path, {})).json.detail).toContain('is known to run');
+});
+
+it("names the way back in the console's last confirmation", async () => {
+  const job = 'reboot-hypervisors';
+  const api = await openTestServer({
+    jobs: { [job]: { ...jobOf(async () => {}), options: z.object({ goBack: GoBackOption.optional() }) } },
+    settings: `dryRun: false\noperators: { mail: [ops@example.org] }\njobs: { ${job}: { armed: true } }`,
+  });
+  onTestFinished(() => api.close());
+  await api.engine.start();
+  const id = await api.engine.create({
+    ...CLI,
+    job,
+    acting: false,
+    options: { goBack: { kernel: BAD, reason: 'crashes' } },
+  });
+  await eventually('the preview', async () => (await api.engine.runs.state(id)) === 'succeeded');
+  const kim = await ConsoleClient.signedIn(api.url, OPERATE);
+
+  const form = await kim.open(`/do/start?job=${job}&preview=${id}`);
+
+  expect(form.text).toContain(`Go back from kernel ${BAD}?`);
+  expect((await form.press('Go back')).path).toContain('/runs/');
 });

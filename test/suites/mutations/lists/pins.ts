@@ -38,6 +38,9 @@ export const PINS = [
   ...mutantsOf(`${SOURCE}/campaign/go-back/steps/list-machines.ts`, STORIES, [
     ['a host is pinned without arming', 'whyNotArmed(armed, aggregates)', 'undefined'],
   ]),
+  ...mutantsOf(`${SOURCE}/updates/pins/steps/foresee-lifts.ts`, STORIES, [
+    ['a dry run after a reset counts on pins that will be lifted', 'cleared.length === 0', 'true'],
+  ]),
   ...mutantsOf(`${SOURCE}/updates/pins/steps/plan-pin.ts`, STORIES, [
     ['a kernel that cannot boot is pinned', 'if (unfit !== undefined) continue;', ''],
     ['a pin that would never end is set', 'if (flaw !== undefined) return flaw;', ''],

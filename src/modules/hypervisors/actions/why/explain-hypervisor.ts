@@ -16,6 +16,7 @@ import { expectedBy } from '../../outlook/fleet/fleet-outlook.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
 import { readIncidents } from '../../outlook/fleet/read-incidents.ts';
+import { explainWayBack } from '../../outlook/fleet/way-back.ts';
 import { parseForecastTimes } from '../../tables/forecasts.ts';
 import { listClaims, type ShownClaim } from '../claims.ts';
 import { explainHypervisor } from './explain-state.ts';
@@ -48,6 +49,7 @@ export async function whyHypervisor(
     latestNote: latestNote && (await readDetailedNote(engine, status, latestNote)),
     earlierNotes: await engine.runs.earlierNotes(subject),
     expectedBy: expectedBy(status, view.forecast && parseForecastTimes(view.forecast), view.now),
+    wayBack: explainWayBack(status, view.observed.get(name)!),
     dateCondition: describeDateCondition(view),
     now: view.now,
     zone: view.zone,

@@ -16,9 +16,11 @@ import type { HypervisorObstacle } from '../../obstacles/obstacle-types.ts';
 import {
   displayedLabel,
   type HypervisorStatus,
+  isPlanned as hasDate,
   type MachineStatus,
 } from '../../outlook/fleet/hypervisor-status.ts';
 import { describeAge, mergeAlike } from '../../outlook/fleet/obstructed.ts';
+import { findRejectedKernel } from '../../outlook/fleet/stopped-kernel.ts';
 import type { SeenHypervisor } from '../../tables/last-seen.ts';
 
 export interface StateFacts {
@@ -30,6 +32,8 @@ export interface StateFacts {
   readonly expectedBy?: EpochMs | undefined;
   /** A sentence on what that day depends on. */
   readonly dateCondition?: string;
+  /** What the rejection of a kernel means for it. */
+  readonly wayBack?: string | undefined;
   readonly now: EpochMs;
   readonly zone: string;
 }
@@ -50,6 +54,8 @@ const STATE_PHRASES: Readonly<Record<HypervisorStatus['label'], string>> = {
 };
 
 export function describeState(status: MachineStatus): string {
+  if (findRejectedKernel(status) !== undefined && hasDate(status))
+    return `${status.name} is planned to go back to an older kernel.`;
   const phrase = isPlanned(status)
     ? 'needs a reboot, and is waiting for its turn'
     : STATE_PHRASES[displayedLabel(status)];
@@ -176,8 +182,13 @@ function remarkIfDisabled({ status: { label, obstacles }, seen }: StateFacts): s
   return ['It is disabled in Nova, so no new servers are placed on it.'];
 }
 
-function listRemarks({ status: { roles }, expectedBy, dateCondition = '' }: StateFacts): ReportText[] {
-  const remarks: ReportText[] = [];
+function listRemarks({
+  status: { roles },
+  expectedBy,
+  dateCondition = '',
+  wayBack,
+}: StateFacts): ReportText[] {
+  const remarks: ReportText[] = wayBack === undefined ? [] : [wayBack];
   if (expectedBy !== undefined)
     remarks.push(reportText`The campaign is expected to reboot it by ${{ day: expectedBy }}.`, dateCondition);
   if (roles !== undefined) remarks.push(`Host roles: ${roles}.`);

@@ -40,6 +40,8 @@ export interface WayBackPlan extends Required<Pick<StoredForecast, 'dates' | 're
   readonly kernel: string;
   readonly isPreview: boolean;
   readonly machines: readonly ReturningMachine[];
+  /** The servers whose announced restarts are no longer needed. */
+  readonly calledOff: readonly string[];
   readonly obstructed: readonly Obstructed[];
   /** The next scheduled run of `roll-services`. */
   readonly controllersAt: EpochMs | undefined;
@@ -68,6 +70,7 @@ export function reportWayBack(plan: WayBackPlan): StructuredReport {
     sections: withoutEmptySections([
       { key: 'going-back', title: 'Going back', items: listReturns(plan) },
       { key: 'restarts', title: 'Servers to restart', items: restarts },
+      { key: 'called-off', title: 'Restarts called off', items: listCalledOff(plan) },
       { key: 'not-pinned', title: 'Not going back', items: listUnpinned(plan) },
       {
         key: 'decisions',
@@ -136,6 +139,11 @@ function describeReboot(
   return controllersAt === undefined || !view.site.controllerJob.rebootsOnSchedule
     ? `For the reboot, run \`nightshift run ${ROLL_SERVICES_JOB} --go\`.`
     : `The reboot follows ${nameNight(controllersAt, view)}, with the job ${ROLL_SERVICES_JOB}.`;
+}
+
+function listCalledOff({ calledOff: servers, isPreview }: WayBackPlan): ReportItem[] {
+  const text = `Owners ${isPreview ? 'would be' : 'are'} told that the restart of ${formatList(servers, NAMES_SHOWN)} is called off.`;
+  return servers.length === 0 ? [] : [{ facts: { servers }, text }];
 }
 
 function listUnpinned({ machines }: WayBackPlan): ReportItem[] {

@@ -145,5 +145,8 @@ export function withoutPassingFailures(
   ]);
   const staysOpen = (breaker: Breaker) =>
     causes.reduce((rest, cause) => withoutCause(rest, cause, now), breaker).state === 'open';
-  return Object.fromEntries(Object.entries(breakers).filter(([, breaker]) => staysOpen(breaker)));
+  // A rejection that was taken back explains the pins that are left.
+  return Object.fromEntries(
+    Object.entries(breakers).filter(([, breaker]) => staysOpen(breaker) || breaker.wasRejected),
+  );
 }

@@ -4,6 +4,7 @@
  */
 
 import { type Armed, whyNotArmed } from '../../../../common/dry-run.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
 import { toIso } from '../../../../common/time/instant.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { Reason } from '../../names/reason.ts';
@@ -35,7 +36,7 @@ export interface ObservedHost {
 /** The facts of each obstacle by its code. They are stored and are part of the JSON, so never rename them. */
 interface HostFacts {
   readonly 'not-armed': { readonly finding: string };
-  readonly disabled: { readonly reason: string };
+  readonly disabled: { readonly reason: string; readonly rejectedKernel?: string | undefined };
   readonly 'disabled-after-loss': { readonly reason: string };
   readonly claimed: { readonly by: string; readonly until: string; readonly reason: string };
   readonly 'service-down': Record<string, never>;
@@ -66,9 +67,17 @@ export const HOST_OBSTACLES: { readonly [Code in keyof HostFacts]: HostObstacle<
   },
   disabled: {
     label: 'skipped',
-    find: ({ disabled }) =>
-      disabled === undefined || isLossReason(disabled) ? undefined : { reason: disabled },
-    describe: ({ reason }) => describeDisabled(reason),
+    find: ({ disabled, need }) =>
+      disabled === undefined || isLossReason(disabled)
+        ? undefined
+        : { reason: disabled, ...(leavesRejectedKernel(need) && { rejectedKernel: need?.running }) },
+    describe: ({ reason, rejectedKernel }) =>
+      rejectedKernel === undefined
+        ? describeDisabled(reason)
+        : joinClauses(
+            describeDisabled(reason),
+            `that keeps it, and any servers on it, on the rejected kernel ${rejectedKernel}`,
+          ),
     advise: ({ reason }, name) => adviseOnDisabledHost(name, reason),
   },
   'disabled-after-loss': {

@@ -104,6 +104,11 @@ export const RECORDED_OBSTACLES = {
     describe: ({ kernel }) => `it is waiting for a kernel that corrects ${kernel}`,
     advise: () => byItself('There is nothing to do until the repositories offer one.'),
   },
+  'kernel-cleared': {
+    label: 'skipped',
+    describe: ({ kernel }) => `kernel ${kernel} is no longer rejected`,
+    advise: () => byItself('The next campaign goes on with its rollout.'),
+  },
   'kernel-held': {
     label: 'blocked',
     describe: ({ drivers }) =>

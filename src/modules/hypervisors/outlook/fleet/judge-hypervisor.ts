@@ -9,6 +9,7 @@ import { formatRoles } from '../../names/roles.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { explainOutcome, explainPresentFailure } from '../../obstacles/describe-outcome.ts';
 import { withWhy } from '../../obstacles/describe-reason.ts';
+import { listClearedKernels } from '../../tables/bad-kernels.ts';
 import {
   describeDisabled,
   isLossReason,
@@ -16,6 +17,7 @@ import {
   runIdInReason,
 } from '../../tables/disable-reason.ts';
 import type { Maintenance } from '../../tables/maintenances.ts';
+import { leavesRejectedKernel } from '../../tables/reboot-need.ts';
 import { isUnrepaired } from '../../tables/repair-checks.ts';
 import { describeUpdates } from '../../updates/patched/describe-updates.ts';
 import { isPatched } from '../../updates/patched/patch-verdict.ts';
@@ -115,6 +117,8 @@ function judgeState(facts: StoredFacts): ExplainedState {
   if (rebootSinceAnswer !== undefined)
     return { state: 'up-to-date', why: explainOutcome(rebootSinceAnswer), run: rebootSinceAnswer.run };
   if (answer === undefined) return { state: 'unknown', why: 'no job has checked it yet' };
+  if (isWayBackCalledOff(facts))
+    return { state: 'up-to-date', why: `kernel ${answer.running} is no longer rejected` };
   if (needsReboot(answer)) return { state: 'needs-reboot', why: answer.why };
   return { state: answer.need === 'no' ? 'up-to-date' : 'unknown', why: answer.why };
 }
@@ -164,11 +168,24 @@ function findReasons({ state, why }: ExplainedState, facts: StoredFacts): Reason
 function findUpdateReasons(facts: StoredFacts): Reason[] {
   const updates = findLatestUpdates(facts);
   const reason = updates && whyNoUpdates(updates, facts.site.rules);
+  if (reason?.code === 'awaits-kernel' && isCleared(reason.facts.kernel, facts))
+    return [{ code: 'kernel-cleared', facts: reason.facts }];
   return reason === undefined ? [] : [reason];
+}
+
+/** The host's answer is from before the reset. */
+function isWayBackCalledOff(facts: StoredFacts): boolean {
+  const { answer } = facts.seen;
+  return leavesRejectedKernel(answer) && isCleared(answer?.running, facts);
+}
+
+function isCleared(kernel: string | undefined, { breakers = {} }: StoredFacts): boolean {
+  return kernel !== undefined && listClearedKernels(breakers).includes(kernel);
 }
 
 function mayNeedReboot(facts: StoredFacts): boolean {
   const { answer } = facts.seen;
+  if (isWayBackCalledOff(facts)) return false;
   return answer !== undefined && answer.need !== 'no' && findRebootSinceAnswer(facts) === undefined;
 }
 
@@ -204,6 +221,8 @@ function labelObstacles(reasons: readonly Reason[], { plan, site }: StoredFacts)
 function labelUpToDate(why: string, facts: StoredFacts): ExplainedLabel {
   const { seen, reboot } = facts;
   const updates = findLatestUpdates(facts);
+  if (updates?.kind === 'pending' && isCleared(updates.avoidedKernel, facts))
+    return { label: 'needs-update', why: withWhy(findUpdateReasons(facts), facts.site.zone).why };
   if (updates?.kind === 'pending') return { label: 'needs-update', why: describeUpdates(updates) };
   if (updates?.kind === 'unknown') return { label: 'unknown', why: describeUpdates(updates) };
   const isJustRebooted = reboot?.verdict === Verdict.rebooted && seen.at - reboot.at < REBOOTED_MS;

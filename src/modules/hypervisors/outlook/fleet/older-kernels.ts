@@ -31,7 +31,7 @@ function listLeftBehind(series: readonly (HypervisorKernel & { readonly kernel: 
     ({ state, kernel, obstacles = [] }) =>
       state === 'up-to-date' &&
       byName(kernel, newest ?? '') < 0 &&
-      !obstacles.some(({ code }) => code === 'awaits-kernel' || code === 'kernel-pinned'),
+      !obstacles.some(({ code }) => ['awaits-kernel', 'kernel-cleared', 'kernel-pinned'].includes(code)),
   );
   return [...Map.groupBy(leftBehind, ({ kernel }) => kernel)].map(([kernel, hosts]) => {
     const names = hosts.map(({ name }) => name).toSorted(byName);

@@ -33,6 +33,7 @@ import type { FleetView } from './fleet-view.ts';
 import type { HypervisorStatus, MachineStatus } from './hypervisor-status.ts';
 import { needsSomebody } from './obstacles.ts';
 import { obstructedItem } from './obstructed.ts';
+import { findRejectedKernel } from './stopped-kernel.ts';
 import type { FactSource } from './stored-facts.ts';
 
 export async function readIncidents(source: FactSource, view: FleetView): Promise<Incident[]> {
@@ -161,9 +162,15 @@ export function listClaimItems(view: FleetView): ReportItem[] {
     const { name, label } = machine;
     const claim = currentClaim(view.claims ?? {}, name, view.now);
     const { reboot, machineState } = view.observed.get(name) ?? {};
+    const rejected = findRejectedKernel(machine);
     if (
       claim === undefined ||
-      !(needsSomebody(machine) || machineState === 'down' || machineState === 'silent')
+      !(
+        needsSomebody(machine) ||
+        rejected !== undefined ||
+        machineState === 'down' ||
+        machineState === 'silent'
+      )
     )
       return [];
     const state =
@@ -174,7 +181,7 @@ export function listClaimItems(view: FleetView): ReportItem[] {
       subject: name,
       code: 'claimed',
       facts: { hypervisors: [name] },
-      text: reportText`${state} ${describeClaim(claim)}.`,
+      text: reportText`${state} ${describeClaim(claim)}.${rejected === undefined ? '' : ` It is still running the rejected kernel ${rejected}.`}`,
     };
   });
 }

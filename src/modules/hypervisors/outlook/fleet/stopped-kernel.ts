@@ -43,3 +43,14 @@ export function markKernel({
 export function awaitsCorrectedKernel({ obstacles }: Pick<MachineStatus, 'obstacles'>): boolean {
   return obstacles.some(({ code }) => code === 'awaits-kernel');
 }
+
+export function awaitsCheckAfterReset({ obstacles }: Pick<MachineStatus, 'obstacles'>): boolean {
+  return obstacles.some(({ code }) => code === 'kernel-cleared');
+}
+
+/** The rejected kernel that the machine is running. */
+export function findRejectedKernel({
+  stoppedKernel,
+}: Pick<MachineStatus, 'stoppedKernel'>): string | undefined {
+  return stoppedKernel?.isRejected && stoppedKernel.isRunning ? stoppedKernel.kernel : undefined;
+}

@@ -12,8 +12,13 @@ import { type Doubt, isPatched, judgePatched } from '../../updates/patched/patch
 import { isKernelAllowed, mayUpgradeRelease } from '../../updates/patched/update-rules.ts';
 import type { DueMachine } from '../deadlines/deadline-outlook.ts';
 import type { Machine } from '../fleet/machines.ts';
-import { awaitsCorrectedKernel } from '../fleet/stopped-kernel.ts';
-import { AWAITS_KERNEL, NEEDS_SOMEBODY, type PatchEstimate } from '../forecast/patch-estimate.ts';
+import { awaitsCheckAfterReset, awaitsCorrectedKernel } from '../fleet/stopped-kernel.ts';
+import {
+  AWAITS_KERNEL,
+  NEEDS_SOMEBODY,
+  NO_FORECAST,
+  type PatchEstimate,
+} from '../forecast/patch-estimate.ts';
 
 /** The worst state comes first. */
 export const RULE_STATES = ['overdue', 'unknown', 'due', 'out-of-service', 'up-to-date'] as const;
@@ -64,6 +69,7 @@ export function ruleStatus(
 }
 
 function estimateWithoutReboot(update: OpenUpdate, obstacles: Machine['obstacles']): PatchEstimate {
+  if (update.package === KERNEL && awaitsCheckAfterReset({ obstacles })) return NO_FORECAST;
   return update.package === KERNEL && awaitsCorrectedKernel({ obstacles }) ? AWAITS_KERNEL : NEEDS_SOMEBODY;
 }
 
@@ -96,6 +102,7 @@ function judgeMachine(
 function isBroughtByReboot(update: OpenUpdate, machine: Machine, rules: SiteRules): boolean {
   const { stage, isPassedOver: isSkippedByBootLoader } = update;
   if (isSkippedByBootLoader || (update.package === KERNEL && awaitsCorrectedKernel(machine))) return false;
+  if (update.package === KERNEL && awaitsCheckAfterReset(machine)) return false;
   if (stage === 'missing') return awaitsSnapshot(machine);
   return stage === 'installed' || (stage === 'pending' && willBeInstalled(update, machine, rules));
 }

@@ -5,17 +5,20 @@
 
 import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS } from '../../../../../src/common/time/duration.ts';
-import { listBreakers, resetBreaker } from '../../../../../src/core/actions/breakers.ts';
+import { listBreakers, RESET_BREAKER, resetBreaker } from '../../../../../src/core/actions/breakers.ts';
 import { BREAKERS, type Breaker } from '../../../../../src/core/breakers/breakers.ts';
 import type { RunRecord } from '../../../../../src/core/engine/runs/records.ts';
 import { handbackDir, handbackIn } from '../../../../../src/core/installation/handback.ts';
+import { readColumn } from '../../../../../src/core/reports/sheet.ts';
 import { CLAIM_HYPERVISOR } from '../../../../../src/modules/hypervisors/actions/claims.ts';
+import { whyHypervisor } from '../../../../../src/modules/hypervisors/actions/why/explain-hypervisor.ts';
 import { kernelBreaker } from '../../../../../src/modules/hypervisors/harm/breakers/reboot-breakers.ts';
 import { followGrubbyCommand } from '../../../../../src/modules/hypervisors/machine/next-boot/pin-commands.ts';
 import { ALL_REBOOTS } from '../../../../../src/modules/hypervisors/names/breakers.ts';
 import { markKernel } from '../../../../../src/modules/hypervisors/outlook/fleet/stopped-kernel.ts';
 import { describeWayBack } from '../../../../../src/modules/hypervisors/outlook/fleet/way-back.ts';
 import { describeRule } from '../../../../../src/modules/hypervisors/outlook/standing-rule/rule-report.ts';
+import { waitingSection } from '../../../../../src/modules/hypervisors/pages/status.ts';
 import { leftoverWatch } from '../../../../../src/modules/hypervisors/watch/watch-leftovers.ts';
 import { outdatedCheckWatch } from '../../../../../src/modules/hypervisors/watch/watch-outdated-checks.ts';
 import { crashGuest, crashHost } from '../../../../../src/simulation/cloud/crashes.ts';
@@ -46,6 +49,10 @@ function stop({ engine, world }: BadKernelSite, key: string, more: Partial<Break
     { table: BREAKERS, key, value: { state: 'open', since: world.now, why: 'harm', ...more } },
     KIM,
   );
+}
+
+async function askWhy(site: BadKernelSite, name: string): Promise<string> {
+  return JSON.stringify(await whyHypervisor(site.engine, name, await site.view()));
 }
 
 async function paste({ world }: BadKernelSite, command = ''): Promise<number> {
@@ -99,13 +106,14 @@ it('takes all hosts back in one night, although they lose a required fix', { tag
   });
   expect(view.fixes[0]?.hosts[0]?.findings).toMatchObject([{ kind: 'bad-kernel' }]);
   expect(describeWayBack(view)).toBe(
-    '2 hypervisors are waiting for a corrected kernel, which is due on Thu 21 Jan.',
+    `2 hypervisors are waiting for a corrected kernel. Your deadline for patching is still Thu 21 Jan. Kernel ${BAD} was rejected by ${site.context().by}.`,
   );
   expect(JSON.stringify([describeRule(view.rule!, view), await site.mails()])).not.toMatch(
     /remove (that|the) pin|install it|Left on an older/i,
   );
   const report = (await site.mails()).find(({ subject }) => subject.includes('rebooted'));
   expect(report?.text.match(/waiting for a/g)).toHaveLength(1);
+  expect(report?.subject).toContain(`Going back from kernel ${BAD}: 2 hypervisors rebooted`);
 });
 
 describe.each(LOADERS)('with %s', (_, shape) => {
@@ -429,4 +437,83 @@ it.each([
   await site.goBack();
 
   expect(site.hosts.filter((host) => host !== victim).map(({ boot }) => boot.kernel)).toEqual([GOOD, GOOD]);
+});
+
+describe('after a reset', () => {
+  it('waits for no correction, has the fleet checked, and previews what the next campaign does', async () => {
+    await using site = await openBadKernelSite({ hypervisors: 2, onBad: 1 });
+    await site.goBack({ go: true, outsideWindow: true });
+    const findDue = () => Array.fromAsync(outdatedCheckWatch(site.background()).findDue(site.world.now));
+    const input = { name: kernelBreaker(BAD), why: 'firmware' };
+
+    const answer = RESET_BREAKER.print(await RESET_BREAKER.run(input, site.context()), site.context(), input);
+
+    expect(JSON.stringify(answer)).toContain('lifts the pins');
+    const view = await site.view();
+    expect(describeWayBack(view)).toContain('lifts the pin of hv1');
+    expect(JSON.stringify([view.hypervisors, describeRule(view.rule!, view)])).not.toMatch(
+      /correct|Remove that pin|missed/,
+    );
+    expect(await findDue()).toMatchObject([{ job: 'watch-deadline' }]);
+
+    const { report } = await site.dryRun();
+    expect(report?.headline).toContain('2 hypervisors need a reboot');
+    expect((await site.view()).dueMachines.map(({ estimate }) => estimate.kind)).toEqual(['dated', 'dated']);
+    expect([site.next(), await findDue()]).toEqual([[GOOD, GOOD], []]);
+    await site.night();
+    expect(site.hosts.filter(({ boot }) => boot.kernel === BAD).map(({ name }) => name)).toEqual(
+      readColumn(report!.sheet!, 'hypervisor'),
+    );
+  });
+
+  it('says that a claimed host keeps its pin, and lifts that after the claim', async () => {
+    await using site = await openBadKernelSite();
+    await site.goBack();
+    await CLAIM_HYPERVISOR.run({ hypervisor: 'hv1', until: '1d', reason: 'dump' }, site.context());
+    await resetBreaker(site.engine.control, { name: kernelBreaker(BAD), ...KIM }, site.context().now);
+
+    await site.night();
+    expect([site.next(), await site.statusOf()]).toMatchObject([[GOOD], { patched: true, obstacles: [] }]);
+    expect(await askWhy(site, 'hv1')).toContain('The first campaign after the claim lifts that pin.');
+
+    await site.night();
+    expect([site.next(), site.hosts[0]?.boots]).toEqual([[BAD], 0]);
+  });
+});
+
+it('previews the restarts that it calls off, and tells owners and operators before the window', async () => {
+  await using site = await openBadKernelSite({
+    hypervisors: 1,
+    gpus: [1],
+    onBad: 1,
+    options: { rings: [], owners: { otherwise: 'restart', noticeHours: 24 } },
+  });
+  await site.night();
+  await site.pass(12 * HOUR_MS);
+  const earlier = (await site.mails()).length;
+
+  expect(itemsOf(await site.goBack({}), 'called-off')).toMatchObject([{ facts: { servers: ['gpu1-s1'] } }]);
+  expect(await site.mails()).toHaveLength(earlier);
+  await site.goBack({ go: true, reason: 'hosts crash' });
+
+  const mails = await site.mails();
+  expect(mails.filter(({ subject }) => subject.includes('called off'))).toHaveLength(1);
+  expect(mails.filter(({ subject }) => subject.endsWith(`Going back from kernel ${BAD}`))).toMatchObject([
+    { text: expect.stringMatching(/rejected by .*hosts crash/) },
+  ]);
+});
+
+it('says that a disabled host and a claimed one still run the rejected kernel', async () => {
+  await using site = await openBadKernelSite({ hypervisors: 3, onBad: 2 });
+  Object.assign(site.world.named('hv1'), { disabled: true, reason: 'disk swap' });
+  site.world.changed();
+  await site.goBack({ go: true, reason: 'hosts crash' });
+  await CLAIM_HYPERVISOR.run({ hypervisor: 'hv2', until: '1d', reason: 'dump' }, site.context());
+  await site.dryRun();
+
+  const view = await site.view();
+  expect(JSON.stringify((await site.statusOf()).obstacles)).toContain(`on the rejected kernel ${BAD}`);
+  expect(JSON.stringify(waitingSection(view))).toMatch(/hv2.*still running the rejected kernel/);
+  expect(await askWhy(site, 'hv2')).toMatch(/hv2 is planned.*rejected by .*hosts crash/);
+  expect(describeWayBack(view)).toContain('and 2 more will need it after going back');
 });

@@ -4,11 +4,15 @@ import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { windowAt } from '../../../../../common/time/window.ts';
 import type { StepScope } from '../../../../../core/engine/job.ts';
+import { operatorMail } from '../../../../../core/reports/operator-mail.ts';
 import { waitForWindow } from '../../../../../core/steps/maintenance-window.ts';
 import { rejectKernel } from '../../../harm/breakers/steps/reject-kernel.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
 import { WAY_BACK_STEP } from '../../../names/step-keys.ts';
+import { findOutcomes } from '../../../notices/outcomes/steps/find-outcomes.ts';
+import { sendOwnerNews } from '../../../notices/outcomes/steps/send-outcomes.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
+import { describeRejection } from '../../../outlook/fleet/way-back.ts';
 import { checkFleet } from '../../planning/steps/check-fleet.ts';
 import { renewForecast } from '../../planning/steps/refresh-forecast.ts';
 import { listHypervisorsToReboot, reportWayBack } from '../way-back-report.ts';
@@ -31,20 +35,38 @@ export async function beginWayBack(
   }
 
   const options = { effect: 'read', timeoutMs: 30 * MINUTE_MS, label: 'Plan the way back' } as const;
-  const { report, hosts, isLeftToSchedule } = await ctx.step(WAY_BACK_STEP, options, async (scope) => {
-    if (ctx.acting) await renewForecast(ctx, scope);
-    const draft = asDraft(scope);
-    await reject(draft);
-    const start = await findOwnStart(ctx, scope);
-    const way = await foreseeWayBack(ctx, draft, { kernel, start });
-    return {
-      report: reportWayBack(way),
-      hosts: listHypervisorsToReboot(way),
-      isLeftToSchedule: start === undefined,
-    };
-  });
+  const { report, hosts, isLeftToSchedule, startsNow, rejection } = await ctx.step(
+    WAY_BACK_STEP,
+    options,
+    async (scope) => {
+      if (ctx.acting) await renewForecast(ctx, scope);
+      const draft = asDraft(scope);
+      await reject(draft);
+      const start = await findOwnStart(ctx, scope);
+      const way = await foreseeWayBack(ctx, draft, { kernel, start });
+      return {
+        report: reportWayBack(way),
+        hosts: listHypervisorsToReboot(way),
+        isLeftToSchedule: start === undefined,
+        startsNow: start !== undefined && start <= scope.now().getTime(),
+        rejection: describeRejection(kernel, way.breakers),
+      };
+    },
+  );
   ctx.report(report);
-  if (!ctx.acting || hosts.length === 0 || isLeftToSchedule) return undefined;
+  if (!ctx.acting) return undefined;
+  // A campaign that begins now sends its own mails.
+  if (!startsNow || hosts.length === 0) {
+    await sendOwnerNews(ctx, 'tell owners of the way back', (scope) => findOutcomes(ctx, scope));
+    const sections = [{ key: 'rejection', text: rejection }, ...report.sections];
+    if (ctx.operators.length > 0)
+      await ctx.mail(
+        'report the way back',
+        operatorMail(ctx, `Going back from kernel ${kernel}`, { ...report, sections }),
+        'Tell operators of the way back',
+      );
+  }
+  if (hosts.length === 0 || isLeftToSchedule) return undefined;
   await waitForWindow(ctx, 'window of the way back', 0);
   return { ...ctx, options: { ...ctx.options, hosts } };
 }

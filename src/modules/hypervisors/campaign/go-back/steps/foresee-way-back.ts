@@ -16,6 +16,8 @@ import type { BootLoader } from '../../../machine/next-boot/boot-loader.ts';
 import { describeSharedCause } from '../../../machine/probes/steps/ask-host.ts';
 import { ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
 import { isNewerKernel } from '../../../names/kernel-releases.ts';
+import { findOutcomes } from '../../../notices/outcomes/steps/find-outcomes.ts';
+import { readOpenRecords } from '../../../notices/outcomes/steps/read-server-records.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
 import { readViewInStep } from '../../../outlook/fleet/steps/read-view.ts';
 import { examineMachines } from '../../../reboot/steps/readiness/readiness.ts';
@@ -68,12 +70,37 @@ export async function foreseeWayBack(
     machines,
     dates,
     restarts,
+    calledOff: await foreseeCalledOff(ctx, draft, machines),
     obstructed,
     controllersAt: (await ctx.scheduleOf?.(ROLL_SERVICES_JOB).startsWithin?.(60 * DAY_MS, draft))?.[0],
     suspects: (await readWatchedServers(draft)).filter(isSuspect),
     breakers: Object.fromEntries(await draft.table(BREAKERS).all()),
     view,
   };
+}
+
+/** The servers whose announced restarts were only for the rejected kernel. */
+async function foreseeCalledOff(
+  ctx: CampaignContext,
+  draft: StepScope,
+  machines: readonly ReturningMachine[],
+): Promise<string[]> {
+  if (ctx.options.owners === undefined) return [];
+  // A real run has just checked the whole fleet.
+  if (!ctx.acting) {
+    const at = draft.now().getTime();
+    const fleet = await ctx.cloud.fleet();
+    const announced = new Set((await readOpenRecords(ctx, draft, {})).map(({ work }) => work.hypervisor));
+    const needs = await examineMachines(ctx, draft, {
+      names: fleet.hypervisors.map(({ name }) => name).filter((name) => announced.has(name)),
+      settings: ctx.options,
+      foreseeKernel: async (name) => machines.find((machine) => machine.name === name)?.target,
+    });
+    await recordFleetCheck(draft, { fleet, needs, at });
+  }
+  return (await findOutcomes(ctx, draft)).flatMap(({ entry, isUnsent }) =>
+    entry.kind === 'called-off' && !isUnsent ? entry.server.name : [],
+  );
 }
 
 interface Subject {

@@ -11,7 +11,6 @@ import type { SiteCommands } from '../../../machine/roles/site-recipes.ts';
 import { findHypervisor } from '../../../names/find-hypervisor.ts';
 import { ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
 import { formatNoneChecked, noneChecked, notesOnUnchecked } from '../../../obstacles/unchecked.ts';
-import type { NeedSettings } from '../../../options/need-options.ts';
 import { overridesSiteOptions } from '../../../options/settings-fingerprints.ts';
 import { readSiteRules } from '../../../options/site-rules.ts';
 import { checkControllers } from '../../../reboot/steps/controllers/check-controllers.ts';
@@ -21,9 +20,10 @@ import type { RebootNeed } from '../../../tables/reboot-need.ts';
 import { recordFleetCheck } from '../../../tables/steps/record-seen.ts';
 import { recordServers } from '../../../tables/steps/record-servers.ts';
 import { pruneEvidence } from '../../../updates/patched/steps/prune-evidence.ts';
+import { foreseeLifts, type LiftSettings } from '../../../updates/pins/steps/foresee-lifts.ts';
 import { reportWithdrawals } from '../../go-back/steps/report-withdrawals.ts';
 
-export interface FleetCheckSettings extends NeedSettings, SiteCommands {
+export interface FleetCheckSettings extends LiftSettings, SiteCommands {
   /** The hypervisors to ask. An empty list means all. */
   readonly hosts: readonly string[];
   /**
@@ -56,11 +56,12 @@ export async function checkFleet(
           ...readSiteRules(ctx),
           hosts: settings.hosts,
           refresh: settings.refresh,
+          hasUpdatedPins: settings.hasUpdatedPins,
         })
       : needs;
     const controllers = controllersOf(ctx.optionsOf?.(ROLL_SERVICES_JOB), allNames);
     const coversAll = settings.hosts.length === 0;
-    if (coversAll) await checkControllers(ctx, scope, controllers);
+    if (coversAll) await checkControllers(ctx, scope, controllers, settings.hasUpdatedPins);
     await recordFleetCheck(scope, { fleet, needs: needsBySiteRules, at });
     if (ctx.acting && coversAll) await closeSupersededBreakers(scope, controllers);
     await pruneEvidence(ctx, scope, [...allNames, ...controllers]);
@@ -93,6 +94,7 @@ async function askHypervisors(
     names,
     refreshOf: (name) => refreshed.has(name) || (settings.install !== undefined && 'private'),
     settings: { ...settings, listDomains },
+    foreseeKernel: await foreseeLifts(ctx, scope, settings),
   });
   return markOccupied(ctx, scope, { fleet, needs, listDomains });
 }

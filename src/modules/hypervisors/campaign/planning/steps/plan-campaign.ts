@@ -48,6 +48,7 @@ export type CampaignPlan = ReportedPlan & {
 export async function planCampaign(ctx: CampaignContext, deadline?: EpochMs): Promise<CampaignPlan> {
   const needs = await checkFleet(ctx, {
     ...ctx.options,
+    hasUpdatedPins: ctx.acting,
     refresh: ctx.acting && ctx.options.install !== undefined,
   });
   await awaitImminentRestarts(ctx);

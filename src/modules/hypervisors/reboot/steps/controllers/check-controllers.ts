@@ -20,6 +20,7 @@ import { readKernelHistory } from '../../../tables/steps/kernel-history.ts';
 import { whyUpdateWouldFail } from '../../../updates/install/steps/foresee-update.ts';
 import type { HostPackages } from '../../../updates/package-managers/host-packages.ts';
 import { askPackages } from '../../../updates/package-managers/steps/ask-packages.ts';
+import { foreseeLifts } from '../../../updates/pins/steps/foresee-lifts.ts';
 import { buildPackageQuestion, planUpdates } from '../../../updates/reboot-need/plan-updates.ts';
 import { refreshFailed } from '../../../updates/required-fixes/missing-fix.ts';
 import { examineMachines, type ReadinessSettings } from '../readiness/readiness.ts';
@@ -50,6 +51,7 @@ export async function checkControllers(
   ctx: Context<unknown>,
   scope: StepScope,
   names: readonly string[],
+  hasUpdatedPins?: boolean,
 ): Promise<void> {
   const options = ctx.optionsOf?.(ROLL_SERVICES_JOB);
   const settings = UpdateOptions.safeParse(options).data;
@@ -61,6 +63,7 @@ export async function checkControllers(
     names,
     settings: controllerSettings(options),
     refreshOf: () => refresh,
+    foreseeKernel: await foreseeLifts(ctx, scope, { ...controllerSettings(options), hasUpdatedPins }),
   });
   const foresee = async (name: string) => {
     const answer = await askPackages(

@@ -8,6 +8,7 @@
 
 import { mapWithLimit } from '../../../../../common/concurrency-limit.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
+import { asTyped } from '../../../../../common/text/shell-quote.ts';
 import type { Clients, Context, StepScope } from '../../../../../core/context.ts';
 import type { Host } from '../../../../../core/hosts/host.ts';
 import { withOneLogin } from '../../../../../core/hosts/one-login.ts';
@@ -34,6 +35,8 @@ interface Examination {
   readonly settings: ReadinessSettings;
   /** Which package lists of a machine are refreshed first. By default, none. */
   readonly refreshOf?: (name: string) => Refresh;
+  /** The kernel to assume for a machine whose boot loader is yet to be changed. Never for a check before a reboot. */
+  readonly foreseeKernel?: (name: string) => Promise<string | undefined>;
 }
 
 const AT_ONCE = 16;
@@ -42,11 +45,14 @@ const AT_ONCE = 16;
 export async function examineMachines(
   ctx: Clients,
   scope: CheckScope,
-  { names, settings, refreshOf }: Examination,
+  { names, settings, refreshOf, foreseeKernel }: Examination,
 ): Promise<Record<string, RebootNeed>> {
   const needs = await mapWithLimit(names, AT_ONCE, (name) =>
     withOneLogin(async () => {
-      const need = await findNeed(ctx, name, scope, { settings, refresh: refreshOf?.(name) });
+      const kernel = await foreseeKernel?.(name);
+      const foreseen =
+        kernel === undefined ? settings : { ...settings, nextKernel: asTyped(['echo', kernel]) };
+      const need = await findNeed(ctx, name, scope, { settings: foreseen, refresh: refreshOf?.(name) });
       return [name, await checkPrerequisites(ctx, scope, { name, need, settings })] as const;
     }),
   );

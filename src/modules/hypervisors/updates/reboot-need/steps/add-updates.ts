@@ -134,7 +134,7 @@ function findBootLoaderNeed(
   const goesBack = judgeWayBack(need, history);
   if (goesBack !== undefined) {
     const whyNotReady = whyNotWorthADrain(ctx, checked, { nextKernel: need.next });
-    const why = `it goes back from kernel ${need.running} to ${need.next}`;
+    const why = `the reboot replaces kernel ${need.running} with the older ${need.next}`;
     const versions = host ? findBootVersions(host, []) : { added: [], kept: [] };
     const brings = { ...versions, previousKernel: need.running, isReturn: true } as const;
     return whyNotReady === undefined ? { ...need, why, goesBack, brings } : notReadyForReboot(whyNotReady);

@@ -107,7 +107,7 @@ it.each([
     const site = await openSite(loses(feature), RESTARTS);
     await site.acceptForKind(`cpu:${feature}`);
 
-    await site.passDays(5);
+    await site.passDays(8);
 
     expect([site.patched().size, await site.stops()]).toEqual([4, []]);
     expect(site.countFailures()).toBe(failed);

@@ -303,7 +303,10 @@ describe('the health check before each hypervisor', () => {
         const { outcome, run } = await night(gate, { ...more, acting });
 
         expect([outcome, run.error]).toEqual(['failed', why]);
-        expect(run.steps.map(({ key }) => key)).toEqual(['settings']);
+        expect(run.steps.map(({ key }) => key)).toEqual([
+          ...(acting ? ['check the kernel pins'] : []),
+          'settings',
+        ]);
       }
     },
   );

@@ -41,7 +41,6 @@ export const GO_BACK_FROM_KERNEL = defineAction({
     acting: z.boolean(),
     dryRunBecause: z.string().optional(),
   }),
-  job: CAMPAIGN_JOB,
   async run({ kernel: typed, reason = NO_REASON, outsideWindow, go = false }, context) {
     const kernel = findKernel(typed, await listKnownKernels(context));
     const { id, acting: permission } = await startRun(context, {

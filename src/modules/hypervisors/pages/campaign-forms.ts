@@ -76,7 +76,6 @@ export const CAMPAIGN_FORMS: ConsoleForms = {
   },
   // The page of the job shows the preview, and starts the run only if a repetition of it has the same result.
   'go-back': {
-    scope: 'job',
     open(visit) {
       const kernel = subjectOf(visit, 'kernel');
       return {

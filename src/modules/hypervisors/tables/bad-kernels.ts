@@ -5,7 +5,6 @@ import { type Breaker, type Breakers, isOpenFor } from '../../../core/breakers/b
 import { withQuery } from '../../../core/console/parts/links.ts';
 import type { ReportAction } from '../../../core/reports/report.ts';
 import { kernelOfBreaker } from '../names/breakers.ts';
-import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import type { HostEvidence } from './fix-evidence.ts';
 import type { SeenMachine } from './last-seen.ts';
 
@@ -39,7 +38,7 @@ export function goBackAction(kernel: string, label = 'If the kernel was at fault
   return {
     label,
     command: `nightshift go-back ${asTyped([kernel])}`,
-    path: withQuery('/do/go-back', { kernel, job: CAMPAIGN_JOB }),
+    path: withQuery('/do/go-back', { kernel }),
   };
 }
 

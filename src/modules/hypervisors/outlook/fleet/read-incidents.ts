@@ -25,6 +25,7 @@ import { Verdict } from '../../names/verdict.ts';
 import { isRejected } from '../../tables/bad-kernels.ts';
 import { currentClaim, describeClaim } from '../../tables/claims.ts';
 import { isLossReason } from '../../tables/disable-reason.ts';
+import { REBOOTS } from '../../tables/reboots.ts';
 import { isLeftOffBy, SERVER_MOVES } from '../../tables/servers.ts';
 import { WATCHED_MACHINES, type WatchedMachines } from '../../tables/watched-machines.ts';
 import { LOST_SERVERS, WATCHED_SERVERS } from '../../tables/watched-servers.ts';
@@ -48,7 +49,8 @@ export async function readIncidents(source: FactSource, view: FleetView): Promis
   const machines = Object.fromEntries([...machineRows].filter(([name]) => !observed.get(name)?.maintenance));
   const incidents = listIncidents({
     breakers,
-    failures: await readFailures(source, view),
+    failures:
+      observed.size === 0 ? await readUncheckedFailures(source, breakers) : await readFailures(source, view),
     crashes: listLatestCrashes(machines, view),
     silences: listSilences(machines, now),
     lost: [...lost.values()],
@@ -99,11 +101,33 @@ async function readFailures(
       retriesStart,
       isKernelRejected: isRejected(observed.get(name)?.breakers ?? {}, record.kernel),
       hasServersOff: mayHaveServersOff && (await readMoves()).some((moves) => isLeftOffBy(record.run, moves)),
-      canResume: !record.isCancelled && ((await source.mayResume?.(record.run)) ?? true),
+      canResume: await canResume(source, record),
       facts: obstructedItem({ ...status, names: [name] }, now).facts,
     });
   }
   return failures;
+}
+
+/** A YAML job can reboot a host before any check of the fleet, so that only the record of that reboot is known. */
+async function readUncheckedFailures(
+  source: FactSource,
+  breakers: IncidentFacts['breakers'],
+): Promise<HostFailure[]> {
+  const failed = [...(await source.rows(REBOOTS))].filter(([, { verdict }]) => verdict === Verdict.failed);
+  const moves = failed.length === 0 ? [] : [...(await source.rows(SERVER_MOVES)).values()];
+  return Promise.all(
+    failed.map(async ([name, record]) => ({
+      name,
+      record,
+      isKernelRejected: isRejected(Object.fromEntries(breakers), record.kernel),
+      hasServersOff: moves.some((ofServer) => isLeftOffBy(record.run, ofServer)),
+      canResume: await canResume(source, record),
+    })),
+  );
+}
+
+async function canResume(source: FactSource, { isCancelled, run }: HostFailure['record']): Promise<boolean> {
+  return !isCancelled && ((await source.mayResume?.(run)) ?? true);
 }
 
 /** A crash that is over still accounts for its stop. */

@@ -105,7 +105,8 @@ function troubleNeed(trouble: HostTrouble, view: FleetView): OperatorNeed {
   };
 }
 
-function sourceOf(name: string, { observed }: FleetView): OperatorNeed['source'] {
+function sourceOf(name: string, { observed, controllers }: FleetView): OperatorNeed['source'] {
+  if (observed.size + controllers.length === 0) return undefined;
   return observed.has(name)
     ? [name, pathTo('hypervisors', name)]
     : [ROLL_SERVICES_JOB, pathTo('jobs', ROLL_SERVICES_JOB)];

@@ -440,7 +440,9 @@ it.each([
 });
 
 describe('after a reset', () => {
-  it('waits for no correction, has the fleet checked, and previews what the next campaign does', async () => {
+  it('waits for no correction, has the fleet checked, and previews what the next campaign does', {
+    tags: 'quick',
+  }, async () => {
     await using site = await openBadKernelSite({ hypervisors: 2, onBad: 1 });
     await site.goBack({ go: true, outsideWindow: true });
     const findDue = () => Array.fromAsync(outdatedCheckWatch(site.background()).findDue(site.world.now));

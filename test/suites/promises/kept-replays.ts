@@ -5,17 +5,13 @@ import type { Story } from './story.ts';
 
 const FOLDER = join(import.meta.dirname, 'replays');
 const OF_MUTANTS = join(import.meta.dirname, 'mutant-stories');
-/** These stories still break a promise. Once its fault is cured, a story moves to the replays. */
-const STILL_OPEN = join(import.meta.dirname, 'open-stories');
 
 export function listReplays(): string[] {
   return readdirSync(FOLDER).map((file) => file.replace(/\.json$/, ''));
 }
 
 export function readReplay(name: string): Story {
-  const file = [FOLDER, OF_MUTANTS, STILL_OPEN]
-    .map((folder) => join(folder, `${name}.json`))
-    .find(existsSync);
+  const file = [FOLDER, OF_MUTANTS].map((folder) => join(folder, `${name}.json`)).find(existsSync);
   if (file === undefined) throw new Error(`There is no replay "${name}". The replays are in ${FOLDER}.`);
   return JSON.parse(readFileSync(file, 'utf8')) as Story;
 }

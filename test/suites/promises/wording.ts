@@ -42,6 +42,7 @@ export const ADVICE = {
   installDriver: /lacks drivers .* Install them/,
   unreachable: /cannot be reached|did not respond over SSH|power it on/,
   rebootByHand: /Reboot this hypervisor by hand/,
+  pauseMasakari: /keep the host in maintenance there/,
   finishInstallation: /dpkg --configure|initramfs|installation/,
   failedChecks: /failed its checks|too late for its checks/,
   endMaintenance: /nightshift undrain (\S+)/,

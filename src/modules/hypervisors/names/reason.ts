@@ -15,6 +15,8 @@ import type { BlockingFacts } from './server-cause.ts';
  * found. `host-obstacles.ts` adds the reasons that follow from the state of one machine.
  */
 export interface ReasonFacts extends Record<FindingCode, { readonly finding: string }> {
+  /** No scheduled run will get to it. `pausedBy` is a member of an earlier ring whose fault is the cause. */
+  readonly 'out-of-reach': { readonly finding: string; readonly pausedBy?: string | undefined };
   readonly 'breaker-open': {
     readonly name: string;
     readonly since: string;
@@ -139,8 +141,6 @@ export type FindingCode =
   | 'ring'
   | 'window'
   | 'budget'
-  /** No scheduled run will get to it. */
-  | 'out-of-reach'
   /** An earlier release has stored only a sentence. */
   | 'unexplained';
 

@@ -40,7 +40,13 @@ export const ForecastSchema = z
       ),
     undated: Strings.optional().describe('The hypervisors that `finishAt` does not cover'),
     outOfReach: z
-      .array(z.object({ names: Strings, why: z.string() }))
+      .array(
+        z.object({
+          names: Strings,
+          why: z.string(),
+          pausedBy: z.string().optional().describe('The hypervisor whose fault has paused their ring'),
+        }),
+      )
       .optional()
       .describe('The hypervisors that have no obstacle of their own, but that no scheduled run will get to'),
     headline: z.string(),

@@ -42,7 +42,7 @@ type Ctx = Context<NeedSettings> & WithPrepared;
 
 export type MachineUpdates =
   | ({ readonly kind: 'known'; readonly packages: HostPackages } & PlannedInstall)
-  | { readonly kind: 'unknown'; readonly why: string };
+  | { readonly kind: 'unknown'; readonly why: string; readonly isUnanswered?: boolean | undefined };
 
 /** A real run has refreshed the machines' own lists. They keep no trace of a failure, so only another refresh shows that. */
 export function chooseRefresh({ options, acting, prepared }: Ctx, name: string): Refresh {
@@ -58,7 +58,8 @@ export async function askUpdates(
 ): Promise<MachineUpdates> {
   const question = { ...buildPackageQuestion(ctx.fixes), refresh, install: ctx.options.install };
   const answer = await askPackages(ctx, name, question, signal);
-  if (answer.kind === 'unknown') return { kind: 'unknown', why: answer.why };
+  if (answer.kind === 'unknown')
+    return { kind: 'unknown', why: answer.why, isUnanswered: answer.isUnanswered };
   const { packages } = answer;
   const { repositories, manager, unfinished } = packages;
   if (repositories.kind === 'unknown') return repositories;
@@ -100,5 +101,6 @@ export async function updateCommand(
 
 export function requireKnown(name: string, found: MachineUpdates): MachineUpdates & { kind: 'known' } {
   if (found.kind === 'known') return found;
-  throw new PermanentError(joinClauses(`the updates of ${name} are unknown`, found.why));
+  const { why, isUnanswered } = found;
+  throw new PermanentError(joinClauses(`the updates of ${name} are unknown`, why), { isUnanswered });
 }

@@ -25,6 +25,7 @@ const REPAIRS: readonly [RegExp, (site: Site, host: SimulatedHypervisor) => void
   [ADVICE.unreachable, repairAtConsole],
   [ADVICE.enableHost, enableHost],
   [ADVICE.rebootByHand, rebootByHand],
+  [ADVICE.pauseMasakari, hideFromMasakari],
 ];
 
 interface Habits {
@@ -147,6 +148,13 @@ function rebootByHand({ world, archive, note }: Site, host: SimulatedHypervisor)
   cutPower(world, host);
   powerOn(world, host);
   note('advised reboot by hand', host.name);
+}
+
+/** Masakari accepts no notification about a host in maintenance, and the operator ends that once the host is back. */
+function hideFromMasakari({ world }: Site, { host }: SimulatedHypervisor): void {
+  const { events } = world.state;
+  const kept = events.filter(({ what, of }) => what !== 'masakari look' || of !== host);
+  events.splice(0, Infinity, ...kept);
 }
 
 /** The console shows a host that has booted by itself into a kernel without its network driver. */

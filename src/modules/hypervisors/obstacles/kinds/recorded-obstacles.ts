@@ -82,7 +82,14 @@ export const RECORDED_OBSTACLES = {
   'out-of-reach': {
     label: 'skipped',
     describe: ({ finding }) => finding,
-    advise: () => byOperator('Change the schedule, the window or the limits of the campaign.'),
+    advise: ({ pausedBy: hypervisor }) =>
+      hypervisor === undefined
+        ? byOperator('Change the schedule, the window or the limits of the campaign.')
+        : byOperator(`Find out whether the update has caused that, and repair ${hypervisor}.`, {
+            label: 'If the update is not the cause, let the ring go on without it',
+            command: `nightshift claim ${hypervisor} --until 7d --reason 'under repair'`,
+            path: withQuery('/do/claim', { hypervisor }),
+          }),
   },
   'updates-unknown': {
     label: 'blocked',

@@ -7,6 +7,7 @@ import { type ReportText, reportText } from '../../../../core/reports/text.ts';
 import type { Reason } from '../../names/reason.ts';
 import type { RestartProhibition } from '../../names/restart-prohibition.ts';
 import { describeLostFeatures } from '../describe-room.ts';
+import { STEPS_OF_REBOOT_BY_HAND } from './describe-server-cause.ts';
 
 export type PlannedRestarts = Extract<Reason, { code: 'restart-planned' }>['facts'];
 
@@ -66,7 +67,7 @@ export function describeRestartProhibition(prohibition: RestartProhibition): Rep
     case 'needs-secret':
       return 'Nightshift may be unable to start it again, because it has a vTPM or a volume that is encrypted or cannot be checked. Ask the owner to shut it down.';
     case 'runs-nightshift':
-      return 'Nightshift itself runs on it, and could not start it again. Reboot this hypervisor by hand: claim it, shut down all its servers, reboot it, and start them again.';
+      return `Nightshift itself runs on it, and could not start it again. Reboot this hypervisor by hand: ${STEPS_OF_REBOOT_BY_HAND}`;
     case 'cluster':
       return `It must not be down together with ${prohibition.member}, which belongs to the same cluster. Make sure that ${prohibition.member} is running on another hypervisor.`;
     case 'no-owner':

@@ -10,6 +10,9 @@ import {
   VTPM_SECRET,
 } from '../../names/server-cause.ts';
 
+export const STEPS_OF_REBOOT_BY_HAND =
+  'claim it, shut down all its servers, reboot it, and start them again. If you use Masakari, keep the host in maintenance there meanwhile, or Masakari evacuates it.';
+
 interface CauseInWords {
   /** Continues the name of the server: "is locked". */
   readonly problem: string;
@@ -146,7 +149,7 @@ export function describeServerCause(cause: ServerCause): CauseInWords {
         label: 'runs Nightshift',
         who: 'operator',
         nextStep: cause.tie
-          ? 'Run Nightshift on a server that can be live-migrated, or reboot this hypervisor by hand: claim it, shut down all its servers, reboot it, and start them again.'
+          ? `Run Nightshift on a server that can be live-migrated, or reboot this hypervisor by hand: ${STEPS_OF_REBOOT_BY_HAND}`
           : 'Allow the server to be moved while it runs.',
         command: cause.tie ? undefined : ALLOW_LIVE,
       };

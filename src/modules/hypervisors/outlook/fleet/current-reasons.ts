@@ -35,7 +35,7 @@ function withOpenBreaker(reasons: readonly Reason[], facts: StoredFacts): Reason
 /** "A later campaign takes it" would mislead if the forecast has found that no scheduled campaign ever does. */
 function findOutOfReach(reasons: readonly Reason[], { whyOutOfReach }: StoredFacts): Reason[] {
   if (whyOutOfReach === undefined || !reasons.every(isLaterTurn)) return [];
-  return [{ code: 'out-of-reach', facts: { finding: whyOutOfReach } }];
+  return [{ code: 'out-of-reach', facts: whyOutOfReach }];
 }
 
 /** An earlier failed drain is mentioned only if there is no other reason. */

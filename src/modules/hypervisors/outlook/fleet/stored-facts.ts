@@ -11,6 +11,7 @@ import { hasStartTriesLeft } from '../../drain/stop-and-start/start-tries.ts';
 import { withoutPassingFailures } from '../../harm/breakers/reboot-breakers.ts';
 import { type MachineState, stateOfMachine } from '../../harm/crashed-machines/crashes.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
+import type { ReasonFacts } from '../../names/reason.ts';
 import { type NoticeRecords, readNoticeRecords } from '../../notices/notice-records.ts';
 import { type RestartTerms, restartTermsOf } from '../../notices/restart-dates/restart-time.ts';
 import type { SiteSettings } from '../../options/site.ts';
@@ -89,7 +90,7 @@ export interface StoredFacts extends ObstacleFacts {
   /** All failed hypervisors that get no server. */
   readonly unrepaired?: readonly string[];
   /** Why no scheduled campaign will get to the hypervisor, according to the forecast. */
-  readonly whyOutOfReach?: string;
+  readonly whyOutOfReach?: ReasonFacts['out-of-reach'];
 }
 
 /** Steps and operators have different ways to find out which runs are still open. */
@@ -202,12 +203,13 @@ function whyNoRunReaches(
   name: string,
   forecast: ParsedForecast | undefined,
   { site, seen }: Pick<StoredFacts, 'site' | 'seen'>,
-): string | undefined {
+): StoredFacts['whyOutOfReach'] {
   const inputs = { fingerprint: site.fingerprints?.forecast, unpatchedSince: seen.unpatched?.since };
   // A pause is reported as such, and may have been lifted since.
   if (forecast === undefined || forecast.pausedUntil !== undefined) return undefined;
   if (checkValidity(forecast, inputs) !== 'valid') return undefined;
-  return forecast.outOfReach?.find(({ names }) => names.includes(name))?.why;
+  const group = forecast.outOfReach?.find(({ names }) => names.includes(name));
+  return group && { finding: group.why, pausedBy: group.pausedBy };
 }
 
 async function readOpenMaintenances(source: FactSource): Promise<Maintenance[]> {

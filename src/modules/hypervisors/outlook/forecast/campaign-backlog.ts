@@ -21,6 +21,8 @@ export interface BlockedHypervisor {
   readonly why: string;
   /** What `why` says, as data, if the planner has left it out. */
   readonly reasons?: readonly Reason[] | undefined;
+  /** The member of an earlier ring whose fault holds it back. */
+  readonly pausedBy?: string | undefined;
 }
 
 export type QueuedReboot = PlannedReboot & {

@@ -63,7 +63,7 @@ class ProjectedCampaign {
   readonly #backInServiceAt = new Map<string, EpochMs>();
   readonly #nights: Record<string, EpochMs> = {};
   /** For each hypervisor that the latest run has left out. */
-  readonly #whyLeftOut = new Map<string, string>();
+  readonly #whyLeftOut = new Map<string, Pick<BlockedHypervisor, 'why' | 'pausedBy'>>();
 
   constructor({ queue, blocked }: Backlog, conditions: CampaignConditions) {
     const { fleet, needs, exclusions } = conditions.plannerInput;
@@ -87,7 +87,8 @@ class ProjectedCampaign {
     }
     const unreached = [...this.#remaining.keys()].map((name) => ({
       name,
-      why: this.#whyLeftOut.get(name) ?? `no scheduled run reaches it within ${HORIZON_DAYS} days`,
+      why: `no scheduled run reaches it within ${HORIZON_DAYS} days`,
+      ...this.#whyLeftOut.get(name),
     }));
     return {
       ends: [...this.#backInServiceAt.values()].toSorted((a, b) => a - b),
@@ -173,7 +174,7 @@ class ProjectedCampaign {
       if (allowed.size === this.#conditions.limit) break;
       const why = whyRefused(planned);
       if (why !== undefined) {
-        this.#whyLeftOut.set(planned.name, why);
+        this.#whyLeftOut.set(planned.name, { why, pausedBy: rings.pausedBy(planned.name) });
         continue;
       }
       rings.take(planned);

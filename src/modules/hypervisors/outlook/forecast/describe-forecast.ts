@@ -105,7 +105,11 @@ function groupOutOfReach(blocked: readonly BlockedHypervisor[], needingSomebody:
     blocked.filter(({ name }) => !withOwnObstacle.has(name)),
     ({ why }) => why,
   );
-  return [...byReason].map(([why, group]) => ({ names: group.map(({ name }) => name), why }));
+  return [...byReason].map(([why, group]) => ({
+    names: group.map(({ name }) => name),
+    why,
+    pausedBy: group[0]!.pausedBy,
+  }));
 }
 
 function describeBasis({ pace }: CampaignForecast, { isScheduled }: ReportFacts): string[] {

@@ -15,19 +15,14 @@ import { isRingOfKinds } from '../../options/start-limit-options.ts';
 import { failedDrainSinceBoot } from '../../tables/reboots.ts';
 import { type Trial } from '../../tables/watched-machines.ts';
 import {
+  findRingPause,
   limitByRings,
   type RingCandidate,
+  type RingPause,
   type RingRule,
   type RingSettings,
-  whyMemberFailed,
 } from './rings.ts';
-import {
-  hasProvenItself,
-  type RingInput,
-  type Rollout,
-  takePlace,
-  traceRollouts,
-} from './rollout-progress.ts';
+import { type RingInput, type Rollout, takePlace, traceRollouts } from './rollout-progress.ts';
 
 /** The rollout of one version on one kind. */
 interface KindRollout extends Rollout {
@@ -36,8 +31,7 @@ interface KindRollout extends Rollout {
   readonly hasServers: boolean;
   /** When the version counts as tried on this kind. Undefined while its ring lacks members or guests. */
   readonly triedAt: EpochMs | undefined;
-  /** What has gone wrong on a member of its ring. */
-  readonly fault: string | undefined;
+  readonly pause: RingPause | undefined;
 }
 
 type FindRollout = (hypervisor: string) => KindRollout | undefined;
@@ -109,6 +103,7 @@ export function limitByRollout(settings: RingSettings, input: RingInput): Rollou
       if (ringDays > 0 && rollout.guests.firstMigrateFrom(name)) firstSources.add(name);
       takePlace(rollout, name);
     },
+    pausedBy: (name) => earlier.pausedBy(name) ?? findRollout(name)?.pause?.member ?? shared.pausedBy(name),
     bringsFirstGuests: (name) => firstSources.has(name) || earlier.bringsFirstGuests(name),
     competesForPlace: (name) => shared.competesForPlace(name) || findRollout(name)?.completed.length === 0,
   };
@@ -153,13 +148,12 @@ function traceKinds(trial: Trial, input: RingInput): FindRollout {
     });
     const judge = memoize((rollout: Rollout): KindRollout => {
       const { triedAt } = judgeTrialOf(rollout.version, { ...trial, kind }, rollout.passes, input.now);
-      const [fault] = rollout.completed.flat().flatMap((member) => whyMemberFailed(member, input) ?? []);
       return {
         ...rollout,
         kind,
         hasServers: withServers.has(kind),
         triedAt: Number.isFinite(triedAt) ? triedAt : undefined,
-        fault: fault === undefined || hasProvenItself(rollout, input) ? undefined : fault,
+        pause: findRingPause(rollout, input),
       };
     });
     return (name) => {
@@ -184,8 +178,8 @@ function whyKindIsUntried(
   { ringDays }: RingSettings,
   input: RingInput,
 ): string | undefined {
-  const { version, kind, guests, fault, triedAt = input.now } = rollout;
-  if (fault !== undefined) return `${version} is paused on the kind "${kind}", because ${fault}`;
+  const { version, kind, guests, pause, triedAt = input.now } = rollout;
+  if (pause !== undefined) return `${version} is paused on the kind "${kind}", because ${pause.fault}`;
   if (ringDays > 0 && guests.areComing)
     return `${version} gets its first guests on this kind of hypervisor tonight`;
   if (triedAt <= input.now) return undefined;

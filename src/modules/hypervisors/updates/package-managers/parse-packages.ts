@@ -24,6 +24,8 @@ export type PackageAnswer =
       readonly checks?: HostPackages['checks'];
       /** The host has answered, and has neither apt nor dnf. */
       readonly hasNoManager?: true;
+      /** The host did not answer, so a later try may succeed. */
+      readonly isUnanswered?: boolean;
     };
 
 export function parsePackages(result: CommandResult, query: PackageQuestion): PackageAnswer {

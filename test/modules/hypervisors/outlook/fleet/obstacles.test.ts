@@ -162,7 +162,7 @@ it.each<[string, Partial<Rows>, string, string[]]>([
   ['is in a later ring', { obstacle: planned(RING) }, 'skipped', ['ring nobody']],
   [
     'is in a ring that no run reaches',
-    { obstacle: planned(RING), whyOutOfReach: 'never' },
+    { obstacle: planned(RING), whyOutOfReach: { finding: 'never' } },
     'skipped',
     ['out-of-reach operator', 'ring nobody'],
   ],

@@ -77,6 +77,7 @@ function tonight({
   return {
     go: order.map(({ name }) => name),
     why: Object.fromEntries(held.map((one) => [one.name, one.why])),
+    pausedBy: gate.pausedBy('hv2'),
   };
 }
 
@@ -185,9 +186,9 @@ describe('rollout rings', () => {
   ])(
     'blocks all later stages of a rollout if a hypervisor in the first stage has a problem ($what)',
     ({ given, sick }) => {
-      const { go, why } = tonight({ ...given, verified: { hv1: 9 } });
+      const { go, why, pausedBy } = tonight({ ...given, verified: { hv1: 9 } });
 
-      expect(go).toEqual([]);
+      expect({ go, pausedBy }).toEqual({ go: [], pausedBy: 'hv1' });
       expect(why.hv2).toBe(`ring 2 of kernel ${K} is paused, because ${sick}`);
     },
   );
@@ -317,6 +318,15 @@ describe('a first ring of two hypervisors', () => {
     [
       'holds nothing for a claimed member',
       { verified: DONE, is: { hv1: { up: false } }, more: { claims: { hv1: claimUntil(-1) } } },
+      REST,
+    ],
+    [
+      'foresees no pause for the days after the claim of a member that is down now',
+      {
+        verified: DONE,
+        is: { hv1: { up: false } },
+        more: { claims: { hv1: claimUntil(-1) }, now: NOW + DAY_MS },
+      },
       REST,
     ],
     [

@@ -1,4 +1,5 @@
 /** Asks a host over SSH about its packages. An unreachable host is a result, not an error. */
+import { isUnanswered } from '../../../../../common/errors.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import { type Clients } from '../../../../../core/context.ts';
 import { parseLines } from '../../../machine/probes/host-boot.ts';
@@ -32,6 +33,7 @@ export async function askPackages(
     return {
       kind: 'unknown',
       why: joinClauses('the host did not list its packages', describeSharedCause(error)),
+      isUnanswered: isUnanswered(error),
     };
   }
 }

@@ -160,6 +160,8 @@ export interface SimulatedPackages {
   privateLists?: SimulatedPackages['lists'];
   /** The packages other than the kernel that have been updated, with the time of their installation. */
   updated?: Readonly<Record<string, { readonly version: string; readonly at: number }>>;
+  /** Debian only. The first versions of packages that not every host has: `intel-microcode` and `zfs-dkms`. */
+  extras?: Readonly<Record<string, string>>;
   /** The keys of `mirror` that are held or locked. */
   held?: readonly string[];
   /** The keys of `mirror` that a pin keeps at their version. apt does not mention them, and dnf treats them like `held`. */

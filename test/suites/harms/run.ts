@@ -15,8 +15,8 @@ import { playManyKinds } from './many-kinds.ts';
 import { coverPairs } from './pairs.ts';
 import { playHarm } from './play.ts';
 import { playBadLuck } from './play-bad-luck.ts';
-
 import { playWayBack, WAY_BACK_CELLS } from './play-way-back.ts';
+import { playUnlikeHosts, UNLIKE_HOSTS_CELLS } from './unlike-hosts.ts';
 
 const SHOWN_FAULTS = 4;
 const FLAG = { type: 'boolean' } as const;
@@ -41,6 +41,7 @@ if (values['many-kinds']) {
 const cells = [
   ...select(HARM_CELLS),
   ...select(BAD_LUCK_CELLS),
+  ...(values.choice ? [] : UNLIKE_HOSTS_CELLS),
   ...(values.choice ? WAY_BACK_CELLS.filter(({ harm }) => harm === 'guests die') : WAY_BACK_CELLS),
 ].filter((cell) => positionals.every((pattern) => new RegExp(pattern).test(nameOf(cell))));
 if (values.list) {
@@ -51,6 +52,7 @@ function play(
   cell: (typeof cells)[number],
   trace: Parameters<typeof playHarm>[1],
 ): ReturnType<typeof playHarm> {
+  if ('story' in cell) return playUnlikeHosts(cell, trace);
   if ('sequel' in cell) return playWayBack(cell, trace);
   return 'harm' in cell ? playHarm(cell, trace) : playBadLuck(cell, trace);
 }

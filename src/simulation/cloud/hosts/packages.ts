@@ -43,6 +43,8 @@ const SOURCES: Readonly<Record<string, string>> = {
   'qemu-kvm-core': 'qemu-kvm',
   'libvirt-libs': 'libvirt',
   'openssl-libs': 'openssl',
+  'intel-microcode': 'intel-microcode',
+  'zfs-dkms': 'zfs-linux',
 };
 /** Debian 12's kernel 6.1.0-ABI has the version 6.1.PATCH-1. Versions between these are interpolated. */
 const DEBIAN_KERNELS = [
@@ -145,7 +147,7 @@ export class HostPackageState {
 
   installed(): SimulatedPackage[] {
     const { kernels, boot, setup: { libvirt = 'host' } = {} } = this.#hypervisor;
-    const others = Object.entries(this.#base)
+    const others = Object.entries({ ...this.#base, ...this.state.extras })
       .filter(([name]) => libvirt === 'host' || !VIRTUALISATION.test(name))
       .map(([name, version]) => ({
         name,

@@ -314,3 +314,8 @@ export type MembersAddedInEighthRelease = [
   Pick<Fleet['hypervisors'][number], 'cloudReservations' | 'cpuInfo' | 'deviceClasses' | 'hardware'>,
   Pick<Fleet['servers'][number], 'flavor' | 'wasMovedWhilePaused'>,
 ];
+
+export type MembersAddedInNinthRelease = [
+  Pick<Member<'cloud'>, 'cpuFeatures' | 'pause'>,
+  Pick<Fleet['servers'][number], 'isPausedByOwner'>,
+];

@@ -117,6 +117,7 @@ describe.each([
   ['0.5.0', '67f26ea4'],
   ['0.6.0', 'dac84036'],
   ['0.7.0', '2035d17e9'],
+  ['0.8.0', 'd286de29c'],
 ])('after an upgrade from %s (needs its commit in the git history)', (release, commit) => {
   it.skipIf(!hasCommit(commit)).each(CASES)(
     '$job decides as before, or as the guide announces, for $cloud',

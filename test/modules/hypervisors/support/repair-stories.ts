@@ -189,7 +189,9 @@ export async function playRepair(
   } else if (repair === 'is not repaired') {
     expect(after).toEqual([act === 'resume' ? ['hv1'] : [], expect.arrayContaining(stops), runningBefore]);
     expect([hv2.boot.kernel, site.events('moved').filter(({ at }) => at > actedAt)]).toEqual([oldKernel, []]);
-    expect(needs.map(({ headline }) => headline).join()).toContain('hv1 failed');
+    expect(needs.map(({ headline }) => headline).join()).toMatch(
+      failure === 'does not boot' ? /hv1 (has not come back|failed)/ : /hv1 failed/,
+    );
   } else {
     const kernel = repair === 'is given a newer kernel' ? NEWER_KERNEL : KERNEL;
     if (killedAt) expect([...killedAt].join()).toMatch(/uncordon hv1.*remember hv1/);

@@ -21,7 +21,7 @@ import { listEntitlingJobs } from '../src/modules/openstack/fleet/may-drain.ts';
 export default defineJob({
   title: 'Check the moved servers',
   summary:
-    'Report servers that were lost after a migration and machines that crashed after a reboot, and stop the rollout',
+    'Report servers that went down after a migration and machines that crashed after a reboot, and stop the rollout',
   version: 5,
   options: z.strictObject({}),
 
@@ -54,7 +54,9 @@ export default defineJob({
     );
     ctx.report({
       headline:
-        harm === '' ? 'No further server was lost, and no further machine has crashed.' : asSentence(harm),
+        harm === ''
+          ? 'No further server has gone down, and no further machine has crashed.'
+          : asSentence(harm),
       sections: reviewSections(review),
     });
   },

@@ -35,7 +35,7 @@ export interface OverviewSource {
   status?(context: ActionContext, overview: ModuleOverview): Promise<ReportSection[]>;
   /** Whether somebody other than an operator has to act. `status` then does not say that nothing needs attention. */
   isWaitingForPeople?(overview: ModuleOverview): boolean;
-  /** The labels of its lines that a long `status` leaves out. */
+  /** The labels of its lines that a long `status` leaves out, the least important first. */
   readonly backgroundLines?: readonly string[];
   /** Its jobs that only wait to tidy up after other runs. The text of `status` leaves those waits out. */
   readonly cleanupJobs?: readonly string[];

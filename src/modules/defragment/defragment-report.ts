@@ -175,7 +175,7 @@ function subjectOf(
 ): string {
   const lost = servers?.lost.length ?? 0;
   const counts = [
-    lost > 0 && `${formatCount(lost, 'server')} lost`,
+    lost > 0 && `${formatCount(lost, 'server')} went down`,
     emptied.length > 0 && `${formatCount(emptied.length, 'hypervisor')} emptied`,
     moved > 0 && `${formatCount(moved, 'server')} moved`,
     failed.length > 0 && `${formatCount(failed.length, 'server')} could not be moved`,

@@ -40,6 +40,7 @@ export default defineModule({
   mailTemplates: () => import('./notices/mails/mail-templates.ts'),
   ownerList: () => import('./clients/owner-list.ts'),
   announcedRestarts: () => import('./notices/restart-dates/steps/announced-restarts.ts'),
+  consequences: () => import('./outlook/fleet/steps/read-consequences.ts'),
   yamlSteps: () => import('./yaml-steps/index.ts'),
   summary: () => import('./pages/summary.ts'),
   overview: () => import('./pages/overview.ts'),

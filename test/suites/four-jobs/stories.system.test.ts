@@ -54,11 +54,10 @@ it('keeps overdue servers and a security release in view, with the same numbers 
     deadline: everywhere(/The deadline of (.+? should be met)/),
     finish: [/should be done by (.+?)\./, null, /should be done by (.+?)\./],
     rebooted: [/rebooted (\d+) hypervisors/, /Hypervisors rebooted ?(\d+)/, /(\d+) were rebooted/],
-    migrations: [null, /Live migrations ?(\d+)/, /(\d+) live migrations/],
     stopped: everywhere(/(\w+) servers? w\w+ shut down/),
     tonight: [/It should reboot (.+?)\./, /It should reboot (.+?)\./, null],
     emptied: [/emptied (\d+)/, /(\d+) emptied/, /emptied (\d+)/],
-    defragmentation: [/with (\d+) migrations/, /with (\d+) migrations/, /Defragmentation made (\d+) of them/],
+    defragmentation: everywhere(/with (\d+) migrations/),
     unpatched: everywhere(/(\d+) (?:servers )?need patching/),
     overdue: everywhere(/(\d+) are overdue/),
     escalated: everywhere(/(\d+) unpatched servers were escalated to you/),
@@ -70,6 +69,12 @@ it('keeps overdue servers and a security release in view, with the same numbers 
     );
     expect([...new Set(found)], name).toEqual([expect.any(String)]);
   }
+  // The page counts the whole night, and the mail each job by itself.
+  const [, ofCampaign, ofDefragmentation] =
+    /(\d+) live migrations.*with (\d+) migrations/s.exec(latestMail) ?? [];
+  expect(Number(/Live migrations ?(\d+)/.exec(firstPage)?.[1])).toBe(
+    Number(ofCampaign) + Number(ofDefragmentation) || -1,
+  );
 });
 
 function everywhere(pattern: RegExp): [RegExp, RegExp, RegExp] {

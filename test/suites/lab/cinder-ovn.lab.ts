@@ -77,7 +77,7 @@ describe.runIf(existsSync(join(labDir, 'ovn')))('a cloud with volumes and guest 
     expect(exit, report).toBe(1);
     expect(Object.values(await standing())).toContain(`ACTIVE on ${SOURCE}`);
     expect(Object.keys(await disabled())).toEqual([serviceHost(TARGET)]);
-    const alarm = site.mails().find(({ subject }) => subject.includes('was lost on'));
+    const alarm = site.mails().find(({ subject }) => subject.includes('went down on'));
     expect(unwrapped(alarm?.text)).toContain(
       `${symptom} after its migration to ${TARGET}. Its owner, owner@example.org`,
     );

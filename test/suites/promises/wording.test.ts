@@ -17,6 +17,7 @@ it.for(Object.entries({ ...ADVICE, ...ADMISSIONS }))('the source has the sentenc
 
 it.each([
   ['A server was lost.', true],
+  ['2 servers went down on hv1.', true],
   ['hv1 did not respond over SSH. The connection was lost.', false],
 ])('decides whether "%s" claims harm: %s', (text, isHarm) => {
   expect(CLAIMS.harm.test(text)).toBe(isHarm);

@@ -21,11 +21,11 @@ export const CLAIMS = {
   warning: /at risk of missing|overdue/,
   deadlineInDanger: /will be missed|may be missed|at risk|overdue|has passed|was missed/i,
   allIsWell: /Nothing needs attention/,
-  harm: /(?<!connection )(?:was|were|has been|have been) lost|servers? lost(?! signs)|crashed/,
+  harm: /(?<!connection )(?:was|were|has been|have been) lost|servers? went down|crashed/,
   missingSign:
     /may not be working|seems? to hang|not to have booted|port that is down|(?:missing|lost) signs of life/,
   /** A reminder names only the host. */
-  lossOnHost: /because a server was lost on it/,
+  lossOnHost: /because a server went down on it/,
   nextStep:
     /nightshift (?!show|why)\w+|openstack \w+|jobs\.[\w-]+\.|\b(?:Add|Raise|Remove|Set|Lift|Repair|Fix|Enable|Update|Move|Install|Run|Ask|Check (?:the|that|which)|Find|Give|Correct|Reboot|Contact|Finish|Refresh|Renew|Make sure|Agree with) |See what it is waiting for|remove the cause|is already working on/,
 };

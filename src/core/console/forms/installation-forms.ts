@@ -100,19 +100,19 @@ export const INSTALLATION_FORMS: ConsoleForms = {
       const breaker = (await listBreakers(visit.control)).find((one) => one.name === name);
       if (breaker?.state !== 'open')
         return nothingChanged(
-          breaker?.by ? `${breaker.by} has already reset this breaker.` : 'This breaker is not open.',
+          breaker?.by ? `${breaker.by} has already lifted this stop.` : 'This stop is not in force.',
         );
       return {
         title: `Lift the stop of "${name}"?`,
         facts: [asSentence(breaker.why)],
         details:
-          'Past failures will no longer count. The jobs that this breaker stopped will make changes again in their next run.',
+          'Past failures will no longer count. The stopped jobs will make changes again in their next run.',
         fields: actionFields(RESET_BREAKER),
         button: 'Reset the breaker',
         async submit({ why = NO_REASON }) {
           const { wasRejected } = await perform(visit, RESET_BREAKER, { params: { name }, body: { why } });
           return {
-            text: `The breaker "${name}" has been reset.${wasRejected ? ` ${END_OF_REJECTION}` : ''}`,
+            text: `The stop of "${name}" has been lifted.${wasRejected ? ` ${END_OF_REJECTION}` : ''}`,
           };
         },
       };

@@ -45,7 +45,7 @@ function adviseAfterEndedRun(hypervisor: DisabledHypervisor, run: string, reboot
   const { name, disabled: disableReason } = hypervisor;
   if (isLossReason(disableReason))
     return {
-      firstStep: 'Find out why a server was lost on this hypervisor',
+      firstStep: 'Find out why a server went down on this hypervisor',
       repairCommand: enableCommand(name),
     };
   if (disableReason === removalReason(run))

@@ -1,12 +1,12 @@
 /** The mail that tells operators at once that servers have failed after a migration or a restart, and what to do. */
 
-import { formatCount, formatList } from '../../../common/format.ts';
+import { formatList } from '../../../common/format.ts';
 import type { Mail } from '../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../core/reports/operator-mail.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
 import type { LostServer } from '../tables/watched-servers.ts';
 import { isHostFailure } from '../tables/watched-servers.ts';
-import { lossSection, MAX_NAMED, nameHarm, type OwnersOfLosses } from './lost-servers/describe-losses.ts';
+import { countLosses, lossSection, MAX_NAMED, type OwnersOfLosses } from './lost-servers/describe-losses.ts';
 
 interface Alarm {
   readonly lost: readonly LostServer[];
@@ -16,7 +16,7 @@ interface Alarm {
 
 export function lossMail(site: MailSite, { lost, owners, incidents }: Alarm): Mail {
   const hosts = formatList([...new Set(lost.map(({ hypervisor }) => hypervisor))], MAX_NAMED);
-  const subject = `${formatCount(lost.length, 'server was', 'servers were')} ${nameHarm(lost)} on ${hosts}`;
+  const subject = `${countLosses(lost)} on ${hosts}`;
   const blamed = lost.filter(({ isBlamed, isTolerated }) => isBlamed && !isTolerated);
   return operatorMail(site, subject, {
     headline: `${subject}. ${describeConsequence(lost, blamed)}`,

@@ -26,5 +26,6 @@ export function describeStop(
   state: 'stopped' | 'still stopped' | 'no longer stopped' = 'stopped',
 ): string {
   if (name === ALL_REBOOTS) return `all reboots and migrations are ${state}`;
-  return `${name.replace(/^update /, 'the update of ')} ${name.startsWith(TARGET_PREFIX) ? 'are' : 'is'} ${state}`;
+  if (name.startsWith(TARGET_PREFIX)) return `${name} are ${state}`;
+  return `the rollout of ${name.replace(/^update /, '')} is ${state}`;
 }

@@ -16,6 +16,6 @@ export default {
   needs: readHypervisorNeeds,
   status: fleetStatusSections,
   isWaitingForPeople,
-  backgroundLines: ['Rollout', 'Last check'],
+  backgroundLines: ['Last check', 'Rollout', 'Restarts', 'Last night', 'Tonight'],
   cleanupJobs: [RETURN_RESERVED_JOB],
 } satisfies OverviewSource;

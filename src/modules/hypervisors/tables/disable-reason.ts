@@ -71,7 +71,7 @@ export function describeDisabled(reason: string): string {
   if (reason === '') return 'disabled by somebody else, who gave no reason';
   if (!reason.startsWith(OWN_PREFIX)) return `disabled by somebody else: "${reason}"`;
   const [by] = reason.split(': ');
-  if (isLossReason(reason)) return `disabled because a server was lost on it (by ${by})`;
+  if (isLossReason(reason)) return `disabled because a server went down on it (by ${by})`;
   const maintenance = maintenancePurposeInReason(reason);
   return maintenance === undefined ? `disabled (by ${by})` : `in maintenance: "${maintenance}" (by ${by})`;
 }

@@ -168,7 +168,7 @@ async function listRetries(
   if (record.reason?.code === SERVERS_DOWN) {
     const isRepaired = areServersRepaired(record, [...(await engine.control.rows(LOST_SERVERS)).values()]);
     return isRepaired && failedStep !== undefined
-      ? [afterFault(failedStep, 'its lost servers have been repaired')]
+      ? [afterFault(failedStep, 'its failed servers have been repaired')]
       : [];
   }
   const retries: Retry[] = [];

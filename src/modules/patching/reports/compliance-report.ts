@@ -59,7 +59,7 @@ const HOLD_LABELS: Readonly<Record<Exclude<Hold, 'nothing'>, string>> = {
   'too many': 'over the daily limit (maxOwnersPerDay)',
   'too new': 'with findings that automatic updates may still fix',
   'needs scan': 'waiting for a scan from after the deadline',
-  broken: 'stopped by a circuit breaker',
+  broken: 'held back while notices are stopped',
 };
 
 const KIND_LABELS = {

@@ -6,8 +6,8 @@ import { LOST_SERVERS } from '../../../../src/modules/hypervisors/tables/watched
 import { openHarmSite } from '../../../support/campaigns/harm-site.ts';
 
 it.for([
-  ['guest dies', 'This server was lost on', 'stopped running'],
-  ['guest stays paused', 'Nightshift noticed the loss of this server on', 'is stuck in a paused state'],
+  ['guest dies', 'This server went down on', 'stopped running'],
+  ['guest stays paused', 'Nightshift noticed the failure of this server on', 'is stuck in a paused state'],
 ] as const)('says when and how a server was lost if its %s', async ([what, opening, symptomText]) => {
   const site = await openHarmSite({ faults: [{ what, seconds: 44 }] });
   await site.campaign();
@@ -23,5 +23,5 @@ it.for([
   expect(await explain(id)).toContain(
     `${opening} ${time}. ${name} ${symptomText} after its migration to ${hypervisor}.`,
   );
-  expect(await explain(unharmed.server)).not.toMatch(/lost|loss/);
+  expect(await explain(unharmed.server)).not.toMatch(/went down|failure/);
 });

@@ -41,7 +41,7 @@ it('mails the operators and opens the breaker, although no run is under way', as
       file.endsWith('.eml') ? readFileSync(join(site.dir, file), 'utf8') : [],
     );
   await eventually('the alarm', async () =>
-    readMails().some((mail) => mail.includes('1 server was lost on')),
+    readMails().some((mail) => mail.includes('1 server went down on')),
   );
   expect((await site.nightshift('status')).out).toMatch(
     new RegExp(`${moved.name}.*All reboots and migrations are stopped`, 's'),

@@ -42,7 +42,7 @@ describe('a parallel campaign', () => {
 
     const { report } = await site.run();
 
-    expect(report?.headline).toBe('6 hypervisors needed a reboot. 1 needs attention and 5 are skipped.');
+    expect(report?.headline).toBe('6 hypervisors needed a reboot. 1 needs attention and 5 are held back.');
     expect(site.world.log.filter(({ what }) => what === 'cordoned')).toHaveLength(2);
     expect(site.disabled()).toEqual(['hv01']);
   });

@@ -346,7 +346,7 @@ describe('empty hypervisors', () => {
 
     expect(outcome).toBe('failed');
     expect(run.error).toBe('hv1 and hv2 failed and were left disabled');
-    expect(run.report?.headline).toBe('3 hypervisors needed a reboot. 2 need attention and 1 is skipped.');
+    expect(run.report?.headline).toBe('3 hypervisors needed a reboot. 2 need attention and 1 is held back.');
     expect(rebooted().toSorted()).toEqual(['hv1', 'hv2']);
   });
 });

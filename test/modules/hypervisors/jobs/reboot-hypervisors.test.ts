@@ -447,7 +447,7 @@ describe('reboot-hypervisors', () => {
       },
     ])(
       'keeps the hypervisor disabled and stops the campaign if a reboot fails (injected fault: $fault)',
-      async ({ fault, why, settings, other = 'is skipped' }) => {
+      async ({ fault, why, settings, other = 'is held back' }) => {
         hostOf('hv2').fault = fault;
 
         const worked = await night(settings);
@@ -641,7 +641,7 @@ describe('reboot-hypervisors', () => {
     expect(run.notes.find(({ subject }) => subject === 'hypervisor hv1')?.verdict).toBe('needs you');
     const mail = testBed.sent.slice(before).find(({ subject }) => subject.includes('1 needs attention'));
     expect(mail?.subject).toMatch(
-      /] Campaign cancelled, 1 server lost, 1 hypervisor rebooted, 1 needs attention \(/,
+      /] Campaign cancelled, 1 server went down, 1 hypervisor rebooted, 1 needs attention \(/,
     );
     expect(mail?.text).toContain('Its run was cancelled and cannot be resumed.');
   });

@@ -40,7 +40,7 @@ it.for([
     expect(countOnNewKernel(site)).toBeLessThanOrEqual(2);
     expect(await site.openBreakers()).toContain(`kernel ${NEW_KERNEL}`);
     expect((await site.mails()).map(({ subject }) => subject)).toContainEqual(
-      expect.stringMatching(/crashed, and|not answer, and|lost on/),
+      expect.stringMatching(/crashed, and|not answer, and|went down on/),
     );
   },
 );
@@ -106,7 +106,7 @@ it('tells operators of a moved server that dies with a hypervisor that was not r
   crashHost(site.world, site.world.named(to), 'freezes');
   await site.watchFor(HOUR_MS);
 
-  const alarms = (await site.mails()).filter(({ subject }) => subject.includes(`lost on ${to}`));
+  const alarms = (await site.mails()).filter(({ subject }) => subject.includes(`went down on ${to}`));
   expect(alarms.map(({ text }) => text)).toEqual([expect.stringContaining(server)]);
   expect(alarms[0]?.text).not.toContain('stopped migrating');
   expect(await site.openBreakers()).toEqual([]);

@@ -16,15 +16,19 @@ import { openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
 import { STARTER_OPTIONS } from '../../../support/starter-options.ts';
 
 const KERNEL = '6.1.0-30-amd64';
+const WHAT_WAITS = /[23] hosts are waiting to be patched\. The deadline is Tue 26 Jan/;
 
-async function openSite(options: Record<string, Json> = {}) {
+async function openSite(
+  options: Record<string, Json> = {},
+  size: { hosts?: number; serversPerHost?: number } = {},
+) {
   const campaign = {
     armed: true,
     window: 'nightly',
     schedule: '30 22 * * *',
     options: { ...STARTER_OPTIONS, pollMs: 30_000, ...options },
   };
-  const site = await openDaemonSite({ jobs: { 'reboot-hypervisors': campaign } });
+  const site = await openDaemonSite({ ...size, jobs: { 'reboot-hypervisors': campaign } });
   await site.reload({ patchWithin: '14d' });
   for (const host of Object.values(site.world.state.hypervisors))
     host.packages = { mirror: { kernel: KERNEL } };
@@ -95,6 +99,10 @@ it.for<[string, (site: Site) => unknown, string[]]>([
   expect(items.map(verbsOf)).toEqual([verbs]);
   for (const { command = '' } of items[0]!.actions!)
     if (command.startsWith('nightshift')) expect(mails.join()).toContain(command);
+  const [alarm] = site.mailsToOperators().filter(({ subject }) => !subject.includes('(night of'));
+  expect(alarm?.text).toMatch(
+    verbs.includes('go-back') ? WHAT_WAITS : /The deadline for patching is Tue 26 Jan/,
+  );
   expect([status, ...mails].join()).not.toMatch(/(?<!reset-)breaker/);
   expect(status.split(/\s+/).length).toBeLessThanOrEqual(300);
   for (const mail of mails) expect(mail.split(/\s+/).length).toBeLessThanOrEqual(500);
@@ -105,7 +113,23 @@ it('the alarm does not say that a host is away if only its compute service is', 
   site.faults.reboots.hv1 = 'no service';
   await site.skip(2 * HOUR_MS);
 
-  expect(site.mailsToOperators()[0]?.text).toContain('compute service');
+  const [alarm] = site.mailsToOperators();
+  expect(alarm?.subject).toContain('hv1 is back from its reboot, but an OpenStack service is not');
+  expect(alarm?.text).toMatch(/nova-compute, is down.*answers over SSH.*nightshift resume hv1/s);
+  expect(alarm?.text).not.toContain('management network');
+});
+
+it('a stop by failed migrations has one alarm, with the item that status shows', async () => {
+  const site = await openSite({}, { hosts: 8, serversPerHost: 4 });
+  badKernel({ what: 'guests cannot arrive' })(site);
+  await site.skip(54 * HOUR_MS);
+
+  const items = await site.items();
+  const alarms = site.mailsToOperators().filter(({ subject }) => subject.includes('is stopped'));
+  expect(items.map(verbsOf)).toEqual([['reset-breaker', 'go-back']]);
+  expect(alarms.map(({ text }) => text)).toEqual([
+    expect.stringContaining(formatText(items[0]!.text, 'UTC')),
+  ]);
 });
 
 it('a claimed host of the first ring still shows its stopped kernel', async () => {

@@ -61,7 +61,7 @@ describe.for([
     );
     const [alarm, morning, ...more] = (await site.mails()).slice(1);
     expect([alarm?.subject, more]).toEqual([expect.stringContaining('hv1 crashed'), []]);
-    expect(morning?.subject).toContain('1 machine crashed, 2 servers lost');
+    expect(morning?.subject).toContain('1 machine crashed, 2 servers went down');
   });
 
   it('is reported once by the daemon', async () => {
@@ -259,7 +259,7 @@ it.for(['freezes', 'reboots'] as const)(
 
     const [, ...afterNightReport] = (await site.mails()).map(({ subject }) => subject);
     const whileDown = how === 'freezes' ? [`[nightshift] ${to} does not answer`] : [];
-    expect(afterNightReport).toEqual([...whileDown, `[nightshift] 1 server was lost on ${to}`]);
+    expect(afterNightReport).toEqual([...whileDown, `[nightshift] 1 server went down on ${to}`]);
     expect(await site.openBreakers()).toEqual([]);
     expect([...(await site.control.rows(LOST_SERVERS)).values()]).toMatchObject([
       { id: server, symptom: { kind: 'host-crashed' }, isBlamed: false },

@@ -28,13 +28,13 @@ it.for([
     expect(await site.openBreakers()).toEqual(BOTH_BREAKERS);
     expect(await site.control.row(BREAKERS, `kernel ${NEW_KERNEL}`)).toMatchObject({ isStrict: true });
     const [alarm, report, ...more] = await site.mails();
-    expect([alarm?.subject, more]).toEqual([`[nightshift] 1 server was lost on ${hypervisor}`, []]);
+    expect([alarm?.subject, more]).toEqual([`[nightshift] 1 server went down on ${hypervisor}`, []]);
     expect(alarm?.text).toMatch(
       new RegExp(`reset-breaker.*--enable.*${arrivals[0]?.server} .* Its owner, \\S+@`, 's'),
     );
-    expect(report?.subject).toContain('1 server lost');
+    expect(report?.subject).toContain('1 server went down');
     expect(run.report?.lines?.join('\n')).toMatch(
-      /all reboots and migrations are stopped and (kernel \S+) is stopped.*reset-breaker reboot-hypervisors .*reset-breaker '\1'/s,
+      /all reboots and migrations are stopped and the rollout of (kernel \S+) is stopped.*reset-breaker reboot-hypervisors .*reset-breaker '\1'/s,
     );
     expect(report?.text).not.toMatch(/No server was shut down|back in service/);
   },
@@ -129,7 +129,7 @@ it.for([
 
   expect(error).toContain('stopped running after its migration to');
   expect([state, await site.openBreakers()]).toEqual(['failed', ['reboot-hypervisors']]);
-  expect((await site.mails())[0]?.subject).toMatch(/ lost on hv/);
+  expect((await site.mails())[0]?.subject).toMatch(/ went down on hv/);
 });
 
 it('raises no alarm for what owners do to their servers after a move', async () => {
@@ -171,7 +171,7 @@ it.for(['live', 'cold'])(
     });
 
     expect(report?.headline).toMatch(
-      /There is no safe target\. Kernel (\S+) is stopped, so no server is migrated to hv\d.* run: nightshift reset-breaker 'kernel \1' --reason '…'/,
+      /There is no safe target\. The rollout of kernel (\S+) is stopped, so no server is migrated to hv\d.* run: nightshift reset-breaker 'kernel \1' --reason '…'/,
     );
     expect(site.events('guest died')).toHaveLength(1);
   },

@@ -94,14 +94,17 @@ it('reports its first part if the rest cannot be planned', async () => {
   expect((await site.status()).needs).toEqual([]);
 });
 
-it('says so if the migrations in its report include those of another run', async () => {
+it('does not count the migrations of another run in its report', async () => {
   const site = await openSite();
   const options = { hosts: ['hv3'], pollMs: 30_000 };
   await site.engine.create({ job: 'reboot-hypervisors', options, trigger: { kind: 'cli' }, acting: true });
 
   await site.skip(1.5 * HOUR_MS);
 
-  expect(lastMail(site)).toMatch(/2 were rebooted\..* That includes the work of other runs on hv3\./);
+  const moves = site.events('moved');
+  const own = moves.filter(({ from }) => from !== 'hv3');
+  expect(own.length).toBeLessThan(moves.length);
+  expect(lastMail(site)).toContain(`2 were rebooted. ${own.length} live migrations succeeded.`);
 });
 
 it('goes on once SSH is back, with an alarm, an all-clear and one report', async () => {
@@ -115,6 +118,19 @@ it('goes on once SSH is back, with an alarm, an all-clear and one report', async
     '[nightshift] hv1, hv2 and hv3 do not answer',
     '[nightshift] hv1, hv2 and hv3 are answering again',
     '[nightshift] 2 hypervisors rebooted (night of 12 January)',
+  ]);
+});
+
+it('sends no second alarm for an outage that has already silenced a rebooted hypervisor', async () => {
+  const site = await openSite();
+  site.onEvent('cordoned', () => site.after(HOUR_MS, site.network.cut()), 2);
+
+  await site.pass(3 * HOUR_MS);
+
+  expect(site.mailsToOperators().map(({ subject }) => subject)).toEqual([
+    expect.stringContaining('hv2 and hv1 do not answer'),
+    expect.stringContaining('hv2 and hv1 are answering again'),
+    expect.stringContaining('(night of 12 January)'),
   ]);
 });
 

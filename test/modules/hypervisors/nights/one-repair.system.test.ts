@@ -73,7 +73,7 @@ it('with breaker.percent, a server that still runs in ERROR stops only its own h
     },
   ]);
   const told = JSON.stringify([await site.status(), site.mailsToOperators().map(({ text }) => text)]);
-  expect(told).not.toMatch(/(was|server) lost|lost server|still down|--hard/i);
+  expect(told).not.toMatch(/(was|server) lost|lost server|went down|still down|--hard/i);
   expect(site.world.server('web-hv1-0')?.vmState).toBe('error');
 });
 

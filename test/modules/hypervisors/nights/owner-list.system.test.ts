@@ -205,7 +205,7 @@ it.each([
     crashGuest(site.world, site.world.server('hv1-s1'));
     await site.passDays(3);
 
-    expect((await site.mails()).some(({ text }) => text.includes('lost'))).toBe(true);
+    expect((await site.mails()).some(({ text }) => text.includes('went down'))).toBe(true);
     expect(await site.subjects()).toEqual(expected);
   },
 );

@@ -233,7 +233,7 @@ describe('the monitoring of a server during its migration', () => {
 
   it.each([
     ['source', '1 needs attention and 1 is blocked'],
-    ['target', '1 is blocked and 1 is skipped'],
+    ['target', '1 is blocked and 1 is held back'],
   ])(
     'stops the campaign without probing a server that is in ERROR on the %s hypervisor of its migration',
     async (where, outcome) => {

@@ -139,7 +139,7 @@ it('lists a frozen hypervisor under "Needs attention" until it is claimed', asyn
   await site.pass(HOUR_MS);
 
   await site.play('check-moved-servers', {});
-  expect(await listNeeds()).toEqual([`hv1 does not answer; kernel ${KERNEL} is stopped`]);
+  expect(await listNeeds()).toEqual([`hv1 does not answer; the rollout of kernel ${KERNEL} is stopped`]);
   expect((await site.view()).hypervisors[0]).toMatchObject({ name: 'hv1', label: 'down' });
 
   const { now } = site.context();

@@ -9,7 +9,7 @@ import { openHarmSite } from '../../../support/campaigns/harm-site.ts';
 async function openAfterCampaign(faults: readonly FaultRule[], limit = 2, options = {}) {
   const site = await openHarmSite({ faults });
   expect((await site.campaign({ limit, ...options })).state).toBe('succeeded');
-  const alarms = async () => (await site.mails()).filter(({ subject }) => subject.includes('lost on'));
+  const alarms = async () => (await site.mails()).filter(({ subject }) => subject.includes('went down on'));
   return { ...site, alarms };
 }
 

@@ -8,7 +8,12 @@ import { joinSentences, reportText } from '../../../../core/reports/text.ts';
 import type { StoredResult } from '../../harm/cloud-health/stored-results.ts';
 import { describeSilences } from '../../harm/crashed-machines/describe-silences.ts';
 import { incidentHeadline, incidentItem } from '../../harm/incidents/describe-incident.ts';
-import { type HostFailure, type Incident, isAway } from '../../harm/incidents/incidents.ts';
+import {
+  type HostFailure,
+  type Incident,
+  isAway,
+  lacksOnlyServices,
+} from '../../harm/incidents/incidents.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { CHECKS_FAILED } from '../../names/reason.ts';
 import { describeNightMoves } from '../reports/night-mail.ts';
@@ -34,7 +39,7 @@ export type NightFault = {
   readonly isUnhealthy: boolean;
   /** The results of the health check when the wait began. */
   readonly health: readonly StoredResult[];
-  /** Operators must hear of it now, because a host is silent or servers are off. */
+  /** Operators must hear of it now, because servers are off, or because a host is silent and no other alarm covers that. */
   readonly isUrgent: boolean;
 };
 
@@ -67,18 +72,16 @@ export function faultMail(site: MailSite, fault: NightFault, incidents: readonly
   const allFailures = (fits: (failure: HostFailure) => boolean): boolean =>
     isOneCause &&
     incidents[0]!.troubles.every((trouble) => trouble.kind === 'failed' && fits(trouble.failure));
-  const isFailedBoot = allFailures(isAway);
-  const subject = allFailures(({ record }) => record.reason?.code === CHECKS_FAILED)
-    ? incidentHeadline(incidents[0]!)
-    : summarizeOutage(fault);
+  const hasFailedChecks = allFailures(({ record }) => record.reason?.code === CHECKS_FAILED);
+  const subject = hasFailedChecks ? incidentHeadline(incidents[0]!) : summarizeOutage(fault);
   const items = [
-    ...(isFailedBoot ? incidents.map(asIfLasting) : incidents).map(incidentItem),
+    ...(hasFailedChecks ? incidents.map(asIfLasting) : incidents).map(incidentItem),
     ...(others.length === 0 ? [] : [{ text: `There is no answer from ${formatList(others, 20)}.` }]),
   ];
   const advice = joinSentences([
-    isFailedBoot
-      ? 'The boot may only be slow, or the network may be away.'
-      : 'Check the management network, and the console of a machine that stays away.',
+    allFailures(isAway) ? 'The boot may only be slow, or the network may be away.' : '',
+    allFailures(lacksOnlyServices) ? 'The service may only be slow to start.' : '',
+    hasFailedChecks ? '' : 'Check the management network, and the console of a machine that stays away.',
     reportText`Nightshift keeps looking, and goes on by itself once everything answers. You will hear from it again by ${{ at: until }}.`,
   ]);
   return operatorMail(site, subject, {

@@ -1,6 +1,6 @@
 /** The morning report as a mail: the result of the campaign, with its migrations and a link to the night's page. */
 
-import { formatCount, formatList } from '../../../../common/format.ts';
+import { formatCount } from '../../../../common/format.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
 import type { Mail } from '../../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../../core/reports/operator-mail.ts';
@@ -18,11 +18,15 @@ import { needsSomebody } from '../../outlook/fleet/obstacles.ts';
 import {
   areAllUnpatched,
   daysUnpatched,
+  goesToPlan,
   isObstructedSection,
+  listObstacleItems,
   namesIn,
   namesInItem,
+  plannedItem,
 } from '../../outlook/fleet/obstructed.ts';
 import type { MailReason } from '../../outlook/fleet/reminders.ts';
+import type { MoveOutcome } from '../../tables/nights.ts';
 import type { CampaignResult } from '../campaign-result.ts';
 import { withGroupedEntries } from './group-entries.ts';
 import { type IncidentNews, withoutIncidents } from './incident-news.ts';
@@ -37,10 +41,8 @@ interface MailFacts extends MailSite {
   readonly date: string;
   /** Absent if the night has no record, and therefore no page. */
   readonly moves?: NightSummary['moves'] | undefined;
-  /** How many of the live migrations were those of defragmentation. */
-  readonly defragmented?: number | undefined;
-  /** The hypervisors whose servers other runs of the night have moved or stopped. */
-  readonly drainedByOthers?: readonly string[] | undefined;
+  /** The part of `moves` that other runs have made. */
+  readonly otherMoves?: NightSummary['moves'] | undefined;
   /** Set if hypervisors that stay unpatched are reason enough for a mail. */
   readonly mailReason?: MailReason | undefined;
   /** The hypervisors whose drains keep failing, and about which no mail has asked operators to decide yet. */
@@ -57,8 +59,7 @@ export function nightMail(
   {
     date,
     moves,
-    defragmented,
-    drainedByOthers,
+    otherMoves,
     mailReason,
     undecided = [],
     deadlines,
@@ -80,9 +81,7 @@ export function nightMail(
     {
       key: 'migrations',
       text:
-        harmToServers === undefined
-          ? describeNightMoves(moves ?? {}, defragmented, drainedByOthers)
-          : asSentence(harmToServers),
+        harmToServers === undefined ? describeNightMoves(moves ?? {}, otherMoves) : asSentence(harmToServers),
     },
     ...withoutIncidents(failures, incidents)
       .map(withGroupedEntries)
@@ -138,7 +137,8 @@ function splitNightReport(result: CampaignResult, deadlines: DeadlineNews | unde
   const hasDeadlines = deadlines !== undefined && deadlines.sections.length > 0;
   const { headline, sections } = describeNight(hasDeadlines ? { ...result, forecast: null } : result);
   const routineStart = sections.findIndex(({ key }) => key === 'rebooted');
-  const [failures, routine] = [sections.slice(0, routineStart), sections.slice(routineStart)];
+  const failures = sections.slice(0, routineStart);
+  const routine = sections.slice(routineStart).flatMap((section) => shortenRoutine(section, result));
   return {
     headline,
     failures: failures.map((section) =>
@@ -146,6 +146,22 @@ function splitNightReport(result: CampaignResult, deadlines: DeadlineNews | unde
     ),
     routine: result.openBreaker === undefined ? routine : routine.map(withoutCauseOfBreaker),
   };
+}
+
+/** What has gone to plan gets one item at most. The run's own report has the details. */
+function shortenRoutine(section: ReportSection, result: CampaignResult): ReportSection[] {
+  const { key, items = [] } = section;
+  if (key === 'room' || (key === 'load' && !items.some(({ code }) => code === 'beyond-physical-memory')))
+    return [];
+  if (key !== 'skipped') return [section];
+  const skipped = tallyNight(result).obstructed.filter(({ label }) => label === 'skipped');
+  const planned = skipped.filter(goesToPlan);
+  if (planned.length < 2) return [section];
+  const others = listObstacleItems(
+    skipped.filter((group) => !goesToPlan(group)),
+    result.at,
+  );
+  return [{ ...section, summary: [...(others.summary ?? others.items ?? []), plannedItem(planned)] }];
 }
 
 /** The first failure shows every way to go on. The others show how to look at them, and the usual way. */
@@ -194,27 +210,28 @@ function reminderSubject({ obstructed = [], at }: CampaignResult): string {
   return `Reminder: ${formatCount(count, 'hypervisor is', 'hypervisors are')} still ${state}${age}`;
 }
 
-/** Empty if no server was touched. */
+/** Counts the campaign's own work, which is the night's `moves` without `otherMoves`. Empty if no server was touched. */
 export function describeNightMoves(
   moves: NightSummary['moves'],
-  defragmented = 0,
-  drainedByOthers: readonly string[] = [],
+  otherMoves: NightSummary['moves'] = {},
 ): string {
-  const { migrated = 0, retried = 0, failed = 0, cold = 0, stopped = 0 } = moves;
-  const live = migrated + retried;
-  if (live + failed + cold + stopped === 0) return '';
-  const shutdowns = countStates([
-    [stopped, 'server was stopped for a reboot', 'servers were stopped for a reboot'],
-    [cold, 'server was restarted by a cold migration', 'servers were restarted by cold migrations'],
+  const own = (outcome: MoveOutcome): number => (moves[outcome] ?? 0) - (otherMoves[outcome] ?? 0);
+  const [live, retried, failed] = [own('migrated') + own('retried'), own('retried'), own('failed')];
+  const shutdowns = own('stopped') + own('cold');
+  const otherShutdowns = (otherMoves.stopped ?? 0) + (otherMoves.cold ?? 0);
+  if (live + failed + shutdowns + otherShutdowns === 0) return '';
+  const restarts = countStates([
+    [own('stopped'), 'server was stopped for a reboot', 'servers were stopped for a reboot'],
+    [own('cold'), 'server was restarted by a cold migration', 'servers were restarted by cold migrations'],
   ]);
   return [
     live > 0 && `${formatCount(live, 'live migration')} succeeded.`,
     retried > 0 && `${retried} of them needed a retry.`,
-    defragmented > 0 && `Defragmentation made ${defragmented} of them.`,
     failed > 0 && `${formatCount(failed, 'migration')} failed.`,
-    stopped + cold > 0 ? `${shutdowns}.` : 'No server was shut down.',
-    drainedByOthers.length > 0 &&
-      `That includes the work of other runs on ${formatList(drainedByOthers, 3)}.`,
+    shutdowns > 0 && `${restarts}.`,
+    otherShutdowns > 0 &&
+      `${formatCount(otherShutdowns, 'server was', 'servers were')} shut down by other runs.`,
+    shutdowns + otherShutdowns === 0 && 'No server was shut down.',
   ]
     .filter(Boolean)
     .join(' ');

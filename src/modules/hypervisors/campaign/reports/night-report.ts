@@ -84,7 +84,7 @@ function findHarmAfterReboot({ servers }: CampaignResult, name: string): string 
   if (servers?.crashes?.some((crash) => crash.name === name)) return 'it crashed';
   if (servers?.silences?.some((silence) => silence.name === name)) return 'it stopped answering';
   const hasLoss = servers?.lost.some(({ isBlamed, hypervisor }) => isBlamed && hypervisor === name);
-  return hasLoss ? 'a server was lost on it' : undefined;
+  return hasLoss ? 'a server went down on it' : undefined;
 }
 
 /**
@@ -182,7 +182,7 @@ function updateItems(rebooted: readonly RebootOutcome[]): ReportItem[] {
   return [...byUpdate.values()].map((group) => {
     const hypervisors = listNames(group);
     const packages = group[0]?.updated ?? [];
-    const isLongRepetition = group.length === rebooted.length && group.length > SHOWN / 2;
+    const isLongRepetition = group.length === rebooted.length && group.length > 2;
     return {
       code: 'updated',
       facts: { hypervisors, packages },

@@ -2,7 +2,7 @@
 
 import { formatCount } from '../../../../common/format.ts';
 import { describeSilences } from '../../harm/crashed-machines/describe-silences.ts';
-import { nameHarm } from '../../harm/lost-servers/describe-losses.ts';
+import { countLosses } from '../../harm/lost-servers/describe-losses.ts';
 import { countObstructed } from '../../outlook/fleet/obstructed.ts';
 import { leavesRejectedKernel } from '../../tables/reboot-need.ts';
 import type { CampaignResult } from '../campaign-result.ts';
@@ -20,7 +20,7 @@ export function nightSubject(night: CampaignResult, date: string): string {
     [drainFailed.length, 'could not be drained'],
     ...countObstructed(others, night.turns, 'brief'),
   ];
-  const lost = night.servers?.lost.length ?? 0;
+  const lost = night.servers?.lost ?? [];
   const parts: string[] = [];
   if (night.cancelled) parts.push('Campaign cancelled');
   if (night.isUnhealthy) parts.push('Campaign stopped by a health check');
@@ -28,7 +28,7 @@ export function nightSubject(night: CampaignResult, date: string): string {
   if (crashed.size > 0) parts.push(`${formatCount(crashed.size, 'machine')} crashed`);
   const silences = night.servers?.silences ?? [];
   if (silences.length > 0) parts.push(describeSilences(silences));
-  if (lost > 0) parts.push(`${formatCount(lost, 'server')} ${nameHarm(night.servers?.lost ?? [])}`);
+  if (lost.length > 0) parts.push(countLosses(lost));
   const suspected = night.servers?.suspects?.length ?? 0;
   if (suspected > 0) parts.push(`${formatCount(suspected, 'server')} missing signs of life`);
   const shown = counts.filter(([count]) => count > 0);

@@ -13,7 +13,7 @@ import { explainPresentFailure } from '../../obstacles/describe-outcome.ts';
 import type { LostServer } from '../../tables/watched-servers.ts';
 import { crashItem, describeCrash } from '../crashed-machines/describe-crashes.ts';
 import { describeSilence, describeSilences, silenceItem } from '../crashed-machines/describe-silences.ts';
-import { describeLoss, nameHarm } from '../lost-servers/describe-losses.ts';
+import { countLosses, describeLoss, nameHarm } from '../lost-servers/describe-losses.ts';
 import { isStillDown } from '../lost-servers/still-down.ts';
 import { describeSuspects, suspectItem } from '../signs/describe-signs.ts';
 import {
@@ -21,6 +21,7 @@ import {
   type HostTrouble,
   type Incident,
   isAway,
+  lacksOnlyServices,
   likenessOf,
   listTroubledHosts,
   type NamedStop,
@@ -74,6 +75,8 @@ export function summarizeTroubles(troubles: readonly HostTrouble[]): string {
     case 'failed': {
       const failures = troubles.flatMap((one) => (one.kind === 'failed' ? one.failure : []));
       if (failures.every(({ repair }) => repair?.isEnabled)) return `${names} failed and ${has} been enabled`;
+      if (failures.every(lacksOnlyServices))
+        return `${names} ${is} back from ${its} reboot, but an OpenStack service is not`;
       return failures.every(isAway)
         ? `${names} ${has} not come back from ${its} reboot`
         : `${names} failed and ${is} out of service`;
@@ -84,7 +87,7 @@ export function summarizeTroubles(troubles: readonly HostTrouble[]): string {
       return describeSilences(hosts.map((name) => ({ name })));
     case 'lost': {
       const lost = troubles.flatMap((one) => (one.kind === 'lost' ? one.servers : []));
-      return `${formatCount(lost.length, 'server was', 'servers were')} ${nameHarm(lost)} on ${names}`;
+      return `${countLosses(lost)} on ${names}`;
     }
     case 'suspect':
       return describeSuspects(troubles.flatMap((one) => (one.kind === 'suspect' ? one.servers : [])));
@@ -164,7 +167,7 @@ export function describeHostTrouble(trouble: HostTrouble, subject = trouble.host
 function describeFailure(failure: HostFailure, subject: string): ReportText {
   const { name, record, repair, hasServersOff } = failure;
   if (record.reason?.code === SERVERS_DOWN)
-    return `${name} returns to service by itself once the servers that its drain has harmed are repaired or deleted.`;
+    return `${name} returns to service by itself once its harmed servers are repaired or deleted.`;
   const finding = asSentence(explainPresentFailure(record, repair));
   const place = repair?.isEnabled
     ? 'Somebody has enabled it, so Nova may place new servers on it'
@@ -188,6 +191,8 @@ function adviseOnFailure(failure: HostFailure): string {
     return 'That kernel is rejected, so boot the previous one at its console.';
   if (failure.record.isCancelled) return 'Its run was cancelled and cannot be resumed.';
   if (failure.retriesStart) return 'Nightshift keeps trying to start its servers for a day.';
+  if (lacksOnlyServices(failure))
+    return 'The host itself answers over SSH, so read the log of that service there, and check its connection to the message bus.';
   if (failure.isLeftToDaemon) return 'Nightshift checks it again by itself once everything answers.';
   return isAway(failure) ? 'Look at its console.' : '';
 }
@@ -199,9 +204,7 @@ function describeLost(servers: readonly LostServer[]): string {
   return asSentence(
     joinClauses(
       `the server ${describeLoss(servers[0]!)}`,
-      others.length === 0
-        ? undefined
-        : `${formatList(others, MAX_NAMED)} ${others.length === 1 ? 'was' : 'were'} ${nameHarm(servers)} too`,
+      others.length === 0 ? undefined : `${formatList(others, MAX_NAMED)} ${nameHarm(servers.slice(1))} too`,
       down.length === 0
         ? undefined
         : `${down.length === servers.length ? they : formatList(down, MAX_NAMED)} ${are} still down, and Nightshift does not start ${them}`,
@@ -222,15 +225,21 @@ function describeConsequences({
   const held = formatCount(waiting.length, 'host is', 'hosts are');
   return joinSentences([
     ...wider.map((stop) => `${capitalised(describeStop(stop.name))}${describeReach(stop)}.`),
-    exposed.length === 0 ? '' : `It is also running on ${formatList(exposed, 5)}.`,
-    wouldBoot.length === 0 ? '' : `${formatList(wouldBoot, MAX_NAMED)} would start it at the next boot.`,
+    exposed.length === 0
+      ? ''
+      : `That update is ${troubles.length === 0 ? '' : 'also '}running on ${formatList(exposed, 5)}.`,
+    wouldBoot.length === 0
+      ? ''
+      : `${formatList(wouldBoot, MAX_NAMED)} would start that kernel at the next boot.`,
     targets.length === 0 ? '' : `No further server is migrated to ${formatList(targets, MAX_NAMED)}.`,
     endsWithRepair(stops) && troubles[0] ? ENDS_OF_STOPS[troubles[0].kind] : '',
     wider.some(({ name }) => name !== ALL_REBOOTS && kernelOfBreaker(name) === undefined)
       ? 'If the update was at fault, downgrade it by hand, or provide a corrected version.'
       : '',
     waiting.length === 0 ? '' : `${held} waiting to be patched.`,
-    dueAt === undefined ? '' : reportText`The deadline is ${{ day: dueAt }}.`,
+    dueAt === undefined
+      ? ''
+      : reportText`The deadline ${waiting.length === 0 ? 'for patching ' : ''}is ${{ day: dueAt }}.`,
   ]);
 }
 

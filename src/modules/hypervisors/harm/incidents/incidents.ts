@@ -10,6 +10,7 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breaker } from '../../../../core/breakers/breakers.ts';
 import type { ReportItem } from '../../../../core/reports/report.ts';
 import { ALL_REBOOTS, targetOfBreaker } from '../../names/breakers.ts';
+import { CHECKS_FAILED } from '../../names/reason.ts';
 import { describeUpdate, hasUpdate } from '../../names/update.ts';
 import { explainPresentFailure } from '../../obstacles/describe-outcome.ts';
 import type { Claim } from '../../tables/claims.ts';
@@ -121,6 +122,12 @@ export function hasDisabledHost(trouble: HostTrouble): boolean {
 export function isAway({ record, repair }: HostFailure): boolean {
   const hadNoAnswer = record.wasAway === true && record.unansweredStep !== undefined;
   return hadNoAnswer && record.requestedAt !== undefined && (repair?.kind ?? 'away') === 'away';
+}
+
+/** Whether the host is back from our reboot, and only its compute service or a network agent has not been heard from. */
+export function lacksOnlyServices({ record, repair }: HostFailure): boolean {
+  const isUnheard = record.unansweredStep !== undefined && record.reason?.code === CHECKS_FAILED;
+  return isUnheard && !record.wasAway && record.requestedAt !== undefined && repair === undefined;
 }
 
 /** It is the same for hosts that have failed in the same way. */

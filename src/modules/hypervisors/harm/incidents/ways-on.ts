@@ -37,7 +37,7 @@ export function listWaysOn(incident: Incident): Way[] {
       ? []
       : [goBackAction(kernel, 'If the kernel was at fault, preview going back from it')];
   const repair = inSequence(
-    unclaimed.flatMap((trouble) => returnHost(trouble, kernel !== undefined)).slice(0, MAX_COMMANDS),
+    unclaimed.flatMap((trouble) => returnHost(trouble, stops)).slice(0, MAX_COMMANDS),
     'Likewise',
   );
   const lift = liftStops(stops);
@@ -81,10 +81,14 @@ function listFirstAid(troubles: readonly HostTrouble[]): ReportAction[] {
   ];
 }
 
-function returnHost(trouble: HostTrouble, isKernelSuspected: boolean): ReportAction[] {
+function returnHost(trouble: HostTrouble, stops: readonly NamedStop[]): ReportAction[] {
   const { host, run } = trouble;
-  if (hasDisabledHost(trouble))
-    return [{ label: `To return ${host} to service`, command: enableCommand(host) }];
+  if (hasDisabledHost(trouble)) {
+    const followsLift = stops.length > 0 && !endsWithRepair(stops);
+    return [
+      { label: `${followsLift ? 'Then' : 'To'} return ${host} to service`, command: enableCommand(host) },
+    ];
+  }
   if (trouble.kind !== 'failed') return [];
   const { failure } = trouble;
   const { record, repair, canResume } = failure;
@@ -92,7 +96,7 @@ function returnHost(trouble: HostTrouble, isKernelSuspected: boolean): ReportAct
     return [{ label: 'To see the cause', command: `nightshift why ${host}` }];
   const isHealed = repair?.kind === 'healed';
   if (failure.isLeftToDaemon || (repair?.isEnabled && (isHealed || !canResume))) return [];
-  const afterRepair = isKernelSuspected
+  const afterRepair = stops.some(({ name }) => kernelOfBreaker(name))
     ? 'If the host was at fault, repair it and run'
     : 'After fixing it, run';
   const label = isHealed ? 'To return it to service, run' : afterRepair;

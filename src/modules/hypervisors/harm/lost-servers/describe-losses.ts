@@ -50,9 +50,15 @@ export function describeLoss(loss: LostServer): string {
   return `${name} ${describeSymptom(symptom)} after ${after[work]} ${hypervisor}${loss.stillRuns ? ', but is still running there' : ''}`;
 }
 
-/** Completes "3 servers were". A server that still runs is not called lost. */
+/** Completes a sentence about these servers. People take "lost" for a loss of data, so messages avoid that word. */
 export function nameHarm(lost: readonly LostServer[]): string {
-  return lost.every(({ stillRuns }) => stillRuns) ? 'left in ERROR' : 'lost';
+  if (!lost.every(({ stillRuns }) => stillRuns)) return 'went down';
+  return `${lost.length === 1 ? 'was' : 'were'} left in ERROR`;
+}
+
+/** `3 servers went down`. */
+export function countLosses(lost: readonly LostServer[]): string {
+  return `${formatCount(lost.length, 'server')} ${nameHarm(lost)}`;
 }
 
 export function resetStateCommand(serverId: string): string {
@@ -60,7 +66,7 @@ export function resetStateCommand(serverId: string): string {
 }
 
 export function describeLosses(lost: readonly LostServer[]): string {
-  const count = `${lost.length === 1 ? 'a server was' : `${lost.length} servers were`} ${nameHarm(lost)}`;
+  const count = lost.length === 1 ? `a server ${nameHarm(lost)}` : countLosses(lost);
   return joinClauses(count, ...lost.slice(0, MAX_NAMED).map(describeLoss));
 }
 
@@ -109,11 +115,11 @@ export function lossSection(lost: readonly LostServer[], owners?: OwnersOfLosses
   });
   const others = lost.length - items.length;
   const rest = {
-    text: `${formatCount(others, 'more server was', 'more servers were')} lost. \`nightshift why SERVER\` shows each loss.`,
+    text: `${formatCount(others, 'more server')} went down. \`nightshift why SERVER\` says what happened to each.`,
   };
   return {
     key: 'lost',
-    title: lost.every(({ stillRuns }) => stillRuns) ? 'Servers in ERROR' : 'Lost servers',
+    title: lost.every(({ stillRuns }) => stillRuns) ? 'Servers in ERROR' : 'Servers that went down',
     state: NEEDS_ATTENTION,
     items: others > 0 ? [...items, rest] : items,
   };
@@ -124,8 +130,8 @@ export function datedLossItem(loss: LostServer): ReportItem {
   const { symptom, noticedAt } = loss;
   const when =
     'at' in symptom && symptom.at !== undefined
-      ? reportText`This server was lost on ${{ at: symptom.at }}.`
-      : reportText`Nightshift noticed the ${loss.stillRuns ? 'error' : 'loss'} of this server on ${{ at: noticedAt }}.`;
+      ? reportText`This server went down on ${{ at: symptom.at }}.`
+      : reportText`Nightshift noticed the ${loss.stillRuns ? 'error' : 'failure'} of this server on ${{ at: noticedAt }}.`;
   const item = lossItem(loss);
   return { ...item, text: joinSentences([when, item.text]) };
 }

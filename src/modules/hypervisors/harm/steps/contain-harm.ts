@@ -40,7 +40,7 @@ const MAX_DISABLED = 3;
 
 /** `stepKey` is the key of the step that has found a loss. */
 export async function containHarm(ctx: Ctx, stepKey: string): Promise<void> {
-  const label = 'Report the lost servers';
+  const label = 'Report the harm';
   await tryStep(() =>
     ctx.step(`report the loss after ${stepKey}`, { effect: 'idempotent', added: true, label }, (scope) =>
       raiseAlarm(ctx, scope),
@@ -83,7 +83,7 @@ async function reportCrashes(ctx: Ctx, scope: StepScope): Promise<boolean> {
   const mail = crashMail(ctx, {
     crashes,
     lostServers,
-    incidents: await readAlarmSection(scope, { crashes: open, lost }),
+    incidents: await readAlarmSection(ctx, scope, { crashes: open, lost }),
   });
   // Runs that notice the same crashes at the same moment send one mail.
   const [firstKey] = crashes.map(({ name, at }) => `${name}.${at}`).toSorted();
@@ -108,7 +108,7 @@ async function reportSilences(ctx: Ctx, scope: StepScope): Promise<boolean> {
   };
   const begun = untold.filter(({ told, endedAt }) => told === 'nobody' && endedAt === undefined);
   const ended = untold.filter(({ told, endedAt }) => told !== 'nobody' && endedAt !== undefined);
-  const incidents = await readAlarmSection(scope, { silences: begun });
+  const incidents = await readAlarmSection(ctx, scope, { silences: begun });
   send('silence', begun, () => silenceMail(ctx, begun, incidents));
   send('all-clear', ended, () => endOfSilenceMail(ctx, ended, closed));
   return untold.length > 0;
@@ -132,7 +132,7 @@ async function reportLosses(ctx: Ctx, scope: StepScope): Promise<boolean> {
   for (const loss of lost) rows.set(loss.id, { ...loss, isReported: true });
   if (ctx.operators.length === 0) return true;
   const owners = await readOwners(ctx, scope, lost);
-  const incidents = await readAlarmSection(scope, { lost, disabledAfterLoss: disabled });
+  const incidents = await readAlarmSection(ctx, scope, { lost, disabledAfterLoss: disabled });
   const mail = lossMail(ctx, { lost, owners, incidents });
   // Drains that notice the same losses at the same moment send one mail.
   const [firstLossKey] = lost.map(({ id, since }) => `${id}.${since}`).toSorted();

@@ -84,7 +84,7 @@ export const HOST_OBSTACLES: { readonly [Code in keyof HostFacts]: HostObstacle<
     label: 'blocked',
     find: ({ disabled = '', need }) =>
       isLossReason(disabled) && !leavesRejectedKernel(need) ? { reason: disabled } : undefined,
-    describe: () => 'it is disabled, because a server was lost on it',
+    describe: () => 'it is disabled, because a server went down on it',
     advise: (_, name) =>
       byOperator('Find the cause.', { label: 'When it is repaired, run', command: enableCommand(name) }),
   },

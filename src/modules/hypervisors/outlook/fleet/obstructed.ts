@@ -132,24 +132,36 @@ export function countObstructed(
   turns: NextTurns = {},
   style?: 'brief',
 ): (readonly [number, string, string])[] {
-  const others = groups.filter((group) => !awaitsRing(group));
+  const others = groups.filter((group) => !goesToPlan(group) && !isHeldBack(group));
   const byLabel = LABELS.map((label): [number, string, string] => {
     const count = namesIn(withLabel(others, label)).length;
     const { state, is, are } = SECTIONS[label];
     const name = verdictName(state);
     return style === 'brief' && label !== 'needs-update' ? [count, name, name] : [count, is, are];
   });
-  const {
-    tonight = [],
-    tomorrow = [],
-    later = [],
-  } = Object.groupBy(namesIn(groups.filter(awaitsRing)), (name) => turns[name] ?? 'later');
+  const planned = groups
+    .filter(goesToPlan)
+    .flatMap((group) => group.names.map((name) => turns[name] ?? (awaitsRing(group) ? 'ring' : 'later')));
+  const count = (turn: (typeof planned)[number]): number => planned.filter((one) => one === turn).length;
   return [
     ...byLabel,
-    [tonight.length, 'follows tonight', 'follow tonight'],
-    [tomorrow.length, 'follows tomorrow', 'follow tomorrow'],
-    [later.length, 'is waiting for its ring', 'are waiting for their ring'],
+    [namesIn(groups.filter(isHeldBack)).length, 'is held back', 'are held back'],
+    [count('tonight'), 'follows tonight', 'follow tonight'],
+    [count('tomorrow'), 'follows tomorrow', 'follow tomorrow'],
+    [count('ring'), 'is waiting for its ring', 'are waiting for their ring'],
+    [count('later'), 'follows later', 'follow later'],
   ];
+}
+
+const LATER_TURNS = new Set(['ring', 'window', 'budget', 'room-later', 'restart-planned', 'notice-period']);
+
+/** Its state is Skipped, but it only awaits its turn, so no sentence calls it that. */
+export function goesToPlan({ label, obstacles }: Obstructed): boolean {
+  return label === 'skipped' && obstacles.every(({ code, who }) => who === 'nobody' && LATER_TURNS.has(code));
+}
+
+function isHeldBack({ label, obstacles }: Obstructed): boolean {
+  return label === 'skipped' && obstacles.some(({ code }) => code === 'breaker-open');
 }
 
 /** Returns a headline such as `hv07 and hv09 are blocked`. */
@@ -162,14 +174,18 @@ export function obstructedSections(groups: readonly Obstructed[], now: EpochMs):
   return LABELS.map((label) => {
     const { key, state } = SECTIONS[label];
     const members = withLabel(groups, label);
-    const title = members.every(awaitsRing) ? 'Waiting for their ring' : 'Skipped, or waiting for their ring';
     return {
       key,
       state,
-      ...(members.some(awaitsRing) && { title }),
+      ...(members.some(goesToPlan) && { title: titleLaterTurns(members) }),
       ...listObstacleItems(members, now),
     };
   });
+}
+
+function titleLaterTurns(groups: readonly Obstructed[]): string {
+  if (groups.every(awaitsRing)) return 'Waiting for their ring';
+  return groups.every(goesToPlan) ? 'Planned for later' : 'Skipped, or planned for later';
 }
 
 /** An item for each group, and a summary if many hypervisors have the same cause. */
@@ -270,14 +286,36 @@ function sharedByAll<Value>(values: readonly Value[]): Value | undefined {
   return new Set(values.map((value) => JSON.stringify(value))).size === 1 ? values[0] : undefined;
 }
 
+/** One item for groups that go to plan, whatever each is waiting for. */
+export function plannedItem(groups: readonly Obstructed[]): ReportItem {
+  const names = namesIn(groups).toSorted(byName);
+  const withRestarts = groups.filter(({ obstacles }) => obstacles.some(({ restarts }) => restarts));
+  const obstacles = withRestarts.flatMap((group) => group.obstacles);
+  return {
+    subject: formatList(names, 3),
+    facts: { hypervisors: names, label: 'skipped' },
+    text: joinSentences([
+      'They are waiting for their turn.',
+      ...(obstacles.length === 0 ? [] : describeRestarts(namesIn(withRestarts), obstacles)),
+    ]),
+    actions: [{ label: 'To list all of them', command: 'nightshift hypervisors', path: '/hypervisors' }],
+  };
+}
+
 function describeRestarts(names: readonly string[], obstacles: readonly HypervisorObstacle[]): ReportText[] {
   const restarts = obstacles.flatMap((one) => one.restarts ?? []).toSorted((a, b) => a.from - b.from);
   const total = (key: 'servers' | 'unnotified'): number => restarts.reduce((sum, one) => sum + one[key], 0);
-  const { from, lacksRoom } = restarts[0]!;
+  const { from } = restarts[0]!;
   const restarted = restarts.every((one) => one.from === from) ? 'restarted' : 'restarted, the first';
-  const cause = lacksRoom ? 'there is too little room elsewhere' : 'they cannot be moved';
+  const causes = new Set(
+    restarts.map(({ lacksRoom }) =>
+      lacksRoom
+        ? 'there is too little room elsewhere'
+        : `${total('servers') === 1 ? 'it' : 'they'} cannot be moved`,
+    ),
+  );
   return [
-    reportText`${total('servers')} servers on ${names.length} hypervisors will be ${restarted} after ${{ at: from }}, because ${cause}.`,
+    reportText`${formatCount(total('servers'), 'server')} on ${formatCount(names.length, 'hypervisor')} will be ${restarted} after ${{ at: from }}, because ${[...causes].join(' or ')}.`,
     total('unnotified') === 0
       ? ''
       : `The notice for ${formatCount(total('unnotified'), 'server')} has yet to be delivered.`,

@@ -60,11 +60,17 @@ export async function readIncidents(source: FactSource, view: FleetView): Promis
     ),
     claimOf: (host) => currentClaim(claims, host, now),
   });
-  const listRunning = ({ stops }: Incident): string[] =>
-    view.hypervisors.flatMap(({ name, kernel }) =>
-      kernel && stops.some((stop) => runsAccused({ ...machines[name]?.boot, kernel }, stop.name)) ? name : [],
-    );
-  return incidents.map((incident) => withWaiting(withExposed(incident, listRunning(incident)), view));
+  return incidents.map((incident) => withConsequences(incident, view, machines));
+}
+
+/** Adds the other machines that run its stopped update or wait for its stops, and their deadline. */
+export function withConsequences(incident: Incident, view: FleetView, machines: WatchedMachines): Incident {
+  const runningIt = view.hypervisors.flatMap(({ name, kernel }) =>
+    kernel && incident.stops.some((stop) => runsAccused({ ...machines[name]?.boot, kernel }, stop.name))
+      ? name
+      : [],
+  );
+  return withWaiting(withExposed(incident, runningIt), view);
 }
 
 /** The machines of which the incidents tell all that matters: their own, and those that only wait for a stop. */

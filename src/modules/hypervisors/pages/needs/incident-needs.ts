@@ -76,7 +76,7 @@ function describeOutcomeOfWaiting({ troubles: [first], stops }: Incident): strin
     failed: 'Nightshift patches the other hosts, and moves no server to a failed one.',
     crashed: `${first.host} may stay down, or crash again.`,
     silent: 'Nightshift will keep asking.',
-    lost: 'Nightshift does not repair servers, or enable the host on which they were lost.',
+    lost: 'Nightshift does not repair servers, or enable the host on which they went down.',
     suspect: `Nightshift keeps looking, and does not drain ${first.host} meanwhile.`,
   };
   return outcomes[first.kind];

@@ -201,7 +201,7 @@ function checkService(
     {
       name: 'service up',
       ok: isUp,
-      saw: isUp ? 'up' : `its compute service is ${service.forcedDown ? 'forced ' : ''}down`,
+      saw: isUp ? 'up' : `its compute service, nova-compute, is ${service.forcedDown ? 'forced ' : ''}down`,
     },
   ];
 }

@@ -100,12 +100,12 @@ async function stopCampaignsIfLost(ctx: Ctx, name: string, moved: readonly Moved
   if (losses.length === 0) return;
   await ctx.step(
     `open the breaker after ${name}`,
-    { effect: 'idempotent', added: true, label: `Open the breaker after ${name}` },
+    { effect: 'idempotent', added: true, label: `Stop all reboots after ${name}` },
     async ({ table, now }) => {
       const known = await table(LOST_SERVERS).all();
       // The check of a server that still runs has stored what that stops.
       if (moved.every(({ id, lost }) => lost === undefined || known.get(id)?.stillRuns)) return;
-      const why = `a server was lost in the drain of ${name} (${formatList(losses, 3)})`;
+      const why = `a server went down in the drain of ${name} (${formatList(losses, 3)})`;
       table(BREAKERS).set(ALL_REBOOTS, { state: 'open', since: now().getTime(), why });
     },
   );

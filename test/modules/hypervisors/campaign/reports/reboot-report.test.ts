@@ -143,16 +143,41 @@ describe('the morning mail about 55 hypervisors with one cause', () => {
         why: `vm${name.slice(4)} stayed`,
       })),
     ],
-    [
-      'moves that made room',
-      each((name) => ({ verdict: Verdict.rebooted, movedForRoom: [`vm${name.slice(4)}`] })),
-    ],
     ['waits that did not start', { notWaiting: names.map((name) => ({ name, why: 'Nova is away' })) }],
   ])('stays short for %s', (_, changes) => {
     const text = textOf(changes);
 
     expect(text.split(' ').length).toBeLessThan(200);
     expect(text).toMatch(/(same applies to|similar entries for) node11, node12/);
+  });
+
+  it('leaves the moves that made room to the report of the run', () => {
+    const changes = each((name) => ({ verdict: Verdict.rebooted, movedForRoom: [`vm${name.slice(4)}`] }));
+
+    expect(textOf(changes)).not.toContain('vm10');
+    expect(JSON.stringify(describeNight({ ...night, ...changes }))).toContain('vm10');
+  });
+
+  it('has one item for all hosts that go to plan, and calls only the others skipped', () => {
+    const wait = { cause: 'It waits.', nextStep: '', who: 'nobody', actions: [], since: night.at } as const;
+    const restarts = { from: Date.parse('2026-11-26T22:30Z'), servers: 2, unnotified: 0, lacksRoom: false };
+    const obstacles = [
+      { ...wait, code: 'ring' },
+      { ...wait, code: 'restart-planned', restarts },
+      { ...wait, code: 'claimed', cause: 'Kim has claimed it.', who: 'operator' },
+    ] as const;
+    const obstructed = ['node10', 'node11', 'node12'].map((name, i) => ({
+      names: [name],
+      label: 'skipped' as const,
+      obstacles: [obstacles[i]!],
+    }));
+
+    const text = textOf({ obstructed });
+
+    expect(text).toContain('1 is skipped, 1 is waiting for its ring, 1 follows later');
+    expect(text).toContain(
+      'node12 Kim has claimed it. node10 and node11 They are waiting for their turn. 2 servers on 1 hypervisor will be restarted after Thu 26 Nov 2026 22:30 UTC, because they cannot be moved.',
+    );
   });
 
   it('names every host that needs a command, and shows a rare cause in full', () => {

@@ -180,7 +180,7 @@ describe('rollout rings', () => {
     {
       what: 'a server that was moved to it is in ERROR',
       given: { servers: [server('moved', 'hv1', { status: 'ERROR' })] },
-      sick: 'moved was lost on hv1, and is still in ERROR (ring 1)',
+      sick: 'moved failed on hv1, and is still in ERROR (ring 1)',
     },
   ])(
     'blocks all later stages of a rollout if a hypervisor in the first stage has a problem ($what)',

@@ -84,12 +84,12 @@ describe('evaluateChecks', () => {
     {
       what: 'is down',
       look: { service: { ...service, up: false } },
-      fails: ['service up: its compute service is down'],
+      fails: ['service up: its compute service, nova-compute, is down'],
     },
     {
       what: 'is forced down',
       look: { service: { ...service, forcedDown: true } },
-      fails: ['service up: its compute service is forced down'],
+      fails: ['service up: its compute service, nova-compute, is forced down'],
     },
     {
       what: 'cannot be read from Nova',

@@ -7,6 +7,8 @@ import type { StepScope } from '../../../../../core/context.ts';
 import { CLOUD_UNAVAILABLE } from '../../../../openstack/fleet/no-cloud.ts';
 import { silenceCause, withoutCause } from '../../../harm/breakers/causes.ts';
 import { isHealthyAgain, readHealthResults } from '../../../harm/cloud-health/steps/wait-until-healthy.ts';
+import { listSilences } from '../../../harm/crashed-machines/crashes.ts';
+import { readMachines } from '../../../harm/crashed-machines/steps/watch-machine.ts';
 import { readWatchedServers } from '../../../harm/signs/steps/record-signs.ts';
 import { missingSignsCause, suspectCause } from '../../../harm/signs/suspects.ts';
 import { hasFaultPassed, listUnreachable } from '../../../machine/probes/reach.ts';
@@ -81,13 +83,17 @@ export async function findFault(
   const hasSign = failedTonight.length + fault.silent.length + watched.length > 0;
   if (!hasSign && !fault.signStops && !fault.isCloudAway && !fault.isUnhealthy) return null;
   const check = nextHealthCheck(night);
+  // One outage gets one alarm. A host that we have rebooted may have a fault of its own.
+  const hasAlarm =
+    (await isAnyStillSilent(scope, watched)) &&
+    pending.every(([, { requestedAt }]) => requestedAt === undefined);
   return {
     ...fault,
     health: check === undefined ? [] : await readHealthResults(ctx, scope, check),
     noticedAt: scope.now().getTime(),
     until: Math.max(mayGoOn ? goesOnUntil : 0, ...pending.map(([, { at }]) => at + SLOWEST_BOOT_MS)),
     isUrgent:
-      fault.silent.some((name) => silentNow?.includes(name)) ||
+      (!hasAlarm && fault.silent.some((name) => silentNow?.includes(name))) ||
       failed.some(({ hasServersOff }) => hasServersOff),
   };
 }
@@ -159,6 +165,11 @@ async function listWatchedSilences(scope: StepScope): Promise<string[]> {
       ? [name]
       : [],
   );
+}
+
+async function isAnyStillSilent(scope: StepScope, names: readonly string[]): Promise<boolean> {
+  const silences = listSilences(await readMachines(scope), scope.now().getTime());
+  return silences.some(({ name }) => names.includes(name));
 }
 
 /** Undefined unless missing signs have cut this night short. Empty if they have already returned. */

@@ -1,6 +1,5 @@
 /** Saves what a campaign did for the page of its night, and deletes the nights that have expired. */
 
-import { byName } from '../../../../../common/names.ts';
 import { isInTree } from '../../../../../common/run-names.ts';
 import { DAY_MS } from '../../../../../common/time/duration.ts';
 import { windowAt } from '../../../../../common/time/window.ts';
@@ -22,9 +21,8 @@ const MAX_NIGHTS_DELETED_AT_ONCE = 50;
 
 type SavedNight = NightSummary & {
   readonly date: string;
-  /** How many of its live migrations were those of defragmentation. Journals of earlier releases lack it. */
-  readonly defragmented?: number;
-  readonly drainedByOthers?: readonly string[];
+  /** The part of `moves` that other runs have made. Journals of earlier releases lack it. */
+  readonly otherMoves?: NightSummary['moves'];
 };
 
 /** Returns the summary of the whole night, as its page shows it. It is undefined if the campaign had no work, or if it could not be saved. */
@@ -64,19 +62,8 @@ async function saveNight(
   await countNight(scope, date);
   await deleteOldNights(ctx, scope);
   if (result.outcomes.length > 0) await refreshServers(ctx, scope);
-  const { migrated = 0, retried = 0 } = summariseNight(
-    entries.filter(({ kind }) => kind === 'defragment'),
-  ).moves;
-  const drainedByOthers = entries
-    .filter((entry) => entry.kind === 'reboot')
-    .filter(({ run, moves }) => moves.length > 0 && !isInTree(run, rootOfReport(ctx)))
-    .map(({ name }) => name);
-  return {
-    date,
-    ...summariseNight(entries),
-    defragmented: migrated + retried,
-    drainedByOthers: [...new Set(drainedByOthers)].toSorted(byName),
-  };
+  const ofOthers = entries.filter(({ run }) => !isInTree(run, rootOfReport(ctx)));
+  return { date, ...summariseNight(entries), otherMoves: summariseNight(ofOthers).moves };
 }
 
 async function deleteOldNights(

@@ -9,10 +9,12 @@ import { openBreaker } from '../../../harm/breakers/steps/change-breakers.ts';
 import { readStoppedTargets } from '../../../harm/breakers/steps/stopped-kernels.ts';
 import { readMachines } from '../../../harm/crashed-machines/steps/watch-machine.ts';
 import { findHostsOfTrial, weighFailedMoves } from '../../../harm/doubts/failed-moves.ts';
+import { readStopAlarm } from '../../../harm/incidents/steps/read-alarm.ts';
 import { isOnTrial } from '../../../harm/trial/stage.ts';
 import { stageOn } from '../../../harm/trial/watched-boots.ts';
 import { describeUpdate } from '../../../names/update.ts';
 import { FAILED_ARRIVALS, type FailedArrivals } from '../../../tables/failed-arrivals.ts';
+import { nightOf } from '../../../tables/nights.ts';
 import { SERVER_MOVES } from '../../../tables/servers.ts';
 import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
 import { readUnrepaired } from '../../../tables/steps/read-unrepaired.ts';
@@ -74,13 +76,11 @@ interface Attempts {
   readonly arrivedOn: string | undefined;
 }
 
-type Scope = Pick<StepScope, 'table' | 'now' | 'log' | 'mail'>;
-
 /** Records those of the guest's `migrations` that failed, against a lost CPU feature, an update or their target. */
 export async function recordFailedArrivals(
   ctx: Context<unknown>,
   { guest: { id, name, failedTo = [] }, migrations, arrivedOn }: Attempts,
-  scope: Scope,
+  scope: StepScope,
 ): Promise<void> {
   const failures = migrations.filter(hasFailedAfterStart);
   if (failures.length === 0) return;
@@ -119,7 +119,7 @@ export async function recordFailedArrivals(
 /** Stops the update of the target, or else tells operators when the target begins to be avoided. */
 async function accuse(
   ctx: Context<unknown>,
-  scope: Scope,
+  scope: StepScope,
   { to, before, after }: { to: string; before: FailedArrivals; after: FailedArrivals },
 ): Promise<void> {
   const now = scope.now().getTime();
@@ -134,14 +134,28 @@ async function accuse(
       machines,
       now,
     });
-  if (stop !== undefined) {
-    scope.log.warn(`${stop.why}, so it is stopped`);
-    return openBreaker(scope, stop.breaker, { why: stop.why, run: ctx.runId });
-  }
+  if (stop !== undefined) return stopUpdate(ctx, scope, stop);
   if (keepsFailing(before, now) || !keepsFailing(after, now)) return;
   scope.log.warn(`live migrations to ${to} keep failing, so other targets are preferred from now on`);
-  if (ctx.operators.length > 0)
-    scope.mail(`failing ${to}`, failingTargetMail(ctx, to, after, onTrial && describeUpdate(onTrial)));
+  if (ctx.operators.length === 0) return;
+  const mail = failingTargetMail(ctx, to, after, onTrial && describeUpdate(onTrial));
+  // A target that takes only some servers begins to fail again after each arrival.
+  scope.mail(`failing ${to}`, { ...mail, id: `failing.${to}.${nightOf(now, ctx.zone)}` });
+}
+
+async function stopUpdate(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  { breaker, why }: { readonly breaker: string; readonly why: string },
+): Promise<void> {
+  const before = await scope.table(BREAKERS).get(breaker);
+  scope.log.warn(`${why}, so it is stopped`);
+  await openBreaker(scope, breaker, { why, run: ctx.runId });
+  if (before?.state === 'open' || ctx.operators.length === 0) return;
+  // Drains that stop the update at the same moment send one mail.
+  const id = `stop.${breaker.replaceAll(/\W+/g, '-')}.${before?.closedAt ?? before?.since ?? 0}`;
+  const alarm = await readStopAlarm(ctx, scope, breaker, 'Live migrations to updated hosts fail');
+  scope.mail('stop', { ...alarm, id });
 }
 
 /** After a failure on a host with an update on trial, only a host without that update can show what is at fault. */

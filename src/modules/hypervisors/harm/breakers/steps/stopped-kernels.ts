@@ -32,12 +32,10 @@ import {
 
 type Scope = Pick<StepScope, 'table' | 'now'>;
 
-/** The hypervisors that were last seen running an update whose breaker is open. */
-export async function readHostsOnStoppedKernels(scope: Scope): Promise<string[]> {
-  return (await readStoppedKernelsInUse(scope)).map(({ name }) => name);
-}
-
-/** The same hypervisors, each with its kernel and whether that has harmed a guest that was migrated to it. */
+/**
+ * The hypervisors that were last seen running an update whose breaker is open, each with its kernel and whether that has
+ * harmed a guest that was migrated to it.
+ */
 export async function readStoppedKernels(scope: Scope) {
   const inUse = await readStoppedKernelsInUse(scope);
   if (inUse.length === 0) return {};

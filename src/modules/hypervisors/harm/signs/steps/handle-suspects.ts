@@ -37,7 +37,7 @@ export async function reportSuspects(ctx: Context<unknown>, scope: StepScope): P
   const alarming = untold.filter(({ suspicion }) => !suspicion.isLone);
   const begun = alarming.filter(({ suspicion: { told, end } }) => told === 'nobody' && end === undefined);
   const ended = alarming.filter(({ suspicion: { told, end } }) => told !== 'nobody' && end !== undefined);
-  const incidents = await readAlarmSection(scope, { suspects: begun });
+  const incidents = await readAlarmSection(ctx, scope, { suspects: begun });
   const held = new Set(ended.flatMap((suspect) => listHeldBreakers(suspect, breakers)));
   send('suspicion', begun, () => suspicionMail(ctx, begun, incidents));
   send('end-of-suspicion', ended, () => endOfSuspicionMail(ctx, ended, [...held].toSorted()));

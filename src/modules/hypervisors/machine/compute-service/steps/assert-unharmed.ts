@@ -68,7 +68,7 @@ async function findFault(
   // An operator who resumes the run has dealt with the lost server. The daemon needs to have seen its repair.
   const isDealtWith = resumed || (retriedFor !== undefined && ownLoss?.fate === 'settled');
   return wasLostDuringMigration && !isDealtWith
-    ? { text: `${name} was lost`, isCertain: true, isLostAndDown }
+    ? { text: `${name} went down`, isCertain: true, isLostAndDown }
     : undefined;
 }
 

@@ -149,7 +149,11 @@ function toFailure(
     return new PermanentError(joinClauses(unverified, last.outage), { code: CLOUD_UNAVAILABLE });
   }
   const failed = last?.checks.filter(({ ok }) => !ok) ?? [];
-  const faults = new Set(failed.map(({ saw }) => saw));
+  // A service that is down has sent no heartbeat either.
+  const isServiceDown = failed.some((check) => check.name === 'service up');
+  const faults = new Set(
+    failed.flatMap((check) => (isServiceDown && check.name === 'heartbeat' ? [] : check.saw)),
+  );
   if (boots.size > 1) faults.add(`the host has booted ${boots.size} times during the checks`);
   const why = whyHopeless ?? joinClauses(...faults, advisesAccept ? howToAccept(name, failed) : '');
   const lacksOnlyBus = failed.length > 0 && failed.every((check) => HEARTBEAT_CHECKS.has(check.name));

@@ -135,7 +135,7 @@ async function wasStoppedInQueue(work: RebootWork, turn: number): Promise<boolea
   const { ctx, name } = work;
   const key = `breakers for ${name}, turn ${turn}`;
   if (ctx.predates(key, `look at ${name} after the wait`)) return false;
-  const label = `Check whether a breaker stops ${name}`;
+  const label = `Check whether a stop holds ${name} back`;
   return ctx.step(key, { effect: 'read', added: true, timeoutMs: CHECK_TIMEOUT_MS, label }, async (scope) => {
     const exclusions = await readExclusions(ctx, scope);
     const need = hasOpenBreaker(exclusions) ? await readOpenNeed(work, scope) : undefined;

@@ -13,7 +13,6 @@ import { avoidBarredTargets } from '../../../../../../src/modules/hypervisors/dr
 import { readAvoidedTargets } from '../../../../../../src/modules/hypervisors/drain/targets/steps/record-arrivals.ts';
 import {
   closeSupersededBreakers,
-  readHostsOnStoppedKernels,
   readStoppedKernels,
 } from '../../../../../../src/modules/hypervisors/harm/breakers/steps/stopped-kernels.ts';
 import { CONTROLLERS } from '../../../../../../src/modules/hypervisors/tables/controllers.ts';
@@ -52,7 +51,7 @@ it.for<[string, StoredRow[], boolean]>([
 ])('decides whether a stopped kernel keeps servers off a hypervisor that %s', async ([, rows, isAvoided]) => {
   const { scope } = memoryScope(day(14), [OPEN, ...rows]);
 
-  expect(await readHostsOnStoppedKernels(scope)).toEqual(isAvoided ? ['hv1'] : []);
+  expect(Object.keys(await readStoppedKernels(scope))).toEqual(isAvoided ? ['hv1'] : []);
 });
 
 it.for<[string, StoredRow[], string]>([
@@ -147,7 +146,7 @@ it.for<[string, string, ReturnType<typeof change>, boolean, string]>([
     ],
   ]);
 
-  expect(await readHostsOnStoppedKernels(scope)).toEqual(isBarred ? ['hv1'] : []);
+  expect(Object.keys(await readStoppedKernels(scope))).toEqual(isBarred ? ['hv1'] : []);
   await closeSupersededBreakers(scope, []);
   expect(stored(BREAKERS)).toMatchObject({ [QEMU_STOP[1]]: { state } });
 });

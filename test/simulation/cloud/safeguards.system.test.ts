@@ -267,7 +267,7 @@ describe('a campaign with safeguards', () => {
     });
 
     expect(says('hv01')).toMatch(
-      /^needs you: .*became unhealthy after its reboot\. Its compute service, nova-compute, is down/,
+      /^needs you: .*became unhealthy after its reboot\. Its compute service is down/,
     );
     expect(hv(world, 'hv01').disabled).toBe(true);
     expect(all('cordoned').filter((name) => name === 'hv02')).toEqual([]);

@@ -509,7 +509,7 @@ describe('the observation period after a reboot (soakMinutes)', () => {
         hv1().isDead = true;
         for (let second = 0; second < 20; second += 1) cloud.tick();
       },
-      why: 'its compute service, nova-compute, is down',
+      why: 'its compute service is down',
     },
   ])(
     'disables a rebooted hypervisor again if $what during the observation period',

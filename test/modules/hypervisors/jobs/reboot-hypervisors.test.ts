@@ -431,7 +431,7 @@ describe('reboot-hypervisors', () => {
       },
       {
         fault: 'never comes back',
-        why: /^needs you: hv\S+ failed its checks\. The host is not responding: connection refused\. .*has not sent a heartbeat/,
+        why: /^needs you: hv\S+ failed its checks\. The host is not responding: connection refused\. .*nova-compute, is down/,
         settings: { backWithinMinutes: 1 / 60 },
         // It may only be booting slowly, in which case nobody has to reset a breaker.
         other: 'was postponed',

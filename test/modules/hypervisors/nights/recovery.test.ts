@@ -250,7 +250,7 @@ describe('the monitoring of a server during its migration', () => {
 
       expect(report?.headline).toBe(`2 hypervisors needed a reboot. ${outcome}.`);
       expect(report?.lines?.join()).toContain(
-        `A server was ${where === 'source' ? 'left in ERROR' : 'lost'}`,
+        `A server ${where === 'source' ? 'was left in ERROR' : 'went down'}`,
       );
     },
   );

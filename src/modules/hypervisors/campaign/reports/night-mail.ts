@@ -3,10 +3,12 @@
 import { formatCount } from '../../../../common/format.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
 import type { Mail } from '../../../../core/engine/job.ts';
+import { firstThatFits } from '../../../../core/reports/first-that-fits.ts';
 import { type MailSite, operatorMail } from '../../../../core/reports/operator-mail.ts';
 import {
   type ReportItem,
   type ReportSection,
+  type StructuredReport,
   withoutEmptySections,
 } from '../../../../core/reports/report.ts';
 import { showAction } from '../../../../core/reports/run-actions.ts';
@@ -35,6 +37,9 @@ import { nightSubject } from './night-subject.ts';
 import type { NightSummary } from './night-summary.ts';
 import { tallyNight } from './night-tally.ts';
 import { countStates } from './report-parts.ts';
+
+/** With its links, the mail then has at most 500. */
+const MAX_WORDS = 480;
 
 interface MailFacts extends MailSite {
   /** The night, as in `2026-11-24`. */
@@ -101,10 +106,24 @@ export function nightMail(
     ),
   ];
   return {
-    ...operatorMail({ ...site, zone: result.zone }, subject, { headline, sections: mailSections }, details),
+    ...operatorMail(
+      { ...site, zone: result.zone },
+      subject,
+      shortened({ headline, sections: mailSections }),
+      details,
+    ),
     attachments: attachments.length === 0 ? undefined : attachments,
     reportsFailure: hasFailure(result),
   };
+}
+
+/** The other jobs have mails of their own, and the headline counts the rebooted hypervisors. */
+function shortened(report: StructuredReport): StructuredReport {
+  const without = (...keys: string[]): StructuredReport => ({
+    ...report,
+    sections: report.sections.filter(({ key }) => !keys.includes(key)),
+  });
+  return firstThatFits([report, without('other-jobs'), without('other-jobs', 'rebooted')], MAX_WORDS);
 }
 
 function withItemsFirst(
@@ -151,8 +170,9 @@ function splitNightReport(result: CampaignResult, deadlines: DeadlineNews | unde
 /** What has gone to plan gets one item at most. The run's own report has the details. */
 function shortenRoutine(section: ReportSection, result: CampaignResult): ReportSection[] {
   const { key, items = [] } = section;
-  if (key === 'room' || (key === 'load' && !items.some(({ code }) => code === 'beyond-physical-memory')))
-    return [];
+  if (key === 'room') return [];
+  if (key === 'load')
+    return [{ ...section, items: items.filter(({ code }) => code === 'beyond-physical-memory') }];
   if (key !== 'skipped') return [section];
   const skipped = tallyNight(result).obstructed.filter(({ label }) => label === 'skipped');
   const planned = skipped.filter(goesToPlan);

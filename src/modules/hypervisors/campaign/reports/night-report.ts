@@ -182,11 +182,11 @@ function updateItems(rebooted: readonly RebootOutcome[]): ReportItem[] {
   return [...byUpdate.values()].map((group) => {
     const hypervisors = listNames(group);
     const packages = group[0]?.updated ?? [];
-    const isLongRepetition = group.length === rebooted.length && group.length > 2;
+    const share = group.length === rebooted.length ? 'all' : group.length;
     return {
       code: 'updated',
       facts: { hypervisors, packages },
-      text: `Updated on ${isLongRepetition ? 'all of them' : formatList(hypervisors, SHOWN)}: ${formatChanges(packages, SHOWN)}.`,
+      text: `Updated on ${group.length > 2 ? `${share} of them` : formatList(hypervisors)}: ${formatChanges(packages, SHOWN)}.`,
     };
   });
 }

@@ -180,6 +180,20 @@ describe('the morning mail about 55 hypervisors with one cause', () => {
     );
   });
 
+  it.each([
+    [100, ['Other jobs', 'back in service']],
+    [300, ['back in service']],
+    [450, []],
+  ])('beside a failure of %i words, keeps %j', (words, kept) => {
+    const [failure, ...others] = each(() => ({ verdict: Verdict.rebooted })).outcomes!;
+    const outcomes = [{ ...failure!, verdict: Verdict.failed, why: 'word '.repeat(words) }, ...others];
+    const otherJobs = [{ subject: 'Releases', text: 'word '.repeat(150) }];
+
+    const { text } = nightMail({ ...night, outcomes }, { date: '2026-11-24', operators: ['a'], otherJobs })!;
+
+    expect(['Other jobs', 'back in service'].filter((part) => text.includes(part))).toEqual(kept);
+  });
+
   it('names every host that needs a command, and shows a rare cause in full', () => {
     const text = textOf(
       each((name) => ({ verdict: Verdict.failed, ...(name === 'node40' && { why: 'its GPU is missing' }) })),

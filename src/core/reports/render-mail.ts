@@ -113,7 +113,7 @@ function renderActions(actions: readonly ReportAction[], view: View): string[] {
   const commands = actions.flatMap((action) =>
     isLink(action) || action.command === undefined
       ? []
-      : `<span style="${QUIET}">${link(action.label, action.path, view)}:</span> ${code(escapeHtml(action.command))}`,
+      : `<span style="${QUIET};display:inline-block;margin-top:8px">${link(action.label, action.path, view)}:</span> ${code(escapeHtml(action.command))}`,
   );
   const row = links.join(' &nbsp;·&nbsp; ');
   return actions[0] && isLink(actions[0]) ? [row, ...commands] : [...commands, row];

@@ -13,6 +13,7 @@ export const FIX_EVIDENCE = defineConvertedTable<HostEvidence>('fix-evidence', {
       at: true,
       verdicts: { '*': { firstCheckedAt: true, since: true, provenAt: true } },
       updates: { listsAt: true, contentAt: true, open: { firstSeen: true } },
+      reopened: { firstSeen: true },
     },
   },
 });
@@ -38,9 +39,23 @@ export type CheckedHost = {
   readonly updates?: UpdateClocks;
   /** Absent in rows of earlier releases. */
   readonly kernels?: CheckedKernels | undefined;
+  /** Only if the running kernel was rejected at the time. Read it with `reopenedByWayBack`. */
+  readonly reopened?: Reopened | undefined;
   /** By package: the versions with which this boot began. They still count after another update. */
   readonly atBoot: Readonly<Record<string, { readonly version: string; readonly sourceVersion: string }>>;
 };
+
+/** What a machine loses by going back from the kernel that it is running. */
+export type Reopened = {
+  /** When the oldest of the lost updates was first seen. Absent if `patchWithin` has followed none of them. */
+  readonly firstSeen?: EpochMs | undefined;
+  readonly fixes: readonly string[];
+};
+
+/** Undefined unless the machine is running a kernel that is still rejected. */
+export function reopenedByWayBack({ answer, runsRejectedKernel }: HostEvidence): Reopened | undefined {
+  return runsRejectedKernel && answer?.reopened;
+}
 
 /** Kernels are named by their releases. */
 export type CheckedKernels = {

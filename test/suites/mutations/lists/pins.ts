@@ -48,6 +48,9 @@ export const PINS = [
   ...mutantsOf(`${SOURCE}/updates/pins/steps/change-pin.ts`, STORIES, [
     ['a pin without effect counts as set', '.next === kernel;', ".next !== '';"],
   ]),
+  ...mutantsOf(`${SOURCE}/tables/fix-evidence.ts`, STORIES, [
+    ['a deadline stays reopened after a reset', 'runsRejectedKernel && answer', 'answer'],
+  ]),
   ...mutantsOf(`${SOURCE}/reboot/steps/hypervisor-machine.ts`, STORIES, [
     ['the way back installs updates', 'before.goesBack ?', 'false ?'],
   ]),

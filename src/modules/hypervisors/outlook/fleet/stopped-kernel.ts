@@ -2,6 +2,7 @@
 
 import { type Breakers, isOpenFor } from '../../../../core/breakers/breakers.ts';
 import { kernelBreaker } from '../../harm/breakers/reboot-breakers.ts';
+import { KERNEL } from '../../options/required-fixes.ts';
 import { isRejected } from '../../tables/bad-kernels.ts';
 import type { HostEvidence } from '../../tables/fix-evidence.ts';
 import type { HypervisorStatus, MachineStatus } from './hypervisor-status.ts';
@@ -42,6 +43,12 @@ export function markKernel({
 
 export function awaitsCorrectedKernel({ obstacles }: Pick<MachineStatus, 'obstacles'>): boolean {
   return obstacles.some(({ code }) => code === 'awaits-kernel');
+}
+
+/** The machine has yet to go back from a rejected kernel, and knows of no newer one. */
+export function willAwaitCorrectedKernel({ evidence }: { readonly evidence: HostEvidence }): boolean {
+  const open = evidence.answer?.updates?.open ?? [];
+  return evidence.runsRejectedKernel === true && !open.some((update) => update.package === KERNEL);
 }
 
 export function awaitsCheckAfterReset({ obstacles }: Pick<MachineStatus, 'obstacles'>): boolean {

@@ -3,13 +3,19 @@
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { fixDeadline, type RequiredFix } from '../../options/required-fixes.ts';
 import type { SiteSettings } from '../../options/site.ts';
-import { type FirstCheck, firstCheckOf, type StoredVerdict } from '../../tables/fix-evidence.ts';
+import {
+  type FirstCheck,
+  firstCheckOf,
+  reopenedByWayBack,
+  type StoredVerdict,
+} from '../../tables/fix-evidence.ts';
 import { type FixFinding, isProtected, type Remedy } from '../../tables/fix-verdict.ts';
 import { requirementKey } from '../../updates/patched/kept-evidence.ts';
 import { MAX_EVIDENCE_AGE_MS } from '../../updates/patched/patch-verdict.ts';
 import { chooseRemedy } from '../../updates/patched/update-rules.ts';
 import type { DueMachine } from '../deadlines/deadline-outlook.ts';
 import type { Machine } from '../fleet/machines.ts';
+import { willAwaitCorrectedKernel } from '../fleet/stopped-kernel.ts';
 import {
   AWAITS_KERNEL,
   NEEDS_SOMEBODY,
@@ -45,6 +51,8 @@ export interface FixStatus {
   readonly hosts: readonly HostFix[];
   /** The machines that are neither protected nor out of service. */
   readonly unpatched: readonly HostFix[];
+  /** The machines that have the fix only until they have gone back from a rejected kernel. */
+  readonly losing: readonly HostFix[];
   readonly dueMachines: readonly DueMachine[];
 }
 
@@ -63,6 +71,9 @@ export function fixStatuses(
       return { ...machine, ...verdict, remedy };
     });
     const unpatched = hosts.filter((host) => !isProtected(host.state) && !host.isOutOfService);
+    const losing = hosts.filter((host) => isLosing(host, id));
+    // A machine that still has the fix is not overdue.
+    const dueAgain = deadline < now ? [] : losing.map((host) => toDueAgain(host, deadline));
     return {
       id,
       key,
@@ -71,10 +82,30 @@ export function fixStatuses(
       check: fix.mitigation?.check,
       hosts,
       unpatched,
-      dueMachines: unpatched.filter((host) => !host.wasProtected).map((host) => toDueMachine(host, deadline)),
+      losing,
+      dueMachines: [
+        ...unpatched.filter((host) => !host.wasProtected).map((host) => toDueMachine(host, deadline)),
+        ...dueAgain,
+      ],
     };
   });
   return statuses.toSorted((a, b) => a.deadline - b.deadline);
+}
+
+function isLosing({ state, isOutOfService, evidence }: HostFix, id: string): boolean {
+  return isProtected(state) && !isOutOfService && reopenedByWayBack(evidence)?.fixes.includes(id) === true;
+}
+
+function toDueAgain(host: HostFix, dueAt: EpochMs): DueMachine {
+  const { name, isController, estimate = NO_FORECAST } = host;
+  const awaitsKernel = willAwaitCorrectedKernel(host);
+  return {
+    name,
+    isController,
+    dueAt,
+    estimate: awaitsKernel ? AWAITS_KERNEL : estimate,
+    needsMoreThanReboot: awaitsKernel,
+  };
 }
 
 function toDueMachine(host: HostFix, dueAt: EpochMs): DueMachine {
@@ -106,8 +137,8 @@ export function needsOperator({ state, findings, remedy, isController }: HostFix
 }
 
 /** An empty list of hypervisors proves nothing. */
-export function isMet({ hosts, unpatched }: FixStatus): boolean {
-  return hosts.length > 0 && unpatched.length === 0;
+export function isMet({ hosts, unpatched, losing }: FixStatus): boolean {
+  return hosts.length > 0 && unpatched.length === 0 && losing.length === 0;
 }
 
 /** After a failed reboot, the host may be running any kernel. That exposes nobody until it returns to service. */

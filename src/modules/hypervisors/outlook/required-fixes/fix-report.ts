@@ -55,8 +55,17 @@ export function summarizeFix(fix: FixStatus, view: Present): string {
   return [
     asSentence(countPatched(fix, 'it')),
     ...describeOutOfService(fix),
+    ...describeLoss(fix),
     describeFixDeadline(fix, view),
   ].join(' ');
+}
+
+function describeLoss({ losing }: FixStatus): string[] {
+  const names = formatList(
+    losing.map(({ name }) => name),
+    NAMES_SHOWN,
+  );
+  return losing.length === 0 ? [] : [`Going back from the rejected kernel will undo the fix on ${names}.`];
 }
 
 /** Mentions the unprotected hypervisors that do not keep the fix open. */
@@ -73,10 +82,13 @@ export function needingAction({ unpatched }: FixStatus): HostFix[] {
 }
 
 export function describeFix(fix: FixStatus, view: Present): StructuredReport {
-  const needingOperator = needingAction(fix).map(({ name }) => name);
+  const needingOperator = needingAction(fix)
+    .filter(({ findings }) => findings[0].kind !== 'bad-kernel')
+    .map(({ name }) => name);
   const headline = [
     `${capitalised(countPatched(fix, fix.id))}.`,
     ...describeOutOfService(fix),
+    ...describeLoss(fix),
     describeFixDeadline(fix, view),
     needingOperator.length > 0 &&
       `Campaigns cannot patch ${formatList(needingOperator, NAMES_SHOWN)} until an operator acts.`,

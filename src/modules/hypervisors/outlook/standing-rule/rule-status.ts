@@ -5,6 +5,7 @@ import { hasOwnUpdateCommands } from '../../options/own-update-commands.ts';
 import { KERNEL } from '../../options/required-fixes.ts';
 import type { SiteSettings } from '../../options/site.ts';
 import type { SiteRules } from '../../options/site-rules.ts';
+import { reopenedByWayBack } from '../../tables/fix-evidence.ts';
 import { type OpenUpdate, REPO_SNAPSHOT } from '../../tables/security-updates.ts';
 import { dueDate } from '../../updates/clocks/update-clocks.ts';
 import { isDriver } from '../../updates/package-managers/package-roles.ts';
@@ -12,7 +13,11 @@ import { type Doubt, isPatched, judgePatched } from '../../updates/patched/patch
 import { isKernelAllowed, mayUpgradeRelease } from '../../updates/patched/update-rules.ts';
 import type { DueMachine } from '../deadlines/deadline-outlook.ts';
 import type { Machine } from '../fleet/machines.ts';
-import { awaitsCheckAfterReset, awaitsCorrectedKernel } from '../fleet/stopped-kernel.ts';
+import {
+  awaitsCheckAfterReset,
+  awaitsCorrectedKernel,
+  willAwaitCorrectedKernel,
+} from '../fleet/stopped-kernel.ts';
 import {
   AWAITS_KERNEL,
   NEEDS_SOMEBODY,
@@ -54,13 +59,13 @@ export function ruleStatus(
   const machines = fleet.map((machine) => judgeMachine(machine, { periodMs, rules: site.rules }, now));
   const dueMachines = machines
     .filter(({ isOutOfService }) => !isOutOfService)
-    .flatMap(({ name, isController, openUpdates, obstacles, estimate = NEEDS_SOMEBODY }) =>
-      oldestOfEachKind(openUpdates).map(
+    .flatMap((machine) =>
+      oldestOfEachKind(listDueUpdates(machine)).map(
         (update): DueMachine => ({
-          name,
-          isController,
+          name: machine.name,
+          isController: machine.isController,
           dueAt: dueDate(update, periodMs),
-          estimate: update.comesWithReboot ? estimate : estimateWithoutReboot(update, obstacles),
+          estimate: estimateUpdate(update, machine),
           needsMoreThanReboot: !update.comesWithReboot,
         }),
       ),
@@ -68,9 +73,30 @@ export function ruleStatus(
   return { periodMs, machines, dueMachines };
 }
 
-function estimateWithoutReboot(update: OpenUpdate, obstacles: Machine['obstacles']): PatchEstimate {
-  if (update.package === KERNEL && awaitsCheckAfterReset({ obstacles })) return NO_FORECAST;
-  return update.package === KERNEL && awaitsCorrectedKernel({ obstacles }) ? AWAITS_KERNEL : NEEDS_SOMEBODY;
+/** The deadline that a rejected kernel has met runs again, even before the machine has gone back. The oldest comes first. */
+function listDueUpdates({
+  openUpdates,
+  evidence,
+}: Pick<MachineUnderRule, 'openUpdates' | 'evidence'>): readonly UpdateUnderRule[] {
+  const firstSeen = reopenedByWayBack(evidence)?.firstSeen;
+  // A withdrawn kernel is no update that the machine would lack.
+  if (firstSeen === undefined || evidence.answer?.kernels?.isWithdrawn) return openUpdates;
+  const correction = openUpdates.find((update) => update.package === KERNEL);
+  const reopened = {
+    package: KERNEL,
+    stage: 'missing',
+    comesWithReboot: false,
+    ...correction,
+    firstSeen,
+  } as const;
+  return [reopened, ...openUpdates].toSorted((a, b) => a.firstSeen - b.firstSeen);
+}
+
+function estimateUpdate(update: UpdateUnderRule, machine: Machine): PatchEstimate {
+  if (update.comesWithReboot) return machine.estimate ?? NEEDS_SOMEBODY;
+  if (update.package !== KERNEL) return NEEDS_SOMEBODY;
+  if (awaitsCheckAfterReset(machine)) return NO_FORECAST;
+  return awaitsCorrectedKernel(machine) || willAwaitCorrectedKernel(machine) ? AWAITS_KERNEL : NEEDS_SOMEBODY;
 }
 
 /** The oldest update that a reboot brings and the oldest of the rest, so that neither hides the deadline of the other. */
@@ -91,7 +117,7 @@ function judgeMachine(
     comesWithReboot: isBroughtByReboot(update, machine, rules),
   }));
   const judged = { ...machine, openUpdates, doubt: verdict.doubt };
-  const [oldest] = openUpdates;
+  const [oldest] = listDueUpdates(judged);
   if (isPatched(verdict)) return { ...judged, state: 'up-to-date' };
   if (machine.isOutOfService) return { ...judged, state: 'out-of-service' };
   if (oldest === undefined)

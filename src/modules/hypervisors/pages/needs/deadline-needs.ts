@@ -3,7 +3,12 @@ import { formatCount, formatList } from '../../../../common/format.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { OperatorNeed } from '../../../../core/console/needs.ts';
 import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
-import { countMachines, type DueMachine, judgeDeadline } from '../../outlook/deadlines/deadline-outlook.ts';
+import {
+  countMachines,
+  type DueMachine,
+  judgeDeadline,
+  lackOnlyCorrectedKernel,
+} from '../../outlook/deadlines/deadline-outlook.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import { needsSomebody } from '../../outlook/fleet/obstacles.ts';
 import { isClaimed } from '../../outlook/fleet/read-incidents.ts';
@@ -43,7 +48,9 @@ function findAtRisk(
 ): readonly DueMachine[] {
   const names = new Set(withOwnCard.map(({ name }) => name));
   const others = dueMachines.filter(({ name, delay }) => !names.has(name) && delay === undefined);
-  return judgeDeadline(others, now)?.atRisk ?? [];
+  // Nobody at the site can hasten a corrected kernel.
+  const actionable = others.filter((due) => due.dueAt < now || !lackOnlyCorrectedKernel([due]));
+  return judgeDeadline(actionable, now)?.atRisk ?? [];
 }
 
 /** Says what the machines lack that no job will patch, and what an operator has to do. */

@@ -17,7 +17,10 @@ import { followGrubbyCommand } from '../../../../../src/modules/hypervisors/mach
 import { ALL_REBOOTS } from '../../../../../src/modules/hypervisors/names/breakers.ts';
 import { markKernel } from '../../../../../src/modules/hypervisors/outlook/fleet/stopped-kernel.ts';
 import { describeWayBack } from '../../../../../src/modules/hypervisors/outlook/fleet/way-back.ts';
+import { isMet } from '../../../../../src/modules/hypervisors/outlook/required-fixes/fix-evidence.ts';
+import { describeFix } from '../../../../../src/modules/hypervisors/outlook/required-fixes/fix-report.ts';
 import { describeRule } from '../../../../../src/modules/hypervisors/outlook/standing-rule/rule-report.ts';
+import { deadlineNeeds } from '../../../../../src/modules/hypervisors/pages/needs/deadline-needs.ts';
 import { waitingSection } from '../../../../../src/modules/hypervisors/pages/status.ts';
 import { leftoverWatch } from '../../../../../src/modules/hypervisors/watch/watch-leftovers.ts';
 import { outdatedCheckWatch } from '../../../../../src/modules/hypervisors/watch/watch-outdated-checks.ts';
@@ -114,6 +117,44 @@ it('takes all hosts back in one night, although they lose a required fix', { tag
   const report = (await site.mails()).find(({ subject }) => subject.includes('rebooted'));
   expect(report?.text.match(/waiting for a/g)).toHaveLength(1);
   expect(report?.subject).toContain(`Going back from kernel ${BAD}: 2 hypervisors rebooted`);
+});
+
+it('counts the hosts that have yet to go back for each deadline, until a reset', {
+  tags: 'quick',
+}, async () => {
+  await using site = await openBadKernelSite({
+    hypervisors: 2,
+    onBad: 0,
+    top: FIXES,
+    options: { rings: [] },
+  });
+  await site.night();
+  await CLAIM_HYPERVISOR.run({ hypervisor: 'hv2', until: '30d', reason: 'dump' }, site.context());
+  await site.goBack({ go: true, outsideWindow: true });
+
+  const view = await site.view();
+  const verdict = 'will be missed for hv1 and hv2 unless a corrected kernel comes in time.';
+  expect(site.running()).toEqual([GOOD, BAD]);
+  expect(describeRule(view.rule!, view).headline).toContain(verdict);
+  expect(describeFix(view.fixes[0]!, view).headline).toBe(
+    `1 of 2 hypervisors is patched against ${CVE}. Going back from the rejected kernel will undo the fix on hv2. The deadline of Thu 21 Jan ${verdict}`,
+  );
+  expect(deadlineNeeds(view, new Set())).toEqual([]);
+
+  await resetBreaker(site.engine.control, { name: kernelBreaker(BAD), ...KIM }, site.context().now);
+  expect((await site.view()).dueMachines.map(({ name }) => name)).toEqual(['hv1', 'hv1']);
+});
+
+it('calls a host that stays on the rejected kernel overdue, but not for the fix that it has', async () => {
+  await using site = await openBadKernelSite({ onBad: 0, top: FIXES, setup: { sudoRules: USUAL_RIGHTS } });
+  await site.night();
+  await site.goBack();
+  await site.pass(18 * DAY_MS);
+  await site.dryRun();
+
+  const { rule, fixes } = await site.view();
+  expect([site.running(), rule?.machines[0]?.state]).toEqual([[BAD], 'overdue']);
+  expect([fixes[0]?.dueMachines, isMet(fixes[0]!)]).toEqual([[], false]);
 });
 
 describe.each(LOADERS)('with %s', (_, shape) => {

@@ -97,7 +97,15 @@ it('says in the last mail about a fix which machines were late', () => {
   const hosts = Object.entries({ hv1: Date.UTC(2027, 1, 1, 23), ctl1: Date.UTC(2027, 1, 3, 23) }).map(
     ([name, since]) => ({ name, since, state: 'fixed', findings: [], evidence: {}, obstacles: [] }),
   );
-  const fix = { id: 'CVE-1', key: '', deadline: Date.UTC(2027, 1, 2), hosts, unpatched: [], dueMachines: [] };
+  const fix = {
+    id: 'CVE-1',
+    key: '',
+    deadline: Date.UTC(2027, 1, 2),
+    hosts,
+    unpatched: [],
+    losing: [],
+    dueMachines: [],
+  };
   const view = {
     ...NOW,
     fixes: [fix],

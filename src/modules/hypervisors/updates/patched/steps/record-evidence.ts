@@ -14,6 +14,7 @@ import type { UpdatePlan } from '../../reboot-need/plan-updates.ts';
 import { checkKernels } from '../checked-kernels.ts';
 import { checkedHost } from '../kept-evidence.ts';
 import { unlessBeforeRule } from '../patch-verdict.ts';
+import { findReopened } from '../reopened.ts';
 
 interface EvidenceRecorder {
   /** The latest answer before this check. */
@@ -49,6 +50,7 @@ export async function beginCheck(ctx: Clients, scope: CheckScope, name: string):
           ...checkedHost(host, { fixes, verdicts, earlier, now }),
           updates,
           kernels: checkKernels(host, earlier?.kernels),
+          reopened: findReopened(host, { fixes, applied: recentlyApplied ?? [] }),
         },
       });
     },

@@ -1,0 +1,37 @@
+/** Finds the deadlines that return when a machine goes back from the rejected kernel that it is running. */
+
+import { KERNEL, type RequiredFixes } from '../../options/required-fixes.ts';
+import type { Reopened } from '../../tables/fix-evidence.ts';
+import type { AppliedUpdate } from '../../tables/security-updates.ts';
+import { findRolledBack } from '../clocks/rollbacks.ts';
+import type { JudgedHost } from '../package-managers/host-packages.ts';
+import { PACKAGE_MANAGERS } from '../package-managers/package-managers.ts';
+import { listFallbacks } from '../pins/pin-rules.ts';
+import { listUndoneFixes } from '../reboot-need/next-boot.ts';
+import { nextKernelVersion } from './boot-kernel.ts';
+
+/** Undefined unless the running kernel is rejected, and the host has another one to boot. */
+export function findReopened(
+  host: JudgedHost,
+  { fixes, applied }: { readonly fixes: RequiredFixes; readonly applied: readonly AppliedUpdate[] },
+): Reopened | undefined {
+  const { runningRelease: running, nextKernel: next, history } = host;
+  if (running === undefined || !history?.rejected.includes(running)) return undefined;
+  const { compare } = PACKAGE_MANAGERS[host.manager];
+  const installed = host.kernels
+    .toSorted((a, b) => compare(a.version, b.version))
+    .map(({ release }) => release);
+  const [target] = history.rejected.includes(next)
+    ? listFallbacks({ running, next, installed }, history)
+    : [next];
+  if (target === undefined) return undefined;
+
+  const pinned = { ...host, nextKernel: target };
+  const seen = findRolledBack(applied, { ...pinned, runningKernel: nextKernelVersion(pinned) })
+    .filter((update) => update.package === KERNEL)
+    .map(({ firstSeen }) => firstSeen);
+  return {
+    firstSeen: seen.length === 0 ? undefined : Math.min(...seen),
+    fixes: listUndoneFixes(pinned, fixes),
+  };
+}

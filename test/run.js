@@ -56,7 +56,8 @@ const WHOLE_FILES = ['--project=nightshift', '--project=system', '--project=cras
 const HARMS = 'harms/run.ts';
 const PROMISES = 'promises/run.ts';
 /** The pages from which the tests with real hosts take their sudo rules. */
-const SUDO_RULES = 'docs/(guides/credentials|guides/required-fixes|jobs/reboot-hypervisors).md';
+const SUDO_RULES =
+  'docs/(guides/bad-kernel|guides/credentials|guides/required-fixes|jobs/reboot-hypervisors).md';
 /** The clouds with real hypervisors: the folder of their tests, and the script in it that runs a command next to them. */
 const REAL_CLOUDS = {
   'whole-cloud': { folder: 'suites/real-hypervisors/whole-cloud', script: 'bin/with-cloud' },

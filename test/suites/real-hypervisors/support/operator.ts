@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { cloud } from '../../lab/support/cloud.ts';
-import { labDir } from '../../lab/support/lab.ts';
+import { labDir, openrc } from '../../lab/support/lab.ts';
 import { type Said, Site, type SiteOptions } from '../../lab/support/site.ts';
 import { deleteGuests } from './guests.ts';
 import { ADDRESSES, asRoot, COMPUTES, eventually, type Host, MACHINE } from './hosts.ts';
@@ -13,7 +13,11 @@ const MANUAL = new URL('../../../../docs/guides/credentials.md', import.meta.url
 let prepared: Promise<void> | undefined;
 
 /** Opens an installation for the current test, with these options for `reboot-hypervisors`, and cleans up after it. */
-export async function openSite(options: SiteOptions['options'] = {}, sections: object = {}): Promise<Site> {
+export async function openSite(
+  options: SiteOptions['options'] = {},
+  sections: object = {},
+  env: SiteOptions['env'] = openrc(),
+): Promise<Site> {
   await (prepared ??= prepareHosts());
   const ssh = {
     user: 'nightshift',
@@ -22,7 +26,7 @@ export async function openSite(options: SiteOptions['options'] = {}, sections: o
     addresses: ADDRESSES,
   };
   const jobs = { 'drain-hypervisor': { armed: true }, 'reboot-hypervisors': { armed: true, options } };
-  const site = new Site({ sections: { ssh, jobs, ...sections } });
+  const site = new Site({ sections: { ssh, jobs, ...sections }, env });
   onTestFinished(async () => {
     await site.close();
     await deleteGuests();

@@ -96,6 +96,16 @@ it.each([1, 2])(
   },
 );
 
+it('keeps the date of the rest of a kind, whose ring a newer kernel fills only in that night', async () => {
+  const site = await openSite([1, 1, 1]);
+  await site.passDays(1);
+  site.publishKernel();
+  await site.passDays(2);
+
+  expect(await site.newsOf('gpu3')).toEqual(['Restart after Thu 14']);
+  expect(site.rebootNights()).toMatchObject({ gpu1: 3, gpu2: 4, gpu3: 4 });
+});
+
 it('stops no server for a kernel that does not boot, and names no new date', async () => {
   const site = await openSite([1], { maxFailed: 2 });
   await site.passDays(1);

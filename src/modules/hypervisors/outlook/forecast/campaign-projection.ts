@@ -5,6 +5,7 @@
 
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { type SiteWindow, windowAt } from '../../../../common/time/window.ts';
+import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { LONG_AGO, SAME_RUN_MS } from '../../options/timetable.ts';
 import { ENOUGH_OF_FLEET, predictorFor } from '../../planner/prediction.ts';
@@ -12,9 +13,11 @@ import { listGuestSources } from '../../planner/reboot-order.ts';
 import type { PlannedReboot, RebootPlanInput } from '../../planner/reboot-plan.ts';
 import { sortForReboot } from '../../planner/reboot-sort-order.ts';
 import { withRingsFirst } from '../../planner/rings/kind-rings.ts';
+import { hasRunForEachRing } from '../../planner/rings/rings.ts';
 import { createStartRules, endOfEarlyNight } from '../../planner/start-limits.ts';
 import { type RebootNeed, updateOf } from '../../tables/reboot-need.ts';
 import { nextRebootRecord, type RebootRecord } from '../../tables/reboots.ts';
+import type { WatchedMachine } from '../../tables/watched-machines.ts';
 import type { Backlog, BlockedHypervisor, QueuedReboot } from './campaign-backlog.ts';
 import {
   fitsWindow,
@@ -59,10 +62,12 @@ class ProjectedCampaign {
   readonly #needs: Record<string, RebootNeed>;
   /** Real or projected, by hypervisor. Rings, budgets and predictions are computed from them. */
   readonly #latestReboots: Record<string, RebootRecord>;
+  /** Rings read here since when each hypervisor has had guests. */
+  readonly #machines: Record<string, WatchedMachine>;
   /** For each hypervisor that has been rebooted so far. */
   readonly #backInServiceAt = new Map<string, EpochMs>();
   readonly #nights: Record<string, EpochMs> = {};
-  /** For each hypervisor that the latest run has left out. */
+  /** For each hypervisor that the latest plan has left out. */
   readonly #whyLeftOut = new Map<string, string>();
 
   constructor({ queue, blocked }: Backlog, conditions: CampaignConditions) {
@@ -74,6 +79,7 @@ class ProjectedCampaign {
     this.#fleet = { ...fleet, servers: fleet.servers.filter(({ status }) => status === 'ERROR') };
     this.#needs = { ...needs };
     this.#latestReboots = { ...exclusions.records };
+    this.#machines = { ...exclusions.machines };
   }
 
   play(): Projection {
@@ -98,26 +104,42 @@ class ProjectedCampaign {
     };
   }
 
+  /** Like a real run, it plans again whenever its queue is empty, because its reboots may have completed a ring. */
   #playRun(times: RunTimes): void {
+    const { limit, ringDays } = this.#conditions;
+    for (let start = times.start, turns = limit; ; ) {
+      const { allowed, rebooted, end } = this.#playPlan({ ...times, start }, times.start, turns);
+      turns -= rebooted;
+      start = end;
+      const isOver = rebooted === 0 || rebooted < allowed || turns === 0 || start >= times.startBy;
+      if (isOver || this.#whyLeftOut.size === 0 || hasRunForEachRing(ringDays)) return;
+    }
+  }
+
+  /** Plays a plan that is made at `times.start`, in the run that has begun at `night`. */
+  #playPlan(times: RunTimes, night: EpochMs, turns: number) {
     const { backSeconds: longestRebootSeconds } = this.#conditions.plannerInput.startLimits;
     let predict = predictorFor(this.#latestReboots);
     const predictSeconds = (planned: PlannedReboot) =>
       predict({ ...planned, backSeconds: longestRebootSeconds });
-    const allowed = this.#applyStartRules(this.#listReady(times, predictSeconds), times);
+    const allowed = this.#applyStartRules(this.#listReady(times, predictSeconds), times, turns);
 
     let { start } = times;
+    let rebooted = 0;
     for (const [from, hypervisors] of groupByEndOfNotice(allowed, times.start)) {
       start = Math.max(start, from);
       const notRebooted = new Set([...this.#remaining.keys(), ...this.#blocked.map(({ name }) => name)]);
       const run = { ...this.#conditions, ...times, start, load: this.#load, notRebooted, predictSeconds };
       for (const downtime of projectRun(hypervisors, run)) {
         this.#recordReboot(downtime);
-        this.#nights[downtime.planned.name] = times.start;
+        this.#nights[downtime.planned.name] = night;
+        rebooted += 1;
         start = Math.max(start, downtime.end);
         // A campaign learns durations from its reboots. After enough of them, more hardly change the prediction.
         if (this.#backInServiceAt.size <= ENOUGH_OF_FLEET) predict = predictorFor(this.#latestReboots);
       }
     }
+    return { allowed: allowed.length, rebooted, end: start };
   }
 
   /** A run waits for a notice period or a trial that ends within its window. Without a window, it waits only briefly. */
@@ -141,7 +163,7 @@ class ProjectedCampaign {
   }
 
   /** Returns the hypervisors that the limit, the window, the budgets and the rings allow in this run. */
-  #applyStartRules(ready: readonly PlannedReboot[], times: RunTimes): PlannedReboot[] {
+  #applyStartRules(ready: readonly PlannedReboot[], times: RunTimes, turns: number): PlannedReboot[] {
     const allowed = new Map<string, PlannedReboot>();
     const isStillToReboot = (name: string) => name in this.#needs && !allowed.has(name);
     const waitsForRoom = ({ after: hypervisorThatFreesRoom }: PlannedReboot) =>
@@ -170,7 +192,7 @@ class ProjectedCampaign {
 
     this.#whyLeftOut.clear();
     for (const planned of queue) {
-      if (allowed.size === this.#conditions.limit) break;
+      if (allowed.size === turns) break;
       const why = whyRefused(planned);
       if (why !== undefined) {
         this.#whyLeftOut.set(planned.name, why);
@@ -203,18 +225,34 @@ class ProjectedCampaign {
       disabled: this.#backInServiceAt.has(host.name) ? undefined : host.disabled,
     }));
     // A ring that has no guests holds back the next one.
-    const servers = [...this.#fleet.servers, ...this.#load.sampleGuests()];
-    // The guests of an earlier boot have not tried the projected update.
-    const machines = Object.fromEntries(
-      Object.entries(plannerInput.exclusions.machines).filter(([name]) => !this.#backInServiceAt.has(name)),
-    );
+    const guests = this.#load.sampleGuests();
+    const servers = [...this.#fleet.servers, ...guests];
+    this.#noteEmptyHosts(guests, now);
     return {
       fleet: { ...this.#fleet, hypervisors, servers },
       needs: this.#needs,
       lost: [],
       startLimits: { ...plannerInput.startLimits, window, budgets, rings, ringDays },
-      exclusions: { ...plannerInput.exclusions, records: this.#latestReboots, machines, now },
+      exclusions: { ...plannerInput.exclusions, records: this.#latestReboots, machines: this.#machines, now },
     };
+  }
+
+  /** The trial on a hypervisor that is still empty begins now at the earliest, and not with its reboot. */
+  #noteEmptyHosts(guests: readonly Server[], now: EpochMs): void {
+    const occupied = new Set(guests.map(({ hypervisor }) => hypervisor));
+    for (const [name, { kernel = '', at }] of Object.entries(this.#latestReboots)) {
+      if (occupied.has(name)) continue;
+      const machine = this.#machines[name];
+      const boot = machine?.boot ?? {
+        kind: 'hypervisor',
+        kernel,
+        since: at,
+        run: '',
+        services: [],
+        crashes: [],
+      };
+      this.#machines[name] = { ...machine, boot: { ...boot, guestsSince: now } };
+    }
   }
 
   #recordReboot({ planned: { name }, took, end }: ProjectedDowntime): void {
@@ -230,6 +268,8 @@ class ProjectedCampaign {
       took,
     });
     delete this.#needs[name];
+    // The guests of an earlier boot have not tried the projected update.
+    delete this.#machines[name];
     this.#remaining.delete(name);
     this.#backInServiceAt.set(name, end);
   }

@@ -1,17 +1,24 @@
 /** The dates that owners get. They come from the forecast, which knows the rings and the limits of the coming nights. */
 
+import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { RestartNight } from '../../notices/restart-dates/restart-nights.ts';
 import { mayRestartNow } from '../../notices/restart-dates/restart-notices.ts';
 import { withWhy } from '../../obstacles/describe-reason.ts';
 import { LONG_AGO } from '../../options/timetable.ts';
+import { averagePace } from '../../planner/prediction.ts';
 import { planReboots } from '../../planner/reboot-order.ts';
-import type { LeftOutHypervisor, RebootPlan, RebootPlanInput } from '../../planner/reboot-plan.ts';
+import {
+  type LeftOutHypervisor,
+  movesServers,
+  type RebootPlan,
+  type RebootPlanInput,
+} from '../../planner/reboot-plan.ts';
 import { withoutOverdueDates } from '../../planner/restarts/overdue-dates.ts';
 import { NO_CHANGES } from '../advice/speedup.ts';
 import type { Projection } from './campaign-projection.ts';
 import { fleetAfterCurrentWork } from './forecast-assumptions.ts';
-import { createProjector, type ForecastInput } from './projector.ts';
+import { type Assumption, createProjector, type ForecastInput, isPaceMeasured } from './projector.ts';
 
 /** A later date keeps room for longer, which can delay other hypervisors in turn. */
 const MAX_PROJECTIONS = 3;
@@ -29,7 +36,7 @@ export function needsDates(input: RebootPlanInput, { announcements, order }: Reb
   return announcements.length > 0 || isDateMissed || withoutOverdueDates(input) !== input;
 }
 
-export function expectNights(forecast: ForecastInput): ExpectedNights {
+export function expectNights(forecast: ForecastInput, assumption: Assumption = 'usual'): ExpectedNights {
   const input = { ...forecast.plannerInput, fleet: fleetAfterCurrentWork(forecast.plannerInput) };
   let assumed: Projection['nights'] = {};
   for (let count = 1; ; count += 1) {
@@ -37,7 +44,7 @@ export function expectNights(forecast: ForecastInput): ExpectedNights {
       ...forecast,
       plannerInput: withNights(input, assumed),
     });
-    const { nights, blocked } = project(NO_CHANGES, 'usual');
+    const { nights, blocked } = project(NO_CHANGES, assumption);
     const isSettled = backlog.queue.every(
       ({ name, restarts }) => !restarts || nights[name] === assumed[name],
     );
@@ -59,6 +66,7 @@ export function withOwnersDates(
   const { nights, blocked } = expectNights(forecast);
   const dated = planReboots(withNights(withoutOverdueDates(input, nights), nights));
   const unreached = new Map(blocked.flatMap(({ name, why, reasons }) => (reasons ? [] : [[name, why]])));
+  const guessed = findGuessedDates(plan, forecast, nights);
   const restarting = new Map(dated.held.filter(awaitsRestart).map((held) => [held.name, held]));
   const redate = (held: LeftOutHypervisor): LeftOutHypervisor => {
     if (!awaitsRestart(held) || held.laterTonight !== undefined) return held;
@@ -69,8 +77,31 @@ export function withOwnersDates(
   return {
     ...plan,
     held: plan.held.map(redate),
-    announcements: dated.announcements?.filter(({ hypervisor }) => !unreached.has(hypervisor)),
+    announcements: dated.announcements?.filter(
+      ({ hypervisor }) => !unreached.has(hypervisor) && !guessed.has(hypervisor),
+    ),
   };
+}
+
+/**
+ * Before the first reboot, the speed of migrations is a guess, and usually far too low. An owner's date binds the
+ * campaign, so a date that rests on this guess is given only after the coming run has measured the speed.
+ */
+function findGuessedDates(
+  { order }: RebootPlan,
+  forecast: ForecastInput,
+  nights: Projection['nights'],
+): Set<string> {
+  const { plannerInput, fixedDrainSeconds, scenario } = forecast;
+  const isMeasured = isPaceMeasured(averagePace(plannerInput.exclusions.records, fixedDrainSeconds));
+  if (isMeasured || !movesServers(order)) return new Set();
+  const afterNextNotice =
+    (scenario.starts[0] ?? Infinity) + (plannerInput.lastResort?.noticeHours ?? 0) * HOUR_MS;
+  const { nights: ifFast } = expectNights(forecast, 'fast');
+  const guessed = Object.entries(nights).filter(
+    ([name, night]) => night > (ifFast[name] ?? night) && night >= afterNextNotice,
+  );
+  return new Set(guessed.map(([name]) => name));
 }
 
 /** The new date of a restart that has missed its night. There is none while somebody has to act, such as after a stop. */

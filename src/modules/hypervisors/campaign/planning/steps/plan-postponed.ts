@@ -4,6 +4,7 @@ import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
 import { planReboots } from '../../../planner/reboot-order.ts';
 import type { LeftOutHypervisor, PlannedReboot } from '../../../planner/reboot-plan.ts';
+import { hasRunForEachRing } from '../../../planner/rings/rings.ts';
 import {
   listLostTurns,
   listOwedTurns,
@@ -14,9 +15,6 @@ import {
 import type { CampaignNight } from '../../steps/campaign-night.ts';
 import { learnFromReboots } from './learn-from-reboots.ts';
 import { PLANNER, readPlannerInput } from './read-planner-input.ts';
-
-/** A shorter trial could begin and end in one night, but each ring has a run of its own. */
-const NIGHT_DAYS = 0.5;
 
 /** `label` makes the keys of the checks before this hypervisor differ from those of its earlier turn. */
 export type NewTurn = PlannedReboot & { readonly label: string };
@@ -92,7 +90,7 @@ async function planAgain(
 export function listRemaining({ options }: CampaignContext, night: CampaignNight): string[] {
   const { held, later } = night.plan;
   const awaitsNextRun = ({ reasons, laterTonight }: LeftOutHypervisor): boolean =>
-    options.ringDays < NIGHT_DAYS && reasons?.[0]?.code === 'ring' && laterTonight === undefined;
+    hasRunForEachRing(options.ringDays) && reasons?.[0]?.code === 'ring' && laterTonight === undefined;
   const leftOut = held.filter((hypervisor) => !awaitsNextRun(hypervisor)).map(({ name }) => name);
   return [...listOwedTurns(night), ...night.awaitingFirstBoot, ...night.unblocked, ...leftOut, ...later];
 }

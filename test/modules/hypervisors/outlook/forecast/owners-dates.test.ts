@@ -1,0 +1,89 @@
+/** The nights of the forecast, and the dates that owners get from it. A campaign runs every day, from day 0. */
+import { expect, it } from 'vitest';
+import { z } from 'zod';
+import { DAY_MS } from '../../../../../src/common/time/duration.ts';
+import { WEEKDAYS } from '../../../../../src/common/time/window.ts';
+import { startLimitsOf } from '../../../../../src/modules/hypervisors/campaign/planning/campaign-rules.ts';
+import { toForecastInput } from '../../../../../src/modules/hypervisors/campaign/planning/steps/compute-forecast.ts';
+import { comingNights } from '../../../../../src/modules/hypervisors/notices/restart-dates/restart-nights.ts';
+import { campaignSettings } from '../../../../../src/modules/hypervisors/options/campaign-options.ts';
+import {
+  expectNights,
+  withOwnersDates,
+} from '../../../../../src/modules/hypervisors/outlook/forecast/owners-dates.ts';
+import { planReboots } from '../../../../../src/modules/hypervisors/planner/reboot-order.ts';
+import type { RebootRecords } from '../../../../../src/modules/hypervisors/tables/reboots.ts';
+import { needsNone } from '../../../../support/builders.ts';
+import { NO_EXCLUSIONS } from '../../../../support/plan-input.ts';
+import { question } from '../../support/plan-question.ts';
+
+const RECORD = {
+  verdict: 'done',
+  why: '',
+  kernel: '6.1.0-28',
+  run: 'r',
+  errors: 0,
+  took: [],
+  at: -DAY_MS,
+} as const;
+
+/** Of four like hypervisors, hv0 got the kernel a day ago, and has these servers. */
+function expectDays(onFirst: Record<string, number>, changes: object): number[] {
+  const rings = [{ perKind: 2 }, 'all'];
+  const options = z.object(campaignSettings).parse({ limit: 100, rings, ringDays: 0.9, ...changes });
+  const input = question({ hv0: onFirst, hv1: { b: 8 }, hv2: { c: 8 }, hv3: { d: 8 } });
+  const plannerInput = {
+    ...input,
+    needs: { ...input.needs, hv0: needsNone() },
+    exclusions: { ...NO_EXCLUSIONS, records: { hv0: RECORD } },
+    startLimits: startLimitsOf({ options, window: undefined }),
+  };
+  const runs = { starts: [0, 1, 2, 3].map((day) => day * DAY_MS) };
+  const { nights } = expectNights(toForecastInput(options, { plannerInput, dueDates: {}, runs }));
+  return Object.values(nights).map((night) => night / DAY_MS);
+}
+
+it.each<[string, Record<string, number>, object, number[]]>([
+  [
+    'the rest follows in the night that completes a ring whose guests have run for a day',
+    { a: 8 },
+    {},
+    [0, 0, 0],
+  ],
+  ['the trial begins with the first guests, and not with the first reboot', {}, {}, [0, 1, 1]],
+  ['the limit counts for the whole night', { a: 8 }, { limit: 2 }, [0, 0, 1]],
+  ['each ring has its own run if the trial is short', { a: 8 }, { ringDays: 0.1 }, [0, 1, 1]],
+])('%s', (_, onFirst, changes, days) => {
+  expect(expectDays(onFirst, changes)).toEqual(days);
+});
+
+const SLOW = { ...RECORD, took: [{ plannedSeconds: 600, drainSeconds: 600, bootSeconds: 600 }] };
+
+it.each<[string, RebootRecords, Record<string, number>, Record<string, number>]>([
+  ['waits for the speed that tonight will measure', {}, { c: 8 }, { a: 2 }],
+  ['is given once the speed is known', { hv0: SLOW }, { c: 8 }, { a: 2, b: 3 }],
+  ['is given if tonight will measure nothing', {}, {}, { a: 2, b: 3 }],
+])('a date that is later only because of slow migrations %s', (_, records, onHv1, days) => {
+  const times = { open: '00:00', startBy: '00:15', backBy: '01:00', days: WEEKDAYS, except: [] };
+  const window = { name: 'short', zone: 'UTC', times };
+  const options = z.object(campaignSettings).parse({ limit: 100 });
+  const gpu = { pinned: 'PCI device of class gpu' };
+  const due = { dueAt: 7 * DAY_MS };
+  const input = question(
+    { hv0: {}, hv1: onHv1, gpu1: { a: 8, large1: 56 }, gpu2: { b: 8, large2: 56 } },
+    {
+      servers: { a: gpu, b: gpu },
+      urgencies: { gpu1: due, gpu2: due },
+      exclusions: { ...NO_EXCLUSIONS, records },
+      startLimits: startLimitsOf({ options, window }),
+      lastResort: { noticeHours: 48, notifiesAt: 0, nights: comingNights([], window, 0), statuses: {} },
+    },
+  );
+  const plannerInput = { ...input, needs: { ...input.needs, hv0: needsNone() } };
+  const runs = { starts: [0, 1, 2, 3, 4].map((day) => day * DAY_MS) };
+  const forecast = toForecastInput(options, { plannerInput, dueDates: {}, runs });
+
+  const { announcements = [] } = withOwnersDates(planReboots(plannerInput), plannerInput, forecast);
+
+  expect(Object.fromEntries(announcements.map(({ id, from }) => [id, from / DAY_MS]))).toEqual(days);
+});

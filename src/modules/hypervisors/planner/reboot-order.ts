@@ -40,6 +40,7 @@ import type { GuestSource } from './rings/ring-guests.ts';
 import { listUnderWay } from './rings/rings.ts';
 import { applyRoom, markScarceRoom, withRestarts, withRoom } from './room/apply-room.ts';
 import { PlannedFleet } from './room/planned-fleet.ts';
+import { keepRoomDuringTrial } from './room/room-during-trial.ts';
 import { RoomOrder } from './room/room-order.ts';
 import { createStartRules, isTonight } from './start-limits.ts';
 import { applyStartRules } from './start-rules.ts';
@@ -162,7 +163,13 @@ function applyStartLimits(input: RebootPlanInput, roomOrder: RoomOrder, candidat
   const { waits } = candidates;
   const queue = withRingsFirst(candidates.queue, createRulesFor(input, candidates).rings);
   const rules = createRulesFor(input, { queue, waits });
-  const reboots = applyStartRules(queue, [...rules.all, roomOrder.limitByRoom(limit)], limit);
+  const keptRoom = keepRoomDuringTrial(input, {
+    queue: candidates.queue,
+    roomOrder,
+    followsSoon: (reboot) =>
+      rules.rings.awaitsTrial(reboot.name) || rules.all.every((rule) => rule.whyNot(reboot) === undefined),
+  });
+  const reboots = applyStartRules(queue, [...rules.all, roomOrder.limitByRoom(limit), keptRoom], limit);
   const newWaits = waits.filter((wait) => !isUnderWay(wait));
   const startingWaits = applyStartRules(newWaits, [rules.rings.forWaits], waits.length);
 

@@ -5,6 +5,7 @@ const SOURCE = 'src/modules/hypervisors';
 const TESTS = 'test/modules/hypervisors';
 const PAUSED = [`${TESTS}/jobs/paused-server.test.ts`];
 const FIRST_BOOTS = [`${TESTS}/jobs/first-boots.test.ts`];
+const FORECAST = [`${TESTS}/outlook/forecast/owners-dates.test.ts`];
 const NIGHTS = [`${TESTS}/nights/owners-dates.system.test.ts`];
 
 export const DATES = [
@@ -34,4 +35,15 @@ export const DATES = [
   ...mutantsOf(`${SOURCE}/outlook/forecast/owners-dates.ts`, NIGHTS, [
     ['owners get a date while the update is stopped', 'obstacle !== undefined &&', 'false &&'],
   ]),
+  ...mutantsOf(`${SOURCE}/outlook/forecast/owners-dates.ts`, FORECAST, [
+    ['owners get a date from a guessed speed', ' && !guessed.has(hypervisor)', ''],
+  ]),
+  ...mutantsOf(`${SOURCE}/outlook/forecast/campaign-projection.ts`, FORECAST, [
+    ['the forecast counts the trial of an empty hypervisor', 'this.#noteEmptyHosts(guests, now);', ''],
+  ]),
+  ...mutantsOf(
+    `${SOURCE}/planner/restarts/restart-dates.ts`,
+    [`${TESTS}/planner/restarts/last-resort.test.ts`],
+    [['a pool gets a second set of notices in vain', ' && forRoom.length === servers.length;', ' && false;']],
+  ),
 ];

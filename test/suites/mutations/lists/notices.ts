@@ -26,13 +26,7 @@ export const NOTICES = [
   ...mutantsOf(
     'src/modules/hypervisors/planner/restarts/spare-servers.ts',
     ['test/modules/hypervisors/planner/restarts/last-resort.test.ts'],
-    [
-      [
-        'the last notices before a deadline are too few again',
-        "furtherNotices === 'none' && wereNoticesTooFew",
-        'false',
-      ],
-    ],
+    [['the last notices before a deadline are too few again', 'if (wereNoticesTooFew) return moving;', '']],
   ),
   ...mutantsOf(
     'src/modules/patching/notices/announced-restart.ts',

@@ -9,7 +9,7 @@ import { lastNightBefore, periodFrom } from '../../notices/restart-dates/restart
 import { mayRestartNow } from '../../notices/restart-dates/restart-notices.ts';
 import { averagePace } from '../prediction.ts';
 import type { Announcement, LastResortInput, PlannedReboot, RebootPlanInput } from '../reboot-plan.ts';
-import { KeptRoom } from '../room/kept-room.ts';
+import { KeptRoom, whyGoesAfter } from '../room/kept-room.ts';
 import { findLostFeatures } from '../room/lost-features.ts';
 import type { RoomOrder } from '../room/room-order.ts';
 import { isTonight } from '../start-limits.ts';
@@ -23,6 +23,7 @@ import {
   notifiedAt,
 } from './restart-announcements.ts';
 import { RestartCalendar } from './restart-calendar.ts';
+import { findRoomMaker, listAnnouncedRoomMakers } from './room-makers.ts';
 
 export interface Postponement {
   /** The hypervisor waits until this time. If it has servers to restart, that is the time of their restart. */
@@ -45,6 +46,7 @@ export function postponeForRestarts(
   const input = { ...plannerInput, lastResort };
   const serversByHost = Map.groupBy(fleet.servers, ({ hypervisor }) => hypervisor);
   const keptRoom = new KeptRoom(input);
+  const makers = listAnnouncedRoomMakers(input);
   const calendar = new RestartCalendar(lastResort.nights, {
     limit,
     hasWindow: startLimits.window !== undefined,
@@ -64,13 +66,13 @@ export function postponeForRestarts(
     );
     if (roomConflict === undefined && mayRestartAll) continue;
 
-    if (roomConflict !== undefined && servers.length === 0) {
-      postponed.set(name, {
-        until: roomConflict.until,
-        reason: goesAfter(roomConflict.hypervisor),
-        announcements: [],
-      });
-      keptRoom.keep(name, roomConflict.until);
+    const isOnlyShort = forRoom.length > 0 && forRoom.length === servers.length;
+    const roomMaker = isOnlyShort ? findRoomMaker(input, { name, servers }, { makers, keptRoom }) : undefined;
+    const ahead = servers.length === 0 ? roomConflict : roomMaker;
+    if (ahead !== undefined) {
+      const reason = { code: 'room-later', facts: { finding: whyGoesAfter(ahead.hypervisor) } } as const;
+      postponed.set(name, { until: ahead.until, reason, announcements: [] });
+      keptRoom.keep(name, ahead.until);
       continue;
     }
 
@@ -92,6 +94,7 @@ export function postponeForRestarts(
       notBefore,
     });
     postponed.set(name, postponement);
+    if (toOlderCpu.length > 0) makers.set(name, postponement.until);
 
     // Later hypervisors of the queue must not take the room that this one counts on, nor the time of its restarts.
     // A late restart keeps no room, because the hypervisors of a newer kernel would have to wait for days.
@@ -114,15 +117,6 @@ function createWorkEstimator({ exclusions, lastResort }: LastResortInput) {
   ): number => {
     const atOnce = isDrainedAlone ? 1 : (lastResort.atOnce ?? 1);
     return (1000 * (drainSeconds * drainFactor + pace.bootSeconds)) / atOnce;
-  };
-}
-
-function goesAfter(hypervisor: string): Reason {
-  return {
-    code: 'room-later',
-    facts: {
-      finding: `the reboot of ${hypervisor} comes first, so that fewer servers have to be restarted for lack of room`,
-    },
   };
 }
 

@@ -14,7 +14,7 @@ import type { LastResort } from '../reboot-plan.ts';
 export type FurtherNotices = 'several' | 'one' | 'none';
 
 const FEWEST_SPARES = 2;
-/** The spares make up for losing this share of the room that the drain counts on. */
+/** If there is no time for another notice, the spares make up for losing this share of the room that the drain counts on. */
 const SPARE_SHARE = 1 / 3;
 
 /** The last night before the due date is kept in reserve. */
@@ -36,7 +36,8 @@ export function chooseSpares(
   wereNoticesTooFew: boolean,
 ): readonly Server[] {
   if (furtherNotices === 'several' && !wereNoticesTooFew) return [];
-  if (furtherNotices === 'none' && wereNoticesTooFew) return moving;
+  if (furtherNotices !== 'none') return moving.slice(0, FEWEST_SPARES);
+  if (wereNoticesTooFew) return moving;
   const ramOf = (servers: readonly Server[]): number => sum(servers.map(({ size }) => size.ramMb));
   const marginMb = SPARE_SHARE * ramOf(moving);
   return moving.filter((_, index) => index < FEWEST_SPARES || ramOf(moving.slice(0, index)) < marginMb);

@@ -49,6 +49,8 @@ export interface RolloutRule extends RingRule {
   followsAt(name: string): EpochMs | undefined;
   /** Whether the trial of its kind still needs members or guests. */
   isAwaited(name: string): boolean;
+  /** Whether the ring of its kind is full, and it follows when that trial has ended. */
+  awaitsTrial(name: string): boolean;
 }
 
 /** All rings of the site as one rule. */
@@ -59,7 +61,13 @@ export function limitByRollout(settings: RingSettings, input: RingInput): Rollou
   const needsSharedRings = ring !== undefined && rings.at(-1) === 'all' ? needsFirstRing : undefined;
   const shared = limitByRings(settings, input, needsSharedRings);
   if (ring === undefined)
-    return { ...shared, forWaits: shared, followsAt: () => undefined, isAwaited: () => false };
+    return {
+      ...shared,
+      forWaits: shared,
+      followsAt: () => undefined,
+      isAwaited: () => false,
+      awaitsTrial: () => false,
+    };
 
   const earlierRings = rings.slice(0, rings.indexOf(ring));
   const earlier = limitByRings({ ringDays, rings: [...earlierRings, 'all'] }, input, needsSharedRings);
@@ -84,6 +92,12 @@ export function limitByRollout(settings: RingSettings, input: RingInput): Rollou
     isAwaited(name) {
       const rollout = findRollout(name);
       return rollout?.hasServers === true && (hasPlace(rollout) || rollout.guests.areMissing);
+    },
+    awaitsTrial(name) {
+      const rollout = findRollout(name);
+      if (!rollout?.hasServers || rollout.fault !== undefined || isEarly(name) || hasPlace(rollout))
+        return false;
+      return rollout.completed.length === 0 || whyKindIsUntried(rollout, settings, input) !== undefined;
     },
     whyNot({ name, keepsDate }) {
       const rollout = findRollout(name);

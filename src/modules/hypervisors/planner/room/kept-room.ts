@@ -7,6 +7,10 @@ import { lastNightBefore } from '../../notices/restart-dates/restart-nights.ts';
 import type { LastResortInput } from '../reboot-plan.ts';
 import type { RoomOrder } from './room-order.ts';
 
+export function whyGoesAfter(hypervisor: string): string {
+  return `the reboot of ${hypervisor} comes first, so that fewer servers have to be restarted for lack of room`;
+}
+
 /**
  * The room on which postponed hypervisors depend. Servers cannot return from a newer CPU, so a drain that went ahead and
  * took that room would cause more restarts than have been announced.
@@ -49,6 +53,10 @@ export class KeptRoom {
     if (movesOntoIt) return true;
     const canUseFreedRoom = this.#canMigrate(postponed, name);
     return !canUseFreedRoom && targets.some((target) => this.#canMigrate(postponed, target));
+  }
+
+  sharePool(one: string, other: string): boolean {
+    return this.#canMigrate(one, other) && this.#canMigrate(other, one);
   }
 
   #canMigrate(source: string, target: string): boolean {

@@ -39,7 +39,7 @@ import { listOwnServers } from '../../options/own-servers.ts';
 import { currentClaim } from '../../tables/claims.ts';
 import { listMigratingServers } from '../blocking-servers.ts';
 import type { DrainCheckInput } from '../reboot-plan.ts';
-import { findSmallestSubset } from '../restarts/restart-candidates.ts';
+import { findSmallestSubset, listRestartCandidates } from '../restarts/restart-candidates.ts';
 import { findLostFeatures } from './lost-features.ts';
 
 export type RoomInput = Pick<
@@ -249,6 +249,22 @@ export class PlannedFleet {
     this.#awaitingReboot.delete(name);
     this.#avoided = afterReboot(this.#avoided, name);
     this.#failedSearches.delete(this.#draft.host(name).zone);
+  }
+
+  /** Whether `other` would have to restart more servers for lack of room after this drain. */
+  takesRoomOf(other: string, { firstMoves, places }: PlannedDrain): boolean {
+    const mark = this.#draft.mark();
+    for (const { server, to } of firstMoves) this.#draft.move(server, to);
+    for (const [id, to] of places) this.#draft.move({ id }, to);
+    const afterwards = this.#countRestarts(other);
+    this.#draft.undo(mark);
+    return afterwards > 0 && afterwards > this.#countRestarts(other);
+  }
+
+  #countRestarts(name: string): number {
+    if (this.findDrain(name) !== undefined) return 0;
+    const drain = this.findDrainWithRestarts(name, listRestartCandidates(this.#input, name));
+    return drain?.restarts?.length ?? Infinity;
   }
 
   /** Reboots the hypervisor if `findDrainWithinTypes` finds a way, and returns that. */

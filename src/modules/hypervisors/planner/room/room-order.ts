@@ -62,6 +62,11 @@ export class RoomOrder {
     return this.#withRoomNow.has(name);
   }
 
+  /** Undefined if the cloud has so much room that no drains were simulated. */
+  drainOf(name: string): PlannedDrain | undefined {
+    return this.#drains.get(name);
+  }
+
   /** Returns the moves of other hypervisors' servers that precede the drain of this one. */
   movesFor(name: string): DraftMove[] {
     const drain = this.#drains.get(name);

@@ -236,6 +236,18 @@ describe('a lack of room', () => {
     expect(announcedDays(planReboots({ ...input, lastResort }))).toMatchObject(dates);
   });
 
+  it.each([
+    [7, 2],
+    [5, 3],
+  ])('with %i days left, announces %i of nine small servers as spares', (days, spares) => {
+    const small = Object.fromEntries(Array.from({ length: 9 }, (_, i) => [`s${i}`, 4]));
+    const site = { urgencies: { hv1: { dueAt: days * DAY_MS } }, only: ['hv1'] };
+
+    const { announcements = [] } = plan({ hv1: { a: 64, ...small }, hv2: { e: 80 } }, site);
+
+    expect(announcements.filter(({ cause }) => cause === 'spare')).toHaveLength(spares);
+  });
+
   it('announces the servers that are expected to move as spares', () => {
     const causes = Object.fromEntries(plan(load).announcements!.map(({ id, cause }) => [id, cause]));
     expect(causes).toMatchObject({ a: 'no-room', b: 'spare', e: 'no-room', f: 'spare' });
@@ -466,6 +478,48 @@ describe('a shortage on the newest CPUs, with allow.olderCpu', () => {
     const { announcements = [] } = plan(load, site, { c: told, d: told });
 
     expect(announcements).toEqual([]);
+  });
+
+  it.each([
+    [7, [], 'room-later'],
+    [4, ['c', 'd'], 'restart-planned'],
+  ])(
+    'is not announced a second time while the first hypervisor is blocked, unless it is due on day %i',
+    (day, ids, code) => {
+      const told = { ...TO_OLDER, from: DAY_MS };
+      const undrainable = { new1: { code: 'resized-away', facts: { servers: [] } } } as const;
+      const due = { dueAt: day * DAY_MS };
+      const urgencies = { new1: due, new2: due, old: due };
+
+      const planned = plan(load, { ...site, undrainable, urgencies }, { a: told, b: told });
+
+      expect(Object.keys(announcedDays(planned))).toEqual(ids);
+      expect(planned.held.find(({ name }) => name === 'new2')?.reasons).toMatchObject([{ code }]);
+    },
+  );
+
+  it.each([
+    ['nova', []],
+    ['az2', ['c', 'd']],
+  ])('lets a hypervisor in the zone %s wait only for restarts of its own pool', (zone, ids) => {
+    const told = { ...TO_OLDER, from: DAY_MS };
+    const hosts = { ...site.hosts, new2: { ...NEW, zone } };
+    const undrainable = { new1: { code: 'resized-away', facts: { servers: [] } } } as const;
+
+    const planned = plan(load, { ...site, hosts, undrainable }, { a: told, b: told });
+
+    expect(Object.keys(announcedDays(planned))).toEqual(ids);
+  });
+
+  it('is announced on one hypervisor at a time, even if the next one looks short too', () => {
+    const cloud = { new1: { a: 120 }, new2: { c: 100, d: 100 }, old: {}, other: {} };
+    const hosts = { ...site.hosts, new2: { ...NEW, capacity: size(200) }, other: OLD };
+    const statuses = { a: { ...TO_OLDER, from: DAY_MS } };
+
+    const { announcements, held } = plan(cloud, { ...site, hosts }, statuses);
+
+    expect(announcements).toEqual([]);
+    expect(held.find(({ name }) => name === 'new2')?.why).toContain('the reboot of new1 comes first');
   });
 
   it('is paid on the hypervisor that frees the most memory, so that no second one is short', () => {

@@ -5,7 +5,7 @@
  * does not say whether it does. These words are not names. Add none: write a new text with its capital, or use `capitalised`.
  */
 const FUNCTION_WORD =
-  /^(?:after|all|an?|another|cannot|could|every|in|its?|no|nobody|none|not|nothing|of|only|outside|several|some|somebody|someone|that|the|there|these|this|to|too|up|your) /;
+  /^(?:after|all|an?|another|cannot|could|every|in|its?|no|nobody|none|not|nothing|of|only|outside|several|some|somebody|someone|that|the|there|these|they|this|to|too|up|your) /;
 /** The other words with which the errors, notes and rows of releases up to 0.4.0 begin. Many are still written. */
 const WORD_OF_STORED_REASON =
   /^(?:cancelled|claimed|connecting|declined|disabled|drained|during|ended|exit|failed:?|invalid|kernel|killed|left|live|network|new|rebooted|reboots|requested|ring|sending|server group|servers|step|stopped|timed|version|waiting) /;

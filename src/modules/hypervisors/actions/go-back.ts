@@ -93,12 +93,12 @@ async function listKnownKernels(context: ActionContext): Promise<string[]> {
   return [...new Set(kernels.filter((kernel) => kernel !== undefined))].toSorted(byName);
 }
 
-/** Accepts the name of a kernel's breaker too, and a release without its flavour, as mails have it. */
+/** Accepts the name of a kernel's breaker or of its Debian package too, and a release without its flavour, as mails have it. */
 function findKernel(typed: string, known: readonly string[]): string {
-  const release = kernelOfBreaker(typed) ?? typed;
+  const release = kernelOfBreaker(typed) ?? typed.replace(/^linux-image-/, '');
   if (!KERNEL_RELEASE.test(release))
     throw new RefusedError(
-      `"${typed}" is not the release of a kernel, and Nightshift downgrades no other package. To undo such an update, drain each affected host with \`nightshift drain\`, install the previous version, and reboot the host. Leave the update stopped until a corrected one is on offer`,
+      `"${typed}" is not the release of a kernel, as \`uname -r\` prints it, and Nightshift downgrades no other package. To undo such an update, drain each affected host with \`nightshift drain\`, install the previous version, and reboot the host. Leave the update stopped until a corrected one is on offer`,
     );
   if (known.includes(release)) return release;
   const meant = known.filter(

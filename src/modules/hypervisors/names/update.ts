@@ -58,6 +58,18 @@ export function listVersions({ kernel, brings }: Update): string[] {
   return [asKernelVersion(kernel), ...(brings?.added ?? []), ...(brings?.kept ?? [])];
 }
 
+/**
+ * What a host brings to its guests once it has gone back from `abandoned`. The other versions of that update stay
+ * installed, so their trial goes on, and harm is put down to them instead of to the older kernel.
+ */
+export function withKeptTrial({ kernel, brings }: Update, abandoned: Update | undefined): Update['brings'] {
+  if (!brings?.isReturn) return brings;
+  const cameWithKernel = abandoned?.brings?.added ?? [];
+  const added = sortByWeight([...brings.added, ...brings.kept.filter((one) => cameWithKernel.includes(one))]);
+  if (added.length === 0) return brings;
+  return { previousKernel: kernel, added, kept: brings.kept.filter((one) => !added.includes(one)) };
+}
+
 /** Harm is put down to a new kernel, and otherwise to all that is new. */
 function listSuspectedVersions(update: Update): readonly string[] {
   return hasNewKernel(update) ? [asKernelVersion(update.kernel)] : listNewVersions(update);

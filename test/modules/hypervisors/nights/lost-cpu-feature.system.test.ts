@@ -1,4 +1,4 @@
-/** Rounds with an update that takes a CPU feature away, on a cloud whose Nova compares no CPUs. */
+/** Rounds with an update that takes a CPU feature away. By default, Nova compares no CPUs here. */
 
 import { randomUUID } from 'node:crypto';
 import { expect, it, onTestFinished } from 'vitest';
@@ -115,6 +115,18 @@ it.each([
     expect(await site.mailed()).not.toMatch(/(?:little|no|of) room|reach libvirt/);
   },
 );
+
+it('binds an accepted loss after one refusal, where Nova compares CPUs', async () => {
+  const site = await openSite(loses('rtm'), { acceptDifferences: ['cpu:rtm'] });
+  site.world.state.skipsCpuCheck = false;
+
+  await site.passDays(3);
+
+  const left = ['hv1', 'hv2', 'hv3', 'hv4'].filter((name) => !site.patched().has(name));
+  const reason = expect.stringContaining('lack the CPU feature rtm');
+  expect(await Promise.all(left.map((name) => site.why(name)))).toEqual([reason, reason]);
+  expect(site.world.state.migrations.filter(({ status }) => status === 'error')).toHaveLength(1);
+});
 
 it('names the feature as the obstacle if servers may not be restarted', async () => {
   const site = await openSite(loses('rtm'), { acceptDifferences: ['cpu:rtm'] });

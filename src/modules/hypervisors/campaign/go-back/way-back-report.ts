@@ -42,6 +42,8 @@ export interface WayBackPlan extends Required<Pick<StoredForecast, 'dates' | 're
   readonly machines: readonly ReturningMachine[];
   /** The servers whose announced restarts are no longer needed. */
   readonly calledOff: readonly string[];
+  /** The versions of other packages that came with the kernel. */
+  readonly keptVersions: readonly string[];
   readonly obstructed: readonly Obstructed[];
   /** The next scheduled run of `roll-services`. */
   readonly controllersAt: EpochMs | undefined;
@@ -86,7 +88,7 @@ export function reportWayBack(plan: WayBackPlan): StructuredReport {
   };
 }
 
-function summarize({ kernel, isPreview, machines, restarts, view }: WayBackPlan): string {
+function summarize({ kernel, isPreview, machines, restarts, keptVersions, view }: WayBackPlan): string {
   const will = isPreview ? 'would' : 'will';
   const running = machines.filter(({ runsIt }) => runsIt);
   const servers = sum(running.map(({ name }) => view.observed.get(name)?.seen.servers ?? 0));
@@ -105,6 +107,11 @@ function summarize({ kernel, isPreview, machines, restarts, view }: WayBackPlan)
       ([id, fix]) =>
         `Going back reopens ${id}, which is due on ${formatDay(fixDeadline(fix, view.zone), view.zone, view.now)}.`,
     ),
+    ...(keptVersions.length === 0
+      ? []
+      : [
+          `The hosts keep ${formatList(keptVersions, 3)}, which came with that kernel and may be the cause instead.`,
+        ]),
   ].join(' ');
 }
 

@@ -20,6 +20,11 @@ export function hasFailedAfterStart(migration: Migration): migration is Migratio
   return migration.to !== undefined && (migration.status === 'failed' || migration.status === 'error');
 }
 
+/** Whether Nova found no target for the migration, or did not accept the one that was named. */
+export function isRefusal({ status, to }: Migration): boolean {
+  return status === 'error' && to === undefined;
+}
+
 export function withFailedArrival(before: FailedArrivals, failure: FailedArrival): FailedArrivals {
   const isKnown = before.some(({ migration }) => migration === failure.migration);
   const ofOtherServers = before.filter(({ server }) => server.id !== failure.server.id);

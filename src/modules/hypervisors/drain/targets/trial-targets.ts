@@ -2,8 +2,10 @@
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { isOnTrial } from '../../harm/trial/stage.ts';
 import { judgeBoot, trialKey } from '../../harm/trial/watched-boots.ts';
-import type { WatchedMachines } from '../../tables/watched-machines.ts';
+import { hasUpdate, isSameUpdate } from '../../names/update.ts';
+import type { WatchedBoot, WatchedMachines } from '../../tables/watched-machines.ts';
 import { isWatched } from '../../tables/watched-machines.ts';
+import type { LostServer } from '../../tables/watched-servers.ts';
 
 interface TrialTargets {
   /** The members of rings that have no guests yet. */
@@ -33,4 +35,9 @@ export function findTrialTargets(machines: WatchedMachines, now: EpochMs): Trial
       targets.awaitingGuests.push(...names.slice(0, trial.hosts));
   }
   return targets;
+}
+
+/** Whether the host of a lost server has since been rebooted into another update. That loss then says nothing against it. */
+export function hasLeftUpdateOf(loss: LostServer, boot: WatchedBoot | undefined): boolean {
+  return hasUpdate(loss) && boot !== undefined && boot.since > loss.noticedAt && !isSameUpdate(loss, boot);
 }

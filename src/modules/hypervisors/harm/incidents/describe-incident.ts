@@ -189,6 +189,8 @@ function describeFailure(failure: HostFailure, subject: string): ReportText {
 function adviseOnFailure(failure: HostFailure): string {
   if (failure.isKernelRejected && isAway(failure))
     return 'That kernel is rejected, so boot the previous one at its console.';
+  if (failure.isKernelRejected && failure.repair?.kind === 'healed')
+    return 'That kernel is rejected, so boot the previous one before the host gets servers again.';
   if (failure.record.isCancelled) return 'Its run was cancelled and cannot be resumed.';
   if (failure.retriesStart) return 'Nightshift keeps trying to start its servers for a day.';
   if (lacksOnlyServices(failure))

@@ -5,7 +5,7 @@ import { asTyped } from '../../../../common/text/shell-quote.ts';
 import { resetCommand } from '../../../../core/breakers/breakers.ts';
 import { withQuery } from '../../../../core/console/parts/links.ts';
 import type { ReportAction } from '../../../../core/reports/report.ts';
-import { kernelOfBreaker } from '../../names/breakers.ts';
+import { ALL_REBOOTS, kernelOfBreaker } from '../../names/breakers.ts';
 import { SERVERS_DOWN } from '../../names/reason.ts';
 import { goBackAction } from '../../tables/bad-kernels.ts';
 import { enableCommand } from '../../tables/disable-reason.ts';
@@ -112,8 +112,14 @@ function liftStops(stops: readonly NamedStop[]): Way {
   const otherwise = endsWithRepair(stops) ? 'To go on anyway' : 'Once you have removed the cause';
   const suspect = stops.some(({ name }) => kernelOfBreaker(name)) ? 'kernel' : 'update';
   const label = isUpdateSuspected ? `If the ${suspect} was not at fault` : otherwise;
+  // `go-back` ends the stop of all work that a kernel has caused. For other updates, a person has to.
+  const isLiftedEitherWay = (name: string) =>
+    name === ALL_REBOOTS && isUpdateSuspected && suspect === 'update';
+  const others = stops.filter(({ name }) => !isLiftedEitherWay(name));
   const resets = stops.slice(0, MAX_COMMANDS).map(({ name }) => ({
-    label: `${label}, lift the ${stops.length > 1 ? 'stops' : 'stop'}`,
+    label: isLiftedEitherWay(name)
+      ? 'To let other work and a corrected version go on'
+      : `${label}, lift ${others.length > 1 ? 'the stops' : 'the stop'}`,
     command: resetCommand(name),
     path: withQuery('/do/reset-breaker', { name }),
   }));

@@ -89,7 +89,7 @@ export function limitByRollout(settings: RingSettings, input: RingInput): Rollou
     },
     awaitsTrial(name) {
       const rollout = findRollout(name);
-      if (!rollout?.hasServers || rollout.fault !== undefined || isEarly(name) || hasPlace(rollout))
+      if (!rollout?.hasServers || rollout.pause !== undefined || isEarly(name) || hasPlace(rollout))
         return false;
       return rollout.completed.length === 0 || whyKindIsUntried(rollout, settings, input) !== undefined;
     },

@@ -332,7 +332,8 @@ it('refuses anything but a known kernel, and completes one without its flavour',
   await expect(site.goBack({}, 'update qemu 1:7.2')).rejects.toThrow('install the previous version');
   await expect(site.goBack({}, '6.1.0-5')).rejects.toThrow(`The known kernels are ${BAD}`);
   await expect(site.goBack({}, `${BAD} ${GOOD}`)).rejects.toThrow('not the release of a kernel');
-  expect((await site.goBack({}, '6.1.0-51')).options).toMatchObject({ goBack: { kernel: BAD } });
+  for (const typed of ['6.1.0-51', `linux-image-${BAD}`])
+    expect((await site.goBack({}, typed)).options).toMatchObject({ goBack: { kernel: BAD } });
 });
 
 it('gives pins by hand no ring, and asks to remove them only once a corrected kernel is on offer', async () => {

@@ -94,6 +94,30 @@ it.for<[string, Partial<IncidentFacts>, string[]]>([
   expect(verbs).toEqual([ways]);
 });
 
+it('does not tie the stop of all work to the acquittal of a QEMU', () => {
+  const brings = { previousKernel: KERNEL, added: ['qemu 7.2'], kept: [] };
+  const [incident] = derive({
+    lost: [{ ...LOST, brings }],
+    breakers: new Map([stop(ALL_REBOOTS), stop('update qemu 7.2')]),
+  });
+
+  expect(
+    listWaysOn(incident!)
+      .flat()
+      .map(({ label }) => label),
+  ).toEqual([
+    'To let other work and a corrected version go on',
+    'If the update was not at fault, lift the stop',
+  ]);
+});
+
+it('warns of a rejected kernel on a failed host that has come up with it', () => {
+  const repair = { kind: 'healed', failedAt: AT, since: AT + 1, isEnabled: false } as const;
+  const [incident] = derive({ failures: [failure('hv1', { isKernelRejected: true, repair })] });
+
+  expect(formatText(incidentItem(incident!).text, 'UTC')).toContain('That kernel is rejected');
+});
+
 it('keeps an unrelated failure apart from a stop', () => {
   const incidents = derive({ ...LOSS, failures: [failure('hv2')] });
 

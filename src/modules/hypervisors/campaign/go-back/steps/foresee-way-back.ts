@@ -11,11 +11,13 @@ import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
 import type { StepScope } from '../../../../../core/engine/job.ts';
 import { withOneLogin } from '../../../../../core/hosts/one-login.ts';
+import { readMachines } from '../../../harm/crashed-machines/steps/watch-machine.ts';
 import { readWatchedServers } from '../../../harm/signs/steps/record-signs.ts';
 import type { BootLoader } from '../../../machine/next-boot/boot-loader.ts';
 import { describeSharedCause } from '../../../machine/probes/steps/ask-host.ts';
 import { ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
 import { isNewerKernel } from '../../../names/kernel-releases.ts';
+import { sortByWeight } from '../../../names/update.ts';
 import { findOutcomes } from '../../../notices/outcomes/steps/find-outcomes.ts';
 import { readOpenRecords } from '../../../notices/outcomes/steps/read-server-records.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
@@ -71,12 +73,18 @@ export async function foreseeWayBack(
     dates,
     restarts,
     calledOff: await foreseeCalledOff(ctx, draft, machines),
+    keptVersions: await readKeptVersions(draft, kernel),
     obstructed,
     controllersAt: (await ctx.scheduleOf?.(ROLL_SERVICES_JOB).startsWithin?.(60 * DAY_MS, draft))?.[0],
     suspects: (await readWatchedServers(draft)).filter(isSuspect),
     breakers: Object.fromEntries(await draft.table(BREAKERS).all()),
     view,
   };
+}
+
+async function readKeptVersions(scope: StepScope, kernel: string): Promise<string[]> {
+  const boots = Object.values(await readMachines(scope)).flatMap(({ boot }) => boot ?? []);
+  return sortByWeight(boots.flatMap((boot) => (boot.kernel === kernel && boot.brings?.added) || []));
 }
 
 /** The servers whose announced restarts were only for the rejected kernel. */

@@ -5,11 +5,14 @@ import { DAY_MS } from '../../../../../common/time/duration.ts';
 import { windowAt } from '../../../../../common/time/window.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
+import { closeSupersededBreakers } from '../../../harm/breakers/steps/stopped-kernels.ts';
 import { rootOfReport } from '../../../names/continued-night.ts';
-import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
+import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
 import { countNight } from '../../../outlook/fleet/steps/count-night.ts';
+import { controllersOf } from '../../../tables/controllers.ts';
 import { FORECASTS } from '../../../tables/forecasts.ts';
+import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { type CampaignEntry, NIGHTS, type NotRebooted, nightOf, nightTable } from '../../../tables/nights.ts';
 import { addNightEntry, NIGHT_RECORD_STEP } from '../../../tables/steps/add-night-entry.ts';
 import { refreshServers } from '../../../tables/steps/record-servers.ts';
@@ -61,7 +64,13 @@ async function saveNight(
   const entries = [...(await scope.table(nightTable(date)).all()).values()];
   await countNight(scope, date);
   await deleteOldNights(ctx, scope);
-  if (result.outcomes.length > 0) await refreshServers(ctx, scope);
+  if (result.outcomes.length > 0) {
+    await refreshServers(ctx, scope);
+    // The night may have replaced a stopped update on its last host, and the next check of the fleet may be days away.
+    const hypervisors = [...(await scope.table(LAST_SEEN).all()).keys()];
+    if (ctx.options.hosts.length === 0)
+      await closeSupersededBreakers(scope, controllersOf(ctx.optionsOf?.(ROLL_SERVICES_JOB), hypervisors));
+  }
   const ofOthers = entries.filter(({ run }) => !isInTree(run, rootOfReport(ctx)));
   return { date, ...summariseNight(entries), otherMoves: summariseNight(ofOthers).moves };
 }

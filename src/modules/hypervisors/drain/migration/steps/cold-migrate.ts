@@ -25,8 +25,8 @@ import {
   createInterruptionGuard,
   type InterruptionGuard,
 } from '../../stop-and-start/steps/interruption-guards.ts';
+import { isRefusal } from '../../targets/failing-targets.ts';
 import { avoidBarredTargets, keepWithinMemory } from '../../targets/steps/migration-target.ts';
-import { isRefusal } from './migration-attempts.ts';
 import { explainFailure, notSettledError, readMoveStatus, type Settling, verifyMove } from './move-status.ts';
 
 const SHUTDOWN_AND_CONFIRM_MS = 10 * 60_000;

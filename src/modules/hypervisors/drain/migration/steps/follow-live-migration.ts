@@ -21,9 +21,10 @@ import {
   refuseIfTooLate,
 } from '../../steps/guest.ts';
 import { createClusterCheck } from '../../steps/watch-cluster.ts';
+import { isRefusal } from '../../targets/failing-targets.ts';
 import { nextActionForStuckMigration } from '../stuck-migration.ts';
 import { type AbortResult, abortMigration } from './abort-migration.ts';
-import { isRefusal, type MigrationAttempts } from './migration-attempts.ts';
+import { type MigrationAttempts } from './migration-attempts.ts';
 import { MigrationTimer } from './migration-timer.ts';
 import { explainFailure, type MoveStatus, notSettledError, readMoveStatus } from './move-status.ts';
 

@@ -7,11 +7,12 @@ import type { Migration } from '../../../../openstack/fleet/cloud.ts';
 import { findServiceOutage } from '../../failed-migrations/failed-departures.ts';
 import { type GuestMove, logArrival, type MigrationOutcome, timeLimitMs } from '../../steps/guest.ts';
 import { moveDetails, moveStep, recordMove } from '../../steps/record-move.ts';
+import { isRefusal } from '../../targets/failing-targets.ts';
 import { confirmHostType } from '../../targets/steps/confirm-host-types.ts';
 import { recordArrival, recordFailedArrivals } from '../../targets/steps/record-arrivals.ts';
 import { ABORT_MS } from './abort-migration.ts';
 import { LiveMigration } from './follow-live-migration.ts';
-import { isRefusal, MigrationAttempts } from './migration-attempts.ts';
+import { MigrationAttempts } from './migration-attempts.ts';
 import { readMigrationsOfDrain, verifyMove } from './move-status.ts';
 
 /** Two attempts have three phases each (`queued`, `pending`, `running`). The phases `forced` and `post-copy` may follow. */

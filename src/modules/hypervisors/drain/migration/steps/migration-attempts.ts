@@ -5,7 +5,7 @@ import type { Context } from '../../../../../core/context.ts';
 import type { Migration } from '../../../../openstack/fleet/cloud.ts';
 import type { Guest, GuestMove, MoveScope } from '../../steps/guest.ts';
 import { listAvoided } from '../../targets/avoided-targets.ts';
-import { hasFailedAfterStart } from '../../targets/failing-targets.ts';
+import { hasFailedAfterStart, isRefusal } from '../../targets/failing-targets.ts';
 import {
   avoidBarredTargets,
   avoidLostFeatures,
@@ -144,9 +144,4 @@ export class MigrationAttempts {
     const latest = this.#ended.at(-1);
     return latest !== undefined && isRefusal(latest);
   }
-}
-
-/** Whether Nova found no target for the migration, or did not accept the one that was named. */
-export function isRefusal({ status, to }: Migration): boolean {
-  return status === 'error' && to === undefined;
 }

@@ -24,19 +24,35 @@ interface FailedMove {
   readonly failures: number;
 }
 
+type Scope = Pick<StepScope, 'table' | 'now' | 'log'>;
+
+async function readAllAccepted(ctx: Context<unknown>, scope: Scope, name: string): Promise<string[]> {
+  return [
+    ...readSiteRules(ctx).acceptDifferences,
+    ...(await readAccepted(scope, name)),
+    ...(await readAcceptedForKind(scope, name)),
+  ];
+}
+
+/** Spares a look at the fleet if the hypervisor cannot have an accepted loss. A pattern may begin with a wildcard. */
+export async function hasAcceptedCpuLoss(
+  ctx: Context<unknown>,
+  scope: Scope,
+  name: string,
+): Promise<boolean> {
+  const accepted = await readAllAccepted(ctx, scope, name);
+  return accepted.some((pattern) => pattern.startsWith(LOST_CPU_FEATURE) || pattern.includes('*'));
+}
+
 /** Returns whether an accepted loss explains the failure. */
 export async function bindLostFeatures(
   ctx: Context<unknown>,
-  scope: Pick<StepScope, 'table' | 'now' | 'log'>,
+  scope: Scope,
   { source, target, hypervisors, failures }: FailedMove,
 ): Promise<boolean> {
   const missing = source.cpuInfo?.features.filter((feature) => lacksFeature(source, target, feature)) ?? [];
   if (missing.length === 0 || kindOf(source) !== kindOf(target)) return false;
-  const accepted = [
-    ...readSiteRules(ctx).acceptDifferences,
-    ...(await readAccepted(scope, target.name)),
-    ...(await readAcceptedForKind(scope, target.name)),
-  ];
+  const accepted = await readAllAccepted(ctx, scope, target.name);
   const lost = missing.filter((feature) => isAccepted(LOST_CPU_FEATURE + feature, accepted));
   if (lost.length === 0) return false;
 

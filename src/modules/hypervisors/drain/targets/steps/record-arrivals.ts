@@ -25,11 +25,12 @@ import type { AvoidedTargets } from '../avoided-targets.ts';
 import {
   failingTargetMail,
   hasFailedAfterStart,
+  isRefusal,
   keepsFailing,
   withFailedArrival,
 } from '../failing-targets.ts';
-import { findTrialTargets } from '../trial-targets.ts';
-import { bindLostFeatures } from './bind-lost-features.ts';
+import { findTrialTargets, hasLeftUpdateOf } from '../trial-targets.ts';
+import { bindLostFeatures, hasAcceptedCpuLoss } from './bind-lost-features.ts';
 import { readConfirmedTies } from './confirm-host-types.ts';
 
 /** The hypervisors that are currently avoided as targets. */
@@ -54,10 +55,12 @@ export async function readAvoidedTargets(
 ): Promise<AvoidedTargets> {
   const failedSources = Object.values(await readFailedDepartures(scope)).map(({ from }) => from);
   const lost = [...(await scope.table(LOST_SERVERS).all()).values()];
+  const machines = await readMachines(scope);
   const blamedTargets = lost
     .filter(({ isBlamed, work }) => isBlamed && work === 'moved')
+    .filter((loss) => !hasLeftUpdateOf(loss, machines[loss.hypervisor]?.boot))
     .map(({ hypervisor }) => hypervisor);
-  const { awaitingGuests, beyondRing } = findTrialTargets(await readMachines(scope), scope.now().getTime());
+  const { awaitingGuests, beyondRing } = findTrialTargets(machines, scope.now().getTime());
   const lastChoices = [...(await readFailingTargets(scope)), ...blamedTargets, ...beyondRing];
   return {
     awaitingGuests,
@@ -79,9 +82,13 @@ interface Attempts {
 /** Records those of the guest's `migrations` that failed, against a lost CPU feature, an update or their target. */
 export async function recordFailedArrivals(
   ctx: Context<unknown>,
-  { guest: { id, name, failedTo = [] }, migrations, arrivedOn }: Attempts,
+  { guest, migrations, arrivedOn }: Attempts,
   scope: StepScope,
 ): Promise<void> {
+  const { id, name, failedTo = [] } = guest;
+  const [first] = migrations;
+  if (first !== undefined && isRefusal(first) && guest.target !== null)
+    await explainRefusal(ctx, scope, { from: first.from, to: guest.target });
   const failures = migrations.filter(hasFailedAfterStart);
   if (failures.length === 0) return;
   const { hypervisors } = await withRememberedKinds(scope, await ctx.cloud.trackedFleet());
@@ -114,6 +121,18 @@ export async function recordFailedArrivals(
     table.set(to, after);
     await accuse(ctx, scope, { to, before, after });
   }
+}
+
+/** Where Nova compares CPUs, it refuses a planned target that has lost a feature, and no migration starts. */
+async function explainRefusal(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  { from, to }: { readonly from: string; readonly to: string },
+): Promise<void> {
+  if (!(await hasAcceptedCpuLoss(ctx, scope, to))) return;
+  const { hypervisors } = await withRememberedKinds(scope, await ctx.cloud.trackedFleet());
+  const [source, target] = [from, to].map((wanted) => hypervisors.find((host) => host.name === wanted));
+  if (source && target) await bindLostFeatures(ctx, scope, { source, target, hypervisors, failures: 1 });
 }
 
 /** Stops the update of the target, or else tells operators when the target begins to be avoided. */

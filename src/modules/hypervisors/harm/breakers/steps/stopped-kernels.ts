@@ -130,7 +130,7 @@ export async function whySiteIsStopped(
   return whyOpen(Object.fromEntries(await table(BREAKERS).all()), ALL_REBOOTS, zone);
 }
 
-/** Call it after a check of all machines. */
+/** Call it after a check of all machines, or a night that began with one. */
 export async function closeSupersededBreakers(
   { table, now }: Scope,
   controllers: readonly string[],

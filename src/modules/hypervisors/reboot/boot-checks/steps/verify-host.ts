@@ -18,10 +18,12 @@ import {
 } from '../../../machine/probes/steps/accepted-differences.ts';
 import { askGuests } from '../../../machine/probes/steps/ask-host.ts';
 import { askChecks, askState } from '../../../machine/probes/steps/ask-state.ts';
+import { withKeptTrial } from '../../../names/update.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
 import { ownReason, writeHowToEnable } from '../../../tables/disable-reason.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { readBootChange } from '../../../tables/steps/read-boot-change.ts';
+import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
 import { COST_OF_LOST_FEATURE, checkCpu, describeCostOfLoss } from '../cpu-check.ts';
 import {
   addAgentHeartbeats,
@@ -130,10 +132,12 @@ export async function beginWatchingForCrashes(
 ): Promise<void> {
   const services = ['nova-compute', ...(expected.agents ?? [])];
   const trial = await readTrial(ctx, scope, name);
+  const update = { kernel: boot.running, brings: await readBootChange(ctx, scope, name, expected.brings) };
+  const previous = (await scope.table(WATCHED_MACHINES).get(name))?.boot;
   beginWatch(scope, name, {
     kind: 'hypervisor',
-    kernel: boot.running,
-    brings: await readBootChange(ctx, scope, name, expected.brings),
+    kernel: update.kernel,
+    brings: withKeptTrial(update, previous),
     bootId: boot.bootId,
     services,
     run: ctx.runId,

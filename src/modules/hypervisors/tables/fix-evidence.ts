@@ -47,8 +47,8 @@ export type CheckedHost = {
 
 /** What a machine loses by going back from the kernel that it is running. */
 export type Reopened = {
-  /** When the oldest of the lost updates was first seen. Absent if `patchWithin` has followed none of them. */
-  readonly firstSeen?: EpochMs | undefined;
+  /** When the oldest of the lost updates was first seen. */
+  readonly firstSeen: EpochMs;
   readonly fixes: readonly string[];
 };
 

@@ -30,6 +30,7 @@ export const PINS = [
   ...mutantsOf(`${SOURCE}/campaign/go-back/steps/begin-way-back.ts`, STORIES, [
     ['a preview rejects the kernel', 'asDraft(scope)', 'scope'],
     ['other hosts are rebooted outside the window', '...ctx.options, hosts }', '...ctx.options }'],
+    ['nobody is told of a host that was not pinned', ' || leftToPeople.length > 0', ''],
   ]),
   ...mutantsOf(`${SOURCE}/campaign/go-back/steps/update-pins.ts`, STORIES, [
     ['a freeze does not hold the pins', 'disruptive: true,', ''],

@@ -7,6 +7,7 @@ import { sum } from '../../../../common/totals.ts';
 import { type Breakers, resetCommand } from '../../../../core/breakers/breakers.ts';
 import {
   type ReportItem,
+  type ReportSection,
   type StructuredReport,
   withoutEmptySections,
 } from '../../../../core/reports/report.ts';
@@ -84,6 +85,11 @@ export function reportWayBack(plan: WayBackPlan): StructuredReport {
       ...obstructedSections(undated, view.now),
     ]),
   };
+}
+
+/** The sections on what the campaign will not do. Its own report covers only the hypervisors that it can take back. */
+export function listLeftToPeople({ sections }: StructuredReport): ReportSection[] {
+  return sections.filter(({ key }) => key === 'not-pinned' || key === 'decisions');
 }
 
 function summarize({ kernel, isPreview, machines, restarts, view }: WayBackPlan): string {

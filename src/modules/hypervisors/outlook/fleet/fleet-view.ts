@@ -31,6 +31,7 @@ import { HYPERVISOR_STATES, type HypervisorStatus } from './hypervisor-status.ts
 import { hypervisorStatus } from './judge-hypervisor.ts';
 import { listMachines, type Machine } from './machines.ts';
 import { type KindProgress, listRollouts } from './rollouts.ts';
+import { awaitsCorrectedKernel } from './stopped-kernel.ts';
 import { type FactSource, readStoredFacts, type StoredFacts } from './stored-facts.ts';
 import { findCampaignDelay, planTonight, type TonightsPlan } from './tonight.ts';
 
@@ -115,7 +116,7 @@ export async function readFleetView(
     expectedRestarts: forecast?.restarts,
     tonight: planTonight({
       campaignTimetable,
-      estimates: withoutRepairs(estimates, observed),
+      estimates: withoutKernelWaits(withoutRepairs(estimates, observed), statuses),
       forecast,
       now,
     }),
@@ -159,6 +160,15 @@ function withoutRepairs(
   return new Map(
     [...estimates].filter(([name, { kind }]) => kind !== 'needs-somebody' || !observed.get(name)?.claim),
   );
+}
+
+/** No forecast will give a date to a hypervisor that only lacks a corrected kernel. */
+function withoutKernelWaits(
+  estimates: ReadonlyMap<string, PatchEstimate>,
+  statuses: readonly HypervisorStatus[],
+): Map<string, PatchEstimate> {
+  const waiting = new Set(statuses.filter(awaitsCorrectedKernel).map(({ name }) => name));
+  return new Map([...estimates].filter(([name, { kind }]) => kind !== 'no-forecast' || !waiting.has(name)));
 }
 
 function hasNewReply(

@@ -139,7 +139,7 @@ it('counts the hosts that have yet to go back for each deadline, until a reset',
   expect(describeFix(view.fixes[0]!, view).headline).toBe(
     `1 of 2 hypervisors is patched against ${CVE}. Going back from the rejected kernel will undo the fix on hv2. The deadline of Thu 21 Jan ${verdict}`,
   );
-  expect(deadlineNeeds(view, new Set())).toEqual([]);
+  expect([deadlineNeeds(view, new Set()), view.tonight]).toEqual([[], { kind: 'none' }]);
 
   await resetBreaker(site.engine.control, { name: kernelBreaker(BAD), ...KIM }, site.context().now);
   expect((await site.view()).dueMachines.map(({ name }) => name)).toEqual(['hv1', 'hv1']);
@@ -300,6 +300,19 @@ describe('what holds the way back', () => {
     site.offer(CORRECTED);
     await site.night();
     expect(site.running()).toEqual([CORRECTED]);
+  });
+
+  it('names a host that was not pinned, although the others go back at once', { tags: 'quick' }, async () => {
+    await using site = await openBadKernelSite({ hypervisors: 2 });
+    site.world.named('hv1').setup = { sudoRules: USUAL_RIGHTS };
+    site.world.changed();
+
+    const run = await site.goBack({ go: true, outsideWindow: true });
+
+    expect([site.running(), itemsOf(run, 'not-pinned')]).toMatchObject([[BAD, GOOD], [{ subject: 'hv1' }]]);
+    const texts = (await site.mails()).map(({ text }) => text);
+    expect(texts).toContainEqual(expect.stringMatching(/Not going back\s+hv1[\s\S]*sudo update-grub/));
+    expect(texts).toContainEqual(expect.stringContaining('will be missed for hv1 and hv2'));
   });
 
   it.each([

@@ -15,7 +15,7 @@ import type { CampaignContext } from '../../../options/campaign-options.ts';
 import { describeRejection } from '../../../outlook/fleet/way-back.ts';
 import { checkFleet } from '../../planning/steps/check-fleet.ts';
 import { renewForecast } from '../../planning/steps/refresh-forecast.ts';
-import { listHypervisorsToReboot, reportWayBack } from '../way-back-report.ts';
+import { listHypervisorsToReboot, listLeftToPeople, reportWayBack } from '../way-back-report.ts';
 import { asDraft } from './draft-scope.ts';
 import { foreseeWayBack } from './foresee-way-back.ts';
 import { updatePins } from './update-pins.ts';
@@ -55,8 +55,9 @@ export async function beginWayBack(
   );
   ctx.report(report);
   if (!ctx.acting) return undefined;
-  // A campaign that begins now sends its own mails.
-  if (!startsNow || hosts.length === 0) {
+  const leftToPeople = listLeftToPeople(report);
+  // A campaign that begins now sends its own mails, but they lack what is left to people.
+  if (!startsNow || hosts.length === 0 || leftToPeople.length > 0) {
     await sendOwnerNews(ctx, 'tell owners of the way back', (scope) => findOutcomes(ctx, scope));
     const sections = [{ key: 'rejection', text: rejection }, ...report.sections];
     if (ctx.operators.length > 0)
@@ -68,7 +69,11 @@ export async function beginWayBack(
   }
   if (hosts.length === 0 || isLeftToSchedule) return undefined;
   await waitForWindow(ctx, 'window of the way back', 0);
-  return { ...ctx, options: { ...ctx.options, hosts } };
+  return {
+    ...ctx,
+    options: { ...ctx.options, hosts },
+    report: (later) => ctx.report({ ...later, sections: [...(later.sections ?? []), ...leftToPeople] }),
+  };
 }
 
 /** Undefined if a scheduled campaign starts in the next window. A run that waited for that window would make it skip its night. */

@@ -50,7 +50,11 @@ export async function beginCheck(ctx: Clients, scope: CheckScope, name: string):
           ...checkedHost(host, { fixes, verdicts, earlier, now }),
           updates,
           kernels: checkKernels(host, earlier?.kernels),
-          reopened: findReopened(host, { fixes, applied: recentlyApplied ?? [] }),
+          reopened: findReopened(host, {
+            fixes,
+            applied: recentlyApplied ?? [],
+            since: earlier?.reopened?.firstSeen ?? now,
+          }),
         },
       });
     },

@@ -233,6 +233,18 @@ it('asks the owner of a locked server, reminds her after a week, and tells opera
   expect([await site.page(), Object.keys(site.rebootNights())]).toEqual([[], ['hv1']]);
 });
 
+it("tells operators to act in the night after the owner's date, if the deadline is near", async () => {
+  const site = await openSite(TWO_HOSTS, { ...LAST_RESORT, hosts: ['hv1'], by: '2027-01-17' });
+  site.world.server('hv1-s1')!.locked = true;
+  await site.passDays(4);
+
+  expect(await site.subjects()).toEqual([
+    'Your server hv1-s1 needs your attention by Tue 12 Jan 2027',
+    'Your server hv1-s1 needs your attention',
+  ]);
+  expect(await site.nextSteps()).toContain('An operator must contact the owner');
+});
+
 it('tells operators in the same night that it has written to the owner of a locked server', async () => {
   const site = await openSite(GPU_NODE, LAST_RESORT);
   site.world.server('gpu1-s1')!.locked = true;

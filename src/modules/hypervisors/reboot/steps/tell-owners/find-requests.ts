@@ -23,6 +23,7 @@ interface RemovableObstacle {
 
 /** A week, less the hours by which the starts of two campaigns may differ. */
 const REMIND_AFTER_MS = 7 * DAY_MS - 6 * HOUR_MS;
+const REST_OF_DAY_MS = 12 * HOUR_MS;
 /** The owner's date leaves room for a weekend, a notice period and a bad night before the hypervisor is due. */
 const RESERVE_MS = 7 * DAY_MS;
 
@@ -119,7 +120,10 @@ async function wasAskedRecently(
   const hadAddress = last.email !== null;
   const receipt = last.receipt === undefined ? undefined : await table(NOTICE_RECEIPTS).get(last.receipt);
   const hasArrived = hadAddress && receipt?.state !== 'refused';
-  return hasArrived && now().getTime() - last.at < REMIND_AFTER_MS;
+  // The reminder after her date is what tells operators to act, so it does not wait for the end of the week.
+  const by = last.entry.kind === 'request' && !last.isUnsent ? last.entry.by : undefined;
+  const remindAt = Math.min(last.at + REMIND_AFTER_MS, (by ?? Infinity) + REST_OF_DAY_MS);
+  return hasArrived && now().getTime() < remindAt;
 }
 
 /** Deletes the requests that were met. A request for a shutdown stays until the reboot, after which its owner is told. */

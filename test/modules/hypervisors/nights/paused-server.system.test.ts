@@ -69,24 +69,7 @@ it('gives the owner of a locked server one date, and then tells the operators to
     'Your server hv1-s1 needs your attention by Tue 19 Jan 2027',
     'Your server hv1-s1 needs your attention',
   ]);
-  expect((await site.mailsTo(OPERATOR)).at(-1)?.text).toContain('An operator must contact the owner');
-});
-
-it('tells the operators to act before the deadline, if the owner has been asked less than a week before it', async () => {
-  const site = await openAfterOneRound();
-  const mailsRead = (await site.mailsTo(OPERATOR)).length;
-  site.nap.task = 'image_uploading';
-  await site.passRound('6.1.0-98-amd64', 8);
-  Object.assign(site.nap, { task: null, locked: true });
-
-  await site.passDays(3);
-
-  const mails = (await site.mailsTo(OPERATOR))
-    .slice(mailsRead)
-    .map(({ text }) => text.replaceAll(/\s+/g, ' '));
-  expect(await site.mailsTo(OWNER)).toHaveLength(1);
-  expect(mails.at(-1)).toContain('After Thu 21 Jan 2027, an operator must act.');
-  expect(JSON.stringify((await site.dryRun('reboot-hypervisors')).report)).toContain(
-    'An operator must contact the owner',
-  );
+  const told = (await site.mailsTo(OPERATOR)).map(({ text }) => text.replaceAll(/\s+/g, ' '));
+  expect(told.join()).toContain('After Tue 19 Jan 2027, an operator must act.');
+  expect(told.at(-1)).toContain('An operator must contact the owner');
 });

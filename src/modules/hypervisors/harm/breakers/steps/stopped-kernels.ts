@@ -12,9 +12,9 @@ import { ALL_REBOOTS, targetOfBreaker } from '../../../names/breakers.ts';
 import { hasUpdate, type Update } from '../../../names/update.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import { CONTROLLERS } from '../../../tables/controllers.ts';
-import { LAST_SEEN } from '../../../tables/last-seen.ts';
+import { LAST_SEEN, type SeenHypervisor } from '../../../tables/last-seen.ts';
 import { updateOf } from '../../../tables/reboot-need.ts';
-import { REBOOTS } from '../../../tables/reboots.ts';
+import { REBOOTS, type RebootRecord } from '../../../tables/reboots.ts';
 import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
 import { isHostFailure, LOST_SERVERS } from '../../../tables/watched-servers.ts';
 import {
@@ -137,11 +137,13 @@ export async function closeSupersededBreakers(
 ): Promise<void> {
   for (const kernel of listStoppedKernels(await table(BREAKERS).all())) {
     const seen = await table(CONTROLLERS).all();
-    const machines = [
-      ...(await table(LAST_SEEN).all()).values(),
-      ...controllers.map((name) => seen.get(name)),
+    const reboots = await table(REBOOTS).all();
+    const answers = [
+      ...Array.from(await table(LAST_SEEN).all(), ([name, { answer }]) =>
+        afterReboot(answer, reboots.get(name)),
+      ),
+      ...controllers.map((name) => seen.get(name)?.answer),
     ];
-    const answers = machines.map((machine) => machine?.answer);
     if (!isSuperseded(kernel, answers, await table(BREAKERS).get(kernelBreaker(kernel)))) continue;
     const why = 'a newer kernel has replaced it on every machine';
     table(BREAKERS).set(kernelBreaker(kernel), {
@@ -153,6 +155,16 @@ export async function closeSupersededBreakers(
     });
   }
   await closeCorrectedStops({ table, now });
+}
+
+/** The answer of a hypervisor, with the kernel of a verified reboot that has followed it. */
+function afterReboot(
+  answer: SeenHypervisor['answer'],
+  reboot: RebootRecord | undefined,
+): SeenHypervisor['answer'] {
+  if (answer === undefined || answer.need === 'unclear') return answer;
+  if (reboot?.verdict !== Verdict.rebooted || reboot.at < answer.at) return answer;
+  return { ...answer, running: reboot.kernel, next: reboot.kernel, kernelAfterUpdate: undefined };
 }
 
 /** The stop of an update without a new kernel ends once a correction is running, and no hypervisor runs or awaits that update. */

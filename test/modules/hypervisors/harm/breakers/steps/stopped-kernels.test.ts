@@ -58,6 +58,17 @@ it.for<[string, StoredRow[], string]>([
   ['every machine has a newer one', [seen(NEW), [CONTROLLERS, 'ctl1', answer(NEW)]], 'closed'],
   ['a hypervisor is still running it', [seen(BAD, NEW), [CONTROLLERS, 'ctl1', answer(NEW)]], 'open'],
   ['a controller is still running it', [seen(NEW), [CONTROLLERS, 'ctl1', answer(BAD, NEW)]], 'open'],
+  [
+    'the last hypervisor has just left it',
+    [seen(BAD, NEW), reboot(NEW, 11), [CONTROLLERS, 'ctl1', answer(NEW)]],
+    'closed',
+  ],
+  [
+    'its reboot has failed',
+    [seen(BAD, NEW), reboot(NEW, 11, 'failed'), [CONTROLLERS, 'ctl1', answer(NEW)]],
+    'open',
+  ],
+  ['it has gone back instead', [seen(BAD, OLD), reboot(OLD, 11), [CONTROLLERS, 'ctl1', answer(NEW)]], 'open'],
   ['a controller has never answered', [seen(NEW)], 'open'],
   [
     'only a former controller is running it',

@@ -185,7 +185,7 @@ describe('the morning mail about 55 hypervisors with one cause', () => {
     [300, ['back in service']],
     [450, []],
   ])('beside a failure of %i words, keeps %j', (words, kept) => {
-    const [failure, ...others] = each(() => ({ verdict: Verdict.rebooted })).outcomes!;
+    const [failure, ...others] = each(() => ({ verdict: Verdict.rebooted })).outcomes;
     const outcomes = [{ ...failure!, verdict: Verdict.failed, why: 'word '.repeat(words) }, ...others];
     const otherJobs = [{ subject: 'Releases', text: 'word '.repeat(150) }];
 

@@ -16,7 +16,7 @@ import { openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
 import { STARTER_OPTIONS } from '../../../support/starter-options.ts';
 
 const KERNEL = '6.1.0-30-amd64';
-const WHAT_WAITS = /[23] hosts are waiting to be patched\. The deadline is Tue 26 Jan/;
+const WHAT_WAITS = /[23] hosts are waiting to be patched\. The deadline for patching is Tue 26 Jan/;
 
 async function openSite(
   options: Record<string, Json> = {},
@@ -141,7 +141,7 @@ it('a claimed host of the first ring still shows its stopped kernel', async () =
   const items = await site.items();
   expect(items.map(verbsOf)).toEqual([['reset-breaker', 'go-back']]);
   expect(formatText(items[0]!.text, 'UTC')).toMatch(
-    /is stopped.* 3 hosts are waiting to be patched\. The deadline is Tue 26 Jan/,
+    /is stopped.* 3 hosts are waiting to be patched\. The deadline for patching is Tue 26 Jan/,
   );
   expect([await site.openBreakers(), await site.criticalMetric()]).toEqual([[`kernel ${KERNEL}`], 0]);
 });

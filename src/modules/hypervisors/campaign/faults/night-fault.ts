@@ -82,7 +82,7 @@ export function faultMail(site: MailSite, fault: NightFault, incidents: readonly
     allFailures(isAway) ? 'The boot may only be slow, or the network may be away.' : '',
     allFailures(lacksOnlyServices) ? 'The service may only be slow to start.' : '',
     hasFailedChecks ? '' : 'Check the management network, and the console of a machine that stays away.',
-    reportText`Nightshift keeps looking, and goes on by itself once everything answers. You will hear from it again by ${{ at: until }}.`,
+    reportText`Nightshift keeps looking. If everything answers soon, it goes on by itself, and needs no command. You will hear from it again by ${{ at: until }}.`,
   ]);
   return operatorMail(site, subject, {
     headline: `${subject}. The campaign is waiting.`,

@@ -35,7 +35,7 @@ const MAX_OF_A_KIND = 2;
 const ENDS_OF_STOPS: Readonly<Record<HostTrouble['kind'], string>> = {
   failed: 'A successful repair ends the stop.',
   lost: 'A successful repair ends the stop.',
-  silent: 'If that was no crash, the stop ends by itself.',
+  silent: 'If the host has not crashed, the stop ends by itself.',
   suspect: 'If the signs of life return without a restart, the work goes on by itself.',
   crashed: '',
 };
@@ -241,7 +241,7 @@ function describeConsequences({
     waiting.length === 0 ? '' : `${held} waiting to be patched.`,
     dueAt === undefined
       ? ''
-      : reportText`The deadline ${waiting.length === 0 ? 'for patching ' : ''}is ${{ day: dueAt }}.`,
+      : reportText`The deadline for patching is ${{ day: dueAt }}.`,
   ]);
 }
 

@@ -239,9 +239,7 @@ function describeConsequences({
       ? 'If the update was at fault, downgrade it by hand, or provide a corrected version.'
       : '',
     waiting.length === 0 ? '' : `${held} waiting to be patched.`,
-    dueAt === undefined
-      ? ''
-      : reportText`The deadline for patching is ${{ day: dueAt }}.`,
+    dueAt === undefined ? '' : reportText`The deadline for patching is ${{ day: dueAt }}.`,
   ]);
 }
 

@@ -33,7 +33,7 @@ const ALLOW_MOVE: Request = {
 const REQUESTS: Partial<Record<ServerCause['code'], Request>> = {
   locked: {
     action: 'unlock',
-    text: 'A lock holds up our maintenance. Unlocking a server does not interrupt it.',
+    text: 'A lock holds up our maintenance. Unlocking a server does not interrupt it, but we may then restart it or unpause it briefly, after a notice. If that must not happen, please contact us instead.',
     subcommands: ['unlock'],
     setting: 'With the option allow.locked, Nightshift live-migrates locked servers and keeps their locks.',
   },

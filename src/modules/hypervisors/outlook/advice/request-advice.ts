@@ -1,6 +1,8 @@
 /** The next step for a server whose owner has been asked to remove an obstacle, such as a lock. */
 
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
+import type { EntryOf } from '../../names/list-entry.ts';
 import type { BlockingServer } from '../../names/reason.ts';
 import type { ServerCause } from '../../names/server-cause.ts';
 import type { TrackedRequest } from '../../notices/notice-records.ts';
@@ -11,7 +13,7 @@ import type { ObstacleFacts } from '../fleet/stored-facts.ts';
 /** Undefined unless the owner has a request to remove the cause. */
 export function adviseOnRemovableCause(
   server: BlockingServer,
-  { wait, requests }: ObstacleFacts,
+  { wait, requests, seen }: ObstacleFacts,
 ): Advice | undefined {
   // A run that is waiting for the server asks for consent instead.
   if (wait !== undefined) return undefined;
@@ -19,9 +21,11 @@ export function adviseOnRemovableCause(
   const cause = findRemovableCause(server);
   if (cause === undefined || request?.entry.kind !== 'request' || request.entry.cause !== cause)
     return undefined;
-  const advice = adviseOnRemovalRequest(request, server.cause.code);
+  const advice = adviseOnRemovalRequest(request, server.cause.code, seen.at);
   const [command = ''] = describeRequest(cause, server.id)?.commands ?? [];
-  const label = request.entry.isOverdue ? 'To do that yourself' : `The owner of ${server.name} can run`;
+  const label = isOverdue(request.entry, seen.at)
+    ? 'To do that yourself'
+    : `The owner of ${server.name} can run`;
   return advice && { ...advice, actions: [{ label, command }] };
 }
 
@@ -29,6 +33,7 @@ export function adviseOnRemovableCause(
 export function adviseOnRemovalRequest(
   request: TrackedRequest,
   cause: ServerCause['code'],
+  seenAt: EpochMs,
 ): Omit<Advice, 'actions'> | undefined {
   const { entry, email, delivery, isUnsent } = request;
   if (entry.kind !== 'request') return undefined;
@@ -48,7 +53,7 @@ export function adviseOnRemovalRequest(
       'operator',
       `Mail to the owner, ${email}, was refused or has bounced, so find somebody who can ${task}.`,
     );
-  if (entry.isOverdue)
+  if (isOverdue(entry, seenAt))
     return advise(
       'operator',
       `The owner, ${email}, has not acted in time, and Nightshift will not. An operator must contact the owner, or ${task}.`,
@@ -61,4 +66,9 @@ export function adviseOnRemovalRequest(
     'owner',
     reportText`The owner, ${email}, was asked on ${{ day: request.at }} to ${task}.${otherwise}`,
   );
+}
+
+/** Whether the obstacle was still there after the owner's date. Her reminder waits for the next campaign, which may be days away. */
+function isOverdue(request: EntryOf<'request'>, seenAt: EpochMs): boolean {
+  return request.isOverdue === true || (request.by !== undefined && request.by < seenAt);
 }

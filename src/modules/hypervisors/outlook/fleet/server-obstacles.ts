@@ -28,14 +28,15 @@ export function serverObstacles(servers: readonly BlockingServer[], facts: Obsta
 }
 
 /** The obstacle of the hypervisor that the server has left. */
-export function resizeObstacle(server: ResizedServer, { requests }: ObstacleFacts): UndatedObstacle {
+export function resizeObstacle(server: ResizedServer, { requests, seen }: ObstacleFacts): UndatedObstacle {
   const { id, name, to, isOwnerAsked } = server;
   const request = requests?.get(id);
   return {
     code: 'resized-away',
     server: { id, name },
     cause: `The server ${name} was moved to ${to} by a resize that nobody has confirmed, so it may still return.`,
-    ...((request && adviseOnRemovalRequest(request, 'unconfirmed-resize')) ?? adviseOnResize(isOwnerAsked)),
+    ...((request && adviseOnRemovalRequest(request, 'unconfirmed-resize', seen.at)) ??
+      adviseOnResize(isOwnerAsked)),
     actions: [{ label: 'To confirm it, which cannot be undone', command: confirmResizeCommand(id) }],
   };
 }

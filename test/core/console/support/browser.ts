@@ -69,7 +69,12 @@ export async function openUser(
     async signIn(name) {
       await page.getByLabel('Token').fill(tokenOf(name));
       await user.tap('Sign in');
-      await page.locator('#content').waitFor();
+      try {
+        await page.locator('#content').waitFor();
+      } catch (cause) {
+        const shown = await page.locator('body').innerText();
+        throw new Error(`After signing in, ${page.url()} shows: ${shown}`, { cause });
+      }
     },
     async audit() {
       expect.soft(await user.findings(), page.url()).toEqual([]);

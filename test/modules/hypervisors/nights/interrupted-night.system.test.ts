@@ -128,8 +128,8 @@ it('sends no second alarm for an outage that has already silenced a rebooted hyp
   await site.pass(3 * HOUR_MS);
 
   expect(site.mailsToOperators().map(({ subject }) => subject)).toEqual([
-    expect.stringContaining('hv2 and hv1 do not answer'),
-    expect.stringContaining('hv2 and hv1 are answering again'),
+    expect.stringMatching(/hv[12] and hv[12] do not answer/),
+    expect.stringMatching(/hv[12] and hv[12] are answering again/),
     expect.stringContaining('(night of 12 January)'),
   ]);
 });

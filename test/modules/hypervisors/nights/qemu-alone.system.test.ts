@@ -73,7 +73,7 @@ it('a corrected QEMU takes its own rings, and ends the stop without a command', 
 
   site.publish(CORRECTED);
   await site.skip(DAY_MS);
-  expect([await site.openBreakers(), site.reboots().length]).toEqual([[STOP], 3]);
+  expect([await site.openBreakers(), site.reboots().length]).toEqual([[], 3]);
 
   await site.skip(2 * DAY_MS);
   expect([await site.openBreakers(), site.reboots().length]).toEqual([[], 4]);

@@ -4,7 +4,7 @@ import { FIXED_KERNEL } from '../support/campaigns/fix-site.ts';
 import type { Installation } from './installation.ts';
 import type { Unfinished } from './mortal-engine.ts';
 import { begin } from './play-maintenance.ts';
-import type { RuleSite } from './rule-site.ts';
+import { OPTIONS, type RuleSite } from './rule-site.ts';
 
 /** The daemon is killed while this run checks the servers that were moved in the night. */
 export const CHECK: Unfinished = {
@@ -41,6 +41,15 @@ export async function playLostPort(installation: Installation, site: RuleSite): 
   faults.guests = Object.fromEntries(Object.keys(servers).map((id) => [id, fault]));
   await playRule(installation, site);
   faults.guests = {};
+}
+
+/** After the first night, an operator rejects its kernel. hv06 is pinned, and still runs that kernel. */
+export async function playRejection(installation: Installation, site: RuleSite): Promise<void> {
+  await playRule(installation, site);
+  const goBack = { kernel: FIXED_KERNEL, reason: 'hosts crash' };
+  await begin(installation, site, 'reboot-hypervisors', { ...OPTIONS, goBack });
+  await installation.play({ upTo: site.world.now + 30 * MINUTE_MS });
+  await installation.engine.sendMails();
 }
 
 export async function beginCheck(installation: Pick<Installation, 'engine'>, site: RuleSite): Promise<void> {

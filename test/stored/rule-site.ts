@@ -5,7 +5,11 @@ import type { Site } from './installation.ts';
 
 const CRON = '30 22 * * mon-fri';
 /** hv06 can be drained. hv12 has servers with a GPU, which cannot leave. */
-const OPTIONS = { hosts: ['hv06', 'hv12'], install: 'needed', owners: { ask: true, otherwise: 'restart' } };
+export const OPTIONS = {
+  hosts: ['hv06', 'hv12'],
+  install: 'needed',
+  owners: { ask: true, otherwise: 'restart' },
+};
 
 export type RuleSite = Site & Pick<CloudSite, 'keep' | 'close'> & { readonly cloud: CloudSite };
 

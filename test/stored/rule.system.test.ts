@@ -6,6 +6,7 @@ import { harmWatch } from '../../src/modules/hypervisors/watch/watch-between-run
 import { failedRebootWatch } from '../../src/modules/hypervisors/watch/watch-failed-reboots.ts';
 import { keepWatch } from '../../src/modules/hypervisors/watch/watch-loop.ts';
 import { powerOn } from '../../src/simulation/cloud/power.ts';
+import { FIXED_KERNEL } from '../support/campaigns/fix-site.ts';
 import { clientsOver } from '../support/clients.ts';
 import { openTestBed } from '../support/engine.ts';
 import { type Installation, OPERATORS, openInstallation } from './installation.ts';
@@ -103,7 +104,7 @@ it.each(releasesWith('slow-boot'))(
   },
 );
 
-async function watchUntilPortsReturn(installation: Installation, site: RuleSite) {
+async function watchUntilPortsReturn(installation: Installation, site: RuleSite, stop: string) {
   const watch = keepWatch(daemonOf(installation, site), harmWatch);
   const listStopsAfter = async (hours: number) => {
     await installation.play({ upTo: site.world.now + hours * HOUR_MS });
@@ -113,7 +114,7 @@ async function watchUntilPortsReturn(installation: Installation, site: RuleSite)
   };
   const stored = await listOpenBreakers(installation.engine);
 
-  expect(stored).toContain('reboot-hypervisors');
+  expect(stored).toContain(stop);
   expect(await listStopsAfter(1)).toEqual(stored);
   expect(await listStopsAfter(12)).toEqual([]);
 }
@@ -121,10 +122,28 @@ async function watchUntilPortsReturn(installation: Installation, site: RuleSite)
 it.each(releasesWith('lost-port'))(
   'keeps the stops that %s has stored for guests without signs of life, until the signs return',
   async (release) => {
-    const { mails, timesOf } = await continueSample(release, 'lost-port', watchUntilPortsReturn);
+    const stop = release === '0.8.0' ? 'reboot-hypervisors' : 'migrations to hv03';
+    const { mails, timesOf } = await continueSample(release, 'lost-port', (installation, site) =>
+      watchUntilPortsReturn(installation, site, stop),
+    );
 
     expect(timesOf('booted')).toHaveLength(2);
     const allClears = mails.filter(({ subject }) => subject.includes('signs of life again'));
     expect(allClears.filter(({ to }) => to.includes(OPERATORS[0]!))).toHaveLength(1);
+  },
+);
+
+it.each(releasesWith('rejected'))(
+  'takes a host back from the kernel that %s has rejected, and gives that kernel to no other',
+  async (release) => {
+    const { engine, world, timesOf } = await continueSample(release, 'rejected');
+
+    // hv12 is rebooted on the night that was announced, into a kernel that it had installed before.
+    expect(timesOf('booted').map((at) => new Date(at).getUTCDate())).toEqual([23, 24, 25]);
+    expect(['hv06', 'hv12'].map((name) => world.named(name).boot.kernel)).toEqual([
+      '6.1.0-28-amd64',
+      '6.1.0-28-amd64',
+    ]);
+    expect(await listOpenBreakers(engine)).toEqual([`kernel ${FIXED_KERNEL}`]);
   },
 );

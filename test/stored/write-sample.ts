@@ -18,7 +18,15 @@ import { type MortalEngine, openMortalEngine, type Unfinished, workAndDie } from
 import { beginLast, loseKeys, playCloud, UNFINISHED } from './play-cloud.ts';
 import { beginReset, playMaintenance, RESET } from './play-maintenance.ts';
 import { beginReturn, playOrphan } from './play-orphan.ts';
-import { beginCheck, CHECK, playLostPort, playRule, playSlowBoot, playUntilShutdown } from './play-rule.ts';
+import {
+  beginCheck,
+  CHECK,
+  playLostPort,
+  playRejection,
+  playRule,
+  playSlowBoot,
+  playUntilShutdown,
+} from './play-rule.ts';
 import { beginWatch, playUpdates, WATCH } from './play-updates.ts';
 import { openRuleSite } from './rule-site.ts';
 import { dumpFolder, dumpRedis } from './sample.ts';
@@ -66,7 +74,12 @@ if (isMissing('rule')) {
   await play(rule, playRule);
   await store('rule', rule, { unfinished: [CHECK], begin: beginCheck });
 }
-const stories = { shutdown: playUntilShutdown, 'slow-boot': playSlowBoot, 'lost-port': playLostPort };
+const stories = {
+  shutdown: playUntilShutdown,
+  'slow-boot': playSlowBoot,
+  'lost-port': playLostPort,
+  rejected: playRejection,
+};
 for (const [name, story] of Object.entries(stories)) {
   if (!isMissing(name)) continue;
   const scene = { testBed: await openTestBed(), site: await openRuleSite() };

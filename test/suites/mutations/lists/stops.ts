@@ -5,6 +5,7 @@ const SOURCE = 'src/modules/hypervisors';
 const TESTS = 'test/modules/hypervisors';
 const DECISIONS = [`${TESTS}/harm/breakers/decide-stops.test.ts`];
 const TRIALS = [`${TESTS}/harm/trial`];
+const UPDATES = [`${TESTS}/names/update.test.ts`];
 const RINGS = [`${TESTS}/planner/rings/kind-rings.test.ts`];
 const ENTRY_POINTS = [`${TESTS}/nights/every-entry-point.system.test.ts`];
 const SILENCES = [`${TESTS}/nights/silence.system.test.ts`];
@@ -29,6 +30,16 @@ export const STOPS: readonly Mutant[] = [
   ),
   ...mutantsOf(`${SOURCE}/names/update.ts`, TRIALS, [
     ['a new QEMU counts as its proven kernel', 'brings.added.length === 0', 'true'],
+  ]),
+  ...mutantsOf(`${SOURCE}/names/update.ts`, UPDATES, [
+    ['a QEMU that came with a rejected kernel counts as proven', 'abandoned?.brings?.added ?? []', '[]'],
+  ]),
+  ...mutantsOf(`${SOURCE}/drain/targets/trial-targets.ts`, UPDATES, [
+    [
+      'a host gets guests again after a reboot into the update that lost one',
+      '&& !isSameUpdate(loss, boot)',
+      '',
+    ],
   ]),
   ...mutantsOf(`${SOURCE}/harm/trial/stage.ts`, TRIALS, [
     ['a tried kernel speaks for a new QEMU', 'STAGES.find(', 'STAGES.findLast('],

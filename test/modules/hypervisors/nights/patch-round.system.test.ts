@@ -105,7 +105,7 @@ describe('a server whose live migration always fails', () => {
     const report = (await site.mails()).find(({ subject }) => subject.includes('night of 12 January'));
     expect(report?.subject).toContain('7 hypervisors rebooted');
     expect(report?.text).toContain('Another run has rebooted gpu1.');
-    expect(report?.text).toContain('1 server was stopped for a reboot.');
+    expect(report?.text).toContain('1 server was shut down by other runs.');
     expect(report?.text).not.toContain('wait for a later run');
   });
 

@@ -32,6 +32,8 @@ export interface RemoteCommand extends StepDisplay {
   /** Undoes what `whyNot` has prepared, if the command is not started after all. */
   readonly notStarted?: (scope: StepScope) => Promise<void>;
   readonly withinMinutes: number;
+  /** How long after its start the step waits for a host that no longer answers, before it asks a person. */
+  readonly patienceMs?: number | undefined;
   /** Pause before an unresponsive host, or `classify`, is tried again. */
   readonly pollMs: number;
   readonly classify?: ClassifyResult;
@@ -104,6 +106,7 @@ export async function runRemotely(
       inputs: { host, argv: called ?? argv },
       timeoutMs,
       verifyTimeoutMs: timeoutMs,
+      patienceMs: command.patienceMs,
       // Retries happen in `begin`, which knows whether the command was started.
       retry: { tries: 1 },
       ...recoveryOptions,
@@ -140,6 +143,7 @@ export function remoteStep(ctx: Context<unknown>, command: RemoteCommand): Remot
     async verify(scope) {
       const outcome = await follow(ctx, command, { scope });
       if (outcome.state === 'none') return { happened: 'no' };
+      if (outcome.state === 'runs') await assertHostAnswers(ctx, command, scope);
       const hasFailed = outcome.state === 'ended' && outcome.exit !== 0;
       if (hasFailed && repeatable) return { happened: 'no' };
       if (outcome.exit === 0) return { happened: 'yes', value: outcome.lastLines.slice(-KEPT_LINES) };
@@ -167,6 +171,15 @@ export function remoteStep(ctx: Context<unknown>, command: RemoteCommand): Remot
       throw mayBeRunning ? new Error(why) : new PermanentError(why);
     },
   };
+}
+
+/** The time of a command also runs out while its host is away. That is an outage, and says nothing about the command. */
+async function assertHostAnswers(
+  ctx: Context<unknown>,
+  command: RemoteCommand,
+  scope: StepScope,
+): Promise<void> {
+  await new Detached(ctx, { ...command, streamsApart: false }, scope).look();
 }
 
 async function stop(

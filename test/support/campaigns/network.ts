@@ -12,6 +12,7 @@ import type { InProcessSimulator } from '../../../src/simulation/cloud/simulator
 /** Each cut returns the function that ends it. Without names, it affects all hypervisors. */
 export function openNetwork({ world, inProcess }: InProcessSimulator) {
   const withoutSsh = new Set<string>();
+  let afterCommand = (): void => {};
   const everyHost = () => Object.values(world.state.hypervisors).map(({ name }) => name);
 
   function cutSsh(names = everyHost()): () => void {
@@ -44,12 +45,21 @@ export function openNetwork({ world, inProcess }: InProcessSimulator) {
         for (const end of ends) end();
       };
     },
+    /** Calls `act` once, after the command that makes `isDue` true, and before its answer is sent. */
+    beforeAnswer(isDue: () => boolean, act: () => void): void {
+      afterCommand = () => {
+        if (!isDue()) return;
+        afterCommand = () => {};
+        act();
+      };
+    },
     host: (name: string): Host => ({
       async run(argv, options) {
         const why = 'connect ETIMEDOUT';
         if (withoutSsh.has(name))
           throw new CallError(`${name} cannot be reached: ${why}`, { retryable: true, sent: false, why });
         const result = await inProcess.host(name).run(argv, options);
+        afterCommand();
         if (!withoutSsh.has(name)) return result;
         throw new CallError(`the connection to ${name} was lost`, { retryable: true, sent: true, why });
       },

@@ -156,6 +156,39 @@ describe('SSH that is lost during the update', () => {
     ]);
   });
 
+  /** The answer of the installation is lost, and SSH stays away for longer than the installation may take. */
+  async function loseSshWhileInstalling(minutes: number) {
+    const site = await openOutageSite();
+    site.network.beforeAnswer(
+      () => site.hv1.kernels.includes(OFFERED_KERNEL),
+      () => site.after(minutes * MINUTE_MS, site.network.cutSsh()),
+    );
+    await site.skip(2 * HOUR_MS);
+    return site;
+  }
+
+  it('asks no question, and goes on with the reboot once the host answers', async () => {
+    const site = await loseSshWhileInstalling(110);
+    expect(JSON.stringify(await site.status())).toContain('will go on by itself');
+
+    await site.pass(HOUR_MS);
+
+    expect([await site.leftovers(), site.events('reboot asked').length]).toEqual([[], 1]);
+    expect(site.mailsToOperators().map(({ subject }) => subject)).toEqual([
+      expect.stringContaining('1 hypervisor rebooted'),
+    ]);
+  });
+
+  it('asks after three hours, and says that the host cannot be reached', async () => {
+    const site = await loseSshWhileInstalling(5 * 60);
+
+    await site.skip(2 * HOUR_MS);
+
+    expect(site.mailsToOperators().map(({ text }) => text.replaceAll(/\s+/g, ' '))).toEqual([
+      expect.stringMatching(/hv1 cannot be reached.*nightshift decide/),
+    ]);
+  });
+
   it('goes to a person if the installation turns out to have failed', async () => {
     const site = await openOutageSite();
     await site.interrupt('SSH', /^check the update/);
@@ -168,12 +201,25 @@ describe('SSH that is lost during the update', () => {
   });
 });
 
-it('leaves an unknown update to a person if release 0.6.0 has asked for a decision', async () => {
+it("asks no question if SSH is away for 100 minutes during the site's own update", async () => {
   const site = await openSite({ update: 'sleep 60' });
   site.beforeStep(/^update hv1/, () =>
     site.after(30_000, () => site.after(100 * MINUTE_MS, site.network.cutSsh())),
   );
   await site.skip(2 * HOUR_MS);
+
+  await site.pass(HOUR_MS);
+
+  expect([await site.state(), site.patched()]).toEqual([[[], [], 0], ['hv1']]);
+  expect(site.mailsToOperators()).toHaveLength(1);
+});
+
+it('leaves an unknown update to a person if release 0.6.0 has asked for a decision', async () => {
+  const site = await openSite({ update: 'sleep 60' });
+  site.beforeStep(/^update hv1/, () =>
+    site.after(30_000, () => site.after(220 * MINUTE_MS, site.network.cutSsh())),
+  );
+  await site.skip(4 * HOUR_MS);
   const { id } = (await site.engine.runs.latest('reboot-hypervisor', 1))[0]!;
   const redis = site.redis.connect();
   await redis.hset((await redis.keys(`*:run:${id}`))[0]!, 'jobVersion', 4);
@@ -193,9 +239,9 @@ it.for([
   async ([, update, state, disabled]) => {
     const site = await openSite({ update });
     site.beforeStep(/^update hv1/, () =>
-      site.after(30_000, () => site.after(100 * MINUTE_MS, site.network.cutSsh())),
+      site.after(30_000, () => site.after(220 * MINUTE_MS, site.network.cutSsh())),
     );
-    await site.skip(2 * HOUR_MS);
+    await site.skip(4 * HOUR_MS);
     const [run] = await site.engine.runs.latest('reboot-hypervisor', 1);
     expect(run?.state).toBe('needs-decision');
 

@@ -1,7 +1,5 @@
 /** Adds each move or stop of a server to its history, and begins to watch a server that has moved. */
 
-import { SCHEDULED_RUN, topRunOf } from '../../../../common/run-names.ts';
-import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { StepOptions } from '../../../../core/engine/job.ts';
@@ -10,6 +8,7 @@ import { recordFirstGuest } from '../../harm/lost-servers/steps/first-guest.ts';
 import { beginSignCheck } from '../../harm/signs/steps/check-signs.ts';
 import { readSignsBeforeWork } from '../../harm/signs/steps/read-signs.ts';
 import { watchServer } from '../../harm/steps/find-harm.ts';
+import { patienceOf } from '../../names/patience.ts';
 import type { MoveDetails } from '../../tables/journaled-moves.ts';
 import { LAST_MOVES, SERVER_MOVES, type ServerMove, withMove } from '../../tables/servers.ts';
 import type { Sign } from '../../tables/signs-of-life.ts';
@@ -35,9 +34,6 @@ interface EndOfStep<Result> {
   readonly signsBefore: readonly Sign[];
 }
 
-/** Nobody is watching a scheduled run, so it sits out an outage of OpenStack before it asks what has become of a server. */
-const PATIENCE_MS = 3 * HOUR_MS;
-
 /**
  * Like `ctx.step`, for the step that moves or stops a guest. Adds what it did to the history of the server. `act` must
  * call `pointOfNoReturn` before each request.
@@ -61,7 +57,7 @@ export function moveStep<Result extends StepResult>(
     phase: 'drain',
     details: moveDetails(move),
   };
-  const patienceMs = SCHEDULED_RUN.test(topRunOf(ctx.runId)) ? PATIENCE_MS : undefined;
+  const patienceMs = patienceOf(ctx.runId);
   const stepOptions = { ...options, ...display, verify, patienceMs, hasPointOfNoReturn: true };
   return ctx.step<Result>(move.key, stepOptions, async (scope) => {
     const { guest, settings } = move;

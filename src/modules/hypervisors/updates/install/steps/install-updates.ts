@@ -8,6 +8,7 @@ import type { Context, StepScope } from '../../../../../core/context.ts';
 import { type RemoteCommand, runRemotely } from '../../../../../core/steps/remote-command.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { ObstacleCode } from '../../../names/obstacle.ts';
+import { patienceOf } from '../../../names/patience.ts';
 import { asReason, type Reason } from '../../../names/reason.ts';
 import type { JudgedHost, PackageManagerName, PendingUpdate } from '../../package-managers/host-packages.ts';
 import { PACKAGE_MANAGERS, packageCommandAsRoot } from '../../package-managers/package-managers.ts';
@@ -99,7 +100,13 @@ export async function installUpdates(
   const command = { host: name, ...installCommand(installation), withinMinutes, pollMs: POLL_MS };
   const label = `Install the updates on ${name}`;
   const guard = guardUpdate(checks, installation.kernel);
-  await runRemotely(ctx, `install updates on ${name}`, { ...command, ...guard, label, phase: 'reboot' });
+  await runRemotely(ctx, `install updates on ${name}`, {
+    ...command,
+    ...guard,
+    label,
+    phase: 'reboot',
+    patienceMs: patienceOf(ctx.runId),
+  });
 }
 
 /** Throws a permanent error unless the host has these versions now, whatever the package manager has claimed. */

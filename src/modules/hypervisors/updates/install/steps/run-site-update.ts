@@ -3,6 +3,7 @@
 import { PermanentError } from '../../../../../common/errors.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { remoteStep, timeFor } from '../../../../../core/steps/remote-command.ts';
+import { patienceOf } from '../../../names/patience.ts';
 import { guardUpdate } from './guard-update.ts';
 import { POLL_MS } from './install-updates.ts';
 import type { HostToUpdate, InstallSettings } from './list-packages.ts';
@@ -48,6 +49,7 @@ export async function runSiteUpdate(
       command: remote.command,
       timeoutMs,
       verifyTimeoutMs: timeoutMs,
+      patienceMs: patienceOf(ctx.runId),
       verify: async (scope) => {
         const outcome = await remote.verify(scope);
         if (outcome.happened !== 'yes') {

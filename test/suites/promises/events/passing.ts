@@ -1,4 +1,5 @@
 /** What looks like harm from outside, but harms nothing and ends by itself. */
+import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import {
   networkAgents,
   startNetworkAgent,
@@ -73,7 +74,10 @@ export function cutBus({ world }: Site, hosts: readonly SimulatedHypervisor[]): 
   };
 }
 
-/** The first host that would come up before `until` comes up only then. */
+/**
+ * The first host that would come up before `until` comes up only then. The minutes for which it has been down already
+ * count towards the two hours, because a later boot does not pass by itself: it waits for a person.
+ */
 function delayBoot({ world, trace }: Site, until: number): Begun {
   let isOver = false;
   function delay(): void {
@@ -82,8 +86,11 @@ function delayBoot({ world, trace }: Site, until: number): Begun {
     if (boot === undefined) return;
     isOver = true;
     events.splice(events.indexOf(boot), 1);
-    world.plan(until - world.now, boot.what, boot.of);
-    trace(`${world.nameOf(boot.of)} boots slowly`);
+    const name = world.nameOf(boot.of);
+    const wentDown = world.log.findLast((event) => event.what === 'went down' && event.hypervisor === name);
+    const latest = (wentDown?.at ?? world.now) + 2 * HOUR_MS - MINUTE_MS;
+    world.plan(Math.max(boot.at, Math.min(until, latest)) - world.now, boot.what, boot.of);
+    trace(`${name} boots slowly`);
   }
   delay();
   world.watch(delay);

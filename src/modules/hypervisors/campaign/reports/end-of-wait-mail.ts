@@ -82,7 +82,8 @@ function isStillBlocked({ code }: { readonly code?: RebootOutcome['code'] | unde
 }
 
 function hypervisorSection({ outcome, incidents = [] }: EndedWaitForServers): ReportSection {
-  if (incidents.length > 0) return incidentSection(incidents);
+  // The incident would advise the resume that has just been refused.
+  if (incidents.length > 0 && outcome.failedAgainAfter !== 'resume') return incidentSection(incidents);
   if (outcome.verdict === Verdict.failed) return campaignSection('attention', [failureItem(outcome)]);
   const sectionByVerdict = {
     [Verdict.rebooted]: 'rebooted',

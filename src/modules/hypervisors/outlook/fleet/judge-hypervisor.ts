@@ -38,6 +38,9 @@ import type { StoredFacts } from './stored-facts.ts';
 /** A hypervisor is shown as rebooted until the next night, even if a dry run checks it during the day. */
 const REBOOTED_MS = 16 * HOUR_MS;
 
+/** These last until a person lifts them, so they are shown even while the hypervisor is disabled and empty. */
+const HOLDS = new Set<Reason['code']>(['kernel-held', 'kernel-pinned', 'update-held']);
+
 interface ExplainedLabel {
   readonly label: HypervisorStatus['label'];
   readonly why: string;
@@ -157,10 +160,10 @@ function findReasons({ state, why }: ExplainedState, facts: StoredFacts): Reason
   const isBeingRebooted = activeRun !== undefined && maintenance === undefined && !isWaitingForServers(facts);
   if (isBeingRebooted) return [];
   const awaitsRepair = isLeftDisabled(facts) || isLossReason(seen.disabled ?? '');
-  const isDisabledWithServers = state === 'disabled' && maintenance === undefined && seen.servers > 0;
+  const updateReasons = state === 'disabled' && maintenance === undefined ? findUpdateReasons(facts) : [];
   return [
     ...(mayNeedReboot(facts) || awaitsRepair ? listReasons(facts) : []),
-    ...(isDisabledWithServers ? findUpdateReasons(facts) : []),
+    ...updateReasons.filter(({ code }) => seen.servers > 0 || HOLDS.has(code)),
   ];
 }
 

@@ -13,8 +13,10 @@ import { countPatched } from '../../../../../src/modules/hypervisors/outlook/req
 import { PLAN_OBSTACLES } from '../../../../../src/modules/hypervisors/tables/plan-obstacles.ts';
 import { REBOOTS } from '../../../../../src/modules/hypervisors/tables/reboots.ts';
 import { OWNER_REPLIES } from '../../../../../src/modules/openstack/owners/tables.ts';
+import { cordon } from '../../../../../src/simulation/cloud/cordon.ts';
 import { type Edit, openConfiguredSite } from '../../../../support/campaigns/configured-site.ts';
 import { CVE, FIXED_KERNEL, OLD_KERNEL } from '../../../../support/campaigns/fix-site.ts';
+import { smallFleet } from '../../../../support/campaigns/patch-site.ts';
 
 const requiring = (kernel: string): Edit => ({
   top: { fixes: { [CVE]: { by: '2027-01-18', fixedIn: { 'debian 12': { kernel } } } } },
@@ -135,6 +137,21 @@ it('reminds operators of a host that cannot get its updates, although it needs n
     { code: 'kernel-held', who: 'operator' },
   ]);
   expect((await site.mails()).map(({ subject }) => subject.includes('Reminder'))).toEqual([false, true]);
+});
+
+it('keeps showing a held kernel once somebody has disabled and emptied its host', async () => {
+  const fleet = smallFleet({ hypervisors: 1, each: 0 });
+  await using site = await openConfiguredSite({ options: { install: 'needed' } }, fleet);
+  const hv1 = site.world.named('hv1');
+  hv1.packages = { mirror: { kernel: FIXED_KERNEL }, held: ['kernel'] };
+  cordon(site.world, hv1, 'Masakari detected host failed.');
+
+  await site.dryRun();
+
+  expect((await site.view()).hypervisors[0]).toMatchObject({
+    state: 'disabled',
+    obstacles: [{ code: 'kernel-held', who: 'operator' }],
+  });
 });
 
 it('still knows the kernel of a host whose next kernel is forbidden', async () => {

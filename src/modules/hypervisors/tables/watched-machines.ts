@@ -89,7 +89,7 @@ export type Crash = Outage & {
   readonly noticedAt: EpochMs;
   /** Whether the crash is put down to the kernel, and has stopped its rollout. */
   readonly isBlamed: boolean;
-  /** Hypervisors on another kernel went down at the same time, so the cause is not the kernel. */
+  /** Hypervisors that lack its update, or got that in another night, went down at the same time. */
   readonly isShared?: true | undefined;
   /** Some of those hypervisors, until they answer and show whether they really went down. */
   readonly witnesses?: readonly string[] | undefined;

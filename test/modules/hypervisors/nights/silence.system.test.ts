@@ -172,6 +172,22 @@ it('a switch that restarts stops nothing, and brings no apology', async () => {
   expect([site.toOwners(), await site.needs()]).toEqual([[], []]);
 });
 
+it.for([
+  ['in different nights', 1, []],
+  ['in one night', 4, [KERNEL_BREAKER]],
+] as const)('judges an outage of all hosts, which have got their kernel %s', async ([, limit, breakers]) => {
+  const campaign = { ...CAMPAIGN, options: { ...CAMPAIGN.options, limit } };
+  const site = await openDaemonSite({ jobs: { 'reboot-hypervisors': campaign } });
+  await site.skip(4 * DAY_MS - 4 * HOUR_MS);
+  expect(site.patched()).toHaveLength(4);
+
+  site.network.cut();
+  await site.pass(10 * MINUTE_MS);
+
+  expect(site.mailsToOperators().at(-1)?.subject).toContain('do not answer');
+  expect(await site.openBreakers()).toEqual(breakers);
+});
+
 it('a migration that finishes while the network is away shows no crash', async () => {
   const site = await openAfterFirstNight();
   const { world, busy } = site;

@@ -84,6 +84,7 @@ export const HARM_GUARDS = [
     [
       ['a crash passes for a silence', 'return answer.boot.bootId === bootId;', 'return true;'],
       ['Instance HA passes for a person', 'instanceha|', ''],
+      ['hosts of one night excuse each other', '> NIGHT_MS', '>= 0'],
       [
         'a healthy host on another kernel excuses a crash',
         '!up && isUnexpected && Math.abs(heardAt - outage.at) < TOGETHER_MS',

@@ -73,6 +73,6 @@ function adviseOnRecurring(crashes: readonly MachineCrash[]): ReportItem[] {
 
 function whyRolloutContinues(crashes: readonly MachineCrash[]): string {
   return crashes.every(({ isShared }) => isShared)
-    ? 'This does not stop the rollout, because hypervisors on other kernels went down at the same time.'
+    ? 'This does not stop the rollout, because hypervisors that were updated on other days, or not at all, went down at the same time.'
     : `This does not stop the rollout. Once ${PROVEN_BY} machines have run a kernel with guests for a day, that takes two crashes within a day, and crashes from before a reset do not count.`;
 }

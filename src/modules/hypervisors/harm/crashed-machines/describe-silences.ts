@@ -71,7 +71,7 @@ export function silenceMail(
     (held.length === 0 ? '' : `, and the rollout of ${formatList(held)} is stopped`);
   const remarks = joinSentences([
     silences.some(({ isShared }) => isShared)
-      ? 'Hypervisors on other kernels stopped answering at the same time, so check the management network and the power.'
+      ? 'Hypervisors that were updated on other days, or not at all, stopped answering at the same time, so check the management network and the power.'
       : '',
     describeStalls(blamed) ?? '',
   ]);

@@ -1,5 +1,5 @@
 /** Decides whether a machine has crashed or is only silent, and which servers a crash has cost. */
-import { MINUTE_MS } from '../../../../common/time/duration.ts';
+import { HOUR_MS, MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { AT_REST, type ListedServer } from '../../../openstack/fleet/cloud.ts';
 import type { BootAnswer, MachineReading } from '../../machine/probes/reach.ts';
@@ -10,6 +10,7 @@ import type { Outage, Silence, WatchedBoot } from '../../tables/watched-machines
 const CLOCK_SKEW_MS = MINUTE_MS;
 /** Machines that lose their power or their switch together are last heard within this time of each other. */
 const TOGETHER_MS = 2 * MINUTE_MS;
+const NIGHT_MS = 12 * HOUR_MS;
 
 /**
  * Returns since when the machine has been down, or when it last booted. Nova alone cannot tell, because a compute service
@@ -59,6 +60,18 @@ export function hasFailedTogether(
 ): boolean {
   const isUnexpected = disabled === undefined || isFenced(disabled);
   return !up && isUnexpected && Math.abs(heardAt - outage.at) < TOGETHER_MS;
+}
+
+type Exposure = Pick<WatchedBoot, 'since' | 'guestsSince'>;
+
+/**
+ * Whether two hypervisors have got an update, and their first guests on it, in different nights. That update would not
+ * take both down in the same minute. One that is not being watched has had it for longer than any that is.
+ */
+export function hasOtherHistory(boot: Exposure, other: Exposure | undefined): boolean {
+  if (other === undefined) return true;
+  const [loaded, otherLoaded] = [boot.guestsSince ?? boot.since, other.guestsSince ?? other.since];
+  return Math.min(Math.abs(boot.since - other.since), Math.abs(loaded - otherLoaded)) > NIGHT_MS;
 }
 
 interface Circumstances {

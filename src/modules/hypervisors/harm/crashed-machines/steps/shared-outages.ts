@@ -1,13 +1,14 @@
 /**
- * Hypervisors with and without an update that go down together have lost their power or their network, which excuses it.
- * But a lost network crashes nothing, so the excuse ends if the others turn out to have stayed up.
+ * Hypervisors that go down together have lost their power or their network. That excuses an update, if some of them lack
+ * it or got it in another night. But a lost network crashes nothing, so the excuse ends if the others turn out to have
+ * stayed up.
  */
 import { parseInstants } from '../../../../../common/time/instant.ts';
 import type { Clients } from '../../../../../core/context.ts';
 import { probeMachines } from '../../../machine/probes/steps/probe-machines.ts';
 import type { Outage, Silence, WatchedBoot } from '../../../tables/watched-machines.ts';
 import { runsAccused, updateBreaker } from '../../breakers/reboot-breakers.ts';
-import { hasFailedTogether, hasStayedUp } from '../judge-machines.ts';
+import { hasFailedTogether, hasOtherHistory, hasStayedUp } from '../judge-machines.ts';
 import type { MachineChange } from '../machine-change.ts';
 
 interface Watched {
@@ -40,11 +41,13 @@ export async function markSharedOutages(
     const company = others.filter(
       (other) => other.name !== change.name && hasFailedTogether(change.outage, other),
     );
-    const withoutUpdate = company.filter(
+    const unlike = company.filter(
       ({ name, kernel }) =>
-        kernel !== undefined && !runsAccused(boots.get(name) ?? { kernel }, updateBreaker(change.boot)),
+        kernel !== undefined &&
+        (!runsAccused(boots.get(name) ?? { kernel }, updateBreaker(change.boot)) ||
+          hasOtherHistory(change.boot, boots.get(name))),
     );
-    const witnesses = withoutUpdate.slice(0, MOST_WITNESSES).map(({ name }) => name);
+    const witnesses = unlike.slice(0, MOST_WITNESSES).map(({ name }) => name);
     // The two hosts of a ring may well stall at the same time.
     const hasCompany = witnesses.length > 0 || company.length > 1;
     return { ...change, hasCompany, ...(witnesses.length > 0 && { isShared: true, witnesses }) };

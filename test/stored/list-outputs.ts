@@ -100,6 +100,9 @@ const SECOND_SESSION = [
 /** The commands that release 0.3.0 added. */
 const THIRD_SESSION = ['status', 'version', 'orphan list'];
 
+/** The command that release 0.9.0 added. */
+const NINTH_SESSION = ['go-back 6.1.0-28-amd64 --reason test'];
+
 export async function listOutputs(): Promise<Entry[]> {
   const cloud = await openTestSimulator({ hypervisors: 8, servers: 40 });
   onTestFinished(() => cloud.close());
@@ -115,7 +118,7 @@ export async function listOutputs(): Promise<Entry[]> {
     '0.2.0',
   );
   second.write('rundeck.yaml', '- { name: uptime, sequence: { commands: [{ exec: uptime }] } }\n');
-  entries.push(...(await play(second, [...SECOND_SESSION, ...THIRD_SESSION])));
+  entries.push(...(await play(second, [...SECOND_SESSION, ...THIRD_SESSION, ...NINTH_SESSION])));
   await site.redis.flushall();
   return [...entries, ...(await play(site, ['accept-redis']))];
 }

@@ -138,10 +138,10 @@ it.each(releasesWith('rejected'))(
   async (release) => {
     const { engine, world, timesOf } = await continueSample(release, 'rejected');
 
-    // hv12 is rebooted on the night that was announced, into a kernel that it had installed before.
+    // hv06 returns to the kernel that it ran before. hv12 boots one that it had installed, on the announced night.
     expect(timesOf('booted').map((at) => new Date(at).getUTCDate())).toEqual([23, 24, 25]);
     expect(['hv06', 'hv12'].map((name) => world.named(name).boot.kernel)).toEqual([
-      '6.1.0-28-amd64',
+      '6.1.0-18-amd64',
       '6.1.0-28-amd64',
     ]);
     expect(await listOpenBreakers(engine)).toEqual([`kernel ${FIXED_KERNEL}`]);

@@ -35,13 +35,15 @@ const BETWEEN_MS = 2 * 3_600_000;
 export async function dumpRedis(redis: Redis, prefix: string): Promise<string> {
   const keys = (await redis.keys(`${prefix}:*`)).toSorted();
   const lines = await Promise.all(
-    keys.map(async (key): Promise<StoredKey> => {
+    keys.map(async (key): Promise<StoredKey[]> => {
       const type = await redis.type(key);
+      // It has expired since the keys were listed.
+      if (type === 'none') return [];
       const ttlMs = await redis.pttl(key);
-      return { key, type, value: await valueOf(redis, key, type), ...(ttlMs > 0 && { ttlMs }) };
+      return [{ key, type, value: await valueOf(redis, key, type), ...(ttlMs > 0 && { ttlMs }) }];
     }),
   );
-  return linesOf(lines);
+  return linesOf(lines.flat());
 }
 
 async function valueOf(redis: Redis, key: string, type: string): Promise<unknown> {

@@ -171,6 +171,7 @@ export type BlockingServer = BlockingFacts &
     readonly projectId: string;
     /** Its drain policy counts as consent to a restart. */
     readonly hasAgreed?: true;
+    readonly isPaused?: true;
     /** Why Nightshift must not restart it without consent, even if the deadline is near. */
     readonly bar?: RestartProhibition;
   };

@@ -112,6 +112,7 @@ function asBlocking(
     cause,
     canAsk: false,
     isAwaited: false,
+    ...(server.status === 'PAUSED' && { isPaused: true }),
     ...expectedEndOf(lifetimes, server, exclusions.now),
   };
 }

@@ -1,5 +1,6 @@
-/** A forgotten paused server over several rounds, on a QEMU that loses it in a second migration. */
+/** Forgotten paused servers: one that QEMU would lose in a second migration, and one with a GPU. */
 import { expect, it, onTestFinished } from 'vitest';
+import { unpauseServer } from '../../../../src/simulation/cloud/servers.ts';
 import { OPERATOR, openPatchSite, smallFleet } from '../../../support/campaigns/patch-site.ts';
 
 const OWNER = 'ann@alpha.example';
@@ -72,4 +73,42 @@ it('gives the owner of a locked server one date, and then tells the operators to
   const told = (await site.mailsTo(OPERATOR)).map(({ text }) => text.replaceAll(/\s+/g, ' '));
   expect(told.join()).toContain('After Tue 19 Jan 2027, an operator must act.');
   expect(told.at(-1)).toContain('An operator must contact the owner');
+});
+
+/** Nova refuses to shut this server down, and to migrate it. */
+async function openWithPausedGpu(owners?: { ask: boolean; otherwise: string }) {
+  const site = await openPatchSite(
+    smallFleet({ hypervisors: 2, each: 1, gpus: [1] }),
+    { limit: 9, ...(owners && { owners }) },
+    { clients: { patchWithin: '14d' } },
+  );
+  onTestFinished(site.close);
+  const gpu = Object.assign(site.world.server('gpu1-s1')!, { vmState: 'paused', power: 3 });
+  gpu.metadata['nightshift:owner'] = OWNER;
+  await site.passDays(3);
+  return { ...site, gpu };
+}
+
+it.each([undefined, { ask: true, otherwise: 'restart' }])(
+  'advises unpausing a paused GPU server, and not a shutdown that Nova would refuse (owners: %j)',
+  async (owners) => {
+    const site = await openWithPausedGpu(owners);
+
+    const told = JSON.stringify([await site.mails(), await site.why('gpu1')]);
+
+    expect(told).toContain('openstack server unpause gpu1-s1');
+    expect(told).not.toContain('openstack server stop');
+  },
+);
+
+it('asks the owner of a paused GPU server to unpause it, and then restarts it after a notice', async () => {
+  const site = await openWithPausedGpu({ ask: true, otherwise: 'restart' });
+  const toOwner = async () => (await site.mails()).filter(({ to }) => to.includes(OWNER));
+  expect((await toOwner()).map(({ text }) => text)).toEqual([expect.stringContaining('Please unpause by')]);
+
+  unpauseServer(site.world, site.gpu);
+  await site.passDays(11);
+
+  expect([site.patched().size, site.gpu.vmState]).toEqual([3, 'active']);
+  expect((await toOwner())[1]?.subject).toContain('will be restarted');
 });

@@ -6,11 +6,12 @@ import type { Site } from '../site/site.ts';
 
 const SERVER_ACTIONS: Readonly<Record<string, string>> = {
   unlock: 'unlock',
+  unpause: 'unpause',
   start: 'os-start',
   stop: 'os-stop',
   'resize confirm': 'confirmResize',
 };
-const ON_SERVERS = /openstack server (unlock|start|stop|resize confirm)((?: vm-\d+)+)/g;
+const ON_SERVERS = /openstack server (unlock|unpause|start|stop|resize confirm)((?: vm-\d+)+)/g;
 const HARD_REBOOT = /openstack server reboot --hard (vm-\d+)/g;
 const RESET_STATE = /openstack server set --state active (vm-\d+)/g;
 const SET_POLICY = /openstack server set --property nightshift:drain=(\w+) (vm-\d+)/g;

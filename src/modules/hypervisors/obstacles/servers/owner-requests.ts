@@ -55,7 +55,11 @@ const REQUESTS: Partial<Record<ServerCause['code'], Request>> = {
     text: 'We cannot move a server in rescue mode.',
     subcommands: ['unrescue'],
   },
-  paused: { action: 'unpause', text: 'We cannot shut down a paused server.', subcommands: ['unpause'] },
+  paused: {
+    action: 'unpause',
+    text: 'Our maintenance needs a shutdown, which is impossible while a server is paused. If you no longer need the server, you can delete it instead.',
+    subcommands: ['unpause'],
+  },
   'moved-while-paused': {
     action: 'unpause',
     text: 'We can safely move a paused server only once, unless it runs in between. You can pause it again at once.',
@@ -75,6 +79,11 @@ export function needsShutdown(cause: ServerCause['code']): boolean {
   return REQUESTS[cause] === SHUTDOWN;
 }
 
+/** Nova refuses to shut down a paused server. */
+export function mustUnpauseFirst({ cause, isPaused }: BlockingServer): boolean {
+  return isPaused === true && needsShutdown(cause.code);
+}
+
 /** Returns undefined if an owner cannot remove the cause. */
 export function describeRequest(cause: ServerCause['code'], id: string): RequestInWords | undefined {
   const request = REQUESTS[cause];
@@ -87,16 +96,15 @@ export function describeRequest(cause: ServerCause['code'], id: string): Request
 }
 
 /** Returns the cause that the owner is asked to remove, if there is one. */
-export function findRemovableCause({
-  cause,
-  bar: prohibition,
-}: BlockingServer): ServerCause['code'] | undefined {
+export function findRemovableCause(server: BlockingServer): ServerCause['code'] | undefined {
+  const { cause, bar: prohibition } = server;
   const { code } = cause;
   if ('isSiteRule' in cause && cause.isSiteRule) return undefined;
   if ('isPausedByOthers' in cause && cause.isPausedByOthers) return undefined;
   const isLocked = prohibition?.code === 'protected' && prohibition.isLocked;
   if (isLocked && code !== 'policy-never') return 'locked';
   if (needsShutdown(code) && mayNightshiftRestart(code, prohibition)) return undefined;
+  if (mustUnpauseFirst(server)) return 'paused';
   return code in REQUESTS ? code : undefined;
 }
 

@@ -9,6 +9,7 @@ import { consentCommand } from '../../notices/consent/consent-command.ts';
 import { describeDelivery, type TrackedNotice } from '../../notices/notice-delivery.ts';
 import { type Advice, byItself, byOperator } from '../../obstacles/kinds/obstacle-kind.ts';
 import { describeServerCause } from '../../obstacles/servers/describe-server-cause.ts';
+import { mustUnpauseFirst } from '../../obstacles/servers/owner-requests.ts';
 import type { ObstacleFacts } from '../fleet/stored-facts.ts';
 
 /** Says how far the request for consent to a restart has come. Undefined if the owner is not asked. */
@@ -84,10 +85,10 @@ function describeRefusal({ id, name }: BlockingServer, reasons: readonly Reason[
 }
 
 /** Offers the command that removes the server's cause, or `otherCommand` in its place. */
-export function listCauseActions(
-  { id, name, cause }: BlockingServer,
-  otherCommand?: string,
-): Advice['actions'] {
+export function listCauseActions(server: BlockingServer, otherCommand?: string): Advice['actions'] {
+  const { id, name, cause } = server;
+  if (otherCommand === undefined && mustUnpauseFirst(server))
+    return [{ label: `${name} must be unpaused first`, command: `openstack server unpause ${id}` }];
   const { who, command: usualCommand } = describeServerCause(cause);
   const command = otherCommand ?? usualCommand;
   const label = who === 'owner' ? `The owner of ${name} can run` : `For ${name}`;

@@ -12,8 +12,8 @@ const KERNEL_BREAKER = `kernel ${NEW_KERNEL}`;
 const CAMPAIGN = { armed: true, schedule: '30 22 * * *', options: { limit: 2, owners: {}, pollMs: 10_000 } };
 
 /** Two of four hypervisors have the new kernel, and `busy` is one of them that has guests. It is 18:00 on the next day. */
-async function openAfterFirstNight() {
-  const site = await openDaemonSite({ jobs: { 'reboot-hypervisors': CAMPAIGN } });
+async function openAfterFirstNight(campaign: object = CAMPAIGN) {
+  const site = await openDaemonSite({ jobs: { 'reboot-hypervisors': campaign } });
   await site.pass(2 * HOUR_MS);
   await site.skip(18 * HOUR_MS);
   const { world } = site;
@@ -186,6 +186,58 @@ it.for([
 
   expect(site.mailsToOperators().at(-1)?.subject).toContain('do not answer');
   expect(await site.openBreakers()).toEqual(breakers);
+});
+
+describe('a reboot during which the network goes away for 100 minutes', () => {
+  const FAILED_BOOT = expect.stringContaining('has not come back from its reboot');
+
+  /** Plays the second night until the outage is about to end. */
+  async function enterOutage(site: Awaited<ReturnType<typeof openAfterFirstNight>>) {
+    site.onEvent('reboot asked', () =>
+      site.after(MINUTE_MS, () => site.after(100 * MINUTE_MS, site.network.cut())),
+    );
+    await site.skip(4 * HOUR_MS);
+    await site.pass(2 * HOUR_MS);
+  }
+
+  it('is part of that outage, and blames neither its host nor its kernel', async () => {
+    const site = await openAfterFirstNight();
+    await enterOutage(site);
+    expect(await site.openBreakers()).toEqual([]);
+
+    await site.pass(HOUR_MS);
+
+    expect(site.toOperators()).toEqual([
+      expect.stringMatching(/do not answer$/),
+      expect.stringMatching(/are answering again$/),
+      expect.stringMatching(/^\d hypervisors? rebooted/),
+    ]);
+    expect([site.disabled(), await site.needs()]).toEqual([[], []]);
+  });
+
+  it('is reported as failed if its host does not return with the others', async () => {
+    const site = await openAfterFirstNight();
+    for (const { name } of Object.values(site.world.state.hypervisors))
+      site.world.state.faults.reboots[name] = 'never back';
+    await enterOutage(site);
+    expect(site.toOperators()).not.toContainEqual(FAILED_BOOT);
+
+    await site.pass(30 * MINUTE_MS);
+
+    expect(site.toOperators()).toContainEqual(FAILED_BOOT);
+    expect(await site.openBreakers()).toContain('reboot-hypervisors');
+  });
+
+  it('is reported without that delay if servers are down for it', async () => {
+    const options = { limit: 2, pollMs: 10_000, allow: { stop: true } };
+    const site = await openAfterFirstNight({ ...CAMPAIGN, options });
+    for (const server of Object.values(site.world.state.servers))
+      server.metadata['nightshift:drain'] = 'stop';
+
+    await enterOutage(site);
+
+    expect(site.toOperators()).toContainEqual(FAILED_BOOT);
+  });
 });
 
 it('a migration that finishes while the network is away shows no crash', async () => {

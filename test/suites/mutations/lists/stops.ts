@@ -12,6 +12,14 @@ const SILENCES = [`${TESTS}/nights/silence.system.test.ts`];
 const ERRORS = [`${TESTS}/nights/one-repair.system.test.ts`];
 
 export const STOPS: readonly Mutant[] = [
+  ...mutantsOf(`${SOURCE}/reboot/steps/hypervisor-machine.ts`, SILENCES, [
+    [
+      'an outage is blamed on a reboot',
+      'sitsOutOutage: !hasStoppedServers(downtime)',
+      'sitsOutOutage: false',
+    ],
+    ['an outage hides stopped servers', 'sitsOutOutage: !hasStoppedServers(downtime)', 'sitsOutOutage: true'],
+  ]),
   ...mutantsOf(
     `${SOURCE}/planner/rings/learned-updates.ts`,
     [`${TESTS}/planner/rings`],

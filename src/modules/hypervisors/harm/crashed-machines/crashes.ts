@@ -35,6 +35,13 @@ export function stateOfMachine({ boot, silence }: WatchedMachine = {}, now: Epoc
   return boot.bootId === undefined ? 'down' : 'running';
 }
 
+/** Whether unlike machines have fallen silent together since that time, and are still silent. */
+export function isOutageGoingOn(machines: readonly WatchedMachine[], since: EpochMs): boolean {
+  return machines.some(
+    ({ silence }) => silence?.isShared === true && silence.endedAt === undefined && silence.at >= since,
+  );
+}
+
 /** A silence together with its machine, and with the update into which Nightshift has rebooted that, if any. */
 export type MachineSilence = Silence & Partial<Update> & { readonly name: string };
 

@@ -62,7 +62,12 @@ export function hypervisorAsMachine(downtime: Downtime, emptied: Emptied): Machi
       return reset.ok ? { kind: 'booted', wasReset: reset.value } : failedReboot(reset.error);
     },
 
-    runChecks: (update) => verifyHost(ctx, name, expectedAfter(update), backWithinMinutes),
+    runChecks: (update) =>
+      verifyHost(ctx, name, expectedAfter(update), {
+        backWithinMinutes,
+        // Servers that stay down are reported at once, whatever the cause.
+        sitsOutOutage: !hasStoppedServers(downtime),
+      }),
   };
 }
 

@@ -7,6 +7,7 @@ import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { pollUntil } from '../../../../../core/steps/pause.ts';
 import { CLOUD_UNAVAILABLE } from '../../../../openstack/fleet/no-cloud.ts';
+import { isOutageGoingOn } from '../../../harm/crashed-machines/crashes.ts';
 import type { HostCheck } from '../../../machine/probes/check.ts';
 import { OWN_CHECK } from '../../../machine/probes/differences.ts';
 import type { HostBoot } from '../../../machine/probes/host-boot.ts';
@@ -15,6 +16,8 @@ import { askBoot } from '../../../machine/probes/steps/ask-host.ts';
 import { reviewLostArguments } from '../../../machine/probes/steps/lost-arguments.ts';
 import { CHECKS_FAILED } from '../../../names/reason.ts';
 import { checksKey } from '../../../names/step-keys.ts';
+import { SLOWEST_BOOT_MS } from '../../../tables/reboots.ts';
+import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
 import type { VerificationDetails } from '../../reboot-story.ts';
 import {
   type BootReply,
@@ -33,10 +36,12 @@ export interface Inspection {
   readonly outage?: string | undefined;
 }
 
-interface Verification {
+export interface Verification {
   readonly name: string;
   readonly expected: ExpectedBoot;
   readonly backWithinMinutes: number;
+  /** Its silence is put down to an outage that the daemon sees on other machines, for as long as a boot may take. */
+  readonly sitsOutOutage?: boolean;
   readonly key?: string | undefined;
   /** The error says how to accept a difference. By default only after a reboot, because a maintenance has its own advice. */
   readonly advisesAccept?: boolean;
@@ -59,7 +64,7 @@ const NEVER_WENT_DOWN =
 export function verifyBoot(ctx: Ctx, verification: Verification): Promise<readonly HostCheck[]> {
   const { name, expected, backWithinMinutes, key = checksKey(name), onPassed } = verification;
   const label = `Wait for ${name} and run its checks`;
-  const timeoutMs = backWithinMinutes * MINUTE_MS + (MOST_EXTENSIONS + 1) * EXTENSION_MS;
+  const timeoutMs = backWithinMinutes * MINUTE_MS + SLOWEST_BOOT_MS + (MOST_EXTENSIONS + 1) * EXTENSION_MS;
   return ctx.step(key, { effect: 'read', timeoutMs, label, phase: 'checks' }, async (scope) => {
     const progress = await followBoot(ctx, verification, scope);
     const { last, answeredAt, whyHopeless, passedIn } = progress;
@@ -89,7 +94,7 @@ interface BootProgress {
   readonly boots: Set<string>;
   /** The boot in which it has passed its checks. */
   passedIn?: HostBoot | undefined;
-  /** When the cloud last kept a healthy host from passing its checks. */
+  /** When the cloud or the network last kept the host from passing its checks. */
   outageAt?: EpochMs;
   /** Why waiting any longer cannot help. */
   whyHopeless?: string | undefined;
@@ -98,7 +103,7 @@ interface BootProgress {
 /** Observes the host until it passes its checks, cannot pass them any more, or has used up its time. */
 async function followBoot(
   ctx: Ctx,
-  { name, expected, backWithinMinutes, inspector }: Verification,
+  { name, expected, backWithinMinutes, sitsOutOutage, inspector }: Verification,
   scope: StepScope,
 ): Promise<BootProgress> {
   const { signal, timers } = scope;
@@ -127,8 +132,22 @@ async function followBoot(
   const polling = { everyMs: pollMs, withinMs: backWithinMinutes * MINUTE_MS, signal, timers };
   if (await pollUntil(isDecided, polling)) return progress;
 
-  // Once the cloud is back, it still takes a while to see the heartbeats.
   const extensionMs = Math.min(polling.withinMs, EXTENSION_MS);
+  const isCutOff = async (): Promise<boolean> => {
+    if (!sitsOutOutage || progress.boot === undefined || !('away' in progress.boot)) return false;
+    const machines = await scope.table(WATCHED_MACHINES).all();
+    return isOutageGoingOn([...machines.values()], scope.now().getTime() - SLOWEST_BOOT_MS);
+  };
+  for (
+    let waitedMs = polling.withinMs;
+    waitedMs < SLOWEST_BOOT_MS && (await isCutOff());
+    waitedMs += extensionMs
+  ) {
+    if (await pollUntil(isDecided, { ...polling, withinMs: extensionMs })) return progress;
+    progress.outageAt = scope.now().getTime();
+  }
+
+  // Once the cloud is back, it still takes a while to see the heartbeats.
   const isOutageRecent = () =>
     progress.outageAt !== undefined && scope.now().getTime() - progress.outageAt < extensionMs;
   for (let count = 0; count < MOST_EXTENSIONS && isOutageRecent(); count += 1)

@@ -35,7 +35,7 @@ import {
   hasRebooted,
   whyCloudCannotConfirm,
 } from '../post-reboot-checks.ts';
-import { type Inspection, verifyBoot } from './verify-boot.ts';
+import { type Inspection, type Verification, verifyBoot } from './verify-boot.ts';
 
 /** Nova loads all services to show one, and by default their heartbeats come only every ten seconds. */
 const ASK_NOVA_EVERY_MS = 6000;
@@ -45,12 +45,12 @@ export function verifyHost(
   ctx: Context<RebootSettings>,
   name: string,
   expected: ExpectedHost,
-  backWithinMinutes: number,
+  wait: Pick<Verification, 'backWithinMinutes' | 'sitsOutOutage'>,
 ): Promise<readonly HostCheck[]> {
   return verifyBoot(ctx, {
     name,
     expected,
-    backWithinMinutes,
+    ...wait,
     inspector: (scope) => createInspector(ctx, { name, expected }, scope),
     onPassed: (scope, boot) => beginWatchingForCrashes(ctx, scope, { name, expected, boot }),
   });

@@ -143,6 +143,20 @@ it.for([
   expect([await site.state(), site.events('reboot asked')]).toEqual([expected, []]);
 });
 
+it('does not call an old fix overdue on a host that has returned too late for another check that night', async () => {
+  const site = await openOutageSite({ hosts: ['hv1', 'hv2'], limit: 1 });
+  const fixedIn = { 'debian 12': { kernel: '6.1.1-1' } };
+  await site.reload({ fixes: { 'CVE-1': { by: '2027-01-05', fixedIn } } });
+  await site.interrupt('SSH', /^install updates/, 7 * 60);
+
+  await site.pass(15 * MINUTE_MS);
+
+  const status = await site.status();
+  expect(site.disabled()).toEqual([]);
+  expect(JSON.stringify(status.needs)).not.toContain('CVE-1');
+  expect(JSON.stringify(status)).toContain('All 2 hypervisors are patched against it.');
+});
+
 describe('SSH that is lost during the update', () => {
   it('needs no person, and starts no installation outside the window', async () => {
     const site = await openOutageSite();

@@ -115,8 +115,13 @@ export const VIEWS = [
     ['an older answer replaces a newer one', 'elseif not is_older(write) then', 'else'],
   ]),
   ...mutantsOf(`${SOURCE}/reboot/steps/reboot-hypervisor.ts`, EVIDENCE, [
-    ['a host is not asked after a failed reboot', 'await recheckFixes(work);', 'void work;'],
+    ['a host is not asked after a failed reboot', "await recheckFixes(work, 'failure');", 'void work;'],
   ]),
+  ...mutantsOf(
+    `${SOURCE}/reboot/steps/reboot-hypervisor.ts`,
+    ['test/modules/hypervisors/nights/second-look.system.test.ts'],
+    [['a host is not asked after its return', "await recheckFixes(work, 'return');", 'void work;']],
+  ),
   ...mutantsOf(
     `${SOURCE}/outlook/deadlines/deadline-risk.ts`,
     ['test/modules/hypervisors/outlook/deadlines/missed-deadlines.test.ts'],

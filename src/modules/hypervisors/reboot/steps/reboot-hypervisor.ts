@@ -20,7 +20,7 @@ import { assertConfigured } from './readiness/assert-configured.ts';
 import { checkHypervisor } from './readiness/check-hypervisor.ts';
 import type { HypervisorCheck, MustWait, ReadyToDrain } from './readiness/check-result.ts';
 import { type RebootWork, type RequestedReboot, toRebootWork } from './reboot-work.ts';
-import { recordOutcome } from './record-outcome.ts';
+import { type RecordedOutcome, recordOutcome } from './record-outcome.ts';
 import { keepDisabled } from './recovery/keep-disabled.ts';
 import { recheckFixes } from './recovery/recheck-fixes.ts';
 import { requestDecision } from './request-decision.ts';
@@ -71,14 +71,15 @@ async function rebootIfNeeded(work: RebootWork, check: HypervisorCheck): Promise
 
   const downtime = beginDowntime(ready.work, ready);
   const result = await drainAndReboot(downtime);
-  const recorded = await recordResult(
+  const { isBackWithoutReboot, ...recorded } = await recordResult(
     work,
     { ...result, hasStoppedServers: hasStoppedServers(downtime) },
     ready.before,
   );
   // A run that has waited for the owners tells them in its report.
   if (!work.ctx.options.wait) await sendOutcomesOn(work.ctx, work.name);
-  if (result.verdict === Verdict.failed) await recheckFixes(work);
+  if (result.verdict === Verdict.failed) await recheckFixes(work, 'failure');
+  if (isBackWithoutReboot) await recheckFixes(work, 'return');
   const { movedForRoom } = downtime;
   return { ...result, ...recorded, ...(movedForRoom.length > 0 && { movedForRoom }) };
 }
@@ -119,7 +120,7 @@ async function recordResult(
   { ctx, name }: RebootWork,
   result: HypervisorResult & { readonly hasStoppedServers: boolean },
   before: RebootBaseline,
-): Promise<Pick<HypervisorResult, 'awaitsSecondLook' | 'failedAgainAfter'>> {
+): Promise<RecordedOutcome> {
   const recorded = await recordOutcome(ctx, name, result, before);
   await requestDecision(ctx, name, { why: result.why, code: result.code, bootId: before.bootId });
   return recorded;

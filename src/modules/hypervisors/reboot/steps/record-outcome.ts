@@ -33,6 +33,11 @@ type WorkResult = Omit<HypervisorResult, 'name'> & { readonly hasStoppedServers?
 type StateBefore = Pick<RebootBaseline, 'bootId' | 'next' | 'brings' | 'errors' | 'ignoresGrubby'> &
   Partial<Pick<RebootBaseline, 'drainSeconds'>>;
 
+export interface RecordedOutcome extends Pick<HypervisorResult, 'awaitsSecondLook' | 'failedAgainAfter'> {
+  /** It had failed in this run, and has been enabled without the checks that follow a reboot. */
+  readonly isBackWithoutReboot?: true | undefined;
+}
+
 /**
  * Runs once for each hypervisor of a run. A resumed run overwrites its earlier record. With `isOnlyFailure`, it records
  * nothing but a failure or the end of one.
@@ -42,7 +47,7 @@ export async function recordOutcome(
   name: string,
   result: WorkResult & { readonly isOnlyFailure?: boolean },
   before: StateBefore,
-): Promise<Pick<HypervisorResult, 'awaitsSecondLook' | 'failedAgainAfter'>> {
+): Promise<RecordedOutcome> {
   const { why, reason, unansweredStep, isOnlyFailure = false } = result;
   const verdict =
     result.verdict === Verdict.rebooted || result.verdict === Verdict.returnedToService
@@ -126,7 +131,9 @@ export async function recordOutcome(
         scope.mail(`second look at ${name}`, mail);
       }
       await addToNight(ctx, scope, { name, verdict, why });
-      return { awaitsSecondLook: latest.awaitsSecondLook, failedAgainAfter };
+      const isBackWithoutReboot =
+        (failure !== undefined && verdict === Verdict.returnedToService) || undefined;
+      return { awaitsSecondLook: latest.awaitsSecondLook, failedAgainAfter, isBackWithoutReboot };
     },
   );
   // Earlier releases stored no value.

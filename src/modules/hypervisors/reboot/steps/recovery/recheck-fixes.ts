@@ -7,10 +7,11 @@ import type { RebootWork } from '../reboot-work.ts';
 
 /**
  * After the failure, the host's earlier answer no longer counts. Without a new answer, the morning mail would call
- * fixes overdue that the host has had for months. A host that does not answer stays unknown.
+ * fixes overdue that the host has had for months. A host that does not answer stays unknown,
+ * and is asked again if it returns to service without a reboot.
  */
-export async function recheckFixes({ ctx, name }: RebootWork): Promise<void> {
-  const key = `check the fixes of ${name} after its failure`;
+export async function recheckFixes({ ctx, name }: RebootWork, after: 'failure' | 'return'): Promise<void> {
+  const key = `check the fixes of ${name} after its ${after}`;
   // A replay must include a step that has begun, even if the site no longer requires any fix.
   if (!hasPatchDeadlines(ctx) && !ctx.hasBegun(key)) return;
   const label = `Check which fixes ${name} is running`;

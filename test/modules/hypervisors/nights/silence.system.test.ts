@@ -1,6 +1,7 @@
 /** A host that does not answer has not necessarily crashed. Each story has a twin in which it has. */
 import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import type { Json } from '../../../../src/core/engine/job.ts';
 import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
 import { crashHost } from '../../../../src/simulation/cloud/crashes.ts';
 import { beginLiveMigration } from '../../../../src/simulation/cloud/live-migration.ts';
@@ -12,7 +13,7 @@ const KERNEL_BREAKER = `kernel ${NEW_KERNEL}`;
 const CAMPAIGN = { armed: true, schedule: '30 22 * * *', options: { limit: 2, owners: {}, pollMs: 10_000 } };
 
 /** Two of four hypervisors have the new kernel, and `busy` is one of them that has guests. It is 18:00 on the next day. */
-async function openAfterFirstNight(campaign: object = CAMPAIGN) {
+async function openAfterFirstNight(campaign: Json = CAMPAIGN) {
   const site = await openDaemonSite({ jobs: { 'reboot-hypervisors': campaign } });
   await site.pass(2 * HOUR_MS);
   await site.skip(18 * HOUR_MS);

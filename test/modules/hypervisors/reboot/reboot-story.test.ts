@@ -9,7 +9,9 @@ it('shows a failed installation as a failed reboot phase', async () => {
   const step = async (key: string, { label, phase }: StepDisplay) => {
     journal.push({ key, label, phase, state: 'failed', startedAt: '2026-11-24T22:00:00Z' });
   };
-  const ctx = { options: {}, step } as unknown as Parameters<typeof installUpdates>[0];
+  const ctx = { runId: 'reboot-hypervisor~1', options: {}, step } as unknown as Parameters<
+    typeof installUpdates
+  >[0];
 
   await installUpdates(ctx, { name: 'hv1' }, { manager: 'apt', updates: [] });
 

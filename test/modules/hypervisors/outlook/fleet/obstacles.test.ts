@@ -145,7 +145,7 @@ it.each<[string, Partial<Rows>, string, string[]]>([
     'is disabled and empty on a pinned kernel',
     { seen: { ...seen, disabled: 'disk', servers: 0, answer: PINNED } },
     'disabled',
-    [],
+    ['kernel-pinned operator'],
   ],
   [
     'is outside the armed aggregates',

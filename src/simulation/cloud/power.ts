@@ -165,9 +165,12 @@ function look(world: World, event: Event): void {
   noticeDeadGuests(world, event);
 }
 
-/** The compute service notices guests that do not run. Of their servers, only active ones become stopped. */
+/**
+ * The compute service notices guests that do not run. Of their servers, only active ones become stopped. It writes through
+ * Nova's conductor, so Nova learns nothing while it is down or cut off from the message bus.
+ */
 function noticeDeadGuests(world: World, { of: host }: Event): void {
-  if (world.hypervisor(host).power === 'off') return;
+  if (!answers(world.hypervisor(host))) return;
   for (const server of world.aboard(host)) {
     const { domain, vmState, task } = server;
     const isKnownToBeDown = server.power === POWER_SHUTDOWN && vmState !== 'active';

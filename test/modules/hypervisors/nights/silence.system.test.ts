@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
-import { crashHost } from '../../../../src/simulation/cloud/crashes.ts';
+import { crashHost, powerOffGuest } from '../../../../src/simulation/cloud/crashes.ts';
 import { beginLiveMigration } from '../../../../src/simulation/cloud/live-migration.ts';
 import { powerOn } from '../../../../src/simulation/cloud/power.ts';
 import { NEW_KERNEL, openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
@@ -255,6 +255,26 @@ it('a migration that finishes while the network is away shows no crash', async (
   await site.pass(25 * MINUTE_MS);
 
   expect(server.host).not.toBe(busy.host);
+  expect(site.toOperators()).toEqual([
+    expect.stringMatching(/ do not answer$/),
+    expect.stringMatching(/ are answering again$/),
+  ]);
+  expect([site.toOwners(), await site.openBreakers(), await site.needs()]).toEqual([[], [], []]);
+});
+
+it('a guest that powers itself off while the network is away shows no crash', async () => {
+  const site = await openAfterFirstNight();
+  const { world, busy } = site;
+  const server = world.aboard(busy.host)[0]!;
+  site.after(22 * MINUTE_MS, site.network.cut());
+  await site.pass(10 * MINUTE_MS);
+  powerOffGuest(world, server);
+  await site.pass(10 * MINUTE_MS);
+  expect(server.vmState).toBe('active');
+
+  await site.pass(25 * MINUTE_MS);
+
+  expect(server.vmState).toBe('stopped');
   expect(site.toOperators()).toEqual([
     expect.stringMatching(/ do not answer$/),
     expect.stringMatching(/ are answering again$/),

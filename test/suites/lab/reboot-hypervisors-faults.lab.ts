@@ -55,7 +55,7 @@ it('keeps hypervisors disabled if they boot the old kernel or do not come back, 
   await site.reached(run, 'failed');
   const text = await mailed('2 hypervisors need attention');
   expect(unwrapped(text)).toMatch(new RegExp(` ${HV01} .*came back with kernel \\S+ instead of \\S+`, 'm'));
-  expect(unwrapped(text)).toMatch(new RegExp(` ${HV02} .*host is not responding`, 'm'));
+  expect(unwrapped(text)).toMatch(new RegExp(` ${HV02} .*has not answered since`, 'm'));
   expect(await disabled()).toEqual({
     hv01: expect.stringContaining(runOf(run, HV01)),
     hv02: expect.stringContaining(runOf(run, HV02)),

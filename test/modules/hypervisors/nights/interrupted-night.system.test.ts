@@ -84,7 +84,7 @@ it('reports its first part if the rest cannot be planned', async () => {
   await site.pass(1.5 * HOUR_MS);
 
   expect(site.mailsToOperators().map(({ subject }) => subject)).toEqual([
-    '[nightshift] hv1 has not come back from its reboot; all reboots and migrations are stopped',
+    '[nightshift] hv1 does not answer',
     '[nightshift] hv1 is back in service',
     '[nightshift] The night could not go on; 1 hypervisor rebooted',
   ]);

@@ -26,7 +26,7 @@ describe.for(POINTS)('a daemon that dies $when each $script', (point) => {
     expect([await site.leftovers(), site.hv1.boot.kernel]).toEqual([[], OFFERED_KERNEL]);
     expect(ACTS.map((what) => site.events(what).length)).toEqual([1, 1, 1]);
     expect(site.mailsToOperators().map(({ subject }) => subject)).toEqual([
-      '[nightshift] hv1 has not come back from its reboot; all reboots and migrations are stopped',
+      '[nightshift] hv1 does not answer',
       '[nightshift] hv1 is back in service',
       '[nightshift] 1 hypervisor rebooted (night of 12 January)',
     ]);

@@ -31,6 +31,8 @@ export type NightFault = {
   }[];
   /** The hypervisors that do not answer, or did not when the night was planned. */
   readonly silent: readonly string[];
+  /** Of the hypervisors that were asked, those that report to Nova, and so are back from any reboot. */
+  readonly upInNova?: readonly string[] | undefined;
   /** The machines whose silence the harm watch has found. It tells operators itself. */
   readonly watched: readonly string[];
   /** Set if missing signs of life have stopped the work: the breakers that they still keep open. Operators have been told. */
@@ -66,20 +68,23 @@ export function describePassedFault({
 
 /** `incidents` are those of its failed hypervisors. Nobody has to act yet, because the daemon looks again by itself. */
 export function faultMail(site: MailSite, fault: NightFault, incidents: readonly Incident[]): Mail {
-  const { failed, silent, until } = fault;
+  const { failed, silent, upInNova = [], until } = fault;
   const others = silent.filter((name) => !failed.some((failure) => failure.name === name));
   const isOneCause = others.length === 0 && incidents.length === 1;
   const allFailures = (fits: (failure: HostFailure) => boolean): boolean =>
     isOneCause &&
     incidents[0]!.troubles.every((trouble) => trouble.kind === 'failed' && fits(trouble.failure));
-  const hasFailedChecks = allFailures(({ record }) => record.reason?.code === CHECKS_FAILED);
+  const hasOnlyLackedSsh = (failure: HostFailure) => isAway(failure) && upInNova.includes(failure.name);
+  const hasFailedChecks = allFailures(
+    (failure) => failure.record.reason?.code === CHECKS_FAILED && !hasOnlyLackedSsh(failure),
+  );
   const subject = hasFailedChecks ? incidentHeadline(incidents[0]!) : summarizeOutage(fault);
   const items = [
     ...(hasFailedChecks ? incidents.map(asIfLasting) : incidents).map(incidentItem),
     ...(others.length === 0 ? [] : [{ text: `There is no answer from ${formatList(others, 20)}.` }]),
   ];
   const advice = joinSentences([
-    allFailures(isAway) ? 'The boot may only be slow, or the network may be away.' : '',
+    hasFailedChecks && allFailures(isAway) ? 'The boot may only be slow, or the network may be away.' : '',
     allFailures(lacksOnlyServices) ? 'The service may only be slow to start.' : '',
     hasFailedChecks ? '' : 'Check the management network, and the console of a machine that stays away.',
     reportText`Nightshift keeps looking. If everything answers soon, it goes on by itself, and needs no command. You will hear from it again by ${{ at: until }}.`,

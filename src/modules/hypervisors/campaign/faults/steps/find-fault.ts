@@ -74,6 +74,7 @@ export async function findFault(
   const fault = {
     failed,
     silent: [...new Set([...(silentNow ?? []), ...missed])].filter((name) => !watched.includes(name)),
+    upInNova: readings && [...readings].flatMap(([name, { service }]) => (service?.up ? name : [])),
     watched,
     signStops: mayGoOn && night !== undefined ? await findSignStops(scope, night) : undefined,
     isCloudAway:

@@ -194,6 +194,14 @@ it("does not run the site's update on the way back", { tags: 'quick' }, async ()
   expect(site.running()).toEqual([GOOD]);
 });
 
+it('keeps the first reason that is given for a rejection', async () => {
+  await using site = await openBadKernelSite({});
+
+  for (const reason of [undefined, 'hosts crash', 'second try']) await site.goBack({ go: true, reason });
+
+  expect(await askWhy(site, 'hv1')).toContain('hosts crash');
+});
+
 it('passes over the first bad kernel if its correction is bad too', async () => {
   await using site = await openBadKernelSite();
   await stop(site, kernelBreaker(BAD));

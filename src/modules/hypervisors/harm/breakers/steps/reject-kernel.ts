@@ -1,6 +1,6 @@
 /** Stores a person's decision that a kernel is bad. For use inside a step. */
 
-import { quoteReason } from '../../../../../common/text/no-reason.ts';
+import { NO_REASON, quoteReason } from '../../../../../common/text/no-reason.ts';
 import { BREAKERS, type Breaker } from '../../../../../core/breakers/breakers.ts';
 import type { StepScope } from '../../../../../core/engine/job.ts';
 import { ALL_REBOOTS } from '../../../names/breakers.ts';
@@ -11,7 +11,7 @@ import { kernelBreaker } from '../reboot-breakers.ts';
 
 type Scope = Pick<StepScope, 'table' | 'now'>;
 
-/** The kernel's breaker then covers all kinds, and no repair closes it. */
+/** The kernel's breaker then covers all kinds, and no repair closes it. A repeated command can add a missing reason. */
 export async function rejectKernel(
   scope: Scope,
   kernel: string,
@@ -22,7 +22,8 @@ export async function rejectKernel(
   const why = quoteReason(`${rejected.by} has rejected this kernel`, rejected.reason);
   await table(BREAKERS).update(kernelBreaker(kernel), (before) => {
     const { since = now, isStrict } = before?.state === 'open' ? before : {};
-    return before?.rejected ? before : { state: 'open', since, why, isStrict, rejected };
+    const addsReason = before?.rejected?.reason === NO_REASON && rejected.reason !== NO_REASON;
+    return before?.rejected && !addsReason ? before : { state: 'open', since, why, isStrict, rejected };
   });
   const harm = {
     reboots: await table(REBOOTS).all(),

@@ -85,6 +85,8 @@ it.for<[string, (site: Site) => Promise<unknown>]>([
 ])('writes to no owner while %s', async ([, stop]) => {
   await using site = await openWithNewFix({ options: { customers: { to: ['all@customers.example'] } } });
   await stop(site);
+  // A run that tried to write during a freeze would wait for ever.
+  expect(mayNotifyAhead(await site.view())).toBe(false);
 
   expect(await site.play('watch-deadline', {})).toMatchObject({ state: 'succeeded' });
 

@@ -234,6 +234,8 @@ describe('a reboot during which the network goes away for 100 minutes', () => {
     const site = await openAfterFirstNight({ ...CAMPAIGN, options });
     for (const server of Object.values(site.world.state.servers))
       server.metadata['nightshift:drain'] = 'stop';
+    for (const { name } of Object.values(site.world.state.hypervisors))
+      site.world.state.faults.reboots[name] = 'never back';
 
     await enterOutage(site);
 

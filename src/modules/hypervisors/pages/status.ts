@@ -2,14 +2,14 @@
 
 import { formatCount } from '../../../common/format.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
-import type { EpochMs } from '../../../common/time/instant.ts';
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import type { ActionContext } from '../../../core/actions/action.ts';
 import { OVERVIEW } from '../../../core/actions/status-sections.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
 import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
 import { nightHeadline, summariseNight } from '../campaign/reports/night-summary.ts';
 import { summarizeRestarts } from '../obstacles/servers/describe-restarts.ts';
-import { hasOnlyDryRuns } from '../options/timetable.ts';
+import { firstStartFrom, hasOnlyDryRuns, NEVER } from '../options/timetable.ts';
 import { isOnlyWaiting, judgeDeadline } from '../outlook/deadlines/deadline-outlook.ts';
 import { describeTonight } from '../outlook/fleet/describe-tonight.ts';
 import { isWaitingForOthers } from '../outlook/fleet/fleet-outlook.ts';
@@ -93,8 +93,17 @@ async function readLastNight({ control }: ActionContext, { now, zone }: FleetVie
   return present.length > 0 ? present : readEntries(now - DAY_MS / 2);
 }
 
+/** A campaign that has failed leaves its plan as it was, so a restart whose time has passed awaits the next one. */
+function findNextChance(from: string, { campaignTimetable, now }: FleetView): string {
+  if (Date.parse(from) >= now || campaignTimetable.isRunning) return from;
+  const next = firstStartFrom(campaignTimetable.schedule, now);
+  return toIso(next === NEVER ? now : next);
+}
+
 /** The dates in the notices do not hold while no campaign acts, or on a hypervisor that is claimed beyond them. */
-function describeComingRestarts({ restarts, tonight, observed }: FleetView): ReportText | undefined {
+function describeComingRestarts(view: FleetView): ReportText | undefined {
+  const { tonight, observed } = view;
+  const restarts = view.restarts.map((planned) => ({ ...planned, from: findNextChance(planned.from, view) }));
   if (restarts.length === 0) return undefined;
   const describeDelay = (some: typeof restarts, until: string): string =>
     `The restart of ${formatCount(some.flatMap(({ servers }) => servers).length, 'server')} is postponed ${until}.`;

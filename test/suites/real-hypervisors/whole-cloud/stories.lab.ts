@@ -104,7 +104,7 @@ describe('a new kernel and a new QEMU appear in the archive', () => {
     await killDaemon();
     await campaignOn(site, HV2);
     await waitUntil('the report has arrived', () =>
-      site.mailsTo(OPERATORS).some((mail) => flatText(mail).includes(`${HV2} is back in service`)),
+      site.mailsTo(OPERATORS).some((mail) => /hv2\S+ (is|are) back in service/.test(flatText(mail))),
     );
 
     endedAt = Date.now();
@@ -169,16 +169,14 @@ describe('a new kernel and a new QEMU appear in the archive', () => {
     }
   });
 
-  it('operators get a report of each reboot, and no alarm', () => {
+  it('operators get one report of both reboots, and no alarm', () => {
     const mails = site.mailsTo(OPERATORS);
     // A campaign outlasts several starts of this short schedule, and operators are told of that.
     const reports = mails.filter(({ subject }) => !subject.includes('is skipping scheduled runs'));
+    // The campaign waits for a ring that ends in its night, so one report covers both.
     expect(reports.map(flatText)).toEqual([
       expect.stringMatching(
-        / 1 hypervisor rebooted.* 1 of 2 hypervisors is patched.* hv1\S+ is back in service/,
-      ),
-      expect.stringMatching(
-        / 1 hypervisor rebooted.* 2 of 2 hypervisors are patched.* hv2\S+ is back in service/,
+        / 2 hypervisors rebooted.* 2 of 2 hypervisors are patched.* hv1\S+ and hv2\S+ are back in service/,
       ),
     ]);
     for (const mail of mails) {

@@ -1,6 +1,7 @@
 /** Guests that stay ACTIVE in Nova although they hang, are cut off or have not booted, with the daemon in simulated time. */
 import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { WATCHED_MACHINES } from '../../../../src/modules/hypervisors/tables/watched-machines.ts';
 import type { KernelFault } from '../../../../src/simulation/cloud/faults.ts';
@@ -245,6 +246,21 @@ describe('a suspicion', () => {
       [`migrations to ${first!.to}`],
     ]);
   });
+
+  it.for(['hv2', 'hv3'])(
+    'that has stopped migrations to %s sends all servers to the other host',
+    async (held) => {
+      const site = await openSite(undefined, { hosts: ['hv1'] });
+      const value = { state: 'open', since: site.world.now, why: 'a port is down' } as const;
+      const row = { table: BREAKERS, key: `migrations to ${held}`, value };
+      await site.engine.control.setRow(row, { by: 'kim', why: 'test' });
+
+      await site.pass(2 * HOUR_MS);
+
+      const other = held === 'hv2' ? 'hv3' : 'hv2';
+      expect(site.events('moved').map(({ to }) => to)).toEqual([other, other]);
+    },
+  );
 
   it('stops all migrations if a second move leaves a guest without its signs', async () => {
     const site = await openSite(undefined, {}, { hosts: 4, serversPerHost: 10 });

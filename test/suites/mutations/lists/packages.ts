@@ -116,7 +116,7 @@ export const PACKAGES = [
   ...mutantsOf(
     'src/modules/hypervisors/updates/install/steps/finish-update.ts',
     [NEXT_BOOT],
-    [['an updated host boots its old kernel', 'kernel !== next && host.nextKernel === next', 'false']],
+    [['a host that keeps its old kernel fails', 'kernel !== next && host.nextKernel === next', 'false']],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/machine/next-boot/boot-files.ts',

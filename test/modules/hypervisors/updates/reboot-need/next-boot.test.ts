@@ -114,6 +114,7 @@ describe('a campaign', () => {
 
   it.each([
     ['the boot loader keeps its old default', {}, undefined],
+    ['that default lacks a required fix', {}, KERNEL_FIX],
     ["the site's update does not bring the fix", { update: 'true' }, KERNEL_FIX],
   ])('stops before the reboot if %s', async (_, options, fix) => {
     await using site = await openFixSite(ONE, { install: 'needed', ...options }, fix);

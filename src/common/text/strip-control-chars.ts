@@ -10,6 +10,11 @@ export function toSingleLine(text: string): string {
   return stripControlChars(text.replace(/\s+/g, ' ').trim());
 }
 
+/** The same for a line that a command has printed, which keeps its spaces and tabs. */
+export function asPrinted(line: string): string {
+  return line.replace(/[^\t]+/g, stripControlChars);
+}
+
 /** What remains of a line that a progress bar has redrawn: the text after the last carriage return that has any. */
 export function withoutOverwritten(line: string): string {
   return line.split('\r').findLast((part) => part.trim() !== '') ?? line.replaceAll('\r', '');

@@ -1,7 +1,7 @@
 /** Formats log lines and progress of runs for people. */
 
 import { formatDayHeading, formatDuration } from '../../common/format.ts';
-import { toSingleLine } from '../../common/text/strip-control-chars.ts';
+import { asPrinted, toSingleLine } from '../../common/text/strip-control-chars.ts';
 import type { Json } from '../engine/job.ts';
 import type { LabelOf } from './step-labels.ts';
 
@@ -15,6 +15,8 @@ interface ParsedLogLine {
   readonly stepPhase?: string;
   readonly stepTarget?: string;
   readonly try?: number;
+  /** Only output has it, and warnings that some is missing. */
+  readonly stream?: string;
 }
 
 const STEP_EVENTS = new Set(['begins', 'done', 'skipped']);
@@ -53,7 +55,13 @@ export function logRenderer(zone: string, labelOf?: LabelOf): (json: string) => 
 export function renderLogLine(json: string, zone = 'UTC', labelOf?: LabelOf): string {
   const line = parseLine(json);
   if (line === undefined) return toSingleLine(json);
-  return `${new Date(line.time).toLocaleTimeString('en-GB', { timeZone: zone })}  ${formatLogMessage(line, labelOf)}`.trimEnd();
+  const text = `${new Date(line.time).toLocaleTimeString('en-GB', { timeZone: zone })}  ${formatLogMessage(line, labelOf)}`;
+  return isOutput(line) ? text : text.trimEnd();
+}
+
+/** Whether a command has printed the line. No rule for prose applies to it then. */
+export function isOutput(line: ParsedLogLine | undefined): boolean {
+  return line?.level === 'info' && (line.stream === 'stdout' || line.stream === 'stderr');
 }
 
 /** A line without its time. */
@@ -66,19 +74,33 @@ export function formatLogMessage(line: ParsedLogLine, labelOf: LabelOf = (key) =
 export function formatLogParts(line: ParsedLogLine, labelOf: LabelOf): { step: string; text: string } {
   // The last line of a successful step gets no attempt number, because each wake-up of a waiting step counts as an
   // attempt although nothing has failed. Stored logs mark that line only by the word 'done'.
-  const isUneventful = line.level === 'info' && line.message === 'done';
+  const isUneventful = isStepEvent(line) && line.message === 'done';
   const attemptSuffix = (line.try ?? 1) > 1 && !isUneventful ? ` (attempt ${line.try})` : '';
-  const text = [
+  const text = isOutput(line) ? formatOutput(line) : formatEvent(line);
+  if (line.step === undefined) return { step: '', text };
+  return { step: toSingleLine((line.stepLabel ?? labelOf(line.step)) + attemptSuffix), text };
+}
+
+function formatOutput({ stream, message }: ParsedLogLine): string {
+  return (stream === 'stderr' ? 'stderr: ' : '') + asPrinted(message);
+}
+
+function formatEvent(line: ParsedLogLine): string {
+  return [
     line.level === 'info' ? line.message : `${line.level}: ${line.message}`,
     ...Object.entries(line)
       .filter(([name, value]) => !STANDARD_FIELDS.has(name) && !isNamedIn(line.message, value))
+      .filter(([name, value]) => name !== 'stream' || value !== 'stderr')
       .map(formatField),
   ]
     .map(toSingleLine)
     .filter((part) => part !== '')
     .join('  ');
-  if (line.step === undefined) return { step: '', text };
-  return { step: toSingleLine((line.stepLabel ?? labelOf(line.step)) + attemptSuffix), text };
+}
+
+/** A command may print `done` too. */
+function isStepEvent(line: ParsedLogLine): boolean {
+  return line.level === 'info' && STEP_EVENTS.has(line.message) && !isOutput(line);
 }
 
 /** A field such as `server` is for programs if the message already names its value. */
@@ -97,16 +119,18 @@ export function isRoutine(json: string, labelOf: LabelOf): boolean {
   const hasLabel = (line.stepLabel ?? labelOf(line.step)) !== line.step;
   const isChildWait = line.stepPhase === 'child-run';
   const isQuick = Number(line['tookMs'] ?? 0) < ROUTINE_MS;
-  return hasLabel && STEP_EVENTS.has(line.message) && (isChildWait || isQuick);
+  return hasLabel && isStepEvent(line) && (isChildWait || isQuick);
 }
 
 /** A child run's line for the log of its parent, under the child's name. The starts and ends of steps are left out. */
 export function asChildLine(json: string, parent: string): string[] {
   const line = parseLine(json);
-  if (line === undefined || (line.level === 'info' && STEP_EVENTS.has(line.message))) return [];
+  if (line === undefined || isStepEvent(line)) return [];
   const child = typeof line.run === 'string' ? line.run.slice(parent.length + 1) : '';
+  const target = isOutput(line) ? (line.stepTarget ?? line['host']) : undefined;
+  const source = typeof target === 'string' && target !== child ? `${child} ${target}` : child;
   const step =
-    line.level === 'info' || line.step === undefined ? child : `${child}: ${line.stepLabel ?? line.step}`;
+    line.level === 'info' || line.step === undefined ? source : `${child}: ${line.stepLabel ?? line.step}`;
   const host = line['host'] === child ? undefined : line['host'];
   return [JSON.stringify({ ...line, step, stepLabel: undefined, host, try: undefined })];
 }

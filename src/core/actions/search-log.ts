@@ -104,10 +104,8 @@ async function readTail(
   run: string,
   maxBytes: number,
 ): Promise<{ text: string; bytes: number; whole: boolean }> {
-  const { size } = await logs.readMerged(run, 0, 0);
-  const bytes = Math.min(size, maxBytes);
-  const { text } = await logs.readMerged(run, size - bytes, bytes);
-  return { text: text.toString(), bytes, whole: bytes === size };
+  const { text, size } = await logs.readMerged(run, -maxBytes, maxBytes);
+  return { text: text.toString(), bytes: text.length, whole: text.length === size };
 }
 
 /** A line that was cut does not parse, and is left out. */

@@ -6,6 +6,7 @@ import { compareText } from '../../common/text/compare-text.ts';
 import { formatProgress } from '../actions/describe-runs.ts';
 import {
   asChildLine,
+  isOutput,
   isRoutine,
   logRenderer,
   parseLine,
@@ -93,7 +94,10 @@ export function showLog(terminal: Terminal, zone: string, labelOf: LabelOf): Run
   const render = logRenderer(zone, labelOf);
   return {
     showsChildren: true,
-    line: (json) => terminal.print(...render(json)),
+    line(json) {
+      if (isOutput(parseLine(json))) terminal.printVerbatim(render(json));
+      else terminal.print(...render(json));
+    },
     update({ progress }, doing) {
       if (progress === undefined && doing.length === 0) return;
       const words = progress === undefined ? '' : formatProgress(progress);
@@ -120,7 +124,7 @@ export function showStatus(terminal: Terminal, zone: string, labelOf: LabelOf): 
   let latest = '';
   return {
     line(json) {
-      latest = renderLogLine(json, zone, labelOf);
+      latest = renderLogLine(json, zone, labelOf).replaceAll('\t', ' ');
     },
     update({ progress }, doing) {
       terminal.transient(formatStatus(terminal, progress, doing.length === 0 ? latest : doing.join(', ')));

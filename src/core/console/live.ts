@@ -4,14 +4,16 @@
  */
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isValidRunId } from '../../common/run-names.ts';
 import type { App, ServerContext } from '../http/context.ts';
 import { Problem } from '../http/problem.ts';
 import { resultIfAvailable } from '../http/redis-timeout.ts';
-import { PAGE } from './respond.ts';
+import { formValuesOf } from './parts/form-values.ts';
+import { MAX_WATCHED_LOGS, PAGE } from './respond.ts';
 
 export function addEventRoute(app: App, context: ServerContext): void {
   let streams = 0;
-  app.get('/events', { ...PAGE, exposeHeadRoute: false }, (_, reply) => {
+  app.get('/events', { ...PAGE, exposeHeadRoute: false }, ({ query }, reply) => {
     // A client that disconnected during authentication emits no further `close`.
     if (reply.raw.destroyed) return reply.code(204).send();
     if (streams >= context.limits.followers)
@@ -23,22 +25,30 @@ export function addEventRoute(app: App, context: ServerContext): void {
       disconnected.abort();
     });
     reply.headers({ 'cache-control': 'no-store', 'x-accel-buffering': 'no' }).type('text/event-stream');
+    const { logs = '' } = formValuesOf(query);
+    const runs = logs.split(',', MAX_WATCHED_LOGS).filter(isValidRunId);
     return reply.send(
-      Readable.from(changes(context, AbortSignal.any([disconnected.signal, context.closing]))),
+      Readable.from(changes(context, runs, AbortSignal.any([disconnected.signal, context.closing]))),
     );
   });
 }
 
-/** Also fires at every heartbeat, because times and logs change without a new revision. */
-async function* changes({ engine, ask, limits }: ServerContext, signal: AbortSignal): AsyncGenerator<string> {
+/** Fires when the revision changes, when the log of one of `runs` grows, and at every heartbeat, because time passes. */
+async function* changes(
+  { engine, ask, limits }: ServerContext,
+  runs: readonly string[],
+  signal: AbortSignal,
+): AsyncGenerator<string> {
+  const sizeOf = async (run: string) => (await engine.logs.readMerged(run, 0, 0)).size;
+  const readState = async () => (await Promise.all([engine.revision(), ...runs.map(sizeOf)])).join();
   let seen: string | undefined;
   let sentAt = Number.NEGATIVE_INFINITY;
   while (!signal.aborted) {
-    const revision = await resultIfAvailable(ask(() => engine.revision()));
-    if (revision !== seen || performance.now() - sentAt >= limits.heartbeatMs) {
-      [seen, sentAt] = [revision, performance.now()];
+    const state = await resultIfAvailable(ask(readState));
+    if (state !== seen || performance.now() - sentAt >= limits.heartbeatMs) {
+      [seen, sentAt] = [state, performance.now()];
       yield 'event: changed\ndata:\n\n';
     }
-    await sleep(limits.liveMs, undefined, { signal }).catch(() => {});
+    await sleep(runs.length > 0 ? limits.outputMs : limits.liveMs, undefined, { signal }).catch(() => {});
   }
 }

@@ -9,7 +9,7 @@ import { shortened } from './parts/blocks.ts';
 import { bareFrame, type FormOutcome, frame } from './parts/frame.ts';
 import { html } from './parts/html.ts';
 import { ICON_DEFINITIONS } from './parts/icons.ts';
-import { basePathOf } from './parts/links.ts';
+import { basePathOf, withQuery } from './parts/links.ts';
 import type { ConsolePage, Visit } from './visit.ts';
 
 /** Route options. */
@@ -26,6 +26,9 @@ const HEADERS = {
   'referrer-policy': 'same-origin',
   'x-content-type-options': 'nosniff',
 };
+
+/** How many logs a live page may have watched. The others are as new as its last update. */
+export const MAX_WATCHED_LOGS = 20;
 
 /** Keeps the cookie below the 4 KB that browsers accept. */
 const MESSAGE_LENGTH = 600;
@@ -72,7 +75,7 @@ function takeMessage(reply: FastifyReply, { config, visitor: { session } }: Visi
 function sendDocument(
   reply: FastifyReply,
   config: Config,
-  { title, body, isStatic }: ConsolePage,
+  { title, body, isStatic, growingLogs = [] }: ConsolePage,
 ): FastifyReply {
   const { markup } = html`<!doctype html>
     <html lang="en" data-theme="${readCookie(reply.request, config, 'theme')}">
@@ -84,7 +87,7 @@ function sendDocument(
       <link rel="stylesheet" href="${assetPath('console.css')}">
       <script type="module" src="${assetPath('console.js')}"></script>
     </head>
-    <body${!isStatic && html` data-events="/events"`}>${ICON_DEFINITIONS}${body}</body>
+    <body${!isStatic && html` data-events="${withQuery('/events', { logs: growingLogs.slice(0, MAX_WATCHED_LOGS).join() })}"`}>${ICON_DEFINITIONS}${body}</body>
     </html>`;
   return reply.headers(HEADERS).send(forInstallation(markup, config));
 }

@@ -1,6 +1,7 @@
 /** Routes of the web console. GET never changes anything; every POST must come from a page of this console. */
 
 import formBody from '@fastify/formbody';
+import { outputIndexReader } from '../actions/output-index.ts';
 import type { App, ServerContext } from '../http/context.ts';
 import { contributions } from '../module-api/contributions.ts';
 import { scriptMasker } from '../yaml-jobs/shown-scripts.ts';
@@ -22,6 +23,7 @@ import { activityCsv, activityPage } from './views/activity.ts';
 import { jobPage, jobsPage } from './views/jobs.ts';
 import { runPage } from './views/run.ts';
 import { logDownload } from './views/run-log.ts';
+import { outputText } from './views/run-output.ts';
 import { runsCsv, runsPage } from './views/runs.ts';
 import { searchPage } from './views/search.ts';
 import { morePage, settingsPage, THEMES } from './views/settings.ts';
@@ -38,6 +40,7 @@ export const PAGES: Readonly<Record<string, PageHandler>> = {
   '/runs.csv': runsCsv,
   '/runs/:id': runPage,
   '/runs/:id/log': logDownload,
+  '/runs/:id/output': outputText,
   '/jobs': jobsPage,
   '/jobs/:name': jobPage,
   ...Object.assign({}, ...MODULES.map(({ pages }) => pages)),
@@ -59,6 +62,7 @@ export async function addConsole(server: App, serverContext: ServerContext): Pro
     modules: MODULES,
     readOverview: overviewReader(engine, config, await contributions('overview')),
     readInventory: inventoryReader(config, waitMs),
+    readOutputIndex: outputIndexReader(engine.logs),
     maskScripts: scriptMasker(config, waitMs),
   };
   // In a plugin, so that the API keeps its own body parser and error handler.
@@ -108,7 +112,7 @@ function addPageRoutes(app: App, context: ConsoleContext): void {
       if ('redirect' in result) return redirect(reply, context.config, result.redirect);
       if (result.fileName !== undefined)
         reply.header('content-disposition', `attachment; filename="${result.fileName}"`);
-      reply.header('cache-control', 'no-store');
+      reply.headers({ 'cache-control': 'no-store', 'x-content-type-options': 'nosniff' });
       return reply.type(result.type).send(result.content);
     });
 }

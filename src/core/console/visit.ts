@@ -2,6 +2,7 @@
 
 import type { FastifyRequest } from 'fastify';
 import { type ActionContext, actionContext } from '../actions/action.ts';
+import type { OutputIndex } from '../actions/output-index.ts';
 import type { ServerContext, Visitor } from '../http/context.ts';
 import type { MaskScripts } from '../yaml-jobs/shown-scripts.ts';
 import type { ReadInventory } from './inventory.ts';
@@ -13,6 +14,7 @@ import type { HtmlContent } from './parts/html.ts';
 export interface ConsoleContext extends ServerContext {
   readonly readOverview: () => Promise<Overview>;
   readonly readInventory: ReadInventory;
+  readonly readOutputIndex: (run: string) => Promise<OutputIndex>;
   readonly maskScripts: MaskScripts;
 }
 
@@ -30,6 +32,8 @@ export interface ConsolePage {
   readonly body: HtmlContent;
   /** The content is not updated live, because it is being confirmed or is the response to a form. */
   readonly isStatic?: boolean;
+  /** The runs whose new log lines update the page. */
+  readonly growingLogs?: readonly string[];
 }
 
 export interface ConsoleDownload {

@@ -17,6 +17,9 @@ export interface LogChunk {
   readonly size: number;
 }
 
+/** The fields that make a warning appear in the text of the output too, as one about missing lines must. */
+export const AMONG_OUTPUT = { stream: 'stderr' } as const;
+
 /** The log of a run on this machine. */
 export interface LogFile {
   readonly run: string;
@@ -58,12 +61,19 @@ export class SharedLogs {
   /** Reads the lines of all machines. If no other machine has any, reads the file, which is never cut short. */
   async read(file: LogFile, start: number, maxBytes: number): Promise<LogChunk> {
     const key = this.#key(file.run);
-    const [sources, size] = await Promise.all([this.#redis.hkeys(`${key}:sources`), this.#redis.strlen(key)]);
+    const [isMerged, size] = await Promise.all([this.hasOtherSources(file), this.#redis.strlen(key)]);
+    if (!isMerged) return file.read(start, maxBytes);
+    const from = start < 0 ? Math.max(0, size + start) : start;
+    const end = Math.min(from + maxBytes, size);
+    const text = end > from ? await this.#redis.getrangeBuffer(key, from, end - 1) : Buffer.alloc(0);
+    return { text, next: from + text.length, size };
+  }
+
+  /** Whether another machine has logged something for the run. */
+  async hasOtherSources(file: LogFile): Promise<boolean> {
+    const sources = await this.#redis.hkeys(`${this.#key(file.run)}:sources`);
     const own = sourceOf(file);
-    if (sources.every((source) => source === own)) return file.read(start, maxBytes);
-    const end = Math.min(start + maxBytes, size);
-    const text = end > start ? await this.#redis.getrangeBuffer(key, start, end - 1) : Buffer.alloc(0);
-    return { text, next: start + text.length, size };
+    return sources.some((source) => source !== own);
   }
 
   /** The runs that have not ended. */
@@ -100,6 +110,6 @@ function linesFrom(file: LogFile, offset: number): { lines: Buffer; next: number
   const lines = text.subarray(0, text.lastIndexOf('\n') + 1);
   if (size <= LIMIT_BYTES || offset > LIMIT_BYTES) return { lines, next: offset + lines.length };
   const message = `${hostname()} logged more than ${LIMIT_MIB} MiB; the rest of the log is only in ${file.path} on that machine`;
-  const notice = JSON.stringify({ time: new Date(), level: 'warn', run: file.run, message });
+  const notice = JSON.stringify({ time: new Date(), level: 'warn', run: file.run, message, ...AMONG_OUTPUT });
   return { lines: Buffer.concat([lines, Buffer.from(`${notice}\n`)]), next: size };
 }

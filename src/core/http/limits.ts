@@ -18,6 +18,8 @@ export interface RequestLimits {
   readonly pollMs: number;
   /** How often a live page is checked for changes. */
   readonly liveMs: number;
+  /** The same while its run is running. Hosts send output once a second, and it must be shown within two. */
+  readonly outputMs: number;
   /** How long the start of a job from the console waits for its dry run to be repeated; less than `idleMs`. */
   readonly recheckMs: number;
   /** How long Redis may take to respond to a probe; a request waits for at most two of them. */
@@ -39,6 +41,7 @@ export const LIMITS: RequestLimits = {
   heartbeatMs: 15_000,
   pollMs: 250,
   liveMs: 1000,
+  outputMs: 700,
   recheckMs: 25_000,
   silenceMs: 450,
   answerMs: 10_000,

@@ -1,10 +1,11 @@
-/** Route for the log of a run: the whole log, a byte range, or a stream that follows it. */
+/** Route for the log of a run: the whole log, a byte range, a stream that follows it, or the output as text. */
 
 import { Readable } from 'node:stream';
 import type { FastifyReply } from 'fastify';
 import { z } from 'zod';
 import { isValidRunId } from '../../common/run-names.ts';
 import { readLog } from '../actions/queries.ts';
+import { OutputReader, type OutputSelection } from '../actions/run-output.ts';
 import { isOver } from '../engine/runs/runs.ts';
 import { type ByteRange, parseRange } from './byte-range.ts';
 import { type App, ERROR_RESPONSES, type ServerContext } from './context.ts';
@@ -15,6 +16,7 @@ import { RunParams } from './schemas.ts';
 
 const NDJSON = 'application/x-ndjson';
 const EVENTS = 'text/event-stream';
+const TEXT = 'text/plain';
 const CHUNK_BYTES = 256 * 1024;
 /** Limits what is buffered for slow clients by bytes instead of chunks. */
 const BYTE_STREAM = { objectMode: false, highWaterMark: CHUNK_BYTES };
@@ -35,7 +37,22 @@ const LogHeaders = z.looseObject({
     ),
 });
 
+const OutputQuery = z.looseObject({
+  host: z.string().optional().describe('With Accept: text/plain, return only the output of this host'),
+  step: z
+    .string()
+    .optional()
+    .describe('With Accept: text/plain, return only the output of the step with this name'),
+});
+
 const LOG = {
+  [TEXT]: {
+    schema: z
+      .string()
+      .describe(
+        'What the commands of the run and of its child runs printed. With several hosts, it is grouped by host, and each line starts with `HOST: `',
+      ),
+  },
   [NDJSON]: { schema: z.string().describe('The log of the run, with one JSON object per line') },
   [EVENTS]: {
     schema: z
@@ -75,17 +92,24 @@ export function addLogRoute(app: App, context: ServerContext): void {
     return reply.send(Readable.from(bytesOf(context, id, range), BYTE_STREAM));
   }
 
+  function sendOutput(id: string, selection: OutputSelection, reply: FastifyReply): FastifyReply {
+    reply.header('x-content-type-options', 'nosniff').type(`${TEXT}; charset=utf-8`);
+    return reply.send(Readable.from(new OutputReader(engine, id, selection).read(), BYTE_STREAM));
+  }
+
   app.route({
     method: 'GET',
     url: '/api/v1/runs/:id/log',
     schema: {
       operationId: 'getRunLog',
-      summary: 'Read the log of a run, or follow it (Accept: text/event-stream)',
+      summary:
+        'Read the log of a run, follow it (Accept: text/event-stream), or read the output of its commands (Accept: text/plain)',
       params: RunParams,
+      querystring: OutputQuery,
       headers: LogHeaders,
       response: {
         200: {
-          description: 'The whole log of the run, or a stream of log lines as they are written',
+          description: 'The whole log of the run, a stream of log lines as they are written, or the output',
           content: LOG,
         },
         204: z.null().describe('The run has ended and its whole log was sent. Do not reconnect'),
@@ -105,6 +129,9 @@ export function addLogRoute(app: App, context: ServerContext): void {
         if (from > 0 && from >= size && isOver(state)) return reply.code(204).send(null);
         return follow(id, from, reply);
       }
+
+      // Some HTTP libraries list this type after JSON by default, and must still get the log.
+      if (request.headers.accept?.startsWith(TEXT)) return sendOutput(id, request.query, reply);
 
       const range = parseRange(request.headers.range, size);
       if (range === 'none') {

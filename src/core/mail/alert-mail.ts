@@ -80,10 +80,7 @@ function describeFailure(alert: FailureAlert, zone: string): AlertReport {
         ? { key: 'outage', text: toSentences(why, AFTER_FAILED_START) }
         : attention({
             text: toSentences(why),
-            actions: [
-              retryAction(alert),
-              { label: 'Read the log', command: `nightshift log ${run}`, path: `${pathTo('runs', run)}/log` },
-            ],
+            actions: [retryAction(alert), readAction(alert)],
           }),
       ...outputSections(commandsToQuote(alert)),
       {
@@ -91,6 +88,18 @@ function describeFailure(alert: FailureAlert, zone: string): AlertReport {
         text: 'You will get a mail when something else fails, and when the job recovers. While the same failure repeats, reminders follow after 1, 3 and 7 days and then weekly.',
       },
     ],
+  };
+}
+
+/** The page of a run opens with the output of its failed step. */
+function readAction(alert: FailureAlert): ReportAction {
+  const [command, page] = [`nightshift log ${alert.run}`, pathTo('runs', alert.run)];
+  const printed = commandsToQuote(alert).find(({ output }) => output.stdout + output.stderr !== '');
+  if (printed === undefined) return { label: 'Read the log', command, path: `${page}#log` };
+  return {
+    label: 'Read the output',
+    command: `${command} --output`,
+    path: `${withQuery(page, { host: printed.host })}#output`,
   };
 }
 

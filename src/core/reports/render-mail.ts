@@ -3,7 +3,7 @@
 import { findCommand } from '../../common/suggested-commands.ts';
 import { escapeHtml } from '../../common/text/escape-html.ts';
 import { capitalised } from '../../common/text/sentence.ts';
-import { toSingleLine } from '../../common/text/strip-control-chars.ts';
+import { asPrinted, toSingleLine } from '../../common/text/strip-control-chars.ts';
 import { renderChat } from './render-chat.ts';
 import { renderReport } from './render-text.ts';
 import {
@@ -35,8 +35,9 @@ export interface ReportMail {
 const FONT = 'font:15px/1.45 -apple-system,Segoe UI,Roboto,sans-serif;color:#1b1f27';
 const QUIET = 'color:#5a6272';
 const RULE = 'border-top:1px solid #e3e6ec';
-const COMMAND = 'font:13px/1.45 ui-monospace,Menlo,Consolas,monospace;color:#1b1f27;background:#f2f4f7';
-const QUOTE = 'margin:6px 0;padding-left:12px;border-left:3px solid #c9ced8;white-space:pre-wrap';
+const FIXED_WIDTH = 'font:13px/1.45 ui-monospace,Menlo,Consolas,monospace;color:#1b1f27';
+const COMMAND = `${FIXED_WIDTH};background:#f2f4f7`;
+const QUOTE = `margin:6px 0;padding-left:12px;border-left:3px solid #c9ced8;white-space:pre-wrap;${FIXED_WIDTH}`;
 /** Only what somebody has to look at is marked with a colour. */
 const MARKS: Partial<Record<Tone, string>> = { failed: '#b8232a', needs: '#b45309' };
 /** Gmail cuts off a mail of more than about 100 KB. The text part is always complete. */
@@ -82,8 +83,12 @@ function renderSection(section: ReportSection, view: View): string[] {
       rows,
     ),
     ...renderRest(items.length),
-    ...(section.quote ? [`<blockquote style="${QUOTE}">${escapeHtml(section.quote)}</blockquote>`] : []),
+    ...(section.quote ? [renderQuote(section.quote)] : []),
   ];
+}
+
+function renderQuote(text: string): string {
+  return `<pre style="${QUOTE}">${escapeHtml(text.split(/\r?\n/).map(asPrinted).join('\n'))}</pre>`;
 }
 
 function renderItem(item: ReportItem, shownState: string | undefined, view: View): string {

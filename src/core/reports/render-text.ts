@@ -1,6 +1,6 @@
 /** Renders a report as plain text: for the terminal, for the text part of a mail, and for the `lines` of the API. */
 
-import { stripControlChars, toSingleLine } from '../../common/text/strip-control-chars.ts';
+import { asPrinted, stripControlChars, toSingleLine } from '../../common/text/strip-control-chars.ts';
 import { paintCommand, paintTitle } from './colours.ts';
 import { fitCommand, fitLine, fitProse, fitSentences } from './fit-text.ts';
 import {
@@ -81,7 +81,7 @@ function renderSection(section: ReportSection, view: TextView): string[] {
 
 /** Marks each line, so that nothing in it reads as Nightshift's own advice. */
 function quoteLines(text: string): string[] {
-  return text.split('\n').map((line) => `> ${stripControlChars(line.replaceAll('\t', '    '))}`.trimEnd());
+  return text.split('\n').map((line) => `> ${asPrinted(line)}`.trimEnd());
 }
 
 function renderItem(

@@ -319,9 +319,10 @@ function withoutMarkers(onLine: FollowOptions['onLine']): FollowOptions['onLine'
     } else if (line === '') {
       // The end marker is preceded by an empty line of its own.
       pendingBlankLines += 1;
-    } else if (!line.startsWith(ENDED)) {
-      for (; pendingBlankLines > 0; pendingBlankLines -= 1) onLine(stream, '');
-      onLine(stream, line);
+    } else {
+      const isMarker = line.startsWith(ENDED);
+      for (; pendingBlankLines > (isMarker ? 1 : 0); pendingBlankLines -= 1) onLine(stream, '');
+      if (!isMarker) onLine(stream, line);
     }
   };
 }

@@ -2,6 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { formatCount } from '../../common/format.ts';
 import type { Log } from '../engine/job.ts';
+import { AMONG_OUTPUT } from '../engine/shared-log.ts';
 
 export const DEFAULT_OUTPUT_BYTES = 16 * 2 ** 20;
 /** What the log stores with each line besides its text. It counts, or many short lines would exceed the limit. */
@@ -49,6 +50,7 @@ export class OutputLog {
     if (this.#omitted > 0)
       this.#log.warn(
         `At least ${formatCount(this.#omitted, 'line')} of output are omitted here. To keep more, raise keep.outputMiB in the configuration.`,
+        AMONG_OUTPUT,
       );
     for (const [n, [stream, text]] of this.#held.slice(this.#first).entries()) {
       if (n > 0 && n % LINES_PER_SLICE === 0) await nextTurn();

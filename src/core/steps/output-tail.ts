@@ -8,16 +8,19 @@ const MAX_LENGTH = 1500;
 
 export class OutputTail {
   readonly #lines = { stdout: [] as string[], stderr: [] as string[] };
+  /** The blank lines since the last line with text. They are kept only between two such lines, and do not count. */
+  readonly #gaps = { stdout: '', stderr: '' };
 
   readonly onLine = (stream: 'stdout' | 'stderr', line: string): void => {
-    if (line.trim() === '') return;
-    const lines = this.#lines[stream];
-    if (lines.push(line) > MAX_LINES) lines.shift();
+    const [lines, gap] = [this.#lines[stream], this.#gaps[stream]];
+    const isBlank = line.trim() === '';
+    this.#gaps[stream] = isBlank ? `${gap}\n`.slice(-MAX_LINES) : '';
+    if (!isBlank && lines.push(gap + line) > MAX_LINES) lines.shift();
   };
 
   /** Secrets are masked before the text is shortened, which could split one. */
   read(redact: (text: string) => string = (text) => text): LastOutput {
-    const textOf = (lines: readonly string[]) => shorten(redact(lines.join('\n')));
+    const textOf = (lines: readonly string[]) => shorten(redact(lines.join('\n').replace(/^\n+/, '')));
     return { stdout: textOf(this.#lines.stdout), stderr: textOf(this.#lines.stderr) };
   }
 }

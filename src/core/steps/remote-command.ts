@@ -255,8 +255,8 @@ async function follow(
   const { signal, log, since, now } = scope;
   const untilMs = since.getTime() + withinMinutes * MINUTE_MS;
   const lastLines: string[] = [];
-  const onLine = (_: string, line: string): void => {
-    log.info(line, { host });
+  const onLine = (stream: string, line: string): void => {
+    log.info(line, { host, stream });
     if (line.trim() !== '') lastLines.push(line);
     if (lastLines.length > 2 * MAX_LINES) lastLines.splice(0, MAX_LINES);
   };

@@ -47,6 +47,10 @@ export function defineLog(command: Command): void {
   command
     .description('Prints the log of a run. With --json, prints one JSON object per line.')
     .option('-f, --follow', 'keep printing the log until the run ends or starts waiting')
+    .option(
+      '--output',
+      'print only what the commands printed, as it is, including that of child runs. With several hosts, each line starts with its host',
+    )
     .option('--host <host>', 'print only the log lines of this host')
     .option('--step <step>', 'print only the log lines of the step with this name')
     .action(withRedis('reads', log));
@@ -124,11 +128,14 @@ async function showScripts({ engine, terminal, common }: RedisContext, run: RunS
 }
 
 async function log(
-  { settings, engine, terminal, view, common }: RedisContext,
+  context: RedisContext,
   name: string,
-  { follow, ...place }: { follow?: true; host?: string; step?: string },
+  { follow, output, ...place }: { follow?: true; output?: true; host?: string; step?: string },
 ): Promise<number> {
+  const { settings, engine, terminal, view, common } = context;
   const id = await findRun(engine, name, 'read');
+  if (output)
+    return (await import('../output/print-output.ts')).printOutput(context, id, { follow, ...place });
   let [lines, printed] = [0, 0];
   const labelOf = await stepLabeller((await engine.runs.get(id))?.job ?? '', await engine.runs.journal(id));
   const shown = common.json === true ? rawLog : showLog(terminal, view.zone, labelOf);

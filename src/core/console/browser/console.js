@@ -12,6 +12,8 @@ let stream;
 let timer = 0;
 let isUpdating = false;
 let isStale = false;
+/** Whether the last update has left out a card, because somebody was reading it. */
+let isHeld = false;
 
 /** @param {Pick<URL, 'origin' | 'pathname' | 'search'>} url Taken apart, because fetch refuses URLs with credentials. */
 async function load({ origin, pathname, search }) {
@@ -44,6 +46,7 @@ function show(fresh) {
   // Signed out, back from an outage, or upgraded.
   if (before === undefined || after === undefined || oldScript !== newScript) return location.reload();
   document.title = fresh.title;
+  isHeld = false;
   for (const part of fresh.querySelectorAll('[data-live]')) {
     const old = document.getElementById(part.id);
     if (old) void Idiomorph.morph(old, part, { callbacks: { beforeNodeMorphed, beforeAttributeUpdated } });
@@ -51,11 +54,34 @@ function show(fresh) {
   if (Number(after) > Number(before))
     document.getElementById('announcer')?.replaceChildren(`Needs attention: ${after}`);
   setLive(stream?.readyState === EventSource.OPEN);
+  // The address of the stream names the runs that are running.
+  const { events } = fresh.body.dataset;
+  if (events === undefined || events === document.body.dataset.events) return;
+  document.body.dataset.events = events;
+  connect();
+}
+
+/** The cards with a log or an output in which somebody has scrolled up or selected text. */
+function cardsBeingRead() {
+  const selection = getSelection();
+  const range = selection?.isCollapsed === false ? selection.getRangeAt(0) : undefined;
+  // These boxes are reversed, so their end is at 0, give or take a rounding error.
+  return [...document.querySelectorAll('.log, .printed')]
+    .filter((box) => box.scrollTop < -1 || range?.intersectsNode(box))
+    .map((box) => box.closest('.card'));
+}
+
+function catchUp() {
+  if (!isHeld || cardsBeingRead().length > 0) return;
+  isHeld = false;
+  void update();
 }
 
 /** @param {Node} node */
 function beforeNodeMorphed(node) {
-  return !edited.has(node);
+  const isBeingRead = node instanceof Element && node.matches('.card') && cardsBeingRead().includes(node);
+  isHeld ||= isBeingRead;
+  return !isBeingRead && !edited.has(node);
 }
 
 /** @param {string} name */
@@ -140,6 +166,8 @@ addEventListener('keydown', (event) => {
 
 addEventListener('input', ({ target }) => target && edited.add(target));
 addEventListener('submit', ({ submitter }) => submitter?.setAttribute('aria-busy', 'true'));
+addEventListener('scroll', catchUp, { capture: true, passive: true });
+document.addEventListener('selectionchange', catchUp);
 addEventListener('visibilitychange', connect);
 connect();
 

@@ -6,7 +6,7 @@ import { isOver, type RunDetails } from '../../engine/runs/runs.ts';
 import { upgradeEarlierJournal } from '../../yaml-jobs/earlier-releases.ts';
 import { codeOfTarget } from '../../yaml-jobs/targets/target-results.ts';
 import type { Badge } from './blocks.ts';
-import { byTone } from './icons.ts';
+import { byTone, type Tone } from './icons.ts';
 import { RUN_BADGES } from './run-labels.ts';
 
 export interface HostRow extends Badge {
@@ -22,6 +22,14 @@ export interface HostGrid {
   /** Failures first. */
   readonly hosts: readonly HostRow[];
 }
+
+export const STEP_RESULTS: Readonly<Record<JournalEntry['state'], readonly [Tone, string]>> = {
+  done: ['done', 'Succeeded'],
+  skipped: ['skipped', 'Skipped'],
+  failed: ['failed', 'Failed'],
+  unknown: ['needs', 'Unknown'],
+  begun: ['running', 'Started'],
+};
 
 const BADGES_BY_VERDICT = new Map<string | undefined, Badge>([
   ['needs you', { tone: 'failed', word: 'failed' }],
@@ -66,11 +74,7 @@ export function hostGrid(
     // The `unless` check of a step is journalled separately. It fills the step's cell only if it has skipped the step.
     if (name === undefined || stepsOfHost === undefined || (phase === 'unless' && state !== 'skipped'))
       continue;
-    // A step can have several records, such as one for each item of `forEach`. The cell shows the latest, except that a
-    // failure is never replaced, and a skipped record replaces nothing.
-    const earlier = stepsOfHost.get(name);
-    if (earlier === undefined || (earlier.state !== 'failed' && state !== 'skipped'))
-      stepsOfHost.set(name, entry);
+    stepsOfHost.set(name, entryForCell(stepsOfHost.get(name) ?? entry, entry));
     steps.add(name);
   }
   const hosts = [...stepsByHost].map(([name, stepsOfHost]): HostRow => {
@@ -85,6 +89,14 @@ export function hostGrid(
     };
   });
   return steps.size === 0 ? undefined : { steps: [...steps], hosts: hosts.toSorted(byTone) };
+}
+
+/**
+ * A step can have several records, such as one for each item of `forEach`. The latest stands for it, except that a
+ * failure is never replaced, and a skipped record replaces nothing.
+ */
+export function entryForCell(earlier: JournalEntry, later: JournalEntry): JournalEntry {
+  return earlier.state === 'failed' || later.state === 'skipped' ? earlier : later;
 }
 
 function badgeWithoutNote({ state }: Pick<RunDetails, 'state'>, hasBegun: boolean): Badge {

@@ -65,7 +65,7 @@ function reportSection(visit: Visit, section: ReportSection): Html {
     ${text && html`<p>${sentences(visit, text)}</p>`}
     ${sheet && sheet.rows.length > 0 && sheetTable(visit, sheet, `rows-${key}`)}
     ${summary ? html`${list(summary)}<details${isPaging && ' open'}><summary>Show each entry</summary>${all}</details>` : all}
-    ${section.quote && html`<blockquote class="lines">${section.quote}</blockquote>`}
+    ${section.quote && html`<blockquote class="lines" data-verbatim>${section.quote}</blockquote>`}
   </section>`;
 }
 

@@ -1,34 +1,23 @@
 /** A run on many hosts as a grid of hosts and steps, next to the output of one host. */
-import { formatCount } from '../../../common/format.ts';
-import { formatLogMessage } from '../../actions/format-log.ts';
 import { searchFor } from '../../actions/listing.ts';
-import { searchLog } from '../../actions/search-log.ts';
 import type { JournalEntry } from '../../engine/job.ts';
 import { badge, captioned, card, remark, shortened } from '../parts/blocks.ts';
-import type { HostGrid, HostRow } from '../parts/host-grid.ts';
-import { type Html, type HtmlContent, html } from '../parts/html.ts';
-import { icon, type Tone } from '../parts/icons.ts';
+import { type HostGrid, type HostRow, STEP_RESULTS } from '../parts/host-grid.ts';
+import { type Html, html } from '../parts/html.ts';
+import { icon } from '../parts/icons.ts';
 import { filterForm, hereWith, paged, searchBox } from '../parts/lists.ts';
-import { clockTime, timeBetween } from '../parts/times.ts';
+import { timeBetween } from '../parts/times.ts';
 import type { Visit } from '../visit.ts';
+import { hostOutputCard, type RunOutput } from './run-output.ts';
 
-const OUTPUT_LINES = 300;
 /** With more steps than this, cells show only their icons. */
 const MAX_WORDED_STEPS = 6;
 
-const RESULTS: Readonly<Record<JournalEntry['state'], readonly [Tone, string]>> = {
-  done: ['done', 'Succeeded'],
-  skipped: ['skipped', 'Skipped'],
-  failed: ['failed', 'Failed'],
-  unknown: ['needs', 'Unknown'],
-  begun: ['running', 'Started'],
-};
-
-export async function hostsSection(visit: Visit, run: string, grid: HostGrid): Promise<Html> {
+export async function hostsSection(visit: Visit, output: RunOutput, grid: HostGrid): Promise<Html> {
   const matches = searchFor(visit.query.filter ?? '');
   const shown = grid.hosts.filter(({ name }) => matches(name));
   const selected = grid.hosts.find(({ name }) => name === visit.query.host) ?? shown[0] ?? grid.hosts[0]!;
-  return html`<div class="cols halves">${gridCard(visit, grid, shown, selected)}${await outputCard(visit, run, selected)}</div>`;
+  return html`<div class="cols halves">${gridCard(visit, grid, shown, selected)}${await hostOutputCard(visit, output, selected)}</div>`;
 }
 
 /** The totals of the steps count all hosts, whereas the rows are those in `shown`. */
@@ -70,35 +59,7 @@ function gridCard(
 
 function cell(step: JournalEntry | undefined): Html {
   if (step === undefined) return html`<span class="result is-idle"><span class="word">Not run</span></span>`;
-  const [tone, word] = RESULTS[step.state];
+  const [tone, word] = STEP_RESULTS[step.state];
   const took = tone === 'done' && timeBetween(step.startedAt, step.endedAt, '<1 s');
   return html`<span class="result is-${tone}">${icon(tone)}<span class="word">${took && html`<span class="unseen">${word} in </span>`}${took || word}</span></span>`;
-}
-
-async function outputCard(visit: Visit, run: string, host: HostRow): Promise<Html> {
-  const filter = { text: '', errors: false, host: host.name, limit: OUTPUT_LINES };
-  const { lines, complete } = await searchLog(visit.engine, run, filter, []);
-  const shown =
-    [...host.steps].find(([, { state }]) => state === 'failed')?.[0] ?? [...host.steps.keys()].at(-1);
-  const sections = [...host.steps].map(([name, step]): HtmlContent => {
-    const [tone, word] = RESULTS[step.state];
-    const took = timeBetween(step.startedAt, step.endedAt);
-    const items = lines
-      .filter((line) => line.step === step.key)
-      .map((entry) => {
-        const { stream: _, ...line } = entry;
-        const text = formatLogMessage(line, () => '');
-        return html`<li class="${line.level}"><time>${clockTime(line.time, visit.zone)}</time><span>${shortened(text, 1000)}</span></li>`;
-      });
-    return html`<details class="step"${name === shown && ' open'}>
-      <summary><span class="named">${icon(tone)}${name}</span><small>${word}${took && ` after ${took}`}</small></summary>
-      ${items.length === 0 ? remark(step.why ?? 'This step produced no output.') : html`<div class="log" tabindex="0" role="group" aria-label="Output of ${name}"><ol>${items}</ol></div>`}
-    </details>`;
-  });
-  const content = [
-    sections,
-    host.why && host.tone !== 'done' && remark(shortened(host.why, 1000)),
-    !complete && remark(`Only the last ${formatCount(lines.length, 'line is', 'lines are')} shown.`),
-  ];
-  return html`<div id="output" class="output">${card(`Output from ${host.name}`, content)}</div>`;
 }

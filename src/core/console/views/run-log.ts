@@ -1,7 +1,7 @@
 /** The log of a run together with its child runs: its end or a search on the page, all of it as a download. */
 
 import { Readable } from 'node:stream';
-import { formatLogParts } from '../../actions/format-log.ts';
+import { formatLogParts, isOutput } from '../../actions/format-log.ts';
 import { readLog } from '../../actions/queries.ts';
 import { searchLog } from '../../actions/search-log.ts';
 import type { Engine } from '../../engine/engine.ts';
@@ -13,14 +13,22 @@ import { filterForm, hereWith, offsetOf, searchBox } from '../parts/lists.ts';
 import { withShortUuids } from '../parts/run-labels.ts';
 import { clockTime } from '../parts/times.ts';
 import type { ConsoleDownload, Visit } from '../visit.ts';
+import { outputLink } from './run-output.ts';
 
 const LINES = 100;
+/** The output has longer lines in full. */
+const LINE_LENGTH = 2000;
 /** Each log costs several reads, so those of a larger campaign are searched in portions. */
 const CHILD_RUNS = 20;
 
-export async function logCard(visit: Visit, id: string, labelOf: (key: string) => string): Promise<Html> {
+export async function logCard(
+  visit: Visit,
+  run: { readonly id: string; readonly children: readonly string[] },
+  labelOf: (key: string) => string,
+): Promise<Html> {
+  const { id } = run;
   const { q: text = '', errors } = visit.query;
-  const children = (await visit.engine.runs.childIds(id)).toReversed();
+  const children = run.children.toReversed();
   const from = offsetOf(visit, 'logs');
   const some = children.slice(from, from + CHILD_RUNS).toReversed();
   const filter = { text, errors: errors !== undefined, limit: LINES };
@@ -30,7 +38,7 @@ export async function logCard(visit: Visit, id: string, labelOf: (key: string) =
   const items = lines.map((line) => {
     const child = typeof line.run === 'string' && line.run.slice(id.length + 1);
     const { step, text: message } = formatLogParts(line, labelOf);
-    return html`<li class="${line.level}"><time>${clockTime(line.time, visit.zone)}</time><span>${child && html`<b>${child}</b> `}<i>${shortened(withShortUuids(step))}</i>${step && '  '}${shortened(message, 400)}</span></li>`;
+    return html`<li class="${line.level}"><time>${clockTime(line.time, visit.zone)}</time><span>${child && html`<b>${child}</b> `}<i>${shortened(withShortUuids(step))}</i>${step && '  '}${isOutput(line) ? html`<samp data-verbatim>${around(message, text)}</samp>` : shortened(message, 400)}</span></li>`;
   });
   const path = pathTo('runs', id);
   const onlyErrors = html`<label class="tick"><input type="checkbox" name="errors"${errors && ' checked'}>Only warnings and errors</label>`;
@@ -39,9 +47,21 @@ export async function logCard(visit: Visit, id: string, labelOf: (key: string) =
       ? remark(text || errors ? 'No lines match the filter.' : 'The log is empty.')
       : html`<div class="log" tabindex="0" role="group" aria-label="Log, newest last"><ol>${items}</ol></div>`,
     some.length < children.length && remark(scope),
-    remark([!complete && 'Earlier lines are not shown. ', link(`${path}/log`, 'Download the whole log')]),
+    remark([
+      !complete && 'Earlier lines are not shown. ',
+      link(`${path}/log`, 'Download the whole log as JSON'),
+      children.length > 0 && [' · ', outputLink(id, 'Output of all hosts and child runs')],
+    ]),
   ];
   return html`<div id="log">${card('Log', content, filterForm(`${path}#log`, [onlyErrors, searchBox(visit, 'Search this log')], 'Search'))}</div>`;
+}
+
+/** A line of output that is too long is cut around the text that was searched for. */
+function around(line: string, searched: string): string {
+  if (line.length <= LINE_LENGTH) return line;
+  const start = Math.max(0, line.toLowerCase().indexOf(searched.toLowerCase()) - LINE_LENGTH / 2);
+  const end = start + LINE_LENGTH;
+  return `${start > 0 ? '…' : ''}${line.slice(start, end).toWellFormed()}${end < line.length ? '…' : ''}`;
 }
 
 export async function logDownload(visit: Visit): Promise<ConsoleDownload> {

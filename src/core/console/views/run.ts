@@ -1,4 +1,4 @@
-/** The page of one run: what failed or waits, then its report, child runs, steps and log. */
+/** The page of one run: what failed or waits, then its output, report, child runs, steps and log. */
 
 import { formatCount, formatList } from '../../../common/format.ts';
 import { isInTree } from '../../../common/run-names.ts';
@@ -50,6 +50,7 @@ import { clockTime, when } from '../parts/times.ts';
 import type { ConsolePage, Visit } from '../visit.ts';
 import { hostsSection } from './run-hosts.ts';
 import { logCard } from './run-log.ts';
+import { outputCard } from './run-output.ts';
 
 const STEP_BADGES: Readonly<Record<StepView['state'], Badge>> = {
   failed: { tone: 'failed', word: 'failed' },
@@ -70,6 +71,8 @@ export async function runPage(visit: Visit): Promise<ConsolePage> {
   const labelOf = await stepLabeller(run.job, journal);
   const moduleSections = (await runViewOf(visit.modules, run.job).sections?.(visit, run, journal)) ?? {};
   const grid = hostGrid(run, journal);
+  const output = { index: await visit.readOutputIndex(id), journal };
+  const children = await engine.runs.childIds(id);
   const trail = [
     link('/runs', 'Runs'),
     moduleSections.trail && [' / ', moduleSections.trail],
@@ -95,13 +98,14 @@ export async function runPage(visit: Visit): Promise<ConsolePage> {
   const leftRunning = isOver(run.state) ? ownCommands(run) : [];
   const main = [
     moduleSections.main,
-    await childrenCard(visit, id),
+    await childrenCard(visit, children),
+    await outputCard(visit, output, { grid, labelOf }),
     report && Boolean(report.sheet ?? report.lines?.length) && card('Report', reportDetails(visit, report)),
     notes.length > 0 &&
       folded(visit, 'notes', html`Notes <small>${notes.length}</small>`, notesTable(visit, notes)),
     run.steps.length > 0 && stepsCard(visit, run, labelOf),
     optionsCard(visit, run),
-    await logCard(visit, id, labelOf),
+    await logCard(visit, { id, children }, labelOf),
     await scriptsCard(visit, run.job, await findScriptsOfRun(engine.runs, run)),
   ];
   const side = [
@@ -111,6 +115,9 @@ export async function runPage(visit: Visit): Promise<ConsolePage> {
   ];
   return {
     title,
+    growingLogs: [...overview.open.values()]
+      .filter((one) => one.state === 'running' && isInTree(one.id, id))
+      .map((one) => one.id),
     body: [
       heading(title, { trail, lead, aside: controls(visit, run) }),
       needsSection(visit, needs),
@@ -122,7 +129,7 @@ export async function runPage(visit: Visit): Promise<ConsolePage> {
         !isOver(run.state) &&
         html`<div class="section">${shareBar(progressParts(visit, run))}</div>`,
       moduleSections.wide,
-      grid && (await hostsSection(visit, id, grid)),
+      grid && (await hostsSection(visit, output, grid)),
       columns(main, side),
     ],
   };
@@ -154,8 +161,7 @@ function folded({ query }: Visit, name: string, summary: HtmlContent, content: H
   return html`<details class="card" id="${name}"${name in query && ' open'}><summary>${summary}</summary>${content}</details>`;
 }
 
-async function childrenCard(visit: Visit, parent: string): Promise<HtmlContent> {
-  const ids = await visit.engine.runs.childIds(parent);
+async function childrenCard(visit: Visit, ids: readonly string[]): Promise<HtmlContent> {
   if (ids.length === 0) return undefined;
   const { open } = visit.overview;
   const ended = await visit.engine.runs.briefs(ids.filter((id) => !open.has(id)));

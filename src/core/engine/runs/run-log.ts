@@ -23,6 +23,12 @@ export interface RunLog {
   close(): void;
 }
 
+/** A range of bytes in a log, without `end`. */
+export interface LogSpan {
+  readonly start: number;
+  readonly end: number;
+}
+
 interface RunLogsOptions {
   /** Default: there are no other machines. */
   readonly shared?: SharedLogs | undefined;
@@ -130,17 +136,17 @@ export class RunLogs {
 
   /**
    * Reads at most `maxBytes` from `start` of what this machine logged. Empty if it has logged nothing
-   * or `start` is beyond the end.
+   * or `start` is beyond the end. A negative `start` counts from the end.
    */
   read(run: string, start: number, maxBytes: number): LogChunk {
     for (const flush of this.#flushes) flush();
-    if (!existsSync(this.#path(run))) return { text: Buffer.alloc(0), next: start, size: 0 };
+    if (!existsSync(this.#path(run))) return { text: Buffer.alloc(0), next: Math.max(0, start), size: 0 };
     const file = openSync(this.#path(run), 'r');
     try {
       const { size } = fstatSync(file);
-      const buffer = Buffer.alloc(Math.max(0, Math.min(maxBytes, size - start)));
-      const got = buffer.length === 0 ? 0 : readSync(file, buffer, 0, buffer.length, start);
-      return { text: buffer.subarray(0, got), next: start + got, size };
+      const from = start < 0 ? Math.max(0, size + start) : start;
+      const text = readSpan(file, { start: from, end: Math.min(from + maxBytes, size) });
+      return { text, next: from + text.length, size };
     } finally {
       closeSync(file);
     }
@@ -150,6 +156,22 @@ export class RunLogs {
   async readMerged(run: string, start: number, maxBytes: number): Promise<LogChunk> {
     await this.share(run);
     return this.#options.shared?.read(this.#file(run), start, maxBytes) ?? this.read(run, start, maxBytes);
+  }
+
+  /** Reads many parts of what `readMerged` has returned before. */
+  async readSpans(run: string, spans: readonly LogSpan[]): Promise<Buffer[]> {
+    if (spans.length === 0) return [];
+    if (await this.#options.shared?.hasOtherSources(this.#file(run))) {
+      const first = Math.min(...spans.map(({ start }) => start));
+      const { text } = await this.readMerged(run, first, Math.max(...spans.map(({ end }) => end)) - first);
+      return spans.map(({ start, end }) => text.subarray(start - first, end - first));
+    }
+    const file = openSync(this.#path(run), 'r');
+    try {
+      return spans.map((span) => readSpan(file, span));
+    } finally {
+      closeSync(file);
+    }
   }
 
   /** Makes the lines of this machine visible to the others. Never rejects: the next call sends what is missing. */
@@ -218,4 +240,10 @@ export class RunLogs {
   #path(run: string): string {
     return join(this.#dir, `${run}${SUFFIX}`);
   }
+}
+
+function readSpan(file: number, { start, end }: LogSpan): Buffer {
+  if (end <= start) return Buffer.alloc(0);
+  const buffer = Buffer.allocUnsafe(end - start);
+  return buffer.subarray(0, readSync(file, buffer, 0, buffer.length, start));
 }

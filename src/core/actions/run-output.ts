@@ -1,0 +1,195 @@
+/** The output of a run as text: what its commands printed, by host and step, with all items, attempts and child runs. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { byName } from '../../common/names.ts';
+import { childRunId } from '../../common/run-names.ts';
+import { compareText } from '../../common/text/compare-text.ts';
+import { asPrinted, toSingleLine } from '../../common/text/strip-control-chars.ts';
+import type { Engine } from '../engine/engine.ts';
+import type { JournalEntry } from '../engine/job.ts';
+import type { LogSpan, RunLogs } from '../engine/runs/run-log.ts';
+import { upgradeEarlierJournal } from '../yaml-jobs/earlier-releases.ts';
+import { isStepOf } from '../yaml-jobs/step-key.ts';
+import { isOutput, parseLine } from './format-log.ts';
+import { type IndexedOutput, OutputIndex, spansFromEnd, spansOf } from './output-index.ts';
+
+export interface OutputSelection {
+  readonly host?: string | undefined;
+  /** The name or the key of a step. A step that runs another job includes the output of that run. */
+  readonly step?: string | undefined;
+}
+
+/** The end of the output that a selection has. */
+export interface OutputEnd {
+  readonly text: string;
+  readonly isCut: boolean;
+}
+
+/** What a run inherits from the steps that have started it and its ancestors. */
+interface Caller {
+  readonly keys: readonly string[];
+  readonly host?: string | undefined;
+}
+
+/** The output of one step of one run. */
+interface Part {
+  readonly run: string;
+  readonly host: string | undefined;
+  readonly output: IndexedOutput;
+}
+
+interface Selected {
+  readonly parts: readonly Part[];
+  /** The hosts of the selected steps, also of those that have printed nothing. */
+  readonly hosts: readonly string[];
+}
+
+const BATCH_BYTES = 64 * 1024;
+/** Measured in the log, so it is about 300 short lines. */
+const END_BYTES = 64 * 1024;
+const CHILD_PREFIX = 'start ';
+
+/** Reads the output in pieces of whole lines. */
+export class OutputReader {
+  readonly #engine: Pick<Engine, 'runs' | 'logs'>;
+  readonly #run: string;
+  readonly #selection: OutputSelection;
+  readonly #indexes = new Map<string, OutputIndex>();
+
+  constructor(engine: Pick<Engine, 'runs' | 'logs'>, run: string, selection: OutputSelection) {
+    this.#engine = engine;
+    this.#run = run;
+    this.#selection = selection;
+  }
+
+  /**
+   * The text that was printed since the last call, grouped by host. With several hosts, each line starts with its host.
+   * `mayGrow`: more hosts may begin later, so lines name their host unless it was selected.
+   */
+  async *read({ mayGrow = false } = {}): AsyncGenerator<string> {
+    const selected = await Array.fromAsync(this.#selectInTree(this.#run, { keys: [] }));
+    const namesHosts = mayGrow ? this.#selection.host === undefined : hasSeveralHosts(selected);
+    for (const { run, host, output } of selected.flatMap(({ parts }) => parts).toSorted(byHost)) {
+      for (const spans of inBatches(spansOf(output))) {
+        const lines = await this.#engine.logs.readSpans(run, spans);
+        yield textOf(lines, namesHosts ? host : undefined);
+        await nextTurn();
+      }
+      output.offsets.length = 0;
+    }
+  }
+
+  async *#selectInTree(run: string, caller: Caller): AsyncGenerator<Selected> {
+    const { runs, logs } = this.#engine;
+    const index = this.#indexes.get(run) ?? new OutputIndex(logs, run);
+    this.#indexes.set(run, index);
+    await index.update();
+    // A step is in the journal before it prints anything.
+    const journal = upgradeEarlierJournal(await runs.journal(run));
+    yield select(index, journal, this.#selection, caller);
+    const callers = callersOfChildren(run, journal, caller);
+    for (const child of await runs.childIds(run))
+      yield* this.#selectInTree(child, callers.get(child) ?? caller);
+  }
+}
+
+/** The ends of several selections from the run's own steps, in one reading. */
+export async function readOutputEnds(
+  logs: RunLogs,
+  { index, journal }: { readonly index: OutputIndex; readonly journal: readonly JournalEntry[] },
+  selections: readonly OutputSelection[],
+): Promise<OutputEnd[]> {
+  const entries = upgradeEarlierJournal(journal);
+  const ends = selections.map((selection) => endOf(select(index, entries, selection, { keys: [] })));
+  const lines = await logs.readSpans(
+    index.run,
+    ends.flatMap(({ spans }) => spans),
+  );
+  return ends.map(({ spans, isCut }) => {
+    const own = lines.splice(0, spans.length);
+    return { text: spans.map(({ host }, i) => textOf([own[i]!], host)).join(''), isCut };
+  });
+}
+
+function endOf(selected: Selected): { spans: (LogSpan & { host: string | undefined })[]; isCut: boolean } {
+  const namesHosts = hasSeveralHosts([selected]);
+  const spans = [];
+  let bytes = 0;
+  for (const { host, output } of selected.parts.toSorted(byHost).toReversed())
+    for (const span of spansFromEnd(output)) {
+      if (bytes >= END_BYTES) return { spans: spans.toReversed(), isCut: true };
+      bytes += span.end - span.start;
+      spans.push({ ...span, host: namesHosts ? host : undefined });
+    }
+  return { spans: spans.toReversed(), isCut: false };
+}
+
+function select(
+  { run, steps }: OutputIndex,
+  journal: readonly JournalEntry[],
+  { host, step }: OutputSelection,
+  caller: Caller,
+): Selected {
+  const isWholeRun = caller.keys.some((key) => isStepOf(key, { step }));
+  const selected = journal.flatMap(({ key, name, target }) => {
+    const output = steps.get(key);
+    const own = target ?? output?.host ?? caller.host;
+    if (host !== undefined && own !== host) return [];
+    return isWholeRun || name === step || isStepOf(key, { step }) ? [{ run, host: own, output }] : [];
+  });
+  const parts = selected.filter((part): part is Part => part.output !== undefined);
+  // The notice that a log is incomplete on this machine concerns every step.
+  const notice = selected.length > 0 ? steps.get('') : undefined;
+  return {
+    parts: notice === undefined ? parts : [...parts, { run, host: undefined, output: notice }],
+    hosts: selected.flatMap((part) => part.host ?? []),
+  };
+}
+
+/** By the id of the child run. A step that runs a job for one target has that target in its key. */
+function callersOfChildren(
+  run: string,
+  journal: readonly JournalEntry[],
+  caller: Caller,
+): Map<string, Caller> {
+  const targets = new Set(journal.map(({ target }) => target));
+  const keys = journal.flatMap(({ key }) =>
+    key.startsWith(CHILD_PREFIX) ? key.slice(CHILD_PREFIX.length) : [],
+  );
+  return new Map(
+    keys.map((key) => {
+      const host = key.split(' ').find((word) => targets.has(word)) ?? caller.host;
+      return [childRunId(run, key), { keys: [...caller.keys, key], host }];
+    }),
+  );
+}
+
+function hasSeveralHosts(selected: readonly Selected[]): boolean {
+  return new Set(selected.flatMap(({ hosts }) => hosts)).size > 1;
+}
+
+function byHost(a: Part, b: Part): number {
+  return byName(a.host ?? '', b.host ?? '') || compareText(a.output.since, b.output.since);
+}
+
+function* inBatches(spans: Iterable<LogSpan>): Generator<LogSpan[]> {
+  let [batch, bytes] = [[] as LogSpan[], 0];
+  for (const span of spans) {
+    batch.push(span);
+    bytes += span.end - span.start;
+    if (bytes < BATCH_BYTES) continue;
+    yield batch;
+    [batch, bytes] = [[], 0];
+  }
+  if (batch.length > 0) yield batch;
+}
+
+/** A remark that output is missing is marked as ours, like those that are written on the host. */
+function textOf(stored: readonly Buffer[], host: string | undefined): string {
+  const prefix = host === undefined ? '' : `${toSingleLine(host)}: `;
+  return stored
+    .flatMap((bytes) => bytes.toString().split('\n').slice(0, -1))
+    .flatMap((json) => parseLine(json) ?? [])
+    .filter((line) => line.stream !== undefined)
+    .map((line) => `${prefix}${isOutput(line) ? '' : 'nightshift: '}${asPrinted(line.message)}\n`)
+    .join('');
+}

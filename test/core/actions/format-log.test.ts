@@ -53,6 +53,32 @@ it.each([
   expect(asChildLine(json, 'a~1').map((one) => renderLogLine(one))).toEqual(shown);
 });
 
+it.each([
+  [{ message: '  sda1\t1G   ', stream: 'stdout' }, '22:40:01  plan    sda1\t1G   '],
+  [{ message: ' no  such file', stream: 'stderr' }, '22:40:01  plan  stderr:  no  such file'],
+  [{ message: 'a\u001b[2J\rb\u202e', stream: 'stdout', host: 'hv1' }, '22:40:01  plan  a�[2J�b�'],
+  [{ message: 'done', stream: 'stdout', try: 2 }, '22:40:01  plan (attempt 2)  done'],
+  [
+    { message: 'Some is omitted.', stream: 'stderr', level: 'warn' },
+    '22:40:01  plan  warn: Some is omitted.',
+  ],
+])('shows the output %j with its layout, as %j', (fields, shown) => {
+  expect(renderLogLine(line('2026-11-24T22:40:01Z', fields))).toBe(shown);
+});
+
+it.each([
+  [{ run: 'a~1~deploy', stepTarget: 'web1' }, '22:40:01  deploy web1  done'],
+  [{ run: 'a~1~hv07', host: 'hv07' }, '22:40:01  hv07  done'],
+])(
+  "names the host of a child's output, and never takes that output for the end of a step: %j",
+  (fields, shown) => {
+    const json = line('2026-11-24T22:40:01Z', { stream: 'stdout', ...fields });
+
+    expect(asChildLine(json, 'a~1').map((one) => renderLogLine(one))).toEqual([shown]);
+    expect(isRoutine(json, labelOf)).toBe(false);
+  },
+);
+
 const labelOf = (key: string) => (key === 'plan' ? 'Plan the night' : key);
 const logLine = (fields: object) =>
   JSON.stringify({ time: '2026-11-24T22:00:00Z', level: 'info', ...fields });

@@ -40,7 +40,10 @@ const open = async (user: string, path: string) => (await ConsoleClient.signedIn
 async function scriptsOn(user: string, path: string): Promise<string[]> {
   const { status, html } = await open(user, path);
   expect(status).toBe(200);
-  const blocks = DomUtils.findAll(({ attribs }) => 'data-verbatim' in attribs, parseDocument(html).children);
+  const blocks = DomUtils.findAll(
+    ({ attribs }) => attribs.class === 'script lines',
+    parseDocument(html).children,
+  );
   return blocks.map((block) => DomUtils.textContent(block));
 }
 

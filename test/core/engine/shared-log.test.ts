@@ -3,6 +3,7 @@ import { appendFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Redis } from 'ioredis';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { OutputReader } from '../../../src/core/actions/run-output.ts';
 import type { Engine } from '../../../src/core/engine/engine.ts';
 import { eventually, openTestBed, type TestBed } from '../../support/engine.ts';
 import { CLI, jobOf, KIM } from './support/jobs.ts';
@@ -15,10 +16,11 @@ let a: Engine;
 let b: Engine;
 let run: string;
 
+const STDOUT = { stream: 'stdout' };
 const job = jobOf(async (ctx) => {
-  await ctx.step('one', { effect: 'read' }, async ({ log }) => log.info('before ü'));
+  await ctx.step('one', { effect: 'read' }, async ({ log }) => log.info('before ü', STDOUT));
   await ctx.approval('go', { question: 'Go?', withinMs: 600_000, otherwise: 'no' });
-  await ctx.step('two', { effect: 'read' }, async ({ log }) => log.info('after'));
+  await ctx.step('two', { effect: 'read' }, async ({ log }) => log.info('after', STDOUT));
 });
 
 beforeEach(async () => {
@@ -64,6 +66,22 @@ it('after a run has moved to another machine, every machine shows the same log, 
   const both = [a, b].map(({ logs }) => logs.read(run, 0, 100_000).text.toString()).join('');
   expect(both).toMatch(/before ü.*after/s);
   expect([await logOn(a), await logOn(b, 37), await logOn(await machine('c'))]).toEqual([both, both, both]);
+});
+
+it('the output has the lines of all machines, and says if the copy in Redis is incomplete', async () => {
+  const outputOn = async (engine: Engine) =>
+    (await Array.fromAsync(new OutputReader(engine, run, {}).read())).join('');
+  await a.work(run);
+  await b.control.approve(run, { key: 'go', answer: 'yes', ...KIM });
+  await b.work(run);
+  await b.logs.share(run);
+  expect([await outputOn(a), await outputOn(b)]).toEqual(['before ü\nafter\n', 'before ü\nafter\n']);
+  expect((await a.logs.readMerged(run, -10, 10)).text.toString()).toBe((await logOn(a)).slice(-10));
+
+  write('a', `${'x'.repeat(999_999)}\n`.repeat(5));
+  await a.logs.share(run);
+
+  await eventually('the notice', async () => /\nnightshift: .* is only in /.test(await outputOn(b)));
 });
 
 it('shows log lines on other machines while the run is still writing its log', async () => {

@@ -27,7 +27,8 @@ async function runJob(job: object, optionsOfRuns: readonly Record<string, string
     {
       place: `place${++places}`,
       clients: { redact: textRedactor([new Secret('hunter22')]) },
-      alertMail: (alert) => alertMail(alert, { operators: ['ops@example.org'] }),
+      alertMail: (alert) =>
+        alertMail(alert, { operators: ['ops@example.org'], consoleUrl: 'https://ns.example' }),
     },
   );
   let run: RunRecord | undefined;
@@ -53,6 +54,16 @@ it('the failure mail and the report quote the last lines once for all hosts, wit
   expect(mail(/new failure|has failed/)).toContain(quote);
   expect(mail(/Report/)).toContain(quote);
   expect(JSON.stringify(run)).not.toContain('hunter22');
+});
+
+it('the failure mail quotes output with its layout, as text, and links to the page of the run', async () => {
+  const script = String.raw`printf '\nNAME\tSIZE\n\n  <b>sda</b>  1G\a\n\n'; exit 1`;
+  const { run, mail } = await runJob({ steps: [{ ssh: ['sh', '-c', script] }] });
+
+  expect(mail(/failure|failed/)).toContain('\n> NAME\tSIZE\n>\n>   <b>sda</b>  1G�\n\n');
+  const { html } = world.testBed.sent[0]!;
+  expect(html).toMatch(/<pre [^>]*monospace[^>]*>NAME\tSIZE\n\n {2}&[^<]*sda[^<]* {2}1G�<\/pre>/);
+  expect(html).toMatch(new RegExp(`/runs/${run.id}\\?host=hv[12]#output"[^>]*>Read the output`));
 });
 
 it('the mail about a further host quotes only that host', async () => {

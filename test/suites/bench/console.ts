@@ -4,9 +4,12 @@
  *
  * The time is that of Redis plus this process, which is both server and client. Before each request, one run and the
  * record of one hypervisor change, as they do during a campaign.
+ *
+ * It then measures the output of commands. `--only output` leaves the pages out.
  */
 
 import '../../../src/use-modules.ts';
+import { parseArgs } from 'node:util';
 import { z } from 'zod';
 import { DAY_MS } from '../../../src/common/time/duration.ts';
 import { PAGES } from '../../../src/core/console/routes.ts';
@@ -19,6 +22,7 @@ import { CLI, KIM } from '../../core/engine/support/jobs.ts';
 import { OPERATE, openTestServer } from '../../core/http/support/server.ts';
 import { releaseRows } from '../../modules/ai-factory/support/release-rows.ts';
 import { ALICES_ROWS } from '../../modules/patching/support/patch-rows.ts';
+import { measureOutput } from './console-output.ts';
 import { type Figure, machineWith, median, renderMeasured, spread } from './figures.ts';
 import { exitCodeOf, sized } from './size.ts';
 
@@ -167,13 +171,19 @@ async function measure(what: string, path: string, cookie: string): Promise<Figu
   };
 }
 
-try {
+async function measurePages(): Promise<Figure[]> {
   console.error(`Creating ${HYPERVISORS} hypervisors and as many waiting runs.`);
   const paths = await fill();
   const { cookie } = await ConsoleClient.signedIn(server.url, OPERATE);
   console.error(`Measuring ${Object.keys(paths).length} pages.`);
   const figures: Figure[] = [];
   for (const [what, path] of Object.entries(paths)) figures.push(await measure(what, path, cookie));
+  return figures;
+}
+
+try {
+  const { only } = parseArgs({ options: { only: { type: 'string' } } }).values;
+  const figures = [...(only === 'output' ? [] : await measurePages()), ...(await measureOutput())];
   const [, version = ''] = /redis_version:(\S+)/.exec(await redis.info('server')) ?? [];
   console.log(renderMeasured({ machine: machineWith(version), figures }));
   process.exitCode = exitCodeOf({ missed: figures.some(({ met }) => !met) });

@@ -1,0 +1,163 @@
+/** The output of a run as text: its selection, its order and its end. */
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { OutputIndex } from '../../../src/core/actions/output-index.ts';
+import { OutputReader, type OutputSelection, readOutputEnds } from '../../../src/core/actions/run-output.ts';
+import type { Engine } from '../../../src/core/engine/engine.ts';
+import type { Log } from '../../../src/core/engine/job.ts';
+import { RunLogs } from '../../../src/core/engine/runs/run-log.ts';
+import { OutputLog } from '../../../src/core/steps/output-log.ts';
+import { eventually } from '../../support/engine.ts';
+import { CLI, jobOf } from '../engine/support/jobs.ts';
+import { openTestServer, READ, type TestServer } from '../http/support/server.ts';
+
+const LONG = 'ü🙂'.repeat(60_000);
+const NUMBERS = Array.from({ length: 2000 }, (_, n) => `${n}`);
+const textOf = (lines: readonly string[]) => lines.map((line) => `${line}\n`).join('');
+const on = (target: string, name: string) => ({ effect: 'read', target, name }) as const;
+
+function print(log: Log, ...lines: readonly string[]): void {
+  for (const line of lines) log.info(line, { stream: 'stdout' });
+}
+
+const jobs = {
+  release: jobOf(async (ctx) => {
+    await ctx.step('prepare', { effect: 'read' }, async ({ log }) => print(log, 'prepared'));
+    const check = (host: string, item: number) =>
+      ctx.step(`check ${host} #${item}`, on(host, 'check'), async ({ log }) => {
+        print(log, `  ${item}\tof ${host} `);
+        log.info('an event that quotes ,"stream":"stdout"');
+        await Promise.resolve();
+        print(log, '');
+      });
+    for (const item of [1, 2]) await Promise.all(['web10', 'web2'].map((host) => check(host, item)));
+    await ctx.call('deploy web2', 'deploy', {});
+    await Promise.all(
+      ['web10', 'web2'].map((host) =>
+        ctx.step(`search ${host}`, on(host, 'search'), async ({ log }) => {
+          if (host === 'web2') print(log, 'found');
+        }),
+      ),
+    );
+  }),
+  deploy: jobOf(async (ctx) => {
+    await ctx.step('copy', { effect: 'read', retry: { tries: 2, firstMs: 1 } }, async ({ log, attempt }) => {
+      print(log, `attempt ${attempt}`);
+      if (attempt === 1) throw Object.assign(new Error('not yet'), { retryable: true });
+    });
+  }),
+  long: jobOf(async (ctx) => {
+    await ctx.step('first a', on('a', 'first'), async ({ log }) => print(log, LONG, 'end'));
+    await ctx.step('short a', on('a', 'short'), async ({ log }) => print(log, 'one line'));
+    await ctx.step('count a', on('a', 'count'), async ({ log }) => print(log, ...NUMBERS));
+  }),
+  floods: jobOf(async (ctx) => {
+    await ctx.step('flood', { effect: 'read' }, async ({ log }) => {
+      await using output = new OutputLog(log, 600);
+      for (const line of 'abcdef') output.onLine('stdout', line);
+    });
+  }),
+};
+
+let server: TestServer;
+let engine: Engine;
+const runs: Record<string, string> = {};
+
+async function finish(job: string): Promise<string> {
+  const id = await engine.create({ job, ...CLI });
+  await eventually('it to end', async () => (await engine.runs.state(id)) === 'succeeded');
+  return id;
+}
+
+beforeAll(async () => {
+  server = await openTestServer({ jobs });
+  engine = server.engine;
+  await engine.start();
+  for (const job of ['release', 'long', 'floods']) runs[job] = await finish(job);
+});
+afterAll(() => server.close());
+
+const readAll = async (reader: OutputReader) => (await Array.fromAsync(reader.read())).join('');
+const outputOf = (job: string, selection: OutputSelection = {}) =>
+  readAll(new OutputReader(engine, runs[job]!, selection));
+const fileOf = (run: string) => join(server.testBed.stateDir, 'logs', `${run}.ndjson`);
+const checked = (host: string) => [`  1\tof ${host} `, '', `  2\tof ${host} `, ''];
+const ATTEMPTS = ['attempt 1', 'attempt 2'];
+
+it.each([
+  [{ host: 'web10', step: 'check' }, checked('web10')],
+  [{ step: 'check web10 #2' }, checked('web10').slice(2)],
+  [{ host: 'web2' }, [...checked('web2'), ...ATTEMPTS, 'found']],
+  [{ step: 'deploy' }, ATTEMPTS],
+  [{ step: 'copy' }, ATTEMPTS],
+  [{ step: 'search' }, ['web2: found']],
+  [{ step: 'prepare' }, ['prepared']],
+  [{ host: 'web1' }, []],
+  [
+    {},
+    [
+      'prepared',
+      ...[...checked('web2'), ...ATTEMPTS, 'found'].map((line) => `web2: ${line}`),
+      ...checked('web10').map((line) => `web10: ${line}`),
+    ],
+  ],
+])('selects %j from all items, attempts and child runs', async (selection, lines) => {
+  expect(await outputOf('release', selection)).toBe(textOf(lines));
+});
+
+it('keeps a line that is longer than a piece of the log', async () => {
+  expect(await outputOf('long')).toBe(textOf([LONG, 'end', 'one line', ...NUMBERS]));
+});
+
+it('says where output was omitted', async () => {
+  expect(await outputOf('floods')).toMatch(/^a\nb\nnightshift: At least 3 lines [^\n]*\nf\n$/);
+});
+
+it('gives each step its own end, and says whether it is cut', async () => {
+  const index = new OutputIndex(engine.logs, runs.long!);
+  await index.update();
+  const journal = await engine.runs.journal(runs.long!);
+
+  const [short, count] = await readOutputEnds(engine.logs, { index, journal }, [
+    { step: 'short' },
+    { step: 'count' },
+  ]);
+
+  expect(short).toEqual({ text: 'one line\n', isCut: false });
+  const shown = count!.text.split('\n').length - 1;
+  expect(shown).toBeGreaterThan(200);
+  expect(count).toEqual({ text: textOf(NUMBERS.slice(-shown)), isCut: true });
+});
+
+it('continues where it has stopped, waits for the rest of a line, and starts again if the log is another', async () => {
+  const run = await finish('deploy');
+  const reader = new OutputReader({ runs: engine.runs, logs: new RunLogs(join(fileOf(run), '..')) }, run, {});
+  const log = engine.logs.read(run, 0, 1e6).text.toString();
+  const later = `${log.split('\n').find((line) => line.includes('attempt 2'))}\n`.replace(
+    'attempt 2',
+    'later',
+  );
+  expect(await readAll(reader)).toBe(textOf(ATTEMPTS));
+
+  appendFileSync(fileOf(run), later.slice(0, -5));
+  expect(await readAll(reader)).toBe('');
+  appendFileSync(fileOf(run), later.slice(-5));
+  expect(await readAll(reader)).toBe('later\n');
+
+  writeFileSync(fileOf(run), later + readFileSync(fileOf(run), 'utf8'));
+  expect(await readAll(reader)).toBe(textOf(['later', ...ATTEMPTS, 'later']));
+});
+
+it('the API returns the text to those who may read and prefer text', async () => {
+  const ask = (accept: string, token: string | null = READ) =>
+    server.ask(`/api/v1/runs/${runs.release}/log?host=web10&step=check`, { token, headers: { accept } });
+
+  const { text, headers } = await ask('text/plain');
+
+  expect(text).toBe(textOf(checked('web10')));
+  expect(headers.get('content-type')).toBe('text/plain; charset=utf-8');
+  expect(headers.get('x-content-type-options')).toBe('nosniff');
+  expect((await ask('application/json, text/plain, */*')).headers.get('content-type')).toContain('ndjson');
+  expect((await ask('text/plain', null)).status).toBe(401);
+});

@@ -9,7 +9,7 @@ import { parseLine } from './format-log.ts';
 export interface IndexedOutput {
   /** The time of its first line. */
   readonly since: string;
-  /** The host that its lines name, if they do. */
+  /** The target or the host that its lines name, if they do. */
   readonly host: string | undefined;
   /** The start and the end of each stretch of lines, in turns. A list of objects would take three times the memory. */
   readonly offsets: number[];
@@ -86,7 +86,7 @@ export class OutputIndex {
   #outputOf(bytes: string): IndexedOutput | undefined {
     const line = parseLine(Buffer.from(bytes, 'latin1').toString());
     if (line === undefined) return undefined;
-    const { step = '', time: since, host } = line;
+    const { step = '', time: since, stepTarget: host = line['host'] } = line;
     if (!this.steps.has(step))
       this.steps.set(step, { since, host: typeof host === 'string' ? host : undefined, offsets: [] });
     return this.steps.get(step);

@@ -68,7 +68,7 @@ export class OutputReader {
   async *read({ mayGrow = false } = {}): AsyncGenerator<string> {
     const selected = await Array.fromAsync(this.#selectInTree(this.#run, { keys: [] }));
     const namesHosts = mayGrow ? this.#selection.host === undefined : hasSeveralHosts(selected);
-    for (const { run, host, output } of selected.flatMap(({ parts }) => parts).toSorted(byHost)) {
+    for (const { run, host, output } of inOrder(selected, namesHosts)) {
       for (const spans of inBatches(spansOf(output))) {
         const lines = await this.#engine.logs.readSpans(run, spans);
         yield textOf(lines, namesHosts ? host : undefined);
@@ -83,7 +83,6 @@ export class OutputReader {
     const index = this.#indexes.get(run) ?? new OutputIndex(logs, run);
     this.#indexes.set(run, index);
     await index.update();
-    // A step is in the journal before it prints anything.
     const journal = upgradeEarlierJournal(await runs.journal(run));
     yield select(index, journal, this.#selection, caller);
     const callers = callersOfChildren(run, journal, caller);
@@ -114,7 +113,7 @@ function endOf(selected: Selected): { spans: (LogSpan & { host: string | undefin
   const namesHosts = hasSeveralHosts([selected]);
   const spans = [];
   let bytes = 0;
-  for (const { host, output } of selected.parts.toSorted(byHost).toReversed())
+  for (const { host, output } of inOrder([selected], namesHosts).toReversed())
     for (const span of spansFromEnd(output)) {
       if (bytes >= END_BYTES) return { spans: spans.toReversed(), isCut: true };
       bytes += span.end - span.start;
@@ -130,7 +129,7 @@ function select(
   caller: Caller,
 ): Selected {
   const isWholeRun = caller.keys.some((key) => isStepOf(key, { step }));
-  const selected = journal.flatMap(({ key, name, target }) => {
+  const selected = stepsOf(journal, steps.keys()).flatMap(({ key, name, target }) => {
     const output = steps.get(key);
     const own = target ?? output?.host ?? caller.host;
     if (host !== undefined && own !== host) return [];
@@ -143,6 +142,15 @@ function select(
     parts: notice === undefined ? parts : [...parts, { run, host: undefined, output: notice }],
     hosts: selected.flatMap((part) => part.host ?? []),
   };
+}
+
+/** Resuming a run removes its failed steps from the journal, but their output is still in the log. */
+function stepsOf(
+  journal: readonly JournalEntry[],
+  logged: Iterable<string>,
+): Pick<JournalEntry, 'key' | 'name' | 'target'>[] {
+  const known = new Set(['', ...journal.map(({ key }) => key)]);
+  return [...journal, ...[...logged].filter((key) => !known.has(key)).map((key) => ({ key }))];
 }
 
 /** By the id of the child run. A step that runs a job for one target has that target in its key. */
@@ -167,8 +175,16 @@ function hasSeveralHosts(selected: readonly Selected[]): boolean {
   return new Set(selected.flatMap(({ hosts }) => hosts)).size > 1;
 }
 
-function byHost(a: Part, b: Part): number {
-  return byName(a.host ?? '', b.host ?? '') || compareText(a.output.since, b.output.since);
+/** In the order of time. If they are grouped by host, steps without a host come before or after all groups. */
+function inOrder(selected: readonly Selected[], isGrouped: boolean): Part[] {
+  const parts = selected
+    .flatMap((one) => one.parts)
+    .toSorted((a, b) => compareText(a.output.since, b.output.since));
+  const first = parts.findIndex(({ host }) => host !== undefined);
+  if (!isGrouped || first < 0) return parts;
+  const byHost = ({ host: a }: Part, { host: b }: Part): number =>
+    a === undefined || b === undefined ? Number(a === undefined) - Number(b === undefined) : byName(a, b);
+  return [...parts.slice(0, first), ...parts.slice(first).toSorted(byHost)];
 }
 
 function* inBatches(spans: Iterable<LogSpan>): Generator<LogSpan[]> {

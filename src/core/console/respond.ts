@@ -10,7 +10,7 @@ import { bareFrame, type FormOutcome, frame } from './parts/frame.ts';
 import { html } from './parts/html.ts';
 import { ICON_DEFINITIONS } from './parts/icons.ts';
 import { basePathOf, withQuery } from './parts/links.ts';
-import type { ConsolePage, Visit } from './visit.ts';
+import type { ConsoleDownload, ConsolePage, Visit } from './visit.ts';
 
 /** Route options. */
 export const PAGE = { config: { console: 'private' }, schema: { hide: true } } as const;
@@ -41,6 +41,15 @@ export function sendPage(reply: FastifyReply, visit: Visit, page: ConsolePage): 
     title,
     body: frame(visit, page.body, takeMessage(reply, visit)),
   });
+}
+
+/** A browser may show it, so it has the security headers of a page. */
+export function sendDownload(
+  reply: FastifyReply,
+  { fileName, type, content }: ConsoleDownload,
+): FastifyReply {
+  if (fileName !== undefined) reply.header('content-disposition', `attachment; filename="${fileName}"`);
+  return reply.headers(HEADERS).type(type).send(content);
 }
 
 /** A page without navigation, which needs neither a visitor nor Redis. */

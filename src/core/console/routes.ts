@@ -18,7 +18,7 @@ import { addEventRoute } from './live.ts';
 import { MANUAL_PAGES } from './manual/routes.ts';
 import { overviewReader } from './overview.ts';
 import { formValuesOf } from './parts/form-values.ts';
-import { PAGE, redirect, sendPage } from './respond.ts';
+import { PAGE, redirect, sendDownload, sendPage } from './respond.ts';
 import { activityCsv, activityPage } from './views/activity.ts';
 import { jobPage, jobsPage } from './views/jobs.ts';
 import { runPage } from './views/run.ts';
@@ -110,9 +110,6 @@ function addPageRoutes(app: App, context: ConsoleContext): void {
       const result = await context.ask(() => handler(visit));
       if ('body' in result) return sendPage(reply, visit, result);
       if ('redirect' in result) return redirect(reply, context.config, result.redirect);
-      if (result.fileName !== undefined)
-        reply.header('content-disposition', `attachment; filename="${result.fileName}"`);
-      reply.headers({ 'cache-control': 'no-store', 'x-content-type-options': 'nosniff' });
-      return reply.type(result.type).send(result.content);
+      return sendDownload(reply, result);
     });
 }

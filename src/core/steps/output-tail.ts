@@ -20,7 +20,7 @@ export class OutputTail {
 
   /** Secrets are masked before the text is shortened, which could split one. */
   read(redact: (text: string) => string = (text) => text): LastOutput {
-    const textOf = (lines: readonly string[]) => shorten(redact(lines.join('\n').replace(/^\n+/, '')));
+    const textOf = (lines: readonly string[]) => shorten(redact(lines.join('\n')).replace(/^\n+/, ''));
     return { stdout: textOf(this.#lines.stdout), stderr: textOf(this.#lines.stderr) };
   }
 }

@@ -40,6 +40,7 @@ const jobs = {
         }),
       ),
     );
+    await ctx.step('finish', { effect: 'read' }, async ({ log }) => print(log, 'finished'));
   }),
   deploy: jobOf(async (ctx) => {
     await ctx.step('copy', { effect: 'read', retry: { tries: 2, firstMs: 1 } }, async ({ log, attempt }) => {
@@ -51,6 +52,11 @@ const jobs = {
     await ctx.step('first a', on('a', 'first'), async ({ log }) => print(log, LONG, 'end'));
     await ctx.step('short a', on('a', 'short'), async ({ log }) => print(log, 'one line'));
     await ctx.step('count a', on('a', 'count'), async ({ log }) => print(log, ...NUMBERS));
+  }),
+  controls: jobOf(async (ctx) => {
+    await ctx.step('print', { effect: 'read' }, async ({ log }) =>
+      print(log, '\u001b[2J\rb: one\nb: two\u202e'),
+    );
   }),
   floods: jobOf(async (ctx) => {
     await ctx.step('flood', { effect: 'read' }, async ({ log }) => {
@@ -74,7 +80,7 @@ beforeAll(async () => {
   server = await openTestServer({ jobs });
   engine = server.engine;
   await engine.start();
-  for (const job of ['release', 'long', 'floods']) runs[job] = await finish(job);
+  for (const job of ['release', 'long', 'controls', 'floods']) runs[job] = await finish(job);
 });
 afterAll(() => server.close());
 
@@ -100,6 +106,7 @@ it.each([
       'prepared',
       ...[...checked('web2'), ...ATTEMPTS, 'found'].map((line) => `web2: ${line}`),
       ...checked('web10').map((line) => `web10: ${line}`),
+      'finished',
     ],
   ],
 ])('selects %j from all items, attempts and child runs', async (selection, lines) => {
@@ -108,6 +115,19 @@ it.each([
 
 it('keeps a line that is longer than a piece of the log', async () => {
   expect(await outputOf('long')).toBe(textOf([LONG, 'end', 'one line', ...NUMBERS]));
+});
+
+it('keeps the output of steps that are no longer in the journal', async () => {
+  const run = await finish('long');
+  const redis = server.testBed.redis.connect();
+  expect(await redis.hdel(`{nightshift}:run:${run}:journal`, 'short a')).toBe(1);
+  redis.disconnect();
+
+  expect(await readAll(new OutputReader(engine, run, { host: 'a', step: 'short' }))).toBe('one line\n');
+});
+
+it('cannot control a terminal, or pass a line off as that of another host', async () => {
+  expect(await outputOf('controls')).toBe('�[2J�b: one�b: two�\n');
 });
 
 it('says where output was omitted', async () => {

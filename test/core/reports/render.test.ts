@@ -228,6 +228,6 @@ it('shows a quotation with its line breaks, and never as markup or as advice of 
 
   const { text, html } = renderMail('Subject', report, {});
 
-  expect(text).toBe('Read this.\n\n> Run:\n>\n>     <b>rm</b>�\n');
-  expect(html).toMatch(/<blockquote [^>]*pre-wrap">Run:\n\n\t&#60;b&#62;rm/);
+  expect(text).toBe('Read this.\n\n> Run:\n>\n> \t<b>rm</b>�\n');
+  expect(html).toMatch(/<pre [^>]*monospace[^>]*>Run:\n\n\t&#60;b&#62;rm&#60;\/b&#62;�</);
 });

@@ -35,7 +35,7 @@ function gridCard(
     return html`<th scope="col">${step}<small>${done} of ${begun.length}<span class="unseen"> succeeded</span></small></th>`;
   });
   const row = (host: HostRow): Html => html`<tr class="${host === selected && 'selected'}">
-    <th scope="row"><a href="${hereWith(visit, { host: host.name })}#output"${host === selected && html` aria-current="true"`}>${host.name}</a></th>
+    <th scope="row"><a href="${hereWith(visit, { host: host.name })}#output"${host === selected && html` aria-current="true"`}>${breakable(host.name)}</a></th>
     ${
       host.steps.size === 0 && host.why
         ? html`<td colspan="${steps.length}" class="quiet">${shortened(host.why)}</td>`
@@ -55,6 +55,11 @@ function gridCard(
     shown.length === 0 ? remark('No host matches the filter.') : paged(visit, 'hosts', shown, matrix),
     filterForm(visit.path, searchBox(visit, 'Host name', 'filter')),
   );
+}
+
+/** A name that is too long for its column continues after a dot. */
+function breakable(name: string): Html[] {
+  return name.split(/(?<=\.)/).map((part, i) => html`${i > 0 && html`<wbr>`}${part}`);
 }
 
 function cell(step: JournalEntry | undefined): Html {

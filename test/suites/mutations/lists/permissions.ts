@@ -12,6 +12,16 @@ export const PERMISSIONS = [
     ],
   ),
   ...mutantsOf(
+    'src/core/actions/run-output.ts',
+    ['test/core/actions/run-output.test.ts'],
+    [['output can control a terminal', 'asPrinted(line.message)', 'line.message']],
+  ),
+  ...mutantsOf(
+    'src/core/actions/format-log.ts',
+    ['test/core/actions/format-log.test.ts'],
+    [['output in the log can control a terminal', 'asPrinted(message)', 'message']],
+  ),
+  ...mutantsOf(
     'src/core/yaml-jobs/shown-scripts.ts',
     ['test/core/console/own-jobs.system.test.ts'],
     [

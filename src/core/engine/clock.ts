@@ -3,6 +3,7 @@
  * clock for what jobs see.
  */
 import type { Redis } from 'ioredis';
+import { sleep, timeoutSignal } from '../../common/time/timer.ts';
 
 /**
  * The clock that runs see: real time, or simulated time that runs faster. Leases and timeouts always use real
@@ -41,20 +42,8 @@ export interface Alarms {
 }
 
 export const REAL_TIMERS: Timers = {
-  async pause(ms, signal) {
-    signal.throwIfAborted();
-    const settled = Promise.withResolvers<void>();
-    const stop = (): void => settled.reject(signal.reason as Error);
-    const timer = setTimeout(settled.resolve, ms);
-    signal.addEventListener('abort', stop, { once: true });
-    try {
-      await settled.promise;
-    } finally {
-      clearTimeout(timer);
-      signal.removeEventListener('abort', stop);
-    }
-  },
-  after: (ms) => AbortSignal.timeout(Math.ceil(ms)),
+  pause: sleep,
+  after: timeoutSignal,
   chance: () => Math.random(),
 };
 

@@ -1,5 +1,6 @@
 /** Waits for a promise with a timeout. The timeout uses real time, even in a simulation. */
-import { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises';
+import { setImmediate as turn } from 'node:timers/promises';
+import { sleep } from '../../common/time/timer.ts';
 
 /** The result of the promise, or `whenLate` if it takes longer than `ms`. The work behind the promise is not stopped. */
 export async function within<T, Late = undefined>(
@@ -9,7 +10,7 @@ export async function within<T, Late = undefined>(
 ): Promise<T | Late> {
   const settled = new AbortController();
   // One more turn of the event loop, because the answer may have arrived while this process was busy.
-  const late = sleep(ms, undefined, { signal: settled.signal }).then(() => turn(whenLate as Late));
+  const late = sleep(ms, settled.signal).then(() => turn(whenLate as Late));
   try {
     return await Promise.race([promise, late]);
   } finally {

@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { CallError, codeOf, messageOf } from '../../common/errors.ts';
 import { assertMayAct } from '../../common/step-guard.ts';
 import { joinClauses } from '../../common/text/sentence.ts';
+import { timeoutSignal } from '../../common/time/timer.ts';
 import type { Host } from './host.ts';
 import { Output } from './ssh/ssh-output.ts';
 
@@ -12,7 +13,7 @@ export function localHost(place: { readonly cwd: string; readonly env: NodeJS.Pr
   return {
     async run([program = '', ...args], { timeoutMs, signal, onLine, input }) {
       assertMayAct();
-      const timeout = AbortSignal.timeout(timeoutMs);
+      const timeout = timeoutSignal(timeoutMs);
       const child = spawn(program, args, {
         ...place,
         signal: AbortSignal.any([timeout, ...(signal ? [signal] : [])]),

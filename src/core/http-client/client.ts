@@ -12,6 +12,7 @@ import type { LookupFunction } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { codeOf, isRetryable, messageOf } from '../../common/errors.ts';
 import { assertMayAct } from '../../common/step-guard.ts';
+import { startTimer } from '../../common/time/timer.ts';
 import { HttpError, isRetryableStatus } from './error.ts';
 import { PINNED_AGENT, verifyFingerprint } from './pinning.ts';
 import { proxyFor } from './proxy.ts';
@@ -166,18 +167,18 @@ async function exchange(
   const abort = () => fail(signal?.reason as Error);
   const timeOut = (why: string) => fail(Object.assign(new Error(why), { code: 'ETIMEDOUT' }));
   const limit = (what: string, ms: number) =>
-    setTimeout(timeOut, ms, `${what} took longer than ${ms / 1000} s`);
-  const connecting = limit('connecting', connectMs);
-  const responding = limit('the request', answerMs);
+    startTimer(ms, () => timeOut(`${what} took longer than ${ms / 1000} s`));
+  const stopConnectTimer = limit('connecting', connectMs);
+  const stopAnswerTimer = limit('the request', answerMs);
   function onConnected(): void {
     sent = true;
-    clearTimeout(connecting);
+    stopConnectTimer();
     if (silentMs)
       outgoing.setTimeout(silentMs, () => timeOut(`no data was received for ${silentMs / 1000} s`));
   }
   function cleanUp(): void {
-    clearTimeout(connecting);
-    clearTimeout(responding);
+    stopConnectTimer();
+    stopAnswerTimer();
     signal?.removeEventListener('abort', abort);
   }
 

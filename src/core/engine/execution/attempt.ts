@@ -10,6 +10,7 @@ import { isPermanent, PermanentError } from '../../../common/errors.ts';
 import { guarded } from '../../../common/step-guard.ts';
 import { withoutNoReason } from '../../../common/text/no-reason.ts';
 import { backoffMs, withJitter } from '../../../common/time/backoff.ts';
+import { startTimer } from '../../../common/time/timer.ts';
 import { REAL_TIMERS, type Timers } from '../clock.ts';
 import {
   Blocked,
@@ -254,9 +255,8 @@ export class Attempts {
     if (this.#deps.lease.isOver) await this.#deps.lease.held();
     const { options, fn, key } = attempt;
     const timeoutMs = options.timeoutMs ?? STEP_TIMEOUT_MS;
-    const timer = setTimeout(
-      () => scope.stop.abort(new TimedOut(`"${key}" took longer than ${timeoutMs / 1000} s`)),
-      timeoutMs,
+    const stopTimer = startTimer(timeoutMs, () =>
+      scope.stop.abort(new TimedOut(`"${key}" took longer than ${timeoutMs / 1000} s`)),
     );
     const stopped = Promise.withResolvers<never>();
     const stop = (): void => stopped.reject(scope.signal.reason as Error);
@@ -279,7 +279,7 @@ export class Attempts {
       const isCausedByRevocation = scope.revoked.aborted && !isCancelIgnored && !isPermanent(error);
       return { error: isCausedByRevocation ? scope.revoked.reason : error };
     } finally {
-      clearTimeout(timer);
+      stopTimer();
       scope.signal.removeEventListener('abort', stop);
       this.#runningTries.delete(scope);
     }

@@ -2,7 +2,8 @@
  * The lease of a run as its owner sees it. It is counted from the moment when the last confirmed renewal was
  * sent, so it expires here before it expires in Redis.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
+
+import { type StopTimer, sleep, startInterval, startTimer } from '../../../common/time/timer.ts';
 import { type ClockReading, momentNow, passedMs } from './elapsed.ts';
 
 export interface LeaseOptions {
@@ -18,8 +19,8 @@ export class Lease {
   readonly #options: LeaseOptions;
   #since: ClockReading;
   #renewing: Promise<boolean> | undefined;
-  #ticking: NodeJS.Timeout | undefined;
-  #ending: NodeJS.Timeout | undefined;
+  #stopRenewing: StopTimer | undefined;
+  #stopWatching: StopTimer | undefined;
   #givenUp = false;
 
   /** `since`: when it was requested. */
@@ -40,14 +41,14 @@ export class Lease {
 
   /** Renews it regularly until `giveUp`. */
   startRenewing(): void {
-    this.#ticking = setInterval(() => void this.#renew(), this.#options.renewMs);
+    this.#stopRenewing = startInterval(this.#options.renewMs, () => void this.#renew());
     this.#watch();
   }
 
   giveUp(): void {
     this.#givenUp = true;
-    clearInterval(this.#ticking);
-    clearTimeout(this.#ending);
+    this.#stopRenewing?.();
+    this.#stopWatching?.();
   }
 
   /** Resolves once it is valid, however long Redis is down, or was given up. */
@@ -78,14 +79,11 @@ export class Lease {
   }
 
   #watch(): void {
-    clearTimeout(this.#ending);
-    this.#ending = setTimeout(
-      () => {
-        if (this.isOver) this.#options.onOver();
-        else this.#watch();
-      },
-      Math.max(1, -this.overForMs),
-    );
+    this.#stopWatching?.();
+    this.#stopWatching = startTimer(Math.max(1, -this.overForMs), () => {
+      if (this.isOver) this.#options.onOver();
+      else this.#watch();
+    });
   }
 }
 

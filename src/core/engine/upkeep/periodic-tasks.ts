@@ -1,5 +1,6 @@
 /** Runs periodic tasks of a daemon, independently of runs. */
 import { messageOf } from '../../../common/errors.ts';
+import { type StopTimer, startInterval } from '../../../common/time/timer.ts';
 import type { Log } from '../job.ts';
 import { withoutRepeats } from '../without-repeats.ts';
 
@@ -19,7 +20,7 @@ export interface PeriodicTask extends HousekeepingTask {
 export class PeriodicTasks {
   readonly #tasks: readonly PeriodicTask[];
   readonly #log: Log;
-  readonly #timers: NodeJS.Timeout[] = [];
+  readonly #timers: StopTimer[] = [];
   readonly #running = new Map<HousekeepingTask, Promise<void>>();
 
   constructor(tasks: readonly PeriodicTask[], log: Log) {
@@ -31,13 +32,13 @@ export class PeriodicTasks {
   start(): void {
     for (const task of this.#tasks) {
       void this.turn(task);
-      this.#timers.push(setInterval(() => void this.turn(task), task.everyMs));
+      this.#timers.push(startInterval(task.everyMs, () => void this.turn(task)));
     }
   }
 
   /** Starts no further executions. */
   end(): void {
-    for (const timer of this.#timers) clearInterval(timer);
+    for (const stop of this.#timers) stop();
   }
 
   /** Resolves when no task is running. */

@@ -1,6 +1,7 @@
 /** What both SSH transports do for a command: limit its time, collect its output, and say what became of it. */
 import { randomBytes } from 'node:crypto';
 import { joinClauses } from '../../../common/text/sentence.ts';
+import { timeoutSignal } from '../../../common/time/timer.ts';
 import type { CommandOptions, CommandResult } from '../host.ts';
 import { MarkedOutput } from './marked-output.ts';
 import { type SshEndpoint, SshError } from './ssh-connection.ts';
@@ -27,7 +28,7 @@ export class SshCommand {
     this.input = input;
     this.#to = to;
     this.#timeoutMs = timeoutMs;
-    this.#timeout = AbortSignal.timeout(timeoutMs);
+    this.#timeout = timeoutSignal(timeoutMs);
     this.stop = AbortSignal.any([this.#timeout, closing, ...(signal ? [signal] : [])]);
     this.stdout = new MarkedOutput(this.mark, 'stdout', (line) => onLine?.('stdout', line));
     this.stderr = new MarkedOutput(this.mark, 'stderr', (line) => onLine?.('stderr', line));

@@ -1,5 +1,6 @@
 /** Runs the planner in a worker thread with a progress bar. Can be stopped at any time. */
 
+import { startTimer } from '../../../common/time/timer.ts';
 import { renderProgress } from '../../../core/actions/format-log.ts';
 import { terminalOn } from '../../../core/cli/output/terminal.ts';
 import { openComputeThread } from '../../../core/engine/execution/worker-thread.ts';
@@ -25,7 +26,7 @@ export async function planInThread(
   const shared = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT));
   const end = (): void => void Atomics.store(shared, 0, 1);
   signal.addEventListener('abort', end);
-  const deadline = setTimeout(end, seconds * 1000);
+  const stopTimer = startTimer(seconds * 1000, end);
   const began = performance.now();
   // The search ends with the rounds or the time, whichever is first.
   const stopShowing = showProgress(() => {
@@ -35,7 +36,7 @@ export async function planInThread(
   try {
     return await openComputeThread(new AbortController().signal)(PLANNER, planUntil, fleet, policy, shared);
   } finally {
-    clearTimeout(deadline);
+    stopTimer();
     signal.removeEventListener('abort', end);
     stopShowing();
   }

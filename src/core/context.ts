@@ -1,6 +1,6 @@
 /** The type of `ctx` in jobs, and `defineJob`. Jobs import both through the public `src/context.ts`. */
 
-import type { z } from 'zod';
+import { z } from 'zod';
 import type { Armed } from '../common/dry-run.ts';
 import type { EpochMs } from '../common/time/instant.ts';
 import type { SiteWindow } from '../common/time/window.ts';
@@ -104,7 +104,11 @@ export interface Recovery {
 
 export type Context<Options> = EngineContext<Options> & Clients;
 
-/** Returns the job unchanged. It gives `ctx.options` the type of the job's `options`. */
-export function defineJob<Schema extends z.ZodType>(job: Job<Schema, Clients>): Job<Schema, Clients> {
-  return job;
+type NoOptions = z.ZodObject<Record<never, never>, z.core.$strict>;
+
+/** Gives `ctx.options` the type of the job's `options`. A job without that key takes no options. */
+export function defineJob<Schema extends z.ZodType = NoOptions>(
+  job: Omit<Job<Schema, Clients>, 'options'> & { readonly options?: Schema },
+): Job<Schema, Clients> {
+  return { ...job, options: job.options ?? (z.strictObject({}) as z.ZodType as Schema) };
 }

@@ -1,4 +1,4 @@
-/** A job file that cannot be loaded is named in the error. */
+/** Which job files are loaded. One that cannot be loaded is named in the error. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -26,4 +26,16 @@ describe('a job file that cannot be loaded', () => {
     expect((error as Error).message).toContain(join(folder, 'restart-agents.ts'));
     expect((error as Error).message).toMatch(why);
   });
+});
+
+it('loads a job without `options` as one that takes none', async () => {
+  const context = new URL('../../../src/context.ts', import.meta.url).href;
+  writeFileSync(
+    join(folder, 'greet.ts'),
+    `import { defineJob } from '${context}';\nexport default defineJob({ summary: 'Greet', async run() {} });`,
+  );
+
+  const { options } = (await loadJobs(folder)).get('greet')!.job;
+
+  expect([options.safeParse({}).success, options.safeParse({ name: 'kim' }).success]).toEqual([true, false]);
 });

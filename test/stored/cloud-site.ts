@@ -12,6 +12,7 @@ import type { LoggedEvent } from '../../src/simulation/cloud/log.ts';
 import { openSimulator } from '../../src/simulation/cloud/simulator.ts';
 import type { Aggregate } from '../../src/simulation/cloud/state.ts';
 import { host, poll } from '../modules/patching/support/polls.ts';
+import { wordsSent } from '../support/detached-requests.ts';
 import type { Site } from './installation.ts';
 import { dumpObject, loadObject } from './sample.ts';
 
@@ -140,7 +141,7 @@ export async function openCloudSite(kept?: string): Promise<CloudSite> {
       async run(argv, options) {
         const [program = ''] = argv;
         const isOwn = (word: string): boolean => word === 'restart-agents' || word === 'rotate-keys';
-        if (!argv.some(isOwn)) return shell.run(argv, options);
+        if (!wordsSent(argv, options).some(isOwn)) return shell.run(argv, options);
         // The samples were stored with hosts that run these commands only over the connection.
         if (!isOwn(program)) return { exit: 0, stdout: 'nightshift unable it has no flock\n', stderr: '' };
         acts.push(`${program} ${name}`);

@@ -17,6 +17,7 @@ import { BackendAiCluster, MAJOR, MINORS } from '../modules/backend-ai/support/b
 import { OpenStackOperators } from '../modules/edpm/support/openstack-operators.ts';
 import { SEQUENCE } from '../modules/osism/jobs/support/osism-upgrade.ts';
 import { OsismManager } from '../modules/osism/support/osism-manager.ts';
+import { withChangedWords } from '../support/detached-requests.ts';
 import { ServiceMachines } from '../support/service-machines.ts';
 import type { Hold, Site } from './installation.ts';
 import { dumpFolder, dumpObject, loadFolder, loadObject } from './sample.ts';
@@ -180,12 +181,10 @@ async function repeat(kubernetes: Kubernetes, call: Call): Promise<void> {
 
 /** Its folder has a name that stays. */
 function movedTo(host: Host, dir: string): Host {
+  const moved = withChangedWords(host, (word) => word.replaceAll(BASTION, dir));
   return {
     async run(argv, options) {
-      const { exit, stdout, stderr } = await host.run(
-        argv.map((word) => word.replaceAll(BASTION, dir)),
-        options,
-      );
+      const { exit, stdout, stderr } = await moved.run(argv, options);
       return { exit, stdout: stdout.replaceAll(dir, BASTION), stderr: stderr.replaceAll(dir, BASTION) };
     },
   };

@@ -2,7 +2,7 @@
 
 import { CallError } from '../../src/common/errors.ts';
 import type { CommandOptions, CommandResult, Host } from '../../src/core/hosts/host.ts';
-import { DETACHED, ENDED, HELLO } from '../../src/core/steps/detached-script.ts';
+import { ENDED, HELLO } from '../../src/core/steps/detached-script.ts';
 import { BOOT_FILES_PROBE } from '../../src/modules/hypervisors/machine/next-boot/boot-files.ts';
 import { BOOT_PROBE } from '../../src/modules/hypervisors/machine/probes/host-boot.ts';
 import { GUESTS_PROBE } from '../../src/modules/hypervisors/machine/probes/host-guests.ts';
@@ -18,6 +18,7 @@ import type {
   NetworkAgent,
   Resources,
 } from '../../src/modules/openstack/fleet/cloud.ts';
+import { readRequest } from '../../src/simulation/job-testing/read-request.ts';
 import type { FakeCloud } from './fake-cloud.ts';
 
 /** What goes wrong with it. */
@@ -163,6 +164,8 @@ export class FakeHost implements Host {
     this.#cloud.tick();
     if (this.#awayUntil !== undefined || this.fault === 'unreachable')
       throw sshError('connection refused', false);
+    const request = readRequest(argv, options.input);
+    if (request !== undefined) return this.#apart(request.words, options);
     const boot = `running=${this.kernel}\nboot=${this.#bootId}\n`;
     switch (argv[2] ?? '') {
       case BOOT_PROBE:
@@ -189,8 +192,6 @@ export class FakeHost implements Host {
         return said(`${this.state}state=told\n`);
       case REBOOT_SCRIPT:
         return this.#reboot(argv[4] ?? '');
-      case DETACHED:
-        return this.#apart(argv.slice(4), options);
       case 'exit 0':
       case 'exit 1':
         return { ...said(`${argv[2]}\n`), exit: Number(argv[2]?.slice(-1)) };

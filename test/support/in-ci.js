@@ -27,9 +27,10 @@ export const IN_CI = {
     'test/core/yaml-jobs/run-job.test.ts',
     'test/manual/examples.system.test.ts',
     'test/simulation/demo/readme.system.test.ts',
-    // OpenSSH with other shells, Ansible, Chromium, and the tools of a host's network.
+    // OpenSSH with other shells, Dropbear, sudo, Ansible, Chromium, and the tools of a host's network.
     'test/core/hosts/ssh/ssh.test.ts',
     'test/core/hosts/unusual-hosts.system.test.ts',
+    'test/core/yaml-jobs/like-plain-ssh.system.test.ts',
     'test/core/yaml-jobs/ansible.system.test.ts',
     'test/core/console/browser.system.test.ts',
     'test/modules/hypervisors/machine/probes/host-network.system.test.ts',

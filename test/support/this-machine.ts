@@ -11,13 +11,13 @@ import type { Host } from '../../src/core/hosts/host.ts';
 /** With these variables beside those of the test. */
 export function thisMachine(env: Readonly<Record<string, string>> = {}): Host {
   return {
-    async run([program = '', ...args], { timeoutMs, signal, onLine }) {
+    async run([program = '', ...args], { timeoutMs, signal, onLine, input }) {
       const child = spawn(program, args, {
         env: { ...process.env, ...env },
-        stdio: ['ignore', 'pipe', 'pipe'],
         timeout: timeoutMs,
         ...(signal === undefined ? {} : { signal }),
       });
+      child.stdin.on('error', () => {}).end(input);
       const printed = { stdout: '', stderr: '' };
       for (const stream of ['stdout', 'stderr'] as const) {
         let line = '';

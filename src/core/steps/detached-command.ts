@@ -4,7 +4,7 @@
  * It is never started while it is still running there. The owner of the run follows it to its end, reads both
  * of its streams as they are written, and can end it together with its children.
  *
- * Each request to the host runs the shell script `DETACHED`, which keeps a *record* of the command in a
+ * Each request to the host runs the shell program of detached-script.ts, which keeps a *record* of the command in a
  * folder there. The first line that the script prints is its answer, such as `nightshift runs 1 SINCE STARTED`.
  */
 
@@ -14,7 +14,8 @@ import { joinClauses } from '../../common/text/sentence.ts';
 import { asTyped, shellQuote } from '../../common/text/shell-quote.ts';
 import type { Context, StepScope } from '../context.ts';
 import type { CommandOptions, CommandResult } from '../hosts/host.ts';
-import { DETACHED, END_OF_INPUT, ENDED, HELLO } from './detached-script.ts';
+import { ENDED, formatRequest, HELLO, RUN_REQUEST } from './detached-script.ts';
+import { FollowedOutput, type OutputReceiver } from './followed-output.ts';
 import { DEFAULT_OUTPUT_BYTES } from './output-log.ts';
 import { poll } from './pause.ts';
 import { takeSettledRecords } from './settled-records.ts';
@@ -65,11 +66,10 @@ export interface CommandState {
   readonly startedMs?: number;
 }
 
-export interface FollowOptions {
+export interface FollowOptions extends OutputReceiver {
   /** In ms since the epoch, on the run's clock. */
   readonly untilMs: number;
   readonly signal: AbortSignal;
-  readonly onLine: NonNullable<CommandOptions['onLine']>;
 }
 
 type ScriptRequest = 'look' | 'begin' | 'follow' | 'stop';
@@ -107,10 +107,16 @@ export class Detached {
   readonly #scope: StepScope;
   /** Identifies this try, so that a repeated request starts it only once. */
   readonly #tryId: string;
-  /** Number of lines passed on so far: after a connection failure all output is sent again. */
-  readonly #delivered = { stdout: 0, stderr: 0 };
+  readonly #output: FollowedOutput;
 
-  constructor(ctx: Context<unknown>, command: DetachedCommand, scope: StepScope) {
+  /** @param output what this process has already passed on of the command's output */
+  constructor(
+    ctx: Context<unknown>,
+    command: DetachedCommand,
+    scope: StepScope,
+    output = new FollowedOutput(),
+  ) {
+    this.#output = output;
     this.#ctx = ctx;
     this.#command = command;
     this.#scope = scope;
@@ -190,26 +196,19 @@ export class Detached {
   async #run(act: 'begin' | 'follow', followOptions: FollowOptions, reachMs: number): Promise<CommandEnd> {
     const { timers, now, log } = this.#scope;
     const { host, pollMs } = this.#command;
-    const { untilMs, signal, onLine } = followOptions;
+    const { untilMs, signal } = followOptions;
     const reachUntilMs = Math.min(untilMs, now().getTime() + reachMs);
     let mayHaveBegun = act === 'follow';
     for (;;) {
       const leftMs = untilMs - now().getTime();
-      const received = { stdout: 0, stderr: 0 };
-      const onLineUnlessDelivered = (stream: 'stdout' | 'stderr', line: string): void => {
-        received[stream] += 1;
-        if (received[stream] <= this.#delivered[stream]) return;
-        this.#delivered[stream] = received[stream];
-        onLine(stream, line);
-      };
+      const onLine = withoutMarkers(this.#output.readAgain(followOptions), (answer) => {
+        if (act === 'begin' && answer === `${HELLO}follows ${this.#tryId}`) this.#output.markAsNew();
+      });
       try {
         if (leftMs <= 0 && act === 'follow' && (await this.look()).state === 'runs') return { state: 'late' };
         // The output of a command that has ended is read completely, even if its time is over.
         const timeoutMs = leftMs > 0 ? leftMs : READ_TIMEOUT_MS;
-        const end = parseEnd(
-          host,
-          await this.#call(act, { timeoutMs, signal, onLine: onLineUnlessDelivered }),
-        );
+        const end = parseEnd(host, await this.#call(act, { timeoutMs, signal, onLine }));
         // `unable` says only that this request has started nothing. If an earlier request may have started the command,
         // its outcome is unknown.
         return end.state === 'unable' && mayHaveBegun ? { state: 'plain' } : end;
@@ -236,15 +235,12 @@ export class Detached {
   }
 
   /** Calls the script on the host and parses its first line; the rest is output of the command. */
-  async #call(act: ScriptRequest, { onLine, ...options }: CommandOptions): Promise<HostReply> {
+  async #call(act: ScriptRequest, options: CommandOptions): Promise<HostReply> {
     if (this.#scope.untraced) return UNRECORDED;
     const { host, input } = this.#command;
-    const script = ['sh', '-c', DETACHED, 'nightshift', act, recordName(this.#command, this.#scope)];
-    const result = await this.#ctx.host(host).run([...script, ...this.#buildArguments(act)], {
-      ...options,
-      input: act === 'begin' && input ? `${input}\n${END_OF_INPUT}` : undefined,
-      onLine: onLine && withoutMarkers(onLine),
-    });
+    const asked = [act, recordName(this.#command, this.#scope), ...this.#buildArguments(act)];
+    const request = formatRequest(asked, act === 'begin' ? input : undefined);
+    const result = await this.#ctx.host(host).run(RUN_REQUEST, { ...options, input: request });
     const [first = ''] = result.stdout.split('\n', 1);
     const hasEndedBeforeAnswer = first.trim() === HELLO.trim();
     if (hasEndedBeforeAnswer) throw connectionLost(host);
@@ -254,16 +250,15 @@ export class Detached {
     return { state, words, result: { ...result, stdout: result.stdout.slice(first.length + 1) } };
   }
 
-  /** Returns the arguments of `DETACHED` from `$3` on. */
+  /** Returns the words of the request that follow the name of the record. */
   #buildArguments(act: ScriptRequest): string[] {
     const { host, argv, input, streamsApart, onlyOnce, sudoUser } = this.#command;
     const { outputBytes = DEFAULT_OUTPUT_BYTES } = this.#ctx;
     if (act === 'look' || act === 'follow') return ['', '', '', ''];
     if (act === 'stop') return [this.#tryId, '', '', '', sudoUser ?? ''];
-    const streams = streamsApart ? 'apart' : '';
-    const streamMode = input ? 'input' : streams;
+    const streams = streamsApart || input ? 'apart' : '';
     const limitAndSettled = `${outputBytes} ${takeSettledRecords(host)}`;
-    return [this.#tryId, streamMode, onlyOnce ? 'once' : '', limitAndSettled, ...argv];
+    return [this.#tryId, streams, onlyOnce ? 'once' : '', limitAndSettled, ...argv];
   }
 }
 
@@ -309,12 +304,16 @@ function describeUnexpectedOutput(host: string, { exit, stdout, stderr }: Comman
 }
 
 /** Passes on only the lines of the command itself. */
-function withoutMarkers(onLine: FollowOptions['onLine']): FollowOptions['onLine'] {
+function withoutMarkers(
+  onLine: FollowOptions['onLine'],
+  onAnswer: (line: string) => void,
+): FollowOptions['onLine'] {
   let isAnswerLine = true;
   let pendingBlankLines = 0;
   return (stream, line) => {
     if (stream === 'stdout') {
-      if (!isAnswerLine) onLine(stream, line);
+      if (isAnswerLine) onAnswer(line);
+      else onLine(stream, line);
       isAnswerLine = false;
     } else if (line === '') {
       // The end marker is preceded by an empty line of its own.

@@ -10,15 +10,20 @@
  *     stopped    exists if the command was ended from outside
  *     stopping   exists until all its processes have been seen to end
  *     plain      exists if the disk was too full to write `begun`
+ *     ended      dates the folder when the command ends
  *     full       exists if the disk had no room for all output
  *     collected  exists if a long output has been read to its end
  *     settled    exists if the journal has the result
  *
  * Each new command deletes collected output and settled records after an hour, by when no repeated request is on its way
- * any more. It deletes other records after a month.
+ * any more. It deletes other records a month after their command has ended.
+ *
+ * A command may search the process list, and kill what it finds. So the program and its values arrive on standard input,
+ * and the name of a record is an argument only of the `mkdir` and `rm` that create and delete its folder.
  *
  * It runs for every step on every host, so it uses commands that are built into the shell where it can.
  */
+import { quoteArguments, shellQuote } from '../../common/text/shell-quote.ts';
 
 /** Prefix of the first line. */
 export const HELLO = 'nightshift ';
@@ -28,8 +33,13 @@ export const HELLO = 'nightshift ';
  */
 export const ENDED = 'nightshift: ended ';
 
-/** Last line of the input, by which the host knows that it has received all of it. */
-export const END_OF_INPUT = '# nightshift: end of input';
+/** The line that stands in a stream where the host has not kept part of it. */
+export const OMITTED = 'nightshift: part of the output is omitted here';
+/** Follows the error output if the host could not write all of the output. */
+export const DISK_FULL = 'nightshift: the disk is full, so part of the output is missing';
+
+/** The command that runs a request, which it reads from its standard input. */
+export const RUN_REQUEST: readonly string[] = ['sh', '-c', 'eval "$(cat)"'];
 
 /** How long a host keeps the folders. */
 export const KEPT_DAYS = 31;
@@ -50,68 +60,84 @@ const LONG_OUTPUT = 65_536;
  * Copies its input to the file `$1`: the first `$half` bytes as they arrive, and the last `$half` at the end. It keeps
  * less if the disk is nearly full, and always reads everything, so that the command is never disturbed. It uses dd,
  * because head holds its output back. GNU dd may print a warning before its count, which reads "2+254 records in".
+ * `$1.reader` names a process whose end makes it write the last part without waiting for the end of its input.
  */
 const KEEP_OUTPUT = `
 keep() {
   last=$half
   while :; do
-    reads=$(LC_ALL=C dd bs=1024 count=${READS} 2>&1 >>"$1") || { true >"$dir/full"; break; }
+    reads=$(LC_ALL=C dd bs=1024 count=${READS} 2>&1 >>"$1") || { true >full; break; }
     reads=\${reads%% records in*}
     [ "$((\${reads##*[!0-9+]}))" -ge ${READS} ] || return
-    set -- "$1" $(df -Pk "$dir" | tail -n 1)
+    set -- "$1" $(df -Pk . | tail -n 1)
     case $5 in ""|*[!0-9]*) ;; *)
       [ "$last" -le "$(($5 * 128))" ] || last=$(($5 * 128))
       [ "$5" -gt ${MIN_FREE} ] || break
     esac
     [ "$(wc -c <"$1")" -lt "$half" ] || break
   done
-  tail -c "$last" >"$1.end"
-  cat >/dev/null
-  if [ "$(wc -c <"$1.end")" -ge "$last" ]; then printf "\\nnightshift: part of the output is omitted here\\n" >>"$1"; fi
-  cat "$1.end" >>"$1" || true >"$dir/full"
+  { cat <&5 & echo $! >"$1.reader"; wait; rm -f "$1.reader"; } 5<&0 | tail -c "$last" >"$1.end"
+  if [ "$(wc -c <"$1.end")" -ge "$last" ]; then printf "\\n${OMITTED}\\n" >>"$1"; fi
+  cat "$1.end" >>"$1" || true >full
   rm -f "$1.end"
+  cat >/dev/null
 }`;
 
+/** Reads the words of the request, and leaves the command in `$@`. `inside` runs a program in the folder of the record. */
+const READ_REQUEST = `
+act=$1 all=\${HOME:?}/.nightshift dir=\${HOME:?}/.nightshift/$2 try=$3 apart=$4 once=$5 limit=\${6%% *} settled=\${6#* }
+shift 6
+inside() (cd "$dir" && exec "$@")`;
+
 /**
- * `$1` the folder, `$2` the umask, `$3` not empty if the streams are kept apart, `$4` the bytes of output to keep, the
- * rest is the command. Room for the exit code is reserved first, because the command may fill the disk.
+ * Runs the command with the umask `$mask` and the input of file descriptor 5, and records its output and its end. Room
+ * for the exit code is reserved first, because the command may fill the disk. The command's streams are set in a
+ * subshell, or dash would write remarks such as "Killed" to them.
  */
-const RUNNER = `
-dir=$1 mask=$2 apart=$3 half=$(($4 / 2))
-shift 4
+const MONITOR = `${READ_REQUEST}
+exec <&5 5<&-
+half=$((limit / 2))
 ${KEEP_OUTPUT}
 echo "   " >"$dir/exit"
 to=
-if command -v dd && mkfifo "$dir/log.pipe" "$dir/err.pipe"; then
+if command -v dd && inside mkfifo log.pipe err.pipe; then
   to=.pipe
   exec 7>"$dir/copying"
   flock 7
   for stream in log \${apart:+err}; do
     true >>"$dir/$stream"
-    (exec 9>&- <"$dir/$stream.pipe"; keep "$dir/$stream") &
+    (exec 9>&- <"$dir/$stream.pipe"; cd "$dir" && keep "$stream") &
   done
   exec 7>&-
 fi
 exec 3>"$dir/log$to"
 if [ "$apart" ]; then exec 4>"$dir/err$to"; else exec 4>&3; fi
-umask "$mask"
-setsid sh -c "echo \\$\\$ >\\"\\$1\\"; shift; exec \\"\\$@\\"" sh "$dir/pid" "$@" >&3 2>&4 3>&- 4>&- 9>&-
+inside rm -f plain log.pipe err.pipe
+(
+  exec 5>"$dir/pid" >&3 2>&4 3>&- 4>&- 9>&-
+  umask "$mask"
+  exec setsid sh -c 'echo $$ >&5; exec "$@" 5>&-' sh "$@"
+)
 code=$?
 exec 3>&- 4>&-
 if [ "$to" ]; then
   exec 7<"$dir/copying"
   flock -s -w ${FLUSH_WITHIN} -E 0 7 || flock -sn 7 || sleep 1
-  rm -f "$dir/log.pipe" "$dir/err.pipe"
+  for stream in log err; do
+    read -r reader <"$dir/$stream.reader" && kill "$reader" || continue
+    for second in $(seq ${FLUSH_WITHIN}); do [ ! -e "$dir/$stream.end" ] || sleep 1; done
+  done
 fi
+true >"$dir/ended"
 echo $code 1<>"$dir/exit"`;
 
 /**
- * The arguments are:
+ * The words of `$request` are:
  *
  *     $1  the action
  *     $2  the name of the record
  *     $3  the try: its number, when the step first began, and when the try started
- *     $4  `apart` to keep the streams apart, or `input` to pass on the standard input as well
+ *     $4  not empty to keep the streams apart
  *     $5  `once` if the command may be started only once since the step first began
  *     $6  the bytes of output to keep and, after a space, the settled records
  *     …   the command, or for `stop` the user who has to signal it through sudo
@@ -131,6 +157,9 @@ echo $code 1<>"$dir/exit"`;
  *
  *     runs        whether the command is running
  *     know        reads `$begun` from the record
+ *     tidy        deletes what the host no longer has to keep
+ *     start       hands the command to `MONITOR`, in a session of its own. An older setsid has no --fork, but forks if it
+ *                 leads a session already. `&` would make the command ignore SIGINT
  *     same        whether both are the same try
  *     again       whether both are tries of the same step, which no operator has had repeated in between
  *     overtaken   whether the recorded try is later than the requested one
@@ -144,10 +173,9 @@ echo $code 1<>"$dir/exit"`;
  *
  * File descriptor 8 holds the lock on all records while one is created, and 9 holds the lock of the running command.
  */
-export const DETACHED = `
+const DETACHED = `
 printf '${HELLO}'
-act=$1 all=\${HOME:?}/.nightshift dir=\${HOME:?}/.nightshift/$2 try=$3 apart=$4 once=$5 limit=\${6%% *} settled=\${6#* }
-shift 6
+eval "set -- $request"${READ_REQUEST}
 
 unable() { echo "unable $*"; exit 0; }
 runs() { [ -e "$dir/lock" ] && ! flock -sn 7 7<"$dir/lock"; }
@@ -164,33 +192,36 @@ begin() {
     [ -z "$once" ] || return
     if overtaken $begun $try; then echo overtaken; exit 0; fi
   fi
-  [ -z "$settled" ] || printf "$settled" | (while read -r number since name; do
-    dir=$all/$name
-    know
-    ! same $begun $number $since || runs || true >"$dir/settled"
-  done) 2>/dev/null
-  find "$all" -mindepth 1 -maxdepth 2 '(' -type d -mtime +${KEPT_DAYS} -o -name settled -mmin +60 ')' \\
-    -exec sh -c 'for old; do rm -rf "\${old%/settled}"; done' sh {} + 2>/dev/null
-  for mark in "$all"/*/collected; do
-    [ -e "$mark" ] && [ "$(find "$mark" -mmin +60)" ] || continue
-    true >"\${mark%/*}/log"
-    rm -f "\${mark%/*}/err" "\${mark%/*}/exit" "$mark"
-  done 2>/dev/null
+  tidy 2>/dev/null
   { { [ ! -e "$dir" ] || rm -rf "$dir"; } && mkdir "$dir" && true >"$dir/plain" >"$dir/log" >"$dir/lock"; } 2>/dev/null ||
     unable "$dir cannot be written"
   exec 9>"$dir/lock"
   flock 9
   { echo "$try" >"$dir/begun"; } 2>/dev/null || { : >"$dir/begun"; unable "$dir cannot be written; the disk may be full"; }
-  rm -f "$dir/plain"
-  if [ "$input" ]; then printf %s "$input" | start "$@"; else start "$@" </dev/null; fi
+  if [ "$input" ]; then printf %s "$input" | start; else start </dev/null; fi
   exec 9>&-
   begun=$try
 }
-# An older setsid has no --fork, and then starts nothing.
-start() {
-  setsid --fork sh -c "$runner" runner "$dir" "$mask" "$apart" "$limit" "$@" >/dev/null 2>&1 8>&- 9>&9 ||
-    { setsid sh -c "$runner" runner "$dir" "$mask" "$apart" "$limit" "$@" <&6 6<&- >/dev/null 2>&1 8>&- 9>&9 & } 6<&0
+tidy() {
+  [ -z "$settled" ] || printf %s "$settled" | (while read -r number since name; do
+    dir=$all/$name
+    know
+    ! same $begun $number $since || runs || true >"$dir/settled"
+  done)
+  find "$all" -mindepth 1 -maxdepth 2 '(' -type d -mtime +${KEPT_DAYS} -o -name settled -mmin +60 ')' | (while read -r old; do
+    dir=\${old%/settled}
+    case $dir in "$all"/?*) runs || rm -rf "$dir" ;; esac
+  done)
+  for mark in "$all"/*/collected; do
+    [ ! -e "$mark" ] || (
+      cd "\${mark%/*}" && [ "$(find collected -mmin +60)" ] && true >log && exec rm -f err exit collected
+    )
+  done
 }
+start() {
+  printf '{ mask=%s; set -- %s%s\\n}\\n' "$mask" "$request" ${shellQuote(MONITOR)} |
+    { setsid --fork sh || setsid setsid sh; } >/dev/null 2>&1 8>&-
+} 5<&0
 
 same() { [ "$1 $2" = "$4 $5" ]; }
 join() {
@@ -206,7 +237,7 @@ overtaken() { [ "$1" -gt "$4" ]; }
 copy() {
   size=0
   [ ! -s "$1" ] || size=$(($(wc -c <"$1")))
-  [ "$size" -le "$2" ] || tail -c "+$(($2 + 1))" "$1" | head -c "$((size - $2))" || exit
+  [ "$size" -le "$2" ] || tail -c "+$(($2 + 1))" <"$1" | head -c "$((size - $2))" || exit
 }
 
 # Wakes as soon as the command ends. BusyBox has no flock -w, and may sleep only whole seconds.
@@ -226,7 +257,9 @@ follow() {
     nap "\${naps%% *}" 2>/dev/null
     naps=\${naps#* }
   done
-  [ ! -e "$dir/full" ] || echo 'nightshift: the disk is full, so part of the output is missing' >&2
+  [ ! -e "$dir/log.end" ] || printf '\\n${OMITTED}\\n'
+  [ ! -e "$dir/err.end" ] || printf '\\n${OMITTED}\\n' >&2
+  [ ! -e "$dir/full" ] || echo '${DISK_FULL}' >&2
   if [ -e "$dir/err" ] && [ $((out + err)) -gt ${LONG_OUTPUT} ]; then { true >"$dir/collected"; } 2>/dev/null; fi
   end=
   if [ -e "$dir/stopped" ]; then end=stopped; else { read -r end <"$dir/exit"; } 2>/dev/null; fi
@@ -252,7 +285,7 @@ await_end() {
   until=$(($(date +%s) + $1))
   while [ "$(date +%s)" -lt "$until" ]; do
     members
-    if [ -z "$found" ] && ! runs; then rm -f "$dir/stopping"; echo ended; exit 0; fi
+    if [ -z "$found" ] && ! runs; then inside rm -f stopping; echo ended; exit 0; fi
     sleep 0.2 2>/dev/null || sleep 1
   done
 }
@@ -264,7 +297,7 @@ signal() {
 forestall() {
   if runs || [ -e "$dir/plain" ] || same $begun $try; then return; fi
   if again $begun $try && overtaken $begun $try; then return; fi
-  { mkdir -p "$dir" && rm -f "$dir/settled" && true >>"$dir/log" >"$dir/stopped" && echo "$try" >"$dir/begun"; } 2>/dev/null
+  { mkdir -p "$dir" && inside rm -f settled && true >>"$dir/log" >"$dir/stopped" && echo "$try" >"$dir/begun"; } 2>/dev/null
   again $begun $try || { echo none; exit 0; }
 }
 stop() {
@@ -276,30 +309,25 @@ stop() {
   if ! runs; then
     # The number of a session that has ended may be used again, so its processes are only reported.
     found=
-    if [ -e "$dir/stopping" ]; then sessions=$(cat "$dir/pid"); members; fi
+    if [ -e "$dir/stopping" ]; then read -r sessions <"$dir/pid"; members; fi
     if [ "$found" ]; then echo runs; else echo ended; fi
     exit 0
   fi
   [ -s "$dir/pid" ] || { echo runs; exit 0; }
-  touch "$dir/stopped" "$dir/stopping"
-  sessions=$(cat "$dir/pid")
+  inside touch stopped stopping
+  read -r sessions <"$dir/pid"
   members
   signal -TERM "$1" 2>/dev/null
   await_end ${TERM_WITHIN}
   signal -KILL "$1" 2>/dev/null
   await_end ${KILL_WITHIN}
-  rm -f "$dir/stopped"
+  inside rm -f stopped
   echo runs
 }
 
 for need in flock setsid; do command -v "$need" >/dev/null 2>&1 || unable "it has no $need"; done
 know
 if [ "$act" = begin ]; then
-  unset input
-  if [ "$apart" = input ]; then
-    input=$(cat)
-    case $input in *'${END_OF_INPUT}') ;; *) exit 1 ;; esac
-  fi
   mask=$(umask)
   umask 077
   if writable; then
@@ -307,8 +335,7 @@ if [ "$act" = begin ]; then
     flock 8
     know
   fi
-  runner='${RUNNER}'
-  begin "$@"
+  begin
   exec 8>&-
 fi
 if [ "$act" = stop ] && [ "$try" ]; then
@@ -331,3 +358,15 @@ case $act in
   stop) stop "$1" ;;
   *) echo "follows $begun"; follow ;;
 esac`;
+
+/**
+ * The standard input for `RUN_REQUEST`. It is in braces, so that none of it runs if it was cut short.
+ *
+ * @param words see `DETACHED`
+ * @param input the standard input of the command
+ */
+export function formatRequest(words: readonly string[], input = ''): string {
+  const request = shellQuote(quoteArguments(words));
+  // If the login had exported one of these names, its value would reach the environment of the command.
+  return `{ unset request input\nrequest=${request}\ninput=${shellQuote(input)}${DETACHED}\n}`;
+}

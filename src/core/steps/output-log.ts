@@ -9,7 +9,8 @@ const BYTES_PER_LINE = 160;
 /** Tens of thousands of lines may be held back, and the run's lease must be renewed while they are written. */
 const LINES_PER_SLICE = 500;
 
-type OutputLine = readonly [stream: string, text: string];
+/** Without a stream, it is a remark about a gap. */
+type OutputLine = readonly [stream: string | undefined, text: string];
 
 export class OutputLog {
   readonly #log: Log;
@@ -44,6 +45,15 @@ export class OutputLog {
     if (this.#first > this.#held.length / 2) [this.#held, this.#first] = [this.#held.slice(this.#first), 0];
   };
 
+  readonly onRepeat = (remark: string): void => this.#log.info(remark);
+
+  /** Logs why lines are missing, at their place. */
+  readonly onGap = (why: string): void => {
+    if (this.#written < this.#half) return this.#log.warn(why);
+    this.#held.push([undefined, why]);
+    this.#heldBytes += sizeOf(why);
+  };
+
   /** Logs the lines that were held back, when the command has ended or is no longer followed. */
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.#omitted > 0)
@@ -52,7 +62,8 @@ export class OutputLog {
       );
     for (const [n, [stream, text]] of this.#held.slice(this.#first).entries()) {
       if (n > 0 && n % LINES_PER_SLICE === 0) await nextTurn();
-      this.#log.info(text, { stream });
+      if (stream === undefined) this.#log.warn(text);
+      else this.#log.info(text, { stream });
     }
   }
 }

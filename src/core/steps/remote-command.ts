@@ -260,18 +260,28 @@ async function follow(
     if (line.trim() !== '') lastLines.push(line);
     if (lastLines.length > 2 * MAX_LINES) lastLines.splice(0, MAX_LINES);
   };
+  const onGap = (why: string): void => {
+    log.warn(why, { host });
+    lastLines.push(why);
+  };
+  const options = {
+    untilMs,
+    signal,
+    onLine,
+    onGap,
+    onRepeat: (remark: string) => log.info(remark, { host }),
+  };
   const detached = new Detached(ctx, { ...command, streamsApart: false }, scope);
-  const end = await (begin
-    ? detached.begin({ untilMs, signal, onLine }, REACH_MS)
-    : detached.follow({ untilMs, signal, onLine })
-  ).catch(async (error: unknown) => {
-    if (!(error instanceof NotStarted)) throw error;
-    if (begin) await command.notStarted?.(scope);
-    throw new PermanentError(
-      `${formatCommandOn(command)} was not started, because ${host} cannot be reached`,
-      { cause: error },
-    );
-  });
+  const end = await (begin ? detached.begin(options, REACH_MS) : detached.follow(options)).catch(
+    async (error: unknown) => {
+      if (!(error instanceof NotStarted)) throw error;
+      if (begin) await command.notStarted?.(scope);
+      throw new PermanentError(
+        `${formatCommandOn(command)} was not started, because ${host} cannot be reached`,
+        { cause: error },
+      );
+    },
+  );
   if (end.state === 'plain') return { state: 'plain', lastLines };
   if (end.state === 'unable' && command.orPlainly) {
     await detached.giveUpRecord(end.why);

@@ -4,9 +4,8 @@
  * A record that this process never gets to mention expires on its host after a month.
  */
 import type { SettledStep } from '../engine/job.ts';
-import { toOctal } from '../hosts/ssh/login-command.ts';
 
-/** Keeps the command line short. */
+/** Keeps the request short. */
 const MAX_RECORDS_PER_COMMAND = 10;
 
 const recordsByHost = new Map<string, string[]>();
@@ -16,10 +15,10 @@ export function settleRecord(host: string, name: string, { attempt, since }: Set
   recordsByHost.set(host, [...(recordsByHost.get(host) ?? []), `${attempt} ${since.getTime()} ${name}\n`]);
 }
 
-/** Returns a line for each record. The lines are encoded for printf, so that `pkill -f` finds no other job's name in them. */
+/** Returns a line for each record. */
 export function takeSettledRecords(host: string): string {
   const waiting = recordsByHost.get(host) ?? [];
   const lines = waiting.splice(0, MAX_RECORDS_PER_COMMAND);
   if (waiting.length === 0) recordsByHost.delete(host);
-  return toOctal(lines.join(''));
+  return lines.join('');
 }

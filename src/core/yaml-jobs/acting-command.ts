@@ -22,6 +22,7 @@ import {
   NotStarted,
   recordName,
 } from '../steps/detached-command.ts';
+import { FollowedOutput } from '../steps/followed-output.ts';
 import { OutputLog } from '../steps/output-log.ts';
 import { OutputTail, tailOf } from '../steps/output-tail.ts';
 import { poll } from '../steps/pause.ts';
@@ -60,17 +61,18 @@ export class ActingCommand {
   /** Outcome of the latest attempt, if this process has seen it. */
   #outcome: CommandOutcome | undefined;
   #attemptEnded: Promise<unknown> | undefined;
-  /** How many lines of the latest attempt this process has logged. */
-  #logged = { stdout: 0, stderr: 0 };
+  /** What this process has logged of the latest attempt. */
+  #logged = new FollowedOutput();
   /** The output of the latest attempt, as far as it was followed. */
   #tail = new OutputTail();
   /** The result of the latest attempt, if it ran over the connection. */
   #plainResult: CommandResult | undefined;
 
-  constructor(ctx: Context<unknown>, request: CommandRequest) {
+  /** @param identity distinguishes the record on the host. It must be the same in every release. */
+  constructor(ctx: Context<unknown>, request: CommandRequest, identity: readonly string[]) {
     this.#ctx = ctx;
     this.#request = request;
-    this.#tag = fingerprint(JSON.stringify(request.argv));
+    this.#tag = fingerprint(JSON.stringify(identity));
   }
 
   /** Starts the command unless it is still running. Throws if it did not end by itself. */
@@ -114,12 +116,8 @@ export class ActingCommand {
     if (state !== 'ended') return { state };
     // The lines so far are in the log already, unless another daemon was following the command.
     await using output = new OutputLog(scope.log, this.#ctx.outputBytes);
-    const linesToSkip = { ...this.#logged };
-    const onLine: FollowOptions['onLine'] = (stream, line) => {
-      if (linesToSkip[stream] > 0) linesToSkip[stream] -= 1;
-      else output.onLine(stream, line);
-    };
-    const end = await detached.follow({ untilMs: 0, signal: scope.signal, onLine });
+    const { onLine, onGap, onRepeat } = output;
+    const end = await detached.follow({ untilMs: 0, signal: scope.signal, onLine, onGap, onRepeat });
     return end.state === 'ended' || end.state === 'lost' || end.state === 'none' ? end : { state: 'stopped' };
   }
 
@@ -203,16 +201,16 @@ export class ActingCommand {
     { untilMs, begin = false, input }: FollowRequest,
   ): Promise<CommandOutcome | Extract<CommandEnd, { state: 'unable' }>> {
     const { signal, revoked, log } = scope;
+    this.#logged = new FollowedOutput();
     const detached = this.#detached(scope, input);
     await using output = new OutputLog(log, this.#ctx.outputBytes);
-    const logged = (this.#logged = { stdout: 0, stderr: 0 });
     const tail = (this.#tail = new OutputTail());
     const onLine: FollowOptions['onLine'] = (stream, line) => {
-      logged[stream] += 1;
       tail.onLine(stream, line);
       output.onLine(stream, line);
     };
-    const options = { untilMs, signal: AbortSignal.any([signal, revoked]), onLine };
+    const { onGap, onRepeat } = output;
+    const options = { untilMs, signal: AbortSignal.any([signal, revoked]), onLine, onGap, onRepeat };
     const end = await (begin ? detached.begin(options, REACH_MS) : detached.follow(options)).catch(
       (error: unknown): CommandEnd => {
         // A revoked command is treated like one that has timed out, so that it is stopped below.
@@ -231,7 +229,7 @@ export class ActingCommand {
     if (stopped === 'unseen') return { state: 'unseen' };
     if (stopped === 'runs' && !revoked.aborted) return { state: 'runs' };
     if (stopped === 'runs') log.warn('the command cannot be stopped; waiting for it to finish');
-    const endAfterStop = await detached.follow({ untilMs, signal, onLine });
+    const endAfterStop = await detached.follow({ ...options, signal });
     return endAfterStop.state === 'late' ? { state: 'runs' } : endAfterStop;
   }
 
@@ -240,6 +238,7 @@ export class ActingCommand {
       this.#ctx,
       { ...this.#request, input, tag: this.#tag, streamsApart: true, pollMs: PAUSE_MS },
       scope,
+      this.#logged,
     );
   }
 

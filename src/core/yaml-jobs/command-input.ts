@@ -1,8 +1,8 @@
 /**
- * The shell program that gives a command its script, environment and standard input. The program reaches the host on
+ * The shell program that gives a command its arguments, script, environment and standard input. The program reaches the host on
  * standard input, so none of this appears in a process list or in sudo's log.
  */
-import { shellQuote } from '../../common/text/shell-quote.ts';
+import { quoteArguments, shellQuote } from '../../common/text/shell-quote.ts';
 import { confidentialPartsOf } from '../config/secret-parts.ts';
 
 /** Runs the program, which always exits by itself. If it was cut short, none of it runs. */
@@ -21,6 +21,8 @@ export interface Upload {
 }
 
 interface CommandInput extends Upload {
+  /** The command of the step, or the arguments of its script. */
+  readonly words: readonly string[];
   readonly stdin?: string | undefined;
   readonly cwd?: string | undefined;
   readonly secrets: readonly string[];
@@ -72,12 +74,17 @@ exec 3>&1
 status=$({ { { run "$@" 3>&- 4>&-; echo $? >&4; } | mask >&3; } 2>&1 | mask >&2; } 4>&1)
 exit "\${status:-125}"`;
 
-/** The command that runs `argv` under the program of `inputProgram`. */
-export function withLoader(argv: readonly string[]): string[] {
-  return ['sh', '-c', LOADER, 'nightshift', ...argv];
+/** The command that runs the program of `inputProgram`, which ignores the arguments in `shown`. */
+export function withLoader(shown: readonly string[]): string[] {
+  return ['sh', '-c', LOADER, 'nightshift', ...shown];
 }
 
+/**
+ * Our shells ignore SIGTERM while the command runs, so that it keeps its files and its output when it is asked to stop.
+ * They keep remarks such as "Terminated" to themselves.
+ */
 export function inputProgram({
+  words,
   files = {},
   env = {},
   before = [],
@@ -92,14 +99,17 @@ export function inputProgram({
   // Other values in a file of settings, such as an address, are masked by the daemon, after `expect` has checked them.
   const parts = secrets.flatMap(confidentialPartsOf);
   const masked = [...new Set(parts.flatMap(spellingsOf))].toSorted((a, b) => b.length - a.length);
+  const command = [...before.map(quote), '"$@"', ...after.map(quote)].join(' ');
   return [
-    '{',
+    `{ set -- ${quoteArguments(words)}`,
     ...(writes.length === 0 ? [] : [`upload() (umask 077; ${writes.join(' && ')})`, PRIVATE_FOLDER]),
     'run() (',
     ...(cwd === undefined ? [] : [`cd -- ${shellQuote(cwd || '/no folder was given')} || exit 125`]),
     ...Object.entries(env).map(([name, value]) => `export ${name}=${shellQuote(value)}`),
-    `printf %s ${shellQuote(stdin)} 2>/dev/null | exec ${[...before.map(quote), '"$@"', ...after.map(quote)].join(' ')}`,
+    'exec 5>&2 2>/dev/null',
+    `printf %s ${shellQuote(stdin)} 5>&- | { trap - TERM; exec ${command} 2>&5 5>&-; }`,
     ')',
+    "trap '' TERM",
     masked.length === 0
       ? 'run "$@"; exit'
       : `mask() { replace ${masked.map(shellQuote).join(' ')}; }${RUN_MASKED}`,

@@ -29,8 +29,6 @@ const NEEDS_SHELL =
   /[^\w @%+=:,./-]|^\w+=|^(cd|exit|export|source|\.|set|ulimit|umask|type|command|exec|eval|time)(\s|$)/;
 /** A value in the arguments of a program that may execute them, where YAML jobs allow no template. */
 const RUNS_CODE = /(\b(ssh|watch)| -[a-z]*[ce][a-z]*) .*\$\{/;
-/** These would match the process that monitors a plain command. The text of a script is not in the process list. */
-const SEARCHES_PROCESSES = /\b(pgrep|pkill)\b/;
 /** What a shell expands in the arguments of a script. */
 const EXPANDED = /(?<!\S)~|[$`*?]/;
 const OPERATOR = /[|;&<>]/;
@@ -56,7 +54,6 @@ export function convertCommand(line: string, conversion: CommandConversion): obj
     !NEEDS_SHELL.test(command.replaceAll(IN_COMMAND, 'x')) &&
     secrets.length === 0 &&
     !names.some((name) => variables.mayBeEmpty(name) || name.startsWith('unquoted')) &&
-    !SEARCHES_PROCESSES.test(command) &&
     !RUNS_CODE.test(command);
   if (isPlain) return { [isLocal ? 'local' : 'ssh']: words, ...environmentOf(command, variables) };
 

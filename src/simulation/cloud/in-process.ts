@@ -93,14 +93,14 @@ async function run(
   name: string,
   { argv, options, hooks, onChange, detached }: InProcessCommand,
 ): Promise<CommandResult> {
-  const { timeoutMs, signal, onLine } = options;
+  const { timeoutMs, signal, onLine, input = '' } = options;
   hooks.before();
   signal?.throwIfAborted();
   const hypervisor = world.named(name);
   if (hypervisor.power === 'off') throw notSent(name, 'connect ECONNREFUSED');
 
   const stop = new AbortController();
-  const ended = execute(world, hypervisor, { argv, onChange, detached, stop: stop.signal });
+  const ended = execute(world, hypervisor, { argv, input, onChange, detached, stop: stop.signal });
   // The result of an interrupted command is ignored.
   ended.catch(() => undefined);
   const interruption = interruptionOf(world, hypervisor, { timeoutMs, signal });
@@ -122,10 +122,11 @@ async function execute(
   hypervisor: SimulatedHypervisor,
   {
     argv,
+    input,
     onChange,
     detached,
     stop,
-  }: Pick<InProcessCommand, 'argv' | 'onChange' | 'detached'> & { stop: AbortSignal },
+  }: Pick<InProcessCommand, 'argv' | 'onChange' | 'detached'> & { input: string; stop: AbortSignal },
 ): Promise<CommandResult> {
   let stdout = '';
   let stderr = '';
@@ -134,7 +135,7 @@ async function execute(
     user: USER,
     detached,
     streams: {
-      in: '',
+      in: input,
       out: (text: string) => void (stdout += text),
       err: (text: string) => void (stderr += text),
     },

@@ -1,4 +1,4 @@
-/** The host's side of detached commands, in memory. A contract test holds its replies equal to those of `DETACHED`. */
+/** The host's side of detached commands, in memory. A contract test holds its replies equal to those of a real shell. */
 
 import type { CommandResult } from '../../core/hosts/host.ts';
 import { ENDED, HELLO } from '../../core/steps/detached-script.ts';
@@ -27,7 +27,7 @@ export class SimulatedDetached {
     this.#clock = clock;
   }
 
-  /** Takes the arguments of `DETACHED`. */
+  /** Takes the words of a request. */
   async call(
     host: string,
     [action, name, begun = '', apart, once, , ...argv]: readonly string[],

@@ -3,9 +3,8 @@
 import { CallError } from '../../common/errors.ts';
 import { matchesWildcard } from '../../common/text/wildcard.ts';
 import type { CommandOptions, CommandResult, Host } from '../../core/hosts/host.ts';
-import { DETACHED } from '../../core/steps/detached-script.ts';
-import { withLoader } from '../../core/yaml-jobs/command-input.ts';
 import type { InProcessSimulator } from '../cloud/simulator.ts';
+import { readRequest, withoutLoader } from './read-request.ts';
 import { currentCaller, type Recorder } from './recorder.ts';
 import { type RunningCommand, SimulatedDetached } from './simulated-detached.ts';
 import type { CommandStub } from './test-file.ts';
@@ -33,12 +32,12 @@ export class SimulatedHosts {
     return {
       run: async (argv, options) => {
         currentCaller();
-        const start = (command: readonly string[], detached: boolean): Promise<RunningCommand> =>
-          this.#start(name, command, { ...options, detached });
-        // A detached command arrives as `sh -c DETACHED nightshift ARGUMENTS…`.
-        const { result, endsAt } = await (argv[2] === DETACHED
-          ? this.#detached.call(name, argv.slice(4), (command) => start(command, true))
-          : start(argv, false));
+        const request = readRequest(argv, options.input);
+        const { result, endsAt } = await (request === undefined
+          ? this.#start(name, argv, { ...options, detached: false })
+          : this.#detached.call(name, request.words, (command) =>
+              this.#start(name, command, { ...options, input: request.input, detached: true }),
+            ));
         await this.#awaitEnd(name, endsAt, options);
         for (const stream of ['stdout', 'stderr'] as const)
           for (const line of linesOf(result[stream])) options.onLine?.(stream, line);
@@ -54,7 +53,7 @@ export class SimulatedHosts {
   async #start(
     host: string,
     sent: readonly string[],
-    { timeoutMs, input, detached }: CommandOptions & { readonly detached: boolean },
+    { timeoutMs, input = '', detached }: CommandOptions & { readonly detached: boolean },
   ): Promise<RunningCommand> {
     const { world, inProcess } = this.#simulator;
     const { effect: effectOfStep = 'once', name = '' } = currentCaller();
@@ -105,15 +104,6 @@ export class SimulatedHosts {
       why,
     });
   }
-}
-
-/** The command as its job gives it. The script of a YAML step becomes `script STEP`. */
-function withoutLoader(argv: readonly string[], input: string | undefined, step: string): readonly string[] {
-  const loader = withLoader([]);
-  const at = argv.findIndex((_, start) => loader.every((word, i) => argv[start + i] === word));
-  if (at < 0) return argv;
-  const isScript = /NIGHTSHIFT_FILES"\/'?script\b/.test(input ?? '');
-  return argv.toSpliced(at, loader.length, ...(isScript ? ['script', step] : []));
 }
 
 function linesOf(output: string): string[] {

@@ -2,7 +2,8 @@
 import { execFileSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { asTyped, shellQuote } from '../../../src/common/text/shell-quote.ts';
+import { PermanentError } from '../../../src/common/errors.ts';
+import { asTyped, quoteArguments, shellQuote } from '../../../src/common/text/shell-quote.ts';
 
 it('quotes any arguments so that a shell reads them back unchanged', () => {
   const word = fc.string({
@@ -33,4 +34,8 @@ it('shows a command as people type it, with quotes only where a shell needs them
   expect(asTyped(['sh', '-c', 'cd /opt && ./run.sh', '--on=a,b'])).toBe(
     "sh -c 'cd /opt && ./run.sh' --on=a,b",
   );
+});
+
+it('fails a step for good if an argument has a NUL character, which a shell would drop', () => {
+  expect(() => quoteArguments(['rm', 'a\0b'])).toThrow(PermanentError);
 });

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { DETACHED, ENDED } from '../../../src/core/steps/detached-script.ts';
+import { ENDED, formatRequest } from '../../../src/core/steps/detached-script.ts';
 import { DEFAULT_OUTPUT_BYTES } from '../../../src/core/steps/output-log.ts';
 
 it('keeps a long output that begins with single lines, after which GNU dd prints a warning', () => {
@@ -13,7 +13,8 @@ it('keeps a long output that begins with single lines, after which GNU dd prints
   const command = 'echo 1; until [ -s "$HOME/.nightshift/record/log" ]; do sleep 0.01; done; seq 2 100000';
   const request = ['begin', 'record', '1 1 1', 'apart', '', `${DEFAULT_OUTPUT_BYTES} `, 'sh', '-c', command];
 
-  const { stdout, stderr } = spawnSync('sh', ['-c', DETACHED, 'nightshift', ...request], {
+  const { stdout, stderr } = spawnSync('sh', {
+    input: formatRequest(request),
     env: { ...process.env, HOME },
     encoding: 'utf8',
   });

@@ -4,9 +4,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { DETACHED } from '../../../src/core/steps/detached-script.ts';
+import { formatRequest } from '../../../src/core/steps/detached-script.ts';
 
-const MEMBERS = /^members\(\) \{$.*?^\}$/ms.exec(DETACHED)?.[0] ?? '';
+const MEMBERS = /^members\(\) \{$.*?^\}$/ms.exec(formatRequest([]))?.[0] ?? '';
 
 it.each([
   ['follows that of its parent', 5000, 5001],

@@ -1,11 +1,13 @@
 /** A YAML job's command outlives its daemon, is never started twice, and is killed on cancel. */
 // @module-tag slow
-import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Clients } from '../../../src/context.ts';
 import type { RunRecord } from '../../../src/core/engine/runs/runs.ts';
+import type { Host } from '../../../src/core/hosts/host.ts';
 import { localHost } from '../../../src/core/hosts/local-host.ts';
+import { readRequest } from '../../../src/simulation/job-testing/read-request.ts';
 import { type DeathPoint, eventually, type TestEngine } from '../../support/engine.ts';
 import { thisMachine } from '../../support/this-machine.ts';
 import { openWorld, type World, workToEnd } from './support/world.ts';
@@ -70,6 +72,7 @@ describe('a command that is running when its daemon dies', () => {
       expect(world.lines(`${effect}.done`)).toEqual(['x']);
       const log = run.engine.logs.read(run.id, 0, 100_000).text.toString('utf8');
       for (const word of ['out', 'err', 'done']) expect(log).toContain(`"message":"${word}"`);
+      expect(log.match(/The output starts again/g)).toHaveLength(1);
     },
   );
 
@@ -86,6 +89,54 @@ describe('a command that is running when its daemon dies', () => {
 
     expect(await ended).toMatchObject({ state: 'succeeded' });
     expect(world.lines('read.begun')).toEqual(['x']);
+    expect(engine.logs.read(id, 0, 100_000).text.toString()).toContain('The output starts again');
+  });
+
+  /** Sends each request as version 0.9.0 did, with the program of that version. */
+  function withEarlierProgram(host: Host): Host {
+    const program = readFileSync(new URL('../../samples/detached-0.9.0.txt', import.meta.url), 'utf8');
+    return {
+      run(argv, options) {
+        const { words, input } = readRequest(argv, options.input)!;
+        return host.run(['sh', '-c', program, 'nightshift', ...(input ? words.with(3, 'input') : words)], {
+          ...options,
+          input: input ? `${input}\n# nightshift: end of input` : undefined,
+        });
+      },
+    };
+  }
+
+  it.each([
+    ['finishes', 'succeeded', ['x']],
+    ['stops', 'cancelled', []],
+  ])(
+    'after an upgrade, the next daemon %s a command that version 0.9.0 has started',
+    async (place, state, done) => {
+      const host = thisMachine({ HOME: world.dir });
+      const text = jobOf(
+        SLOW,
+        place,
+        '    env: { A: b }\n    expect: { stdout: "out\\ndone", stderr: err }\n',
+      );
+      const { engine, id, ended } = await takenOver(place, text, {
+        clients: { host: () => withEarlierProgram(host) },
+        later: { host: () => host },
+      });
+      if (state === 'cancelled') await engine.control.cancel(id, { ...KIM, now: true });
+      else writeFileSync(file(`${place}.go`), '');
+
+      expect(await ended).toMatchObject({ state });
+      expect([world.lines(`${place}.begun`), world.lines(`${place}.done`)]).toEqual([['x'], done]);
+    },
+  );
+
+  it('names the record of a script as version 0.9.0 did', async () => {
+    const HOME = file('named');
+    const text =
+      'summary: Try\noptions: { dir: { type: string } }\nsteps: [{ name: act, script: "true", args: [a], on: hv1 }]';
+    const { id } = await world.run(text, { place: 'named', clients: { host: () => thisMachine({ HOME }) } });
+
+    expect(readdirSync(join(HOME, '.nightshift'))).toContain(`${id}%2Fact.c9ccd4b3`);
   });
 
   const onMachine = (machine: string, secret: string): Partial<Clients> => ({

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import type { RunRecord } from '../../../src/core/engine/runs/runs.ts';
 import type { HostStatus } from '../../../src/core/hosts/list-hosts.ts';
 import { sshHosts } from '../../../src/core/hosts/ssh/ssh.ts';
-import { DETACHED } from '../../../src/core/steps/detached-script.ts';
+import { formatRequest, RUN_REQUEST } from '../../../src/core/steps/detached-script.ts';
 import type { Site } from '../../support/nightshift.ts';
 import { openSshSite } from '../../support/ssh-site.ts';
 import { type Sshd, startSshd } from '../../support/sshd.ts';
@@ -74,9 +74,12 @@ steps:
   });
 
   it('does not start a script whose upload was incomplete', () => {
-    const args = ['-c', DETACHED, 'sh', 'begin', 'cut', '1 1 1', 'input', '', '1000', 'sh'];
-    spawnSync('sh', args, { input: 'touch ~/cut', env: { ...process.env, HOME: site.dir } });
-    expect(existsSync(join(site.dir, 'cut'))).toBe(false);
+    const request = formatRequest(['begin', 'cut', '1 1 1', 'apart', '', '1000', 'sh'], 'touch ~/cut');
+    const send = (input: string): boolean => {
+      spawnSync(RUN_REQUEST[0]!, RUN_REQUEST.slice(1), { input, env: { ...process.env, HOME: site.dir } });
+      return existsSync(join(site.dir, 'cut'));
+    };
+    expect([send(request.slice(0, -1)), send(request)]).toEqual([false, true]);
   });
 });
 
@@ -169,7 +172,7 @@ finally:
     const filesWith = (text: string, ...paths: string[]) =>
       spawnSync('grep', ['-rlF', text, ...paths], { cwd: site.dir, encoding: 'utf8' }).stdout;
     expect(filesWith('[secret]', 'state')).toMatch(/^(?=.*\.aof)(?=.*mail\/)(?=.*logs\/)/s);
-    expect(read('processes')).toContain('runner');
+    expect(read('processes')).toContain('eval "$(cat)"');
     expect(filesWith('Zq7x', 'state', 'processes', join(sshd.dir, '.nightshift'))).toBe('');
     expect(filesWith(btoa(SECRET).slice(0, 12), 'state')).toBe('');
   });

@@ -31,8 +31,9 @@ it.each([
   ['kim\nhunter:', 'hunter:', '[secret]'],
   ['{[#]}\n', '{[#]}', '[secret]'],
 ])('with the secret %j, turns %j into %j on both streams', (secret, printed, kept) => {
-  const [program, ...args] = withLoader(['sh', '-c', 'printf %s "$TEXT"; printf %s "$TEXT" >&2']);
-  const input = inputProgram({ env: { TEXT: printed }, secrets: [secret] });
+  const [program, ...args] = withLoader([]);
+  const words = ['sh', '-c', 'printf %s "$TEXT"; printf %s "$TEXT" >&2'];
+  const input = inputProgram({ words, env: { TEXT: printed }, secrets: [secret] });
 
   expect(spawnSync(program!, args, { input, encoding: 'utf8' })).toMatchObject({
     status: 0,
@@ -42,8 +43,8 @@ it.each([
 });
 
 function masked(stdin: string, secret: string, prelude = ''): string {
-  const [program, ...args] = withLoader(['cat']);
-  const input = prelude + inputProgram({ stdin, secrets: [secret] });
+  const [program, ...args] = withLoader([]);
+  const input = prelude + inputProgram({ words: ['cat'], stdin, secrets: [secret] });
   return spawnSync(program!, args, { input, encoding: 'utf8', maxBuffer: Infinity }).stdout;
 }
 
@@ -63,4 +64,16 @@ it('masks all of a long line on a host whose awk fails, and short lines as usual
   const text = `${'x'.repeat(2000)} hunter2\nit is hunter2`;
 
   expect(masked(text, 'hunter2', 'awk() { return 127; }\n')).toBe('[secret]\nit is [secret]\n');
+});
+
+it('masks the last words of a command whose processes all get SIGTERM', () => {
+  const words = ['sh', '-c', `trap 'echo "stopped $TOKEN"; exit 3' TERM; kill -TERM 0`];
+  const input = inputProgram({ words, env: { TOKEN: 'hunter2' }, secrets: ['hunter2'] });
+
+  // The signal goes to a process group of its own.
+  expect(spawnSync('setsid', ['-w', ...withLoader([])], { input, encoding: 'utf8' })).toMatchObject({
+    status: 3,
+    stdout: 'stopped [secret]\n',
+    stderr: '',
+  });
 });

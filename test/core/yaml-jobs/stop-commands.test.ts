@@ -8,7 +8,7 @@ import { z } from 'zod';
 import type { Clients } from '../../../src/context.ts';
 import { commandsOfTree } from '../../../src/core/actions/running-commands.ts';
 import { localHost } from '../../../src/core/hosts/local-host.ts';
-import { DETACHED } from '../../../src/core/steps/detached-script.ts';
+import { formatRequest } from '../../../src/core/steps/detached-script.ts';
 import { runRemotely } from '../../../src/core/steps/remote-command.ts';
 import { eventually } from '../../support/engine.ts';
 import { thisMachine } from '../../support/this-machine.ts';
@@ -82,7 +82,8 @@ it('a command that is not known to be dead keeps its host and the overlap rule u
 
 it('a request to start a command starts nothing if it arrives after the request to stop it', () => {
   const call = (act: string, ...argv: string[]) =>
-    spawnSync('sh', ['-c', DETACHED, 'sh', act, 'late', '1 10 10', '', '', '1000', ...argv], {
+    spawnSync('sh', {
+      input: formatRequest([act, 'late', '1 10 10', '', '', '1000', ...argv]),
       env: { ...process.env, HOME: world.dir },
       encoding: 'utf8',
     });

@@ -74,7 +74,7 @@ it.each([
     { script: { text: 'ls "${RD_OPTION_X?}" | wc' }, env: { RD_OPTION_X: '{{ options.x }}' } },
   ],
   ['ls ${option.flag}', { script: { text: 'ls ${RD_OPTION_FLAG:+"$RD_OPTION_FLAG"}' } }],
-  ['pkill -f worker', { script: { text: 'pkill -f worker' } }],
+  ['pkill -f worker', { local: ['pkill', '-f', 'worker'] }],
   ['cd /srv', { script: { text: 'cd /srv' } }],
 ])('converts the Rundeck command %s', (exec, step) => {
   expect(convert(steps({ exec }))[0]).toMatchObject({

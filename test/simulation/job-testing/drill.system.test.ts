@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import type { Context } from '../../../src/context.ts';
-import { DETACHED } from '../../../src/core/steps/detached-script.ts';
+import { formatRequest, RUN_REQUEST } from '../../../src/core/steps/detached-script.ts';
 import { drill } from '../../../src/simulation/job-testing/drill.ts';
 import { unmetExpectations } from '../../../src/simulation/job-testing/expectations.ts';
 import { findTests } from '../../../src/simulation/job-testing/find-tests.ts';
@@ -133,7 +133,8 @@ it('simulates detached commands as a real shell runs them', async () => {
     ['stop', '3 50 70'],
   ]) {
     const args = [action, 'step', begun, apart, once, '1000000', ...command];
-    const real = await thisMachine({ HOME }).run(['sh', '-c', DETACHED, 'nightshift', ...args], {
+    const real = await thisMachine({ HOME }).run(RUN_REQUEST, {
+      input: formatRequest(args),
       timeoutMs: 60_000,
     });
     expect((await simulated.call('host', args, start)).result).toEqual(real);

@@ -47,7 +47,7 @@ export function decodeLoginCommand(line: string): { readonly command: string; re
 }
 
 /** Encodes every byte as an octal escape, which printf decodes. */
-export function toOctal(text: string): string {
+function toOctal(text: string): string {
   return [...Buffer.from(text)].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('');
 }
 

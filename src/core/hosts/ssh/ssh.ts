@@ -56,6 +56,8 @@ export interface SshHosts {
 
 /** Time between SIGTERM and SIGKILL. */
 const GRACE_MS = 500;
+/** Dropbear ends the connection if a command line has over 9,000 bytes, so it gets that line on standard input. */
+const READ_COMMAND_LINE = `exec /bin/sh -c 'IFS= read -r nightshift_line && eval "$nightshift_line"'`;
 
 /**
  * Opens a new connection for each command: a login takes only 35 ms on a local network, and a pooled connection would be
@@ -140,8 +142,10 @@ async function begin(connection: SshConnection, command: SshCommand): Promise<Cl
   if (stop.aborted) throw command.explain(stop.reason, { mayBeSent: false });
   if (connection.lost) throw command.notSent('the connection was lost', connection.lost);
   const begun = Promise.withResolvers<ClientChannel>();
+  const line = loginCommand(argv, input !== undefined, mark);
+  const readsLine = isDropbear(connection);
   try {
-    connection.client.exec(loginCommand(argv, input !== undefined, mark), (error, channel) => {
+    connection.client.exec(readsLine ? READ_COMMAND_LINE : line, (error, channel) => {
       if (error === undefined) begun.resolve(channel);
       else if ('reason' in error) begun.reject(command.notSent(error.message, error));
       else if (hasOpenSession(connection)) begun.reject(command.commandRefused());
@@ -150,7 +154,14 @@ async function begin(connection: SshConnection, command: SshCommand): Promise<Cl
   } catch (error) {
     throw command.notSent('the connection was lost', connection.lost ?? error);
   }
-  return unlessAborted(stop, begun.promise);
+  const channel = await unlessAborted(stop, begun.promise);
+  if (readsLine) channel.write(`${line}\n`);
+  return channel;
+}
+
+/** ssh2 has no public way to read the name of the server. */
+function isDropbear({ client }: SshConnection): boolean {
+  return (client as { _remoteVer?: string })._remoteVer?.startsWith('dropbear') === true;
 }
 
 /**

@@ -125,7 +125,9 @@ async function runCommandStep(step: CommandStep, at: StepContext): Promise<StepE
   const { effect = DEFAULT_EFFECT, retry, timeout: timeoutMs = DEFAULT_TIMEOUT_MS } = step;
   const words = wordsOf(step.words, values);
   const hasInput = takesInput(step);
-  const argv = [...buildSudoPrefix(step), ...(hasInput ? withLoader(words) : words)];
+  const commandLine = [...buildSudoPrefix(step), ...(hasInput ? withLoader(words) : words)];
+  // The loader finds the words in its input. Only sudo gets them as arguments too, for its rules and its log.
+  const argv = hasInput && step.sudo === false ? withLoader([]) : commandLine;
   const makesChanges = effect !== 'read';
   const onlyOnce = effect === 'once';
   const request = {
@@ -137,7 +139,7 @@ async function runCommandStep(step: CommandStep, at: StepContext): Promise<StepE
     sudoUser: step.sudo === true ? 'root' : step.sudo || undefined,
     onlyOnce,
   };
-  const command = new ActingCommand(ctx, request);
+  const command = new ActingCommand(ctx, request, commandLine);
   const outputs = await ctx.step<StepOutputs | void>(
     key,
     {
@@ -165,7 +167,7 @@ async function runCommandStep(step: CommandStep, at: StepContext): Promise<StepE
       leavesTrace: makesChanges,
     },
     async (scope) => {
-      const result = await command.run(scope, hasInput ? await buildInput(step, at) : undefined);
+      const result = await command.run(scope, hasInput ? await buildInput(step, words, at) : undefined);
       const found = await evaluate(result, step, at);
       if ('outputs' in found) return found.outputs;
       throw Object.assign(new Error(found.fault), { retryable: retry !== undefined });
@@ -176,6 +178,7 @@ async function runCommandStep(step: CommandStep, at: StepContext): Promise<StepE
 
 async function buildInput(
   { env = {}, stdin = '', cwd, upload, templates }: CommandStep,
+  words: readonly string[],
   at: StepContext,
 ): Promise<string> {
   const { values, secrets } = await revealSecrets(at, [env, stdin, templates]);
@@ -183,6 +186,7 @@ async function buildInput(
   const variables = Object.entries(env).map(([name, value]) => [name, fillString(value, values)] as const);
   return inputProgram({
     ...uploaded,
+    words,
     env: { ...uploaded?.env, ...Object.fromEntries(variables) },
     stdin: fillString(stdin, values),
     cwd: cwd && fillString(cwd, values),

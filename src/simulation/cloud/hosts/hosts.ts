@@ -173,15 +173,18 @@ class Listener {
   async #execute(channel: ServerChannel, line: string, signal: AbortSignal): Promise<void> {
     const { command, mark } = decodeLoginCommand(line);
     const { before, after } = this.#hooks;
+    channel.on('error', () => undefined);
+    // Only Nightshift's own client is sure to end its input.
+    const hasInput = mark !== undefined && !command.endsWith('</dev/null');
+    const input = hasInput ? await readInput(channel) : '';
     const session: ShellSession = {
       machine: machineOf(this.#world, this.#hypervisor),
       user: USER,
       detached: this.#detached,
-      streams: { in: '', out: (text) => channel.write(text), err: (text) => channel.stderr.write(text) },
+      streams: { in: input, out: (text) => channel.write(text), err: (text) => channel.stderr.write(text) },
       args: ['sh'],
       signal,
     };
-    channel.on('error', () => undefined);
     before();
     // The client wraps each command in a script that prints markers around its output. They are imitated here.
     if (mark !== undefined) {
@@ -203,6 +206,12 @@ class Listener {
     }
     channel.end();
   }
+}
+
+function readInput(channel: ServerChannel): Promise<string> {
+  const chunks: Buffer[] = [];
+  channel.on('data', (chunk: Buffer) => chunks.push(chunk));
+  return new Promise((resolve) => channel.once('end', () => resolve(Buffer.concat(chunks).toString())));
 }
 
 function authenticate(attempt: AuthContext, userKey: string): void {

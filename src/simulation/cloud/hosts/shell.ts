@@ -5,7 +5,7 @@
  * that runs the simulation, and results would depend on what is installed there.
  */
 import { memoize } from '../../../common/memoize.ts';
-import { DETACHED } from '../../../core/steps/detached-script.ts';
+import { readRequest } from '../../job-testing/read-request.ts';
 import type { SimulatedDetached } from '../../job-testing/simulated-detached.ts';
 import { PROGRAMS } from './host-programs.ts';
 import { isKolla, libvirtPrograms } from './libvirt-programs.ts';
@@ -173,8 +173,9 @@ export async function runProgram(session: ShellSession, argv: readonly string[])
     case 'sh':
     case '/bin/sh': {
       const [flag, script, ...rest] = args;
-      if (script === DETACHED && session.detached !== undefined)
-        return runDetached(session, session.detached, rest.slice(1));
+      const request = readRequest(argv, streams.in);
+      if (request !== undefined && session.detached !== undefined)
+        return runDetached(session, session.detached, request.words);
       if (flag === '-c' && script !== undefined) return runShell({ ...session, args: rest }, script);
       streams.lacks?.('that way to call sh');
       streams.err('sh: only `sh -c SCRIPT` is supported\n');

@@ -15,6 +15,7 @@ import { join } from 'node:path';
 import type { Host } from '../../../../src/core/hosts/host.ts';
 import { type SshHosts, sshHosts } from '../../../../src/core/hosts/ssh/ssh.ts';
 import type { ObtainedBundle } from '../../../../src/modules/ai-factory/bundles/bundle.ts';
+import { wordsSent } from '../../../support/detached-requests.ts';
 import { type Sshd, startQuickSshd } from '../../../support/sshd.ts';
 import { sha256, tgz } from '../clients/bundles/tar-maker.ts';
 
@@ -160,7 +161,7 @@ PATH=${this.file('bin')}:$PATH
 
   readonly host: Host = {
     run: (argv, options) => {
-      this.asked.push(argv.join(' '));
+      this.asked.push(wordsSent(argv, options).join(' '));
       return this.#hosts.host('bastion').run(argv, options);
     },
   };

@@ -6,6 +6,7 @@
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Host } from '../../../../src/core/hosts/host.ts';
+import { withChangedWords } from '../../../support/detached-requests.ts';
 import { thisMachine } from '../../../support/this-machine.ts';
 
 /** The python3 on the path may be a version manager's script, which is slow to start. */
@@ -236,12 +237,8 @@ export class BackendAiCluster {
   host(name: string, machine = THIS_MACHINE): Host {
     const home = join(this.#dir, name);
     const env = [`HOME=${home}`, `PATH=${home}/bin:${process.env['PATH']}`, `CLUSTER=${this.#dir}`];
-    return {
-      run: (argv, options) => {
-        const placed = argv.map((word) => word.replaceAll('/home/bai', `${home}/home/bai`));
-        return machine.run(['env', ...env, ...placed], options);
-      },
-    };
+    const withEnv: Host = { run: (argv, options) => machine.run(['env', ...env, ...argv], options) };
+    return withChangedWords(withEnv, (word) => word.replaceAll('/home/bai', `${home}/home/bai`));
   }
 
   write(file: string, text: string): void {

@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 import type { Host } from '../../../../src/core/hosts/host.ts';
 import { sshHosts } from '../../../../src/core/hosts/ssh/ssh.ts';
 import { REPOSITORY } from '../../../../src/modules/osism/survey.ts';
+import { withChangedWords } from '../../../support/detached-requests.ts';
 import { type Sshd, startQuickSshd } from '../../../support/sshd.ts';
 
 /** A play that is no file in `plays` succeeds while `osism apply` waits for it. */
@@ -182,7 +183,7 @@ export class OsismManager {
       addresses: { manager1: '127.0.0.1' },
     });
     const moved = (word: string) => word.replaceAll(REPOSITORY, join(sshd.dir, 'configuration'));
-    this.host = { run: (argv, options) => hosts.host('manager1').run(argv.map(moved), options) };
+    this.host = withChangedWords(hosts.host('manager1'), moved);
     this.#hang = () => hosts.close();
   }
 

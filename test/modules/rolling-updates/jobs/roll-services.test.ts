@@ -6,11 +6,11 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import rollServices from '../../../../jobs/roll-services.ts';
 import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
 import type { Host } from '../../../../src/core/hosts/host.ts';
-import { DETACHED } from '../../../../src/core/steps/detached-script.ts';
 import { runRemotely } from '../../../../src/core/steps/remote-command.ts';
 import { PACKAGE_PROBE } from '../../../../src/modules/hypervisors/updates/package-managers/package-probe.ts';
 import { rollServices as rollMachines } from '../../../../src/modules/rolling-updates/steps/roll-services.ts';
 import { openInProcessSimulator } from '../../../../src/simulation/cloud/simulator.ts';
+import { readRequest } from '../../../../src/simulation/job-testing/read-request.ts';
 import { type DeathPoint, openTestBed, type TestBed } from '../../../support/engine.ts';
 import { openAround } from '../../../support/open-window.ts';
 import { sectionCodes, sectionItems, sectionText } from '../../../support/report-sections.ts';
@@ -525,7 +525,8 @@ it('installs the pending updates of each machine with its package manager, after
   for (const host of hosts) host.packages = { mirror: { libssl3: '3.0.18-1' }, lists: { at: 0, offers: {} } };
   const hostOf = (name: string): Host => ({
     run(argv, options) {
-      const isAboutPackages = argv[2] === PACKAGE_PROBE || argv[2] === DETACHED || argv[3] === 'apt-get';
+      const isAboutPackages =
+        argv[2] === PACKAGE_PROBE || readRequest(argv, options.input) !== undefined || argv[3] === 'apt-get';
       return (isAboutPackages ? inProcess.host(name.replace('ctl', 'hv0')) : cluster.hostOf(name)).run(
         argv,
         options,

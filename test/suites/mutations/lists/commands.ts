@@ -137,4 +137,19 @@ export const COMMANDS = [
     ['test/core/steps/settled-records.test.ts'],
     [['an earlier try settles the record of a later one', '! same $begun $number $since || ', '']],
   ),
+  ...mutantsOf(
+    'src/common/time/timer.ts',
+    ['test/common/time/timer.test.ts'],
+    [['a timeout of a month expires at once', 'leftMs > LONGEST_DELAY_MS', 'false']],
+  ),
+  ...mutantsOf(
+    'src/core/steps/followed-output.ts',
+    ['test/core/steps/followed-output.test.ts'],
+    [['output is repeated without a remark', 'if (this.#mayRepeat)', 'if (false)']],
+  ),
+  ...mutantsOf(
+    'src/core/yaml-jobs/command-input.ts',
+    ['test/core/yaml-jobs/command-input.test.ts'],
+    [['a stopped command writes into a broken pipe', `"trap '' TERM",`, '']],
+  ),
 ];

@@ -104,11 +104,11 @@ export interface Recovery {
 
 export type Context<Options> = EngineContext<Options> & Clients;
 
-type NoOptions = z.ZodObject<Record<never, never>, z.core.$strict>;
+const NO_OPTIONS = z.strictObject({});
 
 /** Gives `ctx.options` the type of the job's `options`. A job without that key takes no options. */
-export function defineJob<Schema extends z.ZodType = NoOptions>(
+export function defineJob<Schema extends z.ZodType = typeof NO_OPTIONS>(
   job: Omit<Job<Schema, Clients>, 'options'> & { readonly options?: Schema },
 ): Job<Schema, Clients> {
-  return { ...job, options: job.options ?? (z.strictObject({}) as z.ZodType as Schema) };
+  return { ...job, options: job.options ?? (NO_OPTIONS as z.ZodType as Schema) };
 }

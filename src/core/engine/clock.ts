@@ -3,7 +3,7 @@
  * clock for what jobs see.
  */
 import type { Redis } from 'ioredis';
-import { sleep, timeoutSignal } from '../../common/time/timer.ts';
+import { sleep, timeoutSignal } from './timer.ts';
 
 /**
  * The clock that runs see: real time, or simulated time that runs faster. Leases and timeouts always use real

@@ -1,6 +1,6 @@
 /** Waits for a promise with a timeout. The timeout uses real time, even in a simulation. */
 import { setImmediate as turn } from 'node:timers/promises';
-import { sleep } from '../../common/time/timer.ts';
+import { sleep } from './timer.ts';
 
 /** The result of the promise, or `whenLate` if it takes longer than `ms`. The work behind the promise is not stopped. */
 export async function within<T, Late = undefined>(

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { CallError, codeOf, messageOf } from '../../common/errors.ts';
 import { assertMayAct } from '../../common/step-guard.ts';
 import { joinClauses } from '../../common/text/sentence.ts';
-import { timeoutSignal } from '../../common/time/timer.ts';
+import { timeoutSignal } from '../engine/timer.ts';
 import type { Host } from './host.ts';
 import { Output } from './ssh/ssh-output.ts';
 

@@ -12,7 +12,7 @@ import type { LookupFunction } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { codeOf, isRetryable, messageOf } from '../../common/errors.ts';
 import { assertMayAct } from '../../common/step-guard.ts';
-import { startTimer } from '../../common/time/timer.ts';
+import { startTimer } from '../engine/timer.ts';
 import { HttpError, isRetryableStatus } from './error.ts';
 import { PINNED_AGENT, verifyFingerprint } from './pinning.ts';
 import { proxyFor } from './proxy.ts';

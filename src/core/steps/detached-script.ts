@@ -171,6 +171,8 @@ echo $code 1<>"$dir/exit"`;
  *     await_end   exits the script if all of them end within `$1` seconds
  *     signal      sends them the signal `$1`, through sudo as the user `$2` if necessary
  *
+ * `$fresh` spares `follow` its first look at a command that this request has just started.
+ *
  * File descriptor 8 holds the lock on all records while one is created, and 9 holds the lock of the running command.
  */
 const DETACHED = `
@@ -200,7 +202,7 @@ begin() {
   { echo "$try" >"$dir/begun"; } 2>/dev/null || { : >"$dir/begun"; unable "$dir cannot be written; the disk may be full"; }
   if [ "$input" ]; then printf %s "$input" | start; else start </dev/null; fi
   exec 9>&-
-  begun=$try
+  begun=$try fresh=1
 }
 tidy() {
   [ -z "$settled" ] || printf %s "$settled" | (while read -r number since name; do
@@ -208,7 +210,8 @@ tidy() {
     know
     ! same $begun $number $since || runs || true >"$dir/settled"
   done)
-  find "$all" -mindepth 1 -maxdepth 2 '(' -type d -mtime +${KEPT_DAYS} -o -name settled -mmin +60 ')' | (while read -r old; do
+  expired=$(find "$all" -mindepth 1 -maxdepth 2 '(' -type d -mtime +${KEPT_DAYS} -o -name settled -mmin +60 ')')
+  [ -z "$expired" ] || printf '%s\\n' "$expired" | (while read -r old; do
     dir=\${old%/settled}
     case $dir in "$all"/?*) runs || rm -rf "$dir" ;; esac
   done)
@@ -246,7 +249,8 @@ nap() { flock -s -w "$1" -E 0 7 7<"$dir/lock" || sleep "$1" || sleep 1; }
 follow() {
   out=0 err=0 naps='0.05 0.05 0.1 0.1 0.2 0.2 0.3 0.5 1'
   while :; do
-    if runs; then over=; else over=1; fi
+    if [ "$fresh" ] || runs; then over=; else over=1; fi
+    fresh=
     copy "$dir/log" "$out"
     out=$size
     if [ -e "$dir/err" ]; then
@@ -326,6 +330,7 @@ stop() {
 }
 
 for need in flock setsid; do command -v "$need" >/dev/null 2>&1 || unable "it has no $need"; done
+fresh=
 know
 if [ "$act" = begin ]; then
   mask=$(umask)

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import ssh2 from 'ssh2';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { sshHosts } from '../../../src/core/hosts/ssh/ssh.ts';
+import { formatRequest, RUN_REQUEST } from '../../../src/core/steps/detached-script.ts';
 import { BOOT_PROBE, parseBoot } from '../../../src/modules/hypervisors/machine/probes/host-boot.ts';
 import { openStackCloud } from '../../../src/modules/openstack/api/cloud.ts';
 import { HANDLERS } from '../../../src/simulation/cloud/event-handlers.ts';
@@ -309,6 +310,15 @@ describe('fault injection in a simulated cloud', () => {
       message: expect.stringContaining('refused the login of mallory'),
     });
     hosts.close();
+  });
+
+  it('a simulated host reads the request for a detached command from its SSH session', async () => {
+    const { hosts } = await open();
+    const input = formatRequest(['begin', 'step', '1 1 1', 'apart', '', '1000 ', 'echo', "it's"]);
+
+    const { stdout } = await hosts.host(NAME).run(RUN_REQUEST, { input, timeoutMs: 60_000 });
+
+    expect(stdout).toBe("nightshift follows 1 1 1\nit's\n");
   });
 
   it('a simulated host ends a command whose SSH client has disconnected', async () => {

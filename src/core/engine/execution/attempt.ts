@@ -10,7 +10,6 @@ import { isPermanent, PermanentError } from '../../../common/errors.ts';
 import { guarded } from '../../../common/step-guard.ts';
 import { withoutNoReason } from '../../../common/text/no-reason.ts';
 import { backoffMs, withJitter } from '../../../common/time/backoff.ts';
-import { startTimer } from '../../../common/time/timer.ts';
 import { REAL_TIMERS, type Timers } from '../clock.ts';
 import {
   Blocked,
@@ -27,6 +26,7 @@ import type { Json, Retry, StepOptions, StepScope } from '../job.ts';
 import type { ScriptResult } from '../redis/scripts.ts';
 import type { RunningCommand } from '../runs/records.ts';
 import { rebase, type TableWrite } from '../tables.ts';
+import { startTimer } from '../timer.ts';
 import { displayOf, pack, type StepRecord } from './journal.ts';
 import { withCheck } from './lease.ts';
 import { type AttemptScope, type StepDependencies, scopeOf } from './step-scope.ts';

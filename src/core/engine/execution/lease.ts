@@ -3,7 +3,7 @@
  * sent, so it expires here before it expires in Redis.
  */
 
-import { type StopTimer, sleep, startInterval, startTimer } from '../../../common/time/timer.ts';
+import { type StopTimer, sleep, startInterval, startTimer } from '../timer.ts';
 import { type ClockReading, momentNow, passedMs } from './elapsed.ts';
 
 export interface LeaseOptions {

@@ -1,7 +1,7 @@
 /** Runs periodic tasks of a daemon, independently of runs. */
 import { messageOf } from '../../../common/errors.ts';
-import { type StopTimer, startInterval } from '../../../common/time/timer.ts';
 import type { Log } from '../job.ts';
+import { type StopTimer, startInterval } from '../timer.ts';
 import { withoutRepeats } from '../without-repeats.ts';
 
 /** A task that never runs twice at the same time. */

@@ -1,7 +1,7 @@
 /** What both SSH transports do for a command: limit its time, collect its output, and say what became of it. */
 import { randomBytes } from 'node:crypto';
 import { joinClauses } from '../../../common/text/sentence.ts';
-import { timeoutSignal } from '../../../common/time/timer.ts';
+import { timeoutSignal } from '../../engine/timer.ts';
 import type { CommandOptions, CommandResult } from '../host.ts';
 import { MarkedOutput } from './marked-output.ts';
 import { type SshEndpoint, SshError } from './ssh-connection.ts';

@@ -1,9 +1,9 @@
 /** Runs the planner in a worker thread with a progress bar. Can be stopped at any time. */
 
-import { startTimer } from '../../../common/time/timer.ts';
 import { renderProgress } from '../../../core/actions/format-log.ts';
 import { terminalOn } from '../../../core/cli/output/terminal.ts';
 import { openComputeThread } from '../../../core/engine/execution/worker-thread.ts';
+import { startTimer } from '../../../core/engine/timer.ts';
 import type { FleetFile } from '../../openstack/fleet/fleet-file.ts';
 import type { DefragmentPlan, DefragmentPolicy } from '../defragment-plan.ts';
 import { planUntil } from '../planner/worker-entry.ts';

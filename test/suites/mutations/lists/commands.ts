@@ -138,8 +138,8 @@ export const COMMANDS = [
     [['an earlier try settles the record of a later one', '! same $begun $number $since || ', '']],
   ),
   ...mutantsOf(
-    'src/common/time/timer.ts',
-    ['test/common/time/timer.test.ts'],
+    'src/core/engine/timer.ts',
+    ['test/core/engine/timer.test.ts'],
     [['a timeout of a month expires at once', 'leftMs > LONGEST_DELAY_MS', 'false']],
   ),
   ...mutantsOf(

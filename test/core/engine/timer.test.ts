@@ -1,7 +1,7 @@
 /** Timers keep to times that are too long for those of Node. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { DAY_MS } from '../../../src/common/time/duration.ts';
-import { sleep, startInterval, startTimer, timeoutSignal } from '../../../src/common/time/timer.ts';
+import { sleep, startInterval, startTimer, timeoutSignal } from '../../../src/core/engine/timer.ts';
 
 const YEAR_MS = 365 * DAY_MS;
 

@@ -7,7 +7,8 @@ import { OutputLog } from '../../../src/core/steps/output-log.ts';
 /** Returns the log, with our own remarks in brackets. */
 async function logOf(requests: string[][], { isNew = true, maxBytes = 10_000 } = {}): Promise<string[]> {
   const events: string[] = [];
-  const write = (text: string, fields?: object) => void events.push(fields ? text : `[${text}]`);
+  const write = (text: string, fields: object = {}) =>
+    void events.push('stream' in fields ? text : `[${text}]`);
   const followed = new FollowedOutput();
   if (isNew) followed.markAsNew();
   {

@@ -13,11 +13,18 @@ import { WATCHED_FOR_MS } from '../harm/lost-servers/judge-servers.ts';
 import { isStillDown } from '../harm/lost-servers/still-down.ts';
 import { changesSuspicion } from '../harm/signs/steps/record-signs.ts';
 import { listUntoldSuspects } from '../harm/signs/suspects.ts';
-import { InspectionCache, type InspectionDepth, inspectForHarm } from '../harm/steps/inspect.ts';
+import {
+  type Findings,
+  InspectionCache,
+  type InspectionDepth,
+  inspectForHarm,
+} from '../harm/steps/inspect.ts';
 import { listHourlyGuests } from '../harm/trial/guests-to-read.ts';
 import { HourlyReadings } from '../harm/trial/steps/read-hourly.ts';
 import { CHECK_JOB } from '../names/jobs.ts';
 import { readSiteRules } from '../options/site-rules.ts';
+import { LAST_SEEN } from '../tables/last-seen.ts';
+import { listKinds } from '../tables/steps/read-kinds.ts';
 import { WATCHED_MACHINES } from '../tables/watched-machines.ts';
 import { isHostFailure, isSuspect, LOST_SERVERS, WATCHED_SERVERS } from '../tables/watched-servers.ts';
 import { mayFollowUp } from './arming.ts';
@@ -64,19 +71,21 @@ export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Wat
     if (!isAnythingWatched) return;
     // The controllers come first, because Nova may have failed with one of them.
     yield* inspect(now, 'controllers');
-    yield* inspect(now, 'routine');
+    const { listed } = yield* inspect(now, 'routine');
+    if (servers.length === 0) return;
+    const kinds = listKinds(await control.rows(LAST_SEEN));
     const silent = await readings.findSilent(
       clientsOf(CHECK_JOB),
-      listHourlyGuests({ servers, machines, now }),
+      listHourlyGuests({ servers, listed, machines, kinds, now }),
       now,
     );
     yield* checkFor(silent.map(({ id, run }) => ({ key: `silent ${id}`, run })));
   }
 
-  async function* inspect(now: EpochMs, depth: InspectionDepth): AsyncIterable<Due> {
+  async function* inspect(now: EpochMs, depth: InspectionDepth): AsyncGenerator<Due, Findings> {
     const { control } = engine();
     const clients = clientsOf(CHECK_JOB);
-    const { changes, losses, updatedLosses, checked, watchedCount } = await inspectForHarm(clients, {
+    const findings = await inspectForHarm(clients, {
       rows: (table) => control.rows(table),
       signal: new AbortController().signal,
       // The run asks again.
@@ -86,6 +95,7 @@ export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Wat
       now,
       depth,
     });
+    const { changes, losses, updatedLosses, checked, watchedCount } = findings;
     yield* checkFor([
       ...changes.map(({ kind, name, boot, run }) => ({
         key: `${kind} ${name} ${boot?.crashes.length}`,
@@ -110,6 +120,7 @@ export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Wat
       blamed.map(({ run }) => ({ key: 'loss', run })),
       QUIET_AFTER_LOSS_MS,
     );
+    return findings;
   }
 
   /** One run records all findings. */

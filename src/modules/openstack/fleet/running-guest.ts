@@ -3,6 +3,6 @@ import type { Server } from './cloud.ts';
 
 export type GuestStatus = Pick<Server, 'hypervisor' | 'status' | 'task' | 'isGuestPaused'>;
 
-export function isGuestRunning(server: GuestStatus | undefined): server is GuestStatus {
+export function isGuestRunning<Seen extends GuestStatus>(server: Seen | undefined): server is Seen {
   return server?.status === 'ACTIVE' && server.task === undefined && !server.isGuestPaused;
 }

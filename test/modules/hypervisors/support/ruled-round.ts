@@ -40,6 +40,7 @@ import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.
 import { type RebootNeed } from '../../../../src/modules/hypervisors/tables/reboot-need.ts';
 import { REBOOTS, type RebootRecord } from '../../../../src/modules/hypervisors/tables/reboots.ts';
 import { type Sign } from '../../../../src/modules/hypervisors/tables/signs-of-life.ts';
+import { listKinds } from '../../../../src/modules/hypervisors/tables/steps/read-kinds.ts';
 import {
   WATCHED_MACHINES,
   type WatchedMachine,
@@ -342,7 +343,9 @@ class Round {
       if (faults.get(row.id) === 'dies') await this.#observe(row as CheckedServer, 'dies');
     const watched = {
       servers: [...this.#servers.values()],
+      listed: this.#guests.map(({ id, host }) => ({ id, hypervisor: host, status: 'ACTIVE' })),
       machines: Object.fromEntries(this.#machines),
+      kinds: listKinds(this.#seen),
       now: this.#now,
     };
     for (const row of listGuestsToRead(watched, ({ since }) => since >= startedAt))

@@ -76,17 +76,19 @@ it('asks Nova only until a week after the last reboot', async () => {
   expect(site.requests).toEqual([]);
 });
 
-it('reads each guest of a trial once an hour without a run, until the update is tried', async () => {
+it('reads each moved guest once an hour without a run, on any host and for five days', async () => {
   const site = await openAfterCampaign([], 2, { rings: [{ hypervisors: 2 }, 'all'] });
-  const guests = site.events('moved').filter(({ to }) => to === site.events('booted')[0]!.hypervisor);
+  const guests = new Set(site.events('moved').map(({ server }) => server));
   const count = (part: string) => site.requests.filter((path) => path.includes(part)).length;
   await site.pass(2 * HOUR_MS);
 
   await site.watchFor(70 * MINUTE_MS);
+  await site.pass(4 * DAY_MS);
+  await site.watchFor(MINUTE_MS);
   await site.pass(DAY_MS);
   await site.watchFor(MINUTE_MS);
 
-  expect(guests).not.toEqual([]);
-  expect([count('/diagnostics'), count('/ports')]).toEqual([2 * guests.length, 2 * guests.length]);
+  expect(guests.size).toBeGreaterThan(0);
+  expect([count('/diagnostics'), count('/ports')]).toEqual([3 * guests.size, 3 * guests.size]);
   expect((await site.runs()).map(({ job }) => job)).not.toContain('check-moved-servers');
 });

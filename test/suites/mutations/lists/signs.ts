@@ -3,6 +3,7 @@ import { mutantsOf } from '../mutant.ts';
 
 const SOURCE = 'src/modules/hypervisors';
 const RULES = ['test/modules/hypervisors/harm/signs'];
+const SAMPLES = ['test/modules/hypervisors/harm/trial/guests-to-read.test.ts'];
 const NIGHTS = ['test/modules/hypervisors/nights/signs-of-life.system.test.ts'];
 
 export const SIGN_GUARDS = [
@@ -28,6 +29,7 @@ export const SIGN_GUARDS = [
     ],
     ['two silent guests of a trial stop nothing', 'weighSilenceOfTrial,', ''],
     ['no number of silent guests stops a tried update', 'weighLaterSilence,', ''],
+    ['a large cloud needs more silent guests than its sample has', 'weighSilenceOfKind,', ''],
     ['a trial ignores the ports that only Neutron calls down', 'weighPortsOfTrial,', ''],
     ['a host that connects no port gets further guests', 'weighPortsOfHost,', ''],
     ['migrations go on while most ports stay down', 'weighPortsOfDay,', ''],
@@ -44,10 +46,17 @@ export const SIGN_GUARDS = [
     [['a ring sees a guest crash, and goes on', 'hasLostQemuOnTrial(loss, machines)', 'false']],
   ),
   ...mutantsOf(`${SOURCE}/watch/watch-between-runs.ts`, NIGHTS, [
-    ['a ring does not look while it waits', 'listHourlyGuests({ servers, machines, now })', '[]'],
+    [
+      'a ring does not look while it waits',
+      'listHourlyGuests({ servers, listed, machines, kinds, now })',
+      '[]',
+    ],
   ]),
-  ...mutantsOf(`${SOURCE}/harm/trial/guests-to-read.ts`, NIGHTS, [
-    ['a ring ends without another look at its guests', '...ofTrials,', ''],
+  ...mutantsOf(`${SOURCE}/harm/trial/guests-to-read.ts`, SAMPLES, [
+    ['a ring ends without another look at its guests', '...listHourlyGuests(watched),', ''],
+    ['a paused guest is asked for its diagnostics', 'listed.filter(isGuestRunning)', 'listed'],
+    ['the guests of one kind crowd out all others', 'watched.kinds[guest.hypervisor], ', ''],
+    ['the guests of an old update crowd out the new one', 'boot ? listVersions', 'false ? listVersions'],
   ]),
   ...mutantsOf(`${SOURCE}/harm/signs/steps/check-signs.ts`, NIGHTS, [
     ['guests keep moving while a heartbeat is late', ' || isAnyGuestLate(scope, settings)', ''],

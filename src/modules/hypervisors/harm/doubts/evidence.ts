@@ -55,7 +55,7 @@ export function listCases(finding: Finding, evidence: RingEvidence): Suspect[] {
 /** A guest accuses an update only if Nightshift has rebooted its hypervisor within the week, and before it came. */
 export function findBootOf(
   { hypervisor, since }: WatchedServer,
-  { machines, now }: RingEvidence,
+  { machines, now }: Pick<RingEvidence, 'machines' | 'now'>,
 ): WatchedBoot | undefined {
   const boot = machines[hypervisor]?.boot;
   return isWatched(boot, now) && boot.since <= since ? boot : undefined;

@@ -22,10 +22,13 @@ import {
 
 /** Up to one port in so many may have an outdated status. */
 const ONE_PORT_IN = 5;
+/** So many guests of a kind may fall silent in a day by chance, however many are watched. */
+const SILENT_OF_A_KIND = 3;
 
 const RULES = [
   weighSilenceOfTrial,
   weighLaterSilence,
+  weighSilenceOfKind,
   weighPortsOfTrial,
   weighPortsOfHost,
   weighPortsOfDay,
@@ -48,11 +51,19 @@ function weighSilenceOfTrial(evidence: GuestEvidence): GuestStop[] {
 function weighLaterSilence(evidence: GuestEvidence): GuestStop[] {
   const silent = listCases('silent', evidence).filter((guest) => isOfLastDay(guest, evidence));
   const later = silent.filter((guest) => !isOfTrial(guest, evidence));
-  return accuse(
-    listUpdateBreakers(later, evidence),
-    silent,
-    countNormalLosses(evidence.servers.length),
-    evidence,
+  const tolerated = countNormalLosses(evidence.servers.length);
+  return listUpdateBreakers(later, evidence).flatMap((breaker) =>
+    accuse([breaker], selectGuestsOf(breaker, silent, evidence), tolerated, evidence),
+  );
+}
+
+/** Only a sample of each kind is read, in which a large cloud would never find its share. So four of a kind suffice. */
+function weighSilenceOfKind(evidence: GuestEvidence): GuestStop[] {
+  const silent = listCases('silent', evidence).filter((guest) => isOfLastDay(guest, evidence));
+  return [...Map.groupBy(silent, ({ hypervisor }) => evidence.kinds[hypervisor]).values()].flatMap((alike) =>
+    listUpdateBreakers(alike, evidence).flatMap((breaker) =>
+      accuse([breaker], selectGuestsOf(breaker, alike, evidence), SILENT_OF_A_KIND, evidence),
+    ),
   );
 }
 

@@ -38,7 +38,7 @@ import {
   type KnownHistories,
   type ServerFindings,
 } from '../lost-servers/steps/inspect-servers.ts';
-import { readServersToInspect } from '../lost-servers/steps/read-servers.ts';
+import { type InspectedServer, readServersToInspect } from '../lost-servers/steps/read-servers.ts';
 import { inspectSigns, type KnownChecks } from '../signs/steps/inspect-signs.ts';
 
 const NO_MACHINES = { afterMs: 0, atMost: 0 };
@@ -88,6 +88,8 @@ export interface Findings extends ServerFindings, MachineFindings {
   readonly updatedLosses: readonly LostServer[];
   /** The servers whose signs of life have been read. */
   readonly checked: readonly CheckedServer[];
+  /** All servers as Nova has shown them. Empty if there was no reason to ask. */
+  readonly listed: readonly InspectedServer[];
 }
 
 export const NO_FINDINGS: Findings = {
@@ -99,6 +101,7 @@ export const NO_FINDINGS: Findings = {
   guestsSince: new Map(),
   updatedLosses: [],
   checked: [],
+  listed: [],
 };
 
 export async function inspectForHarm(clients: Clients, inspection: Inspection): Promise<Findings> {
@@ -139,6 +142,7 @@ async function inspectCloud(
       statusOf: async (id) => servers.find((server) => server.id === id),
     }),
     watchedCount: watchList.size,
+    listed: servers,
   };
   if (machines === undefined && ofServers.losses.length === 0) return ofServers;
 

@@ -1,90 +1,80 @@
-/** Chooses the guests whose signs of life are read again, so that a ring sees harm that comes hours after a move. */
+/**
+ * Chooses the guests whose signs of life are read again, so that harm shows which comes hours or days after a move. The
+ * choice depends on what Nightshift has moved or restarted, and never on rings or stages.
+ */
 
-import { memoize } from '../../../../common/memoize.ts';
 import { HOUR_MS, MINUTE_MS } from '../../../../common/time/duration.ts';
-import { type EpochMs } from '../../../../common/time/instant.ts';
-import { type WatchedMachines } from '../../tables/watched-machines.ts';
+import { type GuestStatus, isGuestRunning } from '../../../openstack/fleet/running-guest.ts';
+import { listVersions } from '../../names/update.ts';
 import { type CheckedServer, type WatchedServer } from '../../tables/watched-servers.ts';
 import { stateOfMachine } from '../crashed-machines/crashes.ts';
+import { findBootOf, type GuestEvidence } from '../doubts/evidence.ts';
+import { WATCHED_FOR_MS } from '../lost-servers/judge-servers.ts';
 import { withoutPackets } from '../signs/judge-signs.ts';
-import { isOnTrial } from './stage.ts';
-import { stageOn, trialKey } from './watched-boots.ts';
 
-export const TRIAL_READING_MS = HOUR_MS;
+export const READ_EVERY_MS = HOUR_MS;
 const MOST_OF_A_KIND = 40;
-/** A run also looks at so many guests of each hypervisor before its plan and before its report. */
+/** A run also looks at so many of its own guests on each hypervisor before its report. */
 const SAMPLE_OF_A_HOST = 2;
 const SAMPLED_AFTER_MS = MINUTE_MS;
 
-interface Watched {
-  readonly servers: readonly WatchedServer[];
-  readonly machines: WatchedMachines;
-  readonly now: EpochMs;
+export interface Watched extends Omit<GuestEvidence, 'breakers'> {
+  /** What Nova shows of the servers now. */
+  readonly listed: readonly (GuestStatus & { readonly id: string })[];
 }
 
-/** The guests of the trials that are under way, unless a reading of the last hour is stored. */
+/** A sample for each kind and set of versions, without the guests of which a reading of the last hour is stored. */
 export function listHourlyGuests(watched: Watched): CheckedServer[] {
-  return selectOnTrial(listUnreadOfKinds(watched), watched.machines, () => watched.now);
+  const groupOf = (guest: WatchedServer): string => {
+    const boot = findBootOf(guest, watched);
+    return [watched.kinds[guest.hypervisor], ...(boot ? listVersions(boot).toSorted() : [])].join();
+  };
+  return sample(listLiving(watched), groupOf, MOST_OF_A_KIND).filter(
+    ({ signs }) => watched.now - signs.readAt >= READ_EVERY_MS,
+  );
 }
 
-/** Includes those of `listHourlyGuests`. A guest that was last seen alive during a trial is read once more after it. */
+/** Includes those of `listHourlyGuests`, because it takes a run to confirm what the daemon has found. */
 export function listGuestsToRead(
   watched: Watched,
   isOfThisRun: (guest: WatchedServer) => boolean,
 ): CheckedServer[] {
-  const { machines, now } = watched;
-  const ofHosts = sampleLiving(watched, (hypervisor) => hypervisor, SAMPLE_OF_A_HOST).filter(
-    ({ signs }) => now - signs.readAt >= SAMPLED_AFTER_MS,
+  const ofHosts = sample(listLiving(watched), ({ hypervisor }) => hypervisor, SAMPLE_OF_A_HOST).filter(
+    (guest) =>
+      isOfThisRun(guest) &&
+      findBootOf(guest, watched) !== undefined &&
+      watched.now - guest.signs.readAt >= SAMPLED_AFTER_MS,
   );
-  const ofTrials = selectOnTrial(
-    [...listUnreadOfKinds(watched), ...ofHosts],
-    machines,
-    ({ signs }) => signs.readAt,
-  );
-  return [...new Set([...ofTrials, ...ofHosts.filter(isOfThisRun)])];
+  return [...new Set([...listHourlyGuests(watched), ...ofHosts])];
 }
 
-function listUnreadOfKinds(watched: Watched): CheckedServer[] {
-  const { machines, now } = watched;
-  return sampleLiving(
-    watched,
-    memoize((hypervisor: string) => trialKey(machines[hypervisor]!.boot!)),
-    MOST_OF_A_KIND,
-  ).filter(({ signs }) => now - signs.readAt >= TRIAL_READING_MS);
-}
-
-/** The guests with the most signs in each group of rebooted hypervisors. One failed reading does not drop a guest. */
-function sampleLiving(
-  { servers, machines, now }: Watched,
-  groupOf: (hypervisor: string) => string,
-  count: number,
-): CheckedServer[] {
-  const living = servers.filter((server): server is CheckedServer => {
-    const { signs, isDeleted, hypervisor } = server;
-    if (signs === undefined || isDeleted || stateOfMachine(machines[hypervisor], now) !== 'running')
-      return false;
+/**
+ * The guests that run where Nightshift has put them, and have a sign to read. Nova would store a fault for the diagnostics
+ * of a paused guest, which is left to the rules for lost servers. One failed reading does not drop a guest.
+ */
+function listLiving({ servers, listed, machines, now }: Watched): CheckedServer[] {
+  const hostOf = new Map(listed.filter(isGuestRunning).map(({ id, hypervisor }) => [id, hypervisor]));
+  return servers.filter((server): server is CheckedServer => {
+    const { id, signs, hypervisor, since } = server;
+    if (signs === undefined || hostOf.get(id) !== hypervisor || now - since >= WATCHED_FOR_MS) return false;
+    const host = stateOfMachine(machines[hypervisor], now);
+    if (host === 'silent' || host === 'down') return false;
     const wasAlive = signs.state === 'alive' || (signs.state === 'unknown' && signs.isRepeat === true);
     return wasAlive && withoutPackets(signs.expected).length > 0;
   });
-  return [...Map.groupBy(living, ({ hypervisor }) => groupOf(hypervisor)).values()].flatMap((guests) =>
-    guests
-      .toSorted((a, b) => b.signs.expected.length - a.signs.expected.length || a.since - b.since)
-      .slice(0, count),
-  );
 }
 
-/** A stage only rises with time, so each trial is asked about its guests only until one lies beyond its end. */
-function selectOnTrial(
+/**
+ * The oldest arrivals of each group, in which late harm shows first. A sample that rotated would collect unrelated hangs.
+ * Only a heartbeat shows a hang, so the guests that have one come first.
+ */
+function sample(
   guests: readonly CheckedServer[],
-  machines: WatchedMachines,
-  timeOf: (guest: CheckedServer) => EpochMs,
+  groupOf: (guest: CheckedServer) => string,
+  count: number,
 ): CheckedServer[] {
-  const isBeyond = (guest: CheckedServer): boolean =>
-    !isOnTrial(stageOn(guest.hypervisor, machines, timeOf(guest)));
-  return [...Map.groupBy(guests, ({ hypervisor }) => trialKey(machines[hypervisor]!.boot!)).values()].flatMap(
-    (alike) => {
-      const inOrder = alike.toSorted((a, b) => timeOf(a) - timeOf(b));
-      return isBeyond(inOrder.at(-1)!) ? inOrder.slice(0, inOrder.findIndex(isBeyond)) : inOrder;
-    },
+  const rank = ({ signs }: CheckedServer): number => (signs.expected.includes('heartbeat') ? 0 : 1);
+  return [...Map.groupBy(guests, groupOf).values()].flatMap((alike) =>
+    alike.toSorted((a, b) => rank(a) - rank(b) || a.since - b.since).slice(0, count),
   );
 }

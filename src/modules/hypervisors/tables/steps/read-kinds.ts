@@ -3,15 +3,18 @@
 import type { StepScope } from '../../../../core/context.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { withKinds } from '../../../openstack/fleet/host-kinds.ts';
-import { LAST_SEEN } from '../last-seen.ts';
+import { LAST_SEEN, type SeenHypervisor } from '../last-seen.ts';
 
 type Scope = Pick<StepScope, 'table'>;
 
 /** By the name of the hypervisor. One that no fleet check has seen is missing. */
 export async function readKinds({ table }: Scope): Promise<Record<string, string>> {
-  const kinds = await table(LAST_SEEN).all(({ kind }) => ({ kind }));
+  return listKinds(await table(LAST_SEEN).all(({ kind }) => ({ kind })));
+}
+
+export function listKinds(seen: ReadonlyMap<string, Pick<SeenHypervisor, 'kind'>>): Record<string, string> {
   return Object.fromEntries(
-    [...kinds].flatMap(([name, { kind }]) => (kind === undefined ? [] : [[name, kind]])),
+    [...seen].flatMap(([name, { kind }]) => (kind === undefined ? [] : [[name, kind]])),
   );
 }
 

@@ -48,6 +48,7 @@ function guest(
 }
 
 const port = (hypervisor: string, more = {}) => guest(hypervisor, 'not-back', { ...PORT, ...more });
+const silent = (...hypervisors: string[]) => hypervisors.map((name) => guest(name, 'vanished'));
 const well = (count: number, hypervisor: string, more = {}) =>
   Array.from({ length: count }, () => guest(hypervisor, 'booted', more));
 
@@ -151,6 +152,24 @@ it.for<[string, WatchedServer[], string[]]>([
   ],
 ])('decides what stops after %s', ([, servers, expected]) => {
   expect(stopped(servers)).toEqual(expected);
+});
+
+it.for<[string, WatchedServer[], string[]]>([
+  ['four of a kind', silent('a1', 'a1', 'a2', 'a3'), [KERNEL]],
+  ['three of a kind', silent('a1', 'a2', 'a3'), []],
+  ['three of a kind and one of another', silent('a1', 'a2', 'a3', 'b1'), []],
+  [
+    'four of a kind in more than a day',
+    [...silent('a1', 'a2', 'a3'), guest('a1', 'vanished', { noticedAt: NOW - DAY_MS })],
+    [],
+  ],
+  ['four on a host that has got no update', silent('c1', 'c1', 'c1', 'c1'), []],
+])('weighs silent guests of a tried update among 3,000 watched ones: %s', ([, servers, expected]) => {
+  expect(stopped([...servers, ...well(3000, 'b1')])).toEqual(expected);
+});
+
+it('does not count a silent guest against an update that its host lacks', () => {
+  expect(stopped(silent('a1', 'c1'))).toEqual([]);
 });
 
 it('does not open a breaker again that an operator has reset since', () => {

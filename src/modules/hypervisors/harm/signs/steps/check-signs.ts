@@ -9,6 +9,7 @@ import { pollUntil } from '../../../../../core/steps/pause.ts';
 import { rootOfReport } from '../../../names/continued-night.ts';
 import { SERVER_MOVES } from '../../../tables/servers.ts';
 import type { Sign } from '../../../tables/signs-of-life.ts';
+import { readKinds } from '../../../tables/steps/read-kinds.ts';
 import { WATCHED_SERVERS } from '../../../tables/watched-servers.ts';
 
 import { readMachines } from '../../crashed-machines/steps/watch-machine.ts';
@@ -115,10 +116,18 @@ export async function awaitSigns(
   await pollUntil(isOver, { everyMs: beatMs(settings), withinMs: LONGEST_CHECK_MS, signal, timers });
 }
 
-/** Begins another check of the guests of trials, and of a few that this run has brought to each rebooted hypervisor. */
+/** Begins another check of the hourly sample, and of a few that this run has brought to each rebooted hypervisor. */
 export async function repeatSignChecks(ctx: Ctx, scope: StepScope): Promise<void> {
   const now = scope.now().getTime();
-  const watched = { servers: await readWatchedServers(scope), machines: await readMachines(scope), now };
+  const servers = await readWatchedServers(scope);
+  if (servers.every(({ signs }) => signs === undefined)) return;
+  const watched = {
+    servers,
+    listed: await ctx.cloud.trackedServers(),
+    machines: await readMachines(scope),
+    kinds: await readKinds(scope),
+    now,
+  };
   const due = listGuestsToRead(watched, ({ run }) => isInTree(run, rootOfReport(ctx)));
   await recordSigns(
     scope,

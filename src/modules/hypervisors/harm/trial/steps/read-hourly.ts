@@ -1,4 +1,4 @@
-/** The daemon's hourly reading of the guests of a trial. It stores nothing, and leaves every verdict to a run. */
+/** The daemon's hourly reading of the watched guests. It stores nothing, and leaves every verdict to a run. */
 
 import { mapWithLimit } from '../../../../../common/concurrency-limit.ts';
 import { type EpochMs } from '../../../../../common/time/instant.ts';
@@ -6,7 +6,7 @@ import type { Clients } from '../../../../../core/context.ts';
 import { type CheckedServer } from '../../../tables/watched-servers.ts';
 import { lacksAnySign, withoutPackets } from '../../signs/judge-signs.ts';
 import { readSigns } from '../../signs/steps/read-signs.ts';
-import { TRIAL_READING_MS } from '../guests-to-read.ts';
+import { READ_EVERY_MS } from '../guests-to-read.ts';
 
 const AT_ONCE = 8;
 
@@ -20,7 +20,7 @@ export class HourlyReadings {
     guests: readonly CheckedServer[],
     now: EpochMs,
   ): Promise<CheckedServer[]> {
-    for (const [id, at] of this.#readAt) if (Math.abs(now - at) >= TRIAL_READING_MS) this.#readAt.delete(id);
+    for (const [id, at] of this.#readAt) if (Math.abs(now - at) >= READ_EVERY_MS) this.#readAt.delete(id);
     const due = guests.filter(({ id }) => !this.#readAt.has(id));
     const { signal } = new AbortController();
     // The guests of a hypervisor share its tunnels.

@@ -24,6 +24,16 @@ export function isRingOfKinds(ring: Ring): ring is { perKind: number } {
   return ring !== 'all' && 'perKind' in ring;
 }
 
+/** A wave is a number of hypervisors between the ring of the kinds and `all`. It only limits the speed of a rollout. */
+export function isWave(ring: Ring, index: number, rings: readonly Ring[]): boolean {
+  const followsKinds = rings.slice(0, index).some(isRingOfKinds);
+  return followsKinds && ring !== 'all' && 'hypervisors' in ring && rings.at(-1) === 'all';
+}
+
+export function withoutWaves(rings: readonly Ring[]): Ring[] {
+  return rings.filter((ring, index) => !isWave(ring, index, rings));
+}
+
 const Budget = z.strictObject({
   per: z
     .enum(['window', 'zone', 'aggregate', 'rack'])
@@ -37,7 +47,7 @@ export const startLimitSettings = {
     .refine((rings) => rings.filter(isRingOfKinds).length <= 1, 'can have only one ring with perKind')
     .default([])
     .describe(
-      'The rollout rings, which say which hypervisors get an update first, such as [{ hypervisors: 2 }, { perKind: 2 }, all]. Without rings, any hypervisor can be first',
+      'The rollout rings, which say which hypervisors get an update first, such as [{ hypervisors: 2 }, { perKind: 2 }, { hypervisors: 10 }, all]. Without rings, any hypervisor can be first',
     ),
   ringDays: z
     .number()

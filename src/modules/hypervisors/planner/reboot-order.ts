@@ -177,7 +177,7 @@ function applyStartLimits(input: RebootPlanInput, roomOrder: RoomOrder, candidat
     const held = withWhy([{ code, facts: { finding: why } }], exclusions.zone);
     // The servers that block a hypervisor will still be there when its ring begins.
     const blocking = newWaits.find((wait) => wait.name === name)?.reasons ?? [];
-    const followsAt = rules.rings.followsAt(name);
+    const followsAt = rules.rings.followsAt(queue.find((reboot) => reboot.name === name) ?? { name });
     const followsTonight =
       followsAt !== undefined && isTonight(followsAt, startLimits.window, exclusions.now);
     return {

@@ -11,8 +11,7 @@ import type { RebootNeed } from '../tables/reboot-need.ts';
 import { type Budget, limitByBudgets } from './budgets.ts';
 import type { Exclusions } from './exclusions.ts';
 import { limitByRollout, type RolloutRule } from './rings/kind-rings.ts';
-import { type RingSettings } from './rings/rings.ts';
-import type { RingInput } from './rings/rollout-progress.ts';
+import type { RingInput, RingSettings } from './rings/rollout-progress.ts';
 import type { StartRule } from './start-rules.ts';
 
 /** The site's rules. By default every hypervisor that can be rebooted is. */

@@ -67,7 +67,8 @@ jobs:
       install: all   # every update; hold the container engine, Ceph and Open vSwitch on the hosts
       removeOldKernels: true   # or apt fills /boot; the running and the previous kernel stay
       limit: 1000   # as many as fit into the window
-      rings: [{ hypervisors: 2 }, { perKind: 2 }, all]   # two hosts first, then two of each kind
+      # Two hosts go first, then two of each kind, then a wave of ten.
+      rings: [{ hypervisors: 2 }, { perKind: 2 }, { hypervisors: 10 }, all]
       ringDays: 0.9   # each ring follows in the next night
       makeRoom: 10   # other servers that may move so that a drain has room
       maxWaiting: 4   # hypervisors that may wait for their servers at once

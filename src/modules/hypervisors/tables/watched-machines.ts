@@ -19,6 +19,7 @@ export const WATCHED_MACHINES = defineConvertedTable<WatchedMachine>('untried-ho
     boot: {
       since: true,
       guestsSince: true,
+      earlierGuests: { from: true, until: true },
       stalledAt: true,
       endedAt: true,
       crashes: { at: true, noticedAt: true },
@@ -50,11 +51,16 @@ export type WatchedBoot = Update & {
   readonly bootId?: string;
   /** The binaries of the compute service and the network agents that came back after the reboot. */
   readonly services: readonly string[];
-  readonly guestsSince?: EpochMs;
+  /** Absent while it has no running guests. */
+  readonly guestsSince?: EpochMs | undefined;
+  /** The periods with guests that have ended, oldest first. */
+  readonly earlierGuests?: readonly GuestPeriod[] | undefined;
   /** During its trial, a guest has fallen silent, or all are in doubt. Meanwhile it has no `guestsSince`. */
   readonly lacksLivingGuests?: true | undefined;
   /** Absent for controllers, at sites without rings, and in rows of earlier releases. */
   readonly trial?: Trial | undefined;
+  /** The site's ring settings when `trial` was written, which is done again after an edit. Absent in rows of earlier releases. */
+  readonly siteRings?: string;
   /** When it last fell silent while the other machines kept answering. */
   readonly stalledAt?: EpochMs | undefined;
   /** Oldest first. */
@@ -63,6 +69,9 @@ export type WatchedBoot = Update & {
   readonly endedAt?: EpochMs;
 };
 
+export type GuestPeriod = { readonly from: EpochMs; readonly until: EpochMs };
+export type GuestTimes = Pick<WatchedBoot, 'guestsSince' | 'earlierGuests'>;
+
 /** For this long after a reboot, harm on the machine is put down to its update. */
 export const RECENT_REBOOT_MS = 7 * DAY_MS;
 
@@ -70,7 +79,7 @@ export function isWatched(boot: WatchedBoot | undefined, now: EpochMs): boot is 
   return boot !== undefined && boot.endedAt === undefined && now - boot.since < RECENT_REBOOT_MS;
 }
 
-/** What the rings demanded of its update when the hypervisor was rebooted. */
+/** What the rings demand of the update of a hypervisor. */
 export type Trial = {
   /** With `perKind`: only hosts of this kind count. */
   readonly kind?: string | undefined;
@@ -78,7 +87,7 @@ export type Trial = {
   readonly firstRing?: number | 'of its kind';
   /** So many hosts must pass their checks. */
   readonly hosts: number;
-  /** One of them must have living guests for this long. */
+  /** Guests must live on them for this long in all. */
   readonly guestsMs: number;
 };
 

@@ -20,12 +20,15 @@ import {
   inspectForHarm,
 } from '../harm/steps/inspect.ts';
 import { listHourlyGuests } from '../harm/trial/guests-to-read.ts';
+import { isOnTrial } from '../harm/trial/stage.ts';
+import type { TrialChange } from '../harm/trial/steps/inspect-trials.ts';
 import { HourlyReadings } from '../harm/trial/steps/read-hourly.ts';
+import { stageOn } from '../harm/trial/watched-boots.ts';
 import { CHECK_JOB } from '../names/jobs.ts';
 import { readSiteRules } from '../options/site-rules.ts';
 import { LAST_SEEN } from '../tables/last-seen.ts';
 import { listKinds } from '../tables/steps/read-kinds.ts';
-import { WATCHED_MACHINES } from '../tables/watched-machines.ts';
+import { WATCHED_MACHINES, type WatchedMachines } from '../tables/watched-machines.ts';
 import { isHostFailure, isSuspect, LOST_SERVERS, WATCHED_SERVERS } from '../tables/watched-servers.ts';
 import { mayFollowUp } from './arming.ts';
 import type { Due, Watch } from './watch-loop.ts';
@@ -41,6 +44,16 @@ interface Finding {
   readonly key: string;
   /** The run that has moved the server or rebooted the machine. */
   readonly run: string;
+}
+
+/** A run records the guests that it has brought. After a trial, the next run is early enough for all others too. */
+function cannotWaitForRun(
+  { kind, name, boot }: TrialChange,
+  machines: WatchedMachines,
+  now: EpochMs,
+): boolean {
+  if (kind === 'rings edited') return true;
+  return kind !== 'got guests' && boot.trial !== undefined && isOnTrial(stageOn(name, machines, now));
 }
 
 export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Watch {
@@ -95,7 +108,7 @@ export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Wat
       now,
       depth,
     });
-    const { changes, losses, updatedLosses, checked, watchedCount } = findings;
+    const { changes, losses, updatedLosses, checked, trialChanges, watchedCount } = findings;
     yield* checkFor([
       ...changes.map(({ kind, name, boot, run }) => ({
         key: `${kind} ${name} ${boot?.crashes.length}`,
@@ -119,6 +132,14 @@ export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Wat
     yield* checkFor(
       blamed.map(({ run }) => ({ key: 'loss', run })),
       QUIET_AFTER_LOSS_MS,
+    );
+    yield* checkFor(
+      trialChanges
+        .filter((change) => cannotWaitForRun(change, machines, now))
+        .map(({ kind, name, boot }) => ({
+          key: `${kind} ${name} ${boot.earlierGuests?.length} ${boot.siteRings}`,
+          run: boot.run,
+        })),
     );
     return findings;
   }

@@ -24,8 +24,9 @@ export function watched(boot: Partial<WatchedBoot> = {}): WatchedMachine {
 
 /** Hypervisors that have run the kernel with guests for days. */
 export function witnesses(count: number): WatchedMachines {
+  const earlierGuests = [{ from: hoursAgo(70), until: NOW }];
   return Object.fromEntries(
-    Array.from({ length: count }, (_, i) => [`well${i}`, watched({ guestsSince: hoursAgo(70) })]),
+    Array.from({ length: count }, (_, i) => [`well${i}`, watched({ earlierGuests })]),
   );
 }
 

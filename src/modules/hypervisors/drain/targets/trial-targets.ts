@@ -8,7 +8,7 @@ import { isWatched } from '../../tables/watched-machines.ts';
 import type { LostServer } from '../../tables/watched-servers.ts';
 
 interface TrialTargets {
-  /** The members of rings that have no guests yet. */
+  /** The members of rings that have no guests. */
   readonly awaitingGuests: string[];
   /** The hypervisors that run an untried update without being in its ring. */
   readonly beyondRing: string[];
@@ -19,7 +19,8 @@ export function findTrialTargets(machines: WatchedMachines, now: EpochMs): Trial
     if (!isWatched(boot, now) || boot.trial?.kind === undefined || boot.trial.guestsMs === 0) return [];
     // Another host takes its place in the ring.
     if (boot.lacksLivingGuests) return [];
-    return [{ ...boot, name, trial: boot.trial, guestsSince: boot.guestsSince ?? firstGuestAt }];
+    const guestsSince = boot.guestsSince ?? (boot.earlierGuests === undefined ? firstGuestAt : undefined);
+    return [{ ...boot, name, trial: boot.trial, guestsSince }];
   });
   const targets: TrialTargets = { awaitingGuests: [], beyondRing: [] };
   const onTrial = [...Map.groupBy(hosts, trialKey).values()]

@@ -6,7 +6,7 @@ import { isSuspect, type Suspect, type WatchedServer } from '../../tables/watche
 import { isSinceLastReset } from '../breakers/causes.ts';
 import { classifySuspect, isOfTrial, listUpdateBreakers, type RingEvidence } from './evidence.ts';
 
-type Standing = Pick<WatchedBoot, 'lacksLivingGuests' | 'guestsSince'>;
+type Standing = Pick<WatchedBoot, 'lacksLivingGuests' | 'guestsSince' | 'earlierGuests'>;
 
 /** The changes to the boots of the hypervisors that have ceased to count, or count again. */
 export function reviewRingHosts(evidence: RingEvidence): [hypervisor: string, change: Standing][] {
@@ -19,7 +19,8 @@ export function reviewRingHosts(evidence: RingEvidence): [hypervisor: string, ch
     // Its time begins anew, unless a guest has been well all along.
     const alwaysWell = guests.filter((guest) => isLiving(guest) && guest.suspicion === undefined);
     const since = Math.min(evidence.now, ...alwaysWell.map((guest) => guest.since));
-    return [[name, { lacksLivingGuests, guestsSince: lacksLivingGuests ? undefined : since }]];
+    const guestsSince = lacksLivingGuests ? undefined : since;
+    return [[name, { lacksLivingGuests, guestsSince, earlierGuests: undefined }]];
   });
 }
 

@@ -20,7 +20,6 @@ import {
   WATCHED_SERVERS,
 } from '../../tables/watched-servers.ts';
 import { listSilences } from '../crashed-machines/crashes.ts';
-import { isRunning } from '../crashed-machines/judge-machines.ts';
 import type { MachineAskOptions } from '../crashed-machines/steps/ask-controllers.ts';
 import {
   inspectControllers,
@@ -29,7 +28,6 @@ import {
   type MachineFindings,
   type MachineInspection,
 } from '../crashed-machines/steps/inspect-machines.ts';
-import type { InspectedServers } from '../crashed-machines/steps/list-victims.ts';
 import { judgeLosses, mayAwaitLog } from '../lost-servers/blame-losses.ts';
 import type { WatchSettings } from '../lost-servers/judge-servers.ts';
 import { inspectLostServers } from '../lost-servers/steps/inspect-lost-servers.ts';
@@ -40,6 +38,7 @@ import {
 } from '../lost-servers/steps/inspect-servers.ts';
 import { type InspectedServer, readServersToInspect } from '../lost-servers/steps/read-servers.ts';
 import { inspectSigns, type KnownChecks } from '../signs/steps/inspect-signs.ts';
+import { inspectTrials, type TrialChange } from '../trial/steps/inspect-trials.ts';
 
 const NO_MACHINES = { afterMs: 0, atMost: 0 };
 const ALL_MACHINES = { afterMs: 0, atMost: Infinity, includesSilent: true };
@@ -82,8 +81,7 @@ export interface Inspection extends MachineAskOptions {
 export interface Findings extends ServerFindings, MachineFindings {
   /** The number of servers that were checked. The more there were, the more losses can be a coincidence. */
   readonly watchedCount: number;
-  /** The watched hypervisors that are seen with guests for the first time, and since when they have had them. */
-  readonly guestsSince: ReadonlyMap<string, EpochMs>;
+  readonly trialChanges: readonly TrialChange[];
   /** The servers that were lost earlier, and have now been found down or running again. */
   readonly updatedLosses: readonly LostServer[];
   /** The servers whose signs of life have been read. */
@@ -98,7 +96,7 @@ export const NO_FINDINGS: Findings = {
   deleted: [],
   changes: [],
   watchedCount: 0,
-  guestsSince: new Map(),
+  trialChanges: [],
   updatedLosses: [],
   checked: [],
   listed: [],
@@ -151,7 +149,7 @@ async function inspectCloud(
   return withoutUndecidedLoss(inspection, {
     ...ofServers,
     ...(await inspectHypervisors(clients, hosts, guests)),
-    guestsSince: findNewlyOccupied(hosts, guests),
+    trialChanges: await inspectTrials(clients, { ...hosts, ...guests, readHosts: () => rows(LAST_SEEN) }),
   });
 }
 
@@ -211,24 +209,4 @@ async function readWatchedMachines({
     inMaintenance: new Set((await rows(MAINTENANCES)).keys()),
     sample: { ...DEPTHS[depth].sample, askedAt: memory.askedAt },
   };
-}
-
-/** Returns the watched hypervisors that are running their first guests, and since when. */
-function findNewlyOccupied(
-  { boots, now }: MachineInspection,
-  { servers, watchList }: InspectedServers,
-): Map<string, EpochMs> {
-  const guestsSince = new Map<string, EpochMs>();
-  for (const server of servers) {
-    const { id, hypervisor, createdAt } = server;
-    const boot = boots.get(hypervisor);
-    if (boot === undefined || boot.guestsSince !== undefined || !isRunning(server)) continue;
-    if (boot.lacksLivingGuests) continue;
-    const watched = watchList.get(id);
-    const cameAt = watched?.hypervisor === hypervisor ? watched.since : createdAt;
-    // Nobody knows when an older server has come that Nightshift has not brought.
-    const since = cameAt >= boot.since ? Math.min(cameAt, now) : now;
-    guestsSince.set(hypervisor, Math.min(since, guestsSince.get(hypervisor) ?? since));
-  }
-  return guestsSince;
 }

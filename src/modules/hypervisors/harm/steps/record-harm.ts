@@ -46,8 +46,8 @@ export async function recordFindings(scope: Scope, findings: Findings): Promise<
     scope.table(LOST_SERVERS).set(loss.id, loss);
     if (loss.isTolerated && !isStillDown(loss)) await endCause(scope, errorCause(loss.id));
   }
+  for (const { name, change } of findings.trialChanges) await changeBoot(scope, name, change);
   const crashes = await recordChanges(scope, findings.changes);
-  for (const [name, guestsSince] of findings.guestsSince) await changeBoot(scope, name, { guestsSince });
   await recordSigns(scope, findings.checked);
   return findings.losses.length === 0 ? [] : recordLosses(scope, findings, crashes);
 }

@@ -10,10 +10,17 @@ import type { Trial } from '../../tables/watched-machines.ts';
 
 export type KnownHosts = ReadonlyMap<string, Pick<SeenHypervisor, 'kind' | 'up' | 'disabled' | 'aggregates'>>;
 
-/** Undefined at a site without rings. */
+type RingRules = Pick<StopRules, 'rings' | 'ringDays'>;
+
+/** It is stored, so never change its form. */
+export function fingerprintRings({ rings, ringDays }: RingRules): string {
+  return JSON.stringify([rings, ringDays]);
+}
+
+/** Undefined at a site without rings. The rings after that of the kinds are no part of the trial. */
 export function findTrial(
   hypervisor: string,
-  { rings, ringDays }: Pick<StopRules, 'rings' | 'ringDays'>,
+  { rings, ringDays }: RingRules,
   hosts: KnownHosts,
 ): Trial | undefined {
   const available = [...hosts]

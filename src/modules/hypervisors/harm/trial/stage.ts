@@ -12,13 +12,14 @@ import {
   packageNameIn,
   type Update,
 } from '../../names/update.ts';
-import type { Trial } from '../../tables/watched-machines.ts';
+import type { GuestPeriod, GuestTimes, Trial } from '../../tables/watched-machines.ts';
+import { listGuestPeriods, whenGuestsHaveRun } from './guest-time.ts';
 
 const STAGES = [
   'first ring',
   /** Too few hosts of its kind have passed their checks with it, or without `perKind` too few of all. */
   'later ring',
-  /** Enough have passed, but none has had living guests for long enough. */
+  /** Enough have passed, but guests have not lived on them for long enough. */
   'awaiting guests',
   'tried',
   'proven',
@@ -30,13 +31,13 @@ export type Stage = (typeof STAGES)[number];
 export const PROVEN_BY = 20;
 
 /** A hypervisor that has passed its checks after its latest reboot. It speaks for all versions that it runs. */
-export type Pass = Update & {
-  readonly kind?: string | undefined;
-  readonly at: EpochMs;
-  readonly guestsSince?: EpochMs | undefined;
-  /** When it crashed, or was taken down. */
-  readonly until?: EpochMs | undefined;
-};
+export type Pass = Update &
+  GuestTimes & {
+    readonly kind?: string | undefined;
+    readonly at: EpochMs;
+    /** When it crashed, or was taken down. */
+    readonly until?: EpochMs | undefined;
+  };
 
 /** Without `trial`, as at a site without rings, an update stays on trial until it is proven. */
 export type UpdateOnHost = Update & { readonly trial?: Trial | undefined };
@@ -89,7 +90,8 @@ export function judgeTrialOf(
   passes: readonly Pass[],
   at: EpochMs,
 ): { readonly stage: Stage; readonly triedAt: EpochMs } {
-  const isWidelyRun = passes.filter((pass) => whenGuestsHaveRun(pass, DAY_MS) <= at).length >= PROVEN_BY;
+  const isWidelyRun =
+    passes.filter((pass) => whenGuestsHaveRun(periodsOf(pass), DAY_MS) <= at).length >= PROVEN_BY;
   if (trial === undefined) return { stage: isWidelyRun ? 'proven' : 'awaiting guests', triedAt: Infinity };
 
   const { kind, hosts, firstRing = 0 } = trial;
@@ -108,11 +110,10 @@ export function judgeTrialOf(
 /** A kind waits only for its guests. A ring that all kinds share also waits after the reboot of its last member. */
 function findEndOfRings({ kind, hosts, guestsMs }: Trial, passes: readonly Pass[]): EpochMs {
   const fullAt = passes.map(({ at }) => at).toSorted((a, b) => a - b)[Math.max(0, hosts - 1)] ?? Infinity;
-  const withGuestsAt = Math.min(...passes.map((pass) => whenGuestsHaveRun(pass, guestsMs)));
+  const withGuestsAt = whenGuestsHaveRun(passes.flatMap(periodsOf), guestsMs);
   return Math.max(withGuestsAt, kind === undefined ? fullAt + guestsMs : fullAt);
 }
 
-/** Infinity if the host has no guests, or went down too early. */
-function whenGuestsHaveRun({ guestsSince = Infinity, until = Infinity }: Pass, ms: number): EpochMs {
-  return guestsSince + ms <= until ? guestsSince + ms : Infinity;
+function periodsOf(pass: Pass): GuestPeriod[] {
+  return listGuestPeriods(pass, pass.until);
 }

@@ -9,8 +9,9 @@ import { judgeTrial, type Pass, type Stage, type TrialProgress, type UpdateOnHos
 export function listPasses(machines: WatchedMachines): Pass[] {
   return Object.values(machines).flatMap(({ boot }) => {
     if (boot?.kind !== 'hypervisor' || boot.lacksLivingGuests) return [];
-    const { kernel, brings, trial, since, guestsSince, crashes, endedAt } = boot;
-    return { kernel, brings, kind: trial?.kind, at: since, guestsSince, until: crashes[0]?.at ?? endedAt };
+    const { kernel, brings, trial, since, guestsSince, earlierGuests, crashes, endedAt } = boot;
+    const until = crashes[0]?.at ?? endedAt;
+    return { kernel, brings, kind: trial?.kind, at: since, guestsSince, earlierGuests, until };
   });
 }
 

@@ -5,7 +5,7 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import { minutesOf, WEEKDAYS } from '../../../../common/time/window.ts';
 import { isOfKind } from '../../../openstack/fleet/failure-domains.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
-import { isRingOfKinds } from '../../options/start-limit-options.ts';
+import { isRingOfKinds, withoutWaves } from '../../options/start-limit-options.ts';
 import { type RebootPlanInput } from '../../planner/reboot-plan.ts';
 import type { AdvisedSettings } from '../../tables/forecasts.ts';
 import type { Backlog } from '../forecast/campaign-backlog.ts';
@@ -125,6 +125,6 @@ function shorterRings({ ringDays }: Scenario): Speedup[] {
 /** The first ring stays, so that an update which breaks every host still stops early. */
 export function fewerRings({ startLimits }: RebootPlanInput): Speedup[] {
   if (startLimits.rings.findIndex(isRingOfKinds) < 1) return [];
-  const rings = startLimits.rings.filter((ring) => !isRingOfKinds(ring));
+  const rings = withoutWaves(startLimits.rings).filter((ring) => !isRingOfKinds(ring));
   return [changeOptions('skip the trial on each kind of hypervisor until this deadline', { rings })];
 }

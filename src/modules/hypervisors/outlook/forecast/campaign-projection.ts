@@ -6,6 +6,7 @@
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { type SiteWindow, windowAt } from '../../../../common/time/window.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
+import { withoutGuests } from '../../harm/trial/guest-time.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { LONG_AGO, SAME_RUN_MS } from '../../options/timetable.ts';
 import { ENOUGH_OF_FLEET, predictorFor } from '../../planner/prediction.ts';
@@ -187,7 +188,7 @@ class ProjectedCampaign {
       if (waitsForRoom(planned)) return `its servers fit elsewhere only after the reboot of ${planned.after}`;
       if (!fitsWindow(planned.needSeconds, times.start, times))
         return 'its drain and reboot may take longer than the window';
-      const followsTonight = (rings.followsAt(planned.name) ?? Infinity) < this.#lastStart(times);
+      const followsTonight = (rings.followsAt(planned) ?? Infinity) < this.#lastStart(times);
       return budget.whyNot(planned) ?? (followsTonight ? undefined : rings.whyNot(planned));
     };
 
@@ -203,7 +204,7 @@ class ProjectedCampaign {
       budget.take(planned);
       allowed.set(planned.name, {
         ...planned,
-        notBefore: Math.max(planned.notBefore ?? LONG_AGO, rings.followsAt(planned.name) ?? LONG_AGO),
+        notBefore: Math.max(planned.notBefore ?? LONG_AGO, rings.followsAt(planned) ?? LONG_AGO),
         bringsFirstGuests: rings.bringsFirstGuests(planned.name) || undefined,
       });
     }
@@ -252,7 +253,11 @@ class ProjectedCampaign {
         services: [],
         crashes: [],
       };
-      this.#machines[name] = { ...machine, boot: { ...boot, guestsSince: now } };
+      const { exclusions } = this.#conditions.plannerInput;
+      // The guests that it has really had still count.
+      const isReal = machine !== undefined && machine === exclusions.machines[name];
+      const earlier = isReal && withoutGuests(boot, exclusions.now);
+      this.#machines[name] = { ...machine, boot: { ...boot, ...earlier, guestsSince: now } };
     }
   }
 

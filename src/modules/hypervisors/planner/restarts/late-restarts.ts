@@ -6,9 +6,10 @@ import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import type { RestartNight } from '../../notices/restart-dates/restart-nights.ts';
+import { withoutWaves } from '../../options/start-limit-options.ts';
 import type { ServerNotice } from '../../tables/owner-notices.ts';
 import type { LastResort, RebootPlanInput } from '../reboot-plan.ts';
-import type { RingSettings } from '../rings/rings.ts';
+import type { RingSettings } from '../rings/rollout-progress.ts';
 import type { Urgency } from '../urgency.ts';
 
 /** Stands for a night that would end after the due date. */
@@ -19,6 +20,7 @@ type SafetyMargins = Pick<RingSettings, 'rings' | 'ringDays'> & Pick<LastResort,
 /**
  * The start of the last night for which a restart can be announced, or undefined if none is safe. On that very night, a
  * new kernel may begin its rings, or a new server may need its notice. After either, one more night may go wrong.
+ * A wave holds back no announced restart, and so needs no night.
  */
 export function lastSafeNight(
   nights: readonly RestartNight[],
@@ -30,7 +32,9 @@ export function lastSafeNight(
   const nightFrom = (at: EpochMs): EpochMs => starts.find((start) => start >= at) ?? TOO_LATE;
   return starts.findLast((start) => {
     // A ring ends during its night, so the campaign that begins exactly `ringDays` later is too early.
-    const lastRingNight = rings.slice(1).reduce((at) => nightAfter(at + ringDays * DAY_MS), start);
+    const lastRingNight = withoutWaves(rings)
+      .slice(1)
+      .reduce((at) => nightAfter(at + ringDays * DAY_MS), start);
     const nightAfterNotice = nightFrom(start + noticeHours * HOUR_MS);
     const spareNight = nightAfter(Math.max(lastRingNight, nightAfterNotice));
     return spareNight !== TOO_LATE;

@@ -1,6 +1,7 @@
 /**
  * The ring `{ perKind: 2 }`: two hypervisors of each kind get an update first, and the rest of a kind follows once they
  * have run it with guests for `ringDays`. Members of earlier rings count, so those are of one kind where possible.
+ * A wave after that ring holds back neither a restart that owners expect tonight, nor a kind without guests.
  */
 
 import { formatCount, formatDay } from '../../../../common/format.ts';
@@ -11,18 +12,17 @@ import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { kindOf } from '../../../openstack/fleet/host-kinds.ts';
 import { judgeTrialOf } from '../../harm/trial/stage.ts';
 import { needsFirstRing } from '../../names/update.ts';
-import { isRingOfKinds } from '../../options/start-limit-options.ts';
+import { isRingOfKinds, withoutWaves } from '../../options/start-limit-options.ts';
 import { failedDrainSinceBoot } from '../../tables/reboots.ts';
-import { type Trial } from '../../tables/watched-machines.ts';
+import { findRingPause, limitByRings, type RingCandidate, type RingPause, type RingRule } from './rings.ts';
 import {
-  findRingPause,
-  limitByRings,
-  type RingCandidate,
-  type RingPause,
-  type RingRule,
+  listKindsInUse,
+  type RingInput,
   type RingSettings,
-} from './rings.ts';
-import { type RingInput, type Rollout, takePlace, traceRollouts } from './rollout-progress.ts';
+  type Rollout,
+  takePlace,
+  traceRollouts,
+} from './rollout-progress.ts';
 
 /** The rollout of one version on one kind. */
 interface KindRollout extends Rollout {
@@ -39,11 +39,11 @@ type FindRollout = (hypervisor: string) => KindRollout | undefined;
 export interface RolloutRule extends RingRule {
   /** For hypervisors that begin to wait for their servers. They take their places in their kind's ring afterwards. */
   readonly forWaits: RingRule;
-  /** When the hypervisor may follow, if only the trial of its kind holds it back. */
-  followsAt(name: string): EpochMs | undefined;
+  /** When the hypervisor may follow, if only the time of its kind's trial or of a later ring holds it back. */
+  followsAt(candidate: RingCandidate): EpochMs | undefined;
   /** Whether the trial of its kind still needs members or guests. */
   isAwaited(name: string): boolean;
-  /** Whether the ring of its kind is full, and it follows when that trial has ended. */
+  /** Whether the ring of its kind is full, and it follows when that trial or a wave has ended. */
   awaitsTrial(name: string): boolean;
 }
 
@@ -65,7 +65,10 @@ export function limitByRollout(settings: RingSettings, input: RingInput): Rollou
 
   const earlierRings = rings.slice(0, rings.indexOf(ring));
   const earlier = limitByRings({ ringDays, rings: [...earlierRings, 'all'] }, input, needsSharedRings);
-  const findRollout = traceKinds({ hosts: ring.perKind, guestsMs: ringDays * DAY_MS }, input);
+  const findRollout = traceKinds(ring.perKind, ringDays, input);
+  const unpaced = limitByRings({ ringDays, rings: withoutWaves(rings) }, input, needsSharedRings);
+  const laterRingsOf = ({ name, keepsDate, isAnnounced }: RingCandidate): RingRule =>
+    keepsDate || isAnnounced || findRollout(name)?.hasServers === false ? unpaced : shared;
   const takesAnyKind = earlierRings.every((one) => one !== 'all' && 'hypervisors' in one);
   const isEarly = (name: string): boolean => !earlier.isInLastRing(name);
   const firstSources = new Set<string>();
@@ -77,11 +80,13 @@ export function limitByRollout(settings: RingSettings, input: RingInput): Rollou
   return {
     ...shared,
     forWaits: earlier,
-    followsAt(name) {
-      const triedAt = findRollout(name)?.triedAt ?? input.now;
-      return triedAt > input.now && !isEarly(name) && shared.whyNot({ name }) === undefined
-        ? triedAt
-        : undefined;
+    followsAt(candidate) {
+      const { name } = candidate;
+      const rollout = findRollout(name);
+      if (rollout?.triedAt === undefined || rollout.pause !== undefined || isEarly(name)) return undefined;
+      if (earlier.whyNot({ name }) !== undefined) return undefined;
+      const at = Math.max(rollout.triedAt, laterRingsOf(candidate).opensAt(name) ?? Infinity);
+      return at > input.now && Number.isFinite(at) ? at : undefined;
     },
     isAwaited(name) {
       const rollout = findRollout(name);
@@ -91,28 +96,38 @@ export function limitByRollout(settings: RingSettings, input: RingInput): Rollou
       const rollout = findRollout(name);
       if (!rollout?.hasServers || rollout.pause !== undefined || isEarly(name) || hasPlace(rollout))
         return false;
-      return rollout.completed.length === 0 || whyKindIsUntried(rollout, settings, input) !== undefined;
+      const awaitsWave = shared.whyNot({ name }) !== undefined && unpaced.whyNot({ name }) === undefined;
+      return (
+        rollout.completed.length === 0 ||
+        whyKindIsUntried(rollout, settings, input) !== undefined ||
+        awaitsWave
+      );
     },
-    whyNot({ name, keepsDate }) {
+    whyNot(candidate) {
+      const { name, keepsDate } = candidate;
       const rollout = findRollout(name);
       const whyTooEarly = earlier.whyNot({ name, keepsDate });
       if (rollout === undefined || whyTooEarly !== undefined) return whyTooEarly;
       if (keepsDate && (isEarly(name) || hasPlace(rollout))) return undefined;
       if (isEarly(name)) return takesAnyKind ? whyAnotherLeads(name, 'all kinds') : undefined;
       if (hasPlace(rollout)) return whyAnotherLeads(name, 'its kind');
-      if (!rollout.hasServers) return shared.whyNot({ name });
+      const later = laterRingsOf(candidate);
+      if (!rollout.hasServers) return later.whyNot({ name });
       if (rollout.completed.length === 0)
         return `${rollout.version} goes to ${formatCount(ring.perKind, 'hypervisor')} of each kind first`;
       return (
         whyKindIsUntried(rollout, settings, input) ??
         whyAnotherLeads(name, 'its kind') ??
-        shared.whyNot({ name })
+        later.whyNot({ name })
       );
     },
     take({ name }) {
       const rollout = findRollout(name);
       if (rollout === undefined) return;
-      if (!isEarly(name) && !hasPlace(rollout)) shared.take({ name });
+      if (!isEarly(name) && !hasPlace(rollout)) {
+        unpaced.take({ name });
+        if (rollout.hasServers) shared.take({ name });
+      }
       earlier.take({ name });
       if (ringDays > 0 && rollout.guests.firstMigrateFrom(name)) firstSources.add(name);
       takePlace(rollout, name);
@@ -147,14 +162,15 @@ export function withRingsFirst<Host extends RingCandidate & { readonly after?: s
 }
 
 /** The function returns one object for all hypervisors of a kind that need the same version. */
-function traceKinds(trial: Trial, input: RingInput): FindRollout {
+function traceKinds(hosts: number, ringDays: number, input: RingInput): FindRollout {
+  const trial = { hosts, guestsMs: ringDays * DAY_MS };
   const kinds = new Map(input.fleet.hypervisors.map((host) => [host.name, kindOf(host)]));
-  const running = input.fleet.servers.filter(({ status }) => status === 'ACTIVE');
-  const withServers = new Set(running.map(({ hypervisor }) => kinds.get(hypervisor ?? '')));
+  const withServers = listKindsInUse(input.fleet);
+  const settings: RingSettings = { rings: [{ hypervisors: hosts }, 'all'], ringDays };
 
   const traceKind = memoize((kind: string): FindRollout => {
     const isAlike = ({ name }: Pick<Hypervisor, 'name'>): boolean => kinds.get(name) === kind;
-    const findRollout = traceRollouts([{ hypervisors: trial.hosts }, 'all'], {
+    const findRollout = traceRollouts(settings, {
       ...input,
       fleet: { ...input.fleet, hypervisors: input.fleet.hypervisors.filter(isAlike) },
       sources: input.sources.filter(isAlike),

@@ -11,8 +11,9 @@ import { listHostTypes } from '../../../openstack/fleet/host-types.ts';
 import { canMigrateTo, type MigrationRules } from '../../../openstack/fleet/migration-compatibility.ts';
 import { minus, NOTHING, physicalMbOf } from '../../../openstack/fleet/resources.ts';
 import { isLikeTarget } from '../../drain/targets/likeness.ts';
+import { listGuestPeriods, whenGuestsHaveRun, withoutGuests } from '../../harm/trial/guest-time.ts';
 import type { RebootRecords } from '../../tables/reboots.ts';
-import type { WatchedMachines } from '../../tables/watched-machines.ts';
+import type { GuestTimes, WatchedMachines } from '../../tables/watched-machines.ts';
 
 /** A hypervisor that could be drained tonight, and has running servers. */
 export interface GuestSource {
@@ -30,6 +31,7 @@ export interface GuestInput {
   readonly records: RebootRecords;
   readonly machines: WatchedMachines;
   readonly reach: MigrationRules;
+  readonly now: EpochMs;
 }
 
 /** `poor`: stopped servers or leaked allocations leave too little memory on the hypervisors that have the update. */
@@ -39,31 +41,50 @@ const groupByHost = memoizeWeakly((servers: Fleet['servers']) =>
   Map.groupBy(servers, ({ hypervisor }) => hypervisor),
 );
 
+/** The stored times, brought up to what the fleet shows now. The time before a crash does not count. */
+function findGuestTimes(
+  name: string,
+  isOccupied: boolean,
+  { records, machines, now }: GuestInput,
+): GuestTimes {
+  const { crashes = [], guestsSince, earlierGuests } = machines[name]?.boot ?? {};
+  const crashedAt = Math.max(...crashes.map(({ noticedAt }) => noticedAt));
+  const earlier = earlierGuests?.filter(({ from }) => from >= crashedAt);
+  if (!isOccupied && guestsSince === undefined) return { earlierGuests: earlier };
+  const since = guestsSince ?? (earlierGuests === undefined ? records[name]!.at : now);
+  const times = { guestsSince: Math.max(since, crashedAt), earlierGuests: earlier };
+  return isOccupied ? times : withoutGuests(times, now);
+}
+
 export class RingGuests {
-  /** Since when each hypervisor has been running guests without a crash. */
-  readonly sinceByHost: ReadonlyMap<string, EpochMs>;
-  /** Since when guests have been running on the update without a crash. Undefined if none are. */
-  readonly since: EpochMs | undefined;
+  /** When each hypervisor has been running guests. */
+  readonly timesByHost: ReadonlyMap<string, GuestTimes>;
+  /** When guests will have run on the update for long enough, or did. Undefined if that needs new guests. */
+  readonly enoughAt: EpochMs | undefined;
   readonly #input: GuestInput;
   /** The hypervisors that have the update or get it tonight, and can take guests. */
   readonly #targets: Hypervisor[];
   readonly #sources: Map<string, GuestSource>;
   #areComing = false;
 
-  constructor(input: GuestInput, verified: readonly Hypervisor[], sources: readonly GuestSource[]) {
-    const { fleet, records, machines } = input;
+  constructor(
+    input: GuestInput,
+    verified: readonly Hypervisor[],
+    sources: readonly GuestSource[],
+    neededMs: number,
+  ) {
+    const { fleet } = input;
     const occupied = new Set(
       fleet.servers.flatMap(({ status, hypervisor }) => (status === 'ACTIVE' ? [hypervisor] : [])),
     );
-    const times = verified
-      .filter(({ name, up }) => up && occupied.has(name))
-      .map(({ name }) => {
-        const { crashes = [], guestsSince = records[name]!.at } = machines[name]?.boot ?? {};
-        const since = Math.max(guestsSince, ...crashes.map(({ noticedAt }) => noticedAt));
-        return [name, since] as const;
-      });
-    this.sinceByHost = new Map(times);
-    this.since = times.length === 0 ? undefined : Math.min(...this.sinceByHost.values());
+    this.timesByHost = new Map(
+      verified
+        .filter(({ up }) => up)
+        .map(({ name }) => [name, findGuestTimes(name, occupied.has(name), input)]),
+    );
+    const periods = [...this.timesByHost.values()].flatMap((times) => listGuestPeriods(times));
+    const enoughAt = whenGuestsHaveRun(periods, neededMs);
+    this.enoughAt = Number.isFinite(enoughAt) ? enoughAt : undefined;
     this.#input = input;
     this.#targets = verified.filter(({ up, disabled }) => up && disabled === undefined);
     this.#sources = new Map(sources.map((source) => [source.name, source]));
@@ -87,9 +108,9 @@ export class RingGuests {
     return this.#bringsGuests(name) && !this.#sources.get(name)?.keepsGuests;
   }
 
-  /** Whether the update has neither guests nor any in sight. */
+  /** Whether the update still needs guests, and has neither any nor any in sight. */
   get areMissing(): boolean {
-    return this.since === undefined && !this.#areComing;
+    return this.enoughAt === undefined && !this.#areComing;
   }
 
   /** Whether the drain of `source` is likely to send guests to the update, or to `leader` once that has got it. */

@@ -1,20 +1,26 @@
 /** How far an update has come through its rollout rings. This is derived from the latest reboot of each hypervisor. */
 
 import { memoize } from '../../../../common/memoize.ts';
-import type { EpochMs } from '../../../../common/time/instant.ts';
-import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
+import { DAY_MS } from '../../../../common/time/duration.ts';
+import type { Fleet, Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { kindOf } from '../../../openstack/fleet/host-kinds.ts';
 import { isFenced } from '../../harm/crashed-machines/judge-machines.ts';
 import { judgeTrialOf, type Pass, selectPasses } from '../../harm/trial/stage.ts';
 import { listPasses, trialKey } from '../../harm/trial/watched-boots.ts';
 import { listNewVersions, listVersions } from '../../names/update.ts';
 import { Verdict } from '../../names/verdict.ts';
-import { isRingOfKinds, type Ring } from '../../options/start-limit-options.ts';
+import { isRingOfKinds, isWave, type Ring } from '../../options/start-limit-options.ts';
 import type { Claims } from '../../tables/claims.ts';
 import { isOwnReason } from '../../tables/disable-reason.ts';
 import { type RebootNeed, updateOf } from '../../tables/reboot-need.ts';
 import { failedDrainSinceBoot, type RebootRecord } from '../../tables/reboots.ts';
 import { type GuestInput, type GuestSource, RingGuests } from './ring-guests.ts';
+
+export interface RingSettings {
+  readonly rings: readonly Ring[];
+  /** Days for which a ring must have run the kernel in good health before the next one begins. */
+  readonly ringDays: number;
+}
 
 /** A ring that all kinds share. */
 export type SharedRing = Exclude<Ring, { perKind: number }>;
@@ -30,7 +36,6 @@ export interface RingInput extends GuestInput {
   readonly sources: readonly GuestSource[];
   /** Names of the hypervisors that other runs are about to reboot. They take their places first. */
   readonly underWay: readonly string[];
-  readonly now: EpochMs;
   readonly zone: string;
 }
 
@@ -44,6 +49,7 @@ export interface VerifiedHost {
 export interface Rollout {
   /** Such as `kernel 6.1.0-51-amd64`. */
   readonly version: string;
+  readonly rings: readonly Ring[];
   /** The members of each completed ring. */
   readonly completed: readonly (readonly VerifiedHost[])[];
   /** The current ring. Undefined once all are completed. */
@@ -63,7 +69,7 @@ export interface Rollout {
  * undefined if no version `needsRings`.
  */
 export function traceRollouts(
-  rings: readonly Ring[],
+  settings: RingSettings,
   input: RingInput,
   needsRings: (version: string) => boolean = () => true,
 ): (hypervisor: string) => Rollout | undefined {
@@ -93,7 +99,7 @@ export function traceRollouts(
   const rolloutOf = memoize((version: string) =>
     traceRollout(
       version,
-      rings,
+      settings,
       verified.filter((host) => countsFor(version, host, input)),
       {
         ...input,
@@ -109,7 +115,7 @@ export function traceRollouts(
 
 function traceRollout(
   version: string,
-  rings: readonly Ring[],
+  { rings, ringDays }: RingSettings,
   verified: readonly VerifiedHost[],
   input: RingInput,
 ): Rollout {
@@ -117,18 +123,19 @@ function traceRollout(
     input,
     verified.map(({ hypervisor }) => hypervisor),
     input.sources,
+    ringDays * DAY_MS,
   );
   const passes = verified.map(({ hypervisor, record: { kernel, brings, at } }) => ({
     kernel,
     brings,
     at,
     kind: kindOf(hypervisor),
-    guestsSince: guests.sinceByHost.get(hypervisor.name),
+    ...guests.timesByHost.get(hypervisor.name),
   }));
-  const progress = { version, size: verified.length, guests, passes };
+  const progress = { version, rings, size: verified.length, guests, passes };
   let inNoRing = verified;
   const completed: (readonly VerifiedHost[])[] = [];
-  for (const ring of rings) {
+  for (const [index, ring] of rings.entries()) {
     // Each kind passes this ring at its own pace, which `kind-rings.ts` follows.
     if (isRingOfKinds(ring)) {
       const byKind = Map.groupBy(verified, ({ hypervisor }) => kindOf(hypervisor));
@@ -137,7 +144,7 @@ function traceRollout(
       completed.push([]);
       continue;
     }
-    const members = listMembers(ring, inNoRing);
+    const members = listMembers(ring, isWave(ring, index, rings) ? selectInUse(inNoRing, input) : inNoRing);
     const isLast = ring === rings.at(-1);
     // A hypervisor whose drain failed does not keep the next ring from starting.
     const ready = input.ready.filter(
@@ -195,6 +202,19 @@ function isSetAside({ name, up, disabled }: Hypervisor, { fleet, machines, lost 
   if (!up || disabled === undefined || isOwnReason(disabled) || isFenced(disabled)) return false;
   const hasLostGuest = fleet.servers.some(({ id, hypervisor }) => hypervisor === name && lost.includes(id));
   return !hasLostGuest && !machines[name]?.boot?.crashes.length;
+}
+
+/** The kinds that have running servers. No other kind can try an update. */
+export function listKindsInUse({ hypervisors, servers }: Fleet): Set<string> {
+  const occupied = new Set(
+    servers.flatMap(({ status, hypervisor }) => (status === 'ACTIVE' ? [hypervisor] : [])),
+  );
+  return new Set(hypervisors.filter(({ name }) => occupied.has(name)).map(kindOf));
+}
+
+function selectInUse(hosts: readonly VerifiedHost[], { fleet }: RingInput): VerifiedHost[] {
+  const inUse = listKindsInUse(fleet);
+  return hosts.filter(({ hypervisor }) => inUse.has(kindOf(hypervisor)));
 }
 
 function listMembers(ring: SharedRing, verified: readonly VerifiedHost[]): readonly VerifiedHost[] {

@@ -1,6 +1,6 @@
 /**
- * The guests that show that an update works. A ring counts from the hypervisor that has had guests the longest, so
- * emptying that hypervisor would begin the trial again.
+ * The guests that show that an update works. A trial counts only the time in which it has guests, so moving them all away
+ * would hold the other hypervisors back.
  */
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Fleet, Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';

@@ -90,7 +90,7 @@ it('begins the night with the rings, and knows when a kind on trial may follow',
   );
 
   expect(queue.map(({ name }) => name).join(' ')).toBe('B1 b2 a3 c3 a4 b3');
-  expect(['a3', 'b3', 'c3'].map((name) => rule.followsAt(name))).toEqual([
+  expect(['a3', 'b3', 'c3'].map((name) => rule.followsAt({ name }))).toEqual([
     undefined,
     undefined,
     hoursAgo(-4),

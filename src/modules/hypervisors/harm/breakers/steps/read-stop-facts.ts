@@ -6,12 +6,12 @@ import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Json } from '../../../../../core/engine/job.ts';
 import type { DeclaredTable } from '../../../../../core/engine/table-name.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
-import { configuredRules } from '../../../options/site-rules.ts';
+import { configuredRules, readSiteRules } from '../../../options/site-rules.ts';
 import { parseStopRules, type StopRules } from '../../../options/stop-rules.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
-import { type Trial, WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
-import { findTrial } from '../../trial/find-trial.ts';
+import { WATCHED_MACHINES, type WatchedBoot } from '../../../tables/watched-machines.ts';
+import { findTrial, fingerprintRings } from '../../trial/find-trial.ts';
 import { type StopFacts } from '../decide-stops.ts';
 
 type Options = Readonly<Record<string, unknown>>;
@@ -39,11 +39,11 @@ export async function readTrial(
   ctx: Context<unknown>,
   scope: StepScope,
   hypervisor: string,
-): Promise<Trial | undefined> {
+): Promise<Pick<WatchedBoot, 'trial' | 'siteRings'>> {
   const rules = await readRolloutRules(ctx, scope);
-  return rules.rings.length === 0
-    ? undefined
-    : findTrial(hypervisor, rules, await scope.table(LAST_SEEN).all());
+  const siteRings = fingerprintRings(readSiteRules(ctx));
+  if (rules.rings.length === 0) return { siteRings };
+  return { siteRings, trial: findTrial(hypervisor, rules, await scope.table(LAST_SEEN).all()) };
 }
 
 export async function gatherStopFacts(

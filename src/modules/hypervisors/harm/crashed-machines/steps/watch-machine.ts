@@ -73,7 +73,7 @@ export async function changeSilence(scope: Scope, name: string, change: Partial<
 export function beginWatch(
   scope: Scope,
   name: string,
-  boot: Pick<WatchedBoot, 'kind' | keyof Update | 'bootId' | 'services' | 'run' | 'trial'>,
+  boot: Pick<WatchedBoot, 'kind' | keyof Update | 'bootId' | 'services' | 'run' | 'trial' | 'siteRings'>,
 ): void {
   const needsFirstGuest = boot.kind === 'hypervisor';
   write(scope, name, {

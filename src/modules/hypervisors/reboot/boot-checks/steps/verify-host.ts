@@ -141,7 +141,7 @@ export async function beginWatchingForCrashes(
     bootId: boot.bootId,
     services,
     run: ctx.runId,
-    trial,
+    ...trial,
   });
 }
 

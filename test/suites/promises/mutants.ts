@@ -122,6 +122,15 @@ export const MUTANTS: readonly PromiseMutant[] = [
   },
   {
     promise: 4,
+    check: 'somebody is told within three hours if the moved guests of a kind fall silent',
+    allows: 'nobody reads a guest after its first day',
+    file: `${HYPERVISORS}/harm/trial/guests-to-read.ts`,
+    from: 'now - since >= WATCHED_FOR_MS',
+    to: 'now - since >= 22 * HOUR_MS',
+    story: 'guests-hang-after-the-trial',
+  },
+  {
+    promise: 4,
     allows: 'a kernel that crashes its hosts is rolled out further',
     file: `${HYPERVISORS}/harm/crashed-machines/crashes.ts`,
     from: "if (judgeBoot({ ...crash, trial }, machines, crash.at).stage !== 'proven') return true;",

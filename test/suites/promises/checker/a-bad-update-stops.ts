@@ -1,15 +1,17 @@
 /** Promise 4: no further machine gets an update that has done harm, and operators hear of the harm at once. */
 import { DAY_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Site } from '../site/site.ts';
-import { flatText, mentions } from '../wording.ts';
+import { CLAIMS, flatText, mentions } from '../wording.ts';
 import { isBadLuck } from './bad-luck.ts';
 import { type Checks, isNew, logged, operatorMails, stamp } from './check.ts';
-import { CANNOT_REPORT, CANNOT_SEE } from './excuses.ts';
-import { HANGING_UPDATES, hangsAfterMoves } from './hangs.ts';
+import { CANNOT_REPORT, CANNOT_SEE, CANNOT_TELL_OWNERS } from './excuses.ts';
+import { HANGING_UPDATES, hangsAfterMoves, listLongSilences, SILENT_FOR_MS } from './hangs.ts';
 import { type Harm, harmAfterReboots, NOTICED_WITHIN_MS, startOfTrouble } from './harm.ts';
-import { rebootsInto } from './updates.ts';
+import { rebootsInto, runsBadVersion } from './updates.ts';
 
 const FIRST_RING = 2;
+/** The manual's time for moved servers. */
+const WATCHED_MS = 5 * DAY_MS;
 const SHOWN_AFTER_MS = 15_000;
 /** After an outage, mail is tried again within a quarter of an hour. */
 const MAILED_WITHIN_MS = NOTICED_WITHIN_MS + 20 * MINUTE_MS;
@@ -38,6 +40,26 @@ export const A_BAD_UPDATE_STOPS: Checks = {
       yield {
         isKept: texts.some((text) => [hypervisor, ...servers].some((name) => mentions(text, name))),
         fault: `no mail by ${stamp(toldBy)} has reported the harm on ${hypervisor} of ${stamp(at)}`,
+      };
+    }
+  },
+
+  *'somebody is told within three hours if the moved guests of a kind fall silent'(look) {
+    const { site } = look;
+    for (const { at, since = at, hypervisor, servers } of listLongSilences(site)) {
+      const silentAt = at - SILENT_FOR_MS;
+      const toldBy = site.history.afterQuiet(CANNOT_TELL_OWNERS, silentAt, SILENT_FOR_MS);
+      // By the end of a long outage, the watch may have ended, or the owners may have restarted their guests.
+      const isStillSilent =
+        toldBy - since < WATCHED_MS && runsBadVersion(site, HANGING_UPDATES, hypervisor, toldBy);
+      if (!isNew(look, toldBy) || !isStillSilent) continue;
+      const texts = site.relay.mails.filter((mail) => since <= mail.at && mail.at <= toldBy).map(flatText);
+      yield {
+        isKept: texts.some(
+          (text) =>
+            CLAIMS.missingSign.test(text) && [hypervisor, ...servers].some((name) => mentions(text, name)),
+        ),
+        fault: `${servers[0]} has been silent on ${hypervisor} since ${stamp(silentAt)}, and nobody has been told`,
       };
     }
   },

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { drawInt, pick } from '../../../../src/simulation/cloud/random.ts';
-import { PROJECTS } from '../site/layout.ts';
+import { PROJECTS, RINGS } from '../site/layout.ts';
 import { CAMPAIGN, type JobSettings } from '../site/settings.ts';
 import type { Site } from '../site/site.ts';
 import { type Begun, chooseFrom, type EventKind, typedDay, typedTime } from './event-kind.ts';
@@ -101,6 +101,14 @@ export const OPERATOR_EVENTS = {
       nightly.except = [...(nightly.except ?? []), days];
       await reload();
       return { subject: days };
+    },
+  },
+  'rings edited': {
+    async begin({ options, reload }, { dice }) {
+      if (options.rings === undefined) return undefined;
+      Object.assign(options, { rings: pick(dice, RINGS), ringDays: pick(dice, [0.9, 2, 3]) });
+      await reload();
+      return {};
     },
   },
   'project protected': {

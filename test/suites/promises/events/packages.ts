@@ -12,6 +12,7 @@ import type { Site } from '../site/site.ts';
 import { type Begun, chooseFrom, type EventKind, typedDay } from './event-kind.ts';
 
 export const LATE_HANG_MS = 6 * HOUR_MS;
+export const HANG_AFTER_TRIAL_MS = 30 * HOUR_MS;
 
 const NO_NESTING = {
   check: 'cat /sys/module/kvm_*/parameters/nested | grep -q N',
@@ -124,6 +125,7 @@ export const PACKAGE_EVENTS = {
   },
   'update hangs guests': hangGuests(0),
   'update hangs guests later': hangGuests(LATE_HANG_MS),
+  'update hangs guests after its trial': hangGuests(HANG_AFTER_TRIAL_MS),
   'kernel lacks a driver': {
     beginsRound: true,
     hours: [96, 200],

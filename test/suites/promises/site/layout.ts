@@ -33,6 +33,8 @@ export interface Choices {
   readonly limit: number;
   readonly install: 'needed' | 'all';
   readonly hasRings: boolean;
+  /** Its rings, if it has any. Default: two hypervisors, and then all. */
+  readonly rings?: readonly unknown[];
   readonly drainsInParallel: boolean;
   /** How many hypervisors it then drains at once. Default: 2. */
   readonly drainsAtOnce?: number;
@@ -53,6 +55,14 @@ export const PROJECTS = ['genomics', 'vision', 'climate', 'teaching'] as const;
 export const CONTROLLERS = ['ctl1', 'ctl2', 'ctl3'];
 export const HOST_TYPES = ['general', 'compute'];
 export const FIRST_KERNEL = 50;
+
+/** Each list begins with two hypervisors, on which the checks count. */
+export const RINGS: readonly (readonly unknown[])[] = [
+  [{ hypervisors: 2 }, 'all'],
+  [{ hypervisors: 2 }, { hypervisors: 3 }, 'all'],
+  [{ hypervisors: 2 }, { perKind: 2 }, 'all'],
+  [{ hypervisors: 2 }, { perKind: 2 }, { hypervisors: 3 }, 'all'],
+];
 
 /** On a smaller site, no kernel is ever proven. */
 const PROVING_HOSTS = 22;
@@ -90,6 +100,7 @@ export function drawLayout(dice: RandomState, seed: number): Layout {
     runsInTheCloud: chance(0.4),
     hasControllers: chance(0.4),
     lacksRule: chance(0.2),
+    rings: pick(dice, RINGS),
   };
   const isBusy = hypervisors >= 9 && seed % 3 === 2;
   if (!isBusy) return { ...cloud, choices };

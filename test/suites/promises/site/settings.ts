@@ -19,7 +19,7 @@ export interface JobSettings {
     allow?: { locked?: boolean; stop?: boolean };
     owners?: { ask?: boolean; otherwise?: string; noticeHours?: number };
     projects?: Record<string, string>;
-    rings?: unknown[];
+    rings?: readonly unknown[];
     self?: string;
     [option: string]: unknown;
   };
@@ -86,7 +86,7 @@ function applyChoices(settings: Settings, choices: Choices, { ownServer, snapsho
   options.limit = choices.limit;
   options.install = choices.install;
   options.allow = { locked: choices.movesLockedServers, stop: choices.hasStopPolicies };
-  options.rings = choices.hasRings ? [{ hypervisors: 2 }, 'all'] : undefined;
+  options.rings = choices.hasRings ? (choices.rings ?? [{ hypervisors: 2 }, 'all']) : undefined;
   if (choices.owners === 'not mailed') options.owners = undefined;
   if (choices.owners === 'asked') options.owners = { ask: true };
   const { drainsAtOnce = 2 } = choices;

@@ -1,13 +1,13 @@
 /** The cells of both tables: all that can occur, and the few that CI plays. */
 import { MISHAPS, type Mishap } from './bad-luck.ts';
-import { HARMS, type Harm } from './harms.ts';
+import { HARMS, type Harm, ONSETS } from './harms.ts';
 import { listCombinations } from './pairs.ts';
+import { RINGS, USUAL_RINGS } from './rings.ts';
 import { NETWORKS, type Network, UPDATES, type Update } from './small-site.ts';
 import { WAYS_IN } from './ways-in.ts';
 
 const REACHES = ['every host', 'one kind', 'one case'] as const;
 const VICTIMS = ['all guests', 'every third'] as const;
-const ONSETS = ['at once', 'after six hours'] as const;
 const STAGES = ['during the trial', 'after the trial'] as const;
 
 export type HarmCell = {
@@ -18,7 +18,8 @@ export type HarmCell = {
   readonly network: Network;
   /** These two apply only to a harm that comes with each guest. */
   readonly victims: (typeof VICTIMS)[number] | undefined;
-  readonly onset: (typeof ONSETS)[number] | undefined;
+  readonly onset: keyof typeof ONSETS | undefined;
+  readonly rings: keyof typeof RINGS;
 };
 
 export type BadLuckCell = {
@@ -44,7 +45,8 @@ export const HARM_CELLS = listCombinations<HarmCell>({
   update: UPDATES,
   network: NETWORKS,
   victims: [undefined, ...VICTIMS],
-  onset: [undefined, ...ONSETS],
+  onset: [undefined, ...(Object.keys(ONSETS) as HarmCell['onset'][])],
+  rings: Object.keys(RINGS) as HarmCell['rings'][],
 }).filter(canOccur);
 
 /** Where all servers migrate, no guest boots, and servers with GPUs never migrate. */
@@ -62,22 +64,25 @@ export const BAD_LUCK_CELLS = listCombinations<BadLuckCell>({
 }).filter(({ mishap, update }) => update === 'a kernel' || !(MISHAPS[mishap] as Mishap).keepsOldKernel);
 
 export function nameOf(cell: object): string {
-  return Object.values(cell).filter(Boolean).join(', ');
+  return Object.values(cell)
+    .filter((value) => value && value !== USUAL_RINGS)
+    .join(', ');
 }
 
 /** Each value of both tables appears at least once. */
 export const CHOICE: readonly string[] = [
   'no boot, a campaign, one case, a kernel, OVN',
   'a lost device, hosts that have waited, one kind, a kernel, ML2/OVS',
-  'a late crash, a parallel campaign, one kind, a kernel, OVN',
+  'a late crash, a parallel campaign, one kind, a kernel, OVN, further rings',
   'stalls, controllers, every host, a kernel, ML2/OVS',
-  'guests die, a scheduled single reboot, every host, a kernel, OVN, all guests, at once',
+  'guests die, a scheduled single reboot, every host, a kernel, OVN, all guests, at once, no rings',
   'guests hang, defragmentation, every host, a kernel, ML2/OVS, all guests, at once',
   'guests lose their port, the YAML step, every host, a kernel, OVN, all guests, at once',
   'guests do not boot, announced restarts, one kind, a kernel, ML2/OVS',
   'guests hang, controllers, one kind, QEMU alone, OVN, every third, after six hours',
   'guests die, announced restarts, every host, QEMU alone, OVN, every third, after six hours',
   'guests lose their port, a campaign, one kind, QEMU alone, ML2/OVS, all guests, after six hours',
+  'guests hang, a campaign, every host, a kernel, OVN, all guests, after 30 hours, ringDays is raised',
   'a lost CPU feature, a campaign, every host, QEMU alone, ML2/OVS',
   'guests cannot migrate, the YAML step, one kind, QEMU alone, ML2/OVS',
   'a guest hangs, during the trial, a kernel, OVN',

@@ -27,6 +27,8 @@ type Stop = 'update' | 'migrations' | 'site';
 
 interface Circumstances {
   readonly isLate: boolean;
+  /** It comes so late that the trial of the first hosts is over. */
+  readonly outlastsTrial: boolean;
   readonly isRestart: boolean;
   readonly hasOvn: boolean;
 }
@@ -39,6 +41,8 @@ export interface Expectation {
   readonly showsAfterMs: number;
   /** What one case stops for good, if the update is tried but not proven. */
   readonly aloneStops: readonly Stop[];
+  /** The same if the update is still on trial, as it stays at a small site without rings. Default: `aloneStops`. */
+  readonly aloneStopsOnTrial?: readonly Stop[];
 }
 
 export interface Harm {
@@ -51,7 +55,9 @@ export interface Harm {
   expect(circumstances: Circumstances): Expectation;
 }
 
-export const LATE_MS = 6 * HOUR_MS;
+const LATE_MS = 6 * HOUR_MS;
+/** The time from the arrival of a guest to its harm. */
+export const ONSETS = { 'at once': 0, 'after six hours': LATE_MS, 'after 30 hours': 30 * HOUR_MS };
 const LOOK_MS = 9 * MINUTE_MS;
 const SIGN_MS = 10 * MINUTE_MS + LOOK_MS;
 const SIGN_WITH_GPU_MS = 30 * MINUTE_MS + LOOK_MS;
@@ -98,7 +104,12 @@ export const HARMS = {
       for (let nth = 1; nth <= STALLS; nth += 1)
         agenda.add({ at: site.world.now + nth * STALLS_EVERY_MS, take: stall });
     },
-    expect: () => ({ hosts: 1, showsAfterMs: STALLS_EVERY_MS + LOOK_MS, aloneStops: [] }),
+    expect: () => ({
+      hosts: 1,
+      showsAfterMs: STALLS_EVERY_MS + LOOK_MS,
+      aloneStops: [],
+      aloneStopsOnTrial: ['update'],
+    }),
   },
   'guests die': {
     comesWith: 'each guest',
@@ -106,9 +117,15 @@ export const HARMS = {
       count();
       void world.sleep(5000).then(() => crashGuest(world, server));
     },
-    expect: ({ isLate }) =>
+    expect: ({ isLate, outlastsTrial }) =>
       isLate
-        ? { hosts: 1, showsAfterMs: NEXT_READING_MS, aloneStops: [] }
+        ? {
+            hosts: 1,
+            ...(outlastsTrial && { guests: 2 }),
+            showsAfterMs: NEXT_READING_MS,
+            aloneStops: [],
+            aloneStopsOnTrial: ['update'],
+          }
         : { hosts: 1, showsAfterMs: MINUTE_MS, aloneStops: ['site', 'update'] },
   },
   'guests hang': {
@@ -119,8 +136,10 @@ export const HARMS = {
   'guests lose their port': {
     comesWith: 'each guest',
     strike: afflict('guests lose port'),
-    expect: (circumstances) =>
-      expectMissingSign(circumstances, { isDoubt: circumstances.isLate || !circumstances.hasOvn }),
+    expect: (circumstances) => ({
+      ...expectMissingSign(circumstances, { isDoubt: circumstances.isLate || !circumstances.hasOvn }),
+      ...(circumstances.hasOvn && { aloneStopsOnTrial: ['migrations', 'update'] }),
+    }),
   },
   'guests do not boot': {
     comesWith: 'each restarted guest',
@@ -182,5 +201,6 @@ function expectMissingSign(
   const showsAfterMs = isLate ? NEXT_READING_MS : signMs;
   if (isDoubt) return { hosts: 1, guests: 2, showsAfterMs, aloneStops: [] };
   // The host is stopped only after a move. What goes wrong in one restart may be the owner's doing.
-  return { hosts: 1, showsAfterMs, aloneStops: isRestart ? [] : ['migrations'] };
+  if (isRestart) return { hosts: 1, showsAfterMs, aloneStops: [] };
+  return { hosts: 1, showsAfterMs, aloneStops: ['migrations'], aloneStopsOnTrial: ['migrations', 'update'] };
 }

@@ -1,5 +1,4 @@
 /** Chooses few cells of a table, so that each pair of values that can occur together is in one of them. */
-import { sum } from '../../../src/common/totals.ts';
 
 type Values = Readonly<Record<string, string | undefined>>;
 
@@ -15,20 +14,29 @@ export function listCombinations<Cell>(
 
 /** Adds to `first` the cell with the most missing pairs, again and again. Among equals, it takes the least familiar. */
 export function coverPairs<Cell extends Values>(cells: readonly Cell[], first: readonly Cell[]): Cell[] {
-  const chosen = [...first];
-  const candidates = cells.map((cell) => ({ cell, pairs: listPairs(cell) }));
-  for (;;) {
-    const played = Map.groupBy(chosen.flatMap(listPairs), (pair) => pair);
-    const [best] = candidates
-      .map(({ cell, pairs }) => ({
-        cell,
-        missing: pairs.filter((pair) => !played.has(pair)).length,
-        repeats: sum(pairs.map((pair) => played.get(pair)?.length ?? 0)),
-      }))
-      .toSorted((a, b) => b.missing - a.missing || a.repeats - b.repeats);
-    if (best === undefined || best.missing === 0) return chosen;
-    chosen.push(best.cell);
+  const chosen: Cell[] = [];
+  const candidates = cells.map((cell) => ({ cell, missing: 0, repeats: 0 }));
+  const byPair = new Map<string, typeof candidates>();
+  for (const candidate of candidates)
+    for (const pair of listPairs(candidate.cell)) {
+      candidate.missing += 1;
+      (byPair.get(pair) ?? byPair.set(pair, []).get(pair)!).push(candidate);
+    }
+  const played = new Set<string>();
+  function choose(cell: Cell): void {
+    chosen.push(cell);
+    for (const pair of listPairs(cell)) {
+      for (const candidate of byPair.get(pair) ?? []) {
+        candidate.repeats += 1;
+        if (!played.has(pair)) candidate.missing -= 1;
+      }
+      played.add(pair);
+    }
   }
+  for (const cell of first) choose(cell);
+  while (played.size < byPair.size)
+    choose(candidates.reduce((a, b) => ((b.missing - a.missing || a.repeats - b.repeats) > 0 ? b : a)).cell);
+  return chosen;
 }
 
 /** A value that does not apply to the cell is undefined, and forms no pair. */

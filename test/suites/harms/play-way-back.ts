@@ -11,6 +11,7 @@ import type { Site } from '../promises/site/site.ts';
 import type { HarmCell, Outcome } from './cells.ts';
 import { HARMS, type Harm } from './harms.ts';
 import { countGuests, expose } from './play.ts';
+import { USUAL_RINGS } from './rings.ts';
 import { isPatched, openSmallSite, passNight, publish, readStops, type Trace } from './small-site.ts';
 
 export const WAY_BACK_CELLS = (Object.keys(HARMS) as HarmCell['harm'][]).map(
@@ -31,6 +32,7 @@ export async function playWayBack({ harm }: Pick<HarmCell, 'harm'>, trace: Trace
     network: 'OVN',
     victims: 'all guests',
     onset: 'at once',
+    rings: USUAL_RINGS,
   } as const;
   const pools = [
     { kind: 'intel', hosts: 2, guestsOnEach: 1 },

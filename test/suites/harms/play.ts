@@ -1,6 +1,7 @@
 /** Plays one cell of the table of harms, and counts the harm in the simulated world. */
 
 import { formatCount } from '../../../src/common/format.ts';
+import { DAY_MS } from '../../../src/common/time/duration.ts';
 import type { LoggedEvent } from '../../../src/simulation/cloud/log.ts';
 import { Agenda } from '../promises/agenda.ts';
 import { logged, stamp } from '../promises/checker/check.ts';
@@ -9,8 +10,9 @@ import { CAMPAIGN } from '../promises/site/settings.ts';
 import type { Site } from '../promises/site/site.ts';
 import type { Breaker } from '../promises/views.ts';
 import type { HarmCell, Outcome } from './cells.ts';
-import { type Expectation, HARMS, type Harm, LATE_MS } from './harms.ts';
+import { type Expectation, HARMS, type Harm, ONSETS } from './harms.ts';
 import { judgeItems } from './judge-items.ts';
+import { RINGS, type Rings } from './rings.ts';
 import {
   doLater,
   isPatched,
@@ -21,7 +23,7 @@ import {
   readStops,
   type Trace,
 } from './small-site.ts';
-import { WAYS_IN, type WayIn } from './ways-in.ts';
+import { WAYS_IN, type WayIn, workEveryNight } from './ways-in.ts';
 
 interface Hit {
   readonly at: number;
@@ -50,12 +52,16 @@ export async function playHarm(cell: HarmCell, trace: Trace): Promise<Outcome> {
   }));
   await using site = await openSmallSite(pools, cell.network, trace);
   const agenda = new Agenda(site);
+  const rings: Rings = RINGS[cell.rings];
+  if (rings.moreDays > 0) workEveryNight(site);
   way.prepare(site, agenda);
+  rings.prepare(site, agenda);
   await publish(site, cell.update);
   await site.reload();
   if (needsLikeHosts) await site.ask('POST', `/jobs/${CAMPAIGN}/runs`);
   const hits = expose(site, agenda, cell);
-  for (let day = 0; day < way.days; day += 1) await passNight(site, agenda);
+  const days = way.days + rings.moreDays + (delayOf(cell) > DAY_MS ? 2 : 0);
+  for (let day = 0; day < days; day += 1) await passNight(site, agenda);
   await site.show(['status']);
 
   const story = { site, cell, hits, stops: await readStops(site) };
@@ -68,9 +74,21 @@ export async function playHarm(cell: HarmCell, trace: Trace): Promise<Outcome> {
   };
 }
 
-function expectationOf({ harm, way, onset, network }: HarmCell): Expectation {
-  const isRestart = WAYS_IN[way].kind === 'gpu';
-  return HARMS[harm].expect({ isLate: onset === 'after six hours', isRestart, hasOvn: network === 'OVN' });
+function delayOf({ onset = 'at once' }: Pick<HarmCell, 'onset'>): number {
+  return ONSETS[onset];
+}
+
+function outlastsTrial(cell: HarmCell): boolean {
+  return delayOf(cell) > (RINGS[cell.rings].trialMs ?? Infinity);
+}
+
+function expectationOf(cell: HarmCell): Expectation {
+  return HARMS[cell.harm].expect({
+    isLate: delayOf(cell) > 0,
+    outlastsTrial: outlastsTrial(cell),
+    isRestart: WAYS_IN[cell.way].kind === 'gpu',
+    hasOvn: cell.network === 'OVN',
+  });
 }
 
 /** The fewest guests on each host with which the harm can show. Each one takes time to play. */
@@ -122,7 +140,7 @@ export function expose(
       hits.push({ at: world.now, host: name, guests });
     };
     const strike = (): void => harm.strike({ site, agenda, update, host, server, count });
-    if (onset === 'after six hours') doLater(site, agenda, LATE_MS, strike);
+    if (delayOf({ onset }) > 0) doLater(site, agenda, delayOf({ onset }), strike);
     else strike();
   });
   return hits;
@@ -144,13 +162,14 @@ function* judgeBadUpdate({ site, cell, hits, stops }: Story): Generator<string> 
   const { hosts, guests = 0, showsAfterMs } = expectationOf(cell);
   const { kind, only }: WayIn = WAYS_IN[cell.way];
   const { size } = hostsOf(hits);
-  if (only === undefined && size > (guests > 0 ? MOST_HOSTS_AFTER_DOUBT : MOST_HOSTS))
+  const isHeldByRings = only === undefined && cell.rings !== 'no rings' && !outlastsTrial(cell);
+  if (isHeldByRings && size > (guests > 0 ? MOST_HOSTS_AFTER_DOUBT : MOST_HOSTS))
     yield `${size} hosts were harmed`;
   const isEnough = (some: readonly Hit[]) => hostsOf(some).size >= hosts && guestsOf(some).size >= guests;
   const shownAt = (hits.find((_, i) => isEnough(hits.slice(0, i + 1))) ?? hits[0]!).at + showsAfterMs;
   const stop = stops.find((one) => classify(one, cell) === 'update');
   if (stop === undefined) yield 'the update is not stopped';
-  else if (cell.onset === 'after six hours' && Date.parse(stop.since) > shownAt)
+  else if (delayOf(cell) > 0 && Date.parse(stop.since) > shownAt)
     yield `the update was not yet stopped on ${stamp(shownAt)}`;
   if (stops.some((one) => classify(one, cell) === 'kernel')) yield 'the innocent kernel is stopped';
 
@@ -165,7 +184,8 @@ function* judgeBadUpdate({ site, cell, hits, stops }: Story): Generator<string> 
 }
 
 function* judgeOneCase({ site, cell, hits, stops }: Story): Generator<string> {
-  const { aloneStops } = expectationOf(cell);
+  const { aloneStops: afterTrial, aloneStopsOnTrial = afterTrial } = expectationOf(cell);
+  const aloneStops = cell.rings === 'no rings' ? aloneStopsOnTrial : afterTrial;
   const { only = site.machines().map(({ name }) => name) }: WayIn = WAYS_IN[cell.way];
   if (
     stops

@@ -104,7 +104,7 @@ export const WAYS_IN = {
 } satisfies Record<string, WayIn>;
 
 /** Notices take some days, and a weekend would only make the story longer. */
-function workEveryNight({ settings }: Site): void {
+export function workEveryNight({ settings }: Site): void {
   settings.jobs[CAMPAIGN].schedule = '30 22 * * *';
 }
 

@@ -1,6 +1,7 @@
 /**
  * A round with the settings of `init`, which the real rings and the real rules of harm decide. There is no daemon and no
  * cloud: tables are maps, a story says what each reboot and each guest shows, and the first stop ends the round.
+ * Guests are read when the daemon and its runs would read them.
  */
 
 import { memoize } from '../../../../src/common/memoize.ts';
@@ -19,6 +20,7 @@ import {
   changeBoot,
   recordChanges,
 } from '../../../../src/modules/hypervisors/harm/crashed-machines/steps/watch-machine.ts';
+import { WATCHED_FOR_MS } from '../../../../src/modules/hypervisors/harm/lost-servers/judge-servers.ts';
 import { expectSigns, repeatCheck } from '../../../../src/modules/hypervisors/harm/signs/judge-signs.ts';
 import {
   recordLivingGuests,
@@ -27,9 +29,15 @@ import {
 import { NO_FINDINGS } from '../../../../src/modules/hypervisors/harm/steps/inspect.ts';
 import { recordFindings } from '../../../../src/modules/hypervisors/harm/steps/record-harm.ts';
 import { findTrial, type KnownHosts } from '../../../../src/modules/hypervisors/harm/trial/find-trial.ts';
-import { listGuestsToRead } from '../../../../src/modules/hypervisors/harm/trial/guests-to-read.ts';
+import {
+  listGuestsToRead,
+  listHourlyGuests,
+  READ_EVERY_MS,
+  type Watched,
+} from '../../../../src/modules/hypervisors/harm/trial/guests-to-read.ts';
 import { targetBreaker, targetOfBreaker } from '../../../../src/modules/hypervisors/names/breakers.ts';
 import { type Update } from '../../../../src/modules/hypervisors/names/update.ts';
+import type { Ring } from '../../../../src/modules/hypervisors/options/start-limit-options.ts';
 import { parseStopRules, type StopRules } from '../../../../src/modules/hypervisors/options/stop-rules.ts';
 import {
   limitByRollout,
@@ -72,13 +80,20 @@ export interface Story {
   restartsGuests?(host: string): boolean;
   hasHeartbeat?(): boolean;
   afterReboot?(host: string): HostFault | undefined;
-  /** `isLate`: it shows after six hours. */
   afterArrival?(
     host: string,
     isUpdated: boolean,
-  ): { readonly fault: GuestFault; readonly isLate?: boolean } | undefined;
-  /** Asked once a day for each guest. */
-  hangsByItself?(): boolean;
+  ): { readonly fault: GuestFault; readonly afterHours?: number } | undefined;
+  /** Asked once a day for each guest. Returns after how many hours it hangs, if it does. */
+  hangsByItself?(): number | undefined;
+  /** Default: those of `init`. */
+  readonly rings?: readonly Ring[];
+  /** An operator sets this after the first night. */
+  readonly editedRingDays?: number;
+  /** For how many days the story goes on after the last night. Default: 1. */
+  readonly daysAfterRound?: number;
+  /** Called with the number of guests of each reading after their first. Each guest costs Nova one request. */
+  countReadings?(guests: number): void;
 }
 
 export interface RoundResult {
@@ -89,11 +104,13 @@ export interface RoundResult {
 }
 
 const OPTIONS = {
-  rings: [{ hypervisors: 2 }, { perKind: 2 }, 'all'],
+  rings: [{ hypervisors: 2 }, { perKind: 2 }, { hypervisors: 10 }, 'all'],
   ringDays: 0.9,
   breaker: { percent: 5 },
 };
 const MOST_NIGHTS = 12;
+const LOOK_EVERY_MS = 5 * MINUTE_MS;
+const HOST_FAILS_AFTER_MS = 6 * HOUR_MS;
 const LACKING = {
   hangs: 'heartbeat',
   'loses its port': 'ports',
@@ -106,8 +123,10 @@ type Guest = {
   readonly id: string;
   readonly signs: readonly Sign[];
   host: string;
-  fault?: GuestFault | undefined;
 };
+
+/** `lookedAt`: when the daemon has last passed over the guest, because it was not in the sample. */
+type Ailment = { readonly fault: GuestFault; readonly from: number; lookedAt?: number };
 
 export function nameHosts(sizes: Readonly<Record<string, number>>): string[] {
   return Object.entries(sizes).flatMap(([kind, length]) => Array.from({ length }, (_, i) => kind + (i + 1)));
@@ -119,7 +138,7 @@ export function playRound(story: Story): Promise<RoundResult> {
 
 class Round {
   readonly #story: Story;
-  readonly #rules: StopRules;
+  #rules: StopRules;
   readonly #guests: Guest[];
   readonly #seen: KnownHosts;
   readonly #servers = new Map<string, WatchedServer>();
@@ -127,13 +146,16 @@ class Round {
   readonly #records = new Map<string, RebootRecord>();
   readonly #breakers = new Map<string, Breaker>();
   readonly #lateFaults = new Map<string, HostFault>();
+  /** By guest. */
+  readonly #ailments = new Map<string, Ailment>();
   readonly #scope: StepScope;
   #now = NOW;
+  #countedAt = NOW;
 
   constructor(story: Story) {
     const { hosts, guestsOnEach: length } = story;
     this.#story = story;
-    this.#rules = parseStopRules(OPTIONS, hosts.length);
+    this.#rules = parseStopRules({ ...OPTIONS, rings: story.rings ?? OPTIONS.rings }, hosts.length);
     this.#seen = new Map(hosts.map((name) => [name, { kind: name[0]!, up: true, aggregates: [] }]));
     this.#guests = hosts.flatMap((host) =>
       Array.from({ length }, (_, i): Guest => {
@@ -153,18 +175,46 @@ class Round {
   }
 
   async play(): Promise<RoundResult> {
+    const { daysAfterRound = 1, editedRingDays } = this.#story;
     let nights = 0;
-    for (; nights < MOST_NIGHTS && this.#listWaiting().length > 0 && !this.#isStopped(); nights += 1) {
-      this.#now = NOW + nights * DAY_MS;
-      const startedAt = this.#now;
-      for (const host of this.#planNight()) {
-        if (!this.#story.restartsGuests?.(host)) await this.#drain(host);
-        if (!this.#isStopped()) await this.#reboot(host);
+    for (let day = 0; day < Math.max(1, nights + daysAfterRound - 1) || this.#goesOn(day); day += 1) {
+      await this.#review(() => false);
+      if (this.#isStopped()) break;
+      if (this.#goesOn(day)) {
+        nights += 1;
+        await this.#playNight();
       }
-      await recordLivingGuests(this.#scope);
-      if (!this.#isStopped()) await this.#passDay(startedAt);
+      if (day === 0 && editedRingDays !== undefined) await this.#editRingDays(editedRingDays);
+      for (const { id } of this.#guests) {
+        const hours = this.#story.hangsByItself?.();
+        if (hours !== undefined)
+          this.#ailments.set(id, { fault: 'hangs', from: this.#now + hours * HOUR_MS });
+      }
+      await this.#passUntil(NOW + (day + 1) * DAY_MS);
     }
     return { reached: [...this.#records.keys()], nights, stops: this.#listStops() };
+  }
+
+  #goesOn(day: number): boolean {
+    return day < MOST_NIGHTS && this.#listWaiting().length > 0;
+  }
+
+  async #playNight(): Promise<void> {
+    const startedAt = this.#now;
+    for (const host of this.#planNight()) {
+      if (!this.#story.restartsGuests?.(host)) await this.#drain(host);
+      await this.#passUntil(this.#now + MINUTE_MS);
+      if (this.#isStopped()) return;
+      await this.#reboot(host);
+    }
+    await this.#passUntil(this.#now + MINUTE_MS);
+    await this.#review(({ since }) => since >= startedAt);
+  }
+
+  async #editRingDays(ringDays: number): Promise<void> {
+    this.#rules = { ...this.#rules, ringDays };
+    for (const name of this.#machines.keys())
+      await changeBoot(this.#scope, name, { trial: findTrial(name, this.#rules, this.#seen) });
   }
 
   #listStops(): string[] {
@@ -242,7 +292,7 @@ class Round {
   /** Guests go to the updated host of their kind that was emptied last. Until there is one, they spread over the others. */
   async #drain(host: string): Promise<void> {
     const alike = this.#story.hosts.filter((name) => name[0] === host[0] && name !== host);
-    const updated = [...this.#machines.keys()].filter((name) => alike.includes(name));
+    const updated = [...this.#machines.keys()].filter((name) => name[0] === host[0] && name !== host);
     const isOpen = (name: string): boolean => !this.#breakers.has(targetBreaker(name));
     for (const [index, guest] of this.#guestsOn(host).entries()) {
       if (this.#isStopped()) return;
@@ -254,7 +304,7 @@ class Round {
   async #reboot(name: string): Promise<void> {
     const [rules, hosts] = [this.#rules, this.#seen];
     const [update, fault] = [this.#story.updateOf(name), this.#story.afterReboot?.(name)];
-    const at = (this.#now += MINUTE_MS);
+    const at = this.#now;
     const hasStoppedServers = this.#story.restartsGuests?.(name) || undefined;
     const verdict = fault === 'fails its checks' ? 'failed' : 'done';
     this.#records.set(name, {
@@ -293,8 +343,9 @@ class Round {
   async #arrive(guest: Guest, isRestart: boolean): Promise<void> {
     const { id, host } = guest;
     const boot = this.#machines.get(host)?.boot;
-    const before = guest.signs.filter((sign) => sign !== 'heartbeat' || guest.fault !== 'hangs' || isRestart);
-    const { fault, isLate } = this.#story.afterArrival?.(host, boot !== undefined) ?? {};
+    const isHung = this.#faultOf(id) === 'hangs' && !isRestart;
+    const before = guest.signs.filter((sign) => sign !== 'heartbeat' || !isHung);
+    const { fault, afterHours = 0 } = this.#story.afterArrival?.(host, boot !== undefined) ?? {};
     const since = (this.#now += 1000);
     const signs = expectSigns(before, { isRestart }, since);
     const row = {
@@ -309,12 +360,18 @@ class Round {
     this.#servers.set(id, row);
     if (boot && boot.guestsSince === undefined && !boot.lacksLivingGuests)
       await changeBoot(this.#scope, host, { guestsSince: since });
-    guest.fault = fault;
-    await this.#observe(row, isLate ? undefined : fault);
+    if (fault === undefined) this.#ailments.delete(id);
+    else this.#ailments.set(id, { fault, from: since + afterHours * HOUR_MS });
+    await this.#observe(row);
   }
 
-  async #observe(row: CheckedServer, fault: GuestFault | undefined): Promise<void> {
-    const now = this.#now;
+  #faultOf(id: string): GuestFault | undefined {
+    const ailment = this.#ailments.get(id);
+    return ailment !== undefined && ailment.from <= this.#now ? ailment.fault : undefined;
+  }
+
+  async #observe(row: CheckedServer): Promise<void> {
+    const [now, fault] = [this.#now, this.#faultOf(row.id)];
     if (fault === 'dies') {
       const loss = {
         ...row,
@@ -332,27 +389,71 @@ class Round {
     ]);
   }
 
-  /** One reading stands for all of that day, and for the one with which the campaign has ended. */
-  async #passDay(startedAt: number): Promise<void> {
-    this.#now += 6 * HOUR_MS;
-    for (const [name, fault] of this.#lateFaults) await this.#strikeHost(name, fault);
-    this.#lateFaults.clear();
-    for (const guest of this.#guests) if (this.#story.hangsByItself?.()) guest.fault ??= 'hangs';
-    const faults = new Map(this.#guests.map(({ id, fault }) => [id, fault]));
-    for (const row of this.#servers.values())
-      if (faults.get(row.id) === 'dies') await this.#observe(row as CheckedServer, 'dies');
-    const watched = {
+  #watched(): Watched {
+    return {
       servers: [...this.#servers.values()],
       listed: this.#guests.map(({ id, host }) => ({ id, hypervisor: host, status: 'ACTIVE' })),
       machines: Object.fromEntries(this.#machines),
       kinds: listKinds(this.#seen),
       now: this.#now,
     };
-    for (const row of listGuestsToRead(watched, ({ since }) => since >= startedAt))
-      await this.#observe({ ...row, signs: repeatCheck(row.signs, this.#now) }, faults.get(row.id));
+  }
+
+  /** What a run does before its plan and before its report, and when the daemon has found a silent guest. */
+  async #review(isOfThisRun: (guest: WatchedServer) => boolean): Promise<void> {
+    const guests = listGuestsToRead(this.#watched(), isOfThisRun);
+    this.#story.countReadings?.(guests.length);
+    for (const row of guests) await this.#observe({ ...row, signs: repeatCheck(row.signs, this.#now) });
+    await recordLivingGuests(this.#scope);
+  }
+
+  /** The daemon stores no reading of a healthy guest, so time jumps from one look at an ailing guest or host to the next. */
+  async #passUntil(end: number): Promise<void> {
+    while (!this.#isStopped()) {
+      const hosts = [...this.#lateFaults].map(([name, fault]) => ({
+        at: this.#records.get(name)!.at + HOST_FAILS_AFTER_MS,
+        take: () => this.#strikeHost(name, fault),
+      }));
+      const guests = [...this.#ailments].map(([id, ailment]) => ({
+        at: this.#findNextLook(id, ailment),
+        take: () => this.#lookAt(id, ailment),
+      }));
+      const count = { at: this.#countedAt + READ_EVERY_MS, take: () => this.#countHourlyReadings() };
+      const steps = [...hosts, ...guests, ...(this.#story.countReadings ? [count] : [])];
+      const [next] = steps.filter(({ at }) => at < end).toSorted((a, b) => a.at - b.at);
+      this.#now = Math.max(this.#now, next?.at ?? end);
+      if (next === undefined) return;
+      await next.take();
+    }
+  }
+
+  #countHourlyReadings(): void {
+    this.#countedAt += READ_EVERY_MS;
+    this.#story.countReadings?.(listHourlyGuests(this.#watched()).length);
+  }
+
+  /** Nova shows a dead guest at the daemon's next turn. Signs are read at each full hour after their stored reading. */
+  #findNextLook(id: string, { fault, from, lookedAt = 0 }: Ailment): number {
+    const { since = -Infinity, signs } = this.#servers.get(id) ?? {};
+    const turnAfter = (at: number): number => Math.ceil(at / LOOK_EVERY_MS) * LOOK_EVERY_MS;
+    if (signs === undefined || Math.max(from, lookedAt) - since >= WATCHED_FOR_MS) return Infinity;
+    if (fault === 'dies') return turnAfter(from);
+    if (signs.state !== 'alive' || !signs.expected.includes(LACKING[fault])) return Infinity;
+    const first = turnAfter(signs.readAt + READ_EVERY_MS);
+    return (
+      first + Math.max(0, Math.ceil((Math.max(from, lookedAt + 1) - first) / READ_EVERY_MS)) * READ_EVERY_MS
+    );
+  }
+
+  async #lookAt(id: string, ailment: Ailment): Promise<void> {
+    ailment.lookedAt = this.#now;
+    if (ailment.fault === 'dies') await this.#observe(this.#servers.get(id) as CheckedServer);
+    else if (listHourlyGuests(this.#watched()).some((guest) => guest.id === id))
+      await this.#review(() => false);
   }
 
   async #strikeHost(name: string, fault: HostFault): Promise<void> {
+    this.#lateFaults.delete(name);
     const kinds =
       fault === 'crashes'
         ? (['crashed'] as const)

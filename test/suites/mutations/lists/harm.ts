@@ -264,7 +264,7 @@ export const HARM_GUARDS = [
   ]),
   ...mutantsOf('src/modules/hypervisors/planner/rings/rings.ts', RINGS, [
     ['the first ring stays empty', 'guests.prefersAnotherTo(name)', 'false'],
-    ['the day of a ring begins without guests', '[guests.since]', '[]'],
+    ['the day of a ring begins without guests', 'withGuestsAt ?? -Infinity', '-Infinity'],
   ]),
   ...mutantsOf(
     'src/modules/hypervisors/drain/steps/guest.ts',
@@ -414,8 +414,8 @@ export const HARM_GUARDS = [
   ...mutantsOf('src/modules/hypervisors/planner/rings/rings.ts', RINGS, [
     [
       'a ring is timed from the first guest, and not from its last reboot',
-      'Math.max(...rebootTimes, ...firstGuestTimes)',
-      'firstGuestTimes[0] ?? Math.max(...rebootTimes)',
+      'Math.max(lastRebootAt + ringDays * DAY_MS, withGuestsAt ?? -Infinity)',
+      'withGuestsAt ?? lastRebootAt + ringDays * DAY_MS',
     ],
   ]),
   ...mutantsOf(

@@ -88,7 +88,25 @@ export const STOPS: readonly Mutant[] = [
     ['a slow failure is taken for a later one', 'requestedAt ?? at', 'at'],
     ['other kinds speak for a host', 'facts.hosts.get(name)?.kind === kind', 'true'],
   ]),
+  ...mutantsOf(
+    `${SOURCE}/harm/trial/guest-time.ts`,
+    [`${TESTS}/harm/trial/guest-time.test.ts`],
+    [['two hosts halve a trial', 'Math.max(period.from, countedUntil)', 'period.from']],
+  ),
+  ...mutantsOf(
+    `${SOURCE}/harm/trial/steps/inspect-trials.ts`,
+    [`${TESTS}/harm/trial/inspect-trials.test.ts`],
+    [
+      [
+        'deleted guests count until somebody looks',
+        'withoutGuests(boot, seenAt)',
+        'withoutGuests(boot, now)',
+      ],
+      ['a trial ignores an edit of the rings', 'outdated.length === 0', 'true'],
+    ],
+  ),
   ...mutantsOf(`${SOURCE}/planner/rings/kind-rings.ts`, RINGS, [
+    ['a wave holds back an announced restart', 'keepsDate || isAnnounced || ', ''],
     ['a kind follows before the end of its trial', 'triedAt <= input.now', 'true'],
     ['a kind follows a ring that has had no guests', 'ringDays > 0 && guests.areComing', 'false'],
   ]),

@@ -1,5 +1,6 @@
 /** Every combination of an update, a harm, its reach and its time, on the rules alone. `test:harms` plays them on the daemon. */
 import { describe, expect, it } from 'vitest';
+import type { Ring } from '../../../../../src/modules/hypervisors/options/start-limit-options.ts';
 import {
   type GuestFault,
   type HostFault,
@@ -23,9 +24,19 @@ const GUEST_FAULTS: GuestFault[] = [
   'does not boot',
 ];
 
+const FURTHER: Ring[] = [{ hypervisors: 2 }, { perKind: 2 }, { hypervisors: 1 }, { hypervisors: 2 }, 'all'];
+const RINGS = {
+  'the rings of init': {},
+  'no rings': { rings: [] },
+  'further rings': { rings: FURTHER },
+  'a trial that is made longer': { editedRingDays: 1.6 },
+} satisfies Record<string, Partial<Story>>;
+
 const WAYS = [false, true].map((isRestart) => ({ isRestart, way: isRestart ? 'restarted' : 'moved' }));
 const GUEST_CASES = GUEST_FAULTS.flatMap((fault) =>
-  WAYS.flatMap((way) => [false, true].map((isLate) => ({ ...way, fault, isLate }))),
+  WAYS.flatMap((way) =>
+    [false, true].map((isLate) => ({ ...way, fault, isLate, afterHours: isLate ? 6 : 0 })),
+  ),
 ).filter(({ fault, isRestart, isLate }) => fault !== 'does not boot' || (isRestart && !isLate));
 
 function isDoubt({ fault, isLate, isRestart }: (typeof GUEST_CASES)[number]): boolean {
@@ -68,6 +79,22 @@ describe.for([
       expect(stops.includes(breaker)).toBe(!isExcused);
       const mostHosts = isDoubt(harm) ? 3 : 2;
       expect(reached.filter((host) => reach.test(host)).length > mostHosts).toBe(isExcused);
+    });
+  });
+
+  describe.for(Object.entries(RINGS))('with %s', ([, rings]) => {
+    const cases = GUEST_CASES.filter(({ isLate, fault }) => isLate && fault !== 'has a port down in Neutron');
+    it.for(cases)('is stopped if each $way guest of the second kind $fault after 30 hours', async (harm) => {
+      const { reached, stops } = await play(harm.isRestart, {
+        ...rings,
+        daysAfterRound: 2,
+        afterArrival: (host, isUpdated) =>
+          isUpdated && host.startsWith('b') ? { ...harm, afterHours: 30 } : undefined,
+      });
+
+      expect(stops).toContain(breaker);
+      const mostHosts = 'editedRingDays' in rings ? 2 : 6;
+      expect(reached.filter((host) => host.startsWith('b')).length).toBeLessThanOrEqual(mostHosts);
     });
   });
 
@@ -145,7 +172,8 @@ it('tries one more host after a silent guest, although the other member of the r
     guestsOnEach: 1,
     updateOf: () => newKernel(),
     restartsGuests: () => true,
-    afterArrival: (host) => (host === 'a2' ? undefined : { fault: 'hangs', isLate: true }),
+    afterArrival: (host) =>
+      host === 'a2' ? undefined : { fault: 'hangs', afterHours: host === 'a1' ? 6 : 3 },
   });
 
   expect([reached, stops]).toEqual([['a1', 'a2', 'a3'], [`kernel ${KERNEL}`]]);

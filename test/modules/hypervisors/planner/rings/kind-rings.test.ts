@@ -11,6 +11,7 @@ import {
   listRollouts,
   summarizeRollout,
 } from '../../../../../src/modules/hypervisors/outlook/fleet/rollouts.ts';
+import { lastSafeNight } from '../../../../../src/modules/hypervisors/planner/restarts/late-restarts.ts';
 import {
   limitByRollout,
   withRingsFirst,
@@ -122,6 +123,72 @@ it('keeps the size of a ring that comes after those of the kinds', () => {
     'b1',
     'b2',
   ]);
+});
+
+describe('a wave', () => {
+  const rings = RINGS.toSpliced(2, 0, { hypervisors: 2 });
+  const ruleFor = (queue: string, passed: Record<string, number>) =>
+    limitByRollout({ rings, ringDays: 1 }, inputOf(queue, { ...FIRST_RING, ...passed }));
+
+  it.each<[string, string, Record<string, number>, string]>([
+    ['holds the rest back for its time', 'a5 a6 a7', { a3: 5, a4: 5 }, ''],
+    ['lets the rest follow afterwards', 'a5 a6 a7', { a3: 23, a4: 23 }, 'a5 a6 a7'],
+    ['holds back no kind without guests', 'B1 B2 B3 B4 B5 a3 a4 a5', {}, 'B1 B2 B3 B4 B5 a3 a4'],
+    ['is not filled by a kind without guests', 'a3 a4 a5', { B1: 23, B2: 23, B3: 23, B4: 23 }, 'a3 a4'],
+  ])('%s', (_, queue, passed, expected) => {
+    expect(tonight(queue, { ...FIRST_RING, ...passed }, rings).join(' ')).toBe(expected);
+  });
+
+  it.each([{ keepsDate: true as const }, { isAnnounced: true }])(
+    'lets a host with %o go once its kind is tried',
+    (date) => {
+      const queue = ['a5', 'b3'].map((name) => ({ name, ...date }));
+      const rule = ruleFor('a5 b3', { a3: 5, a4: 5, b1: 5, b2: 5 });
+
+      expect(applyStartRules(queue, [rule], 99).order.map(({ name }) => name)).toEqual(['a5']);
+    },
+  );
+
+  it('lets the rest follow later in the night, and keeps its room meanwhile', () => {
+    const rule = ruleFor('a5', { a3: 23, a4: 21 });
+
+    expect([rule.followsAt({ name: 'a5' }), rule.awaitsTrial('a5')]).toEqual([hoursAgo(-3), true]);
+  });
+
+  it('is not paused by a member that is down', () => {
+    const input = inputOf('a5', { ...FIRST_RING, a3: 25, a4: 25 });
+    const hypervisors = input.fleet.hypervisors.map((host) => ({ ...host, up: host.name !== 'a3' }));
+    const rule = limitByRollout({ rings, ringDays: 1 }, { ...input, fleet: { ...input.fleet, hypervisors } });
+
+    expect(rule.whyNot({ name: 'a5' })).toBeUndefined();
+  });
+
+  it("takes no night from an owner's notice", () => {
+    const nights = Array.from({ length: 10 }, (_, day) => {
+      const start = NOW + day * DAY_MS;
+      return { start, startBy: start + DAY_MS / 8, end: start + DAY_MS / 4 };
+    });
+    const lastNightWith = (list: Ring[]) =>
+      lastSafeNight(nights, NOW + 10 * DAY_MS, { rings: list, ringDays: 0.9, noticeHours: 24 });
+
+    expect([lastNightWith(RINGS), lastNightWith(rings)]).toEqual([nights[6]!.start, nights[6]!.start]);
+  });
+});
+
+it.each<[string, number, string]>([
+  ['long enough needs no further guests', 22, 'b3 b4'],
+  ['for minutes gets one more host, which brings new ones', 0.3, 'b3'],
+])('an empty ring whose guests have lived %s', (_, hours, expected) => {
+  const earlierGuests = [{ from: hoursAgo(23), until: hoursAgo(23 - hours) }];
+  const input = {
+    ...inputOf('b3 b4', { ...FIRST_RING, B1: 23, B2: 23 }),
+    machines: { B1: watched({ earlierGuests }) },
+  };
+  const rule = limitByRollout({ rings: RINGS, ringDays: 0.9 }, input);
+
+  const { order } = applyStartRules([{ name: 'b3' }, { name: 'b4' }], [rule], 99);
+
+  expect(order.map(({ name }) => name).join(' ')).toBe(expected);
 });
 
 it('fills every ring in any order of the queue, and overfills none', () => {

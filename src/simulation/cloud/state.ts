@@ -187,8 +187,8 @@ export interface SimulatedPackages {
     | undefined;
   /** Until then, somebody else's installation holds the lock of the package database. */
   lockedUntil?: number;
-  /** libvirt's container was replaced at that time, by one with this version of QEMU. `previous` is that of the one before. */
-  image?: { readonly qemu: string; readonly at: number; readonly previous?: string | undefined };
+  /** libvirt's container was replaced at that time, by one with this version of QEMU. */
+  image?: { readonly qemu: string; readonly at: number };
   nestingDisabledAt?: number;
 }
 
@@ -339,6 +339,8 @@ export interface SimulatedServer {
     host: string;
     running: boolean;
     startedAt?: number;
+    /** The version that its host's container had then, if that had ever been replaced. */
+    qemu?: string | undefined;
     /** The guest has come by live migration, and has not booted here. */
     isMigrated?: true;
     /** It was paused when it came, and has not run since. */

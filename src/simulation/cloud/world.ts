@@ -260,7 +260,8 @@ export class World {
   /** Changes the host that the server's domain is really on; null removes the domain. */
   run(server: SimulatedServer, domain: SimulatedServer['domain']): void {
     entry(this.#aboard, server.domain?.host)?.delete(server);
-    server.domain = domain && { ...domain, startedAt: this.now };
+    const qemu = domain ? this.state.hypervisors[domain.host]?.packages?.image?.qemu : undefined;
+    server.domain = domain && { ...domain, startedAt: this.now, qemu };
     entry(this.#aboard, domain?.host)?.add(server);
   }
 

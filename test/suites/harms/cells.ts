@@ -3,7 +3,7 @@ import { MISHAPS, type Mishap } from './bad-luck.ts';
 import { HARMS, type Harm, ONSETS } from './harms.ts';
 import { listCombinations } from './pairs.ts';
 import { RINGS, USUAL_RINGS } from './rings.ts';
-import { NETWORKS, type Network, UPDATES, type Update } from './small-site.ts';
+import { BOOTED_UPDATES, NETWORKS, type Network, UPDATES, type Update } from './small-site.ts';
 import { WAYS_IN } from './ways-in.ts';
 
 const REACHES = ['every host', 'one kind', 'one case'] as const;
@@ -49,9 +49,10 @@ export const HARM_CELLS = listCombinations<HarmCell>({
   rings: Object.keys(RINGS) as HarmCell['rings'][],
 }).filter(canOccur);
 
-/** Where all servers migrate, no guest boots, and servers with GPUs never migrate. */
-function canOccur({ harm, way, victims, onset }: HarmCell): boolean {
+/** Where all servers migrate, no guest boots, and servers with GPUs never migrate. An image harms only guests. */
+function canOccur({ harm, way, victims, onset, update }: HarmCell): boolean {
   const { comesWith, onlyOn = WAYS_IN[way].kind }: Harm = HARMS[harm];
+  if (update === 'an image' && !comesWith.startsWith('each')) return false;
   const applies = comesWith === 'each guest';
   return onlyOn === WAYS_IN[way].kind && [victims, onset].every((value) => (value !== undefined) === applies);
 }
@@ -59,7 +60,7 @@ function canOccur({ harm, way, victims, onset }: HarmCell): boolean {
 export const BAD_LUCK_CELLS = listCombinations<BadLuckCell>({
   mishap: Object.keys(MISHAPS) as BadLuckCell['mishap'][],
   stage: STAGES,
-  update: UPDATES,
+  update: BOOTED_UPDATES,
   network: NETWORKS,
 }).filter(({ mishap, update }) => update === 'a kernel' || !(MISHAPS[mishap] as Mishap).keepsOldKernel);
 
@@ -83,6 +84,7 @@ export const CHOICE: readonly string[] = [
   'guests die, announced restarts, every host, QEMU alone, OVN, every third, after six hours',
   'guests lose their port, a campaign, one kind, QEMU alone, ML2/OVS, all guests, after six hours',
   'guests hang, a campaign, every host, a kernel, OVN, all guests, after 30 hours, ringDays is raised',
+  'guests hang, a campaign, every host, an image, OVN, all guests, after six hours',
   'a lost CPU feature, a campaign, every host, QEMU alone, ML2/OVS',
   'guests cannot migrate, the YAML step, one kind, QEMU alone, ML2/OVS',
   'a guest hangs, during the trial, a kernel, OVN',

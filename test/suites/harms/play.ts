@@ -120,14 +120,22 @@ export function expose(
   let arrivals = 0;
 
   function isWithinReach(name: string): boolean {
-    const rebooted = logged(site, 'reboot asked').map(({ hypervisor }) => hypervisor);
+    const rebooted =
+      update === 'an image'
+        ? [
+            ...new Set(
+              logged(site, 'moved', 'guest started').flatMap((event) => findDrainedHost(event) ?? []),
+            ),
+          ]
+        : logged(site, 'reboot asked').map(({ hypervisor }) => hypervisor);
     if (reach === 'every host') return rebooted.includes(name);
     const ofKind = rebooted.filter((other) => other.startsWith(kind));
     return reach === 'one kind' ? ofKind.includes(name) : struck.size === 0 && ofKind.indexOf(name) >= 2;
   }
 
   listen(site, (event) => {
-    const name = findExposedHost(event, harm);
+    const exposed = findExposedHost(event, harm);
+    const name = exposed && update === 'an image' ? findDrainedHost(event) : exposed;
     if (name === undefined || !isWithinReach(name) || !isExposed(name)) return;
     if (harm.comesWith === 'the first guest' && struck.has(name)) return;
     if (victims === 'every third' && ++arrivals % 3 !== 0) return;
@@ -150,6 +158,12 @@ function findExposedHost(event: LoggedEvent, { comesWith }: Harm): string | unde
   if (comesWith === 'the reboot') return event.what === 'reboot asked' ? event.hypervisor : undefined;
   if (event.what === 'guest started') return event.hypervisor;
   return event.what === 'moved' && comesWith !== 'each restarted guest' ? event.to : undefined;
+}
+
+/** All hosts have an image at once, so its harm is counted by the hosts whose guests were brought onto it. */
+function findDrainedHost(event: LoggedEvent): string | undefined {
+  if (event.what === 'guest started') return event.hypervisor;
+  return event.what === 'moved' ? event.from : undefined;
 }
 
 /** A stop must name the package that has changed. */
@@ -178,7 +192,11 @@ function* judgeBadUpdate({ site, cell, hits, stops }: Story): Generator<string> 
   for (const event of logged(site, 'reboot asked', 'moved').filter(({ at }) => at > shownAt)) {
     if (event.what === 'reboot asked' && isAtRisk(event.hypervisor))
       yield `${event.hypervisor} was rebooted after the harm had shown`;
-    if (event.what === 'moved' && isAtRisk(event.to) && isPatched(site, event.to))
+    if (
+      event.what === 'moved' &&
+      isAtRisk(event.to) &&
+      (cell.update === 'an image' || isPatched(site, event.to))
+    )
       yield `${event.server} was moved to ${event.to} after the harm had shown`;
   }
 }

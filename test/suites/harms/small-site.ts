@@ -7,13 +7,14 @@ import { GPU, KERNEL } from '../bench/life-fleet.ts';
 import type { Agenda } from '../promises/agenda.ts';
 import { logged } from '../promises/checker/check.ts';
 import { followOwnersMails } from '../promises/people/owners.ts';
-import { hasBooted } from '../promises/site/archive.ts';
+import { hasBooted, qemuVersion } from '../promises/site/archive.ts';
 import { openSite, type Site } from '../promises/site/site.ts';
 import { FIRST_MORNING } from '../promises/site/start.ts';
 import { readBreakers } from '../promises/views.ts';
 import { readNews } from '../promises/wording.ts';
 
-export const UPDATES = ['a kernel', 'QEMU alone'] as const;
+export const BOOTED_UPDATES = ['a kernel', 'QEMU alone'] as const;
+export const UPDATES = [...BOOTED_UPDATES, 'an image'] as const;
 export const NETWORKS = ['OVN', 'ML2/OVS'] as const;
 
 export type Update = (typeof UPDATES)[number];
@@ -77,13 +78,26 @@ function fleetOf(pools: readonly Pool[]) {
   });
 }
 
-export function publish(site: Site, update: Update): Promise<void> {
+export async function publish(site: Site, update: Update): Promise<void> {
   const { nextKernel, newest } = site.archive;
+  if (update === 'an image') return deployImage(site, newest.qemu + 1);
   return site.publish(update === 'a kernel' ? { kernel: nextKernel } : { qemu: newest.qemu + 1 });
 }
 
-/** Whether the machine has booted the newest update. */
+/** Replaces libvirt's container on all hypervisors at once, as Kolla does. Running guests keep their QEMU. */
+export function deployImage(site: Site, qemu: number): void {
+  for (const host of site.hosts()) {
+    host.setup = { ...host.setup, libvirt: 'docker' };
+    host.packages = { ...host.packages, image: { qemu: qemuVersion(qemu), at: site.world.now } };
+  }
+  site.world.changed();
+}
+
+/** Whether the machine has booted the newest update, or all its guests run the QEMU of its new image. */
 export function isPatched(site: Site, name: string): boolean {
+  const { host, packages } = site.world.named(name);
+  if (packages?.image)
+    return site.world.aboard(host).every(({ domain }) => domain?.qemu === packages.image?.qemu);
   const boot = logged(site, 'booted').findLast(({ hypervisor }) => hypervisor === name);
   return boot !== undefined && hasBooted(boot, site.archive.newest);
 }

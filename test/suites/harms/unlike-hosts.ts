@@ -5,16 +5,18 @@ import { QEMU, qemuVersion } from '../promises/site/archive.ts';
 import { CAMPAIGN } from '../promises/site/settings.ts';
 import type { Outcome } from './cells.ts';
 import {
+  BOOTED_UPDATES,
   isPatched,
   openSmallSite,
   passNight,
   publish,
   readStops,
   type Trace,
-  UPDATES,
 } from './small-site.ts';
 
-export const UNLIKE_HOSTS_CELLS = UPDATES.map((update) => ({ story: 'unlike hosts', update }) as const);
+export const UNLIKE_HOSTS_CELLS = BOOTED_UPDATES.map(
+  (update) => ({ story: 'unlike hosts', update }) as const,
+);
 
 /** One for the first ring, and one for the rest. */
 const NIGHTS = 2;

@@ -25,6 +25,7 @@ import { checkPlan } from '../plan-check.ts';
 import { planUntilStopped } from '../planner-worker.ts';
 import { mostUrgent, rebootCandidates } from '../reboot-candidates.ts';
 import type { DefragmentContext } from './defragment-options.ts';
+import { checkImages } from './new-images.ts';
 import { type FleetState, readSnapshot } from './read-snapshot.ts';
 
 const PLANNER = import.meta.resolve('../planner-worker.ts');
@@ -69,6 +70,7 @@ export interface ReplanInput {
 /** Read-only. Throws a permanent error when the plan fails its check. */
 export async function planNight(ctx: DefragmentContext): Promise<NightPlan> {
   const campaignNeeds = ctx.options.wanted === 'campaign' ? await readRebootNeeds(ctx) : null;
+  if (campaignNeeds === null) await checkImages(ctx);
   const nightPlan = await planStep(ctx, 'plan', async (scope) => {
     const snapshot = await readSnapshot(ctx, scope);
     return {

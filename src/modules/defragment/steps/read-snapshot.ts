@@ -28,6 +28,7 @@ import type { FleetFile } from '../../openstack/fleet/fleet-file.ts';
 import { snapshotOf, withinPhysicalMemory } from '../fleet-snapshot.ts';
 import { type LearnedConstraints, learnConstraints } from '../learned-constraints.ts';
 import { type DefragmentContext, snapshotRules } from './defragment-options.ts';
+import { readKeptForImage } from './new-images.ts';
 import { readPastMoves } from './past-moves.ts';
 
 export interface FleetState {
@@ -88,23 +89,28 @@ export async function readSnapshot(
   const keptForTrial = await readKeptForTrial(scope, fleet);
   // A site that asks for a number of empty hypervisors, or for the most, gets them packed up to Placement's limit.
   const limitedFleet = ctx.options.wanted === 'campaign' ? withinPhysicalMemory(datedFleet) : datedFleet;
-  const { fleet: file } = snapshotOf(limitedFleet, 'fleet', {
-    ...rules,
-    isolatedAggregates: [...rules.isolatedAggregates, ...Object.keys(learned.isolated)],
-    whyLeft: ({ name, aggregates }) =>
-      whyNotArmed(armed, aggregates) ??
-      whyClaimed(exclusions.claims, name, exclusions) ??
-      held.get(name) ??
-      learned.closed[name],
-    lastMoved: Object.fromEntries(successfulMoves.map(({ server, at }) => [server, at])),
-    stay: {
-      ...tiedByAffinity(liveFleet),
-      ...keptForDrain(liveFleet, rules.policy),
-      ...learned.stay,
-      ...keptForTrial,
-      ...stay,
-    },
-  });
+  const toFile = (keptForImage: Readonly<Record<string, string>>): FleetFile =>
+    snapshotOf(limitedFleet, 'fleet', {
+      ...rules,
+      isolatedAggregates: [...rules.isolatedAggregates, ...Object.keys(learned.isolated)],
+      whyLeft: ({ name, aggregates }) =>
+        whyNotArmed(armed, aggregates) ??
+        whyClaimed(exclusions.claims, name, exclusions) ??
+        held.get(name) ??
+        learned.closed[name],
+      lastMoved: Object.fromEntries(successfulMoves.map(({ server, at }) => [server, at])),
+      stay: {
+        ...tiedByAffinity(liveFleet),
+        ...keptForDrain(liveFleet, rules.policy),
+        ...learned.stay,
+        ...keptForTrial,
+        ...keptForImage,
+        ...stay,
+      },
+    }).fleet;
+  const unlimited = toFile({});
+  const keptForImage = await readKeptForImage(ctx, scope, { fleet, file: unlimited, exclusions });
+  const file = Object.keys(keptForImage).length === 0 ? unlimited : toFile(keptForImage);
   return { fleet, file, exclusions, keptByOthers: reservedByOthers.length, avoided: avoidedBy(learned) };
 }
 

@@ -20,6 +20,11 @@ export function kernelOfBreaker(name: string): string | undefined {
   return /^kernel (\S+)$/.exec(name)?.[1];
 }
 
+/** Undefined for a breaker that stops anything but the QEMU of a container. */
+export function imageOfBreaker(name: string): string | undefined {
+  return /^update (container\/qemu \S+)$/.exec(name)?.[1];
+}
+
 /** What a breaker stops, as a clause. */
 export function describeStop(
   name: string,

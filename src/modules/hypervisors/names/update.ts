@@ -13,7 +13,12 @@ export type Update = {
 };
 
 /** The versions of the drivers, QEMU, libvirt and microcode after a boot, by whether the previous boot had them. */
-export type BootVersions = { readonly added: readonly string[]; readonly kept: readonly string[] };
+export type BootVersions = {
+  readonly added: readonly string[];
+  readonly kept: readonly string[];
+  /** Whether the running kernel's release has got a new package. Absent if that is unknown, and in rows of earlier releases. */
+  readonly isKernelRebuilt?: boolean | undefined;
+};
 
 export type BootChange = BootVersions & {
   readonly previousKernel: string;
@@ -21,8 +26,17 @@ export type BootChange = BootVersions & {
   readonly isReturn?: true;
 };
 
+/** The QEMU in a hypervisor's container. No boot changes it, but each guest that is moved or started there gets it. */
+export type Image = {
+  /** Such as `container/qemu 1:7.2+dfsg-7`. */
+  readonly version: string;
+  readonly hasOlderGuests?: true | undefined;
+};
+
+export const CONTAINER_QEMU = 'container/qemu';
+
 /** Every kind of host has these, so they pass the first ring. The weightiest comes first. */
-const SHARED_PACKAGES = [/^kernel /, /^qemu/, /^libvirt/];
+const SHARED_PACKAGES = [/^kernel /, /^(container\/)?qemu/, /^libvirt/];
 
 export function asKernelVersion(kernel: string): string {
   return `kernel ${kernel}`;
@@ -30,6 +44,10 @@ export function asKernelVersion(kernel: string): string {
 
 export function packageNameIn(version: string): string {
   return version.slice(0, version.indexOf(' '));
+}
+
+export function isImage(version: string): boolean {
+  return packageNameIn(version) === CONTAINER_QEMU;
 }
 
 export function needsFirstRing(version: string): boolean {
@@ -42,9 +60,26 @@ export function sortByWeight(versions: readonly string[]): string[] {
   return [...new Set([...shared, ...sorted])];
 }
 
-/** A reboot that is not known to bring anything else counts as one for its kernel. */
+/** A reboot that is not known to bring anything else goes by the name of its kernel. */
 export function hasNewKernel({ kernel, brings }: Update): boolean {
-  return brings?.previousKernel !== kernel || brings.added.length === 0;
+  return brings?.previousKernel !== kernel || brings.isKernelRebuilt === true || brings.added.length === 0;
+}
+
+/** The machine was rebooted for something else, so harm on it accuses no update. */
+export function bringsNothing({ kernel, brings }: Update): boolean {
+  return brings?.previousKernel === kernel && brings.isKernelRebuilt === false && brings.added.length === 0;
+}
+
+/** An image reaches guests without a boot, so it is tried and stopped as an update of its own. */
+export function asImageUpdate(version: string): Update {
+  return { kernel: '', brings: { previousKernel: '', added: [version], kept: [] } };
+}
+
+/** The whole work on a hypervisor. If its guests run an older QEMU than their container, the drain brings them the new one. */
+export function withImage(update: Update, image: Image | undefined): Update {
+  if (!image?.hasOlderGuests) return update;
+  const { kernel, brings = { previousKernel: '', added: [], kept: [] } } = update;
+  return { kernel, brings: { ...brings, added: sortByWeight([...brings.added, image.version]) } };
 }
 
 /** What is new, with the weightiest first. It is never empty. */

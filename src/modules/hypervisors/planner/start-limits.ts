@@ -10,7 +10,8 @@ import { SAME_RUN_MS } from '../options/timetable.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
 import { type Budget, limitByBudgets } from './budgets.ts';
 import type { Exclusions } from './exclusions.ts';
-import { limitByRollout, type RolloutRule } from './rings/kind-rings.ts';
+import { limitByAllRings } from './rings/image-rings.ts';
+import type { RolloutRule } from './rings/kind-rings.ts';
 import type { RingInput, RingSettings } from './rings/rollout-progress.ts';
 import type { StartRule } from './start-rules.ts';
 
@@ -69,7 +70,7 @@ export function createStartRules(
   readonly all: readonly StartRule<RuleCandidate>[];
 } {
   const { now, records } = exclusions;
-  const rings = limitByRollout(startLimits, { ...exclusions, ...tonight, fleet, needs, lost, ready });
+  const rings = limitByAllRings(startLimits, { ...exclusions, ...tonight, fleet, needs, lost, ready });
   const since = budgetStart(startLimits.window, now);
   const spent = fleet.hypervisors.flatMap((hypervisor) => {
     const record = records[hypervisor.name];

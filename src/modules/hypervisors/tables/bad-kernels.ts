@@ -53,6 +53,8 @@ export interface KernelHistory extends Pick<SeenMachine, 'pin' | 'pinFailure'> {
   /** See `listBadKernels`. They include the rejected ones. */
   readonly bad: readonly string[];
   readonly rejected: readonly string[];
+  /** The versions of a container's QEMU that are stopped. */
+  readonly stoppedImages?: readonly string[];
   /** The kernels that it has run. Absent if its packages have never been checked. */
   readonly booted?: readonly string[] | undefined;
 }

@@ -1,7 +1,7 @@
 /** Whether a hypervisor needs a reboot, as journals and tables store the answer. */
 
 import type { RoleAssessment } from '../names/roles.ts';
-import type { BootChange, Update } from '../names/update.ts';
+import { type BootChange, type Image, type Update, withImage } from '../names/update.ts';
 import type { UpdateStatus } from './updates.ts';
 
 export type RebootNeed = KnownNeed | UnclearNeed;
@@ -22,6 +22,7 @@ export type KnownNeed = RoleAssessment & {
   readonly kernelAfterUpdate?: string;
   /** What the reboot brings besides its kernel, if that is known. */
   readonly brings?: BootChange | undefined;
+  readonly image?: Image | undefined;
   /** The pending updates. They are absent in records of earlier releases. */
   readonly updates?: UpdateStatus;
   readonly oldLists?: OldLists;
@@ -84,8 +85,9 @@ export function kernelToBoot({ kernelAfterUpdate, next }: KnownNeed): string {
   return kernelAfterUpdate ?? next;
 }
 
+/** All that the drain and the reboot bring. */
 export function updateOf(need: KnownNeed): Update {
-  return { kernel: kernelToBoot(need), brings: need.brings };
+  return withImage({ kernel: kernelToBoot(need), brings: need.brings }, need.image);
 }
 
 export function leavesRejectedKernel(need: RebootNeed | undefined): boolean {

@@ -4,11 +4,12 @@ import { DAY_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { defineConvertedTable } from '../../../core/engine/table-name.ts';
 import { type Update } from '../names/update.ts';
+import { type Trial } from './trial.ts';
 import { LOSS_INSTANTS, type NoticedLoss } from './watched-servers.ts';
 
 /**
  * The hypervisors and controllers that have passed their checks after a reboot or a maintenance, and the hypervisors that
- * have fallen silent under a moved server, by name.
+ * have fallen silent under a moved server or have sent one to a new image, by name.
  */
 export const WATCHED_MACHINES = defineConvertedTable<WatchedMachine>('untried-hosts', {
   storedAs: { hasKeptFirstGuest: 'isTried' },
@@ -16,6 +17,7 @@ export const WATCHED_MACHINES = defineConvertedTable<WatchedMachine>('untried-ho
   instants: {
     at: true,
     firstGuestAt: true,
+    imageDrain: { at: true },
     boot: {
       since: true,
       guestsSince: true,
@@ -38,6 +40,14 @@ export type WatchedMachine = {
   readonly boot?: WatchedBoot;
   /** Its latest silence, unless that has turned out to be a crash. */
   readonly silence?: Silence;
+  readonly imageDrain?: ImageDrain | undefined;
+};
+
+/** At that time, the first guest of this hypervisor arrived on a new QEMU in a container, on whichever host. */
+export type ImageDrain = {
+  readonly version: string;
+  readonly at: EpochMs;
+  readonly kind?: string | undefined;
 };
 
 export type WatchedMachines = Readonly<Record<string, WatchedMachine>>;
@@ -78,18 +88,6 @@ export const RECENT_REBOOT_MS = 7 * DAY_MS;
 export function isWatched(boot: WatchedBoot | undefined, now: EpochMs): boot is WatchedBoot {
   return boot !== undefined && boot.endedAt === undefined && now - boot.since < RECENT_REBOOT_MS;
 }
-
-/** What the rings demand of the update of a hypervisor. */
-export type Trial = {
-  /** With `perKind`: only hosts of this kind count. */
-  readonly kind?: string | undefined;
-  /** So many hosts of any kind make up the first ring, unless that is the kind's own. Absent in rows of earlier releases. */
-  readonly firstRing?: number | 'of its kind';
-  /** So many hosts must pass their checks. */
-  readonly hosts: number;
-  /** Guests must live on them for this long in all. */
-  readonly guestsMs: number;
-};
 
 /** `down`: it has stopped answering. `rebooted`: it was never seen down, but answers with another boot id. */
 export type Outage = { readonly kind: 'down' | 'rebooted'; readonly at: EpochMs };

@@ -4,6 +4,7 @@ import type { EpochMs } from '../../../common/time/instant.ts';
 import { defineConvertedTable } from '../../../core/engine/table-name.ts';
 import { type Update } from '../names/update.ts';
 import { SIGN_INSTANTS, type SignCheck, type Suspicion } from './signs-of-life.ts';
+import type { Trial } from './trial.ts';
 
 export const LOSS_INSTANTS = {
   since: true,
@@ -29,6 +30,8 @@ export type WatchedServer = {
   readonly hypervisor: string;
   readonly since: EpochMs;
   readonly run: string;
+  /** The QEMU of the container on which it has arrived, if that was being rolled out. */
+  readonly image?: NewImage | undefined;
   /** Its guest was already paused before the work. */
   readonly wasPaused?: true;
   /** Ids of the volumes that Cinder has not detached from the source of its migration. */
@@ -42,6 +45,8 @@ export type WatchedServer = {
   /** The latest time that its signs were missing. */
   readonly suspicion?: Suspicion | undefined;
 };
+
+export type NewImage = { readonly version: string; readonly trial?: Trial | undefined };
 
 export type CheckedServer = WatchedServer & { readonly signs: SignCheck };
 
@@ -72,7 +77,7 @@ export type LostServer = Omit<WatchedServer, 'work'> & {
   readonly isBlamed: boolean;
   /** It is blamed only because its QEMU was lost during a trial, long after the move. Other work may go on. */
   readonly stopsOnlyUpdate?: true | undefined;
-  /** The kernel of its hypervisor, if Nightshift has recently rebooted that. */
+  /** The recent update of its hypervisor, if that is suspected. Likewise, `image` is kept only if it is suspected. */
   readonly kernel?: string;
   readonly brings?: Update['brings'];
   /** It has died again with a hypervisor that keeps crashing. */

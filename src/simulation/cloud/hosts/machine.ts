@@ -31,6 +31,7 @@ export function machineOf(
       id: server.id,
       running: server.domain?.running === true,
       startedAt: server.domain?.startedAt,
+      qemu: server.domain?.qemu,
     }));
 
   const packages = new HostPackageState(world, hypervisor);

@@ -61,8 +61,7 @@ function usesRpm({ boot }: SimulatedHypervisor): boolean {
 }
 
 /** What the program of a guest says about itself that was started before libvirt's container was replaced. */
-export function previousQemuBanner(hypervisor: SimulatedHypervisor): string {
-  const previous = hypervisor.packages?.image?.previous;
+export function previousQemuBanner(hypervisor: SimulatedHypervisor, previous: string | undefined): string {
   return usesRpm(hypervisor)
     ? `QEMU emulator version 10.1.0 (qemu-kvm-${(previous ?? ALMALINUX['qemu-kvm-core']).replace(/^\d+:/, '')})`
     : `QEMU emulator version 7.2.22 (Debian ${previous ?? DEBIAN['qemu-system-x86']})`;

@@ -9,6 +9,7 @@ type File = readonly [path: string, content: string];
 export interface Guest {
   readonly name: string;
   readonly startedAt?: number;
+  readonly qemu?: string | undefined;
 }
 
 /** `domains` are the domains that libvirt runs. */
@@ -32,13 +33,15 @@ export function processFiles(hypervisor: SimulatedHypervisor, domains: readonly 
     // A thread of the kernel, which has no command line.
     ...(domains.length === 0 ? [] : [{ name: 'kvm', argv: [] }]),
   ];
-  return processes.flatMap(({ name, argv, startedAt = boot.at }, index): File[] => {
+  return processes.flatMap(({ name, argv, qemu, startedAt = boot.at }, index): File[] => {
     const pid = index === 0 ? 1 : 400 + index;
     const folder = `/proc/${pid}`;
     const ticks = Math.max(0, Math.floor((startedAt - boot.at) / 10));
     const isOlderGuest = name.startsWith('qemu') && startedAt < (packages?.image?.at ?? 0);
     return [
-      ...(isOlderGuest ? [[`${folder}/exe`, `ELF\0${previousQemuBanner(hypervisor)}\n\0`] as const] : []),
+      ...(isOlderGuest
+        ? [[`${folder}/exe`, `ELF\0${previousQemuBanner(hypervisor, qemu)}\n\0`] as const]
+        : []),
       // The kernel keeps 15 characters of a name.
       [`${folder}/comm`, `${name.slice(0, 15)}\n`],
       [`${folder}/stat`, `${pid} (${name.slice(0, 15)}) S${' 0'.repeat(18)} ${ticks} 0\n`],
@@ -47,12 +50,13 @@ export function processFiles(hypervisor: SimulatedHypervisor, domains: readonly 
   });
 }
 
-function qemuProcess({ name: guest, startedAt }: Guest, { setProcessName = false }: HostSetup = {}) {
+function qemuProcess({ name: guest, startedAt, qemu }: Guest, { setProcessName = false }: HostSetup = {}) {
   const option = `guest=${guest}${setProcessName ? `,process=qemu:${guest}` : ''},debug-threads=on`;
   return {
     name: setProcessName ? `qemu:${guest}` : 'qemu-system-x86_64',
     argv: ['/usr/bin/qemu-system-x86_64', '-name', option, '-S'],
     startedAt,
+    qemu,
   };
 }
 

@@ -8,6 +8,7 @@ import { recordFirstGuest } from '../../harm/lost-servers/steps/first-guest.ts';
 import { beginSignCheck } from '../../harm/signs/steps/check-signs.ts';
 import { readSignsBeforeWork } from '../../harm/signs/steps/read-signs.ts';
 import { watchServer } from '../../harm/steps/find-harm.ts';
+import { recordImageArrival } from '../../harm/trial/steps/record-image.ts';
 import { patienceOf } from '../../names/patience.ts';
 import type { MoveDetails } from '../../tables/journaled-moves.ts';
 import { LAST_MOVES, SERVER_MOVES, type ServerMove, withMove } from '../../tables/servers.ts';
@@ -98,7 +99,9 @@ async function recordResult<Result extends StepResult>(
   // The server has already moved, so the drain goes on even if Cinder cannot be asked.
   const staleVolumes = await ctx.cloud.volumesAttachedTwice(id).catch(() => []);
   for (const volume of staleVolumes) scope.log.warn(describeStaleVolume(volume, name), { server: name });
-  watchServer(ctx, scope, { id, name, work: 'moved', hypervisor: to, wasPaused, staleVolumes }, arrivedAt);
+  const image = await recordImageArrival(ctx, scope, { from: move.from, to });
+  const watched = { id, name, work: 'moved', hypervisor: to, image, wasPaused, staleVolumes } as const;
+  watchServer(ctx, scope, watched, arrivedAt);
   const isFirstGuest = await recordFirstGuest(scope, to);
   const isRunning = !result.inError && !result.needsWatch && arrivedAt === undefined;
   const arrival = { id, isRestart: by === 'cold', isRunning, before: signsBefore };

@@ -3,17 +3,10 @@
 import { resetCommand } from '../../../../core/breakers/breakers.ts';
 import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { kernelBreaker, listAccused } from '../../harm/breakers/reboot-breakers.ts';
-import { targetOfBreaker } from '../../names/breakers.ts';
+import { type StoppedTarget } from '../../harm/breakers/steps/stopped-kernels.ts';
+import { imageOfBreaker, targetOfBreaker } from '../../names/breakers.ts';
 import type { Reason, ReasonFacts } from '../../names/reason.ts';
 import { packageNameIn } from '../../names/update.ts';
-
-/** The kernel that a hypervisor is running, if its breaker is open. */
-type StoppedKernel = {
-  readonly kernel: string;
-  readonly hasHarmedArrivals: boolean;
-  /** Set if another breaker than that of the kernel bars the hypervisor. */
-  readonly breaker?: string;
-};
 
 export interface AvoidedTargets {
   /** Hypervisors that get servers only if no other has room. */
@@ -21,7 +14,7 @@ export interface AvoidedTargets {
   /** Hypervisors that work, but should not be filled. They still come before exceeding the physical memory of another. */
   readonly lateChoices: readonly string[];
   /** By hypervisor. */
-  readonly stoppedKernels: Readonly<Record<string, StoppedKernel>>;
+  readonly stoppedKernels: Readonly<Record<string, StoppedTarget>>;
   /** Failed hypervisors that have not shown a repair. They get no server, even if somebody has enabled them. */
   readonly unrepaired?: readonly string[];
   /** Hypervisors whose kernel needs guests for its trial. Servers from their own kind go there first. */
@@ -52,7 +45,8 @@ export function listLastChoices({ lastChoices, stoppedKernels }: AvoidedTargets)
 export function isBarred({ stoppedKernels: stopped, unrepaired }: Bars, from: string, to: string): boolean {
   if (unrepaired?.includes(to)) return true;
   const target = stopped[to];
-  return target !== undefined && (target.kernel !== stopped[from]?.kernel || target.hasHarmedArrivals);
+  if (target === undefined || target.isOnlyAvoided) return false;
+  return target.kernel !== stopped[from]?.kernel || target.hasHarmedArrivals;
 }
 
 export function listBarredTargets(bars: Bars, from: string): string[] {
@@ -70,10 +64,11 @@ export function keepEnabled(
   );
 }
 
-/** The same targets once the hypervisor has been rebooted, which is never into a stopped kernel. */
+/** The same targets once the hypervisor has been rebooted, which is never into a stopped kernel. Its image stays. */
 export function afterReboot(avoided: AvoidedTargets, name: string): AvoidedTargets {
-  const { [name]: left, ...stoppedKernels } = avoided.stoppedKernels;
+  const { [name]: left, ...others } = avoided.stoppedKernels;
   if (left === undefined && !avoided.unrepaired?.includes(name)) return avoided;
+  const stoppedKernels = imageOfBreaker(left?.breaker ?? '') ? avoided.stoppedKernels : others;
   return { ...avoided, stoppedKernels, unrepaired: avoided.unrepaired?.filter((other) => other !== name) };
 }
 

@@ -9,7 +9,7 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breakers } from '../../../../core/breakers/breakers.ts';
 import { ALL_REBOOTS } from '../../names/breakers.ts';
 import { ONLY_SERVERS } from '../../names/reason.ts';
-import { isSameUpdate, type Update } from '../../names/update.ts';
+import { bringsNothing, isSameUpdate, type Update } from '../../names/update.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { isRingOfKinds } from '../../options/start-limit-options.ts';
 import type { StopRules } from '../../options/stop-rules.ts';
@@ -195,6 +195,8 @@ export function findDoubtedKind(
   return isInRing && (failures.length > 0 || reboot.isEmpty) ? kind : undefined;
 }
 
-function accusesUpdate({ hasFailedBeforeUpdate, reason }: Reboot): boolean {
+function accusesUpdate(reboot: Reboot): boolean {
+  if (bringsNothing(reboot)) return false;
+  const { hasFailedBeforeUpdate, reason } = reboot;
   return !(hasFailedBeforeUpdate || reason?.code === 'cloud-unavailable' || reason?.code === ONLY_SERVERS);
 }

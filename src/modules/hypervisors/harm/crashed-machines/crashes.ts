@@ -5,7 +5,7 @@
 import { DAY_MS, MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breaker } from '../../../../core/breakers/breakers.ts';
-import { hasUpdate, isSameUpdate, type Update } from '../../names/update.ts';
+import { bringsNothing, hasUpdate, isSameUpdate, type Update } from '../../names/update.ts';
 import type { Crash, Silence, WatchedMachine, WatchedMachines } from '../../tables/watched-machines.ts';
 import { isWatched } from '../../tables/watched-machines.ts';
 import { isSinceLastReset } from '../breakers/causes.ts';
@@ -145,7 +145,7 @@ export function stopsRollout(
   breaker: Breaker | undefined,
   silences: readonly MachineSilence[] = [],
 ): boolean {
-  if (crash.isShared) return false;
+  if (crash.isShared || bringsNothing(crash)) return false;
   if (breaker?.state === 'open' && breaker.causes === undefined) return true;
   const isSinceReset = ({ at }: Pick<Crash, 'at'>) => isSinceLastReset(breaker, at);
   if (!isSinceReset(crash)) return false;

@@ -4,6 +4,7 @@ import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breaker } from '../../../../core/breakers/breakers.ts';
 import { targetBreaker, targetOfBreaker } from '../../names/breakers.ts';
+import { type Update } from '../../names/update.ts';
 import { isRejected } from '../../tables/bad-kernels.ts';
 import { isWatched, type WatchedBoot, type WatchedMachines } from '../../tables/watched-machines.ts';
 import type { Suspect, WatchedServer } from '../../tables/watched-servers.ts';
@@ -11,8 +12,7 @@ import { causedBy, isSinceLastReset } from '../breakers/causes.ts';
 import { updateBreaker } from '../breakers/reboot-breakers.ts';
 import { describeLostSigns } from '../signs/describe-signs.ts';
 import { missingSignsCause, suspectCause } from '../signs/suspects.ts';
-import { isOnTrial } from '../trial/stage.ts';
-import { judgeBoot } from '../trial/watched-boots.ts';
+import { chooseSuspected, listSuspectedUpdates, type Suspected } from '../trial/suspected-updates.ts';
 
 export interface RingEvidence {
   /** All watched servers. */
@@ -52,7 +52,7 @@ export function listCases(finding: Finding, evidence: RingEvidence): Suspect[] {
     .filter((suspect) => classifySuspect(suspect, evidence) === finding);
 }
 
-/** A guest accuses an update only if Nightshift has rebooted its hypervisor within the week, and before it came. */
+/** Undefined unless Nightshift has rebooted its hypervisor within the week, and before it came. */
 export function findBootOf(
   { hypervisor, since }: WatchedServer,
   { machines, now }: Pick<RingEvidence, 'machines' | 'now'>,
@@ -61,15 +61,29 @@ export function findBootOf(
   return isWatched(boot, now) && boot.since <= since ? boot : undefined;
 }
 
-/** Whether the update of its hypervisor was on trial when the guest was last known to be well. */
-export function isOfTrial(guest: WatchedServer, evidence: RingEvidence): boolean {
-  const boot = findBootOf(guest, evidence);
+/** The stages count for the time at which the guest was last known to be well. */
+export function findSuspected(
+  guest: WatchedServer,
+  evidence: Pick<RingEvidence, 'machines' | 'now'>,
+): Suspected<WatchedBoot> {
   const wellAt = guest.signs?.aliveAt ?? guest.since;
-  return boot !== undefined && isOnTrial(judgeBoot(boot, evidence.machines, wellAt).stage);
+  return chooseSuspected(
+    { boot: findBootOf(guest, evidence), image: guest.image },
+    evidence.machines,
+    wellAt,
+  );
+}
+
+export function isOfTrial(guest: WatchedServer, evidence: RingEvidence): boolean {
+  return findSuspected(guest, evidence).isOnTrial;
+}
+
+export function listUpdatesOf(guest: WatchedServer, evidence: RingEvidence): Update[] {
+  return listSuspectedUpdates(findSuspected(guest, evidence));
 }
 
 export function listUpdateBreakers(guests: readonly WatchedServer[], evidence: RingEvidence): string[] {
-  return [...new Set(guests.flatMap((guest) => findBootOf(guest, evidence) ?? []).map(updateBreaker))];
+  return [...new Set(guests.flatMap((guest) => listUpdatesOf(guest, evidence)).map(updateBreaker))];
 }
 
 export function isOfLastDay({ suspicion }: Suspect, { now }: RingEvidence): boolean {

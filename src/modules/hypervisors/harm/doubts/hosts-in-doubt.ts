@@ -4,7 +4,7 @@ import { targetBreaker } from '../../names/breakers.ts';
 import { type WatchedBoot } from '../../tables/watched-machines.ts';
 import { isSuspect, type Suspect, type WatchedServer } from '../../tables/watched-servers.ts';
 import { isSinceLastReset } from '../breakers/causes.ts';
-import { classifySuspect, isOfTrial, listUpdateBreakers, type RingEvidence } from './evidence.ts';
+import { classifySuspect, findSuspected, listUpdateBreakers, type RingEvidence } from './evidence.ts';
 
 type Standing = Pick<WatchedBoot, 'lacksLivingGuests' | 'guestsSince' | 'earlierGuests'>;
 
@@ -27,13 +27,18 @@ export function reviewRingHosts(evidence: RingEvidence): [hypervisor: string, ch
 function areInDoubt(guests: readonly WatchedServer[], evidence: RingEvidence): boolean {
   const findings = guests
     .filter(isSuspect)
-    .filter((guest) => isOfTrial(guest, evidence) && !isDismissed(guest, evidence))
+    .filter((guest) => isOfBootOnTrial(guest, evidence) && !isDismissed(guest, evidence))
     .map((guest) => classifySuspect(guest, evidence));
   return (
     findings.includes('silent') ||
     findings.includes('harm') ||
     (findings.length > 0 && !guests.some(isLiving))
   );
+}
+
+function isOfBootOnTrial(guest: Suspect, evidence: RingEvidence): boolean {
+  const { boot, isOnTrial } = findSuspected(guest, evidence);
+  return isOnTrial && boot !== undefined;
 }
 
 /** An operator has lifted a stop since. That does not make a guest that has never booted a living one. */

@@ -5,19 +5,18 @@
 
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import { ALL_REBOOTS, targetBreaker } from '../../names/breakers.ts';
-import { isSameUpdate } from '../../names/update.ts';
 import { hasNotBooted, isSuspect, type WatchedServer } from '../../tables/watched-servers.ts';
-import { bringsAccused, updateBreaker } from '../breakers/reboot-breakers.ts';
+import { bringsAccused } from '../breakers/reboot-breakers.ts';
 import { countNormalLosses } from '../lost-servers/blame-losses.ts';
 import {
   accuse,
-  findBootOf,
   type GuestEvidence,
   type GuestStop,
   isOfLastDay,
   isOfTrial,
   listCases,
   listUpdateBreakers,
+  listUpdatesOf,
 } from './evidence.ts';
 
 /** Up to one port in so many may have an outdated status. */
@@ -106,28 +105,21 @@ function weighPortsOfDay(evidence: GuestEvidence): GuestStop[] {
 
 /** An update stops if no restarted guest has booted on two hosts of a kind in a row, until one of them does. */
 function weighFailedBoots(evidence: GuestEvidence): GuestStop[] {
-  const restarted = evidence.servers.filter(
-    (guest) =>
-      guest.signs?.isRestart &&
-      !['unknown', 'void'].includes(guest.signs.state) &&
-      findBootOf(guest, evidence),
-  );
-  const hosts = [...Map.groupBy(restarted, ({ hypervisor }) => hypervisor)]
-    .map(([name, guests]) => ({
-      guests,
-      kind: evidence.kinds[name],
-      boot: findBootOf(guests[0]!, evidence)!,
-    }))
-    .toSorted((a, b) => a.boot.since - b.boot.since);
-  return hosts.flatMap(({ guests, kind, boot }, index) => {
-    const previous = hosts
-      .slice(0, index)
-      .findLast((other) => other.kind === kind && isSameUpdate(other.boot, boot));
-    if (previous === undefined) return [];
-    const ofBoth = [...previous.guests, ...guests];
-    return ofBoth.every(hasNotBooted)
-      ? accuse([updateBreaker(boot)], ofBoth, ofBoth.length - 1, evidence)
-      : [];
+  const restarted = evidence.servers
+    .filter(({ signs }) => signs?.isRestart && !['unknown', 'void'].includes(signs.state))
+    .toSorted((a, b) => a.since - b.since);
+  return listUpdateBreakers(restarted.filter(hasNotBooted), evidence).flatMap((breaker) => {
+    const hosts = [
+      ...Map.groupBy(selectGuestsOf(breaker, restarted, evidence), ({ hypervisor }) => hypervisor),
+    ];
+    return hosts.flatMap(([name, guests], index) => {
+      const previous = hosts
+        .slice(0, index)
+        .findLast(([other]) => evidence.kinds[other] === evidence.kinds[name]);
+      if (previous === undefined) return [];
+      const ofBoth = [...previous[1], ...guests];
+      return ofBoth.every(hasNotBooted) ? accuse([breaker], ofBoth, ofBoth.length - 1, evidence) : [];
+    });
   });
 }
 
@@ -137,10 +129,9 @@ function selectGuestsOf<Guest extends WatchedServer>(
   guests: readonly Guest[],
   evidence: GuestEvidence,
 ): Guest[] {
-  return guests.filter((guest) => {
-    const boot = findBootOf(guest, evidence);
-    return boot !== undefined && bringsAccused(boot, breaker);
-  });
+  return guests.filter((guest) =>
+    listUpdatesOf(guest, evidence).some((update) => bringsAccused(update, breaker)),
+  );
 }
 
 function countNormalPorts(guests: readonly WatchedServer[]): number {

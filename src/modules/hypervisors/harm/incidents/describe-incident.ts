@@ -5,7 +5,13 @@ import { asSentence, capitalised, joinClauses } from '../../../../common/text/se
 import { onlyPartOf } from '../../../../core/breakers/breakers.ts';
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
 import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
-import { ALL_REBOOTS, describeStop, kernelOfBreaker, targetOfBreaker } from '../../names/breakers.ts';
+import {
+  ALL_REBOOTS,
+  describeStop,
+  imageOfBreaker,
+  kernelOfBreaker,
+  targetOfBreaker,
+} from '../../names/breakers.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { CHECKS_FAILED, SERVERS_DOWN } from '../../names/reason.ts';
 import { describeUpdate, hasNewKernel } from '../../names/update.ts';
@@ -235,7 +241,12 @@ function describeConsequences({
       : `${formatList(wouldBoot, MAX_NAMED)} would start that kernel at the next boot.`,
     targets.length === 0 ? '' : `No further server is migrated to ${formatList(targets, MAX_NAMED)}.`,
     endsWithRepair(stops) && troubles[0] ? ENDS_OF_STOPS[troubles[0].kind] : '',
-    wider.some(({ name }) => name !== ALL_REBOOTS && kernelOfBreaker(name) === undefined)
+    wider.some(({ name }) => imageOfBreaker(name))
+      ? 'If that QEMU was at fault, deploy the previous image or a corrected one. Nightshift then moves the guests off the stopped QEMU.'
+      : '',
+    wider.some(
+      ({ name }) => name !== ALL_REBOOTS && (kernelOfBreaker(name) ?? imageOfBreaker(name)) === undefined,
+    )
       ? 'If the update was at fault, downgrade it by hand, or provide a corrected version.'
       : '',
     waiting.length === 0 ? '' : `${held} waiting to be patched.`,
@@ -245,6 +256,7 @@ function describeConsequences({
 
 function describeReach(stop: NamedStop): string {
   if (stop.name === ALL_REBOOTS) return '';
+  if (imageOfBreaker(stop.name)) return ', so no server is migrated to a host with that image';
   const kind = onlyPartOf(stop);
   return `, so no further host ${kind === undefined ? '' : `of the kind "${kind}" `}gets it`;
 }

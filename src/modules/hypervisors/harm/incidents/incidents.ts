@@ -20,6 +20,7 @@ import { isHostFailure, type LostServer, type Suspect } from '../../tables/watch
 import { errorCause, failureCause, silenceCause, updateFailureCause } from '../breakers/causes.ts';
 import { listAccused, updateBreaker } from '../breakers/reboot-breakers.ts';
 import type { MachineSilence, OpenCrash } from '../crashed-machines/crashes.ts';
+import { listUpdateBreakersOf } from '../lost-servers/blame-losses.ts';
 import { isStillDown } from '../lost-servers/still-down.ts';
 import { listHeldBreakers } from '../signs/suspects.ts';
 
@@ -243,7 +244,7 @@ export function listOpenedByLoss(loss: LostServer): string[] {
   if (!loss.isBlamed || loss.isTolerated) return [];
   return [
     ...(isHostFailure(loss) || loss.stopsOnlyUpdate ? [] : [ALL_REBOOTS]),
-    ...(hasUpdate(loss) ? [updateBreaker(loss)] : []),
+    ...listUpdateBreakersOf(loss),
   ];
 }
 

@@ -3,11 +3,12 @@
 import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breaker } from '../../../../core/breakers/breakers.ts';
-import { type WatchedMachines } from '../../tables/watched-machines.ts';
+import { hasUpdate } from '../../names/update.ts';
+import { isWatched, type WatchedMachines } from '../../tables/watched-machines.ts';
 import type { LostServer } from '../../tables/watched-servers.ts';
 import { isHostFailure, type NoticedLoss } from '../../tables/watched-servers.ts';
-import { isOnTrial } from '../trial/stage.ts';
-import { stageOn } from '../trial/watched-boots.ts';
+import { updateBreaker } from '../breakers/reboot-breakers.ts';
+import { chooseSuspected, listSuspectedUpdates } from '../trial/suspected-updates.ts';
 import { WATCHED_FOR_MS } from './judge-servers.ts';
 
 /** Nova compares the power states every ten minutes, so it has shown an early death well within this time. */
@@ -57,9 +58,17 @@ export function judgeLosses(
 
 /** No owner can cause that, so it stops the update however late in the trial it comes. */
 function hasLostQemuOnTrial(loss: NoticedLoss, machines: WatchedMachines): boolean {
-  const { symptom, work, hypervisor } = loss;
+  const { symptom, work, hypervisor, image } = loss;
   if (symptom.kind !== 'stopped' || !symptom.isQemuLost || work === 'stayed') return false;
-  return isOnTrial(stageOn(hypervisor, machines, timeOfLoss(loss)));
+  const [boot, at] = [machines[hypervisor]?.boot, timeOfLoss(loss)];
+  return chooseSuspected({ boot: isWatched(boot, at) ? boot : undefined, image }, machines, at).isOnTrial;
+}
+
+/** The names of the breakers of the updates that a recorded loss speaks against. */
+export function listUpdateBreakersOf(loss: LostServer): string[] {
+  return listSuspectedUpdates({ boot: hasUpdate(loss) ? loss : undefined, image: loss.image }).map(
+    updateBreaker,
+  );
 }
 
 /**

@@ -3,7 +3,6 @@
 import { BREAKERS } from '../../../../core/breakers/breakers.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { ALL_REBOOTS } from '../../names/breakers.ts';
-import { hasUpdate, type Update } from '../../names/update.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
 import { isWatched, RECENT_REBOOT_MS, WATCHED_MACHINES } from '../../tables/watched-machines.ts';
@@ -17,15 +16,16 @@ import {
 } from '../../tables/watched-servers.ts';
 import { errorCause } from '../breakers/causes.ts';
 import { withExplanation } from '../breakers/explained-harm.ts';
-import { updateBreaker } from '../breakers/reboot-breakers.ts';
 import { endCause, openBreaker } from '../breakers/steps/change-breakers.ts';
 import type { MachineCrash } from '../crashed-machines/crashes.ts';
 import { changeBoot, readMachines, recordChanges } from '../crashed-machines/steps/watch-machine.ts';
-import { judgeLosses } from '../lost-servers/blame-losses.ts';
+import { judgeLosses, listUpdateBreakersOf, timeOfLoss } from '../lost-servers/blame-losses.ts';
 import { describeLosses } from '../lost-servers/describe-losses.ts';
 import { isStillDown } from '../lost-servers/still-down.ts';
 import { recordSigns } from '../signs/steps/record-signs.ts';
 import { suspectCause } from '../signs/suspects.ts';
+import { type UpdateOnHost } from '../trial/stage.ts';
+import { chooseSuspected } from '../trial/suspected-updates.ts';
 import type { Findings } from './inspect.ts';
 
 type Scope = Pick<StepScope, 'table' | 'now' | 'log'>;
@@ -79,7 +79,8 @@ async function recordLosses(
   const blamed = lost.filter((loss) => loss.isBlamed && !isHostFailure(loss) && !loss.isTolerated);
   const ofMoves = blamed.filter(({ stopsOnlyUpdate }) => !stopsOnlyUpdate);
   if (ofMoves.length > 0) await openBreaker(scope, ALL_REBOOTS, { why: describeLosses(ofMoves) });
-  for (const [name, ofUpdate] of Map.groupBy(blamed.filter(hasUpdate), updateBreaker)) {
+  for (const name of new Set(blamed.flatMap(listUpdateBreakersOf))) {
+    const ofUpdate = blamed.filter((loss) => listUpdateBreakersOf(loss).includes(name));
     await openBreaker(scope, name, { why: describeLosses(ofUpdate) });
     // The losses are forgotten after some days, but such an update must get no guests for as long as it is stopped.
     if (ofUpdate.some(({ work }) => work === 'moved'))
@@ -99,7 +100,11 @@ async function withUpdate(
   loss: LostServer,
   { crashes, stored }: { readonly crashes: readonly MachineCrash[]; readonly stored: LostServer | undefined },
 ): Promise<LostServer> {
-  if (!isHostFailure(loss)) return { ...loss, ...(await readRecentUpdate(scope, loss)) };
+  if (!isHostFailure(loss)) {
+    const recent = { boot: await readRecentUpdate(scope, loss), image: loss.image };
+    const { boot, image } = chooseSuspected(recent, await readMachines(scope), timeOfLoss(loss));
+    return { ...loss, image, ...(boot && { kernel: boot.kernel, brings: boot.brings }) };
+  }
   const crash = crashes.find(({ name }) => name === loss.hypervisor);
   const isRecurring = stored?.hypervisor === loss.hypervisor ? crash?.isRecurring : undefined;
   return {
@@ -107,18 +112,18 @@ async function withUpdate(
     isBlamed: crash?.isBlamed ?? false,
     kernel: crash?.kernel,
     brings: crash?.brings,
+    image: undefined,
     isRecurring,
   };
 }
 
-/** Returns the update to suspect: the one into which the server's hypervisor was recently rebooted, if any. */
+/** Returns the update into which the server's hypervisor was recently rebooted, if any. */
 async function readRecentUpdate(
   { table, now }: Scope,
   { hypervisor, work }: NoticedLoss,
-): Promise<Update | undefined> {
+): Promise<UpdateOnHost | undefined> {
   const boot = (await table(WATCHED_MACHINES).get(hypervisor))?.boot;
-  if (work !== 'stayed' && isWatched(boot, now().getTime()))
-    return { kernel: boot.kernel, brings: boot.brings };
+  if (work !== 'stayed' && isWatched(boot, now().getTime())) return boot;
   // The watch may have ended early, and the first releases kept none.
   const reboot = await table(REBOOTS).get(hypervisor);
   const isLostInFailedMigration = work === 'stayed';

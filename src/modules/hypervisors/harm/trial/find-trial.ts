@@ -6,7 +6,7 @@ import { isRingOfKinds, type Ring } from '../../options/start-limit-options.ts';
 import type { StopRules } from '../../options/stop-rules.ts';
 import { isOwnReason } from '../../tables/disable-reason.ts';
 import type { SeenHypervisor } from '../../tables/last-seen.ts';
-import type { Trial } from '../../tables/watched-machines.ts';
+import type { Trial } from '../../tables/trial.ts';
 
 export type KnownHosts = ReadonlyMap<string, Pick<SeenHypervisor, 'kind' | 'up' | 'disabled' | 'aggregates'>>;
 

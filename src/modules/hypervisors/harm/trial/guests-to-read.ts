@@ -27,7 +27,8 @@ export interface Watched extends Omit<GuestEvidence, 'breakers'> {
 export function listHourlyGuests(watched: Watched): CheckedServer[] {
   const groupOf = (guest: WatchedServer): string => {
     const boot = findBootOf(guest, watched);
-    return [watched.kinds[guest.hypervisor], ...(boot ? listVersions(boot).toSorted() : [])].join();
+    const versions = boot ? listVersions(boot).toSorted() : [];
+    return [watched.kinds[guest.hypervisor], guest.image?.version, ...versions].join();
   };
   return sample(listLiving(watched), groupOf, MOST_OF_A_KIND).filter(
     ({ signs }) => watched.now - signs.readAt >= READ_EVERY_MS,
@@ -42,7 +43,7 @@ export function listGuestsToRead(
   const ofHosts = sample(listLiving(watched), ({ hypervisor }) => hypervisor, SAMPLE_OF_A_HOST).filter(
     (guest) =>
       isOfThisRun(guest) &&
-      findBootOf(guest, watched) !== undefined &&
+      (findBootOf(guest, watched) ?? guest.image) !== undefined &&
       watched.now - guest.signs.readAt >= SAMPLED_AFTER_MS,
   );
   return [...new Set([...listHourlyGuests(watched), ...ofHosts])];

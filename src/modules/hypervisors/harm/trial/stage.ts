@@ -6,13 +6,15 @@
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import {
+  bringsNothing,
   listNewVersions,
   listVersions,
   needsFirstRing,
   packageNameIn,
   type Update,
 } from '../../names/update.ts';
-import type { GuestPeriod, GuestTimes, Trial } from '../../tables/watched-machines.ts';
+import type { Trial } from '../../tables/trial.ts';
+import type { GuestPeriod, GuestTimes } from '../../tables/watched-machines.ts';
 import { listGuestPeriods, whenGuestsHaveRun } from './guest-time.ts';
 
 const STAGES = [
@@ -50,7 +52,7 @@ export interface TrialProgress {
 
 /** The stage at the time `at`, which is the lowest among the versions that the update brings. */
 export function judgeTrial(update: UpdateOnHost, passes: readonly Pass[], at: EpochMs): TrialProgress {
-  if (update.brings?.isReturn) return { stage: 'proven', triedAt: undefined };
+  if (update.brings?.isReturn || bringsNothing(update)) return { stage: 'proven', triedAt: undefined };
   const earlier = passes.filter((pass) => pass.at <= at);
   const ofVersions = listNewVersions(update).map((version) =>
     judgeTrialOf(version, update.trial, selectPasses(version, update, earlier), at),

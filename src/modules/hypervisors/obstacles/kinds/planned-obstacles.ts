@@ -5,7 +5,7 @@ import { beginSentence, joinClauses } from '../../../../common/text/sentence.ts'
 import { resetCommand } from '../../../../core/breakers/breakers.ts';
 import { reportText } from '../../../../core/reports/text.ts';
 import { formatExcess, formatHowToRaise } from '../../../openstack/fleet/above-capacity.ts';
-import { targetOfBreaker } from '../../names/breakers.ts';
+import { imageOfBreaker, targetOfBreaker } from '../../names/breakers.ts';
 import { CAMPAIGN_JOB, REBOOT_JOB } from '../../names/jobs.ts';
 import {
   adviseOnShortage,
@@ -162,9 +162,10 @@ export const PLANNED_OBSTACLES = {
 function adviseOnStoppedTargets(breakers: readonly string[]) {
   const suspected = breakers.flatMap((name) => targetOfBreaker(name) ?? []);
   const resets = breakers.map((name) => ({
-    label: `If ${targetOfBreaker(name) ?? 'the kernel'} is not at fault`,
+    label: `If ${targetOfBreaker(name) ?? (imageOfBreaker(name) ? 'that QEMU' : 'the kernel')} is not at fault`,
     command: resetCommand(name),
   }));
+  if (breakers.some(imageOfBreaker)) return byOperator('Deploy an image with another QEMU.', ...resets);
   const text =
     suspected.length > 0
       ? `Find and repair the cause on ${formatList(suspected, 3)}.`

@@ -4,7 +4,7 @@
  */
 
 import { isOfKind } from '../../../openstack/fleet/failure-domains.ts';
-import { asKernelVersion, listNewVersions, listVersions } from '../../names/update.ts';
+import { asKernelVersion, isImage, listNewVersions, listVersions } from '../../names/update.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { updateOf } from '../../tables/reboot-need.ts';
 import type { RebootRecords } from '../../tables/reboots.ts';
@@ -23,7 +23,7 @@ export function findUnbootedVersions(needs: RebootPlanInput['needs'], records: R
   return (name) => {
     const need = needs[name];
     if (need?.need !== 'yes' || need.goesBack) return undefined;
-    return listNewVersions(updateOf(need)).find((version) => !booted.has(version));
+    return listNewVersions(updateOf(need)).find((version) => !isImage(version) && !booted.has(version));
   };
 }
 

@@ -8,6 +8,7 @@ import type { ReportAction, ReportSection, StructuredReport } from '../../../../
 import { createSheet } from '../../../../core/reports/sheet.ts';
 import { formatText, type ReportText, reportText, toSentences } from '../../../../core/reports/text.ts';
 import type { DrainEffect } from '../../drain/drain-effects.ts';
+import { type ImageRisk } from '../../harm/trial/steps/image-risk.ts';
 import { DRAIN_JOB } from '../../names/jobs.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { type DetectedRole, formatRoles } from '../../names/roles.ts';
@@ -18,6 +19,7 @@ interface Preview {
   readonly drainSeconds: number;
   readonly commands: readonly string[];
   readonly roles?: readonly DetectedRole[] | undefined;
+  readonly imageRisk?: ImageRisk | undefined;
 }
 
 /** The table of a report; none for an empty hypervisor. */
@@ -29,13 +31,14 @@ function tabulateEffects(effects: readonly DrainEffect[]) {
 
 export function describePreview(
   { hypervisor, until }: Maintenance,
-  { effects, drainSeconds, commands, roles = [] }: Preview,
+  { effects, drainSeconds, commands, roles = [], imageRisk }: Preview,
 ): StructuredReport {
   const time = drainSeconds === 0 ? '' : ` Draining it will take ${formatEstimate(drainSeconds * 1000)}.`;
   return {
     headline: `${hypervisor} has ${formatCount(effects.length, 'server')}.${time}`,
     sheet: tabulateEffects(effects),
     sections: [
+      ...(imageRisk ? [{ key: 'image', text: warnOfImage(imageRisk) }] : []),
       { key: 'roles', text: roles.length === 0 ? '' : `Host roles: ${formatRoles(roles)}.` },
       {
         key: 'commands',
@@ -48,6 +51,13 @@ export function describePreview(
       },
     ],
   };
+}
+
+function warnOfImage({ kind, version }: ImageRisk): string {
+  const warning = `Warning: each server that is moved or started gets ${version} from its new host`;
+  return kind === 'stopped'
+    ? `${warning}, and that version is stopped because it may harm guests. If the drain can wait, deploy another image first.`
+    : `${warning}, and that version has not finished its trial.`;
 }
 
 export function describeRefusedDrain(

@@ -6,6 +6,7 @@ import { type KernelHistory, listBadKernels, listRejectedKernels } from '../bad-
 import { CONTROLLERS } from '../controllers.ts';
 import { FIX_EVIDENCE } from '../fix-evidence.ts';
 import { LAST_SEEN, type SeenMachine } from '../last-seen.ts';
+import { listStoppedImages } from '../stopped-images.ts';
 
 type Scope = Pick<StepScope, 'table'>;
 
@@ -19,6 +20,7 @@ export async function readKernelHistory({ table }: Scope, name: string): Promise
   return {
     bad: listBadKernels(breakers, hypervisor?.kind),
     rejected: listRejectedKernels(breakers),
+    stoppedImages: listStoppedImages(breakers),
     booted: evidence?.answer?.kernels?.booted,
     pin,
     pinFailure,

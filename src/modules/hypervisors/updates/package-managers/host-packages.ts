@@ -75,6 +75,8 @@ export type LibvirtContainer = {
   readonly image?: { readonly manager: PackageManagerName; readonly system: string };
   /** Every guest was started by this container, and none by an earlier one. */
   readonly hasStartedAllGuests: boolean;
+  /** The versions of its own QEMU and of those that guests are running. Absent unless all could be read. */
+  readonly qemusInUse?: readonly string[] | undefined;
   /** Its QEMU, and the oldest that a guest is running. Only for the standing rule, and only if both could be read. */
   readonly qemu?: { readonly installed: string; readonly running: string };
 };

@@ -9,6 +9,7 @@ import type { InstalledPackage, LibvirtContainer, PackageManagerName } from './h
 import { PACKAGE_MANAGERS } from './package-managers.ts';
 import { EMULATORS } from './package-roles.ts';
 import { readSystem } from './probe-output.ts';
+import { withoutRebuild } from './versions.ts';
 
 /** Sites have these commands in sudoers, so never change them. Each prints `NAME VERSION TIME;` for a package. */
 const QUERIES = {
@@ -73,14 +74,14 @@ function readPackages(stdout: string) {
 }
 
 /**
- * The oldest version of QEMU among the guests and the container, or undefined unless that of every guest is known. A
+ * The versions of QEMU among the guests and the container, oldest first, or undefined unless that of every guest is known. A
  * program has `(Debian 1:7.2+dfsg-7+deb12u18)` after its version, or `(qemu-kvm-9.1.0-29.el9_7.6)` without the epoch.
  */
-function findRunningQemu(
+function listRunningQemus(
   stdout: string,
   bootedAt: number,
   { manager, version: installed }: { readonly manager: PackageManagerName; readonly version: string },
-): string | undefined {
+): string[] | undefined {
   const [prefix, epoch] =
     manager === 'apt' ? ['Debian ', ''] : ['qemu-kvm-', /^\d+:/.exec(installed)?.[0] ?? ''];
   const versions = [installed];
@@ -90,12 +91,17 @@ function findRunningQemu(
     if (version === undefined) return undefined;
     versions.push(`${epoch}${version}`);
   }
-  return versions.toSorted(PACKAGE_MANAGERS[manager].compare)[0];
+  return [...new Set(versions)].toSorted(PACKAGE_MANAGERS[manager].compare);
 }
 
 /** The name under which the container's QEMU or libvirt is listed among the packages of its host. */
 export function nameInContainer(role: 'qemu' | 'libvirt'): string {
   return `container/${role}`;
+}
+
+/** The container's QEMU as part of an update. A rebuild is the same version. */
+export function asImageVersion(qemu: string): string {
+  return `${nameInContainer('qemu')} ${withoutRebuild(qemu)}`;
 }
 
 /**
@@ -115,17 +121,19 @@ export function parseContainer(
   const hasStartedAllGuests = firstGuestStart >= Math.max(...daemonStarts);
 
   const { manager, rows } = readPackages(stdout);
+  const qemu = rows.find(({ isQemu }) => isQemu);
+  const qemusInUse = qemu && listRunningQemus(stdout, bootedAt, { manager, version: qemu.version });
   const installed = rows.map(({ isQemu, version, installedAt }): InstalledPackage => {
     const name = nameInContainer(isQemu ? 'qemu' : 'libvirt');
     const ofDaemons = installedAt < Math.min(...daemonStarts) ? version : undefined;
-    const running = isQemu ? findRunningQemu(stdout, bootedAt, { manager, version }) : ofDaemons;
+    const running = isQemu ? qemusInUse?.[0] : ofDaemons;
     const atBoot = running === undefined ? undefined : { version: running, sourceVersion: running };
     return { name, source: name, version, sourceVersion: version, installedAt, atBoot };
   });
   const isReadable = installed.length > 0 && linesAfter('container_os:ID=', stdout).length > 0;
   if (!isReadable) return { libvirtContainer: { hasStartedAllGuests }, installed: [] };
   const image = { manager, system: readSystem('container_os:', stdout) } as const;
-  return { libvirtContainer: { image, hasStartedAllGuests }, installed };
+  return { libvirtContainer: { image, hasStartedAllGuests, qemusInUse }, installed };
 }
 
 /** Field 22 of /proc/PID/stat. The second field, the name, may contain blanks and brackets. */

@@ -7,7 +7,7 @@ import { KERNEL } from '../../options/required-fixes.ts';
 import type { UpdateStage } from '../../tables/security-updates.ts';
 import type { PackageRole } from '../../tables/updates.ts';
 import type { HostPackages, InstalledPackage } from '../package-managers/host-packages.ts';
-import { nameInContainer } from '../package-managers/libvirt-container.ts';
+import { asImageVersion, nameInContainer } from '../package-managers/libvirt-container.ts';
 import { isDriver, roleOn } from '../package-managers/package-roles.ts';
 import { type CompareVersions, withoutRebuild } from '../package-managers/versions.ts';
 import { compareWithOffer, type UpdateProgress } from './compare-with-offer.ts';
@@ -101,11 +101,18 @@ function kernelComponent(host: ComparedHost): Component {
   return { name: KERNEL, role: 'kernel', packageNames: [], ...versions };
 }
 
-/** Nightshift does not update images, so the newest QEMU for the guests of a container is the one that it has. */
-function containerComponents({ libvirtContainer }: HostPackages): Component[] {
-  const { image, qemu } = libvirtContainer ?? {};
+/**
+ * Nightshift does not update images, so the newest QEMU for the guests of a container is the one that it has. A guest on
+ * a stopped QEMU lacks that of its container, even if that is older.
+ */
+function containerComponents({ libvirtContainer, history }: HostPackages): Component[] {
+  const { image, qemu, qemusInUse = [] } = libvirtContainer ?? {};
   if (image === undefined || qemu === undefined) return [];
-  const versions = { running: qemu.running, installed: [qemu.installed], installable: [], offered: [] };
+  const hasGuestOnStoppedQemu = qemusInUse
+    .map(asImageVersion)
+    .some((one) => one !== asImageVersion(qemu.installed) && history?.stoppedImages?.includes(one));
+  const running = hasGuestOnStoppedQemu ? undefined : qemu.running;
+  const versions = { running, installed: [qemu.installed], installable: [], offered: [] };
   const compared = toSourceVersions([versions], compareSources(image));
   return [{ name: nameInContainer('qemu'), role: 'qemu', packageNames: [], ...compared }];
 }

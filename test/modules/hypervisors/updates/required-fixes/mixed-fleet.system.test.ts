@@ -18,7 +18,7 @@ it('installs QEMU on hosts, drains the others once their image is replaced, and 
       [empty!, DEB],
       [occupied!, RPM],
     ] as const)
-      site.change({ image: { qemu, at: site.world.now, previous: host.packages?.image?.qemu } }, [host]);
+      site.change({ image: { qemu, at: site.world.now } }, [host]);
   };
   const night = async () => {
     await site.campaign();

@@ -7,6 +7,7 @@ import { poll } from '../../../../../core/steps/pause.ts';
 import { CLEANUP, tryStep } from '../../../../../core/steps/try-step.ts';
 import { beginBootCheck } from '../../../harm/signs/steps/check-signs.ts';
 import { watchServer } from '../../../harm/steps/find-harm.ts';
+import { recordImageArrival } from '../../../harm/trial/steps/record-image.ts';
 import type { MovedServer } from '../../../names/moved-server.ts';
 import { startKey } from '../../../names/step-keys.ts';
 import { SERVER_MOVES } from '../../../tables/servers.ts';
@@ -85,8 +86,10 @@ async function startAgain(ctx: Ctx, guest: ToStart): Promise<void> {
     await ctx.handback.clear(stoppedServerSubject(guest));
     await recordEndOfStop(scope, guest, toEndOfStop(ended));
     if (ended.kind === 'started') {
-      if (!guest.wasInError) watchServer(ctx, scope, { id, name, work: 'restarted', hypervisor });
-      if (!guest.wasInError) await beginBootCheck(ctx, scope, id);
+      if (guest.wasInError) return null;
+      const image = await recordImageArrival(ctx, scope, { from: hypervisor, to: hypervisor });
+      watchServer(ctx, scope, { id, name, work: 'restarted', hypervisor, image });
+      await beginBootCheck(ctx, scope, id);
       return null;
     }
     const why = ended.kind === 'left' ? ended.why : 'it has not shut down';

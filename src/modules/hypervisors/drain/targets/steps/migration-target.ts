@@ -120,7 +120,7 @@ export async function avoidBarredTargets(
 ): Promise<string | undefined> {
   const { guest, from, mustUsePlannedTarget } = move;
   // A kernel cannot harm a server that is off.
-  const stopped = guest.isStopped ? {} : await readStoppedTargets(scope);
+  const stopped = guest.isStopped ? {} : await readStoppedTargets(scope, move.settings);
   const failed = (await readUnrepaired(scope)).filter((name) => name !== from && name === (target ?? name));
   const hosts = await readServices(ctx, failed);
   const bars = { stoppedKernels: stopped, unrepaired: keepEnabled(failed, hosts) };
@@ -177,7 +177,7 @@ export async function readPreferences(
     lateChoices = [],
   }: Pick<Source, 'lastChoices' | 'lateChoices'> & { readonly settings: TargetSettings },
 ): Promise<TargetPreferences & MigrationRules> {
-  const avoided = await readAvoidedTargets(scope, settings.avoid);
+  const avoided = await readAvoidedTargets(scope, settings.avoid, settings);
   const pending = new Set(settings.avoid);
   return {
     ...settings,

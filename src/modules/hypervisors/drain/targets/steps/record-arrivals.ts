@@ -20,6 +20,7 @@ import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
 import { readUnrepaired } from '../../../tables/steps/read-unrepaired.ts';
 import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
 import { readFailedDepartures } from '../../failed-migrations/steps/record-departures.ts';
+import { type TargetSettings } from '../../migrate-settings.ts';
 import type { Guest } from '../../steps/guest.ts';
 import type { AvoidedTargets } from '../avoided-targets.ts';
 import {
@@ -52,6 +53,7 @@ export async function readFailingTargets({
 export async function readAvoidedTargets(
   scope: Pick<StepScope, 'table' | 'now'>,
   pending: readonly string[],
+  drain: Pick<TargetSettings, 'isPersonsDrain'> = {},
 ): Promise<AvoidedTargets> {
   const failedSources = Object.values(await readFailedDepartures(scope)).map(({ from }) => from);
   const lost = [...(await scope.table(LOST_SERVERS).all()).values()];
@@ -66,7 +68,7 @@ export async function readAvoidedTargets(
     awaitingGuests,
     lastChoices,
     lateChoices: failedSources.filter((name) => pending.includes(name)),
-    stoppedKernels: await readStoppedTargets(scope),
+    stoppedKernels: await readStoppedTargets(scope, drain),
     unrepaired: await readUnrepaired(scope),
     ...(await readConfirmedTies(scope)),
   };

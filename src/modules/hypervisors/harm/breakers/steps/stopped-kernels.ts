@@ -8,13 +8,14 @@ import {
   whyOpen,
 } from '../../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
-import { ALL_REBOOTS, targetOfBreaker } from '../../../names/breakers.ts';
-import { hasUpdate, type Update } from '../../../names/update.ts';
+import { ALL_REBOOTS, imageOfBreaker, targetOfBreaker } from '../../../names/breakers.ts';
+import { asImageUpdate, hasUpdate, type Update, withImage } from '../../../names/update.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import { CONTROLLERS } from '../../../tables/controllers.ts';
 import { LAST_SEEN, type SeenHypervisor } from '../../../tables/last-seen.ts';
 import { updateOf } from '../../../tables/reboot-need.ts';
 import { REBOOTS, type RebootRecord } from '../../../tables/reboots.ts';
+import { listStoppedImages } from '../../../tables/stopped-images.ts';
 import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
 import { isHostFailure, LOST_SERVERS } from '../../../tables/watched-servers.ts';
 import {
@@ -31,6 +32,16 @@ import {
 } from '../reboot-breakers.ts';
 
 type Scope = Pick<StepScope, 'table' | 'now'>;
+
+/** A hypervisor that an open breaker keeps servers off, and the kernel that it is running. */
+export type StoppedTarget = {
+  readonly kernel: string;
+  readonly hasHarmedArrivals: boolean;
+  /** Set if another breaker than that of the kernel bars the hypervisor. */
+  readonly breaker?: string;
+  /** It takes servers if no other has room. */
+  readonly isOnlyAvoided?: true;
+};
 
 /**
  * The hypervisors that were last seen running an update whose breaker is open, each with its kernel and whether that has
@@ -68,7 +79,7 @@ async function readStoppedKernelsInUse(scope: Scope): Promise<StoppedHost[]> {
 }
 
 async function readOnStoppedPackages({ table }: Scope, breakers: Breakers): Promise<StoppedHost[]> {
-  const stops = listPackageStops(breakers);
+  const stops = listPackageStops(breakers).filter((name) => imageOfBreaker(name) === undefined);
   if (stops.length === 0) return [];
   const machines = await table(WATCHED_MACHINES).all();
   return [...(await table(LAST_SEEN).all())].flatMap(([name, { answer, kind }]) => {
@@ -110,7 +121,7 @@ export async function whyUpdateIsStopped(
 ): Promise<string | undefined> {
   const seen = hypervisor === undefined ? undefined : await table(LAST_SEEN).get(hypervisor);
   const breakers = Object.fromEntries(await table(BREAKERS).all());
-  const stop = findUpdateStop(breakers, update, seen?.kind);
+  const stop = findUpdateStop(breakers, withImage(update, seen?.image), seen?.kind);
   return stop && whyOpen(breakers, stop, zone);
 }
 
@@ -172,10 +183,17 @@ async function closeCorrectedStops({ table, now }: Scope): Promise<void> {
   for (const stop of listPackageStops(Object.fromEntries(await table(BREAKERS).all()))) {
     const machines = await table(WATCHED_MACHINES).all();
     const hosts = [...(await table(LAST_SEEN).all())];
-    const boots = hosts.flatMap(([name]) => machines.get(name)?.boot ?? []);
+    const isOfImage = imageOfBreaker(stop) !== undefined;
+    const boots: Update[] = hosts.flatMap(
+      ([name, { image }]) =>
+        (isOfImage ? image && asImageUpdate(image.version) : machines.get(name)?.boot) ?? [],
+    );
     const mayBeAwaited = hosts.some(
-      ([, { answer }]) =>
-        answer === undefined || answer.need === 'unclear' || bringsAccused(updateOf(answer), stop),
+      ([, { answer, image }]) =>
+        answer === undefined ||
+        answer.need === 'unclear' ||
+        bringsAccused(updateOf(answer), stop) ||
+        (isOfImage && image?.hasOlderGuests),
     );
     const isCorrected = boots.some((boot) => bringsNewerThanAccused(boot, stop));
     if (mayBeAwaited || !isCorrected || boots.some((boot) => runsAccused(boot, stop))) continue;
@@ -184,9 +202,19 @@ async function closeCorrectedStops({ table, now }: Scope): Promise<void> {
   }
 }
 
-/** As `readStoppedKernels`, together with the hypervisors that a breaker of their own keeps all servers off. */
-export async function readStoppedTargets(scope: Scope) {
-  const stopped = await readStoppedKernels(scope);
+/**
+ * As `readStoppedKernels`, together with the hypervisors that a breaker of their own or a stopped image keeps all servers
+ * off. An image is on all hosts at once, so a person's drain only avoids it.
+ */
+export async function readStoppedTargets(
+  scope: Scope,
+  { isPersonsDrain }: { readonly isPersonsDrain?: boolean | undefined } = {},
+): Promise<Record<string, StoppedTarget>> {
+  const stopped: Record<string, StoppedTarget> = await readStoppedKernels(scope);
+  for (const [name, breaker] of await readOnStoppedImages(scope)) {
+    const bar = { kernel: '', hasHarmedArrivals: true, breaker };
+    stopped[name] = isPersonsDrain ? (stopped[name] ?? { ...bar, isOnlyAvoided: true }) : bar;
+  }
   const held = [...(await scope.table(BREAKERS).all())].flatMap(([breaker, { state }]) => {
     const name = state === 'open' ? targetOfBreaker(breaker) : undefined;
     return name === undefined
@@ -194,4 +222,15 @@ export async function readStoppedTargets(scope: Scope) {
       : [[name, { kernel: stopped[name]?.kernel ?? '', hasHarmedArrivals: true, breaker }] as const];
   });
   return { ...stopped, ...Object.fromEntries(held) };
+}
+
+/** The names of the breakers, by the hypervisors that were last seen with a stopped QEMU in their container. */
+export async function readOnStoppedImages({ table }: Scope): Promise<Map<string, string>> {
+  const images = listStoppedImages(await table(BREAKERS).all());
+  if (images.length === 0) return new Map();
+  return new Map(
+    [...(await table(LAST_SEEN).all())].flatMap(([name, { image }]) =>
+      image && images.includes(image.version) ? [[name, updateBreaker(asImageUpdate(image.version))]] : [],
+    ),
+  );
 }

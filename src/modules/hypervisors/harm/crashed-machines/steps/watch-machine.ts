@@ -70,13 +70,14 @@ export async function changeSilence(scope: Scope, name: string, change: Partial<
 }
 
 /** Call it when a machine has passed its checks after Nightshift rebooted it. */
-export function beginWatch(
+export async function beginWatch(
   scope: Scope,
   name: string,
   boot: Pick<WatchedBoot, 'kind' | keyof Update | 'bootId' | 'services' | 'run' | 'trial' | 'siteRings'>,
-): void {
+): Promise<void> {
   const needsFirstGuest = boot.kind === 'hypervisor';
   write(scope, name, {
+    imageDrain: (await scope.table(WATCHED_MACHINES).get(name))?.imageDrain,
     hasKeptFirstGuest: needsFirstGuest ? undefined : true,
     boot: { ...boot, since: scope.now().getTime(), crashes: [] },
   });
@@ -84,10 +85,15 @@ export function beginWatch(
 
 /** After a maintenance, the hypervisor needs a first guest again. Its watch ends if the operator has rebooted it. */
 export async function resumeWatch(scope: Scope, name: string, bootId: string): Promise<void> {
-  const { boot, silence } = (await scope.table(WATCHED_MACHINES).get(name)) ?? {};
+  const { boot, silence, imageDrain } = (await scope.table(WATCHED_MACHINES).get(name)) ?? {};
   const wasRebooted = boot?.bootId !== bootId;
   const endedAt = boot?.endedAt ?? (wasRebooted ? scope.now().getTime() : undefined);
-  write(scope, name, { hasKeptFirstGuest: undefined, boot: boot && { ...boot, endedAt }, silence });
+  write(scope, name, {
+    hasKeptFirstGuest: undefined,
+    boot: boot && { ...boot, endedAt },
+    silence,
+    imageDrain,
+  });
 }
 
 /** Call it before Nightshift takes a machine down. It may be known by another name as a member of a cluster. */

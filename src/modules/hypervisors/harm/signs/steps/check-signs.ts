@@ -11,12 +11,10 @@ import { SERVER_MOVES } from '../../../tables/servers.ts';
 import type { Sign } from '../../../tables/signs-of-life.ts';
 import { readKinds } from '../../../tables/steps/read-kinds.ts';
 import { WATCHED_SERVERS } from '../../../tables/watched-servers.ts';
-
 import { readMachines } from '../../crashed-machines/steps/watch-machine.ts';
+import { findSuspected } from '../../doubts/evidence.ts';
 import type { WatchSettings } from '../../lost-servers/judge-servers.ts';
 import { listGuestsToRead } from '../../trial/guests-to-read.ts';
-import { isOnTrial } from '../../trial/stage.ts';
-import { stageOn } from '../../trial/watched-boots.ts';
 import {
   advanceCheck,
   beatMs,
@@ -63,9 +61,8 @@ export async function beginSignCheck(
   if (signs.state !== 'awaited') return false;
   // Without rings, an update stays on trial for a whole round, which waiting for each guest would make a fifth longer.
   const machines = await readMachines(scope);
-  const isInRing =
-    machines[server.hypervisor]?.boot?.trial !== undefined &&
-    isOnTrial(stageOn(server.hypervisor, machines, now));
+  const { boot, image, isOnTrial } = findSuspected(server, { machines, now });
+  const isInRing = isOnTrial && (boot ?? image)?.trial !== undefined;
   return isInRing || isCutOff || isAnyGuestLate(scope, settings);
 }
 

@@ -134,7 +134,7 @@ export async function beginWatchingForCrashes(
   const trial = await readTrial(ctx, scope, name);
   const update = { kernel: boot.running, brings: await readBootChange(ctx, scope, name, expected.brings) };
   const previous = (await scope.table(WATCHED_MACHINES).get(name))?.boot;
-  beginWatch(scope, name, {
+  await beginWatch(scope, name, {
     kind: 'hypervisor',
     kernel: update.kernel,
     brings: withKeptTrial(update, previous),

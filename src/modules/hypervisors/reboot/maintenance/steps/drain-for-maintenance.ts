@@ -14,6 +14,7 @@ import { writeExpectedState } from '../../boot-checks/steps/verify-host.ts';
 import { type PausedSystems, pauseOtherSystems } from '../../hold-off/steps/pause-other-systems.ts';
 import { whyNotEmpty } from '../../steps/readiness/confirm-empty.ts';
 import { moveStopped } from './move-stopped.ts';
+import { isPersonsDrain } from './plan-maintenance.ts';
 
 /** What has to be undone at the end. */
 export interface MaintenanceChanges {
@@ -45,7 +46,7 @@ export async function drainForMaintenance(
   const allow = { ...options.allow, stop: options.allow.stop && options.stopServers };
   const whyLate = (now: Date, takesMs = 0) => whyOver(ctx, maintenance, now) ?? whyTooLate(ctx, now, takesMs);
   const drain = new Drain(ctx, name, {
-    settings: { ...options, allow },
+    settings: { ...options, allow, isPersonsDrain: isPersonsDrain(ctx) },
     touched,
     whyLate,
     onProgress: (done, total) => ctx.progress(done, total, 'servers moved'),

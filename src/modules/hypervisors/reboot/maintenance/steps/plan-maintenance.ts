@@ -4,6 +4,7 @@ import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import type { Fleet } from '../../../../openstack/fleet/cloud.ts';
 import { type DrainEffect, effectsOn } from '../../../drain/drain-effects.ts';
+import { type ImageRisk, readImageRisk } from '../../../harm/trial/steps/image-risk.ts';
 import type { DetectedRole } from '../../../names/roles.ts';
 import type { MaintenanceContext } from '../../../options/maintenance-options.ts';
 import { asPlan, checkOwnDrain } from '../../../planner/check-drain.ts';
@@ -33,6 +34,7 @@ export type PossibleMaintenance = DrainPreview & {
   readonly bootId: string;
   readonly drainSeconds: number;
   readonly roles?: readonly DetectedRole[] | undefined;
+  readonly imageRisk?: ImageRisk | undefined;
 };
 
 /** Journals store the reason for the refusal as `held`. */
@@ -70,7 +72,10 @@ export async function planMaintenance(
   const armed = isUnarmedDryRun ? true : ctx.armed;
   // Breakers of single kernels do not apply, because no kernel is booted.
   const subject = { name, armed, need, fleet, exclusions: { ...exclusions, breakers: {} } };
-  const drain = checkOwnDrain(await readInputForOne(ctx, subject, scope), name);
+  const drain = checkOwnDrain(
+    await readInputForOne(ctx, { ...subject, isPersonsDrain: isPersonsDrain(ctx) }, scope),
+    name,
+  );
   const projects = await ctx.cloud.projectNames([...new Set(servers.map(({ projectId }) => projectId))]);
   const preview = { campaign: asPlan(drain), effects: effectsOn(servers, ctx.options, projects) };
 
@@ -95,7 +100,8 @@ export async function planMaintenance(
     whyLimited(ctx, name, { fleet, exclusions }) ??
     whyNoTime(ctx, maintenance, scope.now(), drainSeconds * 1000);
   if (whyPostponed !== undefined) return refuse(preview, whyPostponed);
-  return { ...preview, bootId: need.bootId, drainSeconds, roles: need.roles };
+  const imageRisk = servers.length === 0 ? undefined : await readImageRisk(ctx, scope, name);
+  return { ...preview, bootId: need.bootId, drainSeconds, roles: need.roles, imageRisk };
 }
 
 /**
@@ -120,11 +126,14 @@ async function readNeedForMaintenance(
   return need.need === 'unclear' ? need : { ...need, need: 'yes', why: 'maintenance' };
 }
 
+export function isPersonsDrain({ trigger: { kind } }: MaintenanceContext): boolean {
+  return kind !== 'run' && kind !== 'cron';
+}
+
 /** People are not held back by their own claims. */
 async function readOthersExclusions(ctx: MaintenanceContext, scope: StepScope): Promise<Exclusions> {
   const exclusions = { ...(await readExclusions(ctx, scope)), zone: ctx.zone };
-  const { kind, by } = ctx.trigger;
-  if (kind === 'run' || kind === 'cron') return exclusions;
-  const claims = Object.entries(exclusions.claims).filter(([, claim]) => claim.by !== by);
+  if (!isPersonsDrain(ctx)) return exclusions;
+  const claims = Object.entries(exclusions.claims).filter(([, claim]) => claim.by !== ctx.trigger.by);
   return { ...exclusions, claims: Object.fromEntries(claims) };
 }

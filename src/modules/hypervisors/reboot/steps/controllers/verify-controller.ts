@@ -74,9 +74,9 @@ export function verifyController(
         ...('away' in boot ? [] : await compareState(ctx, scope, name, state)),
       ],
     }),
-    onPassed(scope, boot) {
+    async onPassed(scope, boot) {
       scope.table(UNVERIFIED_CONTROLLERS).delete(name);
-      beginWatch(scope, name, {
+      await beginWatch(scope, name, {
         kind: 'controller',
         kernel: next,
         brings,

@@ -27,11 +27,12 @@ interface SingleReboot extends Partial<Pick<DrainCheckInput, 'avoid' | 'lastReso
   readonly exclusions: Exclusions;
   readonly armed: Clients['armed'];
   readonly agreed?: Agreements;
+  readonly isPersonsDrain?: boolean;
 }
 
 export async function readInputForOne(
   ctx: Context<RebootSettings>,
-  { name, need, fleet, exclusions, armed, agreed, makeRoom = 0, ...rest }: SingleReboot,
+  { name, need, fleet, exclusions, armed, agreed, isPersonsDrain, makeRoom = 0, ...rest }: SingleReboot,
   scope: StepScope,
 ): Promise<DrainCheckInput> {
   const policy = { ...ctx.options, agreed };
@@ -49,7 +50,7 @@ export async function readInputForOne(
     waiting: {},
     fleet: await withCandidates(ctx.cloud, fleet, ({ hypervisor }) => hypervisor === name),
     needs: { [name]: need },
-    avoided: await readAvoidedTargets(scope, rest.avoid ?? []),
+    avoided: await readAvoidedTargets(scope, rest.avoid ?? [], { isPersonsDrain }),
     armed,
     measured,
     ownDisableReason: rebootReason(ctx.runId),

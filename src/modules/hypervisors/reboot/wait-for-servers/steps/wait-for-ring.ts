@@ -21,7 +21,7 @@ import { readSiteRules } from '../../../options/site-rules.ts';
 import { isRingOfKinds } from '../../../options/start-limit-options.ts';
 import { readOpenNeeds } from '../../../outlook/fleet/steps/read-needs.ts';
 import { type Exclusions, whyStopped } from '../../../planner/exclusions.ts';
-import { limitByRollout } from '../../../planner/rings/kind-rings.ts';
+import { limitByAllRings } from '../../../planner/rings/image-rings.ts';
 import { listUnderWay } from '../../../planner/rings/rings.ts';
 import type { RingInput } from '../../../planner/rings/rollout-progress.ts';
 import { readExclusions } from '../../../planner/steps/read-exclusions.ts';
@@ -201,7 +201,7 @@ async function whyNoPlace(work: RebootWork, scope: StepScope): Promise<string | 
       : [],
     reach: ANYWHERE,
   };
-  const rollout = limitByRollout(rules, ringInput);
+  const rollout = limitByAllRings(rules, ringInput);
   const why = rollout.whyNot({ name }) ?? (await whyAnotherBootsFirst(work, scope, ringInput, rollout));
   if (why !== undefined || !rollout.competesForPlace(name)) return why;
   const { isRunning } = await scope.activityOf(CAMPAIGN_JOB);

@@ -19,7 +19,7 @@ import { findLeftOut } from '../../install/left-out.ts';
 import { whyUpdateWouldFail } from '../../install/steps/foresee-update.ts';
 import type { Refresh } from '../../package-managers/package-probe.ts';
 import { updatedKernel } from '../../patched/boot-kernel.ts';
-import { findBootVersions } from '../../patched/boot-versions.ts';
+import { findBootVersions, findImage } from '../../patched/boot-versions.ts';
 import { describeUpdates, hasOldLists } from '../../patched/describe-updates.ts';
 import { findOldLists } from '../../patched/old-lists.ts';
 import { type CheckedPackages, checkPackages } from '../../patched/steps/check-packages.ts';
@@ -62,7 +62,8 @@ export async function addUpdates(
 
   const history =
     (checked.kind === 'known' && checked.host.history) || (await readKernelHistory(scope, name));
-  const need = withoutAvoidedKernel(reported.need, history);
+  const image = checked.kind === 'known' ? findImage(checked.host) : undefined;
+  const need = { ...withoutAvoidedKernel(reported.need, history), image };
   const update = await scope.table(UPDATED_HOSTS).get(name);
   const updateOfBoot =
     update?.bootId === need.bootId && !history.rejected.includes(update.kernel) ? update : undefined;

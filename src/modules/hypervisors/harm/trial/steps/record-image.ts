@@ -1,0 +1,33 @@
+/** Records that a move or a restart has brought a guest onto a new QEMU in a container. For use inside a step. */
+
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import { LAST_SEEN } from '../../../tables/last-seen.ts';
+import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
+import type { NewImage } from '../../../tables/watched-servers.ts';
+import { readTrial } from '../../breakers/steps/read-stop-facts.ts';
+import { readMachines } from '../../crashed-machines/steps/watch-machine.ts';
+import { isRecentImage, rollsOut } from '../image-trial.ts';
+
+/** Returns the image of the hypervisor `to`, unless that has none or has had it for long. */
+export async function recordImageArrival(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  { from, to }: { readonly from: string; readonly to: string },
+): Promise<NewImage | undefined> {
+  const { image } = (await scope.table(LAST_SEEN).get(to)) ?? {};
+  if (image === undefined) return undefined;
+  const { version } = image;
+  const source = await scope.table(LAST_SEEN).get(from);
+  const now = scope.now().getTime();
+  if (rollsOut(source?.image, image))
+    // A hypervisor that Nightshift has not rebooted needs no first guest.
+    await scope
+      .table(WATCHED_MACHINES)
+      .update(from, (row = { hasKeptFirstGuest: true }) =>
+        row.imageDrain?.version === version
+          ? row
+          : { ...row, imageDrain: { version, at: now, kind: source?.kind } },
+      );
+  else if (!isRecentImage(version, await readMachines(scope), now)) return undefined;
+  return { version, trial: (await readTrial(ctx, scope, to)).trial };
+}

@@ -141,6 +141,7 @@ class Round {
   #rules: StopRules;
   readonly #guests: Guest[];
   readonly #seen: KnownHosts;
+  readonly #kinds: Watched['kinds'];
   readonly #servers = new Map<string, WatchedServer>();
   readonly #machines = new Map<string, WatchedMachine>();
   readonly #records = new Map<string, RebootRecord>();
@@ -157,6 +158,7 @@ class Round {
     this.#story = story;
     this.#rules = parseStopRules({ ...OPTIONS, rings: story.rings ?? OPTIONS.rings }, hosts.length);
     this.#seen = new Map(hosts.map((name) => [name, { kind: name[0]!, up: true, aggregates: [] }]));
+    this.#kinds = listKinds(this.#seen);
     this.#guests = hosts.flatMap((host) =>
       Array.from({ length }, (_, i): Guest => {
         const own: Sign[] = story.hasHeartbeat?.() === false ? [] : ['heartbeat'];
@@ -389,12 +391,12 @@ class Round {
     ]);
   }
 
-  #watched(): Watched {
+  #watched(servers = [...this.#servers.values()]): Watched {
     return {
-      servers: [...this.#servers.values()],
-      listed: this.#guests.map(({ id, host }) => ({ id, hypervisor: host, status: 'ACTIVE' })),
+      servers,
+      listed: servers.map(({ id, hypervisor }) => ({ id, hypervisor, status: 'ACTIVE' })),
       machines: Object.fromEntries(this.#machines),
-      kinds: listKinds(this.#seen),
+      kinds: this.#kinds,
       now: this.#now,
     };
   }
@@ -448,8 +450,14 @@ class Round {
   async #lookAt(id: string, ailment: Ailment): Promise<void> {
     ailment.lookedAt = this.#now;
     if (ailment.fault === 'dies') await this.#observe(this.#servers.get(id) as CheckedServer);
-    else if (listHourlyGuests(this.#watched()).some((guest) => guest.id === id))
-      await this.#review(() => false);
+    else if (this.#isSampled(id)) await this.#review(() => false);
+  }
+
+  /** Each kind has its own sample, so the others need not be computed. */
+  #isSampled(id: string): boolean {
+    const [kind] = this.#servers.get(id)!.hypervisor;
+    const servers = [...this.#servers.values()].filter(({ hypervisor }) => hypervisor[0] === kind);
+    return listHourlyGuests(this.#watched(servers)).some((guest) => guest.id === id);
   }
 
   async #strikeHost(name: string, fault: HostFault): Promise<void> {

@@ -126,7 +126,11 @@ export interface SimulatedHypervisor {
     readonly kernel: string;
     /** Injected fault of this boot. */
     readonly fault?: RebootFault;
+    /** When its orderly shutdown ended. */
+    readonly shutDownAt?: number;
   };
+  /** The latest boots before that one, oldest first. */
+  earlierBoots?: readonly SimulatedHypervisor['boot'][];
   /** Injected fault of the reboot in progress. */
   rebootFault?: RebootFault | undefined;
   /** Nova's `hypervisor_version`. Default: `USUAL_QEMU`. */
@@ -202,6 +206,8 @@ export interface HostSetup {
   readonly libvirt?: 'host' | 'docker' | 'podman' | 'snap' | 'pod';
   /** The commands that the SSH user may run with sudo, as they are written in sudoers. */
   readonly sudoRules?: readonly string[];
+  /** What the SSH user can read about earlier boots. `journal` includes wtmp. Default: `wtmp`. */
+  readonly bootRecords?: 'journal' | 'wtmp' | 'none';
   /** It has `ovs-vsctl`, and OVN watches its tunnels to two gateways with BFD. */
   readonly hasBfd?: boolean;
   /** It has `ovs-vsctl` without OVN, which shows neither the state of a tunnel nor that of a port. */
@@ -328,6 +334,8 @@ export interface SimulatedServer {
   host: string | null;
   vmState: VmState;
   task: string | null;
+  /** The user who has asked for a migration that Nova has yet to record. */
+  moveAskedBy?: string | undefined;
   /** Nova's power state: 0 without a domain, 1 running, 3 paused, 4 shut down. */
   power: 0 | 1 | 3 | 4;
   /** A lock binds everybody except administrators. */
@@ -384,6 +392,8 @@ export interface SimulatedMigration {
   readonly uuid: string;
   readonly server: string;
   readonly kind: 'live-migration' | 'migration' | 'resize';
+  /** Who has asked for it. If absent, it counts as a request of whoever reads it. */
+  user?: string | undefined;
   /** Of a resize: the names of the flavors before and after it. */
   readonly flavors?: { readonly from: string; readonly to: string };
   status: MigrationStatus;

@@ -284,6 +284,11 @@ export class World {
   }
 
   begin(migration: SimulatedMigration): void {
+    const server = this.server(migration.server);
+    if (server?.moveAskedBy !== undefined) {
+      migration.user = server.moveAskedBy;
+      server.moveAskedBy = undefined;
+    }
     this.state.migrations.push(migration);
     this.#index(migration);
     this.changed();

@@ -300,6 +300,7 @@ class PlanExecution {
 /** How the server differs from the plan. The cause is recorded for the server, so that a report gives it only once. */
 function deviationOf({ name }: Guest, migrated: MoveResult, to: string): string | undefined {
   if ('why' in migrated) return `${name} could not be moved`;
+  if (migrated.how === 'moved by somebody else') return `${name} was ${migrated.how}`;
   return migrated.how === 'moved' && migrated.to !== to
     ? `${name} was migrated to ${migrated.to} instead of ${to}`
     : undefined;

@@ -104,6 +104,7 @@ export class NightResult {
         break;
       case 'deleted':
       case 'stopped':
+      case 'moved by somebody else':
         this.#noteDropped(ctx, {
           id: guest.id,
           name: label,

@@ -33,7 +33,7 @@ const BADGES: Readonly<Record<MoveOutcome, Badge>> = {
   retried: { tone: 'done', word: 'migrated on retry' },
   cold: { tone: 'done', word: 'cold-migrated' },
   stopped: { tone: 'held', word: 'shut down' },
-  gone: { tone: 'skipped', word: 'no longer running' },
+  gone: { tone: 'skipped', word: 'no longer running here' },
   stayed: { tone: 'skipped', word: 'not migrated' },
 };
 

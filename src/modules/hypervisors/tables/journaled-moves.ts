@@ -103,6 +103,7 @@ type MoveEnding =
   /** Nightshift has shut the server down, or its owner has before it could be migrated. */
   | 'stopped'
   | 'deleted'
+  | 'moved by somebody else'
   /** The time in which the server could be disturbed was over. */
   | 'late'
   /** The loss of a server has ended the drain. */
@@ -121,8 +122,8 @@ function judgeMove(
   const intended = by === 'stop' ? 'stopped' : 'moved';
   const how = (value as { how?: MoveEnding } | undefined)?.how ?? intended;
   if (how === 'late' || how === 'halted' || how === 'refused') return 'stayed';
-  const wasDeletedOrStoppedByOwner = how !== intended;
-  if (wasDeletedOrStoppedByOwner) return 'gone';
+  const wasSomebodyFirst = how !== intended;
+  if (wasSomebodyFirst) return 'gone';
   if (by === 'stop') return 'stopped';
   if (by === 'cold') return 'cold';
   return (details as MoveDetails | undefined)?.attempts?.length ? 'retried' : 'migrated';

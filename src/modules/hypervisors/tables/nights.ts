@@ -105,7 +105,7 @@ export type MoveOutcome =
   | 'cold'
   | 'stopped'
   | 'failed'
-  /** Its owner deleted or stopped it first. */
+  /** Somebody else deleted, stopped or moved it first. */
   | 'gone'
   /** The drain ended before its turn, or its target was refused. */
   | 'stayed'

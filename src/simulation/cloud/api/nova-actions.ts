@@ -140,6 +140,7 @@ function liveMigrate({ world, call, server, details }: ActionRequest): ServiceRe
     );
   needState(server, 'os-migrateLive', ['active', 'paused']);
   needHost(world, host);
+  server.moveAskedBy = call.token.user.id;
   beginLiveMigration(world, server, typeof host === 'string' ? host : null);
   return { status: 202 };
 }
@@ -150,6 +151,7 @@ function coldMigrate({ world, call, server, details }: ActionRequest): ServiceRe
   needState(server, 'migrate', ['active', 'stopped']);
   needHost(world, host);
   if (host === server.host) throw refused(400, 'Cannot migrate to the host where the server exists.');
+  server.moveAskedBy = call.token.user.id;
   beginColdMigration(world, server, typeof host === 'string' ? host : null);
   return { status: 202 };
 }
@@ -160,6 +162,7 @@ function resize({ world, call, server, details }: ActionRequest): ServiceRespons
   needState(server, 'resize', ['active', 'stopped']);
   if (world.findFlavor(flavor) === undefined) throw refused(400, `Flavor ${flavor} could not be found.`);
   if (flavor === server.flavor) throw refused(400, 'When resizing, instances must change flavor!');
+  server.moveAskedBy = call.token.user.id;
   beginResize(world, server, flavor);
   return { status: 202 };
 }

@@ -96,7 +96,7 @@ function actionRow({ token }: NovaRequest, migration: SimulatedMigration): objec
     action: migration.kind === 'migration' ? 'migrate' : migration.kind,
     instance_uuid: migration.server,
     request_id: requestOf(migration),
-    user_id: token.user.id,
+    user_id: migration.user ?? token.user.id,
     project_id: token.project.id,
     start_time: novaTime(migration.createdAt),
     message: migration.failures.length === 0 ? null : 'Error',

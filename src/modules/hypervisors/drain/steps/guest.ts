@@ -13,7 +13,7 @@ export type Guest = {
   readonly name: string;
   readonly ramMb: number;
   readonly diskGb: number;
-  /** The id of its newest migration before the drain. Any newer migration is Nightshift's. */
+  /** The id of its newest migration before the drain. */
   readonly newest: string | null;
   /** How it leaves: by live migration, by cold migration, or by being shut down. */
   readonly by: 'live' | 'cold' | 'stop';
@@ -74,7 +74,7 @@ export type MigrationOutcome =
   | { readonly how: 'moved'; readonly to: string; readonly inError?: true; readonly needsWatch?: true }
   /** This server or another one was lost, so that no further server may move. */
   | { readonly how: 'halted'; readonly why: string }
-  | { readonly how: 'deleted' | 'stopped' }
+  | { readonly how: 'deleted' | 'stopped' | 'moved by somebody else' }
   | TooLate
   /** Nova has refused the only target that `mustUsePlannedTarget` allows. */
   | { readonly how: 'refused'; readonly why: string };

@@ -35,7 +35,8 @@ async function migrateAndCheck(ctx: Ctx, move: GuestMove): Promise<MoveResult> {
   if (!migrated.ok) return checkAfterFailure(ctx, move, probe, migrated.error);
   // The value is undefined if an operator has declared the step done.
   const ended = migrated.value;
-  if (ended?.how === 'late' || ended?.how === 'halted') return ended;
+  if (ended?.how === 'late' || ended?.how === 'halted' || ended?.how === 'moved by somebody else')
+    return ended;
   const needsCheck = ended?.how === 'moved' && (ended.inError || ended.needsWatch);
   if (probe === undefined && !needsCheck) return ended;
 

@@ -36,6 +36,14 @@ export type MoveStatus =
   | { readonly kind: 'failed'; readonly why: string; readonly migration?: Migration }
   | { readonly kind: 'over'; readonly value: MigrationOutcome };
 
+/** The kinds of migration that Nightshift requests, each with the name of that action in Nova. */
+const REQUESTS: ReadonlyMap<Migration['kind'], string> = new Map([
+  ['live-migration', 'live-migration'],
+  ['migration', 'migrate'],
+]);
+
+const MOVED_BY_OTHERS = { kind: 'over', value: { how: 'moved by somebody else' } } as const;
+
 /** Reads the server before its migrations, so that a migration that started in between is not missed. */
 export async function readMoveStatus({ cloud }: Context<unknown>, move: GuestMove): Promise<MoveStatus> {
   const { from, guest, settings } = move;
@@ -44,12 +52,12 @@ export async function readMoveStatus({ cloud }: Context<unknown>, move: GuestMov
   const [latest] = await cloud.migrations(guest.id);
   if (latest !== undefined && !isFinal(latest)) return judgeOpenMigration(move, server, latest);
   const hasLeft = isOnOtherHypervisor(server.hypervisor, from);
-  if (hasLeft) return judgeArrival(cloud, from, server, latest);
+  if (hasLeft) return judgeArrival(cloud, move, server, latest);
 
   // A guest that has crashed into ERROR during its move has not simply been stopped.
   const decision = decideDrain({ ...server, poweredOff: undefined }, settings);
   if (decision.does === 'stays' && !guest.isStopped) return { kind: 'over', value: { how: 'stopped' } };
-  const hasBeenAttempted = latest !== undefined && latest.id !== guest.newest;
+  const hasBeenAttempted = latest !== undefined && latest.id !== guest.newest && REQUESTS.has(latest.kind);
   if (hasBeenAttempted) return judgeEndedMigration(cloud, from, latest);
   return judgeBeforeMigration(guest, { ...server, poweredOff: undefined }, settings);
 }
@@ -72,15 +80,14 @@ function judgeOpenMigration({ from, guest }: GuestMove, server: Server, migratio
     guest.by === 'cold' && migration.kind === 'migration' && migration.id !== guest.newest;
   if (migration.kind === 'live-migration' || isOurColdMigration) return { kind: 'running', migration };
   // Somebody else has migrated the server and has not confirmed that yet. The check for emptiness sees that migration.
-  if (migration.status === 'finished' && server.hypervisor !== from)
-    return { kind: 'over', value: { how: 'moved', to: server.hypervisor } };
+  if (migration.status === 'finished' && server.hypervisor !== from) return MOVED_BY_OTHERS;
   return { kind: 'pending', why: `its ${migration.kind} is under way (${migration.status})` };
 }
 
 /** A move is over only when Placement has released the source. */
 async function judgeArrival(
   cloud: Cloud,
-  from: string,
+  { from, guest }: GuestMove,
   server: Server,
   migration: Migration | undefined,
 ): Promise<MoveStatus> {
@@ -91,8 +98,17 @@ async function judgeArrival(
     const why = `it is on ${to}, but Placement still has an allocation for it on ${from}`;
     return { kind: 'settling', why, hasLeft: true };
   }
+  // A drain joins a migration that was already under way. An unshelved server has moved without one.
+  const isCause = migration !== undefined && (migration.id !== guest.newest || migration.from === from);
+  if (!isCause || !(await wasRequestedByUs(cloud, migration))) return MOVED_BY_OTHERS;
   const inError = server.status === 'ERROR' ? true : undefined;
   return { kind: 'over', value: { how: 'moved', to, inError, needsWatch: server.isGuestPaused } };
+}
+
+/** For the latest migration of a server. Older releases of Nova name its user only in the server's actions. */
+async function wasRequestedByUs(cloud: Cloud, { serverId, kind }: Migration): Promise<boolean> {
+  const actions = await cloud.actions(serverId);
+  return actions.find(({ action }) => action === REQUESTS.get(kind))?.ours === true;
 }
 
 /** The migration has ended, but the server is still on its source. */
@@ -152,7 +168,7 @@ export async function explainFailure(
   return `Look for the cause in the logs of nova-compute and libvirt on ${migration.from} and ${migration.to}`;
 }
 
-/** The guest's migrations since its drain began, oldest first. */
+/** The guest's live and cold migrations since its drain began, oldest first. */
 export async function readMigrationsOfDrain(
   { cloud }: Pick<Context<unknown>, 'cloud'>,
   { id, newest: idBeforeDrain }: Pick<Guest, 'id' | 'newest'>,
@@ -160,5 +176,6 @@ export async function readMigrationsOfDrain(
   const newestFirst = await cloud.migrations(id);
   const lastBeforeDrain = newestFirst.findIndex((migration) => migration.id === idBeforeDrain);
   const duringDrain = lastBeforeDrain < 0 ? newestFirst : newestFirst.slice(0, lastBeforeDrain);
-  return (await markAborts(cloud, duringDrain)).toReversed();
+  const attempts = duringDrain.filter(({ kind }) => REQUESTS.has(kind));
+  return (await markAborts(cloud, attempts)).toReversed();
 }

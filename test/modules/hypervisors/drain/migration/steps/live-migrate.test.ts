@@ -1,4 +1,4 @@
-/** Log messages about a server that is live-migrated. */
+/** What the step that live-migrates a server logs and records. */
 import { expect, it } from 'vitest';
 import { z } from 'zod';
 import type { Context } from '../../../../../../src/context.ts';
@@ -11,15 +11,17 @@ import { drainSettings } from '../../../../../../src/modules/hypervisors/options
 import { hypervisor, server } from '../../../../../support/builders.ts';
 import { FakeCloud } from '../../../../../support/fake-cloud.ts';
 
-it('identifies a live migration step by its server and its target', async () => {
+async function migrate(prepare: (cloud: FakeCloud) => unknown = () => {}) {
   const cloud = new FakeCloud([hypervisor('hv1'), hypervisor('hv2')], [server('web-1', 'hv1')]);
+  await prepare(cloud);
   const said: unknown[] = [];
+  const written: string[] = [];
   const { signal } = new AbortController();
   const log = { info: (message: string, fields: object) => void said.push([message, fields]) };
   const table = () => ({
     get: async () => undefined,
     all: async () => new Map(),
-    set: () => {},
+    set: (key: string) => void written.push(key),
     delete: () => {},
   });
   const ctx = {
@@ -58,13 +60,30 @@ it('identifies a live migration step by its server and its target', async () => 
     mbPerSecond: 100,
   };
 
-  await liveMigrate(ctx, {
+  const { how } = await liveMigrate(ctx, {
     settings: ctx.options,
     guest,
     from: 'hv1',
     key: 'migrate web-1 off hv1',
     whyLate: () => undefined,
   });
+  return { how, said, written };
+}
+
+it.for([
+  ['an earlier worker of the run', true, 'moved'],
+  ['an operator', false, 'moved by somebody else'],
+] as const)('records only its own migration if %s has begun one', async ([, ours, expected]) => {
+  const { how, written } = await migrate(async (cloud) => {
+    await cloud.liveMigrate('web-1');
+    cloud.asked.set('web-1', [{ id: 'req-1', action: 'live-migration', ours }]);
+  });
+
+  expect([how, written.length > 0]).toEqual([expected, ours]);
+});
+
+it('identifies a live migration step by its server and its target', async () => {
+  const { said } = await migrate();
 
   expect(said).toEqual([
     ['Live-migrating web-1.', { server: 'web-1' }],

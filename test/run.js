@@ -62,6 +62,7 @@ const SUDO_RULES =
 const REAL_CLOUDS = {
   'whole-cloud': { folder: 'suites/real-hypervisors/whole-cloud', script: 'bin/with-cloud' },
   'guest-network': { folder: 'suites/real-hypervisors/guest-network', script: 'bin/with-cloud' },
+  'boot-end': { folder: 'suites/real-hypervisors/boot-end', script: 'bin/with-machine' },
   hypervisors: { folder: 'suites/real-hypervisors', script: 'machines/with-cloud' },
 };
 

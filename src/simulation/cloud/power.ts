@@ -16,6 +16,7 @@ const POWER_SHUTDOWN = 4;
 const POWER_RUNNING = 1;
 /** The `monitoring_interval` of Masakari's host monitor, which may miss a shorter absence. */
 const HOST_MONITOR_MS = 60_000;
+const REMEMBERED_BOOTS = 10;
 
 /** Time of the latest heartbeat. The first one comes one interval after the service has started. */
 export function heardAt(world: World, { agent }: SimulatedHypervisor): number {
@@ -58,9 +59,14 @@ export function reboot(world: World, hypervisor: SimulatedHypervisor): boolean {
   world.record({ what: fault === 'denied' ? 'reboot refused' : 'reboot asked', hypervisor: name });
   if (fault === 'denied') return false;
   if (fault === 'ignored') return true;
+  beginShutdown(world, hypervisor);
+  return true;
+}
+
+/** The machine shuts down in an orderly way, and then boots again. */
+export function beginShutdown(world: World, hypervisor: SimulatedHypervisor): void {
   hypervisor.power = 'going down';
   world.plan(world.state.pace.stopMs, 'host stop', hypervisor.host);
-  return true;
 }
 
 function faultOf(world: World, { name, rebootFault }: SimulatedHypervisor): RebootFault | undefined {
@@ -77,6 +83,7 @@ export const hostHandlers = {
 
 function stop(world: World, { of: host }: Event): void {
   const hypervisor = world.hypervisor(host);
+  if (hypervisor.power === 'going down') hypervisor.boot = { ...hypervisor.boot, shutDownAt: world.now };
   cutPower(world, hypervisor);
   if (faultOf(world, hypervisor) !== 'never back') scheduleBoot(world, hypervisor);
 }
@@ -124,6 +131,7 @@ function boot(world: World, { of: host }: Event): void {
   const kernel = fault === 'old kernel' ? hypervisor.boot.kernel : nextKernelOf(hypervisor);
   hypervisor.power = 'on';
 
+  hypervisor.earlierBoots = [...(hypervisor.earlierBoots ?? []), hypervisor.boot].slice(-REMEMBERED_BOOTS);
   hypervisor.boot = {
     id: drawUuid(world.state),
     at: world.now,

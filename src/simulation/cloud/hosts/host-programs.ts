@@ -1,6 +1,7 @@
 /** Programs of the simulated hypervisors, each with the options that scripts use. */
 
 import { lsinitramfs } from './boot-programs.ts';
+import { BOOT_RECORD_PROGRAMS } from './boot-records.ts';
 import { disableNestedKvm, selectSnapshot, stat } from './package-programs.ts';
 import { kernelVersion } from './packages.ts';
 import {
@@ -16,6 +17,7 @@ import { TEXT_PROGRAMS, unlines } from './text-programs.ts';
 export const PROGRAMS: Readonly<Record<string, ShellProgram>> = {
   ...TEXT_PROGRAMS,
   ...STATUS_PROGRAMS,
+  ...BOOT_RECORD_PROGRAMS,
   ':': () => 0,
   '[': (session) => test(session, session.args.slice(0, -1)),
   'disable-nested-kvm': disableNestedKvm,

@@ -78,6 +78,7 @@ export function machineOf(
     get bootPrograms() {
       return bootProgramsOf(hypervisor, () => world.changed());
     },
+    boots: () => [...(hypervisor.earlierBoots ?? []), hypervisor.boot],
     packages,
     files,
     domains,

@@ -1,6 +1,6 @@
 /** Interface of programs on a simulated hypervisor, and of the machine as they see it. */
 import type { SimulatedDetached } from '../../job-testing/simulated-detached.ts';
-import type { HostSetup } from '../state.ts';
+import type { HostSetup, SimulatedHypervisor } from '../state.ts';
 import type { HostPackageState } from './packages.ts';
 
 export interface ShellStreams {
@@ -49,6 +49,8 @@ export interface SimulatedMachine {
   readonly ceph?: ((session: ShellSession) => number) | undefined;
   readonly ovsVsctl?: ShellProgram | undefined;
   readonly bootPrograms?: Readonly<Record<string, ShellProgram>>;
+  /** Its latest boots, oldest first. The last is the present one. */
+  boots(): readonly SimulatedHypervisor['boot'][];
   /** Contents by path. */
   files(): ReadonlyMap<string, string>;
   /** All domains in libvirt, including stopped ones. */

@@ -37,6 +37,7 @@ function machine(more: Partial<SimulatedMachine> = {}): SimulatedMachine & { reb
     bootedAt: 0,
     now: 0,
     reboots: 0,
+    boots: () => [],
     files: () => new Map(Object.entries(FILES)),
     qemuLogs: () => ({}),
     domains: () => [

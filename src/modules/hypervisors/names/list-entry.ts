@@ -87,8 +87,12 @@ export type OutcomeEntry =
       readonly stillRuns?: true | undefined;
       readonly isRecurring?: true | undefined;
     }
-  /** Its hypervisor has been silent since `noticedAt`, or has answered again without a reboot. */
-  | { readonly kind: 'unreachable' | 'reachable'; readonly noticedAt: EpochMs }
+  /** Its hypervisor has been silent since `noticedAt`, or has answered again without a crash. */
+  | {
+      readonly kind: 'unreachable' | 'reachable';
+      readonly noticedAt: EpochMs;
+      readonly wasRebooted?: true | undefined;
+    }
   /** The restart has moved to another of the nights that were announced. */
   | {
       readonly kind: 'delayed';

@@ -18,6 +18,7 @@ export const WATCHED_MACHINES = defineConvertedTable<WatchedMachine>('untried-ho
     firstGuestAt: true,
     boot: {
       since: true,
+      bootIdSince: true,
       guestsSince: true,
       stalledAt: true,
       endedAt: true,
@@ -48,6 +49,8 @@ export type WatchedBoot = Update & {
   readonly run: string;
   /** The boot id that it should have. Absent while it is down after a crash. */
   readonly bootId?: string;
+  /** When it was first found with that id, if it has booted again since its checks. */
+  readonly bootIdSince?: EpochMs | undefined;
   /** The binaries of the compute service and the network agents that came back after the reboot. */
   readonly services: readonly string[];
   readonly guestsSince?: EpochMs;
@@ -55,7 +58,7 @@ export type WatchedBoot = Update & {
   readonly lacksLivingGuests?: true | undefined;
   /** Absent for controllers, at sites without rings, and in rows of earlier releases. */
   readonly trial?: Trial | undefined;
-  /** When it last fell silent while the other machines kept answering. */
+  /** When it fell silent while the other machines kept answering. */
   readonly stalledAt?: EpochMs | undefined;
   /** Oldest first. */
   readonly crashes: readonly Crash[];
@@ -112,8 +115,10 @@ export type Silence = Pick<Crash, 'at' | 'noticedAt' | 'isBlamed' | 'isShared' |
   readonly guests: readonly NoticedLoss[];
   /** How far the mails have got. Owners hear of a silence only if it lasts. */
   readonly told: 'nobody' | 'operators' | 'owners' | 'end';
-  /** When it was found answering again, without a reboot. */
+  /** When it was found answering again, without a crash. */
   readonly endedAt?: EpochMs;
+  /** It was silent because somebody had rebooted it. */
+  readonly wasRebooted?: true | undefined;
   /** At that time it answered over SSH, but its compute service had not reconnected. */
   readonly isServiceDown?: true | undefined;
 };

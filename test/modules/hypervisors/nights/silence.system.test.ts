@@ -5,7 +5,7 @@ import type { Json } from '../../../../src/core/engine/job.ts';
 import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
 import { crashHost, powerOffGuest } from '../../../../src/simulation/cloud/crashes.ts';
 import { beginLiveMigration } from '../../../../src/simulation/cloud/live-migration.ts';
-import { powerOn } from '../../../../src/simulation/cloud/power.ts';
+import { beginShutdown, powerOn } from '../../../../src/simulation/cloud/power.ts';
 import { NEW_KERNEL, openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
 import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
 
@@ -313,6 +313,140 @@ it.for([
   await site.pass(20 * MINUTE_MS);
 
   expect([await site.openBreakers(), site.toOperators().length]).toEqual([breakers, breakers.length]);
+});
+
+describe('an orderly reboot by an operator', () => {
+  type Site = Awaited<ReturnType<typeof openAfterFirstNight>>;
+
+  async function rebootByHand({ world, pass }: Site, host: Site['busy'], awayMinutes: number): Promise<void> {
+    const { pace } = world.state;
+    Object.assign(world.state, { pace: { ...pace, awayMs: awayMinutes * MINUTE_MS } });
+    beginShutdown(world, host);
+    await pass((awayMinutes + 20) * MINUTE_MS);
+    Object.assign(world.state, { pace });
+  }
+
+  it.for(['wtmp', 'journal'] as const)(
+    'is no harm if %s shows it, and the watch goes on',
+    async (bootRecords) => {
+      const site = await openAfterFirstNight();
+      site.busy.setup = { ...site.busy.setup, bootRecords };
+
+      await rebootByHand(site, site.busy, 1);
+      await site.pass(2 * HOUR_MS);
+      expect([site.toOperators(), site.toOwners(), await site.openBreakers(), await site.needs()]).toEqual([
+        [],
+        [],
+        [],
+        [],
+      ]);
+
+      crashHost(site.world, site.busy, 'reboots');
+      await site.pass(30 * MINUTE_MS);
+      expect(await site.openBreakers()).toEqual([KERNEL_BREAKER]);
+    },
+  );
+
+  it('counts as a crash if the host cannot tell', async () => {
+    const site = await openAfterFirstNight();
+    site.busy.setup = { ...site.busy.setup, bootRecords: 'none' };
+
+    await rebootByHand(site, site.busy, 1);
+
+    expect(await site.openBreakers()).toEqual([KERNEL_BREAKER]);
+  });
+
+  it('ends the stop of its silence, and whoever has heard of that hears the truth', async () => {
+    const site = await openAfterFirstNight();
+    const { name } = site.busy;
+
+    await rebootByHand(site, site.busy, 45);
+
+    expect(site.toOperators()).toEqual([
+      `${name} does not answer, and the rollout of kernel ${NEW_KERNEL} is stopped`,
+      `${name} is answering again`,
+    ]);
+    expect(site.mailsToOperators().at(-1)?.text).toMatch(/Somebody\s+has\s+rebooted.*no\s+longer\s+stopped/s);
+    expect(site.toOwners()).toEqual([
+      'We cannot reach the machine of X',
+      'We can reach the machine of X again',
+    ]);
+    expect(site.mailsToOwners().at(-1)?.text).toContain('An operator has rebooted the machine');
+    expect([await site.openBreakers(), await site.needs()]).toEqual([[], []]);
+  });
+
+  it.for([
+    [['reboot', 'reboot'], []],
+    [['reboot', 'stall'], []],
+    [['stall', 'reboot'], []],
+    [['stall', 'reboot', 'stall'], [KERNEL_BREAKER]],
+  ] as const)('is no stall among the silences %j', async ([silences, breakers]) => {
+    const site = await openAfterFirstNight();
+
+    for (const silence of silences) {
+      if (silence === 'reboot') await rebootByHand(site, site.busy, 15);
+      else {
+        site.after(15 * MINUTE_MS, site.network.cut([site.busy.name]));
+        await site.pass(35 * MINUTE_MS);
+      }
+    }
+
+    expect(await site.openBreakers()).toEqual(breakers);
+  });
+
+  it('does not excuse a host that had long been silent', async () => {
+    const site = await openAfterFirstNight();
+    const reconnect = site.network.cut([site.busy.name]);
+    await site.pass(HOUR_MS);
+
+    site.after(3 * MINUTE_MS, reconnect);
+    await rebootByHand(site, site.busy, 5);
+
+    expect(await site.openBreakers()).toEqual([KERNEL_BREAKER]);
+  });
+});
+
+describe('while the network is suspected', () => {
+  it.for([
+    ['an hour', 1, []],
+    ['four hours', 4, ['We cannot reach the machine of X', 'We can reach the machine of X again']],
+  ] as const)('owners hear of an outage of %s only after three', async ([, hours, toOwners]) => {
+    const site = await openAfterFirstNight({ ...CAMPAIGN, schedule: '30 22 12 * *' });
+    const reconnect = site.network.cut();
+    await site.pass(Math.min(hours * HOUR_MS, 170 * MINUTE_MS));
+    expect([site.toOperators().length, site.toOwners()]).toEqual([1, []]);
+    await site.pass(Math.max(0, hours * HOUR_MS - 170 * MINUTE_MS));
+
+    reconnect();
+    await site.pass(10 * MINUTE_MS);
+
+    expect([site.toOperators().length, site.toOwners()]).toEqual([2, toOwners]);
+  });
+
+  it('the same holds for a moved server on a host that Nightshift has not rebooted', async () => {
+    const site = await openAfterFirstNight({ ...CAMPAIGN, options: { ...CAMPAIGN.options, limit: 1 } });
+    site.after(HOUR_MS, site.network.cut());
+
+    await site.pass(80 * MINUTE_MS);
+
+    expect(site.mailsToOperators().at(-1)?.subject).toContain(site.events('moved')[0]!.to);
+    expect(site.toOwners()).toEqual([]);
+  });
+
+  it('they hear at once of a host that stays away when the others are back', async () => {
+    const site = await openAfterFirstNight();
+    site.after(
+      HOUR_MS,
+      site.network.cut(['hv1', 'hv2', 'hv3', 'hv4'].filter((name) => name !== site.busy.name)),
+    );
+    crashHost(site.world, site.busy, 'freezes');
+    await site.pass(55 * MINUTE_MS);
+    expect(site.toOwners()).toEqual([]);
+
+    await site.pass(20 * MINUTE_MS);
+
+    expect(site.toOwners()).toEqual(['We cannot reach the machine of X']);
+  });
 });
 
 describe('an untried kernel', () => {

@@ -178,6 +178,7 @@ export const HARM_GUARDS = [
       'crashesWithinADay.length >= 2',
       'crashesWithinADay.length > 2',
     ],
+    ['owners never hear of a long outage', 'LONG_NETWORK_OUTAGE_MS :', 'Infinity :'],
     ['a host that keeps crashing stays away, and nobody hears of it', ' && now - at < LONG_SILENCE_MS', ''],
   ]),
   ...mutantsOf(`${SOURCE}/harm/crashed-machines/judge-machines.ts`, ONE_LOOK, [
@@ -198,6 +199,24 @@ export const HARM_GUARDS = [
       ['a silent host hides a loss for ever', ' && noticedAt - symptom.at < LOG_AWAITED_MS', ''],
     ],
   ),
+  ...mutantsOf(
+    `${SOURCE}/machine/probes/boot-end.ts`,
+    ['test/modules/hypervisors/machine/probes/boot-end.test.ts'],
+    [
+      ['any boot in the journal has ended well', "lastJob === 'stop' && ", ''],
+      ['wtmp overrules the journal', 'lastJob === undefined', "lastJob !== 'stop'"],
+      [
+        'the shutdown after kdump excuses a crash',
+        '({ at }) => at > runningAt',
+        "({ what, at }) => what === 'shutdown' && at > runningAt",
+      ],
+    ],
+  ),
+  ...mutantsOf(
+    `${SOURCE}/drain/migration/steps/move-status.ts`,
+    ['test/modules/hypervisors/drain/migration/steps/live-migrate.test.ts'],
+    [["an operator's migration counts as ours", '?.ours === true', ' !== undefined']],
+  ),
   ...mutantsOf(`${SOURCE}/harm/crashed-machines/steps/ask-controllers.ts`, ONE_LOOK, [
     ['a failed jump host counts as a crash', 'isCutOff ? {', 'false ? {'],
   ]),
@@ -208,6 +227,8 @@ export const HARM_GUARDS = [
   ]),
   ...mutantsOf(`${SOURCE}/harm/crashed-machines/steps/inspect-machines.ts`, ONE_LOOK, [
     ['a reboot during a claim on the short name is a crash', 'claimOn(claims, name)', 'claims[name]'],
+    ['an earlier shutdown excuses a crash', 'boot.bootIdSince ?? boot.since', 'boot.since'],
+    ['a late shutdown excuses a silence', ' && isExplainedByShutdown(outage, shutDownAt)', ''],
     ['a migration off a silent host shows a crash', "how === 'evacuated'", 'how'],
     ['a failed migration off a silent host shows a crash', "symptom.kind !== 'error'", 'true'],
     ['a server that has left in time is lost with its host', "departures.get(id) !== 'migrated'", 'true'],

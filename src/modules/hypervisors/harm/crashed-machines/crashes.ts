@@ -2,7 +2,7 @@
  * Nightshift watches each machine for a week after its reboot. These rules say which state it is in, and which
  * crash stops the rollout of its update.
  */
-import { DAY_MS, MINUTE_MS } from '../../../../common/time/duration.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breaker } from '../../../../core/breakers/breakers.ts';
 import { hasUpdate, isSameUpdate, type Update } from '../../names/update.ts';
@@ -13,6 +13,8 @@ import { judgeBoot } from '../trial/watched-boots.ts';
 
 /** The owners of its servers hear of a silent hypervisor after this time. */
 const LONG_SILENCE_MS = 30 * MINUTE_MS;
+/** While the network is suspected, their servers are probably running, so they hear of it only after this time. */
+const LONG_NETWORK_OUTAGE_MS = 3 * HOUR_MS;
 /** A machine that has been silent for this long has been retired, and is no longer asked. */
 const LONGEST_SILENCE_MS = 30 * DAY_MS;
 
@@ -67,9 +69,16 @@ export function listUntoldSilences(machines: WatchedMachines, now: EpochMs): Mac
     .filter((silence) => silence.told !== whoShouldKnow(silence, now) && !canWait(silence));
 }
 
-export function whoShouldKnow({ at, endedAt, guests }: Silence, now: EpochMs): Silence['told'] {
+/** A guest that is known to be down makes its host's silence a crash, of which the owners hear at once. */
+export function whoShouldKnow(
+  { at, endedAt, guests, witnesses, told }: Silence,
+  now: EpochMs,
+): Silence['told'] {
   if (endedAt !== undefined) return 'end';
-  return guests.length > 0 && now - at >= LONG_SILENCE_MS ? 'owners' : 'operators';
+  // Once a witness answers, the network is back or was never the cause.
+  const isNetworkSuspected = witnesses !== undefined;
+  const isLong = now - at >= (isNetworkSuspected ? LONG_NETWORK_OUTAGE_MS : LONG_SILENCE_MS);
+  return told === 'owners' || (guests.length > 0 && isLong) ? 'owners' : 'operators';
 }
 
 export function listCrashes(machines: WatchedMachines): MachineCrash[] {

@@ -98,11 +98,20 @@ export function endOfSilenceMail(
   const subject = `${nameMachines(ended)} ${are} answering again${withoutService.length > 0 ? ' over SSH' : ''}`;
   const longestMs = Math.max(...ended.map(({ at, endedAt = at }) => endedAt - at));
   const stalls = describeStalls(ended);
+  const rebooted = ended.filter(({ wasRebooted }) => wasRebooted);
+  const cause =
+    rebooted.length === 0
+      ? `${they} not rebooted`
+      : `Somebody has rebooted ${nameMachines(rebooted)} with an orderly shutdown`;
+  const isAllWell = stalls === undefined && rebooted.every(({ guests }) => guests.length === 0);
   const sentences = [
     `${subject}, after at most ${formatDuration(longestMs)}.`,
     withoutService.length === 0
-      ? `${they} not rebooted${stalls === undefined ? ', so there is nothing to do' : ''}.`
-      : `${they} not rebooted, but nova-compute on ${formatList(withoutService, MAX_LISTED)} does not report to Nova yet. Restart that service unless it reconnects within a few minutes.`,
+      ? `${cause}${isAllWell ? ', so there is nothing to do' : ''}.`
+      : `${cause}, but nova-compute on ${formatList(withoutService, MAX_LISTED)} does not report to Nova yet. Restart that service unless it reconnects within a few minutes.`,
+    ...(rebooted.some(({ guests }) => guests.length > 0)
+      ? ['Check that the servers there are running again.']
+      : []),
     ...(stalls === undefined ? [] : [stalls]),
     ...closed.map((name) => asSentence(describeStop(name, 'no longer stopped'))),
   ];

@@ -11,6 +11,8 @@ const CLOCK_SKEW_MS = MINUTE_MS;
 /** Machines that lose their power or their switch together are last heard within this time of each other. */
 const TOGETHER_MS = 2 * MINUTE_MS;
 const NIGHT_MS = 12 * HOUR_MS;
+/** A host may record its shutdown only at the end, long after its compute service has stopped. */
+const LONGEST_SHUTDOWN_MS = 15 * MINUTE_MS;
 
 /**
  * Returns since when the machine has been down, or when it last booted. Nova alone cannot tell, because a compute service
@@ -46,6 +48,11 @@ export function hasStayedUp({ at, bootId }: Pick<Silence, 'at' | 'bootId'>, answ
   if (answer.kind !== 'answered') return false;
   if (bootId !== undefined) return answer.boot.bootId === bootId;
   return answer.bootedAt === undefined || answer.bootedAt < at - CLOCK_SKEW_MS;
+}
+
+/** A machine that was shut down long after it fell silent had a fault of its own, which somebody has ended in that way. */
+export function isExplainedByShutdown(outage: Outage, shutDownAt: EpochMs): boolean {
+  return shutDownAt - outage.at < LONGEST_SHUTDOWN_MS;
 }
 
 /** Masakari and Red Hat's Instance HA disable a failed hypervisor under these reasons, and then evacuate it. */

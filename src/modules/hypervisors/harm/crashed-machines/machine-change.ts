@@ -25,6 +25,8 @@ export type MachineChange = {
   /** It answers from the boot in which it fell silent. */
   | ({ readonly kind: 'stayed-up' } & Pick<Silence, 'isServiceDown'>)
   | { readonly kind: 'back-after-crash' }
+  /** It answers from a new boot, and shows that the earlier one has ended in an orderly shutdown. */
+  | { readonly kind: 'rebooted-on-purpose' }
   /** Somebody has taken it down on purpose, or removed it from Nova. */
   | { readonly kind: 'taken-down' }
 );

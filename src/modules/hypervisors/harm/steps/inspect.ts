@@ -144,9 +144,12 @@ async function inspectCloud(
 
   const guests = { servers, watchList, losses: ofServers.losses };
   const hosts = machines ?? (await readWatchedMachines(inspection));
+  const { changes, losses, interrupted } = await inspectHypervisors(clients, hosts, guests);
   return withoutUndecidedLoss(inspection, {
     ...ofServers,
-    ...(await inspectHypervisors(clients, hosts, guests)),
+    changes,
+    losses: losses.filter(({ id }) => !interrupted.has(id)),
+    changedByUsers: [...ofServers.changedByUsers, ...interrupted],
     guestsSince: findNewlyOccupied(hosts, guests),
   });
 }

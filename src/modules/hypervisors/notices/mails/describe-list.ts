@@ -211,6 +211,11 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
           'The machine may have failed, or only our connection to it, so your servers may well be running. We will write again when we know more.',
       };
     case 'reachable':
+      if (entry.wasRebooted)
+        return {
+          heading: 'We can reach its machine again, after a reboot',
+          textForAll: 'An operator has rebooted the machine. Please start each server that is not running.',
+        };
       return {
         heading: 'We can reach its machine again',
         textForAll: 'The machine was running all the time. You do not need to do anything.',

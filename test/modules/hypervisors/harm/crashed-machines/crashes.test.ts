@@ -10,10 +10,11 @@ import {
   listOpenCrashes,
   listUntoldSilences,
   stopsRollout,
+  whoShouldKnow,
 } from '../../../../../src/modules/hypervisors/harm/crashed-machines/crashes.ts';
 import { stageOn } from '../../../../../src/modules/hypervisors/harm/trial/watched-boots.ts';
 import type { Claims } from '../../../../../src/modules/hypervisors/tables/claims.ts';
-import type { WatchedBoot } from '../../../../../src/modules/hypervisors/tables/watched-machines.ts';
+import type { Silence, WatchedBoot } from '../../../../../src/modules/hypervisors/tables/watched-machines.ts';
 import { openBreakers } from '../../support/stops.ts';
 import {
   claimUntil,
@@ -61,6 +62,22 @@ it.for<[string, { crashedAgo: number; isRecurring?: true; silentFor: number }, b
   const machine = watched({ crashes: [{ ...crashAt(crashedAgo), isReported: true, isRecurring }] });
 
   expect(listUntoldSilences({ hv1: { ...machine, silence } }, NOW)).toHaveLength(isMailed ? 1 : 0);
+});
+
+it.for<[string, number, Partial<Silence>, Silence['told']]>([
+  ['alone for 20 minutes', 0.33, {}, 'operators'],
+  ['alone for half an hour', 0.5, {}, 'owners'],
+  ['without guests', 5, { guests: [] }, 'operators'],
+  ['with others for almost three hours', 2.9, { isShared: true, witnesses: ['hv2'] }, 'operators'],
+  ['with others for three hours', 3, { isShared: true, witnesses: ['hv2'] }, 'owners'],
+  ['with others that have come back from a power cut', 0.5, { isShared: true }, 'owners'],
+  ['with others, and whose owners have been told', 1, { witnesses: ['hv2'], told: 'owners' }, 'owners'],
+])('decides who hears of a machine that has been silent %s', ([, hours, facts, expected]) => {
+  const at = hoursAgo(hours);
+  const guests = [{ id: 'web' } as Silence['guests'][number]];
+  const silence = { at, noticedAt: at, isBlamed: false, run: 'run', guests, told: 'operators' } as const;
+
+  expect(whoShouldKnow({ ...silence, ...facts }, NOW)).toBe(expected);
 });
 
 it('says that a machine is back, if only its latest check has found it down', () => {

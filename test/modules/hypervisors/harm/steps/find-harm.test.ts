@@ -65,6 +65,8 @@ interface Case {
   readonly service?: Partial<ServiceState> | null;
   readonly answer?: Answer;
   readonly othersAnswer?: Answer;
+  /** The wtmp of hv1 shows a shutdown so many hours ago. */
+  readonly shutDown?: number;
   /** Null if it is deleted. */
   readonly web?: Partial<TrackedServer> | null;
   /** Nightshift moved `web` to hv1 so many hours ago. */
@@ -134,8 +136,12 @@ function openSite(given: Case) {
     },
   };
   const host = (name: string) => ({
-    async run() {
+    async run(command: readonly string[]) {
       calls.push(`ssh ${name}`);
+      if (command.includes('boot-end') && given.shutDown !== undefined) {
+        const time = isoHoursAgo(given.shutDown).replace('.000Z', '+00:00');
+        return { exit: 0, stderr: '', stdout: `shutdown system down  ${KERNEL} ${time}\n` };
+      }
       const answer: Answer = (name === 'hv1' ? given.answer : given.othersAnswer) ?? {
         bootId: 'new',
         hoursAgo: 73,
@@ -196,6 +202,30 @@ describe('the look at a hypervisor', () => {
     ],
     ['is down in Nova, but answers with its boot id', { service: { up: false } }, NOTHING],
     ['is silent, but up in Nova', { answer: 'silent' }, NOTHING],
+    [
+      'was rebooted on purpose under a moved server',
+      { ...BOOTED, shutDown: 1.1, moved: 5 },
+      { ...NOTHING, boot: { bootId: 'newer' }, watch: undefined },
+    ],
+    [
+      'was rebooted on purpose under a moved server, and never by Nightshift',
+      {
+        ...BOOTED,
+        boot: null,
+        shutDown: 1.1,
+        moved: 5,
+        web: { status: 'SHUTOFF' },
+        actions: [['nova', 'stop', 0.9]],
+      },
+      { ...NOTHING, watch: undefined },
+    ],
+    ['was shut down only before the watched boot', { ...BOOTED, shutDown: 74 }, crashed('rebooted')],
+    [
+      'has crashed since somebody rebooted it',
+      { ...BOOTED, boot: { bootIdSince: hoursAgo(5) }, shutDown: 5.5 },
+      crashed('rebooted'),
+    ],
+    ['was shut down long after it had crashed', { ...BOOTED, shutDown: 0.5 }, crashed('rebooted')],
     [
       'has a new boot id',
       BOOTED,
@@ -376,6 +406,7 @@ it.for<[string, Case, object]>([
   ['is silent like every other machine', { answer: 'silent', othersAnswer: 'silent' }, NOTHING],
   ['refuses the login', { answer: 'refuses' }, NOTHING],
   ['has a new boot id', BOOTED, crashed('rebooted')],
+  ['was rebooted on purpose', { ...BOOTED, shutDown: 1.1 }, { ...NOTHING, boot: { bootId: 'newer' } }],
   ['is claimed', { ...BOOTED, rows: { [CLAIMS.name]: { hv1: claimUntil(-1) } } }, ENDED],
 ])('judges a controller that %s, without asking Nova', async ([, given, expected]) => {
   const site = openSite({ ...given, boot: { kind: 'controller' } });

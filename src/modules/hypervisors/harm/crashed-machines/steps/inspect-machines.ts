@@ -18,11 +18,13 @@ import {
   findOutage,
   hasStayedUp,
   isExpected,
+  isExplainedByShutdown,
   isFenced,
   isRunning,
 } from '../judge-machines.ts';
 import type { MachineChange } from '../machine-change.ts';
 import { askControllers, type MachineAskOptions } from './ask-controllers.ts';
+import { askShutdown } from './ask-shutdown.ts';
 import { type InspectedServers, listVictims, readDepartures, wereGuestsShutDown } from './list-victims.ts';
 import { markSharedOutages, reviewSharedOutages } from './shared-outages.ts';
 
@@ -30,6 +32,11 @@ export interface MachineFindings {
   readonly changes: readonly MachineChange[];
   /** The losses that were found before, and those of the outages. */
   readonly losses: readonly NoticedLoss[];
+}
+
+interface HypervisorFindings extends MachineFindings {
+  /** The ids of the watched servers that went down in somebody's orderly reboot of their hypervisor. */
+  readonly interrupted: ReadonlySet<string>;
 }
 
 /** Which machines are asked although nothing points at them. */
@@ -66,10 +73,13 @@ export async function inspectControllers(
     ...new Set([...controllersOf(clients.optionsOf?.(ROLL_SERVICES_JOB), []), ...inspection.boots.keys()]),
   ];
   const answers = await askControllers(clients, { names, others }, inspection);
-  return [...answers].flatMap(([name, reading]) => {
-    const outage = findUnexplainedOutage(name, reading, inspection);
-    return judgeMachine(name, { reading, outage, victims: [] }, inspection) ?? [];
-  });
+  const changes: MachineChange[] = [];
+  for (const [name, reading] of answers) {
+    const evidence = { reading, outage: findUnexplainedOutage(name, reading, inspection), victims: [] };
+    const change = judgeMachine(name, await withShutdown(clients, name, evidence, inspection), inspection);
+    if (change !== undefined) changes.push(change);
+  }
+  return changes;
 }
 
 /** Those that are being watched or are silent. */
@@ -82,12 +92,13 @@ export async function inspectHypervisors(
   clients: Clients,
   inspection: MachineInspection,
   serverState: InspectedServers,
-): Promise<MachineFindings> {
+): Promise<HypervisorFindings> {
   const { boots, silences } = inspection;
   const watched = listInspectedHypervisors(inspection);
   const withLosses = serverState.losses.map(({ hypervisor }) => hypervisor);
   const names = [...new Set([...watched, ...withLosses, ...listHostsOfWatchedServers(serverState)])];
-  if (names.length === 0) return { changes: [], losses: [] };
+  const interrupted = new Set<string>();
+  if (names.length === 0) return { changes: [], losses: [], interrupted };
 
   const services = await clients.cloud.serviceStates(names);
   const toAsk = chooseHypervisorsToAsk({ names, withLosses, services }, inspection);
@@ -106,16 +117,23 @@ export async function inspectHypervisors(
       readings.get(name)?.answer ?? (silences.has(name) ? ({ kind: 'silent' } as const) : undefined);
     if (answer === undefined) continue;
     const reading = { answer, service: parseInstants(service, { heardAt: true }) };
-    const evidence = await gatherEvidence(clients, { name, reading, serverState }, inspection);
+    const ofNova = await gatherEvidence(clients, { name, reading, serverState }, inspection);
+    const evidence = await withShutdown(clients, name, ofNova, inspection);
     const change = judgeMachine(name, evidence, inspection);
     if (change !== undefined) changes.push(change);
     // Nightshift answers for every server of a machine that has crashed, and otherwise for those that it has moved.
     const isOurs = ({ work }: NoticedLoss) => change?.kind === 'crashed' || work !== 'hosted';
-    for (const victim of hasGoneDown(evidence) ? evidence.victims.filter(isOurs) : [])
+    for (const victim of hasGoneDown(evidence) ? evidence.victims.filter(isOurs) : []) {
       losses.set(victim.id, victim);
+      if (evidence.wasShutDown) interrupted.add(victim.id);
+    }
   }
   const reviewed = await reviewSharedOutages(clients, changes, inspection);
-  return { changes: await markSharedOutages(clients, reviewed, inspection), losses: [...losses.values()] };
+  return {
+    changes: await markSharedOutages(clients, reviewed, inspection),
+    losses: [...losses.values()],
+    interrupted,
+  };
 }
 
 /** What is known about a machine that may have gone down. */
@@ -127,6 +145,8 @@ interface Evidence {
   /** One of them has been evacuated, or shows harm of its own. */
   readonly isHarmVisible?: boolean;
   readonly wereGuestsShutDown?: boolean;
+  /** The machine itself shows that the outage was an orderly shutdown. */
+  readonly wasShutDown?: boolean;
 }
 
 /** Silence alone shows nothing, because the management network may have failed. */
@@ -174,6 +194,21 @@ async function gatherEvidence(
       ({ id, symptom }) => symptom.kind !== 'error' && found.some((one) => one.id === id),
     );
   return { reading, outage, victims: [...victims.values()], isHarmVisible };
+}
+
+/** Asks a machine that has booted how its earlier boot has ended, if anything depends on that. */
+async function withShutdown(
+  clients: Clients,
+  name: string,
+  evidence: Evidence,
+  { boots, signal }: MachineInspection,
+): Promise<Evidence> {
+  const { reading, outage, victims } = evidence;
+  const boot = boots.get(name);
+  const runningAt = boot ? (boot.bootIdSince ?? boot.since) : victims[0]?.since;
+  if (outage === undefined || runningAt === undefined || reading.answer.kind !== 'answered') return evidence;
+  const shutDownAt = await askShutdown(clients, { name, bootId: boot?.bootId, runningAt }, signal);
+  return { ...evidence, wasShutDown: shutDownAt !== undefined && isExplainedByShutdown(outage, shutDownAt) };
 }
 
 interface Candidates {
@@ -233,6 +268,7 @@ function judgeMachine(
   const presentBoot = reading.answer.kind === 'answered' ? reading.answer.boot : undefined;
   const machine = { name, run, boot, silence, presentBoot };
   if (silence !== undefined) {
+    if (evidence.wasShutDown) return { ...machine, kind: 'rebooted-on-purpose' };
     const isServiceDown = judgeReach(reading) === 'only-ssh' || undefined;
     if (outage === undefined) return { ...machine, kind: 'stayed-up', isServiceDown };
     return hasGoneDown(evidence)
@@ -251,8 +287,9 @@ function judgeMachine(
     disableReason: reading.service?.disabled,
     hasLostServers: victims.length > 0,
   };
-  if (evidence.wereGuestsShutDown || isExpected(outage, circumstances))
-    return boot && { ...machine, kind: 'taken-down' };
+  if (isExpected(outage, circumstances)) return boot && { ...machine, kind: 'taken-down' };
+  if (evidence.wasShutDown) return boot && { ...machine, kind: 'rebooted-on-purpose' };
+  if (evidence.wereGuestsShutDown) return boot && { ...machine, kind: 'taken-down' };
   if (!hasGoneDown(evidence)) return { ...machine, kind: 'fell-silent', outage, guests: victims };
   return boot && { ...machine, kind: 'crashed', outage };
 }

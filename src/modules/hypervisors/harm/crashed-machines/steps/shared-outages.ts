@@ -25,10 +25,8 @@ export async function markSharedOutages(
   changes: readonly MachineChange[],
   { boots, readKernels }: Watched,
 ): Promise<readonly MachineChange[]> {
-  const isNewOutage = (
-    change: MachineChange,
-  ): change is MachineChange & { outage: Outage; boot: WatchedBoot } =>
-    'outage' in change && change.outage.kind === 'down' && change.boot !== undefined && !change.silence;
+  const isNewOutage = (change: MachineChange): change is MachineChange & { outage: Outage } =>
+    'outage' in change && change.outage.kind === 'down' && !change.silence;
   if (!changes.some(isNewOutage)) return changes;
   const kernels = await readKernels();
   const others = [...(await cloud.serviceStates([...kernels.keys()]))].map(([name, service]) => ({
@@ -41,11 +39,14 @@ export async function markSharedOutages(
     const company = others.filter(
       (other) => other.name !== change.name && hasFailedTogether(change.outage, other),
     );
+    const { boot } = change;
+    // A hypervisor that Nightshift has not rebooted shares no update with any other.
     const unlike = company.filter(
       ({ name, kernel }) =>
-        kernel !== undefined &&
-        (!runsAccused(boots.get(name) ?? { kernel }, updateBreaker(change.boot)) ||
-          hasOtherHistory(change.boot, boots.get(name))),
+        boot === undefined ||
+        (kernel !== undefined &&
+          (!runsAccused(boots.get(name) ?? { kernel }, updateBreaker(boot)) ||
+            hasOtherHistory(boot, boots.get(name)))),
     );
     const witnesses = unlike.slice(0, MOST_WITNESSES).map(({ name }) => name);
     // The two hosts of a ring may well stall at the same time.
@@ -61,9 +62,9 @@ export async function reviewSharedOutages(
   { boots, silences, signal }: Watched,
 ): Promise<MachineChange[]> {
   const byName = new Map(changes.map((change) => [change.name, change]));
-  const undecided = [...boots].flatMap(([name, boot]) => {
-    const [silence, change] = [silences.get(name), byName.get(name)];
-    const { at, witnesses } = silence ?? boot.crashes.at(-1) ?? {};
+  const undecided = [...new Set([...boots.keys(), ...silences.keys()])].flatMap((name) => {
+    const [boot, silence, change] = [boots.get(name), silences.get(name), byName.get(name)];
+    const { at, witnesses } = silence ?? boot?.crashes.at(-1) ?? {};
     const isOpen = change === undefined || (change.kind === 'crashed' && silence !== undefined);
     return at !== undefined && witnesses !== undefined && isOpen
       ? [{ name, boot, silence, at, witnesses }]
@@ -87,7 +88,7 @@ export async function reviewSharedOutages(
     };
     const change = byName.get(machine.name) ?? {
       ...machine,
-      run: machine.boot.run,
+      run: (machine.boot ?? machine.silence)!.run,
       kind: 'witnesses-answered',
     };
     byName.set(machine.name, { ...change, ...verdict });

@@ -1,7 +1,7 @@
 /**
  * Nightshift watches a machine for a week after its reboot. This file records the start and the end of that watch and
  * every crash, and opens the circuit breaker of an update that causes crashes, so that no further machine gets it. A silent
- * machine holds its update back in the same way, but only until it shows that it has stayed up.
+ * machine holds its update back in the same way, but only until it shows that it has stayed up, or was rebooted on purpose.
  *
  * A rebooted hypervisor also has to prove itself with one server, its first guest, before others may be migrated to it.
  * Its row has `hasKeptFirstGuest` once that server has stayed well. All of this is for use inside a step.
@@ -153,7 +153,7 @@ async function recordMachineChange(scope: Scope, change: MachineChange): Promise
       bootId: boot?.bootId,
     };
     write(scope, name, { ...row, silence: { ...suspicion, guests, told: 'nobody' } });
-    if (boot !== undefined && !hasCompany) await recordStall(scope, name, boot);
+    if (boot !== undefined && !hasCompany) await recordStall(scope, name, { boot, noticedAt });
   } else if (change.kind === 'witnesses-answered') {
     const verdict = { isShared: change.isShared, witnesses: undefined };
     const crash = boot?.crashes.at(-1);
@@ -168,6 +168,16 @@ async function recordMachineChange(scope: Scope, change: MachineChange): Promise
   } else if (change.kind === 'stayed-up') {
     await changeSilence(scope, name, { endedAt: noticedAt, isServiceDown: change.isServiceDown });
     if (change.isServiceDown) await recordHypervisorChange(scope, name, { up: false });
+    if (boot !== undefined && silence?.isRepeated) await stopAfterSecondStall(scope, { name, boot, silence });
+  } else if (change.kind === 'rebooted-on-purpose') {
+    const stalledAt = boot?.stalledAt === silence?.noticedAt ? undefined : boot?.stalledAt;
+    write(scope, name, {
+      ...row,
+      boot: boot ? afterChange({ ...boot, stalledAt }, change, noticedAt) : row.boot,
+      silence: silence
+        ? { ...silence, endedAt: noticedAt, wasRebooted: true, isRepeated: undefined }
+        : row.silence,
+    });
   } else
     write(scope, name, {
       ...row,
@@ -178,14 +188,27 @@ async function recordMachineChange(scope: Scope, change: MachineChange): Promise
 }
 
 /** One silence may be the network's fault. The second of a machine whose neighbours answer stops an update on trial. */
-async function recordStall(scope: Scope, name: string, boot: WatchedBoot): Promise<void> {
-  const now = scope.now().getTime();
+async function recordStall(
+  scope: Scope,
+  name: string,
+  { boot, noticedAt }: { readonly boot: WatchedBoot; readonly noticedAt: EpochMs },
+): Promise<void> {
+  const { stalledAt } = boot;
+  const isRepeated =
+    stalledAt !== undefined &&
+    isSinceLastReset(await scope.table(BREAKERS).get(updateBreaker(boot)), stalledAt) &&
+    isOnTrial(stageOn(name, await readMachines(scope), stalledAt));
+  if (isRepeated) await changeSilence(scope, name, { isRepeated });
+  else await changeBoot(scope, name, { stalledAt: noticedAt });
+}
+
+/** Until the machine answers, its silence holds the update back, and may still turn out to be somebody's reboot. */
+async function stopAfterSecondStall(
+  scope: Scope,
+  { name, boot, silence }: { readonly name: string; readonly boot: WatchedBoot; readonly silence: Silence },
+): Promise<void> {
   const breaker = updateBreaker(boot);
-  await changeBoot(scope, name, { stalledAt: now });
-  const lastDecision = await scope.table(BREAKERS).get(breaker);
-  if (boot.stalledAt === undefined || !isSinceLastReset(lastDecision, boot.stalledAt)) return;
-  if (!isOnTrial(stageOn(name, await readMachines(scope), boot.stalledAt))) return;
-  await changeSilence(scope, name, { isRepeated: true });
+  if (!isSinceLastReset(await scope.table(BREAKERS).get(breaker), silence.noticedAt)) return;
   await openBreaker(scope, breaker, {
     why: `${name} has fallen silent twice on ${nameInOwnStop(boot)}, while the other machines answered`,
   });
@@ -212,6 +235,7 @@ function afterChange(boot: WatchedBoot, change: MachineChange, noticedAt: EpochM
   return {
     ...boot,
     bootId: presentBoot?.bootId,
+    bootIdSince: presentBoot && noticedAt,
     crashes: [...boot.crashes, ...crash],
     endedAt: boot.endedAt ?? (endsWatch ? noticedAt : undefined),
   };

@@ -92,7 +92,12 @@ async function findEndedSilences({ table }: StepScope): Promise<EntryToMail[]> {
     if (silence === undefined) table(OWNER_NEWS).delete(key);
     else if (silence.endedAt !== undefined) {
       const owner = email === null ? undefined : ({ email, by: 'user' } as const);
-      news.push({ entry: { ...entry, kind: 'reachable' }, owner, work: { kind: 'reboot', hypervisor } });
+      const { wasRebooted } = silence;
+      news.push({
+        entry: { ...entry, kind: 'reachable', wasRebooted },
+        owner,
+        work: { kind: 'reboot', hypervisor },
+      });
     }
   }
   return news;

@@ -3,11 +3,13 @@ import { HOUR_MS, MINUTE_MS } from '../../../src/common/time/duration.ts';
 import { powerOffGuest } from '../../../src/simulation/cloud/crashes.ts';
 import type { GuestFault } from '../../../src/simulation/cloud/faults.ts';
 import { afflictGuest } from '../../../src/simulation/cloud/guest-life.ts';
+import { beginShutdown } from '../../../src/simulation/cloud/power.ts';
 import type { SimulatedHypervisor, SimulatedServer } from '../../../src/simulation/cloud/state.ts';
+import { migrateAsOperator, resizeAsOwner } from '../../support/campaigns/moves-by-people.ts';
 import { actAsOwner } from '../../support/campaigns/owner-actions.ts';
 import type { Agenda } from '../promises/agenda.ts';
 import type { Site } from '../promises/site/site.ts';
-import { doLater } from './small-site.ts';
+import { doLater, isPatched } from './small-site.ts';
 
 interface Place {
   readonly site: Site;
@@ -20,7 +22,7 @@ interface Place {
 export interface Mishap {
   readonly comesWith: 'the drain' | 'a moved guest' | 'a restarted guest';
   /** Its owner may hear of a guest that has really stopped, or fallen silent. */
-  readonly concernsOwner?: true;
+  readonly concernsOwner?: true | undefined;
   /** A host with OVN confirms the fault, so operators rightly get an alarm. It must still end by itself. */
   readonly isConfirmedByOvn?: true;
   /** That host cannot get a new kernel until an operator has mended it. It must stay in service meanwhile. */
@@ -72,10 +74,33 @@ export const MISHAPS = {
         agenda.add({ at: world.now, take: () => agenda.begin(what, turn) });
     },
   },
+  'an operator reboots a host': onPurpose(({ site, agenda, host }) => {
+    const { world } = site;
+    const guests = [...world.aboard(host.host)];
+    beginShutdown(world, host);
+    doLater(site, agenda, 25 * MINUTE_MS, () => {
+      for (const { id } of guests) actAsOwner(world, id, 'start');
+    });
+  }),
+  'an operator reboots an empty host': onPurpose(({ site }) => {
+    const { world } = site;
+    const empty = site
+      .hosts()
+      .find(({ name, host }) => isPatched(site, name) && world.aboard(host).length === 0);
+    beginShutdown(world, empty!);
+  }),
+  'an operator migrates a guest': onPurpose(({ site, server }) => migrateAsOperator(site.world, server!)),
+  'an owner deletes a guest': onPurpose(({ site, server }) => actAsOwner(site.world, server!.id, 'delete')),
+  'an owner resizes a guest': onPurpose(({ site, server }) => resizeAsOwner(site.world, server!)),
 } satisfies Record<string, Mishap>;
 
 function afflict(fault: GuestFault): Mishap['happen'] {
   return ({ site, server }) => afflictGuest(site.world, server!, fault);
+}
+
+/** Somebody acts hours after the move, which is no news for any owner. */
+function onPurpose(act: Mishap['happen']): Mishap {
+  return { ...later(act), concernsOwner: undefined };
 }
 
 /** The guest has worked for hours after its move. */

@@ -89,6 +89,11 @@ export const CHOICE: readonly string[] = [
   'a slow GPU guest, during the trial, a kernel, ML2/OVS',
   'an old default kernel, during the trial, a kernel, ML2/OVS',
   'a short outage, after the trial, a kernel, OVN',
+  'an operator reboots a host, during the trial, a kernel, OVN',
+  'an operator reboots an empty host, during the trial, QEMU alone, ML2/OVS',
+  'an operator migrates a guest, during the trial, a kernel, ML2/OVS',
+  'an owner deletes a guest, during the trial, QEMU alone, OVN',
+  'an owner resizes a guest, during the trial, a kernel, OVN',
 ];
 
 export function isChosen(cell: HarmCell | BadLuckCell): boolean {

@@ -2,11 +2,15 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
+import { nextKernelOf } from '../../../../src/simulation/cloud/hosts/boot-loader.ts';
+import { answers, beginShutdown } from '../../../../src/simulation/cloud/power.ts';
 import { drawInt, pick } from '../../../../src/simulation/cloud/random.ts';
+import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
+import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
 import { PROJECTS } from '../site/layout.ts';
 import { CAMPAIGN, type JobSettings } from '../site/settings.ts';
 import type { Site } from '../site/site.ts';
-import { type Begun, chooseFrom, type EventKind, typedDay, typedTime } from './event-kind.ts';
+import { type Begun, chooseFrom, type EventKind, type Turn, typedDay, typedTime } from './event-kind.ts';
 
 export const MISSPELT_PROJECT = 'genomcis';
 
@@ -55,6 +59,7 @@ export const OPERATOR_EVENTS = {
     name: 'reboot-hypervisor',
     options: { hypervisor, install: options.install },
   })),
+  'reboot by hand': { hours: [1.5, 3], begin: rebootByHand },
   claim: {
     hours: [24, 450],
     needsDaemon: true,
@@ -133,6 +138,32 @@ function rebootTonight(
           return reload();
         },
       };
+    },
+  };
+}
+
+/**
+ * She stops the servers of a host that Nightshift has rebooted, reboots it hours later without a claim, and starts them
+ * again. Masakari would take that for a failure of the host.
+ */
+function rebootByHand({ world, hosts, options }: Site, { dice }: Turn): Begun | undefined {
+  const isSound = (one: SimulatedHypervisor): boolean =>
+    one.power === 'on' && !one.disabled && nextKernelOf(one) === one.boot.kernel;
+  const rebooted = hosts().filter(
+    (one) => one.boots > 0 && isSound(one) && world.aboard(one.host).every(({ id }) => id !== options.self),
+  );
+  const host = world.state.masakari === undefined ? chooseFrom(dice, rebooted) : undefined;
+  if (host === undefined) return undefined;
+  const stopped = world.aboard(host.host).filter(({ id }) => actAsOwner(world, id, 'stop'));
+  return {
+    subject: host.name,
+    end() {
+      if (isSound(host) && !world.aboard(host.host).some(({ domain }) => domain?.running))
+        beginShutdown(world, host);
+      world.watch(() => {
+        if (host.power === 'on' && answers(host))
+          for (const { id } of stopped.splice(0)) actAsOwner(world, id, 'start');
+      });
     },
   };
 }

@@ -20,6 +20,7 @@ export const WATCHED_MACHINES = defineConvertedTable<WatchedMachine>('untried-ho
     imageDrain: { at: true },
     boot: {
       since: true,
+      bootIdSince: true,
       guestsSince: true,
       earlierGuests: { from: true, until: true },
       stalledAt: true,
@@ -59,6 +60,8 @@ export type WatchedBoot = Update & {
   readonly run: string;
   /** The boot id that it should have. Absent while it is down after a crash. */
   readonly bootId?: string;
+  /** When it was first found with that id, if it has booted again since its checks. */
+  readonly bootIdSince?: EpochMs | undefined;
   /** The binaries of the compute service and the network agents that came back after the reboot. */
   readonly services: readonly string[];
   /** Absent while it has no running guests. */
@@ -71,7 +74,7 @@ export type WatchedBoot = Update & {
   readonly trial?: Trial | undefined;
   /** The site's ring settings when `trial` was written, which is done again after an edit. Absent in rows of earlier releases. */
   readonly siteRings?: string;
-  /** When it last fell silent while the other machines kept answering. */
+  /** When it fell silent while the other machines kept answering. */
   readonly stalledAt?: EpochMs | undefined;
   /** Oldest first. */
   readonly crashes: readonly Crash[];
@@ -119,8 +122,10 @@ export type Silence = Pick<Crash, 'at' | 'noticedAt' | 'isBlamed' | 'isShared' |
   readonly guests: readonly NoticedLoss[];
   /** How far the mails have got. Owners hear of a silence only if it lasts. */
   readonly told: 'nobody' | 'operators' | 'owners' | 'end';
-  /** When it was found answering again, without a reboot. */
+  /** When it was found answering again, without a crash. */
   readonly endedAt?: EpochMs;
+  /** It was silent because somebody had rebooted it. */
+  readonly wasRebooted?: true | undefined;
   /** At that time it answered over SSH, but its compute service had not reconnected. */
   readonly isServiceDown?: true | undefined;
 };

@@ -19,7 +19,7 @@ import { SEPARATE_MAIL_STEPS } from '../src/modules/hypervisors/reboot/steps/tel
 export default defineJob({
   summary:
     'Consolidate servers on fewer hypervisors, so that the next reboot campaign can start with empty hypervisors',
-  version: 5,
+  version: 6,
   removedSteps: SEPARATE_MAIL_STEPS,
   options: z.strictObject(defragmentSettings),
   layout: {

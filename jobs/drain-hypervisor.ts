@@ -20,7 +20,7 @@ import { SEPARATE_MAIL_STEPS } from '../src/modules/hypervisors/reboot/steps/tel
 
 export default defineJob({
   summary: 'Drain one hypervisor for maintenance, and enable it again afterwards',
-  version: 5,
+  version: 6,
   removedSteps: SEPARATE_MAIL_STEPS,
   options: MaintenanceOptions,
   layout: {

@@ -57,7 +57,7 @@ export default defineJob({
   summary: 'Drain and reboot one hypervisor that needs a reboot',
   options: Options,
   layout: REBOOT_LAYOUT,
-  version: 7,
+  version: 8,
   removedSteps: [...SEPARATE_MAIL_STEPS, /^tell owners that .* has failed$/],
 
   async run(requested) {

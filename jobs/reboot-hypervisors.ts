@@ -56,7 +56,7 @@ import { recordShadow } from '../src/modules/hypervisors/shadow/steps/record-sha
 export default defineJob({
   title: 'Patch hypervisors',
   summary: 'Drain and reboot the hypervisors that need a reboot, such as for a new kernel',
-  version: 6,
+  version: 7,
   removedSteps: [...SEPARATE_MAIL_STEPS, 'breakers'],
   options: z.strictObject({ ...campaignSettings, goBack: GoBackOption.optional() }),
   layout: CAMPAIGN_LAYOUT,

@@ -5,7 +5,7 @@ import { serverName } from '../../../common/names.ts';
 import type { StepScope } from '../../../core/context.ts';
 import type { Guest } from '../../hypervisors/drain/steps/guest.ts';
 import { clusterOf } from '../../hypervisors/obstacles/servers/cluster-members.ts';
-import { type Exclusions, whyAllStopped } from '../../hypervisors/planner/exclusions.ts';
+import { type Exclusions, whyNothingMayMove } from '../../hypervisors/planner/exclusions.ts';
 import { readExclusions } from '../../hypervisors/planner/steps/read-exclusions.ts';
 import { BANDWIDTH } from '../../hypervisors/tables/bandwidth.ts';
 import { usualSpeed } from '../../openstack/fleet/bandwidth.ts';
@@ -70,7 +70,7 @@ export async function checkMoves(
         guests.push(await asGuest(ctx, servers.get(server)!, { to, speed }));
       }
       const whyTooLate = `all hypervisors had to be back in service by ${formatInstant(new Date(until), ctx.zone ?? 'UTC')}`;
-      const stopped = scope.now() < new Date(until) ? (whyAllStopped(exclusions) ?? null) : whyTooLate;
+      const stopped = scope.now() < new Date(until) ? (whyNothingMayMove(exclusions) ?? null) : whyTooLate;
       return { guests, dropped, misfits, stopped, at: scope.now().toISOString() };
     },
   );

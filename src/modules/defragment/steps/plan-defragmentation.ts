@@ -13,7 +13,7 @@ import { Verdict } from '../../hypervisors/names/verdict.ts';
 import { clusterOf } from '../../hypervisors/obstacles/servers/cluster-members.ts';
 import { readSiteRules } from '../../hypervisors/options/site-rules.ts';
 import { readUrgencies } from '../../hypervisors/outlook/deadlines/steps/read-urgencies.ts';
-import { whyAllStopped } from '../../hypervisors/planner/exclusions.ts';
+import { whyNothingMayMove } from '../../hypervisors/planner/exclusions.ts';
 import type { Urgencies } from '../../hypervisors/planner/urgency.ts';
 import type { RebootNeed } from '../../hypervisors/tables/reboot-need.ts';
 import { hasDevices } from '../../openstack/fleet/host-kinds.ts';
@@ -146,7 +146,8 @@ async function planStep(
           ? [{ name: hold.hypervisor, why: hold.why }]
           : [],
       ),
-      stopped: whyAllStopped(snapshot.exclusions) ?? (await whyNoCampaignFollows(ctx, scope, until)) ?? null,
+      stopped:
+        whyNothingMayMove(snapshot.exclusions) ?? (await whyNoCampaignFollows(ctx, scope, until)) ?? null,
     };
   });
 }

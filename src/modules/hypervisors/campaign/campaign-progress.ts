@@ -19,6 +19,8 @@ export interface CampaignProgress {
     readonly avoid?: readonly string[];
     /** All remaining hypervisors are planned again before the night ends. Plans of earlier releases lack this. */
     readonly isPlannedAgain?: true;
+    /** The stop for broken live migration was open when the night was planned. */
+    readonly isMigrationBroken?: true | undefined;
   };
   /** At most one for each hypervisor, in the order in which they became known. */
   readonly outcomes: readonly RebootOutcome[];

@@ -3,6 +3,9 @@
 /** The breaker that stops every reboot campaign. */
 export const ALL_REBOOTS = 'reboot-hypervisors';
 
+/** The breaker that stops every unattended live migration, but no reboot that needs none. */
+export const LIVE_MIGRATION = 'live migration';
+
 const TARGET_PREFIX = 'migrations to ';
 
 /** The breaker that keeps further servers off one hypervisor. */
@@ -26,6 +29,7 @@ export function describeStop(
   state: 'stopped' | 'still stopped' | 'no longer stopped' = 'stopped',
 ): string {
   if (name === ALL_REBOOTS) return `all reboots and migrations are ${state}`;
+  if (name === LIVE_MIGRATION) return `drains are ${state}`;
   if (name.startsWith(TARGET_PREFIX)) return `${name} are ${state}`;
   return `the rollout of ${name.replace(/^update /, '')} is ${state}`;
 }

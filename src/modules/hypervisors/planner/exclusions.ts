@@ -3,7 +3,7 @@
 import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import { type Breakers, whyOpen } from '../../../core/breakers/breakers.ts';
 import { findUpdateStop } from '../harm/breakers/reboot-breakers.ts';
-import { ALL_REBOOTS } from '../names/breakers.ts';
+import { ALL_REBOOTS, LIVE_MIGRATION } from '../names/breakers.ts';
 import type { Reason } from '../names/reason.ts';
 import { type Update } from '../names/update.ts';
 import { type Claims, currentClaim } from '../tables/claims.ts';
@@ -45,7 +45,7 @@ export function whyStopped(
   return whyBreakerIsOpen(exclusions, findUpdateStop(exclusions.breakers, update, kind) ?? ALL_REBOOTS);
 }
 
-function whyBreakerIsOpen(
+export function whyBreakerIsOpen(
   { breakers }: Pick<Exclusions, 'breakers'>,
   name: string | undefined,
 ): Reason<'breaker-open'> | undefined {
@@ -62,4 +62,9 @@ function whyBreakerIsOpen(
 /** Why no hypervisor may be rebooted at all; undefined when reboots are allowed. */
 export function whyAllStopped({ breakers, zone }: Exclusions): string | undefined {
   return whyOpen(breakers, ALL_REBOOTS, zone);
+}
+
+/** The same for work that consists only of migrations. */
+export function whyNothingMayMove(exclusions: Exclusions): string | undefined {
+  return whyAllStopped(exclusions) ?? whyOpen(exclusions.breakers, LIVE_MIGRATION, exclusions.zone);
 }

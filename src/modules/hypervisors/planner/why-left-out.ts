@@ -4,6 +4,7 @@ import { memoizeWeakly } from '../../../common/memoize.ts';
 import { toIso } from '../../../common/time/instant.ts';
 import type { Fleet, Hypervisor, Server } from '../../openstack/fleet/cloud.ts';
 import { kindOf } from '../../openstack/fleet/host-kinds.ts';
+import { LIVE_MIGRATION } from '../names/breakers.ts';
 import type { Reason } from '../names/reason.ts';
 import {
   askedAgainAt,
@@ -21,7 +22,7 @@ import { whyFutile } from '../tables/futile-reboots.ts';
 import { updateOf } from '../tables/reboot-need.ts';
 import { isReserved } from '../tables/reservations.ts';
 import { whyServersBlock } from './blocking-servers.ts';
-import { whyExcluded } from './exclusions.ts';
+import { whyBreakerIsOpen, whyExcluded } from './exclusions.ts';
 import type { DrainCheckInput } from './reboot-plan.ts';
 import { whyUndrainable } from './restarts/last-resort.ts';
 
@@ -51,10 +52,19 @@ export function whyLeftOut(
     hostReason ??
     whyExcluded(exclusions, { name, ...update, kind: kindOf(hypervisor) }) ??
     whyFutile(exclusions.futileReboots[name], need) ??
+    whyMigrationIsBroken(input, servers) ??
     whyNotAwaited(input, servers) ??
     whyServersAreUnlocated(fleet) ??
     whyUndrainable(input, name, servers)
   );
+}
+
+function whyMigrationIsBroken(
+  { exclusions, policy }: DrainCheckInput,
+  servers: readonly Server[],
+): Reason | undefined {
+  const stop = whyBreakerIsOpen(exclusions, LIVE_MIGRATION);
+  return stop && servers.some((server) => decideDrain(server, policy).does === 'live') ? stop : undefined;
 }
 
 /** A hypervisor is waited for only if the policy allows waiting for every server that blocks it. */

@@ -53,6 +53,8 @@ export interface KernelHistory extends Pick<SeenMachine, 'pin' | 'pinFailure'> {
   /** See `listBadKernels`. They include the rejected ones. */
   readonly bad: readonly string[];
   readonly rejected: readonly string[];
+  /** Those that the repositories of the fleet have withdrawn, even if a person has lifted their stop. */
+  readonly withdrawn?: readonly string[];
   /** The kernels that it has run. Absent if its packages have never been checked. */
   readonly booted?: readonly string[] | undefined;
 }

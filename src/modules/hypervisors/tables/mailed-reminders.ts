@@ -1,4 +1,5 @@
-/** Remembers which advice operators have had, so that the morning mail does not repeat itself. For use inside a step. */
+/** Remembers what operators have been told, so that mails and stops do not repeat themselves. For use inside a step. */
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import type { StepScope } from '../../../core/context.ts';
 import { defineTable } from '../../../core/engine/table-name.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
@@ -41,10 +42,18 @@ function reminderKey(full: FullPool): string {
   return `room in ${poolKey(full)}`;
 }
 
-/** Returns false if operators have already heard that this kernel was withdrawn. */
-export async function recordWithdrawal({ table }: Scope, kernel: string): Promise<boolean> {
-  const key = `withdrawal of ${kernel}`;
-  const isNews = (await table(MAILED_REMINDERS).get(key)) === undefined;
-  table(MAILED_REMINDERS).set(key, kernel);
-  return isNews;
+const WITHDRAWN = 'withdrawn ';
+
+/** The withdrawn kernels for which operators have had a stop, with its time. They stay listed after a reset. */
+export async function readWithdrawals({ table }: Scope): Promise<Map<string, EpochMs>> {
+  const rows = [...(await table(MAILED_REMINDERS).all())].filter(([key]) => key.startsWith(WITHDRAWN));
+  return new Map(rows.map(([key, since]) => [key.slice(WITHDRAWN.length), Date.parse(since)]));
+}
+
+export function recordWithdrawal({ table }: Scope, kernel: string, since: EpochMs): void {
+  table(MAILED_REMINDERS).set(WITHDRAWN + kernel, toIso(since));
+}
+
+export function forgetWithdrawal({ table }: Scope, kernel: string): void {
+  table(MAILED_REMINDERS).delete(WITHDRAWN + kernel);
 }

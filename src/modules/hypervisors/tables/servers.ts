@@ -20,7 +20,7 @@ export const SERVER_MOVES = defineConvertedTable<readonly ServerMove[]>('server-
 /** When Nightshift last moved a server from or to each hypervisor. Older counts are out of date. */
 export const LAST_MOVES = defineConvertedTable<EpochMs>('hypervisor-last-moves', { instants: true });
 
-const KEPT_MOVES = 10;
+export const KEPT_MOVES = 10;
 
 export type HypervisorLoad = {
   readonly at: EpochMs;
@@ -51,6 +51,8 @@ export type ServerMove = {
   readonly isStopped?: true;
   readonly from: string;
   readonly to?: string;
+  /** Of a failed migration: the targets that Nova had accepted. Absent if its cause is known, such as an outage. */
+  readonly failedTo?: readonly string[] | undefined;
   readonly startedAt: EpochMs;
   readonly endedAt: EpochMs;
   readonly run: string;

@@ -19,6 +19,18 @@ export const PINS = [
     ['a failed refresh counts as a withdrawal', ' || repositories.refreshFailure !== undefined', ''],
     ['an older mirror counts as a withdrawal', 'contentAt <= earlierAt', 'false'],
   ]),
+  ...mutantsOf(
+    `${SOURCE}/updates/patched/withdrawals.ts`,
+    ['test/modules/hypervisors/updates/patched/withdrawals.test.ts'],
+    [
+      ['a lost repository counts as a withdrawal', 'lastOffers.length > contradicting.length', 'true'],
+      ['stale mirrors hide a withdrawal', 'offer.contentAt > since && isOrSucceeds', 'isOrSucceeds'],
+      ['a stale mirror ends a withdrawal', ' === kernel && offer.contentAt > since', ' === kernel'],
+    ],
+  ),
+  ...mutantsOf(`${SOURCE}/campaign/go-back/steps/follow-withdrawals.ts`, STORIES, [
+    ['a withdrawal is news every night', '!known.has(kernel) && ', ''],
+  ]),
   ...mutantsOf(`${SOURCE}/updates/install/old-kernels.ts`, RULES, [
     ['the last good kernel is removed', '!host.history?.bad.includes(kernel)', 'true'],
   ]),

@@ -10,6 +10,7 @@ const RINGS = [`${TESTS}/planner/rings/kind-rings.test.ts`];
 const ENTRY_POINTS = [`${TESTS}/nights/every-entry-point.system.test.ts`];
 const SILENCES = [`${TESTS}/nights/silence.system.test.ts`];
 const ERRORS = [`${TESTS}/nights/one-repair.system.test.ts`];
+const BROKEN_MIGRATION = [`${TESTS}/nights/broken-migration.system.test.ts`];
 
 export const STOPS: readonly Mutant[] = [
   ...mutantsOf(`${SOURCE}/reboot/steps/hypervisor-machine.ts`, SILENCES, [
@@ -108,6 +109,28 @@ export const STOPS: readonly Mutant[] = [
       "change.kind === 'witnesses-answered' && !change.isShared",
       'false',
     ],
+  ]),
+  ...mutantsOf(
+    `${SOURCE}/harm/doubts/broken-migration.ts`,
+    [`${TESTS}/harm/doubts/broken-migration.test.ts`],
+    [
+      ['three stubborn servers stop all drains', 'FEWEST_SERVERS = 4', 'FEWEST_SERVERS = 3'],
+      ['one broken host stops all drains', ' || hasOneHostInCommon', ''],
+      ['a reset does not last', 'breaker.since >= workedAt', 'false'],
+    ],
+  ),
+  ...mutantsOf(`${SOURCE}/planner/why-left-out.ts`, BROKEN_MIGRATION, [
+    ['drains are planned while migration is broken', 'whyMigrationIsBroken(input, servers) ??', ''],
+  ]),
+  ...mutantsOf(`${SOURCE}/reboot/steps/downtime.ts`, BROKEN_MIGRATION, [
+    [
+      'a drain goes on while migration is broken',
+      'whyMigrationsAreStopped(downtime.ctx, scope)',
+      'undefined',
+    ],
+  ]),
+  ...mutantsOf(`${SOURCE}/campaign/steps/choose-test-migration.ts`, BROKEN_MIGRATION, [
+    ['a server of any host is tried', 'names.has(server.hypervisor) &&', ''],
   ]),
   ...mutantsOf(`${SOURCE}/drain/migration/steps/still-running.ts`, ERRORS, [
     ['a guest may also be running on its target', '(await hasDomain(target)) !== false', 'false'],

@@ -1,4 +1,7 @@
-/** Tries the servers whose live migration keeps failing once each night, because the cause may have gone away. */
+/**
+ * Tries the servers whose live migration keeps failing once each night, because the cause may have gone away. While live
+ * migration is broken, it tries one server instead.
+ */
 
 import { codeOf } from '../../../../common/errors.ts';
 import type { StepScope } from '../../../../core/context.ts';
@@ -25,6 +28,7 @@ import type { FailedDeparture } from '../../tables/failed-departures.ts';
 import { listPendingReboots } from '../campaign-progress.ts';
 import type { CampaignStop } from '../campaign-result.ts';
 import { type CampaignNight, readStopRequest } from './campaign-night.ts';
+import { chooseTestMigration } from './choose-test-migration.ts';
 
 type Retry = {
   readonly guest: Guest;
@@ -42,11 +46,18 @@ interface Retried {
 export async function retryFailedMigrations(ctx: CampaignContext, night: CampaignNight): Promise<Retried> {
   const unblocked: string[] = [];
   const blocked = findHypervisorsToRetry(ctx, night);
-  if (blocked.size === 0 || wasPlannedByEarlierRelease(ctx)) return { unblocked };
+  const { isMigrationBroken, needs = {} } = night.plan;
+  const hasCandidates = isMigrationBroken ? !ctx.options.approveEach : blocked.size > 0;
+  if (!hasCandidates || wasPlannedByEarlierRelease(ctx)) return { unblocked };
   const settings = { ...ctx.options, avoid: listPendingReboots(night) };
   const found = await tryStep(() =>
-    ctx.step('find failed migrations', { effect: 'read', label: 'Find failed migrations' }, (scope) =>
-      findRetries(ctx, scope, { blocked, settings }),
+    ctx.step<Retry[]>(
+      'find failed migrations',
+      { effect: 'read', label: 'Find failed migrations' },
+      (scope) =>
+        isMigrationBroken
+          ? chooseTestMigration(ctx, scope, { needs, settings })
+          : findRetries(ctx, scope, { blocked, settings }),
     ),
   );
   if (!found.ok || found.value.length === 0) return { unblocked };

@@ -55,7 +55,7 @@ export interface GuestMove {
    */
   readonly whyLate: (now: Date, takesMs?: number) => string | undefined;
   /** Why the work for which the guest moves can no longer be done. It is asked before each request. */
-  readonly whyFutile?: ((scope: MoveScope) => Promise<string | undefined>) | undefined;
+  readonly whyFutile?: ((scope: MoveScope, guest: Guest) => Promise<string | undefined>) | undefined;
   /** Whether another server is being shut down too, which must not stay off until a freeze has ended. */
   readonly isAnotherStopping?: () => boolean;
   readonly settings: MigrateSettings;
@@ -116,7 +116,7 @@ export async function refuseAfterHarm(
 ): Promise<MigrationOutcome | undefined> {
   const why = await whyHarmStopsRun(ctx, scope, settings);
   if (why !== undefined) return { how: 'halted', why };
-  const futility = (await whySuspectsMustStay(scope, [guest])) ?? (await whyFutile?.(scope));
+  const futility = (await whySuspectsMustStay(scope, [guest])) ?? (await whyFutile?.(scope, guest));
   return futility === undefined ? undefined : { how: 'late', why: futility };
 }
 

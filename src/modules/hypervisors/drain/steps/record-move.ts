@@ -114,7 +114,7 @@ export async function recordMove(
   {
     endedAt,
     ...result
-  }: Pick<ServerMove, 'how' | 'to' | 'signsBefore'> & { readonly endedAt?: EpochMs | undefined },
+  }: Pick<ServerMove, 'how' | 'to' | 'failedTo' | 'signsBefore'> & { readonly endedAt?: EpochMs | undefined },
 ): Promise<void> {
   const times = { startedAt: since.getTime(), endedAt: endedAt ?? now().getTime() };
   if (result.to !== undefined)

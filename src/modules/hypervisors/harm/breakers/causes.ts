@@ -36,6 +36,14 @@ export function errorCause(serverId: string): string {
   return `error ${serverId}`;
 }
 
+/** It ends when the kernel is on offer again, or no machine has it any more. */
+export function withdrawalCause(kernel: string): string {
+  return `withdrawal ${kernel}`;
+}
+
+/** It ends when a server has been live-migrated. */
+export const BROKEN_MIGRATION = 'broken migration';
+
 /** The causes of a breaker that stays open while more than `tolerated` of these faults remain. */
 export function causedBy(
   faults: readonly string[],

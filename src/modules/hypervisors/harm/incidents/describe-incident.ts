@@ -5,12 +5,19 @@ import { asSentence, capitalised, joinClauses } from '../../../../common/text/se
 import { onlyPartOf } from '../../../../core/breakers/breakers.ts';
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
 import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
-import { ALL_REBOOTS, describeStop, kernelOfBreaker, targetOfBreaker } from '../../names/breakers.ts';
+import {
+  ALL_REBOOTS,
+  describeStop,
+  kernelOfBreaker,
+  LIVE_MIGRATION,
+  targetOfBreaker,
+} from '../../names/breakers.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { CHECKS_FAILED, SERVERS_DOWN } from '../../names/reason.ts';
 import { describeUpdate, hasNewKernel } from '../../names/update.ts';
 import { explainPresentFailure } from '../../obstacles/describe-outcome.ts';
 import type { LostServer } from '../../tables/watched-servers.ts';
+import { listAccused } from '../breakers/reboot-breakers.ts';
 import { crashItem, describeCrash } from '../crashed-machines/describe-crashes.ts';
 import { describeSilence, describeSilences, silenceItem } from '../crashed-machines/describe-silences.ts';
 import { countLosses, describeLoss, nameHarm } from '../lost-servers/describe-losses.ts';
@@ -21,6 +28,7 @@ import {
   type HostTrouble,
   type Incident,
   isAway,
+  isWithdrawal,
   lacksOnlyServices,
   likenessOf,
   listTroubledHosts,
@@ -235,7 +243,8 @@ function describeConsequences({
       : `${formatList(wouldBoot, MAX_NAMED)} would start that kernel at the next boot.`,
     targets.length === 0 ? '' : `No further server is migrated to ${formatList(targets, MAX_NAMED)}.`,
     endsWithRepair(stops) && troubles[0] ? ENDS_OF_STOPS[troubles[0].kind] : '',
-    wider.some(({ name }) => name !== ALL_REBOOTS && kernelOfBreaker(name) === undefined)
+    ...stops.map((stop) => describeOwnEnd(stop, { hasTroubles: troubles.length > 0 })),
+    wider.some(({ name }) => listAccused(name).length > 0 && kernelOfBreaker(name) === undefined)
       ? 'If the update was at fault, downgrade it by hand, or provide a corrected version.'
       : '',
     waiting.length === 0 ? '' : `${held} waiting to be patched.`,
@@ -243,7 +252,17 @@ function describeConsequences({
   ]);
 }
 
+/** For the stops that no repair of a host ends. Beside troubles, their own reason is not shown. */
+function describeOwnEnd(stop: NamedStop, { hasTroubles }: { readonly hasTroubles: boolean }): string {
+  if (stop.name === LIVE_MIGRATION) return 'Each night one server is tried, and a success ends the stop.';
+  if (!isWithdrawal(stop)) return '';
+  return hasTroubles
+    ? 'The repositories have also withdrawn that kernel.'
+    : "Read your distribution's announcements. The stop ends by itself once the kernel is on offer again, or replaced.";
+}
+
 function describeReach(stop: NamedStop): string {
+  if (stop.name === LIVE_MIGRATION) return ', but empty hosts are still patched';
   if (stop.name === ALL_REBOOTS) return '';
   const kind = onlyPartOf(stop);
   return `, so no further host ${kind === undefined ? '' : `of the kind "${kind}" `}gets it`;

@@ -9,7 +9,7 @@ import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breaker } from '../../../../core/breakers/breakers.ts';
 import type { ReportItem } from '../../../../core/reports/report.ts';
-import { ALL_REBOOTS, targetOfBreaker } from '../../names/breakers.ts';
+import { ALL_REBOOTS, kernelOfBreaker, LIVE_MIGRATION, targetOfBreaker } from '../../names/breakers.ts';
 import { CHECKS_FAILED } from '../../names/reason.ts';
 import { describeUpdate, hasUpdate } from '../../names/update.ts';
 import { explainPresentFailure } from '../../obstacles/describe-outcome.ts';
@@ -17,7 +17,13 @@ import type { Claim } from '../../tables/claims.ts';
 import type { RebootRecord } from '../../tables/reboots.ts';
 import type { RepairCheck } from '../../tables/repair-checks.ts';
 import { isHostFailure, type LostServer, type Suspect } from '../../tables/watched-servers.ts';
-import { errorCause, failureCause, silenceCause, updateFailureCause } from '../breakers/causes.ts';
+import {
+  errorCause,
+  failureCause,
+  silenceCause,
+  updateFailureCause,
+  withdrawalCause,
+} from '../breakers/causes.ts';
 import { listAccused, updateBreaker } from '../breakers/reboot-breakers.ts';
 import type { MachineSilence, OpenCrash } from '../crashed-machines/crashes.ts';
 import { isStillDown } from '../lost-servers/still-down.ts';
@@ -110,6 +116,11 @@ export function isInHand({ troubles, stops, waiting }: Incident): boolean {
   return troubles.length > 0 && troubles.every(({ claim }) => claim !== undefined) && !holdsOthers;
 }
 
+export function isWithdrawal({ name, causes = [] }: NamedStop): boolean {
+  const kernel = kernelOfBreaker(name);
+  return kernel !== undefined && causes.some(({ faults }) => faults.includes(withdrawalCause(kernel)));
+}
+
 export function listTroubledHosts(troubles: readonly HostTrouble[]): string[] {
   return [...new Set(troubles.map(({ host }) => host))];
 }
@@ -145,6 +156,7 @@ function listStops(breakers: IncidentFacts['breakers']): NamedStop[] {
     .toSorted((a, b) => byName(a.name, b.name));
   return [
     ...open.filter(({ name }) => name === ALL_REBOOTS),
+    ...open.filter(({ name }) => name === LIVE_MIGRATION),
     ...open.filter(({ name }) => listAccused(name).length > 0),
     ...open.filter(({ name }) => targetOfBreaker(name) !== undefined),
   ];

@@ -5,7 +5,7 @@ import { asTyped } from '../../../../common/text/shell-quote.ts';
 import { resetCommand } from '../../../../core/breakers/breakers.ts';
 import { withQuery } from '../../../../core/console/parts/links.ts';
 import type { ReportAction } from '../../../../core/reports/report.ts';
-import { ALL_REBOOTS, kernelOfBreaker } from '../../names/breakers.ts';
+import { ALL_REBOOTS, kernelOfBreaker, LIVE_MIGRATION } from '../../names/breakers.ts';
 import { SERVERS_DOWN } from '../../names/reason.ts';
 import { goBackAction } from '../../tables/bad-kernels.ts';
 import { enableCommand } from '../../tables/disable-reason.ts';
@@ -13,13 +13,21 @@ import { listAccused } from '../breakers/reboot-breakers.ts';
 import { resetStateCommand } from '../lost-servers/describe-losses.ts';
 import { isStillDown } from '../lost-servers/still-down.ts';
 import { suspectItem } from '../signs/describe-signs.ts';
-import { type HostTrouble, hasDisabledHost, type Incident, type NamedStop } from './incidents.ts';
+import {
+  type HostTrouble,
+  hasDisabledHost,
+  type Incident,
+  isWithdrawal,
+  type NamedStop,
+} from './incidents.ts';
 
 /** The commands of one way belong together, and are typed in their order. */
 type Way = readonly ReportAction[];
 
 /** The next hosts and servers are shown once these are done. */
 const MAX_COMMANDS = 3;
+
+const LIFT_BROKEN_MIGRATION = 'To go on anyway, and treat each failing server as one that cannot be moved';
 
 export function listNextSteps(incident: Incident): ReportAction[] {
   return [...listFirstAid(incident.troubles), ...listWaysOn(incident).flat()];
@@ -32,6 +40,13 @@ export function listWaysOn(incident: Incident): Way[] {
   if (troubles.length > 0 && troubles.every((one) => one.kind === 'failed' && one.failure.isLeftToDaemon))
     return [];
   const [kernel] = stops.flatMap(({ name }) => kernelOfBreaker(name) ?? []);
+  // Any boot would start a withdrawn kernel, so going back is the likely remedy even if no host runs it.
+  if (kernel !== undefined && troubles.length === 0 && stops.every(isWithdrawal))
+    return [
+      [goBackAction(kernel, 'To keep all hosts off it, preview going back')],
+      [resetAction(stops[0]!.name, 'If the kernel is fine, lift the stop')],
+    ];
+  if (stops[0]?.name === LIVE_MIGRATION) return [[resetAction(LIVE_MIGRATION, LIFT_BROKEN_MIGRATION)]];
   const goBack =
     kernel === undefined
       ? []
@@ -50,7 +65,7 @@ export function listWaysOn(incident: Incident): Way[] {
 }
 
 export function endsWithRepair(stops: readonly NamedStop[]): boolean {
-  return stops.length > 0 && stops.every(({ causes }) => causes !== undefined);
+  return stops.length > 0 && stops.every((stop) => stop.causes !== undefined && !isWithdrawal(stop));
 }
 
 function listFirstAid(troubles: readonly HostTrouble[]): ReportAction[] {
@@ -116,14 +131,21 @@ function liftStops(stops: readonly NamedStop[]): Way {
   const isLiftedEitherWay = (name: string) =>
     name === ALL_REBOOTS && isUpdateSuspected && suspect === 'update';
   const others = stops.filter(({ name }) => !isLiftedEitherWay(name));
-  const resets = stops.slice(0, MAX_COMMANDS).map(({ name }) => ({
-    label: isLiftedEitherWay(name)
-      ? 'To let other work and a corrected version go on'
-      : `${label}, lift ${others.length > 1 ? 'the stops' : 'the stop'}`,
-    command: resetCommand(name),
-    path: withQuery('/do/reset-breaker', { name }),
-  }));
+  const resets = stops
+    .slice(0, MAX_COMMANDS)
+    .map(({ name }) =>
+      resetAction(
+        name,
+        isLiftedEitherWay(name)
+          ? 'To let other work and a corrected version go on'
+          : `${label}, lift ${others.length > 1 ? 'the stops' : 'the stop'}`,
+      ),
+    );
   return inSequence(resets, 'And then');
+}
+
+function resetAction(name: string, label: string): ReportAction {
+  return { label, command: resetCommand(name), path: withQuery('/do/reset-breaker', { name }) };
 }
 
 function claimHost(troubles: readonly HostTrouble[]): Way {

@@ -1,4 +1,5 @@
 /** Looks up the kind of obstacle that belongs to a reason. */
+import { LIVE_MIGRATION } from '../../names/breakers.ts';
 import type { Reason } from '../../names/reason.ts';
 import { HOST_OBSTACLES } from './host-obstacles.ts';
 import type { ObstacleKind } from './obstacle-kind.ts';
@@ -21,5 +22,7 @@ export function findKind({ code }: Exclude<Reason, ServerReason>): ObstacleKind<
 
 /** Whether only a plan can find this reason. No other reason is stored, because the view derives it. */
 export function needsPlan(reason: Reason): boolean {
+  // Whether that stop holds a hypervisor depends on its servers.
+  if (reason.code === 'breaker-open') return reason.facts.name === LIVE_MIGRATION;
   return isAboutServers(reason) || reason.code in PLANNED_OBSTACLES;
 }

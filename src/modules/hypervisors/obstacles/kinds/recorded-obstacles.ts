@@ -5,7 +5,7 @@ import { beginSentence, joinClauses } from '../../../../common/text/sentence.ts'
 import { describeOpenBreaker, resetCommand } from '../../../../core/breakers/breakers.ts';
 import { withQuery } from '../../../../core/console/parts/links.ts';
 import { reportText } from '../../../../core/reports/text.ts';
-import { ALL_REBOOTS, targetOfBreaker } from '../../names/breakers.ts';
+import { ALL_REBOOTS, LIVE_MIGRATION, targetOfBreaker } from '../../names/breakers.ts';
 import { ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import { enableCommand } from '../../tables/disable-reason.ts';
 import { REPAIR_SERVERS } from '../describe-outcome.ts';
@@ -59,8 +59,8 @@ export const RECORDED_OBSTACLES = {
       const command = resetCommand(name);
       const reset = (label: string) => ({ label, command, path });
       if (closesByItself) {
-        const cure =
-          name === ALL_REBOOTS || targetOfBreaker(name) ? 'a repair' : 'a repair or with a newer kernel';
+        const isOfUpdate = name !== ALL_REBOOTS && name !== LIVE_MIGRATION && !targetOfBreaker(name);
+        const cure = isOfUpdate ? 'a repair or with a newer kernel' : 'a repair';
         return byOperator(`After ${cure}, the stop needs no reset.`, reset('To go on anyway'));
       }
       if (name === ALL_REBOOTS)

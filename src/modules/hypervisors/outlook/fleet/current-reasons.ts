@@ -101,6 +101,7 @@ function findPlannedReasons(facts: StoredFacts, observed: readonly Reason[]): Re
 
 /** Whether the breakers that the plan names have been closed since, and its failed hypervisors repaired. */
 function isLifted({ code, facts }: Reason, { breakers = {}, unrepaired = [] }: StoredFacts): boolean {
+  if (code === 'breaker-open') return breakers[facts.name]?.state !== 'open';
   return (
     code === 'no-safe-target' &&
     facts.breakers.every((name) => breakers[name]?.state !== 'open') &&

@@ -16,7 +16,7 @@ import type { RoomMove } from '../../planner/reboot-plan.ts';
 import { readExclusions } from '../../planner/steps/read-exclusions.ts';
 import { BANDWIDTH } from '../../tables/bandwidth.ts';
 import { currentClaim } from '../../tables/claims.ts';
-import { type Downtime, whyBreakerForbids, whyTooLateToReboot } from './downtime.ts';
+import { type Downtime, whyBreakerForbidsMove, whyTooLateToReboot } from './downtime.ts';
 
 /** The result of a step, so journals store it. */
 type CheckedMove =
@@ -73,7 +73,7 @@ async function carryOutMove(downtime: Downtime, move: RoomMove, attempt: number)
       mustUsePlannedTarget: true,
       settings: { ...ctx.options, agreed },
       whyLate: (now, takesMs) => whyTooLateToReboot(downtime, now, takesMs),
-      whyFutile: (scope) => whyBreakerForbids(downtime, scope),
+      whyFutile: (scope) => whyBreakerForbidsMove(downtime, scope, guest),
     }),
   );
   if (!migrated.ok) return { kind: 'replan', serverId: id };

@@ -6,19 +6,22 @@ import { type KernelHistory, listBadKernels, listRejectedKernels } from '../bad-
 import { CONTROLLERS } from '../controllers.ts';
 import { FIX_EVIDENCE } from '../fix-evidence.ts';
 import { LAST_SEEN, type SeenMachine } from '../last-seen.ts';
+import { readWithdrawals } from '../mailed-reminders.ts';
 
 type Scope = Pick<StepScope, 'table'>;
 
 export async function readKernelHistory({ table }: Scope, name: string): Promise<KernelHistory> {
-  const [breakers, hypervisor, evidence] = await Promise.all([
+  const [breakers, hypervisor, evidence, withdrawals] = await Promise.all([
     table(BREAKERS).all(),
     table(LAST_SEEN).get(name),
     table(FIX_EVIDENCE).get(name),
+    readWithdrawals({ table }),
   ]);
   const { pin, pinFailure } = hypervisor ?? (await table(CONTROLLERS).get(name)) ?? {};
   return {
     bad: listBadKernels(breakers, hypervisor?.kind),
     rejected: listRejectedKernels(breakers),
+    withdrawn: [...withdrawals.keys()],
     booted: evidence?.answer?.kernels?.booted,
     pin,
     pinFailure,

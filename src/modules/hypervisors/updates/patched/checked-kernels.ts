@@ -1,7 +1,7 @@
 /** Follows from check to check which kernels a machine has run, and whether its repositories have withdrawn one. */
 
 import { isNewerKernel } from '../../names/kernel-releases.ts';
-import type { CheckedKernels, HostEvidence } from '../../tables/fix-evidence.ts';
+import type { CheckedKernels } from '../../tables/fix-evidence.ts';
 import type { JudgedHost } from '../package-managers/host-packages.ts';
 import { compareKernels, isAheadOfOffer, isKernelOnOffer } from './package-versions.ts';
 
@@ -37,10 +37,4 @@ function followOffer(host: JudgedHost, { offered, isWithdrawn }: Offer = {}): Of
   if (earlierAt !== undefined && contentAt <= earlierAt) return { offered, isWithdrawn };
   if (isKernelOnOffer(host, newest)) return { offered: { kernel: newest.release, contentAt } };
   return earlierAt === undefined ? {} : { offered, isWithdrawn: isAheadOfOffer(host, newest) || undefined };
-}
-
-/** The withdrawn kernel that the machine is running or would boot next. */
-export function findWithdrawnKernel({ answer }: HostEvidence): string | undefined {
-  const { running, next, offered, isWithdrawn } = answer?.kernels ?? {};
-  return isWithdrawn && [running, next].includes(offered?.kernel) ? offered?.kernel : undefined;
 }

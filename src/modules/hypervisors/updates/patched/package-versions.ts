@@ -56,9 +56,10 @@ export function readKernelVersions(host: ComparedHost): PackageVersions {
   const { runningKernel, kernels, nextKernel } = host;
   const compare = compareKernels(host);
   const pending = listPending(host).filter(({ kernel }) => kernel !== undefined);
-  // A rejected kernel that its distribution has withdrawn is no update that the host lacks.
+  const { rejected = [], withdrawn = [] } = host.history ?? {};
+  // A kernel that its distribution has withdrawn is no update that the host lacks.
   const wanted = kernels.filter(
-    (kernel) => !host.history?.rejected.includes(kernel.release) || !isAheadOfOffer(host, kernel),
+    (kernel) => ![...rejected, ...withdrawn].includes(kernel.release) || !isAheadOfOffer(host, kernel),
   );
   return {
     running: runningKernel,

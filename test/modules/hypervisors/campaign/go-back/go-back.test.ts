@@ -398,7 +398,9 @@ it('reports a withdrawn kernel once, and calls all hosts patched when they are b
   await site.night();
   await site.night();
   const mails = (await site.mails()).filter(({ subject }) => subject.includes('withdrawn'));
-  expect(mails).toMatchObject([{ text: expect.stringMatching(/hv1\.[\s\S]*go-back 6.1.0-51-amd64/) }]);
+  expect(mails).toMatchObject([
+    { text: expect.stringMatching(/running\son\shv1\.[\s\S]*go-back 6.1.0-51-amd64/) },
+  ]);
 
   await site.goBack();
 

@@ -5,10 +5,8 @@ import { expect, it } from 'vitest';
 import type { CheckedHost } from '../../../../../src/modules/hypervisors/tables/fix-evidence.ts';
 import { listOldKernels } from '../../../../../src/modules/hypervisors/updates/install/old-kernels.ts';
 import type { JudgedHost } from '../../../../../src/modules/hypervisors/updates/package-managers/host-packages.ts';
-import {
-  checkKernels,
-  findWithdrawnKernel,
-} from '../../../../../src/modules/hypervisors/updates/patched/checked-kernels.ts';
+import { checkKernels } from '../../../../../src/modules/hypervisors/updates/patched/checked-kernels.ts';
+import { toMachineKernels } from '../../../../../src/modules/hypervisors/updates/patched/withdrawals.ts';
 import { withoutAvoidedKernel } from '../../../../../src/modules/hypervisors/updates/pins/pin-needs.ts';
 import {
   decidePinChange,
@@ -153,7 +151,7 @@ it.each([
     checkKernels(hostWith([50, 51]), undefined),
   );
 
-  expect(findWithdrawnKernel({ answer: { kernels } as CheckedHost })).toBe(withdrawn);
+  expect(toMachineKernels({ answer: { kernels } as CheckedHost }).dropped?.kernel).toBe(withdrawn);
 });
 
 it('does not call a kernel withdrawn that was never on offer', () => {

@@ -21,7 +21,7 @@ import { recordFleetCheck } from '../../../tables/steps/record-seen.ts';
 import { recordServers } from '../../../tables/steps/record-servers.ts';
 import { pruneEvidence } from '../../../updates/patched/steps/prune-evidence.ts';
 import { foreseeLifts, type LiftSettings } from '../../../updates/pins/steps/foresee-lifts.ts';
-import { reportWithdrawals } from '../../go-back/steps/report-withdrawals.ts';
+import { followWithdrawals, mailWithdrawals } from '../../go-back/steps/follow-withdrawals.ts';
 
 export interface FleetCheckSettings extends LiftSettings, SiteCommands {
   /** The hypervisors to ask. An empty list means all. */
@@ -49,30 +49,41 @@ export async function checkFleet(
     const at = scope.now().getTime();
     const fleet = await ctx.cloud.fleet();
     const allNames = fleet.hypervisors.map(({ name }) => name);
-    const needs = await askHypervisors(ctx, scope, fleet, settings);
-    // Only answers under the site's rules are stored. A run that overrides those asks the hypervisors a second time.
-    const needsBySiteRules = overridesSiteOptions(ctx, settings, 'need')
-      ? await askHypervisors(ctx, scope, fleet, {
-          ...readSiteRules(ctx),
-          hosts: settings.hosts,
-          refresh: settings.refresh,
-          hasUpdatedPins: settings.hasUpdatedPins,
-        })
-      : needs;
     const controllers = controllersOf(ctx.optionsOf?.(ROLL_SERVICES_JOB), allNames);
     const coversAll = settings.hosts.length === 0;
-    if (coversAll) await checkControllers(ctx, scope, controllers, settings.hasUpdatedPins);
+    const machines = [...allNames, ...controllers];
+    const ask = () => askMachines(ctx, scope, { fleet, controllers }, settings);
+    const answers = await ask();
+    const { found = [], ended = [] } = ctx.acting ? await followWithdrawals(scope, machines) : {};
+    // Only all answers together show a withdrawal, and that changes what each machine needs.
+    const { needs, needsBySiteRules } = found.length + ended.length > 0 ? await ask() : answers;
     await recordFleetCheck(scope, { fleet, needs: needsBySiteRules, at });
     if (ctx.acting && coversAll) await closeSupersededBreakers(scope, controllers);
-    await pruneEvidence(ctx, scope, [...allNames, ...controllers]);
-    await reportWithdrawals(ctx, scope);
+    await pruneEvidence(ctx, scope, machines);
     await recordServers(ctx, scope, { fleet, at });
+    await mailWithdrawals(ctx, scope, found);
     const failedChecks = noneChecked(needs);
     const wasAnyChecked = failedChecks === undefined;
     if (wasAnyChecked) return needs;
     for (const note of notesOnUnchecked(failedChecks)) ctx.note(note);
     throw new PermanentError(formatNoneChecked(failedChecks), { isUnanswered: true });
   });
+}
+
+async function askMachines(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  { fleet, controllers }: { readonly fleet: Fleet; readonly controllers: readonly string[] },
+  settings: FleetCheckSettings,
+) {
+  const { hosts, refresh, hasUpdatedPins } = settings;
+  const needs = await askHypervisors(ctx, scope, fleet, settings);
+  // Only answers under the site's rules are stored. A run that overrides those asks the hypervisors a second time.
+  const needsBySiteRules = overridesSiteOptions(ctx, settings, 'need')
+    ? await askHypervisors(ctx, scope, fleet, { ...readSiteRules(ctx), hosts, refresh, hasUpdatedPins })
+    : needs;
+  if (hosts.length === 0) await checkControllers(ctx, scope, controllers, hasUpdatedPins);
+  return { needs, needsBySiteRules };
 }
 
 async function askHypervisors(

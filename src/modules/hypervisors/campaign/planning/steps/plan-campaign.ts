@@ -5,7 +5,7 @@ import type { StepScope } from '../../../../../core/context.ts';
 import { addSections, type ReportSection } from '../../../../../core/reports/report.ts';
 import { measureLoad } from '../../../../openstack/fleet/memory-load.ts';
 import { previewHealthChecks } from '../../../harm/cloud-health/steps/await-health.ts';
-import { ALL_REBOOTS } from '../../../names/breakers.ts';
+import { ALL_REBOOTS, LIVE_MIGRATION } from '../../../names/breakers.ts';
 import { NEEDS_ATTENTION } from '../../../names/needs-attention.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import { notesOnUnchecked } from '../../../obstacles/unchecked.ts';
@@ -96,6 +96,7 @@ async function planNight(
     order,
     isPlannedAgain: true as const,
     stopped: whyAllStopped(exclusions) ?? null,
+    isMigrationBroken: exclusions.breakers[LIVE_MIGRATION]?.state === 'open' || undefined,
     idle: claimsOnUnknownHosts,
     avoid: plannerInput.avoid,
     obstructed: formatInstants(obstructed, OBSTRUCTED_INSTANTS),

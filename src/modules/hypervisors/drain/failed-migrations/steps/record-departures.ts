@@ -5,6 +5,8 @@ import type { Context, StepScope } from '../../../../../core/context.ts';
 import { defineConvertedTable } from '../../../../../core/engine/table-name.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import { isSourceClaimRefused } from '../../../../openstack/fleet/above-capacity.ts';
+import { BROKEN_MIGRATION } from '../../../harm/breakers/causes.ts';
+import { isMigrationBroken } from '../../../harm/breakers/steps/stopped-kernels.ts';
 import { isMigrationFailure, type ObstacleCode, type RepeatedFailureCode } from '../../../names/obstacle.ts';
 import { asReason, type Reason } from '../../../names/reason.ts';
 import {
@@ -38,13 +40,14 @@ export async function readFailedDepartures({ table, now }: Scope): Promise<Faile
 type Cause =
   | RepeatedFailureCode
   | UnreachableService
+  | typeof BROKEN_MIGRATION
   | typeof NO_KNOWN_CAUSE
   | typeof SOURCE_IN_EARLIER_RELEASES;
 
 const NO_KNOWN_CAUSE = null;
 const SOURCE_IN_EARLIER_RELEASES = 'source';
 
-/** Returns the obstacle for a guest that did not leave. If its migration has failed, this also records that failure. */
+/** Returns the obstacle for a guest that did not leave. A failed migration counts against it, unless all migrations fail. */
 export async function recordFailedDeparture(
   ctx: Context<unknown>,
   { guest, from, key }: GuestMove,
@@ -57,6 +60,7 @@ export async function recordFailedDeparture(
   const label = `Record why ${guest.name} could not be migrated`;
   const recorded = await tryStep(() =>
     ctx.step<Cause>(`remember the server after ${key}`, { effect: 'read', label }, async (scope) => {
+      if (await isMigrationBroken(scope)) return BROKEN_MIGRATION;
       const message = await ctx.cloud.whyMigrationFailed(guest.id);
       const failed = withFailedDeparture(await readFailedDepartures(scope), guest.id, {
         from,
@@ -79,7 +83,8 @@ function toObstacle(
   { why, code }: { readonly why: string; readonly code: ObstacleCode },
 ): Reason<ObstacleCode> {
   if (cause === NO_KNOWN_CAUSE) return asReason(code, why);
-  if (cause === SOURCE_IN_EARLIER_RELEASES) return asReason('drain-stopped', why);
+  if (cause === BROKEN_MIGRATION || cause === SOURCE_IN_EARLIER_RELEASES)
+    return asReason('drain-stopped', why);
   if (cause === 'Cinder' || cause === 'Neutron') return outageObstacle(why, cause);
   const consequence = `it has failed on an earlier night too, so campaigns now treat ${guest.name} as a server that cannot be moved, and try it once a night`;
   return asReason(cause, joinClauses(why, consequence));

@@ -4,10 +4,15 @@ import { DAY_MS } from '../../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { Migration } from '../../../../openstack/fleet/cloud.ts';
+import { isMigrationBroken } from '../../../harm/breakers/steps/stopped-kernels.ts';
 import { findServiceOutage } from '../../failed-migrations/failed-departures.ts';
+import {
+  endBrokenMigration,
+  stopIfMigrationIsBroken,
+} from '../../failed-migrations/steps/broken-migration.ts';
 import { type GuestMove, logArrival, type MigrationOutcome, timeLimitMs } from '../../steps/guest.ts';
 import { moveDetails, moveStep, recordMove } from '../../steps/record-move.ts';
-import { isRefusal } from '../../targets/failing-targets.ts';
+import { hasFailedAfterStart, isRefusal } from '../../targets/failing-targets.ts';
 import { confirmHostType } from '../../targets/steps/confirm-host-types.ts';
 import { recordArrival, recordFailedArrivals } from '../../targets/steps/record-arrivals.ts';
 import { ABORT_MS } from './abort-migration.ts';
@@ -39,11 +44,14 @@ async function recordFailure(ctx: Context<unknown>, move: GuestMove): Promise<vo
     ctx.step(`record targets after ${move.key}`, { effect: 'read', label }, async (scope) => {
       const migrations = await readMigrationsOfDrain(ctx, move.guest);
       const outage = findServiceOutage(await ctx.cloud.whyMigrationFailed(move.guest.id));
-      if (outage === undefined)
+      if (outage === undefined && !(await isMigrationBroken(scope)))
         await recordFailedArrivals(ctx, { guest: move.guest, migrations, arrivedOn: undefined }, scope);
       if (outage === undefined && migrations.length > 0 && migrations.every(isRefusal))
         await confirmHostType(ctx, scope, move);
-      if (migrations.length > 0) await recordMove(ctx, scope, move, { how: 'failed' });
+      if (migrations.length === 0) return;
+      const failedTo = outage ? undefined : migrations.filter(hasFailedAfterStart).map(({ to }) => to);
+      await recordMove(ctx, scope, move, { how: 'failed', failedTo });
+      if (failedTo?.length) await stopIfMigrationIsBroken(ctx, scope);
     }),
   );
 }
@@ -88,6 +96,7 @@ async function recordAttempts(
   if (ended.how === 'moved') {
     recordArrival(scope, ended.to);
     logArrival(scope, guest, ended.to);
+    await endBrokenMigration(scope);
   } else if (ended.how === 'refused') scope.log.info(ended.why, { server: guest.name });
   else scope.skipped('why' in ended ? ended.why : `it was ${ended.how} in the meantime`);
 }

@@ -115,7 +115,7 @@ class StopRequest {
     const late = refuseIfTooLate(this.#move, this.#scope);
     if (late !== undefined) return late;
     if (this.#whyPending !== undefined) return undefined;
-    const futility = await this.#move.whyFutile?.(this.#scope);
+    const futility = await this.#move.whyFutile?.(this.#scope, this.#move.guest);
     if (futility !== undefined) return { how: 'late', why: futility };
     await this.#passPoint();
     if (!needsPreparation) return this.#stop();

@@ -8,7 +8,7 @@ import {
   whyOpen,
 } from '../../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
-import { ALL_REBOOTS, targetOfBreaker } from '../../../names/breakers.ts';
+import { ALL_REBOOTS, LIVE_MIGRATION, targetOfBreaker } from '../../../names/breakers.ts';
 import { hasUpdate, type Update } from '../../../names/update.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import { CONTROLLERS } from '../../../tables/controllers.ts';
@@ -128,6 +128,19 @@ export async function whySiteIsStopped(
   { table }: Scope,
 ): Promise<string | undefined> {
   return whyOpen(Object.fromEntries(await table(BREAKERS).all()), ALL_REBOOTS, zone);
+}
+
+export async function isMigrationBroken({ table }: Pick<Scope, 'table'>): Promise<boolean> {
+  return (await table(BREAKERS).get(LIVE_MIGRATION))?.state === 'open';
+}
+
+/** Why no unattended live migration may begin. */
+export async function whyMigrationsAreStopped(
+  { zone = 'UTC' }: Context<unknown>,
+  { table }: Scope,
+): Promise<string | undefined> {
+  const breakers = Object.fromEntries(await table(BREAKERS).all());
+  return whyOpen(breakers, ALL_REBOOTS, zone) ?? whyOpen(breakers, LIVE_MIGRATION, zone);
 }
 
 /** Call it after a check of all machines, or a night that began with one. */

@@ -23,7 +23,12 @@ import { findBootVersions } from '../../patched/boot-versions.ts';
 import { describeUpdates, hasOldLists } from '../../patched/describe-updates.ts';
 import { findOldLists } from '../../patched/old-lists.ts';
 import { type CheckedPackages, checkPackages } from '../../patched/steps/check-packages.ts';
-import { ignoredKernelNeed, unpinnedNeed, withoutAvoidedKernel } from '../../pins/pin-needs.ts';
+import {
+  ignoredKernelNeed,
+  unpinnedNeed,
+  withoutAvoidedKernel,
+  withoutWithdrawnKernel,
+} from '../../pins/pin-needs.ts';
 import { judgeWayBack } from '../../pins/pin-rules.ts';
 import { describeNextBootProblem, findNextBootProblem } from '../next-boot.ts';
 import { applyUpdateProbe } from './apply-update-probe.ts';
@@ -60,9 +65,9 @@ export async function addUpdates(
   const updates = applyUpdateProbe(checked, settings);
   const oldLists = checked.kind === 'known' ? findOldLists(checked.host) : undefined;
 
-  const history =
-    (checked.kind === 'known' && checked.host.history) || (await readKernelHistory(scope, name));
-  const need = withoutAvoidedKernel(reported.need, history);
+  const host = checked.kind === 'known' ? checked.host : undefined;
+  const history = host?.history ?? (await readKernelHistory(scope, name));
+  const need = withoutWithdrawnKernel(withoutAvoidedKernel(reported.need, history), host);
   const update = await scope.table(UPDATED_HOSTS).get(name);
   const updateOfBoot =
     update?.bootId === need.bootId && !history.rejected.includes(update.kernel) ? update : undefined;
@@ -75,7 +80,7 @@ export async function addUpdates(
   if (ofBootLoader !== undefined) return ofBootLoader;
 
   const signs = [...(plan?.signs ?? [])];
-  if (updateOfBoot !== undefined && need.need === 'no') signs.push(WAS_UPDATED);
+  if (updateOfBoot !== undefined && need.need === 'no' && need.next === need.running) signs.push(WAS_UPDATED);
   if (need.need === 'no' && signs.length === 0) {
     const why = hasOldLists(updates) ? joinClauses(need.why, describeUpdates(updates)) : need.why;
     // It is to get nothing, but what it keeps shows whether it still runs a stopped update.

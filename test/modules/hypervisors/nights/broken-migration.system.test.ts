@@ -68,6 +68,23 @@ it.for([
   expect([await site.openBreakers(), site.patched().length, site.mailsToOwners()]).toEqual([[], 6, []]);
 });
 
+it('names the container image that has come since the last good move', async () => {
+  const site = await openSite(/^$/);
+  const { hypervisors, servers, faults } = site.world.state;
+  for (const host of Object.values(hypervisors)) host.setup = { ...host.setup, libvirt: 'docker' };
+  await site.skip(14 * HOUR_MS);
+  expect(site.patched()).toHaveLength(6);
+
+  const image = { qemu: '1:7.2+dfsg-7+deb12u19', at: site.world.now };
+  for (const host of Object.values(hypervisors)) host.packages = { ...host.packages, image };
+  for (const id of Object.keys(servers)) faults.migrations[id] = 'fail';
+  await site.skip(2 * DAY_MS);
+
+  const alarms = site.alarms().map(({ text }) => text.replaceAll(/\s+/g, ' '));
+  expect(alarms).toEqual([expect.stringContaining(`have got container/qemu ${image.qemu}`)]);
+  expect(site.mailsToOwners()).toEqual([]);
+});
+
 it('still patches an empty host', async () => {
   const site = await openBrokenSite();
   for (const id of ['web-hv6-0', 'web-hv6-1']) actAsOwner(site.world, id, 'delete');

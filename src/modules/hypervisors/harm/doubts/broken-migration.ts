@@ -45,7 +45,7 @@ export function findBrokenMigration(
       ),
     )
     .toSorted((a, b) => a.at - b.at);
-  const hasOneHostInCommon = listHosts(attempts).some((host) =>
+  const hasOneHostInCommon = listInvolvedHosts(attempts).some((host) =>
     attempts.every(({ from, to }) => from === host || to === host),
   );
   if (countServers(attempts) < FEWEST_SERVERS || hasOneHostInCommon) return undefined;
@@ -67,7 +67,7 @@ function countServers(attempts: readonly Attempt[]): number {
   return new Set(attempts.map(({ server }) => server)).size;
 }
 
-export function listHosts(attempts: readonly Attempt[]): string[] {
+export function listInvolvedHosts(attempts: readonly Attempt[]): string[] {
   return [...new Set(attempts.flatMap(({ from, to }) => [from, to]))].toSorted(byName);
 }
 
@@ -87,7 +87,7 @@ export function describeBrokenMigration(
   zone: string,
 ): string {
   const { from, to } = attempts.at(-1)!;
-  const failed = `live migration is broken: ${formatCount(countServers(attempts), 'server')} in a row could not be moved between ${formatList(listHosts(attempts), 5)}`;
+  const failed = `live migration is broken: ${formatCount(countServers(attempts), 'server')} in a row could not be moved between ${formatList(listInvolvedHosts(attempts), 5)}`;
   const logs = `Look for the cause in the logs of nova-compute and libvirt on ${from} and ${to}`;
   if (workedAt === undefined) return joinClauses(failed, 'No earlier migration is on record', logs);
   const changes = describeChanges(hosts, workedAt);

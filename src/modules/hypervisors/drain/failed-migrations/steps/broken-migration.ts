@@ -9,7 +9,7 @@ import {
   describeBrokenMigration,
   findBrokenMigration,
   type HostVersions,
-  listHosts,
+  listInvolvedHosts,
 } from '../../../harm/doubts/broken-migration.ts';
 import { readStopAlarm } from '../../../harm/incidents/steps/read-alarm.ts';
 import { LIVE_MIGRATION } from '../../../names/breakers.ts';
@@ -25,7 +25,9 @@ export async function stopIfMigrationIsBroken(ctx: Context<unknown>, scope: Step
   if (before?.state === 'open') return;
   const broken = findBrokenMigration(await scope.table(SERVER_MOVES).all(), before);
   if (broken === undefined) return;
-  const hosts = await Promise.all(listHosts(broken.attempts).map((name) => readVersions(scope, name)));
+  const hosts = await Promise.all(
+    listInvolvedHosts(broken.attempts).map((name) => readVersions(scope, name)),
+  );
   const why = describeBrokenMigration(broken, hosts, ctx.zone ?? 'UTC');
   scope.log.warn(why);
   await openBreaker(scope, LIVE_MIGRATION, { why, run: ctx.runId, causes: causedBy([BROKEN_MIGRATION]) });

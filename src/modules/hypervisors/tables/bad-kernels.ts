@@ -55,6 +55,8 @@ export interface KernelHistory extends Pick<SeenMachine, 'pin' | 'pinFailure'> {
   readonly rejected: readonly string[];
   /** The versions of a container's QEMU that are stopped. */
   readonly stoppedImages?: readonly string[];
+  /** Those that the repositories of the fleet have withdrawn, even if a person has lifted their stop. */
+  readonly withdrawn?: readonly string[];
   /** The kernels that it has run. Absent if its packages have never been checked. */
   readonly booted?: readonly string[] | undefined;
 }

@@ -10,6 +10,7 @@ import {
   describeStop,
   imageOfBreaker,
   kernelOfBreaker,
+  LIVE_MIGRATION,
   targetOfBreaker,
 } from '../../names/breakers.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
@@ -17,6 +18,7 @@ import { CHECKS_FAILED, SERVERS_DOWN } from '../../names/reason.ts';
 import { describeUpdate, hasNewKernel } from '../../names/update.ts';
 import { explainPresentFailure } from '../../obstacles/describe-outcome.ts';
 import type { LostServer } from '../../tables/watched-servers.ts';
+import { listAccused } from '../breakers/reboot-breakers.ts';
 import { crashItem, describeCrash } from '../crashed-machines/describe-crashes.ts';
 import { describeSilence, describeSilences, silenceItem } from '../crashed-machines/describe-silences.ts';
 import { countLosses, describeLoss, nameHarm } from '../lost-servers/describe-losses.ts';
@@ -27,6 +29,7 @@ import {
   type HostTrouble,
   type Incident,
   isAway,
+  isWithdrawal,
   lacksOnlyServices,
   likenessOf,
   listTroubledHosts,
@@ -241,12 +244,8 @@ function describeConsequences({
       : `${formatList(wouldBoot, MAX_NAMED)} would start that kernel at the next boot.`,
     targets.length === 0 ? '' : `No further server is migrated to ${formatList(targets, MAX_NAMED)}.`,
     endsWithRepair(stops) && troubles[0] ? ENDS_OF_STOPS[troubles[0].kind] : '',
-    wider.some(({ name }) => imageOfBreaker(name))
-      ? 'If that QEMU was at fault, deploy the previous image or a corrected one. Nightshift then moves the guests off the stopped QEMU.'
-      : '',
-    wider.some(
-      ({ name }) => name !== ALL_REBOOTS && (kernelOfBreaker(name) ?? imageOfBreaker(name)) === undefined,
-    )
+    ...stops.map((stop) => describeOwnEnd(stop, { hasTroubles: troubles.length > 0 })),
+    wider.some(({ name }) => listAccused(name).length > 0 && !kernelOfBreaker(name) && !imageOfBreaker(name))
       ? 'If the update was at fault, downgrade it by hand, or provide a corrected version.'
       : '',
     waiting.length === 0 ? '' : `${held} waiting to be patched.`,
@@ -254,7 +253,19 @@ function describeConsequences({
   ]);
 }
 
+/** For the stops that no repair of a host ends. Beside troubles, their own reason is not shown. */
+function describeOwnEnd(stop: NamedStop, { hasTroubles }: { readonly hasTroubles: boolean }): string {
+  if (stop.name === LIVE_MIGRATION) return 'Each night one server is tried, and a success ends the stop.';
+  if (imageOfBreaker(stop.name))
+    return 'If that QEMU was at fault, deploy the previous image or a corrected one. Nightshift then moves the guests off it.';
+  if (!isWithdrawal(stop)) return '';
+  return hasTroubles
+    ? 'The repositories have also withdrawn that kernel.'
+    : "Read your distribution's announcements. The stop ends by itself once the kernel is on offer again, or replaced.";
+}
+
 function describeReach(stop: NamedStop): string {
+  if (stop.name === LIVE_MIGRATION) return ', but empty hosts are still patched';
   if (stop.name === ALL_REBOOTS) return '';
   if (imageOfBreaker(stop.name)) return ', so no server is migrated to a host with that image';
   const kind = onlyPartOf(stop);

@@ -26,6 +26,7 @@ import type { Json, Retry, StepOptions, StepScope } from '../job.ts';
 import type { ScriptResult } from '../redis/scripts.ts';
 import type { RunningCommand } from '../runs/records.ts';
 import { rebase, type TableWrite } from '../tables.ts';
+import { startTimer } from '../timer.ts';
 import { displayOf, pack, type StepRecord } from './journal.ts';
 import { withCheck } from './lease.ts';
 import { type AttemptScope, type StepDependencies, scopeOf } from './step-scope.ts';
@@ -254,9 +255,8 @@ export class Attempts {
     if (this.#deps.lease.isOver) await this.#deps.lease.held();
     const { options, fn, key } = attempt;
     const timeoutMs = options.timeoutMs ?? STEP_TIMEOUT_MS;
-    const timer = setTimeout(
-      () => scope.stop.abort(new TimedOut(`"${key}" took longer than ${timeoutMs / 1000} s`)),
-      timeoutMs,
+    const stopTimer = startTimer(timeoutMs, () =>
+      scope.stop.abort(new TimedOut(`"${key}" took longer than ${timeoutMs / 1000} s`)),
     );
     const stopped = Promise.withResolvers<never>();
     const stop = (): void => stopped.reject(scope.signal.reason as Error);
@@ -279,7 +279,7 @@ export class Attempts {
       const isCausedByRevocation = scope.revoked.aborted && !isCancelIgnored && !isPermanent(error);
       return { error: isCausedByRevocation ? scope.revoked.reason : error };
     } finally {
-      clearTimeout(timer);
+      stopTimer();
       scope.signal.removeEventListener('abort', stop);
       this.#runningTries.delete(scope);
     }

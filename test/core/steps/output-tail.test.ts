@@ -2,11 +2,11 @@
 import { expect, it } from 'vitest';
 import { tailOf } from '../../../src/core/steps/output-tail.ts';
 
-it('keeps the last twenty lines that have any text', () => {
+it('keeps the last 20 lines with text, and the blank lines between them', () => {
   const lines = Array.from({ length: 30 }, (_, n) => `line ${n}`);
 
   expect(tailOf({ stdout: lines.join('\n\n'), stderr: '' }).read()).toEqual({
-    stdout: lines.slice(10).join('\n'),
+    stdout: lines.slice(10).join('\n\n'),
     stderr: '',
   });
 });

@@ -144,7 +144,9 @@ describe('a run on many hosts', () => {
 
     expect(page.text).toMatch(/read ?2 of 3 succeeded.*web2 ?Failed ?Not run.*web1/);
     expect(page.text).toMatch(/Output from web2.*No such file.*About this run/);
-    expect((await page.follow('web3')).text).toMatch(/Output from web3 ?read ?Succeeded/);
+    expect((await page.follow('web3')).text).toMatch(
+      /Output from web3 ?Output of all hosts ?read ?Succeeded/,
+    );
   });
 
   it.each([

@@ -15,7 +15,7 @@ interface ParsedLogLine {
   readonly stepPhase?: string;
   readonly stepTarget?: string;
   readonly try?: number;
-  /** Only output has it, and warnings that some is missing. */
+  /** Only output has it, and warnings that some is missing or repeated. */
   readonly stream?: string;
 }
 

@@ -199,7 +199,7 @@ function* inBatches(spans: Iterable<LogSpan>): Generator<LogSpan[]> {
   if (batch.length > 0) yield batch;
 }
 
-/** A remark that output is missing is marked as ours, like those that are written on the host. */
+/** A remark that output is missing or repeated is marked as ours. */
 function textOf(stored: readonly Buffer[], host: string | undefined): string {
   const prefix = host === undefined ? '' : `${toSingleLine(host)}: `;
   return stored

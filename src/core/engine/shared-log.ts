@@ -17,7 +17,7 @@ export interface LogChunk {
   readonly size: number;
 }
 
-/** The fields that make a warning appear in the text of the output too, as one about missing lines must. */
+/** The fields that make a warning appear in the text of the output too, as one about missing or repeated lines must. */
 export const AMONG_OUTPUT = { stream: 'stderr' } as const;
 
 /** The log of a run on this machine. */

@@ -46,11 +46,11 @@ export class OutputLog {
     if (this.#first > this.#held.length / 2) [this.#held, this.#first] = [this.#held.slice(this.#first), 0];
   };
 
-  readonly onRepeat = (remark: string): void => this.#log.info(remark);
+  readonly onRepeat = (remark: string): void => this.#log.warn(remark, AMONG_OUTPUT);
 
   /** Logs why lines are missing, at their place. */
   readonly onGap = (why: string): void => {
-    if (this.#written < this.#half) return this.#log.warn(why);
+    if (this.#written < this.#half) return this.#log.warn(why, AMONG_OUTPUT);
     this.#held.push([undefined, why]);
     this.#heldBytes += sizeOf(why);
   };
@@ -64,7 +64,7 @@ export class OutputLog {
       );
     for (const [n, [stream, text]] of this.#held.slice(this.#first).entries()) {
       if (n > 0 && n % LINES_PER_SLICE === 0) await nextTurn();
-      if (stream === undefined) this.#log.warn(text);
+      if (stream === undefined) this.#log.warn(text, AMONG_OUTPUT);
       else this.#log.info(text, { stream });
     }
   }

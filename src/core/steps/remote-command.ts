@@ -5,6 +5,7 @@ import { joinClauses } from '../../common/text/sentence.ts';
 import type { Context, StepScope, Verdict } from '../context.ts';
 import type { StepCommand, StoppedCommand } from '../engine/job.ts';
 import { type StepDisplay } from '../engine/job.ts';
+import { AMONG_OUTPUT } from '../engine/shared-log.ts';
 import {
   commandText,
   Detached,
@@ -261,7 +262,7 @@ async function follow(
     if (lastLines.length > 2 * MAX_LINES) lastLines.splice(0, MAX_LINES);
   };
   const onGap = (why: string): void => {
-    log.warn(why, { host });
+    log.warn(why, { host, ...AMONG_OUTPUT });
     lastLines.push(why);
   };
   const options = {
@@ -269,7 +270,7 @@ async function follow(
     signal,
     onLine,
     onGap,
-    onRepeat: (remark: string) => log.info(remark, { host }),
+    onRepeat: (remark: string) => log.warn(remark, { host, ...AMONG_OUTPUT }),
   };
   const detached = new Detached(ctx, { ...command, streamsApart: false }, scope);
   const end = await (begin ? detached.begin(options, REACH_MS) : detached.follow(options)).catch(

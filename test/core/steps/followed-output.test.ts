@@ -1,5 +1,6 @@
 /** What the log says about output that is repeated or missing. */
 import { expect, it } from 'vitest';
+import { AMONG_OUTPUT } from '../../../src/core/engine/shared-log.ts';
 import { DISK_FULL, OMITTED } from '../../../src/core/steps/detached-script.ts';
 import { FollowedOutput } from '../../../src/core/steps/followed-output.ts';
 import { OutputLog } from '../../../src/core/steps/output-log.ts';
@@ -9,10 +10,14 @@ async function logOf(requests: string[][], { isNew = true, maxBytes = 10_000 } =
   const events: string[] = [];
   const write = (text: string, fields: object = {}) =>
     void events.push('stream' in fields ? text : `[${text}]`);
+  const warn = (text: string, fields?: object) => {
+    expect(fields).toEqual(AMONG_OUTPUT);
+    events.push(`[${text}]`);
+  };
   const followed = new FollowedOutput();
   if (isNew) followed.markAsNew();
   {
-    await using output = new OutputLog({ info: write, warn: write, error: write }, maxBytes);
+    await using output = new OutputLog({ info: write, warn, error: write }, maxBytes);
     for (const lines of requests) {
       const onLine = followed.readAgain(output);
       for (const line of lines) onLine('stdout', line);

@@ -318,11 +318,12 @@ it.for([
 describe('an orderly reboot by an operator', () => {
   type Site = Awaited<ReturnType<typeof openAfterFirstNight>>;
 
-  async function rebootByHand({ world, pass }: Site, host: Site['busy'], awayMinutes: number): Promise<void> {
+  async function rebootByHand(site: Site, host: Site['busy'], awayMinutes: number): Promise<void> {
+    const { world } = site;
     const { pace } = world.state;
     Object.assign(world.state, { pace: { ...pace, awayMs: awayMinutes * MINUTE_MS } });
     beginShutdown(world, host);
-    await pass((awayMinutes + 20) * MINUTE_MS);
+    await site.pass((awayMinutes + 20) * MINUTE_MS);
     Object.assign(world.state, { pace });
   }
 

@@ -22,7 +22,9 @@ async function openSite(failing: RegExp, ownOptions = {}) {
   const { state } = site.world;
   for (const id of Object.keys(state.servers)) if (failing.test(id)) state.faults.migrations[id] = 'fail';
   return Object.assign(site, {
-    repair: () => void (state.faults.migrations = {}),
+    repair(): void {
+      for (const id of Object.keys(state.servers)) delete state.faults.migrations[id];
+    },
     alarms: () => site.mailsToOperators().filter(({ subject }) => subject.includes('migration is broken')),
     /** Returns the servers whose migration was requested. */
     async night(): Promise<string[]> {

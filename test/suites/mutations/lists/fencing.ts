@@ -84,7 +84,7 @@ export const FENCING = [
       [
         'drain/stop-and-start/steps/stop-guest.ts',
         'a shutdown ignores a late breaker',
-        'await this.#move.whyFutile?.(this.#scope)',
+        'await this.#move.whyFutile?.(this.#scope, this.#move.guest)',
       ],
       [
         'drain/stop-and-start/steps/stop-guest.ts',

@@ -269,7 +269,7 @@ export const HARM_GUARDS = [
   ...mutantsOf(
     'src/modules/hypervisors/drain/steps/guest.ts',
     ['test/modules/hypervisors/nights/harm.test.ts'],
-    [['a drain goes on for a kernel that has been stopped', 'await whyFutile?.(scope)', 'undefined']],
+    [['a drain goes on for a kernel that has been stopped', 'await whyFutile?.(scope, guest)', 'undefined']],
   ),
   ...mutantsOf(
     'src/core/engine/lua/finish-step.lua',

@@ -6,6 +6,7 @@ const TESTS = 'test/modules/hypervisors';
 const DECISIONS = [`${TESTS}/harm/breakers/decide-stops.test.ts`];
 const TRIALS = [`${TESTS}/harm/trial`];
 const UPDATES = [`${TESTS}/names/update.test.ts`];
+const IMAGES = [`${TESTS}/updates/patched/boot-versions.test.ts`];
 const RINGS = [`${TESTS}/planner/rings/kind-rings.test.ts`];
 const ENTRY_POINTS = [`${TESTS}/nights/every-entry-point.system.test.ts`];
 const SILENCES = [`${TESTS}/nights/silence.system.test.ts`];
@@ -35,6 +36,37 @@ export const STOPS: readonly Mutant[] = [
     [
       ['a downgrade of QEMU ends its stop', 'bringsNewerThanAccused(boot, stop)', 'true'],
       ['a host with a stopped QEMU gets guests', '&& isRunning(stop)', '&& false'],
+    ],
+  ),
+  ...mutantsOf(`${SOURCE}/names/update.ts`, IMAGES, [
+    ['a new image is no part of the update', 'if (!image?.hasOlderGuests) return update;', 'return update;'],
+    ['a rebuilt kernel is no part of the update', '|| brings.isKernelRebuilt === true', ''],
+  ]),
+  ...mutantsOf(`${SOURCE}/updates/patched/components.ts`, IMAGES, [
+    [
+      'a guest on a stopped QEMU counts as patched',
+      'hasGuestOnStoppedQemu ? undefined : qemu.running',
+      'qemu.running',
+    ],
+  ]),
+  ...mutantsOf(`${SOURCE}/harm/trial/suspected-updates.ts`, TRIALS, [
+    [
+      'a reboot for something else accuses its kernel',
+      'recent && !bringsNothing(recent) ? recent : undefined',
+      'recent',
+    ],
+    [
+      'a new image accuses a tried kernel',
+      '{ ...untried, isOnTrial: true }',
+      '{ boot, image, isOnTrial: true }',
+    ],
+  ]),
+  ...mutantsOf(
+    `${SOURCE}/planner/rings/image-rings.ts`,
+    [`${TESTS}/nights/new-image.system.test.ts`],
+    [
+      ['a campaign drains all hosts onto a new image', '?? ofImages.whyNot(candidate)', ''],
+      ['defragmentation ignores the rings of an image', 'return isHeld;', 'return false;'],
     ],
   ),
   ...mutantsOf(`${SOURCE}/names/update.ts`, TRIALS, [
@@ -89,7 +121,25 @@ export const STOPS: readonly Mutant[] = [
     ['a slow failure is taken for a later one', 'requestedAt ?? at', 'at'],
     ['other kinds speak for a host', 'facts.hosts.get(name)?.kind === kind', 'true'],
   ]),
+  ...mutantsOf(
+    `${SOURCE}/harm/trial/guest-time.ts`,
+    [`${TESTS}/harm/trial/guest-time.test.ts`],
+    [['two hosts halve a trial', 'Math.max(period.from, countedUntil)', 'period.from']],
+  ),
+  ...mutantsOf(
+    `${SOURCE}/harm/trial/steps/inspect-trials.ts`,
+    [`${TESTS}/harm/trial/inspect-trials.test.ts`],
+    [
+      [
+        'deleted guests count until somebody looks',
+        'withoutGuests(boot, seenAt)',
+        'withoutGuests(boot, now)',
+      ],
+      ['a trial ignores an edit of the rings', 'outdated.length === 0', 'true'],
+    ],
+  ),
   ...mutantsOf(`${SOURCE}/planner/rings/kind-rings.ts`, RINGS, [
+    ['a wave holds back an announced restart', 'keepsDate || isAnnounced || ', ''],
     ['a kind follows before the end of its trial', 'triedAt <= input.now', 'true'],
     ['a kind follows a ring that has had no guests', 'ringDays > 0 && guests.areComing', 'false'],
   ]),

@@ -8,6 +8,7 @@ import { joinSentences, type ReportText, reportText } from '../../../../core/rep
 import {
   ALL_REBOOTS,
   describeStop,
+  imageOfBreaker,
   kernelOfBreaker,
   LIVE_MIGRATION,
   targetOfBreaker,
@@ -244,7 +245,7 @@ function describeConsequences({
     targets.length === 0 ? '' : `No further server is migrated to ${formatList(targets, MAX_NAMED)}.`,
     endsWithRepair(stops) && troubles[0] ? ENDS_OF_STOPS[troubles[0].kind] : '',
     ...stops.map((stop) => describeOwnEnd(stop, { hasTroubles: troubles.length > 0 })),
-    wider.some(({ name }) => listAccused(name).length > 0 && kernelOfBreaker(name) === undefined)
+    wider.some(({ name }) => listAccused(name).length > 0 && !kernelOfBreaker(name) && !imageOfBreaker(name))
       ? 'If the update was at fault, downgrade it by hand, or provide a corrected version.'
       : '',
     waiting.length === 0 ? '' : `${held} waiting to be patched.`,
@@ -255,6 +256,8 @@ function describeConsequences({
 /** For the stops that no repair of a host ends. Beside troubles, their own reason is not shown. */
 function describeOwnEnd(stop: NamedStop, { hasTroubles }: { readonly hasTroubles: boolean }): string {
   if (stop.name === LIVE_MIGRATION) return 'Each night one server is tried, and a success ends the stop.';
+  if (imageOfBreaker(stop.name))
+    return 'If that QEMU was at fault, deploy the previous image or a corrected one. Nightshift then moves the guests off it.';
   if (!isWithdrawal(stop)) return '';
   return hasTroubles
     ? 'The repositories have also withdrawn that kernel.'
@@ -264,6 +267,7 @@ function describeOwnEnd(stop: NamedStop, { hasTroubles }: { readonly hasTroubles
 function describeReach(stop: NamedStop): string {
   if (stop.name === LIVE_MIGRATION) return ', but empty hosts are still patched';
   if (stop.name === ALL_REBOOTS) return '';
+  if (imageOfBreaker(stop.name)) return ', so no server is migrated to a host with that image';
   const kind = onlyPartOf(stop);
   return `, so no further host ${kind === undefined ? '' : `of the kind "${kind}" `}gets it`;
 }

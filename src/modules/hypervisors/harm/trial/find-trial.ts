@@ -6,14 +6,21 @@ import { isRingOfKinds, type Ring } from '../../options/start-limit-options.ts';
 import type { StopRules } from '../../options/stop-rules.ts';
 import { isOwnReason } from '../../tables/disable-reason.ts';
 import type { SeenHypervisor } from '../../tables/last-seen.ts';
-import type { Trial } from '../../tables/watched-machines.ts';
+import type { Trial } from '../../tables/trial.ts';
 
 export type KnownHosts = ReadonlyMap<string, Pick<SeenHypervisor, 'kind' | 'up' | 'disabled' | 'aggregates'>>;
 
-/** Undefined at a site without rings. */
+type RingRules = Pick<StopRules, 'rings' | 'ringDays'>;
+
+/** It is stored, so never change its form. */
+export function fingerprintRings({ rings, ringDays }: RingRules): string {
+  return JSON.stringify([rings, ringDays]);
+}
+
+/** Undefined at a site without rings. The rings after that of the kinds are no part of the trial. */
 export function findTrial(
   hypervisor: string,
-  { rings, ringDays }: Pick<StopRules, 'rings' | 'ringDays'>,
+  { rings, ringDays }: RingRules,
   hosts: KnownHosts,
 ): Trial | undefined {
   const available = [...hosts]

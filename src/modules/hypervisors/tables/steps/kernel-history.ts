@@ -7,6 +7,7 @@ import { CONTROLLERS } from '../controllers.ts';
 import { FIX_EVIDENCE } from '../fix-evidence.ts';
 import { LAST_SEEN, type SeenMachine } from '../last-seen.ts';
 import { readWithdrawals } from '../mailed-reminders.ts';
+import { listStoppedImages } from '../stopped-images.ts';
 
 type Scope = Pick<StepScope, 'table'>;
 
@@ -21,6 +22,7 @@ export async function readKernelHistory({ table }: Scope, name: string): Promise
   return {
     bad: listBadKernels(breakers, hypervisor?.kind),
     rejected: listRejectedKernels(breakers),
+    stoppedImages: listStoppedImages(breakers),
     withdrawn: [...withdrawals.keys()],
     booted: evidence?.answer?.kernels?.booted,
     pin,

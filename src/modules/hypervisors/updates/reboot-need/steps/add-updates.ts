@@ -19,7 +19,7 @@ import { findLeftOut } from '../../install/left-out.ts';
 import { whyUpdateWouldFail } from '../../install/steps/foresee-update.ts';
 import type { Refresh } from '../../package-managers/package-probe.ts';
 import { updatedKernel } from '../../patched/boot-kernel.ts';
-import { findBootVersions } from '../../patched/boot-versions.ts';
+import { findBootVersions, findImage } from '../../patched/boot-versions.ts';
 import { describeUpdates, hasOldLists } from '../../patched/describe-updates.ts';
 import { findOldLists } from '../../patched/old-lists.ts';
 import { type CheckedPackages, checkPackages } from '../../patched/steps/check-packages.ts';
@@ -67,7 +67,10 @@ export async function addUpdates(
 
   const host = checked.kind === 'known' ? checked.host : undefined;
   const history = host?.history ?? (await readKernelHistory(scope, name));
-  const need = withoutWithdrawnKernel(withoutAvoidedKernel(reported.need, history), host);
+  const need = {
+    ...withoutWithdrawnKernel(withoutAvoidedKernel(reported.need, history), host),
+    image: host && findImage(host),
+  };
   const update = await scope.table(UPDATED_HOSTS).get(name);
   const updateOfBoot =
     update?.bootId === need.bootId && !history.rejected.includes(update.kernel) ? update : undefined;

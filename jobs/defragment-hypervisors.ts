@@ -38,6 +38,7 @@ export default defineJob({
       ...SHARED_LAYOUT.subjects,
     },
   },
+  windowNeededMs: () => 0,
 
   async run(requested) {
     const ctx = await followSiteRules(requested, { settings: defragmentSettings, planningStep: 'plan' });

@@ -6,6 +6,7 @@ import { defineJob } from '../src/context.ts';
 import { toSentences } from '../src/core/reports/text.ts';
 import { REFUSED } from '../src/core/steps/refused.ts';
 import { judgeStartTry } from '../src/modules/hypervisors/drain/stop-and-start/steps/start-again.ts';
+import { CAMPAIGN_JOB } from '../src/modules/hypervisors/names/jobs.ts';
 import { Verdict } from '../src/modules/hypervisors/names/verdict.ts';
 import { MaintenanceOptions } from '../src/modules/hypervisors/options/maintenance-options.ts';
 import { warnOfMismatches } from '../src/modules/hypervisors/options/steps/warn-of-mismatches.ts';
@@ -30,6 +31,8 @@ export default defineJob({
       Overrides: ['takeOver', 'ignoreLimits', 'outsideWindow'],
     },
   },
+  windowFrom: CAMPAIGN_JOB,
+  windowNeededMs: () => 0,
 
   async run(given) {
     const { ctx: withRules, maintenance } = await openMaintenance(given);

@@ -60,6 +60,8 @@ export default defineJob({
   removedSteps: [...SEPARATE_MAIL_STEPS, 'breakers'],
   options: z.strictObject({ ...campaignSettings, goBack: GoBackOption.optional() }),
   layout: CAMPAIGN_LAYOUT,
+  // The way back pins the kernels at once, and reboots in the next window.
+  windowNeededMs: ({ goBack }) => (goBack === undefined ? 0 : undefined),
 
   async run(requested) {
     const withRules = await followSiteRules(requested, { settings: campaignSettings, planningStep: 'plan' });

@@ -4,7 +4,9 @@ import { z } from 'zod';
 import { PermanentError } from '../src/common/errors.ts';
 import { asSentence } from '../src/common/text/sentence.ts';
 import { type Context, defineJob, type StepScope } from '../src/context.ts';
+import type { Report } from '../src/core/engine/job.ts';
 import { resumeAction } from '../src/core/reports/run-actions.ts';
+import { NOTHING_TO_DO, REFUSED } from '../src/core/steps/refused.ts';
 import { resolveHypervisor } from '../src/modules/hypervisors/machine/compute-service/steps/resolve-hypervisor.ts';
 import { rebootSettings } from '../src/modules/hypervisors/options/reboot-options.ts';
 import { checkReset } from '../src/modules/hypervisors/reboot/steps/recovery/check-reset.ts';
@@ -42,7 +44,7 @@ export default defineJob({
       command: `nightshift resume ${name}`,
     };
     const sections = [{ key: 'next', items: [{ text: '', actions: [resume] }] }];
-    if (!ctx.acting) return ctx.report({ headline: await preview(ctx, name, run), sections });
+    if (!ctx.acting) return ctx.report({ ...(await preview(ctx, name, run)), sections });
 
     await ctx.lease(`hypervisor ${name}`, 'it is resetting the hypervisor');
     if (!(await resetHost(ctx, name, { run, backWithinMinutes })))
@@ -80,13 +82,23 @@ async function findReboot(ctx: Ctx, { hasEnded }: StepScope): Promise<{ name: st
   return { name, run };
 }
 
-function preview(ctx: Ctx, name: string, run: string): Promise<string> {
+async function preview(ctx: Ctx, name: string, run: string): Promise<Pick<Report, 'headline' | 'code'>> {
   const label = `Check that ${name} may be reset`;
-  return ctx.step(`check ${name}`, { effect: 'read', label }, async (scope) => {
-    if (await isAnswering(ctx, name, scope)) return `${name} is responding and does not need a reset.`;
-    // An unarmed job still shows what it would do.
-    const checked = await checkReset(ctx, name, { run, armed: ctx.armed || true }, scope);
-    if (checked.kind === 'refused') return `${name} would not be reset. ${asSentence(checked.why)}`;
-    return `${name} would be reset: it is empty, it is not responding, and its power is ${checked.power}.`;
-  });
+  // Earlier releases stored only the headline.
+  const found = await ctx.step<string | { headline: string; code?: string }>(
+    `check ${name}`,
+    { effect: 'read', label },
+    async (scope) => {
+      if (await isAnswering(ctx, name, scope))
+        return { headline: `${name} is responding and does not need a reset.`, code: NOTHING_TO_DO };
+      // An unarmed job still shows what it would do.
+      const checked = await checkReset(ctx, name, { run, armed: ctx.armed || true }, scope);
+      if (checked.kind === 'refused')
+        return { headline: `${name} would not be reset. ${asSentence(checked.why)}`, code: REFUSED };
+      return {
+        headline: `${name} would be reset: it is empty, it is not responding, and its power is ${checked.power}.`,
+      };
+    },
+  );
+  return typeof found === 'string' ? { headline: found } : found;
 }

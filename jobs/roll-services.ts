@@ -36,6 +36,7 @@ export default defineJob({
     common: ['install', 'restartsOnly'],
     subjects: { ...SHARED_LAYOUT.subjects, Waiting: ['startWithinSeconds', 'settleMinutes', 'pollSeconds'] },
   },
+  windowNeededMs: ({ backWithinMinutes }) => backWithinMinutes * 60_000,
 
   async run(ctx) {
     if (!ctx.acting) return preview(ctx);

@@ -13,6 +13,7 @@ import { didYouMeanMessage } from '../src/common/validation-messages.ts';
 import { type Context, defineJob } from '../src/context.ts';
 import { defineTable } from '../src/core/engine/table-name.ts';
 import { withFailureHeadline } from '../src/core/steps/failure-headline.ts';
+import { REFUSED } from '../src/core/steps/refused.ts';
 import {
   checkRollServices,
   rollServicesAfterUpdate,
@@ -140,8 +141,10 @@ export default defineJob({
     const { manager, commands, notes, reboots } = plan;
     const effects = [...effectsOnCustomers(commands), ...(reboots?.hypervisors.length ? [MIGRATIONS] : [])];
     const notice = effects.length === 0 ? [] : [describeNotice(ctx.options)];
-    const checks = [...(await previewVerification(ctx, plan)), ...(await checkRollServices(ctx))];
-    ctx.report(describeUpgrade({ ...plan, notes: [...notes, ...checks, ...notice] }));
+    const refusals = await previewVerification(ctx, plan);
+    const checks = [...refusals, ...(await checkRollServices(ctx))];
+    const planned = describeUpgrade({ ...plan, notes: [...notes, ...checks, ...notice] });
+    ctx.report({ ...planned, ...(refusals.length > 0 && { code: REFUSED }) });
     if (!ctx.acting) return;
     if (isUpgrade && (await wasUpgradedMeanwhile(ctx, manager)))
       return ctx.report({

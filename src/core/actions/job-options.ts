@@ -6,6 +6,7 @@ import { asMeant } from '../../common/as-meant.ts';
 import { isMapping } from '../../common/is-mapping.ts';
 import { parseYamlValue } from '../../common/yaml-documents.ts';
 import type { Json } from '../engine/job.ts';
+import { optionText, PLAIN_ITEM } from '../reports/options-line.ts';
 import { parseValue } from './parse-value.ts';
 
 /** The raw values of each option, in the order given. */
@@ -51,6 +52,8 @@ function valueOf(typed: string, schemas: readonly OptionSchema[]): Json {
   const others = schemas.filter(({ type }) => type !== 'string' && type !== 'null');
   const isFreeText = strings.some((schema) => schema.enum === undefined && schema.const === undefined);
   if ((isFreeText && others.length === 0) || typed.length > MAX_PARSED) return typed;
+  const items = typed.split(',').map((item) => item.trim());
+  if (isOnlyList(schemas) && items.every((item) => PLAIN_ITEM.test(item))) return items;
   const value = (schemas.some(isListOfStrings) ? parseStrings(typed) : undefined) ?? parseValue(typed);
   const matches =
     typeof value === 'string' || strings.length === 0 || others.some((schema) => fits(value, schema));
@@ -61,6 +64,31 @@ function fits(value: Json, { type }: OptionSchema): boolean {
   if (type === undefined) return true;
   if (Array.isArray(value)) return type === 'array';
   return type === typeof value || (type === 'integer' && typeof value === 'number');
+}
+
+/** Whether the option takes nothing but a list of strings, so that commas can only separate its items. */
+function isOnlyList(schemas: readonly OptionSchema[]): boolean {
+  return schemas.length > 0 && schemas.every(isListOfStrings);
+}
+
+/** The text that `valuesOf` reads as this value of the option with that JSON Schema. */
+export function typedAs(value: unknown, property: unknown): string {
+  return Array.isArray(value) && !isOnlyList(schemasOf(property)) ? JSON.stringify(value) : optionText(value);
+}
+
+/** The values from which the items of a list must be chosen; empty if there are no such values. */
+export function allowedItems(property: unknown): string[] {
+  return schemasOf(property)
+    .flatMap(({ items }) => schemasOf(items))
+    .flatMap((item) => item.enum?.map(optionText) ?? []);
+}
+
+/** Whether every value of the option is a mapping or has mappings in it, and so must be typed as YAML. */
+export function needsYaml(property: unknown): boolean {
+  const schemas = schemasOf(property);
+  const isNested = ({ type, items }: OptionSchema): boolean =>
+    type === 'object' || (type === 'array' && needsYaml(items));
+  return schemas.length > 0 && schemas.every(isNested);
 }
 
 function isListOfStrings({ type, items }: OptionSchema): boolean {

@@ -1,15 +1,18 @@
 /** What a run needs from a person now, with the command for each of their choices. */
+
 import { formatList } from '../../common/format.ts';
 import { asSentence } from '../../common/text/sentence.ts';
 import { asTyped } from '../../common/text/shell-quote.ts';
 import { describeValueWithDefault } from '../../common/value-spec.ts';
+import type { Engine } from '../engine/engine.ts';
 import { WAIT_AFTER_DATA_LOSS } from '../engine/runs/outdated-run.ts';
 import type { RunQuestion } from '../engine/runs/records.ts';
-import { isOver, type RunRecord, type StepView } from '../engine/runs/runs.ts';
+import { isOver, type RunDetails, type RunRecord, type StepView } from '../engine/runs/runs.ts';
 import type { ReportAction, ReportItem } from '../reports/report.ts';
 import { targetsOfRun, targetsToRetry } from '../yaml-jobs/targets/target-results.ts';
 import { questionsOf } from './describe-runs.ts';
 import { formatCommands, howToStop, ownCommands } from './running-commands.ts';
+import { type StartSettings, whyNoChanges } from './start-verdict.ts';
 import type { LabelOf } from './step-labels.ts';
 
 const MAX_HOSTS = 12;
@@ -112,4 +115,21 @@ export function whyNoRetry({
   // A child run has the arming and the secrets of its parent, which a run of its own would lack.
   if (parent !== undefined) return `${id} was started by ${parent}; retry that run instead`;
   return isOver(state) || state === 'needs-decision' ? undefined : `${id} has not ended yet`;
+}
+
+/** A killed run has released its hosts, so nothing else would keep its commands from running twice at once. */
+export function whyTooEarly(run: RunDetails): string | undefined {
+  const commands = ownCommands(run);
+  if (!isOver(run.state) || commands.length === 0 || targetsOfRun(run, 'interrupted').length === 0)
+    return undefined;
+  return `${formatCommands(commands)} may still be running. Run \`${howToStop(run.id, commands)}\` first`;
+}
+
+/** Why a retry that makes changes would be refused now; undefined if it may be offered. */
+export function whyNoRealRetry(
+  { engine, config }: { readonly engine: Pick<Engine, 'jobs'>; readonly config: StartSettings },
+  run: RunDetails,
+): string | undefined {
+  if (!engine.jobs.has(run.job)) return `there is no longer a job named ${run.job}`;
+  return whyNoRetry(run) ?? whyNoChanges(config, run.job) ?? whyTooEarly(run);
 }

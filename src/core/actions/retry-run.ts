@@ -4,23 +4,22 @@ import { z } from 'zod';
 import { formatList } from '../../common/format.ts';
 import { asSentence } from '../../common/text/sentence.ts';
 import { RefusedError } from '../engine/errors.ts';
-import { type Json, type RunRecord, RunSchema } from '../engine/runs/records.ts';
-import { isOver } from '../engine/runs/runs.ts';
+import { type Json, RunSchema } from '../engine/runs/records.ts';
 import { ONLY_HOSTS, OUTSIDE_WINDOW } from '../yaml-jobs/options.ts';
 import { formatSharedSteps, sharedStepsOf } from '../yaml-jobs/shared-steps.ts';
 import { targetsOfRun, targetsToRetry } from '../yaml-jobs/targets/target-results.ts';
 import { defineAction, OptionalWhy } from './action.ts';
-import { whyNoRetry } from './pending-actions.ts';
+import { whyNoRetry, whyTooEarly } from './pending-actions.ts';
 import { getRun } from './resolve-name.ts';
-import { formatCommands, howToStop, ownCommands } from './running-commands.ts';
 import { startRun } from './start-run.ts';
 
-/** A killed run has released its hosts, so nothing else would keep its commands from running twice at once. */
-function whyTooEarly(run: RunRecord): string | undefined {
-  const commands = ownCommands(run);
-  if (!isOver(run.state) || commands.length === 0 || targetsOfRun(run, 'interrupted').length === 0)
-    return undefined;
-  return `${formatCommands(commands)} may still be running. Run \`${howToStop(run.id, commands)}\` first`;
+export function optionsOfRetry(
+  run: { readonly options: Json },
+  hosts: readonly string[],
+): Record<string, Json> {
+  // Permission to leave the window was given for that run only.
+  const { [OUTSIDE_WINDOW]: _, ...options } = run.options as Readonly<Record<string, Json>>;
+  return { ...options, [ONLY_HOSTS]: hosts };
 }
 
 export const RETRY_RUN = defineAction({
@@ -62,11 +61,9 @@ export const RETRY_RUN = defineAction({
         ? `${id} has no host that failed or was ${held ? 'interrupted or skipped' : 'interrupted'}`
         : undefined);
     if (refusal !== undefined) throw new RefusedError(`Nothing was started. ${asSentence(refusal)}`);
-    // Permission to leave the window was given for that run only.
-    const { [OUTSIDE_WINDOW]: _, ...options } = run.options as Readonly<Record<string, Json>>;
     const started = await startRun(context, {
       job: run.job,
-      options: { ...options, [ONLY_HOSTS]: hosts },
+      options: optionsOfRetry(run, hosts),
       trigger: { kind: via === 'cli' ? 'cli' : 'http', by },
       go,
       via,

@@ -18,10 +18,14 @@ import type { Engine } from '../engine/engine.ts';
 import type { Json, Trigger } from '../engine/job.ts';
 import type { IdempotentRequest } from '../engine/runs/idempotency-key.ts';
 import { assertMayStart } from '../http/option-permissions.ts';
+import { scriptMasker } from '../yaml-jobs/shown-scripts.ts';
 import { InvalidField } from './action.ts';
 import { findJob } from './find-job.ts';
+import { findOwnOptions } from './own-options.ts';
 
 const MAX_AUDITED = 2000;
+/** A slow vault must not hold up a start. */
+const SECRET_WAIT_MS = 3000;
 
 export interface RunRequest {
   readonly job: string;
@@ -62,9 +66,14 @@ export async function startRun<Clients extends object>(
     ? `options: ${shorten(JSON.stringify(options), MAX_AUDITED)}`
     : '';
   const why = [request.why, audited].filter(Boolean).join('; ');
+  const ownOptions = await findOwnOptions(
+    { job: request.job, schema: registered.job.options, configured: settings?.options, options },
+    scriptMasker(config, SECRET_WAIT_MS),
+  );
   const id = await engine.create({
     job: request.job,
     options,
+    ownOptions,
     trigger: request.trigger,
     acting: acting.acting,
     queues: request.queues,

@@ -7,8 +7,9 @@ import { compareText } from '../../common/text/compare-text.ts';
 import { asSentence } from '../../common/text/sentence.ts';
 import { toIso } from '../../common/time/instant.ts';
 import { needsAttention } from '../actions/describe-runs.ts';
-import { answerActions, retryAction, whyNoRetry } from '../actions/pending-actions.ts';
+import { answerActions, retryAction, whyNoRealRetry } from '../actions/pending-actions.ts';
 import { BREAKERS, type Breaker, resetCommand } from '../breakers/breakers.ts';
+import type { Config } from '../config/read-config.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { JobFailures, OpenFailure } from '../engine/open-failures.ts';
 import { AFTER_FAILED_START, isFailedStart } from '../engine/runs/failed-start.ts';
@@ -26,6 +27,11 @@ import type { ManualPlace } from './manual/places.ts';
 import type { FormLink } from './parts/form-values.ts';
 import { pathTo } from './parts/links.ts';
 import { jobTitle, openQuestions, runTitle } from './parts/run-labels.ts';
+
+interface Site {
+  readonly engine: Engine;
+  readonly config: Config;
+}
 
 export interface OperatorNeed {
   readonly tone: 'needs' | 'failed';
@@ -77,11 +83,12 @@ export function eachCard(needs: readonly OperatorNeed[]): OperatorNeed[] {
 
 /** What stops everything comes first, then what expires soonest. */
 export async function readNeeds(
-  engine: Engine,
+  site: Site,
   { faults, warnings }: InstallationHealth,
   openRuns: readonly RunBrief[],
   moduleNeeds: readonly OperatorNeed[],
 ): Promise<OperatorNeed[]> {
+  const { engine } = site;
   return [
     ...faults.map((fault) => troubleNeed(fault, 'failed')),
     ...openRuns.flatMap((run) => runNeeds(engine, run)).toSorted(byExpiry),
@@ -90,7 +97,7 @@ export async function readNeeds(
     ...moduleNeeds.filter(({ isInHand }) => !isInHand),
     ...(await orphanNeeds(engine)),
     ...(await breakerNeeds(engine, moduleNeeds)),
-    ...(await jobNeeds(engine, moduleNeeds)),
+    ...(await jobNeeds(site, moduleNeeds)),
     ...scheduleNeeds(engine),
   ];
 }
@@ -228,14 +235,15 @@ export function breakerNeed(name: string, { since, why, causes }: Breaker): Oper
 }
 
 /** A run that already has a card from a module gets no second one. */
-async function jobNeeds(engine: Engine, moduleNeeds: readonly OperatorNeed[]): Promise<OperatorNeed[]> {
+async function jobNeeds(site: Site, moduleNeeds: readonly OperatorNeed[]): Promise<OperatorNeed[]> {
+  const { engine } = site;
   const explained = moduleNeeds.flatMap(({ run, explains }) => explains?.runs ?? run ?? []);
   const needs = (await engine.failures()).flatMap((jobFailures) =>
     jobFailures.open.map(async (failure) => {
       if (explained.some((run) => isInTree(run, failure.run))) return [];
       const run = await engine.runs.getWithoutChildren(failure.run);
       if (run === undefined || !isOver(run.state) || (await wasRepairedInChildren(engine, run.id))) return [];
-      const need = failureNeed(engine, jobFailures, failure, run);
+      const need = failureNeed(site, jobFailures, failure, run);
       return [isFailedStart(run, await engine.runs.journal(run.id)) ? withoutCommand(need, run) : need];
     }),
   );
@@ -251,11 +259,13 @@ function withoutCommand(need: OperatorNeed, { id, job }: RunDetails): OperatorNe
 const HOW_TO_DISMISS = 'If it needs no retry, dismiss it in the web console';
 
 function failureNeed(
-  engine: Engine,
+  site: Site,
   { job, health }: JobFailures,
   { targets, error }: OpenFailure,
   run: RunDetails,
 ): OperatorNeed {
+  const { engine } = site;
+  const retries = retryLinks(site, run);
   const title = jobTitle(engine, job);
   const isScheduled = engine.cron.has(job);
   const hasFailed = needsAttention(run) || targetsOfRun(run, 'failed').some((name) => targets.includes(name));
@@ -280,7 +290,7 @@ function failureNeed(
       ]
         .map((line) => asSentence(line))
         .join(' '),
-      actions: nextSteps(run.id, run),
+      actions: nextSteps(run, retries),
     },
     otherwise: isScheduled
       ? 'The job will not be tried again until its next scheduled run.'
@@ -288,11 +298,7 @@ function failureNeed(
     since: failureStreak?.since ?? run.endedAt,
     run: run.id,
     source: [title, pathTo('runs', run.id)],
-    forms: [
-      ...retryLinks(run),
-      ...resumeLinks(run),
-      { form: 'dismiss', label: 'Dismiss', subject: { run: run.id } },
-    ],
+    forms: [...retries, ...resumeLinks(run), { form: 'dismiss', label: 'Dismiss', subject: { run: run.id } }],
   };
 }
 
@@ -322,14 +328,15 @@ function scheduleNeeds(engine: Engine): OperatorNeed[] {
   }));
 }
 
-function nextSteps(id: string, run: RunDetails): ReportAction[] {
-  if (retryLinks(run).length > 0) return [showAction(id), retryAction(id)];
+function nextSteps(run: RunDetails, retries: readonly FormLink[]): ReportAction[] {
+  const { id } = run;
+  if (retries.length > 0) return [showAction(id), retryAction(id)];
   const resume = { label: 'After fixing it, run', command: `nightshift resume ${id}` };
   return [showAction(id), ...(resumeLinks(run).length > 0 ? [resume] : [])];
 }
 
-function retryLinks(run: RunDetails): FormLink[] {
-  if (!run.acting || whyNoRetry(run) !== undefined) return [];
+function retryLinks(site: Site, run: RunDetails): FormLink[] {
+  if (!run.acting || whyNoRealRetry(site, run) !== undefined) return [];
   const { length } = targetsToRetry(run);
   const label = `Retry ${formatHostsToRetry(run)}`;
   return length === 0 ? [] : [{ form: 'retry', label, subject: { run: run.id } }];

@@ -76,7 +76,7 @@ async function readOverview(
       ? []
       : await readJobSummaries({ ...source, rows: (table) => engine.control.rows(table) });
   const needsOfJobs = summaries.flatMap((summary) => summary.needs ?? []);
-  const needs = await readNeeds(engine, health, open, [...moduleNeeds.flat(), ...needsOfJobs]);
+  const needs = await readNeeds({ engine, config }, health, open, [...moduleNeeds.flat(), ...needsOfJobs]);
   return {
     ...moduleOverview,
     mode,

@@ -1,5 +1,7 @@
 /** Alerts to operators about jobs. Scripts raise alerts; `postAlerts` turns each into exactly one mail. */
+
 import type { Redis } from 'ioredis';
+import type { OwnOptions } from '../reports/options-line.ts';
 import type { FailedCommand } from '../reports/output-sections.ts';
 import type { Mail } from './job.ts';
 import { messageIdOf, threadOf, toOutboxItems } from './outbox.ts';
@@ -49,6 +51,8 @@ export interface FailureAlert extends Raised {
   readonly commands?: readonly FailedCommand[];
   /** Not stored either. See `isFailedStart`. */
   readonly isFailedStart?: boolean;
+  /** Read from the run when the mail is written. */
+  readonly ownOptions?: OwnOptions | undefined;
 }
 
 export interface Recovered extends Raised {
@@ -159,10 +163,13 @@ export async function postAlerts({ redis, prefix, call, mailHost, alertMail }: A
 
 async function withJournalFacts(redis: Redis, prefix: string, alert: FailureAlert): Promise<FailureAlert> {
   const { run: id, failedStep } = alert;
+  const runs = new Runs(redis, prefix);
+  const [run] = await runs.briefs([id]);
   return {
     ...alert,
+    ownOptions: run?.ownOptions,
     commands: await readFailedCommands(redis, prefix, id),
-    ...(isFailedStart({ id, failedStep }, await new Runs(redis, prefix).journal(id)) && {
+    ...(isFailedStart({ id, failedStep }, await runs.journal(id)) && {
       isFailedStart: true,
     }),
   };

@@ -509,6 +509,13 @@ export interface Job<Schema extends z.ZodType = z.ZodType, Clients = unknown> {
   readonly hasNoDryRun?: boolean;
   /** A sentence on what a dry run does, for a job whose dry run changes Nightshift's own records or files. */
   readonly dryRunNote?: string;
+  /** The job whose maintenance window applies if this one has none. */
+  readonly windowFrom?: string;
+  /**
+   * For a run that ends without its work unless the maintenance window is open: how much of the window must be left, in
+   * milliseconds. Undefined for a run that waits for the window, or does something useful without it.
+   */
+  windowNeededMs?(options: z.output<Schema>): number | undefined;
   /** Boolean options that, if they are true, are also set for the runs that this job starts, where those have them. */
   readonly passesOn?: readonly string[];
   /**

@@ -2,7 +2,7 @@
 import { revisionOf, type Secret } from '../config/secret.ts';
 import { partsOf, SECRET_NAME } from '../config/secret-parts.ts';
 
-const MASK = '[secret]';
+export const MASK = '[secret]';
 
 /** V8 refuses a large pattern with an error that quotes it, so a long secret is searched for in pieces. */
 const PIECE_LENGTH = 256;

@@ -1,4 +1,5 @@
 /** Mails that alert operators to job failures, recoveries, missed schedules and long waits. */
+
 import { formatCount, formatDay, formatDuration, formatList } from '../../common/format.ts';
 import { byName } from '../../common/names.ts';
 import { pathTo, withQuery } from '../console/parts/links.ts';
@@ -17,6 +18,7 @@ import type { Mail } from '../engine/job.ts';
 import { AFTER_FAILED_START } from '../engine/runs/failed-start.ts';
 import { orphanSections, summarizeOrphans } from '../orphans/describe-orphans.ts';
 import { type MailSite, operatorMail } from '../reports/operator-mail.ts';
+import { optionsLine } from '../reports/options-line.ts';
 import { type FailedCommand, outputSections } from '../reports/output-sections.ts';
 import type { ReportAction, ReportItem, ReportSection } from '../reports/report.ts';
 import { cancelAction, nameOfRun, resumeAction } from '../reports/run-actions.ts';
@@ -69,6 +71,7 @@ function describeFailure(alert: FailureAlert, zone: string): AlertReport {
   const outcome = state === 'quarantined' ? 'was quarantined after repeated crashes' : 'failed';
   // The step at which the run stopped may belong to a failure that is no news.
   const step = failedStep === undefined || alert.news !== undefined ? '' : ` in the step "${failedStep}"`;
+  const options = optionsLine(alert.ownOptions);
   const which = isFirst ? 'The run' : `${formatCount(failures, 'run has', 'runs have')} failed. The latest`;
   return {
     subject: isFirst
@@ -76,6 +79,7 @@ function describeFailure(alert: FailureAlert, zone: string): AlertReport {
       : `${job} has been failing since ${formatDay(new Date(since), zone)}`,
     sections: [
       { key: 'summary', text: reportText`${which} ${outcome}${step} on ${instant(alert.at)}.` },
+      ...(options === undefined ? [] : [{ key: 'options', text: options }]),
       alert.isFailedStart
         ? { key: 'outage', text: toSentences(why, AFTER_FAILED_START) }
         : attention({

@@ -5,6 +5,7 @@ import { joinClauses } from '../../common/text/sentence.ts';
 import type { Context } from '../context.ts';
 import type { ReportSection } from '../reports/report.ts';
 import { createSheet } from '../reports/sheet.ts';
+import { REFUSED } from '../steps/refused.ts';
 import { tryStep } from '../steps/try-step.ts';
 import type { Definition, YamlStep } from './definition.ts';
 import { formatCondition } from './expectation.ts';
@@ -68,12 +69,11 @@ export async function dryRun(
     needed.join(', ') || 'nothing',
     skipped.join('; ') || null,
   ]);
+  const wouldFail = definition.targets !== undefined && planned.length === 0 && !definition.mayDoNothing;
   const warnings = [
     ...(chosen.warnings ?? []),
     ...(chosen.defersCleanup ? [] : earlyCleanupWarnings(definition).map((text) => `${text}.`)),
-    ...(definition.targets && planned.length === 0 && !definition.mayDoNothing
-      ? [`A real run would fail, because there is no ${noun} to run on.`]
-      : []),
+    ...(wouldFail ? [`A real run would fail, because there is no ${noun} to run on.`] : []),
   ];
   const sections = [
     { key: 'remarks', items: warnings.map((text) => ({ text })) },
@@ -88,7 +88,7 @@ export async function dryRun(
     { rank: '#', [noun]: noun, wouldRun: 'would run', wouldSkip: 'would skip' },
     rows,
   );
-  ctx.report(rows.length === 0 ? { headline, sections } : { headline, sheet, sections });
+  ctx.report({ headline, ...(rows.length > 0 && { sheet }), sections, ...(wouldFail && { code: REFUSED }) });
 }
 
 /** The steps that a target needs. Steps that cannot be checked count as skipped, with the reason. */

@@ -97,6 +97,7 @@ function buildJob(definition: Definition): YamlJob['job'] {
     overlap,
     timeoutMs,
     restricted,
+    windowNeededMs: () => targets?.takes ?? 0,
     // Child runs inherit the job's maintenance window, and would otherwise refuse to start outside it.
     passesOn: [OUTSIDE_WINDOW],
     run: (ctx) => runYamlJob(ctx, definition),

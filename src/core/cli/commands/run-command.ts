@@ -48,10 +48,11 @@ async function run(
   const { parseStartTime, startRun } = await import('../../actions/start-run.ts');
   const { ONLY_HOSTS } = await import('../../yaml-jobs/options.ts');
   const { leaveToDaemon, runInForeground } = await import('../run-in-foreground.ts');
-  const { closedWindowWarning } = await import('../warn-of-window.ts');
+  const { judgeStart } = await import('../../actions/start-verdict.ts');
   const { installation, engine, terminal } = context;
   const trigger = { kind: 'cli', by: currentUser() } as const;
-  const { options: schema, hasNoDryRun, dryRunNote } = findJob(engine.jobs, job).job;
+  const definition = findJob(engine.jobs, job).job;
+  const { options: schema, hasNoDryRun, dryRunNote } = definition;
   // Jobs in TypeScript have an option of their own for this.
   const hostsOption = ONLY_HOSTS in (jsonSchemaOf(schema).properties ?? {}) ? ONLY_HOSTS : 'hosts';
   const options = {
@@ -65,9 +66,12 @@ async function run(
     { ...installation, requester: 'local' },
     { job, options, go: go === true, trigger, startsAt },
   );
-  const closed =
-    acting.acting && closedWindowWarning(installation.config, { job, options, now: startsAt ?? new Date() });
-  if (closed) terminal.warn(closed);
+  const now = startsAt ?? new Date();
+  const verdict = judgeStart(installation.config, { name: job, job: definition, options, now });
+  if (verdict.kind === 'closed-window')
+    terminal.warn(
+      `${verdict.why}${acting.acting ? ' It may still make other changes.' : ''} To ignore the window, add --option outsideWindow=true.`,
+    );
   if (ONLY_HOSTS in options) {
     const { formatSharedSteps, sharedStepsOf } = await import('../../yaml-jobs/shared-steps.ts');
     for (const warning of formatSharedSteps(sharedStepsOf(engine.jobs.get(job)))) terminal.warn(warning);

@@ -6,6 +6,7 @@ import { asSentence, capitalised } from '../../../common/text/sentence.ts';
 import { stripControlChars } from '../../../common/text/strip-control-chars.ts';
 import { formatProgress, formatRuntime, formatStarter, runStateName } from '../../actions/describe-runs.ts';
 import { isOver } from '../../engine/runs/runs.ts';
+import { optionsLine } from '../../reports/options-line.ts';
 import { layOutTable, renderRows } from '../../reports/text-table.ts';
 import type { ListedRun } from './fold-runs.ts';
 
@@ -32,7 +33,7 @@ function renderWithIds(runs: readonly ListedRun[], { zone, width, now, colour }:
     formatInstant(timeOf(run), zone),
     formatStarter(run),
     formatRuntime(run, now),
-    [formatResult(run), run.folded].filter(Boolean).join(' '),
+    [formatResult(run), run.folded, optionsLine(run.ownOptions)].filter(Boolean).join(' '),
   ]);
   return renderRows({ columns: ['run', 'state', 'started', 'by', 'took', 'result'], rows }, width, colour);
 }
@@ -47,7 +48,7 @@ function renderByDay(runs: readonly ListedRun[], { zone, width, colour = false }
     formatClock(timeOf(run), zone),
     names[i]!,
     formatState(run),
-    formatResult(run),
+    [formatResult(run), optionsLine(run.ownOptions)].filter(Boolean).join(' '),
   ]);
   const { header, rows } = layOutTable(
     { columns: ['time', 'run', 'state', 'result'], rows: cells },

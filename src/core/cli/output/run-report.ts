@@ -2,16 +2,17 @@
 
 import type { z } from 'zod';
 import { formatCount, formatList } from '../../../common/format.ts';
+import { isMapping } from '../../../common/is-mapping.ts';
 import { byName } from '../../../common/names.ts';
 import { idPrefix, shortRunName } from '../../../common/run-names.ts';
 import { asSentence, capitalised } from '../../../common/text/sentence.ts';
-import { asTyped } from '../../../common/text/shell-quote.ts';
 import { formatProgress, formatRuntime, formatStarter, runStateName } from '../../actions/describe-runs.ts';
 import { nonDefaultOptions } from '../../actions/job-options.ts';
 import { pendingActions } from '../../actions/pending-actions.ts';
 import type { LabelOf } from '../../actions/step-labels.ts';
 import type { Json, Note, Report } from '../../engine/job.ts';
 import { isOver, type RunRecord, type StepView } from '../../engine/runs/runs.ts';
+import { formatOptions, type OwnOptions, optionText } from '../../reports/options-line.ts';
 import type { ReportAction, ReportItem, ReportSection } from '../../reports/report.ts';
 import { createSheet } from '../../reports/sheet.ts';
 import { withoutSummaries } from '../../reports/summarize.ts';
@@ -21,8 +22,6 @@ import { describeVerdict, verdictTone } from '../../reports/verdicts.ts';
 
 /** Enough of a digest to tell two versions apart. */
 const DIGEST_WIDTH = 20;
-/** Options may be whole scripts; --json prints them in full. */
-const OPTION_WIDTH = 60;
 /** Of the table of a dry run, which may plan hundreds of changes. */
 const MAX_PLANNED_ROWS = 20;
 /** More notes with the same verdict and code share one item. */
@@ -31,7 +30,7 @@ const MAX_ALIKE_NOTES = 10;
 interface RunView {
   readonly now: Date;
   readonly labelOf: LabelOf;
-  /** Adds the options, every item of the report, and the notes, steps and child runs that are of no concern. */
+  /** Adds the configured options, every item of the report, and the notes, steps and child runs that are of no concern. */
   readonly verbose?: boolean | undefined;
   /** The job's options, to leave out those with default values. */
   readonly schema?: z.ZodType | undefined;
@@ -136,15 +135,18 @@ function isOfferedInReport({ id, report }: RunRecord, { actions = [] }: ReportIt
 function detailsOf(run: RunRecord, { now, verbose, schema }: RunView): ReportItem[] {
   const { id, createdAt, startedAt, endedAt, progress, waiting, owner, recoveredAt, resumes, steps } = run;
   const began = reportText`${{ at: startedAt ?? createdAt }} by ${formatStarter(run)}`;
-  const options = formatOptions(nonDefaultOptions(run.options, schema));
+  const options = formatOptions({
+    ...(verbose && textsOf(nonDefaultOptions(run.options, schema))),
+    ...run.ownOptions,
+  });
   const details = [
-    options !== '' && { subject: 'Options', text: options },
     owner !== undefined && { subject: 'Process', text: owner },
     { subject: 'Version', text: truncate(run.definition, DIGEST_WIDTH) },
   ];
   return [
     { subject: 'Run', text: id },
     { subject: startedAt === undefined ? 'Created' : 'Started', text: began },
+    options !== '' && { subject: 'Options', text: options },
     waiting?.code === 'start-time' && { subject: 'Starts', text: [{ at: waiting.until! }] },
     startedAt !== undefined && { subject: 'Took', text: formatRuntime(run, now) ?? '' },
     waiting &&
@@ -249,19 +251,7 @@ function childrenOf({ id, children }: RunRecord, { verbose }: RunView): ReportSe
   return { key: 'children', title: 'Child runs', items };
 }
 
-function formatOptions(options: Json): string {
-  const optionEntries =
-    typeof options === 'object' && options !== null ? Object.entries(options as object) : [];
-  const words = optionEntries.map(
-    ([name, value]) => `${name}=${asWord(typeof value === 'string' ? value : JSON.stringify(value))}`,
-  );
-  return words.join(' ');
-}
-
-/** Quoted for the shell, as typed after `--option`; long values are shortened. */
-function asWord(text: string): string {
-  const line = text.replaceAll(/\s+/g, ' ').trim();
-  if (text.includes('\n') || line.length > OPTION_WIDTH)
-    return truncate(line, OPTION_WIDTH - 1).replace(/…?$/, '…');
-  return asTyped([text.replaceAll('\0', '�')]);
+function textsOf(options: Json): OwnOptions {
+  const entries = Object.entries(isMapping(options) ? options : {});
+  return Object.fromEntries(entries.map(([name, value]) => [name, optionText(value)]));
 }

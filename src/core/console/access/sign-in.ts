@@ -6,7 +6,7 @@ import type { NewConsoleSession } from '../../engine/sessions.ts';
 import type { App, ServerContext } from '../../http/context.ts';
 import { findToken } from '../../http/tokens.ts';
 import { link, notice } from '../parts/blocks.ts';
-import { formField, hiddenFields } from '../parts/fields.ts';
+import { formFields, hiddenFields } from '../parts/fields.ts';
 import { type FormValues, formValuesOf } from '../parts/form-values.ts';
 import { html } from '../parts/html.ts';
 import { localPath, withQuery } from '../parts/links.ts';
@@ -94,7 +94,7 @@ export function sendSignIn(
   const help = demoToken && 'The token of the demo is already filled in.';
   const byToken = html`<form method="post" action="/sign-in">
       ${hiddenFields({ next })}
-      ${formField({ name: 'token', label: 'Token', secret: true, required: true, initial: demoToken, help })}
+      ${formFields([{ name: 'token', label: 'Token', secret: true, required: true, initial: demoToken, help }])}
       <button${!oidc && html` class="first"`}>Sign in</button>
     </form>
     <small id="basic">For a wall display, use ${link(withQuery(BASIC_PATH, { next }), 'read-only access with Basic authentication')}.</small>`;

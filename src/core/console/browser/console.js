@@ -164,7 +164,18 @@ addEventListener('keydown', (event) => {
   previousKey = event.key;
 });
 
-addEventListener('input', ({ target }) => target && edited.add(target));
+/** @param {Element} field */
+function isChanged(field) {
+  if (field instanceof HTMLInputElement) return field.value !== field.defaultValue;
+  return field instanceof HTMLSelectElement && field.selectedOptions[0]?.defaultSelected === false;
+}
+
+addEventListener('input', ({ target }) => {
+  if (target) edited.add(target);
+  // An edit withdraws the preview of a job. The class is on the body, which updates leave alone.
+  const options = document.querySelectorAll('#job-options :is(input, select)');
+  document.body.classList.toggle('is-edited', [...options].some(isChanged));
+});
 addEventListener('submit', ({ submitter }) => submitter?.setAttribute('aria-busy', 'true'));
 addEventListener('scroll', catchUp, { capture: true, passive: true });
 document.addEventListener('selectionchange', catchUp);

@@ -2,17 +2,12 @@
 import { createHash } from 'node:crypto';
 import { postForm } from '../parts/actions.ts';
 import { buttons, notice } from '../parts/blocks.ts';
-import { type FormField, type FormInput, formField, hiddenFields } from '../parts/fields.ts';
+import { type FormField, type FormInput, formFields, hiddenFields } from '../parts/fields.ts';
 import { type Html, html } from '../parts/html.ts';
 import { icon } from '../parts/icons.ts';
 import { localPath, withQuery } from '../parts/links.ts';
 import type { ConsolePage, Visit } from '../visit.ts';
-import type { FormConfirmation } from './form.ts';
-
-/** A submission that was not carried out. */
-export interface RejectedInput extends FormInput {
-  readonly why: string;
-}
+import type { FormConfirmation, RejectedInput } from './form.ts';
 
 export function digestOfFacts(facts: readonly string[] = []): string {
   return facts.map((fact) => createHash('sha256').update(fact).digest('base64url').slice(0, 12)).join('.');
@@ -37,7 +32,7 @@ export function confirmationPage(
     buttons(back, html`<button class="first">${button}</button>`),
   ];
   const body = html`<section class="card ask"><div class="body">
-    <h1 id="question" tabindex="-1" autofocus>${title}</h1>
+    <h1 id="question" tabindex="-1"${Object.keys(rejected?.faults ?? {}).length === 0 && ' autofocus'}>${title}</h1>
     ${rejected && html`<div role="alert">${notice('needs', rejected.why)}</div>`}
     ${explanation}
     ${facts.length > 0 && html`<ul class="checks">${items}</ul>`}
@@ -54,5 +49,5 @@ function confirmationFields(
   const typed: FormField[] = typeToConfirm
     ? [{ name: 'typed', label: `Type ${typeToConfirm} to confirm`, required: true }]
     : [];
-  return html`${hiddenFields({ seen: digestOfFacts(facts) })}${[...fields, ...typed].map((field) => formField(field, input))}`;
+  return html`${hiddenFields({ seen: digestOfFacts(facts) })}${formFields([...fields, ...typed], input)}`;
 }

@@ -7,15 +7,21 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import type { App } from '../../http/context.ts';
 import { applyProblem } from '../../http/error-handler.ts';
-import { faulty, Problem } from '../../http/problem.ts';
+import { faulty, Problem, type ProblemFault } from '../../http/problem.ts';
 import { mayChange } from '../parts/actions.ts';
 import { type FormValues, formValuesOf } from '../parts/form-values.ts';
 import type { FormOutcome } from '../parts/frame.ts';
 import { localPath, withQuery } from '../parts/links.ts';
 import { PAGE, redirect, sendPage } from '../respond.ts';
-import { type ConsoleContext, type Visit, visitOf } from '../visit.ts';
+import { type ConsoleContext, type ConsolePage, type Visit, visitOf } from '../visit.ts';
 import { confirmationPage, digestOfFacts } from './confirmation.ts';
-import { type ConsoleForm, type ConsoleForms, type FormConfirmation, forbidden } from './form.ts';
+import {
+  type ConsoleForm,
+  type ConsoleForms,
+  type FormConfirmation,
+  forbidden,
+  type RejectedInput,
+} from './form.ts';
 
 /** What cannot be undone requires a sign-in that is at most this old. */
 const RECENT_SIGN_IN_MS = 12 * HOUR_MS;
@@ -54,7 +60,7 @@ export function addFormRoutes(app: App, context: ConsoleContext, forms: ConsoleF
     if (!('submit' in opened)) return finish(opened);
     if (opened.typeToConfirm && visit.now.getTime() - Date.parse(session.createdAt) > RECENT_SIGN_IN_MS)
       return signIn(1);
-    if (request.method !== 'POST') return sendPage(reply, visit, confirmationPage(visit, opened));
+    if (request.method !== 'POST') return sendPage(reply, visit, await pageOf(visit, opened));
     return remember(key, submit(opened, values)).then(finish, (error: unknown) =>
       showAgain(reply, visit, opened, error),
     );
@@ -82,20 +88,34 @@ async function submit(confirmation: FormConfirmation, values: FormValues): Promi
 }
 
 /** The form with what was entered, and each fault at its field. */
-function showAgain(
+async function showAgain(
   reply: FastifyReply,
   visit: Visit,
   confirmation: FormConfirmation,
   error: unknown,
-): FastifyReply {
+): Promise<FastifyReply> {
   const { request } = reply;
   const { detail, faults = [] } = applyProblem(error, { request, reply, context: visit });
-  const names = new Set(['typed', ...(confirmation.fields ?? []).map(({ name }) => name)]);
-  const areAtFields = faults.length > 0 && faults.every(({ path }) => names.has(path));
+  const names = ['typed', ...(confirmation.fields ?? []).map(({ name }) => name)];
+  const atFields = faults.flatMap((fault) => faultAtField(fault, names));
+  const areAllAtFields = faults.length > 0 && atFields.length === faults.length;
   const rejected = {
-    why: areAtFields ? 'Nothing was changed. Please correct the marked fields.' : detail,
+    why: areAllAtFields ? 'Nothing was changed. Please correct the marked fields.' : detail,
     values: formValuesOf(request.body),
-    faults: Object.fromEntries(faults.map(({ path, message }) => [path, message])),
+    faults: Object.fromEntries(atFields),
   };
-  return sendPage(reply, visit, confirmationPage(visit, confirmation, rejected));
+  return sendPage(reply, visit, await pageOf(visit, confirmation, rejected));
+}
+
+/** A fault in a part of a value, such as `options.allow.cold`, belongs to the field of the whole value. */
+function faultAtField({ path, message }: ProblemFault, fields: readonly string[]): [string, string][] {
+  if (fields.includes(path)) return [[path, message]];
+  const field = fields.find((name) => path.startsWith(`${name}.`) || path.startsWith(`${name}[`));
+  if (field === undefined) return [];
+  const part = path.slice(field.length).replace(/^\./, '');
+  return [[field, /^\[?\d+\]?$/.test(part) ? message : `${part}: ${message}`]];
+}
+
+async function pageOf(visit: Visit, form: FormConfirmation, rejected?: RejectedInput): Promise<ConsolePage> {
+  return form.page?.(rejected) ?? confirmationPage(visit, form, rejected);
 }

@@ -6,11 +6,16 @@ import { formatPath, issuesOf, zodMessage } from '../../../common/validation-mes
 import type { OperatorAction } from '../../actions/action.ts';
 import { formatPermission, jobOfRoute, mayOperate } from '../../http/permissions.ts';
 import { faulty, Problem } from '../../http/problem.ts';
-import type { FormField } from '../parts/fields.ts';
+import type { FormField, FormInput } from '../parts/fields.ts';
 import type { FormValues } from '../parts/form-values.ts';
 import type { FormOutcome } from '../parts/frame.ts';
 import type { HtmlContent } from '../parts/html.ts';
-import type { Visit } from '../visit.ts';
+import type { ConsolePage, Visit } from '../visit.ts';
+
+/** A submission that was not carried out. `faults` has those that belong to a field. */
+export interface RejectedInput extends FormInput {
+  readonly why: string;
+}
 
 export interface FormConfirmation {
   readonly title: string;
@@ -25,6 +30,8 @@ export interface FormConfirmation {
   readonly button: string;
   /** For what cannot be undone: the text that must be typed. It also requires a recent sign-in. */
   readonly typeToConfirm?: string | undefined;
+  /** For a form that is part of a page: that page, which then takes the place of the confirmation. */
+  readonly page?: (rejected?: RejectedInput) => Promise<ConsolePage>;
   submit(values: FormValues): Promise<FormOutcome>;
 }
 

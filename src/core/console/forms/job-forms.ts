@@ -1,36 +1,16 @@
 /** Forms of a job: preview, start, and pausing its schedule. */
 
 import { describeEndangered } from '../../actions/endangered.ts';
-import { findJob } from '../../actions/find-job.ts';
 import { PAUSE_SCHEDULE, UNPAUSE_SCHEDULE } from '../../actions/schedules.ts';
-import { pathTo, withQuery } from '../parts/links.ts';
-import { optionsFrom, settableFields } from '../parts/option-fields.ts';
 import { jobTitle } from '../parts/run-labels.ts';
 import { actionFields } from './action-fields.ts';
 import { type ConsoleForms, perform, subjectOf, withWarning } from './form.ts';
-import { START_FORM, startDryRun } from './start-form.ts';
-
-/** Most dry runs end within this time, so that the next page shows the result even without JavaScript. */
-const PREVIEW_WAIT_MS = 3000;
+import { PREVIEW_FORM } from './preview-form.ts';
+import { START_FORM } from './start-form.ts';
 
 export const JOB_FORMS: ConsoleForms = {
   start: START_FORM,
-  preview: {
-    scope: 'job',
-    async open(visit) {
-      const { name, job } = findJob(visit.engine.jobs, subjectOf(visit, 'job'));
-      return {
-        title: `Preview "${jobTitle(visit.engine, name)}"`,
-        fields: await settableFields(visit, name),
-        button: 'Preview',
-        async submit(values) {
-          const options = optionsFrom(values, job.options);
-          const { id } = await startDryRun(visit, { job: name, options }, PREVIEW_WAIT_MS);
-          return { text: '', next: withQuery(pathTo('jobs', name), { preview: id }) };
-        },
-      };
-    },
-  },
+  preview: PREVIEW_FORM,
   pause: {
     scope: 'job',
     async open(visit) {

@@ -1,11 +1,10 @@
 /** Forms that stop, kill, resume, retry and dismiss a run, and decide on a step whose outcome is unknown. */
 
-import { mayAct } from '../../../common/dry-run.ts';
 import { formatList } from '../../../common/format.ts';
 import { asSentence, joinClauses } from '../../../common/text/sentence.ts';
 import { parseValue } from '../../actions/parse-value.ts';
-import { whyNoRetry } from '../../actions/pending-actions.ts';
-import { RETRY_RUN } from '../../actions/retry-run.ts';
+import { whyNoRealRetry } from '../../actions/pending-actions.ts';
+import { optionsOfRetry, RETRY_RUN } from '../../actions/retry-run.ts';
 import { CANCEL_RUN, DECIDE_RUN, KILL_RUN, RESUME_RUN } from '../../actions/run-control.ts';
 import {
   type CommandOfRun,
@@ -23,7 +22,7 @@ import { formatHostsToRetry, targetsOfRun, targetsToRetry } from '../../yaml-job
 import { describeWork } from '../console-module.ts';
 import { type FormField, WHY_FIELD } from '../parts/fields.ts';
 import type { FormOutcome } from '../parts/frame.ts';
-import { pathTo } from '../parts/links.ts';
+import { pathTo, withQuery } from '../parts/links.ts';
 import { childName, runBadge, runTitle } from '../parts/run-labels.ts';
 import type { Visit } from '../visit.ts';
 import { actionFields } from './action-fields.ts';
@@ -35,6 +34,7 @@ import {
   perform,
   subjectOf,
 } from './form.ts';
+import { judgeStartNow, optionFacts } from './start-form.ts';
 
 const OUTDATED =
   'Redis has lost data, so this run will neither continue nor clean up. Its changes are listed as orphans.';
@@ -224,17 +224,24 @@ function startAgain(visit: Visit, run: RunDetails): FormConfirmation {
   };
 }
 
-function retry(visit: Visit, run: RunDetails): FormConfirmation | FormOutcome {
+async function retry(visit: Visit, run: RunDetails): Promise<FormConfirmation | FormOutcome> {
   const [failed, held] = [targetsToRetry(run), targetsOfRun(run, 'held')];
-  const { dryRun, jobs } = visit.config;
-  const allowed = mayAct({ job: run.job, dryRun, armed: jobs[run.job]?.armed ?? false, go: true });
-  const refusal = whyNoRetry(run) ?? (allowed.acting ? undefined : allowed.why);
+  const refusal = whyNoRealRetry(visit, run);
   if (refusal !== undefined) return nothingChanged(`This run cannot be retried. ${asSentence(refusal)}`);
   if (failed.length === 0) return nothingChanged('No host of this run has failed or was interrupted.');
+  const options = optionsOfRetry(run, failed);
+  const verdict = judgeStartNow(visit, { job: run.job, options });
+  if (verdict.kind === 'refused') return nothingChanged(verdict.why);
+  // Only the page of the job can start it outside its window.
+  const isPreview = verdict.kind === 'closed-window';
+  const what = targetsOfRun(run, 'interrupted').length > 0 ? 'unfinished hosts' : 'failed hosts';
   return {
     title: `Retry "${runTitle(visit.engine, run)}" on ${formatHostsToRetry(run)}?`,
     facts: [
-      `The job will run again on ${formatList(failed, 20)}. This is not a dry run.`,
+      isPreview
+        ? `${verdict.why} You first see a preview for ${formatList(failed, 20)}.`
+        : `The job will run again on ${formatList(failed, 20)}. This is not a dry run.`,
+      ...(await optionFacts(visit, run.job, options)),
       ...formatSharedSteps(sharedStepsOf(visit.engine.jobs.get(run.job))),
       ...(held.length === 0 ? [] : [`The run skipped ${formatList(held, 20)}.`]),
     ],
@@ -250,12 +257,13 @@ function retry(visit: Visit, run: RunDetails): FormConfirmation | FormOutcome {
         ],
       },
     }),
-    button: targetsOfRun(run, 'interrupted').length > 0 ? 'Retry unfinished hosts' : 'Retry failed hosts',
+    button: isPreview ? 'Preview' : `Retry ${what}`,
     async submit({ held: withHeld, why }) {
       const { id } = await perform(visit, RETRY_RUN, {
         params: { id: run.id },
-        body: { go: true, held: withHeld === 'true', why },
+        body: { go: !isPreview, held: withHeld === 'true', why },
       });
+      if (isPreview) return { text: '', next: withQuery(pathTo('jobs', run.job), { preview: id }) };
       return { text: 'The retry has started.', next: pathTo('runs', id) };
     },
   };

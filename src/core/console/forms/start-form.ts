@@ -1,16 +1,19 @@
 /** The form that starts a job for real. It needs a recent preview, repeats it, and starts nothing if the result differs. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { formatArmed, mayAct } from '../../../common/dry-run.ts';
+import { formatArmed } from '../../../common/dry-run.ts';
 import { formatList } from '../../../common/format.ts';
-import { joinClauses } from '../../../common/text/sentence.ts';
+import { findJob } from '../../actions/find-job.ts';
+import { findOwnOptions } from '../../actions/own-options.ts';
 import { startRun } from '../../actions/start-run.ts';
+import { judgeStart, type StartVerdict, type WantedStart } from '../../actions/start-verdict.ts';
 import type { Json, Sheet } from '../../engine/job.ts';
 import type { IdempotentRequest } from '../../engine/runs/idempotency-key.ts';
 import { isOver, type RunDetails } from '../../engine/runs/runs.ts';
 import { findRunDetails } from '../../http/find-run.ts';
 import { assertMayStart } from '../../http/option-permissions.ts';
 import { Problem } from '../../http/problem.ts';
+import { optionsLine } from '../../reports/options-line.ts';
 import { readColumn } from '../../reports/sheet.ts';
 import { WHY_FIELD } from '../parts/fields.ts';
 import type { FormOutcome } from '../parts/frame.ts';
@@ -22,6 +25,10 @@ import { type ConsoleForm, nothingChanged, subjectOf } from './form.ts';
 
 /** A repetition that outlasted its request counts for this long after its end; otherwise a slow job could never start. */
 const RECHECK_VALID_MS = 60_000;
+/** Most dry runs end within this time, so that the next page shows the result even without JavaScript. */
+const PREVIEW_WAIT_MS = 3000;
+/** A confirmation shows much more of each option than a list does. */
+const CONFIRMED_WIDTH = 1000;
 
 type Options = Readonly<Record<string, Json>>;
 
@@ -35,15 +42,18 @@ export const START_FORM: ConsoleForm = {
     const started = await startedFrom(visit, preview);
     if (started !== undefined)
       return { ...nothingChanged('This preview has already been started.'), next: pathTo('runs', started) };
-    const obstacle = whyNotStartable(visit, preview);
-    if (obstacle !== undefined) return nothingChanged(obstacle);
+    const verdict = judgePreview(visit, preview);
+    if (verdict.kind === 'refused' || (verdict.kind === 'closed-window' && verdict.isInVain))
+      return nothingChanged(verdict.why);
     const armed = visit.config.jobs[job]?.armed;
     const overrides = overriddenSafeguards(visit, preview);
     return {
       title: `Start "${jobTitle(visit.engine, job)}"?`,
       facts: [
         `Preview: ${preview.report?.headline ?? 'the dry run reported nothing.'}`,
+        ...(await optionFacts(visit, job, preview.options as Options)),
         ...namesIn(preview.report?.sheet),
+        ...(verdict.kind === 'closed-window' ? [verdict.why] : []),
         `This run will make changes${typeof armed === 'object' ? `, but only in ${formatArmed(armed)}` : ''}.`,
         ...overrides,
         ...(visit.overview.mode.mode === ''
@@ -71,28 +81,42 @@ export function startedFrom({ engine }: Visit, { id }: RunDetails): Promise<stri
   return engine.runOf(startRequest(id));
 }
 
-export function whyNotStartable(
-  { config, now }: Visit,
-  { job, state, endedAt = '' }: RunDetails,
-): string | undefined {
-  const allowed = mayAct({ job, dryRun: config.dryRun, armed: config.jobs[job]?.armed ?? false, go: true });
-  if (!allowed.acting)
-    return joinClauses(
-      'This job cannot make changes',
-      allowed.why,
-      `To allow them, set dryRun: false and jobs.${job}.armed in the configuration.`,
-    );
-  if (state !== 'succeeded') return 'A job can be started here only after a successful dry run.';
-  return now.getTime() - Date.parse(endedAt) > PREVIEW_VALID_MS
-    ? 'This preview is more than 15 minutes old. Preview the job again.'
-    : undefined;
+export function judgePreview(visit: Visit, preview: RunDetails): StartVerdict {
+  const verdict = judgeStartNow(visit, { ...preview, preview });
+  const isStale = visit.now.getTime() - Date.parse(preview.endedAt ?? '') > PREVIEW_VALID_MS;
+  return verdict.kind !== 'refused' && isStale
+    ? { kind: 'refused', why: 'This preview is more than 15 minutes old. Preview the job again.' }
+    : verdict;
+}
+
+export function judgeStartNow(
+  { engine, config, overview }: Visit,
+  { job: name, options, preview }: Pick<RunDetails, 'job' | 'options'> & Pick<WantedStart, 'preview'>,
+): StartVerdict {
+  return judgeStart(config, {
+    name,
+    job: findJob(engine.jobs, name).job,
+    options: options as Options,
+    now: engine.clock.now(),
+    ...(preview && { preview }),
+    openRuns: [...overview.open.values()],
+  });
+}
+
+/** For a confirmation: the line with the options that set the new run apart, if there are any. */
+export async function optionFacts(visit: Visit, job: string, options: Options): Promise<string[]> {
+  const schema = findJob(visit.engine.jobs, job).job.options;
+  const configured = visit.config.jobs[job]?.options;
+  const own = await findOwnOptions({ job, schema, configured, options }, visit.maskScripts);
+  const line = optionsLine(own, CONFIRMED_WIDTH);
+  return line === undefined ? [] : [line];
 }
 
 /** Starts a dry run and waits for its end, but no longer than `waitMs`. */
 export async function startDryRun(
   visit: Visit,
   wanted: { readonly job: string; readonly options: Options; readonly why?: string },
-  waitMs: number,
+  waitMs = PREVIEW_WAIT_MS,
 ): Promise<RunDetails> {
   const { engine, ask, by, limits, closing } = visit;
   const { id } = await ask(() =>
@@ -128,7 +152,7 @@ async function recheckAndStart(visit: Visit, preview: RunDetails, why: string): 
         next,
         text: 'Nothing was started, because the repeated dry run did not succeed.',
       };
-    if (changesBetween(preview, recheck))
+    if (recheck.outcome !== preview.outcome || changesBetween(preview, recheck))
       return {
         tone: 'needs',
         next,

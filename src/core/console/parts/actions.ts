@@ -1,8 +1,10 @@
 /** Buttons that lead to changes. People without the permission get no button; the server checks again on every request. */
+
 import { randomUUID } from 'node:crypto';
 import { formatList } from '../../../common/format.ts';
 import { jobOfRun } from '../../../common/run-names.ts';
-import { mayOperate } from '../../http/permissions.ts';
+import type { RunBrief } from '../../engine/runs/runs.ts';
+import { mayOperate, permissionToStart } from '../../http/permissions.ts';
 import { csrfToken } from '../access/cookies.ts';
 import type { Visit } from '../visit.ts';
 import { link, linkButton } from './blocks.ts';
@@ -44,9 +46,14 @@ export function instantButton(visit: Visit, target: FormLink): HtmlContent {
 }
 
 /** A form with the session's CSRF token, and a key that makes a repeated submission harmless. */
-export function postForm({ visitor: { session } }: Visit, action: string, content: HtmlContent): Html {
+export function postForm(
+  { visitor: { session } }: Visit,
+  action: string,
+  content: HtmlContent,
+  id?: string,
+): Html {
   const guards = hiddenFields({ csrf: session && csrfToken(session.secret), once: randomUUID() });
-  return html`<form method="post" action="${action}">${guards}${content}</form>`;
+  return html`<form method="post" action="${action}"${id && html` id="${id}"`}>${guards}${content}</form>`;
 }
 
 /** Takes the place of buttons that the visitor may not use. */
@@ -77,6 +84,18 @@ export function previewButton(visit: Visit, job: string, label: string, options:
 
 function asOptionFields(options: FormValues): FormValues {
   return Object.fromEntries(Object.entries(options).map(([name, value]) => [OPTION_PREFIX + name, value]));
+}
+
+/** Leads to the page of a run's job, with the options of that run filled in. */
+export function againButton(visit: Visit, { id, job, parent }: RunBrief): HtmlContent {
+  const definition = visit.engine.jobs.get(job)?.job;
+  return (
+    parent === undefined &&
+    definition !== undefined &&
+    mayChange(visit, { job }) &&
+    permissionToStart(visit.visitor.may, job, definition.restricted === true) !== undefined &&
+    linkButton(withQuery(pathTo('jobs', job), { again: id }), 'Run again…')
+  );
 }
 
 /** Leads to the page of a job, with some options filled in. */

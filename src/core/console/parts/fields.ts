@@ -35,24 +35,30 @@ export function labelOf(name: string): string {
   return capitalised(name.replaceAll(/(?<=[a-z])(?=[A-Z])|[_-]/g, ' ').toLowerCase());
 }
 
-export function formField(
-  field: FormField,
-  { values, faults }: FormInput = { values: {}, faults: {} },
-): Html {
+/** The first field with a fault gets the focus. */
+export function formFields(
+  fields: readonly FormField[],
+  input: FormInput = { values: {}, faults: {} },
+): Html[] {
+  const firstFaulty = fields.find(({ name }) => name in input.faults);
+  return fields.map((field) => formField(field, input, field === firstFaulty));
+}
+
+function formField(field: FormField, { values, faults }: FormInput, hasFocus: boolean): Html {
   const { name, label, help, required, secret, select, radios, placeholder } = field;
   const value = (secret ? undefined : values[name]) ?? field.initial;
   const id = `field-${name}`;
   const fault = faults[name] && html`<strong class="failed">${faults[name]}</strong> `;
   if (radios !== undefined) {
     const choices = radios.map(
-      ([choice, title, consequence]) => html`<label>
-        <input type="radio" name="${name}" value="${choice}" required${choice === value && ' checked'}>
+      ([choice, title, consequence], i) => html`<label>
+        <input type="radio" name="${name}" value="${choice}" required${hasFocus && i === 0 && ' autofocus'}${choice === value && ' checked'}>
         <strong>${title}</strong><small>${consequence}</small>
       </label>`,
     );
     return html`<fieldset class="choice"><legend class="unseen">${label}</legend>${choices}${fault}</fieldset>`;
   }
-  const shared = html`id="${id}" name="${name}" aria-describedby="${id}-help"${required && ' required'}${fault && html` aria-invalid="true"`}`;
+  const shared = html`id="${id}" name="${name}" aria-describedby="${id}-help"${required && ' required'}${hasFocus && ' autofocus'}${fault && html` aria-invalid="true"`}`;
   const control = select
     ? html`<select ${shared}>${selectOptions(select, value)}</select>`
     : html`<input ${shared} type="${secret ? 'password' : 'text'}" value="${value}" placeholder="${placeholder}" autocapitalize="none">`;

@@ -1,12 +1,18 @@
 /** Form fields for the options of a job, from their JSON Schema. Values are written as after `--option` on the command line. */
+
 import type { z } from 'zod';
-import { type Arranged, arrange, type Layout } from '../../../common/settings-layout.ts';
+import { type Arranged, arrange, topLevelName } from '../../../common/settings-layout.ts';
+import { asSentence } from '../../../common/text/sentence.ts';
 import { findJob } from '../../actions/find-job.ts';
-import { jsonSchemaOf, valuesOf } from '../../actions/job-options.ts';
+import { allowedItems, jsonSchemaOf, needsYaml, typedAs, valuesOf } from '../../actions/job-options.ts';
+import { windowOfJob } from '../../actions/start-verdict.ts';
 import type { Job, Json } from '../../engine/job.ts';
+import type { RunDetails } from '../../engine/runs/runs.ts';
 import { settableOptions } from '../../http/option-permissions.ts';
 import { permissionToStart } from '../../http/permissions.ts';
 import { Problem } from '../../http/problem.ts';
+import { optionText } from '../../reports/options-line.ts';
+import { OUTSIDE_WINDOW } from '../../yaml-jobs/options.ts';
 import type { Visit } from '../visit.ts';
 import { type FormField, labelOf } from './fields.ts';
 import type { FormValues } from './form-values.ts';
@@ -16,16 +22,29 @@ export const OPTION_PREFIX = 'options.';
 /** Values are parsed as YAML, which is slow. */
 const MAX_TYPED = 16_000;
 
-/** The common fields, and the others by subject. */
-export function arrangeFields(fields: readonly FormField[], layout: Layout | undefined): Arranged<FormField> {
+/** What a person who starts a job decides first. */
+const FIRST_OPTIONS = ['hosts', 'limit', OUTSIDE_WINDOW];
+
+/** The common fields, and the others by subject. Mappings are not common. The fields in `unfolded` always are. */
+export function arrangeFields(
+  fields: readonly FormField[],
+  { options, layout }: Pick<Job, 'options' | 'layout'>,
+  unfolded: readonly string[] = [],
+): Arranged<FormField> {
+  const { properties = {} } = jsonSchemaOf(options);
+  const shown = [
+    ...FIRST_OPTIONS,
+    ...(layout?.common ?? []).map(topLevelName).filter((name) => !needsYaml(properties[name])),
+    ...unfolded.map((name) => name.replace(OPTION_PREFIX, '')),
+  ];
   const named = fields.map((field) => ({ ...field, name: field.name.slice(OPTION_PREFIX.length) }));
-  const { common, subjects } = arrange(named, layout);
+  const { common, subjects } = arrange(named, layout && { ...layout, common: shown });
   const restore = (field: FormField): FormField => ({ ...field, name: OPTION_PREFIX + field.name });
   return { common: common.map(restore), subjects: subjects.map(([title, all]) => [title, all.map(restore)]) };
 }
 
 /** Required options first. An empty field keeps the configured value or the default, which its placeholder shows. */
-export function optionFields(
+function optionFields(
   { options: schema, layout }: Pick<Job, 'options' | 'layout'>,
   configured: Readonly<Record<string, Json>> = {},
 ): FormField[] {
@@ -39,12 +58,14 @@ export function optionFields(
       default: fallback,
       enum: allowed,
     } = typeof property === 'object' ? property : {};
-    const usual = textOf(configured[name] ?? fallback ?? '');
-    const choices = (type === 'boolean' ? [true, false] : allowed)?.map(textOf);
+    const usual = typedAs(configured[name] ?? fallback ?? '', property);
+    const items = allowedItems(property);
+    const itemHelp = `Choose from ${items.map((item) => `\`${item}\``).join(', ')}.`;
+    const choices = (type === 'boolean' ? [true, false] : allowed)?.map(optionText);
     return {
       name: OPTION_PREFIX + name,
       label: labels[name] ?? title ?? labelOf(name).replace(/ (seconds|minutes|hours|days)$/, ' ($1)'),
-      help: description,
+      help: items.length === 0 ? description : `${description ? asSentence(description) : ''} ${itemHelp}`,
       required: required.includes(name) && !(name in configured),
       placeholder: usual === '[]' || usual === '{}' ? '' : usual,
       ...(choices && {
@@ -59,9 +80,17 @@ export function optionFields(
 }
 
 /** The configured options, and those whose values follow from other settings. */
-export function optionsInEffect(visit: Visit, job: string): Record<string, Json> {
+function optionsInEffect(visit: Visit, job: string): Record<string, Json> {
   const derived = visit.modules.map((module) => module.derivedOptions?.(visit, job));
   return Object.assign({}, visit.config.jobs[job]?.options, ...derived);
+}
+
+/** The fields of a job's options. A job without a maintenance window has none for leaving it. */
+export function fieldsOfJob(visit: Visit, name: string): FormField[] {
+  const { job } = findJob(visit.engine.jobs, name);
+  const hasWindow = windowOfJob(visit.config, { name, job }) !== undefined;
+  const fields = optionFields(job, optionsInEffect(visit, name));
+  return fields.filter((field) => hasWindow || field.name !== OPTION_PREFIX + OUTSIDE_WINDOW);
 }
 
 /** The fields of those options that the visitor may override. */
@@ -70,8 +99,7 @@ export async function settableFields(visit: Visit, job: string): Promise<FormFie
   const definition = findJob(engine.jobs, job).job;
   const { restricted = false } = definition;
   const isSettable = await settableOptions(permissionToStart(visitor.may, job, restricted) ?? 'read', job);
-  const fields = optionFields(definition, optionsInEffect(visit, job));
-  return fields.filter(({ name }) => isSettable(name.slice(OPTION_PREFIX.length)));
+  return fieldsOfJob(visit, job).filter(({ name }) => isSettable(name.slice(OPTION_PREFIX.length)));
 }
 
 export function optionsFrom(values: FormValues, schema: z.ZodType): Record<string, Json> {
@@ -86,11 +114,23 @@ export function optionsFrom(values: FormValues, schema: z.ZodType): Record<strin
   return valuesOf(Object.fromEntries(typed), schema);
 }
 
-/** The options of a run as they would be typed, by name. */
-export function optionTexts(options: Json | undefined): Record<string, string> {
-  return Object.fromEntries(Object.entries(options ?? {}).map(([name, value]) => [name, textOf(value)]));
+/** What the fields must contain to give a new run the options of this one. */
+export function valuesOfRun(
+  { engine, config }: Visit,
+  { job, options }: Pick<RunDetails, 'job' | 'options'>,
+): FormValues {
+  const schema = engine.jobs.get(job)?.job.options;
+  const usual = optionTexts(config.jobs[job]?.options, schema);
+  const own = Object.entries(optionTexts(options, schema)).filter(([name, text]) => text !== usual[name]);
+  return Object.fromEntries(own.map(([name, text]) => [OPTION_PREFIX + name, text]));
 }
 
-function textOf(value: unknown): string {
-  return typeof value === 'string' ? value : JSON.stringify(value);
+/** The options of a run as they would be typed, by name. */
+export function optionTexts(
+  options: Json | undefined,
+  schema: z.ZodType | undefined,
+): Record<string, string> {
+  const properties = schema && jsonSchemaOf(schema).properties;
+  const entries = Object.entries(options ?? {});
+  return Object.fromEntries(entries.map(([name, value]) => [name, typedAs(value, properties?.[name])]));
 }

@@ -7,8 +7,10 @@ import { formatProgress, waitsForChild } from '../../actions/describe-runs.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { RunQuestion } from '../../engine/runs/records.ts';
 import type { RunBrief, RunState } from '../../engine/runs/runs.ts';
+import { formatOptions } from '../../reports/options-line.ts';
 import { type Badge, capitalised, shortened } from './blocks.ts';
 import { outcomeOfEarlierHeadline, questionOfEarlierWait } from './earlier-releases.ts';
+import { type HtmlContent, html } from './html.ts';
 
 export const RUN_BADGES: Readonly<Record<RunState, Badge>> = {
   failed: { tone: 'failed', word: 'failed' },
@@ -75,6 +77,11 @@ function fullLine(run: RunBrief): string {
   if (waiting !== undefined && !waitsForChild(run)) return `Waiting for ${waiting.for}`;
   if (run.state === 'queued') return 'Waiting for a daemon';
   return progress && run.endedAt === undefined ? formatProgress(progress) : headline;
+}
+
+/** The line with the options that set the run apart. */
+export function optionsOf({ ownOptions }: Pick<RunBrief, 'ownOptions'>): HtmlContent {
+  return ownOptions && html`<code class="options" data-verbatim>${formatOptions(ownOptions)}</code>`;
 }
 
 export function startedBy({ trigger: { kind, by } }: RunBrief): string {

@@ -11,7 +11,7 @@ import { byTone } from './icons.ts';
 import { pathTo, withQuery } from './links.ts';
 import { paged } from './lists.ts';
 import { richText } from './report-lines.ts';
-import { runBadge, runLine, runTitle, withShortUuids } from './run-labels.ts';
+import { optionsOf, runBadge, runLine, runTitle, withShortUuids } from './run-labels.ts';
 import { when } from './times.ts';
 
 /** Failures first; otherwise the order stays. */
@@ -33,7 +33,7 @@ export function runList(visit: Visit, runs: readonly RunBrief[], namedBy: 'title
         : { name: runTitle(visit.engine, run), aside: `${state}, ${time}` }),
       href: pathTo('runs', run.id),
       tone,
-      detail: runLine(run),
+      detail: run.ownOptions ? [optionsOf(run), runLine(run)] : runLine(run),
     };
   });
   return itemList(items);

@@ -1,20 +1,27 @@
 /** The result of a dry run on the page of its job, with what differs from an earlier one, and the button to start it. */
 
+import { findJob } from '../../actions/find-job.ts';
+import { jsonSchemaOf } from '../../actions/job-options.ts';
 import { isOver, type RunDetails } from '../../engine/runs/runs.ts';
-import { findPreview, startedFrom, whyNotStartable } from '../forms/start-form.ts';
-import { confirmButton, whoMay } from '../parts/actions.ts';
+import { assertMayStart } from '../../http/option-permissions.ts';
+import { OUTSIDE_WINDOW } from '../../yaml-jobs/options.ts';
+import { findPreview, judgePreview, startedFrom } from '../forms/start-form.ts';
+import { mayChange, whoMay } from '../parts/actions.ts';
 import { badge, buttons, card, link, linkButton, shortened } from '../parts/blocks.ts';
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import { pathTo } from '../parts/links.ts';
 import { hereWith } from '../parts/lists.ts';
 import { reportDetails } from '../parts/report.ts';
-import { runBadge, runLine } from '../parts/run-labels.ts';
+import { optionsOf, runBadge, runLine } from '../parts/run-labels.ts';
 import { notesTable } from '../parts/run-lists.ts';
 import { whenWithDistance } from '../parts/times.ts';
 import { changesBetween } from '../preview.ts';
 import type { Visit } from '../visit.ts';
 
 const CHANGES_SHOWN = 10;
+
+/** The id of the form with the options, to which the Start buttons belong. */
+export const OPTIONS_FORM = 'job-options';
 
 export async function previewCard(visit: Visit, preview: RunDetails): Promise<Html> {
   const { id, state, report, notes, createdAt } = preview;
@@ -23,7 +30,7 @@ export async function previewCard(visit: Visit, preview: RunDetails): Promise<Ht
       ? html`<p class="total">${report?.headline ?? 'The dry run reported nothing.'}</p>${await changes(visit, preview)}`
       : html`<p>${badge(runBadge(preview))} ${runLine(preview)}</p>`;
   const content = [
-    html`<div class="body section" aria-live="polite">${summary}</div>`,
+    html`<div class="body section" aria-live="polite">${summary}${optionsOf(preview)}</div>`,
     report?.sheet || report?.lines?.length
       ? reportDetails(visit, report)
       : notes.length > 0 && notesTable(visit, notes),
@@ -51,8 +58,41 @@ async function nextStep(visit: Visit, preview: RunDetails): Promise<HtmlContent>
   if (!isOver(preview.state)) return linkButton(hereWith(visit, {}), 'Refresh');
   const started = await startedFrom(visit, preview);
   if (started !== undefined) return linkButton(pathTo('runs', started), 'View the run that was started');
-  const obstacle = whyNotStartable(visit, preview);
-  if (obstacle !== undefined) return html`<p>${obstacle}</p>`;
-  const subject = { job: preview.job, preview: preview.id, before: visit.query.before };
-  return confirmButton(visit, { form: 'start', label: 'Start', subject }) || whoMay(visit, subject);
+  const verdict = judgePreview(visit, preview);
+  if (verdict.kind === 'refused') return html`<p>${verdict.why}</p>`;
+  const isClosed = verdict.kind === 'closed-window';
+  const options = preview.options as Readonly<Record<string, unknown>>;
+  const starts = [
+    !(isClosed && verdict.isInVain) &&
+      (await mayStart(visit, preview.job, options)) &&
+      startButton('now', 'Start'),
+    isClosed &&
+      (await mayStart(visit, preview.job, { ...options, [OUTSIDE_WINDOW]: true })) &&
+      startButton('outside', 'Start now, outside the window'),
+  ].filter((button) => button !== false);
+  return [
+    isClosed && html`<p>${verdict.why}</p>`,
+    // Enter in a field presses the first button of the form, which must not be a start.
+    starts.length > 0 &&
+      html`<button form="${OPTIONS_FORM}" hidden></button>${starts}<p class="once-edited" role="status">You have changed the options, so this preview no longer applies. Preview the job again.</p>`,
+    whoMay(visit, { job: preview.job }),
+  ];
+}
+
+function startButton(value: 'now' | 'outside', label: string): Html {
+  return html`<button form="${OPTIONS_FORM}" name="start" value="${value}" class="until-edited">${label}…</button>`;
+}
+
+async function mayStart(
+  visit: Visit,
+  job: string,
+  options: Readonly<Record<string, unknown>>,
+): Promise<boolean> {
+  const { properties = {} } = jsonSchemaOf(findJob(visit.engine.jobs, job).job.options);
+  if (!mayChange(visit, { job }) || (options[OUTSIDE_WINDOW] === true && !(OUTSIDE_WINDOW in properties)))
+    return false;
+  return assertMayStart(visit, visit.visitor, job, options).then(
+    () => true,
+    () => false,
+  );
 }

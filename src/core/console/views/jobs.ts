@@ -7,10 +7,13 @@ import { findJob } from '../../actions/find-job.ts';
 import { pausedSchedules } from '../../actions/schedules.ts';
 import { formatSchedules } from '../../config/job-schedules.ts';
 import { isOver, type RunBrief, type RunDetails } from '../../engine/runs/runs.ts';
+import { findRunDetails } from '../../http/find-run.ts';
 import { formatRestriction } from '../../http/option-permissions.ts';
 import { permissionToStart } from '../../http/permissions.ts';
 import { modulesInUse } from '../../module-api/contributions.ts';
+import { OUTSIDE_WINDOW } from '../../yaml-jobs/options.ts';
 import { findScripts, findScriptsOfRun } from '../../yaml-jobs/shown-scripts.ts';
+import type { RejectedInput } from '../forms/form.ts';
 import { findPreview } from '../forms/start-form.ts';
 import { manualPath } from '../manual/places.ts';
 import { confirmButton, formPath, instantButton, mayChange, postForm, whoMay } from '../parts/actions.ts';
@@ -23,31 +26,34 @@ import {
   definitions,
   heading,
   link,
+  notice,
   remark,
   table,
   withDetail,
 } from '../parts/blocks.ts';
-import { formField, helpText } from '../parts/fields.ts';
+import { formFields, helpText } from '../parts/fields.ts';
+import type { FormValues } from '../parts/form-values.ts';
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import { icon } from '../parts/icons.ts';
 import { pathTo, withQuery } from '../parts/links.ts';
 import { needsSection } from '../parts/need-cards.ts';
 import {
   arrangeFields,
+  fieldsOfJob,
   OPTION_PREFIX,
-  optionFields,
-  optionsInEffect,
-  optionTexts,
   settableFields,
+  valuesOfRun,
 } from '../parts/option-fields.ts';
 import { jobTitle, runBadge } from '../parts/run-labels.ts';
 import { runList } from '../parts/run-lists.ts';
 import { scriptsCard } from '../parts/scripts.ts';
 import { when } from '../parts/times.ts';
 import type { ConsolePage, Visit } from '../visit.ts';
-import { previewCard } from './job-preview.ts';
+import { OPTIONS_FORM, previewCard } from './job-preview.ts';
 
 const LATEST_RUNS = 7;
+/** How far to look for results among the previews. */
+const MAX_RUNS_READ = 500;
 
 export async function jobsPage(visit: Visit): Promise<ConsolePage> {
   const { engine, config } = visit;
@@ -60,7 +66,7 @@ export async function jobsPage(visit: Visit): Promise<ConsolePage> {
     const rows = names.map(async (name) =>
       [
         withDetail(link(pathTo('jobs', name), jobTitle(engine, name)), engine.jobs.get(name)?.job.summary),
-        latestResults(await engine.runs.latest(name, LATEST_RUNS)),
+        latestResults(await readResults(visit, name)),
         scheduleOf(name).text,
         scopeOf(visit, name),
       ].slice(0, titles.length),
@@ -86,7 +92,8 @@ export async function jobsPage(visit: Visit): Promise<ConsolePage> {
   };
 }
 
-export async function jobPage(visit: Visit): Promise<ConsolePage> {
+/** `rejected`: what was entered into the options, if it has a mistake. */
+export async function jobPage(visit: Visit, rejected?: RejectedInput): Promise<ConsolePage> {
   const { engine, config, query } = visit;
   const { name, job, source } = findJob(engine.jobs, visit.params.name ?? '');
   const title = jobTitle(engine, name);
@@ -104,13 +111,13 @@ export async function jobPage(visit: Visit): Promise<ConsolePage> {
     (need) => jobOfRun(need.run ?? '') === name || need.source?.[1] === visit.path,
   );
   const main = [
-    preview ? await previewCard(visit, preview) : lastResultCard(visit, latest),
+    preview ? await previewCard(visit, preview) : lastResultCard(visit, await readResults(visit, name)),
     await scriptsCard(
       visit,
       name,
       preview ? await findScriptsOfRun(engine.runs, preview) : await findScripts(source),
     ),
-    await optionsCard(visit, name, preview),
+    await optionsCard(visit, name, { preview, rejected }),
   ];
   const side = [
     card('About this job', facts),
@@ -128,6 +135,16 @@ export async function jobPage(visit: Visit): Promise<ConsolePage> {
       columns(main, side),
     ],
   };
+}
+
+/** The latest runs of a job without its previews, newest first. The dry runs of a schedule are its results. */
+async function readResults({ engine }: Visit, job: string): Promise<RunBrief[]> {
+  const hasNoDryRun = engine.jobs.get(job)?.job.hasNoDryRun === true;
+  for (let count = LATEST_RUNS; ; count *= 4) {
+    const runs = await engine.runs.latest(job, Math.min(count, MAX_RUNS_READ));
+    const results = runs.filter(({ acting, trigger }) => acting || hasNoDryRun || trigger.kind === 'cron');
+    if (results.length >= LATEST_RUNS || runs.length < count) return results.slice(0, LATEST_RUNS);
+  }
 }
 
 function lastResultCard(visit: Visit, latest: readonly RunBrief[]): HtmlContent {
@@ -190,13 +207,32 @@ function latestResults(runs: readonly RunBrief[]): HtmlContent {
   );
 }
 
-async function optionsCard(visit: Visit, job: string, preview: RunDetails | undefined): Promise<Html> {
-  const configured = visit.config.jobs[job]?.options;
+/** The values that the address asks for: those of a preview, those of a run to repeat, or single options. */
+async function initialValues(
+  visit: Visit,
+  job: string,
+  preview: RunDetails | undefined,
+): Promise<FormValues> {
+  if (preview !== undefined) return valuesOfRun(visit, preview);
+  if (visit.query.again === undefined) return visit.query;
+  const { options } = await findRunDetails(visit, visit.query.again);
+  // Permission to leave the window was given for that run only.
+  return { ...valuesOfRun(visit, { job, options }), [OPTION_PREFIX + OUTSIDE_WINDOW]: undefined };
+}
+
+async function optionsCard(
+  visit: Visit,
+  job: string,
+  {
+    preview,
+    rejected,
+  }: { readonly preview: RunDetails | undefined; readonly rejected: RejectedInput | undefined },
+): Promise<Html> {
   const definition = findJob(visit.engine.jobs, job).job;
-  const { layout, restricted = false } = definition;
+  const { restricted = false } = definition;
   const isBarred = permissionToStart(visit.visitor.may, job, restricted) === undefined;
   if (isBarred || !mayChange(visit, { job })) {
-    const { common, subjects } = arrangeFields(optionFields(definition, optionsInEffect(visit, job)), layout);
+    const { common, subjects } = arrangeFields(fieldsOfJob(visit, job), definition);
     const all = [...common, ...subjects.flatMap(([, members]) => members)];
     const rows = all.map(({ label, placeholder, help }) => [
       label,
@@ -209,39 +245,28 @@ async function optionsCard(visit: Visit, job: string, preview: RunDetails | unde
     ]);
   }
   const fields = await settableFields(visit, job);
-  const usual = optionTexts(configured);
-  const previewed = Object.entries(optionTexts(preview?.options)).filter(
-    ([name, text]) => text !== usual[name],
-  );
-  const values = {
-    ...visit.query,
-    ...Object.fromEntries(previewed.map(([name, text]) => [OPTION_PREFIX + name, text])),
-  };
-  // A field that has been filled in is never folded away.
-  const filled = Object.keys(values).map((name) => name.replace(OPTION_PREFIX, ''));
-  const { common: shown, subjects } = arrangeFields(
-    fields,
-    layout && { ...layout, common: [...layout.common, ...filled] },
-  );
+  const input = rejected ?? { values: await initialValues(visit, job, preview), faults: {} };
+  // A field that has been filled in, or has a mistake, is never folded away.
+  const unfolded = Object.keys({ ...input.values, ...input.faults });
+  const { common: shown, subjects } = arrangeFields(fields, definition, unfolded);
   const more = subjects.flatMap(([, members]) => members);
   const groups = subjects.map(([title, members], i, all) => {
-    const list = html`<div class="form">${members.map((field) => formField(field))}</div>`;
+    const list = html`<div class="form">${formFields(members)}</div>`;
     return all.length === 1
       ? list
       : html`<details class="group" id="option-group-${i}"><summary>${title} <small>${members.length}</small></summary>${list}</details>`;
   });
   const controls = html`<div class="form">
+    ${rejected && html`<div role="alert">${notice('needs', rejected.why)}</div>`}
     ${buttons(preview ? html`<button>Preview again</button>` : html`<button class="first">Preview</button>`, html`<small>A preview is a dry run. It changes nothing.</small>`)}
     ${fields.length === 0 && html`<p class="quiet">There are no options to set.</p>`}
-    ${shown.map((field) => formField(field, { values, faults: {} }))}
+    ${formFields(shown, input)}
     ${more.length > 0 && html`<details id="more-options"><summary>More options <small>${more.length}</small></summary>${groups}</details>`}
   </div>`;
   const hint =
     fields.length > 0 &&
-    html`<small>Empty fields keep their configured values. Write lists as [a, b].</small>`;
-  return card(
-    'Options',
-    postForm(visit, formPath(visit, { form: 'preview', subject: { job } }), controls),
-    hint,
-  );
+    html`<small>Empty fields keep their configured values. Separate the items of a list with commas.</small>`;
+  const subject = { job, preview: preview?.id, before: visit.query.before };
+  const action = formPath(visit, { form: 'preview', subject });
+  return card('Options', postForm(visit, action, controls, OPTIONS_FORM), hint);
 }

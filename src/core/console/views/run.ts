@@ -6,7 +6,7 @@ import { asSentence } from '../../../common/text/sentence.ts';
 import { LIST_ACTIVITY } from '../../actions/activity.ts';
 import { formatProgress, formatRuntime } from '../../actions/describe-runs.ts';
 import { nonDefaultOptions } from '../../actions/job-options.ts';
-import { whyNoRetry } from '../../actions/pending-actions.ts';
+import { whyNoRealRetry } from '../../actions/pending-actions.ts';
 import { formatCommands, ownCommands } from '../../actions/running-commands.ts';
 import { stepLabeller } from '../../actions/step-labels.ts';
 import { canResume, isOver, type RunBrief, type RunDetails, type StepView } from '../../engine/runs/runs.ts';
@@ -15,7 +15,7 @@ import { findScriptsOfRun } from '../../yaml-jobs/shown-scripts.ts';
 import { targetsOfRun, targetsToRetry } from '../../yaml-jobs/targets/target-results.ts';
 import { runViewOf } from '../console-module.ts';
 import { eachCard } from '../needs.ts';
-import { confirmButton } from '../parts/actions.ts';
+import { againButton, confirmButton } from '../parts/actions.ts';
 import {
   type Badge,
   badge,
@@ -43,7 +43,15 @@ import { optionTexts } from '../parts/option-fields.ts';
 import { progressParts } from '../parts/progress.ts';
 import { reportDetails } from '../parts/report.ts';
 import { richText } from '../parts/report-lines.ts';
-import { childName, jobTitle, runBadge, runLine, runTitle, startedBy } from '../parts/run-labels.ts';
+import {
+  childName,
+  jobTitle,
+  optionsOf,
+  runBadge,
+  runLine,
+  runTitle,
+  startedBy,
+} from '../parts/run-labels.ts';
 import { currentSteps, notesTable, stopNotice, urgentFirst } from '../parts/run-lists.ts';
 import { scriptsCard } from '../parts/scripts.ts';
 import { clockTime, when } from '../parts/times.ts';
@@ -120,6 +128,7 @@ export async function runPage(visit: Visit): Promise<ConsolePage> {
       .map((one) => one.id),
     body: [
       heading(title, { trail, lead, aside: controls(visit, run) }),
+      run.ownOptions && html`<p class="quiet">${optionsOf(run)}</p>`,
       needsSection(visit, needs),
       failure,
       leftRunning.length > 0 &&
@@ -144,13 +153,14 @@ function controls(visit: Visit, run: RunDetails): Html {
     confirmButton(visit, { form, label, subject: { run: run.id } });
   return buttons(
     run.acting &&
-      whyNoRetry(run) === undefined &&
+      whyNoRealRetry(visit, run) === undefined &&
       targetsToRetry(run).length > 0 &&
       button('retry', retryLabel(run)),
     isOver(run.state)
       ? [
           ownCommands(run).length > 0 && button('stop', 'Stop commands'),
           canResume(run) && button('resume', 'Resume'),
+          againButton(visit, run),
         ]
       : [button('stop', 'Cancel'), button('kill', 'Kill')],
   );
@@ -230,9 +240,9 @@ function aboutCard(visit: Visit, run: RunDetails, withError: boolean): Html {
   return card('About this run', [facts, remark(html`<code class="copy">${run.id}</code>`)]);
 }
 
-function optionsCard(visit: Visit, { job, options }: RunDetails): HtmlContent {
-  const { engine } = visit;
-  const texts = Object.entries(optionTexts(nonDefaultOptions(options, engine.jobs.get(job)?.job.options)));
+function optionsCard(visit: Visit, { job, options, ownOptions }: RunDetails): HtmlContent {
+  const schema = visit.engine.jobs.get(job)?.job.options;
+  const texts = Object.entries({ ...optionTexts(nonDefaultOptions(options, schema), schema), ...ownOptions });
   const values = Object.fromEntries(
     texts.map(([name, text]) => [name, html`<code>${shortened(text, 400)}</code>`]),
   );

@@ -1,7 +1,8 @@
 /** The list of runs: open ones first, then the newest, each with its child runs folded under it. */
 
 import { formatCount } from '../../../common/format.ts';
-import { DAY_MS } from '../../../common/time/duration.ts';
+import { DAY_MS, MINUTE_MS } from '../../../common/time/duration.ts';
+import { parseFixedDeadline } from '../../../common/time/parse-deadline.ts';
 import { formatRuntime } from '../../actions/describe-runs.ts';
 import { canResume, RUN_STATES, type RunBrief, type RunPage, type RunPlace } from '../../engine/runs/runs.ts';
 import { readCursor, writeCursor } from '../../http/cursor.ts';
@@ -26,6 +27,7 @@ import { needsSection } from '../parts/need-cards.ts';
 import {
   childName,
   jobTitle,
+  optionsOf,
   RUN_BADGES,
   runBadge,
   runLine,
@@ -51,7 +53,7 @@ const PERIOD_DAYS = new Map([
 
 export async function runsPage(visit: Visit): Promise<ConsolePage> {
   const { query, overview } = visit;
-  const isFiltered = ['job', 'state', 'mode', 'period'].some((name) => name in query);
+  const isFiltered = ['job', 'state', 'mode', 'period', 'day'].some((name) => name in query);
   const roots = overview.open.values().filter(({ parent = '' }) => !overview.open.has(parent));
   const open = isFiltered || query.cursor ? [] : urgentFirst(roots);
   const pinned = open.slice(0, OPEN_SHOWN);
@@ -138,7 +140,7 @@ export async function runsCsv(visit: Visit): Promise<ConsoleDownload> {
 
 /** A filter by job or state also finds child runs. */
 async function matchingRuns(
-  { engine, now, query }: Visit,
+  { engine, now, query, zone }: Visit,
   limit: number,
   after: RunPlace | undefined,
 ): Promise<RunPage> {
@@ -146,11 +148,17 @@ async function matchingRuns(
   const state = RUN_STATES.find((known) => known === query.state);
   const page = await engine.runs.page(
     { job, state, limit, topLevel: !job && !state, ...(mode && { acting: mode === 'real' }) },
-    after,
+    after ?? endOfDay(query.day, zone),
   );
   const earliest = now.getTime() - (PERIOD_DAYS.get(period) ?? Infinity) * DAY_MS;
   if (page.next !== undefined && page.next.atMs >= earliest) return page;
   return { runs: page.runs.filter(({ createdAt }) => Date.parse(createdAt) >= earliest) };
+}
+
+/** The place in the list of runs that comes before all runs of a day such as `2026-11-24`. */
+function endOfDay(day: string | undefined, zone: string): RunPlace | undefined {
+  const lastMinute = day === undefined ? undefined : parseFixedDeadline(`${day} 23:59`, zone);
+  return lastMinute && { atMs: lastMinute.getTime() + MINUTE_MS, id: '' };
 }
 
 function filters(visit: Visit): Html {
@@ -168,6 +176,7 @@ function filters(visit: Visit): Html {
       week: 'Last 7 days',
       month: 'Last 30 days',
     }),
+    html`<label>Up to <input type="date" name="day" value="${visit.query.day}"></label>`,
   ]);
 }
 
@@ -179,7 +188,7 @@ async function runTable(
   const steps = await currentSteps(visit, runs);
   const rows = runs.map(async (run) => [
     withDetail(
-      link(pathTo('runs', run.id), runTitle(visit.engine, run)),
+      [link(pathTo('runs', run.id), runTitle(visit.engine, run)), optionsOf(run)],
       `${run.acting ? 'Started' : 'Dry run started'} ${when(run.createdAt, visit)} by ${startedBy(run)}`,
     ),
     badge(runBadge(run)),

@@ -1,7 +1,9 @@
 /** Creates runs, for people, programs, schedules and other runs. Never creates the same run twice. */
+
 import { randomBytes, randomUUID } from 'node:crypto';
 import type { Redis } from 'ioredis';
 import { childKeyOrId, formatRunId } from '../../../common/run-names.ts';
+import type { OwnOptions } from '../../reports/options-line.ts';
 import type { FrontEnd } from '../audit-trail.ts';
 import type { Clock } from '../clock.ts';
 import { Cancelled, RefusedError } from '../errors.ts';
@@ -23,6 +25,8 @@ export interface NewRun {
   readonly audit?: { readonly via: FrontEnd; readonly why: string };
   readonly job: string;
   readonly options: Json;
+  /** What people are shown of the options. */
+  readonly ownOptions?: OwnOptions | undefined;
   readonly trigger: Trigger;
   readonly acting: boolean;
   /** Default: generated from the name of the job, the time and a random part. */
@@ -116,7 +120,16 @@ export class RunFactory<Clients> {
 
   /** The fields of a new run, as the scripts expect them. */
   fieldsOf(
-    { job: name, options, trigger, acting, audit, queues, startsAt }: Omit<NewRun, 'id' | 'request'>,
+    {
+      job: name,
+      options,
+      ownOptions,
+      trigger,
+      acting,
+      audit,
+      queues,
+      startsAt,
+    }: Omit<NewRun, 'id' | 'request'>,
     childKey?: string,
   ): object {
     const { schedules, subjectOptions } = this.#options;
@@ -127,6 +140,7 @@ export class RunFactory<Clients> {
       job: name,
       nonce: randomUUID(),
       options: JSON.stringify(options),
+      ...(ownOptions && { ownOptions: JSON.stringify(ownOptions) }),
       trigger: JSON.stringify(trigger),
       acting: acting ? '1' : '',
       definition,

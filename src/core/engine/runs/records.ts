@@ -74,6 +74,12 @@ const summary = {
   state: z.enum(RUN_STATES),
   trigger: TriggerSchema,
   options: AnyJson,
+  ownOptions: z
+    .record(z.string(), z.string())
+    .optional()
+    .describe(
+      'The options that the requester has set to other values than the configured ones or the defaults, as texts for people, with secrets masked',
+    ),
   acting: z.boolean().describe('Whether the run may make changes. False for a dry run'),
   createdAt: Timestamp,
   startedAt: Timestamp.optional(),

@@ -73,7 +73,7 @@ const CHILD_FIELDS = [
 const FILTER_FIELDS = ['state', 'parent', 'acting', 'questions'];
 const BRIEF_FIELDS = [
   ...CHILD_FIELDS,
-  ...'job trigger acting parent progress report questions cancel killed outdated lostData error failedStep owner recoveredAt'.split(
+  ...'job trigger ownOptions acting parent progress report questions cancel killed outdated lostData error failedStep owner recoveredAt'.split(
     ' ',
   ),
 ];
@@ -498,6 +498,9 @@ function summaryOf(id: string, fields: Record<string, string>): RunSummary {
     state: knownState(fields.state),
     trigger: JSON.parse(fields.trigger ?? '{}') as Trigger,
     options: JSON.parse(fields.options ?? '{}') as Json,
+    ...(fields.ownOptions !== undefined && {
+      ownOptions: JSON.parse(fields.ownOptions) as Record<string, string>,
+    }),
     acting: fields.acting === '1',
     createdAt: iso(fields.createdAt ?? 0),
     ...(startedAt === undefined ? {} : { startedAt: iso(startedAt) }),

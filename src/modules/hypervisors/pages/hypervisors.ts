@@ -3,7 +3,7 @@
 import { formatCount } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
-import { jobButton } from '../../../core/console/parts/actions.ts';
+import { confirmButton, jobButton } from '../../../core/console/parts/actions.ts';
 import {
   badge,
   buttons,
@@ -106,7 +106,7 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
       html`<p class="quiet">Each cell is a hypervisor, filled to show its memory use. Select a row to list its hypervisors.</p>`,
     shown.length === 0 ? empty('No hypervisors match the filter.') : fleetMap(shown, fleet),
     shown.length > 0 && listCard(visit, shown),
-    html`<div class="zones">${forecastCard(visit)}${kernelsCard(tilesInGroup)}</div>`,
+    html`<div class="zones">${forecastCard(visit)}${kernelsCard(visit, tilesInGroup)}</div>`,
     defragmentation && defragmentationCard(visit, defragmentation.entry),
   ];
   return { title, body };
@@ -154,11 +154,12 @@ function forecastCard(visit: Visit): Html {
   return card('Forecast', content, html`<small>Updated ${when(forecast.at, visit)}</small>`);
 }
 
-function kernelsCard(tiles: readonly FleetTile[]): Html {
+function kernelsCard(visit: Visit, tiles: readonly FleetTile[]): Html {
   const kernels = [...Map.groupBy(tiles, ({ kernel }) => kernel ?? '')].toSorted(([a], [b]) => byName(b, a));
   const items = kernels.map(([kernel, members]) => ({
     name: kernel || 'Unknown',
     aside: formatCount(members.length, 'hypervisor'),
+    detail: kernel && confirmButton(visit, { form: 'go-back', label: 'Go back', subject: { kernel } }),
   }));
   return card('Running kernels', itemList(items));
 }

@@ -33,6 +33,7 @@ local function create_run()
   if args.timeoutMs then redis.call('HSET', hash, 'timeoutMs', text(args.timeoutMs)) end
   if args.startsAt then redis.call('HSET', hash, 'startsAt', args.startsAt) end
   set_deadline(args.run)
+  if args.ownOptions then redis.call('HSET', hash, 'ownOptions', args.ownOptions) end
   if args.choices then redis.call('HSET', hash, 'choices', args.choices) end
   if args.alone then redis.call('HSET', hash, 'alone', '1') end
   -- The source is stored by its digest, so a later writer would store the same.

@@ -117,7 +117,8 @@ function actionButtons(
         subject: { hypervisor: name, job: DRAIN_JOB },
       }),
     !run && [
-      jobButton(visit, DRAIN_JOB, 'Drain', { hypervisor: name }),
+      // A drain without an end or commands is refused.
+      jobButton(visit, DRAIN_JOB, 'Drain', { hypervisor: name, until: '1d' }),
       // A reboot goes through the campaign, whose configuration has the site's window and health checks.
       previewButton(visit, CAMPAIGN_JOB, 'Reboot', { hosts: name }),
     ],

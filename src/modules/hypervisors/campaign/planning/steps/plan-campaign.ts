@@ -3,6 +3,7 @@
 import { type EpochMs, formatInstants, parseInstants } from '../../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { addSections, type ReportSection } from '../../../../../core/reports/report.ts';
+import { NOTHING_TO_DO, REFUSED } from '../../../../../core/steps/refused.ts';
 import { measureLoad } from '../../../../openstack/fleet/memory-load.ts';
 import { previewHealthChecks } from '../../../harm/cloud-health/steps/await-health.ts';
 import { ALL_REBOOTS, LIVE_MIGRATION } from '../../../names/breakers.ts';
@@ -38,6 +39,8 @@ export type CampaignPlan = ReportedPlan & {
   readonly avoid?: readonly string[];
   /** Why nothing of the plan is started, or null. */
   readonly stopped: string | null;
+  /** Only in a dry run: a health check would keep the first hypervisor from being drained. */
+  readonly isUnhealthy?: boolean | undefined;
   /** The claims that match no hypervisor. */
   readonly idle: readonly string[];
   /** A section of the report for each required fix. */
@@ -89,14 +92,16 @@ async function planNight(
   const fixes = (await readViewInStep(ctx, scope)).fixes.map((fix) => fixSection(fix, exclusions));
   const order = batchesOf(planned.order, ctx.options.parallelEmpty).flat();
   const [first] = order;
-  if (!ctx.acting && first !== undefined)
-    warnings.push(...(await previewHealthChecks(ctx, first.name, scope.signal)));
+  const failedChecks =
+    ctx.acting || first === undefined ? [] : await previewHealthChecks(ctx, first.name, scope.signal);
+  warnings.push(...failedChecks);
   return {
     ...planned,
     order,
     isPlannedAgain: true as const,
     stopped: whyAllStopped(exclusions) ?? null,
     isMigrationBroken: exclusions.breakers[LIVE_MIGRATION]?.state === 'open' || undefined,
+    isUnhealthy: failedChecks.length > 0 || undefined,
     idle: claimsOnUnknownHosts,
     avoid: plannerInput.avoid,
     obstructed: formatInstants(obstructed, OBSTRUCTED_INSTANTS),
@@ -138,13 +143,29 @@ function noteDecisions(ctx: CampaignContext, plan: CampaignPlan): void {
     ctx.note({ subject: `hypervisor ${name}`, verdict: 'waits', why });
 }
 
+/** Undefined if a real run would work on a hypervisor, wait for its servers or announce their restart. */
+function codeOfPreview({
+  stopped,
+  isUnhealthy,
+  order,
+  waits,
+  held,
+  announcements = [],
+}: CampaignPlan): string | undefined {
+  if (stopped !== null || isUnhealthy) return REFUSED;
+  const hasWork =
+    order.length + waits.length + announcements.length > 0 || held.some(({ laterTonight }) => laterTonight);
+  return hasWork ? undefined : NOTHING_TO_DO;
+}
+
 /** Returns the report on the plan. A dry run also points out settings that slow the campaign down. */
 export function reportOnPlan(ctx: CampaignContext, plan: CampaignPlan, outlook?: PlanOutlook) {
   const { options, acting } = ctx;
   const report = describePlan(plan, { limit: options.limit, acting, now: ctx.now().getTime(), ...outlook });
   const hints = acting ? [] : settingsHints(plan, options);
+  const code = acting ? undefined : codeOfPreview(plan);
   return addSections(
-    report,
+    { ...report, ...(code && { code }) },
     loadSection(plan.loadBefore, plan.plannedLoad, 'planned'),
     ...(plan.fixes ?? []),
     ignoredGrubbySection(acting ? {} : plan.needs),

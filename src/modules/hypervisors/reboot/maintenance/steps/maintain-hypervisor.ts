@@ -6,6 +6,8 @@
 import { PermanentError } from '../../../../../common/errors.ts';
 import { NO_REASON } from '../../../../../common/text/no-reason.ts';
 import { asTyped } from '../../../../../common/text/shell-quote.ts';
+import { whyNotNow } from '../../../../../common/time/window.ts';
+import { REFUSED, REFUSED_BY_WINDOW } from '../../../../../core/steps/refused.ts';
 import { CLEANUP, isCancelled, tryStep } from '../../../../../core/steps/try-step.ts';
 import { checkStaleRecords } from '../../../drain/steps/check-stale-records.ts';
 import { disableInNova } from '../../../machine/compute-service/steps/disable-and-enable.ts';
@@ -47,16 +49,30 @@ export async function previewMaintenance(ctx: Ctx, maintenance: Maintenance): Pr
   const staleRecords = await checkStaleRecords(ctx, name);
   return ctx.step('plan', { effect: 'read', label: 'Plan the maintenance' }, async (scope) => {
     const plan = await planMaintenance(ctx, maintenance, scope);
-    const reportRefusal = (why: string): MaintenancePlan => {
-      ctx.report(describeRefusedDrain(name, why, plan.effects));
+    const reportRefusal = (why: string, code = REFUSED): MaintenancePlan => {
+      ctx.report({ ...describeRefusedDrain(name, why, plan.effects), code });
       return refuse(plan, why);
     };
+    if (isRefused(plan) && !ctx.acting && isWindowClosed(ctx, scope.now())) {
+      // Whoever reads about the window would start outside it, so any other obstacle is named first.
+      const outside = await planMaintenance(
+        { ...ctx, options: { ...ctx.options, outsideWindow: true } },
+        maintenance,
+        scope,
+      );
+      const other = isRefused(outside) ? outside.held : staleRecords?.facts.finding;
+      return other === undefined ? reportRefusal(plan.held, REFUSED_BY_WINDOW) : reportRefusal(other);
+    }
     if (isRefused(plan)) return reportRefusal(plan.held);
     if (staleRecords !== undefined) return reportRefusal(staleRecords.facts.finding);
     const commands = commandsFor(ctx, name).map(({ on, run }) => `${asTyped(run)} (on ${on})`);
     ctx.report(describePreview(maintenance, { ...plan, commands }));
     return plan;
   });
+}
+
+function isWindowClosed({ window, options }: Ctx, now: Date): boolean {
+  return window !== undefined && !options.outsideWindow && whyNotNow(window, now, 0) !== undefined;
 }
 
 export async function maintainHypervisor(ctx: Ctx, maintenance: Maintenance): Promise<HypervisorResult> {

@@ -24,6 +24,7 @@ export const IN_CI = {
     'test/core/cli/first-run.system.test.ts',
     'test/core/cli/restore.system.test.ts',
     'test/core/console/pages.test.ts',
+    'test/core/console/buttons-by-day.system.test.ts',
     'test/core/yaml-jobs/run-job.test.ts',
     'test/manual/examples.system.test.ts',
     'test/simulation/demo/readme.system.test.ts',

@@ -44,6 +44,9 @@ it.each([
   ['hosts=9.10', { hosts: '9.10' }],
   ['hosts=a hosts=b', { hosts: ['a', 'b'] }],
   ['only=a only=9.10', { only: ['a', '9.10'] }],
+  ['only=web01, web02', { only: ['web01', 'web02'] }],
+  ['only=9.10', { only: ['9.10'] }],
+  ['only=ls -l a,b', { only: 'ls -l a,b' }],
   ['only=[a]', { only: ['a'] }],
   ['unheard=3', { unheard: 3 }],
 ])('parses the job option %s according to its type', (line, values) => {

@@ -1,7 +1,5 @@
 /** `nightshift status`, and the other commands that tell the state of the installation. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { WEEKDAYS } from '../../../src/common/time/window.ts';
-import { closedWindowWarning } from '../../../src/core/cli/warn-of-window.ts';
 import { renderRows } from '../../../src/core/reports/text-table.ts';
 import { openSite, type Site } from '../../support/nightshift.ts';
 
@@ -66,17 +64,4 @@ it('colours the states of runs without misaligning the columns', () => {
     '\u001b[1mSTATE\u001b[22m   \u001b[1mWHY\u001b[22m',
     '\u001b[31mFailed\u001b[39m  failed',
   ]);
-});
-
-it('if a job is started outside the maintenance window, the output first says that the window is closed', () => {
-  const window = { open: '22:00', startBy: '04:00', backBy: '05:00', days: [...WEEKDAYS], except: [] };
-  const config = { timezone: 'UTC', windows: { nightly: window }, jobs: { a: { window: 'nightly' } } };
-  const warningAt = (time: string, options = {}) =>
-    closedWindowWarning(config, { job: 'a', options, now: new Date(`2026-11-24T${time}Z`) });
-
-  expect(warningAt('12:00')).toMatch(
-    /^The maintenance window "nightly" is closed until Tue 24 Nov 2026 22:00 UTC/,
-  );
-  expect(warningAt('12:00', { outsideWindow: true })).toBeUndefined();
-  expect(warningAt('22:30')).toBeUndefined();
 });

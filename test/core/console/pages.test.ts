@@ -228,18 +228,35 @@ describe('starting a job', () => {
   it('the web console starts only one run from a preview, no matter how often the start button is pressed', async () => {
     const before = await realRuns();
     const page = await preview({ 'options.hosts': '[9.10, b]' });
-    const forms = [await page.follow('Start…'), await page.follow('Start…')];
+    const forms = [await page.press('Start…'), await page.press('Start…')];
     const results = await Promise.all(
       [...forms, ...forms].map((form) => form.press('Plan the night', { why: 'ticket 7' })),
     );
     expect(new Set(results.map(({ path }) => path)).size).toBe(1);
-    expect(results[0]?.text).toMatch(/\["9.10","b"\].*kim started a run.*ticket 7/);
+    expect(results[0]?.text).toMatch(/hosts=9.10,b.*kim started a run.*ticket 7/);
     expect(await realRuns()).toBe(before + 1);
+  });
+
+  it('previews again instead of starting, if a field was edited after the preview', {
+    tags: 'quick',
+  }, async () => {
+    const page = await preview({ 'options.hosts': 'invoices' });
+
+    const edited = await page.press('Start…', { 'options.hosts': 'invoices_tmp, logs' });
+
+    expect(edited.text).toContain('Nothing was started, because the options have changed');
+    await reaches(previewOf(edited), 'succeeded');
+    const form = await (await kim.open(edited.path)).press('Start…');
+    expect(form.text).toContain('Options: hosts=invoices_tmp,logs');
+    await form.press('Plan the night');
+    expect((await server.engine.runs.list({ job: 'plans', acting: true }))[0]?.options).toEqual({
+      hosts: ['invoices_tmp', 'logs'],
+    });
   });
 
   it('the web console does not start a job if a new dry run differs from the preview', async () => {
     const before = await realRuns();
-    const form = await (await preview()).follow('Start…');
+    const form = await (await preview()).press('Start…');
     servers = 11;
     expect((await form.press('Plan the night')).text).toMatch(
       /Nothing was started.*New: 11 servers.*No longer: 10 servers/,
@@ -248,7 +265,7 @@ describe('starting a job', () => {
   });
 
   it("a user must type the job's name to start the job with a limit above the configured one", async () => {
-    const refused = await (await (await preview({ 'options.limit': '6' })).follow('Start…')).press(
+    const refused = await (await (await preview({ 'options.limit': '6' })).press('Start…')).press(
       'Plan the night',
       { typed: 'yes' },
     );
@@ -257,7 +274,7 @@ describe('starting a job', () => {
   });
 
   it('refuses to start a job if its preview is older than 15 minutes or the job is not allowed to make changes', async () => {
-    const form = await (await preview()).follow('Start…');
+    const form = await (await preview()).press('Start…');
     vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 16 * 60_000 });
     const late = await form.press('Plan the night').finally(() => vi.useRealTimers());
     expect(late.text).toContain('more than 15 minutes old. Preview the job again. Nothing was changed');
@@ -273,7 +290,7 @@ describe('starting a job', () => {
     onTestFinished(() => impatient.close());
     const client = await ConsoleClient.signedIn(impatient.url, OPERATE);
     const start = async ({ path }: FetchedPage) =>
-      (await (await client.open(path)).follow('Start…')).press('Plan the night');
+      (await (await client.open(path)).press('Start…')).press('Plan the night');
     const [page, slow] = [await preview(), Promise.withResolvers<void>()];
     planning = slow.promise;
 

@@ -50,8 +50,8 @@ describe('scenarios', () => {
     await page.goto('/jobs/reboot-hypervisors');
     await kim.signIn('kim');
     await page.getByText('More options').click();
-    await page.getByText('Pace and order').click();
-    await page.getByLabel('Outside window').selectOption('true');
+    await page.getByText('Approvals and when to stop').click();
+    await page.getByLabel('Ask before each hypervisor').selectOption('true');
     await page.getByLabel('Limit', { exact: true }).fill('1');
 
     await site.api('POST', '/freeze');
@@ -59,7 +59,9 @@ describe('scenarios', () => {
     await page.keyboard.type('2');
 
     expect(await page.getByLabel('Limit', { exact: true }).inputValue()).toBe('12');
-    expect(await page.getByLabel('Outside window').filter({ visible: true }).inputValue()).toBe('true');
+    expect(await page.getByLabel('Ask before each hypervisor').filter({ visible: true }).inputValue()).toBe(
+      'true',
+    );
     await site.api('POST', '/thaw');
     await page.locator('h1').click();
     await page.keyboard.type('gr');

@@ -136,6 +136,15 @@ describe('the details of a run', () => {
     ]);
   });
 
+  it('name the options that set the run apart', () => {
+    const run = { ...whole, ownOptions: { command: 'df -h' } };
+
+    expect(show(run)).toContainEqual(expect.stringMatching(/^Options +command='df -h'$/));
+    expect(renderRuns([run], { zone: 'UTC', width: Infinity, now: new Date() }).at(-1)).toMatch(
+      /Options: command='df -h'$/,
+    );
+  });
+
   it('include notes, child runs, steps, options and the version with --verbose', () => {
     const lines = show(
       { ...whole, options: { hosts: ['hv01'], script: `if a; then\n${'b; '.repeat(30)}` } },
@@ -147,7 +156,7 @@ describe('the details of a run', () => {
         '  hypervisor hv11  Skipped. Disabled by Kim.',
         '  hv03  Succeeded.',
         'plan  done   41 s',
-        expect.stringMatching(/^Options +hosts='\["hv01"\]' script=if a; then b; .{40,50}…$/),
+        expect.stringMatching(/^Options +hosts=hv01 script=if a; then b; .{40,50}…$/),
         'Version  sha256:abc',
       ]),
     );

@@ -64,18 +64,25 @@ export class ConsoleClient {
           (all('a').find((one) => DomUtils.textContent(one) === label) ?? missing(label)).attribs.href!,
         ),
       press: (label, fields, sent) => {
-        const found =
-          all('form').find((one) =>
-            all('button', one).some((button) => DomUtils.textContent(button) === label),
-          ) ?? missing(label);
+        const button = all('button').find((one) => DomUtils.textContent(one) === label) ?? missing(label);
+        const { form: id, name, value = '' } = button.attribs;
+        const found = all('form').find((one) =>
+          id === undefined ? all('button', one).includes(button) : one.attribs.id === id,
+        )!;
         const inputs = all('input', found)
           .map(({ attribs }) => attribs)
-          .filter((input) => input.type !== 'radio' || 'checked' in input);
-        return this.open(
-          found.attribs.action!,
-          { ...Object.fromEntries(inputs.map(({ name = '', value = '' }) => [name, value])), ...fields },
-          sent,
-        );
+          .filter((input) => input.type !== 'radio' || 'checked' in input)
+          .map((input) => [input.name ?? '', input.value ?? '']);
+        const selects = all('select', found).map((select) => {
+          const options = all('option', select).map(({ attribs }) => attribs);
+          return [select.attribs.name, (options.find((option) => 'selected' in option) ?? options[0])?.value];
+        });
+        const entries = Object.fromEntries([
+          ...inputs,
+          ...selects,
+          ...(name ? [[name, value]] : []),
+        ]) as Fields;
+        return this.open(found.attribs.action!, { ...entries, ...fields }, sent);
       },
     };
   }

@@ -97,12 +97,19 @@ export function defineLongScenarios(setting: Setting): void {
       await kim.page.getByRole('button', { name: 'Patch hypervisors' }).click();
     };
 
-    await kim.page.getByLabel('Hosts', { exact: true }).fill('[hv01, hv02]');
+    await kim.page.getByLabel('Hosts', { exact: true }).fill('hv01, hv02');
     await kim.tap('Preview');
     await kim.sees('What it would do');
     await site.reaches(new URL(kim.page.url()).searchParams.get('preview')!, 'succeeded');
     if (!variant.script) await kim.page.reload();
     await kim.sees('2 hypervisors need a reboot');
+    if (variant.script) {
+      const limit = kim.page.getByLabel('Limit', { exact: true });
+      await limit.fill('1');
+      await kim.sees('this preview no longer applies');
+      expect(await kim.page.getByRole('button', { name: 'Start…' }).count()).toBe(0);
+      await limit.fill('');
+    }
     second!.kernels = [second!.boot.kernel];
     await start();
 

@@ -76,6 +76,27 @@ export const PERMISSIONS = [
     [['a token for one job overrides the window', 'option !== OUTSIDE_WINDOW', 'true']],
   ),
   ...mutantsOf(
+    'src/core/console/forms/preview-form.ts',
+    ['test/core/console/pages.test.ts'],
+    [
+      [
+        'Start runs a value that was corrected',
+        '!isDeepStrictEqual(Object.fromEntries(entered), valuesOfRun(visit, shown))',
+        'false',
+      ],
+    ],
+  ),
+  ...mutantsOf(
+    'src/core/actions/start-verdict.ts',
+    ['test/core/actions/start-verdict.test.ts'],
+    [['a preview that refuses can be started', ' ?? whyPreviewRefuses(wanted)', '']],
+  ),
+  ...mutantsOf(
+    'src/core/actions/own-options.ts',
+    ['test/core/actions/own-options.test.ts'],
+    [['the options of a run show a secret', '? shown.scripts', '? texts']],
+  ),
+  ...mutantsOf(
     'src/core/http/permissions.ts',
     ['test/core/http/permissions.test.ts'],
     [

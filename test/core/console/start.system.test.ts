@@ -1,0 +1,115 @@
+/** Starting jobs by day, without JavaScript: what the form shows is what runs, and its options stay with the run. */
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { OPERATE } from '../http/support/server.ts';
+import { ConsoleClient, type FetchedPage } from './support/client.ts';
+import { type DaySite, openDaySite } from './support/day-site.ts';
+
+const OUTSIDE = 'Start now, outside the window…';
+
+let site: DaySite;
+let kim: ConsoleClient;
+
+beforeAll(async () => {
+  site = await openDaySite({ isWindowOpen: false });
+  kim = await ConsoleClient.signedIn(site.url, OPERATE);
+});
+afterAll(() => site.close());
+
+/** The page once its preview has ended, as a live update shows it. */
+async function ended(page: FetchedPage): Promise<FetchedPage> {
+  await site.settled(new URL(page.path, site.url).searchParams.get('preview')!);
+  return kim.open(page.path);
+}
+
+const preview = async (path: string, fields = {}) =>
+  ended(await (await kim.open(path)).press('Preview', fields));
+const fieldsOf = ({ html }: FetchedPage) =>
+  [...html.split('id="more-options"')[0]!.matchAll(/ name="options\.(\w+)"/g)].map(([, name]) => name);
+
+it('reboots a hypervisor by day in four actions', async () => {
+  const shown = await ended(await (await kim.open('/hypervisors/hv1')).press('Reboot…'));
+  expect(shown.text).toContain('The maintenance window "nightly" is closed until');
+  expect(shown.text).not.toContain('Start…');
+
+  const form = await shown.press(OUTSIDE);
+  expect(form.text).toMatch(/Options: hosts=hv1 outsideWindow=true.*hypervisors: hv1\./);
+  const started = await form.press('Patch hypervisors', { typed: 'reboot-hypervisors' });
+
+  await site.settled(decodeURIComponent(started.path.slice('/runs/'.length)));
+  expect(site.cloud.hosts.get('hv1')!.reboots).toBe(1);
+});
+
+it('refuses the address of a start that the closed window would make pointless', async () => {
+  const { id } = await site.run('restart-web', {});
+
+  expect((await kim.open(`/do/start?job=restart-web&preview=${id}`)).text).toMatch(
+    /is closed.*Nothing was changed/,
+  );
+});
+
+it('names the obstacle of a drain that would be refused outside the window too, and offers no start', async () => {
+  site.cloud.hosts.get('hv3')!.disabled = 'disk swap';
+  const refused = await preview('/jobs/drain-hypervisor', {
+    'options.hypervisor': 'hv3',
+    'options.reason': 'fan',
+    'options.until': '1d',
+  });
+
+  expect(refused.text).toMatch(/hv3 cannot be drained.*disk swap.*cannot be started/);
+  expect(refused.html).not.toContain('name="start"');
+});
+
+it('keeps the options with a run, and offers to run it again, but not outside the window', async () => {
+  const list = await kim.open('/runs?job=restart-web&mode=real');
+  expect(list.text).toContain("note='fail once' outsideWindow=true");
+
+  const again = await (await list.follow('Restart web')).follow('Run again…');
+
+  expect(again.html).toMatch(/name="options.note"[^>]*value="fail once"/);
+  expect(again.html).not.toContain('<option value="true" selected');
+});
+
+it('does not count previews among the results of a job', async () => {
+  await preview('/jobs/restart-web');
+
+  expect((await kim.open('/jobs')).html).toContain('aria-label="Oldest first: failed"');
+  expect((await kim.open('/jobs/restart-web')).text).toMatch(/Last result[^.]*failed/);
+});
+
+it('leads with hosts, limit and window, and folds mappings away', async () => {
+  expect(fieldsOf(await kim.open('/jobs/reboot-hypervisors'))).toEqual(
+    'hosts limit outsideWindow install makeRoom maxFailed'.split(' '),
+  );
+  expect(fieldsOf(await kim.open('/jobs/drain-hypervisor'))).toContain('outsideWindow');
+  expect((await kim.open('/jobs/reboot-hypervisor')).html).not.toContain('options.outsideWindow');
+});
+
+it.for([
+  ['allow', 'cold'],
+  ['allow', '{ cold: 7 }'],
+  ['limit', 'many'],
+])(
+  'returns to the same form after a mistake in %s, such as %s, with the focus on that field',
+  async ([name, text]) => {
+    const form = await kim.open('/jobs/reboot-hypervisors');
+
+    const again = await form.press('Preview', { [`options.${name}`]: text!, 'options.hosts': 'hv2' });
+
+    expect(again.status).toBe(422);
+    expect(fieldsOf(again)).toEqual([...new Set([...fieldsOf(form), name])]);
+    expect(again.html.match(/<[^<]* autofocus[^>]*>/g)).toEqual([
+      expect.stringContaining(`name="options.${name}"`),
+    ]);
+    expect((await again.press('Preview', { [`options.${name}`]: '' })).html).toMatch(
+      /name="options.hosts"[^>]*value="hv2"/,
+    );
+  },
+);
+
+it('jumps to a day in the list of runs', async () => {
+  const day = (ahead: number) =>
+    new Date(Date.now() + ahead * 86_400_000).toLocaleDateString('sv', { timeZone: site.config.timezone });
+
+  expect((await kim.open(`/runs?day=${day(0)}`)).text).toContain('Restart web');
+  expect((await kim.open(`/runs?day=${day(-1)}`)).text).toContain('No runs match the filter');
+});

@@ -24,7 +24,7 @@ const STATES: Record<string, SiteState> = {
       host.kernel = host.next;
       site.cloud.mayBeOut = 2;
     },
-    presses: ['Reboot hv2 > no start', 'Resume reboot-hypervisors'],
+    presses: ['Reboot hv2 > no start', 'Resume reboot-hypervisors~hv2'],
   },
   'a kernel is stopped': {
     isWindowOpen: true,

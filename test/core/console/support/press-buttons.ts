@@ -98,7 +98,9 @@ async function findButtons(kim: ConsoleClient): Promise<Button[]> {
 
 function nameOf(label: string, href: string): string {
   const subjects = [...new URL(href, 'http://console').searchParams].filter(([name]) => name !== 'back');
-  const name = [label.replace('…', ''), ...subjects.slice(0, 1).map(([, value]) => value)].join(' ');
+  // A report offers to resume a run in the words of its own sentence.
+  const verb = href.startsWith('/do/resume') ? 'Resume' : label.replace('…', '');
+  const name = [verb, ...subjects.slice(0, 1).map(([, value]) => value)].join(' ');
   // Each run that is left waiting must be cancelled, so these buttons are told apart by their run.
   return name.startsWith('Cancel') ? name : withoutIds(name);
 }

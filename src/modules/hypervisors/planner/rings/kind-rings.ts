@@ -12,7 +12,7 @@ import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { kindOf } from '../../../openstack/fleet/host-kinds.ts';
 import { judgeTrialOf } from '../../harm/trial/stage.ts';
 import { needsFirstRing } from '../../names/update.ts';
-import { isRingOfKinds, withoutWaves } from '../../options/start-limit-options.ts';
+import { isRingOfKinds, isWave, withoutWaves } from '../../options/start-limit-options.ts';
 import { failedDrainSinceBoot } from '../../tables/reboots.ts';
 import { findRingPause, limitByRings, type RingCandidate, type RingPause, type RingRule } from './rings.ts';
 import {
@@ -66,7 +66,9 @@ export function limitByRollout(settings: RingSettings, input: RingInput): Rollou
   const earlierRings = rings.slice(0, rings.indexOf(ring));
   const earlier = limitByRings({ ringDays, rings: [...earlierRings, 'all'] }, input, needsSharedRings);
   const findRollout = traceKinds(ring.perKind, ringDays, input);
-  const unpaced = limitByRings({ ringDays, rings: withoutWaves(rings) }, input, needsSharedRings);
+  const unpaced = rings.some(isWave)
+    ? limitByRings({ ringDays, rings: withoutWaves(rings) }, input, needsSharedRings)
+    : shared;
   const laterRingsOf = ({ name, keepsDate, isAnnounced }: RingCandidate): RingRule =>
     keepsDate || isAnnounced || findRollout(name)?.hasServers === false ? unpaced : shared;
   const takesAnyKind = earlierRings.every((one) => one !== 'all' && 'hypervisors' in one);
@@ -126,7 +128,7 @@ export function limitByRollout(settings: RingSettings, input: RingInput): Rollou
       if (rollout === undefined) return;
       if (!isEarly(name) && !hasPlace(rollout)) {
         unpaced.take({ name });
-        if (rollout.hasServers) shared.take({ name });
+        if (shared !== unpaced && rollout.hasServers) shared.take({ name });
       }
       earlier.take({ name });
       if (ringDays > 0 && rollout.guests.firstMigrateFrom(name)) firstSources.add(name);

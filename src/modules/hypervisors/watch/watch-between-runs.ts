@@ -59,6 +59,7 @@ function cannotWaitForRun(
 export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Watch {
   const memory = new InspectionCache();
   const readings = new HourlyReadings();
+  let lastTrialChanges = new Set<string>();
 
   async function* findDue(now: EpochMs): AsyncIterable<Due> {
     const { control } = engine();
@@ -84,7 +85,8 @@ export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Wat
     if (!isAnythingWatched) return;
     // The controllers come first, because Nova may have failed with one of them.
     yield* inspect(now, 'controllers');
-    const { listed } = yield* inspect(now, 'routine');
+    const { listed, trialChanges } = yield* inspect(now, 'routine');
+    yield* checkFor(selectLasting(trialChanges.filter((change) => cannotWaitForRun(change, machines, now))));
     if (servers.length === 0) return;
     const kinds = listKinds(await control.rows(LAST_SEEN));
     const silent = await readings.findSilent(
@@ -108,7 +110,7 @@ export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Wat
       now,
       depth,
     });
-    const { changes, losses, updatedLosses, checked, trialChanges, watchedCount } = findings;
+    const { changes, losses, updatedLosses, checked, watchedCount } = findings;
     yield* checkFor([
       ...changes.map(({ kind, name, boot, run }) => ({
         key: `${kind} ${name} ${boot?.crashes.length}`,
@@ -133,15 +135,18 @@ export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Wat
       blamed.map(({ run }) => ({ key: 'loss', run })),
       QUIET_AFTER_LOSS_MS,
     );
-    yield* checkFor(
-      trialChanges
-        .filter((change) => cannotWaitForRun(change, machines, now))
-        .map(({ kind, name, boot }) => ({
-          key: `${kind} ${name} ${boot.earlierGuests?.length} ${boot.siteRings}`,
-          run: boot.run,
-        })),
-    );
     return findings;
+  }
+
+  /** A guest that a drain has only just brought is not on record yet, so a change must be there at two looks in a row. */
+  function selectLasting(changes: readonly TrialChange[]): Finding[] {
+    const findings = changes.map(({ kind, name, boot }) => ({
+      key: `${kind} ${name} ${boot.earlierGuests?.length} ${boot.siteRings}`,
+      run: boot.run,
+    }));
+    const lasting = findings.filter(({ key }) => lastTrialChanges.has(key));
+    lastTrialChanges = new Set(findings.map(({ key }) => key));
+    return lasting;
   }
 
   /** One run records all findings. */

@@ -57,12 +57,12 @@ export const HOST_TYPES = ['general', 'compute'];
 export const FIRST_KERNEL = 50;
 
 /** Each list begins with two hypervisors, on which the checks count. */
-export const RINGS: readonly (readonly unknown[])[] = [
+export const RINGS = [
   [{ hypervisors: 2 }, 'all'],
   [{ hypervisors: 2 }, { hypervisors: 3 }, 'all'],
   [{ hypervisors: 2 }, { perKind: 2 }, 'all'],
   [{ hypervisors: 2 }, { perKind: 2 }, { hypervisors: 3 }, 'all'],
-];
+] as const;
 
 /** On a smaller site, no kernel is ever proven. */
 const PROVING_HOSTS = 22;

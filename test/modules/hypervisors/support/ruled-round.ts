@@ -420,7 +420,7 @@ class Round {
         at: this.#findNextLook(id, ailment),
         take: () => this.#lookAt(id, ailment),
       }));
-      const count = { at: this.#countedAt + READ_EVERY_MS, take: () => this.#countHourlyReadings() };
+      const count = { at: this.#countedAt + READ_EVERY_MS, take: async () => this.#countHourlyReadings() };
       const steps = [...hosts, ...guests, ...(this.#story.countReadings ? [count] : [])];
       const [next] = steps.filter(({ at }) => at < end).toSorted((a, b) => a.at - b.at);
       this.#now = Math.max(this.#now, next?.at ?? end);

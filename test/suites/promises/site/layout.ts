@@ -26,6 +26,8 @@ export interface Layout {
   readonly choices?: Choices;
 }
 
+type Rings = readonly unknown[];
+
 export interface Choices {
   /** What happens to a server that cannot move: nothing, a question to its owner, or an announced restart. */
   readonly owners: 'not mailed' | 'asked' | 'restarted';
@@ -34,7 +36,7 @@ export interface Choices {
   readonly install: 'needed' | 'all';
   readonly hasRings: boolean;
   /** Its rings, if it has any. Default: two hypervisors, and then all. */
-  readonly rings?: readonly unknown[];
+  readonly rings?: Rings;
   readonly drainsInParallel: boolean;
   /** How many hypervisors it then drains at once. Default: 2. */
   readonly drainsAtOnce?: number;
@@ -57,12 +59,12 @@ export const HOST_TYPES = ['general', 'compute'];
 export const FIRST_KERNEL = 50;
 
 /** Each list begins with two hypervisors, on which the checks count. */
-export const RINGS = [
+export const RINGS: readonly [Rings, ...Rings[]] = [
   [{ hypervisors: 2 }, 'all'],
   [{ hypervisors: 2 }, { hypervisors: 3 }, 'all'],
   [{ hypervisors: 2 }, { perKind: 2 }, 'all'],
   [{ hypervisors: 2 }, { perKind: 2 }, { hypervisors: 3 }, 'all'],
-] as const;
+];
 
 /** On a smaller site, no kernel is ever proven. */
 const PROVING_HOSTS = 22;

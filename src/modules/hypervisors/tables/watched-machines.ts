@@ -4,11 +4,12 @@ import { DAY_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { defineConvertedTable } from '../../../core/engine/table-name.ts';
 import { type Update } from '../names/update.ts';
+import { type Trial } from './trial.ts';
 import { LOSS_INSTANTS, type NoticedLoss } from './watched-servers.ts';
 
 /**
  * The hypervisors and controllers that have passed their checks after a reboot or a maintenance, and the hypervisors that
- * have fallen silent under a moved server, by name.
+ * have fallen silent under a moved server or have sent one to a new image, by name.
  */
 export const WATCHED_MACHINES = defineConvertedTable<WatchedMachine>('untried-hosts', {
   storedAs: { hasKeptFirstGuest: 'isTried' },
@@ -16,8 +17,10 @@ export const WATCHED_MACHINES = defineConvertedTable<WatchedMachine>('untried-ho
   instants: {
     at: true,
     firstGuestAt: true,
+    imageDrain: { at: true },
     boot: {
       since: true,
+      bootIdSince: true,
       guestsSince: true,
       earlierGuests: { from: true, until: true },
       stalledAt: true,
@@ -38,6 +41,14 @@ export type WatchedMachine = {
   readonly boot?: WatchedBoot;
   /** Its latest silence, unless that has turned out to be a crash. */
   readonly silence?: Silence;
+  readonly imageDrain?: ImageDrain | undefined;
+};
+
+/** At that time, the first guest of this hypervisor arrived on a new QEMU in a container, on whichever host. */
+export type ImageDrain = {
+  readonly version: string;
+  readonly at: EpochMs;
+  readonly kind?: string | undefined;
 };
 
 export type WatchedMachines = Readonly<Record<string, WatchedMachine>>;
@@ -49,6 +60,8 @@ export type WatchedBoot = Update & {
   readonly run: string;
   /** The boot id that it should have. Absent while it is down after a crash. */
   readonly bootId?: string;
+  /** When it was first found with that id, if it has booted again since its checks. */
+  readonly bootIdSince?: EpochMs | undefined;
   /** The binaries of the compute service and the network agents that came back after the reboot. */
   readonly services: readonly string[];
   /** Absent while it has no running guests. */
@@ -61,7 +74,7 @@ export type WatchedBoot = Update & {
   readonly trial?: Trial | undefined;
   /** The site's ring settings when `trial` was written, which is done again after an edit. Absent in rows of earlier releases. */
   readonly siteRings?: string;
-  /** When it last fell silent while the other machines kept answering. */
+  /** When it fell silent while the other machines kept answering. */
   readonly stalledAt?: EpochMs | undefined;
   /** Oldest first. */
   readonly crashes: readonly Crash[];
@@ -78,18 +91,6 @@ export const RECENT_REBOOT_MS = 7 * DAY_MS;
 export function isWatched(boot: WatchedBoot | undefined, now: EpochMs): boot is WatchedBoot {
   return boot !== undefined && boot.endedAt === undefined && now - boot.since < RECENT_REBOOT_MS;
 }
-
-/** What the rings demand of the update of a hypervisor. */
-export type Trial = {
-  /** With `perKind`: only hosts of this kind count. */
-  readonly kind?: string | undefined;
-  /** So many hosts of any kind make up the first ring, unless that is the kind's own. Absent in rows of earlier releases. */
-  readonly firstRing?: number | 'of its kind';
-  /** So many hosts must pass their checks. */
-  readonly hosts: number;
-  /** Guests must live on them for this long in all. */
-  readonly guestsMs: number;
-};
 
 /** `down`: it has stopped answering. `rebooted`: it was never seen down, but answers with another boot id. */
 export type Outage = { readonly kind: 'down' | 'rebooted'; readonly at: EpochMs };
@@ -121,8 +122,10 @@ export type Silence = Pick<Crash, 'at' | 'noticedAt' | 'isBlamed' | 'isShared' |
   readonly guests: readonly NoticedLoss[];
   /** How far the mails have got. Owners hear of a silence only if it lasts. */
   readonly told: 'nobody' | 'operators' | 'owners' | 'end';
-  /** When it was found answering again, without a reboot. */
+  /** When it was found answering again, without a crash. */
   readonly endedAt?: EpochMs;
+  /** It was silent because somebody had rebooted it. */
+  readonly wasRebooted?: true | undefined;
   /** At that time it answered over SSH, but its compute service had not reconnected. */
   readonly isServiceDown?: true | undefined;
 };

@@ -6,10 +6,12 @@ const TESTS = 'test/modules/hypervisors';
 const DECISIONS = [`${TESTS}/harm/breakers/decide-stops.test.ts`];
 const TRIALS = [`${TESTS}/harm/trial`];
 const UPDATES = [`${TESTS}/names/update.test.ts`];
+const IMAGES = [`${TESTS}/updates/patched/boot-versions.test.ts`];
 const RINGS = [`${TESTS}/planner/rings/kind-rings.test.ts`];
 const ENTRY_POINTS = [`${TESTS}/nights/every-entry-point.system.test.ts`];
 const SILENCES = [`${TESTS}/nights/silence.system.test.ts`];
 const ERRORS = [`${TESTS}/nights/one-repair.system.test.ts`];
+const BROKEN_MIGRATION = [`${TESTS}/nights/broken-migration.system.test.ts`];
 
 export const STOPS: readonly Mutant[] = [
   ...mutantsOf(`${SOURCE}/reboot/steps/hypervisor-machine.ts`, SILENCES, [
@@ -34,6 +36,37 @@ export const STOPS: readonly Mutant[] = [
     [
       ['a downgrade of QEMU ends its stop', 'bringsNewerThanAccused(boot, stop)', 'true'],
       ['a host with a stopped QEMU gets guests', '&& isRunning(stop)', '&& false'],
+    ],
+  ),
+  ...mutantsOf(`${SOURCE}/names/update.ts`, IMAGES, [
+    ['a new image is no part of the update', 'if (!image?.hasOlderGuests) return update;', 'return update;'],
+    ['a rebuilt kernel is no part of the update', '|| brings.isKernelRebuilt === true', ''],
+  ]),
+  ...mutantsOf(`${SOURCE}/updates/patched/components.ts`, IMAGES, [
+    [
+      'a guest on a stopped QEMU counts as patched',
+      'hasGuestOnStoppedQemu ? undefined : qemu.running',
+      'qemu.running',
+    ],
+  ]),
+  ...mutantsOf(`${SOURCE}/harm/trial/suspected-updates.ts`, TRIALS, [
+    [
+      'a reboot for something else accuses its kernel',
+      'recent && !bringsNothing(recent) ? recent : undefined',
+      'recent',
+    ],
+    [
+      'a new image accuses a tried kernel',
+      '{ ...untried, isOnTrial: true }',
+      '{ boot, image, isOnTrial: true }',
+    ],
+  ]),
+  ...mutantsOf(
+    `${SOURCE}/planner/rings/image-rings.ts`,
+    [`${TESTS}/nights/new-image.system.test.ts`],
+    [
+      ['a campaign drains all hosts onto a new image', '?? ofImages.whyNot(candidate)', ''],
+      ['defragmentation ignores the rings of an image', 'return isHeld;', 'return false;'],
     ],
   ),
   ...mutantsOf(`${SOURCE}/names/update.ts`, TRIALS, [
@@ -126,6 +159,28 @@ export const STOPS: readonly Mutant[] = [
       "change.kind === 'witnesses-answered' && !change.isShared",
       'false',
     ],
+  ]),
+  ...mutantsOf(
+    `${SOURCE}/harm/doubts/broken-migration.ts`,
+    [`${TESTS}/harm/doubts/broken-migration.test.ts`],
+    [
+      ['three stubborn servers stop all drains', 'FEWEST_SERVERS = 4', 'FEWEST_SERVERS = 3'],
+      ['one broken host stops all drains', ' || hasOneHostInCommon', ''],
+      ['a reset does not last', 'breaker.since >= workedAt', 'false'],
+    ],
+  ),
+  ...mutantsOf(`${SOURCE}/planner/why-left-out.ts`, BROKEN_MIGRATION, [
+    ['drains are planned while migration is broken', 'whyMigrationIsBroken(input, servers) ??', ''],
+  ]),
+  ...mutantsOf(`${SOURCE}/reboot/steps/downtime.ts`, BROKEN_MIGRATION, [
+    [
+      'a drain goes on while migration is broken',
+      'whyMigrationsAreStopped(downtime.ctx, scope)',
+      'undefined',
+    ],
+  ]),
+  ...mutantsOf(`${SOURCE}/campaign/steps/choose-test-migration.ts`, BROKEN_MIGRATION, [
+    ['a server of any host is tried', 'names.has(server.hypervisor) &&', ''],
   ]),
   ...mutantsOf(`${SOURCE}/drain/migration/steps/still-running.ts`, ERRORS, [
     ['a guest may also be running on its target', '(await hasDomain(target)) !== false', 'false'],

@@ -330,7 +330,7 @@ class Round {
       return;
     }
     const trial = findTrial(name, rules, hosts);
-    beginWatch(this.#scope, name, {
+    await beginWatch(this.#scope, name, {
       ...update,
       trial,
       kind: 'hypervisor',

@@ -15,6 +15,8 @@ export interface AnnouncementMail {
   readonly text: string;
   /** All inline HTML parts, in order, unchanged. */
   readonly html: string;
+  /** What a reader sees, as plain text: every inline part, but only one of several alternatives. */
+  readonly body: string;
   readonly attachments: readonly { readonly name: string; readonly type: string; readonly bytes: number }[];
   readonly proof: MailProof;
   /** SHA-256 of its content, in lower-case hexadecimal: the same for each copy, whichever way it came. */
@@ -48,8 +50,11 @@ export interface MailProof {
   readonly pgp: PgpProof;
 }
 
-/** `text` and `html` are what the signature covers: only that comes from the signer. */
+/** The texts are what the signature covers: only that comes from the signer. */
 export type PgpProof =
   | { readonly state: 'none' }
-  | { readonly state: 'good'; readonly fingerprint: string; readonly text: string; readonly html?: string }
+  | ({ readonly state: 'good'; readonly fingerprint: string } & Pick<
+      AnnouncementMail,
+      'text' | 'html' | 'body'
+    >)
   | { readonly state: 'bad' | 'stranger'; readonly why: string };

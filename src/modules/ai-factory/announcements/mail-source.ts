@@ -69,13 +69,30 @@ function isRobotOf(sender: string, posting: string): boolean {
   return local === name || local.startsWith(`${name}-`) || /^mailman(?:-|$)/.test(local);
 }
 
-/** All remaining author addresses must be those of announcers, because a forger may have added one. */
+/**
+ * Lists keep the author in these fields, or else in Cc. All addresses there must be those of announcers, because a forger
+ * may have added one. An announcer may only ask for replies to another address of the same domain, such as that of support.
+ */
 function isMunged(mail: AnnouncementMail, list: string, channel: Channel): boolean {
-  const left = ['reply-to', 'x-mailfrom', 'x-original-from']
-    .flatMap((name) => mail.fields.get(name) ?? [])
-    .flatMap((value) => value.toLowerCase().match(/[^\s<>",;:@]{1,64}@[\w.-]{1,255}/g) ?? [])
-    .filter((address) => address !== list);
-  return left.length > 0 && left.every((address) => isAnnouncer(address, channel));
+  const addressesIn = (...names: readonly string[]) =>
+    names
+      .flatMap((name) => mail.fields.get(name) ?? [])
+      .flatMap((value) => value.toLowerCase().match(/[^\s<>",;:@]{1,64}@[\w.-]{1,255}/g) ?? [])
+      .filter((address) => address !== list);
+  const isTrusted = (address: string) => isAnnouncer(address, channel);
+  const [recorded, replyTo] = [addressesIn('x-mailfrom', 'x-original-from'), addressesIn('reply-to')];
+  const authors =
+    recorded.length + replyTo.length === 0 ? addressesIn('cc') : [...recorded, ...replyTo.filter(isTrusted)];
+  const domains = new Set(authors.map(domainOf));
+  return (
+    authors.length > 0 &&
+    authors.every(isTrusted) &&
+    replyTo.every((address) => domains.has(domainOf(address)))
+  );
+}
+
+function domainOf(address: string): string {
+  return address.slice(address.lastIndexOf('@'));
 }
 
 /** Why the mail did not come from one of our lists; undefined if it did, or if it was also posted to one of them. */

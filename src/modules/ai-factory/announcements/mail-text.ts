@@ -9,7 +9,7 @@ export interface MailText {
   readonly subject: string;
   /** The author's text, plain text first, without quoted or hidden parts. */
   readonly text: string;
-  /** The text for people: the plain part if there is one, including what it quotes line by line. */
+  /** The text for people, including what it quotes line by line. */
   readonly body: string;
   /** Links in the author's text, in order, visible ones first. */
   readonly links: readonly string[];
@@ -28,15 +28,16 @@ const BELOW =
 export function textOfMail(mail: AnnouncementMail): MailText {
   const { pgp } = mail.proof;
   const isSigned = pgp.state === 'good';
-  const html = readHtml(isSigned ? (pgp.html ?? '') : mail.html);
-  const parts = [isSigned ? pgp.text : mail.text, html.text].map(partedByOutlook);
+  const written = isSigned ? pgp : mail;
+  const html = readHtml(written.html);
+  const parts = [written.text, html.text].map(partedByOutlook);
   const lines = parts.flatMap(([own]) => own.split('\n'));
   const quoted = lines.filter(isQuoted);
   const text = lines.filter((line) => !isQuoted(line)).join('\n');
   return {
     subject: mail.subject.replaceAll(/[\p{Cc}\s]+/gu, ' ').trim(),
     text,
-    body: parts.map(([own]) => own.trim()).find((own) => own !== '') ?? '',
+    body: partedByOutlook(written.body)[0].trim(),
     links: [...new Set([...linksIn(text), ...html.links])],
     quotes: quoted.length > 0 || /<blockquote\b/i.test(mail.html),
     quotedLinks: linksIn([...quoted, ...parts.map(([, below]) => below)].join('\n')),

@@ -6,6 +6,7 @@ import type { PgpProof } from '../../announcements/announcement-mail.ts';
 import type { Channel } from '../../announcements/channel.ts';
 import { decodeTextPart } from './decode-part.ts';
 import { fingerprintOf, publicKeysIn } from './pgp-keys.ts';
+import { readShownText, type ShownText } from './shown-text.ts';
 
 const BEGIN = '-----BEGIN PGP SIGNED MESSAGE-----';
 const END = '-----END PGP SIGNATURE-----';
@@ -53,10 +54,7 @@ async function verifyParts({ parts: [covered, signature] }: MimePart, keys: Keys
       verificationKeys: [...keys.pinned],
       format: 'binary',
     });
-    return await verdictOf(signatures, keys, async () => ({
-      text: await textOf(covered!, 'text/plain'),
-      html: await textOf(covered!, 'text/html'),
-    }));
+    return await verdictOf(signatures, keys, () => readShownText(mimeTree(covered!.raw)));
   } catch (error) {
     return unreadable(error);
   }
@@ -75,7 +73,7 @@ async function verifyInline(part: MimePart, keys: Keys): Promise<PgpProof> {
       message,
       verificationKeys: [...keys.pinned],
     });
-    return await verdictOf(signatures, keys, async () => ({ text: data }));
+    return await verdictOf(signatures, keys, async () => ({ text: data, html: '', body: data }));
   } catch (error) {
     return unreadable(error);
   }
@@ -91,7 +89,7 @@ function unreadable(error: unknown): PgpProof {
 async function verdictOf(
   signatures: VerifyMessageResult['signatures'],
   { pinned, others }: Keys,
-  covered: () => Promise<{ text: string; html?: string }>,
+  covered: () => Promise<ShownText>,
 ): Promise<PgpProof> {
   let isPinned = false;
   for (const { keyID, verified } of signatures) {
@@ -116,11 +114,6 @@ async function readKeys({ keys, fingerprints }: Channel['pgp']): Promise<Keys> {
   const all = await publicKeysIn(keys);
   const isPinned = (key: PublicKey) => fingerprints.includes(fingerprintOf(key));
   return { pinned: all.filter(isPinned), others: all.filter((key) => !isPinned(key)) };
-}
-
-async function textOf(part: MimePart, type: string): Promise<string> {
-  const texts = allParts(mimeTree(part.raw)).filter((each) => each.type === type && each.parts.length === 0);
-  return (await Promise.all(texts.map((each) => decodeTextPart(each)))).join('\n');
 }
 
 function asText({ fields }: MimePart): MimePart['fields'] {

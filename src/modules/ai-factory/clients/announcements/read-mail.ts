@@ -10,9 +10,10 @@ import {
 } from '../../../../core/mail/mime.ts';
 import type { AnnouncementMail } from '../../announcements/announcement-mail.ts';
 import type { Channel } from '../../announcements/channel.ts';
-import { decodeHead, decodeTextPart, fileName } from './decode-part.ts';
+import { decodeHead, fileName } from './decode-part.ts';
 import { authenticateMail, type DnsAnswers } from './mail-authentication.ts';
 import { mailsOfDigest } from './read-mail-digest.ts';
+import { isShownText, MOST_CHARACTERS, readShownText, withWrappedMail } from './shown-text.ts';
 
 export interface MailReaderOptions {
   /** Looks up the public keys of DKIM. Default: the system's DNS. */
@@ -27,8 +28,6 @@ export interface RawMail {
 
 /** Only attachments make a mail larger, and they come last. */
 const MOST_BYTES = 32 * 1024 * 1024;
-/** Characters of text. Searching them blocks the daemon's event loop. */
-const MOST_CHARACTERS = 4 * 1024 * 1024;
 /** Maximum number of mails read from a digest. */
 const MOST_MAILS = 200;
 /** Printable characters only, because the id is shown unchanged. */
@@ -45,7 +44,8 @@ export function mailReader(
   const authenticate = authenticateMail(channel, reading.resolve);
 
   async function read(bytes: Buffer, how: ReadOptions): Promise<AnnouncementMail> {
-    const tree = mimeTree(withoutEnvelope(bytes.toString('latin1')), { room: how.room });
+    const { room } = how;
+    const tree = await withWrappedMail(mimeTree(withoutEnvelope(bytes.toString('latin1')), { room }), room);
     const [head, shown, proof] = await Promise.all([decodeHead(tree), shownOf(tree), authenticate(tree)]);
     const messageId = MESSAGE_ID.exec(tree.fields.get('message-id')?.[0] ?? '')?.[0];
     const mails = how.inDigest
@@ -58,6 +58,7 @@ export function mailReader(
       fields: unicodeFields(tree),
       text: shown.text.slice(0, MOST_CHARACTERS),
       html: shown.html.slice(0, MOST_CHARACTERS),
+      body: shown.body,
       attachments: shown.attachments,
       // A signature inside a digest, good or bad, belongs to one of its mails.
       proof: digest === undefined ? proof : { ...proof, pgp: { state: 'none' } },
@@ -87,22 +88,15 @@ interface ReadOptions {
 }
 
 /** Visible text and attachments. Attached mails count as attachments; those of a digest are parsed separately. */
-async function shownOf(tree: MimePart): Promise<Pick<AnnouncementMail, 'text' | 'html' | 'attachments'>> {
+async function shownOf(
+  tree: MimePart,
+): Promise<Pick<AnnouncementMail, 'text' | 'html' | 'body' | 'attachments'>> {
   const leaves = allParts(tree).filter(
     ({ type, parts }) => parts.length === 0 && !type.startsWith('multipart/'),
   );
-  const isShown = ({ type, fields }: MimePart) =>
-    (type === 'text/plain' || type === 'text/html') &&
-    !/^attachment\b/i.test(fields.get('content-disposition')?.[0] ?? '');
-  const texts = leaves.filter((leaf) => isShown(leaf));
-  const textOf = async (type: string) =>
-    (await Promise.all(texts.filter((leaf) => leaf.type === type).map((leaf) => decodeTextPart(leaf)))).join(
-      '\n',
-    );
-  const files = leaves.filter((leaf) => !isShown(leaf) && leaf.type !== 'application/pgp-signature');
+  const files = leaves.filter((leaf) => !isShownText(leaf) && leaf.type !== 'application/pgp-signature');
   return {
-    text: await textOf('text/plain'),
-    html: await textOf('text/html'),
+    ...(await readShownText(tree)),
     attachments: await Promise.all(
       files.map(async (file) => ({ name: await fileName(file), type: file.type, bytes: bytesOf(file) })),
     ),

@@ -116,7 +116,7 @@ type OsismUpgradeRecord = { readonly run: string; readonly isDone: boolean };
 export default defineJob({
   title: 'Upgrade OSISM',
   summary: 'Upgrade a cloud that OSISM manages, or replace the containers of a few services',
-  version: 6,
+  version: 7,
   options: Options,
   layout: {
     common: ['services', 'advisory', 'limit', 'thenReboot', 'thenRollServices'],
@@ -266,7 +266,9 @@ async function planFix(ctx: Ctx, signal: AbortSignal): Promise<OsismPlan> {
   const survey = await new ManagerQuery(ctx, manager, signal).survey(commands);
   const notes = formatTags(survey.tags, services).map((line) => `Image tags for ${line}`);
   if (advisory !== undefined)
-    notes.push(`Before you start: read ${advisory}. This job only handles the image tags in that advisory.`);
+    notes.push(
+      `Before you start: read ${advisory}. This job only handles the images and tags in that advisory.`,
+    );
   return checkOsismPlan({ manager, commands, notes }, survey);
 }
 

@@ -13,6 +13,8 @@ export interface Survey {
   readonly repository: Repository | undefined;
   /** The tags in `images.yml`, by image. */
   readonly tags: Readonly<Record<string, string>> | undefined;
+  /** Where `images.yml` has images pulled from, by image. */
+  readonly sources?: Readonly<Record<string, string>> | undefined;
   /** The state of the migration, as reported by `osism migrate rabbitmq3to4 check`. */
   readonly migration: 'REQUIRED' | 'IN PROGRESS' | 'NOT required' | undefined;
   /** Only checked if a command needs the password. */
@@ -50,7 +52,7 @@ export const REPOSITORY_PROBE = `
 cd ${REPOSITORY}/environments || exit
 ls */playbook-*.yml
 for file in configuration.yml manager/configuration.yml infrastructure/configuration.yml kolla/configuration.yml; do
-  [ ! -e $file ] || sed -nE '/^(traefik_enable|netbox_enable|om_(rpc|notify)_vhost|om_enable_rabbitmq_quorum_queues):/p' $file || exit
+  [ ! -e $file ] || sed -nE '/^(docker_namespace|docker_registry_kolla|traefik_enable|netbox_enable|om_(rpc|notify)_vhost|om_enable_rabbitmq_quorum_queues):/p' $file || exit
   echo
 done`;
 
@@ -98,9 +100,10 @@ export function parseRepository(output: string): Repository {
   };
 }
 
-export function parseTags(images: string): NonNullable<Survey['tags']> {
-  const tags = parseScalars(images).filter(([key]) => key.endsWith('_tag'));
-  return Object.fromEntries(tags.map(([key, tag]) => [key.replace(/_tag$/, ''), tag]));
+/** Reads the `_tag` lines of `images.yml`, or its `_image` lines. */
+export function parseTags(images: string, suffix: '_tag' | '_image' = '_tag'): NonNullable<Survey['tags']> {
+  const lines = parseScalars(images).filter(([key]) => key.endsWith(suffix));
+  return Object.fromEntries(lines.map(([key, value]) => [key.slice(0, -suffix.length), value]));
 }
 
 export function parseMigration(output: string): Survey['migration'] {

@@ -119,3 +119,74 @@ it('the dry run shows the image tags of each service, or says that images.yml ca
     expect.stringContaining('unknown, because images.yml cannot be read'),
   ]);
 });
+
+const RELEASE_NAMESPACE = 'docker_namespace: kolla/release/2025.1';
+const NOVA_API = ['nova_api_tag: "2025.1"', 'nova_api_image: "registry.osism.tech/kolla/nova-api"'] as const;
+const [API_TAG, API_IMAGE] = NOVA_API;
+
+it.each<[string, string, string, string, readonly string[]]>([
+  ['names only the tag', API_TAG, RELEASE_NAMESPACE, '', NOVA_API],
+  ['repeats the tag beside the image', [API_TAG, ...NOVA_API].join('\n'), RELEASE_NAMESPACE, '', NOVA_API],
+  ['has been followed only in part', API_TAG, RELEASE_NAMESPACE, API_TAG, [API_IMAGE]],
+  ['has been followed', API_TAG, RELEASE_NAMESPACE, NOVA_API.join('\n'), []],
+  ['is read at a site with rolling tags', NOVA_API.join('\n'), 'docker_namespace: kolla', '', [API_TAG]],
+  [
+    'names the tag of a release',
+    'nova_api_tag: 31.3.1.20260615',
+    RELEASE_NAMESPACE,
+    '',
+    ['nova_api_tag: "31.3.1.20260615"'],
+  ],
+  [
+    'is read at a site with a mirror',
+    NOVA_API.join('\n'),
+    `${RELEASE_NAMESPACE}\ndocker_registry_kolla: mirror.example`,
+    API_TAG,
+    ['nova_api_image: "mirror.example/kolla/nova-api"'],
+  ],
+  [
+    'names the tag of a whole service',
+    'keystone_tag: "2025.1"',
+    RELEASE_NAMESPACE,
+    'keystone_tag: "2025.1"\nkeystone_image: r/kolla/keystone\nkeystone_ssh_image: r/kolla/keystone-ssh',
+    [
+      'keystone_fernet_image: "registry.osism.tech/kolla/keystone-fernet"',
+      'keystone_httpd_image: "registry.osism.tech/kolla/httpd"',
+    ],
+  ],
+  [
+    'names a service whose images are not known',
+    'glance_tag: "2025.1"',
+    RELEASE_NAMESPACE,
+    'glance_tag: "2025.1"',
+    ['NAME_image: "registry.osism.tech/kolla/IMAGE"'],
+  ],
+  [
+    'names an image that other containers share',
+    'neutron_server_tag: "2025.1"',
+    RELEASE_NAMESPACE,
+    'neutron_server_tag: "2025.1"\nneutron_server_image: r/kolla/neutron-server',
+    [
+      'neutron_rpc_server_tag: "2025.1"',
+      'neutron_periodic_worker_tag: "2025.1"',
+      'neutron_ovn_maintenance_worker_tag: "2025.1"',
+    ],
+  ],
+  [
+    'names Nova at a site that has pinned libvirt',
+    'nova_tag: "2025.1"',
+    '',
+    'nova_tag: "2025.1"\nnova_libvirt_tag: 10.0.0.20260615',
+    [],
+  ],
+])('asks for every line that a pull needs if an advisory %s', (_, advisory, configuration, images, lines) => {
+  const survey = {
+    ...SURVEY,
+    ...site(configuration),
+    tags: parseTags(images),
+    sources: parseTags(images, '_image'),
+  };
+  const reasons = parseFixedTags(advisory).map((tag) => whyNotFixed(tag, survey) ?? '');
+
+  expect(reasons.join().match(/(?<=`)\w+: [^`]+/g) ?? []).toEqual(lines);
+});

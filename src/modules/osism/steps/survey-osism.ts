@@ -51,9 +51,12 @@ export class ManagerQuery {
       this.#read(['sh', '-c', ACCOUNT_PROBE], parseAccount),
       this.#read(['osism', 'apply'], parseNames),
     ]);
-    const [repository, tags, migration, vault] = await Promise.all([
+    const [repository, images, migration, vault] = await Promise.all([
       this.#read(asOperator(account, ['sh', '-c', REPOSITORY_PROBE]), parseRepository),
-      this.#read(asOperator(account, ['cat', `${REPOSITORY}/environments/kolla/images.yml`]), parseTags),
+      this.#read(asOperator(account, ['cat', `${REPOSITORY}/environments/kolla/images.yml`]), (text) => ({
+        tags: parseTags(text),
+        sources: parseTags(text, '_image'),
+      })),
       commands.some(dependsOnQueues) ? this.#migration() : undefined,
       commands.some(needsVaultPassword)
         ? this.#read(asOperator(account, ['sh', '-c', VAULT_PROBE]), parseVaultPassword)
@@ -64,7 +67,8 @@ export class ManagerQuery {
       account,
       roles: roles?.length ? roles : undefined,
       repository,
-      tags,
+      tags: images?.tags,
+      sources: images?.sources,
       migration,
       vault,
     };

@@ -1,6 +1,7 @@
 /** Notifies the owners of unpatched servers according to the patch policy. Never sends the same notice twice. */
 import { defineJob } from '../src/context.ts';
 import { createPollCache, evaluateServers } from '../src/modules/patching/steps/evaluate-servers.ts';
+import { processRefusals } from '../src/modules/patching/steps/mark-addresses.ts';
 import { notifyOwners } from '../src/modules/patching/steps/notify-owners.ts';
 import { PatchOptions } from '../src/modules/patching/steps/patch-options.ts';
 import { reportCompliance } from '../src/modules/patching/steps/report-compliance.ts';
@@ -8,7 +9,7 @@ import { reportCompliance } from '../src/modules/patching/steps/report-complianc
 export default defineJob({
   title: 'Remind owners',
   summary: 'Tell the owners of unpatched servers what to fix and by when',
-  version: 4,
+  version: 5,
   options: PatchOptions,
   dryRunNote: 'It stores the findings, so their deadlines start to count, but it sends no mail.',
   layout: {
@@ -25,6 +26,7 @@ export default defineJob({
     await ctx.lease('patch notices', 'evaluates servers and notifies their owners');
     const polls = createPollCache(ctx);
     const evaluated = await evaluateServers(ctx, polls);
+    if (ctx.acting) await processRefusals(ctx, { added: true });
     const notified = await notifyOwners(ctx, polls, evaluated);
     await reportCompliance(ctx, evaluated, notified);
     const { servers, open } = evaluated;

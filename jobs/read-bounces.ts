@@ -28,7 +28,7 @@ type Ctx = Context<z.output<typeof Options>>;
 
 export default defineJob({
   summary: 'Mark mail addresses as undeliverable after bounces and rejections',
-  version: 2,
+  version: 3,
   options: Options,
   hasNoDryRun: true,
 

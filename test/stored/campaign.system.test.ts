@@ -123,7 +123,7 @@ describe.each(releasesWith('cloud'))('a campaign that was under way when %s was 
       'hv03',
     ]);
     expect((await listExemptions(engine.control, now)).map(({ key }) => key)).toEqual(['cve CVE-2026-1003']);
-    const bounced = [...(await listAddresses(engine.control))].map(({ address }) => address);
+    const bounced = [...(await listAddresses(engine.control, new Date()))].map(({ address }) => address);
     expect(bounced.toSorted()).toEqual(['bob@beta.example', 'carol@gamma.example', 'heidi@theta.example']);
     expect(await engine.runOf(TONIGHT)).toBe('reboot-hypervisors~20261124T223000Z');
   });

@@ -353,7 +353,7 @@ async function send({ deliver, refusals, now }: Outbox, mail: TakenMail): Promis
     (destination): Settlement => ({ state: destination === 'folder' ? 'folder' : 'sent', isAccepted: true }),
     (error: unknown): Settlement => ({
       ...afterFailure(error, mail),
-      ...recipientResults(error, { id, done, refusals }),
+      ...recipientResults(error, { id, done, refusals, now }),
       ...((error as DeliveryFailure).isUnseen && { place }),
     }),
   );
@@ -465,14 +465,15 @@ function recipientResults(
     id,
     done,
     refusals,
-  }: { readonly id: string; readonly done: readonly string[] } & Pick<Outbox, 'refusals'>,
+    now,
+  }: { readonly id: string; readonly done: readonly string[] } & Pick<Outbox, 'refusals' | 'now'>,
 ): Pick<Settlement, 'done' | 'isAccepted' | 'refused' | 'refusals'> {
   const { taken = [], refused = [] } = error as DeliveryFailure;
   if (taken.length + refused.length === 0) return {};
   const finished = JSON.stringify([...done, ...taken, ...refused.map(({ address }) => address)]);
   const results = { done: finished, isAccepted: taken.length > 0 };
   if (refused.length === 0 || refusals === undefined) return results;
-  const at = new Date().toISOString();
+  const at = now().toISOString();
   const rows = refused.map((refusal): RelayRefusal => ({ ...refusal, at, mail: id }));
   return {
     ...results,

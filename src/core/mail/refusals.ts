@@ -11,6 +11,8 @@ export type RefusedAddress = {
   readonly reply: string;
   /** ISO 8601 in UTC. */
   readonly at: string;
+  /** The time of a refusal on each of a few earlier days, the oldest first. */
+  readonly earlier?: readonly string[];
   /** Message-ID. */
   readonly mail: string;
 };

@@ -7,7 +7,6 @@ import { installNetwork } from '../../../src/simulation/cloud/api/network-agents
 import { afflictGuest } from '../../../src/simulation/cloud/guest-life.ts';
 import { drawInt } from '../../../src/simulation/cloud/random.ts';
 import type { SimulatedServer } from '../../../src/simulation/cloud/state.ts';
-import { openPakitiSite } from '../../../src/simulation/demo/pakiti-site.ts';
 import {
   deliverAnnouncement,
   openDownloadSite,
@@ -29,6 +28,7 @@ import { drawWeeks, type Week } from './costs-calendar.ts';
 import type { Bill, Cost } from './costs-count.ts';
 import { configureNova, PERCENT_FULL, referenceFleet } from './costs-fleet.ts';
 import { followDryRun, Repairers } from './costs-operators.ts';
+import { openStreamingPakiti } from './costs-pakiti.ts';
 import { beginRound, deleteServers, describeFleet, observe } from './life-days.ts';
 import type { Round } from './life-figures.ts';
 import { answerMails, noteFailedReboots } from './life-people.ts';
@@ -70,7 +70,7 @@ export async function* playReferenceSite(
   world.state.faults.stalePorts = STALE_PORTS;
   world.state.faults.rules.push(...structuredClone(faultRules('usual')));
   const agenda = new Agenda(site);
-  using _sources = await addOtherJobs(site, agenda);
+  using _sources = await addOtherJobs(site, agenda, plan);
   const rounds: Round[] = [];
   for (const [week, { from, update, faults, ...odd }] of drawWeeks(plan).entries()) {
     if (week === 0 || !plan.isOneRound) planRound(site, agenda, update, rounds);
@@ -130,12 +130,12 @@ export async function* playReferenceSite(
   }
 }
 
-/** Arms the three jobs that `init` suggests, with the demo's Pakiti and its vendor, who has one release. */
-async function addOtherJobs(site: Site, agenda: Agenda): Promise<Disposable> {
+/** Arms the three jobs that `init` suggests, with a Pakiti and the demo's vendor, who has one release. */
+async function addOtherJobs(site: Site, agenda: Agenda, plan: ReferencePlan): Promise<Disposable> {
   const { world, settings, folder } = site;
   await prepareRelease(folder, START);
   const sources = new DisposableStack();
-  const pakiti = sources.use(await openPakitiSite(world, { zone: 'UTC', start: START }));
+  const pakiti = sources.use(await openStreamingPakiti(site, plan));
   settings.feeds = { pakiti: { pakiti: { url: pakiti.url } } };
   settings.vulnerabilities = { kev: writeExploitedList(folder.at('kev.json')) };
   settings.announcements = sources.use(await openDownloadSite(folder)).announcements;

@@ -29,12 +29,16 @@ export async function followMails(
 }
 
 /** Every fourth owner never reads her mails. */
+export function silentOwners({ world }: Site): (string | undefined)[] {
+  return world.state.users.filter((_, index) => index % 4 === 0).map(({ email }) => email);
+}
+
 export async function answerMails(
   site: Site,
   mails: readonly DeliveredMail[],
   dice: RandomState,
 ): Promise<void> {
-  const silent = site.world.state.users.filter((_, index) => index % 4 === 0).map(({ email }) => email);
+  const silent = silentOwners(site);
   const read = mails.filter(({ to }) => !silent.includes(to));
   await followOwnersMails(site, read);
   for (const mail of read)

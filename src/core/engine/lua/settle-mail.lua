@@ -12,8 +12,22 @@ else
   redis.call('DEL', closed)
 end
 if not redis.call('ZSCORE', due, args.id) then return { 'SETTLED' } end
--- Refused recipients are stored in a table that jobs can read.
-for address, refusal in pairs(args.refused or {}) do redis.call('HSET', key('table', args.refusals), address, refusal) end
+-- Refused recipients are stored in a table that jobs can read, with one time for each of the last days with a refusal.
+local EARLIER_DAYS = 6
+for address, refusal in pairs(args.refused or {}) do
+  local known = redis.call('HGET', key('table', args.refusals), address)
+  if known then
+    local before, row = cjson.decode(known), cjson.decode(refusal)
+    row.earlier = before.earlier
+    if before.at:sub(1, 10) ~= row.at:sub(1, 10) then
+      row.earlier = row.earlier or {}
+      table.insert(row.earlier, before.at)
+      if #row.earlier > EARLIER_DAYS then table.remove(row.earlier, 1) end
+    end
+    refusal = cjson.encode(row)
+  end
+  redis.call('HSET', key('table', args.refusals), address, refusal)
+end
 -- A receipt that was deleted, or that is now about a later mail, stays as it is.
 if args.receipt then
   local receipts = key('table', args.receipt.table)

@@ -32,8 +32,9 @@ export function judgeDelivery(
   return relayAnswer?.state === 'accepted' ? { kind: 'delivered', at: relayAnswer.at } : { kind: 'sending' };
 }
 
-/** The owner may also have missed the mail if her address has become doubtful, or had to be cleared, since it was sent. */
+/** The owner may also have missed the mail if mail to her has come back, or her address had to be cleared, since it was sent. */
 function mayHaveBounced(sentAt: EpochMs, address: AddressStatus | undefined): boolean {
+  if (address?.returnedAt?.some((at) => Date.parse(at) >= sentAt)) return true;
   if (address?.state === 'doubtful' || address?.state === 'clear') return address.since >= sentAt;
   return address?.state === 'bounced';
 }

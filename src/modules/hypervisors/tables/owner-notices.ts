@@ -43,7 +43,7 @@ export const DELIVERY_PROBLEMS = defineConvertedTable<AddressStatus>(ADDRESSES, 
   instants: { since: true },
 });
 
-export type AddressStatus = Pick<DeliveryProblem, 'state'> & { readonly since: EpochMs };
+export type AddressStatus = Pick<DeliveryProblem, 'state' | 'returnedAt'> & { readonly since: EpochMs };
 
 /** The latest mail to each owner, by address. */
 export const OWNER_MAILS = defineConvertedTable<LastMail>('owner-mails', { instants: { at: true } });

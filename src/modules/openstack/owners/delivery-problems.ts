@@ -16,6 +16,12 @@ export const DeliveryProblemSchema = z.object({
     .describe('The delivery state of the mail address. Mail is blocked only in the state `bounced`'),
   /** Problems from before an address was cleared are ignored. */
   since: Timestamp,
+  returnedAt: z
+    .array(Timestamp)
+    .optional()
+    .describe(
+      'When mail has lately come back for a reason that may pass. If that goes on for some days, the address counts as `bounced`',
+    ),
   why: z.string(),
   source: z.enum(['refusal', 'bounce', 'complaint', 'person']),
   mail: z.string().optional().describe('The Message-ID of the mail that caused the delivery problem'),

@@ -9,7 +9,8 @@ import { RefusedError } from '../../../core/engine/errors.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
 import type { DeliveryProblem } from '../../openstack/owners/delivery-problems.ts';
 import { ADDRESSES, DeliveryProblemSchema } from '../../openstack/owners/delivery-problems.ts';
-import { addressKey } from '../notices/undeliverable-addresses.ts';
+import { addressKey, presentMarks } from '../../openstack/owners/undeliverable-addresses.ts';
+import { readDeliveryRecords } from './read-delivery-records.ts';
 
 const AddressSchema = z
   .object({ address: z.string(), ...DeliveryProblemSchema.shape })
@@ -20,7 +21,7 @@ export const LIST_ADDRESSES = defineAction({
   id: 'addresses',
   route: ['GET', '/addresses', 'List undeliverable mail addresses, newest first'],
   result: z.array(AddressSchema),
-  run: (_, { control }) => listAddresses(control),
+  run: (_, { control, now }) => listAddresses(control, now),
   description:
     'Lists addresses that rejected or bounced a mail, or reported it as spam, newest first. Addresses that bounced receive no more mail, and operators are notified of the mail that could not be sent.',
   print(addresses) {
@@ -46,8 +47,8 @@ export const CLEAR_ADDRESS = defineAction({
 });
 
 /** All marked addresses, the latest first. */
-export async function listAddresses(control: RunControl): Promise<readonly ShownAddress[]> {
-  const rows = await control.rows(ADDRESSES);
+export async function listAddresses(control: RunControl, now: Date): Promise<readonly ShownAddress[]> {
+  const rows = presentMarks(await readDeliveryRecords(control), now);
   return [...rows]
     .map(([address, mark]) => ({ address, ...mark }))
     .filter(({ state }) => state !== 'clear')
@@ -61,7 +62,7 @@ async function clearAddress(
   now: Date,
 ): Promise<ShownAddress> {
   const key = addressKey(address);
-  const marked = (await listAddresses(control)).map((one) => one.address);
+  const marked = (await listAddresses(control, now)).map((one) => one.address);
   if (!marked.includes(key)) throw new RefusedError(notMarkedMessage(key, marked));
   const value: DeliveryProblem = { state: 'clear', since: now.toISOString(), why, source: 'person', by };
   await control.setRow({ table: ADDRESSES, key, value }, { by, why });

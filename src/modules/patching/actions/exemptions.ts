@@ -30,6 +30,10 @@ const ExemptionSchema = z
     project: z.string().optional(),
     image: z.string().optional(),
     cve: z.string().optional(),
+    coversPackage: z
+      .string()
+      .optional()
+      .describe('Later findings of this package on the server are exempt too, unless they are urgent'),
     reason: z.string(),
     approvedBy: z.string(),
     at: Timestamp,
@@ -174,11 +178,12 @@ export async function exempt(
     readonly until: Date;
     readonly reason: string;
     readonly by: string;
+    readonly coversPackage?: string | undefined;
   },
   now: Date,
 ): Promise<ShownExemption> {
-  const { subject, reason, by } = request;
-  const exemption = { ...subject, reason, approvedBy: by, until: request.until.toISOString() };
+  const { subject, reason, by, coversPackage } = request;
+  const exemption = { ...subject, coversPackage, reason, approvedBy: by, until: request.until.toISOString() };
   const value: ExemptionRow = { exemption, at: now.toISOString() };
   const key = exemptionKey(subject);
   await control.setRow({ table: EXEMPTIONS, key, value }, { by, why: reason, until: exemption.until });

@@ -7,12 +7,13 @@ import type { PatchStatistics } from '../reports/patch-statistics.ts';
 import { latestTime } from '../reports/report-times.ts';
 import type { PatchReport } from './read-patch-report.ts';
 
-export const REPORT_TABLES = ['projects', 'overdue', 'exemptions'] as const;
+export const REPORT_TABLES = ['projects', 'overdue', 'late', 'exemptions'] as const;
 export type ReportTable = (typeof REPORT_TABLES)[number];
 
 export const REPORT_TITLES: Readonly<Record<ReportTable, string>> = {
   projects: 'Time to patch, by project',
   overdue: 'Overdue at the end of the period',
+  late: 'Late at any time in the period',
   exemptions: 'Exemptions',
 };
 
@@ -47,6 +48,16 @@ const COLUMNS: { readonly [Table in ReportTable]: readonly Column<RowOf[Table]>[
     ['days overdue', (row) => row.daysOverdue],
     ['closed', (row) => (row.closedAt === undefined ? null : { at: row.closedAt })],
   ],
+  late: [
+    ['server', (row) => row.server.name],
+    ['server id', (row) => row.server.id, 'csv only'],
+    ['project', (row) => row.project.name],
+    ['project id', (row) => row.project.id, 'csv only'],
+    ['findings', (row) => row.findings.length],
+    ['first due', (row) => ({ at: row.due })],
+    ['days late', (row) => row.daysLate],
+    ['closed', (row) => (row.closedAt === undefined ? null : { at: row.closedAt })],
+  ],
   exemptions: [
     ['exempt', (row) => row.subject],
     ['project', (row) => row.project?.name ?? null],
@@ -59,18 +70,21 @@ const COLUMNS: { readonly [Table in ReportTable]: readonly Column<RowOf[Table]>[
 
 /** The period, the totals, and a warning if the records do not cover the period. */
 export function summarizeReport(
-  { from, to, recordedSince, total, overdue }: PatchReport,
+  { from, to, recordedSince, total, servers, late, overdue }: PatchReport,
   zone: string,
 ): string[] {
   const day = (instant: string) => formatDay(new Date(instant), zone);
   const period = `${day(from)} to ${day(to)}`;
   if (recordedSince === null)
     return [`${period}: there are no records yet. Recording starts with the next run of patch-compliance.`];
-  const late = new Set(overdue.map(({ server }) => server.id)).size;
-  const servers = late === 0 ? '' : `, on ${formatCount(late, 'server')}`;
+  const atEnd = new Set(overdue.map(({ server }) => server.id)).size;
+  const lateness =
+    late.length === 0
+      ? 'None was late.'
+      : `${formatCount(late.length, 'was', 'were')} late, and ${atEnd === 0 ? 'none was' : formatCount(atEnd, 'was', 'were')} still overdue at the end.`;
   const gap = `Records begin on ${day(recordedSince)}; findings closed before then are missing.`;
   return [
-    `${period}: ${formatCount(total.found, 'new finding')}, ${total.patched} patched, ${total.open} open at the end (${total.overdue} overdue${servers}).`,
+    `${period}: ${formatCount(servers, 'server')} had findings. ${lateness}`,
     ...formatTimes(total),
     ...(new Date(recordedSince) > new Date(from) ? [gap] : []),
   ];
@@ -92,7 +106,20 @@ export function withRowPerServer(report: PatchReport): PatchReport {
       ...(closedAt !== undefined && { closedAt }),
     };
   });
-  return { ...report, overdue };
+  return { ...report, overdue, exemptions: oncePerDecision(report.exemptions) };
+}
+
+/** An accepted reply has an exemption for each finding on each of its servers. */
+function oncePerDecision(exemptions: PatchReport['exemptions']): PatchReport['exemptions'] {
+  const byDecision = Map.groupBy(exemptions, (row) =>
+    row.server && row.cve ? JSON.stringify([row.project?.id, row.until, row.approvedBy, row.reason]) : row,
+  );
+  return Array.from(byDecision.values(), (rows) => {
+    if (rows.length === 1) return rows[0]!;
+    const servers = [...new Set(rows.map(({ server }) => server!.name))];
+    const findings = new Set(rows.map(({ cve }) => cve)).size;
+    return { ...rows[0]!, subject: `${formatCount(findings, 'finding')} on ${formatList(servers, 3)}` };
+  });
 }
 
 /** The first `limit` rows of a table. */
@@ -129,6 +156,6 @@ function sheetOf<Row>(rows: readonly Row[], columns: readonly Column<Row>[]): Sh
 function formatTimes({ patched, patchedLate, medianDays, p90Days }: PatchStatistics): string[] {
   if (patched === 0) return [];
   return [
-    `The median time to patch was ${formatCount(medianDays ?? 0, 'day')}, and 90% were patched within ${formatCount(p90Days ?? 0, 'day')}. ${patchedLate} of ${patched} had still been found after the deadline.`,
+    `The median time to patch was ${formatCount(medianDays ?? 0, 'day')}, and 90% were patched within ${formatCount(p90Days ?? 0, 'day')}. ${patchedLate} of ${formatCount(patched, 'patched finding')} had still been found after the deadline.`,
   ];
 }

@@ -4,18 +4,18 @@ import { BREAKERS, whyOpen } from '../../../core/breakers/breakers.ts';
 import type { JobConfig } from '../../../core/config/schemas/jobs.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
-import { ADDRESSES } from '../../openstack/owners/delivery-problems.ts';
 import { indexReplies } from '../../openstack/owners/replies.ts';
 import { OWNER_REPLIES } from '../../openstack/owners/tables.ts';
+import { addressKey, findUnreachable, presentMarks } from '../../openstack/owners/undeliverable-addresses.ts';
 import type { EvaluatedFinding } from '../findings/finding-history.ts';
 import { PATCH_NOTICES_BREAKER } from '../notices/mail-breaker.ts';
 import { type NextNotice, nextNotice } from '../notices/next-notice.ts';
-import { addressKey, whyUndeliverable } from '../notices/undeliverable-addresses.ts';
 import { PolicySchema } from '../policy/policy.ts';
 import type { KnownOwner } from '../reports/explain-owner.ts';
 import type { OwnedServer, OwnerStatus } from '../reports/owner-status.ts';
 import { rowEvaluator } from '../reports/server-status.ts';
 import { EXEMPTIONS, PATCH_CASES } from '../tables.ts';
+import { readDeliveryRecords } from './read-delivery-records.ts';
 import { readNoticeLog } from './read-notice-log.ts';
 
 /** The part of the configuration with the patch policy. */
@@ -40,11 +40,11 @@ export async function readOwnerRecords(
   { control, runs }: Pick<Engine, 'control' | 'runs'>,
   { config, now }: { readonly config: PolicySettings; readonly now: Date },
 ): Promise<OwnerRecords> {
-  const [cases, granted, { log: notices, undelivered }, marks, breakers, [last]] = await Promise.all([
+  const [cases, granted, { log: notices, undelivered }, deliveries, breakers, [last]] = await Promise.all([
     control.rows(PATCH_CASES),
     control.rows(EXEMPTIONS),
     readNoticeLog(control, now),
-    control.rows(ADDRESSES),
+    readDeliveryRecords(control),
     control.rows(BREAKERS),
     runs.list({ job: 'patch-compliance', limit: 1 }),
   ]);
@@ -53,6 +53,8 @@ export async function readOwnerRecords(
   const policy = PolicySchema.parse(config.jobs['patch-compliance']?.options.policy ?? {});
   const about = { policy, zone: config.timezone, now };
   const exemptions = [...granted.values()].map(({ exemption }) => exemption);
+
+  const [marks, unreachable] = [presentMarks(deliveries, now), findUnreachable(deliveries, now)];
 
   const findingsOf: OwnerRecords['findingsOf'] = (server, at = now) => {
     const row = cases.get(server.id);
@@ -64,13 +66,12 @@ export async function readOwnerRecords(
   });
   const broken = whyOpen(Object.fromEntries(breakers), PATCH_NOTICES_BREAKER, about.zone);
   const nextTo: OwnerRecords['nextTo'] = (standing) => {
-    const { notices: sent, mark } = findMailRecords(standing);
     const owner = {
       standing,
       findingsOf,
       repliesOf,
-      notices: sent,
-      unreachable: mark && whyUndeliverable(mark),
+      notices: notices.get(mailKey(standing.email)),
+      unreachable: unreachable.get(addressKey(standing.email)),
       broken,
     };
     return nextNotice(owner, { ...about, askedAt: last?.createdAt ?? standing.at });

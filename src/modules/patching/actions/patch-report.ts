@@ -24,7 +24,7 @@ export const PATCH_REPORT = defineAction({
   result: PatchReportSchema,
   run: readPatchReport,
   description:
-    'Reports, for each project, how quickly findings were patched during a period. Also lists the findings that were overdue at the end of the period, and the exemptions that applied.',
+    'Reports, for each project, how quickly findings were patched during a period. Also lists the servers that were late during the period, the findings that were overdue at its end, and the exemptions that applied.',
   epilog: 'Example: nightshift patch-report --period 2026-Q4 --csv projects > 2026-Q4.csv',
   flags: { csv: { placeholder: 'table' } },
   print(report, { zone }, { csv }) {

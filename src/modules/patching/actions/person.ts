@@ -9,7 +9,7 @@ import { AnyJson } from '../../../core/engine/runs/records.ts';
 import type { Actor, RunControl } from '../../../core/engine/runs/run-control.ts';
 import { contributions } from '../../../core/module-api/contributions.ts';
 import { isAddress } from '../../openstack/fleet/owners.ts';
-import { addressKey } from '../notices/undeliverable-addresses.ts';
+import { addressKey } from '../../openstack/owners/undeliverable-addresses.ts';
 import { containsAddress, rowsAbout, withoutAddress } from '../reports/person-rows.ts';
 
 const PersonSchema = z

@@ -1,4 +1,4 @@
-/** The patch report of a period, by project: time to patch, overdue findings, and exemptions with their end. */
+/** The patch report of a period, by project: time to patch, who was late, and exemptions with their end. */
 
 import { z } from 'zod';
 import { byName } from '../../../common/names.ts';
@@ -9,8 +9,16 @@ import { flatMapInBatches, Named, sortedByKey, sortedByName } from '../../../cor
 import { type ServerSpans, spanOf } from '../findings/finding-records.ts';
 import { type ExemptionRow, exemptionKey } from '../policy/exempting.ts';
 import { type Exemption, endingsOf } from '../policy/exemptions.ts';
-import { inDays, isOverdueAt, PatchStatisticsSchema, patchStatistics } from '../reports/patch-statistics.ts';
+import {
+  inDays,
+  isOverdueAt,
+  PatchStatisticsSchema,
+  patchStatistics,
+  timeOverdue,
+  wasOpenWithin,
+} from '../reports/patch-statistics.ts';
 import { PERIOD_FORMATS, parsePeriod, type ReportPeriod } from '../reports/report-period.ts';
+import { latestTime } from '../reports/report-times.ts';
 import { closedTable, PATCH_ARCHIVES } from '../tables.ts';
 import { readFindingCounts } from './findings.ts';
 import {
@@ -36,6 +44,7 @@ export const PatchReportSchema = z
       'The time from which the history of findings is kept. Findings that were closed before this time are not included in the report. Null until a patch feed has been read for the first time',
     ),
     total: PatchStatisticsSchema,
+    servers: z.int().describe('The number of servers that had findings during the reporting period'),
     projects: z
       .array(Named.extend(PatchStatisticsSchema.shape))
       .describe('Statistics for each project, sorted by number of overdue findings'),
@@ -54,10 +63,30 @@ export const PatchReportSchema = z
         }),
       )
       .describe('Findings that were overdue at the end of the reporting period, earliest due date first'),
+    late: z
+      .array(
+        z.object({
+          server: Named,
+          project: Named,
+          findings: z.array(z.string()).describe('The IDs of the findings that were overdue'),
+          due: Timestamp.describe('The earliest due date that was missed'),
+          daysLate: z.number().describe('For how many days of the reporting period the server was overdue'),
+          closedAt: Timestamp.optional().describe(
+            'When the last of these findings was closed. Absent while one is open',
+          ),
+        }),
+      )
+      .describe(
+        'Servers that were overdue at any time during the reporting period, even if they have been patched or deleted since. Those that were late for longest come first',
+      ),
     exemptions: z
       .array(
         z.object({
           subject: z.string(),
+          server: Named.optional().describe(
+            'The server that the exemption applies to, if it has had findings',
+          ),
+          cve: z.string().optional(),
           project: Named.optional().describe(
             'The project that the exemption applies to. Absent unless the exemption is limited to a project that has findings',
           ),
@@ -88,6 +117,7 @@ export async function readPatchReport(
   const isMadeBy = ({ at }: ExemptionRow) => new Date(at) <= period.to;
   const exemptions = [...policy.exemptions, ...granted.filter(isMadeBy).map(({ exemption }) => exemption)];
   const describe = exemptionDescriber(servers);
+  const withFindings = await perServer(servers, period);
   return {
     from: period.from.toISOString(),
     to: period.to.toISOString(),
@@ -96,8 +126,10 @@ export async function readPatchReport(
       servers.flatMap(({ findings }) => findings),
       period,
     ),
+    servers: withFindings.length,
     projects: await byProject(servers, period),
     overdue: await overdueAt(servers, period.to),
+    late: await lateWithin(withFindings, period),
     exemptions: endingsOf(exemptions, policy.timezone ?? config.timezone)
       .filter(({ endsAt }) => endsAt >= period.from)
       .filter(
@@ -157,6 +189,38 @@ async function overdueAt(servers: readonly ServerSpans[], end: Date): Promise<Pa
   return sortedByKey(rows, ({ due }) => due);
 }
 
+/** One entry for each server, with the findings that were open during the period. */
+function perServer(records: readonly ServerSpans[], period: ReportPeriod): Promise<ServerSpans[]> {
+  return flatMapInBatches([...Map.groupBy(records, ({ id }) => id).values()], (own) => {
+    const findings = own.flatMap((record) => record.findings).filter((span) => wasOpenWithin(span, period));
+    return findings.length === 0 ? [] : [{ ...own.at(-1)!, findings }];
+  });
+}
+
+async function lateWithin(
+  servers: readonly ServerSpans[],
+  period: ReportPeriod,
+): Promise<PatchReport['late']> {
+  const rows = await flatMapInBatches(sortedByName(servers), (server) => {
+    const late = server.findings
+      .filter((span) => timeOverdue([span], period) > 0)
+      .toSorted((a, b) => compareText(a.due, b.due));
+    if (late.length === 0) return [];
+    const closings = late.map(({ closedAt }) => closedAt);
+    return [
+      {
+        server: { id: server.id, name: server.name },
+        project: projectOf(server),
+        findings: [...new Set(late.map(({ id }) => id))],
+        due: late[0]!.due,
+        daysLate: inDays(timeOverdue(late, period)),
+        closedAt: closings.includes(undefined) ? undefined : latestTime(closings),
+      },
+    ];
+  });
+  return rows.toSorted((a, b) => b.daysLate - a.daysLate);
+}
+
 function isCloudWide({ server, project }: Exemption): boolean {
   return server === undefined && project === undefined;
 }
@@ -178,6 +242,8 @@ function exemptionDescriber(servers: readonly ServerSpans[]) {
         ...(server && { server: server.name }),
         ...(member && { project: projectOf(member).name }),
       }),
+      ...(server && { server: { id: server.id, name: server.name } }),
+      cve: exemption.cve,
       ...(home && { project: projectOf(home) }),
       approvedBy: exemption.approvedBy,
       reason: exemption.reason,

@@ -20,6 +20,7 @@ import {
 } from '../../openstack/owners/replies.ts';
 import { OWNER_REPLIES, REPLY_INSTANTS } from '../../openstack/owners/tables.ts';
 import { exemptionKey } from '../policy/exempting.ts';
+import { PATCH_CASES } from '../tables.ts';
 import { exempt, listExemptions } from './exemptions.ts';
 
 const ReplySchema = z
@@ -125,7 +126,7 @@ export const ACCEPT_REPLY = defineAction({
     return decide(replies, { verdict: 'accepted', why }, context);
   },
   description:
-    'Accepts a reply from a server owner. Accepting "more time" exempts the findings in the notice until the requested date. Accepting a repeated "I have fixed it" exempts them for 90 days. Accepting "you may stop it" only records that you will stop the server yourself. Nightshift never stops a server because patches are missing inside it.',
+    'Accepts a reply from a server owner. Accepting "more time" exempts the findings in the notice until the requested date, and also later findings of the same packages, unless they are urgent. Accepting a repeated "I have fixed it" exempts them for 90 days. Accepting "you may stop it" only records that you will stop the server yourself. Nightshift never stops a server because patches are missing inside it.',
   print({ topic, answer, server, time = '', group }, { zone }) {
     if (answer === 'fixed')
       return [
@@ -218,7 +219,10 @@ function refusal(id: string, why: string): RefusedError {
   return new RefusedError(`reply ${id} ${why}; nothing was changed`);
 }
 
-/** Exempts only the findings that the owner was notified of, and shortens no exemption. */
+/**
+ * Exempts the findings that the owner was notified of, and shortens no exemption. More time is granted for their
+ * packages, because one update will fix their later findings too. A check that is wrong says nothing about those.
+ */
 async function grantTime(replies: Replies, { control, by, now }: ActionContext): Promise<void> {
   const { time, isDispute } = replies[0];
   const until = new Date(time ?? now.getTime() + WRONG_CHECK_DAYS * DAY_MS);
@@ -227,11 +231,15 @@ async function grantTime(replies: Replies, { control, by, now }: ActionContext):
   const alreadyCovered = new Set(
     exemptions.filter((exemption) => new Date(exemption.until) >= until).map(({ key }) => key),
   );
-  const subjects = replies.flatMap(({ server: { id, findings = [] } }) =>
-    findings.map((cve) => ({ server: id, cve })),
-  );
-  for (const subject of subjects.filter((candidate) => !alreadyCovered.has(exemptionKey(candidate))))
-    await exempt(control, { subject, until, reason, by }, now);
+  for (const { server } of replies) {
+    const { cases = [] } = (await control.row(PATCH_CASES, server.id)) ?? {};
+    for (const cve of server.findings ?? []) {
+      const subject = { server: server.id, cve };
+      if (alreadyCovered.has(exemptionKey(subject))) continue;
+      const coversPackage = isDispute ? undefined : cases.find(({ id }) => id === cve)?.package;
+      await exempt(control, { subject, until, reason, by, coversPackage }, now);
+    }
+  }
 }
 
 async function decide(

@@ -225,8 +225,8 @@ function warnOfUnaskedFindings(servers: readonly EvaluatedServer[]): string[] {
   ];
 }
 
-function summarizeReport({ hostname, os, unexamined, scanFailed, lastReport }: ReportedHost) {
-  return { hostname, os, unexamined, scanFailed, lastReport };
+function summarizeReport({ hostname, os, kernel, unexamined, scanFailed, lastReport }: ReportedHost) {
+  return { hostname, os, kernel, unexamined, scanFailed, lastReport };
 }
 
 function whyNotEvaluated(

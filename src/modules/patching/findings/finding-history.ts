@@ -23,6 +23,8 @@ export type TrackedFinding = {
   /** The finding's id; unique on a server across feeds. */
   readonly id: string;
   readonly kind: FindingKind;
+  /** See `packageToUpdate`. Absent if no feed has named one. */
+  readonly package?: string;
   /** When a poll first showed it. All times here are ISO 8601 in UTC. */
   readonly since: string;
   /** The start of its grace period, if that is not `since`. */
@@ -33,6 +35,8 @@ export type TrackedFinding = {
   readonly due: string;
   /** When a stricter rule first matched and made it due sooner. */
   readonly worseAt?: string;
+  /** When a rule with `critical: true` took over from another. */
+  readonly urgentAt?: string;
   /** When it last came back after it was resolved. */
   readonly reopenedAt?: string;
   /** When it took the place of an earlier finding with its id. Notices from before then were about that one. */
@@ -151,6 +155,7 @@ export interface EvaluationInput {
 export interface EvaluatedFinding {
   readonly id: string;
   readonly kind: FindingKind;
+  readonly package?: string;
   readonly standing: 'open' | 'exempt' | 'resolved';
   /** When it was first seen. All times here are ISO 8601 in UTC. */
   readonly since: string;
@@ -159,6 +164,7 @@ export interface EvaluatedFinding {
   /** The later deadline of an owner whom the daily limit has kept waiting. Set only while notices are decided. */
   readonly extendedTo?: string;
   readonly worseAt?: string;
+  readonly urgentAt?: string;
   readonly reopenedAt?: string;
   readonly renewedAt?: string;
   readonly resolvedAt?: string;
@@ -177,11 +183,19 @@ export interface EvaluatedFinding {
   readonly exemptionEndedAt?: string;
 }
 
+/** Only an urgent finding interrupts the pace of an owner's notices, or the time that she was granted for its package. */
+export function isUrgent({ rule }: Pick<EvaluatedFinding, 'rule'>): boolean {
+  return rule?.critical === true;
+}
+
 export interface EvaluatedServer {
   readonly id: string;
   readonly state: ComplianceState;
   /** What this poll says about the server, apart from findings; absent if it is not listed. */
-  readonly report?: Pick<ReportedHost, 'hostname' | 'os' | 'lastReport' | 'scanFailed' | 'unexamined'>;
+  readonly report?: Pick<
+    ReportedHost,
+    'hostname' | 'os' | 'kernel' | 'lastReport' | 'scanFailed' | 'unexamined'
+  >;
   /** Absent if Neutron was not read. */
   readonly exposure?: Exposure;
   /** Why the server is not evaluated for now. */

@@ -4,7 +4,13 @@ import type { WorkingTime } from '../../../common/time/working-time.ts';
 import { longestSilence } from '../policy/policy.ts';
 import { type CompiledRule, dueDateOf, type RuleSubject } from '../policy/policy-rules.ts';
 import type { Finding } from '../polls/patch-feed.ts';
-import type { EvaluationInput, FindingOutcome, TrackedFinding } from './finding-history.ts';
+import {
+  type EvaluationInput,
+  type FindingOutcome,
+  isUrgent,
+  type TrackedFinding,
+} from './finding-history.ts';
+import { packageToUpdate } from './kernel-packages.ts';
 import { isFlagOrCount } from './renewed-findings.ts';
 
 /**
@@ -84,7 +90,7 @@ export function onSeen(
 ): TrackedFinding {
   if (before === undefined || isClosedForGood(before, pollContext))
     return openFinding(shown, pollContext, earliestStartMs);
-  const updated = withRule(withoutAdoption(before), shown, pollContext);
+  const updated = withRule(withPackage(withoutAdoption(before), shown.finding), shown, pollContext);
   if (updated.resolvedAt !== undefined) {
     const { resolvedAt: _, outcome: _outcome, ...open } = updated;
     return { ...open, reopenedAt: pollContext.takenAt, seenBy: pollContext.seenBy };
@@ -135,6 +141,12 @@ function withoutAdoption(known: TrackedFinding): TrackedFinding {
   return rest;
 }
 
+/** A poll that names no package leaves the known one, because Pakiti's lookup of packages may fail. */
+function withPackage(known: TrackedFinding, finding: Finding): TrackedFinding {
+  const name = packageToUpdate(finding) ?? known.package;
+  return name === known.package ? known : { ...known, package: name };
+}
+
 /** Whether the finding cannot reopen with its old due date: it was closed too long ago, or its owner was released from it. */
 function isClosedForGood(
   { resolvedAt, outcome }: TrackedFinding,
@@ -151,11 +163,13 @@ function openFinding(
 ): TrackedFinding {
   const since = pollContext.takenAt;
   const start = findGraceStart(finding, compiledRule, since, earliestStartMs);
+  const name = packageToUpdate(finding);
   const variants = pollContext.opened.get(finding.id) ?? [];
   const equalVariant = variants.find(
     ({ tracked, lastDay }) =>
       tracked.rule === compiledRule.key &&
       tracked.kind === kind &&
+      tracked.package === name &&
       (tracked.start ?? since) === start &&
       (tracked.counted ?? false) === counted &&
       lastDay === compiledRule.lastDay,
@@ -164,6 +178,7 @@ function openFinding(
   const tracked: TrackedFinding = {
     id: finding.id,
     kind,
+    package: name,
     since,
     start: start === since ? undefined : start,
     rule: compiledRule.key,
@@ -200,14 +215,15 @@ function withRule(
   pollContext: PollContext,
 ): TrackedFinding {
   if (before.rule === compiledRule.key) return before.kind === kind ? before : { ...before, kind };
+  const now = toIsoSeconds(pollContext.now);
+  const ruled = { ...before, kind, rule: compiledRule.key, ...(isUrgent(compiledRule) && { urgentAt: now }) };
   const start = compiledRule.clockStart === 'advisory' ? (before.start ?? before.since) : before.since;
   const dueFromStart = pollContext.dueOf(start, compiledRule);
-  if (dueFromStart >= before.due) return { ...before, kind, rule: compiledRule.key, due: dueFromStart };
-  const now = toIsoSeconds(pollContext.now);
+  if (dueFromStart >= before.due) return { ...ruled, due: dueFromStart };
   const dueFromNow = pollContext.dueOf(now, compiledRule);
   const hasInstalledFix = before.kind !== 'reboot' && compiledRule.rule.match.rebootRequired === true;
-  if (dueFromNow >= before.due || hasInstalledFix) return { ...before, kind, rule: compiledRule.key };
-  return { ...before, kind, rule: compiledRule.key, due: dueFromNow, worseAt: now };
+  if (dueFromNow >= before.due || hasInstalledFix) return ruled;
+  return { ...ruled, due: dueFromNow, worseAt: now };
 }
 
 /** Returns the finding itself if the feed has not missed it. */

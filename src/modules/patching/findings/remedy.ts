@@ -2,7 +2,7 @@
 
 import { type FindingKind, UNSUPPORTED_OS } from '../policy/policy.ts';
 import type { Finding } from '../polls/patch-feed.ts';
-import { isKernelPackage } from './kernel-packages.ts';
+import { packageToUpdate } from './kernel-packages.ts';
 
 export interface Remedy {
   readonly kind: 'update' | 'reboot' | 'report';
@@ -42,6 +42,8 @@ const EXTENDED_SUPPORT = /[+~]esm\d|\bESM\b/;
 const UBUNTU_PRO =
   'Some of these updates are available only with Ubuntu Pro. First attach the server to a subscription, or upgrade it to a newer release of Ubuntu';
 const WITHOUT_FIX = 'If no fix exists yet, remove or disable the affected software, or ask us for advice';
+const OLD_KERNELS =
+  'After the reboot, remove the old kernels, because our check may report them although they are not running. Keep the one that "uname -r" shows';
 const SCANNER_LOGIN =
   'Our scanner could not log in to the server. Check that the scanner account still exists and can log in';
 
@@ -50,19 +52,20 @@ export function remediesFor(
   problems: readonly Problem[],
   {
     os = '',
+    kernel,
     reporter,
     scanFailed = false,
   }: {
     readonly os?: string | undefined;
+    /** The running kernel, if the feed names it. */
+    readonly kernel?: string | undefined;
     readonly reporter?: string | undefined;
     readonly scanFailed?: boolean | undefined;
   },
 ): Remedy[] {
   const ofSystem = problems.filter(({ noFix, outsideSystem }) => !noFix && !outsideSystem);
   const updates = ofSystem.filter(({ kind }) => kind === 'advisory' || kind === 'updates');
-  const needsReboot = ofSystem.some(
-    (one) => one.kind === 'reboot' || isKernelPackage(one.package) || one.packages?.some(isKernelPackage),
-  );
+  const needsReboot = ofSystem.some((one) => one.kind === 'reboot' || packageToUpdate(one) === 'kernel');
   const [, update = ''] = UPDATE_COMMANDS.find(([name]) => name.test(os)) ?? [];
   const reboot = update === '' ? '' : 'sudo reboot';
   const remedies: Remedy[] = [];
@@ -75,6 +78,12 @@ export function remediesFor(
     remedies.push({ kind: 'reboot', words, command: reboot });
   } else if (update !== '' && updates.some((one) => one.package === undefined && one.packages === undefined))
     remedies.push({ kind: 'reboot', words: 'Then reboot, in case the kernel is affected', command: reboot });
+  // A scanner that lists installed packages finds the earlier kernels, which distributions keep.
+  if (
+    kernel === undefined &&
+    ofSystem.some((one) => one.installed !== undefined && packageToUpdate(one) === 'kernel')
+  )
+    remedies.push({ kind: 'update', words: OLD_KERNELS, command: '' });
   const outside = problems.filter(
     ({ id, noFix, outsideSystem }) => outsideSystem && !noFix && id !== UNSUPPORTED_OS,
   );

@@ -6,7 +6,7 @@ import { UNSUPPORTED_OS } from '../policy/policy.ts';
 import { severityOf } from '../policy/policy-rules.ts';
 import { SEVERITIES, type Severity } from '../policy/rule-schema.ts';
 import type { Finding } from '../polls/patch-feed.ts';
-import type { EvaluatedFinding } from './finding-history.ts';
+import { type EvaluatedFinding, isUrgent } from './finding-history.ts';
 
 export interface Task {
   /** The most urgent first; never empty. */
@@ -21,7 +21,7 @@ const VERSION = /^(?=.*\d)[\w.:+~^-]{1,80}(?:, [\w.:+~^-]{1,80}){0,4}$/;
 const NAME = /^(?!.*:\/\/)[\w@][\w.:+~@/-]*$/;
 const SEVERITY_WORDS: Partial<Record<Severity, string>> = { critical: 'critical ', high: 'serious ' };
 
-/** What is being exploited comes first, and then what an update of the operating system would not fix. */
+/** What is urgent comes first, then what is being exploited, and then what an update of the operating system would not fix. */
 export function groupIntoTasks(findings: readonly EvaluatedFinding[]): Task[] {
   const places = findings.flatMap((finding) => {
     const { shown = { id: finding.id, tags: [] } } = finding;
@@ -47,7 +47,19 @@ type Place = { readonly finding: EvaluatedFinding; readonly details: Finding };
 function byUrgency(a: Place, b: Place): number {
   const rank = ({ finding, details }: Place) => (finding.exploited ? 0 : 2) + (details.outsideSystem ? 0 : 1);
   const severity = ({ details }: Place) => SEVERITIES.indexOf(severityOf(details));
-  return rank(a) - rank(b) || compareText(a.finding.due, b.finding.due) || severity(a) - severity(b);
+  return (
+    urgentFirst(a.finding, b.finding) ||
+    rank(a) - rank(b) ||
+    severity(a) - severity(b) ||
+    compareText(a.finding.due, b.finding.due)
+  );
+}
+
+/** The newest urgent finding comes first, so that no older one can hide it. Other findings are equal. */
+export function urgentFirst(a: EvaluatedFinding, b: EvaluatedFinding): number {
+  const urgentSince = (finding: EvaluatedFinding) =>
+    isUrgent(finding) ? (finding.urgentAt ?? finding.since) : '';
+  return compareText(urgentSince(b), urgentSince(a));
 }
 
 /** A few words for lists: the package, or the scanner's title. */

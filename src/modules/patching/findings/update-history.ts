@@ -3,11 +3,11 @@
 import { compareText } from '../../../common/text/compare-text.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
-import type { ExemptNames, Grant } from '../policy/exemptions.ts';
+import type { ExemptNames, GrantLookup } from '../policy/exemptions.ts';
 import { canonicalFindingId } from '../polls/patch-feed.ts';
 import type { PatchEvidence } from '../polls/read-poll.ts';
 import { latestTime } from '../reports/report-times.ts';
-import type { FindingOutcome, ServerHistory, TrackedFinding } from './finding-history.ts';
+import { type FindingOutcome, isUrgent, type ServerHistory, type TrackedFinding } from './finding-history.ts';
 import {
   type MatchedFinding,
   onMissing,
@@ -34,7 +34,7 @@ interface PolledServer {
   /** What the poll proves about an open finding that is not in `shown`. */
   readonly outcomeOf: (known: TrackedFinding) => FindingOutcome | undefined;
   readonly exemptAs: ExemptNames | undefined;
-  readonly grantOf: (findingId: string) => Grant | undefined;
+  readonly grantOf: GrantLookup;
 }
 
 /** Returns `before` itself if nothing is new, and undefined if nothing is left to store. */
@@ -98,7 +98,8 @@ function updateFindings(
   const earliestStartMs = Number.isNaN(createdMs) ? 0 : createdMs + pollContext.minAgeMs;
   const kept = old.map((stored) => {
     const shownAgain = shown.get(stored.id);
-    if (shownAgain !== undefined) return onSeen(stored, shownAgain, pollContext, earliestStartMs);
+    if (shownAgain !== undefined)
+      return onSeen(keepGrantedTime(stored, shownAgain, polled), shownAgain, pollContext, earliestStartMs);
     if (stored.resolvedAt !== undefined) return stored;
     if (polled.isUnconfirmed) return onUnconfirmed(stored, pollContext);
     const outcome = outcomeOf(stored);
@@ -113,6 +114,18 @@ function updateFindings(
   return findings.filter((finding) => !isForgotten(finding, pollContext));
 }
 
+/** A finding that becomes urgent loses the time that was granted for its package, but was not overdue until then. */
+function keepGrantedTime(
+  known: TrackedFinding,
+  { compiledRule }: MatchedFinding,
+  { grantOf }: PolledServer,
+): TrackedFinding {
+  if (known.rule === compiledRule.key || !isUrgent(compiledRule)) return known;
+  const grant = grantOf(known, { isUrgent: false });
+  if (grant === undefined || grant.exemption === grantOf(known, { isUrgent: true })?.exemption) return known;
+  return { ...known, due: latestTime([known.due, toIsoSeconds(grant.endsAt)])! };
+}
+
 /** Records once that a scan from after the due date shows the finding. Without that, it may have been fixed in time. */
 function withMissedDue(
   known: TrackedFinding,
@@ -120,7 +133,8 @@ function withMissedDue(
   { takenAt }: PollContext,
 ): TrackedFinding {
   if (known.due > takenAt || !shown.has(known.id) || host?.scanFailed) return known;
-  const dueMs = Math.max(Date.parse(known.due), grantOf(known.id)?.endsAt.getTime() ?? 0);
+  const grant = grantOf(known, { isUrgent: isUrgent(shown.get(known.id)!.compiledRule) });
+  const dueMs = Math.max(Date.parse(known.due), grant?.endsAt.getTime() ?? 0);
   const missedDue = toIsoSeconds(new Date(dueMs));
   const isProven = missedDue <= takenAt && Date.parse(host?.lastReport ?? takenAt) >= dueMs;
   return isProven && known.missedDue !== missedDue ? { ...known, missedDue } : known;

@@ -7,9 +7,9 @@ import {
   parameter,
   unicodeFields,
 } from '../../../core/mail/mime.ts';
-import { classifyStatus, quoteReply } from '../../../core/mail/smtp-status.ts';
+import { classifyStatus, isSenderLimit, quoteReply } from '../../../core/mail/smtp-status.ts';
 import { readerIn } from '../../../core/mail/verp.ts';
-import { type AddressProblem, stateFor } from './undeliverable-addresses.ts';
+import { type AddressProblem, stateFor } from '../../openstack/owners/undeliverable-addresses.ts';
 
 export interface BounceMailbox {
   /** The envelope sender; `bounceAddress` encodes the recipient in it. */
@@ -39,7 +39,7 @@ const MAX_FIELD_LENGTH = 4096;
 
 /**
  * Reads a delivery report or a complaint. The recipient is the one encoded in the envelope sender, else the original
- * recipient, else the final one, which may be a forwarding target. Only permanent failures count, not delays. Anybody
+ * recipient, else the final one, which may be a forwarding target. Only failures count, not delays. Anybody
  * may write to this mailbox, so a report counts only if it names one of our mails or was sent to an envelope sender
  * that encodes a recipient. Runs in linear time on any input.
  */
@@ -89,9 +89,10 @@ function readReport(parts: readonly MimePart[], { mail, reader, at }: BounceCont
     const code = first(block, 'status');
     const why = quoteReply(`${code} ${diagnostic === '' ? 'the mail bounced' : diagnostic}`.trim());
     const returned = { address, at, why, ...(mail !== undefined && { mail }) };
-    const state = stateFor(classifyStatus(code, diagnostic));
-    if (state !== undefined) seen.push({ ...returned, state, source: 'bounce' });
-    else passing.push(returned);
+    // A failure that may pass is doubtful too, so that it is noticed if it lasts.
+    const state = stateFor(classifyStatus(code, diagnostic)) ?? 'doubtful';
+    if ([code, diagnostic].some(isSenderLimit)) passing.push(returned);
+    else seen.push({ ...returned, state, source: 'bounce' });
   }
   if (seen.length > 0) return { seen };
   if (passing.length > 0) return { ignored: 'the failure may be temporary', returned: passing };

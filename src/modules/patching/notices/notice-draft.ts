@@ -3,7 +3,7 @@
 import { formatCount } from '../../../common/format.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import type { Owner } from '../../openstack/fleet/cloud.ts';
-import type { EvaluatedFinding, EvaluatedServer } from '../findings/finding-history.ts';
+import { type EvaluatedFinding, type EvaluatedServer, isUrgent } from '../findings/finding-history.ts';
 import { comesInTime } from './announced-restart.ts';
 import type { NoticeClock } from './notice-clock.ts';
 import { observedAt } from './notice-evidence.ts';
@@ -16,6 +16,7 @@ import {
   type NoticeRow,
   type NoticeTimes,
 } from './notice-log.ts';
+import { type PatchRequest, paceTriggers } from './notice-pace.ts';
 import { answeredUntil } from './notice-replies.ts';
 import { type NoticeTrigger, type QuietReason, triggerOf } from './notice-triggers.ts';
 import type { Hold, NoticeFinding, NoticeRound, NoticeServer, ServerWithOwner } from './notice-types.ts';
@@ -81,7 +82,7 @@ export function ownerDraft(key: string, owned: readonly ServerWithOwner[], conte
     row,
     servers: servers.filter(({ open, resolved }) => open.length + resolved.length > 0).toSorted(worstFirst),
     news: isMailToCome ? reasons.filter(({ kind }) => kind !== 'resolved') : reasons,
-    warnsOf: findMostUrgentWarning(servers, context.clock),
+    warnsOf: findMostUrgent(drafts.flatMap((draft) => draft.warnings)),
     idle: whyIdle(triggers, owned.length - inPilot.length),
     nextAt,
   };
@@ -89,53 +90,68 @@ export function ownerDraft(key: string, owned: readonly ServerWithOwner[], conte
 
 /** Returns the server as the notice lists it, the trigger of each finding, and the reasons for a mail among those. */
 function draftServer(owned: ServerWithOwner, row: NoticeRow, context: DraftContext) {
-  const { clock, policy } = context;
-  const triggers: NoticeTrigger[] = [];
+  const requests = owned.evaluated.findings.map((finding) => requestFor(finding, owned, row, context));
+  const triggers = paceTriggers(requests, context.now);
   const reasons: NoticeReason[] = [];
   const open: NoticeFinding[] = [];
   const resolved: EvaluatedFinding[] = [];
-  for (const finding of owned.evaluated.findings) {
-    const notified = findNoticeTimes(row, owned.server.id, finding);
-    const observed = observedAt(finding, owned.evaluated, context.polledAtMs);
-    const about = { policy, clock, observed, answeredUntil: answeredUntil(finding, owned) };
-    const due = triggerOf(finding, notified, about);
-    // Nobody is reminded of a reboot that we are going to do for her.
-    const isLeftToUs =
-      'news' in due &&
-      due.news === 'reminder' &&
-      finding.kind === 'reboot' &&
-      comesInTime(owned.restart, noticeFindingFor(finding, notified, clock).askedBy);
-    const trigger: NoticeTrigger = isLeftToUs ? { quiet: 'grace', nextAt: owned.restart?.until } : due;
-    triggers.push(trigger);
+  const warnings: EvaluatedFinding[] = [];
+  for (const [n, { entry }] of requests.entries()) {
+    const { finding } = entry;
+    const trigger = triggers[n]!;
     if ('quiet' in trigger) {
       // Such a finding is no reason for a mail, but a mail that is sent anyway lists it.
-      const isListedAnyway = trigger.quiet === 'grace' || trigger.quiet === 'too new';
-      if (isListedAnyway) open.push(context.entryFor(finding, notified, undefined));
+      if (trigger.quiet === 'grace' || trigger.quiet === 'too new') open.push(entry);
       continue;
     }
     const { news: kind, why } = trigger;
     if (kind === 'resolved') resolved.push(finding);
-    else open.push(context.entryFor(finding, notified, kind));
-    const critical = finding.rule?.critical === true && kind !== 'resolved';
+    else open.push(entry);
+    if (kind !== 'resolved' && entry.notifiedAt === context.clock.at) warnings.push(finding);
+    const critical = isUrgent(finding) && kind !== 'resolved';
     reasons.push({ kind, critical, finding: finding.id, server: owned.server.name, why });
   }
   const server: NoticeServer = { ...owned, open: open.toSorted(byDue), resolved };
-  return { server, triggers, reasons };
+  return { server, triggers, reasons, warnings };
 }
 
-/** A critical finding counts before an earlier due date. */
-function findMostUrgentWarning(
-  servers: readonly NoticeServer[],
-  { at }: NoticeClock,
-): EvaluatedFinding | undefined {
-  const rank = ({ rule }: EvaluatedFinding): number => (rule?.critical ? 0 : 1);
+function requestFor(
+  finding: EvaluatedFinding,
+  owned: ServerWithOwner,
+  row: NoticeRow,
+  { clock, policy, polledAtMs, entryFor }: DraftContext,
+): PatchRequest {
+  const notified = findNoticeTimes(row, owned.server.id, finding);
+  const observed = observedAt(finding, owned.evaluated, polledAtMs);
+  const trigger = triggerOf(finding, notified, {
+    policy,
+    clock,
+    observed,
+    answeredUntil: answeredUntil(finding, owned),
+  });
+  const news = 'news' in trigger ? trigger.news : undefined;
+  const entry = entryFor(finding, notified, news);
+  // Nobody is reminded of a reboot that we are going to do for her.
+  const isLeftToUs = finding.kind === 'reboot' && comesInTime(owned.restart, entry.askedBy);
+  if (isLeftToUs && news === 'reminder')
+    return {
+      entry: entryFor(finding, notified, undefined),
+      trigger: { quiet: 'grace', nextAt: owned.restart?.until },
+      isAwaited: false,
+    };
+  const isAsked = 'news' in trigger ? news !== 'resolved' : ['grace', 'needs scan'].includes(trigger.quiet);
+  return { entry, trigger, isAwaited: isAsked && notified !== undefined && !isLeftToUs };
+}
+
+/** An urgent finding counts before an earlier due date. */
+function findMostUrgent(findings: readonly EvaluatedFinding[]): EvaluatedFinding | undefined {
   let worst: EvaluatedFinding | undefined;
-  for (const { open } of servers)
-    for (const { finding, news, notifiedAt } of open) {
-      if (news === undefined || notifiedAt !== at) continue;
-      if (worst === undefined || (rank(finding) - rank(worst) || compareText(finding.due, worst.due)) < 0)
-        worst = finding;
-    }
+  for (const finding of findings)
+    if (
+      worst === undefined ||
+      (Number(isUrgent(worst)) - Number(isUrgent(finding)) || compareText(finding.due, worst.due)) < 0
+    )
+      worst = finding;
   return worst;
 }
 

@@ -2,6 +2,7 @@
 
 import type { Owner } from '../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
+import { isUrgent } from '../findings/finding-history.ts';
 import type { EscalationStep } from '../policy/policy.ts';
 import {
   byDue,
@@ -77,10 +78,10 @@ function contactDraft(
   const before = context.log.get(key);
   const row = contactRowNow(before ?? NO_ROW, context);
   const news = escalated.flatMap(({ owned: { server }, findings }) =>
-    findings.flatMap(({ finding, last }): NoticeReason[] => {
+    paceSetters(findings).flatMap(({ finding, last }): NoticeReason[] => {
       const notified = findNoticeTimes(row, server.id, finding);
       if (notified !== undefined && Date.parse(notified.at) >= last) return [];
-      const critical = finding.rule?.critical === true;
+      const critical = isUrgent(finding);
       return [
         { kind: 'contact', critical, finding: finding.id, server: server.name, why: 'has been escalated' },
       ];
@@ -91,6 +92,12 @@ function contactDraft(
   );
   const idle = { hold: 'grace', why: 'the contact has already been notified' } as const;
   return { key, to, before, row, servers: servers.toSorted(worstFirst), news, idle };
+}
+
+/** A contact hears of the steps of a server's oldest request, and of its urgent findings. */
+function paceSetters(findings: readonly EscalatedFinding[]): EscalatedFinding[] {
+  const oldest = findings.reduce((first, one) => (one.since < first.since ? one : first));
+  return findings.filter((one) => one === oldest || isUrgent(one.finding));
 }
 
 /** Servers that are escalated to operators; listed every day until resolved. */

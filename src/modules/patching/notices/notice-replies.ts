@@ -12,7 +12,7 @@ const UNCONFIRMED_MS = 7 * DAY_MS;
 export function replyTo(finding: EvaluatedFinding, { replies }: ServerWithOwner): OwnerReply | undefined {
   const reply = replies?.find(({ server }) => server.findings?.includes(finding.id));
   if (reply === undefined) return undefined;
-  const changes = [finding.since, changedAt(finding)];
+  const changes = [finding.since, changedAt(finding), finding.urgentAt ?? ''];
   return changes.some((at) => Date.parse(at) > reply.askedAt) ? undefined : reply;
 }
 

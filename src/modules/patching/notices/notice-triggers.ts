@@ -50,7 +50,7 @@ export function triggerOf(
   notified: NoticeTimes | undefined,
   { policy, clock, observed, answeredUntil }: TriggerContext,
 ): NoticeTrigger {
-  const { standing, worseAt, reopenedAt, exemptionEndedAt = '', rule } = finding;
+  const { standing, worseAt, urgentAt = '', reopenedAt, exemptionEndedAt = '', rule } = finding;
   if (standing === 'resolved')
     return notified ? { news: 'resolved', why: 'is no longer found' } : { quiet: 'over' };
   if (standing === 'exempt') return { quiet: 'exempt' };
@@ -72,6 +72,7 @@ export function triggerOf(
   if (reached.some(isEscalation)) return { news: 'escalated', why: 'has been escalated' };
   if (worseAt !== undefined && worseAt > notified.at)
     return { news: 'worse', why: 'now has an earlier deadline' };
+  if (urgentAt > notified.at) return { news: 'worse', why: 'has become urgent' };
   if (reopenedAt !== undefined && reopenedAt > notified.at) return { news: 'worse', why: 'has reappeared' };
   if (exemptionEndedAt > notified.at) return { news: 'reminder', why: 'is no longer exempt' };
   if (reached.length > 0) return { news: 'reminder', why: 'is due soon' };

@@ -65,7 +65,7 @@ export interface NoticeFinding {
   /** See `askedSince`. */
   readonly notifiedAt: string;
   readonly overdue: boolean;
-  /** Why the finding causes this notice; absent if it does not. */
+  /** What is new about the finding since the last notice, if anything. */
   readonly news?: Exclude<NoticeKind, 'contact'>;
 }
 

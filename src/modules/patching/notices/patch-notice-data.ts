@@ -125,7 +125,7 @@ const NoticeFacts = z.strictObject({
   ),
   /** The same in one sentence, which also covers the servers that the list has no room for. */
   closed: z.string().optional(),
-  /** Findings that are exempt, and until when. */
+  /** Findings that are exempt, and until when. Those of one package share an entry. */
   exempt: z.array(
     z.strictObject({ name: z.string(), finding: z.string(), until: Instant, reason: z.string() }),
   ),
@@ -133,6 +133,10 @@ const NoticeFacts = z.strictObject({
   askedBy: Maybe,
   /** That deadline has passed. */
   late: z.boolean(),
+  /** The findings of rules with `critical: true` and their servers, in words, and their earliest deadline. */
+  urgent: z
+    .strictObject({ findings: z.string(), servers: z.string(), askedBy: Maybe, late: z.boolean() })
+    .default({ findings: '', servers: '', askedBy: '', late: false }),
   /** When project contacts and operators are informed if nothing changes; empty for never, or if they already were. */
   contactsAt: Maybe,
   operatorsAt: Maybe,

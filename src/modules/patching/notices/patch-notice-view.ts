@@ -3,15 +3,15 @@
  * group of findings that the mail presents as one thing to do, and `askedBy` is the deadline that the owner is given.
  */
 
-import { formatDay } from '../../../common/format.ts';
+import { formatCount, formatDay, formatList } from '../../../common/format.ts';
 import { memoize } from '../../../common/memoize.ts';
-import { plainName } from '../../../common/names.ts';
+import { byName, plainName } from '../../../common/names.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import { toIso } from '../../../common/time/instant.ts';
 import type { Owner } from '../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import type { MailQuestion, ProblemList } from '../../openstack/owners/linked-mail.ts';
-import type { EvaluatedFinding } from '../findings/finding-history.ts';
+import { type EvaluatedFinding, isUrgent } from '../findings/finding-history.ts';
 import { remediesFor } from '../findings/remedy.ts';
 import {
   describeTask,
@@ -21,6 +21,7 @@ import {
   quote,
   type Task,
   taskName,
+  urgentFirst,
 } from '../findings/tasks.ts';
 import { formatExposure } from '../policy/exposure.ts';
 import type { EscalationStep, FindingKind } from '../policy/policy.ts';
@@ -31,13 +32,15 @@ import { groupByProblem, MAX_DESCRIBED, MAX_NAMED_SERVERS } from './group-server
 import { noticeClock } from './notice-clock.ts';
 import { replyTo } from './notice-replies.ts';
 import type { NoticeFinding, NoticeRound, NoticeServer, PatchNotice } from './notice-types.ts';
-import { describeClosed, type PatchNoticeData } from './patch-notice-data.ts';
+import { describeClosed, formatFindingIds, type PatchNoticeData } from './patch-notice-data.ts';
 
 /** Findings listed of each server, for templates that do not use its tasks. */
 const MAX_FULL_FINDINGS = 4;
 /** Tasks of each server that a mail describes, and further ones that it names. The reply page has all of them. */
 const MAX_FULL_TASKS = 10;
 const MAX_NAMED_TASKS = 100;
+/** Urgent findings, and their servers, that the first paragraph names. */
+const MAX_URGENT = 10;
 const MAX_REASON_LENGTH = 200;
 const MAX_SOLUTION_LENGTH = 400;
 
@@ -77,7 +80,11 @@ export function noticeData(
   const reportTime = memoize(instantOrEmpty);
 
   return ({ kind, to, servers }) => {
-    const affected = servers.filter(({ open }) => open.length > 0);
+    const withFindings = servers.filter(({ open }) => open.length > 0);
+    const { urgent = [], usual = [] } = Object.groupBy(withFindings, ({ open }) =>
+      open.some(({ finding }) => isUrgent(finding)) ? 'urgent' : 'usual',
+    );
+    const affected = [...urgent, ...usual];
     const all = distinctFindings(affected);
     const askedBy = deadlineOf(all);
     const projectNames = new Set(
@@ -113,6 +120,7 @@ export function noticeData(
       exempt: servers.flatMap(exemptFacts).slice(0, MAX_DESCRIBED),
       askedBy,
       late: askedBy !== '' && askedBy <= clock.at,
+      urgent: urgentFacts(urgent, clock.at),
       contactsAt: contacts.next,
       operatorsAt: operators.next,
       contactsKnow: contacts.know,
@@ -144,7 +152,7 @@ export function noticeData(
       findings.flatMap(({ kind, shown }) =>
         [shown, ...(shown?.elsewhere ?? [])].map((one) => ({ ...one, kind })),
       ),
-      { os: report?.os, reporter, scanFailed: report?.scanFailed },
+      { os: report?.os, kernel: report?.kernel, reporter, scanFailed: report?.scanFailed },
     );
     return {
       id: plainName(server.id),
@@ -166,7 +174,7 @@ export function noticeData(
         .map((task) => ({ ...factsOfTask(task), sooner: task.findings.some((one) => sooner.has(one)) })),
       otherTasks: furtherTasks.slice(0, MAX_NAMED_TASKS).map((task) => factsOfTask(task).name),
       unnamedTasks: Math.max(0, furtherTasks.length - MAX_NAMED_TASKS),
-      findings: open.toSorted(byDueThenWorst).slice(0, MAX_FULL_FINDINGS).map(factsOf),
+      findings: open.toSorted(byUrgency).slice(0, MAX_FULL_FINDINGS).map(factsOf),
       more: Math.max(0, open.length - MAX_FULL_FINDINGS),
       remedies: withRestart(remedies, listed.restart, { askedBy: deadline, zone: clock.zone }),
       exposure: formatExposure(exposure) ?? '',
@@ -265,8 +273,9 @@ function belongsToSomebodyElse({ owner }: NoticeServer, reader: Owner): boolean 
   return mailKey(owner.email) !== mailKey(reader.email);
 }
 
-function hasEarlierDeadline({ finding: { worseAt = '', reopenedAt = '' }, news }: NoticeFinding): boolean {
-  return news === 'worse' && worseAt >= reopenedAt;
+function hasEarlierDeadline({ finding, news }: NoticeFinding): boolean {
+  const { worseAt = '', urgentAt = '', reopenedAt = '' } = finding;
+  return news === 'worse' && (worseAt >= reopenedAt || urgentAt >= reopenedAt);
 }
 
 function distinctFindings(servers: readonly NoticeServer[]): NoticeFinding[] {
@@ -278,6 +287,23 @@ function distinctFindings(servers: readonly NoticeServer[]): NoticeFinding[] {
 /** The earliest; empty without findings. */
 function deadlineOf(open: readonly NoticeFinding[]): string {
   return open.reduce((first, { askedBy }) => (askedBy < first ? askedBy : first), open[0]?.askedBy ?? '');
+}
+
+/** `servers`: those with urgent findings. */
+function urgentFacts(servers: readonly NoticeServer[], now: string): PatchNoticeData['urgent'] {
+  const urgent = distinctFindings(servers).filter(({ finding }) => isUrgent(finding));
+  const ids = new Set(
+    urgent.toSorted(byUrgency).map(({ finding }) => formatFindingIds(nameOrQuote(finding.id))),
+  );
+  const names = servers.map(({ server }) => plainName(server.name)).toSorted(byName);
+  const inWords = (all: readonly string[]) => (all.length === 0 ? '' : formatList(all, MAX_URGENT));
+  const askedBy = deadlineOf(urgent);
+  return {
+    findings: inWords([...ids]),
+    servers: inWords(names),
+    askedBy,
+    late: askedBy !== '' && askedBy <= now,
+  };
 }
 
 function requiredAction(kinds: readonly FindingKind[]): PatchNoticeData['asks'] {
@@ -307,10 +333,12 @@ function findingFacts(listed: NoticeFinding): ServerFacts['findings'][number] {
   };
 }
 
-/** Earliest due date first, then by severity. */
-function byDueThenWorst({ finding: a }: NoticeFinding, { finding: b }: NoticeFinding): number {
-  if (a.due !== b.due) return compareText(a.due, b.due);
-  return SEVERITIES.indexOf(severityIn(a)) - SEVERITIES.indexOf(severityIn(b));
+function byUrgency({ finding: a }: NoticeFinding, { finding: b }: NoticeFinding): number {
+  return (
+    urgentFirst(a, b) ||
+    compareText(a.due, b.due) ||
+    SEVERITIES.indexOf(severityIn(a)) - SEVERITIES.indexOf(severityIn(b))
+  );
 }
 
 function severityIn({ shown }: EvaluatedFinding): Severity {
@@ -328,10 +356,17 @@ function resolvedFacts({ server, resolved }: NoticeServer): PatchNoticeData['res
 }
 
 function exemptFacts({ server, evaluated: { findings } }: NoticeServer): PatchNoticeData['exempt'] {
-  return findings.flatMap(({ id, standing, exempt, exemptUntil }) => {
-    if (standing !== 'exempt' || exempt === undefined || exemptUntil === undefined) return [];
+  const byGrant = Map.groupBy(
+    findings.filter(({ standing }) => standing === 'exempt'),
+    ({ id, package: name = id, exempt, exemptUntil }) => JSON.stringify([name, exemptUntil, exempt?.reason]),
+  );
+  return Array.from(byGrant.values()).flatMap((alike) => {
+    const { id, package: name = id, exempt, exemptUntil } = alike[0]!;
+    if (exempt === undefined || exemptUntil === undefined) return [];
+    const count = formatCount(alike.length, 'vulnerability', 'vulnerabilities');
+    const finding = alike.length === 1 ? plainName(id) : `${count} in ${nameOrQuote(name)}`;
     const reason = plainName(exempt.reason, MAX_REASON_LENGTH);
-    return [{ name: plainName(server.name), finding: plainName(id), until: exemptUntil, reason }];
+    return [{ name: plainName(server.name), finding, until: exemptUntil, reason }];
   });
 }
 

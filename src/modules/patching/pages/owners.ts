@@ -140,7 +140,7 @@ export async function exemptionsPage(visit: Visit): Promise<ConsolePage> {
 }
 
 export async function addressesPage(visit: Visit): Promise<ConsolePage> {
-  const addresses = await listAddresses(visit.control);
+  const addresses = await listAddresses(visit.control, visit.now);
   const row = ({ address, state, since, why }: (typeof addresses)[number]): HtmlContent[] => [
     withDetail(address, `since ${when(since, visit)}`),
     badge({ tone: 'held', word: state }),

@@ -6,6 +6,7 @@ import { parseFixedDeadline } from '../../../common/time/parse-deadline.ts';
 import { becauseAmbiguous } from '../../../common/time/spellings.ts';
 import { quoteValue } from '../../../common/validation-messages.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
+import type { TrackedFinding } from '../findings/finding-history.ts';
 import { canonicalFindingId } from '../polls/patch-feed.ts';
 
 /** Every exemption has an end. */
@@ -52,7 +53,10 @@ export const ExemptionSchema = z
     ctx.addIssue({ code: 'custom', path: ['server'], message });
   });
 
-export type Exemption = z.output<typeof ExemptionSchema>;
+export type Exemption = z.output<typeof ExemptionSchema> & {
+  /** Set by accepting a request for more time. The time also holds for later findings of this package. */
+  readonly coversPackage?: string;
+};
 
 /** An exemption, and its last instant. */
 export interface ExemptionEnd {
@@ -61,10 +65,15 @@ export interface ExemptionEnd {
 }
 
 /** What an exemption grants to a finding of a server. */
-export interface Grant extends ExemptionEnd {
+interface Grant extends ExemptionEnd {
   /** It has not ended. */
   readonly stands: boolean;
 }
+
+export type GrantLookup = (
+  finding: Pick<TrackedFinding, 'id' | 'package' | 'since'>,
+  risk: { readonly isUrgent: boolean },
+) => Grant | undefined;
 
 /** The names of a server and of its project that exemptions use instead of ids. */
 export type ExemptNames = { readonly server?: string; readonly project?: string };
@@ -82,7 +91,7 @@ const WARNED_MS = 7 * DAY_MS;
 export function grantsBy(exemptions: readonly Exemption[], { now, zone }: { now: Date; zone: string }) {
   const all = endingsOf(exemptions, zone).toSorted((a, b) => b.endsAt.getTime() - a.endsAt.getTime());
   const byServer = Map.groupBy(all, ({ exemption }) => exemption.server);
-  return (server: ExemptableServer, names: ExemptNames = {}): ((findingId: string) => Grant | undefined) => {
+  return (server: ExemptableServer, names: ExemptNames = {}): GrantLookup => {
     const named = names.server === undefined ? [] : [names.server];
     const own = [server.id, ...named, undefined]
       .flatMap((key) => byServer.get(key) ?? [])
@@ -93,10 +102,18 @@ export function grantsBy(exemptions: readonly Exemption[], { now, zone }: { now:
       );
     if (own.length === 0) return () => undefined;
     const latestFirst = own.toSorted((a, b) => b.endsAt.getTime() - a.endsAt.getTime());
-    return (id) => {
-      const found = latestFirst.find(
+    return ({ id, package: name, since }, { isUrgent }) => {
+      const naming = latestFirst.filter(
         ({ exemption: { cve } }) =>
           cve === undefined || canonicalFindingId(cve).toLowerCase() === id.toLowerCase(),
+      );
+      // A finding that was part of the request has its own exemption, which an operator can end by itself.
+      const isLater = !naming.some(({ exemption }) => exemption.coversPackage !== undefined);
+      const sharesTime = isLater && !isUrgent && name !== undefined;
+      const found = latestFirst.find(
+        (one) =>
+          one === naming[0] ||
+          (sharesTime && one.exemption.coversPackage === name && Date.parse(since) < one.endsAt.getTime()),
       );
       return found && { ...found, stands: found.endsAt > now };
     };

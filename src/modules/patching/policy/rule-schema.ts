@@ -106,7 +106,7 @@ export const RuleSchema = z.strictObject({
     .boolean()
     .default(false)
     .describe(
-      'Send notices without waiting for the daily digest. With `quietHours.exceptCritical`, they are also sent during quiet hours',
+      'Treat the findings as urgent. Their notices wait neither for the daily digest nor for the reminders of older findings. With `quietHours.exceptCritical`, they are also sent during quiet hours',
     ),
 });
 

@@ -57,7 +57,7 @@ export interface ReportedHost {
   readonly unexamined?: true;
   /** A patched kernel is installed but an older one is running; absent if unknown. */
   readonly rebootRequired?: boolean;
-  /** The kernel that was running when that was checked, as `uname -r` prints it. */
+  /** The kernel that was running at the time of the report, as `uname -r` prints it. */
   readonly kernel?: string;
   /** Number of pending security updates; absent if unknown. */
   readonly securityUpdates?: number;

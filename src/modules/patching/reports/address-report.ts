@@ -1,17 +1,14 @@
-/** Marks mail addresses as undeliverable after rejections and bounces, and formats the report for operators. */
+/** The report to operators about the addresses that rejections and bounces have marked. */
 
 import { formatCount } from '../../../common/format.ts';
 import { withQuery } from '../../../core/console/parts/links.ts';
 import type { Mail } from '../../../core/engine/job.ts';
-import type { RefusedAddress } from '../../../core/mail/refusals.ts';
-import { classifyStatus } from '../../../core/mail/smtp-status.ts';
 import { type MailSite, operatorMail } from '../../../core/reports/operator-mail.ts';
 import type { ReportItem, ReportSection, StructuredReport } from '../../../core/reports/report.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
 import { reportText, toSentences } from '../../../core/reports/text.ts';
 import type { DeliveryProblem } from '../../openstack/owners/delivery-problems.ts';
 import type { BounceReading } from '../notices/bounces.ts';
-import { type AddressProblem, addressKey, markAfter, stateFor } from '../notices/undeliverable-addresses.ts';
 
 /** An address that was marked just now. */
 export type MarkedAddress = DeliveryProblem & { readonly address: string };
@@ -32,28 +29,6 @@ const STATES = {
   clear: 'will receive mail again',
 } as const satisfies Record<DeliveryProblem['state'], string>;
 const SHOWN = 50;
-
-/** Address problems that refusals by the mail relay show. */
-export function problemsFromRefusals(refusals: Iterable<RefusedAddress>): readonly AddressProblem[] {
-  return [...refusals].flatMap(({ address, reply, at, mail }): AddressProblem[] => {
-    const state = stateFor(classifyStatus(reply));
-    return state === undefined ? [] : [{ address, state, at, why: reply, source: 'refusal', mail }];
-  });
-}
-
-/** Changed rows by `addressKey`, in order of appearance; `known` holds the existing ones. */
-export function newMarks(
-  problems: readonly AddressProblem[],
-  known: ReadonlyMap<string, DeliveryProblem>,
-): readonly MarkedAddress[] {
-  const marked = new Map<string, MarkedAddress>();
-  for (const problem of problems) {
-    const address = addressKey(problem.address);
-    const mark = markAfter(problem, marked.get(address) ?? known.get(address));
-    if (mark !== undefined) marked.set(address, { address, ...mark });
-  }
-  return [...marked.values()];
-}
 
 /** Number of ignored mails per reason. */
 export function countIgnored(readings: readonly BounceReading[]): Readonly<Record<string, number>> {

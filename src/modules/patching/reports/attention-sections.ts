@@ -1,12 +1,14 @@
-/** The sections of the report to operators about decisions, missing scans, and owners who cannot be reached. */
+/** The sections of the report to operators about decisions, missing scans, owners who cannot be reached, and warnings. */
 
 import { formatCount, formatList } from '../../../common/format.ts';
 import { plainName } from '../../../common/names.ts';
 import { asSentence, joinClauses } from '../../../common/text/sentence.ts';
 import { asTyped } from '../../../common/text/shell-quote.ts';
 import { toIso } from '../../../common/time/instant.ts';
+import { resetCommand } from '../../../core/breakers/breakers.ts';
+import { withQuery } from '../../../core/console/parts/links.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
-import { reportText } from '../../../core/reports/text.ts';
+import { reportText, toSentences } from '../../../core/reports/text.ts';
 import { formatFinding } from '../../openstack/fleet/hypervisor-findings.ts';
 import { mailKey, OWNER_KEY } from '../../openstack/fleet/owners.ts';
 import { formatReply, formatServers, groupReplies, needsDecision } from '../../openstack/owners/replies.ts';
@@ -16,6 +18,7 @@ import { quote } from '../findings/tasks.ts';
 import { contradictsItself } from '../notices/notice-triggers.ts';
 import { clearCommand } from './address-report.ts';
 import { type ComplianceDay, formatAge, serverPath } from './compliance-day.ts';
+import { describeShortfall } from './describe-shortfall.ts';
 
 const MAX_ITEMS = 20;
 /** The number of servers that a sentence names. */
@@ -23,10 +26,17 @@ const MAX_NAMED = 20;
 /** The number of servers that the facts of an item list. */
 const MAX_FACTS = 1000;
 const MAX_REASON_LENGTH = 300;
+const MAX_WARNINGS = 12;
+const MAX_WARNING_LENGTH = 400;
 
-/** The replies that wait for an operator, the oldest first. */
-export function decisionItems({ round: { owned, now, zone }, projects }: ComplianceDay): ReportItem[] {
-  const waiting = owned.flatMap(({ replies = [] }) => replies.filter((reply) => needsDecision(reply, now)));
+/** The replies that wait for an operator, the oldest first. Those from `before` on are left out. */
+export function decisionItems(
+  { round: { owned, now, zone }, projects }: ComplianceDay,
+  before = Infinity,
+): ReportItem[] {
+  const waiting = owned.flatMap(({ replies = [] }) =>
+    replies.filter((reply) => reply.at < before && needsDecision(reply, now)),
+  );
   const projectOf = new Map(owned.map(({ server }) => [server.id, projects[server.projectId]]));
   return groupReplies(waiting.toSorted((a, b) => a.at - b.at)).map((group) => {
     const { id, first: reply } = group;
@@ -146,6 +156,8 @@ export function unreachedItems({ notices, round, unowned, evaluation }: Complian
   const bounced = new Set(
     [...recipients.map(({ to }) => to.email), ...replacedAddresses].map(mailKey),
   ).intersection(round.unreachable);
+  // A recipient whose own address bounces has nobody to take her place.
+  const stranded = new Set(recipients.map(({ to }) => mailKey(to.email)));
   const formatReason = (why = '') => plainName(why, MAX_REASON_LENGTH);
   return [
     ...Array.from(
@@ -153,8 +165,11 @@ export function unreachedItems({ notices, round, unowned, evaluation }: Complian
       (address): ReportItem => ({
         subject: plainName(address),
         code: 'bounced',
-        text: `Mail to this address cannot be delivered: ${formatReason(round.unreachable.get(address))}. Where a project has a contact, the notices go there.`,
-        actions: [{ label: 'Resume mail', command: clearCommand(address), path: '/compliance/addresses' }],
+        facts: { isReplaced: !stranded.has(address) },
+        text: `Mail to this address comes back with ${quote(round.unreachable.get(address) ?? '', MAX_REASON_LENGTH)}. ${stranded.has(address) ? 'No project contact can take over, so nobody gets its notices.' : "The project's contact gets its notices."}`,
+        actions: [
+          { label: 'If it works again', command: clearCommand(address), path: '/compliance/addresses' },
+        ],
       }),
     ),
     ...recipients.flatMap(({ key, to }): ReportItem[] => {
@@ -169,6 +184,7 @@ export function unreachedItems({ notices, round, unowned, evaluation }: Complian
         subject: plainName(name),
         path: serverPath(id),
         code: 'no-owner',
+        facts: { why },
         text: asSentence(joinClauses('No owner can be notified', formatReason(why))),
         actions: [{ label: 'Set the owner', command }],
       };
@@ -176,24 +192,40 @@ export function unreachedItems({ notices, round, unowned, evaluation }: Complian
     ...evaluation.ambiguous.map(({ host, candidates, why }): ReportItem => {
       const ids = candidates.map((id) => plainName(id));
       const text = `This host could match ${formatList(ids, 3)}. ${asSentence(formatReason(why))} No owner is notified until you map it to a server ID, or to "none", in policy.hosts.`;
-      return { subject: plainName(host), code: 'ambiguous', text };
+      return { subject: plainName(host), code: 'ambiguous', facts: { candidates: ids.length }, text };
     }),
   ];
 }
 
-/** Lists the exemptions that end soon. */
+/** Lists the exemptions that end soon. An accepted reply has one for each finding on each of its servers. */
 export function endingItems({ ending, servers, projects }: ComplianceDay): ReportItem[] {
-  return ending.map(({ exemption: { server, project, image, cve, reason, approvedBy }, endsAt }) => {
+  const byDecision = Map.groupBy(ending, ({ exemption, endsAt }) =>
+    exemption.server && exemption.cve
+      ? JSON.stringify([endsAt, exemption.approvedBy, exemption.reason])
+      : exemption,
+  );
+  return Array.from(byDecision.values(), (alike) => {
+    const {
+      exemption: { project, image, reason, approvedBy },
+      endsAt,
+    } = alike[0]!;
+    const names = new Set(
+      alike.flatMap(({ exemption: { server } }) =>
+        server ? plainName(servers.get(server)?.name ?? server) : [],
+      ),
+    );
+    const [cve, ...otherCves] = new Set(alike.map(({ exemption }) => exemption.cve));
     const parts = [
-      server && (servers.get(server)?.name ?? server),
       project && `project ${projects[project] ?? project}`,
       image && `image ${image}`,
-      cve,
-    ];
+      otherCves.length === 0 ? cve : formatCount(otherCves.length + 1, 'finding'),
+    ].flatMap((part) => (part ? plainName(part) : []));
+    const at = endsAt.toISOString();
     return {
-      subject: parts.flatMap((part) => (part ? plainName(part) : [])).join(', '),
+      subject: [...(names.size === 0 ? [] : [formatList([...names], 3)]), ...parts].join(', '),
       code: 'exemption-ends',
-      text: reportText`The exemption ends on ${{ at: endsAt.toISOString() }}. ${plainName(approvedBy)} approved it: ${quote(reason, MAX_REASON_LENGTH)}`,
+      facts: { endsAt: { at }, count: Math.max(1, names.size) },
+      text: reportText`The exemption ends on ${{ at }}. ${plainName(approvedBy)} approved it: ${quote(reason, MAX_REASON_LENGTH)}`,
     };
   });
 }
@@ -234,4 +266,47 @@ export function hypervisorItems({ onHypervisors = {} }: ComplianceDay): ReportIt
     facts: { findings: findings.map(({ id }) => id).toSorted() },
     text: `The feed reports ${formatList(findings.map(formatFinding), 3)}. To have a vulnerability fixed by a deadline, add it to \`fixes\` in the configuration.`,
   }));
+}
+
+export function shortfallItems({ notices: { shortfall } }: ComplianceDay): ReportItem[] {
+  return shortfall
+    ? [{ code: 'limit-too-low', facts: shortfall, text: describeShortfall(shortfall).text }]
+    : [];
+}
+
+export function feedBreakerItems({ doubted }: ComplianceDay): ReportItem[] {
+  if (doubted === undefined) return [];
+  const { name, since, why } = doubted;
+  const reset = {
+    label: 'If the scan is correct, lift the stop',
+    command: resetCommand(name),
+    path: withQuery('/do/reset-breaker', { name }),
+  };
+  const text = toSentences(why, reportText`"${name}" has been stopped since ${{ at: since }}`);
+  return [{ code: 'breaker-open', text, actions: [reset] }];
+}
+
+/** `unmatchedHosts`: the names of hosts that match no server. */
+export function warningItems(
+  { poll, riskWarnings }: ComplianceDay,
+  unmatchedHosts: readonly string[],
+): ReportItem[] {
+  const warningAbout = (subject: string) => (text: string) => ({
+    subject,
+    text: plainName(text, MAX_WARNING_LENGTH),
+  });
+  const names = formatList(
+    unmatchedHosts.map((name) => plainName(name)),
+    MAX_WARNINGS,
+  );
+  const unmatched = {
+    subject: poll.feed,
+    code: 'unmatched',
+    text: `No server was found for ${formatCount(unmatchedHosts.length, 'host')}: ${names}.`,
+  };
+  return [
+    ...poll.warnings.slice(0, MAX_WARNINGS).map(warningAbout(poll.feed)),
+    ...(unmatchedHosts.length === 0 ? [] : [unmatched]),
+    ...riskWarnings.map(warningAbout('deadlines')),
+  ];
 }

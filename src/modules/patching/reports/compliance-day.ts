@@ -1,5 +1,7 @@
 /** What a run of `patch-compliance` knows when it reports to operators, and what it stores for the next report. */
 
+import { formatList } from '../../../common/format.ts';
+import { byName, plainName } from '../../../common/names.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { BreakerRecord } from '../../../core/breakers/breakers.ts';
 import { withQuery } from '../../../core/console/parts/links.ts';
@@ -11,7 +13,7 @@ import type { ExemptionEnd } from '../policy/exemptions.ts';
 import type { ComplianceState } from '../policy/policy.ts';
 import type { Poll } from '../polls/patch-feed.ts';
 
-/** What is stored of a report, so that the next one can name the changes. */
+/** The numbers of servers and findings at the time of a report. */
 export type ComplianceTrend = {
   /** ISO 8601 in UTC. */
   readonly at: string;
@@ -26,12 +28,15 @@ export type ComplianceTrend = {
 export type ReportedPoll = {
   /** When the poll was taken, to the second. Absent if the first report is still owed. */
   readonly takenAt?: string;
-  /** Earlier releases compared these lines instead of `conditions`. */
+  /** Empty. Earlier releases compared these lines instead of `needs`, and their daemons need the field. */
   readonly lines: readonly string[];
-  /** See `ComplianceReport`. */
-  readonly conditions?: string;
-  /** When the report was made. */
+  /** See `ComplianceMail`. */
+  readonly needs?: readonly string[];
+  /** When the report was made, and when the last one was that also repeated what was known. */
   readonly at?: string;
+  readonly completeAt?: string;
+  /** The names of the servers that have been deleted since then while they had findings, by id. */
+  readonly deleted?: Readonly<Record<string, string>>;
   /** Set if release 0.7.0 has held back a report, which is still owed. */
   readonly postponedSince?: string;
 };
@@ -58,14 +63,25 @@ export interface ComplianceDay {
   readonly unowned: readonly { readonly id: string; readonly name: string; readonly why: string }[];
   /** Exemptions that end within a week. */
   readonly ending: readonly ExemptionEnd[];
-  /** The trend of the last report; absent for the first. */
-  readonly before?: ComplianceTrend;
+  /** Those of `evaluation.nobody` that still report. Pakiti lists a deleted server for ever. */
+  readonly reportingStrangers: readonly string[];
+  readonly lastReport: ReportedPoll | undefined;
 }
 
-/** What the next report is compared with. */
+const MAX_DELETED = 3;
+
 export function trendOf({ round, evaluation }: Pick<ComplianceDay, 'round' | 'evaluation'>): ComplianceTrend {
   const { servers, states, open, overdue, exempt } = evaluation.counts;
   return { at: round.now.toISOString(), servers, states, open, overdue, exempt };
+}
+
+/** A clause, or nothing if no server with findings has been deleted since that report. */
+export function describeDeleted(lastReport: ReportedPoll | undefined): string[] {
+  const names = Object.values(lastReport?.deleted ?? {}).map((name) => plainName(name));
+  if (names.length > MAX_DELETED) return [`${names.length} servers with findings were deleted`];
+  return names.length === 0
+    ? []
+    : [`${formatList(names.toSorted(byName))} ${names.length === 1 ? 'was' : 'were'} deleted`];
 }
 
 /** Whole days. */

@@ -1,54 +1,45 @@
 /** The patch compliance report for operators: decisions first, then servers by risk, then what the run did. */
-import { formatCount, formatDay, formatList } from '../../../common/format.ts';
-import { plainName } from '../../../common/names.ts';
+import { formatCount, formatList } from '../../../common/format.ts';
 import { capitalised } from '../../../common/text/sentence.ts';
-import { shortHash } from '../../../common/text/short-hash.ts';
-import { resetCommand } from '../../../core/breakers/breakers.ts';
-import { withQuery } from '../../../core/console/parts/links.ts';
 import { renderSections } from '../../../core/reports/render-text.ts';
 import { type ReportItem, type ReportSection, withoutEmptySections } from '../../../core/reports/report.ts';
-import { type ReportText, reportText, toSentences } from '../../../core/reports/text.ts';
+import { type ReportText, reportText } from '../../../core/reports/text.ts';
 import { NOTICE_KINDS } from '../notices/notice-log.ts';
 import type { Hold, NoticeDecision } from '../notices/notice-types.ts';
 import {
   decisionItems,
   endingItems,
+  feedBreakerItems,
   hypervisorItems,
   serversNeedingScan,
+  shortfallItems,
   shortSection,
   stoppedItems,
   unexaminedItems,
   unprovenItems,
   unreachedItems,
+  warningItems,
 } from './attention-sections.ts';
-import { type ComplianceDay, formatAge } from './compliance-day.ts';
+import { type ComplianceDay, describeDeleted, formatAge } from './compliance-day.ts';
+import { type ComplianceMail, describeOpenFindings, draftComplianceMail } from './compliance-mail.ts';
 import { describeShortfall } from './describe-shortfall.ts';
 import { countServers } from './finding-counts.ts';
-import { overdueSection } from './overdue-section.ts';
+import { listOverdue, overdueSection } from './overdue-section.ts';
 
 /** The report as the journal keeps it. The runs of earlier releases lack the optional fields. */
 export type ComplianceReport = {
-  /** `Fri 27 Nov 2026` */
-  readonly day: string;
-  /** The headline without its full stop. */
-  readonly asks: string;
   readonly headline: string;
   readonly lines: readonly string[];
   readonly sections?: readonly ReportSection[];
-  /** A hash of the facts that stay true until somebody acts. Operators get a mail when it changes. */
-  readonly conditions?: string;
-  readonly needsAttention?: boolean;
+  readonly mail?: ComplianceMail;
 };
-
-const MAX_NAMED = 12;
-const MAX_WARNING_LENGTH = 400;
 
 /** A hold is the reason why an owner gets no notice in this run. */
 const HOLD_LABELS: Readonly<Record<Exclude<Hold, 'nothing'>, string>> = {
   grace: 'not due for a reminder',
   exempt: 'exempt',
   answered: 'already replied',
-  'not shown': 'their servers are stopped, or the latest report no longer shows their findings',
+  'not shown': 'whose servers are stopped or no longer show their findings',
   contradictory: 'with findings that contradict themselves',
   pilot: 'outside the armed projects',
   sent: 'already notified today',
@@ -71,7 +62,7 @@ const KIND_LABELS = {
 } as const;
 
 export function describeCompliance(day: ComplianceDay): ComplianceReport {
-  const { round, notices } = day;
+  const { round } = day;
   const decisions = decisionItems(day);
   const [unproven, unexamined] = [unprovenItems(day), unexaminedItems(day)];
   const [unreached, endingExemptions] = [unreachedItems(day), endingItems(day)];
@@ -96,7 +87,7 @@ export function describeCompliance(day: ComplianceDay): ComplianceReport {
     },
     shortSection({ key: 'decide', title: 'Decide', state: 'needs you' }, decisions),
     shortSection({ key: 'hypervisors', title: 'Hypervisors with findings' }, hypervisors),
-    overdueSection(day),
+    overdueSection(listOverdue(day), day),
     { key: 'unproven', title: 'Past the due date, but not escalated', items: unproven },
     { key: 'stopped', title: 'Stopped servers', items: stopped },
     {
@@ -106,47 +97,15 @@ export function describeCompliance(day: ComplianceDay): ComplianceReport {
     },
     shortSection({ key: 'unreached', title: 'Not reached' }, unreached),
     shortSection({ key: 'exemptions', title: 'Exemptions that end soon' }, endingExemptions),
-    { key: 'warnings', title: 'Warnings', items: warningItems(day) },
+    { key: 'warnings', title: 'Warnings', items: warningItems(day, day.evaluation.nobody) },
     { key: 'run', title: 'This run', items: runItems(day) },
   ]);
-  // A new reply that needs a decision has a mail of its own.
-  const conditions = [
-    [notices.overdue, notices.operators].map((list) => list.map(({ owned }) => owned.server.id).toSorted()),
-    identify([...unproven, ...stopped, ...missingScans, ...unreached, ...endingExemptions, ...hypervisors]),
-    [day.doubted !== undefined, day.poll.warnings, day.riskWarnings, day.evaluation.nobody.toSorted()],
-    ...(notices.shortfall ? [notices.shortfall.limit] : []),
-  ];
   return {
-    day: formatDay(round.now, round.zone),
-    asks,
     headline: `${asks}.`,
     lines: renderSections(sections, round),
     sections,
-    conditions: shortHash(JSON.stringify(conditions)),
-    needsAttention: clauses.length > 0 || missingScans.length > 0,
+    mail: draftComplianceMail(day),
   };
-}
-
-function identify(items: readonly ReportItem[]): string[] {
-  return items.map(({ code, subject, facts }) => JSON.stringify([code, subject, facts])).toSorted();
-}
-
-function shortfallItems({ notices: { shortfall } }: ComplianceDay): ReportItem[] {
-  return shortfall
-    ? [{ code: 'limit-too-low', facts: shortfall, text: describeShortfall(shortfall).text }]
-    : [];
-}
-
-function feedBreakerItems({ doubted }: ComplianceDay): ReportItem[] {
-  if (doubted === undefined) return [];
-  const { name, since, why } = doubted;
-  const reset = {
-    label: 'If the scan is correct, lift the stop',
-    command: resetCommand(name),
-    path: withQuery('/do/reset-breaker', { name }),
-  };
-  const text = toSentences(why, reportText`"${name}" has been stopped since ${{ at: since }}`);
-  return [{ code: 'breaker-open', text, actions: [reset] }];
 }
 
 /** Returns a clause for each kind of problem that needs an operator. */
@@ -155,6 +114,7 @@ function listHeadlineClauses(
   { decisions, unreached }: Readonly<Record<'decisions' | 'unreached', readonly ReportItem[]>>,
 ): string[] {
   const { overdue, operators, shortfall } = day.notices;
+  const ambiguous = day.evaluation.ambiguous.length;
   const waitingOwners = new Set(decisions.map(({ facts }) => facts?.from));
   const escalatedBeforeDue = new Set(operators.map(({ owned }) => owned)).difference(
     new Set(overdue.map(({ owned }) => owned)),
@@ -175,7 +135,8 @@ function listHeadlineClauses(
     ...overdueClauses(day),
     ...countClause(escalatedBeforeDue.size, 'server was escalated to you', 'servers were escalated to you'),
     ...countClause(serversNeedingScan(day).length, 'server needs a new scan', 'servers need a new scan'),
-    ...countClause(unreached.length, 'owner cannot be reached', 'owners cannot be reached'),
+    ...countClause(unreached.length - ambiguous, 'owner cannot be reached', 'owners cannot be reached'),
+    ...countClause(ambiguous, 'host cannot be identified', 'hosts cannot be identified'),
   ];
 }
 
@@ -193,26 +154,21 @@ function countClause(count: number, singular: string, plural: string): string[] 
   return count === 0 ? [] : [formatCount(count, singular, plural)];
 }
 
-function describeOpenFindings(day: ComplianceDay): string {
-  const affected = countAffected(day);
-  return affected === 0
-    ? 'no open findings are known'
-    : `${formatCount(affected, 'server has', 'servers have')} open findings`;
-}
-
-function countAffected({ evaluation, round }: ComplianceDay): number {
-  return countServers(evaluation.servers.values(), round.now).open;
-}
-
 function summarize(day: ComplianceDay): ReportText {
   const { poll, scannedAt, round, evaluation } = day;
   const { servers, states } = evaluation.counts;
-  const affected = countAffected(day);
-  const exempt = servers - states.compliant - states.unknown - affected;
+  const affected = countServers(evaluation.servers.values(), round.now).open;
+  const exempt = [...evaluation.servers.values()].filter(
+    ({ findings }) =>
+      findings.some(({ standing }) => standing === 'exempt') &&
+      !findings.some(({ standing }) => standing === 'open'),
+  ).length;
+  const awaitingFix = servers - states.compliant - states.unknown - affected - exempt;
   const parts = [
     ...countClause(states.compliant, 'was examined and meets the terms', 'were examined and meet the terms'),
     ...countClause(affected, 'has open findings', 'have open findings'),
     ...countClause(exempt, 'is exempt', 'are exempt'),
+    ...countClause(awaitingFix, 'has only findings without a fix', 'have only findings without a fix'),
     ...(states.unknown > 0 ? [`the state of ${states.unknown} is unknown`] : []),
   ];
   const counts =
@@ -225,34 +181,9 @@ function summarize(day: ComplianceDay): ReportText {
   return reportText`${counts} ${source} is from ${{ at }}, ${formatAge(at, round.now)}.`;
 }
 
-function warningItems({
-  poll,
-  riskWarnings,
-  evaluation: { nobody: unmatchedHosts },
-}: ComplianceDay): ReportItem[] {
-  const warningAbout = (subject: string) => (text: string) => ({
-    subject,
-    text: plainName(text, MAX_WARNING_LENGTH),
-  });
-  const names = formatList(
-    unmatchedHosts.map((name) => plainName(name)),
-    MAX_NAMED,
-  );
-  const unmatched = {
-    subject: poll.feed,
-    code: 'unmatched',
-    text: `No server was found for ${formatCount(unmatchedHosts.length, 'host')}: ${names}.`,
-  };
-  return [
-    ...poll.warnings.slice(0, MAX_NAMED).map(warningAbout(poll.feed)),
-    ...(unmatchedHosts.length === 0 ? [] : [unmatched]),
-    ...riskWarnings.map(warningAbout('deadlines')),
-  ];
-}
-
 function runItems({
   evaluation: { counts, servers },
-  before: previousReport,
+  lastReport,
   notices,
   acting,
 }: ComplianceDay): ReportItem[] {
@@ -265,11 +196,12 @@ function runItems({
       'finding was withdrawn without a known fix',
       'findings were withdrawn without a known fix',
     ),
+    ...describeDeleted(lastReport),
   ];
   const since =
-    previousReport === undefined
+    lastReport?.at === undefined
       ? 'Before this first report'
-      : reportText`Since the report of ${{ day: previousReport.at }}`;
+      : reportText`Since the report of ${{ day: lastReport.at }}`;
   const tooYoungText = `${formatCount(tooYoungCount, 'server was', 'servers were')} skipped for being younger than policy.minServerAge.`;
   const stoppedCount = [...servers.values()].filter(
     ({ state, stopped, report }) => state === 'unknown' && stopped && report === undefined,

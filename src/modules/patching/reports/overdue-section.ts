@@ -1,13 +1,14 @@
 /** The table of overdue servers in the report to operators: what is wrong, and what is known about the owner. */
 
 import { formatCount, formatList } from '../../../common/format.ts';
-import { plainName } from '../../../common/names.ts';
+import { byName, plainName } from '../../../common/names.ts';
 import { toIso } from '../../../common/time/instant.ts';
 import type { ReportSection } from '../../../core/reports/report.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import { formatReply } from '../../openstack/owners/replies.ts';
-import { groupIntoTasks, taskName } from '../findings/tasks.ts';
+import { isUrgent } from '../findings/finding-history.ts';
+import { groupIntoTasks, nameOrQuote, taskName } from '../findings/tasks.ts';
 import type { Escalated, PastDeadline } from '../notices/notice-types.ts';
 import { severityOf } from '../policy/policy-rules.ts';
 import { type ComplianceDay, daysSince, formatAge, serverPath } from './compliance-day.ts';
@@ -41,18 +42,18 @@ const PROPOSALS = {
 } as const;
 
 /** Also has the servers that the policy escalates to operators before their deadline. */
-export function overdueSection(day: ComplianceDay): ReportSection {
-  const { overdue, operators } = day.notices;
-  const servers = new Map<string, OverdueServer>(
-    [...overdue, ...operators].map((one) => [one.owned.server.id, one]),
-  );
-  const rows = [...servers.values()]
+export function listOverdue({ notices: { overdue, operators } }: ComplianceDay): OverdueServer[] {
+  return [...new Map([...overdue, ...operators].map((one) => [one.owned.server.id, one])).values()];
+}
+
+export function overdueSection(servers: readonly OverdueServer[], day: ComplianceDay): ReportSection {
+  const rows = servers
     .map((server) => ({ server, risk: riskOf(server), deadline: Date.parse(server.findings[0]!.askedBy) }))
     .toSorted((a, b) => b.risk - a.risk || a.deadline - b.deadline)
     .slice(0, MAX_DESCRIBED)
     .map(({ server }) => describeServer(server, day));
   const groups = groupRows(rows).slice(0, MAX_ROWS);
-  const left = servers.size - groups.flat().length;
+  const left = servers.length - groups.flat().length;
   const more = left === 0 ? '' : `The table leaves out ${formatCount(left, 'less urgent server')}.`;
   const actions = [
     { label: 'List the findings', command: 'nightshift findings --state overdue', path: OVERDUE_PATH },
@@ -69,7 +70,7 @@ export function overdueSection(day: ComplianceDay): ReportSection {
       ...createSheet({ server: 'server', problem: 'problem', late: 'late' }, groups.map(cellsOf)),
       paths: groups.map((group) => (group.length === 1 ? serverPath(group[0]!.server.id) : OVERDUE_PATH)),
     },
-    items: servers.size === 0 ? [] : [{ text: more, actions }],
+    items: servers.length === 0 ? [] : [{ text: more, actions }],
   };
 }
 
@@ -87,10 +88,12 @@ function riskOf({ owned, findings }: PastDeadline): number {
 function describeServer({ owned, findings, propose }: OverdueServer, { round }: ComplianceDay): Row {
   const tasks = groupIntoTasks(findings.map(({ finding }) => finding));
   const names = formatList(tasks.map(taskName), 1);
+  const worst = tasks[0]!.findings[0]!;
   const measures = propose?.map((measure) => PROPOSALS[measure]) ?? [];
   const problem = [
     `Not fixed: ${names}.`,
-    tasks[0]!.findings[0]!.exploited && 'Attackers are exploiting this.',
+    isUrgent(worst) && `It is urgent because of ${nameOrQuote(worst.id)}.`,
+    findings.some(({ finding }) => finding.exploited) && 'Attackers are exploiting this.',
     owned.evaluated.exposure?.state === 'exposed' && 'The server is reachable from the Internet.',
     propose !== undefined && 'Escalated to you.',
     measures.length > 0 && `You may ${measures.join(' or ')} the server.`,
@@ -112,23 +115,21 @@ function describeServer({ owned, findings, propose }: OverdueServer, { round }: 
 
 /** A group takes the place of its most urgent server. */
 function groupRows(rows: readonly Row[]): Row[][] {
-  const alike = Map.groupBy(rows, (row) => (row.isOrdinary ? row.problem : row));
+  const keyOf = ({ problem, owner, isOrdinary }: Row) => (isOrdinary ? problem : `${problem} ${owner}`);
+  const alike = Map.groupBy(rows, keyOf);
   return rows.flatMap((row) => {
-    const group = alike.get(row.isOrdinary ? row.problem : row)!;
+    const group = alike.get(keyOf(row))!;
     if (group.length < GROUP_SIZE) return [[row]];
     return group[0] === row ? [group] : [];
   });
 }
 
 function cellsOf(group: readonly Row[]): string[] {
-  const { server, problem, owner } = group[0]!;
+  const { server, problem, owner, isOrdinary } = group[0]!;
   const late = formatLateness(group.map(({ daysLate }) => daysLate));
   if (group.length === 1) return [plainName(server.name), `${problem} ${owner}`, late];
-  const names = formatList(
-    group.map((row) => plainName(row.server.name)),
-    MAX_NAMED,
-  );
-  return [`${group.length} servers`, `${problem} They are ${names}.`, late];
+  const names = formatList(group.map((row) => plainName(row.server.name)).toSorted(byName), MAX_NAMED);
+  return [`${group.length} servers`, `${problem} They are ${names}.${isOrdinary ? '' : ` ${owner}`}`, late];
 }
 
 function formatLateness(days: readonly number[]): string {

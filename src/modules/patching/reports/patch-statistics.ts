@@ -40,7 +40,7 @@ export type PatchStatistics = RecordOf<typeof PatchStatisticsSchema>;
 
 export function patchStatistics(spans: readonly FindingSpan[], period: ReportPeriod): PatchStatistics {
   const [from, to] = [period.from.getTime(), period.to.getTime()];
-  const within = spans.filter((span) => Date.parse(span.since) <= to && endOf(span) >= from);
+  const within = spans.filter((span) => wasOpenWithin(span, period));
   const found = within.filter(({ since }) => Date.parse(since) >= from).length;
   const closed = within.filter((span) => endOf(span) <= to);
   const patched = closed.filter(({ kind, outcome }) => kind !== 'silence' && outcome === 'fixed');
@@ -65,6 +65,28 @@ export function patchStatistics(spans: readonly FindingSpan[], period: ReportPer
 export function isOverdueAt(span: FindingSpan, instant: Date): boolean {
   const at = instant.getTime();
   return !span.mayBeInTime && Date.parse(span.due) <= at && Date.parse(span.since) <= at && endOf(span) > at;
+}
+
+/** For how long any of the findings was overdue within the period, also if it has been closed since. In milliseconds. */
+export function timeOverdue(spans: readonly FindingSpan[], { from, to }: ReportPeriod): number {
+  const overdue = spans
+    .filter(({ mayBeInTime }) => !mayBeInTime)
+    .map((span) => ({
+      start: Math.max(Date.parse(span.due), Date.parse(span.since)),
+      end: Math.min(endOf(span), to.getTime()),
+    }))
+    .toSorted((a, b) => a.start - b.start);
+  let [total, countedUntil] = [0, from.getTime()];
+  for (const { start, end } of overdue) {
+    if (end <= Math.max(start, countedUntil)) continue;
+    total += end - Math.max(start, countedUntil);
+    countedUntil = end;
+  }
+  return total;
+}
+
+export function wasOpenWithin(span: FindingSpan, { from, to }: ReportPeriod): boolean {
+  return Date.parse(span.since) <= to.getTime() && endOf(span) >= from.getTime();
 }
 
 /** Rounded to a tenth. */

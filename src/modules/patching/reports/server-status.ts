@@ -1,14 +1,15 @@
 /** Determines the state of a server and the due dates of its findings from stored rows and the current poll. */
 import type { Server } from '../../openstack/fleet/cloud.ts';
-import type {
-  Counts,
-  EvaluatedFinding,
-  EvaluatedServer,
-  ServerHistory,
-  TrackedFinding,
+import {
+  type Counts,
+  type EvaluatedFinding,
+  type EvaluatedServer,
+  isUrgent,
+  type ServerHistory,
+  type TrackedFinding,
 } from '../findings/finding-history.ts';
 import { type MatchedFinding, toIsoSeconds } from '../findings/finding-lifecycle.ts';
-import { type Exemption, type Grant, grantsBy } from '../policy/exemptions.ts';
+import { type Exemption, type GrantLookup, grantsBy } from '../policy/exemptions.ts';
 import { type ComplianceState, type FindingKind, type Policy, STATES } from '../policy/policy.ts';
 import { type CompiledRule, compileRules } from '../policy/policy-rules.ts';
 
@@ -24,7 +25,7 @@ export interface FindingContext {
   /** The finding in the current poll, if any. */
   readonly shown?: MatchedFinding | undefined;
   readonly compiledRules: readonly CompiledRule[];
-  readonly grantOf: (findingId: string) => Grant | undefined;
+  readonly grantOf: GrantLookup;
 }
 
 /** The due date is never before the end of an exemption, even after it has ended. */
@@ -32,18 +33,30 @@ function evaluatedFinding(
   known: TrackedFinding,
   { shown, compiledRules, grantOf }: FindingContext,
 ): EvaluatedFinding {
-  const { id, kind, since, worseAt, reopenedAt, renewedAt, resolvedAt, outcome = 'unlisted' } = known;
-  const grant = grantOf(id);
+  const {
+    id,
+    kind,
+    since,
+    worseAt,
+    urgentAt,
+    reopenedAt,
+    renewedAt,
+    resolvedAt,
+    outcome = 'unlisted',
+  } = known;
+  const rule = (shown?.compiledRule ?? compiledRules.find(({ key }) => key === known.rule))?.rule;
+  const grant = grantOf(known, { isUrgent: isUrgent({ rule }) });
   const whileUnresolved = grant?.stands ? 'exempt' : 'open';
   const granted = grant === undefined ? '' : toIsoSeconds(grant.endsAt);
-  const rule = (shown?.compiledRule ?? compiledRules.find(({ key }) => key === known.rule))?.rule;
   return {
     id,
     kind,
+    package: known.package,
     standing: resolvedAt === undefined ? whileUnresolved : 'resolved',
     since,
     due: granted > known.due ? granted : known.due,
     ...(worseAt !== undefined && { worseAt }),
+    ...(urgentAt !== undefined && { urgentAt }),
     ...(reopenedAt !== undefined && { reopenedAt }),
     ...(renewedAt !== undefined && { renewedAt }),
     ...(resolvedAt !== undefined && { resolvedAt, outcome }),

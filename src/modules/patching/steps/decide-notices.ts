@@ -6,12 +6,12 @@ import { REFUSALS } from '../../../core/mail/refusals.ts';
 import { contributions } from '../../../core/module-api/contributions.ts';
 import { ADDRESSES } from '../../openstack/owners/delivery-problems.ts';
 import { readReplies } from '../../openstack/owners/steps/read-replies.ts';
+import { readUnreachable } from '../../openstack/owners/steps/responsible-owners.ts';
 import { openMailBreaker, PATCH_NOTICES_BREAKER } from '../notices/mail-breaker.ts';
 import { afterDelivery } from '../notices/notice-delivery.ts';
 import { type NoticeRow, noticeRowInterner, ownerRow } from '../notices/notice-log.ts';
 import type { NoticeDecision, NoticeRound, PatchNotices, ServerWithOwner } from '../notices/notice-types.ts';
 import { decideNoticesCooperatively } from '../notices/notices.ts';
-import { whyUndeliverable } from '../notices/undeliverable-addresses.ts';
 import { PATCH_MAILED, PATCH_NOTICES, PATCH_RECEIPTS } from '../tables.ts';
 import type { PollCache, PollSnapshot, PollSummary } from './evaluate-servers.ts';
 import { findRecipients, type Recipients } from './find-recipients.ts';
@@ -118,14 +118,4 @@ export async function whyNoMails(ctx: Ctx, { table, now }: StepScope): Promise<s
   if (open === undefined) return undefined;
   if (open !== known) table(BREAKERS).set(PATCH_NOTICES_BREAKER, open);
   return whyOpen({ [PATCH_NOTICES_BREAKER]: open }, PATCH_NOTICES_BREAKER, ctx.zone ?? 'UTC');
-}
-
-async function readUnreachable({ table }: StepScope): Promise<ReadonlyMap<string, string>> {
-  const marks = await table(ADDRESSES).all();
-  return new Map(
-    [...marks].flatMap(([address, mark]) => {
-      const why = whyUndeliverable(mark);
-      return why === undefined ? [] : [[address, why] as const];
-    }),
-  );
 }

@@ -1,6 +1,7 @@
 /** Polls the feed, evaluates every server, and stores the changed rows. */
 
 import { plainName } from '../../../common/names.ts';
+import { DAY_MS } from '../../../common/time/duration.ts';
 import { parseInstants } from '../../../common/time/instant.ts';
 import { BREAKERS, type BreakerRecord } from '../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
@@ -19,8 +20,9 @@ import {
 import type { Exemption } from '../policy/exemptions.ts';
 import { workingTimeOf } from '../policy/policy.ts';
 import { referencesOfOptions } from '../policy/policy-references.ts';
+import { hostName } from '../polls/feed-match.ts';
 import { findHypervisors } from '../polls/hypervisor-hosts.ts';
-import type { Poll } from '../polls/patch-feed.ts';
+import type { Poll, ReportedHost } from '../polls/patch-feed.ts';
 import { adoptFindings } from '../polls/removed-feeds.ts';
 import { breakerFor, feedBreaker, newestReportIn } from '../polls/shrunken-feed.ts';
 import { watchedFeed } from '../polls/watched-feed.ts';
@@ -41,6 +43,8 @@ export interface PollSnapshot {
   readonly servers: ReadonlyMap<string, Server>;
   readonly evaluation: Omit<PollEvaluation, 'next'>;
   readonly onHypervisors: HypervisorFindings;
+  /** See `ComplianceDay`. */
+  readonly reportingStrangers: readonly string[];
   /** What is wrong with the sources that deadlines depend on. */
   readonly riskWarnings: readonly string[];
   /** See `PollSummary`. */
@@ -112,6 +116,7 @@ export async function evaluateServers(ctx: Ctx, polls: PollCache): Promise<PollS
     await storeBaseline(scope, snapshot);
     await storeHypervisorFindings(scope, snapshot);
     await storeSignOfLife(scope, snapshot);
+    await storeDeleted(scope, snapshot);
     return summarizePoll(snapshot);
   });
   let rowsLeft = pollSummary.rows;
@@ -201,18 +206,33 @@ async function pollAndEvaluate(
     ...evaluation.warnings,
   ];
   const poll = { ...pollFacts, warnings, complete: pollFacts.complete && doubted === undefined };
+  const scannedAt = newestReportIn(input.poll);
   return {
     poll,
-    scannedAt: newestReportIn(input.poll),
+    scannedAt,
     riskWarnings,
     accepted,
     breaker: doubted && (await openBreaker(scope, feed, doubted)),
     servers: new Map(servers.map((server) => [server.id, server])),
     evaluation: { ...evaluation, nobody: hypervisorMatches.unmatched },
     onHypervisors: hypervisorMatches.findings,
+    reportingStrangers: stillReporting(hypervisorMatches.unmatched, hosts, scannedAt),
     zone: workingTimeOf(policy, zone).zone,
     ...(await prepareRecords(ctx, scope, { input, before: histories, evaluation: { ...evaluation, next } })),
   };
+}
+
+/** Those of the names whose hosts have reported within a day of the latest scan. */
+function stillReporting(
+  names: readonly string[],
+  hosts: Poll['hosts'],
+  scannedAt: string | undefined,
+): readonly string[] {
+  if (names.length === 0 || scannedAt === undefined) return names;
+  const isSilent = ({ lastReport = scannedAt }: ReportedHost) =>
+    Date.parse(scannedAt) - Date.parse(lastReport) >= DAY_MS;
+  const reporting = new Set(hosts.filter((host) => !isSilent(host)).map(hostName));
+  return names.filter((name) => reporting.has(name));
 }
 
 function openAdvisories(rows: Histories, feed: string): Set<string> {
@@ -248,6 +268,15 @@ async function storeSignOfLife(scope: StepScope, snapshot: PollSnapshot): Promis
   const at = latestTime([scannedAt, poll.taggedAt]);
   if (at === undefined && summarizePoll(snapshot).hosts > 0) return;
   await recordSignOfLife(scope, watchedFeed(poll.feed), at === undefined ? undefined : Date.parse(at));
+}
+
+/** The row of a deleted server goes at once, so the next report to operators learns of it here. */
+async function storeDeleted({ table }: StepScope, { poll, records }: PollSnapshot): Promise<void> {
+  const gone = [...records.closed.values()].filter(({ findings }) => findings[0]?.outcome === 'deleted');
+  const lastReport = gone.length === 0 ? undefined : await table(PATCH_REPORTS).get(poll.feed);
+  if (lastReport === undefined) return;
+  const deleted = { ...lastReport.deleted, ...Object.fromEntries(gone.map(({ id, name }) => [id, name])) };
+  table(PATCH_REPORTS).set(poll.feed, { ...lastReport, deleted });
 }
 
 /** An incomplete list adds findings and removes none. */

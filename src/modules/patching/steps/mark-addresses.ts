@@ -5,16 +5,18 @@ import type { Context, StepScope } from '../../../core/context.ts';
 import { MAILBOX_CURSORS, type Mailbox } from '../../../core/mail/mailbox.ts';
 import { REFUSALS } from '../../../core/mail/refusals.ts';
 import { ADDRESSES } from '../../openstack/owners/delivery-problems.ts';
+import {
+  type AddressProblem,
+  addressKey,
+  changedMarks,
+  judgeByOutcome,
+  markAfter,
+  problemsFromRefusals,
+  withoutRelayFaults,
+} from '../../openstack/owners/undeliverable-addresses.ts';
 import { type BounceMailbox, type ReturnedMail, readBounce, returnedIn } from '../notices/bounces.ts';
 import { isNoticeMessageId, ownerRow } from '../notices/notice-log.ts';
-import { type AddressProblem, withoutRelayFaults } from '../notices/undeliverable-addresses.ts';
-import {
-  countIgnored,
-  type MarkedAddress,
-  type MarkingResult,
-  newMarks,
-  problemsFromRefusals,
-} from '../reports/address-report.ts';
+import { countIgnored, type MarkedAddress, type MarkingResult } from '../reports/address-report.ts';
 import { PATCH_RECEIPTS } from '../tables.ts';
 
 /** Size limit per mail; reports have the relevant parts at the beginning. */
@@ -26,9 +28,12 @@ const MAX_PAGES = 50;
 type Ctx = Pick<Context<unknown>, 'step'>;
 
 /** Marks addresses that the relay refused, and removes the refusals from the outbox's table. Idempotent. */
-export async function processRefusals(ctx: Ctx): Promise<MarkingResult> {
+export async function processRefusals(
+  ctx: Ctx,
+  { added }: { readonly added?: boolean } = {},
+): Promise<MarkingResult> {
   const label = 'Process addresses that the mail relay rejected';
-  return ctx.step('take refusals', { effect: 'read', label }, async (scope) => {
+  return ctx.step('take refusals', { effect: 'read', label, added }, async (scope) => {
     const refusals = await scope.table(REFUSALS).all();
     const marked = await mark(scope, problemsFromRefusals(refusals.values()));
     for (const address of refusals.keys()) scope.table(REFUSALS).delete(address);
@@ -84,21 +89,28 @@ async function recordBounces({ table }: StepScope, returned: readonly ReturnedMa
   }
 }
 
+/** Returns the addresses whose state has changed. */
 async function mark(
   scope: StepScope,
   problems: readonly AddressProblem[],
 ): Promise<readonly MarkedAddress[]> {
   if (problems.length === 0) return [];
   const table = scope.table(ADDRESSES);
-  const believed = withoutRelayFaults(problems, await countReached(scope, problems));
-  const marked = newMarks(believed, await table.all());
-  for (const { address, ...row } of marked) table.set(address, row);
-  return marked;
+  const known = await table.all();
+  const began = problems.map(
+    (problem) => markAfter(problem, known.get(addressKey(problem.address)))?.returnedAt?.[0] ?? problem.at,
+  );
+  const believed = withoutRelayFaults(judgeByOutcome(problems, known), await countReached(scope, began));
+  const changed = [...changedMarks(believed, known)];
+  for (const [address, row] of changed) table.set(address, row);
+  return changed.flatMap(([address, row]) =>
+    row.state === known.get(address)?.state ? [] : { address, ...row },
+  );
 }
 
-/** The number of recipients whose notices were accepted around the time of the problems, or later. */
-async function countReached({ table }: StepScope, problems: readonly AddressProblem[]): Promise<number> {
-  const from = problems.reduce((first, { at }) => Math.min(first, Date.parse(at)), Infinity) - HOUR_MS;
+/** The number of recipients whose notices were accepted around the earliest of these times, or later. */
+async function countReached({ table }: StepScope, times: readonly string[]): Promise<number> {
+  const from = times.reduce((first, at) => Math.min(first, Date.parse(at)), Infinity) - HOUR_MS;
   const receipts = [...(await table(PATCH_RECEIPTS).all()).values()];
   return receipts.filter(({ state, at }) => state === 'accepted' && Date.parse(at) >= from).length;
 }

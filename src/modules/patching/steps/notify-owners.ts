@@ -19,6 +19,7 @@ import {
   PATCH_NOTICES,
   PATCH_OWNERS,
   PATCH_RECEIPTS,
+  PATCH_REPORTS,
   PATCH_TOTALS,
   PATCH_TRENDS,
   TOTALS_ROW,
@@ -153,7 +154,7 @@ async function summarizeDecisions(
     notices,
     unowned: recipients.unowned,
     ending: endingSoon(exemptions, round),
-    ...(before && { before }),
+    lastReport: await scope.table(PATCH_REPORTS).get(snapshot.poll.feed),
   };
   const trend = trendOf(day);
   const held: Partial<Record<Hold, number>> = {};

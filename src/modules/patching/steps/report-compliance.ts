@@ -1,4 +1,4 @@
-/** Reports a run of `patch-compliance` to operators, and stores the trend for the next comparison. */
+/** Reports a run of `patch-compliance` to operators, and stores what they were told for the next comparison. */
 
 import { formatCount } from '../../../common/format.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
@@ -13,6 +13,7 @@ import { replyItems } from '../../openstack/owners/reply-mails.ts';
 import { markAsMailed, newReplies } from '../../openstack/owners/steps/mail-replies.ts';
 import { toIsoSeconds } from '../findings/finding-lifecycle.ts';
 import { watchedFeed } from '../polls/watched-feed.ts';
+import { type ComplianceMail, isWeekOver } from '../reports/compliance-mail.ts';
 import {
   EXEMPTIONS,
   PATCH_MAILED,
@@ -29,11 +30,13 @@ import { deleteOldRecords } from './record-findings.ts';
 
 type Ctx = Context<PatchSettings>;
 
-/** What needs attention is mailed again after this time, even if nothing has changed. A weekly run may start early. */
-const REMIND_MS = 6.5 * DAY_MS;
+const STOPPED = {
+  subject: 'Patch notices are stopped',
+  headline: 'Patch notices are stopped. Check why they have bounced.',
+};
 
 /**
- * Reports the run, and mails operators if anything is new. A dry run started by hand sends no mail and stores
+ * Reports the run, and mails operators if something new needs them, or else at most weekly. A dry run started by hand sends no mail and stores
  * nothing, so its findings are still new to the next report. Expired trends and exemptions are deleted.
  */
 export async function reportCompliance(
@@ -52,7 +55,7 @@ export async function reportCompliance(
     await deleteExpired(ctx, scope);
     if (!ctx.acting && ctx.trigger.kind !== 'cron') return;
     await reportSilence(ctx, scope, watchedFeed(ctx.options.feed));
-    await mailIfDue(ctx, scope, { ...notified, takenAt, sections });
+    await mailIfDue(ctx, scope, { ...notified, takenAt, sections: stored });
   });
   const { to: testRecipient } = ctx.options;
   const queued = formatCount(sent.length, testRecipient === undefined ? 'notice' : 'test notice');
@@ -78,36 +81,55 @@ export async function reportCompliance(
 type FinishedRun = Notified & Pick<PollSummary, 'takenAt'> & { readonly sections: readonly ReportSection[] };
 
 async function mailIfDue(ctx: Ctx, scope: StepScope, run: FinishedRun): Promise<void> {
-  const { decisionSummary, sent, kept, takenAt } = run;
-  const { day, asks, headline, conditions = '', needsAttention } = decisionSummary.report;
+  const { decisionSummary, kept, takenAt } = run;
+  const mail = decisionSummary.report.mail ?? mailOfEarlierRelease(run);
   const reported = scope.table(PATCH_REPORTS);
   const before = await reported.get(ctx.options.feed);
   const replies = handlesReplies(ctx) ? await newReplies(scope) : [];
-  const at = toIsoSeconds(scope.now());
-  const hasNews =
-    decisionSummary.isNew ||
-    before?.conditions !== conditions ||
-    before.postponedSince !== undefined ||
-    kept !== undefined ||
-    replies.length > 0 ||
-    sent.some(({ kind }) => kind !== 'reminder');
-  const isReminderDue = needsAttention && scope.now().getTime() - Date.parse(before?.at ?? '') >= REMIND_MS;
-  if (!hasNews && !isReminderDue) return;
+  const hasNews = mail.hasNews || before?.postponedSince !== undefined || kept !== undefined;
+  const isUpdateDue = (mail.hasUpdate || replies.length > 0) && isWeekOver(before?.at, scope.now());
+  if (!hasNews && !isUpdateDue) return;
 
   if (decisionSummary.isNew)
     scope.table(PATCH_TRENDS).set(dayOf(decisionSummary.trend.at), decisionSummary.trend);
+  const at = toIsoSeconds(scope.now());
   reported.set(ctx.options.feed, {
     takenAt: toIsoSeconds(new Date(takenAt)),
     lines: [],
-    conditions,
+    needs: mail.needs,
     at,
+    completeAt: mail.isComplete ? at : before?.completeAt,
   });
   markAsMailed(scope, replies);
   if (ctx.operators.length === 0) return;
-  const items = replyItems(groupReplies(replies), ctx.zone ?? 'UTC');
-  const sections = [...run.sections, { key: 'replies', title: 'New replies from owners', items }];
-  const subject = `${asks} (patch report of ${day}${ctx.acting ? '' : ', dry run'})`;
-  scope.mail('report', operatorMail(ctx, subject, { headline, sections }));
+  const sections = [
+    ...mail.sections,
+    { key: 'delivery', items: deliveryItems(ctx, run) },
+    {
+      key: 'replies',
+      title: 'New replies from owners',
+      items: replyItems(groupReplies(replies), ctx.zone ?? 'UTC'),
+    },
+  ];
+  const { subject, headline } = kept === undefined ? mail : STOPPED;
+  scope.mail(
+    'report',
+    operatorMail(ctx, `${subject}${ctx.acting ? '' : ' (dry run)'}`, { headline, sections }),
+  );
+}
+
+/** A run that an earlier release has decided mails its whole report. */
+function mailOfEarlierRelease({ decisionSummary: { report }, sections }: FinishedRun): ComplianceMail {
+  const { headline } = report;
+  return {
+    needs: [],
+    hasNews: true,
+    hasUpdate: true,
+    isComplete: true,
+    subject: 'Patch report',
+    headline,
+    sections,
+  };
 }
 
 /** Why notices did not go to their owners. */
@@ -118,7 +140,12 @@ function deliveryItems(
   if (!acting)
     return decisionSummary.toSend === 0
       ? []
-      : [{ code: 'dry-run', text: 'This was a dry run, so none of these notices was sent.' }];
+      : [
+          {
+            code: 'dry-run',
+            text: `This was a dry run, so it has not sent the ${formatCount(decisionSummary.toSend, 'notice that is', 'notices that are')} due.`,
+          },
+        ];
   const items: ReportItem[] = [];
   if (kept !== undefined)
     items.push({
@@ -128,7 +155,7 @@ function deliveryItems(
   if (to !== undefined && sent.length > 0)
     items.push({
       code: 'redirected',
-      text: `All of these notices went to ${to}, so the owners do not count as notified.`,
+      text: `All notices went to ${to}, so the owners do not count as notified.`,
     });
   return items;
 }

@@ -51,3 +51,16 @@ it.each([
     instructions.map((words) => expect.stringContaining(words)),
   );
 });
+
+it.each([
+  ['lists installed kernels', { installed: '6.8.0-88.89' }, undefined, true],
+  ['also names the running kernel', { installed: '6.8.0-88.89' }, '6.8.0-88-generic', false],
+  ['names no installed version', {}, undefined, false],
+])('decides whether to ask for the removal of old kernels if the feed %s', (_, details, kernel, isAsked) => {
+  const remedies = remediesFor(
+    [{ kind: 'advisory', package: 'linux-modules-6.8.0-88-generic', ...details }],
+    { os: 'Ubuntu 24.04', kernel },
+  );
+
+  expect(remedies.some(({ words }) => words.includes('remove the old kernels'))).toBe(isAsked);
+});

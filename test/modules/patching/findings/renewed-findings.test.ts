@@ -61,12 +61,15 @@ it.each<[string, Report[], boolean?]>([
   expect(startAfter(reports, listsClean)).toBe(0);
 });
 
-it('sends one first notice about the new reboot, and keeps the deadline of pending updates', () => {
+it('lists the new reboot in the next reminder of the pending updates, which keep their deadline', () => {
   const site = new NoticeSite(SITE);
   const on = (day: number, build: string) =>
     said(site.see(pollOn(day, running(build, { ...PENDING, securityUpdates: 2 }))).owners);
   on(0, '1');
 
-  expect(on(3, '2')).toEqual(['first alice@alpha.example: web reboot-required=first security-updates']);
-  expect(on(4, '2')).toEqual(['grace alice@alpha.example']);
+  expect(on(3, '2')).toEqual(['grace alice@alpha.example']);
+  expect(on(7, '2')).toEqual([
+    'reminder alice@alpha.example: web reboot-required=first security-updates=reminder',
+  ]);
+  expect(on(10, '2')).toEqual(['grace alice@alpha.example']);
 });

@@ -127,7 +127,7 @@ it('patch-compliance has the same result regardless of the step at which the dae
   expect(whole.end.state).toBe('succeeded');
   expect(whole.end.owners).toHaveLength(OWNERS.length);
   expect(whole.end.named).toHaveLength(OWNERS.length);
-  expect(whole.end.reports).toEqual([expect.stringContaining('patch report of')]);
+  expect(whole.end.reports).toEqual([expect.stringContaining('[nightshift] ')]);
   expect(whole.boundaries).toContain('after finish-step tell 2');
   expect(whole.boundaries.length).toBeGreaterThan(20);
 });

@@ -49,7 +49,8 @@ async function playMonth(seed: number, scanDays: readonly number[]) {
       utimesSync(file, new Date(scannedAt), new Date(scannedAt));
       checker.scans.push(scannedAt);
     }
-    expect(await look(daemon, { options: OPTIONS })).toMatchObject({ state: 'succeeded' });
+    const { state, report } = await look(daemon, { options: OPTIONS });
+    expect(state).toBe('succeeded');
     const { owners, reports } = mailsAt(testBed, site.place);
     testBed.sent.length = 0;
     for (const mail of owners) {
@@ -59,7 +60,8 @@ async function playMonth(seed: number, scanDays: readonly number[]) {
       const at = warning.deadline - HOUR_MS;
       planned.push({ at, act: () => followNotice(warning.machine, mail.text, at) });
     }
-    for (const mail of reports) checker.readReport(mail, now);
+    for (const mail of reports) checker.readOperatorMail(mail, now);
+    checker.readReport([report!.headline, ...report!.lines!].join('\n'), now);
   }
   const context = { control: daemon.engine.control, config: { jobs: {}, timezone: 'UTC' }, now: site.now };
   return { checker, statistics: await readPatchReport({ period: '60d' }, context) };
@@ -89,13 +91,13 @@ it.each([
   expect(claims.filter(({ isTrue }) => !isTrue)).toEqual([]);
   expect(ignored.size).toBe(3);
   for (const name of ignored)
-    expect([isClaimed('reported to operators', name), isClaimed('reported to the contact', name)]).toEqual([
+    expect([isClaimed('mailed to operators', name), isClaimed('reported to the contact', name)]).toEqual([
       true,
       true,
     ]);
-  expect(behaviours('overdue', 'reported to the contact', 'reported to operators')).not.toContain(
-    'patches on the last day',
-  );
+  expect(
+    behaviours('overdue', 'reported to the contact', 'reported to operators', 'mailed to operators'),
+  ).not.toContain('patches on the last day');
   // Only the missing scan may keep Nightshift from seeing that automatic updates have worked.
   expect(automatic.filter(({ what, at }) => what === 'has a problem' && scanAge(at) < 7 * DAY_MS)).toEqual(
     [],

@@ -70,12 +70,12 @@ describe('the report to operators', () => {
     site.feed = [host('web', ['CVE-1'])];
   });
 
-  it('goes out on the day of its news, with the replies in the same mail', async () => {
+  it('goes out after the first run, with the replies in the same mail', async () => {
     await reply('fixed');
     await lookOn(0, 1, 2);
 
-    expect(reports()).toEqual([expect.stringContaining('patch report of Fri 20 Nov 2026')]);
-    expect(latestReport()).toMatch(/1 finding was opened.*alice@alpha.example wrote: "I have fixed it."/);
+    expect(reports()).toEqual([expect.stringContaining('1 server has open findings, nothing to do')]);
+    expect(latestReport()).toMatch(/^You have nothing to do.*alice@alpha.example wrote: "I have fixed it."/);
   });
 
   it('is sent once if release 0.7.0 has held it back', { tags: 'quick' }, async () => {
@@ -95,7 +95,31 @@ describe('the report to operators', () => {
   it('names a server on the day on which it is found overdue', async () => {
     await lookOn(0, 7, 13, 17);
 
-    expect(reports().at(-1)).toContain('1 server is overdue (patch report of Mon 7 Dec 2026)');
+    expect(reports().at(-1)).toContain('1 server is overdue');
+  });
+
+  it('waits for a week with new findings, and with a reply that needs no decision', async () => {
+    await lookOn(0);
+    site.feed = [host('web', ['CVE-1', 'CVE-2']), host('db', ['CVE-2'])];
+    await reply('fixed');
+
+    await lookOn(3, 4, 5, 6);
+    expect(reports()).toHaveLength(1);
+    await lookOn(7);
+
+    expect(latestReport()).toMatch(/Since Fri 20 Nov 2026, 2 servers got new findings\..*"I have fixed it."/);
+  });
+
+  it('names the servers that were deleted since the last report, and that report', async () => {
+    site.feed = [host('web', ['CVE-1']), host('db', ['CVE-1'], { unexamined: true })];
+    await lookOn(0, 7);
+    site.cloud.servers.delete('web');
+
+    await lookOn(10, 11, 14);
+
+    expect(reports()).toHaveLength(3);
+    expect(latestReport()).toContain('Since Fri 27 Nov 2026, web was deleted.');
+    expect(itemIn(await look(process), 'changes')?.text).not.toContain('deleted');
   });
 
   it('does not hold up a reply that needs a decision', async () => {
@@ -146,9 +170,7 @@ describe('a run of patch-compliance', () => {
       'alice@alpha.example: 2 of your servers need security updates by Fri 4 Dec 2026',
       'bob@beta.example: 1 of your servers needs security updates by Fri 4 Dec 2026',
     ]);
-    expect(reports()).toEqual([
-      'ops@example.org: [nightshift] 3 servers have open findings (patch report of Fri 20 Nov 2026)',
-    ]);
+    expect(reports()).toEqual(['ops@example.org: [nightshift] 3 servers have open findings, nothing to do']);
     expect(run.result).toMatchObject({ servers: 3, open: 4, sent: 2 });
     expect(await readLabels(process.engine, run.id)).toMatchObject({
       look: 'Read the feed and evaluate the servers',
@@ -341,7 +363,7 @@ describe('a run of patch-compliance', () => {
 
     expect(owners()).toEqual([]);
     expect(reports()).toEqual([
-      'ops@example.org: [nightshift] 1 server has open findings (patch report of Fri 20 Nov 2026, dry run)',
+      'ops@example.org: [nightshift] 1 server has open findings, nothing to do (dry run)',
     ]);
     expect(run.report).toMatchObject({
       sheet: {

@@ -34,6 +34,7 @@ class MemoryMailbox implements Mailbox {
   readonly mails: string[];
   uidValidity = '1';
   reads = 0;
+  pageSize = 2;
   broken: Error | undefined;
 
   constructor(...mails: string[]) {
@@ -44,7 +45,7 @@ class MemoryMailbox implements Mailbox {
     this.reads += 1;
     if (this.broken !== undefined && this.reads > 1) throw this.broken;
     const from = after?.uidValidity === this.uidValidity ? after.uid : 0;
-    const page = this.mails.slice(from, from + Math.min(most, 2));
+    const page = this.mails.slice(from, from + Math.min(most, this.pageSize));
     const receivedAt = new Date();
     const mails = page.map((raw, i) => ({
       uid: from + i + 1,
@@ -90,6 +91,34 @@ async function open(
 const OPERATORS = { operators: ['ops@example.org'] };
 
 describe('read-bounces', () => {
+  it.each([
+    ['one address', 1, 'bounced'],
+    ['everybody, as with a faulty relay', 5, 'doubtful'],
+  ])('judges mail that has come back for days from %s', async (_, count, state) => {
+    const mailbox = new MemoryMailbox();
+    const { engine } = await open(mailbox, { clients: OPERATORS });
+    const marked: unknown[] = [];
+    mailbox.pageSize = count;
+
+    for (const day of [20, 21, 22, 23]) {
+      const date = `2026-01-${day}T10:00:00.000Z`;
+      mailbox.mails.push(
+        ...Array.from({ length: count }, (_unused, n) => bounce(`owner${n}`, '4.4.1', date)),
+      );
+      marked.push((await workOne(engine, 'read-bounces')).result);
+    }
+
+    expect(new Set(Object.values(await marks(engine)))).toEqual(
+      new Set([`${state}: 4.4.1 the mail bounced`]),
+    );
+    expect(marked).toMatchObject([
+      { marked: count },
+      { marked: 0 },
+      { marked: 0 },
+      { marked: Number(state === 'bounced') },
+    ]);
+  });
+
   it('marks undeliverable addresses, notifies operators once, and reads only new bounces in the next run', async () => {
     const mailbox = new MemoryMailbox(
       bounce('alice'),
@@ -104,11 +133,11 @@ describe('read-bounces', () => {
     mailbox.mails.push(bounce('alice'), bounce('bob'));
     const third = await workOne(engine, 'read-bounces');
 
-    expect(first.result).toEqual({ mails: 4, marked: 2 });
+    expect(first.result).toEqual({ mails: 4, marked: 3 });
     expect(await readLabels(engine, first.id)).toMatchObject({ 'tell operators': 'Notify operators' });
     expect(second.result).toEqual({ mails: 0, marked: 0 });
     expect(third.result).toEqual({ mails: 2, marked: 1 });
-    expect(first.report?.headline).toBe('Read 4 mails and marked 2 addresses. Ignored 2 mails.');
+    expect(first.report?.headline).toBe('Read 4 mails and marked 3 addresses. Ignored 1 mail.');
     expect(first.notes).toEqual(
       expect.arrayContaining([
         {
@@ -123,6 +152,7 @@ describe('read-bounces', () => {
       'alice@site.example': 'bounced: 5.1.1 the mail bounced',
       'bob@site.example': 'bounced: 5.1.1 the mail bounced',
       'full@site.example': 'doubtful: 5.2.2 the mail bounced',
+      'late@site.example': 'doubtful: 4.4.1 the mail bounced',
     });
     const texts = await told(testBed);
     expect(texts).toHaveLength(2);
@@ -282,7 +312,7 @@ describe('a rejection by the mail relay', () => {
     expect(await engine.sendMails()).toBe(0);
 
     expect(run.result).toEqual({ mails: 0, marked: 2 });
-    const marked = await listAddresses(engine.control);
+    const marked = await listAddresses(engine.control, new Date());
     expect(marked.toSorted((a, b) => (a.address < b.address ? -1 : 1))).toMatchObject([
       { address: 'full@site.example', state: 'doubtful' },
       {

@@ -210,8 +210,14 @@ describe('mails that mark no address', () => {
     expect(read(raw)).toEqual({ ignored: why });
   });
 
-  it('marks no address after days of temporary failures, but reports that the mail did not arrive', () => {
+  it('blocks no address after days of temporary failures, but reports that the mail did not arrive', () => {
     const raw = report({ status: STATUS.replaceAll('5.1.1', '4.4.1').replaceAll('550', '450') });
+
+    expect(read(raw)).toMatchObject({ seen: [{ state: 'doubtful', source: 'bounce' }] });
+  });
+
+  it('marks no address if our own sending limit has stopped the mail', () => {
+    const raw = report({ status: STATUS.replaceAll('5.1.1', '5.4.5') });
 
     expect(read(raw)).toEqual({ ignored: expect.any(String), returned: [expect.anything()] });
   });

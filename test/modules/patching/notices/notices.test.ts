@@ -237,11 +237,11 @@ describe('the time at which notices are sent', () => {
   });
 
   it('sends an owner one digest per day, and at most one extra notice for critical findings', () => {
-    const site = siteOf({}, ['web']);
+    const site = new NoticeSite({ servers: servers('web', 'shop'), policy: policy({ rules: RULES }) });
     const later = (hours: number) => new Date(FIRST_POLL.getTime() + hours * HOUR_MS);
     site.see(poll(FIRST_POLL, [web(CVE)]));
 
-    expect(said(site.see(poll(later(1), [web(CVE, 'CVE-2026-2')])).owners)).toEqual([
+    expect(said(site.see(poll(later(1), [web(CVE), host('shop', [CVE])])).owners)).toEqual([
       'sent alice@alpha.example',
     ]);
     expect(said(site.see(poll(later(2), [web(CVE, critical('CVE-2026-3'))])).owners)).toEqual([

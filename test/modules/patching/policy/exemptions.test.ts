@@ -13,7 +13,8 @@ const exemption = (more: Partial<Exemption>): Exemption => ({
   until: '2026-12-31',
   ...more,
 });
-const granted = (given: readonly Exemption[], id = 'CVE-2026-1', of = web) => grantsBy(given, AT)(of)(id);
+const granted = (given: readonly Exemption[], id = 'CVE-2026-1', of = web) =>
+  grantsBy(given, AT)(of)({ id, since: '2026-11-01T00:00:00Z' }, { isUrgent: false });
 
 describe('grantsBy', () => {
   it.each([

@@ -50,12 +50,14 @@ function dayOf(day: number, more: Partial<ComplianceDay> = {}): ComplianceDay {
     notices: site.see(latest),
     unowned: [],
     ending: [],
+    reportingStrangers: [],
+    lastReport: undefined,
     ...more,
   };
 }
 
 describe('the patch compliance report', () => {
-  const { headline, sections = [], lines, conditions } = describeCompliance(dayOf(10));
+  const { headline, sections = [], lines } = describeCompliance(dayOf(10));
   const section = (name: string) => sections.find(({ key }) => key === name);
 
   it('counts servers, and gives the age of the scan', () => {
@@ -88,9 +90,16 @@ describe('the patch compliance report', () => {
     ]);
   });
 
-  it('has the same conditions while only time passes', () => {
-    expect(describeCompliance(dayOf(11)).conditions).toBe(conditions);
-    expect(describeCompliance(dayOf(1)).conditions).not.toBe(conditions);
+  it('calls a server exempt only if it has an exemption', () => {
+    const day = dayOf(1);
+    const site = new NoticeSite({ servers: servers('a', 'b'), policy: policy() });
+    const hosts = [host('a', [CVE]), host('b', [finding(CVE, { noFix: true })])];
+    const exemptions = [{ server: 'a', reason: 'a release', approvedBy: 'kim', until: '2026-12-24' }];
+    const evaluation = site.memory.see(poll(dayAfter(1), hosts), { exemptions });
+
+    expect(describeCompliance({ ...day, evaluation }).lines[1]).toContain(
+      'Of 2 servers, 1 is exempt and 1 has only findings without a fix.',
+    );
   });
 
   it('shortens long lists, and keeps untrusted text out of lines and commands', () => {
@@ -118,5 +127,50 @@ describe('the patch compliance report', () => {
       expect(text).toContain(words);
     expect(text.replaceAll('\n', '')).not.toMatch(/[\p{Cc}\p{Cf}]/u);
     expect(text).not.toMatch(/^\s*Bcc/m);
+  });
+});
+
+describe('the mail to operators', () => {
+  const mailOn = (day: number, more: Partial<ComplianceDay> = {}) =>
+    describeCompliance(dayOf(day, more)).mail!;
+  const keysOf = ({ sections }: ReturnType<typeof mailOn>) => sections.map(({ key }) => key);
+  const at = dayAfter(10).toISOString();
+  const lastReport = { lines: [], takenAt: at, at, completeAt: at, needs: mailOn(10).needs };
+
+  it('begins with one verdict, and leaves out what is normal', () => {
+    const mail = mailOn(10);
+
+    expect(mail).toMatchObject({
+      hasNews: true,
+      subject: '4 servers are overdue',
+      headline: '4 servers are overdue. Notices have not helped. Contact the owners, or grant more time.',
+    });
+    expect(keysOf(mail)).toEqual(['summary', 'overdue', 'needs-scan', 'unexamined']);
+    expect(mail.sections[0]?.text).toEqual('The latest scan was 6 days ago.');
+  });
+
+  it('has no news while only time passes, and repeats what is unsolved after a week', () => {
+    expect(mailOn(11, { lastReport })).toMatchObject({ hasNews: false, hasUpdate: false });
+    expect(mailOn(17, { lastReport })).toMatchObject({
+      hasNews: false,
+      hasUpdate: true,
+      subject: '4 servers are still overdue',
+    });
+  });
+
+  it('has only the news within that week', () => {
+    const mail = mailOn(11, { lastReport, unowned: [{ id: 'lb', name: 'lb', why: 'octavia made it' }] });
+
+    expect(mail).toMatchObject({ hasNews: true, subject: '1 server has findings, but no owner' });
+    expect(keysOf(mail)).toEqual(['summary', 'no-owner']);
+  });
+
+  it('does not take a changed number in a warning for news', () => {
+    const warning = (count: number) => ({ riskWarnings: [`${count} findings have no rating`] });
+    const known = { ...lastReport, needs: mailOn(10, warning(3)).needs };
+
+    expect(
+      [lastReport, known].map((last) => mailOn(11, { ...warning(4), lastReport: last }).hasNews),
+    ).toEqual([true, false]);
   });
 });

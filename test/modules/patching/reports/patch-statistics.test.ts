@@ -2,7 +2,11 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { FindingSpan } from '../../../../src/modules/patching/findings/finding-records.ts';
-import { patchStatistics } from '../../../../src/modules/patching/reports/patch-statistics.ts';
+import {
+  inDays,
+  patchStatistics,
+  timeOverdue,
+} from '../../../../src/modules/patching/reports/patch-statistics.ts';
 import { parsePeriod } from '../../../../src/modules/patching/reports/report-period.ts';
 import { dayAfter } from '../support/polls.ts';
 
@@ -84,4 +88,15 @@ it.each([
   ['2026-12', 'is in the future'],
 ])('rejects the report period "%s"', (text, fault) => {
   expect(parsePeriod(text, HERE)).toEqual({ fault: expect.stringContaining(fault) });
+});
+
+it.each<[string, FindingSpan[], number]>([
+  ['was patched in time', [span(10, 6)], 0],
+  ['was patched late, but before the end', [span(10, 10)], 3],
+  ['may have been patched in time', [{ ...span(10, 10), mayBeInTime: true }], 0],
+  ['was late only before the period', [span(0, 9)], 0],
+  ['is late from before its start until after its end', [span(0)], 30],
+  ['was late for two findings at once, and again later', [span(10, 10), span(11, 10), span(25, 9)], 6],
+])('counts the days on which a server was overdue if it %s', (_, spans, late) => {
+  expect(inDays(timeOverdue(spans, days(10, 40)))).toBe(late);
 });

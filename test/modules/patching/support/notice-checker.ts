@@ -69,10 +69,38 @@ export class NoticeChecker {
     }
   }
 
-  readReport({ text }: Mail, at: number): void {
+  /** A mail to operators has only a part of the report. */
+  readOperatorMail({ text }: Mail, at: number): void {
     const scan = this.scans.at(-1)!;
-    const section = (title: string) =>
-      this.#named(text.split('\n\n').find((part) => part.startsWith(title)) ?? '');
+    const overdue = this.#namedIn(text, 'Overdue');
+    const count = /^(\d+) (?:more )?servers? (?:is|are) (?:still )?overdue/.exec(text)?.[1] ?? overdue.length;
+    const age = /latest scan was (\d+) days ago/.exec(text)?.[1];
+    this.claims.push(
+      ...overdue.map((machine) => ({
+        what: 'mailed to operators',
+        machine,
+        at,
+        isTrue: this.#isOverdue(machine),
+      })),
+      ...this.#namedIn(text, 'Not examined').map((machine) => ({
+        what: 'not examined',
+        machine,
+        at,
+        isTrue: scan >= machine.hiddenFrom,
+      })),
+      { what: 'number overdue in a mail', at, isTrue: Number(count) === overdue.length },
+      {
+        what: 'age of the scan',
+        at,
+        isTrue: age === undefined ? at - scan < 4 * DAY_MS : Number(age) === Math.floor((at - scan) / DAY_MS),
+      },
+    );
+  }
+
+  /** `text` is the whole report of a run. */
+  readReport(text: string, at: number): void {
+    const scan = this.scans.at(-1)!;
+    const section = (title: string) => this.#namedIn(text, title);
     const count = (pattern: RegExp) => Number(pattern.exec(text)?.[1] ?? 0);
     const overdue = section('Overdue');
     const overdueCount = count(/(\d+) servers? (?:is|are) overdue/);
@@ -111,6 +139,10 @@ export class NoticeChecker {
     return this.warnings.some(
       (warning) => warning.machine === machine && this.isMissed(warning, this.scans.at(-1)!),
     );
+  }
+
+  #namedIn(text: string, title: string): Machine[] {
+    return this.#named(text.split('\n\n').find((part) => part.startsWith(title)) ?? '');
   }
 
   #named(text: string): Machine[] {

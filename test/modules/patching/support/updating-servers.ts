@@ -85,15 +85,22 @@ export async function pakitiOver(servers: readonly UpdatingServer[], now: () => 
   };
 }
 
-export async function prometheusOver(
-  servers: readonly UpdatingServer[],
+type Metrics = Record<string, [value: number, labels?: object]>;
+
+export function prometheusOver(servers: readonly UpdatingServer[], now: () => Date): Promise<PatchFeed> {
+  return servePrometheus(servers, now, metricsOf);
+}
+
+export async function servePrometheus<Server extends { readonly name: string }>(
+  servers: readonly Server[],
   now: () => Date,
+  metricsAt: (server: Server, now: number) => Metrics,
 ): Promise<PatchFeed> {
   const api = createServer(({ url = '' }, response) => {
     const [metric] = new URL(url, 'http://prometheus').searchParams.get('query')!.split('{');
     const at = now().getTime();
     const result = servers.flatMap((server) => {
-      const [value, labels] = metricsOf(server, at)[metric!] ?? [];
+      const [value, labels] = metricsAt(server, at)[metric!] ?? [];
       return value === undefined
         ? []
         : { metric: { instance_id: server.name, ...labels }, value: [at / 1000, `${value}`] };
@@ -112,7 +119,7 @@ export async function prometheusOver(
   });
 }
 
-function metricsOf(server: UpdatingServer, now: number): Record<string, [value: number, labels?: object]> {
+function metricsOf(server: UpdatingServer, now: number): Metrics {
   const build = KERNELS.filter(({ at }) => at <= server.bootedAt(now)).length;
   return {
     up: [1],

@@ -122,6 +122,35 @@ export const NOTICES = [
     ],
   ),
   ...mutantsOf(
+    'src/modules/patching/notices/notice-pace.ts',
+    ['test/modules/patching/notices/notice-pace.test.ts'],
+    [
+      ['an urgent finding waits for the reminder of an older one', '!isUrgent(entry.finding) && ', ''],
+      ['a deadline passes before its owner has heard of it', 'nextAt < Date.parse(askedBy)', 'true'],
+    ],
+  ),
+  ...mutantsOf(
+    'src/modules/patching/policy/exemptions.ts',
+    ['test/modules/patching/notices/notice-pace.test.ts'],
+    [
+      ['granted time covers an urgent finding', ' && !isUrgent', ''],
+      ['every exemption covers later findings', 'one.exemption.coversPackage === name && ', ''],
+    ],
+  ),
+  ...mutantsOf(
+    'src/modules/openstack/owners/undeliverable-addresses.ts',
+    ['test/modules/openstack/owners/undeliverable-addresses.test.ts'],
+    [
+      ['a mailbox that is full over a weekend gets no more mail', 'times.length >= LASTING.times && ', ''],
+      ['bounces that are weeks apart add up', 'pauseMs <= LASTING.longestPauseMs', 'true'],
+    ],
+  ),
+  ...mutantsOf(
+    'src/modules/ai-factory/clients/announcements/shown-text.ts',
+    ['test/modules/ai-factory/clients/announcements/list-shapes.test.ts'],
+    [["a forwarded mail counts as the vendor's words", 'if (outerSubject !== innerSubject)', 'if (false)']],
+  ),
+  ...mutantsOf(
     'src/modules/patching/notices/mail-breaker.ts',
     ['test/modules/patching/notices/mail-breaker.test.ts'],
     [['the breaker closes by itself', "if (breaker?.state === 'open')", 'if (false)']],

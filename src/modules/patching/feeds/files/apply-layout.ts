@@ -2,6 +2,7 @@
 import { isIP } from 'node:net';
 import { parse } from 'node:path';
 import { matchesWildcard } from '../../../../common/text/wildcard.ts';
+import { isSpareKernel } from '../../findings/kernel-packages.ts';
 import { UNSUPPORTED_OS } from '../../policy/policy.ts';
 import { severityNamed } from '../../policy/policy-rules.ts';
 import { cleanCell, isBlank, wholeNumberIn } from './cells.ts';
@@ -40,6 +41,7 @@ export function rowReader(layout: Layout, collector: LineCollector, { file, scan
       // A place may hold either a name or an address.
       addresses: addresses.filter((text) => !/^[^:]*[a-z][^:]*$|:\/\//i.test(text)),
       os: firstValues(layout.os, row)[0]?.split('\n')[0],
+      runningKernel: firstValues(layout.kernel, row)[0],
       scanFailed: loginFailed(row) !== undefined,
       unexamined: needsProof && examined(row) === undefined,
     };
@@ -47,7 +49,7 @@ export function rowReader(layout: Layout, collector: LineCollector, { file, scan
     const [lastReport = ownFile?.writtenAt, ...otherTimes] = placesOf(layout.lastReport).flatMap((place) =>
       timesAt(place, row),
     );
-    const skipped = hasFinding ? skipReason(row) : undefined;
+    const skipped = hasFinding ? (skipReason(row) ?? whySpare(layout, row, host.runningKernel)) : undefined;
     if (skipped !== undefined) collector.skip(skipped);
     const finding = hasFinding && skipped === undefined ? findingIn(row) : undefined;
     if (finding !== undefined && finding.id === undefined)
@@ -57,6 +59,12 @@ export function rowReader(layout: Layout, collector: LineCollector, { file, scan
     for (const time of otherTimes)
       collector.take(where, { host: { ...host, lastReport: time }, findings: [] });
   };
+}
+
+function whySpare(layout: Layout, row: Row, running: string | undefined): string | undefined {
+  if (running === undefined) return undefined;
+  const [name, version] = [layout.package, layout.installed].map((source) => firstValues(source, row)[0]);
+  return isSpareKernel({ name, version, running }) ? 'the kernel is not running' : undefined;
 }
 
 function findingReader(layout: Layout): (row: Row) => FieldValues {

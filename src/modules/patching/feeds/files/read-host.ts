@@ -106,6 +106,7 @@ function readFacts(
     projectId: field.name('projectId', 64),
     addresses: addresses.length === 0 ? undefined : addresses,
     os: field.text('os'),
+    kernel: field.text('runningKernel'),
     lastReport: field.time('lastReport'),
     rebootRequired: field.flag('rebootRequired'),
     securityUpdates: field.parsed(

@@ -421,7 +421,7 @@ describe('the reply to a patch notice', () => {
 
     expect(textTo(ALICE, overdue) + textTo(LEAD, overdue)).toBe('');
     expect(textTo(OPS, overdue)).toMatch(/web .*CVE-1.*Escalated to you.*You may stop it/);
-    expect(textTo(OPS, overdue)).toContain('1 owner is waiting for your decision');
+    expect(textTo(OPS, overdue)).toMatch(/Decide\n +web in the project alpha .*wrote 11 days ago/);
     expect(await replies()).toMatchObject([{ needsDecision: true, time: `${dateOn(3)}T18:00:00.000Z` }]);
     expect(textTo(ALICE, await patchRunOn(13)).match(/CVE-\d/g)).toEqual(['CVE-2']);
 

@@ -317,3 +317,19 @@ describe('rows in Nightshift’s own format', () => {
     },
   );
 });
+
+it("counts only the findings of the running kernel in Wazuh's export", async () => {
+  const hits = ['6.8.0-88', '6.8.0-90'].map((release, n) => ({
+    _source: {
+      agent: { name: 'web-1' },
+      host: { os: { kernel: '6.8.0-90-generic' } },
+      package: { name: `linux-image-${release}-generic`, type: 'deb' },
+      vulnerability: { id: `CVE-2026-100${n}`, severity: 'High' },
+    },
+  }));
+
+  const read = await poll(JSON.stringify({ hits: { total: { value: 2 }, hits } }));
+
+  expect(summary(read)).toEqual(['web-1: CVE-2026-1001 high']);
+  expect(read).toMatchObject({ complete: true, hosts: [{ kernel: '6.8.0-90-generic' }] });
+});

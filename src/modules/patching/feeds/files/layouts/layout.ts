@@ -107,4 +107,7 @@ export const LayoutSchema = z
     if ((cve ?? id) === undefined) ctx.addIssue({ code: 'custom', message: 'requires cve or id' });
   });
 
-export type Layout = z.output<typeof LayoutSchema>;
+export type Layout = z.output<typeof LayoutSchema> & {
+  /** Only in built-in layouts: the field with the running kernel. Findings in other installed kernels are skipped. */
+  readonly kernel?: string;
+};

@@ -32,6 +32,7 @@ export const PACKAGE_SCANNERS: readonly Layout[] = [
     unfinished: { timed_out: ['true'], 'hits/total/relation': ['gte'], '_shards/failed': NOT_ZERO },
     host: 'agent/name',
     os: 'host/os/full',
+    kernel: 'host/os/kernel',
     id: 'vulnerability/id',
     rating: 'vulnerability/severity',
     score: 'vulnerability/score/base',

@@ -4,10 +4,12 @@ import type { DeliveryProblem } from '../../../../src/modules/openstack/owners/d
 import {
   type AddressProblem,
   addressKey,
+  changedMarks,
+  findUnreachable,
+  judgeByOutcome,
   markAfter,
-  whyUndeliverable,
   withoutRelayFaults,
-} from '../../../../src/modules/patching/notices/undeliverable-addresses.ts';
+} from '../../../../src/modules/openstack/owners/undeliverable-addresses.ts';
 
 const seen: AddressProblem = {
   address: 'Alice@Site.example',
@@ -47,9 +49,11 @@ describe('undeliverable addresses', () => {
     { known: 'doubtful', sees: 'doubtful', news: false },
     { known: 'doubtful', sees: 'bounced', news: true },
   ] as const)(
-    'decides whether a delivery report updates an address (current mark: $known, report: $sees, updated: $news)',
+    'decides whether a delivery report changes the state of an address (current mark: $known, report: $sees, changed: $news)',
     ({ known, sees, news }) => {
-      expect(markAfter({ ...seen, state: sees }, mark({ state: known })) !== undefined).toBe(news);
+      const { state = known } = markAfter({ ...seen, state: sees }, mark({ state: known })) ?? {};
+
+      expect(state).toBe(news ? sees : known);
     },
   );
 
@@ -61,12 +65,53 @@ describe('undeliverable addresses', () => {
   });
 
   it('blocks mail only to addresses that have bounced', () => {
-    expect(whyUndeliverable(mark({ why: '5.1.1 no such user' }))).toBe('5.1.1 no such user');
-    expect(
-      [undefined, ...(['complained', 'doubtful', 'clear'] as const)].map((state) =>
-        whyUndeliverable(state && mark({ state })),
-      ),
-    ).toEqual([undefined, undefined, undefined, undefined]);
+    const states = ['bounced', 'complained', 'doubtful', 'clear'] as const;
+    const marks = new Map(states.map((state) => [state, mark({ state, why: '5.1.1 no such user' })]));
+
+    expect([...findUnreachable({ marks, refusals: new Map() }, new Date(seen.at))]).toEqual([
+      ['bounced', '5.1.1 no such user'],
+    ]);
+  });
+});
+
+describe('mail that comes back for a reason that may pass', () => {
+  const on = (day: number) => new Date(Date.parse(seen.at) + day * 86_400_000).toISOString();
+  const ALICE = addressKey(seen.address);
+  const CASES = [
+    ['on one day', [0], false],
+    ['many times within a day', [0, 0.1, 0.2, 0.6, 0.9], false],
+    ['on three days in a row', [0, 1, 2], false],
+    ['on a Friday and the next Monday', [0, 3], false],
+    ['now and then', [0, 1, 20, 21, 40], false],
+    ['on four days in a row', [0, 1, 2, 3], true],
+    ['before and after a weekend', [0, 1, 4], true],
+    ['at each run of a weekly job', [0, 7, 14], true],
+  ] as const;
+
+  it.each(CASES)('is judged by its outcome if it bounces %s', (_, days, isUnreachable) => {
+    let marks = new Map<string, DeliveryProblem>();
+    for (const day of days) {
+      const problems = judgeByOutcome([{ ...seen, state: 'doubtful', at: on(day) }], marks);
+      marks = new Map([...marks, ...changedMarks(problems, marks)]);
+    }
+
+    expect(findUnreachable({ marks, refusals: new Map() }, new Date(on(41))).has(ALICE)).toBe(isUnreachable);
+  });
+
+  it.each(CASES)('is judged in the same way if the relay refuses it %s', (_, days, isUnreachable) => {
+    const [at, earlier] = [on(days.at(-1)!), days.slice(0, -1).map(on)];
+    const refusals = new Map([
+      [ALICE, { address: seen.address, reply: '552 5.2.2 Mailbox full', mail: '', at, earlier }],
+    ]);
+
+    expect(findUnreachable({ marks: new Map(), refusals }, new Date(at)).has(ALICE)).toBe(isUnreachable);
+  });
+
+  it('counts only from when an operator has cleared the address', () => {
+    const marks = new Map([[ALICE, mark({ state: 'clear', since: on(2.5) })]]);
+    const problems = [0, 1, 2, 3].map((day): AddressProblem => ({ ...seen, state: 'doubtful', at: on(day) }));
+
+    expect(changedMarks(judgeByOutcome(problems, marks), marks).get(ALICE)?.state).toBe('doubtful');
   });
 });
 

@@ -29,7 +29,7 @@ export async function followMails(
 }
 
 /** Every fourth owner never reads her mails. */
-export function silentOwners({ world }: Site): (string | undefined)[] {
+export function silentOwners({ world }: Site): (string | null)[] {
   return world.state.users.filter((_, index) => index % 4 === 0).map(({ email }) => email);
 }
 

@@ -17,7 +17,7 @@ export const VIEWS = [
   ...mutantsOf(
     'src/modules/patching/steps/report-compliance.ts',
     ['test/modules/patching/jobs/patch-compliance.test.ts'],
-    [['a report that 0.7.0 has held back is lost', 'before.postponedSince !== undefined ||', '']],
+    [['a report that 0.7.0 has held back is lost', 'before?.postponedSince !== undefined ||', '']],
   ),
   ...mutantsOf(
     'src/core/console/job-summaries.ts',

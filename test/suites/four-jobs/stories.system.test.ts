@@ -42,7 +42,7 @@ it('keeps overdue servers and a security release in view, with the same numbers 
   const seen = await play('nobody acts');
   const { status, firstPage, latestMail } = seen.views[0]!;
 
-  // Once when they are overdue, and once when they are escalated. Owners get reminders on the other days.
+  // Once in the weekly report, and once when they are escalated. Owners get reminders on the other days.
   expect(daysOf(seen, '3 servers are overdue')).toEqual([8, 10]);
   const numbers: Record<string, [status: RegExp | null, page: RegExp | null, mail: RegExp | null]> = {
     patched: [

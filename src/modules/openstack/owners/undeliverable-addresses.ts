@@ -49,7 +49,7 @@ export function addressKey(address: string): string {
 }
 
 /** Why mail to an address does not arrive, by `addressKey`. Every kind of notice asks here. */
-export function findUnreachable(records: DeliveryRecords, now: Date): ReadonlyMap<string, string> {
+export function unreachableAddresses(records: DeliveryRecords, now: Date): ReadonlyMap<string, string> {
   const bounced = [...presentMarks(records, now)].filter(([, { state }]) => state === 'bounced');
   return new Map(bounced.map(([address, { why }]) => [address, why]));
 }

@@ -18,6 +18,7 @@ import {
   isEnded,
   type Nameable,
 } from '../policy/exempting.ts';
+import type { Exemption } from '../policy/exemptions.ts';
 import { EXEMPTIONS, PATCH_CASES, PATCH_OWNERS } from '../tables.ts';
 
 const Id = z.string().min(1).max(300);
@@ -30,6 +31,9 @@ const ExemptionSchema = z
     project: z.string().optional(),
     image: z.string().optional(),
     cve: z.string().optional(),
+    grantedAt: Timestamp.optional().describe(
+      'When a request for more time was accepted. Such an exemption does not hold for a finding that becomes urgent later',
+    ),
     coversPackage: z
       .string()
       .optional()
@@ -178,12 +182,18 @@ export async function exempt(
     readonly until: Date;
     readonly reason: string;
     readonly by: string;
-    readonly coversPackage?: string | undefined;
-  },
+  } & Pick<Exemption, 'grantedAt' | 'coversPackage'>,
   now: Date,
 ): Promise<ShownExemption> {
-  const { subject, reason, by, coversPackage } = request;
-  const exemption = { ...subject, coversPackage, reason, approvedBy: by, until: request.until.toISOString() };
+  const { subject, reason, by, grantedAt, coversPackage } = request;
+  const exemption = {
+    ...subject,
+    grantedAt,
+    coversPackage,
+    reason,
+    approvedBy: by,
+    until: request.until.toISOString(),
+  };
   const value: ExemptionRow = { exemption, at: now.toISOString() };
   const key = exemptionKey(subject);
   await control.setRow({ table: EXEMPTIONS, key, value }, { by, why: reason, until: exemption.until });

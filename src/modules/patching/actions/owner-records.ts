@@ -6,7 +6,11 @@ import type { Engine } from '../../../core/engine/engine.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import { indexReplies } from '../../openstack/owners/replies.ts';
 import { OWNER_REPLIES } from '../../openstack/owners/tables.ts';
-import { addressKey, findUnreachable, presentMarks } from '../../openstack/owners/undeliverable-addresses.ts';
+import {
+  addressKey,
+  presentMarks,
+  unreachableAddresses,
+} from '../../openstack/owners/undeliverable-addresses.ts';
 import type { EvaluatedFinding } from '../findings/finding-history.ts';
 import { PATCH_NOTICES_BREAKER } from '../notices/mail-breaker.ts';
 import { type NextNotice, nextNotice } from '../notices/next-notice.ts';
@@ -54,7 +58,7 @@ export async function readOwnerRecords(
   const about = { policy, zone: config.timezone, now };
   const exemptions = [...granted.values()].map(({ exemption }) => exemption);
 
-  const [marks, unreachable] = [presentMarks(deliveries, now), findUnreachable(deliveries, now)];
+  const [marks, unreachable] = [presentMarks(deliveries, now), unreachableAddresses(deliveries, now)];
 
   const findingsOf: OwnerRecords['findingsOf'] = (server, at = now) => {
     const row = cases.get(server.id);

@@ -20,6 +20,7 @@ import {
 } from '../../openstack/owners/replies.ts';
 import { OWNER_REPLIES, REPLY_INSTANTS } from '../../openstack/owners/tables.ts';
 import { exemptionKey } from '../policy/exempting.ts';
+import { isOvertaken } from '../policy/exemptions.ts';
 import { PATCH_CASES } from '../tables.ts';
 import { exempt, listExemptions } from './exemptions.ts';
 
@@ -228,16 +229,17 @@ async function grantTime(replies: Replies, { control, by, now }: ActionContext):
   const until = new Date(time ?? now.getTime() + WRONG_CHECK_DAYS * DAY_MS);
   const reason = isDispute ? 'the owner has shown the check to be wrong' : 'requested by the owner';
   const exemptions = await listExemptions(control, now);
-  const alreadyCovered = new Set(
-    exemptions.filter((exemption) => new Date(exemption.until) >= until).map(({ key }) => key),
+  const longer = new Map(
+    exemptions.filter((exemption) => new Date(exemption.until) >= until).map((one) => [one.key, one]),
   );
   for (const { server } of replies) {
     const { cases = [] } = (await control.row(PATCH_CASES, server.id)) ?? {};
     for (const cve of server.findings ?? []) {
       const subject = { server: server.id, cve };
-      if (alreadyCovered.has(exemptionKey(subject))) continue;
-      const coversPackage = isDispute ? undefined : cases.find(({ id }) => id === cve)?.package;
-      await exempt(control, { subject, until, reason, by, coversPackage }, now);
+      const [finding, existing] = [cases.find(({ id }) => id === cve), longer.get(exemptionKey(subject))];
+      if (existing !== undefined && !isOvertaken(existing, finding?.urgentAt)) continue;
+      const marks = isDispute ? {} : { grantedAt: now.toISOString(), coversPackage: finding?.package };
+      await exempt(control, { subject, until, reason, by, ...marks }, now);
     }
   }
 }

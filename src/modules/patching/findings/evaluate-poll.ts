@@ -111,7 +111,7 @@ function* prepareEvaluation(previous: Histories, input: EvaluationInput): Cooper
     doubted,
     baseline: poll.complete ? baselineOf(poll, matched, renamed) : undefined,
     exemptNames: resolveExemptNames(input),
-    pollContext: createPollContext(evaluationInput, workingTime),
+    pollContext: createPollContext(evaluationInput, workingTime, compiledRules),
     compiledRules,
     evaluated: cachedEvaluation(compiledRules),
     traits: feedTraitsOf(poll),

@@ -35,7 +35,7 @@ export type TrackedFinding = {
   readonly due: string;
   /** When a stricter rule first matched and made it due sooner. */
   readonly worseAt?: string;
-  /** When a rule with `critical: true` took over from another. */
+  /** When a rule with `critical: true` took over from one without. */
   readonly urgentAt?: string;
   /** When it last came back after it was resolved. */
   readonly reopenedAt?: string;
@@ -183,7 +183,7 @@ export interface EvaluatedFinding {
   readonly exemptionEndedAt?: string;
 }
 
-/** Only an urgent finding interrupts the pace of an owner's notices, or the time that she was granted for its package. */
+/** Only an urgent finding interrupts the pace of an owner's notices, or the time that she was granted. */
 export function isUrgent({ rule }: Pick<EvaluatedFinding, 'rule'>): boolean {
   return rule?.critical === true;
 }

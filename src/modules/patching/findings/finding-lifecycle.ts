@@ -40,6 +40,8 @@ export interface PollContext {
   /** The policy has a rule about servers that do not report. */
   readonly mindsSilence: boolean;
   readonly resolveAfter: number;
+  /** The keys of the rules whose findings are not urgent. */
+  readonly usualRules: ReadonlySet<string>;
   /** A resolved finding that returns within this time keeps its due date. */
   readonly reopenMs: number;
   /** The due date for a start and a rule; cached. */
@@ -56,6 +58,7 @@ interface OpenedFinding {
 export function createPollContext(
   { poll, policy, now }: Pick<EvaluationInput, 'poll' | 'policy' | 'now'>,
   time: WorkingTime,
+  rules: readonly CompiledRule[],
 ): PollContext {
   const dueDates = new Map<string, string>();
   return {
@@ -67,6 +70,7 @@ export function createPollContext(
     now,
     minAgeMs: durationMs(policy.minServerAge),
     mindsSilence: longestSilence(policy) !== undefined,
+    usualRules: new Set(rules.filter((rule) => !isUrgent(rule)).map(({ key }) => key)),
     resolveAfter: policy.resolve.afterCompletePolls,
     reopenMs: durationMs(policy.reopenKeepsClock),
     dueOf: (start, compiledRule) => {
@@ -128,6 +132,15 @@ export function onMissing(
 export function onUnconfirmed(before: TrackedFinding, { feed, takenAt }: PollContext): TrackedFinding {
   if (!before.seenBy.includes(feed) || before.missed?.[feed] !== undefined) return before;
   return { ...before, missed: { ...before.missed, [feed]: { polls: 0, at: takenAt } } };
+}
+
+/** A rule that the site has edited has a new key, which does not show that a finding has changed. */
+export function becomesUrgent(
+  known: TrackedFinding,
+  rule: CompiledRule,
+  { usualRules }: PollContext,
+): boolean {
+  return isUrgent(rule) && usualRules.has(known.rule);
 }
 
 /** ISO 8601 without milliseconds, as stored in rows. */
@@ -216,7 +229,12 @@ function withRule(
 ): TrackedFinding {
   if (before.rule === compiledRule.key) return before.kind === kind ? before : { ...before, kind };
   const now = toIsoSeconds(pollContext.now);
-  const ruled = { ...before, kind, rule: compiledRule.key, ...(isUrgent(compiledRule) && { urgentAt: now }) };
+  const ruled = {
+    ...before,
+    kind,
+    rule: compiledRule.key,
+    ...(becomesUrgent(before, compiledRule, pollContext) && { urgentAt: now }),
+  };
   const start = compiledRule.clockStart === 'advisory' ? (before.start ?? before.since) : before.since;
   const dueFromStart = pollContext.dueOf(start, compiledRule);
   if (dueFromStart >= before.due) return { ...ruled, due: dueFromStart };

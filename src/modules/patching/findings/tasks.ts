@@ -48,7 +48,7 @@ function byUrgency(a: Place, b: Place): number {
   const rank = ({ finding, details }: Place) => (finding.exploited ? 0 : 2) + (details.outsideSystem ? 0 : 1);
   const severity = ({ details }: Place) => SEVERITIES.indexOf(severityOf(details));
   return (
-    urgentFirst(a.finding, b.finding) ||
+    byNewestUrgent(a.finding, b.finding) ||
     rank(a) - rank(b) ||
     severity(a) - severity(b) ||
     compareText(a.finding.due, b.finding.due)
@@ -56,7 +56,7 @@ function byUrgency(a: Place, b: Place): number {
 }
 
 /** The newest urgent finding comes first, so that no older one can hide it. Other findings are equal. */
-export function urgentFirst(a: EvaluatedFinding, b: EvaluatedFinding): number {
+export function byNewestUrgent(a: EvaluatedFinding, b: EvaluatedFinding): number {
   const urgentSince = (finding: EvaluatedFinding) =>
     isUrgent(finding) ? (finding.urgentAt ?? finding.since) : '';
   return compareText(urgentSince(b), urgentSince(a));

@@ -9,6 +9,7 @@ import type { PatchEvidence } from '../polls/read-poll.ts';
 import { latestTime } from '../reports/report-times.ts';
 import { type FindingOutcome, isUrgent, type ServerHistory, type TrackedFinding } from './finding-history.ts';
 import {
+  becomesUrgent,
   type MatchedFinding,
   onMissing,
   onSeen,
@@ -99,7 +100,12 @@ function updateFindings(
   const kept = old.map((stored) => {
     const shownAgain = shown.get(stored.id);
     if (shownAgain !== undefined)
-      return onSeen(keepGrantedTime(stored, shownAgain, polled), shownAgain, pollContext, earliestStartMs);
+      return onSeen(
+        keepGrantedTime(stored, shownAgain, polled, pollContext),
+        shownAgain,
+        pollContext,
+        earliestStartMs,
+      );
     if (stored.resolvedAt !== undefined) return stored;
     if (polled.isUnconfirmed) return onUnconfirmed(stored, pollContext);
     const outcome = outcomeOf(stored);
@@ -114,15 +120,17 @@ function updateFindings(
   return findings.filter((finding) => !isForgotten(finding, pollContext));
 }
 
-/** A finding that becomes urgent loses the time that was granted for its package, but was not overdue until then. */
+/** A finding that becomes urgent loses the time that its owner was granted, but was not overdue until then. */
 function keepGrantedTime(
   known: TrackedFinding,
   { compiledRule }: MatchedFinding,
   { grantOf }: PolledServer,
+  pollContext: PollContext,
 ): TrackedFinding {
-  if (known.rule === compiledRule.key || !isUrgent(compiledRule)) return known;
+  if (!becomesUrgent(known, compiledRule, pollContext)) return known;
   const grant = grantOf(known, { isUrgent: false });
-  if (grant === undefined || grant.exemption === grantOf(known, { isUrgent: true })?.exemption) return known;
+  const kept = grantOf({ ...known, urgentAt: toIsoSeconds(pollContext.now) }, { isUrgent: true });
+  if (grant === undefined || grant.exemption === kept?.exemption) return known;
   return { ...known, due: latestTime([known.due, toIsoSeconds(grant.endsAt)])! };
 }
 

@@ -14,6 +14,7 @@ import type { MailQuestion, ProblemList } from '../../openstack/owners/linked-ma
 import { type EvaluatedFinding, isUrgent } from '../findings/finding-history.ts';
 import { remediesFor } from '../findings/remedy.ts';
 import {
+  byNewestUrgent,
   describeTask,
   displayVersion,
   groupIntoTasks,
@@ -21,7 +22,6 @@ import {
   quote,
   type Task,
   taskName,
-  urgentFirst,
 } from '../findings/tasks.ts';
 import { formatExposure } from '../policy/exposure.ts';
 import type { EscalationStep, FindingKind } from '../policy/policy.ts';
@@ -335,7 +335,7 @@ function findingFacts(listed: NoticeFinding): ServerFacts['findings'][number] {
 
 function byUrgency({ finding: a }: NoticeFinding, { finding: b }: NoticeFinding): number {
   return (
-    urgentFirst(a, b) ||
+    byNewestUrgent(a, b) ||
     compareText(a.due, b.due) ||
     SEVERITIES.indexOf(severityIn(a)) - SEVERITIES.indexOf(severityIn(b))
   );

@@ -6,7 +6,6 @@ import { parseFixedDeadline } from '../../../common/time/parse-deadline.ts';
 import { becauseAmbiguous } from '../../../common/time/spellings.ts';
 import { quoteValue } from '../../../common/validation-messages.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
-import type { TrackedFinding } from '../findings/finding-history.ts';
 import { canonicalFindingId } from '../polls/patch-feed.ts';
 
 /** Every exemption has an end. */
@@ -54,7 +53,9 @@ export const ExemptionSchema = z
   });
 
 export type Exemption = z.output<typeof ExemptionSchema> & {
-  /** Set by accepting a request for more time. The time also holds for later findings of this package. */
+  /** Marks time that an owner has asked for, with when it was granted. It ends for a finding that becomes urgent later. */
+  readonly grantedAt?: string;
+  /** That time also holds for later findings of this package. */
   readonly coversPackage?: string;
 };
 
@@ -71,7 +72,12 @@ interface Grant extends ExemptionEnd {
 }
 
 export type GrantLookup = (
-  finding: Pick<TrackedFinding, 'id' | 'package' | 'since'>,
+  finding: {
+    readonly id: string;
+    readonly package?: string;
+    readonly since: string;
+    readonly urgentAt?: string;
+  },
   risk: { readonly isUrgent: boolean },
 ) => Grant | undefined;
 
@@ -102,7 +108,7 @@ export function grantsBy(exemptions: readonly Exemption[], { now, zone }: { now:
       );
     if (own.length === 0) return () => undefined;
     const latestFirst = own.toSorted((a, b) => b.endsAt.getTime() - a.endsAt.getTime());
-    return ({ id, package: name, since }, { isUrgent }) => {
+    return ({ id, package: name, since, urgentAt }, { isUrgent }) => {
       const naming = latestFirst.filter(
         ({ exemption: { cve } }) =>
           cve === undefined || canonicalFindingId(cve).toLowerCase() === id.toLowerCase(),
@@ -110,14 +116,23 @@ export function grantsBy(exemptions: readonly Exemption[], { now, zone }: { now:
       // A finding that was part of the request has its own exemption, which an operator can end by itself.
       const isLater = !naming.some(({ exemption }) => exemption.coversPackage !== undefined);
       const sharesTime = isLater && !isUrgent && name !== undefined;
+      const direct = naming.find(({ exemption }) => !isUrgent || !isOvertaken(exemption, urgentAt));
       const found = latestFirst.find(
         (one) =>
-          one === naming[0] ||
+          one === direct ||
           (sharesTime && one.exemption.coversPackage === name && Date.parse(since) < one.endsAt.getTime()),
       );
       return found && { ...found, stands: found.endsAt > now };
     };
   };
+}
+
+/** Whether a finding has become urgent since its owner was granted more time for it. */
+export function isOvertaken(
+  { grantedAt }: Pick<Exemption, 'grantedAt'>,
+  urgentAt: string | undefined,
+): boolean {
+  return grantedAt !== undefined && urgentAt !== undefined && Date.parse(urgentAt) > Date.parse(grantedAt);
 }
 
 /** Exemptions that end within a week, the next one first. */

@@ -5,9 +5,9 @@ import {
   type AddressProblem,
   addressKey,
   changedMarks,
-  findUnreachable,
   judgeByOutcome,
   markAfter,
+  unreachableAddresses,
   withoutRelayFaults,
 } from '../../../../src/modules/openstack/owners/undeliverable-addresses.ts';
 
@@ -68,7 +68,7 @@ describe('undeliverable addresses', () => {
     const states = ['bounced', 'complained', 'doubtful', 'clear'] as const;
     const marks = new Map(states.map((state) => [state, mark({ state, why: '5.1.1 no such user' })]));
 
-    expect([...findUnreachable({ marks, refusals: new Map() }, new Date(seen.at))]).toEqual([
+    expect([...unreachableAddresses({ marks, refusals: new Map() }, new Date(seen.at))]).toEqual([
       ['bounced', '5.1.1 no such user'],
     ]);
   });
@@ -95,7 +95,9 @@ describe('mail that comes back for a reason that may pass', () => {
       marks = new Map([...marks, ...changedMarks(problems, marks)]);
     }
 
-    expect(findUnreachable({ marks, refusals: new Map() }, new Date(on(41))).has(ALICE)).toBe(isUnreachable);
+    expect(unreachableAddresses({ marks, refusals: new Map() }, new Date(on(41))).has(ALICE)).toBe(
+      isUnreachable,
+    );
   });
 
   it.each(CASES)('is judged in the same way if the relay refuses it %s', (_, days, isUnreachable) => {
@@ -104,7 +106,7 @@ describe('mail that comes back for a reason that may pass', () => {
       [ALICE, { address: seen.address, reply: '552 5.2.2 Mailbox full', mail: '', at, earlier }],
     ]);
 
-    expect(findUnreachable({ marks: new Map(), refusals }, new Date(at)).has(ALICE)).toBe(isUnreachable);
+    expect(unreachableAddresses({ marks: new Map(), refusals }, new Date(at)).has(ALICE)).toBe(isUnreachable);
   });
 
   it('counts only from when an operator has cleared the address', () => {

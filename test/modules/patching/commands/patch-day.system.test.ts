@@ -84,7 +84,7 @@ it('notifies the owners of the servers in a patch list once, and previews their 
   await daemon.says(/ready|listen/i);
 
   const dry = await site.nightshift('run', 'patch-compliance');
-  expect(dry).toMatchObject({ exit: 0, out: expect.stringContaining('none of these notices was sent') });
+  expect(dry).toMatchObject({ exit: 0, out: expect.stringContaining('has not sent the 2 notices') });
   expect(await mailsTo(OPERATORS)).toEqual([]);
 
   const acted = await site.nightshift('run', 'patch-compliance', '--go', '--follow');

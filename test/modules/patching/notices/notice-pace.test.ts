@@ -135,7 +135,7 @@ describe('time that was granted until day 30', () => {
     approvedBy: 'kim',
     until: '2026-12-20',
   };
-  const GRANTED = { ...NARROW, coversPackage: 'kernel' };
+  const GRANTED = { ...NARROW, grantedAt: dayAfter(0).toISOString(), coversPackage: 'kernel' };
   const standingOf = (later: Finding, exemptions: Exemption[], day = 5) => {
     const { memory } = new NoticeSite({
       servers: servers('web'),
@@ -180,6 +180,29 @@ describe('time that was granted until day 30', () => {
 
     expect(mails.map(({ day }) => day)).toEqual([31]);
     expect(mails[0]?.text).toContain('The extra time that we granted has ended.');
+  });
+
+  it.each([
+    ['ends for a finding of the request that becomes urgent', GRANTED, [20]],
+    [
+      'holds if the finding had become urgent before',
+      { ...GRANTED, grantedAt: dayAfter(20.1).toISOString() },
+      [],
+    ],
+    ['holds if an operator has exempted the finding herself', NARROW, []],
+  ])('%s', (_, exemption, days) => {
+    const { mails } = play(
+      [
+        [0, kernel(0)],
+        [20, kernel(0, 'Critical')],
+      ],
+      21,
+      [exemption],
+    );
+
+    expect(mails.map(({ day, subject }) => [day, subject])).toEqual(
+      days.map((day) => [day, expect.stringMatching(/^Urgent: .* by Thu 17 Dec/)]),
+    );
   });
 
   it('gives a finding that becomes urgent the whole time of its new rule', () => {

@@ -134,6 +134,11 @@ export const NOTICES = [
     ['test/modules/patching/notices/notice-pace.test.ts'],
     [
       ['granted time covers an urgent finding', ' && !isUrgent', ''],
+      [
+        'granted time holds for a finding that has become urgent',
+        '!isOvertaken(exemption, urgentAt)',
+        'true',
+      ],
       ['every exemption covers later findings', 'one.exemption.coversPackage === name && ', ''],
     ],
   ),

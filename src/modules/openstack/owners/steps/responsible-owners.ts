@@ -6,7 +6,7 @@ import type { Owner, OwnershipKeys } from '../../fleet/cloud.ts';
 import { mailKey } from '../../fleet/owners.ts';
 import { ADDRESSES } from '../delivery-problems.ts';
 import { recipientFor, ServicesSchema } from '../recipient.ts';
-import { findUnreachable } from '../undeliverable-addresses.ts';
+import { unreachableAddresses } from '../undeliverable-addresses.ts';
 import { readReplies } from './read-replies.ts';
 
 type Scope = Pick<StepScope, 'table' | 'now'>;
@@ -46,7 +46,7 @@ export async function responsibleOwners(
 
 /** Why mail to an address does not arrive, by `mailKey`. */
 export async function readUnreachable({ table, now }: Scope): Promise<ReadonlyMap<string, string>> {
-  return findUnreachable(
+  return unreachableAddresses(
     { marks: await table(ADDRESSES).all(), refusals: await table(REFUSALS).all() },
     now(),
   );

@@ -5,6 +5,7 @@ import { joinClauses } from '../../common/text/sentence.ts';
 import type { Context, StepScope, Verdict } from '../context.ts';
 import type { StepCommand, StoppedCommand } from '../engine/job.ts';
 import { type StepDisplay } from '../engine/job.ts';
+import { AMONG_OUTPUT } from '../engine/shared-log.ts';
 import {
   commandText,
   Detached,
@@ -255,23 +256,33 @@ async function follow(
   const { signal, log, since, now } = scope;
   const untilMs = since.getTime() + withinMinutes * MINUTE_MS;
   const lastLines: string[] = [];
-  const onLine = (_: string, line: string): void => {
-    log.info(line, { host });
+  const onLine = (stream: string, line: string): void => {
+    log.info(line, { host, stream });
     if (line.trim() !== '') lastLines.push(line);
     if (lastLines.length > 2 * MAX_LINES) lastLines.splice(0, MAX_LINES);
   };
+  const onGap = (why: string): void => {
+    log.warn(why, { host, ...AMONG_OUTPUT });
+    lastLines.push(why);
+  };
+  const options = {
+    untilMs,
+    signal,
+    onLine,
+    onGap,
+    onRepeat: (remark: string) => log.warn(remark, { host, ...AMONG_OUTPUT }),
+  };
   const detached = new Detached(ctx, { ...command, streamsApart: false }, scope);
-  const end = await (begin
-    ? detached.begin({ untilMs, signal, onLine }, REACH_MS)
-    : detached.follow({ untilMs, signal, onLine })
-  ).catch(async (error: unknown) => {
-    if (!(error instanceof NotStarted)) throw error;
-    if (begin) await command.notStarted?.(scope);
-    throw new PermanentError(
-      `${formatCommandOn(command)} was not started, because ${host} cannot be reached`,
-      { cause: error },
-    );
-  });
+  const end = await (begin ? detached.begin(options, REACH_MS) : detached.follow(options)).catch(
+    async (error: unknown) => {
+      if (!(error instanceof NotStarted)) throw error;
+      if (begin) await command.notStarted?.(scope);
+      throw new PermanentError(
+        `${formatCommandOn(command)} was not started, because ${host} cannot be reached`,
+        { cause: error },
+      );
+    },
+  );
   if (end.state === 'plain') return { state: 'plain', lastLines };
   if (end.state === 'unable' && command.orPlainly) {
     await detached.giveUpRecord(end.why);

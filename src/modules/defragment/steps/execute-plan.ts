@@ -12,7 +12,7 @@ import { whyOutside, whyTooLate } from '../../../core/steps/maintenance-window.t
 import { tryStep } from '../../../core/steps/try-step.ts';
 import type { Guest } from '../../hypervisors/drain/steps/guest.ts';
 import { type MoveResult, moveServer } from '../../hypervisors/drain/steps/move-server.ts';
-import { whySiteIsStopped } from '../../hypervisors/harm/breakers/steps/stopped-kernels.ts';
+import { whyMigrationsAreStopped } from '../../hypervisors/harm/breakers/steps/stopped-kernels.ts';
 import type { Baseline } from '../../hypervisors/harm/cloud-health/health-check.ts';
 import { whyUnhealthy } from '../../hypervisors/harm/cloud-health/steps/await-health.ts';
 import { reserve } from '../../hypervisors/machine/compute-service/steps/reserve.ts';
@@ -233,7 +233,7 @@ class PlanExecution {
         from,
         key,
         whyLate,
-        whyFutile: (scope) => whySiteIsStopped(this.#ctx, scope),
+        whyFutile: (scope) => whyMigrationsAreStopped(this.#ctx, scope),
         mustUsePlannedTarget: true,
         settings: this.#ctx.options,
       }),
@@ -300,6 +300,7 @@ class PlanExecution {
 /** How the server differs from the plan. The cause is recorded for the server, so that a report gives it only once. */
 function deviationOf({ name }: Guest, migrated: MoveResult, to: string): string | undefined {
   if ('why' in migrated) return `${name} could not be moved`;
+  if (migrated.how === 'moved by somebody else') return `${name} was ${migrated.how}`;
   return migrated.how === 'moved' && migrated.to !== to
     ? `${name} was migrated to ${migrated.to} instead of ${to}`
     : undefined;

@@ -13,12 +13,22 @@ import { WATCHED_FOR_MS } from '../harm/lost-servers/judge-servers.ts';
 import { isStillDown } from '../harm/lost-servers/still-down.ts';
 import { changesSuspicion } from '../harm/signs/steps/record-signs.ts';
 import { listUntoldSuspects } from '../harm/signs/suspects.ts';
-import { InspectionCache, type InspectionDepth, inspectForHarm } from '../harm/steps/inspect.ts';
+import {
+  type Findings,
+  InspectionCache,
+  type InspectionDepth,
+  inspectForHarm,
+} from '../harm/steps/inspect.ts';
 import { listHourlyGuests } from '../harm/trial/guests-to-read.ts';
+import { isOnTrial } from '../harm/trial/stage.ts';
+import type { TrialChange } from '../harm/trial/steps/inspect-trials.ts';
 import { HourlyReadings } from '../harm/trial/steps/read-hourly.ts';
+import { stageOn } from '../harm/trial/watched-boots.ts';
 import { CHECK_JOB } from '../names/jobs.ts';
 import { readSiteRules } from '../options/site-rules.ts';
-import { WATCHED_MACHINES } from '../tables/watched-machines.ts';
+import { LAST_SEEN } from '../tables/last-seen.ts';
+import { listKinds } from '../tables/steps/read-kinds.ts';
+import { WATCHED_MACHINES, type WatchedMachines } from '../tables/watched-machines.ts';
 import { isHostFailure, isSuspect, LOST_SERVERS, WATCHED_SERVERS } from '../tables/watched-servers.ts';
 import { mayFollowUp } from './arming.ts';
 import type { Due, Watch } from './watch-loop.ts';
@@ -34,6 +44,16 @@ interface Finding {
   readonly key: string;
   /** The run that has moved the server or rebooted the machine. */
   readonly run: string;
+}
+
+/** A run records the guests that it has brought. After a trial, the next run is early enough for all others too. */
+function cannotWaitForRun(
+  { kind, name, boot }: TrialChange,
+  machines: WatchedMachines,
+  now: EpochMs,
+): boolean {
+  if (kind === 'rings edited') return true;
+  return kind !== 'got guests' && boot.trial !== undefined && isOnTrial(stageOn(name, machines, now));
 }
 
 export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Watch {
@@ -64,19 +84,21 @@ export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Wat
     if (!isAnythingWatched) return;
     // The controllers come first, because Nova may have failed with one of them.
     yield* inspect(now, 'controllers');
-    yield* inspect(now, 'routine');
+    const { listed } = yield* inspect(now, 'routine');
+    if (servers.length === 0) return;
+    const kinds = listKinds(await control.rows(LAST_SEEN));
     const silent = await readings.findSilent(
       clientsOf(CHECK_JOB),
-      listHourlyGuests({ servers, machines, now }),
+      listHourlyGuests({ servers, listed, machines, kinds, now }),
       now,
     );
     yield* checkFor(silent.map(({ id, run }) => ({ key: `silent ${id}`, run })));
   }
 
-  async function* inspect(now: EpochMs, depth: InspectionDepth): AsyncIterable<Due> {
+  async function* inspect(now: EpochMs, depth: InspectionDepth): AsyncGenerator<Due, Findings> {
     const { control } = engine();
     const clients = clientsOf(CHECK_JOB);
-    const { changes, losses, updatedLosses, checked, watchedCount } = await inspectForHarm(clients, {
+    const findings = await inspectForHarm(clients, {
       rows: (table) => control.rows(table),
       signal: new AbortController().signal,
       // The run asks again.
@@ -86,6 +108,7 @@ export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Wat
       now,
       depth,
     });
+    const { changes, losses, updatedLosses, checked, trialChanges, watchedCount } = findings;
     yield* checkFor([
       ...changes.map(({ kind, name, boot, run }) => ({
         key: `${kind} ${name} ${boot?.crashes.length}`,
@@ -110,6 +133,15 @@ export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Wat
       blamed.map(({ run }) => ({ key: 'loss', run })),
       QUIET_AFTER_LOSS_MS,
     );
+    yield* checkFor(
+      trialChanges
+        .filter((change) => cannotWaitForRun(change, machines, now))
+        .map(({ kind, name, boot }) => ({
+          key: `${kind} ${name} ${boot.earlierGuests?.length} ${boot.siteRings}`,
+          run: boot.run,
+        })),
+    );
+    return findings;
   }
 
   /** One run records all findings. */

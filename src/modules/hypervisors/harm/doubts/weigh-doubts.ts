@@ -95,10 +95,10 @@ function weighPortsOfHost(evidence: GuestEvidence): GuestStop[] {
   });
 }
 
-/** Three ports stop all migrations and their updates, if they exceed a fifth of the day's moves. */
+/** Three ports that go down in a day stop all migrations and their updates, if they exceed a fifth of the day's moves. */
 function weighPortsOfDay(evidence: GuestEvidence): GuestStop[] {
   const isOfToday = (guest: WatchedServer): boolean => hadPorts(guest) && evidence.now - guest.since < DAY_MS;
-  const down = listCases('port status', evidence).filter(isOfToday);
+  const down = listCases('port status', evidence).filter((guest) => isOfLastDay(guest, evidence));
   const tolerated = Math.max(2, countNormalPorts(evidence.servers.filter(isOfToday)));
   return accuse([ALL_REBOOTS, ...listUpdateBreakers(down, evidence)], down, tolerated, evidence);
 }

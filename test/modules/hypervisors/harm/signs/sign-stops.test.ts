@@ -121,6 +121,11 @@ it.for<[string, WatchedServer[], string[]]>([
   ['two such ports beside one connected guest', [port('a1'), port('a1'), ...well(1, 'a1')], [A1]],
   ['two such ports beside two connected guests', [port('a1'), port('a1'), ...well(2, 'a1')], []],
   ['three such ports in 14 moves', [port('a1'), port('a2'), port('b1'), ...well(11, 'a3')], [ALL, KERNEL]],
+  [
+    'three such ports that were noticed today, a day after their moves in the trial',
+    ['a1', 'a2', 'b1'].map((name) => port(name, { since: NOW - DAY_MS })),
+    [KERNEL, ALL, KERNEL],
+  ],
   ['three such ports in 15 moves', [port('a1'), port('a2'), port('b1'), ...well(12, 'a3')], []],
   ['a late loss on a tried kernel', [guest('a1', 'vanished')], []],
   ['two late losses', [guest('a1', 'vanished'), guest('a2', 'vanished')], [KERNEL]],

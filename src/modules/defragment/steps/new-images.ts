@@ -7,7 +7,7 @@ import { checkFleet } from '../../hypervisors/campaign/planning/steps/check-flee
 import { readSiteRules } from '../../hypervisors/options/site-rules.ts';
 import type { Exclusions } from '../../hypervisors/planner/exclusions.ts';
 import { listHeldForImage } from '../../hypervisors/planner/rings/image-rings.ts';
-import { LAST_SEEN } from '../../hypervisors/tables/last-seen.ts';
+import { readImages } from '../../hypervisors/tables/steps/read-images.ts';
 import type { Fleet } from '../../openstack/fleet/cloud.ts';
 import type { FleetFile } from '../../openstack/fleet/fleet-file.ts';
 import { withoutResting } from '../fleet-snapshot.ts';
@@ -15,16 +15,19 @@ import type { DefragmentContext } from './defragment-options.ts';
 
 type Scope = Pick<StepScope, 'table'>;
 
-/** Asks the hypervisors again if any is known to have QEMU in a container. If none answers, their earlier answers count. */
+/** Asks the hypervisors, unless earlier checks have found no container. If none answers, their earlier answers count. */
 export async function checkImages(ctx: DefragmentContext): Promise<void> {
   // Containers are read only for the standing rule.
   if (ctx.patchWithin === undefined) return;
-  const hasImages = await ctx.step(
+  const mayHaveImages = await ctx.step(
     'look for images',
     { effect: 'read', added: true, label: 'Check whether QEMU runs in containers' },
-    async (scope) => (await readImages(scope)).values().some((image) => image !== undefined),
+    async (scope) => {
+      const images = await readImages(scope);
+      return images.size === 0 || images.values().some((image) => image !== undefined);
+    },
   );
-  if (hasImages) await tryStep(() => checkFleet(ctx, readSiteRules(ctx)));
+  if (mayHaveImages) await tryStep(() => checkFleet(ctx, readSiteRules(ctx)));
 }
 
 /** Why servers must stay for now, by id. The hypervisors that are easiest to empty take the places of the ring. */
@@ -56,9 +59,4 @@ export async function readKeptForImage(
         .map(({ id }) => [id, `would get ${images.get(name)?.version}, which is still on trial`]),
     ),
   );
-}
-
-async function readImages({ table }: Scope) {
-  const seen = await table(LAST_SEEN).all(({ image }) => ({ image }));
-  return new Map(seen.entries().map(([name, { image }]) => [name, image]));
 }

@@ -2,6 +2,7 @@
 
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
+import { type Image } from '../names/update.ts';
 import type { FixFinding, FixVerdict } from './fix-verdict.ts';
 import type { UpdateClocks } from './security-updates.ts';
 
@@ -14,6 +15,7 @@ export const FIX_EVIDENCE = defineConvertedTable<HostEvidence>('fix-evidence', {
       verdicts: { '*': { firstCheckedAt: true, since: true, provenAt: true } },
       updates: { listsAt: true, contentAt: true, open: { firstSeen: true } },
       reopened: { firstSeen: true },
+      image: { since: true },
     },
   },
 });
@@ -39,6 +41,8 @@ export type CheckedHost = {
   readonly updates?: UpdateClocks;
   /** Absent in rows of earlier releases. */
   readonly kernels?: CheckedKernels | undefined;
+  /** The QEMU in its container, and when a check first found that version. */
+  readonly image?: (Image & { readonly since: EpochMs }) | undefined;
   /** Only if the running kernel was rejected at the time. Read it with `reopenedByWayBack`. */
   readonly reopened?: Reopened | undefined;
   /** By package: the versions with which this boot began. They still count after another update. */

@@ -4,7 +4,6 @@ import type { EpochMs } from '../../../common/time/instant.ts';
 import { defineConvertedTable } from '../../../core/engine/table-name.ts';
 import type { Hardware } from '../../openstack/fleet/cloud.ts';
 import type { DetectedRole } from '../names/roles.ts';
-import { type Image } from '../names/update.ts';
 import type { RebootNeed } from './reboot-need.ts';
 import type { UpdateStatus } from './updates.ts';
 
@@ -53,8 +52,6 @@ export type SeenHypervisor = SeenMachine & {
   /** The name of its kind, and what that follows from. Both are absent in the rows of earlier releases. */
   readonly kind?: string;
   readonly hardware?: Hardware;
-  /** As the host has last reported it. It stays while the host does not answer. */
-  readonly image?: Image | undefined;
   readonly servers: number;
   /** A drain has ended since the fleet check, so `servers` is out of date. */
   readonly drainedSince?: true;

@@ -45,23 +45,17 @@ export function withAnswer(seen: SeenHypervisor, need: RebootNeed, at: EpochMs):
     ...seen,
     answer: { ...need, at },
     roles: need.need === 'unclear' ? seen.roles : need.roles,
-    image: (need.need === 'unclear' ? undefined : need.image) ?? keepUnreadImage(seen, need),
     unpatched: nextUnpatchedSince(seen, need, at),
     updatesAfterReboot: wasSwitchedSince ? seen.updatesAfterReboot : undefined,
   };
-}
-
-/** A bar must not end because a host, or its package manager, has failed to answer. */
-function keepUnreadImage(seen: SeenHypervisor, need: RebootNeed): SeenHypervisor['image'] {
-  return need.need === 'unclear' || need.updates?.kind === 'unknown' ? seen.image : undefined;
 }
 
 /** Keeps what the host itself has answered, and what a run has changed in Nova since the fleet check read it. */
 function mergeWithStored(inNova: SeenHypervisor, stored: SeenHypervisor | undefined): SeenHypervisor {
   if (stored === undefined) return inNova;
   const { answer, roles, unpatched, updatesAfterReboot, disabled, switchedAt, drainedSince } = stored;
-  const { pin, pinFailure, image } = stored;
-  const merged = { ...inNova, answer, roles, unpatched, updatesAfterReboot, pin, pinFailure, image };
+  const { pin, pinFailure } = stored;
+  const merged = { ...inNova, answer, roles, unpatched, updatesAfterReboot, pin, pinFailure };
   const wasSwitchedSince = switchedAt !== undefined && switchedAt > inNova.at;
   return wasSwitchedSince ? { ...merged, disabled, switchedAt, drainedSince } : merged;
 }

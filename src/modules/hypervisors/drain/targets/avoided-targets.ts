@@ -2,8 +2,7 @@
 
 import { resetCommand } from '../../../../core/breakers/breakers.ts';
 import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
-import { kernelBreaker, listAccused } from '../../harm/breakers/reboot-breakers.ts';
-import { type StoppedTarget } from '../../harm/breakers/steps/stopped-kernels.ts';
+import { kernelBreaker, listAccused, type StoppedTarget } from '../../harm/breakers/reboot-breakers.ts';
 import { imageOfBreaker, targetOfBreaker } from '../../names/breakers.ts';
 import type { Reason, ReasonFacts } from '../../names/reason.ts';
 import { packageNameIn } from '../../names/update.ts';

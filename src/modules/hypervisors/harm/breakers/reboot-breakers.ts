@@ -17,6 +17,16 @@ import { kernelToBoot, type RebootNeed } from '../../tables/reboot-need.ts';
 import type { RebootRecord } from '../../tables/reboots.ts';
 import { failureCause, updateFailureCause, withoutCause } from './causes.ts';
 
+/** A hypervisor that an open breaker keeps servers off, and the kernel that it is running. */
+export type StoppedTarget = {
+  readonly kernel: string;
+  readonly hasHarmedArrivals: boolean;
+  /** Set if another breaker than that of the kernel bars the hypervisor. */
+  readonly breaker?: string;
+  /** It takes servers if no other has room. */
+  readonly isOnlyAvoided?: true;
+};
+
 /** Names are stored, so never change their form. */
 const KERNEL_PREFIX = 'kernel ';
 const UPDATE_PREFIX = 'update ';

@@ -3,11 +3,16 @@
  * its rings count the drained hosts, and its time begins with the first arrival on any host.
  */
 
+import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { asImageUpdate, type Image } from '../../names/update.ts';
+import { type CheckedHost } from '../../tables/fix-evidence.ts';
 import { RECENT_REBOOT_MS, type WatchedMachines } from '../../tables/watched-machines.ts';
 import type { NewImage } from '../../tables/watched-servers.ts';
 import { judgeTrial, type Pass, type TrialProgress } from './stage.ts';
+
+/** Why a drain would put its guests at risk on their new hosts. */
+export type ImageRisk = { readonly kind: 'untried' | 'stopped'; readonly version: string };
 
 /** By the name of the drained hypervisor. */
 export function listImagePasses(version: string, machines: WatchedMachines): Map<string, Pass> {
@@ -42,4 +47,16 @@ export function isRecentImage(version: string, machines: WatchedMachines, now: E
   return listImagePasses(version, machines)
     .values()
     .some(({ at }) => now - at < RECENT_REBOOT_MS);
+}
+
+/** A check of the fleet may ask two hosts this far apart. */
+const SAME_CHECK_MS = 30 * MINUTE_MS;
+
+/** Hosts get their images together, so a target that has not been asked since its source got one is taken to have it too. */
+export function presumeImage(
+  target: CheckedHost | undefined,
+  source: CheckedHost | undefined,
+): Image | undefined {
+  const isOutdated = (target?.at ?? -Infinity) < (source?.image?.since ?? -Infinity) - SAME_CHECK_MS;
+  return (isOutdated ? source : target)?.image;
 }

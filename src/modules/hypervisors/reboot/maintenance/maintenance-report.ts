@@ -8,7 +8,7 @@ import type { ReportAction, ReportSection, StructuredReport } from '../../../../
 import { createSheet } from '../../../../core/reports/sheet.ts';
 import { formatText, type ReportText, reportText, toSentences } from '../../../../core/reports/text.ts';
 import type { DrainEffect } from '../../drain/drain-effects.ts';
-import { type ImageRisk } from '../../harm/trial/steps/image-risk.ts';
+import { type ImageRisk } from '../../harm/trial/image-trial.ts';
 import { DRAIN_JOB } from '../../names/jobs.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { type DetectedRole, formatRoles } from '../../names/roles.ts';

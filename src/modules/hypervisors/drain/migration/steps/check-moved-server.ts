@@ -143,7 +143,17 @@ async function beginObservation(
   const storedWatch = await scope.table(WATCHED_SERVERS).get(id);
   const isArrivalRecorded = hasLeft && storedWatch?.hypervisor === hypervisor;
   const since = isArrivalRecorded ? storedWatch.since : scope.since.getTime();
-  return { id, name, work: hasLeft ? 'moved' : 'stayed', hypervisor, since, run: ctx.runId, wasPaused };
+  const image = isArrivalRecorded ? storedWatch.image : undefined;
+  return {
+    id,
+    name,
+    work: hasLeft ? 'moved' : 'stayed',
+    hypervisor,
+    image,
+    since,
+    run: ctx.runId,
+    wasPaused,
+  };
 }
 
 async function observeHealth(ctx: Ctx, scope: StepScope, observation: Observation): Promise<Health> {

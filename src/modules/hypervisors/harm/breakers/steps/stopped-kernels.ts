@@ -15,6 +15,7 @@ import { CONTROLLERS } from '../../../tables/controllers.ts';
 import { LAST_SEEN, type SeenHypervisor } from '../../../tables/last-seen.ts';
 import { updateOf } from '../../../tables/reboot-need.ts';
 import { REBOOTS, type RebootRecord } from '../../../tables/reboots.ts';
+import { readImage, readImages } from '../../../tables/steps/read-images.ts';
 import { listStoppedImages } from '../../../tables/stopped-images.ts';
 import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
 import { isHostFailure, LOST_SERVERS } from '../../../tables/watched-servers.ts';
@@ -28,20 +29,11 @@ import {
   listPackageStops,
   listStoppedKernels,
   runsAccused,
+  type StoppedTarget,
   updateBreaker,
 } from '../reboot-breakers.ts';
 
 type Scope = Pick<StepScope, 'table' | 'now'>;
-
-/** A hypervisor that an open breaker keeps servers off, and the kernel that it is running. */
-export type StoppedTarget = {
-  readonly kernel: string;
-  readonly hasHarmedArrivals: boolean;
-  /** Set if another breaker than that of the kernel bars the hypervisor. */
-  readonly breaker?: string;
-  /** It takes servers if no other has room. */
-  readonly isOnlyAvoided?: true;
-};
 
 /**
  * The hypervisors that were last seen running an update whose breaker is open, each with its kernel and whether that has
@@ -121,7 +113,8 @@ export async function whyUpdateIsStopped(
 ): Promise<string | undefined> {
   const seen = hypervisor === undefined ? undefined : await table(LAST_SEEN).get(hypervisor);
   const breakers = Object.fromEntries(await table(BREAKERS).all());
-  const stop = findUpdateStop(breakers, withImage(update, seen?.image), seen?.kind);
+  const image = hypervisor === undefined ? undefined : await readImage({ table }, hypervisor);
+  const stop = findUpdateStop(breakers, withImage(update, image), seen?.kind);
   return stop && whyOpen(breakers, stop, zone);
 }
 
@@ -196,17 +189,17 @@ async function closeCorrectedStops({ table, now }: Scope): Promise<void> {
   for (const stop of listPackageStops(Object.fromEntries(await table(BREAKERS).all()))) {
     const machines = await table(WATCHED_MACHINES).all();
     const hosts = [...(await table(LAST_SEEN).all())];
-    const isOfImage = imageOfBreaker(stop) !== undefined;
-    const boots: Update[] = hosts.flatMap(
-      ([name, { image }]) =>
-        (isOfImage ? image && asImageUpdate(image.version) : machines.get(name)?.boot) ?? [],
-    );
+    const images = imageOfBreaker(stop) === undefined ? undefined : await readImages({ table });
+    const boots: Update[] = hosts.flatMap(([name]) => {
+      const image = images?.get(name);
+      return (images ? image && asImageUpdate(image.version) : machines.get(name)?.boot) ?? [];
+    });
     const mayBeAwaited = hosts.some(
-      ([, { answer, image }]) =>
+      ([name, { answer }]) =>
         answer === undefined ||
         answer.need === 'unclear' ||
         bringsAccused(updateOf(answer), stop) ||
-        (isOfImage && image?.hasOlderGuests),
+        images?.get(name)?.hasOlderGuests,
     );
     const isCorrected = boots.some((boot) => bringsNewerThanAccused(boot, stop));
     if (mayBeAwaited || !isCorrected || boots.some((boot) => runsAccused(boot, stop))) continue;
@@ -238,11 +231,11 @@ export async function readStoppedTargets(
 }
 
 /** The names of the breakers, by the hypervisors that were last seen with a stopped QEMU in their container. */
-export async function readOnStoppedImages({ table }: Scope): Promise<Map<string, string>> {
+async function readOnStoppedImages({ table }: Scope): Promise<Map<string, string>> {
   const images = listStoppedImages(await table(BREAKERS).all());
   if (images.length === 0) return new Map();
   return new Map(
-    [...(await table(LAST_SEEN).all())].flatMap(([name, { image }]) =>
+    [...(await readImages({ table }))].flatMap(([name, image]) =>
       image && images.includes(image.version) ? [[name, updateBreaker(asImageUpdate(image.version))]] : [],
     ),
   );

@@ -2,14 +2,12 @@
 
 import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
-import { LAST_SEEN } from '../../../tables/last-seen.ts';
+import { readImage } from '../../../tables/steps/read-images.ts';
 import { listStoppedImages } from '../../../tables/stopped-images.ts';
 import { readTrial } from '../../breakers/steps/read-stop-facts.ts';
 import { readMachines } from '../../crashed-machines/steps/watch-machine.ts';
-import { judgeImage } from '../image-trial.ts';
+import { type ImageRisk, judgeImage } from '../image-trial.ts';
 import { isOnTrial } from '../stage.ts';
-
-export type ImageRisk = { readonly kind: 'untried' | 'stopped'; readonly version: string };
 
 /** The other hypervisors get their images together with this one. */
 export async function readImageRisk(
@@ -17,7 +15,7 @@ export async function readImageRisk(
   scope: StepScope,
   hypervisor: string,
 ): Promise<ImageRisk | undefined> {
-  const { image } = (await scope.table(LAST_SEEN).get(hypervisor)) ?? {};
+  const image = await readImage(scope, hypervisor);
   if (image === undefined) return undefined;
   const { version, hasOlderGuests } = image;
   if (listStoppedImages(await scope.table(BREAKERS).all()).includes(version))

@@ -1,12 +1,13 @@
 /** Records that a move or a restart has brought a guest onto a new QEMU in a container. For use inside a step. */
 
 import type { Context, StepScope } from '../../../../../core/context.ts';
+import { FIX_EVIDENCE } from '../../../tables/fix-evidence.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
 import type { NewImage } from '../../../tables/watched-servers.ts';
 import { readTrial } from '../../breakers/steps/read-stop-facts.ts';
 import { readMachines } from '../../crashed-machines/steps/watch-machine.ts';
-import { isRecentImage, rollsOut } from '../image-trial.ts';
+import { isRecentImage, presumeImage, rollsOut } from '../image-trial.ts';
 
 /** Returns the image of the hypervisor `to`, unless that has none or has had it for long. */
 export async function recordImageArrival(
@@ -14,19 +15,20 @@ export async function recordImageArrival(
   scope: StepScope,
   { from, to }: { readonly from: string; readonly to: string },
 ): Promise<NewImage | undefined> {
-  const { image } = (await scope.table(LAST_SEEN).get(to)) ?? {};
+  const [source, target] = await Promise.all(
+    [from, to].map(async (name) => (await scope.table(FIX_EVIDENCE).get(name))?.answer),
+  );
+  const image = presumeImage(target, source);
   if (image === undefined) return undefined;
   const { version } = image;
-  const source = await scope.table(LAST_SEEN).get(from);
+  const { kind } = (await scope.table(LAST_SEEN).get(from)) ?? {};
   const now = scope.now().getTime();
   if (rollsOut(source?.image, image))
     // A hypervisor that Nightshift has not rebooted needs no first guest.
     await scope
       .table(WATCHED_MACHINES)
       .update(from, (row = { hasKeptFirstGuest: true }) =>
-        row.imageDrain?.version === version
-          ? row
-          : { ...row, imageDrain: { version, at: now, kind: source?.kind } },
+        row.imageDrain?.version === version ? row : { ...row, imageDrain: { version, at: now, kind } },
       );
   else if (!isRecentImage(version, await readMachines(scope), now)) return undefined;
   return { version, trial: (await readTrial(ctx, scope, to)).trial };

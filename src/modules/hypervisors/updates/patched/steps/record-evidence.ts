@@ -11,6 +11,7 @@ import { RECENT_UPDATES } from '../../../tables/security-updates.ts';
 import { recordUpdates } from '../../clocks/steps/record-updates.ts';
 import type { JudgedHost } from '../../package-managers/host-packages.ts';
 import type { UpdatePlan } from '../../reboot-need/plan-updates.ts';
+import { findImage } from '../boot-versions.ts';
 import { checkKernels } from '../checked-kernels.ts';
 import { checkedHost } from '../kept-evidence.ts';
 import { unlessBeforeRule } from '../patch-verdict.ts';
@@ -44,11 +45,14 @@ export async function beginCheck(ctx: Clients, scope: CheckScope, name: string):
         open: unlessBeforeRule(earlier?.updates, { hasRule: ctx.patchWithin !== undefined })?.open,
         recentlyApplied,
       });
+      const image = findImage(host);
+      const since = earlier?.image && earlier.image.version === image?.version ? earlier.image.since : now;
       rows.setUnlessOlder(name, {
         at,
         answer: {
           ...checkedHost(host, { fixes, verdicts, earlier, now }),
           updates,
+          image: image && { ...image, since },
           kernels: checkKernels(host, earlier?.kernels),
           reopened: findReopened(host, {
             fixes,

@@ -505,6 +505,8 @@ export interface Job<Schema extends z.ZodType = z.ZodType, Clients = unknown> {
   readonly overlap?: 'queue' | 'refuse';
   /** In the API and the console, only a permission that names this job may start it. Its options are audited. */
   readonly restricted?: boolean;
+  /** With false, the ends of its runs raise no alert and need no attention. A run that waits for a decision still does. */
+  readonly alerts?: boolean;
   /** The job changes only Nightshift's own records, and does so whether or not the run may act. */
   readonly hasNoDryRun?: boolean;
   /** A sentence on what a dry run does, for a job whose dry run changes Nightshift's own records or files. */

@@ -85,7 +85,7 @@ function describeFailure(alert: FailureAlert, zone: string): AlertReport {
       ...outputSections(commandsToQuote(alert)),
       {
         key: 'reminders',
-        text: 'You will get a mail when something else fails, and when the job recovers. While the same failure repeats, reminders follow after 1, 3 and 7 days and then weekly.',
+        text: 'You will get a mail when a further host fails, and when the job recovers. While it keeps failing, reminders follow after 1, 3 and 7 days and then weekly.',
       },
     ],
   };

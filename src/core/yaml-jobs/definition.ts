@@ -40,6 +40,8 @@ export interface Definition {
   readonly workDir?: string;
   /** See `Job.restricted`. */
   readonly restricted: boolean;
+  /** See `Job.alerts`. */
+  readonly alerts?: false;
   /** After a failed step the next one runs, and the run fails at the end. */
   readonly keepGoing: boolean;
   /** The run may succeed although it reached no target, or every step failed. */

@@ -94,8 +94,9 @@ export function formatCondition({ value, is, isNot, greaterThan, lessThan }: Ste
   return `${value} is ${is === undefined ? 'not ' : ''}${JSON.stringify(is ?? isNot)}`;
 }
 
+/** A shell names the uploaded script, whose random folder would make each host's failure look different. */
 function lastWords({ stderr, stdout }: CommandResult): string {
-  return lastLineOf(stderr) || lastLineOf(stdout) || 'no output';
+  return (lastLineOf(stderr) || lastLineOf(stdout) || 'no output').replace(/^\S*\/tmp\.\w{10}\//, '');
 }
 
 function quoted(text: string): string {

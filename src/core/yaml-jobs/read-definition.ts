@@ -62,6 +62,12 @@ export const JobFile = z.strictObject({
     .describe(
       'If true, the job can be started only by users whose permission lists it by name, and the audit log records its options',
     ),
+  alerts: z
+    .boolean()
+    .default(true)
+    .describe(
+      'If false, a failed run sends no alert and needs no attention. A run that waits for a decision still does',
+    ),
   keepGoing: z
     .boolean()
     .default(false)
@@ -147,6 +153,7 @@ export function readDefinition(
       ...(file.overlap === 'allow' ? {} : { overlap: file.overlap }),
       ...(file.workDir === undefined ? {} : { workDir: file.workDir }),
       restricted: file.restricted,
+      ...(file.alerts ? {} : { alerts: false }),
       keepGoing: file.keepGoing,
       mayDoNothing: file.mayDoNothing,
       steps: stepsOf('steps'),

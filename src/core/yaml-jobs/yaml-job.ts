@@ -71,6 +71,12 @@ export function restoreYamlJob(source: string): YamlJob['job'] {
   return buildJob(restoreDefinition(source));
 }
 
+/** The names of the jobs that the steps of a stored definition start. */
+export function listCalledJobs(source: string): string[] {
+  const { definition } = JSON.parse(source) as { definition: unknown };
+  return rawStepsOf(definition).flatMap(({ keys }) => (keys.job as JobCall | undefined)?.name ?? []);
+}
+
 export function restoreDefinition(source: string): Definition {
   const { runbook, name, definition } = JSON.parse(source) as {
     runbook: number;
@@ -89,7 +95,7 @@ export function restoreDefinition(source: string): Definition {
 }
 
 function buildJob(definition: Definition): YamlJob['job'] {
-  const { title, summary, options, targets, timeoutMs, overlap, restricted } = definition;
+  const { title, summary, options, targets, timeoutMs, overlap, restricted, alerts } = definition;
   return {
     title,
     summary,
@@ -97,6 +103,7 @@ function buildJob(definition: Definition): YamlJob['job'] {
     overlap,
     timeoutMs,
     restricted,
+    alerts,
     // Child runs inherit the job's maintenance window, and would otherwise refuse to start outside it.
     passesOn: [OUTSIDE_WINDOW],
     run: (ctx) => runYamlJob(ctx, definition),

@@ -87,8 +87,9 @@ function declarationOf(name: string, option: Fields, notes: ImportNotes): Record
   );
   if (option.text('type') === 'file')
     notes.missing.add(`option ${name}: file uploads are not supported; pass a path or a URL instead`);
+  // A job that has lost a restriction must not run before somebody has restored it.
   if (option.text('valuesUrl'))
-    notes.decisions.add(
+    notes[option.flag('enforced') ? 'missing' : 'decisions'].add(
       `option ${name} loaded its allowed values from a URL and now accepts any value; list the allowed values, or add a \`pattern\``,
     );
   const values = valuesOf(option);

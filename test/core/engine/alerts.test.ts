@@ -44,7 +44,7 @@ const reports = jobOf(async (ctx) => {
   if (!broken.has('before the report')) await ctx.mail('report', mail);
   throw new Error(`${name} is broken`);
 });
-const JOBS = { try: tries, other: tries, starts, calls, reports };
+const JOBS = { try: tries, other: tries, starts, calls, reports, quiet: { ...tries, alerts: false } };
 
 beforeEach(async () => {
   testBed = await openTestBed();
@@ -100,6 +100,19 @@ describe('a job that fails', () => {
     expect(first?.headers['X-Nightshift-Run']).toBe(runs[1]);
     expect(last?.headers).toMatchObject({ 'In-Reply-To': first?.messageId, References: first?.messageId });
     expect(await redis.hlen('{nightshift}:alerts')).toBe(0);
+  });
+
+  it('raises no alert and stays healthy if it has opted out of alerts', async () => {
+    const { engine } = await alertingEngine();
+
+    await have(engine, 'failed', 'quiet');
+    expect(await redis.exists('{nightshift}:alert:quiet')).toBe(0);
+    await have(engine, 'failed');
+    expect(await redis.exists('{nightshift}:alert:try')).toBe(1);
+    await have(engine, 'succeeded', 'quiet');
+    await engine.sendMails();
+
+    expect(told()).toMatchObject([{ kind: 'failing', job: 'try' }]);
   });
 
   it('marks the alerts about failures that the job has mailed itself, and about their end', async () => {

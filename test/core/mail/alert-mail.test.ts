@@ -57,7 +57,7 @@ it('words each kind of alert', () => {
         Retry the failed hosts:  nightshift job retry check-services~20261124T223000Z --go
         Read the log:            nightshift log check-services~20261124T223000Z
 
-    You will get a mail when something else fails, and when the job recovers. While the same failure repeats, reminders follow after 1, 3 and 7 days and then weekly.
+    You will get a mail when a further host fails, and when the job recovers. While it keeps failing, reminders follow after 1, 3 and 7 days and then weekly.
 
     See the details:  nightshift show check-services~20261124T223000Z
 
@@ -91,7 +91,7 @@ it('words each kind of alert', () => {
         Resume it after the fix:  nightshift resume check-services~20261124T223000Z
         Read the log:             nightshift log check-services~20261124T223000Z
 
-    You will get a mail when something else fails, and when the job recovers. While the same failure repeats, reminders follow after 1, 3 and 7 days and then weekly.
+    You will get a mail when a further host fails, and when the job recovers. While it keeps failing, reminders follow after 1, 3 and 7 days and then weekly.
 
     See the details:  nightshift show check-services~20261124T223000Z
 
@@ -105,7 +105,7 @@ it('words each kind of alert', () => {
         Retry the failed hosts:  nightshift job retry check-services~20261124T223000Z --go
         Read the log:            nightshift log check-services~20261124T223000Z
 
-    You will get a mail when something else fails, and when the job recovers. While the same failure repeats, reminders follow after 1, 3 and 7 days and then weekly.
+    You will get a mail when a further host fails, and when the job recovers. While it keeps failing, reminders follow after 1, 3 and 7 days and then weekly.
 
     See the details:  nightshift show check-services~20261124T223000Z
 

@@ -126,6 +126,10 @@ it.each([
   [{ nodefilters: { filter: 'tags: a !name: b', excludeprecedence: false } }, 'inclusions and exclusions'],
   [steps({ exec: '(Get-Item C:).Name' }), 'is written for Windows'],
   [steps({ script: '# check\nGet-Service spooler' }), 'is written for Windows'],
+  [
+    { options: [{ name: 'db', enforced: true, valuesUrl: 'https://cmdb.example.org/dbs' }] },
+    'now accepts any value',
+  ],
   [{ orchestrator: { type: 'subset' } }, 'orchestrator subset'],
   [steps({ type: 'jira' }), 'step 1: the plugin jira'],
   [steps({ exec: 'true', runner: 'edge' }), 'no equivalent for runner'],

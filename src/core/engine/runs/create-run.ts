@@ -141,6 +141,7 @@ export class RunFactory<Clients> {
           alone: true,
           refusesOverlap: job.overlap === 'refuse' && !queues && !startsAt,
         }),
+      ...(job.alerts === false && { withoutAlerts: true }),
       ...(startsAt && { startsAt: String(startsAt.getTime()) }),
       ...(job.timeoutMs === undefined ? {} : { timeoutMs: job.timeoutMs }),
     };

@@ -59,6 +59,7 @@ end
 -- its parent's responsibility. `is_reported`: the run has mailed its failure itself.
 local function update_health(run, state, is_reported)
   local hash = run_key(run)
+  if redis.call('HEXISTS', hash, 'withoutAlerts') == 1 then return end
   local job, acting, trigger, parent, attached, why, step =
     unpack(redis.call('HMGET', hash, 'job', 'acting', 'trigger', 'parent', 'attached', 'error', 'failedStep'))
   local started_by = cjson.decode(trigger or '{}').kind

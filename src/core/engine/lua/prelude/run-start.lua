@@ -34,6 +34,7 @@ local function create_run()
   if args.startsAt then redis.call('HSET', hash, 'startsAt', args.startsAt) end
   set_deadline(args.run)
   if args.choices then redis.call('HSET', hash, 'choices', args.choices) end
+  if args.withoutAlerts then redis.call('HSET', hash, 'withoutAlerts', '1') end
   if args.alone then redis.call('HSET', hash, 'alone', '1') end
   -- The source is stored by its digest, so a later writer would store the same.
   if args.source then redis.call('HSETNX', key('definitions'), args.definition, args.source) end

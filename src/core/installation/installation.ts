@@ -137,6 +137,10 @@ export async function openInstallation({
   });
   if (isDaemon) publishConnection(config, log);
   if (isDaemon && redis.warning !== undefined) log.warn(redis.warning);
+  if (isDaemon && config.jobsDir !== undefined) {
+    const { warnOfChildGrants } = await import('./child-grants.ts');
+    for (const warning of warnOfChildGrants(jobs, config)) log.warn(warning);
+  }
   const redact = redactor(secrets);
   const daemon = { unhealthyReason: () => health.unhealthyReason(), node: () => engine.node };
   const clientsOf = (job: string): Clients => clients.forRun({ job, acting: false });

@@ -1,4 +1,4 @@
-/** Warnings about the site's YAML jobs for `check-config`: suspicious commands, unfitting filters and too many stored runs. */
+/** Warnings about the site's YAML jobs for `check-config`: suspicious commands, missing grants, unfitting filters and too many stored runs. */
 
 import { messageOf } from '../../common/errors.ts';
 import { asSentence, joinClauses } from '../../common/text/sentence.ts';
@@ -15,6 +15,7 @@ import {
 } from '../yaml-jobs/targets/targets.ts';
 import { namesInTemplates, type Values } from '../yaml-jobs/template.ts';
 import { restoreDefinition } from '../yaml-jobs/yaml-job.ts';
+import { warnOfChildGrants } from './child-grants.ts';
 import { readSiteFolder } from './jobs.ts';
 import { whyOutgrowsRedis } from './run-storage.ts';
 
@@ -37,6 +38,7 @@ export async function jobWarnings(config: Config): Promise<string[]> {
   const cloudJobs = withTargets.filter(({ targets }) => targets.from !== 'hosts');
   const fileWarnings = [
     ...commandWarnings,
+    ...warnOfChildGrants(jobs, config),
     ...cloudJobs.flatMap(({ name }) => storageWarning(name, ASSUMED_TARGETS)),
   ];
   if (hostJobs.length === 0) return fileWarnings;

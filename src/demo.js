@@ -6,14 +6,7 @@
  */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
-import {
-  environment,
-  installPackages,
-  installPrograms,
-  Missing,
-  REDIS,
-  ROOT,
-} from './setup/install-prerequisites.js';
+import { environment, installPackages, Missing, provideRedis, ROOT } from './setup/install-prerequisites.js';
 
 /** @type {Set<import('node:child_process').ChildProcess>} */
 const running = new Set();
@@ -54,7 +47,7 @@ async function demo() {
     },
   };
   // First what a person may have to install, because npm takes a minute.
-  await installPrograms([REDIS], needer);
+  await provideRedis(needer);
   await installPackages(needer);
 
   return start('node', [join('src', 'nightshift.js'), 'demo', ...process.argv.slice(2)], {

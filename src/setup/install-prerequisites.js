@@ -7,6 +7,7 @@ import { spawnSync } from 'node:child_process';
 import { accessSync, constants, existsSync, readFileSync, statSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { HOW_TO_INSTALL_REDIS, unpackedRedisFolder, unpackRedis } from './unpack-redis.js';
 
 /** The checkout, absolute. */
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -127,6 +128,30 @@ export async function installPrograms(programs, { name, run }) {
   process.stdout.write(`Installing ${missing.join(', ')} (apt-get).\n`);
   if ((await run(APT_INSTALL, missing, environment())) !== 0)
     throw new Missing(`apt-get could not install ${missing.join(', ')}; see its output above.`);
+}
+
+/**
+ * For the demo. Root installs Redis on Debian, and anybody else gets it unpacked into the cache.
+ *
+ * @param {Needer} needer
+ */
+export async function provideRedis(needer) {
+  if (isDebian() && process.getuid?.() === 0) return installPrograms([REDIS], needer);
+  provideRedisWithoutRoot();
+}
+
+export function provideRedisWithoutRoot() {
+  const folder = unpackedRedisFolder();
+  if (REDIS.any.some(isHere) || existsSync(folder)) return;
+  if (!isHere('apt-get') || !isHere('dpkg'))
+    throw new Missing(`The demo needs Redis. ${HOW_TO_INSTALL_REDIS}.`);
+  process.stdout.write(`Unpacking your distribution's Redis into ${folder}.\n`);
+  try {
+    unpackRedis(folder);
+  } catch (error) {
+    const why = error instanceof Error ? error.message : String(error);
+    throw new Missing(`The demo could not unpack Redis, because ${why}. ${HOW_TO_INSTALL_REDIS}.`);
+  }
 }
 
 export function isDebian() {

@@ -4,6 +4,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { formatArmed } from '../../common/dry-run.ts';
 import { messageOf } from '../../common/errors.ts';
 import { formatCount, formatInstant } from '../../common/format.ts';
+import { asSentence } from '../../common/text/sentence.ts';
 import { toSingleLine } from '../../common/text/strip-control-chars.ts';
 import { DAY_MS } from '../../common/time/duration.ts';
 import { instantOf } from '../../common/time/local-time.ts';
@@ -84,7 +85,9 @@ export function defineRehearse(command: Command): void {
 
 async function forecast(options: RehearseOptions, common: GlobalOptions): Promise<number> {
   const terminal = terminalFor(common);
-  const fleet = parseFleet(await readDataFile(options.fleet), options.fleet);
+  const fleet = parseFleet(await readDataFile(options.fleet), options.fleet, (warning) =>
+    terminal.warn(`Warning: ${asSentence(warning)}`),
+  );
   // Imported here because no other command needs the simulated cloud.
   const { readSite, missingScope, armedEverywhere } = await import('../rehearse/site.ts');
   const { rehearse } = await import('../rehearse/rehearse.ts');

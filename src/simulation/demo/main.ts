@@ -2,7 +2,7 @@
  * The demo: two days of the four jobs on a simulated cloud, or the visitor's own file, executed by the real daemon.
  *
  * Exit codes: 0 the days are over, or were stopped at a terminal · 1 something failed · 2 invalid input · 3 a run
- * needs a decision · 78 the edited configuration is invalid · 128 + n stopped by a signal.
+ * needs a decision · 78 Redis is missing, or the edited configuration is invalid · 128 + n stopped by a signal.
  */
 
 import { CommanderError } from 'commander';
@@ -15,6 +15,7 @@ import { codeOfError } from '../../core/cli/report-failure.ts';
 import { leavePrivateRedis } from '../../core/engine/redis/private-redis.ts';
 import { version } from '../../core/installation/version.ts';
 import { wrap } from '../../core/reports/text-width.ts';
+import { Missing, provideRedisWithoutRoot } from '../../setup/install-prerequisites.js';
 import { type DemoOptions, parseDemoOptions } from '../commands/demo-command.ts';
 import type { Demo } from './environment.ts';
 import { copyExamples, readSiteJobs, type SiteJobs } from './extra-jobs.ts';
@@ -63,6 +64,7 @@ async function main(): Promise<number> {
   const own =
     (await readOwnCloud(options, at)) ??
     (ownJobs && cloudForJobs(ownJobs, { seed, hypervisors, servers, at }));
+  provideRedisWithoutRoot();
   const signals = handleSignals();
   // The demo never uses the Redis that this machine is configured for.
   delete process.env['REDIS_URL'];
@@ -177,6 +179,9 @@ try {
   if (error instanceof CommanderError) {
     // commander has already printed the message.
     process.exitCode = error.exitCode === 0 ? EXIT.done : EXIT.badInput;
+  } else if (error instanceof Missing) {
+    process.stderr.write(`${error.message}\n`);
+    process.exitCode = EXIT.configuration;
   } else if (error instanceof Error && 'retryable' in error) {
     process.stderr.write(`${error.message}\n`);
     process.exitCode = codeOfError(error);

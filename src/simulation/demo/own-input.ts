@@ -67,7 +67,8 @@ export function cloudForJobs({ folder, names, hosts }: SiteJobs, options: FleetO
 }
 
 async function readFleet(file: string, seed: number, now: EpochMs): Promise<OwnCloud> {
-  const fleet = parseFleet(await readDataFile(file), file);
+  const warnings: string[] = [];
+  const fleet = parseFleet(await readDataFile(file), file, (warning) => warnings.push(warning));
   const { hypervisors, servers } = fleet;
   if (hypervisors.length === 0)
     throw new UserError(`${file} has no hypervisors, so there is nothing to patch.`);
@@ -77,6 +78,7 @@ async function readFleet(file: string, seed: number, now: EpochMs): Promise<OwnC
     introduction: [
       `Nightshift plays last night on a copy of ${file}, with ${formatCount(hypervisors.length, 'hypervisor')} and ${formatCount(servers.length, 'server')}.`,
       'A real round would first try the kernel on two hypervisors for a day.',
+      ...warnings.map((warning) => `Warning: ${asSentence(warning)}`),
     ],
   };
 }

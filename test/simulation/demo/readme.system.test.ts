@@ -12,12 +12,6 @@ import { runCommand } from '../../support/command-hosts.ts';
 import { type Demo, demos, ROOT } from './demos.ts';
 
 const README = readFileSync(join(ROOT, 'README.md'), 'utf8');
-const ANNOUNCEMENT = `From: release@vendor.example
-List-Id: <ai-factory-announce.lists.vendor.example>
-Subject: AI Factory 3.1.0 released
-
-AI Factory 3.1.0 is available: https://files.vendor.example/ai-factory-3.1.0.tar.gz
-`;
 const ownJob = (url: string): string => `summary: Back up the databases
 targets: { from: hosts, where: { group: db, tag: prod }, batch: 4 }
 steps:
@@ -75,7 +69,8 @@ beforeAll(() => {
 });
 
 it('the announcement is understood with the channel file of the README', async () => {
-  save('release.eml', ANNOUNCEMENT);
+  const shipped = 'config/ai-factory/release.eml';
+  save(shipped, readFileSync(new URL(`../../../${shipped}`, import.meta.url), 'utf8'));
 
   const { out } = await nightshift(...printed('announcement'));
 

@@ -6,6 +6,7 @@
  * lives. A volatile server is of no use to others: the kernel ends it with the process that started it, even
  * if that is killed.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, statfsSync } from 'node:fs';
@@ -15,7 +16,9 @@ import { tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { asTyped } from '../../../common/text/shell-quote.ts';
+import { HOW_TO_INSTALL_REDIS, unpackedRedisFolder } from '../../../setup/unpack-redis.js';
 import { RefusedError } from '../errors.ts';
 
 interface PrivateRedisOptions {
@@ -38,7 +41,13 @@ const LEAVING = 'nightshift-leaving';
 /** Redis has no setting for the permissions of its files. */
 const WITH_PRIVATE_FILES = ['/bin/sh', '-c', 'umask 077 && exec "$@"', 'sh'];
 
-const FOLDERS = [...(process.env.PATH ?? '').split(delimiter), '/usr/bin', '/usr/sbin', '/usr/local/bin'];
+const FOLDERS = [
+  ...(process.env.PATH ?? '').split(delimiter),
+  '/usr/bin',
+  '/usr/sbin',
+  '/usr/local/bin',
+  unpackedRedisFolder(),
+];
 
 const starting = new Map<string, Promise<string>>();
 
@@ -208,6 +217,10 @@ export async function findServer(folders: readonly string[] = FOLDERS): Promise<
     }
   }
   throw new RefusedError(
-    'neither redis-server nor valkey-server is installed on this machine: install one (on Debian: apt-get install redis-server), or set redis.url',
+    joinClauses(
+      'neither redis-server nor valkey-server is installed on this machine',
+      HOW_TO_INSTALL_REDIS,
+      'Or set redis.url',
+    ),
   );
 }

@@ -1,8 +1,11 @@
 /** Offline planning from a fleet file, without cloud or daemon: `plan defragment` and `plan check`. */
+
 import { type Command, InvalidArgumentError } from 'commander';
+import { asSentence } from '../../../common/text/sentence.ts';
 import { type GlobalOptions, terminalFor } from '../../../core/cli/command-context.ts';
 import { EXIT } from '../../../core/cli/exit-codes.ts';
 import { interruptSignal } from '../../../core/cli/exit-handling.ts';
+import { type Terminal } from '../../../core/cli/output/terminal.ts';
 import { dataFileAt, readDataFile } from '../../../core/installation/data-files.ts';
 import { type FleetFile, parseFleet } from '../../openstack/fleet/fleet-file.ts';
 import { fleetWarnings } from '../../openstack/fleet/fleet-warnings.ts';
@@ -90,7 +93,7 @@ function withLimits(command: Command, defaults: Omit<LimitFlags, 'maxMoves'> = {
 
 async function defragment(options: DefragmentFlags, common: GlobalOptions): Promise<number> {
   const terminal = terminalFor(common);
-  const fleet = await readFleet(options.fleet);
+  const fleet = await readFleet(options.fleet, terminal);
   const { wanted, seed, seconds, out } = options;
   const write = out === undefined ? undefined : await dataFileAt(out, { mayReplace: true });
   const policy: DefragmentPolicy = {
@@ -117,7 +120,7 @@ async function check(
   common: GlobalOptions,
 ): Promise<number> {
   const terminal = terminalFor(common);
-  const fleet = await readFleet(options.fleet);
+  const fleet = await readFleet(options.fleet, terminal);
   const plan = parsePlan(await readDataFile(options.plan), options.plan);
   const result = checkPlan(fleet, plan, limitsOf(options));
   const warnings = fleetWarnings(fleet);
@@ -127,8 +130,10 @@ async function check(
 }
 
 /** The fleet as the nightly job sees it: stopped servers stay where they are and do not count against an empty hypervisor. */
-async function readFleet(path: string): Promise<FleetFile> {
-  return withoutResting(parseFleet(await readDataFile(path), path));
+async function readFleet(path: string, terminal: Terminal): Promise<FleetFile> {
+  return withoutResting(
+    parseFleet(await readDataFile(path), path, (warning) => terminal.warn(`Warning: ${asSentence(warning)}`)),
+  );
 }
 
 function limitsOf({ maxMoves = Infinity, parallel = Infinity, perHypervisor = Infinity }: LimitFlags) {

@@ -7,6 +7,7 @@ import { toIso } from '../../../common/time/instant.ts';
 import { parseIso } from '../../../common/time/parse-iso.ts';
 import { issuesOf, zodMessage } from '../../../common/validation-messages.ts';
 import { referenceFaults } from './fleet-references.ts';
+import { describeUnknownKeys } from './unknown-keys.ts';
 
 /** Values of `pinned` for a server that stays because its owner prefers it. Files store them, so never reword them. */
 export const STAYS_BY_PREFERENCE = {
@@ -157,14 +158,16 @@ export interface FleetFile extends RecordOf<typeof File> {
 
 /**
  * Parses a fleet file and fills in defaults: no extra resources, and the memory of a server as the cost of moving it.
- * Throws `DataFileError` with all faults and their positions; `place` names the file in messages. A valid fleet may
+ * Throws `DataFileError` with all faults and their positions; `place` names the file in messages. `warn` hears of
+ * the keys that are ignored, because a later release may have written them. A valid fleet may
  * still violate placement rules: see `fleetWarnings`.
  */
-export function parseFleet(text: string, place: string): FleetFile {
+export function parseFleet(text: string, place: string, warn?: (warning: string) => void): FleetFile {
   const given = parseJson(text, place);
   const { data, error } = File.safeParse(given, { error: zodMessage });
   const faults = [...issuesOf(error), ...referenceFaults(given)];
   if (data === undefined || faults.length > 0) throw new DataFileError(place, withJsonLines(text, faults));
+  for (const warning of warn ? describeUnknownKeys(given, data) : []) warn?.(`${place}: ${warning}`);
   const noExtra = data.extraResources.map(() => 0);
   return {
     ...data,

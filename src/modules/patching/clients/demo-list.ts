@@ -6,10 +6,12 @@ import { formatList } from '../../../common/format.ts';
 import { UserError } from '../../../common/user-error.ts';
 import { quoteValue } from '../../../common/validation-messages.ts';
 import type { Contributions } from '../../../core/module-api/define-module.ts';
-import { ownerByUser } from '../../openstack/fleet/owners.ts';
+import { listAddressesIn, mailKey, ownerByUser } from '../../openstack/fleet/owners.ts';
 import { cleanCell, isBlank } from '../feeds/files/cells.ts';
 import { OWNER_COLUMN, PROJECT_COLUMN } from '../feeds/files/columns.ts';
 import { readSource } from '../feeds/files/feed.ts';
+import { PolicySchema } from '../policy/policy.ts';
+import { compileRules } from '../policy/policy-rules.ts';
 import { hostName } from '../polls/feed-match.ts';
 import type { ReportedHost } from '../polls/patch-feed.ts';
 
@@ -21,29 +23,41 @@ const readPatchList: Contributions['readPatchList'] = async (path, timezone) => 
   const { hosts, faults, notes } = await reading.catch((error: unknown) => {
     throw new UserError(messageOf(error));
   });
+  const otherAddresses: string[] = [];
   const listed = hosts.map((host) => {
     const owners = readCells(host, OWNER_COLUMN);
     const owner = owners.find((cell) => cell.includes('@')) ?? owners[0];
+    const addresses = new Set(owners.flatMap(listAddressesIn).map(mailKey));
+    otherAddresses.push(...[...addresses].slice(1));
     return { ...host, name: hostName(host), owner, project: readCells(host, PROJECT_COLUMN)[0] };
   });
   return {
     // An old export is good enough for a trial.
     feed: { drop: { ...place, timezone, staleAfter: '520w' } },
-    faults: [...faults, ...notes, ...listDoubts(listed)],
+    faults: [...faults, ...notes, ...listDoubts(listed, otherAddresses)],
     hosts: listed,
   };
 };
 
 /** What a feed accepts, but is probably a slip in a list that somebody has typed. */
-function listDoubts(hosts: readonly (ReportedHost & { readonly owner: string | undefined })[]): string[] {
+function listDoubts(
+  hosts: readonly (ReportedHost & { readonly owner: string | undefined })[],
+  otherAddresses: readonly string[],
+): string[] {
   const namesOwners = hosts.some(({ owner }) => owner !== undefined);
+  const rules = compileRules(PolicySchema.parse({ preset: 'recommended' }));
   const doubts = {
     'these hosts have no valid mail address, so the demo makes one up': hosts
       .filter(({ owner }) => namesOwners && ownerByUser({ name: owner ?? '', email: owner }) === undefined)
       .map(hostName),
+    'a server has one owner, so these further addresses get no mail about it': otherAddresses,
     'these findings are used as written, but are no valid CVE numbers': hosts
       .flatMap(({ findings }) => findings.map(({ id }) => id))
       .filter((id) => BROKEN_CVE.test(id)),
+    "these findings are not serious enough for the demo's policy, so they cause no mail": hosts
+      .flatMap(({ findings }) => findings)
+      .filter((finding) => rules.every(({ fits }) => !fits({ finding, kind: 'advisory' })))
+      .map(({ id }) => id),
     'these hosts are listed without a finding': hosts
       .filter((host) => host.findings.length === 0 && !host.rebootRequired && !host.securityUpdates)
       .map(hostName),
